@@ -1,6 +1,4 @@
 // Waiting: on time, on events, on the thread pool, on parallel branches.
-#include <stdlib.h>
-
 #include "common/base/clock.h"
 #include "common/net/operation_internal.h"
 #include "common/net/timers.h"
@@ -18,27 +16,6 @@ static void event_add(struct event *e, struct wait *w) {
   w->prev = first->prev;
   first->prev->next = w;
   first->prev = w;
-}
-
-static void event_remove(struct wait *w) {
-  struct event *e = w->event;
-  if (w->next == w) {
-    e->first = NULL;
-  } else {
-    w->next->prev = w->prev;
-    w->prev->next = w->next;
-    if (e->first == w) e->first = w->next;
-  }
-  w->event = NULL;
-}
-
-void wait_end(struct wait *w, enum wait_outcome outcome) {
-  if (w->outcome != WAIT_RUNS) return;
-  w->outcome = outcome;
-  if (w->event) event_remove(w);
-  timers_remove(w->op->loop, w);
-  w->op->waiting = NULL;
-  fiber_ready(w->op->fiber);
 }
 
 // Parks until the event is signalled (NULL: none), at_ms is reached, or the operation ends. The operation has been

@@ -48,6 +48,7 @@ static inline struct node *request_node(const struct request *r) {
 // --- node.c ---
 // Starts background work that node_stop() ends and waits for; fn's operation is killed then.
 void node_background(struct node *n, const char *what, void (*fn)(struct operation *op, void *arg), void *arg);
+void node_end_background(struct operation *op, struct node *n); // interrupts all of them, and waits
 
 // --- access.c: what surrounds every command on a collection ---
 

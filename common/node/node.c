@@ -5,15 +5,11 @@
 // order; on the way every running command ends with InterruptedAtShutdown.
 #include "common/node/node.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/net/logical_sessions.h"
 #include "common/net/process_commands.h"
 #include "common/net/profile.h"
-#include "common/node/commands.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/crud/validation.h"
 #include "common/node/indexes/ttl.h"
@@ -37,40 +33,6 @@ enum {
 static const struct command *const node_tables[] = {
     node_crud_commands, node_ddl_commands,    node_stats_commands,       node_diagnostic_commands, node_repl_commands,
     node_sync_commands, node_stream_commands, node_transaction_commands, process_commands,         monitor_commands};
-
-// --- background fibers ---
-
-struct background {
-  struct node *node;
-  void (*fn)(struct operation *op, void *arg);
-  void *arg;
-};
-
-static const char background_prefix[] = "node: ";
-
-static void run_background(struct operation *op, void *arg) {
-  struct background b = *(struct background *)arg;
-  free(arg);
-  b.fn(op, b.arg);
-  b.node->own->fibers--;
-  event_signal(&b.node->own->fiber_ended);
-}
-
-void node_background(struct node *n, const char *what, void (*fn)(struct operation *op, void *arg), void *arg) {
-  struct background *b = malloc(sizeof *b);
-  *b = (struct background){.node = n, .fn = fn, .arg = arg};
-  n->own->fibers++;
-  operation_start(n->loop, arena_printf(n->own->arena, "%s%s", background_prefix, what), run_background, b);
-}
-
-static bool is_background(void *ctx, const struct operation *op) {
-  return op->what && !strncmp(op->what, background_prefix, sizeof background_prefix - 1);
-}
-
-static void end_background(struct operation *op, struct node *n) {
-  operations_kill(n->loop, ERR_InterruptedAtShutdown, is_background, NULL);
-  while (n->own->fibers && event_wait(op, &n->own->fiber_ended, NULL)) continue;
-}
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
@@ -254,7 +216,7 @@ void node_stop(struct operation *op, struct node *n) {
   n->own->stopping = true;
   if (n->server) server_stop_accepting(n->server);
   if (n->server) server_close(op, n->server, ERR_InterruptedAtShutdown, SHUTDOWN_GRACE_MS);
-  end_background(op, n);
+  node_end_background(op, n);
   cursors_free(n);
   transactions_free(n->own->transactions);
   n->own->transactions = NULL;

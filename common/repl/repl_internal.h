@@ -139,25 +139,27 @@ void drive_settle(struct repl *r); // after every event: role, commit, timer
 uint64_t drive_propose(void *repl, struct entry *e);
 
 // --- roles.c ---
-const char *member_state_name(enum member_state s);
 void roles_follow(struct repl *r);  // consensus' role or the replay's progress may have changed
 void roles_applied(struct repl *r); // something was applied
 void roles_stood_still(struct repl *r, uint64_t ms);
 void roles_set_state(struct repl *r, enum member_state s);
 
-// --- initiate.c ---
+// --- state.c ---
+const char *member_state_name(enum member_state s);
+
+// --- identity.c ---
 struct identity { // who answers at an address
   uint64_t instance;
   bool initiated, self;
 };
 // err: it does not answer, is in another set, or in this one under another name.
-bool initiate_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err);
+bool identity_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err);
 // Whether what another member told {replicaSetId} is of the same set, or of none. Two sets may have one name, and their
 // logs entries of one term and index: a log is only ever continued by its own set.
-bool initiate_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err);
+bool identity_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err);
 // Whether this instance is none of these members under another host's name. err: which one it is.
-bool initiate_is_another(const struct members *m, const char *host, uint64_t instance, struct error *err);
-void initiate_note_identity(struct repl *r);
+bool identity_is_another(const struct members *m, const char *host, uint64_t instance, struct error *err);
+void identity_note(struct repl *r, bool joining); // durably; joining: it has yet to get its data
 
 // --- membership.c ---
 void membership_start(struct repl *r);

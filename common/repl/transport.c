@@ -54,6 +54,7 @@ struct incoming { // a connection that another member opened
 
 struct transport {
   struct repl *r;
+  transport_receiver *receive;
   struct peer *peers[MAX_PEERS];
   size_t n_peers;
   size_t holding; // writes of votes under way
@@ -65,9 +66,10 @@ struct transport {
   struct incoming *incoming;
 };
 
-struct transport *transport_new(struct repl *r) {
+struct transport *transport_new(struct repl *r, transport_receiver *receive) {
   struct transport *t = object_new(sizeof *t);
   t->r = r;
+  t->receive = receive;
   return t;
 }
 
@@ -353,7 +355,7 @@ static bool take_message(struct incoming *in, struct peer *p, const uint8_t *dat
     initial_sync_wanted(r, &m); // consensus hears of it when the data is there
   } else if (ok) {
     initial_sync_heard(r, &m);
-    drive_receive(r, &m);
+    r->transport->receive(r, &m);
   }
   message_clear(&m);
   return ok;
@@ -396,7 +398,7 @@ bool repl_accept(struct repl *r, struct connection *c, const bson_t *hello, stru
   if (!id || !*host || strlen(host) > 300)
     return error_set(err, ERR_BadValue, "a member's connection needs its id and host");
   if (!r->id || to != r->id) return error_set(err, ERR_NodeNotFound, "another member of %s was expected here", set);
-  if (!initiate_same_set(r, hello, host, err)) return false;
+  if (!identity_same_set(r, hello, host, err)) return false;
   struct incoming *in = object_new(sizeof *in);
   *in = (struct incoming){.t = r->transport, .c = c, .id = id, .host = strdup(host), .next = r->transport->incoming};
   if (!in->host) log_fatal("REPL", "Out of memory for a member's connection", NULL);

@@ -10,61 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 
-enum { MAX_NAMES = 10000, PAUSE_US = 1000 };
-
-bool store_touch(struct store *s, struct db *d) {
-  if (d->entry == s->entry) return true;
-  if (s->entry <= d->applied) return false;
-  db_write(d);
-  d->entry = s->entry;
-  s->touched = array_grow(s->touched, &s->touched_cap, s->n_touched + 1, sizeof(*s->touched));
-  s->touched[s->n_touched++] = d;
-  return true;
-}
-
-static void complete(struct db *d) {
-  if (!d->entry) return;
-  d->applied = d->entry;
-  d->entry = 0;
-  if (d->dirty_bytes >= d->limits->commit_dirty) db_commit(d);
-}
-
-void store_end_file(struct store *s, struct db *d) {
-  if (!s->last_change || d == &s->internal) return;
-  complete(d);
-  store_trim_open(s);
-}
-
-void store_name_changed(struct store *s, const char *ns) {
-  if (!s->history.on) return;
-  if (map_count(s->names) >= MAX_NAMES) {
-    map_free(s->names, NULL);
-    s->names = map_new();
-    history_begin(&s->history, s->last_ts);
-  }
-  (void)map_puts(s->names, ns, (void *)(uintptr_t)s->last_ts); // NOLINT(performance-no-int-to-ptr)
-}
-
-void core_mark_stale(struct collection_core *c) {
-  if (c->stale) return;
-  c->stale = true;
-  c->next_stale = c->store->stale;
-  c->store->stale = c;
-}
-
-static void end_entry(struct store *s) {
-  for (size_t i = 0; i < s->n_touched; i++) complete(s->touched[i]);
-  s->n_touched = 0;
-  while (s->stale) {
-    struct collection_core *c = s->stale;
-    s->stale = c->next_stale;
-    c->stale = false;
-    core_show(c);
-  }
-  s->applied = s->entry;
-  s->entry = 0;
-  if (s->n_open > s->max_open) store_trim_open(s);
-}
+enum { PAUSE_US = 1000 };
 
 // --- documents ---
 
@@ -256,7 +202,7 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   struct application a = {.store = s, .pause = pause, .ctx = ctx, .since_us = pause ? clock_mono_us() : 0};
   if (doc_doc(entry, "c", &list)) a.end = bson_get_data(&list) + list.len - 1;
   changes_each(entry, apply_next, &a);
-  end_entry(s);
+  store_end_entry(s);
 }
 
 uint64_t store_applied(const struct store *s) {

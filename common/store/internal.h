@@ -178,14 +178,9 @@ bool file_read(struct store_file *f);
 // For the entry being applied: whether the file needs it. Then it is open (made, if necessary) and in a write
 // transaction.
 bool file_touch(struct store_file *f);
-struct store_file *file_ref(struct store_file *f);
-void file_unref(struct store_file *f);
 void file_scan_ends(struct store_file *f);                       // one of f->scans, which the caller counted
 void file_forget(struct store_file *f, bool dropped);            // the catalog does, with the whole collection or alone
 void file_merged(struct store_file *f, struct store_file *heir); // the same, when its documents went to another file
-// Where the documents of a file are now: itself, or what it was merged into.
-struct store_file *file_now(struct store_file *f);
-void file_destroy(struct store_file *f);
 char *file_path(const struct store *s, const uint8_t uuid[16], const char *name); // malloc'd
 bool ids_read(struct collection_core *c);
 bool ids_touch(struct collection_core *c);
@@ -193,7 +188,14 @@ bool ids_load(struct collection_core *c, struct error *err);
 void ids_forget(struct collection_core *c);
 bool make_directory(const char *path, struct error *err);
 
-// --- applying (apply.c) ---
+// --- references to files (file_refs.c) ---
+struct store_file *file_ref(struct store_file *f);
+void file_unref(struct store_file *f);
+// Where the documents of a file are now: itself, or what it was merged into.
+struct store_file *file_now(struct store_file *f);
+void file_destroy(struct store_file *f);
+
+// --- the entry being applied (touched.c) ---
 bool store_touch(struct store *s,
                  struct db *d); // whether the open database needs the entry; then in a write transaction
 // The database needs nothing more of this entry: if the change being applied is the last one, it need not stay open for
@@ -202,6 +204,7 @@ void store_end_file(struct store *s, struct db *d);
 void core_mark_stale(struct collection_core *c);
 // A collection of this name is gone, with this entry: views of earlier times cannot say what it was.
 void store_name_changed(struct store *s, const char *ns);
+void store_end_entry(struct store *s); // all its changes are applied: readers see them from now on
 
 // --- collections in memory (collection.c) ---
 struct collection_core *core_new(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
@@ -230,7 +233,7 @@ void intervals_replace(struct intervals *v, uint32_t file, uint32_t by);
 uint32_t intervals_find(const struct intervals *v, struct key k);
 void intervals_free(struct intervals *v);
 
-// --- what is written of them (catalog.c): in a write transaction of the catalog ---
+// --- what is written of them (catalog.c; catalog_load.c reads it): in a write transaction of the catalog ---
 bool catalog_open(struct store *s, bool fresh, struct error *err);
 bool catalog_load(struct store *s, struct error *err);
 void catalog_put_collection(const struct collection_core *c);

@@ -3,8 +3,6 @@
 
 #include "common/store/scan_tail.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/store/source.h"
 
@@ -24,10 +22,6 @@ static void copy_ranges(struct scan *s, const struct scan_spec *spec) {
     s->ranges[i] = (struct key_range){.low = keep(s->arena, from[i].low), .high = keep(s->arena, from[i].high)};
 }
 
-static bool in_scan(const struct scan *s, const struct range_file *f) {
-  return s->only_file ? f->id == s->only_file : f->state == FILE_ACTIVE;
-}
-
 // The ids file takes the place of the _id index of all files that have none.
 static void add_sources(struct scan *s) {
   const struct collection *c = s->collection;
@@ -35,7 +29,7 @@ static void add_sources(struct scan *s) {
   s->sources = arena_zalloc(s->arena, (c->n_files + 1) * sizeof *s->sources);
   for (size_t i = 0; i < c->n_files; i++) {
     struct store_file *f = c->files[i]->handle;
-    if (!in_scan(s, c->files[i])) continue;
+    if (!scan_includes(s, c->files[i])) continue;
     file_ref(f)->scans++;
     if (by_id && !f->table.own_id) {
       ids = true;
@@ -71,15 +65,6 @@ struct scan *scan_open(struct arena *a, struct collection *c, const struct scan_
 
 // --- being active ---
 
-void scan_activate(struct scan *s) {
-  if (s->listed) return;
-  s->listed = true;
-  s->prev = NULL;
-  s->next = s->store->active;
-  if (s->next) s->next->prev = s;
-  s->store->active = s;
-}
-
 static void deactivate(struct scan *s) {
   if (!s->listed) return;
   s->listed = false;
@@ -89,17 +74,9 @@ static void deactivate(struct scan *s) {
   s->next = s->prev = NULL;
 }
 
-static void release_document(struct scan *s) {
-  if (!s->doc_stmt) return;
-  table_cursor_back(&s->doc_file->table, CURSOR_GET, s->doc_stmt);
-  s->doc_file->table.db->pins--;
-  s->doc_stmt = NULL;
-  s->doc_file = NULL;
-}
-
 void scan_save(struct scan *s) {
   if (!s->listed) return;
-  release_document(s);
+  scan_release_document(s);
   // Of merged sources only the first one's row was given; the others' rows are still to come.
   for (size_t i = 0; i < s->n_sources; i++)
     source_save(&s->sources[i], s->by_order && s->n_heap && &s->sources[i] != s->heap[0]);
@@ -114,12 +91,12 @@ void scans_save_all(struct store *s) {
 void scan_close(struct scan *s) {
   if (!s || s->closed) return;
   s->closed = true;
-  release_document(s);
+  scan_release_document(s);
   for (size_t i = 0; i < s->n_sources; i++) source_free(&s->sources[i]);
   deactivate(s);
   const struct collection *c = s->collection;
   for (size_t i = 0; i < c->n_files; i++) {
-    if (in_scan(s, c->files[i])) file_scan_ends(c->files[i]->handle);
+    if (scan_includes(s, c->files[i])) file_scan_ends(c->files[i]->handle);
   }
   collection_unref(s->collection);
 }
@@ -202,41 +179,6 @@ void scan_skip(struct scan *s, struct key to) {
 }
 
 // --- documents ---
-
-struct store_file *scan_file(const struct scan *s, uint32_t id) {
-  const struct collection *c = s->collection;
-  struct range_file *f = collection_file(c, id);
-  if (f && in_scan(s, f) && !f->handle->heir) return f->handle;
-  for (size_t i = 0; i < c->n_files; i++) {
-    if (!in_scan(s, c->files[i]) || !c->files[i]->handle->heir) continue;
-    struct store_file *now = file_now(c->files[i]->handle);
-    if (now->table.file == id) return now;
-  }
-  return NULL;
-}
-
-bool scan_fetch(struct scan *s, struct store_file *f, int64_t rid) {
-  if (s->doc_stmt && s->doc_file == f) {
-    if (s->doc_rid == rid) return true;
-    sqlite3_reset(s->doc_stmt);
-  } else {
-    release_document(s);
-    uint64_t before = s->store->unread;
-    if (!file_read(f)) {
-      s->unread = s->unread || s->store->unread != before;
-      return false;
-    }
-    s->doc_stmt = table_cursor(&f->table, CURSOR_GET);
-    s->doc_file = f;
-    f->table.db->pins++;
-    scan_activate(s);
-  }
-  s->doc_rid = rid;
-  sqlite3_bind_int64(s->doc_stmt, 1, rid);
-  if (db_step(f->table.db, s->doc_stmt)) return true;
-  release_document(s);
-  return false;
-}
 
 const bson_t *scan_document(struct scan *s, const struct scan_row *row) {
   const struct source *from = NULL; // of the row, if nothing has happened since

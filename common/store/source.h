@@ -65,10 +65,13 @@ void source_free(struct source *s);
 int source_compare(const struct source *a,
                    const struct source *b); // by the rows they stand on, in the scan's direction
 
+// --- scan_fetch.c ---
+bool scan_includes(const struct scan *s, const struct range_file *f);
 // A file that the scan may read: active when it was opened or asked for, or what such a one was merged into.
 struct store_file *scan_file(const struct scan *s, uint32_t id);
 // Reads the document, unless it is the one at hand already. false: it is not there.
 bool scan_fetch(struct scan *s, struct store_file *f, int64_t rid);
+void scan_release_document(struct scan *s); // the one at hand, if any
 void scan_activate(struct scan *s);
 
 #endif

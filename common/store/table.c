@@ -286,7 +286,7 @@ bool table_outdated(const struct table *t) {
   return any;
 }
 
-static void clear_index(struct table *t, struct table_index *i) {
+void table_clear_index(struct table *t, struct table_index *i) {
   char name[40];
   index_name(t, i->id, name);
   db_execf(t->db, "DELETE FROM %s", name);
@@ -294,29 +294,6 @@ static void clear_index(struct table *t, struct table_index *i) {
   i->entries = i->key_bytes = 0;
   i->highest_known = false;
   buf_clear(&i->highest);
-}
-
-void table_renew(struct table *t) {
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  for (size_t n = 0; n < t->n_indexes; n++) {
-    struct table_index *i = t->indexes[n];
-    if (!i->outdated) continue;
-    clear_index(t, i);
-    sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
-    sqlite3_bind_int64(s, 1, INT64_MIN);
-    while (db_step(t->db, s)) {
-      struct key bytes = column_key(s, 1);
-      struct index_keys keys;
-      int32_t failed;
-      bson_t doc;
-      arena_reset(a);
-      doc_view(&doc, bytes.data, bytes.len);
-      table_keys(i, a, &doc, &keys, &failed);
-      (void)table_add_keys(t, i, &keys, sqlite3_column_int64(s, 0));
-    }
-    table_cursor_back(t, CURSOR_FORWARD, s);
-  }
-  t->changed = true;
 }
 
 // --- statements for reading ---

@@ -78,6 +78,7 @@ struct table_index *table_shard_key_index(const struct table *t);
 // Whether an index is outdated, and what is to be done then before anything else.
 bool table_outdated(const struct table *t);
 void table_renew(struct table *t);
+void table_clear_index(struct table *t, struct table_index *i); // deletes its rows
 
 // --- documents; each in a write transaction, `a` for what is needed meanwhile ---
 // Inserts or replaces. Returns whether the rid was there. changed() sees what was there before, or NULL.

@@ -2,9 +2,6 @@
 //
 // None of it fails: the primary has checked what can be wrong with a document before it proposed it. Should a key of a
 // unique index be there already nevertheless, the row that is there stays, and the index is marked (conflict).
-#include <math.h>
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/store/table.h"
 
@@ -203,4 +200,27 @@ size_t table_remove(struct table *t, struct arena *a, int64_t rid,
   t->db->dirty_bytes += dirty_estimate(&t->dirty_pages, t->bytes);
   t->changed = true;
   return size;
+}
+
+void table_renew(struct table *t) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  for (size_t n = 0; n < t->n_indexes; n++) {
+    struct table_index *i = t->indexes[n];
+    if (!i->outdated) continue;
+    table_clear_index(t, i);
+    sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
+    sqlite3_bind_int64(s, 1, INT64_MIN);
+    while (db_step(t->db, s)) {
+      struct key bytes = column_key(s, 1);
+      struct index_keys keys;
+      int32_t failed;
+      bson_t doc;
+      arena_reset(a);
+      doc_view(&doc, bytes.data, bytes.len);
+      table_keys(i, a, &doc, &keys, &failed);
+      (void)table_add_keys(t, i, &keys, sqlite3_column_int64(s, 0));
+    }
+    table_cursor_back(t, CURSOR_FORWARD, s);
+  }
+  t->changed = true;
 }

@@ -45,6 +45,7 @@ struct fleet {
   bool up, stopping;
   uv_pipe_t *control;
   struct client *clients;
+  void (*stop)(struct fleet *f); // begins the orderly end
 };
 
 void fleet_plan(struct fleet *f); // who belongs to it, from the settings

@@ -1,14 +1,9 @@
 #include "deploy/launcher/launcher.h"
 
-#include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
@@ -81,7 +76,7 @@ static void end(struct operation *op, void *arg) {
   loop_stop(f->loop);
 }
 
-void launcher_stop(struct fleet *f) {
+static void launcher_stop(struct fleet *f) {
   if (f->stopping) return;
   f->stopping = true;
   (void)operation_start(f->loop, "end", end, f); // a launcher begins with its fleet
@@ -289,6 +284,7 @@ int launcher_run(int argc, char **argv) {
   f->remotes = remotes_new(f->loop, "shardlet");
   fleet_plan(f);
   watch_signals(&l);
+  f->stop = launcher_stop;
   control_listen(f);
   watch_with(&l);
   (void)operation_start(f->loop, "start", start, &l);

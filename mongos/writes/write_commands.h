@@ -7,6 +7,4 @@
 bool run_find_and_modify(struct request *r, bson_t *reply, struct error *err);
 bool run_bulk_write(struct request *r, bson_t *reply, struct error *err);
 
-bool forward_write_to_config(struct request *r, bson_t *reply, struct error *err);
-
 #endif

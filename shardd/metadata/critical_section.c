@@ -1,10 +1,7 @@
 // Entering, holding and leaving critical sections, and waiting for their end.
 #include "shardd/metadata/critical_section.h"
 
-#include <stdlib.h>
 #include <string.h>
-
-#include "common/bson/doc.h"
 
 enum {
   WAIT_UNKNOWN_MS = 5000, // for a migration whose commit's outcome is unknown
@@ -20,15 +17,6 @@ static void raise_section(struct critical_section *s, const char *owner, const c
   s->reason = strdup(reason);
   s->reads = reads;
   s->unknown_since_ms = 0;
-}
-
-void section_end(struct critical_section *s) {
-  free(s->owner);
-  free(s->reason);
-  s->owner = s->reason = NULL;
-  s->reads = false;
-  s->unknown_since_ms = 0;
-  event_signal(&s->changed);
 }
 
 // Everything evaluated under the namespace's lock before this call is applied when it returns.

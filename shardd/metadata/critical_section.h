@@ -22,7 +22,6 @@ void section_block_reads(struct shard *sh, const char *ns, const char *owner);
 void section_restore(struct shard *sh, const char *ns, const char *owner, const char *reason, bool reads);
 // Wakes all who wait; nothing when it is not held by owner.
 void section_leave(struct shard *sh, const char *ns, const char *owner);
-void section_end(struct critical_section *s); // whoever owns it; wakes all who wait
 void section_outcome_unknown(struct shard *sh, const char *ns, const char *owner, bool unknown);
 
 // Whether the section holds up this kind of operation now.

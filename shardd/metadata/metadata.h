@@ -66,6 +66,7 @@ struct ns_metadata *metadata_ns(struct metadata *m, const char *ns);
 struct ns_metadata *metadata_find_ns(struct metadata *m, const char *ns); // NULL = nothing known or held
 void metadata_pin(struct ns_metadata *n);
 void metadata_unpin(struct ns_metadata *n);
+void section_end(struct critical_section *s); // whoever owns it; wakes all who wait
 
 // Forgets what is known; running refreshes do not count.
 void metadata_invalidate(struct metadata *m, const char *ns);

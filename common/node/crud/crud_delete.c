@@ -1,7 +1,6 @@
 // The delete command.
 #include "common/node/crud/crud.h"
 
-#include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/own_documents.h"
@@ -43,28 +42,6 @@ enum step delete_evaluate(struct batch *b, void *statement, struct error *err) {
   bool found;
   step = target_first(b, &c, &s->query, &row, &found, err);
   return step == STEP_DONE && found ? delete_document(b, s, c, &row, err) : step;
-}
-
-bool delete_statement_parse(struct request *r, struct arena *a, const bson_t *spec, struct delete_statement *s,
-                            struct error *err) {
-  *s = (struct delete_statement){0};
-  bson_iter_t it;
-  if (!doc_get(spec, "limit", &it) || !iter_is_number(&it)) {
-    return error_set(err, ERR_IDLFailedToParse, "BSON field 'delete.deletes.limit' is missing but a required field");
-  }
-  int64_t limit = iter_i64(&it);
-  if (limit != 0 && limit != 1) {
-    return error_set(err, ERR_FailedToParse, "The limit field in delete objects must be 0 or 1. Got %lld",
-                     (long long)limit);
-  }
-  s->multi = limit == 0;
-  if (s->multi && r->has_txn_number && !r->transaction) {
-    return error_set(err, ERR_InvalidOptions, "Cannot use retryable writes with limit=0");
-  }
-  if (s->multi) s->done = map_in_arena(a);
-  if (s->multi && r->has_shard_version) s->only = key_ranges_parse(a, spec);
-  spec = query_inherit(a, request_node(r)->store, r->ns, spec);
-  return query_parse_statement(r->op, a, spec, r->body, &s->query, err);
 }
 
 static enum outcome run_statement(struct batch *b, size_t i, size_t total, const bson_t *spec, int32_t *n,

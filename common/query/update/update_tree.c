@@ -1,7 +1,6 @@
 // The tree of an update: paths, conflicts, merging.
 #include "common/query/update/update_internal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/budget.h"
@@ -158,6 +157,13 @@ struct update_node *update_tree_merge(struct arena *a, struct update_node *const
   }
   sort_children(out);
   return out;
+}
+
+// What does nothing this time creates no path either.
+bool update_leaf_is_active(const struct update_leaf *l, const struct update_run *r) {
+  bson_value_t v;
+  if (l->source) return path_get(r->doc, l->source, &v);
+  return r->insert || strcmp(l->op->name, "$setOnInsert") != 0;
 }
 
 static bool any_leaf(const struct update_node *n, const struct update_run *r,
