@@ -87,6 +87,8 @@ struct collection_core { // one collection as it is now
   struct generation *newest, *generations;
   bool stale; // to be shown anew at the end of the entry
   struct collection_core *next_stale;
+  struct range_file draft_file; // of a draft (draft.h): where its documents are going to be; id 0 = it is none
+  struct collection_core *next_draft;
   size_t refs; // generations, and one while the catalog knows it
 };
 
@@ -119,6 +121,7 @@ struct store {
   struct error unread_why;             // of the last one
   size_t n_kept;                       // forgotten files whose connections stay for their scans
   struct map *by_ns, *by_uuid, *files; // collection_core, collection_core, file_handle
+  struct collection_core *drafts;      // in none of these
   struct store_file *last_file;        // the last one an entry named
   struct scan *active;                 // scans with statements that are not saved
   struct sessions *sessions;
@@ -209,6 +212,9 @@ void store_end_entry(struct store *s); // all its changes are applied: readers s
 // --- collections in memory (collection.c) ---
 struct collection_core *core_new(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
                                  const bson_t *shard_key);
+// The same, but neither its name nor its uuid leads to it.
+struct collection_core *core_unlisted(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
+                                      const bson_t *shard_key);
 void core_free(struct collection_core *c); // forgets it: readers keep their generations
 void core_unref(struct collection_core *c);
 void core_show(struct collection_core *c); // makes a new generation
@@ -216,6 +222,7 @@ void core_set_dropped(struct collection_core *c);
 struct collection_core *core_of(const struct collection *c);
 struct index_definition *core_index(const struct collection_core *c, uint32_t id);
 void core_add_index(struct collection_core *c, uint32_t id, const bson_t *spec, bool ready);
+void core_add_id_index(struct collection_core *c); // as its options have it
 void core_remove_index(struct collection_core *c, uint32_t id);
 void core_add_file(struct collection_core *c, struct store_file *f);
 void core_remove_file(struct collection_core *c, struct store_file *f);

@@ -60,7 +60,7 @@ void forward_reply(bson_t *to, const bson_t *reply) {
     const char *name = bson_iter_key(&it);
     if (name[0] == '$' || strcmp(name, "ok") == 0 || strcmp(name, "operationTime") == 0 ||
         strcmp(name, "electionId") == 0 || strcmp(name, "opTime") == 0 || strcmp(name, "readOnly") == 0 ||
-        strcmp(name, "madeCollection") == 0 || strcmp(name, "moved") == 0) {
+        strcmp(name, "moved") == 0) {
       continue;
     }
     doc_append_iter(to, NULL, &it);

@@ -95,7 +95,6 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   if (r->transaction != NULL) call->body = transaction_body(r->transaction, op->arena, call->body);
   target_append_versions(&call->target, call->body);
   if (r->transaction != NULL) {
-    if (kind == CALL_WRITE) made_collections_write(&r->transaction->made, r->ns);
     transaction_join(r->transaction, call->target.shard, call->body);
   } else {
     rw_defaults_append(r, kind, call->body);

@@ -15,7 +15,6 @@ void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number
   t->for_client = NULL;
   t->participants = NULL;
   t->n = t->cap = 0;
-  t->made = (struct made_collections){0};
   t->recovery_shard = NULL;
   transaction_times_begin(&t->times);
 }
@@ -54,8 +53,6 @@ void transaction_answered(struct transaction *t, const char *shard, const bson_t
   struct participant *p = find(t, shard);
   if (p == NULL) return;
   p->statements++;
-  const char *made = doc_str(reply, "madeCollection", NULL);
-  if (made != NULL) made_collections_add(&t->made, t->arena, made, true);
   if (doc_bool(reply, "readOnly", true)) return; // not said of what cannot write
   p->wrote = true;
   if (t->recovery_shard == NULL) t->recovery_shard = p->shard;

@@ -31,7 +31,6 @@ struct transaction {
   const bson_t *for_client;   // of a router's own one: what its statements say of the client; NULL = it is a client's
   struct participant *participants;
   size_t n, cap;
-  struct made_collections made;
   struct transaction_times times;
   const char *recovery_shard; // the first that wrote: it coordinates, and knows the outcome; NULL = none wrote
   struct mutex turn;          // one command at a time

@@ -212,16 +212,6 @@ bool transactions_enter(struct request *r, struct error *err) {
   return take_part(r, t);
 }
 
-bool transaction_run_outside(struct request *r,
-                             bool (*run)(struct request *r, struct transaction *t, bson_t *reply, struct error *err),
-                             bson_t *reply, struct error *err) {
-  struct transaction *t = r->transaction;
-  r->transaction = NULL;
-  bool ok = run(r, t, reply, err);
-  r->transaction = t;
-  return ok;
-}
-
 // --- the end of a command ---
 
 // A reply without an error can still say that something failed: of some statement, or of some shard.

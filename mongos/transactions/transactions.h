@@ -34,10 +34,5 @@ void transaction_abort_now(struct operation *op, struct router *rt,
                            const struct transaction *t); // waits for the shards
 // Tells all who take part, in the background: who does not hear it ends the transaction by its age.
 void transaction_abort_later(struct router *rt, const struct transaction *t);
-// Runs a command that takes effect at once, whatever becomes of the transaction in which the client gives it. run()
-// hears of that one, and sends nothing as a part of it.
-bool transaction_run_outside(struct request *r,
-                             bool (*run)(struct request *r, struct transaction *t, bson_t *reply, struct error *err),
-                             bson_t *reply, struct error *err);
 
 #endif

@@ -354,6 +354,8 @@ void ddl_resume_soon(struct shard *sh) {
 bool ddl_turn_away(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   metadata_invalidate_database(sh->metadata, db);
   struct write *w = write_begin(op, sh->node.repl);
+  // Prepared transactions that create collections in it (common/node/transactions/creations.h).
+  if (!write_await_namespace(op, w, db, true, err)) return false;
   change_noop(write_changes(w)); // what they have proposed stands before it in the log
   return write_commit(op, w, err);
 }

@@ -14,6 +14,7 @@
 #include "common/node/plans/reading.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/streams/change_stream.h"
+#include "common/node/transactions/creations.h"
 #include "common/query/index/index_form.h"
 #include "common/query/pipeline/pipeline.h"
 
@@ -121,14 +122,14 @@ static const char *field_of_places(const struct collection *c, struct error *err
   return NULL;
 }
 
-static const bson_t *leading_filter(struct arena *a, struct node *n, const char *ns, struct pipeline *p,
+static const bson_t *leading_filter(struct arena *a, const struct request *r, const char *ns, struct pipeline *p,
                                     struct error *err) {
   const char *key;
   if (!pipeline_is_near(p, &key)) {
     const bson_t *filter = pipeline_take_match(p);
     return filter ? filter : arena_bson(a);
   }
-  const struct collection *c = store_collection(n->store, ns);
+  const struct collection *c = request_collection(r, ns);
   if (!c) return arena_bson(a);
   if (!key) key = field_of_places(c, err);
   return key ? pipeline_near_filter(p, key) : NULL;
@@ -141,7 +142,7 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   q->options =
       (struct match_options){.let = let, .collation = collation, .budget = arena_zalloc(a, sizeof(struct budget))};
   q->options.metadata = pipeline_metadata(g->pipeline);
-  q->filter = leading_filter(a, request_node(r), ns, g->pipeline, err);
+  q->filter = leading_filter(a, r, ns, g->pipeline, err);
   if (!q->filter) return false;
   work_yields(r->op, q->options.budget, NULL, NULL); // the command is its own
   q->match = match_parse(a, q->filter, &q->options, err);
@@ -166,7 +167,7 @@ bool aggregation_open(struct request *r, struct arena *a, const bson_t *command,
   struct aggregation *g = *out = arena_zalloc(a, sizeof *g);
   const bson_t *stages, *let;
   const struct collation *collation;
-  command = query_inherit(a, request_node(r)->store, ns, command);
+  command = query_inherit(a, r, ns, command);
   if (!optional_doc(a, command, "pipeline", true, &stages, err) || !optional_doc(a, command, "let", false, &let, err) ||
       !collation_of(a, command, &collation, err)) {
     return false;

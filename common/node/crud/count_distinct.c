@@ -34,7 +34,7 @@ static int64_t within(const struct query *q, int64_t n) {
 bool count_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct reading *out,
                 struct error *err) {
   *out = (struct reading){0};
-  command = query_inherit(a, request_node(r)->store, ns, command);
+  command = query_inherit(a, r, ns, command);
   if (!parse_count(r->op, a, command, &out->query, err)) return false;
   out->query.counted = true;
   return reading_open(r, a, ns, out, err);
@@ -126,7 +126,7 @@ bool distinct_values(struct operation *op, struct reading *x, const char *key, b
 bool distinct_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct reading *out,
                    const char **key, struct error *err) {
   *out = (struct reading){0};
-  command = query_inherit(a, request_node(r)->store, ns, command);
+  command = query_inherit(a, r, ns, command);
   *key = doc_str(command, "key", NULL);
   if (!*key) return error_set(err, ERR_IDLFailedToParse, "BSON field 'distinct.key' is missing but a required field");
   if (!path_check(*key, err) || !query_parse(r->op, a, command, "query", &out->query, err)) return false;

@@ -166,7 +166,7 @@ static bool open_tail(struct find *f, const char *ns, struct error *err) {
 bool find_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct find **out,
                struct error *err) {
   struct find *f = *out = arena_zalloc(a, sizeof *f);
-  command = query_inherit(a, request_node(r)->store, ns, command);
+  command = query_inherit(a, r, ns, command);
   if (!check_options(command, ns, &f->tailable, err) ||
       !query_parse(r->op, a, command, "filter", &f->reading.query, err) ||
       !query_parse_ends(a, command, &f->reading.query, err) || !follow_order(f, ns) ||

@@ -26,7 +26,7 @@ static void read_shape(const bson_t *body, struct modify *m) {
 
 static bool parse_modify(struct request *r, struct modify *m, struct error *err) {
   struct arena *a = r->op->arena;
-  const bson_t *body = query_inherit(a, request_node(r)->store, r->ns, r->body), *fields;
+  const bson_t *body = query_inherit(a, r, r->ns, r->body), *fields;
   struct query *q = &m->update.query;
   read_shape(body, m);
   if (!query_parse(r->op, a, body, "query", q, err)) return false;

@@ -38,7 +38,7 @@ bool update_statement_parse(struct request *r, struct arena *a, const bson_t *sp
     return error_set(err, ERR_CommandNotSupported, "update field 'c' is not supported: use the command's 'let'");
   }
   const bson_t *sort;
-  spec = query_inherit(a, request_node(r)->store, r->ns, spec);
+  spec = query_inherit(a, r, r->ns, spec);
   if (!query_parse_statement(r->op, a, spec, r->body, &s->query, err) || !parse_update(r, a, spec, s, err) ||
       !optional_doc(a, spec, "sort", false, &sort, err)) {
     return false;
@@ -71,6 +71,6 @@ bool delete_statement_parse(struct request *r, struct arena *a, const bson_t *sp
   }
   if (s->multi) s->done = map_in_arena(a);
   if (s->multi && r->has_shard_version) s->only = key_ranges_parse(a, spec);
-  spec = query_inherit(a, request_node(r)->store, r->ns, spec);
+  spec = query_inherit(a, r, r->ns, spec);
   return query_parse_statement(r->op, a, spec, r->body, &s->query, err);
 }

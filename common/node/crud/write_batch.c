@@ -10,8 +10,10 @@
 #include "common/net/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
+#include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
 #include "common/sharding/version.h"
+#include "common/store/draft.h"
 #include "proto/reply.h"
 
 enum {
@@ -125,7 +127,7 @@ enum step batch_may_act(struct batch *b, struct error *err) {
   enum step step = check_session(b, err);
   if (step != STEP_DONE) return step;
   if (b->transaction && !transaction_has_room(b->transaction, err)) return STEP_FAILED;
-  if (!write_lock_namespace(b->w, b->ns, false)) return STEP_WAIT;
+  if (!b->in_draft && !write_lock_namespace(b->w, b->ns, false)) return STEP_WAIT;
   if (!repl_in_office(b->n->repl)) {
     error_set(err, ERR_NotWritablePrimary, "not primary while writing to %s", b->ns);
     return STEP_FAILED;
@@ -227,10 +229,10 @@ static bool check_again(struct batch *b, struct error *err) {
 // --- the collection ---
 
 // The first insert of a namespace creates it: an entry of its own, before the documents are evaluated.
-// Also in a transaction, at once: others see it before the commit, and it stays after an abort.
 static enum step create_implicitly(struct batch *b, struct error *err) {
   struct node *n = b->n;
-  struct write *w = b->transaction ? write_begin(b->op, n->repl) : b->w;
+  struct write *w = b->w;
+  if (b->transaction) return creation_add(b->r, b->ns, arena_bson(b->op->arena), err) ? STEP_DONE : STEP_FAILED;
   if (!batch_commit(b, err)) return STEP_FAILED;
   if (n->hooks.may_create && !n->hooks.may_create(b->op, n->hooks.ctx, b->r, b->ns, err)) return STEP_FAILED;
   if (!write_await_namespace(b->op, w, b->ns, true, err)) return STEP_FAILED;
@@ -250,15 +252,14 @@ static enum step create_implicitly(struct batch *b, struct error *err) {
   uuid_new(uuid);
   bson_t *empty = arena_bson(b->op->arena);
   change_create(write_changes(w), uuid, b->ns, empty, store_next_file_id(n->store), empty, empty);
-  if (!write_commit(b->op, w, err)) return STEP_FAILED;
-  if (b->transaction) transaction_made(b->transaction, b->ns);
-  return STEP_DONE;
+  return write_commit(b->op, w, err) ? STEP_DONE : STEP_FAILED;
 }
 
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err) {
   *out = NULL;
   if (!node_writable_namespace(b->r, b->ns, err)) return STEP_FAILED;
-  *out = store_collection(b->n->store, b->ns);
+  *out = request_collection(b->r, b->ns);
+  b->in_draft = b->transaction && *out && collection_is_draft(*out);
   if (b->transaction && !view_covers(b->access->view, b->ns, *out, err)) return STEP_FAILED;
   if (!*out && !views_refuse(b->n->store, b->ns, err)) return STEP_FAILED;
   if (*out || !create) return STEP_DONE;

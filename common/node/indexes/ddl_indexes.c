@@ -11,6 +11,7 @@
 #include "common/query/index/index_form.h"
 #include "common/query/type_names.h"
 #include "common/sharding/shard_key.h"
+#include "common/store/draft.h"
 
 enum { MAX_INDEXES = 64 };
 
@@ -182,7 +183,7 @@ static bool normalise_all(struct ddl *d, const struct collection *c, const bson_
       return error_set(err, ERR_TypeMismatch, "The elements of the 'indexes' array must be objects");
     }
     const bson_t *spec = iter_child(a, &it);
-    if (d->access && c) spec = query_inherit(a, d->node->store, c->ns, spec);
+    if (d->access && c) spec = query_inherit_from(a, c, spec);
     bool ok = doc_has(spec, "name") || !doc_has(spec, "key") ||
               error_set(err, ERR_FailedToParse, "The 'name' field is a required property of an index specification");
     if (!ok || !index_spec_normalise(a, spec, &out->specs[out->n_specs++], err)) {
@@ -234,6 +235,7 @@ static bool declare(struct ddl *d, struct write *w, struct collection *c, struct
     }
     uint32_t id = collection_next_index_id(c);
     change_index(write_changes(w), c->uuid, id, spec);
+    if (collection_is_draft(c)) draft_add_index(c, id, spec);
     if (empty) change_index_ready(write_changes(w), c->uuid, id);
     if (!empty) want->ids[want->n_ids++] = id;
   }
@@ -254,23 +256,22 @@ static bool wait_for_builds(struct ddl *d, const char *ns, const struct wanted *
   return true;
 }
 
-// invariant: a command of a transaction does not wait for the namespace, which its own transaction may have.
-static bool only_look(struct ddl *d, struct collection *c, struct wanted *want, struct create_indexes_result *out,
-                      struct error *err) {
-  struct write *w = write_begin(d->op, d->node->repl);
-  bool ok = declare(d, w, c, want, out, err);
-  write_abandon(w);
-  if (!ok || out->all_existed) return ok;
+// invariant: it does not wait for the namespace, which its own transaction may have. Where it fails the transaction
+// ends, and with it what was declared.
+bool ddl_create_indexes_in(struct ddl *d, struct write *held, struct collection *c, const bson_t *specs,
+                           struct create_indexes_result *out, struct error *err) {
+  struct wanted *want = arena_zalloc(d->op->arena, sizeof *want);
+  bool draft = collection_is_draft(collection_hold(d->op->arena, c));
+  if (!normalise_all(d, c, specs, want, err) || !declare(d, held, c, want, out, err)) return false;
+  if (out->all_existed || (draft && !draft_was_written(c))) return true;
   return error_set(err, ERR_OperationNotSupportedInTransaction,
                    "Cannot create new indexes on %s collection %s in a multi-document transaction.",
-                   d->refused_in_transaction, c->ns);
+                   draft ? "non-empty" : "existing", c->ns);
 }
 
 bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, struct create_indexes_result *out,
                         struct error *err) {
   struct wanted *want = arena_zalloc(d->op->arena, sizeof *want);
-  struct collection *there = d->refused_in_transaction ? store_collection(d->node->store, ns) : NULL;
-  if (there) return normalise_all(d, there, specs, want, err) && only_look(d, there, want, out, err);
   struct write *w = write_begin(d->op, d->node->repl);
   if (!ddl_lock(d, w, ns, err)) return false;
   struct collection *c = store_collection(d->node->store, ns);

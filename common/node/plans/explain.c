@@ -289,7 +289,7 @@ static bool explain_find_and_modify(struct explaining *x, struct error *err) {
   struct update_statement s;
   struct query q;
   if (doc_bool(x->command, "remove", false)) {
-    const bson_t *command = query_inherit(x->arena, request_node(x->r)->store, x->ns, x->command);
+    const bson_t *command = query_inherit(x->arena, x->r, x->ns, x->command);
     return query_parse(x->r->op, x->arena, command, "query", &q, err) && open_write(x, &q, STAGE_DELETE, err) &&
            run_delete(x, false, err);
   }

@@ -24,9 +24,12 @@ struct query {
   const char *distinct; // which values they have in this path; NULL = all of them
 };
 
+struct request; // common/net/command.h
+
 // The command or statement with the default collation of the collection that it names, where it says none itself; in
 // `a` if that is another one.
-const bson_t *query_inherit(struct arena *a, struct store *s, const char *ns, const bson_t *spec);
+const bson_t *query_inherit(struct arena *a, const struct request *r, const char *ns, const bson_t *spec);
+const bson_t *query_inherit_from(struct arena *a, const struct collection *c, const bson_t *spec); // c may be NULL
 
 // Reads `filter_field`, sort, hint, let, skip, limit and collation of `command`, which must live as long as the query
 // (a cursor's query is parsed from a copy of its command). May yield.

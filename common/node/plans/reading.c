@@ -4,6 +4,7 @@
 #include "common/node/crud/own_documents.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/creations.h"
 #include "common/node/transactions/prepared.h"
 
 bool reading_open(struct request *r, struct arena *a, const char *ns, struct reading *out, struct error *err) {
@@ -16,7 +17,7 @@ bool reading_open(struct request *r, struct arena *a, const char *ns, struct rea
       !node_enter(r, a, ns, false, &out->access, err))
     return false;
   // No yield from the version check to the opened executor: what it saw is what is read.
-  out->collection = store_collection(n->store, ns);
+  out->collection = request_collection(r, ns);
   if (!out->collection && (virtual_is(ns) || own_documents_are(n, ns)))
     return (out->virtual = virtual_open(a, n, out->ns, &out->query, err)) != NULL;
   if (!out->collection && !views_redirect(a, n->store, ns, err)) return false;

@@ -39,9 +39,8 @@ struct transaction {
   int32_t statements;         // that were carried out
   // A router's own, for a client's write: it goes on at once, or is gone.
   bool for_client;
-  int64_t rested_ms; // since when no command uses it
-  struct made_collections made;
-  size_t told_made; // as many of them a router has heard of
+  int64_t rested_ms;          // since when no command uses it
+  struct creation *creations; // creations.h; in its arena
 };
 
 struct transactions {

@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
+#include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
 
 enum { AWAIT_MS = 5, AWAIT_CLIENTS_MS = 1000 };
@@ -50,6 +51,10 @@ static void note_client_write(const struct transaction *t) {
 static bool prepare(struct request *r, struct transaction *t, const char *coordinator, struct error *err) {
   bool proposed;
   (void)transaction_write(t);
+  if (!creations_claim(t, err)) {
+    transaction_give_up(t);
+    return false;
+  }
   t->state = TRANSACTION_PREPARED;
   t->prepared = true;
   t->node->own->transactions->prepared++;
@@ -103,11 +108,15 @@ bool transaction_abort_prepared(struct request *r, struct transaction *t, struct
 
 // --- a new primary ---
 
-// invariant: rids that prepared documents have are given to no others: the commit would overwrite them.
-static bool keep_rid(void *ctx, const struct change *c) {
+// invariant: rids of prepared documents and file ids of prepared collections are given to no others: the commit would
+// overwrite them.
+static bool keep_numbers(void *ctx, const struct change *c) {
   struct collection *at = store_collection_by_uuid(ctx, c->uuid);
   if (at && c->rid) {
     while (collection_next_rid(at) <= c->rid) continue;
+  }
+  if (!strcmp(c->kind, "create")) {
+    while (store_next_file_id(ctx) <= c->file) continue;
   }
   return true;
 }
@@ -123,7 +132,7 @@ static void restore_one(struct operation *op, struct node *n, const bson_t *doc)
   note_client_write(t);
   while (!write_restore(transaction_write(t), doc))
     if (!op_sleep(op, AWAIT_MS, NULL)) return;
-  changes_each(doc, keep_rid, n->store);
+  changes_each(doc, keep_numbers, n->store);
 }
 
 void prepared_restore(struct operation *op, struct node *n) {
@@ -211,7 +220,7 @@ bool transaction_decide(struct request *r, struct transaction *t, const char *ns
     transaction_give_up(t);
     return error_set(err, ERR_NotWritablePrimary, "not primary");
   }
-  if (!local_put(t->node, transaction_write(t), ns, doc, err)) {
+  if (!creations_claim(t, err) || !local_put(t->node, transaction_write(t), ns, doc, err)) {
     transaction_give_up(t);
     return false;
   }

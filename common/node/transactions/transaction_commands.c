@@ -1,6 +1,7 @@
 // commitTransaction and abortTransaction.
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
 
 enum { PREPARED_IN_PROGRESS = 267 }; // error code
@@ -24,6 +25,10 @@ bool transaction_propose(struct request *r, struct transaction *t, uint64_t *ind
 }
 
 static bool commit_changes(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
+  if (!creations_claim(t, err)) {
+    transaction_end(t, TRANSACTION_ABORTED);
+    return false;
+  }
   transaction_record(t, 0);
   return transaction_propose(r, t, index, err);
 }
