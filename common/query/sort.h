@@ -8,6 +8,7 @@
 #include "common/base/budget.h"
 #include "common/base/buf.h"
 #include "common/base/error.h"
+#include "common/bson/key.h"
 
 struct collation;
 struct sort;
@@ -41,7 +42,10 @@ struct sorter *sorter_new(struct arena *a, const struct sort *s,
 // Copies doc. err also: BadValue "cannot sort with keys that are parallel arrays", Location16746 for a path like "a.0"
 // that is an element and a field of another one.
 bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err);
+// By a key of the caller's; such a sorter needs no `s`.
+bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct error *err);
 bool sorter_finish(struct sorter *x, struct budget *b, struct error *err); // b NULL: no limit
-const bson_t *sorter_next(struct sorter *x); // NULL at the end; stable for equal keys; valid until the next call
+const bson_t *sorter_next(struct sorter *x);   // NULL at the end; stable for equal keys; valid until the next call
+struct key sorter_key(const struct sorter *x); // of that document
 
 #endif

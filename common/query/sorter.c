@@ -82,17 +82,17 @@ static size_t entry_bytes(const struct entry *e) {
   return e->key_len + e->doc_len + sizeof *e;
 }
 
-static bool make_entry(struct sorter *x, const bson_t *doc, struct entry *e, struct error *err) {
-  *e = (struct entry){.key_len = x->key.len, .doc_len = doc->len, .at = x->arrived};
+static bool make_entry(struct sorter *x, struct key key, const bson_t *doc, struct entry *e, struct error *err) {
+  *e = (struct entry){.key_len = key.len, .doc_len = doc->len, .at = x->arrived};
   if (x->bytes + entry_bytes(e) > SORTER_MAX_BYTES) {
     return error_set(err, ERR_QueryExceededMemoryLimitNoDiskUseAllowed,
                      "Sort exceeded memory limit of %d bytes, and spilling to disk is not supported", SORTER_MAX_BYTES);
   }
   e->bytes = malloc(e->key_len + e->doc_len);
   if (!e->bytes) return error_set(err, ERR_ExceededMemoryLimit, "no memory for sorting");
-  if (e->key_len) memcpy(e->bytes, x->key.data, e->key_len);
+  if (e->key_len) memcpy(e->bytes, key.data, e->key_len);
   memcpy(e->bytes + e->key_len, bson_get_data(doc), e->doc_len);
-  if (x->sort->metadata) e->score = value_double(&x->sort->metadata->value[META_SCORE]);
+  if (x->sort && x->sort->metadata) e->score = value_double(&x->sort->metadata->value[META_SCORE]);
   x->bytes += entry_bytes(e);
   return true;
 }
@@ -114,19 +114,22 @@ static bool make_key(struct sorter *x, const bson_t *doc, struct error *err) {
 }
 
 bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err) {
+  return make_key(x, doc, err) && sorter_add_by(x, (struct key){x->key.data, x->key.len}, doc, err);
+}
+
+bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct error *err) {
   struct entry e;
-  if (!make_key(x, doc, err)) return false;
   x->arrived++;
   if (x->limit && x->n == x->limit) {
     struct entry *last = &x->entries[0];
     // What arrives later than an equal one is behind it.
-    if (compare_bytes(x->key.data, x->key.len, last->bytes, last->key_len) >= 0) return true;
+    if (compare_bytes(key.data, key.len, last->bytes, last->key_len) >= 0) return true;
     x->bytes -= entry_bytes(last);
     free(last->bytes);
     swap(last, &x->entries[--x->n]);
     sift_down(x);
   }
-  if (!make_entry(x, doc, &e, err)) return false;
+  if (!make_entry(x, key, doc, &e, err)) return false;
   x->entries = array_grow(x->entries, &x->cap, x->n + 1, sizeof *x->entries);
   x->entries[x->n++] = e;
   if (x->limit) sift_up(x);
@@ -153,7 +156,11 @@ const bson_t *sorter_next(struct sorter *x) {
   }
   const struct entry *e = &x->entries[x->next++];
   doc_view(&x->current, e->bytes + e->key_len, e->doc_len);
-  struct metadata *m = x->sort->metadata;
+  struct metadata *m = x->sort ? x->sort->metadata : NULL;
   if (m && m->asked[META_SCORE]) m->value[META_SCORE] = value_real(e->score);
   return &x->current;
+}
+
+struct key sorter_key(const struct sorter *x) {
+  return (struct key){x->entries[x->next - 1].bytes, x->entries[x->next - 1].key_len};
 }

@@ -214,6 +214,7 @@ static bool choose(struct router_cursor *c, ptrdiff_t *out, struct error *err) {
 // As a doc_source: the merged documents, before skip and limit.
 static bool next_merged(void *ctx, const bson_t **doc, struct error *err) {
   struct router_cursor *c = ctx;
+  arena_reset(c->scratch);
   start_merge(c);
   use_up(c);
   *doc = NULL;
@@ -258,7 +259,6 @@ static bool next_in_window(struct router_cursor *c, const bson_t **doc, struct e
 
 // The next document for the client, valid until the next call; NULL at the end.
 static bool cursor_next(struct router_cursor *c, const bson_t **doc, struct error *err) {
-  arena_reset(c->scratch);
   if (c->pipeline != NULL) {
     work_yields(c->op, pipeline_budget(c->pipeline), NULL, NULL); // the documents are this cursor's own
     return pipeline_next(c->pipeline, doc, err);

@@ -21,7 +21,8 @@ struct pipeline *aggregate_parse(struct arena *a, const bson_t *stages, const bs
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   if (vars == NULL) return NULL;
   variables_collate(vars, collation);
-  return pipeline_parse(a, stages, vars, err);
+  struct pipeline *p = pipeline_parse(a, stages, vars, err);
+  return p != NULL && pipeline_optimize(p, err) ? p : NULL;
 }
 
 static bool refuse(const char *stage, const char *why, struct error *err) {

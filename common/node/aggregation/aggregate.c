@@ -181,7 +181,7 @@ bool aggregation_open(struct request *r, struct arena *a, const bson_t *command,
   work_yields(r->op, variables_budget(vars), NULL, NULL); // for what the first stage evaluates
   g->row = arena_child(a);
   g->pipeline = pipeline_parse(a, stages, vars, err);
-  if (!g->pipeline) return false;
+  if (!g->pipeline || !pipeline_optimize(g->pipeline, err)) return false;
   if (pipeline_reads_others(g->pipeline)) {
     if (r->transaction) {
       return error_set(err, ERR_OperationNotSupportedInTransaction,

@@ -46,9 +46,7 @@ static void result_sum(struct accumulator *a, struct arena *scratch, bson_value_
 }
 
 static void partial_sum(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
-  bson_t *array = arena_bson(scratch);
-  number_sum_save(&a->sum, array);
-  *out = value_array(array);
+  *out = number_sum_save(&a->sum, scratch);
 }
 
 static bool add_count(struct accumulator *a, const bson_value_t *v, struct error *err) {
@@ -86,11 +84,10 @@ static void result_avg(struct accumulator *a, struct arena *scratch, bson_value_
 }
 
 static void partial_avg(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
-  bson_t *doc = arena_bson(scratch), array;
-  bson_append_array_begin(doc, "sum", -1, &array);
-  number_sum_save(&a->sum, &array);
-  bson_append_array_end(doc, &array);
-  bson_append_int64(doc, "count", -1, a->count);
+  bson_t *doc = arena_bson(scratch);
+  bson_value_t sum = number_sum_save(&a->sum, scratch);
+  doc_append_value(doc, "sum", &sum);
+  doc_append_num(doc, "count", a->count);
   *out = value_doc(doc);
 }
 

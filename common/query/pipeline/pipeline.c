@@ -3,7 +3,32 @@
 
 #include "common/query/match/match_internal.h"
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/transform.h"
 #include "common/query/variables.h"
+
+// --- stages ---
+
+bool stage_is(const struct stage *s, const char *name) {
+  return strcmp(s->type->name, name) == 0;
+}
+
+bson_value_t stage_option(const struct stage *s, const char *name) {
+  bson_value_t found = value_missing();
+  bson_iter_t it;
+  if (!value_is_doc(&s->spec)) return found;
+  for (value_iter(&s->spec, &it); bson_iter_find(&it, name);) found = *bson_iter_value(&it); // as parsers: the last
+  return found;
+}
+
+static void free_arena(void *arena) {
+  arena_free(arena);
+}
+
+struct arena *stage_arena(const struct stage *s) {
+  struct arena *a = arena_new();
+  arena_on_free(s->pipeline->arena, free_arena, a);
+  return a;
+}
 
 // --- other collections ---
 
@@ -29,13 +54,9 @@ const char *pipeline_writing_stage(const struct pipeline *p, bson_value_t *argum
   return p->stages[p->n - 1]->type->name;
 }
 
-static bool is_stage(const struct pipeline *p, size_t i, const char *name) {
-  return i < p->n && strcmp(p->stages[i]->type->name, name) == 0;
-}
-
 const bson_t *pipeline_take_match(struct pipeline *p) {
   size_t from = p->first;
-  while (is_stage(p, p->first, "$match")) p->first++;
+  while (p->first < p->n && stage_is(p->stages[p->first], "$match")) p->first++;
   if (p->first == from + 1) {
     const bson_value_t *filter = &p->stages[from]->spec;
     return arena_bson_view(p->arena, filter->value.v_doc.data, filter->value.v_doc.data_len);
@@ -93,7 +114,8 @@ static bool pull_from(struct pipeline *p, size_t end, const bson_t **doc, struct
 
 bool stage_pull(struct stage *s, const bson_t **doc, struct error *err) {
   arena_reset(s->scratch);
-  return pull_from(s->pipeline, s->at, doc, err);
+  if (!pull_from(s->pipeline, s->at, doc, err)) return false;
+  return !s->narrow || !*doc || transform_apply(s->narrow, s->scratch, *doc, doc, err);
 }
 
 bool pipeline_next(struct pipeline *p, const bson_t **doc, struct error *err) {

@@ -37,6 +37,9 @@ struct pipeline_host {
 // $shardedDataDistribution, $documents, $changeStream...) are recognised as `initial`: see below.
 struct pipeline *pipeline_parse(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err);
 
+// Moves $match, $skip and $limit forward where the results stay the same. Before anything else is asked of it.
+bool pipeline_optimize(struct pipeline *p, struct error *err);
+
 bool pipeline_knows_stage(const char *name); // also one that is refused by name
 
 // The first stage when it produces its own documents, e.g. "$collStats" with its argument; NULL when the source is a

@@ -29,6 +29,7 @@ struct group_stage {
   // Running.
   struct map *groups; // by encoded _id
   struct group *first, *last;
+  struct buf key; // of the document at hand
   size_t bytes;
   bool collected;
 };
@@ -62,6 +63,7 @@ static bool parse_flags(struct group_stage *g, const bson_value_t *spec, size_t 
 static void free_groups(void *arg) {
   struct group_stage *g = arg;
   map_free(g->groups, NULL);
+  buf_free(&g->key);
 }
 
 static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
@@ -96,10 +98,8 @@ static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
 // --- running ---
 
 static struct group *group_of(struct stage *s, struct group_stage *g, const bson_value_t *id, struct error *err) {
-  __attribute__((cleanup(buf_cleanup))) struct buf key = {0};
   struct arena *a = s->pipeline->arena;
-  key_append_by(pipeline_collation(s->pipeline), &key, id, false);
-  struct group *found = map_get(g->groups, key.data, key.len);
+  struct group *found = map_get(g->groups, g->key.data, g->key.len);
   if (found) return found;
   found = arena_zalloc(a, sizeof *found);
   found->id = value_copy(a, id);
@@ -107,23 +107,31 @@ static struct group *group_of(struct stage *s, struct group_stage *g, const bson
   for (size_t i = 0; i < g->n_fields; i++) {
     if (!accumulator_begin(&found->accumulators[i], &g->fields[i].call, id, a, s->scratch, err)) return NULL;
   }
-  map_put(g->groups, key.data, key.len, found);
+  map_put(g->groups, g->key.data, g->key.len, found);
   if (g->last)
     g->last->next = found;
   else
     g->first = found;
   g->last = found;
-  g->bytes += sizeof *found + 2 * key.len + 64 + g->n_fields * sizeof *found->accumulators;
+  g->bytes += sizeof *found + 2 * g->key.len + 64 + g->n_fields * sizeof *found->accumulators;
   return found;
+}
+
+bool stage_group_key(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id, struct buf *key,
+                     struct error *err) {
+  if (!expression_eval(by, s->scratch, doc, id, err)) {
+    if (err && err->code == 40066) err->code = 7158303; // a $switch without a match, which is what $bucket makes
+    return false;
+  }
+  if (value_is_missing(id)) *id = value_null();
+  buf_clear(key);
+  key_append_by(pipeline_collation(s->pipeline), key, id, false);
+  return true;
 }
 
 static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
   bson_value_t id;
-  if (!expression_eval(g->id, s->scratch, doc, &id, err)) {
-    if (err && err->code == 40066) err->code = 7158303; // a $switch without a match, which is what $bucket makes
-    return false;
-  }
-  if (value_is_missing(&id)) id = value_null();
+  if (!stage_group_key(s, g->id, doc, &id, &g->key, err)) return false;
   struct group *group = group_of(s, g, &id, err);
   if (!group) return false;
   for (size_t i = 0; i < g->n_fields; i++) {
@@ -172,28 +180,49 @@ static bool next_group(struct stage *s, const bson_t **doc, struct error *err) {
 
 // --- splitting ---
 
-void stage_group_partial(const struct stage *s, bson_t *out) {
-  bson_t spec;
-  bson_iter_t it;
-  bson_append_document_begin(out, "$group", -1, &spec);
-  for (value_iter(&s->spec, &it); bson_iter_next(&it);)
-    doc_append_value(&spec, bson_iter_key(&it), bson_iter_value(&it));
-  bson_append_bool(&spec, "$willBeMerged", -1, true);
-  bson_append_document_end(out, &spec);
+const bson_t *stage_group_partial(struct arena *a, const struct stage *s) {
+  bson_t *spec = arena_bson(a);
+  bson_concat(spec, arena_bson_view(a, s->spec.value.v_doc.data, s->spec.value.v_doc.data_len));
+  bson_append_bool(spec, "$willBeMerged", -1, true);
+  return spec;
 }
 
-void stage_group_merge(const struct stage *s, bson_t *out) {
+const bson_t *stage_group_merge(struct arena *a, const struct stage *s) {
   const struct group_stage *g = s->state;
-  bson_t spec, accumulator;
-  bson_append_document_begin(out, "$group", -1, &spec);
-  bson_append_utf8(&spec, "_id", -1, "$_id", -1);
+  bson_t *spec = arena_bson(a), accumulator;
+  bson_append_utf8(spec, "_id", -1, "$_id", -1);
   for (size_t i = 0; i < g->n_fields; i++) {
-    bson_append_document_begin(&spec, g->fields[i].name, -1, &accumulator);
+    bson_append_document_begin(spec, g->fields[i].name, -1, &accumulator);
     accumulator_merging_call(&g->fields[i].call, g->fields[i].name, &accumulator);
-    bson_append_document_end(&spec, &accumulator);
+    bson_append_document_end(spec, &accumulator);
   }
-  bson_append_bool(&spec, "$doingMerge", -1, true);
-  bson_append_document_end(out, &spec);
+  bson_append_bool(spec, "$doingMerge", -1, true);
+  return spec;
+}
+
+static bool calls(const struct group_field *f, const char *accumulator) {
+  return strcmp(f->call.type->name, accumulator) == 0;
+}
+
+bool stage_group_takes_ends(const struct stage *s, bool *last) {
+  if (s->type != STAGES_GROUP) return false;
+  const struct group_stage *g = s->state;
+  *last = false;
+  for (const struct group_field *f = g->fields; f < g->fields + g->n_fields; f++) {
+    if (!calls(f, "$first") && !calls(f, "$last")) return false;
+    *last |= calls(f, "$last");
+  }
+  return true;
+}
+
+bool stage_group_only_counts(const struct stage *s) {
+  if (s->type != STAGES_GROUP) return false;
+  const struct group_stage *g = s->state;
+  bson_value_t constant;
+  for (const struct group_field *f = g->fields; f < g->fields + g->n_fields; f++) {
+    if (!(calls(f, "$sum") || calls(f, "$count")) || !expression_is_constant(f->call.input, &constant)) return false;
+  }
+  return expression_is_constant(g->id, &constant);
 }
 
 const struct stage_type STAGES_GROUP[] = {

@@ -151,12 +151,17 @@ static bool next_skip(struct stage *s, const bson_t **doc, struct error *err) {
   return stage_pull(s, doc, err);
 }
 
-int64_t stage_limit_of(const struct stage *s) {
-  return s->type->parse == parse_limit ? ((const struct counter *)s->state)->n : 0;
-}
-
-int64_t stage_skip_of(const struct stage *s) {
-  return s->type->parse == parse_skip ? ((const struct counter *)s->state)->n : 0;
+int64_t stages_read_at_most(struct stage *const *stages, size_t n) {
+  int64_t skipped = 0, least = 0, end;
+  for (size_t i = 0; i < n && stages[i]->type->placement == PLACE_LIMIT; i++) {
+    const struct counter *c = stages[i]->state;
+    if (__builtin_add_overflow(skipped, c->n, &end)) break;
+    if (stages[i]->type->parse == parse_skip)
+      skipped = end;
+    else if (!least || end < least)
+      least = end;
+  }
+  return least;
 }
 
 // --- $project, $addFields, $set, $unset, $replaceRoot, $replaceWith ---
@@ -171,11 +176,15 @@ static bool next_transform(struct stage *s, const bson_t **doc, struct error *er
   return !*doc || transform_apply(s->state, s->scratch, *doc, doc, err);
 }
 
+const struct projection *stage_projection_of(const struct stage *s) {
+  return s->type->parse == parse_transform ? transform_projection(s->state) : NULL;
+}
+
 const struct stage_type STAGES_SIMPLE[] = {
     {"$match", parse_match, next_match, .on_router = true},
     {"$sort", parse_sort, next_sort, describe_sort, PLACE_SORT, .on_router = true},
     {"$limit", parse_limit, next_limit, .placement = PLACE_LIMIT, .on_router = true},
-    {"$skip", parse_skip, next_skip, .placement = PLACE_SKIP, .on_router = true},
+    {"$skip", parse_skip, next_skip, .placement = PLACE_LIMIT, .on_router = true},
     {"$project", parse_transform, next_transform, .on_router = true},
     {"$addFields", parse_transform, next_transform, .on_router = true},
     {"$set", parse_transform, next_transform, .on_router = true},
