@@ -195,7 +195,9 @@ static void advance(struct moving *m, struct condition *c, size_t at, size_t lea
 static bool dissolve(struct moving *m, size_t at) {
   struct conditions all = {0};
   if (!take_apart(m->arena, &m->pipeline->stages[at]->spec, &all)) return false;
-  size_t hindmost = 0;
+  size_t expressions = 0;
+  for (size_t i = 0; i < all.n; i++) expressions += all.list[i].reads.evaluates;
+  size_t hindmost = expressions > 1 ? at : 0; // several may guard each other
   bool moved = false;
   for (int evaluates = 0; evaluates <= 1; evaluates++) { // the others may be there to guard an expression
     for (size_t i = 0; i < all.n; i++) {
