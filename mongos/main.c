@@ -10,6 +10,9 @@
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
 #include "common/net/process_commands.h"
+#include "common/net/profile.h"
+#include "common/net/profiling/client.h"
+#include "common/net/profiling/query_stats.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/fail_command.h"
 #include "mongos/routing/routing_cache.h"
@@ -74,6 +77,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   struct router *rt = daemon;
   cluster_clock_read(&rt->clock, r->body);
   count_operation(rt, r->command->name);
+  client_note(r, rt->host_port);
   if (rt->watched) view_request_begins(rt->view, r);
   if (r->has_lsid && !logical_sessions_use(rt->sessions, r->lsid, err)) return false;
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
@@ -214,6 +218,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   const char *const *shards = split_list(rt->arena, options_string(o, "addShards", ""), ";");
   if (!check_shards(rt->arena, shards, err)) return false;
   parameters_add_cursor_timeout(&rt->parameters, &rt->cursor_timeout_ms);
+  query_stats_add_parameter(&rt->parameters, &rt->query_stats_rate);
   parameters_add_bool(&rt->parameters, "enableTestCommands", &rt->test_commands, false);
   rt->ordered_together = true;
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);
@@ -232,6 +237,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->transactions = transactions_new(rt);
   struct dispatch_hooks hooks = {.daemon = rt, .admit = admit, .finish = finish, .routes = true};
   rt->dispatcher = dispatcher_new(command_tables, &hooks);
+  profile_configure(dispatcher_profile(rt->dispatcher), o, &rt->query_stats_rate);
   if (!listen_to_clients(rt, o, err)) return false;
   rt->view = view_new(rt);
   uptime_start(rt);

@@ -53,6 +53,7 @@ struct router {
   int64_t started_ms;        // wall clock
   struct parameters parameters;
   int64_t cursor_timeout_ms; // parameter cursorTimeoutMillis
+  int64_t query_stats_rate;  // parameter internalQueryStatsRateLimit
   struct arena *arena;       // lives as long as the router
   bool stopping;
   bool ordered_together;             // parameter orderedWritesTogether (writes/write_ordered.h)

@@ -35,6 +35,9 @@ tests/packages/debian.sh
 step "the npm package, in a project of its own"
 "$node" tests/packages/npm.mjs
 
+step "what an operator sees and does"
+for file in tests/acceptance/operating/*.test.mjs; do BIN=build-san "$node" --test-reporter=spec "$file"; done
+
 step "a change stream under moves and failovers"
 BIN=build "$node" tests/acceptance/watch.mjs
 

@@ -32,7 +32,7 @@ static struct {
 } the_log = {.lock = PTHREAD_MUTEX_INITIALIZER,
              .fd = STDOUT_FILENO,
              .most = LOG_INFO,
-             .levels = {0, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1}};
+             .levels = {[1 ... LOG_COMPONENTS - 1] = LOG_LEVEL_INHERITED}};
 
 static _Thread_local char context[32] = "main";
 
@@ -73,14 +73,12 @@ void log_set_verbosity(enum log_severity most) {
   the_log.levels[0] = most == LOG_DEBUG;
 }
 
-const struct log_component log_components[LOG_COMPONENTS] = {
-    {NULL, "default", -1},       {"COMMAND", "command", 0},   {"CONTROL", "control", 0},
-    {"INDEX", "index", 0},       {"NETWORK", "network", 0},   {"REPL", "replication", 0},
-    {"SHARDING", "sharding", 0}, {"MIGRATE", "migration", 6}, {"RANGEDEL", "rangeDeleter", 6},
-    {"STORAGE", "storage", 0},   {"TXN", "transaction", 0},
-};
-
 int log_level(int component) {
+  return the_log.levels[component];
+}
+
+int log_level_in_force(int component) {
+  while (the_log.levels[component] == LOG_LEVEL_INHERITED) component = log_components[component].parent;
   return the_log.levels[component];
 }
 
@@ -92,9 +90,8 @@ void log_set_level(int component, int level) {
 static bool shown(enum log_severity s, const char *component) {
   if (s < LOG_DEBUG || the_log.most < LOG_INFO) return s <= the_log.most;
   int i = LOG_COMPONENTS - 1;
-  while (i && strcmp(log_components[i].tag, component) != 0) i--;
-  while (the_log.levels[i] == LOG_LEVEL_INHERITED) i = log_components[i].parent;
-  return the_log.levels[i] > 0;
+  while (i && (!log_components[i].tag || strcmp(log_components[i].tag, component) != 0)) i--;
+  return log_level_in_force(i) > 0;
 }
 
 void log_set_context(const char *ctx) { // at every change of fibers

@@ -27,6 +27,15 @@ enum read_level { LEVEL_LOCAL, LEVEL_AVAILABLE, LEVEL_MAJORITY, LEVEL_LINEARIZAB
 
 enum { REQUEST_SHARDS = 32, REQUEST_PLANS = 160 };
 
+// What a command took so far.
+struct effort {
+  int64_t keys, docs; // examined
+  int64_t returned;   // by the cursors of a member
+  int64_t yields;
+  bool sorted;         // in memory, for want of an index
+  bool waits_for_lock; // just now
+};
+
 // The envelope of one command, parsed once. Everything points into the message or the operation's arena.
 struct request {
   // Documents of the envelope: views that are filled when their has_... below is set.
@@ -66,10 +75,15 @@ struct request {
   char plans[REQUEST_PLANS];
   const void *shards[REQUEST_SHARDS];
   size_t n_shards; // more than REQUEST_SHARDS: not known
+  struct effort effort;
+  const bson_t *originating; // of a getMore: the command that opened its cursor; NULL = not known
 };
 
 void request_note_plan(struct request *r, const char *plan);   // "IXSCAN { a: 1 }"
 void request_note_shard(struct request *r, const void *shard); // it was asked; anything that stands for it
+// The effort of the command that the operation runs, or is a branch of, to add to. NULL: it runs none.
+struct effort *operation_effort(const struct operation *op);
+void operation_waits_for_lock(const struct operation *op, bool waits); // for currentOp
 
 struct command {
   const char *name, *alias; // alias: a second spelling or NULL ("isMaster"); command names are case-sensitive

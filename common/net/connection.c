@@ -76,6 +76,7 @@ static void connection_free(struct connection *c) {
   if (c->on_close) c->on_close(c->upgrade_ctx);
   log_info("NETWORK", "Connection ended", "remote:s connectionId:l connectionCount:l", c->remote, (int64_t)c->id,
            (int64_t)s->n_connections);
+  bson_destroy(c->client);
   buf_free(&c->frame.bytes);
   buf_free(&c->early);
   buf_free(&c->request);
@@ -397,12 +398,13 @@ bool connection_alive(const struct connection *c) {
   return !c->gone;
 }
 
-void connection_set_application(struct connection *c, const char *name) {
-  (void)snprintf(c->application, sizeof c->application, "%s", name);
+void connection_set_client(struct connection *c, const bson_t *client) {
+  bson_destroy(c->client);
+  c->client = bson_copy(client);
 }
 
-const char *connection_application(const struct connection *c) {
-  return c->application;
+const bson_t *connection_client(const struct connection *c) {
+  return c->client;
 }
 
 void connection_set_compressor(struct connection *c, enum compressor comp) {

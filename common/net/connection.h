@@ -33,7 +33,7 @@ struct connection {
   struct connection *next, *prev;
   uint64_t id;
   char name[24], remote[64];
-  char application[129]; // MongoDB takes 128 bytes
+  bson_t *client;
 
   struct frame frame;   // the message that is arriving
   struct buf early;     // what came while a request was running: not looked at yet

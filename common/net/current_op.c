@@ -8,6 +8,8 @@
 #include "common/bson/doc.h"
 #include "common/net/known_fields.h"
 #include "common/net/operation_internal.h"
+#include "common/net/profiling/client.h"
+#include "common/net/profiling/report.h"
 #include "common/net/transaction_times.h"
 #include "common/query/match/match.h"
 
@@ -22,21 +24,12 @@ struct listing {
   uint32_t *n;
 };
 
-// MongoDB's names for the kinds of commands.
-static const char *kind_of(const char *command) {
-  static const char *const kinds[][2] = {
-      {"find", "query"}, {"getMore", "getmore"}, {"insert", "insert"}, {"update", "update"}, {"delete", "remove"}};
-  for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-    if (!strcmp(command, kinds[i][0])) return kinds[i][1];
-  }
-  return "command";
-}
-
 static void append_request(const struct request *r, bson_t *doc) {
-  char ns[512];
-  (void)snprintf(ns, sizeof ns, "%s.$cmd", r->db);
-  BSON_APPEND_UTF8(doc, "op", kind_of(r->command->name));
-  BSON_APPEND_UTF8(doc, "ns", r->ns ? r->ns : ns);
+  bson_t client;
+  report_subject(r, doc);
+  if (client_metadata(r, &client)) BSON_APPEND_DOCUMENT(doc, "clientMetadata", &client);
+  doc_append_num(doc, "numYields", r->effort.yields);
+  if (r->originating) BCON_APPEND(doc, "cursor", "{", "originatingCommand", BCON_DOCUMENT(r->originating), "}");
   if (r->body->len <= COMMAND_BYTES) {
     BSON_APPEND_DOCUMENT(doc, "command", r->body);
     return;
@@ -83,7 +76,7 @@ static bool append_operation(void *ctx, struct operation *op) {
   } else {
     BSON_APPEND_UTF8(&doc, "op", "none");
   }
-  BSON_APPEND_BOOL(&doc, "waitingForLock", op->waiting != NULL);
+  BSON_APPEND_BOOL(&doc, "waitingForLock", r && r->effort.waits_for_lock);
   if (op->killed) BSON_APPEND_BOOL(&doc, "killPending", true);
   bson_append_document_end(l->array, &doc);
   return true;

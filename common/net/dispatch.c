@@ -44,7 +44,7 @@ struct dispatcher *dispatcher_new(const struct command *const *tables, const str
   struct dispatcher *d = object_new(sizeof *d);
   size_t cap = 0, n = 0;
   d->hooks = *hooks;
-  profile_init(&d->profile);
+  profile_init(&d->profile, hooks->routes);
   d->by_name = map_new();
   for (const struct command *const *t = tables; *t; t++) {
     for (const struct command *c = *t; c->name; c++) n++;
@@ -58,7 +58,7 @@ struct dispatcher *dispatcher_new(const struct command *const *tables, const str
 
 void dispatcher_free(struct dispatcher *d) {
   if (!d) return;
-  top_free(d->profile.top);
+  profile_free(&d->profile);
   map_free(d->by_name, NULL);
   free(d->entries);
   free(d);
@@ -136,7 +136,7 @@ static void serve(struct dispatcher *d, struct request *r, const struct message 
                   struct error *err) {
   int64_t from = clock_mono_us();
   const char *what = r->op->what;
-  const struct request *outer = operation_request(r->op);
+  struct request *outer = operation_request(r->op);
   err->code = 0;
   if (parse_and_run(d, r, m, db, reply, err)) {
     err->code = 0;
@@ -150,7 +150,7 @@ static void serve(struct dispatcher *d, struct request *r, const struct message 
   operation_runs(r->op, outer);
   int64_t us = clock_mono_us() - from;
   if (!r->command) return;
-  profile_end(&d->profile, r, waits_on_purpose(r) ? 0 : us, !err->code);
+  profile_end(&d->profile, r, waits_on_purpose(r) ? 0 : us, reply, !err->code);
   if (!waits_on_purpose(r)) profile_log(&d->profile, r, us, reply, err->code ? err : NULL);
 }
 

@@ -1,5 +1,6 @@
 // Waiting: on time, on events, on the thread pool, on parallel branches.
 #include "common/base/clock.h"
+#include "common/net/command.h"
 #include "common/net/operation_internal.h"
 #include "common/net/timers.h"
 
@@ -40,6 +41,8 @@ bool op_sleep(struct operation *op, int64_t ms, struct error *err) {
 
 bool op_yield(struct operation *op, struct error *err) {
   if (!op_check(op, err)) return false;
+  struct effort *effort = operation_effort(op);
+  if (effort) effort->yields++;
   fiber_yield(op->loop);
   operation_has_thread(op);
   return op_check(op, err);

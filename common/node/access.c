@@ -1,5 +1,6 @@
 // What surrounds every command on a collection: version check, read concern, write concern, and namespaces that are
 // refused.
+#include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 
 #include <string.h>
@@ -135,7 +136,8 @@ bool node_writable_namespace(const struct request *r, const char *ns, struct err
                      ns);
   }
   const char *coll = strchr(ns, '.');
-  if (coll && !strncmp(coll, ".system.", 8) && strncmp(ns, "config.", 7) && strncmp(ns, "admin.", 6)) {
+  if (system_profile_is(ns) ||
+      (coll && !strncmp(coll, ".system.", 8) && strncmp(ns, "config.", 7) && strncmp(ns, "admin.", 6))) {
     return error_set(err, ERR_InvalidNamespace, "cannot write to '%s'", ns);
   }
   return true;

@@ -33,6 +33,7 @@ struct node_private {
   size_t fibers;                       // of the node's own background work
   const struct initiation *initiation; // of --initiate; NULL = without it
   struct opcounters ops;
+  int64_t query_stats_rate; // parameter internalQueryStatsRateLimit
   int64_t started_wall_ms;
   struct topology topology; // hello.c
   struct rw_defaults defaults;

@@ -10,6 +10,7 @@
 #include "common/net/logical_sessions.h"
 #include "common/net/process_commands.h"
 #include "common/net/profile.h"
+#include "common/net/profiling/query_stats.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/crud/validation.h"
 #include "common/node/indexes/ttl.h"
@@ -147,6 +148,7 @@ static struct dispatcher *make_dispatcher(struct node *n, const struct node_opti
   struct dispatch_hooks hooks = {.daemon = n, .admit = node_admit, .finish = node_finish};
   struct dispatcher *d = dispatcher_new(tables, &hooks);
   dispatcher_profile(d)->top = top_new(has_collection, n);
+  profile_configure(dispatcher_profile(d), o->options, &n->own->query_stats_rate);
   return d;
 }
 
@@ -187,6 +189,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   make_private(n, o);
   if (!node_options_check(n->program, o->options, err)) return false;
   parameters_add_cursor_timeout(&n->parameters, &n->cursor_timeout_ms);
+  query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);
   n->own->ttl = ttl_monitor_new(n);
   n->store_cache_kb = 64 * 1024;
   n->log_kb = 32 * 1024;

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/net/command.h"
 
 enum { FIRST_SLOTS = 64 };
 
@@ -249,8 +250,11 @@ bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_
   int64_t until = loop_now_ms(op->loop) + ms;
   while (!grantable(l, NULL, writer, mode, &own)) {
     int64_t left = until - loop_now_ms(op->loop);
-    if (ms < 0 ? !event_wait(op, &l->freed, err) : !event_wait_for(op, &l->freed, left > 0 ? left : 0, timed_out, err))
-      return false;
+    operation_waits_for_lock(op, true);
+    bool freed =
+        ms < 0 ? event_wait(op, &l->freed, err) : event_wait_for(op, &l->freed, left > 0 ? left : 0, timed_out, err);
+    operation_waits_for_lock(op, false);
+    if (!freed) return false;
   }
   return op_check(op, err);
 }

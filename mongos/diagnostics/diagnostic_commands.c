@@ -24,7 +24,7 @@ static bool run_set_parameter(struct request *r, bson_t *reply, struct error *er
 }
 
 static bool run_profile(struct request *r, bson_t *reply, struct error *err) {
-  return profile_set(dispatcher_profile(router_of(r)->dispatcher), true, r, reply, err);
+  return profile_set(dispatcher_profile(router_of(r)->dispatcher), r, reply, err);
 }
 
 static bool run_conn_pool_stats(struct request *r, bson_t *reply, struct error *err) {

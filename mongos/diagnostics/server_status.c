@@ -61,6 +61,7 @@ static void append_metrics(struct router *rt, bson_t *reply) {
   bson_append_document_begin(&metrics, "cursor", -1, &part);
   router_cursors_status(rt->cursors, &part);
   bson_append_document_end(&metrics, &part);
+  profile_append_metrics(dispatcher_profile(rt->dispatcher), &metrics);
   bson_append_document_end(reply, &metrics);
 }
 

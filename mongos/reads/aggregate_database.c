@@ -5,6 +5,8 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/profile.h"
+#include "common/net/profiling/query_stats.h"
 #include "common/net/work.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/writes/writing_pipeline.h"
@@ -92,6 +94,11 @@ static bool rows_of(struct request *r, const bson_t *stages, const char *stage, 
     bson_t *array = arena_bson(r->op->arena), options;
     doc_view(&options, argument->value.v_doc.data, argument->value.v_doc.data_len);
     return cluster_catalog(r, &options, array, err) && rows_of_array(r->op->arena, array, out);
+  }
+  if (strcmp(stage, "$queryStats") == 0) {
+    bson_t *array = arena_bson(r->op->arena);
+    return query_stats_list(dispatcher_profile(router_of(r)->dispatcher)->queries, r, argument, array, err) &&
+           rows_of_array(r->op->arena, array, out);
   }
   if (strcmp(stage, "$listLocalSessions") == 0) {
     bson_t *array = arena_bson(r->op->arena);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/profiling/client.h"
 #include "mongos/routing/forward.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/transactions/transaction.h"
@@ -100,6 +101,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
     rw_defaults_append(r, kind, call->body);
   }
   append_preference(r, kind, call->body);
+  if (kind != CALL_DDL) client_pass_on(r, call->body);
   struct remote_command cmd = {.db = call->db != NULL ? call->db : r->db,
                                .body = call->body,
                                .sequences = call->sequences,

@@ -11,11 +11,11 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/node/commands.h"
 #include "common/sharding/initial_chunks.h"
-#include "shardd/bson_array.h"
 #include "shardd/ddl/create_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"

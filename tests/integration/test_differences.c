@@ -70,7 +70,6 @@ static void whole_features(void **state) {
       {"admin", "{'createUser':'u','pwd':'p','roles':[]}", 59, "createUser"},
       {"shop", "{'mapReduce':'c','map':'','reduce':'','out':{'inline':1}}", 59, "mapReduce"},
       {"admin", "{'profile':1}", 2, "not permitted on mongoS"},
-      {"admin", "{'setParameter':1,'logComponentVerbosity':{'query':{'verbosity':1}}}", 2, "default.query"},
   };
   all_refused(router, table, sizeof table / sizeof *table);
 }
@@ -88,7 +87,10 @@ static void no_users(void **state) {
 
 static void stages(void **state) {
   static const char *const names[] = {
-      "$search", "$searchMeta", "$vectorSearch", "$listSearchIndexes", "$queryStats",
+      "$search",
+      "$searchMeta",
+      "$vectorSearch",
+      "$listSearchIndexes",
   };
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
     char text[200];
@@ -131,7 +133,6 @@ static void sharding(void **state) {
 static void the_members(void **state) {
   static const struct refusal table[] = {
       {"admin", "{'replSetSyncFrom':'127.0.0.1:1'}", 95, "primaries don't sync"},
-      {"shop", "{'profile':2}", 115, "system.profile"},
   };
   all_refused(shard, table, sizeof table / sizeof *table);
 }

@@ -6,6 +6,8 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/profile.h"
+#include "common/net/profiling/query_stats.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/diagnostics/current_op.h"
 #include "common/node/diagnostics/stats.h"
@@ -146,6 +148,10 @@ static bool current_op(struct stage_request *s, struct error *err) {
   return true;
 }
 
+static bool query_stats(struct stage_request *s, struct error *err) {
+  return query_stats_list(dispatcher_profile(request_node(s->r)->dispatcher)->queries, s->r, s->value, s->docs, err);
+}
+
 static bool no_documents(struct stage_request *s, struct error *err) {
   return true; // sessions are made by clients and kept nowhere but in their write records
 }
@@ -188,13 +194,9 @@ struct initial_stage {
 };
 
 static const struct initial_stage stages[] = {
-    {"$collStats", coll_stats},
-    {"$indexStats", index_stats},
-    {"$currentOp", current_op},
-    {"$listSessions", no_documents},
-    {"$listLocalSessions", local_sessions},
-    {"$documents", documents},
-    {"$planCacheStats", plan_cache_stats},
+    {"$collStats", coll_stats},   {"$indexStats", index_stats},          {"$currentOp", current_op},
+    {"$queryStats", query_stats}, {"$listSessions", no_documents},       {"$listLocalSessions", local_sessions},
+    {"$documents", documents},    {"$planCacheStats", plan_cache_stats},
 };
 
 bool initial_stage_documents(struct request *r, struct arena *a, const char *ns, const char *stage,

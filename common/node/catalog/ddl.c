@@ -6,6 +6,8 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/profile.h"
+#include "common/net/profiling/profiler.h"
 #include "common/node/catalog/done.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
@@ -149,6 +151,7 @@ bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed,
 }
 
 bool ddl_drop_database(struct ddl *d, const char *db, struct error *err) {
+  profiler_forget(dispatcher_profile(d->node->dispatcher)->profiler, db);
   struct names l = {.arena = d->op->arena, .db = db};
   store_each_collection(d->node->store, collect_name, &l);
   for (size_t i = 0; i < l.n; i++) {

@@ -6,9 +6,11 @@
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/done.h"
 #include "common/node/catalog/views.h"
+#include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/crud/capped.h"
 #include "common/node/crud/own_documents.h"
+#include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
@@ -30,6 +32,7 @@ static bool create_unless_there(struct ddl *d, const char *ns, const bson_t *com
 bool create_run(struct request *r, bson_t *reply, struct error *err) {
   struct ddl d;
   bool created;
+  if (system_profile_is(r->ns)) return system_profile_create(r, err);
   if (!request_needs_collection(r, err) || !create_options_check(r->op->arena, r->ns, r->body, err) ||
       !ddl_begin(&d, r, r->ns, err)) {
     return false;
@@ -77,7 +80,8 @@ bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   bool existed;
   int32_t n_indexes;
   if (!request_needs_collection(r, err) || !not_the_clusters_own(r->ns, err)) return false;
-  if (own_documents_are(request_node(r), r->ns)) return own_drop(r, reply, err);
+  if (system_profile_is(r->ns)) return system_profile_drop(r, reply, err);
+  if (virtual_is_own(request_node(r), r->ns)) return own_drop(r, reply, err);
   if (!ddl_begin(&d, r, r->ns, err) || !ddl_drop(&d, r->ns, NULL, &existed, &n_indexes, err)) {
     return false;
   }

@@ -1,4 +1,5 @@
 // The delete command.
+#include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
 #include "common/bson/doc.h"
@@ -77,7 +78,7 @@ bool delete_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_InvalidLength, "Write batch sizes must be between 1 and %d. Got 0 operations.",
                      MESSAGE_MAX_STATEMENTS);
   }
-  if (own_documents_are(request_node(r), r->ns)) return own_delete(r, &specs, reply, err);
+  if (virtual_is_own(request_node(r), r->ns)) return own_delete(r, &specs, reply, err);
   struct batch *b = arena_alloc(r->op->arena, sizeof *b);
   int32_t n = 0;
   if (!batch_begin(b, r, r->ns, err) || !delete_all(b, &specs, &n, err) || !batch_commit(b, err)) return false;

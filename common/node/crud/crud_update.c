@@ -1,4 +1,5 @@
 // The update command.
+#include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
 #include "common/bson/doc.h"
@@ -74,7 +75,7 @@ bool update_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_InvalidLength, "Write batch sizes must be between 1 and %d. Got 0 operations.",
                      MESSAGE_MAX_STATEMENTS);
   }
-  if (own_documents_are(request_node(r), r->ns)) return own_update(r, &specs, reply, err);
+  if (virtual_is_own(request_node(r), r->ns)) return own_update(r, &specs, reply, err);
   struct batch *b = arena_alloc(r->op->arena, sizeof *b);
   struct update_totals t = {.upserted = arena_bson(r->op->arena)};
   if (!batch_begin(b, r, r->ns, err) || !update_all(b, &specs, &t, err) || !batch_commit(b, err)) return false;

@@ -22,7 +22,7 @@ static bool set_parameter_run(struct request *r, bson_t *reply, struct error *er
 }
 
 static bool profile_run(struct request *r, bson_t *reply, struct error *err) {
-  return profile_set(dispatcher_profile(request_node(r)->dispatcher), false, r, reply, err);
+  return profile_set(dispatcher_profile(request_node(r)->dispatcher), r, reply, err);
 }
 
 static bool conn_pool_stats_run(struct request *r, bson_t *reply, struct error *err) {
@@ -110,7 +110,7 @@ const struct command node_diagnostic_commands[] = {
      "sets the read and write concern of commands that name none"},
     {"getDefaultRWConcern", NULL, CMD_ADMIN_ONLY | CMD_READ, get_rw_defaults_run,
      "the read and write concern of commands that name none"},
-    {"profile", NULL, CMD_ANY_STATE, profile_run, "from when on commands are logged as slow"},
+    {"profile", NULL, CMD_ANY_STATE, profile_run, "which commands are logged as slow, and kept in system.profile"},
     {"connPoolStats", NULL, CMD_ANY_STATE, conn_pool_stats_run, "connections to other daemons"},
     {"getDiagnosticData", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, diagnostic_data_run, "what monitoring collects"},
     {"top", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, top_run, "how much time each collection takes"},

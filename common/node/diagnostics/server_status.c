@@ -60,6 +60,7 @@ static void append_metrics(struct node *n, bson_t *reply) {
   BSON_APPEND_DOCUMENT_BEGIN(&metrics, "cursor", &part);
   cursors_status(n, &part);
   bson_append_document_end(&metrics, &part);
+  profile_append_metrics(dispatcher_profile(n->dispatcher), &metrics);
   ttl_monitor_status(n->own->ttl, &metrics);
   bson_append_document_end(reply, &metrics);
 }

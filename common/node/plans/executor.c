@@ -58,6 +58,7 @@ struct executor {
   bool held; // the scan stands behind a row that is to be judged: this one
   struct exec_row held_row;
   size_t sort_limit;
+  int64_t told_keys, told_docs; // of the counters: what commands have in their effort
   struct exec_counters counters;
 };
 
@@ -502,6 +503,17 @@ static enum exec_status next_near(struct executor *e, const struct operation *op
   }
 }
 
+static void tell_effort(struct executor *e, struct effort *effort) {
+  struct exec_counters now;
+  if (!effort) return;
+  executor_counters(e, &now);
+  effort->keys += now.keys - e->told_keys;
+  effort->docs += now.docs - e->told_docs;
+  effort->sorted |= e->plan->needs_sort;
+  e->told_keys = now.keys;
+  e->told_docs = now.docs;
+}
+
 enum exec_status executor_next(struct executor *e, const struct operation *op, struct exec_row *row,
                                struct error *err) {
   if (!executor_alive(e, err)) return EXEC_ERROR;
@@ -512,6 +524,7 @@ enum exec_status executor_next(struct executor *e, const struct operation *op, s
                                                 : next_from_scan(e, op, row, err);
   work_rests(e->query->options.budget);
   e->counters.micros += clock_mono_us() - from;
+  tell_effort(e, operation_effort(op));
   return store_all_read(e->node->store, unread, err) ? status : EXEC_ERROR;
 }
 

@@ -18,7 +18,7 @@ bool reading_open(struct request *r, struct arena *a, const char *ns, struct rea
     return false;
   // No yield from the version check to the opened executor: what it saw is what is read.
   out->collection = request_collection(r, ns);
-  if (!out->collection && (virtual_is(ns) || own_documents_are(n, ns)))
+  if (!out->collection && (virtual_is(ns) || virtual_is_own(n, ns)))
     return (out->virtual = virtual_open(a, n, out->ns, &out->query, err)) != NULL;
   if (!out->collection && !views_redirect(a, n->store, ns, err)) return false;
   if (!out->collection) return !out->access->view || view_covers(out->access->view, out->ns, NULL, err);

@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/net/known_fields.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/profiling/report.h"
 #include "common/node/internal.h"
 
 struct cursors {
@@ -106,6 +107,7 @@ static void finish(struct node *n, struct cursor *c) {
 static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bson_t *batch, bool *more,
                        struct error *err) {
   *more = true;
+  struct effort *effort = operation_effort(op);
   for (uint32_t i = 0; i < batch_size; i++) {
     const bson_t *doc = c->unread;
     if (!doc && !c->next(op, c->ctx, &doc, err)) return false;
@@ -128,6 +130,7 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
     bson_append_document(batch, key, (int)len, doc);
     c->unread = NULL;
     c->returned++;
+    if (effort) effort->returned++;
   }
   if (c->at_end && !c->unread && c->at_end(c->ctx)) *more = false;
   return true;
@@ -137,6 +140,7 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
 static void end_batch(struct request *r, struct cursor *c, const char *batch_name, const bson_t *batch, bool keep,
                       bson_t *reply) {
   bson_t doc;
+  if (keep && !c->plans) c->plans = arena_strdup(c->arena, r->plans);
   if (keep) give_back(request_node(r), c);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "cursor", &doc);
   BSON_APPEND_ARRAY(&doc, batch_name, batch);
@@ -284,6 +288,8 @@ bool cursor_get_more(struct request *r, bson_t *reply, struct error *err) {
   if (!c) return false;
   if (r->max_time_ms && !c->awaits) return cursor_refuse_time(err);
   n->own->ops.getmore++;
+  request_note_plan(r, c->plans);
+  if (c->command->len <= REPORT_COMMAND_BYTES) r->originating = doc_copy(r->op->arena, c->command);
   lend(r, c);
   if (!c->tailable) cursor_time_resume(&c->time, r->op);
   bson_t *batch = arena_bson(r->op->arena);

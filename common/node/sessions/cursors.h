@@ -40,6 +40,7 @@ struct cursor {
   int64_t last_used_ms, created_wall_ms;
   int64_t returned;      // documents so far
   const bson_t *command; // that opened it, for currentOp
+  const char *plans;     // ... and how it reads
 };
 
 enum { CURSOR_FIRST_BATCH = 101, CURSOR_BATCH_BYTES = 16 * 1024 * 1024 };

@@ -124,7 +124,7 @@ const struct stage_type STAGES_EXTERNAL[] = {
     {"$changeStreamSplitLargeEvent", parse_split, .placement = PLACE_MERGER}, // whoever gives the events out does it
     {"$listSampledQueries", .refused = true},
     {"$listSearchIndexes", .refused = true},
-    {"$queryStats", .refused = true},
+    {"$queryStats", .initial = true, .on_router = true},
     {"$querySettings", .refused = true},
     {"$search", .refused = true},
     {"$searchMeta", .refused = true},

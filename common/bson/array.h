@@ -1,6 +1,6 @@
 // Writing a BSON array element by element.
-#ifndef SHARDLET_SHARDD_BSON_ARRAY_H
-#define SHARDLET_SHARDD_BSON_ARRAY_H
+#ifndef SHARDLET_BSON_ARRAY_H
+#define SHARDLET_BSON_ARRAY_H
 
 #include <bson/bson.h>
 
