@@ -70,25 +70,12 @@ static void apply_delete(struct store *s, const struct change *c) {
 
 // --- slices ---
 
-static void keep_slice(struct collection_core *c, const struct slice_result *r) {
-  if (c->slice_arena) {
-    arena_reset(c->slice_arena);
-  } else {
-    c->slice_arena = arena_new();
-  }
-  c->slice = *r;
-  c->slice.duplicate_id = value_copy(c->slice_arena, &r->duplicate_id);
-  c->has_slice = true;
-}
-
 static void apply_build(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f || !file_touch(f)) return;
-  struct slice_result r;
   table_build(&f->table, s->arena, (uint32_t)doc_i64(&c->raw, "id", 0), doc_i64(&c->raw, "a", 0),
-              doc_i64(&c->raw, "n", 0), &r);
+              doc_i64(&c->raw, "n", 0));
   show_changes(f);
-  keep_slice(f->core, &r);
 }
 
 static void forget_id(void *ctx, int64_t rid, const bson_t *doc) {
@@ -112,7 +99,8 @@ static void apply_range(struct store *s, const struct change *c) {
   table_delete_range(&f->table, s->arena, bound(c, "min"), bound(c, "max"), doc_i64(&c->raw, "n", 0),
                      with_ids ? forget_id : NULL, f, &r);
   core_show_counters(f);
-  keep_slice(f->core, &r);
+  f->core->slice = r;
+  f->core->has_slice = true;
 }
 
 bool store_last_slice(const struct store *s, const uint8_t uuid[16], struct slice_result *out) {

@@ -129,15 +129,12 @@ struct change {
 void changes_each(const bson_t *entry, bool (*fn)(void *ctx, const struct change *c), void *ctx);
 uint64_t entry_ts(const bson_t *entry);
 
-// The result of the last "build" and "range" slices that were applied, for the primary that paces them.
+// The result of the last "range" slice that was applied, for the primary that paces them.
 struct slice_result {
   int64_t last_rid;
   int64_t n;
   int64_t bytes;
   bool done;
-  bool duplicate;
-  bson_value_t duplicate_id; // EOD: it is not known which document it was
-  int32_t failed;            // a document's keys could not be made: the code of index_keys_of(), 0 = none
 };
 bool store_last_slice(const struct store *s, const uint8_t uuid[16], struct slice_result *out);
 

@@ -52,7 +52,6 @@ void core_unref(struct collection_core *c) {
   intervals_free(&c->intervals);
   bson_destroy(c->options);
   bson_destroy(c->shard_key);
-  arena_free(c->slice_arena);
   free(c->ns);
   free(c);
 }

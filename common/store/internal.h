@@ -82,7 +82,6 @@ struct collection_core { // one collection as it is now
   int64_t rid_counter;
   uint32_t index_counter;
   struct slice_result slice;
-  struct arena *slice_arena; // of slice.duplicate_id
   bool has_slice;
   struct generation *newest, *generations;
   bool stale; // to be shown anew at the end of the entry

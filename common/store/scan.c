@@ -55,6 +55,8 @@ struct scan *scan_open(struct arena *a, struct collection *c, const struct scan_
   s->index_id = spec->index ? spec->index->id : 0;
   s->backward = spec->backward;
   s->only_file = spec->only_file;
+  s->sieve = spec->sieve;
+  s->every_key = spec->every_key;
   s->doc = arena_alloc(a, sizeof *s->doc);
   copy_ranges(s, spec);
   add_sources(s);
@@ -153,7 +155,7 @@ static enum step next_in_turn(struct scan *s, struct source **from, struct error
 }
 
 bool scan_next(struct scan *s, struct scan_row *row, struct error *err) {
-  if (err) *err = (struct error){0};
+  if (err) err->code = 0;
   if (s->collection->dropped)
     return error_set(err, ERR_QueryPlanKilled, "collection dropped: %s was dropped while it was read",
                      s->collection->ns);
@@ -165,12 +167,13 @@ bool scan_next(struct scan *s, struct scan_row *row, struct error *err) {
     if (got == STEP_END) scan_save(s);
     return false;
   }
-  *row = (struct scan_row){.file = from->file_id, .rid = from->rid, .key = from->key};
+  *row = (struct scan_row){
+      .file = from->file_id, .rid = from->rid, .key = from->key, .traits = from->traits, .sifted = from->sifted};
   return true;
 }
 
 void scan_skip(struct scan *s, struct key to) {
-  if (!s->indexed || s->backward) return;
+  if (!s->indexed) return;
   // Merged sources that stand on rows before that key come to the top one after the other, and are skipped there.
   if (!s->by_order && s->at < s->n_sources)
     source_skip(&s->sources[s->at], to);
@@ -205,6 +208,13 @@ int64_t scan_keys_examined(const struct scan *s) {
 
 int64_t scan_seeks(const struct scan *s) {
   return s->seeks;
+}
+
+void collection_index_traits(const struct collection *c, const struct index *i, struct key_traits *to) {
+  for (size_t k = 0; k < c->n_files; k++) {
+    const struct table_index *t = table_index(&c->files[k]->handle->table, i->id);
+    if (t) key_traits_add(to, &t->traits);
+  }
 }
 
 bool scan_tail(struct scan *s, struct error *err) {

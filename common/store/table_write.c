@@ -45,7 +45,8 @@ static sqlite3_stmt *erasing(struct table *t) {
 void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
                 int32_t *failed) {
   *failed = 0;
-  struct error err = {0};
+  struct error err;
+  err.code = 0; // not its kilobyte of text, for each key
   if (index_form_keys(a, &i->form, doc, out, &err)) return;
   *failed = err.code;
   *out = (struct index_keys){0};
@@ -96,6 +97,7 @@ static void erase_key(struct table *t, struct table_index *i, struct key k, int6
 
 bool table_add_keys(struct table *t, struct table_index *i, const struct index_keys *keys, int64_t rid) {
   if (keys->multikey) i->multikey = true;
+  key_traits_add(&i->traits, &keys->traits);
   bool all = true;
   for (size_t n = 0; n < keys->n; n++) all = insert_key(t, i, keys->keys[n], rid) && all;
   if (!all) i->conflict = true;
@@ -106,6 +108,7 @@ bool table_add_keys(struct table *t, struct table_index *i, const struct index_k
 static void change_keys(struct table *t, struct table_index *i, const struct index_keys *old,
                         const struct index_keys *new, int64_t rid) {
   if (new->multikey) i->multikey = true;
+  key_traits_add(&i->traits, &new->traits);
   size_t o = 0, n = 0;
   while (o < old->n || n < new->n) {
     int order = o == old->n ? 1 : n == new->n ? -1 : key_compare(old->keys[o], new->keys[n]);

@@ -150,6 +150,7 @@ static void add_rows(struct view *v, struct view_index *x, const struct version 
     return;
   }
   x->multikey = x->multikey || keys.multikey;
+  key_traits_add(&x->traits, &keys.traits);
   for (size_t k = 0; k < keys.n; k++) ordered_put(x->rows, keys.keys[k], version->rid, version);
 }
 
@@ -164,6 +165,11 @@ struct view_index *view_rows(struct view *v, struct view_collection *p, const st
 bool view_multikey(struct view *v, const struct collection *c, const struct index *i) {
   struct view_collection *p = i->multikey ? NULL : view_part(v, c);
   return i->multikey || (p && p->n && view_rows(v, p, i)->multikey);
+}
+
+void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to) {
+  struct view_collection *p = view_part(v, c);
+  if (p && p->n) key_traits_add(to, &view_rows(v, p, i)->traits);
 }
 
 // --- single documents ---

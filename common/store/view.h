@@ -41,6 +41,8 @@ bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32
 bool view_find_unique(struct view *v, struct collection *c, const struct index *i, struct key key, int64_t *rid);
 // Whether a document that the view has, or the index, makes the index one of arrays.
 bool view_multikey(struct view *v, const struct collection *c, const struct index *i);
+// Adds those of the versions that the view has beside the files.
+void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to);
 
 // --- own writes ---
 // Others have changed the document since: to change it as well is a conflict.

@@ -16,7 +16,7 @@
 #include "common/node/streams/change_stream.h"
 #include "common/node/transactions/creations.h"
 #include "common/query/index/index_form.h"
-#include "common/query/pipeline/pipeline.h"
+#include "common/query/pipeline/demand.h"
 
 struct aggregation {
   struct reading reading;
@@ -156,6 +156,10 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
     if (!query_parse_sort(a, sort, q, err)) return false;
     if (q->sort) pipeline_drop_leading_sort(g->pipeline);
   }
+  struct pipeline_demand demand = pipeline_demand(a, g->pipeline);
+  q->needs = demand.paths;
+  q->distinct = demand.first_of;
+  q->limit = limit ? limit : demand.limit;
   if (!reading_open(r, a, ns, &g->reading, err)) return false;
   if (g->reading.executor && q->sort) executor_limit(g->reading.executor, limit);
   pipeline_start(g->pipeline, (struct doc_source){.next = next_read, .ctx = g});

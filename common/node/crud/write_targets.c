@@ -29,16 +29,22 @@ static bool pause_scan(struct batch *b, struct executor *e, struct collection **
   return look_again(b, e, c, err);
 }
 
-static bool open_targets(struct batch *b, struct collection *c, const struct query *q, struct executor **e, bool *sorts,
-                         struct error *err) {
+// one: the first row will do. *sorts: sorting would lose where the rows are, so the caller has to look for that one.
+static bool open_targets(struct batch *b, struct collection **c, const struct query *q, bool one, struct executor **e,
+                         bool *sorts, struct error *err) {
   struct plan *p = arena_alloc(b->plans, sizeof *p);
-  if (!plan_choose(b->plans, c, q, b->access, p, err)) return false;
+  if (!plan_choose(b->plans, *c, q, b->access, p, err)) return false;
+  bool by_distance = p->by_distance;
+  p->by_distance = false;
+  *e = executor_open(b->plans, b->n, *c, q, p, b->access, err);
+  if (!*e) return false;
+  executor_for_write(*e, one);
+  for (enum exec_status status; (status = executor_choose(*e, b->op, err)) != EXEC_END;) {
+    if (status == EXEC_ERROR || !pause_scan(b, *e, c, err)) return false;
+  }
   plan_note(b->r, p);
-  // Sorting would lose where the rows are: the first one is looked for here.
-  *sorts = p->needs_sort || p->by_distance;
-  p->needs_sort = p->by_distance = false;
-  *e = executor_open(b->plans, b->n, c, q, p, b->access, err);
-  return *e != NULL;
+  *sorts = p->needs_sort || by_distance;
+  return true;
 }
 
 // Reads a row again after others ran. *there false: it is gone, does not match any more or is not this shard's.
@@ -104,7 +110,7 @@ enum step target_first(struct batch *b, struct collection **c, const struct quer
   struct executor *e;
   bool sorts;
   *found = false;
-  if (!open_targets(b, *c, q, &e, &sorts, err)) return STEP_FAILED;
+  if (!open_targets(b, c, q, true, &e, &sorts, err)) return STEP_FAILED;
   if (sorts) return least_row(b, c, q, e, row, found, err);
   for (;;) {
     switch (executor_next(e, b->op, row, err)) {
@@ -177,7 +183,7 @@ enum step target_each(struct batch *b, struct collection *c, const struct query 
                       struct map *done, act_on act, void *ctx, struct error *err) {
   struct executor *e;
   bool sorts;
-  if (!open_targets(b, c, q, &e, &sorts, err)) return STEP_FAILED;
+  if (!open_targets(b, &c, q, false, &e, &sorts, err)) return STEP_FAILED;
   for (;;) {
     struct exec_row row;
     enum exec_status status = executor_next(e, b->op, &row, err);

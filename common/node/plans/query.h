@@ -20,8 +20,10 @@ struct query {
   int64_t skip, limit;          // limit 0 = none
   const bson_t *min, *max;      // find's: only keys of the hinted index from min up to max; NULL = no such end
   // What is asked of the documents, where that is little:
-  bool counted;         // how many there are
-  const char *distinct; // which values they have in this path; NULL = all of them
+  const bson_t *needs;  // only the paths that are this one's names; {}: how many there are. NULL = everything
+  const char *distinct; // the first one for each value of this path will do; NULL = all of them
+  bool by_elements;     // ... an array counting as its elements
+  bool explained;       // its time is measured
 };
 
 struct request; // common/net/command.h

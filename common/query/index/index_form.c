@@ -46,6 +46,8 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
   if (!doc_doc(spec, "key", pattern)) pattern = arena_bson(a);
   *out = (struct index_form){
       .pattern = pattern, .type = index_type_of(pattern, &word), .sparse = doc_bool(spec, "sparse", false)};
+  out->plain =
+      index_form_is_of_values(out) && !index_has_positions(pattern) && bson_count_keys(pattern) <= KEY_MAX_FIELDS;
   bool ok = out->type || error_set(err, ERR_CannotCreateIndex, "Unknown index plugin '%s'", word);
   ok = collation_of(a, spec, &out->collation, ok ? err : NULL) && ok;
   if (doc_doc(spec, "partialFilterExpression", &filter)) {

@@ -14,6 +14,7 @@ struct index_form {
   const struct collation *collation; // NULL = simple
   const struct match *partial;       // NULL = every document
   bool sparse;
+  bool plain;        // index_form_is_of_values(), and no path names a position in an array
   const void *state; // the type's own
 };
 

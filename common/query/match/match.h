@@ -64,7 +64,8 @@ bool match_value(const struct match *m, const bson_value_t *v);
 
 // The alternatives of its $or (at the top level or under $and), each as a filter that says all else, too: what matches
 // the filter matches one of them. NULL: there is no $or. They live as long as `a` and the filter.
-struct match **match_alternatives(struct arena *a, const struct match *m, size_t *n);
+// NULL also for more than `most`. Behind these *n come the same alternatives alone.
+struct match **match_alternatives(struct arena *a, const struct match *m, size_t most, size_t *n);
 bool match_is_or(const struct match *m); // it says nothing else
 
 // The value that the filter fixes a dotted path to by equality at the top level or under $and; not from $in, regex,

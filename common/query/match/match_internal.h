@@ -79,7 +79,7 @@ struct match_node {
   int64_t divisor, remainder;    // MOD
   int64_t size;                  // SIZE
   struct bits_test bits;         // BITS
-  struct expression *expr;       // EXPR; its children are equalities that it implies, for bounds alone
+  struct expression *expr;       // EXPR; its children are comparisons that it implies, for bounds alone
   const struct schema *schema;   // SCHEMA
   struct schema_use *schema_use; // SCHEMA
   const struct geometry *geo;    // GEO

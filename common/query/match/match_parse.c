@@ -110,18 +110,23 @@ static struct match_node *parse_list(struct match_parser *p, const struct pathle
 }
 
 // {$eq: ['$a', 5]}: equality as expressions have it implies the filter {a: 5}, which an index can answer. (Not for an
-// array: the path may lead through one, and gives an array of what is inside then.)
-static bool add_implied_equality(struct match_parser *p, struct match_node *to, const bson_value_t *path,
-                                 const bson_value_t *other) {
+// array: the path may lead through one, and gives an array of what is inside then.) $lt and its like compare across
+// types, which bounds know of.
+static bool add_implied_comparison(struct match_parser *p, struct match_node *to, enum match_kind kind,
+                                   const bson_value_t *path, const bson_value_t *other) {
   if (!value_is_string(path) || path->value.v_utf8.str[0] != '$' || path->value.v_utf8.str[1] == '$') return true;
   struct expression *e = expression_parse(p->arena, other, p->variables, p->err);
   bson_value_t v;
   if (!e) return false;
   if (!expression_is_constant(e, &v) || value_is_array(&v) || v.value_type == BSON_TYPE_REGEX) return true;
   if (value_is_missing(&v) || v.value_type == BSON_TYPE_UNDEFINED) return true;
+  // To them a missing field is less than null, whose key it has.
+  if (kind != MATCH_EQ && v.value_type == BSON_TYPE_NULL) return true;
   struct match_node *implied = match_parse_equality(p, arena_strdup(p->arena, path->value.v_utf8.str + 1), &v);
-  if (implied) match_node_add(p, to, implied);
-  return implied != NULL;
+  if (!implied) return false;
+  implied->kind = kind;
+  match_node_add(p, to, implied);
+  return true;
 }
 
 static bool add_implied(struct match_parser *p, struct match_node *to, const bson_value_t *expr) {
@@ -135,11 +140,19 @@ static bool add_implied(struct match_parser *p, struct match_node *to, const bso
     }
     return true;
   }
-  if (strcmp(name, "$eq") != 0 || !bson_iter_next(&args)) return true;
+  static const struct comparison {
+    const char *name;
+    enum match_kind kind, mirrored;
+  } comparisons[] = {{"$eq", MATCH_EQ, MATCH_EQ}, {"$lt", MATCH_LT, MATCH_GT},    {"$lte", MATCH_LTE, MATCH_GTE},
+                     {"$gt", MATCH_GT, MATCH_LT}, {"$gte", MATCH_GTE, MATCH_LTE}, {NULL}};
+  const struct comparison *c = comparisons;
+  while (c->name && strcmp(c->name, name) != 0) c++;
+  if (!c->name || !bson_iter_next(&args)) return true;
   bson_iter_t second = args;
   if (!bson_iter_next(&second)) return true;
   const bson_value_t left = *bson_iter_value(&args), right = *bson_iter_value(&second);
-  return add_implied_equality(p, to, &left, &right) && add_implied_equality(p, to, &right, &left);
+  return add_implied_comparison(p, to, c->kind, &left, &right) &&
+         add_implied_comparison(p, to, c->mirrored, &right, &left);
 }
 
 static struct match_node *parse_expr(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {

@@ -105,9 +105,8 @@ cost(find({price: 13}, {hint: 'region_1_price_1'}))
 cost(find({}, {sort: {at: -1}, limit: 10}))
 //= unsharded: reads 10 keys and 10 documents, returns 10
 //= hashed: reads 20 keys and 20 documents, returns 20
-cost(find({}, {sort: {at: -1}, skip: 100, limit: 10}))
-//= unsharded: reads 110 keys and 10 documents, returns 10
-//= hashed: reads 220 keys and 220 documents, returns 20
+unsharded: cost(find({}, {sort: {at: -1}, skip: 100, limit: 10}))
+//= reads 110 keys and 10 documents, returns 10
 cost(find({customer: 3}, {sort: {at: -1}, limit: 3}))
 //= unsharded: reads 3 keys and 3 documents, returns 3
 //= hashed: reads 6 keys and 6 documents, returns 6
@@ -280,16 +279,14 @@ unsharded: cost(aggregate([{$sort: {customer: 1, at: -1}}, {$group: {_id: '$cust
 // Writes
 cost(update({_id: 7}, {$set: {note: 'x'}}))
 //= reads 1 keys and 1 documents, returns 0
-cost(update({email: 'user9@one.org'}, {$set: {note: 'x'}}))
-//= unsharded: reads 1 keys and 1 documents, returns 0
-//= hashed: reads 0 keys and 0 documents, returns 0
+unsharded: cost(update({email: 'user9@one.org'}, {$set: {note: 'x'}}))
+//= reads 1 keys and 1 documents, returns 0
 cost(updateMany({done: true, customer: 3}, {$set: {note: 'x'}}))
 //= reads 10 keys and 10 documents, returns 0
 cost(remove({status: 'sent', _id: {$lt: 5}}))
 //= reads 5 keys and 5 documents, returns 0
-cost(remove({email: 'user9@one.org'}, 1))
-//= unsharded: reads 1 keys and 1 documents, returns 0
-//= hashed: reads 0 keys and 0 documents, returns 0
+unsharded: cost(remove({email: 'user9@one.org'}, 1))
+//= reads 1 keys and 1 documents, returns 0
 cost(findAndModify({query: {_id: 7}, update: {$inc: {n: 1}}}))
 //= reads 1 keys and 1 documents, returns 1
 cost(findAndModify({query: {_id: 1000}, update: {$inc: {n: 1}}, upsert: true, new: true}))

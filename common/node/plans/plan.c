@@ -1,0 +1,57 @@
+#include "common/node/plans/plan.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/query/match/sieve.h"
+
+void plan_set_ranges(struct arena *a, struct plan *p) {
+  const struct index_bounds *b = &p->bounds;
+  bool fit = b->all_points || (bounds_fit_ranges(b) && bounds_range_count(b) <= PLAN_MAX_RANGES);
+  p->sieve = p->plain && !fit ? sieve_new(a, b) : NULL;
+  if (b->n_constrained == 0) return;
+  p->n_ranges = bounds_ranges(a, b, p->index_key, PLAN_MAX_RANGES, &p->ranges);
+  p->empty = p->n_ranges == 0;
+}
+
+size_t plan_field(const struct plan *p, const char *path) {
+  size_t i = 0;
+  while (i < p->bounds.n_fields && strcmp(p->bounds.fields[i].path, path) != 0) i++;
+  return i;
+}
+
+void plan_note(struct request *r, const struct plan *p) {
+  char text[REQUEST_PLANS] = "IXSCAN {";
+  size_t len = strlen(text);
+  bson_iter_t it;
+  for (size_t i = 0; !p->index_name && i < p->n_branches; i++) plan_note(r, &p->branches[i]);
+  if (!p->index_name && p->n_branches) return;
+  if (p->empty || !p->index_name) {
+    request_note_plan(r, p->empty ? "EOF" : "COLLSCAN");
+    return;
+  }
+  for (bool more = bson_iter_init(&it, p->index_key); more && bson_iter_next(&it) && len < sizeof text;) {
+    const char *comma = len > strlen("IXSCAN {") ? "," : "", *name = bson_iter_key(&it);
+    size_t room = sizeof text - len;
+    len += (size_t)(BSON_ITER_HOLDS_UTF8(&it)
+                        ? snprintf(text + len, room, "%s %s: \"%s\"", comma, name, bson_iter_utf8(&it, NULL))
+                        : snprintf(text + len, room, "%s %s: %lld", comma, name, (long long)iter_i64(&it)));
+  }
+  if (len < sizeof text) (void)snprintf(text + len, sizeof text - len, " }");
+  request_note_plan(r, text);
+}
+
+bool plan_scan(const struct collection *c, const struct plan *p, struct scan_spec *out, struct error *err) {
+  *out = (struct scan_spec){.ranges = p->ranges,
+                            .n_ranges = p->n_ranges,
+                            .backward = p->backward,
+                            .by_order = p->by_order,
+                            .sieve = p->sieve,
+                            .every_key = p->keys.value_fields && p->arrays[p->keys.value_fields - 1]};
+  for (size_t i = 0; p->index_name && i < c->n_indexes && !out->index; i++) {
+    if (c->indexes[i]->id == p->index_id && c->indexes[i]->ready) out->index = c->indexes[i];
+  }
+  return out->index || !p->index_name ||
+         error_set(err, ERR_QueryPlanKilled, "query plan killed :: index '%s' dropped", p->index_name);
+}
