@@ -100,6 +100,10 @@ bool expr_is_constant(const struct expression *e) {
   return e->eval == eval_constant;
 }
 
+bool expr_is_checked(const struct expr_parser *p, const struct expression *e) {
+  return e && expr_is_constant(e) && !p->vars->fails_late;
+}
+
 // --- field paths ---
 
 enum { FIELD_BYTES = 64 }; // of a document, that take a unit of work to look through
@@ -336,13 +340,13 @@ static struct expression *fold(struct expr_parser *p, struct expression *e) {
   static const uint8_t empty[] = {5, 0, 0, 0, 0};
   struct evaluation v = {.scratch = p->arena,
                          .doc = arena_bson_view(p->arena, empty, sizeof empty),
-                         .err = p->err,
+                         .err = p->vars->fails_late ? NULL : p->err,
                          .budget = &p->vars->folding,
                          .collation = p->vars->collation};
   v.slots = arena_alloc(p->arena, p->vars->n_slots * sizeof *v.slots);
   bson_value_t result;
   if (e->eval(e, &v, &result)) return expr_constant(p->arena, result);
-  return p->vars->folding.left > 0 ? NULL : e;
+  return p->vars->folding.left > 0 && !p->vars->fails_late ? NULL : e;
 }
 
 static size_t count_fields(const bson_value_t *v) {
@@ -472,6 +476,25 @@ bool expr_parse_arguments(struct expr_parser *p, struct expression *e, const bso
   return true;
 }
 
+// MongoDB's order of evaluation, which shows in the rounding of sums and in which arguments can fail.
+static bool gather_constants(struct expr_parser *p, struct expression *e) {
+  struct expression *constants = arena_alloc(p->arena, sizeof *constants);
+  *constants = *e;
+  constants->args = arena_alloc(p->arena, e->n * sizeof(struct expression *));
+  constants->n = 0;
+  size_t others = 0;
+  for (size_t i = 0; i < e->n; i++) {
+    if (expr_is_constant(e->args[i]))
+      constants->args[constants->n++] = e->args[i];
+    else
+      e->args[others++] = e->args[i];
+  }
+  if (!others || !constants->n) return true;
+  e->n = others + 1;
+  e->args[others] = constants->n == 1 ? constants->args[0] : fold(p, constants);
+  return e->args[others] != NULL;
+}
+
 static struct expression *parse_operator(struct expr_parser *p, const char *name, const bson_value_t *spec) {
   const struct expr_operator *op = expr_operator_find(name);
   if (!op) {
@@ -486,6 +509,7 @@ static struct expression *parse_operator(struct expr_parser *p, const char *name
   e->op = op;
   e->eval = op->eval ? op->eval : eval_call;
   if (!(op->parse ? op->parse(p, e, spec) : expr_parse_arguments(p, e, spec))) return NULL;
+  if (op->commutative && !p->vars->fails_late && !gather_constants(p, e)) return NULL;
   if (op->check && !op->check(p, e)) return NULL;
   return fold(p, e);
 }

@@ -90,6 +90,11 @@ static bool classify(struct update_parser *p, struct update_node *n, const char 
   return true;
 }
 
+// $[] and $[id] cannot stand beside a name, an index or $.
+static bool speaks_of_many(const struct update_node *n) {
+  return n->step == STEP_ALL || n->step == STEP_FILTERED;
+}
+
 static bool conflict(struct update_parser *p, const char *path, const char *at) {
   return error_set(p->err, 40, "Updating the path '%s' would create a conflict at '%s'", path, at);
 }
@@ -118,6 +123,7 @@ bool update_tree_leaf(struct update_parser *p, const char *path, struct update_l
       child->name = arena_strndup(p->arena, at, len);
       child->path = so_far;
       if (!classify(p, child, path, node == p->root)) return false;
+      if (node->n && speaks_of_many(node->children[0]) != speaks_of_many(child)) return conflict(p, path, node->path);
       add_child(p->arena, node, child);
     }
     node = child;
