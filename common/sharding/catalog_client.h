@@ -51,6 +51,8 @@ struct shard_registry *shard_registry_new(struct loop *l, struct remotes *r, str
 void shard_registry_free(struct shard_registry *g);
 struct replica_set *shard_registry_get(struct operation *op, struct shard_registry *g, const char *shard,
                                        struct error *err); // ShardNotFound 70
+// By its connection string: also a set that is no shard any more.
+struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err);
 bool shard_registry_reload(struct operation *op, struct shard_registry *g, struct error *err);
 // All shards known after a reload, sorted by name.
 bool shard_registry_all(struct operation *op, struct shard_registry *g, bool reload, struct shard_type **out, size_t *n,

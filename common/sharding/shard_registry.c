@@ -116,6 +116,10 @@ struct replica_set *shard_registry_get(struct operation *op, struct shard_regist
   return set;
 }
 
+struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err) {
+  return replica_sets_get(g->sets, g->loop, g->remotes, host, err);
+}
+
 static const bson_t *copy_tags(struct arena *a, const bson_t *tags) {
   return tags ? doc_copy(a, tags) : NULL;
 }

@@ -244,6 +244,14 @@ void change_drop(struct change_list *l, const uint8_t uuid[16], const char *from
   end(l, &change);
 }
 
+void change_drop_view(struct change_list *l, const uint8_t uuid[16], const char *from) {
+  bson_t change;
+  begin_of(l, &change, "drop", uuid);
+  BSON_APPEND_UTF8(&change, "from", from);
+  BSON_APPEND_BOOL(&change, "view", true);
+  end(l, &change);
+}
+
 void change_rename(struct change_list *l, const uint8_t uuid[16], const char *from, const char *ns,
                    const uint8_t *drop_target) {
   bson_t change;
@@ -361,6 +369,14 @@ void change_range_delete(struct change_list *l, const uint8_t uuid[16], uint32_t
   end(l, &change);
 }
 
+void change_orphans(struct change_list *l, const struct collection *c, const bson_t *ids) {
+  bson_t change;
+  begin_of(l, &change, "noop", c->uuid);
+  BSON_APPEND_UTF8(&change, "ns", c->ns);
+  BSON_APPEND_ARRAY(&change, "orphans", ids);
+  end(l, &change);
+}
+
 void change_session(struct change_list *l, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id,
                     const bson_t *reply, const struct collection *c, const struct key *shard_key) {
   bson_t change;
@@ -392,12 +408,12 @@ void change_tell(struct change_list *l, const char *what, const uint8_t *uuid, c
   end(l, &change);
 }
 
-void change_announce(struct change_list *l, const char *what, const uint8_t uuid[16], const char *ns,
+void change_announce(struct change_list *l, const char *what, const uint8_t *uuid, const char *ns,
                      const bson_t *about) {
   bson_t change;
   begin(l, &change, "noop");
   BSON_APPEND_UTF8(&change, "e", what);
-  doc_append_uuid(&change, "u", uuid);
+  if (uuid) doc_append_uuid(&change, "u", uuid);
   BSON_APPEND_UTF8(&change, "from", ns);
   BSON_APPEND_DOCUMENT(&change, "w", about);
   end(l, &change);

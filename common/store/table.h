@@ -103,6 +103,8 @@ void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t af
 // Deletes up to n documents whose shard key is in [min, max), calling gone() for each. len 0 = without bound.
 void table_delete_range(struct table *t, struct arena *a, struct key min, struct key max, int64_t n,
                         void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx, struct slice_result *out);
+// The rids that it would delete: how many.
+size_t table_range_rids(struct table *t, struct key min, struct key max, size_t n, int64_t *rids);
 
 // --- reading; the database is open and in a transaction ---
 // false: not there. The bytes are valid until the statement is given back.

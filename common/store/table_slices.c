@@ -101,15 +101,19 @@ static size_t rids_by_scan(struct table *t, struct key min, struct key max, size
   return found;
 }
 
+size_t table_range_rids(struct table *t, struct key min, struct key max, size_t n, int64_t *rids) {
+  struct table_index *i = table_shard_key_index(t);
+  shard_key_normalize_range(t->shard_key, &min, &max);
+  return i ? rids_by_index(t, i, min, max, n, rids) : rids_by_scan(t, min, max, n, rids);
+}
+
 void table_delete_range(struct table *t, struct arena *a, struct key min, struct key max, int64_t n,
                         void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx, struct slice_result *out) {
   *out = (struct slice_result){0};
   if (n < 0) n = 0;
   if (n > MAX_SLICE) n = MAX_SLICE;
-  shard_key_normalize_range(t->shard_key, &min, &max);
   int64_t *rids = arena_alloc(a, (size_t)n * sizeof *rids);
-  struct table_index *i = table_shard_key_index(t);
-  size_t found = i ? rids_by_index(t, i, min, max, (size_t)n, rids) : rids_by_scan(t, min, max, (size_t)n, rids);
+  size_t found = table_range_rids(t, min, max, (size_t)n, rids);
   for (size_t k = 0; k < found; k++) {
     size_t size = table_remove(t, a, rids[k], gone, ctx);
     if (!size) continue;

@@ -6,6 +6,7 @@
 //
 // Invariant: the decision `aborted` is written only when no config commit can succeed any more: none was begun, or the
 // chunk's version on the config server is above the one that the commit names.
+#include "shardd/metadata/metadata.h"
 #include "shardd/migration/migration_source.h"
 
 #include <string.h>
@@ -47,10 +48,20 @@ static bool settle_own_task(struct shard *sh, struct operation *op, struct write
   return local_put(&sh->node, w, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, &task), err);
 }
 
+// For change streams with showSystemEvents.
+static void announce_last_chunk(struct arena *a, struct shard *sh, struct write *w, const struct coordinator_doc *d) {
+  const struct ns_metadata *n = metadata_find_ns(sh->metadata, d->ns);
+  if (!n || !n->routing || !n->routing->tracked || chunk_map_shard_count(n->routing->chunks, sh->name)) return;
+  bson_t *about = arena_bson(a);
+  BCON_APPEND(about, "operationDescription", "{", "shardId", BCON_UTF8(sh->name), "}");
+  change_announce(write_changes(w), "migrateLastChunkFromShard", d->collection, d->ns, about);
+}
+
 static bool write_decision(struct operation *op, struct shard *sh, const struct coordinator_doc *d, int64_t orphans,
                            struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   write_atomic(w);
+  if (d->decision == DECISION_COMMITTED) announce_last_chunk(op->arena, sh, w, d);
   return put_coordinator(sh, op, w, d, err) && settle_own_task(sh, op, w, d, orphans, err) &&
          cache_add(op, sh, w, d->ns, err) && write_commit(op, w, err);
 }

@@ -66,6 +66,9 @@ bool ddl_was_done(struct ddl *d, const bson_t **reply);
 bool ddl_note_done(struct ddl *d, struct write *w, const bson_t *reply, struct error *err); // in the change's own entry
 bool ddl_may_act(struct ddl *d, struct error *err);
 bool ddl_commit(struct ddl *d, struct write *w, struct error *err);
+// For change streams; what: the event's operationType.
+void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, const struct collection *c,
+                          const bson_t *const *specs, size_t n);
 
 // --- index_build.c ---
 struct index_build;

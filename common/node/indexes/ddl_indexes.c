@@ -193,22 +193,6 @@ static bool normalise_all(struct ddl *d, const struct collection *c, const bson_
   return out->n_specs || error_set(err, ERR_BadValue, "Must specify at least one index to create");
 }
 
-static void announce(struct ddl *d, struct write *w, const char *what, const struct collection *c,
-                     const bson_t *const *specs, size_t n) {
-  bson_t description, list, *about = arena_bson(d->op->arena);
-  BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &description);
-  BSON_APPEND_ARRAY_BEGIN(&description, "indexes", &list);
-  for (size_t i = 0; i < n; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT(&list, key, specs[i]);
-  }
-  bson_append_array_end(&description, &list);
-  bson_append_document_end(about, &description);
-  change_announce(write_changes(w), what, c->uuid, c->ns, about);
-}
-
 // Adds the declarations to the write; indexes of an empty collection are ready at once.
 static bool declare(struct ddl *d, struct write *w, struct collection *c, struct wanted *want,
                     struct create_indexes_result *out, struct error *err) {
@@ -239,7 +223,8 @@ static bool declare(struct ddl *d, struct write *w, struct collection *c, struct
     if (empty) change_index_ready(write_changes(w), c->uuid, id);
     if (!empty) want->ids[want->n_ids++] = id;
   }
-  if (added) announce(d, w, "createIndexes", c, there + c->n_indexes, added);
+  if (added)
+    ddl_announce_indexes(d->op->arena, w, empty ? "createIndexes" : "startIndexBuild", c, there + c->n_indexes, added);
   out->before = count_indexes(c);
   out->after = out->before + (int32_t)added;
   out->all_existed = added == 0;
@@ -389,7 +374,7 @@ static bool add_drops(struct ddl *ddl, struct write *w, const struct collection 
     const struct index *x = c->indexes[i];
     if (!d.gone[i]) continue;
     change_unindex(write_changes(w), c->uuid, x->id, c->ns, x->name);
-    announce(ddl, w, "dropIndexes", c, &x->spec, 1);
+    ddl_announce_indexes(a, w, "dropIndexes", c, &x->spec, 1);
   }
   return true;
 }

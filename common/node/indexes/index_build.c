@@ -139,6 +139,7 @@ static bool conclude(struct operation *op, struct index_build *b, bool ready, st
   } else {
     change_unindex(write_changes(w), c->uuid, i->id, c->ns, i->name);
   }
+  ddl_announce_indexes(op->arena, w, ready ? "createIndexes" : "abortIndexBuild", c, &i->spec, 1);
   if (!write_commit(op, w, err)) return false;
   log_info("INDEX", ready ? "Index build done" : "Index build failed, the index is removed", "namespace:s index:s", ns,
            name);

@@ -28,6 +28,7 @@ struct transaction {
   int64_t term, started_ms;
   struct transaction_times times;
   const bson_t *read_concern; // NULL = none
+  const char *coordinator;    // the shard that decides, once it is prepared; NULL = this one
   bool prepared;              // ever
   bool confirmed;             // it has ended, and only read here: others may have written, and committed or not
   struct view *view;          // NULL before the first statement that reads or writes

@@ -57,6 +57,7 @@ static bool prepare(struct request *r, struct transaction *t, const char *coordi
   }
   t->state = TRANSACTION_PREPARED;
   t->prepared = true;
+  t->coordinator = arena_strdup(t->arena, coordinator);
   t->node->own->transactions->prepared++;
   note_client_write(t);
   if (write_document(r, t, coordinator, &proposed, err)) return true;
@@ -128,6 +129,7 @@ static void restore_one(struct operation *op, struct node *n, const bson_t *doc)
   uint8_t lsid[16];
   if (!doc_doc(doc, "_id", &id) || !doc_uuid(&id, "lsid", lsid)) return;
   struct transaction *t = transaction_restore(n, lsid, doc_i64(&id, "txnNumber", 0));
+  t->coordinator = arena_strdup(t->arena, doc_str(doc, "coordinator", ""));
   t->for_client = doc_bool(doc, "forClient", false);
   note_client_write(t);
   while (!write_restore(transaction_write(t), doc))

@@ -189,6 +189,7 @@ static void open_anew(struct transaction *t, int64_t txn_number) {
   t->started_ms = loop_now_ms(t->node->loop);
   transaction_times_begin(&t->times);
   t->read_concern = NULL;
+  t->coordinator = NULL;
   t->failed = t->given_up = t->prepared = t->confirmed = t->for_client = false;
   t->statements = 0;
 }
