@@ -7,7 +7,7 @@
 #include "mongos/view/view.h"
 
 enum {
-  VIEW_WATCHERS = 5,
+  VIEW_WATCHERS = 6,
   VIEW_TICK_MS = 250,           // rates, and looks at the map
   VIEW_KEYFRAME_MS = 60 * 1000, // everything is told again, for pages that open later
   VIEW_COLLECTIONS = 4,         // that are watched at once
@@ -65,13 +65,14 @@ struct samples *samples_new(struct view *v);
 void samples_free(struct samples *s);
 void samples_tick(struct operation *op, struct view *v); // a watcher
 
-// --- watch_map.c, watch_members.c, watch_sizes.c ---
+// --- watch_map.c, watch_members.c, watch_routers.c, watch_sizes.c ---
 struct map_watch *map_watch_new(struct view *v);
 void map_watch_free(struct map_watch *m);
 void map_watch_renew(struct map_watch *m); // the journal is empty: the last changes are to be told again
 void watch_map(struct operation *op, struct view *v);
 struct routing *map_watch_truth(const struct view *v, const char *ns); // NULL: not known; not referenced
 void watch_members(struct operation *op, struct view *v);
+void watch_routers(struct operation *op, struct view *v);
 void watch_sizes(struct operation *op, struct view *v);
 
 // --- writer.c: numbered orders, and whether all that were acknowledged are there ---

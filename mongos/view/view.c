@@ -66,11 +66,8 @@ void view_page_closes(struct view *v) {
 static const struct {
   const char *what;
   void (*fn)(struct operation *op, struct view *v);
-} kinds[VIEW_WATCHERS] = {{"viewRequests", samples_tick},
-                          {"viewMap", watch_map},
-                          {"viewMembers", watch_members},
-                          {"viewSizes", watch_sizes},
-                          {"viewLauncher", watch_launcher}};
+} kinds[VIEW_WATCHERS] = {{"viewRequests", samples_tick}, {"viewMap", watch_map},     {"viewMembers", watch_members},
+                          {"viewRouters", watch_routers}, {"viewSizes", watch_sizes}, {"viewLauncher", watch_launcher}};
 
 struct watcher {
   struct view *view;

@@ -19,14 +19,16 @@
 #include "mongos/view/json.h"
 
 enum { IDLE_SECONDS = 60, MOST_SOCKETS = 100, BODY_BYTES = 4096, STREAM_BLOCK = 32 * 1024 };
+// Events go out together: a write to the socket costs more than making one, and the picture is 300 ms behind anyway.
+enum { GATHER_MS = 100 };
 
 struct web {
   struct view *view;
   struct MHD_Daemon *daemon; // NULL until the first browser comes
   uv_poll_t poll;
-  uv_timer_t timer;
-  int handles;       // that are not closed yet
-  bool closing, due; // due: run_later() waits for its turn
+  uv_timer_t timer, gathering;
+  int handles; // that are not closed yet
+  bool closing;
   struct page *pages;
   char token[33];
 };
@@ -67,10 +69,8 @@ static void on_ready(uv_poll_t *poll, int status, int events) {
   run(poll->data);
 }
 
-static void run_later(void *arg) {
-  struct web *w = arg;
-  w->due = false;
-  if (w->closing) return;
+static void send_news(uv_timer_t *timer) {
+  struct web *w = timer->data;
   for (struct page *p = w->pages; p; p = p->after) {
     if (!p->suspended || !journal_at(w->view->journal, p->next)) continue;
     p->suspended = false;
@@ -80,9 +80,8 @@ static void run_later(void *arg) {
 }
 
 void web_news(struct web *w) {
-  if (!w->pages || w->due || w->closing) return;
-  w->due = true;
-  loop_defer(w->view->rt->loop, run_later, w);
+  if (!w->pages || w->closing || uv_is_active((uv_handle_t *)&w->gathering)) return;
+  (void)uv_timer_start(&w->gathering, send_news, GATHER_MS, 0);
 }
 
 // --- guards ---
@@ -229,6 +228,8 @@ static void write_hello(struct page *p) {
   json_text(&p->hello, shardlet_own_version);
   buf_printf(&p->hello, ",\"router\":");
   json_text(&p->hello, rt->host_port);
+  buf_printf(&p->hello, ",\"config\":");
+  json_text(&p->hello, rt->config_string);
   buf_printf(&p->hello, ",\"port\":%d,\"actions\":", server_port(rt->server));
   view_actions(p->web->view, &p->hello);
   buf_printf(&p->hello, "}\n\n");
@@ -319,8 +320,9 @@ static bool start_daemon(struct web *w) {
   uv_loop_t *loop = loop_uv(w->view->rt->loop);
   (void)uv_poll_init(loop, &w->poll, info->epoll_fd);
   (void)uv_timer_init(loop, &w->timer);
-  w->handles = 2;
-  w->poll.data = w->timer.data = w;
+  (void)uv_timer_init(loop, &w->gathering);
+  w->handles = 3;
+  w->poll.data = w->gathering.data = w->timer.data = w;
   return uv_poll_start(&w->poll, UV_READABLE, on_ready) == 0;
 }
 
@@ -363,4 +365,5 @@ void web_free(struct web *w) {
   MHD_stop_daemon(w->daemon);
   uv_close((uv_handle_t *)&w->poll, on_closed);
   uv_close((uv_handle_t *)&w->timer, on_closed);
+  uv_close((uv_handle_t *)&w->gathering, on_closed);
 }

@@ -136,6 +136,8 @@ export function sentence(now) {
     }
     return [`${set} has no primary`, `${lost.length ? `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} gone. ` : ''}Its writes wait at the router while the other members elect.${others}`];
   }
+  if (!moment.config && !c)
+    return ['The router finds no config server', `No answer for ${duration(Math.max(0, now.at - moment.configSince))} from ${moment.hello?.config}.`];
   if (!moment.config || leaderless(moment, 'config'))
     return ['The config servers are gone', 'Reads and writes go on with the map that the router has. Nothing can be split or moved until a majority is back.'];
   if (move) {
@@ -159,7 +161,7 @@ export function sentence(now) {
       : ['No collection is sharded yet', 'Shard one with sh.shardCollection("shop.orders", {customerId: 1}), or load the sample data: 20,000 orders.'];
   }
   const away = Object.values(moment.members).filter(m => isAway(m.role));
-  if (away.length) return [`${away.map(m => m.name).join(', ')} ${away.length > 1 ? 'are' : 'is'} ${away.every(m => m.role === 'silent') ? 'silent' : 'gone'}`, 'The other members are a majority: everything goes on.'];
+  if (away.length) return [`${away.map(m => m.name).join(', ')} ${away.length > 1 ? 'are' : 'is'} ${away.every(m => m.role === 'silent') ? 'silent' : away.every(m => m.role === 'cut') ? 'cut off' : 'gone'}`, 'The other members are a majority: everything goes on.'];
   const on = new Set(c.ranges.map(r => r.shard)).size;
   return [`${many(c.chunks, 'range')} on ${many(on, 'shard')}, all well`, `Left to right: the shard key, ${keyNames(c)}. Top to bottom: who has it. A block fills with documents; a falling dot is a write.`];
 }
