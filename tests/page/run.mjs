@@ -7,7 +7,7 @@ import fs from 'node:fs';
 import http from 'node:http';
 import path from 'node:path';
 import { chromium } from 'playwright-core';
-import { bin, shardInto, startCluster } from './cluster.mjs';
+import { bin, shardInto, startCluster } from '../cluster.mjs';
 
 const pictures = path.join(bin, 'pictures');
 const patience = 60000;
@@ -148,10 +148,11 @@ const steps = {
     await says('#notice', 'Min – 100 is on sh');
   },
   'a shard without a majority': async () => {
-    await order('.member.secondary[data-member^=sh2]', 'Pause');
-    await order('.member.primary[data-member^=sh2]', 'Cut off');
+    await order('[data-member=sh2-2]', 'Pause');
+    await order('[data-member=sh2-1]', 'Cut off');
+    await says('#why', 'Reconnect sh2-1 or continue sh2-2');
     await sees('sh2 cannot elect a primary', 'no-majority');
-    await order('.member.silent[data-member^=sh2]', 'Continue');
+    await order('[data-member=sh2-2]', 'Continue');
     await order('.member.cut', 'Reconnect');
     await sees('all well');
   },

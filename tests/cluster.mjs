@@ -1,4 +1,4 @@
-// Clusters to look at.
+// Clusters for tests that are scripts.
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,7 +7,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { MaxKey, MinKey, MongoClient } from 'mongodb';
 
-export const bin = path.resolve(import.meta.dirname, '../..', process.env.BIN ?? 'build');
+export const bin = path.resolve(import.meta.dirname, '..', process.env.BIN ?? 'build');
 
 async function freePort() {
   const server = net.createServer().listen(0, '127.0.0.1');
