@@ -10,6 +10,7 @@
 #   make oracle        replay MongoDB's recorded answers (FILE=update-arrays: one subject);  make record: record new ones
 #   make differential  SEED=1 SECONDS=60: random statements on shardlet and on a real MongoDB
 #   make administrator SECONDS=60 SEED=1: collections are moved, dropped, renamed at random, and nothing may be lost
+#   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and moves under faults, in one process
 #   make bench         measure speed and footprint against this machine's own limits
 #   make               build/mongos, build/configsvr, build/shardd, build/shardlet
 #   make BUILD=DIR     the same into another folder;  SAN=1: with ASan and UBSan; TSAN=1: with TSan; CC=clang: with clang
@@ -188,6 +189,24 @@ chaos: all $(BUILD)/chaos/chaos
 .PHONY: administrator
 administrator: all $(BUILD)/chaos/administrator
 	@BIN=$(BUILD) $(BUILD)/chaos/administrator --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
+
+# --- simulation: see tests/simulation/README.md ---
+# A daemon and its models become one object. What a model defines comes first, and so takes the real function's place.
+simulation_objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(wildcard tests/simulation/$(1).c))
+define simulated_rule
+$(BUILD)/simulation/$(1).o: $(call simulation_objects,$(1)_*) $(filter-out %/main.o,$(call objects,$(1)))
+	@mkdir -p $$(@D)
+	@$(LD) -r -z muldefs -o $$@ $$^
+	@objcopy --wildcard --keep-global-symbol='sim_*' $$@
+endef
+SIMULATED := mongos configsvr shardd
+$(foreach d,$(SIMULATED),$(eval $(call simulated_rule,$(d))))
+$(BUILD)/simulation/simulate: $(patsubst %,$(BUILD)/obj/tests/%.o,simulation/simulate simulation/world chaos/rng) $(SIMULATED:%=$(BUILD)/simulation/%.o) $(LINK)
+	@echo "  LD  $@"
+	@$(CC) $(LDFLAGS) -Wl,-z,muldefs -o $@ $^ $(LDLIBS_ALL) $(LIBS_mongos)
+.PHONY: simulate
+simulate: $(BUILD)/simulation/simulate
+	@$< --seed $(or $(SEED),1) --shards $(or $(SHARDS),1000) --chunks $(or $(CHUNKS),1000000) $(if $(LOG),--log $(LOG))
 
 # --- recorded answers of the real server: see tests/oracle/README.md ---
 .PHONY: oracle record differential

@@ -22,6 +22,10 @@ make --no-print-directory -s SAN=1 BUILD=build-san chaos SECONDS=60 SEED=1
 make --no-print-directory -s SAN=1 BUILD=build-san chaos SECONDS=30 SEED=2 CHAOS="--work transaction --members 1"
 make --no-print-directory -s SAN=1 BUILD=build-san administrator SECONDS=50 SEED=1
 
+step "simulation"
+for seed in {1..10}; do make --no-print-directory -s -j"$jobs" simulate SEED="$seed" SHARDS=100 CHUNKS=10000; done
+make --no-print-directory -s simulate CHUNKS=100000
+
 node=$(tests/node.sh --dev)
 step "recorded answers of MongoDB"
 "$node" tests/oracle/run.mjs replay

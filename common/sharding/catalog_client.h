@@ -54,6 +54,8 @@ struct replica_set *shard_registry_get(struct operation *op, struct shard_regist
 // By its connection string: also a set that is no shard any more.
 struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err);
 bool shard_registry_reload(struct operation *op, struct shard_registry *g, struct error *err);
+// The same, but only if a shard was added or removed since: else no row is sent.
+bool shard_registry_follow(struct operation *op, struct shard_registry *g, struct error *err);
 // All shards known after a reload, sorted by name.
 bool shard_registry_all(struct operation *op, struct shard_registry *g, bool reload, struct shard_type **out, size_t *n,
                         struct error *err);

@@ -14,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "shardd/metadata/cache_writer.h"
+#include "shardd/metadata/metadata.h"
 #include "shardd/peer.h"
 #include "shardd/ranges/range_deleter.h"
 #include "shardd/ranges/shard_index.h"
@@ -100,9 +101,12 @@ static enum decision decision_by_owner(struct operation *op, struct shard *sh, c
 
 bool decision_find(struct operation *op, struct shard *sh, struct coordinator_doc *d, struct error *err) {
   if (!raise_version(op, sh, d, err)) return false;
-  struct routing *r = NULL;
-  bool incremental;
-  if (!catalog_load_routing(op, sh->config, d->ns, NULL, &r, &incremental, err)) return false;
+  // Reads and writes wait meanwhile: only what has changed is read.
+  const struct ns_metadata *n = metadata_find_ns(sh->metadata, d->ns);
+  struct routing *known = n && n->base ? routing_ref(n->base) : NULL, *r = NULL;
+  bool incremental, ok = catalog_load_routing(op, sh->config, d->ns, known, &r, &incremental, err);
+  routing_unref(known);
+  if (!ok) return false;
   d->decision = decision_by_owner(op, sh, d, r);
   routing_unref(r);
   log_info("MIGRATE", "The outcome of a migration was read from the config server", "namespace:s range:s decision:s",

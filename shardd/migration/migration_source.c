@@ -137,7 +137,7 @@ static bool prepare_range(struct operation *op, struct donation *d, const struct
 static bool prepare(struct operation *op, struct donation *d, struct error *err) {
   if (!migration_finish_earlier(op, d->sh, d->request.ns, err)) return false;
   // The recipient's name may have been another replica set's when it was last looked up.
-  if (!shard_registry_reload(op, d->sh->shards, err)) return false;
+  if (!shard_registry_follow(op, d->sh->shards, err)) return false;
   struct routing *r;
   if (!metadata_load(op, d->sh->metadata, d->request.ns, &r, err)) return false;
   bool ok = prepare_range(op, d, r, err);
