@@ -162,11 +162,10 @@ const steps = {
   },
   'ninety ranges': async () => {
     cluster = await startCluster(20, 1);
+    await shardInto(cluster.client, 'shop.few', 90, 6);
     await open();
     await press('Balancer on');
     await says('#balancer', 'Balancer off');
-    await shardInto(cluster.client, 'shop.few', 90, 6);
-    await open();
     await sees('90 ranges on 6 shards', 'ninety-ranges');
   },
   '20 shards, 10,000 ranges, 3 routers': async () => {

@@ -13,7 +13,7 @@
  * @typedef {{ns: string, key: Record<string, unknown>, chunkSize: number, chunks: number, sampled: boolean, version: [number, number],
  *   ranges: Range[], router: RouterMap | null, others: Record<string, RouterMap>, sizes: Record<string, number>, totals: Record<string, number>, orphans: OldCopy[],
  *   previous: Range[], changedAt: number}} Collection
- * @typedef {{set: string, name: string, host: string, role: string, found?: string, term: number, written: number, since: number}} Member
+ * @typedef {{set: string, name: string, host: string, role: string, found?: string, term: number, written: number, since: number, ledUntil?: number}} Member
  * @typedef {{reads: number, writes: number, waiting: number, failed: number}} Figures
  * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number}} Writer
  * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean}} News
@@ -55,7 +55,7 @@ function changed(ranges, e) {
 function withRole(now, m, at) {
   const before = now.members[m.name], found = m.found ?? m.role, cut = now.daemons[m.host]?.state === 'cut off' && found !== 'primary' && found !== 'secondary';
   const role = cut ? 'cut' : found;
-  return { ...now.members, [m.name]: { ...before, ...m, found, role, since: before?.role === role ? before.since : at } };
+  return { ...now.members, [m.name]: { ...before, ...m, found, role, since: before?.role === role ? before.since : at, ledUntil: before?.role === 'primary' ? at : before?.ledUntil } };
 }
 
 /** The last entry at or before a time. @template {{at: number}} T @param {T[]} list @param {number} at @returns {number} */
@@ -197,7 +197,7 @@ export class History {
         if (move) move.bytes = e.bytes;
         break;
       }
-      case 'change': this.tellMove(e, from); break;
+      case 'change': if (c) this.tellMove(e, c, from); break;
       case 'request': this.tellRequest(e, from); break;
     }
   }
@@ -211,14 +211,14 @@ export class History {
 
   /** @param {Event} e @param {Collection} c @param {number} from @param {number} hurry @param {(at: number, change: Partial<Collection>) => void} put */
   tellChange(e, c, from, hurry, put) {
-    const owners = new Map(c.ranges.map(r => [r.min[0], r.shard])), ranges = changed(c.ranges, e);
-    const moved = ranges.filter(r => owners.has(r.min[0]) && owners.get(r.min[0]) !== r.shard);
+    const ownerOf = (/** @type {Range} */ r) => c.ranges[rangeAt(c.ranges, r.min)].shard, ranges = changed(c.ranges, e);
+    const moved = ranges.filter((r, i) => ownerOf(r) !== r.shard && !(r.minor && i && ranges[i - 1].shard === r.shard && ownerOf(ranges[i - 1]) === ownerOf(r))); // not its later cuts
     let at = from;
     for (const r of moved) {
       let move = this.moves.findLast(m => m.ns === e.ns && m.min[0] === r.min[0] && m.to === r.shard && m.commits === null);
       if (!move) {
         move = {
-          ns: e.ns, min: r.min, max: ranges[ranges.indexOf(r) + 1]?.min ?? null, from: owners.get(r.min[0]) ?? '', to: r.shard, begins: from, commits: null,
+          ns: e.ns, min: r.min, max: ranges[ranges.indexOf(r) + 1]?.min ?? null, from: ownerOf(r), to: r.shard, begins: from, commits: null,
           ends: null, steps: [], bytes: 0, failed: null,
         };
         this.moves.push(move);
@@ -231,11 +231,11 @@ export class History {
     if (moved.length) this.told = at + stepTimes[5] * hurry;
   }
 
-  /** The config servers' own words about a move. @param {Event} e @param {number} from */
-  tellMove(e, from) {
+  /** The config servers' own words about a move. @param {Event} e @param {Collection} c @param {number} from */
+  tellMove(e, c, from) {
     if (!e.what.startsWith('moveChunk.') || !e.min) return;
     const move = this.moves.findLast(m => m.ns === e.ns && m.min[0] === e.min[0] && m.to === e.details.to && m.steps.length === 0);
-    if (e.what === 'moveChunk.start' && !move && e.at - e.time < justNow) {
+    if (e.what === 'moveChunk.start' && !move && e.at - e.time < justNow && c.ranges[rangeAt(c.ranges, e.min)].shard !== e.details.to) {
       this.moves.push({
         ns: e.ns, min: e.min, max: e.max ?? null, from: e.details.from, to: e.details.to, begins: from, commits: null, ends: null, steps: [], bytes: 0,
         failed: null,
@@ -243,7 +243,10 @@ export class History {
     }
     if (e.what !== 'moveChunk.from' || !move) return;
     for (let i = 1; `step ${i} of 6` in e.details; i++) move.steps.push(e.details[`step ${i} of 6`]);
-    if (e.details.note === 'success') return;
+    if (e.details.note === 'success') {
+      move.ends ??= Math.max(from, move.begins + sum(stepTimes)); // also if no map ever shows it: a sampled one, or it has moved on
+      return;
+    }
     move.failed = e.details.errmsg ?? 'aborted';
     move.ends = from;
   }

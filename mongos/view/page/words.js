@@ -46,7 +46,7 @@ export const shardsOf = moment =>
 export function leaderless(moment, set) {
   const members = membersOf(moment, set);
   if (!members.length || primaryOf(moment, set)) return 0;
-  return Math.max(...members.map(m => m.since));
+  return Math.max(...members.map(m => m.ledUntil ?? 0)) || Math.min(...members.map(m => m.since));
 }
 
 const away = ['gone', 'silent', 'cut'];
@@ -140,7 +140,7 @@ export function sentence(now) {
     return [`${set} has no primary`, `${lost.length ? `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} gone. ` : ''}Its writes wait at the router while the other members elect.${others}`];
   }
   if (!moment.config && !c)
-    return ['The router finds no config server', `No answer for ${duration(Math.max(0, now.at - moment.configSince))} from ${moment.hello?.config}.`];
+    return ['The router finds no config server', `No answer for ${duration(Math.max(0, now.at - (leaderless(moment, 'config') || moment.configSince)))} from ${moment.hello?.config}.`];
   if (!moment.config || leaderless(moment, 'config'))
     return ['The config servers are gone', 'Reads and writes go on with the map that the router has. Nothing can be split or moved until a majority is back.'];
   if (move) {
