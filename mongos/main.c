@@ -13,6 +13,7 @@
 #include "common/net/profile.h"
 #include "common/net/profiling/client.h"
 #include "common/net/profiling/query_stats.h"
+#include "common/net/spill_files.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/fail_command.h"
 #include "mongos/routing/routing_cache.h"
@@ -220,6 +221,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   parameters_add_cursor_timeout(&rt->parameters, &rt->cursor_timeout_ms);
   query_stats_add_parameter(&rt->parameters, &rt->query_stats_rate);
   parameters_add_bool(&rt->parameters, "enableTestCommands", &rt->test_commands, false);
+  rt->spill_files = spill_files_new(rt->arena, rt->loop, NULL, &rt->parameters);
   rt->ordered_together = true;
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;

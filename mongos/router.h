@@ -37,6 +37,7 @@ struct router {
   struct replica_set *config; // the config servers
   struct shard_registry *shards;
   struct routing_cache *cache;
+  struct spill_files *spill_files;
   struct router_cursors *cursors;
   struct transactions *transactions;
   struct own_sessions *own_sessions; // of the transactions that this router begins by itself; NULL: none yet

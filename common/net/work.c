@@ -48,3 +48,10 @@ void work_holds(const struct operation *op, struct budget *b) {
 void work_rests(struct budget *b) {
   begin(b, NULL, NULL);
 }
+
+bool work_in_pool(struct budget *b, void (*job)(void *arg), void *arg, struct error *err) {
+  if (b->look != look_and_yield) return error_set(err, ERR_InternalError, "an evaluation that may not wait has to");
+  if (b->save) b->save(b->save_ctx);
+  op_run_in_pool(b->ctx, job, arg);
+  return op_check(b->ctx, err);
+}

@@ -19,4 +19,7 @@ void work_pauses(const struct operation *op, struct budget *b);
 void work_holds(const struct operation *op, struct budget *b);
 void work_rests(struct budget *b);
 
+// Runs job(arg) in the thread pool, for an evaluation that may yield. false: the operation has ended meanwhile.
+bool work_in_pool(struct budget *b, void (*job)(void *arg), void *arg, struct error *err);
+
 #endif

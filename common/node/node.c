@@ -11,6 +11,7 @@
 #include "common/net/process_commands.h"
 #include "common/net/profile.h"
 #include "common/net/profiling/query_stats.h"
+#include "common/net/spill_files.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/crud/validation.h"
 #include "common/node/indexes/ttl.h"
@@ -190,6 +191,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   if (!node_options_check(n->program, o->options, err)) return false;
   parameters_add_cursor_timeout(&n->parameters, &n->cursor_timeout_ms);
   query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);
+  n->spill_files = spill_files_new(n->own->arena, l, options_string(o->options, "dbpath", NULL), &n->parameters);
   n->own->ttl = ttl_monitor_new(n);
   n->store_cache_kb = 64 * 1024;
   n->log_kb = 32 * 1024;

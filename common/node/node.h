@@ -70,6 +70,7 @@ struct node {
   struct server *server;
   struct dispatcher *dispatcher;
   struct cursors *cursors;
+  struct spill_files *spill_files;
   struct logical_sessions *sessions;
   struct parameters parameters; // a daemon adds its own before node_start()
   struct node_private *own;

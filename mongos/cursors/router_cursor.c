@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/foreign_reads.h"
+#include "common/net/spill_files.h"
 #include "common/net/work.h"
 #include "mongos/transactions/transaction.h"
 
@@ -237,6 +238,7 @@ void cursor_set_pipeline(struct router_cursor *c, const struct request *r, struc
                                           .stopping = &c->rt->stopping,
                                           .joins = true};
   c->pipeline = p;
+  pipeline_set_spilling(p, spill_files_for(c->rt->spill_files, r->body));
   if (pipeline_reads_others(p)) pipeline_set_host(p, foreign_reads_new(c->arena, r, &o));
   pipeline_start(p, (struct doc_source){.next = next_merged, .ctx = c});
 }

@@ -3,7 +3,7 @@
 #define SHARDLET_MONGOS_ROUTER_CURSOR_INTERNAL_H
 
 #include "common/net/cursor_time.h"
-#include "mongos/cursors/merge.h"
+#include "common/query/merge.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/cursors/shard_stream.h"
 

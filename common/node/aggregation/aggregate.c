@@ -7,6 +7,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/net/foreign_reads.h"
+#include "common/net/spill_files.h"
 #include "common/net/streams/spec.h"
 #include "common/net/work.h"
 #include "common/node/aggregation/initial_stages.h"
@@ -16,7 +17,9 @@
 #include "common/node/streams/change_stream.h"
 #include "common/node/transactions/creations.h"
 #include "common/query/index/index_form.h"
+#include "common/query/metadata.h"
 #include "common/query/pipeline/demand.h"
+#include "common/query/projection.h"
 
 struct aggregation {
   struct reading reading;
@@ -31,10 +34,8 @@ struct reading *aggregation_reading(struct aggregation *g) {
   return g->own_source ? NULL : &g->reading;
 }
 
-const bson_t *aggregation_stages(struct arena *a, const struct aggregation *g) {
-  bson_t *stages = arena_bson(a);
-  pipeline_describe(g->pipeline, stages);
-  return stages;
+struct pipeline *aggregation_pipeline(struct aggregation *g) {
+  return g->pipeline;
 }
 
 static bool next_read(void *ctx, const bson_t **doc, struct error *err) {
@@ -154,7 +155,10 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   int64_t limit = 0;
   if (pipeline_leading_sort(g->pipeline, &sort, &limit)) {
     if (!query_parse_sort(a, sort, q, err)) return false;
-    if (q->sort) pipeline_drop_leading_sort(g->pipeline);
+    const bson_t *needed = q->sort ? pipeline_drop_leading_sort(g->pipeline) : NULL;
+    // A text score is computed from the document as it comes out of the sort.
+    if (needed && !q->options.metadata->asked[META_SCORE])
+      q->sort_keeps = projection_parse(a, needed, false, NULL, NULL, NULL);
   }
   struct pipeline_demand demand = pipeline_demand(a, g->pipeline);
   q->needs = demand.paths;
@@ -186,6 +190,7 @@ bool aggregation_open(struct request *r, struct arena *a, const bson_t *command,
   g->row = arena_child(a);
   g->pipeline = pipeline_parse(a, stages, vars, err);
   if (!g->pipeline || !pipeline_optimize(g->pipeline, err)) return false;
+  pipeline_set_spilling(g->pipeline, spill_files_for(request_node(r)->spill_files, command));
   if (pipeline_reads_others(g->pipeline)) {
     if (r->transaction) {
       return error_set(err, ERR_OperationNotSupportedInTransaction,
@@ -221,7 +226,6 @@ bool aggregate_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   const char *ns = aggregate_namespace(r, &r->first, r->op->arena, err);
   if (!ns) return false;
-  if (doc_bool(r->body, "explain", false)) return explain_command(r, r->body, "queryPlanner", reply, err);
   int64_t from = clock_mono_us(), batch_size;
   bson_t stages;
   bson_value_t stream;

@@ -1,5 +1,6 @@
 // The table of the CRUD commands.
 #include "common/node/catalog/views.h"
+#include "common/bson/doc.h"
 #include "common/node/crud/crud.h"
 #include "common/node/node.h"
 #include "common/node/sessions/cursors.h"
@@ -16,8 +17,13 @@ static bool distinct_through_views(struct request *r, bson_t *reply, struct erro
   return views_run(r, reply, err, distinct_run);
 }
 
+// {aggregate, explain: true} is the older form of the explain command.
+static bool explain_by_flag(struct request *r, bson_t *reply, struct error *err) {
+  return explain_command(r, r->body, "queryPlanner", reply, err);
+}
+
 static bool aggregate_through_views(struct request *r, bson_t *reply, struct error *err) {
-  return views_run(r, reply, err, aggregate_run);
+  return views_run(r, reply, err, doc_bool(r->body, "explain", false) ? explain_by_flag : aggregate_run);
 }
 
 static bool explain_through_views(struct request *r, bson_t *reply, struct error *err) {

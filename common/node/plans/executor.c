@@ -6,6 +6,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/near_rows.h"
 #include "common/node/plans/trial.h"
+#include "common/query/projection.h"
 
 struct executor {
   struct node *node;
@@ -124,7 +125,7 @@ bool executor_alive(const struct executor *e, struct error *err) {
 }
 
 bool executor_has_work(const struct executor *e) {
-  return e->to_sort || judge_has_work(&e->x.judge);
+  return e->to_sort || (e->sorter && sorter_has_work(e->sorter)) || judge_has_work(&e->x.judge);
 }
 
 bool executor_work(struct operation *op, struct executor *e, struct error *err) {
@@ -136,6 +137,8 @@ bool executor_work(struct operation *op, struct executor *e, struct error *err) 
     ok = sorter_finish(e->sorter, b, err);
     e->sorted = ok;
     e->to_sort = false;
+  } else if (e->sorter && sorter_has_work(e->sorter)) {
+    ok = sorter_work(e->sorter, err);
   } else {
     ok = judge_work(op, &e->x.judge, err);
   }
@@ -170,17 +173,33 @@ static enum exec_status next_from_scan(struct executor *e, const struct operatio
   return EXEC_END;
 }
 
+static void begin_sort(struct executor *e) {
+  e->run->counters.sort = spill_of(&e->x.query->spilling, SPILL_SORT, "Sort", e->x.query->options.budget);
+  e->sorter = sorter_new(e->x.arena, e->x.query->sort, e->sort_limit);
+  sorter_spill_to(e->sorter, &e->run->counters.sort);
+}
+
+static bool add_to_sort(struct executor *e, const bson_t *doc, struct error *err) {
+  if (sort_by_metadata(e->x.query->sort))
+    match_tell(e->x.query->match, e->x.scratch, doc, e->x.query->options.metadata);
+  if (e->x.query->sort_keeps) {
+    bson_t *kept = arena_bson(e->x.scratch);
+    if (!projection_apply(e->x.query->sort_keeps, e->x.scratch, doc, kept, err)) return false;
+    doc = kept;
+  }
+  e->run->counters.sorted_bytes += doc->len;
+  return sorter_add(e->sorter, doc, err);
+}
+
 static enum exec_status next_sorted(struct executor *e, const struct operation *op, struct exec_row *row,
                                     struct error *err) {
-  if (!e->sorter) e->sorter = sorter_new(e->x.arena, e->x.query->sort, e->sort_limit);
+  if (!e->sorter) begin_sort(e);
   while (!e->sorted) {
     enum exec_status status = next_from_scan(e, op, row, err);
     if (status == EXEC_PAUSE || status == EXEC_ERROR) return status;
     if (status == EXEC_ROW) {
-      if (sort_by_metadata(e->x.query->sort))
-        match_tell(e->x.query->match, e->x.scratch, row->doc, e->x.query->options.metadata);
-      if (!sorter_add(e->sorter, row->doc, err)) return EXEC_ERROR;
-      e->run->counters.sorted_bytes += row->doc->len;
+      if (!add_to_sort(e, row->doc, err)) return EXEC_ERROR;
+      if (sorter_has_work(e->sorter)) return EXEC_PAUSE;
       continue;
     }
     executor_save(e);
@@ -191,6 +210,7 @@ static enum exec_status next_sorted(struct executor *e, const struct operation *
     e->to_sort = !e->sorted;
     if (e->to_sort) return EXEC_PAUSE;
   }
+  if (sorter_has_work(e->sorter)) return EXEC_PAUSE;
   *row = (struct exec_row){.doc = sorter_next(e->sorter)};
   e->run->counters.sorted_rows += row->doc != NULL;
   return row->doc ? EXEC_ROW : EXEC_END;

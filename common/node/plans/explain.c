@@ -5,6 +5,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
+#include "common/net/spill_files.h"
 #include "common/net/work.h"
 #include "common/node/crud/crud.h"
 #include "common/node/crud/delete_step.h"
@@ -13,6 +14,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/explain_trial.h"
 #include "common/node/plans/reading.h"
+#include "common/query/pipeline/pipeline.h"
 #include "common/query/projection.h"
 
 struct explaining {
@@ -315,7 +317,7 @@ static void append_stages(struct explaining *x, const bson_t *rest) {
   BSON_APPEND_DOCUMENT_BEGIN(&one, "$cursor", &cursor);
   append_query_part(x, &cursor);
   bson_append_document_end(&one, &cursor);
-  if (x->execute) BSON_APPEND_INT64(&one, "nReturned", x->counters.matched);
+  if (x->execute) BSON_APPEND_INT64(&one, "nReturned", x->tree.returned);
   if (x->execute) BSON_APPEND_INT64(&one, "executionTimeMillisEstimate", x->millis);
   bson_append_document_end(&stages, &one);
   bson_iter_init(&it, rest);
@@ -331,27 +333,33 @@ static void append_stages(struct explaining *x, const bson_t *rest) {
 static bool explain_aggregate(struct explaining *x, struct error *err) {
   struct aggregation *g;
   if (!aggregation_open(x->r, x->arena, x->command, x->ns, &g, err)) return false;
-  x->reading = aggregation_reading(g);
-  const bson_t *rest = aggregation_stages(x->arena, g);
-  if (!x->reading) {
-    BSON_APPEND_ARRAY(x->reply, "stages", rest);
-    return true;
-  }
-  struct tree_shape shape = {.root = STAGE_EOF, .sharded = is_sharded(x->reading)};
-  plan_tree_make(&x->tree, &x->reading->query, plan_of(x->reading), &shape);
-  int64_t from = clock_mono_us();
-  while (x->execute) {
-    const bson_t *doc;
+  struct pipeline *p = aggregation_pipeline(g);
+  int64_t returned = 0;
+  if (x->execute) pipeline_watch(p);
+  for (const bson_t *doc; x->execute; returned++) {
     if (!aggregation_next(x->r->op, g, &doc, err)) return false;
     if (!doc) break;
-    x->tree.returned++;
   }
-  x->millis = (clock_mono_us() - from) / 1000;
-  if (bson_empty(rest)) {
+  bson_t *rest = arena_bson(x->arena);
+  pipeline_describe(p, rest);
+  x->reading = aggregation_reading(g);
+  if (!x->reading) return BSON_APPEND_ARRAY(x->reply, "stages", rest);
+  struct pipeline_as_find find;
+  bool as_find = pipeline_is_find(p, &find);
+  if (!as_find) find = (struct pipeline_as_find){0};
+  struct tree_shape shape = {.root = STAGE_EOF,
+                             .sharded = is_sharded(x->reading),
+                             .skip = find.skip,
+                             .limit = find.limit,
+                             .projection = find.projection,
+                             .projection_simple = find.simple};
+  plan_tree_make(&x->tree, &x->reading->query, plan_of(x->reading), &shape);
+  x->tree.returned = as_find ? returned : pipeline_source_effort(p).returned;
+  x->millis = pipeline_source_effort(p).micros / 1000;
+  if (as_find)
     append_query_part(x, x->reply);
-  } else {
+  else
     append_stages(x, rest);
-  }
   return true;
 }
 
@@ -377,8 +385,7 @@ static void append_tail(struct explaining *x) {
   BSON_APPEND_DOCUMENT(x->reply, "command", x->command);
   node_append_server_info(request_node(x->r), x->reply);
   BSON_APPEND_DOCUMENT_BEGIN(x->reply, "serverParameters", &doc);
-  BSON_APPEND_INT32(&doc, "internalDocumentSourceGroupMaxMemoryBytes", 100 * 1024 * 1024);
-  BSON_APPEND_INT32(&doc, "internalQueryMaxBlockingSortMemoryUsageBytes", 100 * 1024 * 1024);
+  spill_files_describe(request_node(x->r)->spill_files, &doc);
   bson_append_document_end(x->reply, &doc);
 }
 

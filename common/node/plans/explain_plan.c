@@ -8,8 +8,6 @@
 #include "common/query/geo/near.h"
 #include "common/query/match/match.h"
 
-enum { SORT_MEMORY_LIMIT = 100 * 1024 * 1024 };
-
 static const char *const names[] = {
     [STAGE_EOF] = "EOF",
     [STAGE_COLLSCAN] = "COLLSCAN",
@@ -273,14 +271,14 @@ static void append_ixscan(struct arena *a, const struct plan_tree *t, enum stage
 
 static void append_sort(const struct plan_tree *t, bson_t *out) {
   BSON_APPEND_DOCUMENT(out, "sortPattern", t->query->sort_spec);
-  BSON_APPEND_INT32(out, "memLimit", SORT_MEMORY_LIMIT);
+  doc_append_num(out, "memLimit", t->query->spilling.memory[SPILL_SORT]);
   if (t->shape.limit) doc_append_num(out, "limitAmount", t->shape.skip + t->shape.limit);
   BSON_APPEND_UTF8(out, "type", "simple");
   if (!t->counters) return;
   BSON_APPEND_INT64(out, "totalDataSizeSorted", t->counters->sorted_bytes);
-  BSON_APPEND_BOOL(out, "usedDisk", false);
-  BSON_APPEND_INT64(out, "spills", 0);
-  BSON_APPEND_INT64(out, "spilledDataStorageSize", 0);
+  BSON_APPEND_BOOL(out, "usedDisk", t->counters->sort.spills > 0);
+  BSON_APPEND_INT64(out, "spills", t->counters->sort.spills);
+  BSON_APPEND_INT64(out, "spilledDataStorageSize", t->counters->sort.bytes);
 }
 
 static void append_write(const struct plan_tree *t, enum stage_kind kind, bson_t *out) {

@@ -22,6 +22,7 @@ struct exec_counters {
   int64_t seeks;
   int64_t pauses;
   int64_t sorted_bytes, sorted_rows; // put into the sort; given by it
+  struct spill sort;
   int64_t micros;                    // time spent in executor_next(), for explain
   const struct scan_counters *scans; // one for each branch of the plan, or one; NULL: nothing was scanned
   bool ended;                        // all rows were read

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/net/spill_files.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
@@ -37,6 +38,7 @@ bool reading_open(struct request *r, struct arena *a, const char *ns, struct rea
   if (!out->collection) return !out->access->view || view_covers(out->access->view, out->ns, NULL, err);
   int64_t from = out->query.explained ? clock_mono_us() : 0;
   if (!plan_choose(a, out->collection, &out->query, out->access, &out->plan, err)) return false;
+  if (out->query.sort) out->query.spilling = spill_files_for(n->spill_files, r->body);
   out->executor = executor_open(a, n, out->collection, &out->query, &out->plan, out->access, err);
   if (!out->executor || (out->plan.n_rivals && !choose(r->op, out->executor, err))) return false;
   if (from) out->planning_us = clock_mono_us() - from;

@@ -50,7 +50,6 @@ bool aggregation_open(struct request *r, struct arena *a, const bson_t *command,
                       struct aggregation **out, struct error *err);
 bool aggregation_next(struct operation *op, void *ctx, const bson_t **doc, struct error *err);
 struct reading *aggregation_reading(struct aggregation *g);
-// The stages that the plan does not answer; an empty array when it answers all.
-const bson_t *aggregation_stages(struct arena *a, const struct aggregation *g);
+struct pipeline *aggregation_pipeline(struct aggregation *g);
 
 #endif

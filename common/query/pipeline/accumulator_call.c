@@ -89,9 +89,19 @@ bool accumulator_begin(struct accumulator *a, const struct accumulator_call *c, 
   return true;
 }
 
+bool accumulator_merge(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+  return (a->type->merge ? a->type->merge : a->type->add)(a, partial, err);
+}
+
 bool accumulator_take(struct accumulator *a, const bson_t *doc, bool merge, struct arena *scratch, struct error *err) {
   bson_value_t v;
   if (!expression_eval(a->call->input, scratch, doc, &v, err)) return false;
   a->doc = doc;
-  return (merge && a->type->merge ? a->type->merge : a->type->add)(a, &v, err);
+  return (merge ? accumulator_merge : a->type->add)(a, &v, err);
+}
+
+bool accumulator_finish(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
+                        struct error *err) {
+  (partial && a->type->partial ? a->type->partial : a->type->result)(a, scratch, out);
+  return true;
 }

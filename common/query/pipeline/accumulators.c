@@ -148,7 +148,8 @@ static bool merge_list(struct accumulator *a, const bson_value_t *partial, struc
   bson_iter_t it;
   if (!value_is_array(partial)) return bad_partial(a, err);
   for (value_iter(partial, &it); bson_iter_next(&it);) {
-    if (!a->type->add(a, bson_iter_value(&it), err)) return false;
+    if (!a->type->add(a, bson_iter_value(&it), err) || !budget_spend(a->call ? a->call->budget : NULL, 2, err))
+      return false;
   }
   return true;
 }

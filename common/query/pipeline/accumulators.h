@@ -89,8 +89,12 @@ void accumulator_merging_call(const struct accumulator_call *c, const char *name
 // An accumulator of a group with this _id (missing: none); c has to outlive it.
 bool accumulator_begin(struct accumulator *a, const struct accumulator_call *c, const bson_value_t *id,
                        struct arena *arena, struct arena *scratch, struct error *err);
+bool accumulator_merge(struct accumulator *a, const bson_value_t *partial, struct error *err);
 // Takes in what the call says of a document, or (merge) the partial value that it has.
 bool accumulator_take(struct accumulator *a, const bson_t *doc, bool merge, struct arena *scratch, struct error *err);
+// Its result, or its partial value.
+bool accumulator_finish(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
+                        struct error *err);
 
 // Arguments of $median and $percentile, as the expressions have them too. $percentile's `p` goes into *out.
 bool accumulator_check_quantiles(const bson_value_t *v, struct arena *a, struct accumulator_call *out,

@@ -56,6 +56,8 @@ struct stage {
   size_t at;                      // in the pipeline
   bool absorbed;                  // the stage before does its work
   const struct transform *narrow; // leaves what is needed of the documents that it pulls; NULL: all is
+  struct spill spill;             // see stage_spill()
+  struct stage_effort effort;
 };
 
 struct pipeline {
@@ -68,6 +70,9 @@ struct pipeline {
   struct pipeline *outer;           // of a $facet's part
   const struct pipeline_host *host; // of the outermost one
   bool foreign;                     // of the outermost one: some stage reads other collections
+  struct spill_options spilling;    // of the outermost one
+  bool watched;                     // efforts are kept
+  struct stage_effort source_effort;
 };
 
 extern const struct stage_type STAGES_SIMPLE[];  // stages.c: $match, $sort, $limit, $skip, $project...
@@ -108,7 +113,12 @@ struct arena *stage_arena(const struct stage *s); // another one, to be reset at
 // The next document of the stage before; empties the stage's scratch first.
 bool stage_pull(struct stage *s, const bson_t **doc, struct error *err);
 
-bool stage_memory_exceeded(const struct stage *s, struct error *err); // sets error 292, returns false
+// The stage's memory and disk.
+struct spill *stage_spill(struct stage *s, enum spill_kind kind);
+struct sorter *stage_sorter(struct stage *s, struct arena *a, const struct sort *by, int64_t limit); // that uses them
+bool stage_next_sorted(struct sorter *x, const bson_t **doc, struct error *err);
+// For what no disk helps with, such as one group. Sets ExceededMemoryLimit, returns false.
+bool stage_memory_exceeded(const struct stage *s, struct error *err);
 
 // $sort and $limit, for splitting and for those who sort by index.
 const struct sort *stage_sort_of(const struct stage *s, int64_t *limit); // NULL: no $sort

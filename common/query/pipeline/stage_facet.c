@@ -2,32 +2,20 @@
 //
 // Split over shards, $_internalFacetParts gives the results of its pipelines one by one, each as {number: result}, and
 // $_internalFacetMerge hands each of its pipelines those of its number.
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/query/pipeline/pipeline_internal.h"
-
-struct kept {
-  uint8_t *data;
-  size_t len;
-};
+#include "common/query/spill/column.h"
 
 struct facet_stage {
   struct facet *first;
-  struct kept *docs; // all input documents
-  size_t n, cap, bytes;
-  size_t at; // of the facet that reads them
+  struct columns *kept;
+  struct column *docs; // all input documents; NULL: not read yet
+  size_t at;           // of the facet that reads them
   const struct facet *reading;
   bool merging;
   bson_t current;
-  bool collected;
 };
-
-static void free_facet(void *arg) {
-  struct facet_stage *f = arg;
-  for (size_t i = 0; i < f->n; i++) free(f->docs[i].data);
-  free(f->docs);
-}
 
 static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
   struct facet_stage *f = arena_zalloc(p->arena, sizeof *f);
@@ -35,7 +23,6 @@ static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
   bson_iter_t it;
   s->state = f;
   f->merging = stage_is(s, "$_internalFacetMerge");
-  arena_on_free(p->arena, free_facet, f);
   if (!value_is_doc(&s->spec) || !value_iter(&s->spec, &it) || s->spec.value.v_doc.data_len <= 5) {
     return error_set(p->err, 40169, "the $facet specification must be a non-empty object");
   }
@@ -64,27 +51,22 @@ static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
 
 static bool keep_all(struct stage *s, struct facet_stage *f, struct error *err) {
   const bson_t *doc;
-  f->collected = true;
+  f->kept = columns_new(s->pipeline->arena, stage_spill(s, SPILL_GROUP));
+  f->docs = column_new(f->kept);
   for (;;) {
     if (!stage_pull(s, &doc, err)) return false;
     if (!doc) return true;
-    f->bytes += doc->len + sizeof *f->docs;
-    if (f->bytes > PIPELINE_STAGE_MAX_BYTES) return stage_memory_exceeded(s, err);
-    f->docs = array_grow(f->docs, &f->cap, f->n + 1, sizeof *f->docs);
-    uint8_t *copy = malloc(doc->len);
-    if (!copy) return stage_memory_exceeded(s, err);
-    memcpy(copy, bson_get_data(doc), doc->len);
-    f->docs[f->n++] = (struct kept){copy, doc->len};
+    if (!column_add(f->docs, value_doc(doc))) return columns_ok(f->kept, err);
   }
 }
 
 static bool next_kept(void *ctx, const bson_t **doc, struct error *err) {
   struct facet_stage *f = ctx;
-  for (*doc = NULL; !*doc && f->at < f->n; f->at++) {
+  for (*doc = NULL; !*doc && f->at < column_length(f->docs); f->at++) {
     bson_t tagged;
-    doc_view(f->merging ? &tagged : &f->current, f->docs[f->at].data, f->docs[f->at].len);
+    column_doc(f->docs, f->at, f->merging ? &tagged : &f->current);
+    if (!columns_ok(f->kept, err)) return false;
     if (!f->merging || doc_doc(&tagged, f->reading->number, &f->current)) *doc = &f->current;
-    if (!budget_spend(pipeline_budget(f->reading->pipeline), 1, err)) return false;
   }
   return true;
 }
@@ -118,7 +100,7 @@ static bool run_facet(struct facet_stage *f, const struct facet *one, bson_t *ou
 static bool next_facet(struct stage *s, const bson_t **doc, struct error *err) {
   struct facet_stage *f = s->state;
   *doc = NULL;
-  if (f->collected) return true;
+  if (f->docs) return true;
   if (!keep_all(s, f, err)) return false;
   arena_reset(s->scratch);
   bson_t *out = arena_bson(s->scratch);
@@ -133,7 +115,7 @@ static bool next_facet(struct stage *s, const bson_t **doc, struct error *err) {
 
 static bool next_part(struct stage *s, const bson_t **doc, struct error *err) {
   struct facet_stage *f = s->state;
-  if (!f->collected) {
+  if (!f->docs) {
     if (!keep_all(s, f, err)) return false;
     begin_facet(f, f->first);
   }

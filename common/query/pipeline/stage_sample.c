@@ -26,12 +26,14 @@ static bool parse_sample(struct stage_parser *p, struct stage *s, bool *added) {
 }
 
 static bool collect(struct stage *s, struct sample *x, struct error *err) {
-  x->by_lot = sorter_new(s->pipeline->arena, NULL, (size_t)x->size);
+  x->by_lot = stage_sorter(s, s->pipeline->arena, NULL, x->size);
   for (const bson_t *doc; x->size;) {
     if (!stage_pull(s, &doc, err)) return false;
     if (!doc) break;
     uint64_t lot = random_u64();
-    if (!sorter_add_by(x->by_lot, (struct key){(const uint8_t *)&lot, sizeof lot}, doc, err)) return false;
+    if (!sorter_add_by(x->by_lot, (struct key){(const uint8_t *)&lot, sizeof lot}, doc, err) ||
+        !sorter_work(x->by_lot, err))
+      return false;
   }
   return sorter_finish(x->by_lot, pipeline_budget(s->pipeline), err);
 }
@@ -39,8 +41,7 @@ static bool collect(struct stage *s, struct sample *x, struct error *err) {
 static bool next_sample(struct stage *s, const bson_t **doc, struct error *err) {
   struct sample *x = s->state;
   if (!x->by_lot && !collect(s, x, err)) return false;
-  *doc = sorter_next(x->by_lot);
-  return true;
+  return stage_next_sorted(x->by_lot, doc, err);
 }
 
 static bool next_with_lot(struct stage *s, const bson_t **doc, struct error *err) {

@@ -63,18 +63,16 @@ static bool parse_sort(struct stage_parser *p, struct stage *s, bool *added) {
 static bool next_sort(struct stage *s, const bson_t **doc, struct error *err) {
   struct sort_stage *state = s->state;
   if (!state->sorter) {
-    size_t limit = state->limit > 0 && (uint64_t)state->limit < SIZE_MAX ? (size_t)state->limit : 0;
-    struct sorter *sorter = sorter_new(s->pipeline->arena, state->sort, limit);
+    struct sorter *sorter = stage_sorter(s, s->pipeline->arena, state->sort, state->limit);
     for (;;) {
       if (!stage_pull(s, doc, err)) return false;
       if (!*doc) break;
-      if (!sorter_add(sorter, *doc, err)) return false;
+      if (!sorter_add(sorter, *doc, err) || !sorter_work(sorter, err)) return false;
     }
     if (!sorter_finish(sorter, pipeline_budget(s->pipeline), err)) return false;
     state->sorter = sorter;
   }
-  *doc = sorter_next(state->sorter);
-  return true;
+  return stage_next_sorted(state->sorter, doc, err);
 }
 
 static void describe_sort(const struct stage *s, bson_t *out) {

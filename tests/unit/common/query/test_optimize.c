@@ -1,14 +1,5 @@
 // Where the optimiser puts stages; and that random pipelines give the same as they are written, optimised, and split.
-#include "json.h"
-
-#include "common/query/pipeline/pipeline.h"
-
-static struct pipeline *parse(struct arena *a, const bson_t *stages, bool optimize) {
-  struct error err = {0};
-  struct pipeline *p = pipeline_parse(a, stages, variables_new(a, NULL, 1, NULL), &err);
-  if (!p || (optimize && !pipeline_optimize(p, &err))) fail_msg("%s: %s", doc_text(a, stages), err.message);
-  return p;
-}
+#include "running.h"
 
 static void what_the_shards_run(void **state) {
   static const char *const cases[][2] = {
@@ -93,30 +84,7 @@ static const bson_t *random_json(struct arena *a, char symbol, unsigned *seed) {
   return json_array(a, buf_str(&text));
 }
 
-// --- running; lists of documents are documents whose fields have no names ---
-
-struct list_reader {
-  bson_iter_t at;
-  bson_t doc;
-};
-
-static bool next_listed(void *ctx, const bson_t **doc, struct error *err) {
-  struct list_reader *r = ctx;
-  *doc = r->at.raw && bson_iter_next(&r->at) ? &r->doc : NULL;
-  if (*doc) iter_doc(&r->doc, &r->at);
-  return true;
-}
-
-static bool run(struct pipeline *p, const bson_t *input, bson_t *out, struct error *err) {
-  struct list_reader reader;
-  bson_iter_init(&reader.at, input);
-  pipeline_start(p, (struct doc_source){next_listed, &reader});
-  for (const bson_t *doc; pipeline_next(p, &doc, err);) {
-    if (!doc) return true;
-    BSON_APPEND_DOCUMENT(out, "", doc);
-  }
-  return false;
-}
+// --- running ---
 
 enum { SHARDS = 3 };
 

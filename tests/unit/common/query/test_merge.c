@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "mongos/cursors/merge.h"
+#include "common/query/merge.h"
 
 enum { STREAMS = 7, EACH = 200 };
 

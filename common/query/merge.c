@@ -1,5 +1,5 @@
 // The order in which documents of several sorted streams come out: a heap of the streams' next keys.
-#include "mongos/cursors/merge.h"
+#include "common/query/merge.h"
 
 #include <stdbool.h>
 

@@ -2,8 +2,8 @@
 //
 // Pure: knows keys and numbers of streams only. Equal keys come out in the order of the streams' numbers, so that a
 // merge of the same streams is the same every time.
-#ifndef SHARDLET_MONGOS_MERGE_H
-#define SHARDLET_MONGOS_MERGE_H
+#ifndef SHARDLET_QUERY_MERGE_H
+#define SHARDLET_QUERY_MERGE_H
 
 #include "common/base/arena.h"
 #include "common/bson/key.h"
