@@ -268,6 +268,10 @@ static void set_now(struct consensus *c, uint64_t now) {
 
 void consensus_timeout(struct consensus *c, uint64_t now) {
   set_now(c, now);
+  // A leader that stood still has not read what the others answered meanwhile: their time to answer begins anew. Not
+  // twice in a row, so that a slow one that is cut off still steps down. No read relies on this timer.
+  c->excused = !c->excused && c->raft.state == RAFT_LEADER && c->now > filter_timer(c) + c->raft.election_timeout / 4;
+  if (c->excused) c->raft.election_timer_start = c->now;
   c->last_timeout = c->now;
   // Whoever was not elected asks again before it begins another term. libraft asks only the first time, and not at all
   // after a hand-over: then the term of one whom nobody hears, or who does not stand any more, would grow for as long

@@ -21,6 +21,7 @@ struct consensus {
   struct raft raft;
   struct consensus_output out;
   uint64_t now, last_timeout;
+  bool excused; // the last timeout came late, and was not held against the followers
 
   struct trail trail;
   uint64_t commit, applied;
