@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "mongos/routing/shard_call.h"
 
 // Milliseconds a metadata change may wait for its majority at least.
 enum { MAJORITY_WTIMEOUT_MS = 60000 };
@@ -79,19 +78,4 @@ void append_majority_concern(bson_t *to, const struct request *r) {
   bson_append_utf8(&concern, "w", -1, "majority", -1);
   bson_append_int64(&concern, "wtimeout", -1, wtimeout > MAJORITY_WTIMEOUT_MS ? wtimeout : MAJORITY_WTIMEOUT_MS);
   bson_append_document_end(to, &concern);
-}
-
-bool forward_write_to_config(struct request *r, bson_t *reply, struct error *err) {
-  struct shard_call call = {.target = target_config(), .body = forward_body(r, NULL)};
-  if (r->message != NULL) {
-    call.sequences = r->message->sequences;
-    call.n_sequences = r->message->n_sequences;
-  }
-  shard_call_run(r, r->op, &call, CALL_WRITE);
-  if (!call.ok) {
-    *err = call.err;
-    return false;
-  }
-  forward_reply(reply, call.reply);
-  return true;
 }

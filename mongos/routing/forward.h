@@ -23,6 +23,4 @@ void note_operation_time(struct request *r, const bson_t *reply);
 // writeConcern as commands that change metadata forward it: at least majority, wtimeout at least a minute.
 void append_majority_concern(bson_t *to, const struct request *r);
 
-bool forward_write_to_config(struct request *r, bson_t *reply, struct error *err);
-
 #endif

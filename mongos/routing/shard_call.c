@@ -189,3 +189,18 @@ bool config_forward(struct request *r, const char *db, const bson_t *body, bson_
   forward_reply(out, reply);
   return true;
 }
+
+bool config_forward_write(struct request *r, bson_t *reply, struct error *err) {
+  struct shard_call call = {.target = target_config(), .body = forward_body(r, NULL)};
+  if (r->message != NULL) {
+    call.sequences = r->message->sequences;
+    call.n_sequences = r->message->n_sequences;
+  }
+  shard_call_run(r, r->op, &call, CALL_WRITE);
+  if (!call.ok) {
+    *err = call.err;
+    return false;
+  }
+  forward_reply(reply, call.reply);
+  return true;
+}

@@ -3,12 +3,13 @@
 
 #include "mongos/routing/forward.h"
 #include "mongos/writes/write_command.h"
+#include "mongos/routing/shard_call.h"
 
 static bool run_write(struct request *r, enum write_kind kind, bson_t *reply, struct error *err) {
   struct write_command w;
   struct write_result result;
   if (!request_needs_collection(r, err)) return false;
-  if (database_is_on_config(r->db)) return forward_write_to_config(r, reply, err);
+  if (database_is_on_config(r->db)) return config_forward_write(r, reply, err);
   write_result_init(&result, r->op->arena);
   if (!write_command_parse(r, kind, &w, err) || !write_execute(r, &w, &result, err)) return false;
   write_result_append(&result, kind, w.ordered, reply);

@@ -564,22 +564,14 @@ static void test_damaged_state(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_idle_promotion),
-      cmocka_unit_test(test_standing_still),
-      cmocka_unit_test(test_trail),
-      cmocka_unit_test(test_message_damage),
-      cmocka_unit_test(test_damaged_state),
-      cmocka_unit_test(test_one),
-      cmocka_unit_test(test_three),
-      cmocka_unit_test(test_three_snapshots_transfers),
-      cmocka_unit_test(test_changes),
-      cmocka_unit_test(test_growing),
-      cmocka_unit_test(test_copies),
-      cmocka_unit_test(test_five_slow_disks),
-      cmocka_unit_test(test_ineligible),
-      cmocka_unit_test(test_caretaker),
-      cmocka_unit_test(test_forced),
-      cmocka_unit_test(test_hand_over),
+      cmocka_unit_test(test_idle_promotion), cmocka_unit_test(test_standing_still),
+      cmocka_unit_test(test_trail),          cmocka_unit_test(test_message_damage),
+      cmocka_unit_test(test_damaged_state),  cmocka_unit_test(test_one),
+      cmocka_unit_test(test_three),          cmocka_unit_test(test_three_snapshots_transfers),
+      cmocka_unit_test(test_changes),        cmocka_unit_test(test_growing),
+      cmocka_unit_test(test_copies),         cmocka_unit_test(test_five_slow_disks),
+      cmocka_unit_test(test_ineligible),     cmocka_unit_test(test_caretaker),
+      cmocka_unit_test(test_forced),         cmocka_unit_test(test_hand_over),
       cmocka_unit_test(test_shrinking),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
