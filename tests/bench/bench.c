@@ -150,6 +150,40 @@ static void ordered_inserts(struct bench *b) {
   row(b, "insertMany of 1000 ordered, 2 shards (ms; unordered)", ours, limit, "ms", ours / limit, 2.5, false);
 }
 
+// The median of some runs of a command, in ms. undo: a command that follows each, or NULL.
+static double command_ms(struct bench *b, const char *command, const char *undo) {
+  enum { RUNS = 5 };
+  double times[RUNS];
+  for (int i = 0; i < RUNS; i++) {
+    double start = now_us();
+    (void)client_json(&b->client, b->arena, "bench", "%s", command);
+    times[i] = (now_us() - start) / 1e3;
+    if (undo) (void)client_json(&b->client, b->arena, "bench", "%s", undo);
+  }
+  return median(times, RUNS);
+}
+
+// Their bound is MongoDB's time, which beside.mjs measures.
+static void scans(struct bench *b) {
+  enum { ROWS = 100000 };
+  double scan, index;
+  (void)client_json(&b->client, b->arena, "admin", "{\"shardCollection\":\"bench.all\",\"key\":{\"k\":\"hashed\"}}");
+  (void)insert_many(b, "all", 0, ROWS);
+  (void)client_json(&b->client, b->arena, "bench",
+                    "{\"update\":\"all\",\"updates\":[{\"q\":{},\"u\":{\"$set\":{\"tags\":[1,2,3]}},\"multi\":true}]}");
+  limit_sqlite_scan_s(b->folder, ROWS, &scan, &index);
+  double ms = command_ms(b, "{\"count\":\"all\",\"query\":{\"status\":\"paid\"}}", NULL);
+  note("scan of 100,000, hashed key (ms; SQLite reads them)", ms, scan * 1e3, "ms");
+  ms = command_ms(b,
+                  "{\"aggregate\":\"all\",\"cursor\":{},\"pipeline\":[{\"$unwind\":\"$tags\"},"
+                  "{\"$group\":{\"_id\":\"$tags\",\"n\":{\"$sum\":\"$amount\"}}}]}",
+                  NULL);
+  note("$unwind and $group of them (ms; SQLite reads them)", ms, scan * 1e3, "ms");
+  ms = command_ms(b, "{\"createIndexes\":\"all\",\"indexes\":[{\"key\":{\"amount\":1},\"name\":\"built\"}]}",
+                  "{\"dropIndexes\":\"all\",\"index\":\"built\"}");
+  note("index build over them (ms; SQLite's CREATE INDEX)", ms, index * 1e3, "ms");
+}
+
 static double critical_section_ms(struct bench *b) {
   struct client shard;
   client_open(&shard, b->shard1);
@@ -283,7 +317,7 @@ static const struct {
   void (*measure)(struct bench *b);
 } groups[] = {
     {"table", routing_table},     {"reads", point_reads},     {"inserts", single_inserts}, {"bulk", bulk_inserts},
-    {"ordered", ordered_inserts}, {"move-small", move_small}, {"move-large", move_large},
+    {"ordered", ordered_inserts}, {"move-small", move_small}, {"move-large", move_large},  {"scans", scans},
 };
 
 static bool chosen(const char *name, char *const *names, int n) {
