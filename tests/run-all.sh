@@ -42,6 +42,8 @@ step "the npm package, in a project of its own"
 step "what an operator sees and does"
 for file in tests/acceptance/operating/*.test.mjs; do BIN=build-san "$node" --test-reporter=spec "$file"; done
 
+step "transactions of drivers and object mappers"
+tests/applications/run.sh
 step "a change stream under moves and failovers"
 BIN=build "$node" tests/acceptance/watch.mjs
 
