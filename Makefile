@@ -23,11 +23,11 @@ BUILD ?= build
 ifeq ($(origin CC),default)
 CC := gcc
 endif
-LAYERS := common/base common/geo common/bson common/query proto common/net common/store common/repl common/sharding common/node
+LAYERS := common/base common/geo common/bson common/query proto common/net common/auth common/store common/repl common/sharding common/node
 DAEMONS := mongos configsvr shardd deploy/launcher
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(1))
-PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libcrypto zlib libzstd yaml-0.1
+PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1
 
 # Sanitizers name lines, no variables: a quarter less to compile.
 CFLAGS ?= -O2 $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g)

@@ -19,6 +19,7 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/transactions/own_transaction.h"
+#include "mongos/users.h"
 #include "mongos/view/view.h"
 
 enum { DEFAULT_PORT = 27017, DEFAULT_CONNECTIONS = 65536, STOP_GRACE_MS = 3000, STOP_POLL_MS = 5 };
@@ -50,6 +51,8 @@ static const struct command *const command_tables[] = {
     router_cache_commands,
     router_diagnostic_commands,
     router_operation_commands,
+    router_user_commands,
+    login_commands,
     process_commands,
     monitor_commands,
     router_session_commands,
@@ -196,6 +199,7 @@ static void tear_down(struct operation *op, struct router *rt) {
   routing_cache_free(rt->cache);
   rw_defaults_free(rt);
   dispatcher_free(rt->dispatcher);
+  auth_free(rt->auth);
   bson_free(rt->host_port);
   parameters_free(&rt->parameters);
   arena_free(rt->arena);
@@ -224,6 +228,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->spill_files = spill_files_new(rt->arena, rt->loop, NULL, &rt->parameters);
   rt->ordered_together = true;
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);
+  rt->auth = router_auth_new(rt);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
   rt->remotes = remotes_new(rt->loop, "mongos");
   remotes_set_gossip(rt->remotes, gossip_incoming, gossip_outgoing, rt);
@@ -237,7 +242,8 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->sessions = logical_sessions_new();
   rt->cursors = router_cursors_new(rt);
   rt->transactions = transactions_new(rt);
-  struct dispatch_hooks hooks = {.daemon = rt, .admit = admit, .finish = finish, .routes = true};
+  struct dispatch_hooks hooks = {
+      .daemon = rt, .admit = admit, .finish = finish, .guard = auth_guard(rt->auth), .routes = true};
   rt->dispatcher = dispatcher_new(command_tables, &hooks);
   profile_configure(dispatcher_profile(rt->dispatcher), o, &rt->query_stats_rate);
   if (!listen_to_clients(rt, o, err)) return false;

@@ -43,6 +43,7 @@ struct router {
   struct own_sessions *own_sessions; // of the transactions that this router begins by itself; NULL: none yet
   struct logical_sessions *sessions;
   struct dispatcher *dispatcher;
+  struct auth *auth;
   struct server *server;
   struct cluster_clock clock;
   struct topology topology; // of hello; never bumped

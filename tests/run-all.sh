@@ -46,6 +46,8 @@ step "transactions of drivers and object mappers"
 tests/applications/run.sh
 step "a change stream under moves and failovers"
 BIN=build "$node" tests/acceptance/watch.mjs
+step "a stranger gets nothing"
+BIN=build-san "$node" tests/acceptance/stranger/run.mjs
 
 acceptance=${ACCEPTANCE:-../shared/acceptance}
 if [[ -d $acceptance ]]; then

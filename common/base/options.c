@@ -215,6 +215,16 @@ static bool parse_file(struct options *o, const char *file, struct error *err) {
   return ok;
 }
 
+const struct option *options_join(struct arena *a, const struct option *first, const struct option *second) {
+  size_t n = 0, m = 0;
+  while (first && first[n].name) n++;
+  while (second[m].name) m++;
+  struct option *all = arena_zalloc(a, (n + m + 1) * sizeof *all);
+  if (n) memcpy(all, first, n * sizeof *all);
+  memcpy(all + n, second, m * sizeof *all);
+  return all;
+}
+
 struct options *options_parse(struct arena *a, const struct option *table, int argc, char **argv, struct error *err) {
   struct options *o = arena_zalloc(a, sizeof *o);
   o->arena = a;

@@ -25,6 +25,9 @@ struct option {
 
 struct options; // the parsed values
 
+// One table of two; `first` may be NULL.
+const struct option *options_join(struct arena *a, const struct option *first, const struct option *second);
+
 // Never prints. On a bad word fails with BadValue and a message that says what to do. `table` ends with name == NULL.
 struct options *options_parse(struct arena *a, const struct option *table, int argc, char **argv, struct error *err);
 

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/net/security/security.h"
 #include "proto/reply.h"
 
 enum {
@@ -81,6 +82,8 @@ static void connection_free(struct connection *c) {
   buf_free(&c->early);
   buf_free(&c->request);
   buf_free(&c->held);
+  tls_session_free(c->tls);
+  if (c->login) c->free_login(c->login);
   free(c);
   event_signal(&s->changed);
 }
@@ -146,7 +149,7 @@ static size_t unsent(const struct connection *c) {
 }
 
 // What the socket does not take at once waits, and the buffer with it: *bytes is empty then.
-static void send_bytes(struct connection *c, struct buf *bytes) {
+static void write_bytes(struct connection *c, struct buf *bytes) {
   if (c->gone || !bytes->len) return;
   c->server->traffic.bytes_out += (int64_t)bytes->len;
   uv_buf_t all = uv_buf_init((char *)bytes->data, (unsigned)bytes->len);
@@ -166,6 +169,17 @@ static void send_bytes(struct connection *c, struct buf *bytes) {
     free_output(o);
     lost(c);
   }
+}
+
+static void send_bytes(struct connection *c, struct buf *bytes) {
+  struct buf wire = {0};
+  if (!c->tls || !bytes->len)
+    write_bytes(c, bytes);
+  else if (tls_send(c->tls, bytes, &wire))
+    write_bytes(c, &wire);
+  else
+    lost(c);
+  buf_free(&wire);
 }
 
 static void send_message(struct connection *c, int32_t response_to, int32_t opcode, uint32_t flags, bool compress,
@@ -219,6 +233,11 @@ static void answer(struct connection *c, struct operation *op) {
     // A document nested too deeply is a mistake within one command; anything else says that the client speaks wrongly.
     bool whole = m.opcode == OP_MSG && err.code == ERR_Overflow && !(m.flags & MSG_MORE_TO_COME);
     refuse(c, m.request_id, m.opcode, whole, &err);
+    return;
+  }
+  if (!c->tls && tls_mode(loop_security(s->loop)->tls) == TLS_REQUIRED) {
+    (void)error_set(&err, ERR_ProtocolError, "This server takes TLS only: add tls=true to the connection string");
+    refuse(c, m.request_id, m.opcode, false, &err);
     return;
   }
   c->expects_reply = !(m.opcode == OP_MSG && m.flags & MSG_MORE_TO_COME);
@@ -322,13 +341,38 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
     return;
   }
   c->began = true;
-  uint8_t *place = takes_requests(c) && !c->early.len ? frame_room(&c->frame, &room) : NULL;
+  uint8_t *place = !c->tls && takes_requests(c) && !c->early.len ? frame_room(&c->frame, &room) : NULL;
   c->direct = place != NULL;
   if (!place) {
     place = c->server->scratch;
     room = sizeof c->server->scratch;
   }
   *to = uv_buf_init((char *)place, (unsigned)room);
+}
+
+static void take_bytes(struct connection *c, const uint8_t *data, size_t len) {
+  size_t used = 0;
+  if (c->upgraded && !c->op && !c->early.len && !c->ending) {
+    c->on_data(c->upgrade_ctx, data, len);
+    return;
+  }
+  if (!c->upgraded && !c->early.len) {
+    while (used < len && takes_requests(c)) used += feed(c, data + used, len - used);
+  }
+  if (used < len && !c->ending) buf_add(&c->early, data + used, len - used);
+  proceed(c);
+}
+
+static void take_encrypted(struct connection *c, const uint8_t *data, size_t len) {
+  struct buf plain = {0}, wire = {0};
+  const char *over = tls_receive(c->tls, data, len, &plain, &wire);
+  write_bytes(c, &wire);
+  if (plain.len && !c->closing) take_bytes(c, plain.data, plain.len);
+  buf_free(&plain);
+  buf_free(&wire);
+  if (over && *over)
+    log_warn("NETWORK", "TLS has failed", "remote:s connectionId:l reason:s", c->remote, (int64_t)c->id, over);
+  if (over) lost(c);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
@@ -342,22 +386,22 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
     lost(c);
     return;
   }
-  size_t len = (size_t)n, used = 0;
+  size_t len = (size_t)n;
   c->server->traffic.bytes_in += n;
   if (c->direct) {
     frame_filled(&c->frame, len);
     if (frame_whole(&c->frame)) start_request(c);
     return;
   }
-  if (c->upgraded && !c->op && !c->early.len && !c->ending) {
-    c->on_data(c->upgrade_ctx, data, len);
-    return;
+  if (!c->greeted && len) {
+    const struct tls *tls = loop_security(c->server->loop)->tls;
+    c->greeted = true;
+    if (tls && tls_begins(data, len)) c->tls = tls_accept(tls);
   }
-  if (!c->upgraded && !c->early.len) {
-    while (used < len && takes_requests(c)) used += feed(c, data + used, len - used);
-  }
-  if (used < len && !c->ending) buf_add(&c->early, data + used, len - used);
-  proceed(c);
+  if (c->tls)
+    take_encrypted(c, data, len);
+  else
+    take_bytes(c, data, len);
 }
 
 static void read_when_due(struct connection *c) {
@@ -409,6 +453,26 @@ const bson_t *connection_client(const struct connection *c) {
 
 void connection_set_compressor(struct connection *c, enum compressor comp) {
   c->compressor = comp;
+}
+
+struct login *connection_login(const struct connection *c) {
+  return c->login;
+}
+
+void connection_set_login(struct connection *c, struct login *login, void (*free_login)(struct login *login)) {
+  c->login = login;
+  c->free_login = free_login;
+}
+
+const char *connection_subject(const struct connection *c, struct arena *a) {
+  return c->tls ? tls_peer_subject(c->tls, a) : NULL;
+}
+
+bool connection_addresses(const struct connection *c, struct sockaddr_storage *client,
+                          struct sockaddr_storage *server) {
+  int client_len = sizeof *client, server_len = sizeof *server;
+  return uv_tcp_getpeername(&c->tcp, (struct sockaddr *)client, &client_len) == 0 &&
+         uv_tcp_getsockname(&c->tcp, (struct sockaddr *)server, &server_len) == 0;
 }
 
 void connection_upgrade(struct connection *c, void (*on_data)(void *ctx, const uint8_t *data, size_t len),

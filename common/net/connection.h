@@ -52,6 +52,11 @@ struct connection {
 
   enum compressor compressor;
 
+  bool greeted;            // its first bytes have told whether it speaks TLS
+  struct tls_session *tls; // NULL: it does not
+  struct login *login;
+  void (*free_login)(struct login *login);
+
   bool upgraded;
   struct buf held; // raw bytes that were sent while the request that upgrades still ran
   void (*on_data)(void *ctx, const uint8_t *data, size_t len);

@@ -10,6 +10,7 @@
 #include "common/net/operation_internal.h"
 #include "common/net/profiling/client.h"
 #include "common/net/profiling/report.h"
+#include "common/net/security/guard.h"
 #include "common/net/transaction_times.h"
 #include "common/query/match/match.h"
 
@@ -65,6 +66,7 @@ static bool append_operation(void *ctx, struct operation *op) {
   BSON_APPEND_BOOL(&doc, "active", true);
   transaction_append_wall_time(&doc, "currentOpTime", clock_wall_ms());
   doc_append_num(&doc, "opid", (int64_t)op->id);
+  if (r && r->user) user_name_append_list(&doc, "effectiveUsers", r->user);
   if (r && r->has_lsid) BSON_APPEND_DOCUMENT(&doc, "lsid", &r->lsid_doc);
   BSON_APPEND_INT64(&doc, "secs_running", us / 1000000);
   BSON_APPEND_INT64(&doc, "microsecs_running", us);

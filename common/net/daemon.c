@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "common/base/log.h"
+#include "common/net/security/security.h"
 
 const char shardlet_version[] = "8.0.32"; // the MongoDB whose behaviour and protocol clients may expect
 const char shardlet_own_version[] = "0.1.0";
@@ -91,16 +92,13 @@ static const struct option shared_options[] = {
      .help = "set a server parameter; may be repeated"},
     {.name = "version", .type = OPTION_FLAG, .help = "print the version and end"},
     {.name = "help", .letter = 'h', .type = OPTION_FLAG, .help = "print this and end"},
+    {0},
 };
-
-const struct option *daemon_options(size_t *n) {
-  *n = sizeof shared_options / sizeof *shared_options;
-  return shared_options;
-}
 
 struct process {
   const struct daemon *daemon;
   struct options *options;
+  const struct security *security;
   struct loop *loop;
   uv_signal_t signals[3];
   void *state;
@@ -109,17 +107,6 @@ struct process {
   bool started, stopping, failed;
   char reason[1200];
 };
-
-// A daemon's own options first, then the shared ones.
-static const struct option *join_options(struct arena *a, const struct option *own) {
-  size_t n_own = 0, n_shared;
-  while (own && own[n_own].name) n_own++;
-  const struct option *shared = daemon_options(&n_shared);
-  struct option *all = arena_zalloc(a, (n_own + n_shared + 1) * sizeof *all);
-  if (n_own) memcpy(all, own, n_own * sizeof *all);
-  memcpy(all + n_own, shared, n_shared * sizeof *all);
-  return all;
-}
 
 static bool write_pid_file(struct process *p, struct error *err) {
   const char *path = options_string(p->options, "pidfilepath", NULL);
@@ -285,6 +272,7 @@ static int run(struct process *p) {
   (void)mallopt(M_ARENA_MAX, 2);              // the pool's threads allocate little: they need no heaps of their own
   if (options_has(o, "verbose")) log_set_verbosity(LOG_DEBUG);
   p->loop = loop_new();
+  loop_secure(p->loop, p->security);
   watch_signals(p);
   (void)operation_start(p->loop, "initandlisten", run_start, p);
   loop_run(p->loop);
@@ -312,7 +300,7 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct error err = {0};
   struct process p = {.daemon = d, .ready_fd = -1};
-  const struct option *table = join_options(a, d->own_options);
+  const struct option *table = options_join(a, options_join(a, d->own_options, shared_options), security_options);
   p.options = options_parse(a, table, argc, argv, &err);
   if (!p.options) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (options_has(p.options, "help")) {
@@ -328,6 +316,9 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (strcmp(options_string(p.options, "systemLog.destination", "file"), "file") != 0)
     return refuse(d, "systemLog.destination must be file: the log goes to systemLog.path, or to standard output",
                   EXIT_BAD_OPTIONS);
+  p.security = security_from_options(a, p.options, &err);
+  if (!p.security) return refuse(d, err.message, EXIT_BAD_OPTIONS);
+  security_hide_passwords(p.options);
   if (options_int(p.options, "port", -1) == 0) options_set(p.options, "port", any_port(a));
   const char *log_path = options_string(p.options, "logpath", NULL);
   bool background = options_has(p.options, "fork");

@@ -10,6 +10,7 @@
 #include "common/net/operation_internal.h"
 #include "common/net/profile.h"
 #include "common/net/request.h"
+#include "common/net/security/guard.h"
 #include "proto/reply.h"
 
 enum {
@@ -86,15 +87,20 @@ static bool check_flags(const struct request *r, struct error *err) {
 
 static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t *reply, struct error *err) {
   r->command = e->command;
+  r->user = operation_user(r->op);
+  r->guard = r->conn ? d->hooks.guard : NULL;
+  request_hide_secrets(r);
   profile_begin(&d->profile, r->command);
   r->op->what = e->command->name;
   operation_runs(r->op, r);
+  if (r->guard && !r->guard->admit(r, err)) return false;
   if (!check_flags(r, err) || !request_check_api(r, err) || !known_fields_check(e->fields, r, err)) return false;
   // A getMore's is no limit: so long it waits for more (cursor_time.h).
   if (r->max_time_ms && strcmp(e->command->name, "getMore") != 0)
     op_deadline_in(r->op, r->max_time_ms, ERR_MaxTimeMSExpired);
   if (d->hooks.admit && !d->hooks.admit(d->hooks.daemon, r, err)) return false;
   if (!e->command->run(r, reply, err)) return false;
+  if (r->guard) r->guard->answered(r, reply);
   if (reply->len <= REPLY_MAX_BYTES) return true;
   return error_set(err, ERR_BSONObjectTooLarge, "The reply of %s has %u bytes, more than the limit of %d",
                    e->command->name, reply->len, REPLY_MAX_BYTES);
@@ -240,7 +246,7 @@ void dispatcher_list(const struct dispatcher *d, bson_t *out) {
     if (c->flags & CMD_INTERNAL) continue;
     BSON_APPEND_DOCUMENT_BEGIN(&commands, c->name, &one);
     BSON_APPEND_UTF8(&one, "help", c->help ? c->help : "");
-    BSON_APPEND_BOOL(&one, "requiresAuth", false);
+    BSON_APPEND_BOOL(&one, "requiresAuth", d->hooks.guard && !d->hooks.guard->is_open(d->hooks.guard, c));
     BSON_APPEND_BOOL(&one, "secondaryOk", c->flags & CMD_READ);
     BSON_APPEND_BOOL(&one, "adminOnly", c->flags & CMD_ADMIN_ONLY);
     bson_append_document_end(&commands, &one);

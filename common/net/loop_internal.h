@@ -46,6 +46,8 @@ struct loop {
   size_t least_idle; // since the last trim: so many were not needed
   bool stopping;
 
+  const struct security *security; // security/security.h
+
   bool cut; // off the network: see cut.h
   uv_signal_t cut_signals[2];
 

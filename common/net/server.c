@@ -8,6 +8,7 @@
 #include "common/net/connection.h"
 #include "common/net/cut.h"
 #include "common/net/operation_internal.h"
+#include "common/net/security/security.h"
 
 enum { BACKLOG = 1024, MAX_LISTENERS = 16 };
 
@@ -156,7 +157,8 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
     return NULL;
   }
   log_info("NETWORK", "Listening", "what:s port:d", o->what, s->port);
-  log_info("NETWORK", "Waiting for connections", "port:d ssl:s", s->port, "off"); // which tools wait for
+  const char *ssl = loop_security(l)->tls ? "on" : "off";
+  log_info("NETWORK", "Waiting for connections", "port:d ssl:s", s->port, ssl); // which tools wait for
   return s;
 }
 

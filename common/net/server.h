@@ -47,6 +47,13 @@ void connection_set_compressor(struct connection *c, enum compressor comp); // a
 // What the client has said of itself in its first hello (profiling/client.h). Copied; NULL before that.
 void connection_set_client(struct connection *c, const bson_t *client);
 const bson_t *connection_client(const struct connection *c);
+// What access control knows of it: NULL at first; freed with the connection.
+struct login *connection_login(const struct connection *c);
+void connection_set_login(struct connection *c, struct login *login, void (*free_login)(struct login *login));
+// Of the client's certificate (RFC 2253); NULL: it has shown none that is valid.
+const char *connection_subject(const struct connection *c, struct arena *a);
+// false: it has ended.
+bool connection_addresses(const struct connection *c, struct sockaddr_storage *client, struct sockaddr_storage *server);
 // Takes the socket over behind this request's reply: it becomes a raw byte stream (raft's transport). on_data gets what
 // arrives, also what was read already; on_close exactly once, when the connection has ended for whatever reason (also
 // connection_close(), but not inside that call), after which *c is gone. Both run in the loop and must not wait.

@@ -22,6 +22,7 @@
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/transaction.h"
+#include "common/node/users/users.h"
 
 enum {
   TICK_MS = 100,
@@ -33,8 +34,9 @@ enum {
 };
 
 static const struct command *const node_tables[] = {
-    node_crud_commands, node_ddl_commands,    node_stats_commands,       node_diagnostic_commands, node_repl_commands,
-    node_sync_commands, node_stream_commands, node_transaction_commands, process_commands,         monitor_commands};
+    node_crud_commands,   node_user_commands,        login_commands,     node_ddl_commands,
+    node_stats_commands,  node_diagnostic_commands,  node_repl_commands, node_sync_commands,
+    node_stream_commands, node_transaction_commands, process_commands,   monitor_commands};
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
@@ -146,7 +148,7 @@ static struct dispatcher *make_dispatcher(struct node *n, const struct node_opti
   const struct command **tables = arena_zalloc(n->own->arena, (own + shared + 1) * sizeof *tables);
   for (size_t i = 0; i < own; i++) tables[i] = o->tables[i];
   for (size_t i = 0; i < shared; i++) tables[own + i] = node_tables[i];
-  struct dispatch_hooks hooks = {.daemon = n, .admit = node_admit, .finish = node_finish};
+  struct dispatch_hooks hooks = {.daemon = n, .admit = node_admit, .finish = node_finish, .guard = auth_guard(n->auth)};
   struct dispatcher *d = dispatcher_new(tables, &hooks);
   dispatcher_profile(d)->top = top_new(has_collection, n);
   profile_configure(dispatcher_profile(d), o->options, &n->own->query_stats_rate);
@@ -193,6 +195,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);
   n->spill_files = spill_files_new(n->own->arena, l, options_string(o->options, "dbpath", NULL), &n->parameters);
   n->own->ttl = ttl_monitor_new(n);
+  n->auth = node_auth_new(n);
   n->store_cache_kb = 64 * 1024;
   n->log_kb = 32 * 1024;
   parameters_add_int(&n->parameters, "storeCacheSizeKB", &n->store_cache_kb, 256, MAX_SIZE_KB, false);
@@ -230,6 +233,7 @@ void node_stop(struct operation *op, struct node *n) {
   if (n->remotes) remotes_close(n->remotes);
   store_close(n->store);
   dispatcher_free(n->dispatcher);
+  auth_free(n->auth);
   parameters_free(&n->parameters);
   local_free(n);
   usage_free(n);

@@ -69,6 +69,7 @@ struct node {
   struct cluster_clock clock;
   struct server *server;
   struct dispatcher *dispatcher;
+  struct auth *auth;
   struct cursors *cursors;
   struct spill_files *spill_files;
   struct logical_sessions *sessions;
@@ -92,7 +93,7 @@ struct node_options {
   void *daemon;
 };
 
-// The options of shardd and configsvr besides daemon_options(): dbpath, replSet, shardsvr/configsvr (accepted),
+// The options of shardd and configsvr besides those of all daemons: dbpath, replSet, shardsvr/configsvr (accepted),
 // initiate...
 const struct option *node_option_table(size_t *n);
 

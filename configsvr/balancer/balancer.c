@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/net/security/security.h"
 #include "configsvr/balancer/balancer_thread.h"
 
 struct balancer {
@@ -56,6 +57,7 @@ struct balancer *balancer_new(struct loop *l) {
   struct balancer_thread *t = b->thread = allocate(sizeof *t);
   b->loop = l;
   t->loop = loop_new();
+  loop_secure(t->loop, loop_security(l));
   t->daemon_loop = l;
   t->daemon = b;
   t->apply_report = apply_report;

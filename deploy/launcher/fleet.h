@@ -37,6 +37,7 @@ struct fleet {
   struct arena *arena; // for as long as the process lives
   struct settings settings;
   struct remotes *remotes;
+  const char *config;     // "cfg/host,host"
   struct member *members; // the config servers, shard after shard, the router
   size_t n;
   struct event ended; // a daemon has

@@ -24,6 +24,7 @@ struct router_cursor {
   struct arena *scratch; // of the document at hand
   const char *ns;
   struct stream_session session;
+  const bson_t *claim; // access control's (common/auth/auth.h)
   bool has_lsid;
   uint8_t lsid[16];
   int64_t txn_number; // of the transaction that it was made in; -1 = none

@@ -48,6 +48,13 @@ void cursor_unregister(struct router_cursor *c) {
   c->id = 0;
 }
 
+const bson_t **cursor_claim(void *router, int64_t id, struct arena **memory) {
+  struct router_cursor *c = map_get(((struct router *)router)->cursors->by_id, &id, sizeof id);
+  if (c == NULL) return NULL;
+  *memory = c->arena;
+  return &c->claim;
+}
+
 // --- direct cursors ---
 
 void reply_set_cursor_id(bson_t *reply, int64_t id) {

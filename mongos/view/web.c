@@ -2,6 +2,7 @@
 // has something, and no callback of its waits.
 //
 // Who may look: a browser on this machine, with a page of this server. Each check closes another way in:
+// - the router asks nobody for a password or for TLS;
 // - both ends of the connection are loopback addresses;
 // - Host names this machine: another site's name that resolves to 127.0.0.1 does not get in;
 // - Origin, where there is one, is this server; and all that tells or does something wants the token that stands in the
@@ -15,6 +16,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/security/security.h"
 #include "mongos/view/internal.h"
 #include "mongos/view/json.h"
 
@@ -113,10 +115,13 @@ static bool names_this_machine(const char *host) {
 }
 
 // NULL: it may ask. Else why not.
-static const char *objection(struct MHD_Connection *c) {
+static const char *objection(const struct web *w, struct MHD_Connection *c) {
   const union MHD_ConnectionInfo *info = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD);
   const char *host = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Host");
   const char *origin = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Origin");
+  const struct security *s = loop_security(w->view->rt->loop);
+  if (s->access_control || tls_mode(s->tls) == TLS_REQUIRED)
+    return "The live view knows neither users nor TLS, so it is closed on a router that asks for them.\n";
   if (!info || !stays_on_machine(info->connect_fd))
     return "This is a router of a sharded cluster: connect a MongoDB client. Its live view is for browsers on its own "
            "machine.\n";
@@ -285,7 +290,7 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c, const cha
     *len = 0;
     return MHD_YES;
   }
-  const char *no = objection(c);
+  const char *no = objection(w, c);
   if (no) return answer_text(c, MHD_HTTP_FORBIDDEN, plain, no);
   bool reads = !strcmp(method, "GET") || !strcmp(method, "HEAD"), stream = !strcmp(url, "/events");
   if (!strcmp(url, "/act") || stream) {

@@ -66,8 +66,8 @@ static void all_refused(mongoc_client_t *client, const struct refusal *table, si
 
 static void whole_features(void **state) {
   static const struct refusal table[] = {
-      {"admin", "{'saslStart':1,'mechanism':'SCRAM-SHA-256','payload':''}", 18, "no users and passwords"},
-      {"admin", "{'createUser':'u','pwd':'p','roles':[]}", 59, "createUser"},
+      {"admin", "{'saslStart':1,'mechanism':'PLAIN','payload':''}", 334, "PLAIN"},
+      {"admin", "{'saslStart':1,'mechanism':'SCRAM-SHA-256','payload':''}", 18, "Access control is off"},
       {"shop", "{'mapReduce':'c','map':'','reduce':'','out':{'inline':1}}", 59, "mapReduce"},
       {"admin", "{'profile':1}", 2, "not permitted on mongoS"},
   };

@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/profiling/client.h"
+#include "common/net/security/guard.h"
 
 enum { MESSAGE_BYTES = 21 }; // of a reply's message, besides its document
 
@@ -72,10 +73,7 @@ static void append_command(const struct request *r, bson_t *attr, bson_t *trunca
   bson_iter_t it;
   size_t size = 0;
   BSON_APPEND_DOCUMENT_BEGIN(attr, "command", &command);
-  // A client that tries to log in sends its password.
-  bool secret = !strcmp(r->command->name, "saslStart") || !strcmp(r->command->name, "authenticate");
-  for (bool more = bson_iter_init(&it, r->body); more && bson_iter_next(&it) && !(secret && size);) {
-    if (!strcmp(bson_iter_key(&it), "speculativeAuthenticate")) continue;
+  for (bool more = bson_iter_init(&it, r->body); more && bson_iter_next(&it);) {
     if (size + field_size(&it) <= REPORT_COMMAND_BYTES) {
       size += field_size(&it);
       doc_append_iter(&command, NULL, &it);
@@ -202,6 +200,9 @@ void report_command(const struct request *r, int64_t micros, const bson_t *reply
   BSON_APPEND_DATE_TIME(out, "ts", clock_wall_ms());
   const char *remote = r->conn ? connection_remote(r->conn) : "", *port = strrchr(remote, ':');
   if (port) bson_append_utf8(out, "client", -1, remote, (int)(port - remote));
+  if (!r->user) return;
+  user_name_append_list(out, "allUsers", r->user);
+  bson_append_utf8(out, "user", -1, arena_printf(r->op->arena, "%s@%s", r->user->user, r->user->db), -1);
 }
 
 // NULL: the log does not have it.
@@ -211,6 +212,7 @@ static const char *name_in_log(const char *field) {
                                          {"numYield", "numYields"},
                                          {"op", NULL},
                                          {"ts", NULL},
+                                         {"allUsers", NULL},
                                          {"client", NULL}};
   for (size_t i = 0; i < sizeof names / sizeof *names; i++)
     if (!strcmp(field, names[i][0])) return names[i][1];
@@ -235,7 +237,7 @@ static bool is_reported(const char *path) {
   static const char fields[] =
       " op ns appName planSummary command truncated originatingCommand nShards keysExamined docsExamined hasSortStage "
       "numYield ok errMsg errName errCode ninserted ndeleted nMatched nModified nUpserted cursorid cursorExhausted "
-      "nreturned responseLength millis ts client $expr $comment $sampleRate $alwaysTrue $alwaysFalse ";
+      "nreturned responseLength millis ts client user allUsers $expr $comment $sampleRate $alwaysTrue $alwaysFalse ";
   char word[32];
   return (size_t)snprintf(word, sizeof word, " %.*s ", (int)strcspn(path, "."), path) < sizeof word &&
          strstr(fields, word);

@@ -28,6 +28,7 @@ struct cursor {
   const char *work;     // what goes before an error of the first batch, NULL: nothing
   const bson_t *unread; // was read and did not fit into the batch
   struct arena *held;   // its memory: as many may not fit as there are batches
+  const bson_t *claim;  // access control's (common/auth/auth.h)
   bool has_lsid;
   uint8_t lsid[16];
   int64_t txn_number;       // of the transaction that it belongs to, and ends with; -1 = none
