@@ -114,7 +114,7 @@ bool run_aggregate_database(struct request *r, const bson_t *stages, bson_t *rep
   bool has_let = doc_doc(r->body, "let", &let_view);
   struct pipeline *given = aggregate_parse(r->op->arena, stages, has_let ? &let_view : NULL, r->body, err);
   if (given == NULL) return false;
-  if (pipeline_writes(given) != NULL) return run_writing_pipeline(r, stages, pipeline_writes(given), reply, err);
+  if (pipeline_writes(given) != NULL) return run_writing_pipeline(r, pipeline_writes(given), reply, err);
   struct router_cursor *c = cursor_new(router_of(r), r, ns);
   struct arena *a = cursor_arena(c); // the pipeline may go on in later batches
   const bson_t *kept = doc_copy(a, stages);

@@ -54,7 +54,7 @@ static bson_t *explain_body(struct explain_job *j, const bson_t *inner) {
 }
 
 static bool splits(const struct explain_job *j, size_t n) {
-  return j->kind == EXPLAIN_AGGREGATE && (n > 1 || j->plan.on_router);
+  return j->kind == EXPLAIN_AGGREGATE && (n > 1 || j->plan.on_router || j->plan.initial != NULL);
 }
 
 static const bson_t *inner_for(struct explain_job *j, struct arena *a, size_t n) {
@@ -193,6 +193,22 @@ static bool explain_bulk_write(struct request *r, const bson_t *inner, bson_t *r
   return run_explain(&as, reply, err);
 }
 
+// {aggregate: 1}: all stages are the router's, which explain does not run.
+static bool explain_own_pipeline(struct explain_job *j, struct error *err) {
+  struct arena *a = j->r->op->arena;
+  bson_t stages, *described = arena_bson(a);
+  if (!doc_doc(&j->inner, "pipeline", &stages)) bson_init(&stages);
+  struct pipeline *p = aggregate_parse(a, &stages, doc_doc(&j->inner, "let", &j->let) ? &j->let : NULL, &j->inner, err);
+  if (p == NULL) return false;
+  if (pipeline_initial_stage(p, NULL) == NULL)
+    return error_set(err, ERR_InvalidNamespace, "{aggregate: 1} is not valid here: a collection is required");
+  pipeline_describe(p, described);
+  BCON_APPEND(j->reply, "splitPipeline", BCON_NULL, "mongos", "{", "host", BCON_UTF8(router_of(j->r)->host_port),
+              "stages", BCON_ARRAY(described), "}");
+  explain_append_common(j->r, &j->inner, j->reply);
+  return true;
+}
+
 bool run_explain(struct request *r, bson_t *reply, struct error *err) {
   struct explain_job j = {.r = r, .reply = reply};
   bson_iter_t first;
@@ -205,6 +221,7 @@ bool run_explain(struct request *r, bson_t *reply, struct error *err) {
   if (!which(bson_iter_key(&first), &j.kind)) {
     return error_set(err, ERR_CommandNotFound, "Explain failed due to unknown command: %s", bson_iter_key(&first));
   }
+  if (j.kind == EXPLAIN_AGGREGATE && iter_is_number(&first)) return explain_own_pipeline(&j, err);
   if (!BSON_ITER_HOLDS_UTF8(&first)) {
     return error_set(err, ERR_InvalidNamespace, "explain of '%s' requires a collection name", bson_iter_key(&first));
   }

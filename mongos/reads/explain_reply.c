@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/profiling/query_stats.h"
 #include "common/net/spill_files.h"
 #include "mongos/reads/explain.h"
 #include "mongos/routing/routing_cache.h"
@@ -185,6 +186,7 @@ void explain_append_common(struct request *r, const bson_t *inner, bson_t *reply
   bson_append_document_begin(reply, "serverParameters", -1, &parameters);
   spill_files_describe(rt->spill_files, &parameters);
   bson_append_document_end(reply, &parameters);
+  query_stats_append_hash(r, inner, reply);
   bson_append_document_begin(reply, "command", -1, &command);
   bson_concat(&command, inner);
   if (!doc_has(inner, "$db")) bson_append_utf8(&command, "$db", -1, r->db, -1);

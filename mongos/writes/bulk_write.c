@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/with_id.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/forward.h"
 #include "mongos/writes/write_command.h"
@@ -88,7 +89,7 @@ static bool read_op(struct bulk *b, const bson_t *doc, struct bulk_op *out, stru
     bson_t document;
     if (!doc_doc(doc, "document", &document))
       return error_set(err, ERR_BadValue, "BSON field 'insert.document' is missing");
-    out->as_sent = write_document_with_id(a, arena_bson_view(a, bson_get_data(&document), document.len));
+    out->as_sent = doc_with_id(a, arena_bson_view(a, bson_get_data(&document), document.len));
     return true;
   }
   bson_t *to = arena_bson(a);

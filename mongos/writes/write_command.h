@@ -53,9 +53,6 @@ struct write_result {
   size_t n_retried, cap_retried;
 };
 
-// The document as a router sends it on: with an _id, made where there is none, so that every shard key has its value.
-const bson_t *write_document_with_id(struct arena *a, const bson_t *doc);
-
 // Reads a client's command in either form (array or kind-1 section).
 bool write_command_parse(struct request *r, enum write_kind kind, struct write_command *out, struct error *err);
 

@@ -112,6 +112,11 @@ static void explain_tells_what_each_stage_did(void **state) {
   assert_int_equal(explained(stages, "stages.4.usedDisk"), 0);
   assert_int_equal(explained(SORT ",{'$project':{'g':1}}," LIMIT, "executionStats.nReturned"), 10);
   assert_int_equal(explained(SORT "," LIMIT, "queryPlanner.winningPlan.limitAmount"), 10);
+  bson_t reply;
+  must_answer(router, "d", &reply, "{'aggregate':1,'explain':true,'pipeline':[{'$documents':[]}," LIMIT "]}");
+  assert_int_equal(reply_i64(&reply, "mongos.stages.1.$limit"), 5);
+  assert_int_equal(strlen(doc_str(&reply, "queryShapeHash", "")), 64);
+  bson_destroy(&reply);
 }
 
 // --- the disk ---

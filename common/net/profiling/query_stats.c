@@ -307,19 +307,30 @@ static void append_metrics(const struct shape_entry *e, bool examines, bson_t *r
   bson_append_document_end(row, &doc);
 }
 
+static void append_shape_hash(const bson_t *shape, bson_t *to) {
+  uint8_t hash[HASH];
+  char hex[2 * HASH + 1];
+  SHA256(bson_get_data(shape), shape->len, hash);
+  for (size_t i = 0; i < HASH; i++) (void)snprintf(hex + 2 * i, 3, "%02X", hash[i]);
+  BSON_APPEND_UTF8(to, "queryShapeHash", hex);
+}
+
+void query_stats_append_hash(const struct request *r, const bson_t *command, bson_t *reply) {
+  if (!doc_has(command, "find") && !doc_has(command, "aggregate")) return;
+  bson_t *shape = arena_bson(r->op->arena);
+  shape_of_command(r->op->arena, r->db, command, shape);
+  append_shape_hash(shape, reply);
+}
+
 static void append_entry(struct listing *l, const struct shape_entry *e, struct bson_array *rows) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   bson_t *row = arena_bson(a), key, shape;
-  uint8_t hash[HASH];
-  char hex[2 * HASH + 1];
   doc_view(&key, e->key, e->key_len);
   (void)doc_doc(&key, "queryShape", &shape);
-  SHA256(bson_get_data(&shape), shape.len, hash);
-  for (size_t i = 0; i < HASH; i++) (void)snprintf(hex + 2 * i, 3, "%02X", hash[i]);
   BSON_APPEND_DOCUMENT(row, "key", l->secret ? without_names(a, l, &key, &shape) : &key);
   const char *key_hash = base64(a, e->hash);
   BSON_APPEND_UTF8(row, "keyHash", key_hash);
-  BSON_APPEND_UTF8(row, "queryShapeHash", hex);
+  append_shape_hash(&shape, row);
   append_metrics(e, l->stats->examines, row);
   BSON_APPEND_DATE_TIME(row, "asOf", clock_wall_ms());
   bson_array_add(rows, row);

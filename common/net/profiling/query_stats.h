@@ -17,6 +17,8 @@ void query_stats_count(struct query_stats *s, const struct request *r, int64_t m
 // The stage's documents. May yield.
 bool query_stats_list(struct query_stats *s, struct request *r, const bson_value_t *argument, bson_t *array,
                       struct error *err);
+// For explain: the queryShapeHash by which a find or an aggregate is listed. Nothing for other commands.
+void query_stats_append_hash(const struct request *r, const bson_t *command, bson_t *reply);
 void query_stats_append_status(const struct query_stats *s, bson_t *metrics);
 
 #endif

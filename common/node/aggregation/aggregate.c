@@ -11,18 +11,21 @@
 #include "common/net/streams/spec.h"
 #include "common/net/work.h"
 #include "common/node/aggregation/initial_stages.h"
+#include "common/node/aggregation/member_writer.h"
 #include "common/node/internal.h"
 #include "common/node/plans/reading.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/streams/change_stream.h"
 #include "common/node/transactions/creations.h"
 #include "common/query/index/index_form.h"
-#include "common/query/metadata.h"
 #include "common/query/pipeline/demand.h"
 #include "common/query/projection.h"
+#include "common/query/variables.h"
 
 struct aggregation {
   struct reading reading;
+  const bson_t *command; // with the collection's collation
+  struct variables *vars;
   struct pipeline *pipeline;
   struct operation *op; // of the command that pulls now
   bool own_source;      // the first stage makes its own documents
@@ -72,7 +75,8 @@ static void end_cursor(void *daemon, int64_t id) {
 }
 
 // This member reads its own collections only: a router keeps such stages to itself.
-static void read_others(struct request *r, struct arena *a, const bson_t *command, struct aggregation *g) {
+static const struct pipeline_host *own_collections(struct request *r, struct arena *a, const bson_t *command,
+                                                   struct aggregation *g) {
   struct node *n = request_node(r);
   const struct foreign_reads_options o = {.dispatcher = n->dispatcher,
                                           .op = &g->op,
@@ -81,7 +85,7 @@ static void read_others(struct request *r, struct arena *a, const bson_t *comman
                                           .collated = command,
                                           .end_cursor = end_cursor,
                                           .stopping = &n->own->stopping};
-  pipeline_set_host(g->pipeline, foreign_reads_new(a, r, &o));
+  return foreign_reads_new(a, r, &o);
 }
 
 // The documents of $collStats, $currentOp...: all at once, they are few.
@@ -170,8 +174,8 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   return true;
 }
 
-bool aggregation_open(struct request *r, struct arena *a, const bson_t *command, const char *ns,
-                      struct aggregation **out, struct error *err) {
+static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *command, const char *ns,
+                              struct aggregation **out, struct error *err) {
   struct aggregation *g = *out = arena_zalloc(a, sizeof *g);
   const bson_t *stages, *let;
   const struct collation *collation;
@@ -197,17 +201,26 @@ bool aggregation_open(struct request *r, struct arena *a, const bson_t *command,
                        "a transaction on a member that is asked directly cannot read another collection by $lookup, "
                        "$graphLookup or $unionWith");
     }
-    read_others(r, a, command, g);
+    pipeline_set_host(g->pipeline, own_collections(r, a, command, g));
   }
+  g->command = command;
+  g->vars = vars;
+  return true;
+}
+
+static bool open_source(struct request *r, struct arena *a, const char *ns, struct aggregation *g, struct error *err) {
   bson_value_t argument;
-  const char *stage = pipeline_writing_stage(g->pipeline, &argument);
-  if (stage) return error_set(err, ERR_CommandNotSupported, "pipeline stage %s is not supported", stage);
-  stage = pipeline_initial_stage(g->pipeline, &argument);
-  if (stage) return open_initial(r, a, ns, stage, &argument, vars, g, err);
+  const char *stage = pipeline_initial_stage(g->pipeline, &argument);
+  if (stage) return open_initial(r, a, ns, stage, &argument, g->vars, g, err);
   if (strstr(ns, ".$cmd.aggregate")) {
     return error_set(err, ERR_InvalidNamespace, "{aggregate: 1} is not valid here: a collection is required");
   }
-  return open_collection(r, a, command, ns, let, collation, g, err);
+  return open_collection(r, a, g->command, ns, g->vars->let, g->vars->collation, g, err);
+}
+
+bool aggregation_open(struct request *r, struct arena *a, const bson_t *command, const char *ns,
+                      struct aggregation **out, struct error *err) {
+  return parse_aggregation(r, a, command, ns, out, err) && open_source(r, a, ns, *out, err);
 }
 
 // aggregate: "coll", or 1 for stages that need no collection.
@@ -234,7 +247,11 @@ bool aggregate_run(struct request *r, bson_t *reply, struct error *err) {
   if (!cursor_batch_size(r->body, true, &batch_size, err)) return false;
   struct cursor *c = cursor_new(r, ns);
   struct aggregation *g;
-  if (!aggregation_open(r, c->arena, c->command, ns, &g, err)) return false;
+  if (!parse_aggregation(r, c->arena, c->command, ns, &g, err)) return false;
+  g->op = r->op;
+  const struct writing_stage *w = pipeline_writes(g->pipeline);
+  if (w) return pipeline_write(r, w, &MEMBER_WRITER, own_collections(r, c->arena, g->command, g), reply, err);
+  if (!open_source(r, c->arena, ns, g, err)) return false;
   c->next = aggregation_next;
   c->save = aggregation_save;
   c->ctx = g;

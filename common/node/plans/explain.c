@@ -5,6 +5,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
+#include "common/net/profiling/query_stats.h"
 #include "common/net/spill_files.h"
 #include "common/net/work.h"
 #include "common/node/crud/crud.h"
@@ -382,6 +383,7 @@ static const struct family families[] = {
 
 static void append_tail(struct explaining *x) {
   bson_t doc;
+  query_stats_append_hash(x->r, x->command, x->reply);
   BSON_APPEND_DOCUMENT(x->reply, "command", x->command);
   node_append_server_info(request_node(x->r), x->reply);
   BSON_APPEND_DOCUMENT_BEGIN(x->reply, "serverParameters", &doc);

@@ -121,6 +121,10 @@ static void through_sort(struct dependencies *d, const struct stage *s) {
   depend_on_sort(d, sort_pattern(stage_sort_of(s, &limit)));
 }
 
+static void through_choosing(struct dependencies *d, const struct stage *s) {
+  depend_on_expression(d, &s->spec);
+}
+
 static void through_replacing(struct dependencies *d, const struct stage *s) {
   begin_anew(d);
   depend_on_expression(d, &s->spec);
@@ -184,16 +188,27 @@ void depend_through(struct dependencies *d, const struct stage *s) {
     const char *name;
     void (*through)(struct dependencies *d, const struct stage *s);
   } known[] = {
-      {"$match", through_match},           {"$sort", through_sort},
-      {"$limit", through_unseen},          {"$skip", through_unseen},
-      {"$sample", through_unseen},         {"$unionWith", through_unseen},
-      {"$unset", through_unseen},          {"$project", through_projection},
-      {"$addFields", through_projection},  {"$set", through_projection},
-      {"$replaceRoot", through_replacing}, {"$replaceWith", through_replacing},
-      {"$group", through_replacing},       {"$bucketAuto", through_replacing},
-      {"$unwind", through_unwind},         {"$lookup", through_lookup},
-      {"$graphLookup", through_lookup},    {"$_internalSetWindowFields", through_window},
-      {"$facet", through_facet},           {"$_internalFacetParts", through_facet},
+      {"$match", through_match},
+      {"$sort", through_sort},
+      {"$limit", through_unseen},
+      {"$skip", through_unseen},
+      {"$sample", through_unseen},
+      {"$unionWith", through_unseen},
+      {"$unset", through_unseen},
+      {"$project", through_projection},
+      {"$addFields", through_projection},
+      {"$set", through_projection},
+      {"$replaceRoot", through_replacing},
+      {"$replaceWith", through_replacing},
+      {"$group", through_replacing},
+      {"$bucketAuto", through_replacing},
+      {"$_internalGroupEnds", through_choosing},
+      {"$unwind", through_unwind},
+      {"$lookup", through_lookup},
+      {"$graphLookup", through_lookup},
+      {"$_internalSetWindowFields", through_window},
+      {"$facet", through_facet},
+      {"$_internalFacetParts", through_facet},
   };
   for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
     if (!stage_is(s, known[i].name)) continue;

@@ -19,21 +19,22 @@ static void advance_limits(struct pipeline *p) {
   }
 }
 
-static bool keeps_all_documents(const struct stage *s) {
+static bool holds_documents(const struct stage *s) {
   int64_t limit;
   if (stage_sort_of(s, &limit)) return !limit;
-  return stage_facets_of(s) || stage_is(s, "$bucketAuto") || stage_is(s, "$_internalSetWindowFields");
+  return stage_facets_of(s) || stage_is(s, "$bucketAuto") || stage_is(s, "$_internalGroupEnds") ||
+         stage_is(s, "$_internalSetWindowFields");
 }
 
 // Stages that hold their input hold only the fields that are needed.
 static bool narrow_inputs(struct pipeline *p, struct error *err) {
   size_t first = 0;
-  while (first < p->n && !keeps_all_documents(p->stages[first])) first++;
+  while (first < p->n && !holds_documents(p->stages[first])) first++;
   struct dependencies d = {.arena = p->arena, .whole = true};
   for (size_t i = p->n; i-- > first;) {
     struct stage *s = p->stages[i];
     depend_through(&d, s);
-    const bson_t *projection = keeps_all_documents(s) ? dependencies_projection(&d) : NULL;
+    const bson_t *projection = holds_documents(s) ? dependencies_projection(&d) : NULL;
     if (!projection) continue;
     bson_value_t spec = value_doc(projection);
     s->narrow = transform_parse(p->arena, "$project", &spec, p->vars, err);

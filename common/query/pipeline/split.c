@@ -175,8 +175,8 @@ static struct halves split(struct arena *a, struct stages list, bool scored) {
   if (!h.divided) return h;
   struct stages rest = behind(list, n + divide(&h, behind(list, n)));
   if (!h.partial && h.shards.n + 2 < PIPELINE_MAX_STAGES) {
-    narrow_shards(&h, rest);
     if (list.at[n]->type->placement == PLACE_SORT) keep_group_ends(&h, rest);
+    narrow_shards(&h, rest);
   }
   for (size_t i = 0; i < rest.n; i++) append_stage(&h.merger, rest.at[i]);
   return h;

@@ -4,9 +4,8 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "mongos/routing/placement.h"
-#include "mongos/writes/write_command.h"
-#include "mongos/writes/writing_pipeline.h"
+#include "common/bson/with_id.h"
+#include "common/net/writing/output.h"
 
 enum { ERR_SPECIAL = 17385, ERR_INTERNAL_DATABASE = 31321, DROP_TIMEOUT_MS = 60000 };
 
@@ -75,7 +74,7 @@ static bool fill_some(struct operation *op, void *ctx, bool *more, struct error 
   size_t n;
   if (!output_documents(x->o, &docs, &n, err)) return false;
   *more = n > 0;
-  for (size_t i = 0; i < n; i++) docs[i] = write_document_with_id(op->arena, docs[i]);
+  for (size_t i = 0; i < n; i++) docs[i] = doc_with_id(op->arena, docs[i]);
   return n == 0 || output_insert(x->o, x->name, docs, n, err);
 }
 
@@ -87,24 +86,26 @@ static bool take_place(const struct replacement *x, struct error *err) {
   bson_append_utf8(body, "renameCollection", -1, arena_printf(a, "%s.%s", o->db, x->name), -1);
   bson_append_utf8(body, "to", -1, o->ns, -1);
   bson_append_bool(body, "dropTarget", -1, true);
-  return output_command(o, "admin", body, &reply, err);
+  return output_change(o, "admin", body, &reply, err);
 }
 
 // --- when it fails ---
 
 struct drop {
-  struct router *rt;
+  const struct pipeline_writer *by;
+  void *daemon;
   char *db, *name;
 };
 
 // In an operation of its own: the one that failed may have been ended.
 static void drop_run(struct operation *op, void *arg) {
   struct drop *d = arg;
-  bson_t *body = arena_bson(op->arena), *reply = arena_bson(op->arena);
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
   struct error ignored;
   op_deadline_in(op, DROP_TIMEOUT_MS, ERR_NetworkTimeout);
   bson_append_utf8(body, "drop", -1, d->name, -1);
-  if (!d->rt->stopping) (void)dispatch_local(d->rt->dispatcher, op, d->db, body, reply, &ignored);
+  (void)d->by->command(op, d->daemon, d->db, body, &reply, &ignored);
   free(d->db);
   free(d->name);
   free(d);
@@ -113,20 +114,20 @@ static void drop_run(struct operation *op, void *arg) {
 static void drop_later(const struct replacement *x) {
   struct drop *d = calloc(1, sizeof *d);
   if (d == NULL) abort();
-  *d = (struct drop){.rt = router_of(x->o->r), .db = strdup(x->o->db), .name = strdup(x->name)};
-  operation_start(d->rt->loop, "drop what $out left", drop_run, d);
+  *d = (struct drop){.by = x->o->by, .daemon = x->o->r->daemon, .db = strdup(x->o->db), .name = strdup(x->name)};
+  d->by->background(d->daemon, "drop what $out left", drop_run, d);
 }
 
 bool output_replace(struct pipeline_output *o, struct error *err) {
-  struct placement p;
+  const bson_t *key;
   if (strncmp(o->collection, "system.", strlen("system.")) == 0) {
     return error_set(err, ERR_SPECIAL, "Can't $out to special collection: %s", o->collection);
   }
-  if (database_is_on_config(o->db) || strcmp(o->db, "local") == 0) {
+  if (strcmp(o->db, "admin") == 0 || strcmp(o->db, "config") == 0 || strcmp(o->db, "local") == 0) {
     return error_set(err, ERR_INTERNAL_DATABASE, "Can't $out to internal database: %s", o->db);
   }
-  if (!placement_get(o->r->op, router_of(o->r), o->ns, true, &p, err)) return false;
-  if (placement_sharded(&p)) {
+  if (!o->by->shard_key(o->r, o->ns, &key, err)) return false;
+  if (key != NULL) {
     return error_set(err, ERR_NamespaceCannotBeSharded,
                      "%s cannot be sharded: $out to a sharded collection is not allowed", o->ns);
   }

@@ -4,11 +4,9 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/bson/with_id.h"
+#include "common/net/writing/output.h"
 #include "common/query/values.h"
-#include "common/sharding/shard_key.h"
-#include "mongos/routing/placement.h"
-#include "mongos/writes/write_command.h"
-#include "mongos/writes/writing_pipeline.h"
 
 struct merge {
   struct pipeline_output *o;
@@ -59,7 +57,6 @@ static bool any_makes_unique(const struct pipeline_output *o, const bson_t *inde
 }
 
 static bool check_unique(struct pipeline_output *o, struct error *err) {
-  enum { ERR_NOT_UNIQUE = 51190 };
   bson_t *body = arena_bson(o->r->op->arena), indexes;
   const struct collation *collation;
   if (!collation_of(o->r->op->arena, o->r->body, &collation, err)) return false;
@@ -70,14 +67,15 @@ static bool check_unique(struct pipeline_output *o, struct error *err) {
   } else if (err->code != ERR_NamespaceNotFound) {
     return false;
   }
-  return error_set(err, ERR_NOT_UNIQUE, "Cannot find index to verify that join fields will be unique");
+  return error_set(err, o->by->not_unique, "Cannot find index to verify that join fields will be unique");
 }
 
 // Without `on` it is _id, and the shard key of a collection that has one.
 static bool find_fields(struct merge *m, struct error *err) {
   struct pipeline_output *o = m->o;
   struct arena *a = o->r->op->arena;
-  struct placement p;
+  const bson_t *key;
+  bson_iter_t it;
   if (o->w->n_on > 0) {
     m->on = o->w->on;
     m->n_on = o->w->n_on;
@@ -85,12 +83,11 @@ static bool find_fields(struct merge *m, struct error *err) {
     return check_unique(o, err);
   }
   m->by_id = true;
-  if (!placement_get(o->r->op, router_of(o->r), o->ns, false, &p, err)) return false;
-  const struct shard_key *key = placement_sharded(&p) ? placement_key(&p) : NULL;
-  m->on = arena_alloc(a, ((key != NULL ? key->n : 0) + 1) * sizeof *m->on);
+  if (!o->by->shard_key(o->r, o->ns, &key, err)) return false;
+  m->on = arena_alloc(a, ((key != NULL ? bson_count_keys(key) : 0) + 1) * sizeof *m->on);
   m->on[m->n_on++] = "_id";
-  for (size_t i = 0; key != NULL && i < key->n; i++) {
-    if (strcmp(key->paths[i], "_id") != 0) m->on[m->n_on++] = arena_strdup(a, key->paths[i]);
+  for (bool more = key != NULL && bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+    if (strcmp(bson_iter_key(&it), "_id") != 0) m->on[m->n_on++] = bson_iter_key(&it);
   }
   return true;
 }
@@ -202,7 +199,7 @@ static bool merge_some(struct operation *op, void *ctx, bool *more, struct error
   size_t n;
   if (!output_documents(m->o, &docs, &n, err)) return false;
   *more = n > 0;
-  for (size_t i = 0; m->by_id && i < n; i++) docs[i] = write_document_with_id(op->arena, docs[i]);
+  for (size_t i = 0; m->by_id && i < n; i++) docs[i] = doc_with_id(op->arena, docs[i]);
   if (n == 0) return true;
   if (m->o->w->matched == MATCHED_FAIL) {
     if (output_insert(m->o, m->o->collection, docs, n, err)) return true;
