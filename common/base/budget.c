@@ -82,6 +82,7 @@ bool budget_sort_by(struct budget *b, void *array, size_t n, size_t size,
     for (size_t at = 0; ok && at < n; at += 2 * width) {
       ok = merge_runs(&m, from, to, at, least(at + width, n), least(at + 2 * width, n));
     }
+    if (!ok) break; // only `from` is whole
     uint8_t *t = from;
     from = to;
     to = t;
