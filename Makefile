@@ -27,7 +27,7 @@ LAYERS := common/base common/geo common/bson common/query proto common/net commo
 DAEMONS := mongos configsvr shardd deploy/launcher
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(1))
-PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1
+PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1 duktape
 
 # Sanitizers name lines, no variables: a quarter less to compile.
 CFLAGS ?= -O2 $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g)
@@ -79,6 +79,9 @@ LIBS_mongos := -lmicrohttpd
 # The live view's page is taken into the router, by the assembler: a compiler's cache knows nothing of it.
 $(BUILD)/obj/mongos/view/files.o: $(wildcard mongos/view/page/*)
 $(BUILD)/obj/mongos/view/files.o: export CCACHE_DISABLE := 1
+# So is the library of scripts.
+$(BUILD)/obj/common/query/script/engine.o: $(wildcard common/query/script/library/*)
+$(BUILD)/obj/common/query/script/engine.o: export CCACHE_DISABLE := 1
 
 $(BUILD)/obj/%.o: %.c
 	@mkdir -p $(@D)

@@ -100,7 +100,7 @@ static const struct match *filter_of(struct request *r, struct error *err) {
     if (known_field_is_generic(name) || !strcmp(name, "$all") || !strcmp(name, "$ownOps")) continue;
     doc_append_iter(filter, NULL, &it);
   }
-  return match_parse(r->op->arena, filter, &(struct match_options){0}, err);
+  return match_parse_without_where(r->op->arena, filter, &(struct match_options){0}, err);
 }
 
 bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, struct error *err) {

@@ -15,6 +15,9 @@
 
 #include "common/base/log.h"
 #include "common/net/security/security.h"
+#include "common/net/scripts/workers.h"
+#include "common/query/script/engine.h"
+#include "common/query/script/script.h"
 
 const char shardlet_version[] = "8.0.32"; // the MongoDB whose behaviour and protocol clients may expect
 const char shardlet_own_version[] = "0.1.0";
@@ -85,6 +88,8 @@ static const struct option shared_options[] = {
      .yaml = "processManagement.timeZoneInfo",
      .argument = "DIR",
      .help = "the time zone database (/usr/share/zoneinfo)"},
+    {.name = "noscripting", .type = OPTION_FLAG, .help = "refuse JavaScript: $where, $function, mapReduce"},
+    {.name = "javascriptEnabled", .type = OPTION_STRING, .yaml = "security.javascriptEnabled", .argument = "false"},
     {.name = "setParameter",
      .type = OPTION_LIST,
      .yaml = "setParameter",
@@ -271,11 +276,15 @@ static int run(struct process *p) {
   if (zones) (void)setenv("TZDIR", zones, 1); // where common/query/zones.c and the C library look
   (void)mallopt(M_ARENA_MAX, 2);              // the pool's threads allocate little: they need no heaps of their own
   if (options_has(o, "verbose")) log_set_verbosity(LOG_DEBUG);
+  if (options_has(o, "noscripting") || strcasecmp(options_string(o, "javascriptEnabled", "true"), "true") != 0)
+    (void)setenv(SCRIPT_SWITCH, "1", 1);
   p->loop = loop_new();
   loop_secure(p->loop, p->security);
+  workers_open(p->loop);
   watch_signals(p);
   (void)operation_start(p->loop, "initandlisten", run_start, p);
   loop_run(p->loop);
+  workers_close(p->loop);
   loop_free(p->loop);
   if (p->pid_file) (void)unlink(p->pid_file);
   if (p->failed) return refuse(p->daemon, p->reason, EXIT_FAILURE);
@@ -297,6 +306,7 @@ static const char *any_port(struct arena *a) {
 }
 
 int daemon_main(const struct daemon *d, int argc, char **argv) {
+  if (argc == 2 && !strcmp(argv[1], ENGINE_ARGUMENT)) engine_main();
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct error err = {0};
   struct process p = {.daemon = d, .ready_fd = -1};

@@ -40,6 +40,10 @@ static const struct known_fields commands[] = {
      NULL, NULL},
     {"count", "count query:o limit:n skip:n hint fields:o collation:o queryOptions", NULL, NULL},
     {"distinct", "distinct key:s! query:o hint collation:o", NULL, NULL},
+    {"mapReduce",
+     "mapReduce mapreduce map! reduce! out! finalize query:o sort:o limit:n scope collation:o jsMode:b verbose:b "
+     "bypassDocumentValidation:b",
+     NULL, NULL},
     {"insert", "insert documents ordered:b bypassDocumentValidation:b stmtId stmtIds:a bypassEmptyTsReplacement:b",
      NULL, NULL},
     {"update",

@@ -67,6 +67,7 @@ struct loop {
 
   struct operation *operations; // a ring; NULL when there is none
   struct lookup *lookups;       // of host names, under way: address.c
+  struct workers *workers;      // of scripts: scripts/workers.c; NULL = it has none
   uint64_t last_operation_id;
 
   struct task_list at_free;

@@ -6,7 +6,8 @@
 //   checked again afterwards. `save` (may be NULL) runs before each yield: there a scan is put to rest.
 // - work_pauses(): it stands in a scan's row, or holds locks for what is not proposed yet. After a millisecond the
 //   evaluation is given up (budget->paused, and it fails), to be done again where it may yield.
-// - work_holds(): neither is possible. It goes on, but ends with its operation's deadline.
+// - work_holds(): neither is possible. It goes on, but ends with its operation's deadline. Only a script that
+//   does not answer at once pauses it all the same.
 // - work_rests(): nobody looks; also the state of a new budget.
 #ifndef SHARDLET_NET_WORK_H
 #define SHARDLET_NET_WORK_H

@@ -7,6 +7,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/net/work.h"
 #include "common/query/sort.h"
 #include "mongos/routing/body.h"
 
@@ -176,7 +177,8 @@ static const bson_t *upsert_filter(struct arena *a, const struct shard_key *k, c
 static struct update *parse_update(struct arena *a, const struct filter_spec *f, const bson_value_t *update,
                                    const bson_t *array_filters, const struct match **match, struct error *err) {
   bson_t u;
-  struct match_options o = {0};
+  struct match_options o = {.budget = arena_zalloc(a, sizeof(struct budget))};
+  work_yields(f->op, o.budget, NULL, NULL); // the routing table is held, the update is the command's
   if (!body_let(a, f->command, &o.let, err)) return NULL;
   if (f->options != NULL && !collation_of(a, f->options, &o.collation, err)) return NULL;
   *match = match_parse(a, f->filter, &o, err);

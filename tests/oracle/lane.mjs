@@ -209,7 +209,7 @@ function plainAnswer(reply, has) {
     answer += ` error ${get(reply, error, 'code')} at ${get(reply, error, 'index')}${details(reply, error)}`;
     messages.push(unquoted(get(reply, error, 'errmsg')));
   }
-  const distinct = has.find(f => f.name === 'values'); // in any order
+  const distinct = has.find(f => f.name === 'values' || f.name === 'results'); // in any order
   if (distinct) answer = `[${fields(reply, distinct.at).map(f => value(reply, f)).sort().join(', ')}]`;
   return { answer, message: messages.join('; ') };
 }

@@ -93,7 +93,7 @@ bool list_collections_run(struct request *r, bson_t *reply, struct error *err) {
     return false;
   }
   if (filter && !bson_empty(filter)) {
-    l.filter = match_parse(a, filter, &(struct match_options){0}, err);
+    l.filter = match_parse_without_where(a, filter, &(struct match_options){0}, err);
     if (!l.filter) return false;
   }
   const char *ns = arena_printf(a, "%s.$cmd.listCollections", r->db);
@@ -162,7 +162,7 @@ bool list_databases_run(struct request *r, bson_t *reply, struct error *err) {
   const bson_t *filter;
   if (!optional_doc(a, r->body, "filter", false, &filter, err) || !node_read_concern(r, err)) return false;
   if (filter && !bson_empty(filter)) {
-    l.filter = match_parse(a, filter, &(struct match_options){0}, err);
+    l.filter = match_parse_without_where(a, filter, &(struct match_options){0}, err);
     if (!l.filter) return false;
   }
   struct map *sizes = map_new();

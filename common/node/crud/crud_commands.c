@@ -1,7 +1,9 @@
 // The table of the CRUD commands.
+#include "common/net/scripts/map_reduce.h"
 #include "common/node/catalog/views.h"
 #include "common/bson/doc.h"
 #include "common/node/crud/crud.h"
+#include "common/node/internal.h"
 #include "common/node/node.h"
 #include "common/node/sessions/cursors.h"
 
@@ -27,7 +29,11 @@ static bool aggregate_through_views(struct request *r, bson_t *reply, struct err
 }
 
 static bool explain_through_views(struct request *r, bson_t *reply, struct error *err) {
-  return views_run(r, reply, err, explain_run);
+  return map_reduce_explained(r, err) && views_run(r, reply, err, explain_run);
+}
+
+static bool map_reduce(struct request *r, bson_t *reply, struct error *err) {
+  return map_reduce_run(request_node(r)->dispatcher, r, reply, err);
 }
 
 const struct command node_crud_commands[] = {
@@ -43,6 +49,7 @@ const struct command node_crud_commands[] = {
     {"distinct", NULL, CMD_READ | CMD_VERSIONED | CMD_TRANSACTION, distinct_through_views,
      "the different values of a field"},
     {"aggregate", NULL, CMD_READ | CMD_VERSIONED | CMD_TRANSACTION, aggregate_through_views, "runs a pipeline"},
+    {"mapReduce", "mapreduce", CMD_READ, map_reduce, "groups documents by JavaScript"},
     {"explain", NULL, CMD_READ | CMD_VERSIONED, explain_through_views, "how a command is answered"},
     {0},
 };

@@ -501,10 +501,6 @@ static struct expression *parse_operator(struct expr_parser *p, const char *name
     error_set(p->err, ERR_InvalidPipelineOperator, "Unrecognized expression '%s'", name);
     return NULL;
   }
-  if (op->refused) {
-    error_set(p->err, ERR_CommandNotSupported, "the expression %s is not supported", name);
-    return NULL;
-  }
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   e->op = op;
   e->eval = op->eval ? op->eval : eval_call;

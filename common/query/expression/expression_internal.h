@@ -79,7 +79,6 @@ struct expr_operator {
   // Of so many first arguments a nullish one makes the result null: those behind it are not evaluated, and so cannot
   // fail.
   int null_decides;
-  bool refused; // known, but not there
 };
 
 const struct expr_operator *expr_operator_find(const char *name);

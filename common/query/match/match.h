@@ -28,7 +28,11 @@ struct match_options {
 // err as MongoDB's: BadValue "unknown operator: $foo", FailedToParse... An operator that MongoDB has and this project
 // has not is refused by name. The tree borrows from nothing: `filter` may go away.
 struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err);
+// For filters that are not the query of a read or write: $where is BadValue.
+struct match *match_parse_without_where(struct arena *a, const bson_t *filter, const struct match_options *o,
+                                        struct error *err);
 
+bool match_runs_scripts(const struct match *m); // $where, $function
 bool match_always_true(const struct match *m);
 struct budget *match_budget(const struct match *m); // of its options
 

@@ -118,5 +118,5 @@ static bool looks_deep(const struct match_node *n) {
 }
 
 bool match_measures_long(const struct match *m, const bson_t *doc) {
-  return doc->len > GEOMETRY_LARGE && looks_deep(m->root);
+  return doc->len > GEOMETRY_LARGE && looks_deep(m->root) && !m->runtime->scripts; // scripts need the loop
 }

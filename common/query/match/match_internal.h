@@ -92,6 +92,7 @@ struct match_node {
 // regular expressions never writes it.
 struct match_runtime {
   const struct collation *collation; // does not change
+  bool scripts;                      // nor this
   struct budget *budget;
   bool interrupted;      // ... by the budget: a failure only until the filter is used again
   struct arena *scratch; // created at the first use
@@ -110,6 +111,7 @@ struct match_parser {
   const struct match_options *options;
   struct variables *variables; // made at the first $expr
   struct match_runtime *runtime;
+  bool no_where;
   bool sub_document; // inside $elemMatch: $expr is not allowed
   struct error *err;
 };

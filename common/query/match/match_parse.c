@@ -9,6 +9,7 @@
 #include "common/base/clock.h"
 #include "common/bson/compare.h"
 #include "common/query/metadata.h"
+#include "common/query/script/script.h"
 #include "common/query/values.h"
 #include "common/query/variables.h"
 
@@ -237,9 +238,26 @@ static struct match_node *parse_text(struct match_parser *p, const struct pathle
   return match_parse_text(p, op->name, arg);
 }
 
-static struct match_node *refuse(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
-  error_set(p->err, ERR_CommandNotSupported, "%s is not supported", op->name);
-  return NULL;
+static bool check_where(const struct match_parser *p, const bson_value_t *arg) {
+  struct script s;
+  if (p->no_where) return error_set(p->err, ERR_BadValue, "$where is not allowed in this context");
+  if (p->sub_document) return error_set(p->err, ERR_BadValue, "$where can only be applied to the top-level document");
+  if (!script_enabled())
+    return error_set(p->err, ERR_BadValue, "JavaScript is switched off on this server (--noscripting)");
+  if (!script_of(p->arena, arg, &s)) return error_set(p->err, ERR_BadValue, "$where takes a string or code");
+  if (s.scope) return error_set(p->err, 4649201, "$where takes no code with a scope");
+  return s.code.value.v_utf8.len || error_set(p->err, ERR_BadValue, "the code of $where must not be empty");
+}
+
+static struct match_node *parse_where(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
+  if (!check_where(p, arg)) return NULL;
+  bson_t *code = arena_bson(p->arena), *test = arena_bson(p->arena);
+  doc_append_value(code, "$literal", arg);
+  BCON_APPEND(test, "$_jsWhere", "[", BCON_DOCUMENT(code), "$$ROOT", "]");
+  bson_value_t v = value_doc(test);
+  struct match_node *n = parse_expr(p, op, &v);
+  if (n) n->value = *arg;
+  return n;
 }
 
 static const struct pathless PATHLESS[] = {
@@ -253,7 +271,7 @@ static const struct pathless PATHLESS[] = {
     {"$ref", MATCH_EQ, parse_dbref},
     {"$id", MATCH_EQ, parse_dbref},
     {"$db", MATCH_EQ, parse_dbref},
-    {"$where", MATCH_TRUE, refuse},
+    {"$where", MATCH_EXPR, parse_where},
     {"$text", MATCH_TEXT, parse_text},
     {"$jsonSchema", MATCH_SCHEMA, parse_schema},
     {"$sampleRate", MATCH_EXPR, parse_sample_rate},
@@ -346,14 +364,15 @@ static void free_scratch(void *arg) {
   arena_free(r->scratch);
 }
 
-struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err) {
+static struct match *parse(struct arena *a, const bson_t *filter, const struct match_options *o, bool no_where,
+                           struct error *err) {
   struct match *m = arena_zalloc(a, sizeof *m);
   m->arena = a;
   m->runtime = arena_zalloc(a, sizeof *m->runtime);
   m->runtime->budget = o ? o->budget : NULL;
   m->runtime->collation = o ? o->collation : NULL;
   arena_on_free(a, free_scratch, m->runtime);
-  struct match_parser p = {.arena = a, .options = o, .runtime = m->runtime, .err = err};
+  struct match_parser p = {.arena = a, .options = o, .runtime = m->runtime, .no_where = no_where, .err = err};
   const bson_t *copy = doc_copy(a, filter);
   bson_value_t obj = value_raw(BSON_TYPE_DOCUMENT, bson_get_data(copy), copy->len);
   m->root = match_parse_object(&p, &obj);
@@ -371,8 +390,22 @@ struct match *match_parse(struct arena *a, const bson_t *filter, const struct ma
   }
   if (o && o->metadata && text) o->metadata->given[META_SCORE] = true;
   if (o && o->metadata && match_near(m)) o->metadata->given[META_DISTANCE] = o->metadata->given[META_PLACE] = true;
+  m->runtime->scripts = p.variables && p.variables->scripts;
   match_sort(m->root);
   return m;
+}
+
+struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err) {
+  return parse(a, filter, o, false, err);
+}
+
+struct match *match_parse_without_where(struct arena *a, const bson_t *filter, const struct match_options *o,
+                                        struct error *err) {
+  return parse(a, filter, o, true, err);
+}
+
+bool match_runs_scripts(const struct match *m) {
+  return m->runtime->scripts;
 }
 
 struct budget *match_budget(const struct match *m) {

@@ -220,7 +220,7 @@ static bool fill(struct stage *s, struct bucket_auto *b, bson_t *out, struct err
   }
   for (size_t i = 0; i < b->n_outputs; i++) {
     bson_value_t v;
-    accumulators[i].type->result(&accumulators[i], s->scratch, &v);
+    if (!accumulator_finish(&accumulators[i], false, s->scratch, &v, err)) return false;
     doc_append_value(out, b->outputs[i].name, &v);
   }
   return true;

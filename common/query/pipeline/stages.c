@@ -20,7 +20,7 @@ static bool parse_match(struct stage_parser *p, struct stage *s, bool *added) {
                                .collation = p->vars->collation,
                                .budget = p->vars->budget};
   }
-  struct match *m = s->state = match_parse(p->arena, &filter, &o, p->err);
+  struct match *m = s->state = match_parse_without_where(p->arena, &filter, &o, p->err);
   bool in_or;
   if (m && match_text(m, &in_or) && p->pipeline->n)
     return error_set(p->err, 17313, "$match with $text is only allowed as the first pipeline stage");

@@ -529,6 +529,7 @@ const struct window_function *window_function_find(const char *name) {
   for (size_t i = 0; i < sizeof FUNCTIONS / sizeof *FUNCTIONS; i++) {
     if (strcmp(FUNCTIONS[i].name, name) == 0) return &FUNCTIONS[i];
   }
-  bool other = strcmp(name, "$mergeObjects") == 0 || strcmp(name, "$accumulator") == 0;
+  bool other =
+      strcmp(name, "$mergeObjects") == 0 || strcmp(name, "$accumulator") == 0 || strcmp(name, "$_jsReduce") == 0;
   return !other && accumulator_find(name) ? &accumulator : NULL;
 }

@@ -100,7 +100,7 @@ static bool parse_filter(struct update_parser *p, const bson_value_t *v, struct 
     return error_set(p->err, ERR_FailedToParse,
                      "Cannot use an expression without a top-level field name in arrayFilters");
   }
-  out->match = match_parse(p->arena, &filter, p->options, p->err);
+  out->match = match_parse_without_where(p->arena, &filter, p->options, p->err);
   if (!out->match) return error_prefix(p->err, "Error parsing array filter");
   const char *other;
   if (!common_name(p->arena, out->match->root, &out->name, &other)) {

@@ -146,7 +146,6 @@ static void errors(void **state) {
       {"[{'$group': {'_id': 1, 'a': {'$foo': 5}}}]", 15952, "unknown group operator '$foo'"},
       {"[{'$group': {'_id': 1, 'a': {'$sum': 5, '$avg': 1}}}]", 40238, NULL},
       {"[{'$group': {'_id': 1, 'a.b': {'$sum': 5}}}]", 40235, NULL},
-      {"[{'$group': {'_id': 1, 'a': {'$accumulator': {}}}}]", ERR_CommandNotSupported, "$accumulator"},
       {"[{'$unwind': 'a'}]", 28818, "should be prefixed with a '$'"},
       {"[{'$unwind': {}}]", 28812, NULL},
       {"[{'$count': ''}]", 40157, NULL},
