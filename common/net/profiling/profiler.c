@@ -69,7 +69,7 @@ static struct profile_filter *filter_new(const bson_t *filter, struct error *err
   struct profile_filter *f = arena_alloc(a, sizeof *f);
   *f = (struct profile_filter){
       .arena = a, .given = doc_copy(a, filter), .budget = {.left = FILTER_WORK, .look = give_up}};
-  f->match = match_parse(a, filter, &(struct match_options){.budget = &f->budget}, err);
+  f->match = match_parse_without_where(a, filter, &(struct match_options){.budget = &f->budget}, err);
   if (f->match) return f;
   arena_free(a);
   return NULL;
