@@ -66,5 +66,5 @@ static void all_refused(mongoc_client_t *client, const struct refusal *table, si
 
 static void whole_features(void **state) {
   static const struct refusal table[] = {
-      {"admin", "{'saslStart':1,'mechanism':'PLAIN','payload':''}", 334, "PLAIN"},
-      {"admin", "{'saslStart':1,'mechanism':'SCRAM-SHA-256','payload':''}", 18, "Access control is off"},
+    {"admin", "{'saslStart':1,'mechanism':'PLAIN','payload':''}", 334, "PLAIN"},
+    {"admin", "{'saslStart':1,'mechanism':'SCRAM-SHA-256','payload':''}", 18, "Access control is off"},
