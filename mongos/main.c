@@ -8,14 +8,18 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/cluster_parameters.h"
 #include "common/net/logical_sessions.h"
 #include "common/net/process_commands.h"
 #include "common/net/profile.h"
 #include "common/net/profiling/client.h"
 #include "common/net/profiling/query_stats.h"
 #include "common/net/spill_files.h"
+#include "mongos/analysis/analyze.h"
+#include "mongos/analysis/sampler.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/fail_command.h"
+#include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/transactions/own_transaction.h"
@@ -53,6 +57,8 @@ static const struct command *const command_tables[] = {
     router_operation_commands,
     router_user_commands,
     login_commands,
+    router_maintenance_commands,
+    router_analysis_commands,
     process_commands,
     monitor_commands,
     router_session_commands,
@@ -82,6 +88,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   cluster_clock_read(&rt->clock, r->body);
   count_operation(rt, r->command->name);
   client_note(r, rt->host_port);
+  default_max_time_apply(rt->default_max_time_ms, r);
   if (rt->watched) view_request_begins(rt->view, r);
   if (r->has_lsid && !logical_sessions_use(rt->sessions, r->lsid, err)) return false;
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
@@ -102,6 +109,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
   struct router *rt = daemon;
   if (rt->watched_requests > 0) view_request_ends(rt->view, r, err);
   if (err == NULL) fail_command_after(r, reply);
+  if (err == NULL) sampler_take(rt->sampler, r);
   transactions_leave(r, reply, err);
   if (retry_helps(r, reply, err)) {
     bson_t labels;
@@ -198,6 +206,7 @@ static void tear_down(struct operation *op, struct router *rt) {
   logical_sessions_free(rt->sessions);
   routing_cache_free(rt->cache);
   rw_defaults_free(rt);
+  sampler_free(rt->sampler);
   dispatcher_free(rt->dispatcher);
   auth_free(rt->auth);
   bson_free(rt->host_port);
@@ -240,6 +249,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   if (!wait_for_config_servers(op, rt, err)) return false;
   if (!add_shards(op, rt, shards, err)) return false;
   rt->sessions = logical_sessions_new();
+  rt->sampler = sampler_new(rt);
   rt->cursors = router_cursors_new(rt);
   rt->transactions = transactions_new(rt);
   struct dispatch_hooks hooks = {

@@ -54,9 +54,11 @@ struct router {
   char *host_port;           // this router's name in config.mongos
   int64_t started_ms;        // wall clock
   struct parameters parameters;
-  int64_t cursor_timeout_ms; // parameter cursorTimeoutMillis
-  int64_t query_stats_rate;  // parameter internalQueryStatsRateLimit
-  struct arena *arena;       // lives as long as the router
+  int64_t cursor_timeout_ms;   // parameter cursorTimeoutMillis
+  int64_t query_stats_rate;    // parameter internalQueryStatsRateLimit
+  int64_t default_max_time_ms; // of reads: the cluster parameter
+  struct sampler *sampler;     // analysis/sampler.h
+  struct arena *arena;         // lives as long as the router
   bool stopping;
   bool ordered_together;             // parameter orderedWritesTogether (writes/write_ordered.h)
   bool test_commands;                // parameter enableTestCommands

@@ -6,7 +6,7 @@
 #include "common/net/remote.h"
 
 extern const struct command process_commands[];
-extern const struct command monitor_commands[]; // getClusterParameter planCacheClear
+extern const struct command monitor_commands[]; // setFeatureCompatibilityVersion planCacheClear
 
 // serverStatus.network.
 void network_status_append(const struct server *s, bson_t *reply);

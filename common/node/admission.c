@@ -1,6 +1,7 @@
 // What the dispatcher asks before a command runs (member state) and adds to every reply ($clusterTime,
 // operationTime, errorLabels).
 #include "common/net/profiling/client.h"
+#include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 
@@ -52,7 +53,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (r->has_lsid && !logical_sessions_use(n->sessions, r->lsid, err)) return false;
   if (n->own->standalone && !strncmp(r->command->name, "replSet", 7))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
-  return state_allows(n, r, err) && transaction_enter(r, err);
+  return maintenance_admit(r, err) && state_allows(n, r, err) && transaction_enter(r, err);
 }
 
 // The code that decides about a label: the command's, else its write concern error's.

@@ -33,7 +33,9 @@ struct node_private {
   size_t fibers;                       // of the node's own background work
   const struct initiation *initiation; // of --initiate; NULL = without it
   struct opcounters ops;
-  int64_t query_stats_rate; // parameter internalQueryStatsRateLimit
+  int64_t query_stats_rate;                 // parameter internalQueryStatsRateLimit
+  int64_t default_max_time_ms, fsync_locks; // diagnostics/maintenance.h
+  struct mutex fsync_locking;
   int64_t started_wall_ms;
   struct topology topology; // hello.c
   struct rw_defaults defaults;

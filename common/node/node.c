@@ -14,6 +14,7 @@
 #include "common/net/spill_files.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/crud/validation.h"
+#include "common/node/diagnostics/maintenance.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
 #include "common/node/node_options.h"
@@ -34,9 +35,10 @@ enum {
 };
 
 static const struct command *const node_tables[] = {
-    node_crud_commands,   node_user_commands,        login_commands,     node_ddl_commands,
-    node_stats_commands,  node_diagnostic_commands,  node_repl_commands, node_sync_commands,
-    node_stream_commands, node_transaction_commands, process_commands,   monitor_commands};
+    node_crud_commands,       node_user_commands,        login_commands,     node_ddl_commands,
+    node_stats_commands,      node_diagnostic_commands,  node_repl_commands, node_sync_commands,
+    node_stream_commands,     node_transaction_commands, process_commands,   monitor_commands,
+    node_maintenance_commands};
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
@@ -50,6 +52,7 @@ static void tick(struct operation *op, void *arg) {
       cursors_expire(n);
     }
     if (i % DEFAULTS_TICKS == 0) rw_defaults_load(n);
+    if (i % DEFAULTS_TICKS == 0) maintenance_tick(n);
   }
 }
 
@@ -222,8 +225,10 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
 void node_stop(struct operation *op, struct node *n) {
   if (!n->own) return;
   n->own->stopping = true;
+  maintenance_stop(n);
   if (n->server) server_stop_accepting(n->server);
   if (n->server) server_close(op, n->server, ERR_InterruptedAtShutdown, SHUTDOWN_GRACE_MS);
+  maintenance_stop(n); // of an fsync that was just taking it
   node_end_background(op, n);
   cursors_free(n);
   transactions_free(n->own->transactions);

@@ -15,6 +15,7 @@
 #include "common/repl/config.h"
 #include "common/repl/consensus.h"
 #include "common/repl/log.h"
+#include "common/repl/metrics.h"
 #include "common/repl/proposal.h"
 #include "common/repl/repl.h"
 
@@ -113,6 +114,12 @@ struct repl {
   uint64_t readers_bytes; // repl_options
   uint64_t kept_bytes;    // of the log for members that are behind (pacing.c); 0 = what is usual
 
+  // A pause (pause.h)
+  bool paused, held; // writers wait; changes are not applied
+  struct event resumed;
+
+  struct elections elections;
+
   // Barriers (waits.c)
   uint64_t barriers_begun, barriers_finished, barrier_index;
 
@@ -122,6 +129,11 @@ struct repl {
 
   struct proposals proposals;
 };
+
+// Up to where barriers have got through. In a pause they overtake changes, of which no client has been told yet.
+static inline uint64_t repl_confirmed(const struct repl *r) {
+  return r->held ? consensus_commit(r->consensus) : r->applied;
+}
 
 // --- repl.c ---
 // Starts a fiber that repl_stop() kills and waits for. NULL: too many, or stopping.

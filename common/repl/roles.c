@@ -135,7 +135,7 @@ static void dispel_doubt(struct operation *op, void *arg) {
   struct repl *r = arg;
   uint64_t term = r->leading, index = 0;
   bool waits = true, timed_out;
-  while (waits && r->leading == term && (!index || r->applied < index)) {
+  while (waits && r->leading == term && (!index || repl_confirmed(r) < index)) {
     if (!index) index = waits_propose_barrier(r); // refused while leadership is handed over, which may fail
     waits = event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, NULL) || timed_out;
   }

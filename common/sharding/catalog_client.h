@@ -61,5 +61,7 @@ bool shard_registry_all(struct operation *op, struct shard_registry *g, bool rel
                         struct error *err);
 // getShardMap's reply {map, hosts, connStrings}: of the same shards, and the config servers as "config".
 bool shard_registry_map(struct operation *op, struct shard_registry *g, bool reload, bson_t *reply, struct error *err);
+void shard_map_append(struct arena *a, const struct shard_type *shards, size_t n, const char *config,
+                      bson_t *reply); // the same, of these
 
 #endif

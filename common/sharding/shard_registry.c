@@ -169,14 +169,17 @@ static void append_set(struct arena *a, const char *name, const char *connection
   for (size_t i = 0; i < n; i++) bson_append_utf8(hosts, list[i], -1, name, -1);
 }
 
-bool shard_registry_map(struct operation *op, struct shard_registry *g, bool reload, bson_t *reply, struct error *err) {
-  struct arena *a = op->arena;
+void shard_map_append(struct arena *a, const struct shard_type *shards, size_t n, const char *config, bson_t *reply) {
   bson_t *map = arena_bson(a), *hosts = arena_bson(a), *strings = arena_bson(a);
-  if ((reload || !g->loaded) && !shard_registry_reload(op, g, err)) return false;
-  for (size_t i = 0; i < g->n_shards; i++) append_set(a, g->shards[i].name, g->shards[i].host, map, hosts, strings);
-  append_set(a, "config", replica_set_string(g->config), map, hosts, strings);
+  for (size_t i = 0; i < n; i++) append_set(a, shards[i].name, shards[i].host, map, hosts, strings);
+  append_set(a, "config", config, map, hosts, strings);
   bson_append_document(reply, "map", -1, map);
   bson_append_document(reply, "hosts", -1, hosts);
   bson_append_document(reply, "connStrings", -1, strings);
+}
+
+bool shard_registry_map(struct operation *op, struct shard_registry *g, bool reload, bson_t *reply, struct error *err) {
+  if ((reload || !g->loaded) && !shard_registry_reload(op, g, err)) return false;
+  shard_map_append(op->arena, g->shards, g->n_shards, replica_set_string(g->config), reply);
   return true;
 }

@@ -291,6 +291,9 @@ void remove_unknown_files(struct store *s);
 void remove_unknown_tables(struct store *s);     // of internal.sqlite
 uint64_t unknown_files_applied(struct store *s); // the highest index any file that the catalog does not know has
 
+// --- maintenance.c ---
+void store_checkpoint(struct operation *op, struct store *s, struct db *d); // for who has the mutex `maintenance`
+
 // --- durability (sync.c) ---
 struct sync_job { // what the pool is to fsync
   struct path_list {

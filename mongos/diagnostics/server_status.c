@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/net/process_commands.h"
 #include "common/net/profile.h"
+#include "mongos/analysis/sampler.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/transactions/transactions.h"
@@ -108,6 +109,7 @@ bool run_server_status(struct request *r, bson_t *reply, struct error *err) {
   profile_append_status(dispatcher_profile(rt->dispatcher), reply);
   append_opcounters(rt, reply);
   append_sharding(rt, reply);
+  sampler_append_status(rt->sampler, reply);
   append_transactions(rt, reply);
   append_memory(reply);
   append_metrics(rt, reply);

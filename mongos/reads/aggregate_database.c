@@ -8,6 +8,7 @@
 #include "common/net/profile.h"
 #include "common/net/profiling/query_stats.h"
 #include "common/net/work.h"
+#include "mongos/analysis/sampler.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/writes/writing_pipeline.h"
 
@@ -95,6 +96,8 @@ static bool rows_of(struct request *r, const bson_t *stages, const char *stage, 
     doc_view(&options, argument->value.v_doc.data, argument->value.v_doc.data_len);
     return cluster_catalog(r, &options, array, err) && rows_of_array(r->op->arena, array, out);
   }
+  if (strcmp(stage, "$listSampledQueries") == 0)
+    return admin_only(r, stage, ERR_InvalidNamespace, err) && sampled_queries(r, argument, &out->docs, &out->n, err);
   if (strcmp(stage, "$queryStats") == 0) {
     bson_t *array = arena_bson(r->op->arena);
     return query_stats_list(dispatcher_profile(router_of(r)->dispatcher)->queries, r, argument, array, err) &&

@@ -80,7 +80,7 @@ static bool await_lock(struct operation *op, struct database_lock *d, struct err
   return mutex_lock(op, &d->mutex, err);
 }
 
-static bool lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err) {
+bool ddl_lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err) {
   struct database_lock *d = map_gets(l->databases, db);
   if (!d) {
     d = calloc(1, sizeof *d);
@@ -92,7 +92,7 @@ static bool lock_database(struct operation *op, struct ddl_locks *l, const char 
   return false;
 }
 
-static void unlock_database(struct ddl_locks *l, const char *db) {
+void ddl_unlock_database(struct ddl_locks *l, const char *db) {
   struct database_lock *d = map_gets(l->databases, db);
   if (!d) return;
   mutex_unlock(&d->mutex);
@@ -223,7 +223,7 @@ static bool finish_one(struct operation *op, struct shard *sh, const char *ns, c
   const bson_t *still;
   bson_value_t id;
   doc_value(doc, "_id", &id);
-  if (!lock_database(op, l, name, err)) return false;
+  if (!ddl_lock_database(op, l, name, err)) return false;
   bool ok = true;
   if (local_find_id(&sh->node, op->arena, DDL_NS, &id, &still)) {
     ok = migrations_hold(op, sh->migrations, ns, true, err);
@@ -232,7 +232,7 @@ static bool finish_one(struct operation *op, struct shard *sh, const char *ns, c
       migrations_release(sh->migrations, ns);
     }
   }
-  unlock_database(l, name);
+  ddl_unlock_database(l, name);
   return ok;
 }
 
@@ -254,12 +254,12 @@ static bool finish_earlier(struct operation *op, struct shard *sh, const char *n
 
 bool ddl_enter(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
   const char *db = namespace_database(op->arena, ns);
-  if (!lock_database(op, sh->ddl_locks, db, err)) return false;
+  if (!ddl_lock_database(op, sh->ddl_locks, db, err)) return false;
   if (migrations_hold(op, sh->migrations, ns, true, err)) {
     if (finish_earlier(op, sh, ns, err)) return true;
     migrations_release(sh->migrations, ns);
   }
-  unlock_database(sh->ddl_locks, db);
+  ddl_unlock_database(sh->ddl_locks, db);
   return false;
 }
 
@@ -267,7 +267,7 @@ void ddl_leave(struct shard *sh, const char *ns) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   ddl_joined_no_more(sh, ns);
   migrations_release(sh->migrations, ns);
-  unlock_database(sh->ddl_locks, namespace_database(a, ns));
+  ddl_unlock_database(sh->ddl_locks, namespace_database(a, ns));
 }
 
 // Two operations that each want both databases take them in the same order.

@@ -14,6 +14,9 @@
 
 struct ddl_locks *ddl_locks_new(void);
 void ddl_locks_free(struct ddl_locks *l); // NULL is allowed
+// The database's lock alone, for who changes nothing: moves go on.
+bool ddl_lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err);
+void ddl_unlock_database(struct ddl_locks *l, const char *db);
 
 // Whether `by` has the database's lock, for something recorded that has not got on for a while: a shard does not
 // answer. err says why. (What waits for the lock gives up then by itself: it has recorded nothing, and must not be done

@@ -122,7 +122,7 @@ const struct stage_type STAGES_EXTERNAL[] = {
     {"$planCacheStats", parse_plan_cache_stats, .initial = true},
     {"$changeStream", .initial = true, .on_router = true},
     {"$changeStreamSplitLargeEvent", parse_split, .placement = PLACE_MERGER}, // whoever gives the events out does it
-    {"$listSampledQueries", .refused = true},
+    {"$listSampledQueries", .initial = true, .on_router = true},
     {"$listSearchIndexes", .refused = true},
     {"$queryStats", .initial = true, .on_router = true},
     {"$querySettings", .refused = true},
