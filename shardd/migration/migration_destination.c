@@ -154,8 +154,19 @@ static bool await_word(struct operation *op, struct reception *r, struct error *
 // --- the whole ---
 
 static void show(struct operation *op, const struct reception *r, int step) {
-  op->about =
+  static const char *const activities[RECEIVE_STEPS] = {"waiting for orphans of the range to be deleted",
+                                                        "creating the collection and its indexes",
+                                                        "making a file for the range",
+                                                        "copying documents",
+                                                        "catching up",
+                                                        "keeping up until the donor commits",
+                                                        "taking the range over",
+                                                        "waiting for the donor's decision"};
+  bson_t *about =
       migration_about(op, "receiveRange", r->ns, r->min, r->max, r->from_shard, r->sh->name, step, RECEIVE_STEPS);
+  BSON_APPEND_UTF8(about, "activity", activities[step - 1]);
+  BSON_APPEND_UTF8(about, "migrationId", r->id_text);
+  op->about = about;
 }
 
 static bool receive(struct operation *op, struct reception *r, struct error *err) {

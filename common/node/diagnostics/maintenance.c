@@ -151,7 +151,7 @@ static bool get_parameter_run(struct request *r, bson_t *reply, struct error *er
 static bool set_parameter_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   if (in_cluster(n, r->op->arena))
-    return error_set(err, ERR_NotImplemented, "in a sharded cluster, setClusterParameter is for a mongos");
+    return error_set(err, ERR_CommandNotSupported, "in a sharded cluster, setClusterParameter is for a mongos");
   if (!cluster_parameter_set(n->dispatcher, r, n->clock.time, err)) return false;
   maintenance_tick(n);
   return true;

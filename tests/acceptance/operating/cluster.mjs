@@ -42,6 +42,7 @@ export async function start(options = {}) {
   return {
     router, admin, folder,
     member: async (set, state = 'primary') => connect((await until(async () => (await cluster.status()).find(m => m.set === set && m.state === state))).host, 'operator'),
+    everyMember: async () => (await cluster.status()).filter(m => m.state !== 'router').map(m => connect(m.host)),
     /** The collection c of a new database: _id below 100 on sh1, the others on sh2. */
     async sharded(db, documents) {
       await admin.command({ enableSharding: db, primaryShard: 'sh1' });
