@@ -266,6 +266,7 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
   struct arena *a = arena_new();
   struct router *rt = arena_zalloc(a, sizeof *rt);
   rt->arena = a;
+  rt->command_line = o;
   rt->loop = l;
   rt->started_ms = clock_wall_ms();
   rt->host_port = own_name(o);

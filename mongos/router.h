@@ -53,6 +53,7 @@ struct router {
   const char *config_string; // --configdb as given
   char *host_port;           // this router's name in config.mongos
   int64_t started_ms;        // wall clock
+  const struct options *command_line;
   struct parameters parameters;
   int64_t cursor_timeout_ms;   // parameter cursorTimeoutMillis
   int64_t query_stats_rate;    // parameter internalQueryStatsRateLimit

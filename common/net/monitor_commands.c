@@ -87,30 +87,41 @@ void conn_pool_stats_append(const struct remotes *r, bson_t *reply) {
 
 // --- getDiagnosticData: of now, nothing is kept ---
 
-static void append_sample(struct request *r, struct dispatcher *d, const char *section, const char *command,
-                          bson_t *data) {
-  bson_t *body = arena_bson(r->op->arena), *answer = arena_bson(r->op->arena), part, sample;
+// Without what fails: a member has no replSetGetStatus before it has a set, for one.
+static void append_sample(struct request *r, struct dispatcher *d, const char *name, const char *db, const bson_t *body,
+                          bson_t *section) {
+  bson_t *answer = arena_bson(r->op->arena), sample;
   struct error ignored;
-  BSON_APPEND_INT32(body, command, 1);
-  BSON_APPEND_DOCUMENT_BEGIN(data, section, &part);
-  BSON_APPEND_DATE_TIME(&part, "start", clock_wall_ms());
-  BSON_APPEND_DOCUMENT_BEGIN(&part, command, &sample);
+  BSON_APPEND_DOCUMENT_BEGIN(section, name, &sample);
   BSON_APPEND_DATE_TIME(&sample, "start", clock_wall_ms());
-  // Without a set there is no replSetGetStatus, for one.
-  if (dispatch_local(d, r->op, "admin", body, answer, &ignored)) bson_concat(&sample, answer);
+  if (dispatch_local(d, r->op, db, body, answer, &ignored)) bson_concat(&sample, answer);
   BSON_APPEND_DATE_TIME(&sample, "end", clock_wall_ms());
-  bson_append_document_end(&part, &sample);
-  BSON_APPEND_DATE_TIME(&part, "end", clock_wall_ms());
-  bson_append_document_end(data, &part);
+  bson_append_document_end(section, &sample);
 }
 
-void diagnostic_data_append(struct request *r, struct dispatcher *d, const char *role, const char *command,
-                            bson_t *reply) {
+static void append_section(struct request *r, struct dispatcher *d, const char *name, const char *command,
+                           bson_t *data) {
+  bson_t *body = arena_bson(r->op->arena), section;
+  BSON_APPEND_INT32(body, command, 1);
+  BSON_APPEND_DOCUMENT_BEGIN(data, name, &section);
+  BSON_APPEND_DATE_TIME(&section, "start", clock_wall_ms());
+  append_sample(r, d, command, "admin", body, &section);
+  if (!strcmp(name, "shard")) {
+    bson_reinit(body);
+    BSON_APPEND_UTF8(body, "collStats", "oplog.rs");
+    append_sample(r, d, "local.oplog.rs.stats", "local", body, &section);
+  }
+  BSON_APPEND_DATE_TIME(&section, "end", clock_wall_ms());
+  bson_append_document_end(data, &section);
+}
+
+void diagnostic_data_append(struct request *r, struct dispatcher *d, bool member, bson_t *reply) {
   bson_t data;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "data", &data);
   BSON_APPEND_DATE_TIME(&data, "start", clock_wall_ms());
-  append_sample(r, d, role, command, &data);
-  append_sample(r, d, "common", "serverStatus", &data);
+  if (member) append_section(r, d, "shard", "replSetGetStatus", &data);
+  append_section(r, d, "router", "connPoolStats", &data);
+  append_section(r, d, "common", "serverStatus", &data);
   BSON_APPEND_DATE_TIME(&data, "end", clock_wall_ms());
   bson_append_document_end(reply, &data);
 }

@@ -141,7 +141,7 @@ static bool whats_my_uri_run(struct request *r, bson_t *reply, struct error *err
 }
 
 // argv as the system has it: words with a zero byte after each.
-static bool cmd_line_opts_run(struct request *r, bson_t *reply, struct error *err) {
+void command_line_append(const struct options *o, const char *role, bson_t *reply) {
   FILE *f = fopen("/proc/self/cmdline", "re");
   char *word = NULL;
   size_t cap = 0;
@@ -155,10 +155,11 @@ static bool cmd_line_opts_run(struct request *r, bson_t *reply, struct error *er
   }
   bson_append_array_end(reply, &argv);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "parsed", &parsed);
+  options_describe(o, &parsed);
+  if (role && !doc_has(&parsed, "sharding")) BCON_APPEND(&parsed, "sharding", "{", "clusterRole", role, "}");
   bson_append_document_end(reply, &parsed);
   free(word);
   if (f) (void)fclose(f);
-  return true;
 }
 
 static bool shutdown_run(struct request *r, bson_t *reply, struct error *err) {
@@ -178,7 +179,6 @@ const struct command process_commands[] = {
     {"getLog", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, get_log_run, "recent lines of the log"},
     {"logRotate", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, log_rotate_run, "opens the log file again"},
     {"whatsmyuri", NULL, CMD_ANY_STATE | CMD_READ, whats_my_uri_run, "the client's address as seen from here"},
-    {"getCmdLineOpts", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, cmd_line_opts_run, "how the process was started"},
     {"shutdown", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, shutdown_run, "ends the process"},
     {0},
 };

@@ -56,6 +56,11 @@ void profile_end(struct profile *p, const struct request *r, int64_t micros, con
   p->families[f].running--;
   p->families[f].ops++;
   p->families[f].micros += micros;
+  if (r->autocommit_given && r->conn) { // the time of all its commands, counted as one at its end
+    p->families[FAMILY_TRANSACTION].micros += micros;
+    p->families[FAMILY_TRANSACTION].ops +=
+        (r->command->flags & (CMD_ENDS_TRANSACTION | CMD_INTERNAL)) == CMD_ENDS_TRANSACTION;
+  }
   p->failed += !ok;
   if (p->top) top_count(p->top, r, micros);
   count_effort(p, r);
@@ -197,7 +202,7 @@ static void append_resources(bson_t *reply) {
 }
 
 void profile_append_status(const struct profile *p, bson_t *reply) {
-  static const char *const names[COMMAND_FAMILIES] = {"reads", "writes", "commands"};
+  static const char *const names[COMMAND_FAMILIES] = {"reads", "writes", "commands", "transactions"};
   static const char *const never[] = {"regular", "warning", "msg", "tripwire", "rollovers"};
   bson_t doc, one;
   append_resources(reply);

@@ -8,7 +8,7 @@
 #include "common/net/profiling/report.h"
 #include "common/net/top.h"
 
-enum command_family { FAMILY_READ, FAMILY_WRITE, FAMILY_COMMAND, COMMAND_FAMILIES };
+enum command_family { FAMILY_READ, FAMILY_WRITE, FAMILY_COMMAND, FAMILY_TRANSACTION, COMMAND_FAMILIES };
 
 struct profile {
   int64_t slow_ms;    // commands that take as long are logged; below 0: all are

@@ -36,6 +36,7 @@ struct node_private {
   int64_t query_stats_rate;                 // parameter internalQueryStatsRateLimit
   int64_t default_max_time_ms, fsync_locks; // diagnostics/maintenance.h
   struct mutex fsync_locking;
+  const struct options *command_line;
   int64_t started_wall_ms;
   struct topology topology; // hello.c
   struct rw_defaults defaults;
@@ -105,8 +106,12 @@ void local_free(struct node *n);
 // --- usage.c: how much each collection and index is used ---
 enum usage_kind { USAGE_READ, USAGE_WRITE, USAGE_COMMAND };
 void usage_count(struct node *n, const uint8_t uuid[16], enum usage_kind kind, int64_t micros);
+enum {
+  USAGE_SCANS = INT32_MAX,
+  USAGE_TAILS = INT32_MAX - 1
+}; // as an index_id: scans without one; the tailable of them
 void usage_count_index(struct node *n, const uint8_t uuid[16], uint32_t index_id);
-void usage_latency_stats(struct node *n, const uint8_t uuid[16], bson_t *out);
+void usage_latency_stats(struct node *n, const uint8_t uuid[16], bool histograms, bson_t *out);
 int64_t usage_index_ops(struct node *n, const uint8_t uuid[16], uint32_t index_id);
 void usage_free(struct node *n);
 

@@ -162,6 +162,7 @@ static void make_private(struct node *n, const struct node_options *o) {
   struct arena *a = arena_new();
   n->own = arena_zalloc(a, sizeof *n->own);
   n->own->arena = a;
+  n->own->command_line = o->options;
   n->own->repl_hooks = o->repl_hooks;
   n->own->creating = map_new();
   n->own->reserved = map_new();

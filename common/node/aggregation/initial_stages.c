@@ -62,7 +62,7 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
   } else if (!strcmp(name, "latencyStats")) {
     static const uint8_t nobody[16];
     BSON_APPEND_DOCUMENT_BEGIN(out, name, &doc);
-    usage_latency_stats(n, c ? c->uuid : nobody, &doc);
+    usage_latency_stats(n, c ? c->uuid : nobody, doc_bool(options, "histograms", false), &doc);
     bson_append_document_end(out, &doc);
   } else if (!strcmp(name, "count")) {
     struct collection_stats stats;
@@ -79,10 +79,11 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
     doc_append_num(out, "count", stats.count);
   } else { // queryExecStats: the pipeline's parser knows no other
     bson_t scans;
+    int64_t total = c ? usage_index_ops(n, c->uuid, USAGE_SCANS) : 0;
     BSON_APPEND_DOCUMENT_BEGIN(out, name, &doc);
     BSON_APPEND_DOCUMENT_BEGIN(&doc, "collectionScans", &scans);
-    BSON_APPEND_INT64(&scans, "total", 0);
-    BSON_APPEND_INT64(&scans, "nonTailable", 0);
+    BSON_APPEND_INT64(&scans, "total", total);
+    BSON_APPEND_INT64(&scans, "nonTailable", total ? total - usage_index_ops(n, c->uuid, USAGE_TAILS) : 0);
     bson_append_document_end(&doc, &scans);
     bson_append_document_end(out, &doc);
   }

@@ -157,6 +157,7 @@ static bool open_tail(struct find *f, const char *ns, struct error *err) {
         "error processing query: ns=%s planner returned error :: caused by :: tailable cursor requested on "
         "non capped collection",
         ns);
+  if (c && !f->reading.plan.empty) usage_count_index(f->reading.node, c->uuid, USAGE_TAILS);
   if (c) collection_stats(c, &stats);
   f->tailable = stats.count > 0;
   return true;

@@ -134,14 +134,15 @@ static const bson_t *stored(struct node *n, struct arena *a, const char *ns, con
   return local_find_id(n, a, ns, &id, &doc) ? doc : NULL;
 }
 
-static bool in_cluster(struct node *n, struct arena *a) {
-  return !strcmp(n->program, "configsvr") || stored(n, a, "admin.system.version", "shardIdentity");
+const char *node_cluster_role(struct node *n, struct arena *a) {
+  if (!strcmp(n->program, "configsvr")) return "configsvr";
+  return stored(n, a, "admin.system.version", "shardIdentity") ? "shardsvr" : NULL;
 }
 
 void maintenance_tick(struct node *n) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   int64_t ms = default_max_time_of(stored(n, a, "config." CLUSTER_PARAMETERS, DEFAULT_MAX_TIME));
-  n->own->default_max_time_ms = ms && !in_cluster(n, a) ? ms : 0;
+  n->own->default_max_time_ms = ms && !node_cluster_role(n, a) ? ms : 0;
 }
 
 static bool get_parameter_run(struct request *r, bson_t *reply, struct error *err) {
@@ -150,7 +151,7 @@ static bool get_parameter_run(struct request *r, bson_t *reply, struct error *er
 
 static bool set_parameter_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
-  if (in_cluster(n, r->op->arena))
+  if (node_cluster_role(n, r->op->arena))
     return error_set(err, ERR_CommandNotSupported, "in a sharded cluster, setClusterParameter is for a mongos");
   if (!cluster_parameter_set(n->dispatcher, r, n->clock.time, err)) return false;
   maintenance_tick(n);

@@ -11,4 +11,6 @@ bool maintenance_admit(struct request *r, struct error *err);
 void maintenance_tick(struct node *n); // about once a second
 void maintenance_stop(struct node *n); // the lock ends with the process
 
+const char *node_cluster_role(struct node *n, struct arena *a); // "shardsvr", "configsvr"; NULL: in no cluster
+
 #endif

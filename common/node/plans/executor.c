@@ -30,7 +30,10 @@ static void close_executor(void *arg) {
 }
 
 static void count_use(const struct executor *e, const struct plan *p) {
-  if (p->index_name) usage_count_index(e->node, e->x.collection->uuid, p->index_id);
+  if (p->index_name)
+    usage_count_index(e->node, e->x.collection->uuid, p->index_id);
+  else if (!p->empty && !p->n_branches)
+    usage_count_index(e->node, e->x.collection->uuid, USAGE_SCANS);
   for (size_t i = 0; !p->index_name && i < p->n_branches; i++) count_use(e, &p->branches[i]);
 }
 
