@@ -1,6 +1,8 @@
 // See users.h.
 #include "mongos/users.h"
 
+#include <string.h>
+
 #include "common/auth/names.h"
 #include "common/bson/doc.h"
 #include "mongos/cursors/router_cursor.h"
@@ -41,7 +43,7 @@ static bool find_user(struct operation *op, void *daemon, const char *id, const 
   const bson_t *reply;
   const char *host;
   *user = NULL;
-  if (*id == '.' || !*id_name(id)) return true;
+  if (*id == '.' || !*id_name(id) || strlen(id) > 2 * LONGEST_NAME) return true;
   id_append(id, "user", name);
   BCON_APPEND(body, "usersInfo", BCON_DOCUMENT(name), "showCredentials", BCON_BOOL(true), "showCustomData",
               BCON_BOOL(false), "showPrivileges", BCON_BOOL(true), "showAuthenticationRestrictions", BCON_BOOL(true),

@@ -119,8 +119,10 @@ struct auth *auth_new(struct loop *l, const struct auth_hooks *hooks, struct par
                      .security = loop_security(l),
                      .users = user_cache_new(&a->hooks),
                      .rules = rules_new(),
+                     .schema_version = AUTH_SCHEMA_VERSION,
                      .localhost_exception = true};
   parameters_add_bool(parameters, "enableLocalhostAuthBypass", &a->localhost_exception, false);
+  parameters_add_int(parameters, "authSchemaVersion", &a->schema_version, a->schema_version, a->schema_version, false);
   return a;
 }
 

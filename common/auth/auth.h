@@ -21,7 +21,7 @@ struct auth_hooks {
   const bson_t **(*cursor_claim)(void *daemon, int64_t id, struct arena **memory);
 };
 
-// Enforces what the loop's security says; users can be made and log in either way. Adds enableLocalhostAuthBypass.
+// Enforces what the loop's security says; users can be made and log in either way. Adds its parameters.
 struct auth *auth_new(struct loop *l, const struct auth_hooks *hooks, struct parameters *parameters);
 void auth_free(struct auth *a); // NULL is allowed
 struct guard *auth_guard(struct auth *a);

@@ -6,6 +6,8 @@
 
 #define EXTERNAL_DB "$external" // of users who are known by a certificate
 
+enum { LONGEST_NAME = 4096, AUTH_SCHEMA_VERSION = 5 };
+
 const char *id_name(const char *id);
 bool id_is_of(const char *id, const char *db);
 // The fields {user: name, db} or {role: name, db}: kind is "user" or "role", here and below.

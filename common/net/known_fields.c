@@ -98,6 +98,7 @@ static const struct known_fields commands[] = {
     {"dropRole", "dropRole:s!"},
     {"dropAllUsersFromDatabase", "dropAllUsersFromDatabase"},
     {"dropAllRolesFromDatabase", "dropAllRolesFromDatabase"},
+    {"_mergeAuthzCollections", "_mergeAuthzCollections tempUsersCollection:s tempRolesCollection:s db:s! drop:b"},
     {"usersInfo",
      "usersInfo showCredentials:b showCustomData:b showPrivileges:b showAuthenticationRestrictions:b filter:o"},
     {"rolesInfo", "rolesInfo showBuiltinRoles:b showPrivileges:b showAuthenticationRestrictions:b"},

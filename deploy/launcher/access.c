@@ -60,10 +60,31 @@ static bool read_root(struct arena *a, struct access_settings *s, struct error *
   return !s->root_name == !s->root_password || error_set(err, ERR_BadValue, "%s and %s go together", name, password);
 }
 
+// A handshake in memory, as between two daemons: else they would start, and wait for each other in vain.
+static bool check_certificate(const struct tls *tls, struct error *err) {
+  if (tls_mode(tls) < TLS_PREFERRED) return true;
+  struct tls_session *sides[] = {tls_connect(tls, "127.0.0.1"), tls_accept(tls)};
+  struct buf sent = {0}, plain = {0};
+  const char *why = NULL;
+  for (size_t turn = 0; !why && (!turn || sent.len); turn++) {
+    struct buf answer = {0};
+    why = tls_receive(sides[turn % 2], sent.data, sent.len, &plain, &answer);
+    buf_free(&sent);
+    sent = answer;
+  }
+  buf_free(&sent);
+  buf_free(&plain);
+  for (size_t i = 0; i < 2; i++) tls_session_free(sides[i]);
+  return !why || error_set(err, ERR_BadValue,
+                           "the daemons would not accept each other's certificate (%s): it has to name IP:127.0.0.1, "
+                           "be good for servers and clients, and be signed by --tlsCAFile",
+                           why);
+}
+
 bool access_read(struct arena *a, struct options *o, const char *folder, struct access_settings *s, struct error *err) {
   const char *key = arena_printf(a, "%s/cluster.key", folder), *settings = arena_printf(a, "%s/security.yaml", folder);
   *s = (struct access_settings){.security = security_from_options(a, o, err)};
-  if (!s->security) return false;
+  if (!s->security || !check_certificate(s->security->tls, err)) return false;
   if (s->security->access_control || access(key, F_OK) == 0) {
     if (!options_has(o, "keyFile")) options_set(o, "keyFile", key);
     if (!read_root(a, s, err) || !make_key(key, err) || !(s->security = security_from_options(a, o, err))) return false;

@@ -56,6 +56,7 @@ static const struct rule table[] = {
     {"updateRole", DATABASE, "", check_update_role},
     {"dropUser dropAllUsersFromDatabase", DATABASE, "dropUser"},
     {"dropRole dropAllRolesFromDatabase", DATABASE, "dropRole"},
+    {"_mergeAuthzCollections", CLUSTER, "", check_restore_users},
     {"usersInfo", DATABASE, "", check_users_info},
     {"rolesInfo", DATABASE, "", check_roles_info},
 

@@ -62,6 +62,7 @@ bool check_grants(struct check *c);
 bool check_revokes(struct check *c);
 bool check_update_user(struct check *c);
 bool check_update_role(struct check *c);
+bool check_restore_users(struct check *c);
 bool check_users_info(struct check *c);
 bool check_roles_info(struct check *c);
 

@@ -48,6 +48,16 @@ bool check_update_user(struct check *c) {
   return doc_has(c->body, "roles") ? check_update_role(c) : check_grants(c);
 }
 
+bool check_restore_users(struct check *c) {
+  static const char *const fields[] = {"tempUsersCollection", "tempRolesCollection"};
+  for (size_t i = 0; i < 2; i++) {
+    const char *ns = doc_str(c->body, fields[i], "");
+    if (*ns && !need(c, namespace_resource(c, ns), "find")) return false;
+  }
+  return need(c, RESOURCE_DATABASES, "createUser createRole grantRole revokeRole") &&
+         (!doc_bool(c->body, "drop", false) || need(c, RESOURCE_DATABASES, "dropUser dropRole"));
+}
+
 static bool need_to_view(struct check *c, const char *kind, const char *action, const struct names *own) {
   struct names asked = {.arena = c->arena};
   if (iter_is_number(&c->r->first)) return need(c, c->resource, action);

@@ -59,15 +59,15 @@ struct inheritance directory_inherit(struct node *n, const struct names *roles) 
 static bool note_schema(struct edit *e) {
   static const char ns[] = "admin.system.version";
   if (directory_find(e->node, e->arena, ns, "authSchema") || write_is_empty(e->write)) return true;
-  BCON_APPEND(e->fields, "_id", "authSchema", "currentVersion", BCON_INT32(5));
+  BCON_APPEND(e->fields, "_id", "authSchema", "currentVersion", BCON_INT32(AUTH_SCHEMA_VERSION));
   return edit_put(e, ns, NULL);
 }
 
 bool directory_check_name(const struct request *r, struct error *err) {
-  enum { LONGEST = 4096 };
   if (!strcmp(r->db, "local")) return error_set(err, ERR_BadValue, "The database local has neither users nor roles");
-  return !strncmp(r->name, "dropAll", 7) || (r->coll && *r->coll && strlen(r->coll) <= LONGEST) ||
-         error_set(err, ERR_BadValue, "%s needs a name of 1 to %d bytes", r->name, LONGEST);
+  bool of_many = !strncmp(r->name, "dropAll", 7) || !strcmp(r->name, "_mergeAuthzCollections");
+  return of_many || (r->coll && *r->coll && strlen(r->coll) <= LONGEST_NAME) ||
+         error_set(err, ERR_BadValue, "%s needs a name of 1 to %d bytes", r->name, LONGEST_NAME);
 }
 
 bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *fields, bson_t *reply,

@@ -2,7 +2,7 @@
 // on its config servers; a shard's own are for who connects to it directly.
 //
 // Invariant: commands change them one after another, each in one entry of the log. So nobody has a role that is not
-// there, and no role includes itself. Readers do not rely on that: the collections can be written to.
+// there, and no role includes itself. Readers do not rely on that: the collections can be written to or restored.
 #ifndef SHARDLET_NODE_USERS_DIRECTORY_H
 #define SHARDLET_NODE_USERS_DIRECTORY_H
 

@@ -108,6 +108,14 @@ async function nothingIsSmuggledPast() {
   await fails(manager('admin', { shardCollection: 'a.v', key: { _id: 1 }, unsplittable: true, viewOn: 'secret' }));
   assert.equal((await (await known('dbAdminAnyDatabase'))('admin', { dropDatabase: 1 })).ok, 0);
 
+  // An event that is made to name another collection does not bring that one's document.
+  const watcher = await known('updater'), a = root.db('a');
+  for (const name of ['open', 'secret']) await a.collection(name).insertOne({ _id: 'twin', name });
+  const stream = await works(watcher('a', aggregate('open', { $changeStream: { fullDocument: 'updateLookup' } }, { $set: { 'ns.coll': 'secret' } })));
+  await a.collection('open').updateOne({ _id: 'twin' }, { $set: { x: 1 } });
+  const event = await until('the event', async () => (await works(watcher('a', { getMore: stream.cursor.id, collection: 'open' }))).cursor.nextBatch[0]);
+  assert.equal(event.fullDocument.name, 'open');
+
   const t = Math.floor(Date.now() / 1000) + 86400, $clusterTime = { clusterTime: new Timestamp({ t, i: 1 }) };
   for (const send of [finder, await stranger()]) assert.ok((await send('admin', { ping: 1, $clusterTime })).$clusterTime.clusterTime.t < t);
 

@@ -21,6 +21,8 @@ export async function mistakesAreNamed() {
     assert.match(stderr, message);
     assert.equal(status, 2);
   }
+  const up = ['up', '--data', 'never', '--port', process.env.PORT ?? '0', '--tlsMode', 'requireTLS', ...identity, '--tlsCertificateKeyFile', 'elsewhere.pem'];
+  assert.match(spawnSync(`${bin}/shardlet`, up, { cwd: work, encoding: 'utf8' }).stderr, /IP address mismatch/);
 }
 
 export async function offUntilAskedFor() {
@@ -88,9 +90,11 @@ export async function theImageMakesItsRootUser() {
   const user = { MONGO_INITDB_ROOT_USERNAME: 'root' };
   let port;
   for (const env of [{ ...user, MONGO_INITDB_ROOT_PASSWORD_FILE: write('password', 'p\n') }, { ...user, MONGO_INITDB_ROOT_PASSWORD: 'comes too late' }, {}]) {
+    await endAll();
     ({ port } = await start('shardlet', [...words(env), '--bind', '127.0.0.1', '--data', 'image', '--with', String(process.pid), ...port ? ['--port', String(port)] : []], env));
     await assert.rejects(client(port).db('a').collection('c').findOne(), { code: 13 });
     await client(port, { auth }).db('a').collection('c').insertOne({});
-    await endAll();
   }
+  spawnSync(`${bin}/shardlet`, ['kill', 'cfg', '--data', file('image')]); // the router goes by what it knew
+  assert.equal((await client(port, { auth }).db('a').collection('c').find().toArray()).length, 3);
 }
