@@ -74,7 +74,7 @@ static const struct rule table[] = {
     {"reshardCollection abortReshardCollection commitReshardCollection cleanupReshardCollection", NAMESPACE,
      "reshardCollection"},
     {"moveCollection abortMoveCollection", NAMESPACE, "moveCollection"},
-    {"unshardCollection abortUnshardCollection", NAMESPACE, "unshardCollection"},
+    {"unshardCollection abortUnshardCollection untrackUnshardedCollection", NAMESPACE, "unshardCollection"},
     {"addShardToZone removeShardFromZone updateZoneKeyRange", CLUSTER, "", check_zones},
     {"balancerStart balancerStop", SETTINGS, "update"},
     {"balancerStatus", SETTINGS, "find"},
