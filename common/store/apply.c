@@ -37,7 +37,7 @@ static void show_changes(struct store_file *f) {
 
 // Only what readers can see: not of a file that is being made, nor what a merge copies to its place.
 static bool has_history(const struct store_file *f, const struct change *c) {
-  return f->store->history.on && f->state == FILE_ACTIVE && f->core && !f->core->internal && !c->kind[1];
+  return f->store->history.on && f->state == FILE_ACTIVE && f->core && core_has_history(f->core) && !c->kind[1];
 }
 
 static void remember(void *file, int64_t rid, const bson_t *old) {

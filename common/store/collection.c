@@ -18,6 +18,10 @@ bool ns_is_internal(const char *ns) {
          (n == 5 && (memcmp(ns, "admin", 5) == 0 || memcmp(ns, "local", 5) == 0));
 }
 
+bool core_has_history(const struct collection_core *c) {
+  return !c->internal || (!strncmp(c->ns, "admin.", 6) && strncmp(c->ns, "admin.system.", 13) != 0);
+}
+
 // --- the core ---
 
 struct collection_core *core_unlisted(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,

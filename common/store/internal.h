@@ -214,7 +214,8 @@ struct collection_core *core_new(struct store *s, const uint8_t uuid[16], const 
 // The same, but neither its name nor its uuid leads to it.
 struct collection_core *core_unlisted(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
                                       const bson_t *shard_key);
-void core_free(struct collection_core *c); // forgets it: readers keep their generations
+void core_free(struct collection_core *c);              // forgets it: readers keep their generations
+bool core_has_history(const struct collection_core *c); // all that users may use in transactions
 void core_unref(struct collection_core *c);
 void core_show(struct collection_core *c); // makes a new generation
 void core_set_dropped(struct collection_core *c);

@@ -93,7 +93,7 @@ static void catch_up(struct view *v, struct view_collection *p) {
 
 struct view_collection *view_part(struct view *v, const struct collection *c) {
   uint32_t number = core_of(c)->number;
-  if (c->internal || v->reader.lost) return NULL;
+  if (!core_has_history(core_of(c)) || v->reader.lost) return NULL;
   struct view_collection *p = map_get(v->collections, &number, sizeof number);
   if (!p) {
     p = arena_zalloc(v->arena, sizeof *p);

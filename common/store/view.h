@@ -4,7 +4,7 @@
 // invariant: what a view gives depends on its time and its own writes only, whatever is applied, merged or saved
 // meanwhile: before each row it learns of all that was applied.
 //
-// Internal collections have no history: they are read as they are.
+// Internal collections, but for users' own in `admin`, have no history: they are read as they are.
 #ifndef SHARDLET_STORE_VIEW_H
 #define SHARDLET_STORE_VIEW_H
 

@@ -82,7 +82,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   call->ok = false;
   call->reply = NULL;
   struct error err = {0};
-  if (r->transaction != NULL && call->target.shard == NULL) {
+  if (r->transaction != NULL && call->target.shard == NULL &&
+      strcmp(call->db != NULL ? call->db : r->db, "admin") != 0) {
     error_set(&call->err, ERR_OperationNotSupportedInTransaction,
               "Cannot run command against the config database in a transaction.");
     return;
@@ -109,7 +110,10 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   struct view_leg *leg = rt->watched ? view_leg_begins(rt->view, r, call, kind) : NULL;
   call->ok = kind == CALL_PARTIAL_READ ? call_if_answers(r, op, set, call, &cmd, &err)
                                        : call_set(r, op, set, call, kind, may_repeat(r, kind), &cmd, &err);
-  if (r->transaction != NULL && call->ok) transaction_answered(r->transaction, call->target.shard, call->reply);
+  if (r->transaction != NULL && call->ok) {
+    transaction_answered(r->transaction, call->target.shard, call->reply);
+    call->ok = transaction_can_commit(r->transaction, &err);
+  }
   bool asked_in_vain = stale_is(&err) || err.code == ERR_CommandOnShardedViewNotSupportedOnMongod;
   if (r->transaction != NULL && !call->ok && asked_in_vain) transaction_leave_shard(r->transaction, call->target.shard);
   if (!call->ok) {

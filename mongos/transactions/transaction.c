@@ -19,9 +19,13 @@ void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number
   transaction_times_begin(&t->times);
 }
 
+static const char *name_of(const char *shard) {
+  return shard != NULL ? shard : CONFIG_PARTICIPANT;
+}
+
 static struct participant *find(struct transaction *t, const char *shard) {
   for (size_t i = 0; i < t->n; i++) {
-    if (strcmp(t->participants[i].shard, shard) == 0) return &t->participants[i];
+    if (strcmp(t->participants[i].shard, name_of(shard)) == 0) return &t->participants[i];
   }
   return NULL;
 }
@@ -44,7 +48,7 @@ void transaction_join(struct transaction *t, const char *shard, bson_t *body) {
   transaction_append_id(t, body);
   if (find(t, shard) != NULL) return;
   t->participants = arena_grow(t->arena, t->participants, t->n, &t->cap, sizeof *t->participants);
-  t->participants[t->n++] = (struct participant){.shard = arena_strdup(t->arena, shard)};
+  t->participants[t->n++] = (struct participant){.shard = arena_strdup(t->arena, name_of(shard))};
   bson_append_bool(body, "startTransaction", -1, true);
   if (t->read_concern != NULL) bson_append_document(body, "readConcern", -1, t->read_concern);
 }
@@ -67,6 +71,13 @@ size_t transaction_writers(const struct transaction *t) {
   size_t n = 0;
   for (size_t i = 0; i < t->n; i++) n += t->participants[i].wrote;
   return n;
+}
+
+bool transaction_can_commit(struct transaction *t, struct error *err) {
+  const struct participant *config = find(t, NULL);
+  return config == NULL || !config->wrote || transaction_writers(t) == 1 ||
+         error_set(err, ERR_OperationNotSupportedInTransaction,
+                   "A transaction cannot write both to the 'admin' database and to others.");
 }
 
 static void append_writers(const struct transaction *t, bson_t *body) {

@@ -1,4 +1,6 @@
 // Telling shards of a transaction's end. See transactions.h.
+#include <string.h>
+
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/transactions.h"
 
@@ -6,7 +8,8 @@ enum { ABORT_TIMEOUT_MS = 5000 };
 
 bool transaction_ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, int64_t timeout_ms,
                      const bson_t **reply, struct error *err) {
-  struct replica_set *set = shard_registry_get(op, rt->shards, shard, err);
+  struct replica_set *set =
+      !strcmp(shard, CONFIG_PARTICIPANT) ? rt->config : shard_registry_get(op, rt->shards, shard, err);
   if (set == NULL) return false;
   if (replica_set_call_primary(op, set, "admin", body, timeout_ms, true, reply, err)) return true;
   call_error_for_client(err, shard);

@@ -124,7 +124,8 @@ static void ask_shard(struct operation *op, size_t i, void *ctx) {
   const struct inquiry *q = ctx;
   const bson_t *reply;
   struct error err = {0};
-  if (!transaction_ask(op, router_of(q->r), q->shards[i].name, question(op->arena, q->r->transaction), 0, &reply, &err))
+  if (!transaction_ask(op, router_of(q->r), i ? q->shards[i - 1].name : CONFIG_PARTICIPANT,
+                       question(op->arena, q->r->transaction), 0, &reply, &err))
     error_copy(&q->errors[i], &err, q->r->op->arena);
 }
 
@@ -137,8 +138,9 @@ static bool ask_all(struct request *r, struct error *err) {
   size_t n;
   if (!shard_registry_all(r->op, router_of(r)->shards, true, &shards, &n, err)) return false;
   q.shards = shards;
-  q.errors = arena_zalloc(r->op->arena, (n + 1) * sizeof *q.errors);
-  if (n > 0) op_parallel(r->op, n, ask_shard, &q);
+  n++; // the config servers first
+  q.errors = arena_zalloc(r->op->arena, n * sizeof *q.errors);
+  op_parallel(r->op, n, ask_shard, &q);
   for (size_t i = 0; i < n; i++) {
     if (q.errors[i].code == 0) return true;
   }

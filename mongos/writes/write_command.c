@@ -9,10 +9,6 @@
 
 enum { STATEMENTS_MAX = MESSAGE_MAX_STATEMENTS };
 
-const char *write_statements_field(enum write_kind kind) {
-  return kind == WRITE_INSERT ? "documents" : kind == WRITE_UPDATE ? "updates" : "deletes";
-}
-
 // A statement's number for retries: its place, unless the client (another router) numbers them itself.
 static bool number_statements(struct request *r, struct write_command *w, struct error *err) {
   bson_t ids;

@@ -338,6 +338,59 @@ static void test_creation_comes_too_late(void **state) {
   }
 }
 
+// The config servers keep users' collections of `admin`.
+static void test_on_the_config_server(void **state) {
+  bson_t reply;
+  int s = ++sessions;
+  assert_int_equal(raw_code(&a, "admin", "{'insert':'own','documents':[{'v':1},{'v':2}],%s}", of(s, 1, true)), 0);
+  assert_int_equal(raw_code(&a, "db", "{'find':'none',%s}", of(s, 1, false)), 0);
+  assert_int_equal(raw_count(&b, "admin", "own", "{}"), 0);
+  assert_int_equal(raw_code(&a, "admin", "{'commitTransaction':1,%s}", of(s, 1, false)), 0);
+  assert_int_equal(raw_code(&b, "admin", "{'commitTransaction':1,%s}", of(s, 1, false)), 0); // without a token
+  assert_true(raw_command(&a, "admin", &reply, "{'find':'own','batchSize':1,%s}", of(s, 2, true)));
+  long long id = reply_i64(&reply, "cursor.id");
+  bson_destroy(&reply);
+  assert_int_equal(raw_code(&b, "admin", "{'delete':'own','deletes':[{'q':{},'limit':0}]}"), 0);
+  assert_true(raw_command(&a, "admin", &reply, "{'getMore':{'$numberLong':'%lld'},'collection':'own',%s}", id,
+                          of(s, 2, false)));
+  assert_int_equal(reply_i64(&reply, "cursor.nextBatch.0.v"), 2);
+  bson_destroy(&reply);
+  assert_int_equal(raw_code(&a, "admin", "{'commitTransaction':1,%s}", of(s, 2, false)), 0);
+  assert_int_equal(raw_code(&a, "admin", "{'insert':'own','documents':[{}],%s}", of(s, 3, true)), 0);
+  assert_int_equal(raw_code(&a, "db", "{'insert':'none','documents':[{}],%s}", of(s, 3, false)), UNSUPPORTED);
+  assert_int_equal(raw_code(&a, "admin", "{'commitTransaction':1,%s}", of(s, 3, false)), NO_SUCH);
+}
+
+static void test_bulk_write(void **state) {
+  struct raw member = raw_dial(&cluster.shards[0]), *both[] = {&a, &member};
+  for (int i = 0; i < 2; i++) {
+    bson_t reply;
+    int s = ++sessions;
+    assert_true(
+        raw_command(both[i], "admin", &reply,
+                    "{'bulkWrite':1,'nsInfo':[{'ns':'db.x'},{'ns':'db.y'}],'ops':[{'insert':0,'document':{'v':1}},"
+                    "{'update':0,'filter':{'v':1},'updateMods':{'$inc':{'v':1}}},"
+                    "{'update':1,'filter':{'_id':%d},'updateMods':{},'upsert':true}],%s}",
+                    i, of(s, 1, true)));
+    assert_int_equal(reply_i64(&reply, "nModified"), 1);
+    assert_int_equal(reply_i64(&reply, "cursor.firstBatch.2.upserted._id"), i);
+    bson_destroy(&reply);
+    assert_int_equal(raw_count(&b, "db", "y", "{}"), i);
+    assert_int_equal(raw_code(both[i], "admin", "{'commitTransaction':1,%s}", of(s, 1, false)), 0);
+    assert_int_equal(raw_count(&b, "db", "x", "{'v':2}"), i + 1);
+    // Outside of a transaction it goes on behind errors, of a statement and of a whole batch.
+    assert_true(
+        raw_command(both[i], "admin", &reply,
+                    "{'bulkWrite':1,'nsInfo':[{'ns':'db.y'}],'ordered':false,'ops':[{'insert':0,'document':{'_id':0}},"
+                    "{'update':0,'filter':{}},{'delete':0,'filter':{'_id':9}}]}"));
+    assert_int_equal(reply_i64(&reply, "nErrors"), 2);
+    assert_int_equal(reply_i64(&reply, "cursor.firstBatch.0.code"), DUPLICATE);
+    assert_int_equal(reply_i64(&reply, "cursor.firstBatch.2.ok"), 1);
+    bson_destroy(&reply);
+  }
+  raw_close(&member);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_idle_ones_are_shown),
@@ -349,6 +402,8 @@ int main(void) {
       cmocka_unit_test(test_moved_chunks),
       cmocka_unit_test(test_snapshots),
       cmocka_unit_test(test_definitions),
+      cmocka_unit_test(test_on_the_config_server),
+      cmocka_unit_test(test_bulk_write),
       cmocka_unit_test(test_creation_comes_too_late),
       cmocka_unit_test(test_creates_with_its_commit),
   };

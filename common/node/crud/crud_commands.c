@@ -43,6 +43,7 @@ const struct command node_crud_commands[] = {
     {"killCursors", NULL, CMD_TRANSACTION, cursor_kill_command, "ends cursors"},
     {"update", NULL, CMD_WRITE | CMD_VERSIONED | CMD_TRANSACTION, update_run, "changes documents"},
     {"delete", NULL, CMD_WRITE | CMD_VERSIONED | CMD_TRANSACTION, delete_run, "removes documents"},
+    {"bulkWrite", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_TRANSACTION, bulk_write_run, "writes to several collections"},
     {"findAndModify", "findandmodify", CMD_WRITE | CMD_VERSIONED | CMD_TRANSACTION, find_and_modify_run,
      "changes one document and returns it"},
     {"count", NULL, CMD_READ | CMD_VERSIONED, count_through_views, "counts documents"},

@@ -60,9 +60,6 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   b->matched_bytes = (size_t)doc_i64(r->body, "matchedOf", 0) / 8 + 1;
   if (r->has_shard_version && doc_has(r->body, "matchedOf")) b->matched = arena_zalloc(a, b->matched_bytes);
   if (b->retryable && !session_txn_is_current(b->client, err)) return false;
-  if (r->transaction && !strncmp(ns, "admin.", 6))
-    return error_set(err, ERR_OperationNotSupportedInTransaction,
-                     "Cannot write to the 'admin' database in a transaction.");
   b->w = r->transaction ? transaction_write(r->transaction) : write_begin(r->op, b->n->repl);
   return write_admit(b->op, b->n->repl, err) && enter(b, err);
 }

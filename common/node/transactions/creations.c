@@ -29,9 +29,6 @@ static bool may_add(const struct request *r, const char *ns, const bson_t *optio
   if (doc_has(options, "viewOn"))
     return error_set(err, ERR_OperationNotSupportedInTransaction,
                      "Cannot create a view in a multi-document transaction.");
-  if (!strncmp(ns, "admin.", 6))
-    return error_set(err, ERR_OperationNotSupportedInTransaction,
-                     "Cannot create a collection of the 'admin' database in a transaction.");
   if (request_collection(r, ns) || store_view(request_node(r)->store, ns))
     return error_set(err, ERR_NamespaceExists, "Collection %s already exists.", ns);
   for (const struct creation *c = r->transaction->creations; c; c = c->next) n++;

@@ -294,7 +294,8 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
   struct transaction *t = r->transaction;
   if (!t) return;
   r->transaction = NULL;
-  if (!err && (r->has_shard_version || r->has_database_version))
+  // Config servers, which check no versions, get none from a router.
+  if (!err && (r->has_shard_version || r->has_database_version || !t->node->hooks.enter))
     BSON_APPEND_BOOL(reply, "readOnly", !transaction_wrote(t));
   // What is a view comes back as a statement on its collection.
   bool is_view = err && err->code == ERR_CommandOnShardedViewNotSupportedOnMongod && t->statements;
