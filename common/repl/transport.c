@@ -16,6 +16,7 @@
 #include "common/bson/doc.h"
 #include "common/repl/initial_sync.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/send_window.h"
 
 enum {
   MAX_PEERS = 64,
@@ -36,7 +37,8 @@ struct peer {
   uint64_t id;
   char *host;
   struct stream *out;
-  bool open, reading; // reading: a job fetches entries for it from the disk
+  bool open, reading;        // reading: a job fetches entries for it from the disk
+  struct send_window window; // of `out`
   int64_t retry_at, heard;
   bool reported;
   struct report report;
@@ -122,6 +124,7 @@ static void on_close(void *ctx) {
   }
   p->out = NULL;
   p->open = false;
+  p->window = (struct send_window){0};
   p->retry_at = loop_now_ms(p->t->r->loop) + RETRY_MS;
 }
 
@@ -181,16 +184,21 @@ static void send_encoded(struct peer *p, const struct consensus_message *m) {
   pass(p, &bytes);
 }
 
+// Entries are neither read nor encoded for a member that is away or does not read: a later append brings them.
+static bool takes_entries(const struct peer *p) {
+  return p->open && stream_backlog(p->out) < BACKLOG_BYTES;
+}
+
 // Sends entries in messages of a bounded size.
 static void send_append(struct peer *p, const struct consensus_message *m, struct entry **entries, size_t n) {
   struct consensus_message part = *m;
-  for (size_t at = 0; at < n || !at;) {
+  for (size_t at = 0; at < n && takes_entries(p);) {
     size_t k = 0, bytes = 0;
     while (at + k < n && (!k || bytes + entries[at + k]->len <= APPEND_BYTES)) bytes += entries[at + k++]->len;
     part.entries = entries + at;
     part.n_entries = (uint32_t)k;
     send_encoded(p, &part);
-    if (!k) return;
+    send_window_sent(&p->window, &part);
     part.index += k;
     part.index_term = entries[at + k - 1]->term;
     at += k;
@@ -215,11 +223,24 @@ static void fetch_entries(struct operation *op, void *arg) {
 }
 
 static void fetch_and_send(struct peer *p, const struct consensus_message *m) {
-  if (p->reading) return; // raft asks again
   struct fetch *f = object_new(sizeof *f);
   *f = (struct fetch){p, *m};
   p->reading = repl_job(p->t->r, "replFetch", fetch_entries, f) != NULL;
   if (!p->reading) free(f);
+}
+
+static void send_due(struct peer *p, struct consensus_message m) {
+  struct raft_log *log = p->t->r->log;
+  struct entry *entries[MAX_INFLIGHT];
+  size_t n = 0;
+  send_window_fit(&p->window, &m, raft_log_first(log), takes_entries(p) && !p->reading ? MAX_INFLIGHT : 0);
+  while (n < m.n_entries && (entries[n] = raft_log_get(log, m.index + 1 + n))) n++;
+  if (!m.n_entries)
+    send_encoded(p, &m);
+  else if (n)
+    send_append(p, &m, entries, n);
+  else
+    fetch_and_send(p, &m);
 }
 
 void transport_send(struct transport *t, const struct consensus_message *m) {
@@ -233,17 +254,10 @@ void transport_send(struct transport *t, const struct consensus_message *m) {
     entry_unref(whole.snapshot);
     return;
   }
-  if (m->kind != RAFT_MSG_APPEND || !m->n_entries) {
-    send_encoded(p, m);
-    return;
-  }
-  struct entry *entries[MAX_INFLIGHT];
-  size_t n = 0;
-  while (n < m->n_entries && n < MAX_INFLIGHT && (entries[n] = raft_log_get(t->r->log, m->index + 1 + n))) n++;
-  if (n == m->n_entries)
-    send_append(p, m, entries, n);
+  if (m->kind == RAFT_MSG_APPEND)
+    send_due(p, *m);
   else
-    fetch_and_send(p, m);
+    send_encoded(p, m);
 }
 
 // --- reports ---
@@ -350,6 +364,7 @@ static bool take_message(struct incoming *in, struct peer *p, const uint8_t *dat
   bool ok = documents_valid(&m);
   m.peer = in->id;
   m.address = in->host;
+  send_window_heard(&p->window, &m);
   if (m.kind == RAFT_MSG_APPEND || m.kind == RAFT_MSG_SNAPSHOT) r->led_ms = loop_now_ms(r->loop);
   if (ok && m.kind == RAFT_MSG_SNAPSHOT && m.index > r->applied) {
     initial_sync_wanted(r, &m); // consensus hears of it when the data is there
