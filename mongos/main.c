@@ -231,6 +231,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   }
   const char *const *shards = split_list(rt->arena, options_string(o, "addShards", ""), ";");
   if (!check_shards(rt->arena, shards, err)) return false;
+  cursor_memory_init(&rt->cursor_memory, &rt->parameters);
   parameters_add_cursor_timeout(&rt->parameters, &rt->cursor_timeout_ms);
   query_stats_add_parameter(&rt->parameters, &rt->query_stats_rate);
   parameters_add_bool(&rt->parameters, "enableTestCommands", &rt->test_commands, false);

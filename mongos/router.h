@@ -7,6 +7,7 @@
 
 #include "common/net/cluster_time.h"
 #include "common/net/command.h"
+#include "common/net/cursor_memory.h"
 #include "common/net/parameters.h"
 #include "common/net/daemon.h"
 #include "common/net/remote.h"
@@ -39,6 +40,8 @@ struct router {
   struct routing_cache *cache;
   struct spill_files *spill_files;
   struct router_cursors *cursors;
+  struct cursor_memory cursor_memory;
+  struct map *cursor_kills; // by host (cursors/shard_stream.c)
   struct transactions *transactions;
   struct own_sessions *own_sessions; // of the transactions that this router begins by itself; NULL: none yet
   struct logical_sessions *sessions;

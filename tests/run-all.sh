@@ -49,6 +49,9 @@ BIN=build "$node" tests/acceptance/watch.mjs
 step "a stranger gets nothing"
 BIN=build-san "$node" tests/acceptance/stranger/run.mjs
 
+step "clients that take much"
+BIN=build "$node" tests/acceptance/limits.mjs
+
 acceptance=${ACCEPTANCE:-../shared/acceptance}
 if [[ -d $acceptance ]]; then
   for scenario in sharding-transcript versions bulk-round-trips secondary-metadata failover; do

@@ -2,6 +2,7 @@
 //
 // While a request runs, what arrives is kept as it is (connection.early) up to a limit, then reading stops: a client
 // that sends without reading costs a bounded amount of memory. The next request begins when little output waits.
+// What all connections hold together: buffers.h.
 #include "common/net/connection.h"
 
 #include <fcntl.h>
@@ -30,7 +31,7 @@ struct connection *connection_new(struct server *s) {
   c->id = ++s->n_created;
   (void)snprintf(c->name, sizeof c->name, "conn%zu", s->n_created);
   (void)uv_tcp_init(loop_uv(s->loop), &c->tcp);
-  c->tcp.data = c;
+  c->tcp.data = c->large.owner = c->output.owner = c;
   c->next = s->connections;
   if (c->next) c->next->prev = c;
   s->connections = c;
@@ -78,6 +79,7 @@ static void connection_free(struct connection *c) {
   log_info("NETWORK", "Connection ended", "remote:s connectionId:l connectionCount:l", c->remote, (int64_t)c->id,
            (int64_t)s->n_connections);
   bson_destroy(c->client);
+  buffers_release_request(&s->buffers, &c->large);
   buf_free(&c->frame.bytes);
   buf_free(&c->early);
   buf_free(&c->request);
@@ -97,6 +99,7 @@ static void on_closed(uv_handle_t *handle) {
 static void close_socket(struct connection *c) {
   if (c->closing) return;
   c->closing = c->gone = true;
+  buffers_set_unsent(&c->server->buffers, &c->output, 0);
   uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
 
@@ -129,6 +132,8 @@ struct output {
 };
 
 static void free_output(struct output *o) {
+  struct connection *c = o->c;
+  if (!c->closing) buffers_set_unsent(&c->server->buffers, &c->output, c->output.bytes - o->bytes.len);
   buf_free(&o->bytes);
   free(o);
 }
@@ -164,6 +169,8 @@ static void write_bytes(struct connection *c, struct buf *bytes) {
   *o = (struct output){.c = c, .bytes = *bytes};
   *bytes = (struct buf){0};
   o->write.data = o;
+  buffers_set_unsent(&c->server->buffers, &c->output, c->output.bytes + o->bytes.len);
+  c->queued += o->bytes.len - (size_t)n;
   uv_buf_t rest = uv_buf_init((char *)o->bytes.data + n, (unsigned)(o->bytes.len - (size_t)n));
   if (uv_write(&o->write, (uv_stream_t *)&c->tcp, &rest, 1, on_written) != 0) {
     free_output(o);
@@ -254,6 +261,7 @@ static void run_request(struct operation *op, void *arg) {
   struct connection *c = arg;
   answer(c, op);
   buf_free(&c->request);
+  buffers_release_request(&c->server->buffers, &c->large);
   c->op = NULL;
   send_bytes(c, &c->held);
   buf_free(&c->held);
@@ -265,10 +273,27 @@ static void run_request(struct operation *op, void *arg) {
 
 static void start_request(struct connection *c) {
   c->request = frame_take(&c->frame);
+  if (c->large.state == CLAIM_MOVES) c->large.state = CLAIM_RUNS;
   c->server->traffic.requests++;
   c->expects_reply = true; // until the message has been parsed
   c->op = operation_start(c->server->loop, c->name, run_request, c);
   if (c->server->closing) operation_kill(c->op, c->server->closing_code);
+}
+
+static bool awaits_turn(const struct connection *c) {
+  return c->large.state == CLAIM_WAITS && !c->ending;
+}
+
+static void frame_grew(struct connection *c) {
+  size_t weight = c->large.state == CLAIM_NONE ? frame_weight(&c->frame) : 0;
+  if (weight > BUFFERS_SMALL_BYTES) buffers_claim_request(&c->server->buffers, &c->large, weight);
+  if (frame_whole(&c->frame) && !awaits_turn(c)) start_request(c);
+}
+
+static void refuse_frame(struct connection *c, const struct error *err) {
+  int32_t id;
+  memcpy(&id, c->frame.bytes.data + 4, sizeof id);
+  refuse(c, id, OP_MSG, false, err);
 }
 
 // Gives bytes to the frame, up to the end of one message. Returns how many were taken.
@@ -276,18 +301,16 @@ static size_t feed(struct connection *c, const uint8_t *data, size_t len) {
   struct error err;
   size_t used;
   if (!frame_feed(&c->frame, data, len, &used, &err)) {
-    int32_t id;
-    memcpy(&id, c->frame.bytes.data + 4, sizeof id);
-    refuse(c, id, OP_MSG, false, &err);
+    refuse_frame(c, &err);
     return len; // what follows cannot be understood
   }
-  if (frame_whole(&c->frame)) start_request(c);
+  frame_grew(c);
   return used;
 }
 
 static void feed_early(struct connection *c) {
   size_t used = 0;
-  while (used < c->early.len && !c->op && !c->ending) {
+  while (used < c->early.len && !c->op && !c->ending && !awaits_turn(c)) {
     used += feed(c, c->early.data + used, c->early.len - used);
   }
   if (used == c->early.len) {
@@ -309,7 +332,7 @@ static void give_early_to_upgrade(struct connection *c) {
 
 // Whether the next message may be looked at: none runs, and the client takes what it asked for.
 static bool takes_requests(const struct connection *c) {
-  return !c->op && !c->ending && unsent(c) <= OUTPUT_BYTES;
+  return !c->op && !c->ending && !awaits_turn(c) && unsent(c) <= OUTPUT_BYTES;
 }
 
 // Whether a browser is there. Its first bytes, read as the length of a message, are beyond every limit, so no driver is
@@ -390,7 +413,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
   c->server->traffic.bytes_in += n;
   if (c->direct) {
     frame_filled(&c->frame, len);
-    if (frame_whole(&c->frame)) start_request(c);
+    frame_grew(c);
     return;
   }
   if (!c->greeted && len) {
@@ -425,8 +448,39 @@ static void proceed(struct connection *c) {
   }
   if (c->closing) return;
   read_when_due(c);
+  if (awaits_turn(c)) return; // also when its sender has gone: it may be one that expects no reply
   if (!c->op && (c->gone || (c->ending && unsent(c) == 0))) close_socket(c);
 }
+
+// --- memory that others need ---
+
+static void on_admitted(struct claim *claim) {
+  struct connection *c = claim->owner;
+  if (!c->closing && !c->ending) frame_grew(c);
+  proceed(c);
+}
+
+static size_t bytes_moved(const struct claim *claim) {
+  const struct connection *c = claim->owner;
+  return claim == &c->large ? c->frame.bytes.len : c->queued - unsent(c);
+}
+
+static void on_stalled(struct claim *claim) {
+  struct connection *c = claim->owner;
+  struct error err;
+  if (claim == &c->large) {
+    (void)error_set(&err, ERR_NetworkTimeout,
+                    "The rest of a message of %zu bytes does not come, and other large messages wait for its memory",
+                    c->frame.total);
+    refuse_frame(c, &err);
+  } else {
+    log_warn("NETWORK", "Closing a connection that does not read its reply: too much memory is held by unread replies",
+             "remote:s connectionId:l unsentBytes:l", c->remote, (int64_t)c->id, (int64_t)unsent(c));
+  }
+  connection_abort(c, ERR_ClientDisconnect);
+}
+
+const struct buffer_hooks connection_buffer_hooks = {on_admitted, bytes_moved, on_stalled};
 
 // --- what handlers may do with their connection ---
 

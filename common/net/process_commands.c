@@ -11,6 +11,7 @@
 #include "common/base/log.h"
 #include "common/base/log_recent.h"
 #include "common/bson/doc.h"
+#include "common/net/connection.h"
 #include "common/net/daemon.h"
 
 // --- the log ---
@@ -66,6 +67,7 @@ void network_status_append(const struct server *s, bson_t *reply) {
   BSON_APPEND_INT64(&doc, "numSlowDNSOperations", 0);
   BSON_APPEND_INT64(&doc, "numSlowSSLOperations", 0);
   BSON_APPEND_INT64(&doc, "numRequests", t.requests);
+  buffers_status(&s->buffers, &doc);
   bson_append_document_end(reply, &doc);
 }
 

@@ -125,6 +125,7 @@ static bool listen_on_name(struct server *s, const char *name, struct error *err
 }
 
 static void close_listeners(struct server *s) {
+  buffers_close(&s->buffers);
   for (size_t i = 0; i < s->n_listeners; i++) {
     uv_handle_t *handle = (uv_handle_t *)&s->listeners[i].tcp;
     if (!uv_is_closing(handle)) uv_close(handle, NULL);
@@ -149,6 +150,7 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
   s->port = o->port;
   size_t cap = 0;
   s->listeners = array_grow(NULL, &cap, MAX_LISTENERS, sizeof *s->listeners);
+  buffers_init(&s->buffers, l, &connection_buffer_hooks);
   loop_at_free(l, free_server, s);
   for (size_t i = 0; i < o->n_bind_ips; i++) {
     if (listen_on_name(s, o->bind_ips[i], err)) continue;

@@ -174,7 +174,7 @@ static void make_private(struct node *n, const struct node_options *o) {
   n->own->started_wall_ms = clock_wall_ms();
   topology_init(&n->own->topology);
   n->started_ms = clock_mono_ms();
-  n->cursors = cursors_new();
+  n->cursors = cursors_new(&n->parameters);
   n->sessions = logical_sessions_new();
 }
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/arena_held.h"
 #include "common/bson/key.h"
 #include "common/query/sort_internal.h"
 #include "common/query/spill/runs.h"
@@ -45,6 +46,7 @@ struct sorter *sorter_new(struct arena *a, const struct sort *s, size_t limit) {
   x->in_memory = spill_of(&(struct spill_options){0}, SPILL_SORT, "Sort", NULL);
   x->spill = &x->in_memory;
   arena_on_free(a, sorter_free, x);
+  arena_holds_bytes(a, &x->bytes);
   return x;
 }
 

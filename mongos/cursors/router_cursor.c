@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/arena_held.h"
 #include "common/bson/doc.h"
 #include "common/net/foreign_reads.h"
 #include "common/net/spill_files.h"
@@ -18,6 +19,7 @@ struct router_cursor *cursor_new(struct router *rt, const struct request *r, con
   c->arena = a;
   c->scratch = arena_new();
   c->ns = arena_strdup(a, ns);
+  arena_holds_bytes(a, &c->pending.len);
   c->at = NO_STREAM;
   c->limit = -1;
   c->fetch_size = -1;
@@ -44,6 +46,7 @@ struct shard_stream *cursor_add_stream(struct router_cursor *c) {
   c->streams = arena_grow(c->arena, c->streams, c->n_streams, &c->cap_streams, sizeof *c->streams);
   struct shard_stream *s = arena_zalloc(c->arena, sizeof *s); // in one place for ever: views point into it
   s->number = c->n_streams;
+  arena_holds_bytes(c->arena, &s->batch.len);
   c->streams[c->n_streams++] = s;
   return s;
 }
@@ -88,6 +91,7 @@ void cursor_set_tap(struct router_cursor *c,
 
 void cursor_free(struct router_cursor *c) {
   for (size_t i = 0; i < c->n_streams; i++) stream_free(c->streams[i]);
+  cursor_memory_release(&c->rt->cursor_memory, c->booked);
   buf_free(&c->pending);
   arena_free(c->scratch);
   arena_free(c->arena);
@@ -369,6 +373,7 @@ bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool fir
   bson_init(&b.array);
   bool ok = fill(c, &b, first, batch_size, err);
   *more = ok && !single && (c->has_pending || !nothing_left(c));
+  if (*more) ok = *more = cursor_memory_book(&c->rt->cursor_memory, &c->booked, arena_held(c->arena), err);
   if (ok && *more && c->id == 0 && !c->killed) cursor_register(c);
   if (ok) {
     bson_t cursor;

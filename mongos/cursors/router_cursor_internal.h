@@ -56,6 +56,7 @@ struct router_cursor {
   bool partial_allowed, partial; // allowPartialResults; a shard was passed over
   int64_t last_used_ms;
   struct cursor_time time;
+  size_t booked; // cursor_memory.h
 };
 
 struct shard_stream *cursor_add_stream(struct router_cursor *c); // empty; the caller fills it

@@ -29,6 +29,7 @@ static void free_value(void *value) {
 void router_cursors_free(struct router_cursors *all) {
   if (all == NULL) return;
   map_free(all->by_id, free_value);
+  map_free(all->rt->cursor_kills, NULL);
   free(all);
 }
 
@@ -333,6 +334,7 @@ struct router_cursors *router_cursors_new(struct router *rt) {
   if (all == NULL) abort();
   all->rt = rt;
   all->by_id = map_new();
+  rt->cursor_kills = map_new();
   all->reaper = operation_start(rt->loop, "clientcursormon", reaper_run, all);
   return all;
 }

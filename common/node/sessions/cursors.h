@@ -36,6 +36,7 @@ struct cursor {
   bool no_timeout, killed;
   bool of_router; // which says now and then that the session lives, until it is gone itself
   struct cursor_time time;
+  size_t booked;          // cursor_memory.h
   struct operation *user; // the command that reads from it now, NULL = idle
   struct loan *loan;      // internal: how that command's arena gives it back
   int64_t last_used_ms, created_wall_ms;
@@ -46,8 +47,8 @@ struct cursor {
 
 enum { CURSOR_FIRST_BATCH = 101, CURSOR_BATCH_BYTES = 16 * 1024 * 1024 };
 
-struct cursors *cursors_new(void);
-void cursors_free(struct node *n); // all of them, at the node's end
+struct cursors *cursors_new(struct parameters *p); // adds its own
+void cursors_free(struct node *n);                 // all of them, at the node's end
 
 // A cursor under construction in an arena of its own, which `op`'s arena frees unless cursor_reply() keeps it.
 struct cursor *cursor_new(struct request *r, const char *ns);

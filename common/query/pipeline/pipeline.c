@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/arena_held.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/transform.h"
 #include "common/query/variables.h"
@@ -27,6 +28,7 @@ static void free_arena(void *arena) {
 struct arena *stage_arena(const struct stage *s) {
   struct arena *a = arena_new();
   arena_on_free(s->pipeline->arena, free_arena, a);
+  arena_holds_arena(s->pipeline->arena, a);
   return a;
 }
 

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/arena_held.h"
 #include "common/base/map.h"
 #include "common/bson/key.h"
 #include "common/query/pipeline/accumulators.h"
@@ -101,6 +102,7 @@ static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
   g->by_key = map_new();
   g->held = stage_arena(s);
   arena_on_free(p->arena, free_groups, g);
+  arena_holds_bytes(p->arena, &g->bytes);
   return true;
 }
 
