@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/profiling/profiler.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/reads/read_find.h"
@@ -58,7 +59,8 @@ static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
     return call.ok;
   }
   bson_t *body = arena_bson(r->op->arena);
-  bson_append_utf8(body, "_shardsvrDropCollection", -1, r->coll, -1);
+  // The profiler's is the primary member's own, and no business of the cluster.
+  bson_append_utf8(body, strcmp(r->coll, PROFILE_COLLECTION) ? "_shardsvrDropCollection" : "drop", -1, r->coll, -1);
   forward_fields(body, r->body, own);
   append_majority_concern(body, r);
   const bson_t *answer;

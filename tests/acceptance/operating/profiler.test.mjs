@@ -51,6 +51,15 @@ test('system.profile keeps its size, and can be followed', async () => {
   await fails(db.createCollection('system.profile'), 72);
 });
 
+test("through a router, system.profile is the primary shard's", async () => {
+  await admin.command({ enableSharding: 'routed', primaryShard: 'sh2' });
+  for (const command of [{ profile: 2 }, { ping: 1 }, { profile: 0 }]) await sh2.db('routed').command(command);
+  const profile = router.db('routed').collection('system.profile');
+  assert.equal(await profile.countDocuments({ 'command.ping': 1 }), 1);
+  await profile.drop();
+  assert.equal(await profile.countDocuments(), 0);
+});
+
 test('level 1 goes by slowms, or by a filter, which may fail', async () => {
   const db = sh2.db('some'), pings = () => db.collection('system.profile').distinct('command.ping');
   await db.command({ profile: 1, slowms: 1e6 });
