@@ -128,7 +128,7 @@ void arena_cleanup(struct arena **a) {
 
 // Where the next `need` bytes with this alignment would begin in b.
 static size_t aligned_start(const struct block *b, size_t alignment) {
-  return (b->used + alignment - 1) / alignment * alignment;
+  return (b->used + alignment - 1) & ~(alignment - 1);
 }
 
 void *arena_alloc(struct arena *a, size_t size) {

@@ -202,6 +202,24 @@ bool index_keys_by(struct arena *a, const struct collation *c, const bson_t *pat
   return true;
 }
 
+// The whole element; len 0: there is none.
+static struct key top_field(const bson_t *doc, const char *name, size_t len) {
+  bson_iter_t it;
+  if (!doc_get_n(doc, name, len, &it)) return (struct key){0};
+  uint32_t begin = bson_iter_offset(&it), end = bson_iter_next(&it) ? bson_iter_offset(&it) : doc->len - 1;
+  return (struct key){bson_get_data(doc) + begin, end - begin};
+}
+
+bool index_fields_same(const bson_t *pattern, const bson_t *x, const bson_t *y) {
+  bson_iter_t it;
+  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+    const char *path = bson_iter_key(&it);
+    size_t len = strcspn(path, ".");
+    if (key_compare(top_field(x, path, len), top_field(y, path, len)) != 0) return false;
+  }
+  return true;
+}
+
 // --- what an index takes ---
 
 static bool is_number(const char *component, size_t len) {

@@ -29,6 +29,8 @@ bool index_keys_of(struct arena *a, const bson_t *pattern, const bson_t *doc, st
 // The same with strings as the collation (collation.h) has them; NULL = simple.
 bool index_keys_by(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
                    struct index_keys *out, struct error *err);
+// Whether the top-level fields that the pattern's paths begin with have the same bytes in both, or are in neither.
+bool index_fields_same(const bson_t *pattern, const bson_t *x, const bson_t *y);
 // Sorts keys that were made in any order, and leaves out what is there twice.
 void index_keys_sort(struct index_keys *k);
 

@@ -30,9 +30,14 @@ static void append_request(const struct request *r, bson_t *doc) {
   report_subject(r, doc);
   if (client_metadata(r, &client)) BSON_APPEND_DOCUMENT(doc, "clientMetadata", &client);
   doc_append_num(doc, "numYields", r->effort.yields);
-  if (r->originating) BCON_APPEND(doc, "cursor", "{", "originatingCommand", BCON_DOCUMENT(r->originating), "}");
+  if (r->originating) {
+    bson_t cursor;
+    BSON_APPEND_DOCUMENT_BEGIN(doc, "cursor", &cursor);
+    client_show_command(&cursor, "originatingCommand", r->originating);
+    bson_append_document_end(doc, &cursor);
+  }
   if (r->body->len <= COMMAND_BYTES) {
-    BSON_APPEND_DOCUMENT(doc, "command", r->body);
+    client_show_command(doc, "command", r->body);
     return;
   }
   bson_t command;

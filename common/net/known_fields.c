@@ -8,6 +8,7 @@
 
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/type_names.h"
 
@@ -260,8 +261,11 @@ static bool check_field(const char *where, const char *words, const char *more, 
 static bool check_document(const char *where, const char *words, const char *more, const bson_t *doc,
                            struct error *err) {
   bson_iter_t it;
-  for (bool any = bson_iter_init(&it, doc); any && bson_iter_next(&it);) {
-    if (!check_field(where, words, more, &it, err)) return false;
+  for (struct elements e = elements_of(doc); elements_next(&e);) {
+    // Drivers send these with every command, and no command has them for its own.
+    const char *name = elements_name(&e);
+    if (more == generic && *name == '$' && (!strcmp(name, "$db") || !strcmp(name, "$clusterTime"))) continue;
+    if (elements_iter(&e, &it) && !check_field(where, words, more, &it, err)) return false;
   }
   return check_required(where, words, doc, err);
 }
@@ -341,7 +345,7 @@ static bool check_values(const struct known_fields *k, const bson_t *doc, struct
 
 static bool check_statement(const struct known_fields *k, const bson_t *doc, struct error *err) {
   char where[64];
-  (void)snprintf(where, sizeof where, "%s.%s", k->command, k->statements);
+  (void)stpcpy(stpcpy(stpcpy(where, k->command), "."), k->statements); // both are of the table above
   return check_document(where, k->statement_fields, "", doc, err) && check_values(k, doc, err);
 }
 

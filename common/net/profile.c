@@ -73,7 +73,8 @@ void profile_end(struct profile *p, const struct request *r, int64_t micros, con
 
 void request_note_plan(struct request *r, const char *plan) {
   size_t len = strlen(r->plans);
-  if (strstr(r->plans, plan)) return;
+  if (!len && memccpy(r->plans, plan, 0, sizeof r->plans)) return;
+  if (len && strstr(r->plans, plan)) return;
   int n = snprintf(r->plans + len, sizeof r->plans - len, "%s%s", len ? ", " : "", plan);
   if (len + (size_t)n >= sizeof r->plans) memcpy(r->plans + sizeof r->plans - 4, "...", 4);
 }

@@ -46,7 +46,7 @@ static bool take_position(const struct entry *e, struct log_position *out) {
   entry_doc(e, &doc);
   out->optime.ts = entry_ts(&doc);
   out->optime.term = (int64_t)e->term;
-  if (bson_iter_init_find(&it, &doc, "wall")) out->wall_ms = bson_iter_date_time(&it);
+  if (doc_get(&doc, "wall", &it)) out->wall_ms = bson_iter_date_time(&it);
   return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/bson/path.h"
 
 enum {
@@ -431,36 +432,38 @@ void change_again(struct change_list *l, const bson_t *change) {
 
 // --- reading ---
 
-static void read_uuid(struct change *c, const bson_iter_t *it) {
-  bson_subtype_t subtype;
-  uint32_t len;
-  const uint8_t *data;
-  if (!BSON_ITER_HOLDS_BINARY(it)) return;
-  bson_iter_binary(it, &subtype, &len, &data);
-  if (len == 16) memcpy(c->uuid, data, 16);
+static void read_field(struct change *c, const struct elements *e) {
+  enum { TEXT_HEAD = 4, BINARY_HEAD = 5 };
+  const uint8_t *value = e->data + e->value, type = e->data[e->at];
+  size_t len = e->next - e->value;
+  bson_iter_t it;
+  switch (*elements_name(e)) {
+  case 'k':
+    if (type == BSON_TYPE_UTF8) c->kind = (const char *)value + TEXT_HEAD;
+    break;
+  case 'u':
+    if (type == BSON_TYPE_BINARY && len == BINARY_HEAD + sizeof c->uuid)
+      memcpy(c->uuid, value + BINARY_HEAD, sizeof c->uuid);
+    break;
+  case 'f': c->file = (uint32_t)elements_integer(e); break;
+  case 'r': c->rid = elements_integer(e); break;
+  case 'i':
+    if (elements_iter(e, &it)) c->id = *bson_iter_value(&it);
+    break;
+  case 'd':
+    if (type == BSON_TYPE_DOCUMENT) doc_view(&c->doc, value, len);
+    (void)doc_value(&c->doc, "_id", &c->id);
+    break;
+  default: break;
+  }
 }
 
 static void read_change(struct change *c, const bson_iter_t *at) {
   *c = (struct change){.kind = ""};
   iter_doc(&c->raw, at);
   bson_init(&c->doc);
-  bson_iter_t it;
-  if (!bson_iter_init(&it, &c->raw)) return;
-  while (bson_iter_next(&it)) {
-    const char *name = bson_iter_key(&it);
-    if (name[0] == 0 || name[1] != 0) continue; // those with longer names are looked up where they are used
-    switch (name[0]) {
-    case 'k': c->kind = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, NULL) : ""; break;
-    case 'u': read_uuid(c, &it); break;
-    case 'f': c->file = (uint32_t)iter_i64(&it); break;
-    case 'r': c->rid = iter_is_number(&it) ? iter_i64(&it) : 0; break;
-    case 'i': c->id = *bson_iter_value(&it); break;
-    case 'd':
-      iter_doc(&c->doc, &it);
-      (void)doc_value(&c->doc, "_id", &c->id);
-      break;
-    default: break;
-    }
+  for (struct elements e = elements_of(&c->raw); elements_next(&e);) {
+    if (elements_name_length(&e) == 1) read_field(c, &e); // those with longer names are looked up where they are used
   }
 }
 

@@ -146,6 +146,7 @@ static void replace_document(struct table *t, struct arena *a, int64_t rid, cons
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct table_index *i = t->indexes[n];
     if (i->id == 0) continue; // the _id of a document never changes
+    if (index_form_untouched(&i->form, old, doc)) continue;
     struct index_keys before, after;
     int32_t failed;
     table_keys(i, a, old, &before, &failed);

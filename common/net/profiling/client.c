@@ -16,8 +16,33 @@ void client_note(const struct request *r, const char *router) {
   connection_set_client(r->conn, client);
 }
 
+static bool passed_on(const bson_iter_t *it, bson_t *view) {
+  const uint8_t *data;
+  uint32_t len;
+  if (!BSON_ITER_HOLDS_BINARY(it) || strcmp(bson_iter_key(it), "$client") != 0) return false;
+  bson_iter_binary(it, NULL, &len, &data);
+  return len <= 2 * CLIENT_BYTES && doc_validate(data, len, NULL) && bson_init_static(view, data, len);
+}
+
+void client_show_field(bson_t *to, const bson_iter_t *field) {
+  bson_t client;
+  if (passed_on(field, &client))
+    BSON_APPEND_DOCUMENT(to, "$client", &client);
+  else
+    doc_append_iter(to, NULL, field);
+}
+
+void client_show_command(bson_t *to, const char *name, const bson_t *command) {
+  bson_t shown;
+  bson_iter_t it;
+  BSON_APPEND_DOCUMENT_BEGIN(to, name, &shown);
+  for (bson_iter_init(&it, command); bson_iter_next(&it);) client_show_field(&shown, &it);
+  bson_append_document_end(to, &shown);
+}
+
 bool client_metadata(const struct request *r, bson_t *view) {
-  if (doc_doc(r->originating ? r->originating : r->body, "$client", view)) return view->len <= 2 * CLIENT_BYTES;
+  bson_iter_t it;
+  if (doc_get(r->originating ? r->originating : r->body, "$client", &it)) return passed_on(&it, view);
   const bson_t *own = r->conn ? connection_client(r->conn) : NULL;
   if (own) doc_view(view, bson_get_data(own), own->len);
   return own != NULL;
@@ -29,7 +54,9 @@ const char *client_application(const struct request *r) {
   return doc_str(&application, "name", NULL);
 }
 
+// As bytes, which a shard validates only when somebody asks for them.
 void client_pass_on(const struct request *r, bson_t *body) {
   const bson_t *client = r->conn ? connection_client(r->conn) : NULL;
-  if (client && !doc_has(body, "$client")) BSON_APPEND_DOCUMENT(body, "$client", client);
+  if (client && !doc_has(body, "$client"))
+    BSON_APPEND_BINARY(body, "$client", BSON_SUBTYPE_BINARY, bson_get_data(client), client->len);
 }

@@ -76,7 +76,7 @@ static void append_command(const struct request *r, bson_t *attr, bson_t *trunca
   for (bool more = bson_iter_init(&it, r->body); more && bson_iter_next(&it);) {
     if (size + field_size(&it) <= REPORT_COMMAND_BYTES) {
       size += field_size(&it);
-      doc_append_iter(&command, NULL, &it);
+      client_show_field(&command, &it);
     } else {
       append_left_out(truncated, bson_iter_key(&it), BSON_ITER_HOLDS_ARRAY(&it) ? "array" : "object", field_size(&it));
     }
@@ -189,7 +189,7 @@ void report_command(const struct request *r, int64_t micros, const bson_t *reply
   if (!append_statement(r, out)) append_command(r, out, &truncated);
   if (!bson_empty(&truncated)) BSON_APPEND_DOCUMENT(out, "truncated", &truncated);
   bson_destroy(&truncated);
-  if (r->originating) BSON_APPEND_DOCUMENT(out, "originatingCommand", r->originating);
+  if (r->originating) client_show_command(out, "originatingCommand", r->originating);
   append_effort(r, out);
   if (err)
     append_error(err->code, doc_str(reply, "errmsg", ""), out);

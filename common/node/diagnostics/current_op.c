@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/net/current_op.h"
 #include "common/node/commands.h"
+#include "common/net/profiling/client.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/transaction.h"
@@ -36,7 +37,7 @@ static bool append_cursor(void *ctx, const struct cursor *c) {
   BSON_APPEND_DATE_TIME(&cursor, "createdDate", c->created_wall_ms);
   BSON_APPEND_INT64(&cursor, "nDocsReturned", c->returned);
   BSON_APPEND_BOOL(&cursor, "noCursorTimeout", c->no_timeout);
-  BSON_APPEND_DOCUMENT(&cursor, "originatingCommand", c->command);
+  client_show_command(&cursor, "originatingCommand", c->command);
   bson_append_document_end(&doc, &cursor);
   bson_append_document_end(l->array, &doc);
   return true;

@@ -1,9 +1,7 @@
 #include "common/node/plans/plan.h"
 
-#include <stdio.h>
 #include <string.h>
 
-#include "common/bson/doc.h"
 #include "common/query/match/sieve.h"
 
 void plan_set_ranges(struct arena *a, struct plan *p) {
@@ -22,24 +20,8 @@ size_t plan_field(const struct plan *p, const char *path) {
 }
 
 void plan_note(struct request *r, const struct plan *p) {
-  char text[REQUEST_PLANS] = "IXSCAN {";
-  size_t len = strlen(text);
-  bson_iter_t it;
   for (size_t i = 0; !p->index_name && i < p->n_branches; i++) plan_note(r, &p->branches[i]);
-  if (!p->index_name && p->n_branches) return;
-  if (p->empty || !p->index_name) {
-    request_note_plan(r, p->empty ? "EOF" : "COLLSCAN");
-    return;
-  }
-  for (bool more = bson_iter_init(&it, p->index_key); more && bson_iter_next(&it) && len < sizeof text;) {
-    const char *comma = len > strlen("IXSCAN {") ? "," : "", *name = bson_iter_key(&it);
-    size_t room = sizeof text - len;
-    len += (size_t)(BSON_ITER_HOLDS_UTF8(&it)
-                        ? snprintf(text + len, room, "%s %s: \"%s\"", comma, name, bson_iter_utf8(&it, NULL))
-                        : snprintf(text + len, room, "%s %s: %lld", comma, name, (long long)iter_i64(&it)));
-  }
-  if (len < sizeof text) (void)snprintf(text + len, sizeof text - len, " }");
-  request_note_plan(r, text);
+  if (p->index_name || !p->n_branches) request_note_plan(r, p->empty ? "EOF" : p->index_name ? p->summary : "COLLSCAN");
 }
 
 bool plan_scan(const struct collection *c, const struct plan *p, struct scan_spec *out, struct error *err) {

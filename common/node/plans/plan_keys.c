@@ -61,6 +61,10 @@ static bool sorts_by_values(const struct query *q, uint32_t known, struct plan *
   return !q->sort || (!sort_by_metadata(q->sort) && add_fields(p, q->sort_spec, known, &p->keys.fields));
 }
 
+bool plan_has_points(const struct plan *p, const struct access *x) {
+  return p->plain && !p->collated && !p->multikey && shard_key_leads(chunk_map_key(x->owner_map), p->index_key);
+}
+
 void plan_use_keys(struct arena *a, const struct query *q, const struct access *x, struct plan *p) {
   struct key_use *k = &p->keys;
   if (!p->plain || q->min || q->max) return;
@@ -68,7 +72,7 @@ void plan_use_keys(struct arena *a, const struct query *q, const struct access *
   if (!p->covers_filter) use_for_filter(a, q, known, p);
   if (!p->covers_filter && !k->filter.whole) return;
   const struct shard_key *key = x && x->filtered && x->owner_map ? chunk_map_key(x->owner_map) : NULL;
-  k->shard_points = key && !p->collated && !p->multikey && shard_key_leads(key, p->index_key);
+  k->shard_points = key && plan_has_points(p, x);
   if (q->distinct) k->value_fields = value_fields(q, x, p);
   if (!q->needs) return;
   uint32_t given = known | (k->value_fields ? 1u << (k->value_fields - 1) : 0);

@@ -7,6 +7,8 @@
 
 // Fills p->keys, of a plan that has its bounds and its order.
 void plan_use_keys(struct arena *a, const struct query *q, const struct access *x, struct plan *p);
+// Whether its keys begin with the points of a filtered access' shard key.
+bool plan_has_points(const struct plan *p, const struct access *x);
 // Whether a scan meets each element of the field's arrays, in each document that it meets.
 bool plan_reads_all_elements(const struct plan *p, size_t field);
 

@@ -9,6 +9,7 @@
 #include "common/node/catalog/clustered.h"
 #include "common/node/internal.h"
 #include "common/node/plans/candidate.h"
+#include "common/node/plans/plan_keys.h"
 #include "common/node/plans/plan_order.h"
 #include "common/query/geo/near.h"
 #include "common/query/index/index_form.h"
@@ -105,6 +106,8 @@ static enum ownership_filter place_ownership(const struct planning *g, const str
 static void plan_use(struct arena *a, const struct candidate *from, struct plan *out) {
   *out = from->plan;
   out->index_name = arena_strdup(a, out->index_name);
+  out->summary = out->index_key == from->index->key ? arena_strdup(a, from->index->form->summary)
+                                                    : index_summary(a, out->index_key);
   out->index_key = doc_copy(a, out->index_key);
   if (from->split) out->keys.value_fields = 0;
   out->by_order = out->gives_sort || out->keys.value_fields;
@@ -234,6 +237,7 @@ static void plan_everything(const struct planning *g, struct plan *out) {
   const struct index *by_id = g->collection->indexes[0];
   out->index_name = arena_strdup(g->arena, by_id->name);
   out->index_key = doc_copy(g->arena, by_id->key);
+  out->summary = arena_strdup(g->arena, by_id->form->summary);
   out->collated = by_id->form->collation != NULL;
   out->unique = out->by_order = true;
 }
@@ -294,6 +298,7 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
     p->near = near;
     p->by_distance = near && !q->sort;
     p->ownership = place_ownership(&g, p);
+    if (p->ownership == OWNERSHIP_KEY_FIXED) p->keys.shard_points = plan_has_points(p, x);
   }
   *out = plans[0];
   out->n_rivals = n - 1;

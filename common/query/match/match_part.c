@@ -49,3 +49,15 @@ static bool demands(const struct match_node *n, const char *path) {
 bool match_demands_field(const struct match *m, const char *path) {
   return demands(m->root, path);
 }
+
+static bool may_bound(const struct match_node *n, const char *path) {
+  if (n->path) return strncmp(n->path, path, strlen(n->path)) == 0;
+  for (size_t i = 0; i < n->n; i++) {
+    if (may_bound(n->children[i], path)) return true;
+  }
+  return n->kind == MATCH_FALSE;
+}
+
+bool match_may_bound(const struct match *m, const char *path) {
+  return may_bound(m->root, path);
+}
