@@ -42,29 +42,12 @@ static const struct option own_options[] = {
 };
 
 static const struct command *const command_tables[] = {
-    router_read_commands,
-    router_write_commands,
-    router_database_commands,
-    router_collection_commands,
-    router_index_commands,
-    router_stats_commands,
-    router_chunk_commands,
-    router_balancer_commands,
-    router_zone_commands,
-    router_shard_commands,
-    router_cache_commands,
-    router_diagnostic_commands,
-    router_operation_commands,
-    router_user_commands,
-    login_commands,
-    router_maintenance_commands,
-    router_analysis_commands,
-    process_commands,
-    monitor_commands,
-    router_session_commands,
-    router_transaction_commands,
-    router_test_commands,
-    NULL,
+    router_read_commands,        router_write_commands,       router_database_commands, router_collection_commands,
+    router_shard_key_commands,   router_index_commands,       router_stats_commands,    router_chunk_commands,
+    router_balancer_commands,    router_zone_commands,        router_shard_commands,    router_cache_commands,
+    router_diagnostic_commands,  router_operation_commands,   router_user_commands,     login_commands,
+    router_maintenance_commands, router_analysis_commands,    process_commands,         monitor_commands,
+    router_session_commands,     router_transaction_commands, router_test_commands,     NULL,
 };
 
 // --- gossip and the end of every reply ---

@@ -120,6 +120,13 @@ static const struct known_fields commands[] = {
      "shardCollection:s key:o! unique:b presplitHashedZones:b numInitialChunks:n collation:o implicitlyCreateIndex:b "
      "enforceUniquenessCheck:b *",
      NULL, NULL},
+    {"reshardCollection",
+     "reshardCollection:s key:o! unique:b collation:o zones:a numInitialChunks:n shardDistribution:a "
+     "forceRedistribution:b reshardingUUID collectionUUID",
+     NULL, NULL},
+    {"unshardCollection", "unshardCollection:s toShard:s", NULL, NULL},
+    {"refineCollectionShardKey", "refineCollectionShardKey:s key:o! enforceUniquenessCheck:b collectionUUID", NULL,
+     NULL},
     {"split", "split:s find:o bounds:a middle:o *", NULL, NULL},
     {"mergeChunks", "mergeChunks:s *", NULL, NULL},
     {"moveChunk",

@@ -26,6 +26,7 @@ struct access {
   // The command's transaction has the namespace's lock: whatever changes the placement waits for it, so that it must
   // not wait for that.
   bool inside;
+  bool replaced; // set by the checker: the name is a resharded collection's by now. Who reads the old one goes on
   int32_t ended; // set by the checker: the command or cursor ends with this code (QueryPlanKilled) at its next step
   int64_t many_since_ms;      // a statement that changes many documents is at work since then (loop time); 0 = none is
   struct access *next, *prev; // the checker's list of users of that metadata

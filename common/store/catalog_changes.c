@@ -225,14 +225,15 @@ static void set_shard_key(struct store *s, const struct change *ch) {
   if (needed(s)) {
     bson_t key;
     field_doc(&key, &ch->raw, "sk");
+    for (uint32_t n = bson_count_keys(c->shard_key); n < bson_count_keys(&key); n++) intervals_extend(&c->intervals);
+    sessions_forget_keys(s, c->uuid);
     bson_destroy(c->shard_key);
     c->shard_key = bson_copy(&key);
     catalog_put_collection(c);
     struct store_file *lowest = core_lowest_active(c);
-    if (bson_empty(&key) && lowest) { // without a key there is one place for new documents
-      intervals_init(&c->intervals, lowest->table.file);
-      catalog_put_intervals(c);
-    }
+    // Without a key there is one place for new documents.
+    if (bson_empty(&key) && lowest) intervals_init(&c->intervals, lowest->table.file);
+    catalog_put_intervals(c);
     core_mark_stale(c);
   }
   each_file(c, ch, file_shard_key);

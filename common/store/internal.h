@@ -237,6 +237,7 @@ void intervals_append(struct intervals *v, struct key min, uint32_t file);
 void intervals_set(struct intervals *v, struct key min, struct key max,
                    uint32_t file); // cuts what is there; len 0 = without bound
 void intervals_replace(struct intervals *v, uint32_t file, uint32_t by);
+void intervals_extend(struct intervals *v); // the shard key has one more field: MinKey in every bound
 uint32_t intervals_find(const struct intervals *v, struct key k);
 void intervals_free(struct intervals *v);
 
@@ -265,6 +266,7 @@ struct sessions *sessions_load(struct store *s);
 void sessions_free(struct sessions *t);
 void sessions_finalize(struct sessions *t);
 void sessions_apply(struct store *s, const struct change *c);
+void sessions_forget_keys(struct store *s, const uint8_t collection[16]); // its shard key is another one now
 
 // --- stale rows of ids files (ids_purge.c) ---
 void ids_purge_free(struct purge *p);

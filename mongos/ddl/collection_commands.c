@@ -165,13 +165,7 @@ const struct command router_collection_commands[] = {
     {"listCollections", NULL, CMD_READ, run_list_collections, "a database's collections"},
     {"moveCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_move_collection,
      "moves an unsharded collection to another shard"},
-    {"unshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"reshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"refineCollectionShardKey", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"abortReshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"commitReshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
     {"abortMoveCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"abortUnshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
     {"convertToCapped", NULL, CMD_WRITE, run_convert_to_capped, "limits a collection to its newest documents"},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -101,7 +101,7 @@ bool write_route(void *ctx, size_t op, struct batch_targeting *out, struct error
     return true;
   }
   if (!write_target(&x->targeter, op, out, err)) return false;
-  if (x->covered != NULL && x->covered[op] != NULL && placement_sharded(x->p))
-    coverage_restrict(x->covered[op], x->r->op->arena, x->p->routing->chunks, out);
+  if (x->covered != NULL && x->covered[op] != NULL)
+    coverage_restrict(x->covered[op], x->r->op->arena, x->p->kind == PLACE_CHUNKS ? x->p->routing->chunks : NULL, out);
   return true;
 }

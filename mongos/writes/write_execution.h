@@ -29,6 +29,9 @@ struct execution {
   bool placement_renewed;         // once, because of a statement that could not be routed
   bool renew;                     // ... is to be done now
   bool *elsewhere;                // upserts whose document belongs to another shard than their filter; NULL: none
+  struct recorded {
+    uint8_t n, n_modified;
+  } * recorded; // what shards answered from their records, by statement; NULL: nothing
   int rounds;
   struct {
     size_t end;       // the next run ends before this statement, which failed; 0: it ends anywhere

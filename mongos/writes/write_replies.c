@@ -55,11 +55,34 @@ static bool answered_already(const struct execution *x, const bson_t *reply) {
   return x->w->n == 1 && x->out->n_retried > 0 && reply_is_retried(reply);
 }
 
+// A statement that names its document by _id goes to all shards, and after a change of the shard key each has its
+// record: what was counted for it before is taken back. Before the child's statements are noted.
+static void count_once(struct execution *x, const struct batch_child *c, const bson_t *reply,
+                       const bson_value_t *matched) {
+  bson_t repeated;
+  bson_iter_t it;
+  if (doc_doc(reply, "repeated", &repeated) && bson_iter_init(&it, &repeated)) {
+    if (x->recorded == NULL) x->recorded = arena_zalloc(x->outer, x->w->n * sizeof *x->recorded);
+    while (bson_iter_next(&it)) {
+      size_t i = strtoul(bson_iter_key(&it), NULL, 10);
+      if (i < c->n) x->recorded[c->ops[i]] = (struct recorded){.n = 1, .n_modified = bson_iter_as_bool(&it)};
+    }
+  }
+  for (size_t i = 0; x->recorded != NULL && i < c->n; i++) {
+    if (!has_bit(matched, i) || !x->batch->ops[c->ops[i]].matched) continue;
+    x->out->n -= x->recorded[c->ops[i]].n;
+    x->out->n_modified -= x->recorded[c->ops[i]].n_modified;
+  }
+}
+
 void write_digest_reply(struct execution *x, const struct batch_child *c, const bson_t *reply) {
-  if (!answered_already(x, reply)) write_result_add(x->out, reply, c->ops, c->n, c->target.shard);
   struct error **errors = errors_by_number(x, c, reply);
   bson_value_t matched;
   if (!doc_value(reply, "matched", &matched) || matched.value_type != BSON_TYPE_BINARY) matched = value_null();
+  if (!answered_already(x, reply)) {
+    write_result_add(x->out, reply, c->ops, c->n, c->target.shard);
+    count_once(x, c, reply, &matched);
+  }
   bool stopped = false; // an ordered child executes nothing after an error
   for (size_t i = 0; i < c->n; i++) {
     const struct error *e = errors != NULL ? errors[i] : NULL;

@@ -263,11 +263,15 @@ bool ddl_enter(struct operation *op, struct shard *sh, const char *ns, struct er
   return false;
 }
 
-void ddl_leave(struct shard *sh, const char *ns) {
+void ddl_release(struct shard *sh, const char *ns) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  ddl_joined_no_more(sh, ns);
   migrations_release(sh->migrations, ns);
   ddl_unlock_database(sh->ddl_locks, namespace_database(a, ns));
+}
+
+void ddl_leave(struct shard *sh, const char *ns) {
+  ddl_joined_no_more(sh, ns);
+  ddl_release(sh, ns);
 }
 
 // Two operations that each want both databases take them in the same order.
@@ -370,6 +374,19 @@ bool ddl_tracked_of(struct operation *op, struct shard *sh, const char *db, cons
   BSON_APPEND_UTF8(&range, "$lt", arena_printf(op->arena, "%s/", db)); // '/' is the character behind '.'
   bson_append_document_end(filter, &range);
   return catalog_find(op, sh->config, "collections", filter, NULL, 0, docs, n, err);
+}
+
+bool ddl_zones_of(struct operation *op, struct shard *sh, const char *ns, struct tag_type **zones, size_t *n,
+                  struct error *err) {
+  bson_t *filter = arena_bson(op->arena), *sort = arena_bson(op->arena);
+  const bson_t **docs;
+  BSON_APPEND_UTF8(filter, "ns", ns);
+  BSON_APPEND_INT32(sort, "min", 1);
+  if (!catalog_find(op, sh->config, "tags", filter, sort, 0, &docs, n, err)) return false;
+  *zones = arena_alloc(op->arena, (*n + 1) * sizeof **zones);
+  for (size_t i = 0; i < *n; i++)
+    if (!tag_type_parse(op->arena, docs[i], &(*zones)[i], err)) return false;
+  return true;
 }
 
 bool ddl_refused(const struct error *err) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 enum {
+  BRAKE_MS = 25,          // what a write waits while a copy catches up
   WAIT_UNKNOWN_MS = 5000, // for a migration whose commit's outcome is unknown
   WAIT_MS = 30000,        // for any section: the router asks again, which a client does not notice
 };
@@ -104,6 +105,13 @@ bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struc
   bool ok = wait_for_end(op, n, write, err);
   metadata_unpin(n);
   return ok;
+}
+
+bool section_approach(struct operation *op, struct ns_metadata *n, bool newcomer, struct error *err) {
+  if ((n->section.braked || newcomer) && !op_sleep(op, BRAKE_MS, err)) return false;
+  return !newcomer || !n->section.closed ||
+         error_set(err, ERR_SnapshotUnavailable, "The shard key of %s is about to change; please retry the transaction",
+                   n->ns);
 }
 
 const bson_t *section_document(struct arena *a, const char *ns, const char *owner, const char *reason, bool reads) {

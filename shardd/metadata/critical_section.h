@@ -30,6 +30,11 @@ bool section_blocks(const struct ns_metadata *n, bool write);
 // unknown, or after 30 s in any case (a router tries again).
 bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struct error *err);
 
+// For a write that meets a namespace which is braked or closed; n is pinned. newcomer: it is of a transaction that has
+// not written there on this shard. That one must not wait long, for it may be waited for on another shard: err
+// SnapshotUnavailable, with which its client begins again.
+bool section_approach(struct operation *op, struct ns_metadata *n, bool newcomer, struct error *err);
+
 // {_id: ns, reason: {owner, text}, blockReads}
 const bson_t *section_document(struct arena *a, const char *ns, const char *owner, const char *reason, bool reads);
 

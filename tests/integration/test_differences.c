@@ -66,5 +66,76 @@ static void all_refused(mongoc_client_t *client, const struct refusal *table, si
 
 static void whole_features(void **state) {
   static const struct refusal table[] = {
-    {"admin", "{'saslStart':1,'mechanism':'PLAIN','payload':''}", 334, "PLAIN"},
-    {"admin", "{'saslStart':1,'mechanism':'SCRAM-SHA-256','payload':''}", 18, "Access control is off"},
+      {"admin", "{'saslStart':1,'mechanism':'PLAIN','payload':''}", 334, "PLAIN"},
+      {"admin", "{'saslStart':1,'mechanism':'SCRAM-SHA-256','payload':''}", 18, "Access control is off"},
+      {"admin", "{'profile':1}", 2, "not permitted on mongoS"},
+  };
+  all_refused(router, table, sizeof table / sizeof *table);
+}
+
+// Clients that look for users find none.
+static void no_users(void **state) {
+  static const char *const asked[] = {"users", "roles"};
+  for (size_t i = 0; i < 2; i++) {
+    bson_t reply, list;
+    assert_true(command(router, "shop", &reply, "{'%sInfo':1}", asked[i]));
+    assert_true(doc_doc(&reply, asked[i], &list) && bson_empty(&list));
+    bson_destroy(&reply);
+  }
+}
+
+static void stages(void **state) {
+  static const char *const names[] = {
+      "$search",
+      "$searchMeta",
+      "$vectorSearch",
+      "$listSearchIndexes",
+  };
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+    char text[200];
+    (void)snprintf(text, sizeof text, "{'aggregate':'c','pipeline':[{'%s':{}}],'cursor':{}}", names[i]);
+    refused(router, &(struct refusal){"shop", text, 115, names[i]});
+  }
+}
+
+static void filters_and_expressions(void **state) {
+  static const struct refusal table[] = {
+      {"shop", "{'find':'c','tailable':true}", 2, "tailable"},
+  };
+  all_refused(router, table, sizeof table / sizeof *table);
+}
+
+static void indexes_and_collections(void **state) {
+  static const struct refusal table[] = {
+      {"shop", "{'create':'x','timeseries':{'timeField':'t'}}", 115, "timeseries"},
+  };
+  all_refused(router, table, sizeof table / sizeof *table);
+}
+
+static void sharding(void **state) {
+  static const struct refusal table[] = {
+      {"admin", "{'changePrimary':'shop','to':'sh2'}", 115, "changePrimary"},
+      {"admin", "{'configureCollectionBalancing':'shop.c','defragmentCollection':true}", 115, "defragmentCollection"},
+  };
+  all_refused(router, table, sizeof table / sizeof *table);
+}
+
+static void the_members(void **state) {
+  static const struct refusal table[] = {
+      {"admin", "{'replSetSyncFrom':'127.0.0.1:1'}", 95, "primaries don't sync"},
+  };
+  all_refused(shard, table, sizeof table / sizeof *table);
+}
+
+int main(void) {
+  const struct CMUnitTest tests[] = {
+      cmocka_unit_test(whole_features),
+      cmocka_unit_test(no_users),
+      cmocka_unit_test(stages),
+      cmocka_unit_test(filters_and_expressions),
+      cmocka_unit_test(indexes_and_collections),
+      cmocka_unit_test(sharding),
+      cmocka_unit_test(the_members),
+  };
+  return cmocka_run_group_tests_name("integration/differences", tests, set_up, tear_down);
+}

@@ -124,6 +124,9 @@ enum step batch_may_act(struct batch *b, struct error *err) {
   enum step step = check_session(b, err);
   if (step != STEP_DONE) return step;
   if (b->transaction && !transaction_has_room(b->transaction, err)) return STEP_FAILED;
+  // invariant: a transaction does not get the namespace behind a critical section: it would keep it, and count as
+  // inside
+  if (b->transaction && !node_still(b->n, b->access, true, err)) return STEP_AGAIN;
   if (!b->in_draft && !write_lock_namespace(b->w, b->ns, false)) return STEP_WAIT;
   if (!repl_in_office(b->n->repl)) {
     error_set(err, ERR_NotWritablePrimary, "not primary while writing to %s", b->ns);
@@ -310,6 +313,15 @@ static const bson_t *nothing_done(const struct batch *b) {
   return answer;
 }
 
+// Other shards may have the same record: a router that asks all of them counts it once.
+static void note_repeated(struct batch *b, const bson_t *answer) {
+  char text[16];
+  const char *key;
+  if (!b->repeated) b->repeated = arena_bson(b->op->arena);
+  bson_uint32_to_string((uint32_t)b->statement, &key, text, sizeof text);
+  BSON_APPEND_BOOL(b->repeated, key, doc_i64(answer, "nModified", 0) > 0);
+}
+
 // What the statement answered when it was executed before; NULL: it was not.
 static const bson_t *find_answer(struct batch *b) {
   if (!b->retryable) return NULL;
@@ -321,6 +333,7 @@ static const bson_t *find_answer(struct batch *b) {
   const char *key;
   bson_uint32_to_string(b->n_retried++, &key, text, sizeof text);
   BSON_APPEND_INT32(b->retried, key, id);
+  if (b->matched) note_repeated(b, answer);
   return answer;
 }
 
@@ -336,6 +349,8 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
     enum step step = conclude(b, evaluate(b, statement, err), err);
     arena_reset(b->plans); // no scan is open when others run
     if (step == STEP_FAILED && b->many && b->access->ended) step = STEP_AGAIN;
+    // invariant: what a statement did not find, it has looked for in the collection that it was routed to
+    if (b->access->replaced && !b->acted && (step == STEP_DONE || step == STEP_FAILED)) step = STEP_AGAIN;
     switch (step) {
     case STEP_DONE: return OUTCOME_DONE;
     case STEP_FAILED: return record_error(b, i, total, err);
@@ -373,6 +388,7 @@ void batch_reply(struct batch *b, bson_t *reply) {
   if (b->n_errors) BSON_APPEND_ARRAY(reply, "writeErrors", b->write_errors);
   if (b->moved) BSON_APPEND_DOCUMENT(reply, "moved", b->moved);
   if (b->matched) BSON_APPEND_BINARY(reply, "matched", BSON_SUBTYPE_BINARY, b->matched, (uint32_t)b->matched_bytes);
+  if (b->repeated) BSON_APPEND_DOCUMENT(reply, "repeated", b->repeated);
   if (b->stale && b->n->hooks.stale_config_seen) b->n->hooks.stale_config_seen(b->n->hooks.ctx);
   uint64_t index = write_last_index(b->w);
   if (!b->transaction) node_write_concern(b->r, index ? index : repl_last_applied(b->n->repl).index, reply);

@@ -322,6 +322,23 @@ bool transaction_has_namespace(const struct transaction *t, const char *ns) {
   return t->write && write_has_namespace(t->write, ns);
 }
 
+struct holder_search {
+  const char *ns;
+  bool found;
+};
+
+static bool find_holder(void *ctx, const void *key, size_t len, void *value) {
+  struct holder_search *s = ctx;
+  s->found = transaction_has_namespace(value, s->ns);
+  return !s->found;
+}
+
+bool transactions_have_namespace(const struct node *n, const char *ns) {
+  struct holder_search s = {.ns = ns};
+  map_each(n->own->transactions->by_lsid, find_holder, &s);
+  return s.found;
+}
+
 static size_t memory_of(const struct transaction *t) {
   uint32_t changes;
   return (t->view ? view_bytes(t->view) : 0) + (t->write ? write_bytes(t->write, &changes) : 0);
