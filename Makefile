@@ -8,6 +8,7 @@
 #   make test          install what is needed, build, run all tests
 #   make chaos         SECONDS=60 SEED=1: clients check a cluster while it is killed, stopped and cut apart
 #   make oracle        replay MongoDB's recorded answers (FILE=update-arrays: one subject);  make record: record new ones
+#   make features      rewrite deploy/features.md, the tables of operators, stages and commands
 #   make differential  SEED=1 SECONDS=60: random statements on shardlet and on a real MongoDB
 #   make administrator SECONDS=60 SEED=1: collections are moved, dropped, renamed at random, and nothing may be lost
 #   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and moves under faults, in one process
@@ -212,7 +213,9 @@ simulate: $(BUILD)/simulation/simulate
 	@$< --seed $(or $(SEED),1) --shards $(or $(SHARDS),1000) --chunks $(or $(CHUNKS),1000000) $(if $(LOG),--log $(LOG))
 
 # --- recorded answers of the real server: see tests/oracle/README.md ---
-.PHONY: oracle record differential
+.PHONY: oracle record differential features
+features: all
+	@BIN=$(BUILD) "$$(tests/node.sh)" tests/oracle/features.mjs write
 oracle: all
 	@BIN=$(BUILD) "$$(tests/node.sh)" tests/oracle/run.mjs replay $(FILE)
 record:

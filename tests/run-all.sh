@@ -29,6 +29,8 @@ make --no-print-directory -s simulate CHUNKS=100000
 node=$(tests/node.sh --dev)
 step "recorded answers of MongoDB"
 "$node" tests/oracle/run.mjs replay
+step "the tables of operators and commands are current"
+"$node" tests/oracle/features.mjs check
 step "the live view in a browser"
 "$node" tests/page/run.mjs
 step "the walk-through of failures"

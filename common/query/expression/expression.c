@@ -24,6 +24,11 @@ static bool leave_unfolded(struct budget *b, struct error *err) {
   return false;
 }
 
+// The daemons put the cluster's time there: common/net/time_variable.h.
+static bool check_let_name(struct expr_parser *p, const char *name) {
+  return !strcmp(name, "CLUSTER_TIME") || expr_check_variable_name(p, name);
+}
+
 bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, struct error *err) {
   *values = NULL;
   if (!let) return true;
@@ -35,7 +40,7 @@ bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, str
   bson_iter_t it;
   for (bool more = bson_iter_init(&it, let); more && bson_iter_next(&it);) {
     struct expr_parser p = {.arena = a, .vars = &vars, .err = err};
-    if (!expr_check_variable_name(&p, bson_iter_key(&it))) return false;
+    if (!check_let_name(&p, bson_iter_key(&it))) return false;
     vars.let = so_far;
     struct expression *e = expression_parse(a, bson_iter_value(&it), &vars, err);
     bson_value_t value;
@@ -61,7 +66,7 @@ struct variables *variables_new(struct arena *a, const bson_t *let, int64_t now_
   bson_iter_t it;
   if (!bson_iter_init(&it, vars->let)) return vars;
   while (bson_iter_next(&it)) {
-    if (!expr_check_variable_name(&p, bson_iter_key(&it))) return NULL;
+    if (!check_let_name(&p, bson_iter_key(&it))) return NULL;
   }
   return vars;
 }
@@ -263,7 +268,7 @@ static struct expression *parse_system_variable(struct expr_parser *p, const cha
     const char *known[] = {"CLUSTER_TIME", "SEARCH_META", "USER_ROLES", "JS_SCOPE"};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
       if (strcmp(name, known[i]) != 0) continue;
-      error_set(p->err, ERR_CommandNotSupported, "the variable $$%s is not supported", name);
+      error_set(p->err, ERR_CommandNotSupported, "the variable $$%s is not supported here", name);
       return NULL;
     }
     error_set(p->err, 17276, "Use of undefined variable: %s", name);
