@@ -163,7 +163,8 @@ static void serve(struct dispatcher *d, struct request *r, const struct message 
 // --- answers that go on by themselves ---
 
 static bool wants_stream(const struct request *r, const struct message *m, const struct connection *conn) {
-  return conn && m->opcode == OP_MSG && m->flags & MSG_EXHAUST_ALLOWED && r->command && waits_on_purpose(r);
+  return conn && m->opcode == OP_MSG && m->flags & MSG_EXHAUST_ALLOWED && r->command &&
+         r->command->flags & CMD_OP_QUERY && waits_on_purpose(r); // a hello: a cursor has an end, and this stream none
 }
 
 // The same request with the topologyVersion that was answered last.

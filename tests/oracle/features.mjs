@@ -7,7 +7,8 @@ import path from 'node:path';
 import { startShardlet } from './servers.mjs';
 import { Connection } from './wire.mjs';
 
-const page = path.resolve(import.meta.dirname, '../../deploy/features.md'), noReason = 'REASON NEEDED', notSupported = 115;
+const page = path.resolve(import.meta.dirname, '../../deploy/features.md'), noReason = 'REASON NEEDED';
+const refusal = (/** @type {any} */ error) => error.code === 115 || /are not supported$/.test(error.message);
 const stage = (/** @type {object} */ one) => ({ aggregate: 'c', pipeline: [one], cursor: {} });
 const value = (/** @type {unknown} */ v) => stage({ $set: { v } });
 
@@ -34,7 +35,7 @@ async function isThere(router, kind, name) {
   for (const [i, command] of uses[kind](name).entries()) {
     const its = await failure(command), unknown = await failure(uses[kind](invented)[i]);
     if (!unknown) throw new Error(`${kind}: ${invented} is accepted`);
-    if (!its || (its.code !== notSupported && its.message !== unknown.message.replaceAll('INVENTED', name.replace(/^\$*/, '')))) return true;
+    if (!its || (!refusal(its) && its.message !== unknown.message.replaceAll('INVENTED', name.replace(/^\$*/, '')))) return true;
   }
   return false;
 }

@@ -127,6 +127,7 @@ const struct stage_type STAGES_EXTERNAL[] = {
     {"$queryStats", .initial = true, .on_router = true},
     {"$querySettings", .refused = true},
     {"$listCachedAndActiveUsers", .refused = true},
+    {"$listCatalog", .refused = true},
     {"$operationMetrics", .refused = true},
     {"$rankFusion", .refused = true},
     {"$searchBeta", .refused = true},
