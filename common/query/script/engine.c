@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/bson/compare.h"
+#include "common/query/dates.h"
 #include "common/query/script/convert.h"
 #include "common/query/values.h"
 
@@ -95,6 +96,19 @@ static duk_ret_t native_new_id(duk_context *js) {
   return 1;
 }
 
+// {ms, zoned}, or nothing.
+static duk_ret_t native_date(duk_context *js) {
+  int64_t ms;
+  bool zoned;
+  if (!date_parse(duk_require_string(js, 0), &ms, &zoned)) return 0;
+  duk_push_object(js);
+  duk_push_number(js, (double)ms);
+  duk_put_prop_literal(js, -2, "ms");
+  duk_push_boolean(js, zoned);
+  duk_put_prop_literal(js, -2, "zoned");
+  return 1;
+}
+
 static duk_ret_t native_sleep(duk_context *js) {
   long ms = duk_require_uint(js, 0);
   (void)nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000}, NULL);
@@ -102,13 +116,8 @@ static duk_ret_t native_sleep(duk_context *js) {
 }
 
 static const duk_function_list_entry NATIVES[] = {
-    {"size", native_size, 1},
-    {"copy", native_copy, 1},
-    {"compare", native_compare, 2},
-    {"md5", native_md5, 1},
-    {"newId", native_new_id, 0},
-    {"sleep", native_sleep, 1},
-    {NULL},
+    {"size", native_size, 1}, {"copy", native_copy, 1},    {"compare", native_compare, 2}, {"md5", native_md5, 1},
+    {"date", native_date, 1}, {"newId", native_new_id, 0}, {"sleep", native_sleep, 1},     {NULL},
 };
 
 // --- calls ---

@@ -313,3 +313,10 @@ expression({$function: {body: 'function() { return Object.keys(this).length }', 
 //= [{_id: 1, v: Double(0)}]
 expression({$function: {body: 'function() { return [new Date(0).toUTCString(), new Date(2024, 0, 2).toDateString()] }', args: [], lang: 'js'}})
 //= [{_id: 1, v: ['Thu, 01 Jan 1970 00:00:00 GMT', 'Tue Jan 02 2024']}]
+expression({$function: {body: 'function() { return NumberDecimal("x") }', args: [], lang: 'js'}})
+//= error 2 BadValue
+//: PlanExecutor error during aggregation :: caused by :: Input is not a valid Decimal128 value. :\n@:1:22\n
+expression({$function: {body: 'function() { return [new Date(new Date(1234)), new Date(String(new Date(5000))), new Date(new Date(5000).toUTCString()), new Date("Jan 2, 2024 UTC"), new Date("2024-01"), Date.parse("no")] }', args: [], lang: 'js'}})
+//= [{_id: 1, v: [ISODate('1970-01-01T00:00:01.234Z'), ISODate('1970-01-01T00:00:05.000Z'), ISODate('1970-01-01T00:00:05.000Z'), ISODate('2024-01-02T00:00:00.000Z'), ISODate('2024-01-01T00:00:00.000Z'), NaN]}]
+expression({$function: {body: 'function() { return ["2024/01/02", "01/02/2024", "January 2, 2024 00:00", "2024-01-02T00:00"].map(function(t) { return new Date(t) - new Date(2024, 0, 2) }) }', args: [], lang: 'js'}})
+//= [{_id: 1, v: [Double(0), Double(0), Double(0), Double(0)]}]

@@ -89,7 +89,25 @@
     }
   });
 
-  // --- dates as text: Duktape writes all of them in ISO's way ---
+  // --- dates as text: Duktape reads and writes ISO's form only ---
+
+  var IsoDate = Date;
+
+  function parseDate(text) {
+    text = String(text).replace(/ \(.*\)$/, '').replace(/GMT(?=[-+])/, '');
+    var iso = /^[-+]?\d{4,6}(-\d\d){0,2}($|T)/.test(text);
+    var read = iso ? { ms: IsoDate.parse(text), zoned: !/T[\d:.]*$/.test(text) } : null;
+    if (!read || isNaN(read.ms)) read = internal.date(text) || { ms: NaN };
+    return read.zoned ? read.ms : read.ms + 60000 * new IsoDate(read.ms).getTimezoneOffset();
+  }
+
+  globalThis.Date = function Date(value) {
+    if (!(this instanceof Date)) return String(new IsoDate());
+    if (arguments.length !== 1) return Reflect.construct(IsoDate, arguments);
+    return new IsoDate(typeof value === 'string' ? parseDate(value) : value instanceof Date ? value.getTime() : value);
+  };
+  Date.prototype = IsoDate.prototype;
+  define(Date, { now: function () { return Math.floor(IsoDate.now()); }, UTC: IsoDate.UTC, parse: parseDate });
 
   function digits(n, count) { return String(n).padStart(count, '0'); }
 
@@ -111,6 +129,7 @@
   }
 
   define(Date.prototype, {
+    constructor: Date,
     toString: dateText('weekday month day year time GMTzone', true),
     toDateString: dateText('weekday month day year', true),
     toTimeString: dateText('time GMTzone', true),

@@ -72,6 +72,7 @@
 
   var NumberDecimal = type('NumberDecimal', function (n) {
     this.text = typeof n === 'number' ? n.toPrecision(15) : n === undefined ? '0' : n.text || n.exactValueString || String(n);
+    if (!/^[-+]?((\d+\.?\d*|\.\d+)(e[-+]?\d+)?|inf(inity)?|nan)$/i.test(this.text)) internal.fail(BAD_VALUE, 'no NumberDecimal: ' + n);
   }, {
     toString: function () { return 'NumberDecimal("' + this.text + '")'; },
     toJSON: function () { return { $numberDecimal: this.text }; }
@@ -112,9 +113,10 @@
   }
 
   function ISODate(text) {
-    var date = text === undefined ? new Date() : new Date(text.replace(/^(\d{4})(\d\d)(\d\d)/, '$1-$2-$3').replace(/(:.*[-+]\d\d)(\d\d)$/, '$1:$2'));
-    if (isNaN(date)) throw new Error('invalid ISO date: ' + text);
-    return date;
+    if (text === undefined) return new Date();
+    var read = internal.date(text);
+    if (!read) throw new Error('invalid ISO date: ' + text);
+    return new Date(read.ms);
   }
 
   /** MinKey, which MinKey() is too. */
