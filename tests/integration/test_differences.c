@@ -105,6 +105,11 @@ static void filters_and_expressions(void **state) {
   all_refused(router, table, sizeof table / sizeof *table);
 }
 
+// No difference, but a text that applications read: recorded cases compare only codes.
+static void a_missing_geo_index_is_told_by_its_field(void **state) {
+  refused(router, &(struct refusal){"shop", "{'find':'c','filter':{'at':{'$nearSphere':[1,1]}}}", 291, " field=at "});
+}
+
 static void indexes_and_collections(void **state) {
   static const struct refusal table[] = {
       {"shop", "{'create':'x','timeseries':{'timeField':'t'}}", 115, "timeseries"},
@@ -132,6 +137,7 @@ int main(void) {
       cmocka_unit_test(whole_features),
       cmocka_unit_test(no_users),
       cmocka_unit_test(stages),
+      cmocka_unit_test(a_missing_geo_index_is_told_by_its_field),
       cmocka_unit_test(filters_and_expressions),
       cmocka_unit_test(indexes_and_collections),
       cmocka_unit_test(sharding),

@@ -283,9 +283,10 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
   r.n = 0;
   if (!check_query(q, err) || !bind_text(a, c, q, err) || (hinted && !rank_hinted(&g, tries, &r, err))) return false;
   if (!hinted && !q->natural) rank_indexes(&g, tries, &r);
-  if (!r.n && special_path(q->match))
+  if (!r.n && special_path(q->match)) // Parse Server makes the index from "field=NAME "
     return error_set(err, ERR_NoQueryExecutionPlans,
-                     "error processing query: ns=%s: planner returned error :: caused by :: %s", c->ns,
+                     "error processing query: ns=%s field=%s planner returned error :: caused by :: %s", c->ns,
+                     special_path(q->match),
                      near ? "unable to find index for $geoNear query"
                           : "failed to use text index to satisfy $text query (if text index is compound, are equality "
                             "predicates given for all prefix fields?)");
