@@ -173,6 +173,13 @@ static bool fetch_missing(struct router_cursor *c, struct error *err) {
   return false;
 }
 
+// A step of op_in_batches(): one command may read far more of the shards than fits in memory, so their replies must not
+// stay in its arena.
+static bool fetch_once(struct operation *op, void *cursor, bool *more, struct error *err) {
+  *more = false;
+  return fetch_missing(cursor, err);
+}
+
 static void start_merge(struct router_cursor *c) {
   if (c->sort == NULL || c->merge != NULL) return;
   c->merge = merge_new(c->arena, c->n_streams);
@@ -212,7 +219,7 @@ static bool choose(struct router_cursor *c, ptrdiff_t *out, struct error *err) {
       *out = NO_STREAM;
       if (!any_wants_fetch(c)) return true;
     }
-    if (!fetch_missing(c, err)) return false;
+    if (!op_in_batches(c->op, fetch_once, c, err)) return false;
   }
 }
 

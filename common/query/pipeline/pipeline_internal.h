@@ -154,6 +154,7 @@ const bson_t *stage_group_merge(struct arena *a, const struct stage *s);
 // Whether it is a $group that has no accumulators but $first and (*last) $last; one that counts all and no more.
 bool stage_group_takes_ends(const struct stage *s, bool *last);
 bool stage_group_only_counts(const struct stage *s);
+bool stage_group_collects(const struct stage *s); // of a $group: its values grow with the documents
 // What a document is grouped by: the value, in the stage's scratch, and in *key bytes that are equal within a group.
 bool stage_group_key(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id, struct buf *key,
                      struct error *err);

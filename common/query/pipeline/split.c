@@ -23,7 +23,7 @@ struct halves {
   const bson_t *merge_sort;
   bool divided; // some stage needs the documents of all shards
   bool partial; // the shards give partial results instead of documents
-  bool reduced; // ... or only some of their documents
+  bool reduced; // what they give is less than all documents have, and fits into replies
 };
 
 static struct stages behind(struct stages list, size_t n) {
@@ -92,6 +92,7 @@ static void divide_group(struct halves *h, const struct stage *s) {
   append(&h->shards, "$group", value_doc(stage_group_partial(h->arena, s)));
   append(&h->merger, "$group", value_doc(stage_group_merge(h->arena, s)));
   h->partial = true;
+  h->reduced = !stage_group_collects(s);
 }
 
 // Each shard draws as many as are asked for and tells their lots; the least lots of all win.
@@ -121,7 +122,7 @@ static bool divide_facet(struct halves *h, struct stage *sort, const struct stag
   bson_t *shards = arena_bson(h->arena), *merger = arena_bson(h->arena);
   for (const struct facet *f = stage_facets_of(s); f; f = f->next) {
     struct halves part = split(h->arena, facet_stages(h->arena, sort, f->pipeline), false);
-    if (!part.partial && !part.reduced) return false;
+    if (!part.reduced) return false;
     if (part.merge_sort) prepend(h->arena, &part.merger, "$sort", value_doc(part.merge_sort));
     BSON_APPEND_ARRAY(shards, f->name, part.shards.stages);
     BSON_APPEND_ARRAY(merger, f->name, part.merger.stages);

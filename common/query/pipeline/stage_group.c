@@ -286,6 +286,14 @@ bool stage_group_only_counts(const struct stage *s) {
   return expression_is_constant(g->id, &constant);
 }
 
+bool stage_group_collects(const struct stage *s) {
+  const struct group_stage *g = s->state;
+  for (const struct group_field *f = g->fields; f < g->fields + g->n_fields; f++) {
+    if (calls(f, "$push") || calls(f, "$addToSet") || calls(f, "$mergeObjects")) return true;
+  }
+  return false;
+}
+
 const struct stage_type STAGES_GROUP[] = {
     {"$group", parse_group, next_group, .placement = PLACE_GROUP, .on_router = true},
     {NULL},

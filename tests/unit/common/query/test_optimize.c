@@ -16,6 +16,7 @@ static void what_the_shards_run(void **state) {
       {"{'$unwind': '$t'}, {'$match': {'$sampleRate': 0.5}}", "{'$unwind': '$t'}, {'$match': {'$sampleRate': 0.5}}"},
       {"{'$sort': {'a': 1}}, {'$project': {'b.c': 1, '_id': 0}}, {'$limit': 2}",
        "{'$sort': {'a': 1}}, {'$limit': {'$numberLong': '2'}}, {'$project': {'b.c': true, 'a': true, '_id': false}}"},
+      {"{'$facet': {'a': [{'$group': {'_id': 1, 'p': {'$push': '$b'}}}]}}", "{'$project': {'b': true, '_id': false}}"},
       {"{'$skip': 1}, {'$set': {'b': []}}, {'$project': {'b.c': 1}}", "{'$project': {'_id': true, 'b': true}}"},
       {"{'$sort': {'a': 1}}, {'$group': {'_id': '$g', 'f': {'$first': '$$ROOT'}}}",
        "{'$sort': {'a': 1}}, {'$_internalGroupEnds': {'by': '$g', 'last': false}}"},
