@@ -84,6 +84,13 @@ static void no_more_leaves_the_shards_than_in_mongodb(void **state) {
   }
 }
 
+static void half_a_facet_hides_no_cycle_of_views(void **state) {
+  assert_int_equal(
+      must_fail(router, "d",
+                "{'create':'v','viewOn':'c','pipeline':[{'$_internalFacetMerge':{'a':[{'$unionWith':'v'}]}}]}"),
+      ERR_GraphContainsCycle);
+}
+
 // --- explain ---
 
 // The sum over both shards of a number in what they tell.
@@ -213,6 +220,7 @@ static void files_go_with_their_cursor(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(no_more_leaves_the_shards_than_in_mongodb),
+      cmocka_unit_test(half_a_facet_hides_no_cycle_of_views),
       cmocka_unit_test(explain_tells_what_each_stage_did),
       cmocka_unit_test_setup(large_sorts_and_groups_go_to_disk, little_memory),
       cmocka_unit_test_setup(a_disk_without_room_is_an_error, little_memory),
