@@ -106,6 +106,8 @@ static void apply(const bson_t *changed, struct arena *a) {
     sim_require(chunk_type_parse(a, &doc, &c, &err), "%s", err.message);
     int min = sim_key(c.min), max = sim_key(c.max), shard = sim_shard_number(c.shard);
     bool moves = sim_owner(min) != shard;
+    struct sim_node *donor = sim_node_of(sim_shard_name(a, sim_owner(min)));
+    sim_require(!moves || !donor->serves(donor), "key %d is given away while %s serves it", min, donor->name);
     sim.count.moves += moves;
     for (int key = min; moves && key < max; key++) hand_over(key, shard);
     put_row(min, (struct row){(uint64_t)c.major << 32 | c.minor, max, shard});

@@ -91,7 +91,9 @@ static bool prepare(struct operation *op, struct donation *d, struct error *err)
 static bool copy(struct operation *op, struct model *m, struct donation *d, struct error *err) {
   bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
-  if (!op_sleep(op, sim_below(CLONE_MS), err) ||
+  // Slow after a crash: else the repeated move would be over before a late commit of the first one arrives.
+  bool cold = m->node.down_until_ms && loop_now_ms(op->loop) < m->node.down_until_ms + LATE_COMMIT_MS;
+  if (!op_sleep(op, sim_below(cold ? LATE_COMMIT_MS / 2 : CLONE_MS), err) ||
       !section_enter(op, d->sh, SIM_NS, d->doc.session_id, "a move", false, err))
     return false;
   for (int key = sim_key(d->doc.min); key < sim_key(d->doc.max); key++) sim.copied[key] = sim.writes[key];
@@ -171,6 +173,11 @@ static bool answer(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
+static bool serves(struct sim_node *node) {
+  const struct ns_metadata *n = metadata_find_ns(((struct model *)node)->shard.metadata, SIM_NS);
+  return n && n->routing && !section_blocks(n, false);
+}
+
 static void crashed(struct sim_node *n) {
   metadata_forget_all(((struct model *)n)->shard.metadata);
 }
@@ -179,7 +186,7 @@ struct sim_node *sim_shard_start(int shard) {
   struct arena *a = arena_new();
   struct model *m = arena_zalloc(a, sizeof *m);
   struct shard *sh = &m->shard;
-  m->node = (struct sim_node){.answer = answer, .crashed = crashed};
+  m->node = (struct sim_node){.answer = answer, .crashed = crashed, .serves = serves};
   sim_node_add(&m->node, sim_shard_name(a, shard));
   sh->loop = sim.loop;
   sh->name = m->node.name;

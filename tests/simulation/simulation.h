@@ -20,6 +20,7 @@ struct sim_node {
   struct remotes *remotes;
   bool (*answer)(struct request *r, bson_t *reply, struct error *err); // r->daemon is the node
   void (*crashed)(struct sim_node *n);                                 // forgets what was in memory only; may be NULL
+  bool (*serves)(struct sim_node *n); // of a shard: a read would get in now, by the table that it has
   int64_t down_until_ms;
   int64_t next_delay_ms; // its next command is on its way for so long; 0: as chance has it
   struct map *running;   // its operations, which a crash ends
@@ -50,6 +51,7 @@ bool sim_chance(int per_mille);
 void sim_sleep(struct operation *op, int64_t ms);                                         // less when it is killed
 void sim_require(bool holds, const char *fmt, ...) __attribute__((format(printf, 2, 3))); // else the run ends
 void sim_node_add(struct sim_node *n, const char *name);
+struct sim_node *sim_node_of(const char *name);
 void sim_crash(struct sim_node *n);                // away for as long as an election takes
 const bson_t *sim_bound(struct arena *a, int key); // 0 is MinKey, `keys` MaxKey
 int sim_key(const bson_t *bound);

@@ -123,6 +123,10 @@ void sim_node_add(struct sim_node *n, const char *name) {
   map_put(by_remotes, &n->remotes, sizeof n->remotes, n);
 }
 
+struct sim_node *sim_node_of(const char *name) {
+  return map_gets(by_name, name);
+}
+
 static bool end_operation(void *ctx, const void *key, size_t len, void *op) {
   operation_kill(op, ERR_InterruptedDueToReplStateChange);
   return true;
