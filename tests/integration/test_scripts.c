@@ -165,7 +165,7 @@ static void errors_say_what_was_too_much(void **state) {
       {"function f() { return [1].map(f) }", 139, "RangeError"},
       {"for (var l = []; l.length < 9;) l.push(new Uint8Array(1e8))", 139, "Out of memory"},
       {"String(1).repeat(17e6)", 10334, "16 MB"},
-      {"x => x", 139, "ECMAScript 5"},
+      {"[1].map(x => arguments[0])", 139, "ECMAScript 5"},
       {"function() { let x = 1; return x }", 139, "ECMAScript 5"},
       {"function() { return function() {} }", 139, "cannot be returned"},
   };

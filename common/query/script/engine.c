@@ -22,6 +22,7 @@ __asm__(".pushsection .rodata\nengine_library:\n"
         ".incbin \"common/query/script/library/standard.js\"\n"
         ".incbin \"common/query/script/library/helpers.js\"\n"
         ".incbin \"common/query/script/library/types.js\"\n"
+        ".incbin \"common/query/script/library/arrows.js\"\n"
         ".incbin \"common/query/script/library/calls.js\"\n"
         ".byte 0\n.popsection\n");
 extern const char engine_library[] __attribute__((visibility("hidden")));

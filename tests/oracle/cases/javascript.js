@@ -320,3 +320,18 @@ expression({$function: {body: 'function() { return [new Date(new Date(1234)), ne
 //= [{_id: 1, v: [ISODate('1970-01-01T00:00:01.234Z'), ISODate('1970-01-01T00:00:05.000Z'), ISODate('1970-01-01T00:00:05.000Z'), ISODate('2024-01-02T00:00:00.000Z'), ISODate('2024-01-01T00:00:00.000Z'), NaN]}]
 expression({$function: {body: 'function() { return ["2024/01/02", "01/02/2024", "January 2, 2024 00:00", "2024-01-02T00:00"].map(function(t) { return new Date(t) - new Date(2024, 0, 2) }) }', args: [], lang: 'js'}})
 //= [{_id: 1, v: [Double(0), Double(0), Double(0), Double(0)]}]
+
+// Arrow functions.
+count({$where: '[1, 2].some(x => x == this.d.i)'})
+//= {n: 1}
+count({$where: '() => false'})
+//= {n: 1}
+expression({$function: {body: 'function() { return [1, 2].map(x => ({x: x})).reduce((n, o) => { return n + o.x }, 10) }', args: [], lang: 'js'}})
+//= [{_id: 1, v: Double(13)}]
+expression({$function: {body: 'function() { return [(a => b => a - b)(5)(1), (a => b => { return a / b / 2 })(8)(2), (0 ? x => x : x => x ? 1 : 2)(0), (1 ? () => 3 : 4)()] }', args: [], lang: 'js'}})
+//= [{_id: 1, v: [Double(4), Double(2), Double(2), Double(3)]}]
+expression({$function: {body: 'function() { var f = s => /[/,]=>/.test(s) /* a => ( */ && "b => ," // )\n var g = x =>\n x\n + 1\n return [f(",=>"), g(1)] }', args: [], lang: 'js'}})
+//= [{_id: 1, v: ['b => ,', Double(2)]}]
+expression({$function: {body: 'function() { return [1].map(x => ) }', args: [], lang: 'js'}})
+//= error 139 JSInterpreterFailure
+//: PlanExecutor error during aggregation :: caused by :: SyntaxError: expected expression, got ')' :\n@:1:35\n

@@ -2,7 +2,7 @@
 (function (internal) {
   'use strict';
   var UNKNOWN_ERROR = 8, INTERPRETER_FAILURE = 139, CODE = Symbol('code');
-  var LANGUAGE = ' (scripts run on Duktape, which has the syntax of ECMAScript 5: no arrow functions, let, classes, template ' +
+  var LANGUAGE = ' (scripts run on Duktape, which has the syntax of ECMAScript 5 and plain arrow functions: no let, classes, template ' +
     'strings, for...of, destructuring, spread or ?.)';
   var FUNCTION = /^(\s|\/\/.*\n|\/\*[\s\S]*?\*\/)*function\b/;
   var compiled = Object.create(null);
@@ -38,6 +38,10 @@
   function ofText(text) {
     if (!text.trim()) throw new Error('a script must not be empty');
     var bare = text.replace(/;\s*(\/\/[^\n'"]*\s*)?$/, ''), expression = parsed(returning(bare));
+    if (!expression && !parsed(text) && text.includes('=>')) {
+      var plain = internal.withoutArrows(text);
+      if (plain !== text) return ofText(plain);
+    }
     if (expression) return FUNCTION.test(bare) ? expression() : expression;
     if (/^\s*function\s*\(/.test(bare)) Function('(' + bare + '\n)'); // throws what is wrong in it, not that it has no name
     return ofStatements(parsed(bare) ? bare : text);
