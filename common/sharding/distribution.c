@@ -14,7 +14,6 @@ enum {
   LEAST_SAMPLES = 2000,
   NO_CHUNKS = 4952602, // MongoDB's codes without a name
   TOO_FEW_KEYS = 4952606,
-  NO_SHARD_IN_ZONE = 4952607,
 };
 
 // --- the request ---
@@ -226,7 +225,7 @@ static bool deal(struct dealer *x, struct initial_chunk *c, struct error *err) {
   }
   if (best == d->n_shards && !zone) return error_set(err, ERR_ShardNotFound, "No non-draining shard found");
   if (best == d->n_shards)
-    return error_set(err, d->n_wanted ? ERR_InvalidOptions : NO_SHARD_IN_ZONE,
+    return error_set(err, d->n_wanted ? ERR_InvalidOptions : ERR_CannotCreateChunkDistribution,
                      "No shard that may get a range of zone %s is in that zone", zone);
   x->given[best]++;
   c->shard = d->shards[best].name;

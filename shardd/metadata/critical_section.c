@@ -4,7 +4,7 @@
 #include <string.h>
 
 enum {
-  BRAKE_MS = 25,          // what a write waits while a copy catches up
+  NEWCOMER_MS = 25,       // of a transaction before it is turned away: clients begin again at once
   WAIT_UNKNOWN_MS = 5000, // for a migration whose commit's outcome is unknown
   WAIT_MS = 30000,        // for any section: the router asks again, which a client does not notice
 };
@@ -108,7 +108,8 @@ bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struc
 }
 
 bool section_approach(struct operation *op, struct ns_metadata *n, bool newcomer, struct error *err) {
-  if ((n->section.braked || newcomer) && !op_sleep(op, BRAKE_MS, err)) return false;
+  int64_t ms = newcomer && n->section.closed ? NEWCOMER_MS : n->section.brake_ms;
+  if (ms && !op_sleep(op, ms, err)) return false;
   return !newcomer || !n->section.closed ||
          error_set(err, ERR_SnapshotUnavailable, "The shard key of %s is about to change; please retry the transaction",
                    n->ns);

@@ -31,8 +31,9 @@ struct critical_section {
   uint64_t entered;         // counts who asked for it, also once more for the same owner
   int64_t unknown_since_ms; // since when a commit's outcome is unknown (loop time); 0 = it is not
   size_t near;              // who is about to enter and waits for long writes (long_writes.h)
-  // Before a section on all shards (reshard/README.md): each write waits a moment; transactions do not begin to write.
-  bool braked, closed;
+  // Before a section on all shards (reshard/README.md): each write waits so long; transactions do not begin to write.
+  int64_t brake_ms;
+  bool closed;
   struct event changed;
 };
 

@@ -26,10 +26,10 @@ struct donor {
   int64_t documents, bytes, changes;
 };
 
-struct donor *donor_new(struct shard *sh, const struct routing *routing) {
+struct donor *donor_new(struct shard *sh, struct collection *c, const struct routing *routing) {
   struct arena *a = arena_new();
   struct donor *d = arena_alloc(a, sizeof *d);
-  struct walk walk = {.sh = sh, .routing = routing};
+  struct walk walk = {.sh = sh, .routing = routing, .end_rid = collection_next_rid(c)};
   *d = (struct donor){.arena = a,
                       .scratch = arena_new(),
                       .store = sh->node.store,

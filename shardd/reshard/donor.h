@@ -11,7 +11,7 @@
 struct donor;
 
 // Begins to capture. routing: outlives it, and this shard's ranges stay as they are there.
-struct donor *donor_new(struct shard *sh, const struct routing *routing);
+struct donor *donor_new(struct shard *sh, struct collection *c, const struct routing *routing);
 void donor_free(struct donor *d); // NULL is allowed; no call may be running
 void donor_applied(struct donor *d, const bson_t *entry);
 

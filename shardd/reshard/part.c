@@ -64,7 +64,8 @@ void part_hold_long_writes(struct part *p) {
 void part_let_writes_in(struct part *p) {
   struct critical_section *s = &p->metadata->section;
   s->near -= p->holds_long_writes;
-  p->holds_long_writes = s->braked = s->closed = false;
+  p->holds_long_writes = s->closed = false;
+  s->brake_ms = 0;
   event_signal(&s->changed);
 }
 

@@ -49,6 +49,6 @@ struct part *part_find(const struct shard *sh, const uint8_t id[16]); // NULL = 
 void part_end(struct part *p);
 
 void part_hold_long_writes(struct part *p); // none begins
-void part_let_writes_in(struct part *p);    // undoes that, `braked` and `closed`
+void part_let_writes_in(struct part *p);    // undoes that, `brake_ms` and `closed`
 
 #endif

@@ -97,7 +97,7 @@ static const bson_t *outcome_of(struct arena *a, const struct lead *l, const str
   BSON_APPEND_BOOL(told, "unique", x->unique);
   if (x->distribution.n_chunks) BSON_APPEND_INT64(told, "numInitialChunks", (int64_t)x->distribution.n_chunks);
   if (doc_get(l->r->body, "collation", &it)) doc_append_iter(told, NULL, &it);
-  if (doc_get(l->r->body, "zones", &it)) doc_append_iter(told, NULL, &it);
+  if (x->distribution.n_zones && doc_get(l->r->body, "zones", &it)) doc_append_iter(told, NULL, &it);
   BSON_APPEND_BOOL(outcome, "replace", true);
   lead_event(l, "reshardCollection", x->key.pattern, told, outcome);
   return outcome;
@@ -134,8 +134,7 @@ static bool choose_chunks(struct operation *op, struct lead *l, struct layout *x
   bson_t *fields = arena_bson(a), keys, key;
   int64_t all = l->progress.all_documents;
   BSON_APPEND_DOUBLE(fields, "share", all > (int64_t)wanted ? (double)wanted / (double)all : 1);
-  // Far more than was wanted: the collection grows as fast as it is read.
-  for (bool more = wanted > 0; more; more = lead_sum(l, "more") && n < 2 * wanted) {
+  for (bool more = wanted > 0; more; more = lead_sum(l, "more") > 0) {
     if (!lead_step(op, l, "sample", fields, err)) return false;
     for (size_t i = 0; i < l->all.n; i++) {
       bson_iter_t it;

@@ -80,12 +80,12 @@ static bool begin(struct request *r, struct part *p, bson_t *reply, struct error
   store_each_collection(p->sh->node.store, add_bytes, &load);
   BSON_APPEND_INT64(reply, "load", load);
   if (!doc_bool(p->request, "copies", false) || !has_chunks(p)) return true;
-  const struct collection *c = collection_of(p);
+  struct collection *c = collection_of(p);
   struct collection_stats stats;
   donor_free(p->donor); // another shard was busy
   p->donor = NULL;
   if (index_is_being_built(c)) return answer_busy(reply);
-  p->donor = donor_new(p->sh, p->routing); // invariant: it sees any change of what is described here
+  p->donor = donor_new(p->sh, c, p->routing); // invariant: it sees any change of what is described here
   collection_plan_append(reply, c);
   collection_stats(c, &stats);
   BSON_APPEND_INT64(reply, "documents", stats.count - range_deleter_orphans(p->sh->deleter, c->uuid));
@@ -128,7 +128,7 @@ static bool prepare(struct request *r, struct part *p, bson_t *reply, struct err
 }
 
 static bool copy(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  p->metadata->section.braked = doc_bool(r->body, "brake", false);
+  p->metadata->section.brake_ms = (uint16_t)doc_i64(r->body, "brakeMillis", 0);
   return !p->donor || donor_send(r->op, p->donor, ROUND_SOME, reply, err);
 }
 

@@ -13,8 +13,9 @@
 enum {
   REST_DOCUMENTS = 200, // so much is sent in a few milliseconds
   REST_BYTES = 512 * 1024,
-  STALLS_TO_BRAKE = 3, // rounds that did not get nearer than those before
-  STALLS_TO_BLOCK = 20,
+  FREE_STALLS = 2, // rounds that leave no less than the one before
+  BRAKE_MS = 15,   // what each further one adds to the time that a write waits
+  STALLS_TO_BLOCK = 30,
   CLOSED_FIRST_MS = 80, // transactions are waited for so long, twice as long the next time
   CLOSED_MOST_MS = 2560,
   OPEN_TIMES = 3,              // between two tries new ones may begin, so many times as long
@@ -77,16 +78,15 @@ bool switch_resume(struct operation *op, struct shard *sh, const char *ns, const
 
 struct chase {
   struct lead *l;
-  int64_t least; // that was left after a round
-  int stalls;
-  bool brake;
+  int64_t left; // after the last round
+  int64_t stalls;
 };
 
 static bool copy_round(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct chase *c = ctx;
   struct lead *l = c->l;
   bson_t *fields = arena_bson(op->arena);
-  BSON_APPEND_BOOL(fields, "brake", c->brake);
+  if (c->stalls > FREE_STALLS) BSON_APPEND_INT64(fields, "brakeMillis", (c->stalls - FREE_STALLS) * BRAKE_MS);
   if (!lead_step(op, l, "copy", fields, err)) return false;
   l->progress.documents = lead_sum(l, "documents");
   l->progress.bytes = lead_sum(l, "bytes");
@@ -95,19 +95,15 @@ static bool copy_round(struct operation *op, void *ctx, bool *more, struct error
   lead_report(op, l, cloning ? "cloning" : "applying");
   if (cloning) return true;
   int64_t left = lead_sum(l, "left");
-  if (left < c->least)
-    c->least = left;
-  else
-    c->stalls++;
-  c->brake |= c->stalls >= STALLS_TO_BRAKE;
+  c->stalls += left >= c->left;
+  c->left = left;
   *more =
       !l->hurried && c->stalls < STALLS_TO_BLOCK && (left > REST_DOCUMENTS || lead_sum(l, "leftBytes") > REST_BYTES);
   return true;
 }
 
 static bool catch_up(struct operation *op, struct chase *c, struct error *err) {
-  c->least = INT64_MAX;
-  c->stalls = 0;
+  c->left = INT64_MAX;
   return !c->l->copies || op_in_batches(op, copy_round, c, err);
 }
 
@@ -139,6 +135,7 @@ static bool block_all(struct operation *op, struct switching *s, struct error *e
       !step_unless_busy(op, s, "awaitTransactions", patience, err))
     return false;
   if (s->busy) return true;
+  if (s->chase.stalls >= STALLS_TO_BLOCK) s->chase.stalls /= 2; // without multi-updates it may get nearer after all
   if (!catch_up(op, &s->chase, err)) return false;
   lead_report(op, l, "blocking-writes");
   s->blocked_since_ms = clock_mono_ms();
@@ -210,7 +207,8 @@ static bool try_to_switch(struct operation *op, void *ctx, bool *more, struct er
   struct switching *s = ctx;
   struct shard *sh = s->l->sh;
   const char *ns = s->l->r->ns;
-  s->busy = s->chase.brake = false;
+  s->busy = false;
+  s->chase.stalls = 0;
   if (!catch_up(op, &s->chase, err) || !failpoint_hang(op, sh, "reshardingPauseBeforeBlockingWrites", err) ||
       !ddl_enter(op, sh, ns, err))
     return false;

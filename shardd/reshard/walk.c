@@ -59,7 +59,7 @@ bool walk_next(struct operation *op, struct walk *w, double share, struct arena 
     if (!op_yield(op, err)) return false;
   }
   if (!w->scan) return next_file(w, err);
-  if (!scan_next(w->scan, &row, err)) {
+  if (!scan_next(w->scan, &row, err) || row.rid >= w->end_rid) {
     end_file(w);
     return has_ended_well(w, err);
   }

@@ -6,11 +6,12 @@
 #include "common/base/id_set.h"
 #include "shardd/shard.h"
 
-struct walk { // all zero but for the first two
+struct walk { // all zero but for the first three
   struct shard *sh;
   const struct routing *routing; // outlives it
-  struct arena *arena;           // of the scan
-  struct scan *scan;             // NULL: between two files
+  int64_t end_rid;     // documents from this one on are newer than the walk, which would never end behind a loader
+  struct arena *arena; // of the scan
+  struct scan *scan;   // NULL: between two files
   uint32_t file;
   struct id_set begun; // files
   bool over;

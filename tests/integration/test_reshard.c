@@ -187,7 +187,7 @@ static void bad_requests(void **state) {
       {2, "'zones':[1]"},
       {72, "'zones':[{'zone':'z','min':{'k':1},'max':{'k':2}}]"},
       {2, "'zones':[{'zone':'z','min':{'g':1},'max':{'g':5}},{'zone':'z','min':{'g':2},'max':{'g':6}}]"},
-      {4952607, "'zones':[{'zone':'none','min':{'g':1},'max':{'g':5}}]"},
+      {405, "'zones':[{'zone':'none','min':{'g':1},'max':{'g':5}}]"},
       {70, "'shardDistribution':[{'shard':'none'}]"},
       {72, "'shardDistribution':[]"},
       {72, "'shardDistribution':[{'shard':'sh1','min':{'g':" LEAST "},'max':{'g':1}}]"},
@@ -240,6 +240,18 @@ static void changes_behind_the_copy(void **state) {
   assert_int_equal(release(&p, COPIED), 0);
   assert_int_equal(count("{}"), N - 1);
   assert_int_equal(count("{'$or':[{'_id':1,'k':2},{'_id':2,'k':1},{'_id':3,'k':1004},{'_id':4,'k':3}]}"), 4);
+}
+
+// The clone leaves them to the changes.
+static void many_new_documents(void **state) {
+  static const char begun[] = "reshardingPauseBeforeCloning";
+  struct pending p;
+  hold(&p, BY_G, begun);
+  work("{'aggregate':1,'cursor':{},'pipeline':[{'$documents':{'$map':{'input':{'$range':[100,600]},"
+       "'in':{'_id':'$$this','k':'$$this'}}}},{'$merge':{'into':'c','whenMatched':'fail'}}]}");
+  assert_int_equal(release(&p, begun), 0);
+  assert_int_equal(count_on(0, "{'k':{'$gte':550}}"), 50);
+  assert_int_equal(number_in(&other, "test", "n", "{'count':'c'}"), 600);
 }
 
 static void an_index_made_meanwhile(void **state) {
@@ -383,6 +395,7 @@ int main(void) {
       cmocka_unit_test_setup(documents_that_do_not_fit, fill),
       cmocka_unit_test_setup(the_config_server_refuses, fill),
       cmocka_unit_test_setup(changes_behind_the_copy, fill),
+      cmocka_unit_test_setup(many_new_documents, fill),
       cmocka_unit_test_setup(an_index_made_meanwhile, fill),
       cmocka_unit_test_setup(retryable_writes_count_once, fill),
       cmocka_unit_test_setup(retryable_writes_after_a_failure, fill),
