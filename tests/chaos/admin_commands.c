@@ -125,6 +125,12 @@ static void shard_it(struct clerk *c, int name) {
   }
 }
 
+static bool refine(struct worker *w, const char *db, const char *coll, const char *key) {
+  return run(w, "create index", db, NULL, "{'createIndexes':'%s','indexes':[{'key':{%s,'w':1},'name':'refined %c'}]}",
+             coll, key, key[1]) &&
+         run(w, "refine", "admin", NULL, "{'refineCollectionShardKey':'%s.%s','key':{%s,'w':1}}", db, coll, key);
+}
+
 static void change_key(struct clerk *c, int name) {
   struct worker *w = &c->worker;
   const char *db = database_of(name), *coll = collection_named(name);
@@ -140,9 +146,8 @@ static void change_key(struct clerk *c, int name) {
   } else if (what < 70) {
     if (run(w, "unshard", "admin", NULL, "{'unshardCollection':'%s.%s'}", db, coll))
       (void)run(w, "untrack", "admin", NULL, "{'untrackUnshardedCollection':'%s.%s'}", db, coll);
-  } else if (run(w, "create index", db, NULL,
-                 "{'createIndexes':'%s','indexes':[{'key':{%s,'w':1},'name':'refined %c'}]}", coll, key, key[1])) {
-    (void)run(w, "refine", "admin", NULL, "{'refineCollectionShardKey':'%s.%s','key':{%s,'w':1}}", db, coll, key);
+  } else if (!refine(w, db, coll, "'k':1")) {
+    (void)refine(w, db, coll, "'_id':'hashed'");
   }
 }
 
