@@ -225,8 +225,8 @@ static void compare_values(mongoc_client_t *c, const char *filter, uint64_t of) 
   if (pick(2))
     add(stages, "{'$project':{'v':'$%s'}},{'$sort':{'_id':1}}", path);
   else
-    add(stages, "{'$sort':{'%s':%d,'_id':%d}},{'$group':{'_id':'$%s','v':{'$first':'$_id'}}},{'$sort':{'v':1}}", path,
-        direction, direction, path);
+    add(stages, "{'$sort':{'%s':%d,'_id':%d}},%s{'$group':{'_id':'$%s','v':{'$first':'$_id'}}},{'$sort':{'v':1}}", path,
+        direction, direction, pick(3) ? "" : "{'$limit':20},", path);
   char *by_plan = results(c, filter, stages, ""), *by_scan = results(c, filter, stages, ",'hint':{'$natural':1}");
   if (strcmp(by_plan, by_scan) != 0)
     fail_msg("seed %lu: %s, %s\n%s\nnot %s", (unsigned long)of, filter, stages, by_plan, by_scan);

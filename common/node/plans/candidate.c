@@ -182,20 +182,23 @@ static bool is_complete(const struct planning *g, const struct candidate *c) {
 }
 
 static void consider_order(const struct planning *g, struct candidate *c) {
-  enum { MOST_STATEMENTS = 1000 }; // that are open at once
+  enum {
+    MOST_STATEMENTS = 1000, // that are open at once
+    MOST_BYTES = 1 << 20,   // of the filter, for all parts: each gets ranges of its own, while others wait
+  };
   const struct query *q = g->query;
   struct plan *p = &c->plan;
   if (!q->sort || !collation_same(q->options.collation, c->index->form->collation)) return;
-  // Each part has ranges of its own.
-  size_t most = p->plain && q->filter->len <= QUERY_LARGE ? c->points : 0;
-  if (q->min || q->max) most = 0;
+  size_t most = p->plain && !q->min && !q->max ? c->points : 0;
   if ((q->min || q->max) && p->multikey) return;
   for (size_t split = 0, parts = 1;; split++) {
     p->gives_sort = plan_gives_sort(p, split, q->sort_spec, &p->backward);
     if (p->gives_sort) c->split = split;
     if (p->gives_sort || split == most) return;
     parts *= p->bounds.fields[split].n;
-    if (parts > PLAN_MAX_BRANCHES || parts * g->collection->n_files > MOST_STATEMENTS) return;
+    if (parts > PLAN_MAX_BRANCHES || parts * g->collection->n_files > MOST_STATEMENTS ||
+        parts * q->filter->len > MOST_BYTES)
+      return;
   }
 }
 
