@@ -76,10 +76,8 @@ bool check_bulk_write(struct check *c) {
 }
 
 bool check_map_reduce(struct check *c) {
-  static const char *const modes[][2] = {{"replace", "insert remove"},
-                                         {"normal", "insert remove"},
-                                         {"merge", "insert update"},
-                                         {"reduce", "insert update"}};
+  static const char *const modes[][2] = {
+      {"replace", "insert remove"}, {"merge", "insert update"}, {"reduce", "insert update"}};
   bson_t out;
   if (!doc_doc(c->body, "out", &out))
     return need_to_write(c, collection_resource(c, c->r->db, name_in(c, c->body, "out", NULL)), modes[0][1]);

@@ -86,6 +86,7 @@ export const attempts = [
     aggregate('open', { $merge: { into: 'made', whenNotMatched: 'discard' } }),
     aggregate('open', { $collStats: {} }), aggregate('open', { $indexStats: {} }), aggregate('open', { $planCacheStats: {} }),
     aggregate('open', { $changeStream: {} }), aggregate(1, { $changeStream: {} }), aggregate(1, { $listLocalSessions: {} }), aggregate(1, { $listLocalSessions: { allUsers: true } }),
+    { mapReduce: 'open', map: 'function () {}', reduce: 'function () {}', out: { inline: 1 } }, { mapReduce: 'open', map: 'function () {}', reduce: 'function () {}', out: { merge: 'made', db: 'b' } },
     { create: 'made' }, { create: 'made', capped: true, size: 4096 }, { create: 'made', viewOn: 'open', pipeline: [] }, { create: 'made', viewOn: 'secret', pipeline: [] },
     { create: 'made', viewOn: 'open', pipeline: [lookup('secret')] }, { collMod: 'view', viewOn: 'secret', pipeline: [] }, { collMod: 'open' }, { drop: 'none' },
     { createIndexes: 'open', indexes: [{ key: { _id: 1 }, name: '_id_' }] }, { dropIndexes: 'open', index: 'none' }, { listIndexes: 'open' },

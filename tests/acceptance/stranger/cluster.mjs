@@ -182,6 +182,9 @@ async function theClusterWorks() {
   for (const set of ['sh2', 'cfg']) shardlet('kill', `${set}-primary`);
   await transfer(as('root'));
   assert.deepEqual(await orders.find().sort({ _id: 1 }).toArray(), [{ _id: -1, n: -2 }, { _id: 1, n: 2, large }]);
+  const reshard = { reshardCollection: 'shop.orders', key: { n: 1 }, numInitialChunks: 2 };
+  await fails((await known('readWriteAnyDatabase'))('admin', reshard));
+  await works((await known('clusterManager'))('admin', reshard));
   await admin.command({ dropUser: 'nine' });
   await fails((await stranger())('shop', { find: 'orders' }));
 }
