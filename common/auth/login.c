@@ -84,6 +84,7 @@ static void succeed(struct request *r) {
   bson_free(l->id);
   l->id = bson_strdup_printf("%s.%s", c->db, c->user);
   l->member = c->member;
+  connection_trust(r->conn);
   memcpy(l->identity, c->identity, sizeof l->identity);
   log_event(c->member ? LOG_DEBUG : LOG_INFO, "ACCESS", "Successfully authenticated",
             "client:s isSpeculative:o mechanism:s user:s db:s", connection_remote(r->conn), c->speculative,

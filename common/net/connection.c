@@ -284,16 +284,23 @@ static bool awaits_turn(const struct connection *c) {
   return c->large.state == CLAIM_WAITS && !c->ending;
 }
 
-static void frame_grew(struct connection *c) {
-  size_t weight = c->large.state == CLAIM_NONE ? frame_weight(&c->frame) : 0;
-  if (weight > BUFFERS_SMALL_BYTES) buffers_claim_request(&c->server->buffers, &c->large, weight);
-  if (frame_whole(&c->frame) && !awaits_turn(c)) start_request(c);
-}
-
 static void refuse_frame(struct connection *c, const struct error *err) {
   int32_t id;
   memcpy(&id, c->frame.bytes.data + 4, sizeof id);
   refuse(c, id, OP_MSG, false, err);
+}
+
+static void frame_grew(struct connection *c) {
+  size_t weight = c->large.state == CLAIM_NONE ? frame_weight(&c->frame) : 0;
+  if (weight > BUFFERS_SMALL_BYTES && !c->trusted && loop_security(c->server->loop)->access_control) {
+    struct error err; // strangers must not hold the memory that users wait for
+    (void)error_set(&err, ERR_Unauthorized, "A message of %zu bytes requires authentication", weight);
+    refuse_frame(c, &err);
+    connection_finish(c);
+    return;
+  }
+  if (weight > BUFFERS_SMALL_BYTES) buffers_claim_request(&c->server->buffers, &c->large, weight);
+  if (frame_whole(&c->frame) && !awaits_turn(c)) start_request(c);
 }
 
 // Gives bytes to the frame, up to the end of one message. Returns how many were taken.
@@ -516,6 +523,10 @@ struct login *connection_login(const struct connection *c) {
 void connection_set_login(struct connection *c, struct login *login, void (*free_login)(struct login *login)) {
   c->login = login;
   c->free_login = free_login;
+}
+
+void connection_trust(struct connection *c) {
+  c->trusted = true;
 }
 
 const char *connection_subject(const struct connection *c, struct arena *a) {

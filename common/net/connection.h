@@ -60,6 +60,7 @@ struct connection {
 
   bool greeted;            // its first bytes have told whether it speaks TLS
   struct tls_session *tls; // NULL: it does not
+  bool trusted;
   struct login *login;
   void (*free_login)(struct login *login);
 

@@ -50,6 +50,7 @@ const bson_t *connection_client(const struct connection *c);
 // What access control knows of it: NULL at first; freed with the connection.
 struct login *connection_login(const struct connection *c);
 void connection_set_login(struct connection *c, struct login *login, void (*free_login)(struct login *login));
+void connection_trust(struct connection *c); // somebody has logged in: under access control, large messages need that
 // Of the client's certificate (RFC 2253); NULL: it has shown none that is valid.
 const char *connection_subject(const struct connection *c, struct arena *a);
 // false: it has ended.

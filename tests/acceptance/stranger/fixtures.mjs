@@ -69,11 +69,12 @@ export async function until(what, condition) {
 export async function wire(port, secure) {
   const socket = secure ? tls.connect({ host: '127.0.0.1', port, ...secure }) : net.connect(port, '127.0.0.1');
   const chunks = socket[Symbol.asyncIterator]();
+  socket.setTimeout(180000, () => socket.destroy());
   endings.push(() => socket.destroy());
   await once(socket, secure ? 'secureConnect' : 'connect');
-  return async (db, command) => {
+  return async (db, command, announced) => {
     const body = encode({ ...command, $db: db }), head = Buffer.alloc(21);
-    head.writeInt32LE(head.length + body.length);
+    head.writeInt32LE(announced ?? head.length + body.length);
     head.writeInt32LE(2013, 12);
     socket.write(Buffer.concat([head, body]));
     let reply = Buffer.alloc(0);
