@@ -26,6 +26,7 @@ enum { GATHER_MS = 100 };
 
 struct web {
   struct view *view;
+  struct web_hooks hooks;
   struct MHD_Daemon *daemon; // NULL until the first browser comes
   uv_poll_t poll;
   uv_timer_t timer, gathering;
@@ -236,7 +237,7 @@ static void write_hello(struct page *p) {
   buf_printf(&p->hello, ",\"config\":");
   json_text(&p->hello, rt->config_string);
   buf_printf(&p->hello, ",\"port\":%d,\"actions\":", server_port(rt->server));
-  view_actions(p->web->view, &p->hello);
+  p->web->hooks.actions(p->web->view, &p->hello);
   buf_printf(&p->hello, "}\n\n");
 }
 
@@ -249,7 +250,7 @@ static enum MHD_Result answer_stream(struct web *w, struct MHD_Connection *c) {
   p->after = w->pages;
   if (p->after) p->after->before = p;
   w->pages = p;
-  view_page_opens(w->view);
+  w->hooks.page_opens(w->view);
   write_hello(p);
   struct journal *j = w->view->journal;
   uint64_t seen = last ? strtoull(last, NULL, 10) + 1 : 0;
@@ -264,7 +265,7 @@ static enum MHD_Result answer_order(struct web *w, struct MHD_Connection *c, con
   bson_error_t bad;
   struct error err = {0};
   bson_t *order = b->too_long ? NULL : bson_new_from_json((const uint8_t *)b->data, (ssize_t)b->len, &bad);
-  bool ok = order ? view_act(w->view, order, &err) : error_set(&err, ERR_BadValue, "not an order");
+  bool ok = order ? w->hooks.act(w->view, order, &err) : error_set(&err, ERR_BadValue, "not an order");
   if (order) bson_destroy(order);
   if (ok) return answer_text(c, MHD_HTTP_ACCEPTED, "application/json", "{}");
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
@@ -331,9 +332,10 @@ static bool start_daemon(struct web *w) {
   return uv_poll_start(&w->poll, UV_READABLE, on_ready) == 0;
 }
 
-struct web *web_new(struct view *v) {
+struct web *web_new(struct view *v, struct web_hooks hooks) {
   struct web *w = object_new(sizeof *w);
   w->view = v;
+  w->hooks = hooks;
   uint64_t secret[2];
   random_bytes(secret, sizeof secret);
   (void)snprintf(w->token, sizeof w->token, "%016llx%016llx", (unsigned long long)secret[0],
