@@ -4,9 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/bson/doc.h"
 #include "deploy/launcher/actions.h"
+#include "deploy/launcher/launcher.h"
 
 enum { MAX_LINE = 64 * 1024, READ_BYTES = 4096 };
 
@@ -69,7 +71,7 @@ static void answer(struct operation *op, struct client *c, const char *line) {
   bson_destroy(&reply);
   bson_destroy(&fields);
   bson_destroy(request);
-  if (ends) c->fleet->stop(c->fleet);
+  if (ends) launcher_stop(c->fleet);
 }
 
 // The next line, from the operation's arena; NULL: there will be none.

@@ -5,5 +5,6 @@
 #include "deploy/launcher/fleet.h"
 
 int launcher_run(int argc, char **argv); // returns the exit code
+void launcher_stop(struct fleet *f);     // begins the orderly end
 
 #endif

@@ -23,10 +23,9 @@ struct capture {
   struct rid_set known; // documents that the recipient has, or will be told of
   struct map *changed;  // encoded _id -> bson_t {_id}
   struct map *batch;    // the same: what the present batch is made of
-  bool whole, with_records;
+  bool with_records;
   struct kept_record *first_record, **last_record; // in the order of the log
   size_t id_bytes, memory;
-  bool overrun;               // changes were left out, however much is taken since
   const char *catalog_change; // what happened to the collection, NULL = nothing
 };
 
@@ -41,13 +40,6 @@ struct capture *capture_new(struct store *s, const uint8_t collection[16], struc
   c->changed = map_new();
   c->batch = map_new();
   c->last_record = &c->first_record;
-  return c;
-}
-
-struct capture *capture_new_whole(struct store *s, const uint8_t collection[16]) {
-  struct key none = {.data = (const uint8_t *)""};
-  struct capture *c = capture_new(s, collection, none, none);
-  c->whole = true;
   return c;
 }
 
@@ -66,7 +58,7 @@ void capture_free(struct capture *c) {
   free(c);
 }
 
-void capture_note(struct capture *c, const bson_value_t *id) {
+static void record(struct capture *c, const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   key_append(&key, id, false);
   if (map_get(c->changed, key.data, key.len) || map_get(c->batch, key.data, key.len)) return;
@@ -91,10 +83,10 @@ static bool is(const struct change *ch, const char *kind) {
   return !strcmp(ch->kind, kind);
 }
 
-// One without a shard key may be of any range.
+// One without a shard key is of an unsharded collection, which moves as a whole.
 static void keep_record(struct capture *c, const struct change *ch) {
   bson_value_t sk;
-  if (!c->whole && doc_value(&ch->raw, "sk", &sk) && sk.value_type == BSON_TYPE_BINARY) {
+  if (doc_value(&ch->raw, "sk", &sk) && sk.value_type == BSON_TYPE_BINARY) {
     struct key key = {.data = sk.value.v_binary.data, .len = sk.value.v_binary.data_len};
     if (key_compare(key, c->min) < 0 || key_compare(key, c->max) >= 0) return;
   }
@@ -108,17 +100,15 @@ static void keep_record(struct capture *c, const struct change *ch) {
 static bool capture_change(void *ctx, const struct change *ch) {
   struct capture *c = ctx;
   if (memcmp(ch->uuid, c->collection, 16)) return true;
-  if (c->whole && (is(ch, "p") || is(ch, "d"))) {
-    capture_note(c, &ch->id);
-  } else if (is(ch, "p")) {
+  if (is(ch, "p")) {
     if (in_range(c, ch)) {
       rid_set_add(&c->known, ch->rid);
-      capture_note(c, &ch->id);
+      record(c, &ch->id);
     } else if (rid_set_has(&c->known, ch->rid)) {
-      capture_note(c, &ch->id); // it left the range: sent as deleted
+      record(c, &ch->id); // it left the range: sent as deleted
     }
   } else if (is(ch, "d")) {
-    if (rid_set_has(&c->known, ch->rid)) capture_note(c, &ch->id);
+    if (rid_set_has(&c->known, ch->rid)) record(c, &ch->id);
   } else if (is(ch, "session")) {
     if (c->with_records) keep_record(c, ch);
   } else if (is(ch, "drop") || is(ch, "rename") || is(ch, "options") || is(ch, "shardkey") || is(ch, "index") ||
@@ -129,8 +119,7 @@ static bool capture_change(void *ctx, const struct change *ch) {
 }
 
 void capture_entry(struct capture *c, const bson_t *entry) {
-  if (!c->overrun) changes_each(entry, capture_change, c);
-  c->overrun |= c->memory > CAPTURE_MAX_BYTES;
+  if (c->memory <= CAPTURE_MAX_BYTES) changes_each(entry, capture_change, c);
 }
 
 void capture_sent(struct capture *c, int64_t rid) {
@@ -200,7 +189,7 @@ size_t capture_bytes(const struct capture *c) {
 
 bool capture_ok(const struct capture *c, struct error *err) {
   if (c->catalog_change) return error_set(err, ERR_Interrupted, "Migration aborted because %s", c->catalog_change);
-  if (c->overrun)
+  if (c->memory > CAPTURE_MAX_BYTES)
     return error_set(err, ERR_ExceededMemoryLimit,
                      "Aborting migration because more than %d MiB of changes were recorded for the range being moved",
                      CAPTURE_MAX_BYTES >> 20);

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/bson/elements.h"
 #include "common/node/internal.h"
 #include "common/query/type_names.h"
 
@@ -78,10 +77,6 @@ static bool inspect(const bson_t *doc, bool *has_id, bool *id_first, struct erro
   return true;
 }
 
-static bool is_named(const char *name, const void *wanted) {
-  return strcmp(name, wanted) == 0;
-}
-
 bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err) {
   bool has_id, id_first;
   if (!inspect(doc, &has_id, &id_first, err)) return false;
@@ -102,10 +97,13 @@ bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out,
     bson_oid_init(&oid, NULL);
     BSON_APPEND_OID(fixed, "_id", &oid);
   } else {
-    (void)doc_get(doc, "_id", &it);
+    bson_iter_init_find(&it, doc, "_id");
     doc_append_iter(fixed, NULL, &it);
   }
-  elements_append(fixed, doc, is_named, "_id");
+  bson_iter_init(&it, doc);
+  while (bson_iter_next(&it)) {
+    if (strcmp(bson_iter_key(&it), "_id")) doc_append_iter(fixed, NULL, &it);
+  }
   *out = fixed;
   return true;
 }

@@ -1,5 +1,4 @@
-// A change stream over this member's log: what is applied here, committed by a majority, in the order of the log; for a
-// router with transactions at the time of their decision (late_commits.h).
+// A change stream over this member's log: what is applied here, committed by a majority, in the order of the log.
 //
 // It keeps nothing but its place: a stream that nobody reads costs nothing, and where nobody watches nothing is done.
 #ifndef SHARDLET_NODE_LOG_STREAM_H
