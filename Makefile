@@ -8,8 +8,10 @@
 #   make test          install what is needed, build, run all tests
 #   make chaos         SECONDS=60 SEED=1: clients check a cluster while it is killed, stopped and cut apart
 #   make oracle        replay MongoDB's recorded answers (FILE=update-arrays: one subject);  make record: record new ones
+#   make features      rewrite deploy/features.md, the tables of operators, stages and commands
 #   make differential  SEED=1 SECONDS=60: random statements on shardlet and on a real MongoDB
 #   make administrator SECONDS=60 SEED=1: collections are moved, dropped, renamed at random, and nothing may be lost
+#   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and moves under faults, in one process
 #   make bench         measure speed and footprint against this machine's own limits
 #   make               build/mongos, build/configsvr, build/shardd, build/shardlet
 #   make BUILD=DIR     the same into another folder;  SAN=1: with ASan and UBSan; TSAN=1: with TSan; CC=clang: with clang
@@ -22,11 +24,11 @@ BUILD ?= build
 ifeq ($(origin CC),default)
 CC := gcc
 endif
-LAYERS := common/base common/geo common/bson common/query proto common/net common/store common/repl common/sharding common/node
+LAYERS := common/base common/geo common/bson common/query proto common/net common/auth common/store common/repl common/sharding common/node
 DAEMONS := mongos configsvr shardd deploy/launcher
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(1))
-PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libcrypto zlib libzstd yaml-0.1
+PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1 duktape
 
 # Sanitizers name lines, no variables: a quarter less to compile.
 CFLAGS ?= -O2 $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g)
@@ -78,6 +80,9 @@ LIBS_mongos := -lmicrohttpd
 # The live view's page is taken into the router, by the assembler: a compiler's cache knows nothing of it.
 $(BUILD)/obj/mongos/view/files.o: $(wildcard mongos/view/page/*)
 $(BUILD)/obj/mongos/view/files.o: export CCACHE_DISABLE := 1
+# So is the library of scripts.
+$(BUILD)/obj/common/query/script/engine.o: $(wildcard common/query/script/library/*)
+$(BUILD)/obj/common/query/script/engine.o: export CCACHE_DISABLE := 1
 
 $(BUILD)/obj/%.o: %.c
 	@mkdir -p $(@D)
@@ -189,8 +194,28 @@ chaos: all $(BUILD)/chaos/chaos
 administrator: all $(BUILD)/chaos/administrator
 	@BIN=$(BUILD) $(BUILD)/chaos/administrator --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
 
+# --- simulation: see tests/simulation/README.md ---
+# A daemon and its models become one object. What a model defines comes first, and so takes the real function's place.
+simulation_objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(wildcard tests/simulation/$(1).c))
+define simulated_rule
+$(BUILD)/simulation/$(1).o: $(call simulation_objects,$(1)_*) $(filter-out %/main.o,$(call objects,$(1)))
+	@mkdir -p $$(@D)
+	@$(LD) -r -z muldefs -o $$@ $$^
+	@objcopy --wildcard --keep-global-symbol='sim_*' $$@
+endef
+SIMULATED := mongos configsvr shardd
+$(foreach d,$(SIMULATED),$(eval $(call simulated_rule,$(d))))
+$(BUILD)/simulation/simulate: $(patsubst %,$(BUILD)/obj/tests/%.o,simulation/simulate simulation/world chaos/rng) $(SIMULATED:%=$(BUILD)/simulation/%.o) $(LINK)
+	@echo "  LD  $@"
+	@$(CC) $(LDFLAGS) -Wl,-z,muldefs -o $@ $^ $(LDLIBS_ALL) $(LIBS_mongos)
+.PHONY: simulate
+simulate: $(BUILD)/simulation/simulate
+	@$< --seed $(or $(SEED),1) --shards $(or $(SHARDS),1000) --chunks $(or $(CHUNKS),1000000) $(if $(LOG),--log $(LOG))
+
 # --- recorded answers of the real server: see tests/oracle/README.md ---
-.PHONY: oracle record differential
+.PHONY: oracle record differential features
+features: all
+	@BIN=$(BUILD) "$$(tests/node.sh)" tests/oracle/features.mjs write
 oracle: all
 	@BIN=$(BUILD) "$$(tests/node.sh)" tests/oracle/run.mjs replay $(FILE)
 record:

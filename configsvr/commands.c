@@ -1,9 +1,35 @@
 // The config server's commands, beside those every node has.
 #include "configsvr/commands.h"
 
+#include "common/sharding/catalog_client.h"
+#include "configsvr/catalog/catalog_read.h"
+#include "configsvr/catalog/setup.h"
+
 enum { WRITE = CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL };
 
+static bool get_shard_map(struct request *r, bson_t *reply, struct error *err) {
+  struct arena *a = r->op->arena;
+  struct shard_type *shards;
+  size_t n;
+  if (!catalog_read_shards(config_of(r), a, &shards, &n, err)) return false;
+  shard_map_append(a, shards, n, config_connection_string(a, config_of(r)), reply);
+  return true;
+}
+
+static bool sharding_state(struct request *r, bson_t *reply, struct error *err) {
+  bson_oid_t cluster;
+  bool enabled = setup_cluster_id(config_of(r), &cluster);
+  BSON_APPEND_BOOL(reply, "enabled", enabled);
+  if (!enabled) return true;
+  const char *set = config_connection_string(r->op->arena, config_of(r));
+  BCON_APPEND(reply, "configServer", BCON_UTF8(set), "shardName", "config", "clusterId", BCON_OID(&cluster), "versions",
+              "{", "}");
+  return true;
+}
+
 const struct command config_commands[] = {
+    {"getShardMap", NULL, CMD_READ | CMD_ADMIN_ONLY, get_shard_map, "which host belongs to which shard"},
+    {"shardingState", NULL, CMD_READ | CMD_ADMIN_ONLY, sharding_state, "which cluster this is"},
     {"_configsvrAddShard", NULL, WRITE, config_add_shard, "makes a replica set a shard"},
     {"_configsvrRemoveShard", NULL, WRITE, config_remove_shard, "drains a shard, then removes it"},
     {"_configsvrCreateDatabase", NULL, WRITE, config_create_database,
@@ -16,6 +42,10 @@ const struct command config_commands[] = {
      "removes a collection, its chunks and zones"},
     {"_configsvrCommitRenameCollection", NULL, WRITE, config_commit_rename_collection,
      "gives a collection another name"},
+    {"_configsvrCommitReshardCollection", NULL, WRITE, config_commit_reshard_collection,
+     "gives a collection another UUID, shard key, chunks and zones"},
+    {"_configsvrCommitRefineCollectionShardKey", NULL, WRITE, config_commit_refine_shard_key,
+     "adds fields to a shard key, its chunks and zones"},
     {"_configsvrConfigureCollectionBalancing", NULL, WRITE, config_configure_collection_balancing,
      "sets how a collection is balanced"},
     {"_configsvrSetAllowMigrations", NULL, WRITE, config_set_allow_migrations,

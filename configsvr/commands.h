@@ -18,6 +18,9 @@ bool config_commit_drop_database(struct request *r, bson_t *reply, struct error 
 bool config_commit_create_collection(struct request *r, bson_t *reply, struct error *err);
 bool config_commit_drop_collection(struct request *r, bson_t *reply, struct error *err);
 bool config_commit_rename_collection(struct request *r, bson_t *reply, struct error *err);
+// key_commits.c
+bool config_commit_reshard_collection(struct request *r, bson_t *reply, struct error *err);
+bool config_commit_refine_shard_key(struct request *r, bson_t *reply, struct error *err);
 // collections.c
 bool config_configure_collection_balancing(struct request *r, bson_t *reply, struct error *err);
 bool config_set_allow_migrations(struct request *r, bson_t *reply, struct error *err);

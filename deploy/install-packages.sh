@@ -5,8 +5,9 @@ set -euo pipefail
 
 build=(gcc g++ make pkg-config libbson-dev libuv1-dev libsqlite3-dev libraft-dev libpcre2-dev libssl-dev zlib1g-dev
   libsnappy-dev libzstd-dev libyaml-dev libgmp-dev libmpfr-dev uthash-dev tzdata libicu-dev libs2-dev libstemmer-dev
-  libmicrohttpd-dev)
-tests=(libcmocka-dev libmongoc-dev clang clang-format clang-tidy shellcheck libclang-rt-dev sqlite3 nodejs chromium)
+  libmicrohttpd-dev duktape-dev)
+tests=(libcmocka-dev libmongoc-dev clang clang-format clang-tidy shellcheck libclang-rt-dev sqlite3 nodejs chromium openssl
+  python3-pymongo)
 
 wanted=("${build[@]}")
 [[ "${1:-}" == --tests ]] && wanted+=("${tests[@]}")

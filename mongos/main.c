@@ -8,13 +8,23 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/cluster_parameters.h"
 #include "common/net/logical_sessions.h"
 #include "common/net/process_commands.h"
+#include "common/net/profile.h"
+#include "common/net/profiling/client.h"
+#include "common/net/profiling/query_stats.h"
+#include "common/net/spill_files.h"
+#include "mongos/analysis/analyze.h"
+#include "mongos/analysis/sampler.h"
+#include "common/net/time_variable.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/fail_command.h"
+#include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/transactions/own_transaction.h"
+#include "mongos/users.h"
 #include "mongos/view/view.h"
 
 enum { DEFAULT_PORT = 27017, DEFAULT_CONNECTIONS = 65536, STOP_GRACE_MS = 3000, STOP_POLL_MS = 5 };
@@ -33,25 +43,12 @@ static const struct option own_options[] = {
 };
 
 static const struct command *const command_tables[] = {
-    router_read_commands,
-    router_write_commands,
-    router_database_commands,
-    router_collection_commands,
-    router_index_commands,
-    router_stats_commands,
-    router_chunk_commands,
-    router_balancer_commands,
-    router_zone_commands,
-    router_shard_commands,
-    router_cache_commands,
-    router_diagnostic_commands,
-    router_operation_commands,
-    process_commands,
-    monitor_commands,
-    router_session_commands,
-    router_transaction_commands,
-    router_test_commands,
-    NULL,
+    router_read_commands,        router_write_commands,       router_database_commands, router_collection_commands,
+    router_shard_key_commands,   router_index_commands,       router_stats_commands,    router_chunk_commands,
+    router_balancer_commands,    router_zone_commands,        router_shard_commands,    router_cache_commands,
+    router_diagnostic_commands,  router_operation_commands,   router_user_commands,     login_commands,
+    router_maintenance_commands, router_analysis_commands,    process_commands,         monitor_commands,
+    router_session_commands,     router_transaction_commands, router_test_commands,     NULL,
 };
 
 // --- gossip and the end of every reply ---
@@ -73,7 +70,10 @@ static void count_operation(struct router *rt, const char *command) {
 static bool admit(void *daemon, struct request *r, struct error *err) {
   struct router *rt = daemon;
   cluster_clock_read(&rt->clock, r->body);
+  time_variable_bind(r, &rt->clock);
   count_operation(rt, r->command->name);
+  client_note(r, rt->host_port);
+  default_max_time_apply(rt->default_max_time_ms, r);
   if (rt->watched) view_request_begins(rt->view, r);
   if (r->has_lsid && !logical_sessions_use(rt->sessions, r->lsid, err)) return false;
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
@@ -94,6 +94,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
   struct router *rt = daemon;
   if (rt->watched_requests > 0) view_request_ends(rt->view, r, err);
   if (err == NULL) fail_command_after(r, reply);
+  if (err == NULL) sampler_take(rt->sampler, r);
   transactions_leave(r, reply, err);
   if (retry_helps(r, reply, err)) {
     bson_t labels;
@@ -190,7 +191,9 @@ static void tear_down(struct operation *op, struct router *rt) {
   logical_sessions_free(rt->sessions);
   routing_cache_free(rt->cache);
   rw_defaults_free(rt);
+  sampler_free(rt->sampler);
   dispatcher_free(rt->dispatcher);
+  auth_free(rt->auth);
   bson_free(rt->host_port);
   parameters_free(&rt->parameters);
   arena_free(rt->arena);
@@ -213,10 +216,14 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   }
   const char *const *shards = split_list(rt->arena, options_string(o, "addShards", ""), ";");
   if (!check_shards(rt->arena, shards, err)) return false;
+  cursor_memory_init(&rt->cursor_memory, &rt->parameters);
   parameters_add_cursor_timeout(&rt->parameters, &rt->cursor_timeout_ms);
+  query_stats_add_parameter(&rt->parameters, &rt->query_stats_rate);
   parameters_add_bool(&rt->parameters, "enableTestCommands", &rt->test_commands, false);
+  rt->spill_files = spill_files_new(rt->arena, rt->loop, NULL, &rt->parameters);
   rt->ordered_together = true;
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);
+  rt->auth = router_auth_new(rt);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
   rt->remotes = remotes_new(rt->loop, "mongos");
   remotes_set_gossip(rt->remotes, gossip_incoming, gossip_outgoing, rt);
@@ -228,10 +235,13 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   if (!wait_for_config_servers(op, rt, err)) return false;
   if (!add_shards(op, rt, shards, err)) return false;
   rt->sessions = logical_sessions_new();
+  rt->sampler = sampler_new(rt);
   rt->cursors = router_cursors_new(rt);
   rt->transactions = transactions_new(rt);
-  struct dispatch_hooks hooks = {.daemon = rt, .admit = admit, .finish = finish, .routes = true};
+  struct dispatch_hooks hooks = {
+      .daemon = rt, .admit = admit, .finish = finish, .guard = auth_guard(rt->auth), .routes = true};
   rt->dispatcher = dispatcher_new(command_tables, &hooks);
+  profile_configure(dispatcher_profile(rt->dispatcher), o, &rt->query_stats_rate);
   if (!listen_to_clients(rt, o, err)) return false;
   rt->view = view_new(rt);
   uptime_start(rt);
@@ -242,6 +252,7 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
   struct arena *a = arena_new();
   struct router *rt = arena_zalloc(a, sizeof *rt);
   rt->arena = a;
+  rt->command_line = o;
   rt->loop = l;
   rt->started_ms = clock_wall_ms();
   rt->host_port = own_name(o);

@@ -7,6 +7,7 @@
 
 #include "common/net/cluster_time.h"
 #include "common/net/command.h"
+#include "common/net/cursor_memory.h"
 #include "common/net/parameters.h"
 #include "common/net/daemon.h"
 #include "common/net/remote.h"
@@ -37,11 +38,15 @@ struct router {
   struct replica_set *config; // the config servers
   struct shard_registry *shards;
   struct routing_cache *cache;
+  struct spill_files *spill_files;
   struct router_cursors *cursors;
+  struct cursor_memory cursor_memory;
+  struct map *cursor_kills; // by host (cursors/shard_stream.c)
   struct transactions *transactions;
   struct own_sessions *own_sessions; // of the transactions that this router begins by itself; NULL: none yet
   struct logical_sessions *sessions;
   struct dispatcher *dispatcher;
+  struct auth *auth;
   struct server *server;
   struct cluster_clock clock;
   struct topology topology; // of hello; never bumped
@@ -51,9 +56,13 @@ struct router {
   const char *config_string; // --configdb as given
   char *host_port;           // this router's name in config.mongos
   int64_t started_ms;        // wall clock
+  const struct options *command_line;
   struct parameters parameters;
-  int64_t cursor_timeout_ms; // parameter cursorTimeoutMillis
-  struct arena *arena;       // lives as long as the router
+  int64_t cursor_timeout_ms;   // parameter cursorTimeoutMillis
+  int64_t query_stats_rate;    // parameter internalQueryStatsRateLimit
+  int64_t default_max_time_ms; // of reads: the cluster parameter
+  struct sampler *sampler;     // analysis/sampler.h
+  struct arena *arena;         // lives as long as the router
   bool stopping;
   bool ordered_together;             // parameter orderedWritesTogether (writes/write_ordered.h)
   bool test_commands;                // parameter enableTestCommands
@@ -79,6 +88,7 @@ bool add_shards(struct operation *op, struct router *rt, const char *const *conn
 extern const struct command router_read_commands[];        // find getMore killCursors count distinct aggregate explain
 extern const struct command router_write_commands[];       // insert update delete findAndModify bulkWrite
 extern const struct command router_database_commands[];    // enableSharding dropDatabase listDatabases movePrimary ...
+extern const struct command router_shard_key_commands[];   // reshardCollection refineCollectionShardKey ...
 extern const struct command router_collection_commands[];  // shardCollection create drop renameCollection collMod ...
 extern const struct command router_index_commands[];       // createIndexes dropIndexes listIndexes
 extern const struct command router_stats_commands[];       // collStats dbStats dataSize serverStatus ...

@@ -5,6 +5,8 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "mongos/analysis/sampler.h"
+#include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/rw_defaults.h"
 
@@ -50,6 +52,8 @@ static void uptime_run(struct operation *op, void *arg) {
       log_info("SHARDING", "Failed to report this router's uptime", "error:e", &err);
     }
     rw_defaults_load(op, rt);
+    cluster_parameters_load(op, rt);
+    sampler_tick(op, rt->sampler);
     // What goes to all shards goes to those that were added through other routers, too.
     (void)shard_registry_reload(op, rt->shards, &err);
     arena_reset(op->arena);

@@ -82,7 +82,8 @@ bool message_length(const uint8_t *header, size_t *total, struct error *err) {
   int32_t len = get_i32(header), opcode = get_i32(header + 12);
   // A TLS handshake begins with its record's type and version.
   if (header[0] == 0x16 && header[1] == 3 && !opcode_known(opcode))
-    return error_set(err, ERR_ProtocolError, "TLS is not supported: leave it out of the connection string");
+    return error_set(err, ERR_ProtocolError,
+                     "TLS is off here: leave it out of the connection string, or start the server with --tlsMode");
   if (len < MESSAGE_HEADER_BYTES || len > MESSAGE_MAX_BYTES) {
     return error_set(err, ERR_ProtocolError, "Message length %d is out of bounds, it must be from %d to %d", len,
                      MESSAGE_HEADER_BYTES, MESSAGE_MAX_BYTES);

@@ -14,31 +14,23 @@ struct failpoint {
 };
 
 // The steps at whose end a migration can be held, as MongoDB names them; those of merging range files, of movePrimary
-// and of committing a transaction.
+// and resharding, and of committing a transaction.
 static const char *const names[] = {
-    "moveChunkHangAtStep1",
-    "moveChunkHangAtStep2",
-    "moveChunkHangAtStep3",
-    "moveChunkHangAtStep4",
-    "moveChunkHangAtStep5",
-    "moveChunkHangAtStep6",
-    "migrateThreadHangAtStep1",
-    "migrateThreadHangAtStep2",
-    "migrateThreadHangAtStep3",
-    "migrateThreadHangAtStep4",
-    "migrateThreadHangAtStep5",
-    "migrateThreadHangAtStep6",
-    "migrateThreadHangAtStep7",
-    "hangBeforeLeavingCriticalSection",
-    "suspendRangeDeletion",
-    "suspendRangeFileMerge",
-    "hangRangeFileMergeBeforeCopy",
-    "hangRangeFileMergeAfterCopy",
-    "hangBeforeMovePrimaryCommit",
-    "hangBeforeSendingPrepare",
-    "hangBeforeWritingDecision",
-    "hangBeforeSendingCommit",
-    "hangBeforeDeletingCoordinatorDoc",
+    "moveChunkHangAtStep1",          "moveChunkHangAtStep2",
+    "moveChunkHangAtStep3",          "moveChunkHangAtStep4",
+    "moveChunkHangAtStep5",          "moveChunkHangAtStep6",
+    "migrateThreadHangAtStep1",      "migrateThreadHangAtStep2",
+    "migrateThreadHangAtStep3",      "migrateThreadHangAtStep4",
+    "migrateThreadHangAtStep5",      "migrateThreadHangAtStep6",
+    "migrateThreadHangAtStep7",      "hangBeforeLeavingCriticalSection",
+    "suspendRangeDeletion",          "suspendRangeFileMerge",
+    "hangRangeFileMergeBeforeCopy",  "hangRangeFileMergeAfterCopy",
+    "hangBeforeMovePrimaryCommit",   "hangBeforeVersionCheckOfWrite",
+    "reshardingPauseBeforeCloning",  "reshardingPauseBeforeBlockingWrites",
+    "reshardingPauseBeforeDecision", "reshardingPauseBeforeCommit",
+    "reshardingPauseBeforeSwap",     "reshardingPauseBeforeCompletion",
+    "hangBeforeSendingPrepare",      "hangBeforeWritingDecision",
+    "hangBeforeSendingCommit",       "hangBeforeDeletingCoordinatorDoc",
 };
 
 enum { POINTS = sizeof names / sizeof *names };

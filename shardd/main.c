@@ -12,11 +12,13 @@
 #include "common/store/change.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"
+#include "shardd/consistency/consistency.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/failpoint.h"
 #include "shardd/identity.h"
 #include "shardd/metadata/cache_writer.h"
+#include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/metadata/version_check.h"
 #include "shardd/migration/migration_destination.h"
@@ -26,27 +28,20 @@
 #include "shardd/ranges/auto_split.h"
 #include "shardd/ranges/file_merger.h"
 #include "shardd/ranges/range_deleter.h"
+#include "shardd/reshard/janitor.h"
+#include "shardd/reshard/part.h"
 #include "shardd/status.h"
 #include "shardd/transactions/coordinator.h"
 
 enum { TAKE_OVER_RETRY_MS = 500 };
 
 static const struct command *const tables[] = {
-    shardd_create_commands,
-    shardd_drop_commands,
-    shardd_rename_commands,
-    shardd_participant_commands,
-    shardd_admin_commands,
-    shardd_donor_commands,
-    shardd_recipient_commands,
-    shardd_split_commands,
-    shardd_merge_commands,
-    shardd_test_commands,
-    shardd_move_collection_commands,
-    shardd_move_primary_commands,
-    shardd_balancing_commands,
-    shardd_transaction_commands,
-    NULL,
+    shardd_create_commands,       shardd_drop_commands,        shardd_rename_commands,
+    shardd_participant_commands,  shardd_admin_commands,       shardd_consistency_commands,
+    shardd_donor_commands,        shardd_recipient_commands,   shardd_split_commands,
+    shardd_merge_commands,        shardd_test_commands,        shardd_move_collection_commands,
+    shardd_move_primary_commands, shardd_reshard_commands,     shardd_reshard_part_commands,
+    shardd_balancing_commands,    shardd_transaction_commands, NULL,
 };
 
 // --- roles ---
@@ -78,6 +73,7 @@ static void take_over(struct operation *op, void *ctx) {
   background_start(sh, "transactions", coordinator_run, sh);
   background_start(sh, "rangeFileMerger", file_merger_run, sh->file_merger);
   background_start(sh, "autoSplit", auto_split_run, sh->auto_split);
+  background_start(sh, "reshardingJanitor", janitor_run, sh);
   migration_recover_soon(sh);
   ddl_resume_soon(sh);
 }
@@ -119,10 +115,11 @@ static struct collection *collection_of(struct applying *a, const uint8_t uuid[1
   return a->collection;
 }
 
-// On a secondary what the primary writes to config.cache.* ends what is known here.
+// On a secondary what the primary writes to config.cache.* ends what is known here; so does a critical section.
 static void cache_changed(struct shard *sh, const char *ns, const bson_value_t *id) {
   if (repl_is_primary(sh->node.repl) || id->value_type != BSON_TYPE_UTF8) return;
-  if (!strcmp(ns, CACHE_COLLECTIONS_NS)) metadata_invalidate(sh->metadata, id->value.v_utf8.str);
+  if (!strcmp(ns, CACHE_COLLECTIONS_NS) || !strcmp(ns, SECTIONS_NS))
+    metadata_invalidate(sh->metadata, id->value.v_utf8.str);
   if (!strcmp(ns, CACHE_DATABASES_NS)) metadata_invalidate_database(sh->metadata, id->value.v_utf8.str);
 }
 
@@ -130,6 +127,7 @@ static bool change_applied(void *ctx, const struct change *c) {
   struct applying *a = ctx;
   bool put = !strcmp(c->kind, "p");
   if (!strcmp(c->kind, "drop")) range_deleter_wake(a->sh->deleter); // its deletions end with it
+  if (!put && !strcmp(c->kind, "shardkey")) range_deleter_reread(a->sh->deleter);
   if (!put && strcmp(c->kind, "d") != 0) return true;
   struct collection *coll = collection_of(a, c->uuid);
   struct reception *r = a->sh->migrations->reception;
@@ -151,6 +149,7 @@ static void applied(void *ctx, uint64_t index, const bson_t *entry) {
   if (!sh->started) return; // all of it is read once when the replay is over
   const struct donation *d = sh->migrations->donation;
   if (d && d->cloner) capture_entry(cloner_capture(d->cloner), entry);
+  parts_applied(sh->parts, entry);
   file_merger_applied(sh->file_merger, entry);
   struct applying a = {.sh = sh};
   changes_each(entry, change_applied, &a);
@@ -187,6 +186,7 @@ static struct shard *shard_new(struct loop *l) {
   sh->metadata = metadata_new(sh);
   sh->deleter = range_deleter_new(sh);
   sh->migrations = migrations_new(sh);
+  sh->parts = parts_new();
   sh->ddl_locks = ddl_locks_new();
   sh->ddl_jobs = ddl_jobs_new();
   sh->failpoints = failpoints_new();
@@ -230,6 +230,7 @@ static void stop(struct operation *op, void *state) {
   migrations_free(sh->migrations);
   range_deleter_free(sh->deleter);
   metadata_free(sh->metadata);
+  parts_free(sh->parts);
   ddl_locks_free(sh->ddl_locks);
   ddl_jobs_free(sh->ddl_jobs);
   failpoints_free(sh->failpoints);

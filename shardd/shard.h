@@ -64,6 +64,8 @@ struct shard {
   struct migrations *migrations;
   struct ddl_locks *ddl_locks;
   struct ddl_jobs *ddl_jobs;
+  struct lead *leads;  // reshard/lead.h
+  struct parts *parts; // reshard/part.h
   struct failpoints *failpoints;
   struct change_log *change_log;
   struct file_merger *file_merger;
@@ -97,6 +99,8 @@ extern const struct command shardd_rename_commands[];
 extern const struct command shardd_participant_commands[];
 extern const struct command shardd_move_collection_commands[];
 extern const struct command shardd_move_primary_commands[];
+extern const struct command shardd_reshard_commands[];
+extern const struct command shardd_reshard_part_commands[];
 extern const struct command shardd_balancing_commands[];
 extern const struct command shardd_test_commands[];
 

@@ -22,9 +22,15 @@ make --no-print-directory -s SAN=1 BUILD=build-san chaos SECONDS=60 SEED=1
 make --no-print-directory -s SAN=1 BUILD=build-san chaos SECONDS=30 SEED=2 CHAOS="--work transaction --members 1"
 make --no-print-directory -s SAN=1 BUILD=build-san administrator SECONDS=50 SEED=1
 
+step "simulation"
+for seed in {1..10}; do make --no-print-directory -s -j"$jobs" simulate SEED="$seed" SHARDS=100 CHUNKS=10000; done
+make --no-print-directory -s simulate CHUNKS=100000
+
 node=$(tests/node.sh --dev)
 step "recorded answers of MongoDB"
 "$node" tests/oracle/run.mjs replay
+step "the tables of operators and commands are current"
+"$node" tests/oracle/features.mjs check
 step "the live view in a browser"
 "$node" tests/page/run.mjs
 step "the walk-through of failures"
@@ -35,8 +41,18 @@ tests/packages/debian.sh
 step "the npm package, in a project of its own"
 "$node" tests/packages/npm.mjs
 
+step "what an operator sees and does"
+for file in tests/acceptance/operating/*.test.mjs; do BIN=build-san "$node" --test-reporter=spec "$file"; done
+
+step "transactions of drivers and object mappers"
+tests/applications/run.sh
 step "a change stream under moves and failovers"
 BIN=build "$node" tests/acceptance/watch.mjs
+step "a stranger gets nothing"
+BIN=build-san "$node" tests/acceptance/stranger/run.mjs
+
+step "clients that take much"
+BIN=build "$node" tests/acceptance/limits.mjs
 
 acceptance=${ACCEPTANCE:-../shared/acceptance}
 if [[ -d $acceptance ]]; then

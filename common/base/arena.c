@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/arena_held.h"
+
 enum {
   FIRST_BLOCK = 4096 - 256, // most commands never need a second one; with its header and alignment just below 4 KiB
   BLOCK_BYTES = 64 * 1024,  // of the following ones; larger requests get a block of their own
@@ -25,10 +27,17 @@ struct cleanup {
   void *arg;
 };
 
+struct holding { // one of the two
+  struct holding *next;
+  const size_t *bytes;
+  const struct arena *arena;
+};
+
 struct arena {
   size_t bytes;         // of the blocks behind the first
   struct block *blocks; // newest first
   struct cleanup *cleanups;
+  struct holding *holdings;
 };
 
 // Aligned by hand: every command makes some arenas, and aligned_alloc() takes many times as long as malloc().
@@ -55,6 +64,7 @@ struct arena *arena_new(void) {
   b->used = (sizeof *a + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
   a->blocks = b;
   a->cleanups = NULL;
+  a->holdings = NULL;
   a->bytes = 0;
   return a;
 }
@@ -88,12 +98,27 @@ void arena_reset(struct arena *a) {
     b = next;
   }
   a->blocks = b;
+  a->holdings = NULL;
   a->bytes = 0;
   b->used = (sizeof *a + ALIGNMENT - 1) / ALIGNMENT * ALIGNMENT;
 }
 
 size_t arena_bytes(const struct arena *a) {
   return a->bytes;
+}
+
+void arena_holds_bytes(struct arena *a, const size_t *bytes) {
+  a->holdings = arena_memdup(a, &(struct holding){.next = a->holdings, .bytes = bytes}, sizeof(struct holding));
+}
+
+void arena_holds_arena(struct arena *a, const struct arena *other) {
+  a->holdings = arena_memdup(a, &(struct holding){.next = a->holdings, .arena = other}, sizeof(struct holding));
+}
+
+size_t arena_held(const struct arena *a) {
+  size_t bytes = a->bytes;
+  for (const struct holding *h = a->holdings; h; h = h->next) bytes += h->arena ? arena_held(h->arena) : *h->bytes;
+  return bytes;
 }
 
 void arena_cleanup(struct arena **a) {
@@ -103,7 +128,7 @@ void arena_cleanup(struct arena **a) {
 
 // Where the next `need` bytes with this alignment would begin in b.
 static size_t aligned_start(const struct block *b, size_t alignment) {
-  return (b->used + alignment - 1) / alignment * alignment;
+  return (b->used + alignment - 1) & ~(alignment - 1);
 }
 
 void *arena_alloc(struct arena *a, size_t size) {

@@ -24,6 +24,10 @@ struct budget {
   bool (*look)(struct budget *b, struct error *err); // false: it ends here, err is set. NULL: nobody looks.
   void *ctx, *save_ctx;                              // the owner's
   void (*save)(void *ctx);
+  // The answer to a call of JavaScript (common/query/script/script.h), in `a`; NULL as when a look says no. NULL
+  // itself: none can be made.
+  const bson_t *(*run_script)(struct budget *b, const bson_t *call, const bson_t *scope, struct arena *a,
+                              struct error *err);
   bool paused; // the look said no only because others have to run: the work is to be done again where they may
 };
 

@@ -25,14 +25,17 @@ static struct {
   char *recent[RECENT_LINES]; // line n of all is at n modulo this
   int64_t written;
   int fd;
-  char *path; // NULL: standard output
+  int64_t lost;    // lines that could not be written since the last one that could
+  int lost_why;    // errno
+  struct buf rest; // of a line that was written in part
+  char *path;      // NULL: standard output
   enum log_severity most;
   int levels[LOG_COMPONENTS]; // of debug lines
   bool ending;                // log_fatal() has been called
 } the_log = {.lock = PTHREAD_MUTEX_INITIALIZER,
              .fd = STDOUT_FILENO,
              .most = LOG_INFO,
-             .levels = {0, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1}};
+             .levels = {[1 ... LOG_COMPONENTS - 1] = LOG_LEVEL_INHERITED}};
 
 static _Thread_local char context[32] = "main";
 
@@ -63,6 +66,7 @@ void log_reopen(void) {
   }
   (void)pthread_mutex_lock(&the_log.lock);
   int old = the_log.fd;
+  buf_free(&the_log.rest); // its beginning is in the other file
   the_log.fd = fd;
   (void)pthread_mutex_unlock(&the_log.lock);
   (void)close(old);
@@ -73,14 +77,12 @@ void log_set_verbosity(enum log_severity most) {
   the_log.levels[0] = most == LOG_DEBUG;
 }
 
-const struct log_component log_components[LOG_COMPONENTS] = {
-    {NULL, "default", -1},       {"COMMAND", "command", 0},   {"CONTROL", "control", 0},
-    {"INDEX", "index", 0},       {"NETWORK", "network", 0},   {"REPL", "replication", 0},
-    {"SHARDING", "sharding", 0}, {"MIGRATE", "migration", 6}, {"RANGEDEL", "rangeDeleter", 6},
-    {"STORAGE", "storage", 0},   {"TXN", "transaction", 0},
-};
-
 int log_level(int component) {
+  return the_log.levels[component];
+}
+
+int log_level_in_force(int component) {
+  while (the_log.levels[component] == LOG_LEVEL_INHERITED) component = log_components[component].parent;
   return the_log.levels[component];
 }
 
@@ -92,9 +94,8 @@ void log_set_level(int component, int level) {
 static bool shown(enum log_severity s, const char *component) {
   if (s < LOG_DEBUG || the_log.most < LOG_INFO) return s <= the_log.most;
   int i = LOG_COMPONENTS - 1;
-  while (i && strcmp(log_components[i].tag, component) != 0) i--;
-  while (the_log.levels[i] == LOG_LEVEL_INHERITED) i = log_components[i].parent;
-  return the_log.levels[i] > 0;
+  while (i && (!log_components[i].tag || strcmp(log_components[i].tag, component) != 0)) i--;
+  return log_level_in_force(i) > 0;
 }
 
 void log_set_context(const char *ctx) { // at every change of fibers
@@ -204,14 +205,48 @@ int64_t log_recent(void (*fn)(void *ctx, const char *line, size_t len), void *ct
   return n;
 }
 
-static void write_line(enum log_severity s, const char *component, const char *msg, const char *attrs, va_list *ap) {
+static void add_head(struct buf *line, enum log_severity s, const char *component, const char *msg) {
   static const char letters[] = "FEWID";
+  add_time(line);
+  buf_printf(line, ",\"s\":\"%c\",\"c\":\"%s\",\"id\":%u,\"ctx\":", letters[s], component, message_id(msg));
+  add_json_string(line, context);
+  buf_printf(line, ",\"msg\":");
+  add_json_string(line, msg);
+}
+
+// Whether any of it was written; what was not is `rest` then.
+static bool put_bytes(const struct buf *bytes) {
+  ssize_t n = write(the_log.fd, bytes->data, bytes->len);
+  if (n < 0) {
+    the_log.lost_why = errno;
+    return false;
+  }
+  struct buf rest = {0};
+  if ((size_t)n < bytes->len) buf_add(&rest, bytes->data + n, bytes->len - (size_t)n);
+  buf_free(&the_log.rest);
+  the_log.rest = rest;
+  return true;
+}
+
+static void put_losses(void) {
   __attribute__((cleanup(buf_cleanup))) struct buf line = {0};
-  add_time(&line);
-  buf_printf(&line, ",\"s\":\"%c\",\"c\":\"%s\",\"id\":%u,\"ctx\":", letters[s], component, message_id(msg));
-  add_json_string(&line, context);
-  buf_printf(&line, ",\"msg\":");
-  add_json_string(&line, msg);
+  add_head(&line, LOG_WARN, "CONTROL", "Lines of this log could not be written");
+  buf_printf(&line, ",\"attr\":{\"lines\":%lld,\"reason\":\"%s\"}}\n", (long long)the_log.lost,
+             strerror(the_log.lost_why));
+  if (put_bytes(&line)) the_log.lost = 0;
+}
+
+// A log that cannot be written (a full disk) must not stop the daemon. When there is room again, the line that was torn
+// is completed, and the next says how many are missing.
+static void put_line(const struct buf *line) {
+  if (the_log.rest.len) (void)put_bytes(&the_log.rest);
+  if (the_log.lost && !the_log.rest.len) put_losses();
+  if (the_log.lost || the_log.rest.len || !put_bytes(line)) the_log.lost++;
+}
+
+static void write_line(enum log_severity s, const char *component, const char *msg, const char *attrs, va_list *ap) {
+  __attribute__((cleanup(buf_cleanup))) struct buf line = {0};
+  add_head(&line, s, component, msg);
   if (attrs && *attrs) {
     buf_printf(&line, ",\"attr\":");
     if (!strcmp(attrs, WHOLE)) {
@@ -224,9 +259,7 @@ static void write_line(enum log_severity s, const char *component, const char *m
   }
   buf_printf(&line, "}\n");
   (void)pthread_mutex_lock(&the_log.lock);
-  // A log that cannot be written (a full disk) must not stop the daemon; the line is lost.
-  ssize_t written = write(the_log.fd, line.data, line.len);
-  (void)written;
+  put_line(&line);
   remember(&line);
   (void)pthread_mutex_unlock(&the_log.lock);
 }
@@ -288,6 +321,10 @@ void log_fatal(const char *component, const char *msg, const char *attrs, ...) {
   va_start(ap, attrs);
   write_line(LOG_FATAL, component, msg, attrs, &ap);
   va_end(ap);
-  if (the_log.path) (void)fprintf(stderr, "%s (see %s)\n", msg, the_log.path);
+  (void)pthread_mutex_lock(&the_log.lock);
+  if (the_log.lost || the_log.rest.len) // the reason is not in the log, whose disk may be what is full
+    (void)fprintf(stderr, "%s\n", the_log.recent[(the_log.written - 1) % RECENT_LINES]);
+  else if (the_log.path)
+    (void)fprintf(stderr, "%s (see %s)\n", msg, the_log.path);
   _Exit(14);
 }

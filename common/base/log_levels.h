@@ -2,7 +2,7 @@
 #ifndef SHARDLET_BASE_LOG_LEVELS_H
 #define SHARDLET_BASE_LOG_LEVELS_H
 
-enum { LOG_LEVEL_MOST = 5, LOG_LEVEL_INHERITED = -1, LOG_COMPONENTS = 11 };
+enum { LOG_LEVEL_MOST = 5, LOG_LEVEL_INHERITED = -1, LOG_COMPONENTS = 56, LOG_COMPONENT_COMMAND = 1 };
 
 struct log_component {
   const char *tag;  // as log_debug() and its like are given it; NULL: of none
@@ -12,6 +12,7 @@ struct log_component {
 
 extern const struct log_component log_components[LOG_COMPONENTS]; // parents come before their parts
 int log_level(int component);                                     // may be LOG_LEVEL_INHERITED, but for the first
+int log_level_in_force(int component);                            // its own, or the one that it inherits
 void log_set_level(int component, int level);                     // brought within what there is
 
 #endif

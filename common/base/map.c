@@ -1,8 +1,27 @@
 // The only place that sees uthash.
 #include "common/base/map.h"
 
+#include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+
+static uint64_t mix(uint64_t h) {
+  h *= UINT64_C(0x9E3779B97F4A7C15);
+  return h ^ h >> 32;
+}
+
+// Eight bytes at a time: uthash's own function takes them one by one, and a command asks some twenty maps.
+static unsigned hash_bytes(const unsigned char *key, size_t len) {
+  uint64_t h = mix(len), word;
+  for (; len >= sizeof word; len -= sizeof word, key += sizeof word) {
+    memcpy(&word, key, sizeof word);
+    h = mix(mix(h ^ word));
+  }
+  for (word = 0; len; len--) word = word << 8 | *key++;
+  return (unsigned)mix(mix(h ^ word));
+}
+
+#define HASH_FUNCTION(key, len, hash) ((hash) = hash_bytes((const unsigned char *)(key), len))
 #include <uthash.h>
 
 struct pair {

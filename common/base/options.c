@@ -215,6 +215,16 @@ static bool parse_file(struct options *o, const char *file, struct error *err) {
   return ok;
 }
 
+const struct option *options_join(struct arena *a, const struct option *first, const struct option *second) {
+  size_t n = 0, m = 0;
+  while (first && first[n].name) n++;
+  while (second[m].name) m++;
+  struct option *all = arena_zalloc(a, (n + m + 1) * sizeof *all);
+  if (n) memcpy(all, first, n * sizeof *all);
+  memcpy(all + n, second, m * sizeof *all);
+  return all;
+}
+
 struct options *options_parse(struct arena *a, const struct option *table, int argc, char **argv, struct error *err) {
   struct options *o = arena_zalloc(a, sizeof *o);
   o->arena = a;
@@ -237,4 +247,37 @@ const char *options_help(struct arena *a, const char *program, const char *summa
     buf_printf(&text, "  %-26s %s\n", left, opt->help);
   }
   return arena_strdup(a, buf_str(&text));
+}
+
+// --- getCmdLineOpts ---
+
+static bool is_described(const struct options *o, const struct option *x) {
+  return x->yaml && x->type != OPTION_LIST && options_has(o, x->name) && !strcasestr(x->name, "password");
+}
+
+// Those whose keys begin with the first `len` bytes of `section`.
+static void describe_section(const struct options *o, const char *section, size_t len, bson_t *out) {
+  for (const struct option *x = o->table; x->name; x++) {
+    if (!is_described(o, x) || strncmp(x->yaml, section, len) != 0) continue;
+    const char *name = x->yaml + len, *text = options_string(o, x->name, "");
+    int n = (int)strcspn(name, ".");
+    bson_iter_t it;
+    bson_t part;
+    if (bson_iter_init_find_w_len(&it, out, name, n)) continue;
+    if (name[n]) {
+      bson_append_document_begin(out, name, n, &part);
+      describe_section(o, x->yaml, len + (size_t)n + 1, &part);
+      bson_append_document_end(out, &part);
+    } else if (x->type == OPTION_FLAG) {
+      BSON_APPEND_BOOL(out, name, true);
+    } else if (x->type == OPTION_INT) {
+      BSON_APPEND_INT32(out, name, (int32_t)options_int(o, x->name, 0));
+    } else if (bson_utf8_validate(text, strlen(text), false)) {
+      BSON_APPEND_UTF8(out, name, text);
+    }
+  }
+}
+
+void options_describe(const struct options *o, bson_t *out) {
+  describe_section(o, "", 0, out);
 }

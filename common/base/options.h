@@ -25,6 +25,9 @@ struct option {
 
 struct options; // the parsed values
 
+// One table of two; `first` may be NULL.
+const struct option *options_join(struct arena *a, const struct option *first, const struct option *second);
+
 // Never prints. On a bad word fails with BadValue and a message that says what to do. `table` ends with name == NULL.
 struct options *options_parse(struct arena *a, const struct option *table, int argc, char **argv, struct error *err);
 
@@ -33,6 +36,9 @@ const char *options_string(const struct options *o, const char *name, const char
 long options_int(const struct options *o, const char *name, long otherwise);
 void options_set(struct options *o, const char *name, const char *text); // over what was given; both are kept
 const char *const *options_list(const struct options *o, const char *name, size_t *n);
+
+// Appends what was given as a configuration file would say it: {net: {port: 1}}. Without lists and passwords.
+void options_describe(const struct options *o, bson_t *out);
 
 // The text of --help: a usage line, then a line an option; fits a screen of 80 x 50.
 const char *options_help(struct arena *a, const char *program, const char *summary, const struct option *table);

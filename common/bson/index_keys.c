@@ -12,8 +12,6 @@
 #include "common/bson/hash.h"
 #include "common/bson/path.h"
 
-enum { MAX_FIELDS = 32 }; // of an index, as MongoDB's limit
-
 struct field {
   const char *rest;   // path still to walk, from `value`; NULL: value is final
   bson_value_t value; // where the walk stands; EOD = missing
@@ -54,6 +52,13 @@ static void walk(struct field *f) {
   }
 }
 
+// Which component of its path the walk stands at.
+static size_t component_at(const struct field *f) {
+  size_t dots = 0;
+  for (const char *c = f->name; *c && c + 1 != f->rest; c++) dots += *c == '.';
+  return dots;
+}
+
 // The array is at the part of the path before `end`.
 static bool refuse_hashed_array(const char *path, const char *end, struct error *err) {
   return error_set(err, INDEX_HASHED_ARRAY,
@@ -67,6 +72,7 @@ static bool add_key(struct extraction *x, const struct field *fields, struct err
     const struct field *f = &fields[i];
     bson_value_t v = f->value.value_type == BSON_TYPE_EOD ? value_null() : f->value;
     if (f->value.value_type != BSON_TYPE_EOD) x->any_present = true;
+    x->out->traits.types[i] |= key_type_bit(&v);
     v = collation_value(x->arena, x->collation, &v);
     if (f->hashed) v = value_int64(bson_hash64(&v, 0));
     key_append(&key, &v, f->descending);
@@ -77,7 +83,7 @@ static bool add_key(struct extraction *x, const struct field *fields, struct err
 }
 
 static bool extract(struct extraction *x, const struct field *from, int depth, struct error *err) {
-  struct field fields[MAX_FIELDS];
+  struct field fields[KEY_MAX_FIELDS];
   memcpy(fields, from, x->n_fields * sizeof *fields);
   const struct field *expanded = NULL;
   for (size_t i = 0; i < x->n_fields; i++) {
@@ -94,6 +100,7 @@ static bool extract(struct extraction *x, const struct field *from, int depth, s
                        expanded->name);
     }
     expanded = f;
+    x->out->traits.arrays[i] |= key_array_bit(component_at(f));
   }
   if (!expanded) return add_key(x, fields, err);
   x->out->multikey = true;
@@ -104,7 +111,7 @@ static bool extract(struct extraction *x, const struct field *from, int depth, s
   bool any = false;
   if (!bson_iter_init(&it, &array)) return true;
   while (bson_iter_next(&it)) {
-    struct field element[MAX_FIELDS];
+    struct field element[KEY_MAX_FIELDS];
     memcpy(element, fields, x->n_fields * sizeof *element);
     for (size_t i = 0; i < x->n_fields; i++) {
       if (fields[i].value.value_type != BSON_TYPE_ARRAY || fields[i].value.value.v_doc.data != array_data) continue;
@@ -152,9 +159,10 @@ static bool plain_key(struct arena *a, const struct collation *c, const bson_t *
   for (size_t n = 0; bson_iter_next(&it); n++) {
     bson_value_t v;
     bool array, there = path_get_single(doc, bson_iter_key(&it), &v, &array);
-    if ((!there && array) || n == MAX_FIELDS) return false;
+    if ((!there && array) || n == KEY_MAX_FIELDS) return false;
     any_present = any_present || there;
     if (!there) v = value_null();
+    out->traits.types[n] = key_type_bit(&v);
     if (c) v = collation_value(a, c, &v);
     if (BSON_ITER_HOLDS_UTF8(&it)) v = value_int64(bson_hash64(&v, 0));
     key_append(&key, &v, iter_is_number(&it) && iter_i64(&it) < 0);
@@ -176,12 +184,12 @@ bool index_keys_by(struct arena *a, const struct collation *c, const bson_t *pat
   *out = (struct index_keys){0};
   if (plain_key(a, c, pattern, doc, out)) return true;
   struct extraction x = {.arena = a, .collation = c, .out = out};
-  struct field fields[MAX_FIELDS];
+  struct field fields[KEY_MAX_FIELDS];
   bson_iter_t it;
   if (!bson_iter_init(&it, pattern)) return error_set(err, ERR_CannotCreateIndex, "the key pattern is not a document");
   while (bson_iter_next(&it)) {
-    if (x.n_fields == MAX_FIELDS)
-      return error_set(err, ERR_CannotCreateIndex, "an index has at most %d fields", MAX_FIELDS);
+    if (x.n_fields == KEY_MAX_FIELDS)
+      return error_set(err, ERR_CannotCreateIndex, "an index has at most %d fields", KEY_MAX_FIELDS);
     struct field *f = &fields[x.n_fields++];
     f->rest = f->name = bson_iter_key(&it);
     f->value = value_doc(doc);
@@ -191,6 +199,24 @@ bool index_keys_by(struct arena *a, const struct collation *c, const bson_t *pat
   if (!extract(&x, fields, 0, err)) return false;
   out->all_missing = !x.any_present;
   index_keys_sort(out);
+  return true;
+}
+
+// The whole element; len 0: there is none.
+static struct key top_field(const bson_t *doc, const char *name, size_t len) {
+  bson_iter_t it;
+  if (!doc_get_n(doc, name, len, &it)) return (struct key){0};
+  uint32_t begin = bson_iter_offset(&it), end = bson_iter_next(&it) ? bson_iter_offset(&it) : doc->len - 1;
+  return (struct key){bson_get_data(doc) + begin, end - begin};
+}
+
+bool index_fields_same(const bson_t *pattern, const bson_t *x, const bson_t *y) {
+  bson_iter_t it;
+  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+    const char *path = bson_iter_key(&it);
+    size_t len = strcspn(path, ".");
+    if (key_compare(top_field(x, path, len), top_field(y, path, len)) != 0) return false;
+  }
   return true;
 }
 
@@ -204,6 +230,13 @@ bool index_is_choosy(const bson_t *pattern) {
   bson_iter_t it;
   for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
     if (BSON_ITER_HOLDS_UTF8(&it)) return true;
+  }
+  return index_has_positions(pattern);
+}
+
+bool index_has_positions(const bson_t *pattern) {
+  bson_iter_t it;
+  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
     for (const char *at = strchr(bson_iter_key(&it), '.'); at; at = strchr(at, '.')) {
       at++;
       if (is_number(at, strcspn(at, "."))) return true;

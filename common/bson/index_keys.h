@@ -7,7 +7,7 @@
 
 #include "common/base/arena.h"
 #include "common/base/error.h"
-#include "common/bson/key.h"
+#include "common/bson/key_fields.h"
 
 // Codes without a name of their own.
 enum { INDEX_AMBIGUOUS = 16746, INDEX_HASHED_ARRAY = 16766 };
@@ -15,8 +15,9 @@ enum { INDEX_AMBIGUOUS = 16746, INDEX_HASHED_ARRAY = 16766 };
 struct index_keys {
   struct key *keys; // encoded, sorted, without duplicates, in the pattern's directions
   size_t n;
-  bool multikey;    // an array was expanded
-  bool all_missing; // no field of the pattern is there (a sparse index skips the document)
+  bool multikey;            // an array was expanded
+  bool all_missing;         // no field of the pattern is there (a sparse index skips the document)
+  struct key_traits traits; // where the keys are the values of the pattern's fields
 };
 
 struct collation;
@@ -28,6 +29,8 @@ bool index_keys_of(struct arena *a, const bson_t *pattern, const bson_t *doc, st
 // The same with strings as the collation (collation.h) has them; NULL = simple.
 bool index_keys_by(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
                    struct index_keys *out, struct error *err);
+// Whether the top-level fields that the pattern's paths begin with have the same bytes in both, or are in neither.
+bool index_fields_same(const bson_t *pattern, const bson_t *x, const bson_t *y);
 // Sorts keys that were made in any order, and leaves out what is there twice.
 void index_keys_sort(struct index_keys *k);
 
@@ -35,6 +38,7 @@ void index_keys_sort(struct index_keys *k);
 // they may have been stored before it was asked. err: Location16766, an array under any field of an index with a hashed
 // one; Location16746, "b.0" where {b: [{"0": 1}]} has two fields of that path.
 bool index_takes(const bson_t *pattern, const bson_t *doc, struct error *err);
-bool index_is_choosy(const bson_t *pattern); // whether index_takes() can say no
+bool index_is_choosy(const bson_t *pattern);     // whether index_takes() can say no
+bool index_has_positions(const bson_t *pattern); // whether a path may name an element of an array: "a.0"
 
 #endif

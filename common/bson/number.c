@@ -43,15 +43,12 @@ static void set_int64(struct number *n, int64_t v) {
   n->magnitude = cut;
   n->exact = (uint64_t)cut == magnitude;
   if (n->exact) return;
-  char text[24];
-  size_t len = 0;
-  for (uint64_t m = magnitude; m; m /= 10) text[len++] = (char)('0' + m % 10);
-  for (size_t i = 0; i < len / 2; i++) {
-    char c = text[i];
-    text[i] = text[len - 1 - i];
-    text[len - 1 - i] = c;
-  }
-  set_digits(n, text, len, 0);
+  uint8_t digits[20], *end = digits + sizeof digits, *first = end;
+  for (uint64_t m = magnitude; m; m /= 10) *--first = (uint8_t)(m % 10);
+  n->exponent = (int16_t)(end - first);
+  while (end > first && !end[-1]) end--;
+  n->n_digits = (uint8_t)(end - first);
+  memcpy(n->digits, first, n->n_digits);
 }
 
 // Splits "-123.45E+6" into digits (without leading zeros) and the exponent of the last one. Returns the digits' number.

@@ -5,17 +5,22 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 
+#include "common/base/log.h"
 #include "common/net/address.h"
 #include "common/net/loop_internal.h"
+#include "common/net/security/security.h"
 
 // A connection whose other end has vanished without a word (a cable, a container cut off its network) ends after so
 // long, whether bytes are under way or not, and the next one may reach it under a new address.
 enum { KEEPALIVE_SECONDS = 10, UNACKNOWLEDGED_MS = 10000 };
 
+static bool write_bytes(struct channel *c, struct buf *bytes, bool *sent);
+
 static void on_closed(uv_handle_t *handle) {
   struct channel *c = handle->data;
   buf_free(&c->frame.bytes);
   buf_free(&c->early);
+  tls_session_free(c->tls);
   free(c);
 }
 
@@ -52,7 +57,7 @@ static bool wait_progress(struct operation *op, struct channel *c, int64_t until
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
   struct channel *c = handle->data;
   size_t room = 0;
-  uint8_t *place = c->on_data || c->early.len ? NULL : frame_room(&c->frame, &room);
+  uint8_t *place = c->tls || c->on_data || c->early.len ? NULL : frame_room(&c->frame, &room);
   c->direct = place != NULL;
   *to = uv_buf_init((char *)(place ? place : c->scratch), place ? (unsigned)room : CHANNEL_READ_BYTES);
 }
@@ -60,11 +65,27 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
 static void take_bytes(struct channel *c, const uint8_t *data, size_t len) {
   struct error err;
   size_t used = 0;
+  if (c->on_data) {
+    c->on_data(c->ctx, data, len);
+    return;
+  }
   if (!frame_whole(&c->frame) && !frame_feed(&c->frame, data, len, &used, &err)) {
     channel_fail(c, ERR_HostUnreachable, "the other side does not speak the MongoDB protocol");
     return;
   }
   if (used < len) buf_add(&c->early, data + used, len - used);
+}
+
+static void take_encrypted(struct channel *c, const uint8_t *data, size_t len) {
+  struct buf plain = {0}, wire = {0};
+  bool sent, shaking_hands = !tls_established(c->tls);
+  const char *over = tls_receive(c->tls, data, len, &plain, &wire);
+  if (wire.len) (void)write_bytes(c, &wire, &sent);
+  if (plain.len && !c->fail_code) take_bytes(c, plain.data, plain.len);
+  buf_free(&plain);
+  buf_free(&wire);
+  if (over) channel_fail(c, ERR_HostUnreachable, *over ? over : "connection closed by the other side");
+  if (shaking_hands) event_signal(&c->progress);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
@@ -73,12 +94,10 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
     channel_fail(c, ERR_HostUnreachable, n == UV_EOF ? "connection closed by the other side" : uv_strerror((int)n));
     return;
   }
-  if (c->on_data) {
-    c->on_data(c->ctx, (const uint8_t *)from->base, (size_t)n);
-    return;
-  }
   if (c->direct)
     frame_filled(&c->frame, (size_t)n);
+  else if (c->tls)
+    take_encrypted(c, (const uint8_t *)from->base, (size_t)n);
   else
     take_bytes(c, (const uint8_t *)from->base, (size_t)n);
   if (frame_whole(&c->frame)) event_signal(&c->progress);
@@ -122,7 +141,7 @@ size_t channel_backlog(const struct channel *c) {
   return uv_stream_get_write_queue_size((const uv_stream_t *)&c->tcp);
 }
 
-bool channel_send(struct channel *c, struct buf *bytes, bool *sent) {
+static bool write_bytes(struct channel *c, struct buf *bytes, bool *sent) {
   *sent = false;
   if (c->fail_code) return false;
   uv_buf_t all = uv_buf_init((char *)bytes->data, (unsigned)bytes->len);
@@ -145,6 +164,13 @@ bool channel_send(struct channel *c, struct buf *bytes, bool *sent) {
   free(o);
   channel_fail(c, ERR_HostUnreachable, uv_strerror(rc));
   return false;
+}
+
+bool channel_send(struct channel *c, struct buf *bytes, bool *sent) {
+  if (!c->tls) return write_bytes(c, bytes, sent);
+  struct buf wire __attribute__((cleanup(buf_cleanup))) = {0};
+  if (!c->fail_code && !tls_send(c->tls, bytes, &wire)) channel_fail(c, ERR_HostUnreachable, "TLS has failed");
+  return write_bytes(c, &wire, sent);
 }
 
 // --- connecting ---
@@ -185,6 +211,21 @@ static struct channel *start_connecting(struct loop *l, const struct sockaddr *t
   return c;
 }
 
+// As wait_progress(): a handshake that fails is the channel's failure.
+static bool start_tls(struct operation *op, struct channel *c, const char *host, int64_t until_ms, struct error *err) {
+  const struct tls *tls = loop_security(op->loop)->tls;
+  const char *name;
+  int port;
+  if (tls_mode(tls) < TLS_PREFERRED) return true;
+  if (!address_split(op->arena, host, &name, &port, err)) return false;
+  c->tls = tls_connect(tls, name);
+  take_encrypted(c, NULL, 0);
+  while (!c->fail_code && !tls_established(c->tls))
+    if (!wait_progress(op, c, until_ms, err)) return false;
+  if (c->fail_code) log_warn("NETWORK", "TLS has failed", "host:s reason:s", host, c->fail_text);
+  return true;
+}
+
 void opening_fail(struct opening *o, int32_t code, const char *text) {
   o->fail_code = code;
   o->fail_text = text;
@@ -201,7 +242,8 @@ struct channel *channel_open(struct operation *op, const char *host, uint8_t *sc
   for (size_t i = 0; i < a.n && waited && !o->fail_code; i++) { // without time for the others when it did not wait
     struct channel *c = o->c = start_connecting(op->loop, (const struct sockaddr *)&a.at[i], scratch);
     while (waited && !c->connected && !c->fail_code) waited = wait_progress(op, c, until_ms, err);
-    if (c->connected && !c->fail_code) return c;
+    if (waited && !c->fail_code) waited = start_tls(op, c, host, until_ms, err);
+    if (waited && !c->fail_code) return c;
     if (waited) (void)failure(c, err);
     channel_close(c);
     o->c = NULL;

@@ -16,8 +16,10 @@ struct channel {
   struct frame frame;          // the message that is arriving
   struct buf early;            // what came behind it
   struct event progress;       // connected, a message is whole, failed
+  struct tls_session *tls;     // NULL = none
   bool connected, direct;
-  bool movable; // what waits here may be asked of another host instead
+  bool logged_in; // as a member of the cluster
+  bool movable;   // what waits here may be asked of another host instead
   int32_t last_id;
   int32_t fail_code; // 0 = usable
   const char *fail_text;
@@ -38,9 +40,9 @@ struct opening {
 };
 void opening_fail(struct opening *o, int32_t code, const char *text);
 
-// Connects to the first address of `host` that answers. until_ms: as loop_now_ms(). o: NULL, or how to give it up; its
-// channel stays there when this has succeeded. NULL: HostUnreachable, HostNotFound, NetworkTimeout, or the operation's
-// end.
+// Connects to the first address of `host` that answers, with TLS if the loop is so secured. until_ms: as loop_now_ms().
+// o: NULL, or how to give it up; its channel stays there when this has succeeded. NULL: HostUnreachable, HostNotFound,
+// NetworkTimeout, or the operation's end.
 struct channel *channel_open(struct operation *op, const char *host, uint8_t *scratch, struct opening *o,
                              int64_t until_ms, struct error *err);
 // Ends it; what is unsent is dropped. No callback comes afterwards. Not for a channel that somebody waits on.

@@ -20,12 +20,26 @@ enum command_flags {
   CMD_OP_QUERY = 128,         // allowed in an OP_QUERY
   CMD_TRANSACTION = 256,      // may be a statement of a transaction: else OperationNotSupportedInTransaction 263
   CMD_ENDS_TRANSACTION = 512, // commits, prepares or aborts one
+  CMD_SECRET = 1 << 15,       // carries a password or a proof of one, which is in request.sent only
 };
 
 enum read_mode { READ_PRIMARY, READ_PRIMARY_PREFERRED, READ_SECONDARY, READ_SECONDARY_PREFERRED, READ_NEAREST };
 enum read_level { LEVEL_LOCAL, LEVEL_AVAILABLE, LEVEL_MAJORITY, LEVEL_LINEARIZABLE, LEVEL_SNAPSHOT };
 
 enum { REQUEST_SHARDS = 32, REQUEST_PLANS = 160 };
+
+// What a command took so far.
+struct effort {
+  int64_t keys, docs; // examined
+  int64_t returned;   // by the cursors of a member
+  int64_t yields;
+  bool sorted;         // in memory, for want of an index
+  bool waits_for_lock; // just now
+};
+
+struct user_name {
+  const char *user, *db;
+};
 
 // The envelope of one command, parsed once. Everything points into the message or the operation's arena.
 struct request {
@@ -43,6 +57,10 @@ struct request {
   const char *coll;  // the first field's value when it is a string, else NULL
   bson_iter_t first; // the first field itself
   const char *ns;    // "db.coll" when coll is set, else NULL
+
+  struct guard *guard;          // security/guard.h; NULL for commands that a daemon gives itself
+  const struct user_name *user; // on whose behalf it runs, also behind a router; NULL = nobody's
+  const bson_t *sent;           // the body with its secrets: never to be shown
 
   bool has_lsid, has_txn_number, has_read_preference, has_read_concern, has_write_concern;
   bool has_shard_version, has_database_version;
@@ -66,10 +84,15 @@ struct request {
   char plans[REQUEST_PLANS];
   const void *shards[REQUEST_SHARDS];
   size_t n_shards; // more than REQUEST_SHARDS: not known
+  struct effort effort;
+  const bson_t *originating; // of a getMore: the command that opened its cursor; NULL = not known
 };
 
 void request_note_plan(struct request *r, const char *plan);   // "IXSCAN { a: 1 }"
 void request_note_shard(struct request *r, const void *shard); // it was asked; anything that stands for it
+// The effort of the command that the operation runs, or is a branch of, to add to. NULL: it runs none.
+struct effort *operation_effort(const struct operation *op);
+void operation_waits_for_lock(const struct operation *op, bool waits); // for currentOp
 
 struct command {
   const char *name, *alias; // alias: a second spelling or NULL ("isMaster"); command names are case-sensitive
@@ -93,7 +116,8 @@ struct dispatch_hooks {
   // After the handler, on every reply: $clusterTime, operationTime, errorLabels. err is NULL on success. When the
   // envelope is refused, r->command, name, db and ns may be NULL.
   void (*finish)(void *daemon, struct request *r, bson_t *reply, const struct error *err);
-  bool routes; // a router, which words some errors in its own way
+  struct guard *guard; // NULL = everybody may do everything
+  bool routes;         // a router, which words some errors in its own way
 };
 
 struct dispatcher *

@@ -2,6 +2,7 @@
 //
 // While a request runs, what arrives is kept as it is (connection.early) up to a limit, then reading stops: a client
 // that sends without reading costs a bounded amount of memory. The next request begins when little output waits.
+// What all connections hold together: buffers.h.
 #include "common/net/connection.h"
 
 #include <fcntl.h>
@@ -10,6 +11,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/net/security/security.h"
 #include "proto/reply.h"
 
 enum {
@@ -29,7 +31,7 @@ struct connection *connection_new(struct server *s) {
   c->id = ++s->n_created;
   (void)snprintf(c->name, sizeof c->name, "conn%zu", s->n_created);
   (void)uv_tcp_init(loop_uv(s->loop), &c->tcp);
-  c->tcp.data = c;
+  c->tcp.data = c->large.owner = c->output.owner = c;
   c->next = s->connections;
   if (c->next) c->next->prev = c;
   s->connections = c;
@@ -76,10 +78,14 @@ static void connection_free(struct connection *c) {
   if (c->on_close) c->on_close(c->upgrade_ctx);
   log_info("NETWORK", "Connection ended", "remote:s connectionId:l connectionCount:l", c->remote, (int64_t)c->id,
            (int64_t)s->n_connections);
+  bson_destroy(c->client);
+  buffers_release_request(&s->buffers, &c->large);
   buf_free(&c->frame.bytes);
   buf_free(&c->early);
   buf_free(&c->request);
   buf_free(&c->held);
+  tls_session_free(c->tls);
+  if (c->login) c->free_login(c->login);
   free(c);
   event_signal(&s->changed);
 }
@@ -93,6 +99,7 @@ static void on_closed(uv_handle_t *handle) {
 static void close_socket(struct connection *c) {
   if (c->closing) return;
   c->closing = c->gone = true;
+  buffers_set_unsent(&c->server->buffers, &c->output, 0);
   uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
 
@@ -125,6 +132,8 @@ struct output {
 };
 
 static void free_output(struct output *o) {
+  struct connection *c = o->c;
+  if (!c->closing) buffers_set_unsent(&c->server->buffers, &c->output, c->output.bytes - o->bytes.len);
   buf_free(&o->bytes);
   free(o);
 }
@@ -145,7 +154,7 @@ static size_t unsent(const struct connection *c) {
 }
 
 // What the socket does not take at once waits, and the buffer with it: *bytes is empty then.
-static void send_bytes(struct connection *c, struct buf *bytes) {
+static void write_bytes(struct connection *c, struct buf *bytes) {
   if (c->gone || !bytes->len) return;
   c->server->traffic.bytes_out += (int64_t)bytes->len;
   uv_buf_t all = uv_buf_init((char *)bytes->data, (unsigned)bytes->len);
@@ -160,11 +169,24 @@ static void send_bytes(struct connection *c, struct buf *bytes) {
   *o = (struct output){.c = c, .bytes = *bytes};
   *bytes = (struct buf){0};
   o->write.data = o;
+  buffers_set_unsent(&c->server->buffers, &c->output, c->output.bytes + o->bytes.len);
+  c->queued += o->bytes.len - (size_t)n;
   uv_buf_t rest = uv_buf_init((char *)o->bytes.data + n, (unsigned)(o->bytes.len - (size_t)n));
   if (uv_write(&o->write, (uv_stream_t *)&c->tcp, &rest, 1, on_written) != 0) {
     free_output(o);
     lost(c);
   }
+}
+
+static void send_bytes(struct connection *c, struct buf *bytes) {
+  struct buf wire = {0};
+  if (!c->tls || !bytes->len)
+    write_bytes(c, bytes);
+  else if (tls_send(c->tls, bytes, &wire))
+    write_bytes(c, &wire);
+  else
+    lost(c);
+  buf_free(&wire);
 }
 
 static void send_message(struct connection *c, int32_t response_to, int32_t opcode, uint32_t flags, bool compress,
@@ -220,6 +242,11 @@ static void answer(struct connection *c, struct operation *op) {
     refuse(c, m.request_id, m.opcode, whole, &err);
     return;
   }
+  if (!c->tls && tls_mode(loop_security(s->loop)->tls) == TLS_REQUIRED) {
+    (void)error_set(&err, ERR_ProtocolError, "This server takes TLS only: add tls=true to the connection string");
+    refuse(c, m.request_id, m.opcode, false, &err);
+    return;
+  }
   c->expects_reply = !(m.opcode == OP_MSG && m.flags & MSG_MORE_TO_COME);
   if (c->gone && c->expects_reply) return; // nobody is there any more; what expects no reply is done all the same
   bson_t reply = BSON_INITIALIZER;
@@ -234,6 +261,7 @@ static void run_request(struct operation *op, void *arg) {
   struct connection *c = arg;
   answer(c, op);
   buf_free(&c->request);
+  buffers_release_request(&c->server->buffers, &c->large);
   c->op = NULL;
   send_bytes(c, &c->held);
   buf_free(&c->held);
@@ -245,10 +273,34 @@ static void run_request(struct operation *op, void *arg) {
 
 static void start_request(struct connection *c) {
   c->request = frame_take(&c->frame);
+  if (c->large.state == CLAIM_MOVES) c->large.state = CLAIM_RUNS;
   c->server->traffic.requests++;
   c->expects_reply = true; // until the message has been parsed
   c->op = operation_start(c->server->loop, c->name, run_request, c);
   if (c->server->closing) operation_kill(c->op, c->server->closing_code);
+}
+
+static bool awaits_turn(const struct connection *c) {
+  return c->large.state == CLAIM_WAITS && !c->ending;
+}
+
+static void refuse_frame(struct connection *c, const struct error *err) {
+  int32_t id;
+  memcpy(&id, c->frame.bytes.data + 4, sizeof id);
+  refuse(c, id, OP_MSG, false, err);
+}
+
+static void frame_grew(struct connection *c) {
+  size_t weight = c->large.state == CLAIM_NONE ? frame_weight(&c->frame) : 0;
+  if (weight > BUFFERS_SMALL_BYTES && !c->trusted && loop_security(c->server->loop)->access_control) {
+    struct error err; // strangers must not hold the memory that users wait for
+    (void)error_set(&err, ERR_Unauthorized, "A message of %zu bytes requires authentication", weight);
+    refuse_frame(c, &err);
+    connection_finish(c);
+    return;
+  }
+  if (weight > BUFFERS_SMALL_BYTES) buffers_claim_request(&c->server->buffers, &c->large, weight);
+  if (frame_whole(&c->frame) && !awaits_turn(c)) start_request(c);
 }
 
 // Gives bytes to the frame, up to the end of one message. Returns how many were taken.
@@ -256,18 +308,16 @@ static size_t feed(struct connection *c, const uint8_t *data, size_t len) {
   struct error err;
   size_t used;
   if (!frame_feed(&c->frame, data, len, &used, &err)) {
-    int32_t id;
-    memcpy(&id, c->frame.bytes.data + 4, sizeof id);
-    refuse(c, id, OP_MSG, false, &err);
+    refuse_frame(c, &err);
     return len; // what follows cannot be understood
   }
-  if (frame_whole(&c->frame)) start_request(c);
+  frame_grew(c);
   return used;
 }
 
 static void feed_early(struct connection *c) {
   size_t used = 0;
-  while (used < c->early.len && !c->op && !c->ending) {
+  while (used < c->early.len && !c->op && !c->ending && !awaits_turn(c)) {
     used += feed(c, c->early.data + used, c->early.len - used);
   }
   if (used == c->early.len) {
@@ -289,7 +339,7 @@ static void give_early_to_upgrade(struct connection *c) {
 
 // Whether the next message may be looked at: none runs, and the client takes what it asked for.
 static bool takes_requests(const struct connection *c) {
-  return !c->op && !c->ending && unsent(c) <= OUTPUT_BYTES;
+  return !c->op && !c->ending && !awaits_turn(c) && unsent(c) <= OUTPUT_BYTES;
 }
 
 // Whether a browser is there. Its first bytes, read as the length of a message, are beyond every limit, so no driver is
@@ -321,13 +371,38 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
     return;
   }
   c->began = true;
-  uint8_t *place = takes_requests(c) && !c->early.len ? frame_room(&c->frame, &room) : NULL;
+  uint8_t *place = !c->tls && takes_requests(c) && !c->early.len ? frame_room(&c->frame, &room) : NULL;
   c->direct = place != NULL;
   if (!place) {
     place = c->server->scratch;
     room = sizeof c->server->scratch;
   }
   *to = uv_buf_init((char *)place, (unsigned)room);
+}
+
+static void take_bytes(struct connection *c, const uint8_t *data, size_t len) {
+  size_t used = 0;
+  if (c->upgraded && !c->op && !c->early.len && !c->ending) {
+    c->on_data(c->upgrade_ctx, data, len);
+    return;
+  }
+  if (!c->upgraded && !c->early.len) {
+    while (used < len && takes_requests(c)) used += feed(c, data + used, len - used);
+  }
+  if (used < len && !c->ending) buf_add(&c->early, data + used, len - used);
+  proceed(c);
+}
+
+static void take_encrypted(struct connection *c, const uint8_t *data, size_t len) {
+  struct buf plain = {0}, wire = {0};
+  const char *over = tls_receive(c->tls, data, len, &plain, &wire);
+  write_bytes(c, &wire);
+  if (plain.len && !c->closing) take_bytes(c, plain.data, plain.len);
+  buf_free(&plain);
+  buf_free(&wire);
+  if (over && *over)
+    log_warn("NETWORK", "TLS has failed", "remote:s connectionId:l reason:s", c->remote, (int64_t)c->id, over);
+  if (over) lost(c);
 }
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
@@ -341,22 +416,22 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
     lost(c);
     return;
   }
-  size_t len = (size_t)n, used = 0;
+  size_t len = (size_t)n;
   c->server->traffic.bytes_in += n;
   if (c->direct) {
     frame_filled(&c->frame, len);
-    if (frame_whole(&c->frame)) start_request(c);
+    frame_grew(c);
     return;
   }
-  if (c->upgraded && !c->op && !c->early.len && !c->ending) {
-    c->on_data(c->upgrade_ctx, data, len);
-    return;
+  if (!c->greeted && len) {
+    const struct tls *tls = loop_security(c->server->loop)->tls;
+    c->greeted = true;
+    if (tls && tls_begins(data, len)) c->tls = tls_accept(tls);
   }
-  if (!c->upgraded && !c->early.len) {
-    while (used < len && takes_requests(c)) used += feed(c, data + used, len - used);
-  }
-  if (used < len && !c->ending) buf_add(&c->early, data + used, len - used);
-  proceed(c);
+  if (c->tls)
+    take_encrypted(c, data, len);
+  else
+    take_bytes(c, data, len);
 }
 
 static void read_when_due(struct connection *c) {
@@ -380,8 +455,39 @@ static void proceed(struct connection *c) {
   }
   if (c->closing) return;
   read_when_due(c);
+  if (awaits_turn(c)) return; // also when its sender has gone: it may be one that expects no reply
   if (!c->op && (c->gone || (c->ending && unsent(c) == 0))) close_socket(c);
 }
+
+// --- memory that others need ---
+
+static void on_admitted(struct claim *claim) {
+  struct connection *c = claim->owner;
+  if (!c->closing && !c->ending) frame_grew(c);
+  proceed(c);
+}
+
+static size_t bytes_moved(const struct claim *claim) {
+  const struct connection *c = claim->owner;
+  return claim == &c->large ? c->frame.bytes.len : c->queued - unsent(c);
+}
+
+static void on_stalled(struct claim *claim) {
+  struct connection *c = claim->owner;
+  struct error err;
+  if (claim == &c->large) {
+    (void)error_set(&err, ERR_NetworkTimeout,
+                    "The rest of a message of %zu bytes does not come, and other large messages wait for its memory",
+                    c->frame.total);
+    refuse_frame(c, &err);
+  } else {
+    log_warn("NETWORK", "Closing a connection that does not read its reply: too much memory is held by unread replies",
+             "remote:s connectionId:l unsentBytes:l", c->remote, (int64_t)c->id, (int64_t)unsent(c));
+  }
+  connection_abort(c, ERR_ClientDisconnect);
+}
+
+const struct buffer_hooks connection_buffer_hooks = {on_admitted, bytes_moved, on_stalled};
 
 // --- what handlers may do with their connection ---
 
@@ -397,16 +503,41 @@ bool connection_alive(const struct connection *c) {
   return !c->gone;
 }
 
-void connection_set_application(struct connection *c, const char *name) {
-  (void)snprintf(c->application, sizeof c->application, "%s", name);
+void connection_set_client(struct connection *c, const bson_t *client) {
+  bson_destroy(c->client);
+  c->client = bson_copy(client);
 }
 
-const char *connection_application(const struct connection *c) {
-  return c->application;
+const bson_t *connection_client(const struct connection *c) {
+  return c->client;
 }
 
 void connection_set_compressor(struct connection *c, enum compressor comp) {
   c->compressor = comp;
+}
+
+struct login *connection_login(const struct connection *c) {
+  return c->login;
+}
+
+void connection_set_login(struct connection *c, struct login *login, void (*free_login)(struct login *login)) {
+  c->login = login;
+  c->free_login = free_login;
+}
+
+void connection_trust(struct connection *c) {
+  c->trusted = true;
+}
+
+const char *connection_subject(const struct connection *c, struct arena *a) {
+  return c->tls ? tls_peer_subject(c->tls, a) : NULL;
+}
+
+bool connection_addresses(const struct connection *c, struct sockaddr_storage *client,
+                          struct sockaddr_storage *server) {
+  int client_len = sizeof *client, server_len = sizeof *server;
+  return uv_tcp_getpeername(&c->tcp, (struct sockaddr *)client, &client_len) == 0 &&
+         uv_tcp_getsockname(&c->tcp, (struct sockaddr *)server, &server_len) == 0;
 }
 
 void connection_upgrade(struct connection *c, void (*on_data)(void *ctx, const uint8_t *data, size_t len),

@@ -2,6 +2,7 @@
 #ifndef SHARDLET_NET_CONNECTION_H
 #define SHARDLET_NET_CONNECTION_H
 
+#include "common/net/buffers.h"
 #include "common/net/frame.h"
 #include "common/net/server.h"
 
@@ -21,6 +22,7 @@ struct server {
   int32_t closing_code; // what the requests that still run were killed with
   struct event changed; // a connection has gone
   struct server_traffic traffic;
+  struct buffers buffers;
   void (*on_http)(void *ctx, int socket); // NULL: only messages are understood here
   void *http_ctx;
   struct buf out;              // where replies are put together
@@ -33,7 +35,7 @@ struct connection {
   struct connection *next, *prev;
   uint64_t id;
   char name[24], remote[64];
-  char application[129]; // MongoDB takes 128 bytes
+  bson_t *client;
 
   struct frame frame;   // the message that is arriving
   struct buf early;     // what came while a request was running: not looked at yet
@@ -41,6 +43,10 @@ struct connection {
   struct operation *op; // answers it; NULL = idle
   bool expects_reply;   // the running request's sender waits for one
   int32_t last_id;      // requestID of our last message
+
+  struct claim large;  // of the message that arrives or is answered, if it is large
+  struct claim output; // of what waits for the socket
+  size_t queued;       // bytes that ever had to
 
   bool reading;
   bool direct;  // what is read goes into the frame itself
@@ -52,12 +58,20 @@ struct connection {
 
   enum compressor compressor;
 
+  bool greeted;            // its first bytes have told whether it speaks TLS
+  struct tls_session *tls; // NULL: it does not
+  bool trusted;
+  struct login *login;
+  void (*free_login)(struct login *login);
+
   bool upgraded;
   struct buf held; // raw bytes that were sent while the request that upgrades still ran
   void (*on_data)(void *ctx, const uint8_t *data, size_t len);
   void (*on_close)(void *ctx);
   void *upgrade_ctx;
 };
+
+extern const struct buffer_hooks connection_buffer_hooks;
 
 // Takes over an accepted socket; the server knows it until it is freed.
 struct connection *connection_new(struct server *s);

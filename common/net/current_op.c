@@ -8,6 +8,9 @@
 #include "common/bson/doc.h"
 #include "common/net/known_fields.h"
 #include "common/net/operation_internal.h"
+#include "common/net/profiling/client.h"
+#include "common/net/profiling/report.h"
+#include "common/net/security/guard.h"
 #include "common/net/transaction_times.h"
 #include "common/query/match/match.h"
 
@@ -22,23 +25,19 @@ struct listing {
   uint32_t *n;
 };
 
-// MongoDB's names for the kinds of commands.
-static const char *kind_of(const char *command) {
-  static const char *const kinds[][2] = {
-      {"find", "query"}, {"getMore", "getmore"}, {"insert", "insert"}, {"update", "update"}, {"delete", "remove"}};
-  for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
-    if (!strcmp(command, kinds[i][0])) return kinds[i][1];
-  }
-  return "command";
-}
-
 static void append_request(const struct request *r, bson_t *doc) {
-  char ns[512];
-  (void)snprintf(ns, sizeof ns, "%s.$cmd", r->db);
-  BSON_APPEND_UTF8(doc, "op", kind_of(r->command->name));
-  BSON_APPEND_UTF8(doc, "ns", r->ns ? r->ns : ns);
+  bson_t client;
+  report_subject(r, doc);
+  if (client_metadata(r, &client)) BSON_APPEND_DOCUMENT(doc, "clientMetadata", &client);
+  doc_append_num(doc, "numYields", r->effort.yields);
+  if (r->originating) {
+    bson_t cursor;
+    BSON_APPEND_DOCUMENT_BEGIN(doc, "cursor", &cursor);
+    client_show_command(&cursor, "originatingCommand", r->originating);
+    bson_append_document_end(doc, &cursor);
+  }
   if (r->body->len <= COMMAND_BYTES) {
-    BSON_APPEND_DOCUMENT(doc, "command", r->body);
+    client_show_command(doc, "command", r->body);
     return;
   }
   bson_t command;
@@ -72,6 +71,7 @@ static bool append_operation(void *ctx, struct operation *op) {
   BSON_APPEND_BOOL(&doc, "active", true);
   transaction_append_wall_time(&doc, "currentOpTime", clock_wall_ms());
   doc_append_num(&doc, "opid", (int64_t)op->id);
+  if (r && r->user) user_name_append_list(&doc, "effectiveUsers", r->user);
   if (r && r->has_lsid) BSON_APPEND_DOCUMENT(&doc, "lsid", &r->lsid_doc);
   BSON_APPEND_INT64(&doc, "secs_running", us / 1000000);
   BSON_APPEND_INT64(&doc, "microsecs_running", us);
@@ -83,7 +83,7 @@ static bool append_operation(void *ctx, struct operation *op) {
   } else {
     BSON_APPEND_UTF8(&doc, "op", "none");
   }
-  BSON_APPEND_BOOL(&doc, "waitingForLock", op->waiting != NULL);
+  BSON_APPEND_BOOL(&doc, "waitingForLock", r && r->effort.waits_for_lock);
   if (op->killed) BSON_APPEND_BOOL(&doc, "killPending", true);
   bson_append_document_end(l->array, &doc);
   return true;
@@ -105,7 +105,7 @@ static const struct match *filter_of(struct request *r, struct error *err) {
     if (known_field_is_generic(name) || !strcmp(name, "$all") || !strcmp(name, "$ownOps")) continue;
     doc_append_iter(filter, NULL, &it);
   }
-  return match_parse(r->op->arena, filter, &(struct match_options){0}, err);
+  return match_parse_without_where(r->op->arena, filter, &(struct match_options){0}, err);
 }
 
 bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, struct error *err) {

@@ -14,6 +14,10 @@
 #include <unistd.h>
 
 #include "common/base/log.h"
+#include "common/net/security/security.h"
+#include "common/net/scripts/workers.h"
+#include "common/query/script/engine.h"
+#include "common/query/script/script.h"
 
 const char shardlet_version[] = "8.0.32"; // the MongoDB whose behaviour and protocol clients may expect
 const char shardlet_own_version[] = "0.1.0";
@@ -58,6 +62,13 @@ static const struct option shared_options[] = {
      .type = OPTION_FLAG,
      .yaml = "systemLog.logAppend",
      .help = "go on with an existing log file"},
+    {.name = "slowms",
+     .type = OPTION_INT,
+     .yaml = "operationProfiling.slowOpThresholdMs",
+     .argument = "MS",
+     .min = -1,
+     .max = INT32_MAX,
+     .help = "commands that take as long are logged (100)"},
     {.name = "verbose",
      .letter = 'v',
      .type = OPTION_FLAG,
@@ -77,6 +88,8 @@ static const struct option shared_options[] = {
      .yaml = "processManagement.timeZoneInfo",
      .argument = "DIR",
      .help = "the time zone database (/usr/share/zoneinfo)"},
+    {.name = "noscripting", .type = OPTION_FLAG, .help = "refuse JavaScript: $where, $function, mapReduce"},
+    {.name = "javascriptEnabled", .type = OPTION_STRING, .yaml = "security.javascriptEnabled", .argument = "false"},
     {.name = "setParameter",
      .type = OPTION_LIST,
      .yaml = "setParameter",
@@ -84,16 +97,13 @@ static const struct option shared_options[] = {
      .help = "set a server parameter; may be repeated"},
     {.name = "version", .type = OPTION_FLAG, .help = "print the version and end"},
     {.name = "help", .letter = 'h', .type = OPTION_FLAG, .help = "print this and end"},
+    {0},
 };
-
-const struct option *daemon_options(size_t *n) {
-  *n = sizeof shared_options / sizeof *shared_options;
-  return shared_options;
-}
 
 struct process {
   const struct daemon *daemon;
   struct options *options;
+  const struct security *security;
   struct loop *loop;
   uv_signal_t signals[3];
   void *state;
@@ -102,17 +112,6 @@ struct process {
   bool started, stopping, failed;
   char reason[1200];
 };
-
-// A daemon's own options first, then the shared ones.
-static const struct option *join_options(struct arena *a, const struct option *own) {
-  size_t n_own = 0, n_shared;
-  while (own && own[n_own].name) n_own++;
-  const struct option *shared = daemon_options(&n_shared);
-  struct option *all = arena_zalloc(a, (n_own + n_shared + 1) * sizeof *all);
-  if (n_own) memcpy(all, own, n_own * sizeof *all);
-  memcpy(all + n_own, shared, n_shared * sizeof *all);
-  return all;
-}
 
 static bool write_pid_file(struct process *p, struct error *err) {
   const char *path = options_string(p->options, "pidfilepath", NULL);
@@ -277,10 +276,15 @@ static int run(struct process *p) {
   if (zones) (void)setenv("TZDIR", zones, 1); // where common/query/zones.c and the C library look
   (void)mallopt(M_ARENA_MAX, 2);              // the pool's threads allocate little: they need no heaps of their own
   if (options_has(o, "verbose")) log_set_verbosity(LOG_DEBUG);
+  if (options_has(o, "noscripting") || strcasecmp(options_string(o, "javascriptEnabled", "true"), "true") != 0)
+    (void)setenv(SCRIPT_SWITCH, "1", 1);
   p->loop = loop_new();
+  loop_secure(p->loop, p->security);
+  workers_open(p->loop);
   watch_signals(p);
   (void)operation_start(p->loop, "initandlisten", run_start, p);
   loop_run(p->loop);
+  workers_close(p->loop);
   loop_free(p->loop);
   if (p->pid_file) (void)unlink(p->pid_file);
   if (p->failed) return refuse(p->daemon, p->reason, EXIT_FAILURE);
@@ -302,10 +306,11 @@ static const char *any_port(struct arena *a) {
 }
 
 int daemon_main(const struct daemon *d, int argc, char **argv) {
+  if (argc == 2 && !strcmp(argv[1], ENGINE_ARGUMENT)) engine_main();
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct error err = {0};
   struct process p = {.daemon = d, .ready_fd = -1};
-  const struct option *table = join_options(a, d->own_options);
+  const struct option *table = options_join(a, options_join(a, d->own_options, shared_options), security_options);
   p.options = options_parse(a, table, argc, argv, &err);
   if (!p.options) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (options_has(p.options, "help")) {
@@ -321,6 +326,9 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (strcmp(options_string(p.options, "systemLog.destination", "file"), "file") != 0)
     return refuse(d, "systemLog.destination must be file: the log goes to systemLog.path, or to standard output",
                   EXIT_BAD_OPTIONS);
+  p.security = security_from_options(a, p.options, &err);
+  if (!p.security) return refuse(d, err.message, EXIT_BAD_OPTIONS);
+  security_hide_passwords(p.options);
   if (options_int(p.options, "port", -1) == 0) options_set(p.options, "port", any_port(a));
   const char *log_path = options_string(p.options, "logpath", NULL);
   bool background = options_has(p.options, "fork");

@@ -5,10 +5,6 @@
 #include "common/base/options.h"
 #include "common/net/operation.h"
 
-// The options all three share, to be joined with a daemon's own: port, bind_ip, bind_ip_all, logpath, logappend, fork,
-// pidfilepath, setParameter, config, verbose, maxConns, version, help.
-const struct option *daemon_options(size_t *n);
-
 struct daemon {
   const char *program, *summary;
   const struct option *own_options;

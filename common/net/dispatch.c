@@ -10,6 +10,7 @@
 #include "common/net/operation_internal.h"
 #include "common/net/profile.h"
 #include "common/net/request.h"
+#include "common/net/security/guard.h"
 #include "proto/reply.h"
 
 enum {
@@ -44,7 +45,7 @@ struct dispatcher *dispatcher_new(const struct command *const *tables, const str
   struct dispatcher *d = object_new(sizeof *d);
   size_t cap = 0, n = 0;
   d->hooks = *hooks;
-  profile_init(&d->profile);
+  profile_init(&d->profile, hooks->routes);
   d->by_name = map_new();
   for (const struct command *const *t = tables; *t; t++) {
     for (const struct command *c = *t; c->name; c++) n++;
@@ -58,7 +59,7 @@ struct dispatcher *dispatcher_new(const struct command *const *tables, const str
 
 void dispatcher_free(struct dispatcher *d) {
   if (!d) return;
-  top_free(d->profile.top);
+  profile_free(&d->profile);
   map_free(d->by_name, NULL);
   free(d->entries);
   free(d);
@@ -86,15 +87,20 @@ static bool check_flags(const struct request *r, struct error *err) {
 
 static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t *reply, struct error *err) {
   r->command = e->command;
+  r->user = operation_user(r->op);
+  r->guard = r->conn ? d->hooks.guard : NULL;
+  request_hide_secrets(r);
   profile_begin(&d->profile, r->command);
   r->op->what = e->command->name;
   operation_runs(r->op, r);
+  if (r->guard && !r->guard->admit(r, err)) return false;
   if (!check_flags(r, err) || !request_check_api(r, err) || !known_fields_check(e->fields, r, err)) return false;
   // A getMore's is no limit: so long it waits for more (cursor_time.h).
   if (r->max_time_ms && strcmp(e->command->name, "getMore") != 0)
     op_deadline_in(r->op, r->max_time_ms, ERR_MaxTimeMSExpired);
   if (d->hooks.admit && !d->hooks.admit(d->hooks.daemon, r, err)) return false;
   if (!e->command->run(r, reply, err)) return false;
+  if (r->guard) r->guard->answered(r, reply);
   if (reply->len <= REPLY_MAX_BYTES) return true;
   return error_set(err, ERR_BSONObjectTooLarge, "The reply of %s has %u bytes, more than the limit of %d",
                    e->command->name, reply->len, REPLY_MAX_BYTES);
@@ -136,7 +142,7 @@ static void serve(struct dispatcher *d, struct request *r, const struct message 
                   struct error *err) {
   int64_t from = clock_mono_us();
   const char *what = r->op->what;
-  const struct request *outer = operation_request(r->op);
+  struct request *outer = operation_request(r->op);
   err->code = 0;
   if (parse_and_run(d, r, m, db, reply, err)) {
     err->code = 0;
@@ -150,14 +156,15 @@ static void serve(struct dispatcher *d, struct request *r, const struct message 
   operation_runs(r->op, outer);
   int64_t us = clock_mono_us() - from;
   if (!r->command) return;
-  profile_end(&d->profile, r, waits_on_purpose(r) ? 0 : us, !err->code);
+  profile_end(&d->profile, r, waits_on_purpose(r) ? 0 : us, reply, !err->code);
   if (!waits_on_purpose(r)) profile_log(&d->profile, r, us, reply, err->code ? err : NULL);
 }
 
 // --- answers that go on by themselves ---
 
 static bool wants_stream(const struct request *r, const struct message *m, const struct connection *conn) {
-  return conn && m->opcode == OP_MSG && m->flags & MSG_EXHAUST_ALLOWED && r->command && waits_on_purpose(r);
+  return conn && m->opcode == OP_MSG && m->flags & MSG_EXHAUST_ALLOWED && r->command &&
+         r->command->flags & CMD_OP_QUERY && waits_on_purpose(r); // a hello: a cursor has an end, and this stream none
 }
 
 // The same request with the topologyVersion that was answered last.
@@ -240,7 +247,7 @@ void dispatcher_list(const struct dispatcher *d, bson_t *out) {
     if (c->flags & CMD_INTERNAL) continue;
     BSON_APPEND_DOCUMENT_BEGIN(&commands, c->name, &one);
     BSON_APPEND_UTF8(&one, "help", c->help ? c->help : "");
-    BSON_APPEND_BOOL(&one, "requiresAuth", false);
+    BSON_APPEND_BOOL(&one, "requiresAuth", d->hooks.guard && !d->hooks.guard->is_open(d->hooks.guard, c));
     BSON_APPEND_BOOL(&one, "secondaryOk", c->flags & CMD_READ);
     BSON_APPEND_BOOL(&one, "adminOnly", c->flags & CMD_ADMIN_ONLY);
     bson_append_document_end(&commands, &one);

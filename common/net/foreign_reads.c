@@ -199,7 +199,7 @@ static void append_collation(bson_t *to, const bson_t *holder) {
 
 const struct pipeline_host *foreign_reads_new(struct arena *a, const struct request *r,
                                               const struct foreign_reads_options *o) {
-  static const char *const repeated[] = {"lsid", "$readPreference", "readConcern"};
+  static const char *const repeated[] = {"lsid", "$readPreference", "readConcern", "allowDiskUse"};
   struct foreign_reads *all = arena_zalloc(a, sizeof *all);
   all->host = (struct pipeline_host){all, open_read, next_read, end_read};
   all->o = *o;

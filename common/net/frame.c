@@ -1,6 +1,8 @@
 // Cuts messages out of a byte stream.
 #include "common/net/frame.h"
 
+#include <string.h>
+
 enum {
   SMALL_BYTES = 1000,        // memory for a message whose header comes: enough for most
   FIRST_BYTES = 64 * 1024,   // the same when its length is known, before more of it came
@@ -36,6 +38,16 @@ bool frame_feed(struct frame *f, const uint8_t *data, size_t len, size_t *used, 
 
 bool frame_whole(const struct frame *f) {
   return f->total && f->bytes.len == f->total;
+}
+
+size_t frame_weight(const struct frame *f) {
+  struct {
+    uint32_t length, request_id, response_to, opcode, original_opcode, expanded;
+  } head;
+  if (f->bytes.len < sizeof head || f->bytes.len < smaller(f->total, FIRST_BYTES)) return 0;
+  memcpy(&head, f->bytes.data, sizeof head);
+  size_t expanded = BSON_UINT32_FROM_LE(head.opcode) == OP_COMPRESSED ? BSON_UINT32_FROM_LE(head.expanded) : 0;
+  return expanded > f->total ? smaller(expanded, MESSAGE_MAX_BYTES) : f->total;
 }
 
 struct buf frame_take(struct frame *f) {

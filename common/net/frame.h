@@ -20,6 +20,8 @@ struct frame {
 // `bytes` then holds the header.
 bool frame_feed(struct frame *f, const uint8_t *data, size_t len, size_t *used, struct error *err);
 bool frame_whole(const struct frame *f);
+// How long the message is when it is whole and expanded; 0 while so little has come that it is only announced.
+size_t frame_weight(const struct frame *f);
 // The whole message, the caller's from now on. The frame is ready for the next one.
 struct buf frame_take(struct frame *f);
 

@@ -8,6 +8,7 @@
 
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/type_names.h"
 
@@ -40,6 +41,10 @@ static const struct known_fields commands[] = {
      NULL, NULL},
     {"count", "count query:o limit:n skip:n hint fields:o collation:o queryOptions", NULL, NULL},
     {"distinct", "distinct key:s! query:o hint collation:o", NULL, NULL},
+    {"mapReduce",
+     "mapReduce mapreduce map! reduce! out! finalize query:o sort:o limit:n scope collation:o jsMode:b verbose:b "
+     "bypassDocumentValidation:b",
+     NULL, NULL},
     {"insert", "insert documents ordered:b bypassDocumentValidation:b stmtId stmtIds:a bypassEmptyTsReplacement:b",
      NULL, NULL},
     {"update",
@@ -79,6 +84,34 @@ static const struct known_fields commands[] = {
     {"renameCollection", "renameCollection to:s! dropTarget:b encryptedFields", NULL, NULL},
     {"collStats", "scale:n verbose:b *", NULL, NULL},
     {"dbStats", "scale:n freeStorage:n *", NULL, NULL},
+    {"createUser",
+     "createUser:s! pwd roles:a! customData:o mechanisms:a digestPassword:b authenticationRestrictions:a"},
+    {"updateUser", "updateUser:s! pwd roles:a customData:o mechanisms:a digestPassword:b authenticationRestrictions:a"},
+    {"createRole", "createRole:s! privileges:a! roles:a! authenticationRestrictions:a"},
+    {"updateRole", "updateRole:s! privileges:a roles:a authenticationRestrictions:a"},
+    {"grantRolesToUser", "grantRolesToUser:s! roles:a!"},
+    {"revokeRolesFromUser", "revokeRolesFromUser:s! roles:a!"},
+    {"grantRolesToRole", "grantRolesToRole:s! roles:a!"},
+    {"revokeRolesFromRole", "revokeRolesFromRole:s! roles:a!"},
+    {"grantPrivilegesToRole", "grantPrivilegesToRole:s! privileges:a!"},
+    {"revokePrivilegesFromRole", "revokePrivilegesFromRole:s! privileges:a!"},
+    {"dropUser", "dropUser:s!"},
+    {"dropRole", "dropRole:s!"},
+    {"dropAllUsersFromDatabase", "dropAllUsersFromDatabase"},
+    {"dropAllRolesFromDatabase", "dropAllRolesFromDatabase"},
+    {"_mergeAuthzCollections", "_mergeAuthzCollections tempUsersCollection:s tempRolesCollection:s db:s! drop:b"},
+    {"usersInfo",
+     "usersInfo showCredentials:b showCustomData:b showPrivileges:b showAuthenticationRestrictions:b filter:o"},
+    {"rolesInfo", "rolesInfo showBuiltinRoles:b showPrivileges:b showAuthenticationRestrictions:b"},
+    {"fsync", "lock:b fsyncLockAcquisitionTimeoutMillis:n *", NULL, NULL},
+    {"compact", "compact force:b dryRun:b freeSpaceTargetMB:n", NULL, NULL},
+    {"dbHash", "dbHash dbhash collections:a", NULL, NULL},
+    {"setClusterParameter", "setClusterParameter:o!", NULL, NULL},
+    {"setFeatureCompatibilityVersion", "setFeatureCompatibilityVersion:s! confirm:b", NULL, NULL},
+    {"checkMetadataConsistency", "checkMetadataConsistency checkIndexes:b cursor:c", NULL, NULL},
+    {"analyzeShardKey",
+     "analyzeShardKey:s! key:o! keyCharacteristics:B readWriteDistribution:B sampleRate:n sampleSize:n *", NULL, NULL},
+    {"configureQueryAnalyzer", "configureQueryAnalyzer:s! mode:s! samplesPerSecond:n *", NULL, NULL},
     // The sharding commands are not strict, as in MongoDB.
     {"addShard", "addShard:s name:s *", NULL, NULL},
     {"removeShard", "removeShard:s *", NULL, NULL},
@@ -87,6 +120,13 @@ static const struct known_fields commands[] = {
      "shardCollection:s key:o! unique:b presplitHashedZones:b numInitialChunks:n collation:o implicitlyCreateIndex:b "
      "enforceUniquenessCheck:b *",
      NULL, NULL},
+    {"reshardCollection",
+     "reshardCollection:s key:o! unique:b collation:o zones:a numInitialChunks:n shardDistribution:a "
+     "forceRedistribution:b reshardingUUID collectionUUID",
+     NULL, NULL},
+    {"unshardCollection", "unshardCollection:s toShard:s", NULL, NULL},
+    {"refineCollectionShardKey", "refineCollectionShardKey:s key:o! enforceUniquenessCheck:b collectionUUID", NULL,
+     NULL},
     {"split", "split:s find:o bounds:a middle:o *", NULL, NULL},
     {"mergeChunks", "mergeChunks:s *", NULL, NULL},
     {"moveChunk",
@@ -228,8 +268,11 @@ static bool check_field(const char *where, const char *words, const char *more, 
 static bool check_document(const char *where, const char *words, const char *more, const bson_t *doc,
                            struct error *err) {
   bson_iter_t it;
-  for (bool any = bson_iter_init(&it, doc); any && bson_iter_next(&it);) {
-    if (!check_field(where, words, more, &it, err)) return false;
+  for (struct elements e = elements_of(doc); elements_next(&e);) {
+    // Drivers send these with every command, and no command has them for its own.
+    const char *name = elements_name(&e);
+    if (more == generic && *name == '$' && (!strcmp(name, "$db") || !strcmp(name, "$clusterTime"))) continue;
+    if (elements_iter(&e, &it) && !check_field(where, words, more, &it, err)) return false;
   }
   return check_required(where, words, doc, err);
 }
@@ -309,7 +352,7 @@ static bool check_values(const struct known_fields *k, const bson_t *doc, struct
 
 static bool check_statement(const struct known_fields *k, const bson_t *doc, struct error *err) {
   char where[64];
-  (void)snprintf(where, sizeof where, "%s.%s", k->command, k->statements);
+  (void)stpcpy(stpcpy(stpcpy(where, k->command), "."), k->statements); // both are of the table above
   return check_document(where, k->statement_fields, "", doc, err) && check_values(k, doc, err);
 }
 

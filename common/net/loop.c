@@ -7,7 +7,6 @@
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/net/cut.h"
-#include "common/net/timers.h"
 
 enum {
   IDLE_STACKS = 16, // kept for ever; more are kept while they are in use now and then
@@ -178,6 +177,16 @@ static void run_posted(uv_async_t *async) {
 static void before_poll(uv_prepare_t *prepare) {
   struct loop *l = prepare->data;
   if (l->ready.first || l->deferred.first || (l->stopping && !l->n_fibers)) uv_stop(&l->uv);
+}
+
+static void timers_init(struct loop *l) {
+  (void)uv_timer_init(&l->uv, &l->wait_timer);
+  l->wait_timer.data = l;
+  l->wait_timer_at = INT64_MAX;
+}
+
+static void timers_close(struct loop *l) {
+  uv_close((uv_handle_t *)&l->wait_timer, NULL);
 }
 
 struct loop *loop_new(void) {

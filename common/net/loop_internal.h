@@ -46,6 +46,8 @@ struct loop {
   size_t least_idle; // since the last trim: so many were not needed
   bool stopping;
 
+  const struct security *security; // security/security.h
+
   bool cut; // off the network: see cut.h
   uv_signal_t cut_signals[2];
 
@@ -65,6 +67,7 @@ struct loop {
 
   struct operation *operations; // a ring; NULL when there is none
   struct lookup *lookups;       // of host names, under way: address.c
+  struct workers *workers;      // of scripts: scripts/workers.c; NULL = it has none
   uint64_t last_operation_id;
 
   struct task_list at_free;

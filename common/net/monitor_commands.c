@@ -7,71 +7,6 @@
 #include "common/net/process_commands.h"
 #include "common/net/remote_internal.h"
 
-// --- cluster parameters: those of MongoDB's that describe what this cluster does; none can be set ---
-
-static void append_change_streams(bson_t *parameter) {
-  bson_t images;
-  BSON_APPEND_DOCUMENT_BEGIN(parameter, "preAndPostImages", &images);
-  BSON_APPEND_UTF8(&images, "expireAfterSeconds", "off"); // they are kept as long as the log
-  bson_append_document_end(parameter, &images);
-}
-
-static void append_max_time(bson_t *parameter) {
-  BSON_APPEND_INT64(parameter, "readOperations", 0);
-}
-
-static const struct {
-  const char *name;
-  void (*append)(bson_t *parameter);
-} parameters[] = {{"changeStreamOptions", append_change_streams}, {"defaultMaxTimeMS", append_max_time}};
-
-// name NULL: all.
-static bool append_parameters(const char *name, uint32_t *n, bson_t *list, struct error *err) {
-  uint32_t before = *n;
-  for (size_t i = 0; i < sizeof parameters / sizeof *parameters; i++) {
-    char text[16];
-    const char *key;
-    bson_t one;
-    if (name && strcmp(name, parameters[i].name) != 0) continue;
-    size_t len = bson_uint32_to_string((*n)++, &key, text, sizeof text);
-    bson_append_document_begin(list, key, (int)len, &one);
-    BSON_APPEND_UTF8(&one, "_id", parameters[i].name);
-    BSON_APPEND_TIMESTAMP(&one, "clusterParameterTime", 0, 0);
-    parameters[i].append(&one);
-    bson_append_document_end(list, &one);
-  }
-  return *n > before || error_set(err, ERR_NoSuchKey, "Unknown server parameter: %s", name);
-}
-
-static bool wrong_parameter_type(struct error *err) {
-  return error_set(err, ERR_TypeMismatch,
-                   "BSON field 'getClusterParameter.getClusterParameter' is the wrong type, expected types 'string' or "
-                   "an array of them");
-}
-
-static bool get_cluster_parameter_run(struct request *r, bson_t *reply, struct error *err) {
-  bson_iter_t it = r->first, one;
-  bson_t *list = arena_bson(r->op->arena);
-  uint32_t n = 0;
-  if (BSON_ITER_HOLDS_UTF8(&it)) {
-    const char *name = bson_iter_utf8(&it, NULL);
-    if (!append_parameters(strcmp(name, "*") ? name : NULL, &n, list, err)) return false;
-  } else if (!BSON_ITER_HOLDS_ARRAY(&it)) {
-    return wrong_parameter_type(err);
-  } else {
-    for (bool more = bson_iter_recurse(&it, &one); more && bson_iter_next(&one);) {
-      if (!BSON_ITER_HOLDS_UTF8(&one)) return wrong_parameter_type(err);
-      if (!append_parameters(bson_iter_utf8(&one, NULL), &n, list, err)) return false;
-    }
-    if (!n)
-      return error_set(err, ERR_BadValue,
-                       "Must supply at least one cluster server parameter name to "
-                       "getClusterParameter");
-  }
-  BSON_APPEND_ARRAY(reply, "clusterParameters", list);
-  return true;
-}
-
 // --- plans are chosen by rule and kept nowhere ---
 
 static bool plan_cache_clear_run(struct request *r, bson_t *reply, struct error *err) {
@@ -90,10 +25,23 @@ static bool features_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
+static bool set_feature_version_run(struct request *r, bson_t *reply, struct error *err) {
+  enum { INVALID_VERSION = 4926900, NOT_CONFIRMED = 7369100 };
+  const char *version;
+  if (!request_required_str(r, r->name, &version, err)) return false;
+  if (!strcmp(version, "7.0") || !strcmp(version, "7.3"))
+    return error_set(err, ERR_CommandNotSupported,
+                     "the feature compatibility version %s is not supported: there is no such release to go back to",
+                     version);
+  if (strcmp(version, "8.0") != 0)
+    return error_set(err, INVALID_VERSION, "Invalid feature compatibility version value '%s'; expected '8.0'", version);
+  return doc_bool(r->body, "confirm", false) || error_set(err, NOT_CONFIRMED, "%s needs 'confirm: true'", r->name);
+}
+
 const struct command monitor_commands[] = {
     {"features", NULL, CMD_ANY_STATE | CMD_READ, features_run, "what older shells ask"},
-    {"getClusterParameter", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, get_cluster_parameter_run,
-     "settings of the whole cluster"},
+    {"setFeatureCompatibilityVersion", NULL, CMD_ADMIN_ONLY | CMD_WRITE, set_feature_version_run,
+     "confirms 8.0: there is no other"},
     {"planCacheClear", NULL, CMD_READ, plan_cache_clear_run, "nothing to do: plans are not cached"},
     {0},
 };
@@ -139,30 +87,41 @@ void conn_pool_stats_append(const struct remotes *r, bson_t *reply) {
 
 // --- getDiagnosticData: of now, nothing is kept ---
 
-static void append_sample(struct request *r, struct dispatcher *d, const char *section, const char *command,
-                          bson_t *data) {
-  bson_t *body = arena_bson(r->op->arena), *answer = arena_bson(r->op->arena), part, sample;
+// Without what fails: a member has no replSetGetStatus before it has a set, for one.
+static void append_sample(struct request *r, struct dispatcher *d, const char *name, const char *db, const bson_t *body,
+                          bson_t *section) {
+  bson_t *answer = arena_bson(r->op->arena), sample;
   struct error ignored;
-  BSON_APPEND_INT32(body, command, 1);
-  BSON_APPEND_DOCUMENT_BEGIN(data, section, &part);
-  BSON_APPEND_DATE_TIME(&part, "start", clock_wall_ms());
-  BSON_APPEND_DOCUMENT_BEGIN(&part, command, &sample);
+  BSON_APPEND_DOCUMENT_BEGIN(section, name, &sample);
   BSON_APPEND_DATE_TIME(&sample, "start", clock_wall_ms());
-  // Without a set there is no replSetGetStatus, for one.
-  if (dispatch_local(d, r->op, "admin", body, answer, &ignored)) bson_concat(&sample, answer);
+  if (dispatch_local(d, r->op, db, body, answer, &ignored)) bson_concat(&sample, answer);
   BSON_APPEND_DATE_TIME(&sample, "end", clock_wall_ms());
-  bson_append_document_end(&part, &sample);
-  BSON_APPEND_DATE_TIME(&part, "end", clock_wall_ms());
-  bson_append_document_end(data, &part);
+  bson_append_document_end(section, &sample);
 }
 
-void diagnostic_data_append(struct request *r, struct dispatcher *d, const char *role, const char *command,
-                            bson_t *reply) {
+static void append_section(struct request *r, struct dispatcher *d, const char *name, const char *command,
+                           bson_t *data) {
+  bson_t *body = arena_bson(r->op->arena), section;
+  BSON_APPEND_INT32(body, command, 1);
+  BSON_APPEND_DOCUMENT_BEGIN(data, name, &section);
+  BSON_APPEND_DATE_TIME(&section, "start", clock_wall_ms());
+  append_sample(r, d, command, "admin", body, &section);
+  if (!strcmp(name, "shard")) {
+    bson_reinit(body);
+    BSON_APPEND_UTF8(body, "collStats", "oplog.rs");
+    append_sample(r, d, "local.oplog.rs.stats", "local", body, &section);
+  }
+  BSON_APPEND_DATE_TIME(&section, "end", clock_wall_ms());
+  bson_append_document_end(data, &section);
+}
+
+void diagnostic_data_append(struct request *r, struct dispatcher *d, bool member, bson_t *reply) {
   bson_t data;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "data", &data);
   BSON_APPEND_DATE_TIME(&data, "start", clock_wall_ms());
-  append_sample(r, d, role, command, &data);
-  append_sample(r, d, "common", "serverStatus", &data);
+  if (member) append_section(r, d, "shard", "replSetGetStatus", &data);
+  append_section(r, d, "router", "connPoolStats", &data);
+  append_section(r, d, "common", "serverStatus", &data);
   BSON_APPEND_DATE_TIME(&data, "end", clock_wall_ms());
   bson_append_document_end(reply, &data);
 }

@@ -6,6 +6,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"
+#include "common/net/command.h"
 #include "common/net/operation_internal.h"
 #include "common/net/timers.h"
 
@@ -20,7 +21,7 @@ struct operation_block {
   struct operation op;
   struct start start;
   int64_t started_us;
-  const struct request *request;
+  struct request *request;
   char what[];
 };
 
@@ -66,12 +67,22 @@ int64_t operation_started_us(const struct operation *op) {
   return ((const struct operation_block *)op)->started_us;
 }
 
-const struct request *operation_request(const struct operation *op) {
+struct request *operation_request(const struct operation *op) {
   return ((const struct operation_block *)op)->request;
 }
 
-void operation_runs(struct operation *op, const struct request *r) {
+void operation_runs(struct operation *op, struct request *r) {
   ((struct operation_block *)op)->request = r;
+}
+
+struct effort *operation_effort(const struct operation *op) {
+  while (op && !operation_request(op)) op = op->parent;
+  return op ? &operation_request(op)->effort : NULL;
+}
+
+void operation_waits_for_lock(const struct operation *op, bool waits) {
+  struct effort *effort = operation_effort(op);
+  if (effort) effort->waits_for_lock = waits;
 }
 
 void operation_end(struct operation *op) {

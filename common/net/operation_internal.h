@@ -12,8 +12,8 @@ void operation_has_thread(struct operation *op); // it got the thread just now: 
 // For those who list operations: when it began, and the command that it runs now, NULL = none.
 struct request;
 int64_t operation_started_us(const struct operation *op);
-const struct request *operation_request(const struct operation *op);
-void operation_runs(struct operation *op, const struct request *r);
+struct request *operation_request(const struct operation *op);
+void operation_runs(struct operation *op, struct request *r);
 
 // event_wait() that neither a kill nor a deadline ends: for ends that must not be left half done.
 void event_await(struct operation *op, struct event *e);

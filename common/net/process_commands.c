@@ -11,6 +11,7 @@
 #include "common/base/log.h"
 #include "common/base/log_recent.h"
 #include "common/bson/doc.h"
+#include "common/net/connection.h"
 #include "common/net/daemon.h"
 
 // --- the log ---
@@ -66,6 +67,7 @@ void network_status_append(const struct server *s, bson_t *reply) {
   BSON_APPEND_INT64(&doc, "numSlowDNSOperations", 0);
   BSON_APPEND_INT64(&doc, "numSlowSSLOperations", 0);
   BSON_APPEND_INT64(&doc, "numRequests", t.requests);
+  buffers_status(&s->buffers, &doc);
   bson_append_document_end(reply, &doc);
 }
 
@@ -94,7 +96,7 @@ static bool build_info_run(struct request *r, bson_t *reply, struct error *err) 
   BSON_APPEND_UTF8(reply, "gitVersion", shardlet_own_version);
   BSON_APPEND_ARRAY(reply, "modules", modules);
   BSON_APPEND_UTF8(reply, "allocator", "system");
-  BSON_APPEND_UTF8(reply, "javascriptEngine", "none");
+  BSON_APPEND_UTF8(reply, "javascriptEngine", "duktape");
   BSON_APPEND_UTF8(reply, "sysInfo", "deprecated");
   append_version_array(reply);
   BSON_APPEND_INT32(reply, "bits", 64);
@@ -135,34 +137,13 @@ static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-static bool connection_status_run(struct request *r, bson_t *reply, struct error *err) {
-  bson_t info, *none = arena_bson(r->op->arena);
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "authInfo", &info);
-  BSON_APPEND_ARRAY(&info, "authenticatedUsers", none);
-  BSON_APPEND_ARRAY(&info, "authenticatedUserRoles", none);
-  if (doc_bool(r->body, "showPrivileges", false)) BSON_APPEND_ARRAY(&info, "authenticatedUserPrivileges", none);
-  bson_append_document_end(reply, &info);
-  return true;
-}
-
-// Nobody can be created: there is no access control.
-static bool users_info_run(struct request *r, bson_t *reply, struct error *err) {
-  BSON_APPEND_ARRAY(reply, "users", arena_bson(r->op->arena));
-  return true;
-}
-
-static bool roles_info_run(struct request *r, bson_t *reply, struct error *err) {
-  BSON_APPEND_ARRAY(reply, "roles", arena_bson(r->op->arena));
-  return true;
-}
-
 static bool whats_my_uri_run(struct request *r, bson_t *reply, struct error *err) {
   BSON_APPEND_UTF8(reply, "you", r->conn ? connection_remote(r->conn) : "");
   return true;
 }
 
 // argv as the system has it: words with a zero byte after each.
-static bool cmd_line_opts_run(struct request *r, bson_t *reply, struct error *err) {
+void command_line_append(const struct options *o, const char *role, bson_t *reply) {
   FILE *f = fopen("/proc/self/cmdline", "re");
   char *word = NULL;
   size_t cap = 0;
@@ -176,10 +157,11 @@ static bool cmd_line_opts_run(struct request *r, bson_t *reply, struct error *er
   }
   bson_append_array_end(reply, &argv);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "parsed", &parsed);
+  options_describe(o, &parsed);
+  if (role && !doc_has(&parsed, "sharding")) BCON_APPEND(&parsed, "sharding", "{", "clusterRole", role, "}");
   bson_append_document_end(reply, &parsed);
   free(word);
   if (f) (void)fclose(f);
-  return true;
 }
 
 static bool shutdown_run(struct request *r, bson_t *reply, struct error *err) {
@@ -192,27 +174,13 @@ static bool log_rotate_run(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
-// A driver sends this for a connection string with a user, and shows the answer to its own.
-static bool log_in_run(struct request *r, bson_t *reply, struct error *err) {
-  return error_set(err, ERR_AuthenticationFailed,
-                   "there are no users and passwords here: leave them out of the connection string");
-}
-
 const struct command process_commands[] = {
     {"ping", NULL, CMD_ANY_STATE | CMD_READ, ping_run, "answers"},
     {"buildInfo", "buildinfo", CMD_ANY_STATE | CMD_READ | CMD_OP_QUERY, build_info_run, "versions"},
     {"hostInfo", NULL, CMD_ANY_STATE | CMD_READ, host_info_run, "about the machine"},
     {"getLog", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, get_log_run, "recent lines of the log"},
     {"logRotate", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, log_rotate_run, "opens the log file again"},
-    {"connectionStatus", NULL, CMD_ANY_STATE | CMD_READ, connection_status_run,
-     "who is authenticated: nobody has to be"},
-    {"logout", NULL, CMD_ANY_STATE | CMD_READ, ping_run, "answers: nobody is logged in"},
-    {"saslStart", NULL, CMD_ANY_STATE | CMD_READ, log_in_run, "refused: there is no access control"},
-    {"authenticate", NULL, CMD_ANY_STATE | CMD_READ, log_in_run, "refused: there is no access control"},
-    {"usersInfo", NULL, CMD_ANY_STATE | CMD_READ, users_info_run, "the users: none"},
-    {"rolesInfo", NULL, CMD_ANY_STATE | CMD_READ, roles_info_run, "the roles: none, since there is no access control"},
     {"whatsmyuri", NULL, CMD_ANY_STATE | CMD_READ, whats_my_uri_run, "the client's address as seen from here"},
-    {"getCmdLineOpts", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, cmd_line_opts_run, "how the process was started"},
     {"shutdown", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, shutdown_run, "ends the process"},
     {0},
 };

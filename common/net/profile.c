@@ -2,18 +2,29 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/log_levels.h"
 #include "common/bson/doc.h"
+#include "common/net/profiling/profiler.h"
+#include "common/net/profiling/query_stats.h"
 
-enum {
-  COMMAND_BYTES = 10 * 1024, // of a command in the log: fields that do not fit are left out
-  MESSAGE_BYTES = 21,        // of a reply's message, besides its document
-};
+void profile_init(struct profile *p, bool routes) {
+  *p = (struct profile){
+      .slow_ms = 100, .sample_rate = 1, .since_us = clock_mono_us(), .routes = routes, .profiler = profiler_new()};
+}
 
-void profile_init(struct profile *p) {
-  *p = (struct profile){.slow_ms = 100, .sample_rate = 1, .since_us = clock_mono_us()};
+void profile_configure(struct profile *p, const struct options *o, const int64_t *query_stats_rate) {
+  p->slow_ms = options_int(o, "slowms", p->slow_ms);
+  p->queries = query_stats_new(query_stats_rate, !p->routes);
+}
+
+void profile_free(struct profile *p) {
+  top_free(p->top);
+  profiler_free(p->profiler);
+  query_stats_free(p->queries);
 }
 
 static enum command_family family_of(const struct command *c) {
@@ -30,20 +41,40 @@ void profile_begin(struct profile *p, const struct command *c) {
   p->families[family_of(c)].running++;
 }
 
-void profile_end(struct profile *p, const struct request *r, int64_t micros, bool ok) {
+// What a command has run in its own process ($lookup, a view) is part of its effort.
+static void count_effort(struct profile *p, const struct request *r) {
+  struct effort *outer = operation_effort(r->op), *to = outer ? outer : &p->effort;
+  to->keys += r->effort.keys;
+  to->docs += r->effort.docs;
+  to->yields += r->effort.yields;
+  to->sorted |= r->effort.sorted;
+  if (r->conn) to->returned += r->effort.returned;
+}
+
+void profile_end(struct profile *p, const struct request *r, int64_t micros, const bson_t *reply, bool ok) {
   enum command_family f = family_of(r->command);
   p->families[f].running--;
   p->families[f].ops++;
   p->families[f].micros += micros;
+  if (r->autocommit_given && r->conn) { // the time of all its commands, counted as one at its end
+    p->families[FAMILY_TRANSACTION].micros += micros;
+    p->families[FAMILY_TRANSACTION].ops +=
+        (r->command->flags & (CMD_ENDS_TRANSACTION | CMD_INTERNAL)) == CMD_ENDS_TRANSACTION;
+  }
   p->failed += !ok;
   if (p->top) top_count(p->top, r, micros);
+  count_effort(p, r);
+  if (!r->conn) return;
+  if (ok && !p->routes && f == FAMILY_WRITE) outcome_add(&p->documents, r, reply);
+  if (p->queries) query_stats_count(p->queries, r, micros, reply);
 }
 
 // --- the log ---
 
 void request_note_plan(struct request *r, const char *plan) {
   size_t len = strlen(r->plans);
-  if (strstr(r->plans, plan)) return;
+  if (!len && memccpy(r->plans, plan, 0, sizeof r->plans)) return;
+  if (len && strstr(r->plans, plan)) return;
   int n = snprintf(r->plans + len, sizeof r->plans - len, "%s%s", len ? ", " : "", plan);
   if (len + (size_t)n >= sizeof r->plans) memcpy(r->plans + sizeof r->plans - 4, "...", 4);
 }
@@ -56,97 +87,26 @@ void request_note_shard(struct request *r, const void *shard) {
   r->n_shards = i + 1;
 }
 
-static void append_sequence(const struct sequence *s, bson_t *out) {
-  bson_t array, doc;
-  size_t at = 0;
-  bson_append_array_begin(out, s->name, -1, &array);
-  for (uint32_t i = 0; sequence_next(s, &at, &doc); i++) {
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string(i, &key, text, sizeof text);
-    bson_append_document(&array, key, (int)len, &doc);
-  }
-  bson_append_array_end(out, &array);
-}
-
-static void append_left_out(bson_t *truncated, const char *name, const char *type, size_t size) {
-  bson_t doc;
-  bson_append_document_begin(truncated, name, -1, &doc);
-  BSON_APPEND_UTF8(&doc, "type", type);
-  BSON_APPEND_INT64(&doc, "size", (int64_t)size);
-  bson_append_document_end(truncated, &doc);
-}
-
-static size_t field_size(const bson_iter_t *it) {
-  return it->next_off - it->off;
-}
-
-// The request without what has no room, which is named in *truncated.
-static void append_command(const struct request *r, bson_t *attr, bson_t *truncated) {
-  bson_t command;
-  bson_iter_t it;
-  size_t size = 0;
-  BSON_APPEND_DOCUMENT_BEGIN(attr, "command", &command);
-  // A client that tries to log in sends its password.
-  bool secret = !strcmp(r->command->name, "saslStart") || !strcmp(r->command->name, "authenticate");
-  for (bool more = bson_iter_init(&it, r->body); more && bson_iter_next(&it) && !(secret && size);) {
-    if (!strcmp(bson_iter_key(&it), "speculativeAuthenticate")) continue;
-    if (size + field_size(&it) <= COMMAND_BYTES) {
-      size += field_size(&it);
-      doc_append_iter(&command, NULL, &it);
-    } else {
-      append_left_out(truncated, bson_iter_key(&it), BSON_ITER_HOLDS_ARRAY(&it) ? "array" : "object", field_size(&it));
-    }
-  }
-  for (size_t i = 0; r->message && i < r->message->n_sequences; i++) {
-    const struct sequence *s = &r->message->sequences[i];
-    if (size + s->len <= COMMAND_BYTES) {
-      size += s->len;
-      append_sequence(s, &command);
-    } else {
-      append_left_out(truncated, s->name, "array", s->len);
-    }
-  }
-  bson_append_document_end(attr, &command);
-}
-
-static void append_outcome(const bson_t *reply, const struct error *err, bson_t *attr) {
-  bson_t cursor, batch;
-  if (err) {
-    char name[24];
-    BSON_APPEND_INT32(attr, "ok", 0);
-    BSON_APPEND_UTF8(attr, "errMsg", err->message);
-    BSON_APPEND_UTF8(attr, "errName", error_code_name(err->code, name));
-    BSON_APPEND_INT32(attr, "errCode", err->code);
-  } else if (doc_doc(reply, "cursor", &cursor) &&
-             (doc_doc(&cursor, "firstBatch", &batch) || doc_doc(&cursor, "nextBatch", &batch))) {
-    int64_t id = doc_i64(&cursor, "id", 0);
-    if (id) BSON_APPEND_INT64(attr, "cursorid", id);
-    doc_append_num(attr, "nreturned", bson_count_keys(&batch));
-  }
-  BSON_APPEND_INT64(attr, "reslen", (int64_t)reply->len + MESSAGE_BYTES);
+static bool is_slow(const struct profile *p, int64_t micros) {
+  return micros / 1000 >= p->slow_ms &&
+         (p->sample_rate >= 1 || (double)(random_u64() >> 11) * 0x1p-53 < p->sample_rate);
 }
 
 void profile_log(const struct profile *p, const struct request *r, int64_t micros, const bson_t *reply,
                  const struct error *err) {
-  if (micros / 1000 < p->slow_ms) return;
-  if (p->sample_rate < 1 && (double)(random_u64() >> 11) * 0x1p-53 >= p->sample_rate) return;
-  bson_t attr = BSON_INITIALIZER, truncated = BSON_INITIALIZER;
-  char ns[512];
-  (void)snprintf(ns, sizeof ns, "%s.$cmd", r->db);
-  BSON_APPEND_UTF8(&attr, "type", "command");
-  BSON_APPEND_UTF8(&attr, "ns", r->ns ? r->ns : ns);
-  if (r->conn && *connection_application(r->conn)) BSON_APPEND_UTF8(&attr, "appName", connection_application(r->conn));
-  append_command(r, &attr, &truncated);
-  if (!bson_empty(&truncated)) BSON_APPEND_DOCUMENT(&attr, "truncated", &truncated);
-  if (*r->plans) BSON_APPEND_UTF8(&attr, "planSummary", r->plans);
-  if (r->n_shards && r->n_shards <= REQUEST_SHARDS) doc_append_num(&attr, "nShards", (int64_t)r->n_shards);
-  append_outcome(reply, err, &attr);
-  if (r->conn) BSON_APPEND_UTF8(&attr, "remote", connection_remote(r->conn));
-  BSON_APPEND_INT64(&attr, "durationMillis", micros / 1000);
-  log_document("COMMAND", "Slow query", &attr);
-  bson_destroy(&attr);
-  bson_destroy(&truncated);
+  struct profiled *db = profiler_find(p->profiler, r->db);
+  int level = db && r->conn ? db->level : PROFILE_OFF;
+  bool filtered = db && db->filter, slow = is_slow(p, micros);
+  bool verbose = log_level_in_force(LOG_COMPONENT_COMMAND) > 0 && !(r->command->flags & CMD_INTERNAL);
+  if (!slow && !filtered && !verbose && level != PROFILE_ALL) return;
+  bson_t report = BSON_INITIALIZER;
+  report_command(r, micros, reply, err, &report);
+  if (filtered) slow = profiled_matches(db, &report);
+  if (slow || verbose) report_log(r, &report);
+  // Who follows system.profile would be told of that without end.
+  bool follows = !strcmp(doc_str(r->body, "collection", ""), PROFILE_COLLECTION);
+  if (!follows && (level == PROFILE_ALL || (level == PROFILE_SLOW && slow))) profiled_add(db, &report);
+  bson_destroy(&report);
 }
 
 // --- the command ---
@@ -166,28 +126,38 @@ static bool check_level(double level, bool routes, struct error *err) {
     return error_set(err, ERR_BadValue,
                      "Profiling is not permitted on mongoS: the 'profile' field should be 0 to change 'slowms', "
                      "'sampleRate', or 'filter' settings for logging, or -1 to view current values");
-  return (level != 1 && level != 2) ||
-         error_set(err, ERR_CommandNotSupported,
-                   "The profiling levels 1 and 2 are not supported: there is no system.profile. Slow commands are in "
-                   "the log, from slowms on");
+  return true;
 }
 
-bool profile_set(struct profile *p, bool routes, const struct request *r, bson_t *reply, struct error *err) {
+static bool set_filter(struct profile *p, const struct request *r, struct error *err) {
+  bson_iter_t it;
+  bson_t filter;
+  if (!doc_get(r->body, "filter", &it)) return true;
+  bool unset = !strcmp(doc_str(r->body, "filter", ""), "unset");
+  if (!unset && !BSON_ITER_HOLDS_DOCUMENT(&it))
+    return error_set(err, ERR_BadValue, "Expected an object, or the string 'unset'.");
+  iter_doc(&filter, &it);
+  return report_check_filter(&filter, err) &&
+         profiled_set_filter(profiler_get(p->profiler, r->db), unset ? NULL : &filter, err);
+}
+
+bool profile_set(struct profile *p, const struct request *r, bson_t *reply, struct error *err) {
   double level = 0, slow_ms = (double)p->slow_ms, rate = p->sample_rate;
   if (!number_field(r->body, "profile", &level, err) || !number_field(r->body, "slowms", &slow_ms, err) ||
-      !number_field(r->body, "sampleRate", &rate, err) || !check_level(level, routes, err))
+      !number_field(r->body, "sampleRate", &rate, err) || !check_level(level, p->routes, err))
     return false;
-  const char *unset = doc_str(r->body, "filter", "");
-  if (doc_has(r->body, "filter") && strcmp(unset, "unset") != 0)
-    return error_set(err, ERR_CommandNotSupported, "'filter' of profile is not supported: slowms and sampleRate are");
   if (!(rate >= 0 && rate <= 1))
     return error_set(err, ERR_BadValue, "'sampleRate' must be between 0.0 and 1.0 inclusive");
   if (!(slow_ms >= INT32_MIN && slow_ms <= INT32_MAX))
     return error_set(err, ERR_BadValue, "'slowms' must be a 32-bit number");
-  BSON_APPEND_INT32(reply, "was", 0);
+  const struct profiled *was = profiler_find(p->profiler, r->db);
+  BSON_APPEND_INT32(reply, "was", was ? was->level : PROFILE_OFF);
   BSON_APPEND_INT32(reply, "slowms", (int32_t)p->slow_ms);
   BSON_APPEND_DOUBLE(reply, "sampleRate", p->sample_rate);
-  if (level != 0) return true; // asks only
+  if (was && was->filter) profiled_append_filter(was, reply);
+  if (!(level >= PROFILE_OFF && level <= PROFILE_ALL)) return true; // asks only
+  if (!set_filter(p, r, err)) return false;
+  if (was || level != PROFILE_OFF) profiled_set_level(profiler_get(p->profiler, r->db), (int)level);
   p->slow_ms = (int64_t)slow_ms;
   p->sample_rate = rate;
   return true;
@@ -204,10 +174,39 @@ static void append_clients(const char *name, int64_t readers, int64_t writers, b
   bson_append_document_end(lock, &doc);
 }
 
+void profile_append_metrics(const struct profile *p, bson_t *metrics) {
+  const struct outcome *d = &p->documents;
+  if (p->queries) query_stats_append_status(p->queries, metrics);
+  if (p->routes) return;
+  BCON_APPEND(metrics, "document", "{", "deleted", BCON_INT64(d->deleted), "inserted",
+              BCON_INT64(d->inserted + d->upserted), "returned", BCON_INT64(p->effort.returned), "updated",
+              BCON_INT64(d->modified), "}");
+  BCON_APPEND(metrics, "queryExecutor", "{", "scanned", BCON_INT64(p->effort.keys), "scannedObjects",
+              BCON_INT64(p->effort.docs), "}");
+}
+
+static void append_resources(bson_t *reply) {
+  struct rusage u;
+  bson_t doc;
+  if (getrusage(RUSAGE_SELF, &u) != 0) return;
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "extra_info", &doc);
+  BSON_APPEND_INT64(&doc, "user_time_us", u.ru_utime.tv_sec * 1000000 + u.ru_utime.tv_usec);
+  BSON_APPEND_INT64(&doc, "system_time_us", u.ru_stime.tv_sec * 1000000 + u.ru_stime.tv_usec);
+  BSON_APPEND_INT64(&doc, "maximum_resident_set_kb", u.ru_maxrss);
+  BSON_APPEND_INT64(&doc, "input_blocks", u.ru_inblock);
+  BSON_APPEND_INT64(&doc, "output_blocks", u.ru_oublock);
+  BSON_APPEND_INT64(&doc, "page_reclaims", u.ru_minflt);
+  BSON_APPEND_INT64(&doc, "page_faults", u.ru_majflt);
+  BSON_APPEND_INT64(&doc, "voluntary_context_switches", u.ru_nvcsw);
+  BSON_APPEND_INT64(&doc, "involuntary_context_switches", u.ru_nivcsw);
+  bson_append_document_end(reply, &doc);
+}
+
 void profile_append_status(const struct profile *p, bson_t *reply) {
-  static const char *const names[COMMAND_FAMILIES] = {"reads", "writes", "commands"};
+  static const char *const names[COMMAND_FAMILIES] = {"reads", "writes", "commands", "transactions"};
   static const char *const never[] = {"regular", "warning", "msg", "tripwire", "rollovers"};
   bson_t doc, one;
+  append_resources(reply);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "asserts", &doc);
   for (size_t i = 0; i < sizeof never / sizeof *never; i++) BSON_APPEND_INT32(&doc, never[i], 0);
   doc_append_num(&doc, "user", p->failed);

@@ -10,8 +10,6 @@
 #include "common/net/remote_internal.h"
 #include "proto/reply.h"
 
-enum { KEEP_BUFFER_BYTES = 1024 * 1024 };
-
 static void free_remotes(void *arg) {
   struct remotes *r = arg;
   map_free(r->pools, pool_free);
@@ -71,46 +69,6 @@ void remotes_set_gossip(struct remotes *r, void (*incoming)(void *ctx, const bso
   r->gossip_ctx = ctx;
 }
 
-// --- one command on one channel ---
-
-static bool send_command(struct remotes *r, struct channel *c, const struct remote_command *cmd, bool *sent) {
-  bson_t more = BSON_INITIALIZER;
-  BSON_APPEND_UTF8(&more, "$db", cmd->db);
-  if (r->outgoing) r->outgoing(r->gossip_ctx, &more);
-  buf_clear(&r->out);
-  message_write_joined(&r->out, ++c->last_id, 0, 0, cmd->body, &more, cmd->sequences, cmd->n_sequences);
-  bson_destroy(&more);
-  bool ok = channel_send(c, &r->out, sent);
-  if (r->out.cap > KEEP_BUFFER_BYTES) buf_free(&r->out);
-  return ok;
-}
-
-static void free_message(void *arg) {
-  buf_free(arg);
-}
-
-// Parses a reply, which then belongs to the arena.
-static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, const bson_t **reply, struct error *err) {
-  struct buf *held = arena_memdup(a, &bytes, sizeof bytes);
-  arena_on_free(a, free_message, held);
-  struct message *m = arena_alloc(a, sizeof *m);
-  if (!message_parse(a, held->data, held->len, m, err)) return false;
-  if (m->response_to != request_id || m->opcode != OP_MSG) {
-    return error_set(err, ERR_ProtocolError, "it is no answer to the command");
-  }
-  *reply = &m->body;
-  return true;
-}
-
-bool exchange(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
-              int64_t until_ms, bool *sent, const bson_t **reply, struct error *err) {
-  struct buf bytes = {0};
-  c->movable = cmd->movable;
-  if (!send_command(r, c, cmd, sent)) return error_set(err, c->fail_code, "%s", c->fail_text);
-  if (!channel_receive(op, c, until_ms, &bytes, err)) return false;
-  return read_reply(op->arena, bytes, c->last_id, reply, err);
-}
-
 // --- a call ---
 
 // The first command on a new connection: tells the other side who calls.
@@ -134,7 +92,7 @@ static struct channel *connect_new(struct operation *op, struct remotes *r, stru
   struct opening o = {0};
   pool_add_opening(p, &o);
   struct channel *c = channel_open(op, host, r->scratch, &o, until_ms, err);
-  bool ok = c && shake_hands(op, r, c, until_ms, err);
+  bool ok = c && shake_hands(op, r, c, until_ms, err) && log_in(op, r, c, host, until_ms, err);
   pool_remove_opening(p, &o);
   if (ok || !c) return c;
   channel_close(c);

@@ -1,4 +1,4 @@
-// All pools of a loop, as remote.c and stream.c see them. Internal to common/net.
+// All pools of a loop, as remote.c, exchange.c and stream.c see them. Internal to common/net.
 #ifndef SHARDLET_NET_REMOTE_INTERNAL_H
 #define SHARDLET_NET_REMOTE_INTERNAL_H
 
@@ -26,6 +26,10 @@ struct remotes {
 // One command on a channel: sends it and waits for the reply. *sent: whether any of it went out.
 bool exchange(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
               int64_t until_ms, bool *sent, const bson_t **reply, struct error *err);
+
+// On a new channel: both sides prove that they have the cluster's key, if this one has one. err: HostUnreachable.
+bool log_in(struct operation *op, struct remotes *r, struct channel *c, const char *host, int64_t until_ms,
+            struct error *err);
 
 void streams_close(struct remotes *r);
 

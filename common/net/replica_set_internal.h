@@ -43,8 +43,6 @@ struct replica_set {
 
 void member_look(struct member *m);                                             // asks it again at once
 void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us); // took_us < 0: it was held there
-void await_start(struct member *m);
-void await_take_version(struct member *m, const bson_t *hello);
 void replica_set_unref(struct replica_set *s);
 
 #endif

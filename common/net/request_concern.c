@@ -90,7 +90,7 @@ static bool is_retryable(const char *command) {
 // An aggregation can have a stage that writes, and explain may be about a write.
 static bool only_reads(const struct command *c) {
   return c->flags & CMD_READ && !(c->flags & CMD_WRITE) && strcmp(c->name, "aggregate") != 0 &&
-         strcmp(c->name, "explain") != 0;
+         strcmp(c->name, "mapReduce") != 0 && strcmp(c->name, "explain") != 0;
 }
 
 static bool reads_snapshots(const char *command) {

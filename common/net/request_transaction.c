@@ -1,6 +1,7 @@
 // Whether a command can be part of the transaction that its envelope names.
 #include <string.h>
 
+#include "common/bson/doc.h"
 #include "common/net/request.h"
 
 static bool invalid(struct error *err, const char *why) {
@@ -11,7 +12,7 @@ static bool level_allowed(const struct request *r) {
   return r->read_level == LEVEL_LOCAL || r->read_level == LEVEL_MAJORITY || r->read_level == LEVEL_SNAPSHOT;
 }
 
-// Reads of `admin` are allowed, and what its own commands do there.
+// Users' collections in `admin` are allowed.
 static bool check_place(const struct request *r, struct error *err) {
   if (!strcmp(r->db, "config") || !strcmp(r->db, "local"))
     return error_set(err, ERR_OperationNotSupportedInTransaction,
@@ -44,6 +45,7 @@ bool request_check_transaction(const struct request *r, struct error *err) {
   }
   if (flags & CMD_ENDS_TRANSACTION) return true;
   if (!check_command(r, err) || !check_place(r, err)) return false;
+  if (doc_bool(r->body, "tailable", false)) return invalid(err, "A tailable cursor cannot be opened in a transaction");
   if (r->has_write_concern) return invalid(err, "writeConcern is not allowed within a multi-statement transaction");
   if (r->has_read_concern && !r->starts_transaction) {
     return invalid(err, "Only the first command in a transaction may specify a readConcern");

@@ -8,6 +8,7 @@
 #include "common/net/connection.h"
 #include "common/net/cut.h"
 #include "common/net/operation_internal.h"
+#include "common/net/security/security.h"
 
 enum { BACKLOG = 1024, MAX_LISTENERS = 16 };
 
@@ -124,6 +125,7 @@ static bool listen_on_name(struct server *s, const char *name, struct error *err
 }
 
 static void close_listeners(struct server *s) {
+  buffers_close(&s->buffers);
   for (size_t i = 0; i < s->n_listeners; i++) {
     uv_handle_t *handle = (uv_handle_t *)&s->listeners[i].tcp;
     if (!uv_is_closing(handle)) uv_close(handle, NULL);
@@ -148,6 +150,7 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
   s->port = o->port;
   size_t cap = 0;
   s->listeners = array_grow(NULL, &cap, MAX_LISTENERS, sizeof *s->listeners);
+  buffers_init(&s->buffers, l, &connection_buffer_hooks);
   loop_at_free(l, free_server, s);
   for (size_t i = 0; i < o->n_bind_ips; i++) {
     if (listen_on_name(s, o->bind_ips[i], err)) continue;
@@ -156,7 +159,8 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
     return NULL;
   }
   log_info("NETWORK", "Listening", "what:s port:d", o->what, s->port);
-  log_info("NETWORK", "Waiting for connections", "port:d ssl:s", s->port, "off"); // which tools wait for
+  const char *ssl = loop_security(l)->tls ? "on" : "off";
+  log_info("NETWORK", "Waiting for connections", "port:d ssl:s", s->port, ssl); // which tools wait for
   return s;
 }
 

@@ -44,9 +44,17 @@ uint64_t connection_id(const struct connection *c);
 const char *connection_remote(const struct connection *c); // "127.0.0.1:53122"
 bool connection_alive(const struct connection *c);
 void connection_set_compressor(struct connection *c, enum compressor comp); // after the handshake's reply
-// The client's name for itself, of its first hello: an appName in a connection string. Copied; "" before that.
-void connection_set_application(struct connection *c, const char *name);
-const char *connection_application(const struct connection *c);
+// What the client has said of itself in its first hello (profiling/client.h). Copied; NULL before that.
+void connection_set_client(struct connection *c, const bson_t *client);
+const bson_t *connection_client(const struct connection *c);
+// What access control knows of it: NULL at first; freed with the connection.
+struct login *connection_login(const struct connection *c);
+void connection_set_login(struct connection *c, struct login *login, void (*free_login)(struct login *login));
+void connection_trust(struct connection *c); // somebody has logged in: under access control, large messages need that
+// Of the client's certificate (RFC 2253); NULL: it has shown none that is valid.
+const char *connection_subject(const struct connection *c, struct arena *a);
+// false: it has ended.
+bool connection_addresses(const struct connection *c, struct sockaddr_storage *client, struct sockaddr_storage *server);
 // Takes the socket over behind this request's reply: it becomes a raw byte stream (raft's transport). on_data gets what
 // arrives, also what was read already; on_close exactly once, when the connection has ended for whatever reason (also
 // connection_close(), but not inside that call), after which *c is gone. Both run in the loop and must not wait.

@@ -63,8 +63,8 @@ static bool connect_stream(struct operation *op, struct stream *s, struct error 
   const bson_t *reply;
   struct remote_command cmd = {.db = s->db, .body = s->hello};
   s->channel = channel_open(op, s->host, s->remotes->scratch, NULL, until_ms, err);
-  return s->channel && exchange(op, s->remotes, s->channel, &cmd, until_ms, &sent, &reply, err) &&
-         reply_check(reply, op->arena, err);
+  return s->channel && log_in(op, s->remotes, s->channel, s->host, until_ms, err) &&
+         exchange(op, s->remotes, s->channel, &cmd, until_ms, &sent, &reply, err) && reply_check(reply, op->arena, err);
 }
 
 static void open_stream(struct operation *op, void *arg) {

@@ -46,23 +46,13 @@ static void ring(uv_timer_t *timer) {
   set_timer(l);
 }
 
-void timers_init(struct loop *l) {
-  (void)uv_timer_init(&l->uv, &l->wait_timer);
-  l->wait_timer.data = l;
-  l->wait_timer_at = INT64_MAX;
-}
-
-void timers_close(struct loop *l) {
-  uv_close((uv_handle_t *)&l->wait_timer, NULL);
-}
-
 void timers_add(struct loop *l, struct wait *w) {
   l->timed = array_grow(l->timed, &l->cap_timed, l->n_timed + 1, sizeof(struct wait *));
   sift_up(l, w, l->n_timed++);
   set_timer(l);
 }
 
-void timers_remove(struct loop *l, struct wait *w) {
+static void timers_remove(struct loop *l, struct wait *w) {
   if (!w->heap_at) return;
   size_t i = w->heap_at - 1;
   w->heap_at = 0;
@@ -72,4 +62,25 @@ void timers_remove(struct loop *l, struct wait *w) {
     sift_up(l, last, i);
   else
     sift_down(l, last, i);
+}
+
+static void event_remove(struct wait *w) {
+  struct event *e = w->event;
+  if (w->next == w) {
+    e->first = NULL;
+  } else {
+    w->next->prev = w->prev;
+    w->prev->next = w->next;
+    if (e->first == w) e->first = w->next;
+  }
+  w->event = NULL;
+}
+
+void wait_end(struct wait *w, enum wait_outcome outcome) {
+  if (w->outcome != WAIT_RUNS) return;
+  w->outcome = outcome;
+  if (w->event) event_remove(w);
+  timers_remove(w->op->loop, w);
+  w->op->waiting = NULL;
+  fiber_ready(w->op->fiber);
 }

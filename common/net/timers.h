@@ -17,10 +17,7 @@ struct wait {
   enum wait_outcome outcome;
 };
 
-void timers_init(struct loop *l);
-void timers_close(struct loop *l);
 void timers_add(struct loop *l, struct wait *w);
-void timers_remove(struct loop *l, struct wait *w);
 
 // Ends a wait and makes its fiber ready. For a wait that still runs.
 void wait_end(struct wait *w, enum wait_outcome outcome);

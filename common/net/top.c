@@ -60,10 +60,9 @@ static enum use use_of(const struct request *r) {
 }
 
 void top_count(struct top *t, const struct request *r, int64_t micros) {
-  char ns[512];
-  const char *coll = r->coll ? r->coll : doc_str(r->body, "collection", NULL); // of a getMore
-  if (!r->db || !coll || (size_t)snprintf(ns, sizeof ns, "%s.%s", r->db, coll) >= sizeof ns) return;
-  if (!t->exists(t->ctx, ns)) return;
+  const char *more = r->coll || !r->db ? NULL : doc_str(r->body, "collection", NULL); // of a getMore
+  const char *ns = r->coll ? r->ns : more ? arena_printf(r->op->arena, "%s.%s", r->db, more) : NULL;
+  if (!ns || !t->exists(t->ctx, ns)) return;
   struct usage *u = map_gets(t->by_ns, ns);
   if (!u) {
     if (map_count(t->by_ns) >= t->clean_at) {

@@ -1,8 +1,6 @@
 // Transactions as clients, routers and members speak of them.
 #include "common/net/transaction_protocol.h"
 
-#include <string.h>
-
 bool transaction_is_undone(int32_t code) {
   return code == ERR_NoSuchTransaction || code == ERR_WriteConflict;
 }
@@ -20,19 +18,4 @@ const char *transaction_error_label(const struct command *c, int32_t code) {
   if (is_conflict(code)) return ends ? "RetryableWriteError" : transient;
   if (!error_is_retriable(code) && code != ERR_FailedToSatisfyReadPreference) return NULL;
   return ends ? "RetryableWriteError" : transient;
-}
-
-void made_collections_add(struct made_collections *m, struct arena *a, const char *ns, bool written) {
-  m->list = arena_grow(a, m->list, m->n, &m->cap, sizeof *m->list);
-  m->list[m->n++] = (struct made_collection){.ns = arena_strdup(a, ns), .written = written};
-}
-
-void made_collections_write(struct made_collections *m, const char *ns) {
-  for (size_t i = 0; i < m->n; i++) m->list[i].written |= ns == NULL || strcmp(m->list[i].ns, ns) == 0;
-}
-
-const char *made_collections_refuse(const struct made_collections *m, const char *ns) {
-  for (size_t i = 0; i < m->n; i++)
-    if (strcmp(m->list[i].ns, ns) == 0) return m->list[i].written ? "non-empty" : NULL;
-  return "existing";
 }

@@ -41,18 +41,4 @@ bool transaction_is_undone(int32_t code);
 // transaction may be tried again, RetryableWriteError when the same commit or abort may; NULL: none.
 const char *transaction_error_label(const struct command *c, int32_t code);
 
-// The collections that a transaction has made. Only those may get new indexes in it, and only before it writes to them.
-// A member tells a router of one that a statement made: {madeCollection: "db.coll"} in its reply.
-struct made_collections {
-  struct made_collection {
-    const char *ns;
-    bool written;
-  } * list;
-  size_t n, cap;
-};
-void made_collections_add(struct made_collections *m, struct arena *a, const char *ns, bool written); // copies ns
-void made_collections_write(struct made_collections *m, const char *ns); // a statement wrote there; NULL: anywhere
-// What an error calls a collection that is there and gets no new index: "existing", "non-empty". NULL: it gets one.
-const char *made_collections_refuse(const struct made_collections *m, const char *ns);
-
 #endif

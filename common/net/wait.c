@@ -1,7 +1,6 @@
 // Waiting: on time, on events, on the thread pool, on parallel branches.
-#include <stdlib.h>
-
 #include "common/base/clock.h"
+#include "common/net/command.h"
 #include "common/net/operation_internal.h"
 #include "common/net/timers.h"
 
@@ -18,27 +17,6 @@ static void event_add(struct event *e, struct wait *w) {
   w->prev = first->prev;
   first->prev->next = w;
   first->prev = w;
-}
-
-static void event_remove(struct wait *w) {
-  struct event *e = w->event;
-  if (w->next == w) {
-    e->first = NULL;
-  } else {
-    w->next->prev = w->prev;
-    w->prev->next = w->next;
-    if (e->first == w) e->first = w->next;
-  }
-  w->event = NULL;
-}
-
-void wait_end(struct wait *w, enum wait_outcome outcome) {
-  if (w->outcome != WAIT_RUNS) return;
-  w->outcome = outcome;
-  if (w->event) event_remove(w);
-  timers_remove(w->op->loop, w);
-  w->op->waiting = NULL;
-  fiber_ready(w->op->fiber);
 }
 
 // Parks until the event is signalled (NULL: none), at_ms is reached, or the operation ends. The operation has been
@@ -63,6 +41,8 @@ bool op_sleep(struct operation *op, int64_t ms, struct error *err) {
 
 bool op_yield(struct operation *op, struct error *err) {
   if (!op_check(op, err)) return false;
+  struct effort *effort = operation_effort(op);
+  if (effort) effort->yields++;
   fiber_yield(op->loop);
   operation_has_thread(op);
   return op_check(op, err);

@@ -2,6 +2,7 @@
 #include "common/net/work.h"
 
 #include "common/base/clock.h"
+#include "common/net/scripts/workers.h"
 
 static bool look_and_yield(struct budget *b, struct error *err) {
   struct operation *op = b->ctx;
@@ -23,11 +24,31 @@ static bool look_and_hold(struct budget *b, struct error *err) {
   return op_check(op, err);
 }
 
+// Most calls are answered sooner than a scan is put to rest and taken up again: so long the thread waits.
+static const bson_t *run_script(struct budget *b, const bson_t *call, const bson_t *scope, struct arena *a,
+                                struct error *err) {
+  enum { PATIENCE_US = 500, HOLDING_PATIENCE_US = 10000 };
+  if (!budget_spend(b, BUDGET_ROUND, err)) return NULL; // before, so that no pause throws an answer away
+  const bson_t *answer =
+      b->paused ? NULL
+                : workers_try(b->ctx, call, scope, b->look == look_and_hold ? HOLDING_PATIENCE_US : PATIENCE_US, a);
+  if (answer) return answer;
+  if (b->look == look_and_yield) {
+    if (b->save) b->save(b->save_ctx);
+    return workers_call(b->ctx, call, scope, a, err);
+  }
+  b->paused = true;
+  b->left = 0;
+  error_set(err, ERR_CommandNotSupported, "JavaScript is not supported in this place");
+  return NULL;
+}
+
 static void begin(struct budget *b, bool (*look)(struct budget *b, struct error *err), const struct operation *op) {
   b->left = BUDGET_ROUND;
   b->look = look;
   b->ctx = (void *)op;
   b->save = NULL;
+  b->run_script = op ? run_script : NULL;
   b->paused = false;
 }
 
@@ -47,4 +68,11 @@ void work_holds(const struct operation *op, struct budget *b) {
 
 void work_rests(struct budget *b) {
   begin(b, NULL, NULL);
+}
+
+bool work_in_pool(struct budget *b, void (*job)(void *arg), void *arg, struct error *err) {
+  if (b->look != look_and_yield) return error_set(err, ERR_InternalError, "an evaluation that may not wait has to");
+  if (b->save) b->save(b->save_ctx);
+  op_run_in_pool(b->ctx, job, arg);
+  return op_check(b->ctx, err);
 }

@@ -1,5 +1,6 @@
-// What surrounds every command on a collection: version check, read concern, write concern, and namespaces that are
+// What surrounds every command on a collection: version check, write concern, and namespaces that are
 // refused.
+#include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 
 #include <string.h>
@@ -7,49 +8,6 @@
 #include "common/bson/doc.h"
 #include "common/node/transactions/transaction.h"
 #include "proto/reply.h"
-
-// What a reader sees at a time is complete once an entry of that time or later is applied.
-// invariant: an *entry*: a clock alone does not outlive this primary, and a successor whose clock is behind would write
-// below a time that was read.
-static bool wait_for_time(struct request *r, const char *field, uint64_t ts, struct error *err) {
-  struct node *n = request_node(r);
-  if (ts <= n->clock.time) return !ts || repl_wait_applied(r->op, n->repl, ts, err);
-  return error_set(err, ERR_InvalidOptions,
-                   "readConcern %s value must not be greater than the current clusterTime. Requested "
-                   "clusterTime: { ts: Timestamp(%u, %u) }; current clusterTime: { ts: Timestamp(%u, %u) }",
-                   field, (unsigned)(ts >> 32), (unsigned)ts, (unsigned)(n->clock.time >> 32), (unsigned)n->clock.time);
-}
-
-bool node_await_times(struct request *r, struct error *err) {
-  return wait_for_time(r, "afterClusterTime", r->after_cluster_time, err) &&
-         wait_for_time(r, "atClusterTime", r->at_cluster_time, err);
-}
-
-bool node_read_concern(struct request *r, struct error *err) {
-  struct node *n = request_node(r);
-  if (!node_await_times(r, err)) return false;
-  if (r->transaction) return true; // its end makes sure that this was the primary
-  switch (r->read_level) {
-  case LEVEL_SNAPSHOT:
-    if (r->at_cluster_time) return true;
-    // A router names the time: each shard would have another one.
-    if (r->has_shard_version || r->has_database_version)
-      return error_set(err, ERR_InvalidOptions,
-                       "read concern level 'snapshot' is not supported without atClusterTime on a sharded cluster");
-    return !repl_in_office(n->repl) || repl_barrier(r->op, n->repl, err);
-  case LEVEL_LINEARIZABLE:
-    if (!repl_in_office(n->repl)) {
-      return error_set(err, ERR_NotWritablePrimary, "cannot satisfy linearizable read concern on non-primary node");
-    }
-    return repl_barrier(r->op, n->repl, err);
-  case LEVEL_MAJORITY:
-    // What a secondary has applied is committed; a primary must make sure that it still is one.
-    return !repl_in_office(n->repl) || repl_barrier(r->op, n->repl, err);
-  case LEVEL_LOCAL:
-  case LEVEL_AVAILABLE: break;
-  }
-  return true;
-}
 
 struct held_access {
   struct node *node;
@@ -135,7 +93,8 @@ bool node_writable_namespace(const struct request *r, const char *ns, struct err
                      ns);
   }
   const char *coll = strchr(ns, '.');
-  if (coll && !strncmp(coll, ".system.", 8) && strncmp(ns, "config.", 7) && strncmp(ns, "admin.", 6)) {
+  if (system_profile_is(ns) ||
+      (coll && !strncmp(coll, ".system.", 8) && strncmp(ns, "config.", 7) && strncmp(ns, "admin.", 6))) {
     return error_set(err, ERR_InvalidNamespace, "cannot write to '%s'", ns);
   }
   return true;

@@ -1,11 +1,15 @@
 // What the dispatcher asks before a command runs (member state) and adds to every reply ($clusterTime,
 // operationTime, errorLabels).
+#include "common/net/profiling/client.h"
+#include "common/node/diagnostics/maintenance.h"
+#include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 
 #include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/time_variable.h"
 #include "common/net/transaction_protocol.h"
 #include "common/node/transactions/transaction.h"
 
@@ -16,6 +20,7 @@ static bool state_allows(struct node *n, const struct request *r, struct error *
   if (!(flags & (CMD_READ | CMD_WRITE)) || (flags & CMD_ANY_STATE)) return true;
   if (r->db && !strcmp(r->db, "local")) return true; // this member's own: who writes to the set's finds out later
   if (repl_is_primary(n->repl)) return true;
+  if (system_profile_is(r->ns)) return true; // its own, too
   if (repl_in_office(n->repl) && ((flags & CMD_WRITE) || r->read_mode == READ_PRIMARY))
     return repl_barrier(r->op, n->repl, err);
   if (flags & CMD_WRITE) return error_set(err, ERR_NotWritablePrimary, "not primary");
@@ -40,6 +45,8 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   struct node *n = daemon;
   unsigned flags = r->command->flags;
   cluster_clock_read(&n->clock, r->body);
+  time_variable_bind(r, &n->clock);
+  client_note(r, NULL);
   if (n->own->stopping && !(flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
   }
@@ -48,7 +55,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (r->has_lsid && !logical_sessions_use(n->sessions, r->lsid, err)) return false;
   if (n->own->standalone && !strncmp(r->command->name, "replSet", 7))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
-  return state_allows(n, r, err) && transaction_enter(r, err);
+  return maintenance_admit(r, err) && state_allows(n, r, err) && transaction_enter(r, err);
 }
 
 // The code that decides about a label: the command's, else its write concern error's.

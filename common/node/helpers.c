@@ -1,6 +1,7 @@
 // Small readers and holders that the node's commands share.
 #include "common/node/internal.h"
 
+#include "common/base/arena_held.h"
 #include "common/bson/doc.h"
 #include "common/net/known_fields.h"
 
@@ -65,6 +66,7 @@ static void free_child(void *arg) {
 struct arena *arena_child(struct arena *parent) {
   struct arena *child = arena_new();
   arena_on_free(parent, free_child, child);
+  arena_holds_arena(parent, child);
   return child;
 }
 

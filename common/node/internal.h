@@ -33,6 +33,10 @@ struct node_private {
   size_t fibers;                       // of the node's own background work
   const struct initiation *initiation; // of --initiate; NULL = without it
   struct opcounters ops;
+  int64_t query_stats_rate;                 // parameter internalQueryStatsRateLimit
+  int64_t default_max_time_ms, fsync_locks; // diagnostics/maintenance.h
+  struct mutex fsync_locking;
+  const struct options *command_line;
   int64_t started_wall_ms;
   struct topology topology; // hello.c
   struct rw_defaults defaults;
@@ -48,6 +52,7 @@ static inline struct node *request_node(const struct request *r) {
 // --- node.c ---
 // Starts background work that node_stop() ends and waits for; fn's operation is killed then.
 void node_background(struct node *n, const char *what, void (*fn)(struct operation *op, void *arg), void *arg);
+void node_end_background(struct operation *op, struct node *n); // interrupts all of them, and waits
 
 // --- access.c: what surrounds every command on a collection ---
 
@@ -101,8 +106,12 @@ void local_free(struct node *n);
 // --- usage.c: how much each collection and index is used ---
 enum usage_kind { USAGE_READ, USAGE_WRITE, USAGE_COMMAND };
 void usage_count(struct node *n, const uint8_t uuid[16], enum usage_kind kind, int64_t micros);
+enum {
+  USAGE_SCANS = INT32_MAX,
+  USAGE_TAILS = INT32_MAX - 1
+}; // as an index_id: scans without one; the tailable of them
 void usage_count_index(struct node *n, const uint8_t uuid[16], uint32_t index_id);
-void usage_latency_stats(struct node *n, const uint8_t uuid[16], bson_t *out);
+void usage_latency_stats(struct node *n, const uint8_t uuid[16], bool histograms, bson_t *out);
 int64_t usage_index_ops(struct node *n, const uint8_t uuid[16], uint32_t index_id);
 void usage_free(struct node *n);
 

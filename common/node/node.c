@@ -5,17 +5,16 @@
 // order; on the way every running command ends with InterruptedAtShutdown.
 #include "common/node/node.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/net/logical_sessions.h"
 #include "common/net/process_commands.h"
 #include "common/net/profile.h"
-#include "common/node/commands.h"
+#include "common/net/profiling/query_stats.h"
+#include "common/net/spill_files.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/crud/validation.h"
+#include "common/node/diagnostics/maintenance.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
 #include "common/node/node_options.h"
@@ -24,6 +23,7 @@
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/transaction.h"
+#include "common/node/users/users.h"
 
 enum {
   TICK_MS = 100,
@@ -35,42 +35,10 @@ enum {
 };
 
 static const struct command *const node_tables[] = {
-    node_crud_commands, node_ddl_commands,    node_stats_commands,       node_diagnostic_commands, node_repl_commands,
-    node_sync_commands, node_stream_commands, node_transaction_commands, process_commands,         monitor_commands};
-
-// --- background fibers ---
-
-struct background {
-  struct node *node;
-  void (*fn)(struct operation *op, void *arg);
-  void *arg;
-};
-
-static const char background_prefix[] = "node: ";
-
-static void run_background(struct operation *op, void *arg) {
-  struct background b = *(struct background *)arg;
-  free(arg);
-  b.fn(op, b.arg);
-  b.node->own->fibers--;
-  event_signal(&b.node->own->fiber_ended);
-}
-
-void node_background(struct node *n, const char *what, void (*fn)(struct operation *op, void *arg), void *arg) {
-  struct background *b = malloc(sizeof *b);
-  *b = (struct background){.node = n, .fn = fn, .arg = arg};
-  n->own->fibers++;
-  operation_start(n->loop, arena_printf(n->own->arena, "%s%s", background_prefix, what), run_background, b);
-}
-
-static bool is_background(void *ctx, const struct operation *op) {
-  return op->what && !strncmp(op->what, background_prefix, sizeof background_prefix - 1);
-}
-
-static void end_background(struct operation *op, struct node *n) {
-  operations_kill(n->loop, ERR_InterruptedAtShutdown, is_background, NULL);
-  while (n->own->fibers && event_wait(op, &n->own->fiber_ended, NULL)) continue;
-}
+    node_crud_commands,       node_user_commands,        login_commands,     node_ddl_commands,
+    node_stats_commands,      node_diagnostic_commands,  node_repl_commands, node_sync_commands,
+    node_stream_commands,     node_transaction_commands, process_commands,   monitor_commands,
+    node_maintenance_commands};
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
@@ -84,6 +52,7 @@ static void tick(struct operation *op, void *arg) {
       cursors_expire(n);
     }
     if (i % DEFAULTS_TICKS == 0) rw_defaults_load(n);
+    if (i % DEFAULTS_TICKS == 0) maintenance_tick(n);
   }
 }
 
@@ -182,9 +151,10 @@ static struct dispatcher *make_dispatcher(struct node *n, const struct node_opti
   const struct command **tables = arena_zalloc(n->own->arena, (own + shared + 1) * sizeof *tables);
   for (size_t i = 0; i < own; i++) tables[i] = o->tables[i];
   for (size_t i = 0; i < shared; i++) tables[own + i] = node_tables[i];
-  struct dispatch_hooks hooks = {.daemon = n, .admit = node_admit, .finish = node_finish};
+  struct dispatch_hooks hooks = {.daemon = n, .admit = node_admit, .finish = node_finish, .guard = auth_guard(n->auth)};
   struct dispatcher *d = dispatcher_new(tables, &hooks);
   dispatcher_profile(d)->top = top_new(has_collection, n);
+  profile_configure(dispatcher_profile(d), o->options, &n->own->query_stats_rate);
   return d;
 }
 
@@ -192,6 +162,7 @@ static void make_private(struct node *n, const struct node_options *o) {
   struct arena *a = arena_new();
   n->own = arena_zalloc(a, sizeof *n->own);
   n->own->arena = a;
+  n->own->command_line = o->options;
   n->own->repl_hooks = o->repl_hooks;
   n->own->creating = map_new();
   n->own->reserved = map_new();
@@ -203,7 +174,7 @@ static void make_private(struct node *n, const struct node_options *o) {
   n->own->started_wall_ms = clock_wall_ms();
   topology_init(&n->own->topology);
   n->started_ms = clock_mono_ms();
-  n->cursors = cursors_new();
+  n->cursors = cursors_new(&n->parameters);
   n->sessions = logical_sessions_new();
 }
 
@@ -225,7 +196,10 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   make_private(n, o);
   if (!node_options_check(n->program, o->options, err)) return false;
   parameters_add_cursor_timeout(&n->parameters, &n->cursor_timeout_ms);
+  query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);
+  n->spill_files = spill_files_new(n->own->arena, l, options_string(o->options, "dbpath", NULL), &n->parameters);
   n->own->ttl = ttl_monitor_new(n);
+  n->auth = node_auth_new(n);
   n->store_cache_kb = 64 * 1024;
   n->log_kb = 32 * 1024;
   parameters_add_int(&n->parameters, "storeCacheSizeKB", &n->store_cache_kb, 256, MAX_SIZE_KB, false);
@@ -252,9 +226,11 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
 void node_stop(struct operation *op, struct node *n) {
   if (!n->own) return;
   n->own->stopping = true;
+  maintenance_stop(n);
   if (n->server) server_stop_accepting(n->server);
   if (n->server) server_close(op, n->server, ERR_InterruptedAtShutdown, SHUTDOWN_GRACE_MS);
-  end_background(op, n);
+  maintenance_stop(n); // of an fsync that was just taking it
+  node_end_background(op, n);
   cursors_free(n);
   transactions_free(n->own->transactions);
   n->own->transactions = NULL;
@@ -263,6 +239,7 @@ void node_stop(struct operation *op, struct node *n) {
   if (n->remotes) remotes_close(n->remotes);
   store_close(n->store);
   dispatcher_free(n->dispatcher);
+  auth_free(n->auth);
   parameters_free(&n->parameters);
   local_free(n);
   usage_free(n);

@@ -26,6 +26,7 @@ struct access {
   // The command's transaction has the namespace's lock: whatever changes the placement waits for it, so that it must
   // not wait for that.
   bool inside;
+  bool replaced; // set by the checker: the name is a resharded collection's by now. Who reads the old one goes on
   int32_t ended; // set by the checker: the command or cursor ends with this code (QueryPlanKilled) at its next step
   int64_t many_since_ms;      // a statement that changes many documents is at work since then (loop time); 0 = none is
   struct access *next, *prev; // the checker's list of users of that metadata
@@ -69,7 +70,9 @@ struct node {
   struct cluster_clock clock;
   struct server *server;
   struct dispatcher *dispatcher;
+  struct auth *auth;
   struct cursors *cursors;
+  struct spill_files *spill_files;
   struct logical_sessions *sessions;
   struct parameters parameters; // a daemon adds its own before node_start()
   struct node_private *own;
@@ -91,7 +94,7 @@ struct node_options {
   void *daemon;
 };
 
-// The options of shardd and configsvr besides daemon_options(): dbpath, replSet, shardsvr/configsvr (accepted),
+// The options of shardd and configsvr besides those of all daemons: dbpath, replSet, shardsvr/configsvr (accepted),
 // initiate...
 const struct option *node_option_table(size_t *n);
 

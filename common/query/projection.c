@@ -9,6 +9,7 @@
 #include "common/bson/path.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
+#include "common/query/variables.h"
 
 struct parser {
   struct arena *arena;
@@ -353,7 +354,13 @@ struct projection *projection_parse(struct arena *a, const bson_t *spec, bool fi
   p.find = true;
   p.options = o;
   p.out->match = m;
-  return parse_fields(&p, err) ? p.out : NULL;
+  if (!parse_fields(&p, err)) return NULL;
+  p.out->scripts = vars->scripts || (p.out->positional && match_runs_scripts(m));
+  return p.out;
+}
+
+bool projection_runs_scripts(const struct projection *p) {
+  return p->scripts;
 }
 
 struct projection *projection_parse_stage(struct arena *a, const bson_t *spec, struct variables *vars,

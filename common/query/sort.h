@@ -8,6 +8,8 @@
 #include "common/base/budget.h"
 #include "common/base/buf.h"
 #include "common/base/error.h"
+#include "common/bson/key.h"
+#include "common/query/spill/spill.h"
 
 struct collation;
 struct sort;
@@ -34,14 +36,23 @@ void sort_key_append_values(const struct sort *s, const bson_t *array, struct bu
 // Compares two `$sortKey` arrays.
 int sort_key_values_compare(const struct sort *s, const bson_t *a, const bson_t *b);
 
-// A bounded or unbounded sorter with a memory limit (100 MiB: err QueryExceededMemoryLimitNoDiskUseAllowed 292).
+// A bounded or unbounded sorter. What goes beyond its memory is an error (spill_begin()), unless it is given a disk.
 struct sorter;
 struct sorter *sorter_new(struct arena *a, const struct sort *s,
                           size_t limit); // limit 0 = all; keeps the first `limit`
 // Copies doc. err also: BadValue "cannot sort with keys that are parallel arrays", Location16746 for a path like "a.0"
 // that is an element and a field of another one.
 bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err);
+// By a key of the caller's; such a sorter needs no `s`.
+bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct error *err);
 bool sorter_finish(struct sorter *x, struct budget *b, struct error *err); // b NULL: no limit
-const bson_t *sorter_next(struct sorter *x); // NULL at the end; stable for equal keys; valid until the next call
+const bson_t *sorter_next(struct sorter *x);   // NULL at the end; stable for equal keys; valid until the next call
+struct key sorter_key(const struct sorter *x); // of that document
+
+// Its memory and disk, before anything is added. Only sorter_work() touches the disk, so only that may yield: whoever
+// gives a disk calls it whenever there is work, after sorter_add() and before sorter_next().
+void sorter_spill_to(struct sorter *x, struct spill *s);
+bool sorter_has_work(const struct sorter *x);
+bool sorter_work(struct sorter *x, struct error *err); // does nothing when there is none
 
 #endif

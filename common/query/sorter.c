@@ -1,18 +1,18 @@
-// Sorts documents in memory: all of them, or (with a limit) the first few, which are kept in a heap meanwhile.
+// Sorts documents: all of them, or (with a limit) the first few, which are kept in a heap meanwhile. Whenever the
+// memory is full, what it holds goes to disk as a sorted run; in the end the runs are merged, a block at a time.
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/arena_held.h"
 #include "common/bson/key.h"
 #include "common/query/sort_internal.h"
+#include "common/query/spill/runs.h"
 #include "common/query/values.h"
 
-enum { SORTER_MAX_BYTES = 100 * 1024 * 1024 };
-
 struct entry {
-  uint8_t *bytes; // malloc'd: the key, then the document
+  uint8_t *bytes; // malloc'd: the key, the document, and its text score as a double
   size_t key_len, doc_len;
-  double score; // of its text, when the sort is by metadata
-  uint64_t at;  // order of arrival, so that equal keys keep it
+  uint64_t at; // order of arrival, so that equal keys keep it
 };
 
 struct sorter {
@@ -22,6 +22,11 @@ struct sorter {
   size_t n, cap, next;
   uint64_t arrived;
   size_t bytes;
+  struct arena *arena;
+  struct spill *spill, in_memory; // the latter unless it is given another
+  struct runs *runs;              // NULL: all is in memory
+  enum { ADDING, FINISHED, MERGING, MERGED } state;
+  size_t merged;  // how many documents came back from the runs
   struct buf key; // of the document being added
   bson_t current; // the view that sorter_next() gave last
 };
@@ -37,7 +42,11 @@ struct sorter *sorter_new(struct arena *a, const struct sort *s, size_t limit) {
   struct sorter *x = arena_zalloc(a, sizeof *x);
   x->sort = s;
   x->limit = limit;
+  x->arena = a;
+  x->in_memory = spill_of(&(struct spill_options){0}, SPILL_SORT, "Sort", NULL);
+  x->spill = &x->in_memory;
   arena_on_free(a, sorter_free, x);
+  arena_holds_bytes(a, &x->bytes);
   return x;
 }
 
@@ -79,22 +88,28 @@ static void sift_up(struct sorter *x) {
 }
 
 static size_t entry_bytes(const struct entry *e) {
-  return e->key_len + e->doc_len + sizeof *e;
+  return e->key_len + e->doc_len + sizeof(double) + sizeof *e;
 }
 
-static bool make_entry(struct sorter *x, const bson_t *doc, struct entry *e, struct error *err) {
-  *e = (struct entry){.key_len = x->key.len, .doc_len = doc->len, .at = x->arrived};
-  if (x->bytes + entry_bytes(e) > SORTER_MAX_BYTES) {
-    return error_set(err, ERR_QueryExceededMemoryLimitNoDiskUseAllowed,
-                     "Sort exceeded memory limit of %d bytes, and spilling to disk is not supported", SORTER_MAX_BYTES);
-  }
-  e->bytes = malloc(e->key_len + e->doc_len);
-  if (!e->bytes) return error_set(err, ERR_ExceededMemoryLimit, "no memory for sorting");
-  if (e->key_len) memcpy(e->bytes, x->key.data, e->key_len);
-  memcpy(e->bytes + e->key_len, bson_get_data(doc), e->doc_len);
-  if (x->sort->metadata) e->score = value_double(&x->sort->metadata->value[META_SCORE]);
-  x->bytes += entry_bytes(e);
+static bool add_entry(struct sorter *x, struct key key, struct key doc, const void *score, struct error *err) {
+  struct entry e = {malloc(key.len + doc.len + sizeof(double)), key.len, doc.len, x->arrived++};
+  if (!e.bytes) return error_set(err, ERR_ExceededMemoryLimit, "no memory for sorting");
+  if (key.len) memcpy(e.bytes, key.data, key.len);
+  memcpy(e.bytes + key.len, doc.data, doc.len);
+  memcpy(e.bytes + key.len + doc.len, score, sizeof(double));
+  x->bytes += entry_bytes(&e);
+  x->entries = array_grow(x->entries, &x->cap, x->n + 1, sizeof *x->entries);
+  x->entries[x->n++] = e;
   return true;
+}
+
+static void release(struct entry *e) {
+  free(e->bytes);
+  e->bytes = NULL;
+}
+
+static struct metadata *scored(const struct sorter *x) {
+  return x->sort && x->sort->metadata && x->sort->metadata->asked[META_SCORE] ? x->sort->metadata : NULL;
 }
 
 static bool make_key(struct sorter *x, const bson_t *doc, struct error *err) {
@@ -114,46 +129,96 @@ static bool make_key(struct sorter *x, const bson_t *doc, struct error *err) {
 }
 
 bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err) {
-  struct entry e;
-  if (!make_key(x, doc, err)) return false;
-  x->arrived++;
+  return make_key(x, doc, err) && sorter_add_by(x, (struct key){x->key.data, x->key.len}, doc, err);
+}
+
+bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct error *err) {
   if (x->limit && x->n == x->limit) {
     struct entry *last = &x->entries[0];
     // What arrives later than an equal one is behind it.
-    if (compare_bytes(x->key.data, x->key.len, last->bytes, last->key_len) >= 0) return true;
+    if (compare_bytes(key.data, key.len, last->bytes, last->key_len) >= 0) return true;
     x->bytes -= entry_bytes(last);
     free(last->bytes);
     swap(last, &x->entries[--x->n]);
     sift_down(x);
   }
-  if (!make_entry(x, doc, &e, err)) return false;
-  x->entries = array_grow(x->entries, &x->cap, x->n + 1, sizeof *x->entries);
-  x->entries[x->n++] = e;
+  double score = scored(x) ? value_double(&scored(x)->value[META_SCORE]) : 0;
+  if (!add_entry(x, key, (struct key){bson_get_data(doc), doc->len}, &score, err)) return false;
   if (x->limit) sift_up(x);
-  return true;
+  return x->bytes <= x->spill->memory || spill_begin(x->spill, err);
 }
 
-bool sorter_finish(struct sorter *x, struct budget *b, struct error *err) {
+static bool sort_entries(struct sorter *x, struct budget *b, struct error *err) {
   return budget_sort(b, x->entries, x->n, sizeof *x->entries, compare_entries, err);
 }
 
+bool sorter_finish(struct sorter *x, struct budget *b, struct error *err) {
+  x->state = FINISHED;
+  return x->runs || sort_entries(x, b, err);
+}
+
 const bson_t *sorter_next(struct sorter *x) {
-  // What was given out before is not needed any more.
-  if (x->next && x->next <= x->n) {
-    struct entry *given = &x->entries[x->next - 1];
-    x->bytes -= entry_bytes(given);
-    free(given->bytes);
-    given->bytes = NULL;
-    given->key_len = given->doc_len = 0;
-    x->bytes += sizeof *given;
-  }
-  if (x->next >= x->n) {
-    if (x->next == x->n) x->next++;
-    return NULL;
-  }
+  if (x->next) release(&x->entries[x->next - 1]);
+  if (x->next == x->n) return NULL;
   const struct entry *e = &x->entries[x->next++];
+  double score;
   doc_view(&x->current, e->bytes + e->key_len, e->doc_len);
-  struct metadata *m = x->sort->metadata;
-  if (m && m->asked[META_SCORE]) m->value[META_SCORE] = value_real(e->score);
+  memcpy(&score, e->bytes + e->key_len + e->doc_len, sizeof score);
+  if (scored(x)) scored(x)->value[META_SCORE] = value_real(score);
   return &x->current;
+}
+
+struct key sorter_key(const struct sorter *x) {
+  return (struct key){x->entries[x->next - 1].bytes, x->entries[x->next - 1].key_len};
+}
+
+// --- the disk ---
+
+void sorter_spill_to(struct sorter *x, struct spill *s) {
+  x->spill = s;
+}
+
+static bool write_run(struct sorter *x, struct error *err) {
+  if (!x->runs) x->runs = runs_new(x->arena, x->spill);
+  if (!sort_entries(x, x->spill->budget, err)) return false;
+  for (size_t i = 0; i < x->n; i++) {
+    struct entry *e = &x->entries[i];
+    struct tape_record r = {{e->bytes, e->key_len}, {e->bytes + e->key_len, e->doc_len + sizeof(double)}};
+    if (!runs_add(x->runs, r, err)) return false;
+    release(e);
+  }
+  runs_end_one(x->runs);
+  x->n = x->bytes = 0;
+  return true;
+}
+
+static bool read_block(struct sorter *x, struct error *err) {
+  if (x->n) release(&x->entries[x->n - 1]);
+  x->n = x->next = x->bytes = 0;
+  for (x->state = MERGING; x->bytes < spill_block_bytes(x->spill); x->merged++) {
+    const struct tape_record *r = NULL;
+    if ((!x->limit || x->merged < x->limit) && !runs_next(x->runs, &r, err)) return false;
+    if (!r) {
+      x->state = MERGED;
+      break;
+    }
+    struct key doc = {r->value.data, r->value.len - sizeof(double)};
+    if (!add_entry(x, r->key, doc, doc.data + doc.len, err)) return false;
+  }
+  return true;
+}
+
+bool sorter_has_work(const struct sorter *x) {
+  switch (x->state) {
+  case ADDING: return x->bytes > x->spill->memory;
+  case FINISHED: return x->runs != NULL;
+  case MERGING: return x->next == x->n;
+  default: return false;
+  }
+}
+
+bool sorter_work(struct sorter *x, struct error *err) {
+  if (!sorter_has_work(x)) return true;
+  if (x->state != MERGING && !write_run(x, err)) return false;
+  return x->state == ADDING || read_block(x, err);
 }

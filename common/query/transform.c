@@ -99,6 +99,10 @@ struct transform *transform_parse(struct arena *a, const char *stage, const bson
   return STAGES[i].parse(a, t, spec, vars, err) ? t : NULL;
 }
 
+const struct projection *transform_projection(const struct transform *t) {
+  return t->projection;
+}
+
 static bool make(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t **out,
                  struct error *err) {
   if (t->projection) {

@@ -10,6 +10,7 @@ struct transform;
 bool transform_is_stage(const char *name);
 struct transform *transform_parse(struct arena *a, const char *stage, const bson_value_t *spec, struct variables *vars,
                                   struct error *err);
+const struct projection *transform_projection(const struct transform *t); // NULL: it replaces the document
 // *out belongs to scratch.
 bool transform_apply(const struct transform *t, struct arena *scratch, const bson_t *doc, const bson_t **out,
                      struct error *err);

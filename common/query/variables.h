@@ -17,6 +17,8 @@ struct variables {
   const bson_t *let; // names and values from the command; may be NULL
   bool no_document;  // `let` itself is parsed: there are no fields
   bool names_only;   // the values in `let` stand for others: what is parsed is not run
+  bool fails_late;   // as in updates: a constant that cannot be evaluated is an error only when a document needs it
+  bool scripts;      // something that was parsed runs JavaScript
   int64_t now_ms;    // $$NOW; may be changed between evaluations
   const struct collation *collation;
   struct budget *budget; // what evaluations spend from; never NULL but while `let` is evaluated

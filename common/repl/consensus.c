@@ -10,7 +10,7 @@
 #include "common/base/log.h"
 #include "common/repl/consensus_internal.h"
 
-static void *token_new(void) {
+void *consensus_token(void) {
   void *t = raft_malloc(1);
   if (!t) log_fatal("REPL", "Out of memory in consensus", NULL);
   return t;
@@ -243,7 +243,7 @@ bool consensus_start(struct consensus *c, uint64_t now, const struct consensus_s
   if (s->n) {
     struct raft_entry *entries = raft_calloc(s->n, sizeof *entries);
     if (!entries) log_fatal("REPL", "Out of memory in consensus", NULL);
-    void *token = token_new();
+    void *token = consensus_token();
     for (size_t i = 0; i < s->n; i++) {
       entries[i] =
           (struct raft_entry){.term = s->heads[i].term, .type = (enum raft_entry_type)s->heads[i].type, .batch = token};
@@ -262,12 +262,16 @@ bool consensus_start(struct consensus *c, uint64_t now, const struct consensus_s
 
 // --- events ---
 
-static void set_now(struct consensus *c, uint64_t now) {
+void consensus_set_now(struct consensus *c, uint64_t now) {
   if (now > c->now) c->now = now; // raft subtracts times without a sign
 }
 
 void consensus_timeout(struct consensus *c, uint64_t now) {
-  set_now(c, now);
+  consensus_set_now(c, now);
+  // A leader that stood still has not read what the others answered meanwhile: their time to answer begins anew. Not
+  // twice in a row, so that a slow one that is cut off still steps down. No read relies on this timer.
+  c->excused = !c->excused && c->raft.state == RAFT_LEADER && c->now > filter_timer(c) + c->raft.election_timeout / 4;
+  if (c->excused) c->raft.election_timer_start = c->now;
   c->last_timeout = c->now;
   // Whoever was not elected asks again before it begins another term. libraft asks only the first time, and not at all
   // after a hand-over: then the term of one whom nobody hears, or who does not stand any more, would grow for as long
@@ -281,84 +285,8 @@ void consensus_timeout(struct consensus *c, uint64_t now) {
   filter_tick(c);
 }
 
-static void receive_snapshot(struct consensus *c, const struct consensus_message *m, struct raft_message *rm) {
-  rm->install_snapshot = (struct raft_install_snapshot){.version = 0,
-                                                        .term = m->term,
-                                                        .last_index = m->index,
-                                                        .last_term = m->index_term,
-                                                        .conf_index = m->configuration_index,
-                                                        .data = {token_new(), 1}};
-  consensus_decode_configuration(m->configuration, &rm->install_snapshot.conf);
-  c->stepping_snapshot = m->snapshot;
-  c->stepping_configuration = m->configuration;
-  c->stale = m->term < raft_current_term(&c->raft);
-  c->stale_previous = 0;
-  struct raft_event e = {.type = RAFT_RECEIVE, .receive = {rm}};
-  consensus_step_or_die(c, &e);
-  c->stale = false;
-  c->stepping_snapshot = c->stepping_configuration = NULL;
-}
-
-static struct raft_server *own_server(struct consensus *c) {
-  for (unsigned i = 0; i < c->raft.configuration.n; i++)
-    if (c->raft.configuration.servers[i].id == c->raft.id) return &c->raft.configuration.servers[i];
-  return NULL;
-}
-
-// A member that is no voter votes, too, when it is asked: who asks has made it one, and counts its vote only then.
-// libraft looks into the member's own list instead, so that a leader that dies before it has told a new voter about
-// itself could leave nobody who can be elected; with one voter that becomes two that would be for ever. Nor does
-// libraft let such a member notice that its leader is silent.
-static void receive_vote_request(struct consensus *c, struct raft_event *e) {
-  struct raft_server *self = own_server(c);
-  int role = self ? self->role : RAFT_VOTER;
-  if (role != RAFT_VOTER) {
-    self->role = RAFT_VOTER;
-    if (c->now - c->leader_heard >= c->raft.election_timeout) e->receive.message->request_vote.disrupt_leader = true;
-  }
-  consensus_step_or_die(c, e);
-  self = own_server(c);
-  if (self && role != RAFT_VOTER) self->role = role;
-}
-
-// Version 2: the layout of 0.22. With less, libraft would take a granted pre-vote for a vote.
-void consensus_receive(struct consensus *c, uint64_t now, const struct consensus_message *m) {
-  set_now(c, now);
-  if (!filter_incoming(c, m)) return;
-  struct raft_message rm = {
-      .type = (enum raft_message_type)m->kind, .server_id = m->peer, .server_address = m->address};
-  struct raft_event e = {.type = RAFT_RECEIVE, .receive = {&rm}};
-  switch (m->kind) {
-  case RAFT_MSG_APPEND: filter_append(c, m, &rm); return;
-  case RAFT_MSG_SNAPSHOT: receive_snapshot(c, m, &rm); return;
-  case RAFT_MSG_APPEND_RESULT:
-    rm.append_entries_result = (struct raft_append_entries_result){
-        .version = 2, .term = m->term, .rejected = m->rejected, .last_log_index = m->last};
-    break;
-  case RAFT_MSG_VOTE:
-    rm.request_vote = (struct raft_request_vote){.version = 2,
-                                                 .term = m->term,
-                                                 .candidate_id = m->peer,
-                                                 .last_log_index = m->index,
-                                                 .last_log_term = m->index_term,
-                                                 .disrupt_leader = m->disrupt,
-                                                 .pre_vote = m->pre_vote};
-    receive_vote_request(c, &e);
-    return;
-  case RAFT_MSG_VOTE_RESULT:
-    rm.request_vote_result = (struct raft_request_vote_result){
-        .version = 2, .term = m->term, .vote_granted = m->granted, .pre_vote = m->pre_vote};
-    break;
-  case RAFT_MSG_TIMEOUT_NOW:
-    rm.timeout_now =
-        (struct raft_timeout_now){.term = m->term, .last_log_index = m->index, .last_log_term = m->index_term};
-    break;
-  }
-  consensus_step_or_die(c, &e);
-}
-
 void consensus_persisted(struct consensus *c, uint64_t now, size_t writes) {
-  set_now(c, now);
+  consensus_set_now(c, now);
   uint64_t report = 0;
   for (size_t i = 0; i < writes; i++)
     if (c->writes[i].report >= c->writes[i].first && c->writes[i].report > report) report = c->writes[i].report;
@@ -370,7 +298,7 @@ void consensus_persisted(struct consensus *c, uint64_t now, size_t writes) {
 }
 
 void consensus_installed(struct consensus *c, uint64_t now) {
-  set_now(c, now);
+  consensus_set_now(c, now);
   struct raft_event e = {.type = RAFT_PERSISTED_SNAPSHOT};
   e.persisted_snapshot.last = true;
   e.persisted_snapshot.metadata.index = c->incoming.index;
@@ -387,7 +315,7 @@ void consensus_installed(struct consensus *c, uint64_t now) {
 }
 
 void consensus_applied(struct consensus *c, uint64_t now, uint64_t index, struct entry *e) {
-  set_now(c, now);
+  consensus_set_now(c, now);
   c->applied = index;
   if (e->type != ENTRY_CHANGE) return;
   configurations_add(c, index, e);
@@ -398,7 +326,7 @@ void consensus_applied(struct consensus *c, uint64_t now, uint64_t index, struct
 }
 
 bool consensus_snapshot(struct consensus *c, uint64_t now, uint64_t index, uint64_t trailing) {
-  set_now(c, now);
+  consensus_set_now(c, now);
   uint64_t term = trail_term(&c->trail, index);
   if (consensus_installing(c) || index <= c->snapshot.index || index > c->applied || index > c->raft.last_stored ||
       !term)
@@ -423,10 +351,10 @@ bool consensus_snapshot(struct consensus *c, uint64_t now, uint64_t index, uint6
 }
 
 uint64_t consensus_propose(struct consensus *c, uint64_t now, struct entry *e) {
-  set_now(c, now);
+  consensus_set_now(c, now);
   if (c->raft.state != RAFT_LEADER) return 0;
   e->term = raft_current_term(&c->raft);
-  void *token = token_new();
+  void *token = consensus_token();
   struct raft_entry re = {
       .term = e->term, .type = (enum raft_entry_type)e->type, .buf = {e->data, e->len}, .batch = token};
   struct raft_event ev = {.type = RAFT_SUBMIT};
@@ -444,54 +372,8 @@ uint64_t consensus_propose(struct consensus *c, uint64_t now, struct entry *e) {
 
 // --- state ---
 
-enum consensus_role consensus_role(const struct consensus *c) {
-  switch (c->raft.state) {
-  case RAFT_LEADER: return CONSENSUS_LEADER;
-  case RAFT_CANDIDATE: return CONSENSUS_CANDIDATE;
-  default: return CONSENSUS_FOLLOWER;
-  }
-}
-
-uint64_t consensus_leader(const struct consensus *c) {
-  if (c->raft.state == RAFT_LEADER) return c->raft.id; // raft_leader() names none while leadership is handed over
-  return c->raft.state == RAFT_FOLLOWER ? c->raft.follower_state.current_leader.id : 0;
-}
-
-bool consensus_transferring(const struct consensus *c) {
-  return raft_transferee(&c->raft) != 0;
-}
-
-uint64_t consensus_term(const struct consensus *c) {
-  return raft_current_term(&c->raft);
-}
-
-uint64_t consensus_commit(const struct consensus *c) {
-  // While a snapshot is installed the index may already name what only the snapshot has.
-  return consensus_installing(c) ? c->applied : c->commit;
-}
-
-uint64_t consensus_first(const struct consensus *c) {
-  return c->trail.first;
-}
-
-uint64_t consensus_last(const struct consensus *c) {
-  return c->trail.last;
-}
-
-uint64_t consensus_term_of(const struct consensus *c, uint64_t index) {
-  return trail_term(&c->trail, index);
-}
-
-bool consensus_installing(const struct consensus *c) {
-  return c->incoming.index != 0;
-}
-
 uint64_t consensus_timer(const struct consensus *c) {
   return filter_timer(c);
-}
-
-const struct snapshot_mark *consensus_last_snapshot(const struct consensus *c) {
-  return &c->snapshot;
 }
 
 void consensus_set_election_timeout(struct consensus *c, uint32_t ms) {

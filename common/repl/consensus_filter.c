@@ -1,8 +1,5 @@
 // The filter around raft_step(): keeps away from the faults of libraft 0.22.1, and lets members that are not eligible
 // vote without standing. Each fault was found by simulation; the numbers are those of consensus.h's header comment.
-#include <string.h>
-
-#include "common/base/log.h"
 #include "common/repl/consensus_internal.h"
 
 enum { CARETAKER_PATIENCE = 4, CARETAKER_TRY = 2 }; // in election timeouts
@@ -23,77 +20,6 @@ bool filter_incoming(struct consensus *c, const struct consensus_message *m) {
     return true;
   default: return true;
   }
-}
-
-// Fault 6, two changes of members and one rollback: a change on top of one that we hold as uncommitted proves that one
-// committed. libraft does not draw that conclusion, and would later roll back two steps. So it is told first.
-static void confirm_change(struct consensus *c, const struct raft_append_entries *a) {
-  uint64_t pending = c->raft.configuration_uncommitted_index, previous = a->prev_log_index;
-  if (!pending || pending > previous || previous > c->trail.last || previous < c->trail.first) return;
-  if (consensus_installing(c) || a->term < raft_current_term(&c->raft)) return;
-  if (trail_term(&c->trail, previous) != a->prev_log_term) return;
-  if (trail_term(&c->trail, previous + 1) == a->entries[0].term) return; // we have this change already
-  struct raft_event e = {.type = RAFT_CONFIGURATION};
-  e.configuration.index = pending;
-  struct raft_buffer copy;
-  if (raft_configuration_encode(&c->raft.configuration, &copy) ||
-      raft_configuration_decode(&copy, &e.configuration.conf))
-    log_fatal("REPL", "Out of memory in consensus", NULL);
-  raft_free(copy.base);
-  consensus_step_or_die(c, &e);
-}
-
-static void deliver_part(struct consensus *c, const struct consensus_message *m, struct raft_message *rm, size_t at,
-                         size_t n) {
-  struct raft_append_entries *a = &rm->append_entries;
-  a->n_entries = (unsigned)n;
-  a->entries = NULL;
-  if (n) {
-    a->entries = raft_calloc(n, sizeof *a->entries);
-    void *token = raft_malloc(1);
-    if (!a->entries || !token) log_fatal("REPL", "Out of memory in consensus", NULL);
-    for (size_t i = 0; i < n; i++) {
-      struct entry *e = m->entries[at + i];
-      a->entries[i] = (struct raft_entry){
-          .term = e->term, .type = (enum raft_entry_type)e->type, .buf = {e->data, e->len}, .batch = token};
-    }
-    if (a->entries[0].type == RAFT_CHANGE) confirm_change(c, a);
-  }
-  c->stepping = a->entries;
-  c->stepping_entries = m->entries + at;
-  c->n_stepping = n;
-  struct raft_event e = {.type = RAFT_RECEIVE, .receive = {rm}};
-  consensus_step_or_die(c, &e);
-  c->stepping = NULL;
-  raft_free(a->entries); // the token went with what was taken, or libraft freed it
-}
-
-void filter_append(struct consensus *c, const struct consensus_message *m, struct raft_message *rm) {
-  struct raft_append_entries *a = &rm->append_entries;
-  *a = (struct raft_append_entries){
-      .term = m->term, .prev_log_index = m->index, .prev_log_term = m->index_term, .leader_commit = m->commit};
-  size_t at = 0;
-  c->stale = m->term < raft_current_term(&c->raft);
-  c->stale_previous = m->index;
-  // Fault 2, entries below the follower's first are taken as new and appended behind its last: libraft is shown nothing
-  // at or below what is applied here. What is applied is committed, so the leader has the same.
-  if (!consensus_installing(c) && !c->stale && a->prev_log_index < c->applied) {
-    uint64_t skip = c->applied - a->prev_log_index;
-    at = skip < m->n_entries ? (size_t)skip : m->n_entries;
-    a->prev_log_index = c->applied;
-    a->prev_log_term = trail_term(&c->trail, c->applied);
-  }
-  // Fault 7, a change of members that is not first in a message is recorded under the first one's index: cut before
-  // each.
-  do {
-    size_t n = at < m->n_entries ? 1 : 0;
-    while (at + n < m->n_entries && m->entries[at + n]->type != ENTRY_CHANGE) n++;
-    deliver_part(c, m, rm, at, n);
-    a->prev_log_index += n;
-    if (n) a->prev_log_term = m->entries[at + n - 1]->term;
-    at += n;
-  } while (at < m->n_entries);
-  c->stale = false;
 }
 
 static bool may_stand(struct consensus *c) {

@@ -21,6 +21,7 @@ struct consensus {
   struct raft raft;
   struct consensus_output out;
   uint64_t now, last_timeout;
+  bool excused; // the last timeout came late, and was not held against the followers
 
   struct trail trail;
   uint64_t commit, applied;
@@ -48,6 +49,8 @@ struct consensus {
 };
 
 // consensus.c
+void *consensus_token(void); // a byte that libraft may free, in the place of data that stays ours
+void consensus_set_now(struct consensus *c, uint64_t now);
 int consensus_step(struct consensus *c,
                    struct raft_event *e); // raft's return code; on success all updates were handed out
 void consensus_step_or_die(struct consensus *c, struct raft_event *e); // for events that must not fail
@@ -55,8 +58,7 @@ void consensus_decode_configuration(const struct entry *e, struct raft_configura
 
 // consensus_filter.c
 bool filter_incoming(struct consensus *c, const struct consensus_message *m); // false: to be dropped
-void filter_append(struct consensus *c, const struct consensus_message *m, struct raft_message *rm); // delivers it
-bool filter_outgoing(struct consensus *c, struct raft_message *m); // may change it; false: to be dropped
+bool filter_outgoing(struct consensus *c, struct raft_message *m);            // may change it; false: to be dropped
 uint64_t filter_timer(const struct consensus *c);
 void filter_tick(struct consensus *c); // the caretaker's clock and its handing over
 

@@ -5,6 +5,8 @@
 // takes no longer than a slice; a fiber goes on with the rest (replay after a start, a member that catches up).
 #include <stdlib.h>
 
+#include <string.h>
+
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/repl/initial_sync.h"
@@ -76,6 +78,22 @@ static void apply_document(struct repl *r, uint64_t index, const struct entry *e
   if (r->hooks.applied) r->hooks.applied(r->hooks.ctx, index, &doc);
 }
 
+static bool note_change(void *changes, const struct change *c) {
+  *(bool *)changes = strcmp(c->kind, "noop") != 0;
+  return !*(bool *)changes;
+}
+
+// In a pause (pause.h) time goes on, for those who read at one. e NULL: it is not in memory.
+static bool is_held(const struct repl *r, const struct entry *e) {
+  bool changes = false;
+  bson_t doc;
+  if (!r->held || !e) return r->held;
+  if (e->type != ENTRY_COMMAND) return false;
+  entry_doc(e, &doc);
+  changes_each(&doc, note_change, &changes);
+  return changes;
+}
+
 static void apply_next(struct repl *r, struct entry *e) {
   uint64_t index = r->applied + 1;
   if (e->type == ENTRY_COMMAND) apply_document(r, index, e);
@@ -87,7 +105,7 @@ static void apply_next(struct repl *r, struct entry *e) {
 static void announce(struct repl *r) {
   proposals_applied(&r->proposals, r->applied);
   initial_sync_applied(r);
-  raft_log_release(r->log, r->applied);
+  raft_log_release(r->log, repl_confirmed(r));
   roles_applied(r);
   event_signal(&r->progressed);
   if (!r->leading) transport_tell(r->transport, r->known_leader);
@@ -105,7 +123,10 @@ static void applier(struct operation *op, void *arg) {
       continue;
     }
     struct entry *e = raft_log_get(r->log, r->applied + 1);
-    if (e) {
+    if (is_held(r, e)) {
+      announce(r);
+      if (!event_wait(op, &r->resumed, &err)) break;
+    } else if (e) {
       (void)entry_ref(e);
       apply_next(r, e);
       entry_unref(e);
@@ -114,7 +135,7 @@ static void applier(struct operation *op, void *arg) {
       size_t n = raft_log_read(op, r->log, r->applied + 1, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES,
                                READ_BYTES, entries);
       for (size_t i = 0; i < n; i++) {
-        apply_next(r, entries[i]);
+        if (!r->held) apply_next(r, entries[i]); // a pause may have begun while they were read
         entry_unref(entries[i]);
       }
     }
@@ -129,12 +150,16 @@ static void applier(struct operation *op, void *arg) {
 }
 
 static void apply_committed(struct repl *r) {
+  if (r->held) { // the applier may sleep
+    raft_log_release(r->log, repl_confirmed(r));
+    event_signal(&r->progressed);
+  }
   if (r->applier_runs || initial_sync_holds_apply(r) || r->applied >= consensus_commit(r->consensus)) return;
   int64_t start = clock_mono_us();
   bool all = r->stopping || !store_holds(r->store);
   while (all && r->applied < consensus_commit(r->consensus)) {
     struct entry *e = raft_log_get(r->log, r->applied + 1);
-    all = e && !is_long(e) && clock_mono_us() - start < SLICE_US;
+    all = e && !is_long(e) && !is_held(r, e) && clock_mono_us() - start < SLICE_US;
     if (all) apply_next(r, e);
   }
   if (!all) r->applier_runs = repl_job(r, "applier", applier, r) != NULL;
@@ -166,6 +191,7 @@ static void set_timer(struct repl *r) {
 void drive_settle(struct repl *r) {
   if (!r->consensus || r->stopping) return;
   if (!r->mid_entry) {
+    elections_follow(r);
     roles_follow(r);
     apply_committed(r);
   }
@@ -188,6 +214,7 @@ void drive_durable(void *ctx, size_t votes, size_t appends, bool installed) {
 void drive_receive(struct repl *r, const struct consensus_message *m) {
   if (!r->consensus || r->stopping) return;
   notice_gap(r);
+  if (m->kind == RAFT_MSG_TIMEOUT_NOW) r->elections.asked_for = m->term + 1;
   consensus_receive(r->consensus, drive_now(), m);
   drive_settle(r);
 }

@@ -5,17 +5,14 @@
 // exchanged, too: if it is killed in between, another fiber goes on.
 #include "common/repl/initial_sync.h"
 
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/transport.h"
 #include "common/store/copy.h"
 
 enum {
@@ -468,7 +465,7 @@ void initial_sync_applied(struct repl *r) {
   if (s->behind && s->phase == IDLE && r->applied > s->behind_at) s->behind = false;
   if (!s->joining || !s->join_target || r->applied < s->join_target || r->replay_target || s->phase != IDLE) return;
   s->joining = false;
-  initiate_note_identity(r);
+  identity_note(r, false);
   log_info("REPL", "This member has all of its set's data", "applied:l", (int64_t)r->applied);
 }
 

@@ -12,8 +12,6 @@
 #include "common/repl/initial_sync.h"
 #include "common/repl/repl_internal.h"
 
-enum { ASK_MS = 5000 };
-
 static void default_config(const struct repl *r, bson_t *out) {
   bson_t members, m;
   BSON_APPEND_UTF8(out, "_id", r->set_name);
@@ -27,77 +25,6 @@ static void default_config(const struct repl *r, bson_t *out) {
   bson_append_array_end(out, &members);
 }
 
-void repl_identity(const struct repl *r, bson_t *reply) {
-  BSON_APPEND_INT64(reply, "instance", (int64_t)r->instance);
-  BSON_APPEND_UTF8(reply, "set", r->set_name);
-  BSON_APPEND_UTF8(reply, "role", r->role);
-  BSON_APPEND_BOOL(reply, "initiated", r->consensus || r->initiating);
-  if (!r->consensus) return;
-  bson_oid_t set;
-  BSON_APPEND_UTF8(reply, "host", r->self);
-  if (config_set_id(r->config, &set)) BSON_APPEND_OID(reply, "replicaSetId", &set);
-  survivors_describe(r, reply);
-}
-
-bool initiate_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err) {
-  bson_oid_t own, other;
-  bson_iter_t it;
-  if (!config_set_id(r->config, &own) || !doc_get(told, "replicaSetId", &it) || !BSON_ITER_HOLDS_OID(&it)) return true;
-  bson_oid_copy(bson_iter_oid(&it), &other);
-  if (bson_oid_equal(&own, &other)) return true;
-  char own_text[25], other_text[25];
-  bson_oid_to_string(&own, own_text);
-  bson_oid_to_string(&other, other_text);
-  return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
-                   "Our replica set ID of %s did not match that of %s, which is %s: it is in another set, with data of "
-                   "its own. Empty its data directory to add it",
-                   own_text, host, other_text);
-}
-
-bool initiate_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err) {
-  *out = (struct identity){.instance = r->instance, .initiated = r->consensus != NULL, .self = true};
-  if (!strcmp(host, r->self)) return true;
-  if (!r->remotes) return error_set(err, ERR_NodeNotFound, "%s is not %s", host, r->self);
-  bson_t body = BSON_INITIALIZER;
-  BSON_APPEND_INT32(&body, "_isSelf", 1);
-  struct remote_command cmd = {.db = "admin", .body = &body, .timeout_ms = ASK_MS};
-  const bson_t *reply;
-  bool ok = remote_call(op, r->remotes, host, &cmd, &reply, err);
-  bson_destroy(&body);
-  if (!ok) {
-    if (error_is_network(err->code)) err->code = ERR_NodeNotFound;
-    return error_prefix(err, "%s", host);
-  }
-  out->instance = (uint64_t)doc_i64(reply, "instance", 0);
-  out->initiated = doc_bool(reply, "initiated", false);
-  out->self = out->instance == r->instance;
-  const char *set = doc_str(reply, "set", "");
-  if (strcmp(set, r->set_name) != 0)
-    return error_set(err, ERR_InvalidReplicaSetConfig, "%s was started for the replica set \"%s\", not \"%s\"", host,
-                     set, r->set_name);
-  const char *role = doc_str(reply, "role", "");
-  if (strcmp(role, r->role) != 0)
-    return error_set(err, ERR_InvalidReplicaSetConfig, "%s is a %s, this member a %s: a set has one kind of daemon",
-                     host, role, r->role);
-  if (!survivors_may_join(r, reply) && !initiate_same_set(r, reply, host, err)) return false;
-  const char *known = doc_str(reply, "host", host); // raft's id of a member is made of its name
-  return !r->config || !strcmp(known, host) ||
-         error_set(err, ERR_InvalidReplicaSetConfig,
-                   "%s is the member %s of this set under another name: a member's host cannot be changed. Add it as "
-                   "%s, or empty its data directory first",
-                   host, known, known);
-}
-
-// One process under two names would count twice in every majority.
-bool initiate_is_another(const struct members *m, const char *host, uint64_t instance, struct error *err) {
-  for (size_t i = 0; i < m->n; i++) {
-    if (m->list[i].id != raft_digest(m->list[i].address, instance)) continue;
-    return error_set(err, ERR_InvalidReplicaSetConfig, "The hosts %s and %s are the same member", m->list[i].address,
-                     host);
-  }
-  return true;
-}
-
 // Asks every member who it is: all have to answer, none may be in a set. Fills in the members and the host that is this
 // one. Of two that found a set at the same moment the later one to begin hears of the other: `initiating` is said too.
 static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, struct members *members,
@@ -107,27 +34,16 @@ static bool ask_all(struct operation *op, struct repl *r, const bson_t *config, 
   *self = NULL;
   while (config_next_member(config, &walk, &m)) {
     struct identity who;
-    if (!initiate_ask(op, r, m.host, &who, err))
+    if (!identity_ask(op, r, m.host, &who, err))
       return error_prefix(
           err, "replSetInitiate quorum check failed because not all proposed set members responded affirmatively");
     if (who.initiated && !who.self)
       return error_set(err, ERR_AlreadyInitialized, "%s is in a replica set already", m.host);
-    if (!initiate_is_another(members, m.host, who.instance, err)) return false;
+    if (!identity_is_another(members, m.host, who.instance, err)) return false;
     if (who.self) *self = m.host;
     members_add(members, raft_digest(m.host, who.instance), m.host, m.votes ? ROLE_VOTER : ROLE_STANDBY);
   }
   return config_elects(r, config, *self, err);
-}
-
-void initiate_note_identity(struct repl *r) {
-  bson_t note = BSON_INITIALIZER;
-  BSON_APPEND_INT64(&note, "instance", (int64_t)r->instance);
-  BSON_APPEND_UTF8(&note, "set", r->set_name);
-  BSON_APPEND_UTF8(&note, "self", r->self);
-  BSON_APPEND_INT64(&note, "id", (int64_t)r->id);
-  if (initial_sync_joining(r)) BSON_APPEND_BOOL(&note, "joining", true);
-  raft_log_note(r->log, "identity", &note, NULL, NULL);
-  bson_destroy(&note);
 }
 
 // first: the log's first entry, the members; NULL for one that is added to a set and gets everything from its leader.
@@ -142,7 +58,7 @@ static bool begin_set(struct operation *op, struct repl *r, const char *self, co
   r->config = bson_copy(config);
   raft_log_cork(r->log, true);
   if (!first) initial_sync_join(r);
-  initiate_note_identity(r);
+  identity_note(r, initial_sync_joining(r));
   raft_log_note(r->log, CONFIG_NOTE, config, NULL, NULL);
   if (first) {
     first->term = 1;

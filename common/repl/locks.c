@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/bson/array.h"
+#include "common/net/command.h"
 
 enum { FIRST_SLOTS = 64 };
 
@@ -249,8 +251,11 @@ bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_
   int64_t until = loop_now_ms(op->loop) + ms;
   while (!grantable(l, NULL, writer, mode, &own)) {
     int64_t left = until - loop_now_ms(op->loop);
-    if (ms < 0 ? !event_wait(op, &l->freed, err) : !event_wait_for(op, &l->freed, left > 0 ? left : 0, timed_out, err))
-      return false;
+    operation_waits_for_lock(op, true);
+    bool freed =
+        ms < 0 ? event_wait(op, &l->freed, err) : event_wait_for(op, &l->freed, left > 0 ? left : 0, timed_out, err);
+    operation_waits_for_lock(op, false);
+    if (!freed) return false;
   }
   return op_check(op, err);
 }
@@ -293,4 +298,28 @@ void lock_step_back(struct lock *l, uint64_t writer) {
 
 void lock_intend(struct lock *l, uint64_t writer) {
   if (!l->intent) l->intent = writer;
+}
+
+// --- lockInfo ---
+
+static void describe(const struct lock *l, struct bson_array *to) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct bson_array granted = {.bson = arena_bson(a)};
+  bson_t *doc = arena_bson(a);
+  for (const struct hold *h = l->holds; h; h = h->next_of_lock) {
+    BCON_APPEND(doc, "mode", h->mode == LOCK_SHARED ? "IX" : "X", "inTransaction", BCON_BOOL(h->owner->held));
+    bson_array_add(&granted, doc);
+    bson_reinit(doc);
+  }
+  const char *name = arena_printf(a, "{Collection: %.*s}", (int)l->key_len, (const char *)l->key);
+  BCON_APPEND(doc, "resourceId", BCON_UTF8(name), "granted", BCON_ARRAY(granted.bson), "numPending",
+              BCON_INT64(l->waiters));
+  bson_array_add(to, doc);
+}
+
+void lock_table_describe(const struct lock_table *t, bson_t *array) {
+  struct bson_array to = {.bson = array};
+  for (size_t i = 0; i < t->n_slots; i++)
+    for (const struct lock *l = t->slots[i]; l; l = l->next)
+      if (lock_is_namespace(l)) describe(l, &to);
 }

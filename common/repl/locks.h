@@ -70,5 +70,7 @@ void lock_step_back(struct lock *l, uint64_t writer);
 void lock_intend(struct lock *l, uint64_t writer);
 
 size_t lock_count(const struct lock_table *t);
+// Appends {resourceId, granted: [{mode, inTransaction}], numPending} for each namespace that is locked.
+void lock_table_describe(const struct lock_table *t, bson_t *array);
 
 #endif

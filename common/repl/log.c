@@ -22,6 +22,7 @@ struct size_mark { // bytes before the entry at `index`, counted from an arbitra
 };
 
 struct raft_log {
+  bool defers_checkpoints;
   struct loop *loop;
   struct log_file *file;
   struct raft_log_events events;
@@ -138,6 +139,10 @@ void raft_log_release(struct raft_log *log, uint64_t applied) {
     ring_drop_first(log);
 }
 
+void raft_log_defer_checkpoints(struct raft_log *log, bool defer) {
+  log->defers_checkpoints = defer;
+}
+
 // --- the queue to the disk ---
 
 static void op_free(struct log_op *o) {
@@ -187,7 +192,7 @@ static void job_done(uv_work_t *work, int status);
 static void kick(struct raft_log *log) {
   if (log->busy) return;
   bool wrote = log->last_kind == JOB_WRITE;
-  if (log_file_checkpoint_due(log->file)) {
+  if (!log->defers_checkpoints && log_file_checkpoint_due(log->file)) {
     log->kind = JOB_CHECKPOINT;
   } else if (log->cut_below && (wrote || !log->n_queue)) {
     log->kind = JOB_CUT;

@@ -58,5 +58,7 @@ void raft_log_release(struct raft_log *log, uint64_t applied);
 uint64_t raft_log_bytes_after(const struct raft_log *log, uint64_t index); // of data in the entries after it
 uint64_t raft_log_tail(const struct raft_log *log,
                        uint64_t bytes); // the smallest index whose followers have at most so many bytes
+// Meanwhile the file itself is not written, and its WAL grows.
+void raft_log_defer_checkpoints(struct raft_log *log, bool defer);
 
 #endif

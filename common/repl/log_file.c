@@ -90,7 +90,7 @@ static bool set_up(struct log_file *f) {
   int keep = 1;
   if (!run(f->write,
            "PRAGMA page_size=4096; PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0;"
-           "PRAGMA journal_size_limit=-1; PRAGMA secure_delete=OFF; PRAGMA cache_size=-2048"))
+           "PRAGMA journal_size_limit=-1; PRAGMA secure_delete=OFF; PRAGMA cache_size=-64"))
     return false;
   (void)sqlite3_file_control(f->write, "main", SQLITE_FCNTL_PERSIST_WAL, &keep);
   (void)sqlite3_wal_hook(f->write, on_wal, f);
@@ -138,7 +138,8 @@ static bool open_both(struct log_file *f, struct error *err) {
   if (version > FORMAT)
     return error_set(err, ERR_UnsupportedFormat, "%s was written by a newer version (format %lld, this one reads %d)",
                      f->path, (long long)version, FORMAT);
-  if (version < 0 || !set_up(f) || (version == 0 && !fill_wal(f)) ||
+  // The cache gets its size only afterwards: the filler's pages would stay in it.
+  if (version < 0 || !set_up(f) || (version == 0 && !fill_wal(f)) || !run(f->write, "PRAGMA cache_size=-2048") ||
       !open_connection(&f->read, f->path, SQLITE_OPEN_READWRITE) || !prepare(f))
     return refuse(f, ERR_UnsupportedFormat, "the replication log cannot be used:", err);
   return true;

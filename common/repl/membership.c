@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "common/base/log.h"
-#include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/transport.h"
 
@@ -102,7 +101,7 @@ static void add_one(struct operation *op, struct repl *r, const char *host) {
   struct identity who;
   struct error err;
   uint64_t term = r->leading, configuration = r->config_index;
-  if (!initiate_ask(op, r, host, &who, &err)) {
+  if (!identity_ask(op, r, host, &who, &err)) {
     if (r->told_absent != configuration)
       log_warn("REPL", "A member that is to be added does not answer; it is added when it does", "host:s error:e", host,
                &err);
@@ -151,7 +150,7 @@ static void remove_emptied(struct operation *op, struct repl *r) {
     const char *host = arena_strdup(op->arena, m->list[i].address);
     struct identity who;
     struct error err;
-    bool emptied = initiate_ask(op, r, host, &who, &err) && raft_digest(host, who.instance) != id;
+    bool emptied = identity_ask(op, r, host, &who, &err) && raft_digest(host, who.instance) != id;
     m = consensus_members(r->consensus); // asking took time
     if (r->leading != term || !consensus_can_change(r->consensus)) return;
     if (!emptied || i >= m->n || m->list[i].id != id) continue;

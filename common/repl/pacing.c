@@ -46,7 +46,7 @@ static bool take_position(const struct entry *e, struct log_position *out) {
   entry_doc(e, &doc);
   out->optime.ts = entry_ts(&doc);
   out->optime.term = (int64_t)e->term;
-  if (bson_iter_init_find(&it, &doc, "wall")) out->wall_ms = bson_iter_date_time(&it);
+  if (doc_get(&doc, "wall", &it)) out->wall_ms = bson_iter_date_time(&it);
   return true;
 }
 
@@ -216,6 +216,20 @@ bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t 
       (time_from(op, r, first, r->applied + 1, &at, &found) && found <= ts))
     return op_check(op, err);
   return error_set(err, ERR_ChangeStreamHistoryLost, "the log does not reach back to that time any more");
+}
+
+bool repl_read_entry(struct operation *op, struct repl *r, uint64_t index,
+                     bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,
+                     struct error *err) {
+  struct entry *e = raft_log_get(r->log, index);
+  if (e)
+    (void)entry_ref(e);
+  else if (!raft_log_read(op, r->log, index, 1, READ_BYTES, &e))
+    return error_set(err, ERR_ChangeStreamHistoryLost, "the log does not reach back to entry %llu any more",
+                     (unsigned long long)index);
+  (void)give(e, index, fn, ctx);
+  entry_unref(e);
+  return true;
 }
 
 bool repl_read_log(struct operation *op, struct repl *r, uint64_t from,

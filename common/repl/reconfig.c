@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
 
@@ -19,12 +18,12 @@ static bool ask_each(struct operation *op, struct repl *r, const bson_t *config,
     struct identity who;
     struct error why = {0};
     if (members_by_host(known, m.host)) continue;
-    if (!initiate_ask(op, r, m.host, &who, &why)) {
+    if (!identity_ask(op, r, m.host, &who, &why)) {
       if (why.code == ERR_NodeNotFound) continue;
       *err = why;
       return false;
     }
-    if (!initiate_is_another(known, m.host, who.instance, err)) return false;
+    if (!identity_is_another(known, m.host, who.instance, err)) return false;
     members_add(known, raft_digest(m.host, who.instance), m.host, ROLE_STANDBY);
   }
   return true;

@@ -51,7 +51,7 @@ static void look(struct operation *op, struct repl *r, const char *host, int64_t
     return;
   }
   struct error other;
-  if (!initiate_same_set(r, reply, host, &other) || !ask(op, r, host, "replSetGetConfig", ms, &reply)) return;
+  if (!identity_same_set(r, reply, host, &other) || !ask(op, r, host, "replSetGetConfig", ms, &reply)) return;
   if (doc_doc(reply, "config", &config) && config_learn_removal(r, &config))
     log_warn("REPL", "This member was removed from its set while it was away", "toldBy:s configVersion:l", host,
              doc_i64(r->config, "version", 0));

@@ -131,6 +131,10 @@ bool repl_generation(const char *dbpath, uint64_t *out, struct error *err);
 bool repl_read_log(struct operation *op, struct repl *r, uint64_t from,
                    bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,
                    struct error *err);
+// The same for one entry that is applied; also from within fn.
+bool repl_read_entry(struct operation *op, struct repl *r, uint64_t index,
+                     bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,
+                     struct error *err);
 // The index of the first entry of this time or later (one behind the last, if there is none). NotFound... false:
 // entries of that time may have been cut from the log.
 bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t *index, struct error *err);

@@ -15,6 +15,7 @@
 #include "common/repl/config.h"
 #include "common/repl/consensus.h"
 #include "common/repl/log.h"
+#include "common/repl/metrics.h"
 #include "common/repl/proposal.h"
 #include "common/repl/repl.h"
 
@@ -113,6 +114,12 @@ struct repl {
   uint64_t readers_bytes; // repl_options
   uint64_t kept_bytes;    // of the log for members that are behind (pacing.c); 0 = what is usual
 
+  // A pause (pause.h)
+  bool paused, held; // writers wait; changes are not applied
+  struct event resumed;
+
+  struct elections elections;
+
   // Barriers (waits.c)
   uint64_t barriers_begun, barriers_finished, barrier_index;
 
@@ -122,6 +129,11 @@ struct repl {
 
   struct proposals proposals;
 };
+
+// Up to where barriers have got through. In a pause they overtake changes, of which no client has been told yet.
+static inline uint64_t repl_confirmed(const struct repl *r) {
+  return r->held ? consensus_commit(r->consensus) : r->applied;
+}
 
 // --- repl.c ---
 // Starts a fiber that repl_stop() kills and waits for. NULL: too many, or stopping.
@@ -139,25 +151,27 @@ void drive_settle(struct repl *r); // after every event: role, commit, timer
 uint64_t drive_propose(void *repl, struct entry *e);
 
 // --- roles.c ---
-const char *member_state_name(enum member_state s);
 void roles_follow(struct repl *r);  // consensus' role or the replay's progress may have changed
 void roles_applied(struct repl *r); // something was applied
 void roles_stood_still(struct repl *r, uint64_t ms);
 void roles_set_state(struct repl *r, enum member_state s);
 
-// --- initiate.c ---
+// --- state.c ---
+const char *member_state_name(enum member_state s);
+
+// --- identity.c ---
 struct identity { // who answers at an address
   uint64_t instance;
   bool initiated, self;
 };
 // err: it does not answer, is in another set, or in this one under another name.
-bool initiate_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err);
+bool identity_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err);
 // Whether what another member told {replicaSetId} is of the same set, or of none. Two sets may have one name, and their
 // logs entries of one term and index: a log is only ever continued by its own set.
-bool initiate_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err);
+bool identity_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err);
 // Whether this instance is none of these members under another host's name. err: which one it is.
-bool initiate_is_another(const struct members *m, const char *host, uint64_t instance, struct error *err);
-void initiate_note_identity(struct repl *r);
+bool identity_is_another(const struct members *m, const char *host, uint64_t instance, struct error *err);
+void identity_note(struct repl *r, bool joining); // durably; joining: it has yet to get its data
 
 // --- membership.c ---
 void membership_start(struct repl *r);

@@ -11,20 +11,6 @@
 
 enum { RETRY_MS = 50 };
 
-const char *member_state_name(enum member_state s) {
-  switch (s) {
-  case MEMBER_STARTUP: return "STARTUP";
-  case MEMBER_PRIMARY: return "PRIMARY";
-  case MEMBER_SECONDARY: return "SECONDARY";
-  case MEMBER_RECOVERING: return "RECOVERING";
-  case MEMBER_STARTUP2: return "STARTUP2";
-  case MEMBER_DOWN: return "DOWN";
-  case MEMBER_REMOVED: return "REMOVED";
-  case MEMBER_UNKNOWN: break;
-  }
-  return "UNKNOWN";
-}
-
 void roles_set_state(struct repl *r, enum member_state s) {
   if (r->state == s) return;
   enum member_state old = r->state;
@@ -149,7 +135,7 @@ static void dispel_doubt(struct operation *op, void *arg) {
   struct repl *r = arg;
   uint64_t term = r->leading, index = 0;
   bool waits = true, timed_out;
-  while (waits && r->leading == term && (!index || r->applied < index)) {
+  while (waits && r->leading == term && (!index || repl_confirmed(r) < index)) {
     if (!index) index = waits_propose_barrier(r); // refused while leadership is handed over, which may fail
     waits = event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, NULL) || timed_out;
   }
@@ -163,28 +149,4 @@ void roles_stood_still(struct repl *r, uint64_t ms) {
   if (!r->leading || r->doubtful || consensus_alone(r->consensus)) return;
   log_warn("REPL", "This process stood still; confirming that it leads still", "millis:l", (int64_t)ms);
   r->doubtful = repl_job(r, "replDoubt", dispel_doubt, r) != NULL;
-}
-
-enum member_state repl_state(const struct repl *r) {
-  return r->state == MEMBER_PRIMARY && r->doubtful ? MEMBER_SECONDARY : r->state;
-}
-
-bool repl_in_office(const struct repl *r) {
-  return r->state == MEMBER_PRIMARY && !r->stopping;
-}
-
-bool repl_is_primary(const struct repl *r) {
-  return repl_in_office(r) && !r->doubtful;
-}
-
-int64_t repl_term(const struct repl *r) {
-  return r->consensus ? (int64_t)consensus_term(r->consensus) : 0;
-}
-
-bool repl_wait_primary(struct operation *op, struct repl *r, struct error *err) {
-  while (!repl_is_primary(r)) {
-    if (r->stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
-    if (!event_wait(op, &r->progressed, err)) return false;
-  }
-  return true;
 }

@@ -30,7 +30,8 @@ static bool frozen(const struct repl *r) {
 void standing_update(struct repl *r) {
   if (!r->consensus) return;
   double priority = r->config ? priority_of(r, r->self) : 1;
-  bool electable = !frozen(r) && priority > 0 && !r->left_behind && !r->asking && !r->maintenance,
+  bool electable =
+           !frozen(r) && priority > 0 && !r->left_behind && !r->asking && !r->maintenance && (!r->paused || r->leading),
        changed = electable != r->electable;
   r->removed = priority < 0 || r->left_behind;
   r->electable = electable;

@@ -16,6 +16,7 @@
 #include "common/bson/doc.h"
 #include "common/repl/initial_sync.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/send_window.h"
 
 enum {
   MAX_PEERS = 64,
@@ -36,7 +37,8 @@ struct peer {
   uint64_t id;
   char *host;
   struct stream *out;
-  bool open, reading; // reading: a job fetches entries for it from the disk
+  bool open, reading;        // reading: a job fetches entries for it from the disk
+  struct send_window window; // of `out`
   int64_t retry_at, heard;
   bool reported;
   struct report report;
@@ -54,6 +56,7 @@ struct incoming { // a connection that another member opened
 
 struct transport {
   struct repl *r;
+  transport_receiver *receive;
   struct peer *peers[MAX_PEERS];
   size_t n_peers;
   size_t holding; // writes of votes under way
@@ -65,9 +68,10 @@ struct transport {
   struct incoming *incoming;
 };
 
-struct transport *transport_new(struct repl *r) {
+struct transport *transport_new(struct repl *r, transport_receiver *receive) {
   struct transport *t = object_new(sizeof *t);
   t->r = r;
+  t->receive = receive;
   return t;
 }
 
@@ -120,6 +124,7 @@ static void on_close(void *ctx) {
   }
   p->out = NULL;
   p->open = false;
+  p->window = (struct send_window){0};
   p->retry_at = loop_now_ms(p->t->r->loop) + RETRY_MS;
 }
 
@@ -179,16 +184,21 @@ static void send_encoded(struct peer *p, const struct consensus_message *m) {
   pass(p, &bytes);
 }
 
+// Entries are neither read nor encoded for a member that is away or does not read: a later append brings them.
+static bool takes_entries(const struct peer *p) {
+  return p->open && stream_backlog(p->out) < BACKLOG_BYTES;
+}
+
 // Sends entries in messages of a bounded size.
 static void send_append(struct peer *p, const struct consensus_message *m, struct entry **entries, size_t n) {
   struct consensus_message part = *m;
-  for (size_t at = 0; at < n || !at;) {
+  for (size_t at = 0; at < n && takes_entries(p);) {
     size_t k = 0, bytes = 0;
     while (at + k < n && (!k || bytes + entries[at + k]->len <= APPEND_BYTES)) bytes += entries[at + k++]->len;
     part.entries = entries + at;
     part.n_entries = (uint32_t)k;
     send_encoded(p, &part);
-    if (!k) return;
+    send_window_sent(&p->window, &part);
     part.index += k;
     part.index_term = entries[at + k - 1]->term;
     at += k;
@@ -213,11 +223,24 @@ static void fetch_entries(struct operation *op, void *arg) {
 }
 
 static void fetch_and_send(struct peer *p, const struct consensus_message *m) {
-  if (p->reading) return; // raft asks again
   struct fetch *f = object_new(sizeof *f);
   *f = (struct fetch){p, *m};
   p->reading = repl_job(p->t->r, "replFetch", fetch_entries, f) != NULL;
   if (!p->reading) free(f);
+}
+
+static void send_due(struct peer *p, struct consensus_message m) {
+  struct raft_log *log = p->t->r->log;
+  struct entry *entries[MAX_INFLIGHT];
+  size_t n = 0;
+  send_window_fit(&p->window, &m, raft_log_first(log), takes_entries(p) && !p->reading ? MAX_INFLIGHT : 0);
+  while (n < m.n_entries && (entries[n] = raft_log_get(log, m.index + 1 + n))) n++;
+  if (!m.n_entries)
+    send_encoded(p, &m);
+  else if (n)
+    send_append(p, &m, entries, n);
+  else
+    fetch_and_send(p, &m);
 }
 
 void transport_send(struct transport *t, const struct consensus_message *m) {
@@ -231,17 +254,10 @@ void transport_send(struct transport *t, const struct consensus_message *m) {
     entry_unref(whole.snapshot);
     return;
   }
-  if (m->kind != RAFT_MSG_APPEND || !m->n_entries) {
-    send_encoded(p, m);
-    return;
-  }
-  struct entry *entries[MAX_INFLIGHT];
-  size_t n = 0;
-  while (n < m->n_entries && n < MAX_INFLIGHT && (entries[n] = raft_log_get(t->r->log, m->index + 1 + n))) n++;
-  if (n == m->n_entries)
-    send_append(p, m, entries, n);
+  if (m->kind == RAFT_MSG_APPEND)
+    send_due(p, *m);
   else
-    fetch_and_send(p, m);
+    send_encoded(p, m);
 }
 
 // --- reports ---
@@ -348,12 +364,13 @@ static bool take_message(struct incoming *in, struct peer *p, const uint8_t *dat
   bool ok = documents_valid(&m);
   m.peer = in->id;
   m.address = in->host;
+  send_window_heard(&p->window, &m);
   if (m.kind == RAFT_MSG_APPEND || m.kind == RAFT_MSG_SNAPSHOT) r->led_ms = loop_now_ms(r->loop);
   if (ok && m.kind == RAFT_MSG_SNAPSHOT && m.index > r->applied) {
     initial_sync_wanted(r, &m); // consensus hears of it when the data is there
   } else if (ok) {
     initial_sync_heard(r, &m);
-    drive_receive(r, &m);
+    r->transport->receive(r, &m);
   }
   message_clear(&m);
   return ok;
@@ -396,7 +413,7 @@ bool repl_accept(struct repl *r, struct connection *c, const bson_t *hello, stru
   if (!id || !*host || strlen(host) > 300)
     return error_set(err, ERR_BadValue, "a member's connection needs its id and host");
   if (!r->id || to != r->id) return error_set(err, ERR_NodeNotFound, "another member of %s was expected here", set);
-  if (!initiate_same_set(r, hello, host, err)) return false;
+  if (!identity_same_set(r, hello, host, err)) return false;
   struct incoming *in = object_new(sizeof *in);
   *in = (struct incoming){.t = r->transport, .c = c, .id = id, .host = strdup(host), .next = r->transport->incoming};
   if (!in->host) log_fatal("REPL", "Out of memory for a member's connection", NULL);

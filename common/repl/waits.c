@@ -29,7 +29,7 @@ static bool begin_barrier(struct repl *r) {
 }
 
 static void finish_barrier(struct repl *r) {
-  if (!r->barrier_index || r->applied < r->barrier_index) return;
+  if (!r->barrier_index || repl_confirmed(r) < r->barrier_index) return;
   r->barrier_index = 0;
   r->barriers_finished = r->barriers_begun;
 }

@@ -10,6 +10,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
 
 enum {
@@ -423,5 +424,5 @@ bool write_admit(struct operation *op, struct repl *r, struct error *err) {
     if (!event_wait(op, &ps->room, err)) return false;
   while (store_behind(r->store)) // a checkpoint does not keep up with the writing
     if (!op_sleep(op, BEHIND_MS, err)) return false;
-  return op_check(op, err);
+  return repl_await_resume(op, r, err) && op_check(op, err);
 }

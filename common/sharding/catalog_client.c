@@ -88,6 +88,8 @@ static bool add_chunk(void *ctx, const bson_t *doc, struct error *err) {
     return error_set(err, ERR_IncompatibleShardingMetadata,
                      "A document of config.chunks lacks shard, min, max or lastmod");
   }
+  if (bson_count_keys(&max) != l->key->n) // it was refined between the two reads
+    return error_set(err, ERR_IncompatibleShardingMetadata, "A document of config.chunks is of another shard key");
   struct chunk *c = &l->chunks[l->n++];
   *c = (struct chunk){.max_doc = doc_copy(l->arena, &max),
                       .shard = arena_strdup(l->arena, shard),

@@ -51,11 +51,17 @@ struct shard_registry *shard_registry_new(struct loop *l, struct remotes *r, str
 void shard_registry_free(struct shard_registry *g);
 struct replica_set *shard_registry_get(struct operation *op, struct shard_registry *g, const char *shard,
                                        struct error *err); // ShardNotFound 70
+// By its connection string: also a set that is no shard any more.
+struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err);
 bool shard_registry_reload(struct operation *op, struct shard_registry *g, struct error *err);
+// The same, but only if a shard was added or removed since: else no row is sent.
+bool shard_registry_follow(struct operation *op, struct shard_registry *g, struct error *err);
 // All shards known after a reload, sorted by name.
 bool shard_registry_all(struct operation *op, struct shard_registry *g, bool reload, struct shard_type **out, size_t *n,
                         struct error *err);
 // getShardMap's reply {map, hosts, connStrings}: of the same shards, and the config servers as "config".
 bool shard_registry_map(struct operation *op, struct shard_registry *g, bool reload, bson_t *reply, struct error *err);
+void shard_map_append(struct arena *a, const struct shard_type *shards, size_t n, const char *config,
+                      bson_t *reply); // the same, of these
 
 #endif

@@ -1,4 +1,4 @@
-// Internal to catalog_client: a find on the config server, document by document.
+// A find on the config server, document by document.
 #ifndef SHARDLET_SHARDING_CATALOG_SCAN_H
 #define SHARDLET_SHARDING_CATALOG_SCAN_H
 

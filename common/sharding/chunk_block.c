@@ -16,28 +16,24 @@ uint64_t key_prefix8(struct key k) {
   return be64toh(p);
 }
 
-// Adds an item to the block's summary of its shard (blocks of most collections have a handful of shards).
-static void count_shard(struct block *b, const struct block_item *it) {
-  struct block_shard *s = b->shards;
-  while (s < b->shards + b->n_shards && s->shard != it->shard) s++;
-  if (s == b->shards + b->n_shards) {
-    b->n_shards++;
-    *s = (struct block_shard){.shard = it->shard};
-  }
-  s->count++;
-  if (it->major > s->major || (it->major == s->major && it->minor > s->minor)) {
-    s->major = it->major;
-    s->minor = it->minor;
-  }
-}
-
-static size_t distinct_shards(const struct block_item *items, size_t n) {
-  uint16_t seen[BLOCK_CHUNKS];
-  size_t found = 0;
-  for (size_t i = 0; i < n; i++) {
-    size_t j = 0;
-    while (j < found && seen[j] != items[i].shard) j++;
-    if (j == found) seen[found++] = items[i].shard;
+// What the items have of each shard; returns of how many. Each may be on another one: they are found by a hash table.
+static size_t summarize(const struct block_item *items, size_t n, struct block_shard *shards) {
+  enum { SLOTS = 4 * BLOCK_CHUNKS };
+  uint16_t places[SLOTS] = {0}; // in `shards`, plus one
+  uint16_t found = 0;
+  for (const struct block_item *it = items; it < items + n; it++) {
+    size_t slot = it->shard % SLOTS;
+    while (places[slot] && shards[places[slot] - 1].shard != it->shard) slot = (slot + 1) % SLOTS;
+    if (!places[slot]) {
+      shards[found] = (struct block_shard){.shard = it->shard};
+      places[slot] = ++found;
+    }
+    struct block_shard *s = &shards[places[slot] - 1];
+    s->count++;
+    if (it->major > s->major || (it->major == s->major && it->minor > s->minor)) {
+      s->major = it->major;
+      s->minor = it->minor;
+    }
   }
   return found;
 }
@@ -66,7 +62,11 @@ static struct block *allocate(size_t n, size_t n_shards, size_t key_bytes, size_
 struct block *block_make(const struct block_item *items, size_t n) {
   size_t key_bytes = 0, value_bytes = 0;
   for (size_t i = 0; i < n; i++) key_bytes += items[i].max.len, value_bytes += items[i].values_len;
-  struct block *b = allocate(n, distinct_shards(items, n), key_bytes, value_bytes);
+  struct block_shard shards[BLOCK_CHUNKS];
+  size_t n_shards = summarize(items, n, shards);
+  struct block *b = allocate(n, n_shards, key_bytes, value_bytes);
+  memcpy(b->shards, shards, n_shards * sizeof *shards);
+  b->n_shards = (uint32_t)n_shards;
   uint32_t key_end = 0, value_end = 0;
   for (size_t i = 0; i < n; i++) {
     const struct block_item *it = &items[i];
@@ -79,7 +79,6 @@ struct block *block_make(const struct block_item *items, size_t n) {
     b->minors[i] = it->minor;
     b->shard_of[i] = it->shard;
     b->jumbo[i] = it->jumbo;
-    count_shard(b, it);
   }
   b->n = (uint32_t)n;
   return b;

@@ -41,20 +41,34 @@ struct chunk_version chunk_map_version(const struct chunk_map *m) {
   return m->version;
 }
 
-static const struct map_shard *find_shard(const struct chunk_map *m, const char *name) {
+bool chunk_map_find_name(const struct chunk_map *m, const char *name, size_t *at) {
   size_t low = 0, high = m->n_shards;
   while (low < high) {
-    size_t mid = low + (high - low) / 2;
-    const struct map_shard *s = &m->shards[m->by_name[mid]];
-    int c = strcmp(s->name, name);
-    if (c == 0) return s;
+    *at = low + (high - low) / 2;
+    int c = strcmp(m->shards[m->by_name[*at]].name, name);
+    if (c == 0) return true;
     if (c < 0) {
-      low = mid + 1;
+      low = *at + 1;
     } else {
-      high = mid;
+      high = *at;
     }
   }
-  return NULL;
+  *at = low;
+  return false;
+}
+
+size_t chunk_map_shard_numbers(const struct chunk_map *m) {
+  return m->n_shards;
+}
+
+size_t chunk_map_shard_number(const struct chunk_map *m, const char *shard) {
+  size_t at;
+  return chunk_map_find_name(m, shard, &at) ? m->by_name[at] : m->n_shards;
+}
+
+static const struct map_shard *find_shard(const struct chunk_map *m, const char *name) {
+  size_t at;
+  return chunk_map_find_name(m, name, &at) ? &m->shards[m->by_name[at]] : NULL;
 }
 
 struct chunk_version chunk_map_shard_version(const struct chunk_map *m, const char *shard) {
@@ -105,6 +119,10 @@ static struct place locate(const struct chunk_map *m, struct key key, bool after
   return (struct place){low, block_search(m->blocks[low], key, prefix, after)};
 }
 
+size_t chunk_map_block_of(const struct chunk_map *m, struct key key) {
+  return locate(m, key, true).block;
+}
+
 static bool predecessor(const struct chunk_map *m, struct place *p) {
   if (p->i > 0) {
     p->i--;
@@ -128,6 +146,7 @@ static struct chunk view(const struct chunk_map *m, struct place p) {
   return (struct chunk){.min = predecessor(m, &before) ? block_max(m->blocks[before.block], before.i) : m->common->min,
                         .max = block_max(b, p.i),
                         .shard = m->shards[b->shard_of[p.i]].name,
+                        .shard_number = b->shard_of[p.i],
                         .major = b->majors[p.i],
                         .minor = b->minors[p.i],
                         .jumbo = b->jumbo[p.i] != 0};
@@ -139,11 +158,35 @@ void chunk_map_find(const struct chunk_map *m, struct shard_point at, struct chu
 
 void chunk_map_each(const struct chunk_map *m, struct shard_point low, struct shard_point high,
                     bool (*fn)(void *ctx, const struct chunk *c), void *ctx) {
-  struct place p = locate(m, low.key, true);
+  struct place p = locate(m, low.key, true), last = locate(m, high.key, true);
   do {
     struct chunk c = view(m, p);
-    if (key_compare(c.min, high.key) > 0 || !fn(ctx, &c)) return;
+    if (p.block > last.block || (p.block == last.block && p.i > last.i) || !fn(ctx, &c)) return;
   } while (successor(m, &p));
+}
+
+static void mark(const struct chunk_map *m, struct owner_list *l, uint16_t shard) {
+  if (!l->seen[shard]) l->names[l->n++] = m->shards[shard].name;
+  l->seen[shard] = true;
+}
+
+struct owner_list chunk_map_no_owners(const struct chunk_map *m, struct arena *a) {
+  return (struct owner_list){.names = arena_alloc(a, m->n_owners * sizeof(char *)),
+                             .seen = arena_zalloc(a, m->n_shards * sizeof(bool))};
+}
+
+void chunk_map_add_owners(const struct chunk_map *m, struct shard_point low, struct shard_point high,
+                          struct owner_list *l) {
+  struct place first = locate(m, low.key, true), last = locate(m, high.key, true);
+  for (size_t at = first.block; at <= last.block && l->n < m->n_owners; at++) {
+    const struct block *b = m->blocks[at];
+    size_t from = at == first.block ? first.i : 0, to = at == last.block ? last.i + 1 : b->n;
+    if (from == 0 && to == b->n) {
+      for (size_t i = 0; i < b->n_shards; i++) mark(m, l, b->shards[i].shard);
+    } else {
+      for (size_t i = from; i < to; i++) mark(m, l, b->shard_of[i]);
+    }
+  }
 }
 
 void chunk_map_all(const struct chunk_map *m, bool (*fn)(void *ctx, const struct chunk *c), void *ctx) {

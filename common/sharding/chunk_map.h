@@ -22,6 +22,7 @@ struct chunk {         // as read from a map; views into it
   const char *shard;
   uint32_t major, minor;
   bool jumbo;
+  uint16_t shard_number; // only when read: see chunk_map_shard_number()
 };
 
 // From all chunks of a collection in any order; epoch and timestamp from `generation`. err IncompatibleShardingMetadata
@@ -41,6 +42,9 @@ struct chunk_version chunk_map_shard_version(const struct chunk_map *m,
 size_t chunk_map_count(const struct chunk_map *m);
 size_t chunk_map_shard_count(const struct chunk_map *m, const char *shard); // chunks on this shard
 size_t chunk_map_memory(const struct chunk_map *m);                         // bytes
+// A map numbers its shards from 0, for arrays by shard. One that it does not know gets chunk_map_shard_numbers().
+size_t chunk_map_shard_numbers(const struct chunk_map *m);
+size_t chunk_map_shard_number(const struct chunk_map *m, const char *shard);
 
 void chunk_map_find(const struct chunk_map *m, struct shard_point at, struct chunk *out);
 // Chunks that overlap [low, high] (inclusive: MongoDB targets `$lt` bounds as if they were `$lte`), in order, until fn
@@ -55,5 +59,15 @@ void chunk_docs(const struct chunk_map *m, struct arena *a, const struct chunk *
 bool chunk_map_owned_by(const struct chunk_map *m, struct shard_point at, const char *shard);
 void chunk_map_shards(const struct chunk_map *m, bool (*fn)(void *ctx, const char *shard),
                       void *ctx); // that have a chunk, by name
+
+struct owner_list { // shards, each once, in no order; the names are the map's
+  const char **names;
+  size_t n;
+  bool *seen;
+};
+struct owner_list chunk_map_no_owners(const struct chunk_map *m, struct arena *a);
+// Adds the shards of the chunks that chunk_map_each() would give: block by block, and only until it has all.
+void chunk_map_add_owners(const struct chunk_map *m, struct shard_point low, struct shard_point high,
+                          struct owner_list *l);
 
 #endif

@@ -27,7 +27,7 @@ struct builder {
   struct arena *scratch;
   struct block_item *pending; // on their way into a block
   size_t n_pending;
-  size_t blocks_cap;
+  size_t blocks_cap, prefixes_cap;
   const struct sortable *changed;
   size_t n, next; // changed chunks; the first one that is not in yet
   struct key at;  // everything below this is built
@@ -52,13 +52,91 @@ static struct sortable *sorted(const struct chunk *chunks, size_t n) {
   return s;
 }
 
+// --- shards ---
+
+static void *copy_of(const void *items, size_t n, size_t room, size_t size) {
+  void *copy = allocate(room, size);
+  return n ? memcpy(copy, items, n * size) : copy;
+}
+
+// The position of a shard in the map's table, which grows when it is new. SHARDS_MAX: the table is full.
+static uint16_t shard_number(struct chunk_map *m, const char *name) {
+  size_t at, n = m->n_shards;
+  if (chunk_map_find_name(m, name, &at)) return m->by_name[at];
+  if (n == SHARDS_MAX) return SHARDS_MAX;
+  struct map_shard *shards = copy_of(m->shards, n, n + 1, sizeof *shards);
+  uint16_t *by_name = copy_of(m->by_name, n, n + 1, sizeof *by_name);
+  shards[n] = (struct map_shard){.name = arena_strdup(m->common->arena, name)};
+  memmove(by_name + at + 1, by_name + at, (n - at) * sizeof *by_name);
+  by_name[at] = (uint16_t)n;
+  free(m->shards);
+  free(m->by_name);
+  m->shards = shards;
+  m->by_name = by_name;
+  return (uint16_t)m->n_shards++;
+}
+
+static bool newer(uint32_t major, uint32_t minor, uint32_t than_major, uint32_t than_minor) {
+  return major > than_major || (major == than_major && minor > than_minor);
+}
+
+// The shards' counts and versions follow the blocks that come and go, so that an update looks into no other.
+static struct block *count_in(struct chunk_map *m, struct block *b) {
+  for (const struct block_shard *from = b->shards; from < b->shards + b->n_shards; from++) {
+    struct map_shard *to = &m->shards[from->shard];
+    to->count += from->count;
+    if (newer(to->major, to->minor, from->major, from->minor)) continue;
+    to->major = from->major;
+    to->minor = from->minor;
+    to->doubtful = false;
+  }
+  return b;
+}
+
+static void count_out(struct chunk_map *m, const struct block *b) {
+  for (const struct block_shard *from = b->shards; from < b->shards + b->n_shards; from++) {
+    struct map_shard *to = &m->shards[from->shard];
+    to->count -= from->count;
+    if (to->major == from->major && to->minor == from->minor) to->doubtful = true;
+    if (to->count == 0) *to = (struct map_shard){.name = to->name};
+  }
+}
+
+// A shard that lost its newest chunk and got no newer one. No commit does that, but a table is right whatever it is
+// given.
+static void settle_doubts(struct chunk_map *m) {
+  bool doubts = false;
+  for (size_t i = 0; i < m->n_shards; i++) doubts |= m->shards[i].doubtful;
+  if (!doubts) return;
+  for (size_t i = 0; i < m->n_shards; i++) m->shards[i] = (struct map_shard){.name = m->shards[i].name};
+  for (size_t i = 0; i < m->n_blocks; i++) count_in(m, m->blocks[i]);
+}
+
+static void finish(struct chunk_map *m) {
+  settle_doubts(m);
+  m->version.major = m->version.minor = 0;
+  for (const struct map_shard *s = m->shards; s < m->shards + m->n_shards; s++) {
+    m->count += s->count;
+    m->n_owners += s->count > 0;
+    if (newer(s->major, s->minor, m->version.major, m->version.minor))
+      m->version.major = s->major, m->version.minor = s->minor;
+  }
+}
+
 // --- making blocks ---
 
-static void add_block(struct builder *b, struct block *block) {
+static void add_block(struct builder *b, struct block *block, uint64_t prefix) {
   struct chunk_map *m = b->m;
-  if (m->n_blocks == b->blocks_cap)
+  if (m->n_blocks == b->blocks_cap) {
     m->blocks = array_grow(m->blocks, &b->blocks_cap, m->n_blocks + 1, sizeof *m->blocks);
+    m->prefixes = array_grow(m->prefixes, &b->prefixes_cap, b->blocks_cap, sizeof *m->prefixes);
+  }
+  m->prefixes[m->n_blocks] = prefix;
   m->blocks[m->n_blocks++] = block;
+}
+
+static void make_block(struct builder *b, const struct block_item *items, size_t n) {
+  add_block(b, count_in(b->m, block_make(items, n)), key_prefix8(items[n - 1].max));
 }
 
 // Cuts what is pending into the fewest blocks, of even size.
@@ -66,7 +144,7 @@ static void flush(struct builder *b) {
   size_t blocks = (b->n_pending + BLOCK_CHUNKS - 1) / BLOCK_CHUNKS, done = 0;
   for (size_t i = 0; i < blocks; i++) {
     size_t n = (b->n_pending - done) / (blocks - i);
-    add_block(b, block_make(b->pending + done, n));
+    make_block(b, b->pending + done, n);
     done += n;
   }
   b->n_pending = 0;
@@ -74,66 +152,11 @@ static void flush(struct builder *b) {
 
 static void add_item(struct builder *b, const struct block_item *it) {
   if (b->n_pending == PENDING_MAX) {
-    add_block(b, block_make(b->pending, BLOCK_CHUNKS));
+    make_block(b, b->pending, BLOCK_CHUNKS);
     b->n_pending -= BLOCK_CHUNKS;
     memmove(b->pending, b->pending + BLOCK_CHUNKS, b->n_pending * sizeof *b->pending);
   }
   b->pending[b->n_pending++] = *it;
-}
-
-// --- shards ---
-
-// The position of a shard in the map's table, which grows when it is new. SHARDS_MAX: the table is full.
-static uint16_t shard_number(struct chunk_map *m, const char *name) {
-  for (size_t i = 0; i < m->n_shards; i++) {
-    if (strcmp(m->shards[i].name, name) == 0) return (uint16_t)i;
-  }
-  if (m->n_shards == SHARDS_MAX) return SHARDS_MAX;
-  struct map_shard *grown = allocate(m->n_shards + 1, sizeof *grown);
-  if (m->n_shards) memcpy(grown, m->shards, m->n_shards * sizeof *grown);
-  free(m->shards);
-  m->shards = grown;
-  m->shards[m->n_shards] = (struct map_shard){.name = arena_strdup(m->common->arena, name)};
-  return (uint16_t)m->n_shards++;
-}
-
-static void sort_names(struct chunk_map *m) {
-  m->by_name = allocate(m->n_shards, sizeof *m->by_name);
-  for (size_t i = 0; i < m->n_shards; i++) {
-    size_t j = i;
-    for (; j > 0 && strcmp(m->shards[m->by_name[j - 1]].name, m->shards[i].name) > 0; j--)
-      m->by_name[j] = m->by_name[j - 1];
-    m->by_name[j] = (uint16_t)i;
-  }
-}
-
-static bool newer(uint32_t major, uint32_t minor, uint32_t than_major, uint32_t than_minor) {
-  return major > than_major || (major == than_major && minor > than_minor);
-}
-
-// Everything that is derived from the blocks: counts, versions, the search keys.
-static void finish(struct chunk_map *m) {
-  m->prefixes = allocate(m->n_blocks, sizeof *m->prefixes);
-  m->count = 0;
-  m->version.major = m->version.minor = 0;
-  for (size_t i = 0; i < m->n_shards; i++) m->shards[i] = (struct map_shard){.name = m->shards[i].name};
-  for (size_t i = 0; i < m->n_blocks; i++) {
-    const struct block *b = m->blocks[i];
-    m->prefixes[i] = key_prefix8(block_max(b, b->n - 1));
-    m->count += b->n;
-    for (size_t j = 0; j < b->n_shards; j++) {
-      const struct block_shard *from = &b->shards[j];
-      struct map_shard *to = &m->shards[from->shard];
-      to->count += from->count;
-      if (newer(from->major, from->minor, to->major, to->minor)) to->major = from->major, to->minor = from->minor;
-    }
-  }
-  for (size_t i = 0; i < m->n_shards; i++) {
-    const struct map_shard *s = &m->shards[i];
-    if (newer(s->major, s->minor, m->version.major, m->version.minor))
-      m->version.major = s->major, m->version.minor = s->minor;
-  }
-  sort_names(m);
 }
 
 // --- chunks ---
@@ -187,16 +210,24 @@ static bool add_old(struct builder *b, const struct block_item *old, struct key 
   return true;
 }
 
-static bool add_old_block(struct builder *b, struct block *block, struct key min, struct error *err) {
-  struct key max = block_max(block, block->n - 1);
-  bool untouched =
-      key_compare(b->at, min) == 0 && (b->next == b->n || key_compare(b->changed[b->next].chunk->min, max) >= 0);
-  if (untouched && (b->n_pending == 0 || b->n_pending >= BLOCK_CHUNKS_MIN)) {
-    flush(b);
-    add_block(b, block_ref(block));
-    b->at = max;
-    return true;
-  }
+// Where block i begins.
+static struct key block_min(const struct chunk_map *m, size_t i) {
+  return i ? block_max(m->blocks[i - 1], m->blocks[i - 1]->n - 1) : m->common->min;
+}
+
+// Takes over the blocks from i on that no changed chunk reaches into; returns the first other one.
+static size_t share_blocks(struct builder *b, const struct chunk_map *old, size_t i) {
+  if ((b->n_pending > 0 && b->n_pending < BLOCK_CHUNKS_MIN) || key_compare(b->at, block_min(old, i)) != 0) return i;
+  size_t end = b->next == b->n ? old->n_blocks : chunk_map_block_of(old, b->changed[b->next].chunk->min);
+  if (end <= i) return i;
+  flush(b);
+  for (; i < end; i++) add_block(b, block_ref(old->blocks[i]), old->prefixes[i]);
+  b->at = block_min(old, end);
+  return end;
+}
+
+static bool take_apart(struct builder *b, const struct block *block, struct key min, struct error *err) {
+  count_out(b->m, block);
   for (size_t i = 0; i < block->n; i++) {
     struct block_item it = block_item_at(block, i);
     if (!add_old(b, &it, i ? block_max(block, i - 1) : min, err)) return false;
@@ -206,10 +237,8 @@ static bool add_old_block(struct builder *b, struct block *block, struct key min
 
 static bool build(struct builder *b, const struct chunk_map *old, struct error *err) {
   b->at = b->m->common->min;
-  for (size_t i = 0; old && i < old->n_blocks; i++) {
-    const struct block *before = i ? old->blocks[i - 1] : NULL;
-    struct key min = before ? block_max(before, before->n - 1) : old->common->min;
-    if (!add_old_block(b, old->blocks[i], min, err)) return false;
+  for (size_t i = 0; old && (i = share_blocks(b, old, i)) < old->n_blocks; i++) {
+    if (!take_apart(b, old->blocks[i], block_min(old, i), err)) return false;
   }
   while (b->next < b->n) {
     if (!add_changed(b, err)) return false;
@@ -263,7 +292,7 @@ struct chunk_map *chunk_map_update(const struct chunk_map *old, const struct chu
   struct chunk_map *m = allocate(1, sizeof *m);
   *m = (struct chunk_map){.refs = 1, .common = old->common, .version = old->version, .n_shards = old->n_shards};
   m->common->refs++;
-  m->shards = allocate(old->n_shards, sizeof *m->shards);
-  memcpy(m->shards, old->shards, old->n_shards * sizeof *m->shards);
+  m->shards = copy_of(old->shards, old->n_shards, old->n_shards, sizeof *m->shards);
+  m->by_name = copy_of(old->by_name, old->n_shards, old->n_shards, sizeof *m->by_name);
   return build_map(m, old, changed, n, err);
 }

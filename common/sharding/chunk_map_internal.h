@@ -16,7 +16,8 @@ struct chunk_map_common {
 struct map_shard {
   const char *name;
   uint32_t major, minor; // highest of its chunks
-  size_t count;
+  uint32_t count;
+  bool doubtful; // while a map is built: the block with that version is gone, and none as high has come
 };
 
 struct chunk_map {
@@ -27,11 +28,14 @@ struct chunk_map {
   struct block **blocks; // in key order
   uint64_t *prefixes;    // of each block's last upper bound
   size_t n_blocks;
-  struct map_shard *shards; // a block's shard numbers are positions here; count 0: has no chunk any more
-  uint16_t *by_name;        // positions in the names' order
-  size_t n_shards;
+  struct map_shard *shards;  // a block's shard numbers are positions here; count 0: has no chunk any more
+  uint16_t *by_name;         // positions in the names' order
+  size_t n_shards, n_owners; // owners: those that have a chunk
 };
 
 void chunk_map_common_unref(struct chunk_map_common *c);
+// Whether the map knows the name. *at: where in `by_name` it is, or belongs.
+bool chunk_map_find_name(const struct chunk_map *m, const char *name, size_t *at);
+size_t chunk_map_block_of(const struct chunk_map *m, struct key key); // which has the key's chunk
 
 #endif

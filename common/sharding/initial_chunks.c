@@ -26,6 +26,15 @@ void hashed_split_points(size_t n, int64_t *points) {
   for (size_t i = 1; i < n - 1; i++) points[i] = points[i - 1] + step;
 }
 
+const bson_t *hashed_bound(struct arena *a, const struct shard_key *key, const bson_t *like, int64_t hash) {
+  bson_t *prefix = arena_bson(a);
+  bson_iter_t it;
+  bson_iter_init(&it, like);
+  for (int i = 0; i < key->hashed && bson_iter_next(&it); i++) doc_append_iter(prefix, NULL, &it);
+  BSON_APPEND_INT64(prefix, key->paths[key->hashed], hash);
+  return shard_key_extend(key, a, prefix, false);
+}
+
 // ---- the constant shuffle: the minimal standard generator with its default seed, and the draws that the C++ library
 // makes of it ----
 
@@ -82,23 +91,67 @@ static bool shard_order(struct arena *a, const struct initial_chunks_spec *spec,
   return true;
 }
 
+// Cuts the range by the hashed field into one chunk for each of the shards.
+static void spread(struct list *l, const struct shard_key *key, const bson_t *min, const bson_t *end,
+                   const char *const *shards, size_t n) {
+  int64_t *points = arena_alloc(l->arena, n * sizeof *points);
+  hashed_split_points(n, points);
+  for (size_t i = 0; i < n; i++) {
+    const bson_t *max = i + 1 < n ? hashed_bound(l->arena, key, min, points[i]) : end;
+    add(l, min, max, shards[i]);
+    min = max;
+  }
+}
+
 static bool one_per_shard(struct list *l, const struct initial_chunks_spec *spec, struct error *err) {
   const char **shards;
   size_t n;
   if (!shard_order(l->arena, spec, &shards, &n, err)) return false;
-  int64_t *points = arena_alloc(l->arena, n * sizeof *points);
-  hashed_split_points(n, points);
-  const bson_t *min = shard_key_global_min(spec->key, l->arena);
-  for (size_t i = 0; i < n; i++) {
-    const bson_t *max = shard_key_global_max(spec->key, l->arena);
-    if (i + 1 < n) {
-      bson_t *point = arena_bson(l->arena);
-      bson_append_int64(point, spec->key->paths[0], -1, points[i]);
-      max = shard_key_extend(spec->key, l->arena, point, false);
-    }
-    add(l, min, max, shards[i]);
-    min = max;
+  spread(l, spec->key, shard_key_global_min(spec->key, l->arena), shard_key_global_max(spec->key, l->arena), shards, n);
+  return true;
+}
+
+enum { // MongoDB's codes without a name
+  PRESPLIT_NOT_POSSIBLE = 31387,
+  PRESPLIT_OPEN_PREFIX = 31388,
+  PRESPLIT_HASH_GIVEN = 31389,
+  PRESPLIT_SAME_PREFIX = 31390,
+  PRESPLIT_SUFFIX_GIVEN = 31391,
+  PRESPLIT_NOT_WHOLE = 31412,
+};
+
+// The zone must have all hashes of the values that it begins with.
+static bool check_presplit(const struct shard_key *key, const struct tag_type *z, struct error *err) {
+  static const char what[] = "presplitHashedZones cannot cut zone";
+  if (key->hashed == 0)
+    return (bound_is_all(z->min, BSON_TYPE_MINKEY) && bound_is_all(z->max, BSON_TYPE_MAXKEY)) ||
+           error_set(err, PRESPLIT_NOT_WHOLE,
+                     "%s %s: a key that begins with a hash needs one zone from MinKey to MaxKey", what, z->tag);
+  bson_iter_t min, max;
+  bool differs = false;
+  bson_iter_init(&min, z->min);
+  bson_iter_init(&max, z->max);
+  for (int i = 0; bson_iter_next(&min) && bson_iter_next(&max); i++) {
+    bool least = BSON_ITER_HOLDS_MINKEY(&min);
+    if (i < key->hashed && (least || BSON_ITER_HOLDS_MAXKEY(&min)))
+      return error_set(err, PRESPLIT_OPEN_PREFIX, "%s %s: its min needs a value for %s", what, z->tag, key->paths[i]);
+    if (i >= key->hashed && !least)
+      return error_set(err, i == key->hashed ? PRESPLIT_HASH_GIVEN : PRESPLIT_SUFFIX_GIVEN,
+                       "%s %s: its min needs MinKey for %s", what, z->tag, key->paths[i]);
+    if (i < key->hashed) differs |= value_compare(bson_iter_value(&min), bson_iter_value(&max)) != 0;
   }
+  return differs || error_set(err, PRESPLIT_SAME_PREFIX, "%s %s: its min and max must differ before the hashed field",
+                              what, z->tag);
+}
+
+static bool presplit(struct list *l, const struct initial_chunks_spec *spec, const struct tag_type *z,
+                     struct error *err) {
+  const char **shards = arena_alloc(l->arena, spec->n_shards * sizeof *shards);
+  size_t n = 0;
+  if (!check_presplit(spec->key, z, err)) return false;
+  for (size_t i = 0; i < spec->n_shards; i++)
+    if (!spec->shards[i].draining && tags_name_zone(spec->shards[i].tags, z->tag)) shards[n++] = spec->shards[i].name;
+  spread(l, spec->key, z->min, z->max, shards, n);
   return true;
 }
 
@@ -133,7 +186,10 @@ static bool along_zones(struct list *l, const struct initial_chunks_spec *spec, 
     if (!shard)
       return error_set(err, ERR_CannotCreateChunkDistribution,
                        "no shard is in zone %s, which has a range of the collection", z->tag);
-    add(l, z->min, z->max, shard);
+    if (!spec->presplit_hashed_zones)
+      add(l, z->min, z->max, shard);
+    else if (!presplit(l, spec, z, err))
+      return false;
     at = z->max;
   }
   const bson_t *end = shard_key_global_max(spec->key, l->arena);
@@ -144,11 +200,9 @@ static bool along_zones(struct list *l, const struct initial_chunks_spec *spec, 
 bool initial_chunks(struct arena *a, const struct initial_chunks_spec *spec, struct initial_chunk **out, size_t *n,
                     struct error *err) {
   struct list l = {.arena = a};
-  if (spec->presplit_hashed_zones && !spec->unsplittable) {
-    return error_set(
-        err, ERR_CommandNotSupported,
-        "presplitHashedZones is not implemented: shard the collection without it, the balancer splits along the zones");
-  }
+  if (spec->presplit_hashed_zones && (!spec->empty || !spec->n_zones || spec->key->hashed < 0))
+    return error_set(err, PRESPLIT_NOT_POSSIBLE,
+                     "presplitHashedZones needs an empty collection, zones, and a shard key with a hashed field");
   bool ok = true;
   if (spec->unsplittable || !spec->empty || (spec->n_zones == 0 && spec->key->hashed != 0)) {
     add(&l, shard_key_global_min(spec->key, a), shard_key_global_max(spec->key, a), spec->primary);
@@ -160,4 +214,16 @@ bool initial_chunks(struct arena *a, const struct initial_chunks_spec *spec, str
   *out = l.chunks;
   *n = l.n;
   return ok;
+}
+
+const bson_t *initial_chunks_array(struct arena *a, const struct initial_chunk *chunks, size_t n) {
+  bson_t *array = arena_bson(a), chunk;
+  for (size_t i = 0; i < n; i++) {
+    BSON_APPEND_DOCUMENT_BEGIN(array, arena_printf(a, "%zu", i), &chunk);
+    BSON_APPEND_DOCUMENT(&chunk, "min", chunks[i].min);
+    BSON_APPEND_DOCUMENT(&chunk, "max", chunks[i].max);
+    BSON_APPEND_UTF8(&chunk, "shard", chunks[i].shard);
+    bson_append_document_end(array, &chunk);
+  }
+  return array;
 }

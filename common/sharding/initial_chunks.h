@@ -26,8 +26,13 @@ struct initial_chunks_spec {
 bool initial_chunks(struct arena *a, const struct initial_chunks_spec *spec, struct initial_chunk **out, size_t *n,
                     struct error *err);
 
+const bson_t *initial_chunks_array(struct arena *a, const struct initial_chunk *chunks,
+                                   size_t n); // [{min, max, shard}]
+
 // The n-1 points that cut the space of hashes into n even parts, ascending.
 void hashed_split_points(size_t n, int64_t *points);
+// The bound with the fields of `like` before the hashed one, this hash, and MinKey behind it.
+const bson_t *hashed_bound(struct arena *a, const struct shard_key *key, const bson_t *like, int64_t hash);
 // The fixed order in which MongoDB uses the shards (its shuffle has a constant seed): order[i] is a position of the
 // input.
 void initial_shard_order(size_t n, size_t *order);

@@ -158,6 +158,10 @@ const bson_t *shard_key_extend(const struct shard_key *k, struct arena *a, const
   return out;
 }
 
+const bson_t *shard_key_refined_bound(const struct shard_key *k, struct arena *a, const bson_t *bound) {
+  return shard_key_extend(k, a, bound, bound_is_all(bound, BSON_TYPE_MAXKEY));
+}
+
 const bson_t *shard_key_global_min(const struct shard_key *k, struct arena *a) {
   bson_t none = BSON_INITIALIZER;
   return shard_key_extend(k, a, &none, false);

@@ -29,6 +29,8 @@ bool shard_key_of_filter(const struct shard_key *k, struct arena *a, const struc
 bool shard_key_is_bound(const struct shard_key *k, const bson_t *bound);
 // A prefix of the key, completed with MinKey (or MaxKey).
 const bson_t *shard_key_extend(const struct shard_key *k, struct arena *a, const bson_t *prefix, bool with_max);
+// What a bound becomes when the key is refined to k: every document stays on its side.
+const bson_t *shard_key_refined_bound(const struct shard_key *k, struct arena *a, const bson_t *bound);
 const bson_t *shard_key_global_min(const struct shard_key *k, struct arena *a);
 const bson_t *shard_key_global_max(const struct shard_key *k, struct arena *a);
 bool shard_key_equal_patterns(const bson_t *a, const bson_t *b); // numeric types aside

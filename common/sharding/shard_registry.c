@@ -10,7 +10,11 @@
 #include "common/bson/doc.h"
 #include "common/sharding/catalog_client.h"
 
-enum { LOOK_MS = 5000 };
+enum {
+  LOOK_MS = 5000,
+  // In a larger cluster a set is watched from its first use on: else every shard would keep asking every other one.
+  WATCHED_AHEAD = 64,
+};
 
 struct shard_registry {
   struct loop *loop;
@@ -20,6 +24,7 @@ struct shard_registry {
   struct arena *arena;       // of `shards`; replaced with them
   struct shard_type *shards; // sorted by name
   size_t n_shards;
+  uint64_t topology_time; // the highest of theirs
   bool loaded;
   struct mutex reloading;
   int64_t looked_ms;        // when it was looked whether a silent shard has other hosts
@@ -57,7 +62,7 @@ static bool adopt(struct shard_registry *g, const bson_t **docs, size_t n, struc
   struct arena *a = arena_new();
   struct shard_type *shards = arena_alloc(a, n * sizeof *shards);
   for (size_t i = 0; i < n; i++) {
-    if (!shard_type_parse(a, docs[i], &shards[i], err) || !watch(g, &shards[i], err)) {
+    if (!shard_type_parse(a, docs[i], &shards[i], err) || (n <= WATCHED_AHEAD && !watch(g, &shards[i], err))) {
       arena_free(a);
       return false;
     }
@@ -67,6 +72,8 @@ static bool adopt(struct shard_registry *g, const bson_t **docs, size_t n, struc
   g->arena = a;
   g->shards = shards;
   g->n_shards = n;
+  g->topology_time = 0;
+  for (size_t i = 0; i < n; i++) g->topology_time = BSON_MAX(g->topology_time, shards[i].topology_time);
   g->loaded = true;
   return true;
 }
@@ -91,11 +98,23 @@ bool shard_registry_reload(struct operation *op, struct shard_registry *g, struc
   return ok;
 }
 
+// invariant: adding and removing a shard each leave a row with a topologyTime above all earlier ones
+bool shard_registry_follow(struct operation *op, struct shard_registry *g, struct error *err) {
+  if (!g->loaded) return shard_registry_reload(op, g, err);
+  const bson_t **docs;
+  size_t n;
+  bson_t *filter = arena_bson(op->arena), later;
+  BSON_APPEND_DOCUMENT_BEGIN(filter, "topologyTime", &later);
+  doc_append_ts(&later, "$gt", g->topology_time);
+  bson_append_document_end(filter, &later);
+  return catalog_find(op, g->config, "shards", filter, NULL, 1, &docs, &n, err) &&
+         (n == 0 || shard_registry_reload(op, g, err));
+}
+
 static struct replica_set *find(const struct shard_registry *g, const char *shard) {
-  for (size_t i = 0; i < g->n_shards; i++) {
-    if (strcmp(g->shards[i].name, shard) == 0) return map_gets(g->sets, g->shards[i].host);
-  }
-  return NULL;
+  const struct shard_type wanted = {.name = shard};
+  const struct shard_type *s = g->loaded ? bsearch(&wanted, g->shards, g->n_shards, sizeof wanted, by_name) : NULL;
+  return s ? replica_sets_get(g->sets, g->loop, g->remotes, s->host, NULL) : NULL;
 }
 
 struct replica_set *shard_registry_get(struct operation *op, struct shard_registry *g, const char *shard,
@@ -114,6 +133,10 @@ struct replica_set *shard_registry_get(struct operation *op, struct shard_regist
   set = find(g, shard);
   if (!set) error_set(err, ERR_ShardNotFound, "Shard %s not found", shard);
   return set;
+}
+
+struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err) {
+  return replica_sets_get(g->sets, g->loop, g->remotes, host, err);
 }
 
 static const bson_t *copy_tags(struct arena *a, const bson_t *tags) {
@@ -146,14 +169,17 @@ static void append_set(struct arena *a, const char *name, const char *connection
   for (size_t i = 0; i < n; i++) bson_append_utf8(hosts, list[i], -1, name, -1);
 }
 
-bool shard_registry_map(struct operation *op, struct shard_registry *g, bool reload, bson_t *reply, struct error *err) {
-  struct arena *a = op->arena;
+void shard_map_append(struct arena *a, const struct shard_type *shards, size_t n, const char *config, bson_t *reply) {
   bson_t *map = arena_bson(a), *hosts = arena_bson(a), *strings = arena_bson(a);
-  if ((reload || !g->loaded) && !shard_registry_reload(op, g, err)) return false;
-  for (size_t i = 0; i < g->n_shards; i++) append_set(a, g->shards[i].name, g->shards[i].host, map, hosts, strings);
-  append_set(a, "config", replica_set_string(g->config), map, hosts, strings);
+  for (size_t i = 0; i < n; i++) append_set(a, shards[i].name, shards[i].host, map, hosts, strings);
+  append_set(a, "config", config, map, hosts, strings);
   bson_append_document(reply, "map", -1, map);
   bson_append_document(reply, "hosts", -1, hosts);
   bson_append_document(reply, "connStrings", -1, strings);
+}
+
+bool shard_registry_map(struct operation *op, struct shard_registry *g, bool reload, bson_t *reply, struct error *err) {
+  if ((reload || !g->loaded) && !shard_registry_reload(op, g, err)) return false;
+  shard_map_append(op->arena, g->shards, g->n_shards, replica_set_string(g->config), reply);
   return true;
 }

@@ -10,18 +10,13 @@ enum { TARGET_RANGES_MAX = 4000000 }; // MongoDB's limit of combinations (error 
 
 struct collector {
   struct arena *arena;
-  const char **shards;
-  size_t n, cap;
+  struct owner_list owners;
 };
 
-static bool collect(void *ctx, const struct chunk *c) {
-  struct collector *t = ctx;
-  // Names are the map's own strings: equal shards are equal pointers.
-  for (size_t i = 0; i < t->n; i++) {
-    if (t->shards[i] == c->shard) return true;
-  }
-  t->shards = arena_grow(t->arena, t->shards, t->n, &t->cap, sizeof *t->shards);
-  t->shards[t->n++] = c->shard;
+static bool target_one(struct arena *a, const struct chunk_map *m, const bson_t *key, bool exact, struct targets *out) {
+  struct chunk c;
+  chunk_map_find(m, bound_point(a, key), &c);
+  *out = (struct targets){.shards = arena_memdup(a, &c.shard, sizeof c.shard), .n = 1, .exact_key = exact};
   return true;
 }
 
@@ -79,7 +74,8 @@ static void target_range(struct collector *t, const struct chunk_map *m, const s
     key_append(&high, &last->high, false);
   }
   // The upper end counts as inclusive, also for `$lt`.
-  chunk_map_each(m, (struct shard_point){{low.data, low.len}}, (struct shard_point){{high.data, high.len}}, collect, t);
+  chunk_map_add_owners(m, (struct shard_point){{low.data, low.len}}, (struct shard_point){{high.data, high.len}},
+                       &t->owners);
 }
 
 static bool target_bounds(struct collector *t, const struct chunk_map *m, struct index_bounds *b, bool simple_collation,
@@ -108,26 +104,16 @@ static bool target_bounds(struct collector *t, const struct chunk_map *m, struct
 bool target_filter(struct arena *a, const struct chunk_map *m, const struct match *filter, bool simple_collation,
                    struct targets *out, struct error *err) {
   const struct shard_key *key = chunk_map_key(m);
-  struct collector t = {.arena = a};
   const bson_t *fixed;
-  *out = (struct targets){0};
-  if (shard_key_of_filter(key, a, filter, &fixed) && (simple_collation || !key_depends_on_collation(fixed))) {
-    struct chunk c;
-    chunk_map_find(m, bound_point(a, fixed), &c);
-    collect(&t, &c);
-    out->exact_key = true;
-  } else {
-    struct index_bounds bounds;
-    bounds_build(a, filter, key->pattern, false, &bounds);
-    if (!target_bounds(&t, m, &bounds, simple_collation, match_budget(filter), err)) return false;
-  }
-  if (t.n == 0) { // a contradiction: some shard must answer "nothing"
-    struct chunk first;
-    chunk_map_find(m, bound_point(a, shard_key_global_min(key, a)), &first);
-    collect(&t, &first);
-  }
-  qsort(t.shards, t.n, sizeof *t.shards, by_name);
-  out->shards = t.shards;
-  out->n = t.n;
+  if (shard_key_of_filter(key, a, filter, &fixed) && (simple_collation || !key_depends_on_collation(fixed)))
+    return target_one(a, m, fixed, true, out);
+  struct collector t = {.arena = a, .owners = chunk_map_no_owners(m, a)};
+  struct index_bounds bounds;
+  bounds_build(a, filter, key->pattern, false, &bounds);
+  if (!target_bounds(&t, m, &bounds, simple_collation, match_budget(filter), err)) return false;
+  // A contradiction: some shard must answer "nothing".
+  if (t.owners.n == 0) return target_one(a, m, shard_key_global_min(key, a), false, out);
+  qsort(t.owners.names, t.owners.n, sizeof *t.owners.names, by_name);
+  *out = (struct targets){.shards = t.owners.names, .n = t.owners.n};
   return true;
 }

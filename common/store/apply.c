@@ -10,61 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 
-enum { MAX_NAMES = 10000, PAUSE_US = 1000 };
-
-bool store_touch(struct store *s, struct db *d) {
-  if (d->entry == s->entry) return true;
-  if (s->entry <= d->applied) return false;
-  db_write(d);
-  d->entry = s->entry;
-  s->touched = array_grow(s->touched, &s->touched_cap, s->n_touched + 1, sizeof(*s->touched));
-  s->touched[s->n_touched++] = d;
-  return true;
-}
-
-static void complete(struct db *d) {
-  if (!d->entry) return;
-  d->applied = d->entry;
-  d->entry = 0;
-  if (d->dirty_bytes >= d->limits->commit_dirty) db_commit(d);
-}
-
-void store_end_file(struct store *s, struct db *d) {
-  if (!s->last_change || d == &s->internal) return;
-  complete(d);
-  store_trim_open(s);
-}
-
-void store_name_changed(struct store *s, const char *ns) {
-  if (!s->history.on) return;
-  if (map_count(s->names) >= MAX_NAMES) {
-    map_free(s->names, NULL);
-    s->names = map_new();
-    history_begin(&s->history, s->last_ts);
-  }
-  (void)map_puts(s->names, ns, (void *)(uintptr_t)s->last_ts); // NOLINT(performance-no-int-to-ptr)
-}
-
-void core_mark_stale(struct collection_core *c) {
-  if (c->stale) return;
-  c->stale = true;
-  c->next_stale = c->store->stale;
-  c->store->stale = c;
-}
-
-static void end_entry(struct store *s) {
-  for (size_t i = 0; i < s->n_touched; i++) complete(s->touched[i]);
-  s->n_touched = 0;
-  while (s->stale) {
-    struct collection_core *c = s->stale;
-    s->stale = c->next_stale;
-    c->stale = false;
-    core_show(c);
-  }
-  s->applied = s->entry;
-  s->entry = 0;
-  if (s->n_open > s->max_open) store_trim_open(s);
-}
+enum { PAUSE_US = 1000 };
 
 // --- documents ---
 
@@ -91,7 +37,7 @@ static void show_changes(struct store_file *f) {
 
 // Only what readers can see: not of a file that is being made, nor what a merge copies to its place.
 static bool has_history(const struct store_file *f, const struct change *c) {
-  return f->store->history.on && f->state == FILE_ACTIVE && f->core && !f->core->internal && !c->kind[1];
+  return f->store->history.on && f->state == FILE_ACTIVE && f->core && core_has_history(f->core) && !c->kind[1];
 }
 
 static void remember(void *file, int64_t rid, const bson_t *old) {
@@ -124,25 +70,12 @@ static void apply_delete(struct store *s, const struct change *c) {
 
 // --- slices ---
 
-static void keep_slice(struct collection_core *c, const struct slice_result *r) {
-  if (c->slice_arena) {
-    arena_reset(c->slice_arena);
-  } else {
-    c->slice_arena = arena_new();
-  }
-  c->slice = *r;
-  c->slice.duplicate_id = value_copy(c->slice_arena, &r->duplicate_id);
-  c->has_slice = true;
-}
-
 static void apply_build(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f || !file_touch(f)) return;
-  struct slice_result r;
   table_build(&f->table, s->arena, (uint32_t)doc_i64(&c->raw, "id", 0), doc_i64(&c->raw, "a", 0),
-              doc_i64(&c->raw, "n", 0), &r);
+              doc_i64(&c->raw, "n", 0));
   show_changes(f);
-  keep_slice(f->core, &r);
 }
 
 static void forget_id(void *ctx, int64_t rid, const bson_t *doc) {
@@ -166,7 +99,8 @@ static void apply_range(struct store *s, const struct change *c) {
   table_delete_range(&f->table, s->arena, bound(c, "min"), bound(c, "max"), doc_i64(&c->raw, "n", 0),
                      with_ids ? forget_id : NULL, f, &r);
   core_show_counters(f);
-  keep_slice(f->core, &r);
+  f->core->slice = r;
+  f->core->has_slice = true;
 }
 
 bool store_last_slice(const struct store *s, const uint8_t uuid[16], struct slice_result *out) {
@@ -256,7 +190,7 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   struct application a = {.store = s, .pause = pause, .ctx = ctx, .since_us = pause ? clock_mono_us() : 0};
   if (doc_doc(entry, "c", &list)) a.end = bson_get_data(&list) + list.len - 1;
   changes_each(entry, apply_next, &a);
-  end_entry(s);
+  store_end_entry(s);
 }
 
 uint64_t store_applied(const struct store *s) {

@@ -102,19 +102,7 @@ static void make_files(struct store *s, const struct change *ch) {
 // --- collections ---
 
 static void add_first_indexes(struct collection_core *c, const bson_t *change) {
-  bson_t collation, clustered;
-  bool is_clustered = doc_doc(c->options, "clusteredIndex", &clustered);
-  const char *name = is_clustered ? doc_str(&clustered, "name", "_id_") : "_id_";
-  bson_t *id_index = BCON_NEW("v", BCON_INT32(2), "key", "{", "_id", BCON_INT32(1), "}", "name", BCON_UTF8(name));
-  if (is_clustered) {
-    BSON_APPEND_BOOL(id_index, "unique", true);
-    if (doc_has(c->options, "expireAfterSeconds"))
-      BSON_APPEND_INT32(id_index, "expireAfterSeconds", (int32_t)doc_i64(c->options, "expireAfterSeconds", 0));
-    BSON_APPEND_BOOL(id_index, "clustered", true);
-  }
-  if (doc_doc(c->options, "collation", &collation)) BSON_APPEND_DOCUMENT(id_index, "collation", &collation);
-  core_add_index(c, 0, id_index, true);
-  bson_destroy(id_index);
+  core_add_id_index(c);
   bson_t rows;
   bson_iter_t it;
   if (!doc_doc(change, "x", &rows) || !bson_iter_init(&it, &rows)) return;
@@ -237,14 +225,15 @@ static void set_shard_key(struct store *s, const struct change *ch) {
   if (needed(s)) {
     bson_t key;
     field_doc(&key, &ch->raw, "sk");
+    for (uint32_t n = bson_count_keys(c->shard_key); n < bson_count_keys(&key); n++) intervals_extend(&c->intervals);
+    sessions_forget_keys(s, c->uuid);
     bson_destroy(c->shard_key);
     c->shard_key = bson_copy(&key);
     catalog_put_collection(c);
     struct store_file *lowest = core_lowest_active(c);
-    if (bson_empty(&key) && lowest) { // without a key there is one place for new documents
-      intervals_init(&c->intervals, lowest->table.file);
-      catalog_put_intervals(c);
-    }
+    // Without a key there is one place for new documents.
+    if (bson_empty(&key) && lowest) intervals_init(&c->intervals, lowest->table.file);
+    catalog_put_intervals(c);
     core_mark_stale(c);
   }
   each_file(c, ch, file_shard_key);

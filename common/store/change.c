@@ -5,6 +5,7 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/bson/path.h"
 
 enum {
@@ -244,6 +245,14 @@ void change_drop(struct change_list *l, const uint8_t uuid[16], const char *from
   end(l, &change);
 }
 
+void change_drop_view(struct change_list *l, const uint8_t uuid[16], const char *from) {
+  bson_t change;
+  begin_of(l, &change, "drop", uuid);
+  BSON_APPEND_UTF8(&change, "from", from);
+  BSON_APPEND_BOOL(&change, "view", true);
+  end(l, &change);
+}
+
 void change_rename(struct change_list *l, const uint8_t uuid[16], const char *from, const char *ns,
                    const uint8_t *drop_target) {
   bson_t change;
@@ -361,6 +370,14 @@ void change_range_delete(struct change_list *l, const uint8_t uuid[16], uint32_t
   end(l, &change);
 }
 
+void change_orphans(struct change_list *l, const struct collection *c, const bson_t *ids) {
+  bson_t change;
+  begin_of(l, &change, "noop", c->uuid);
+  BSON_APPEND_UTF8(&change, "ns", c->ns);
+  BSON_APPEND_ARRAY(&change, "orphans", ids);
+  end(l, &change);
+}
+
 void change_session(struct change_list *l, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id,
                     const bson_t *reply, const struct collection *c, const struct key *shard_key) {
   bson_t change;
@@ -392,12 +409,12 @@ void change_tell(struct change_list *l, const char *what, const uint8_t *uuid, c
   end(l, &change);
 }
 
-void change_announce(struct change_list *l, const char *what, const uint8_t uuid[16], const char *ns,
+void change_announce(struct change_list *l, const char *what, const uint8_t *uuid, const char *ns,
                      const bson_t *about) {
   bson_t change;
   begin(l, &change, "noop");
   BSON_APPEND_UTF8(&change, "e", what);
-  doc_append_uuid(&change, "u", uuid);
+  if (uuid) doc_append_uuid(&change, "u", uuid);
   BSON_APPEND_UTF8(&change, "from", ns);
   BSON_APPEND_DOCUMENT(&change, "w", about);
   end(l, &change);
@@ -415,36 +432,38 @@ void change_again(struct change_list *l, const bson_t *change) {
 
 // --- reading ---
 
-static void read_uuid(struct change *c, const bson_iter_t *it) {
-  bson_subtype_t subtype;
-  uint32_t len;
-  const uint8_t *data;
-  if (!BSON_ITER_HOLDS_BINARY(it)) return;
-  bson_iter_binary(it, &subtype, &len, &data);
-  if (len == 16) memcpy(c->uuid, data, 16);
+static void read_field(struct change *c, const struct elements *e) {
+  enum { TEXT_HEAD = 4, BINARY_HEAD = 5 };
+  const uint8_t *value = e->data + e->value, type = e->data[e->at];
+  size_t len = e->next - e->value;
+  bson_iter_t it;
+  switch (*elements_name(e)) {
+  case 'k':
+    if (type == BSON_TYPE_UTF8) c->kind = (const char *)value + TEXT_HEAD;
+    break;
+  case 'u':
+    if (type == BSON_TYPE_BINARY && len == BINARY_HEAD + sizeof c->uuid)
+      memcpy(c->uuid, value + BINARY_HEAD, sizeof c->uuid);
+    break;
+  case 'f': c->file = (uint32_t)elements_integer(e); break;
+  case 'r': c->rid = elements_integer(e); break;
+  case 'i':
+    if (elements_iter(e, &it)) c->id = *bson_iter_value(&it);
+    break;
+  case 'd':
+    if (type == BSON_TYPE_DOCUMENT) doc_view(&c->doc, value, len);
+    (void)doc_value(&c->doc, "_id", &c->id);
+    break;
+  default: break;
+  }
 }
 
 static void read_change(struct change *c, const bson_iter_t *at) {
   *c = (struct change){.kind = ""};
   iter_doc(&c->raw, at);
   bson_init(&c->doc);
-  bson_iter_t it;
-  if (!bson_iter_init(&it, &c->raw)) return;
-  while (bson_iter_next(&it)) {
-    const char *name = bson_iter_key(&it);
-    if (name[0] == 0 || name[1] != 0) continue; // those with longer names are looked up where they are used
-    switch (name[0]) {
-    case 'k': c->kind = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, NULL) : ""; break;
-    case 'u': read_uuid(c, &it); break;
-    case 'f': c->file = (uint32_t)iter_i64(&it); break;
-    case 'r': c->rid = iter_is_number(&it) ? iter_i64(&it) : 0; break;
-    case 'i': c->id = *bson_iter_value(&it); break;
-    case 'd':
-      iter_doc(&c->doc, &it);
-      (void)doc_value(&c->doc, "_id", &c->id);
-      break;
-    default: break;
-    }
+  for (struct elements e = elements_of(&c->raw); elements_next(&e);) {
+    if (elements_name_length(&e) == 1) read_field(c, &e); // those with longer names are looked up where they are used
   }
 }
 

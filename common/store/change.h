@@ -12,7 +12,7 @@
 //   (query/update/outline.h), else the document was replaced; key: the document's key before, where that is more than
 //   the change tells; b: the old version, where the collection keeps them; q: a delete that is a part of the next put
 //   create  {k:"create", u, ns, o:options, f:first file, sk:shard key, x:[index spec with id]}
-//   drop    {k:"drop", u}
+//   drop    {k:"drop", u, view?}
 //   rename  {k:"rename", u, ns, dropTarget: uuid?}
 //   options {k:"options", u, o}                               collMod
 //   shardkey {k:"shardkey", u, sk}                            an unsharded collection becomes sharded, in place (or
@@ -41,6 +41,7 @@
 //   session {k:"session", l:lsid, t:txnNumber, s:stmtId, r:reply, u?, sk?: encoded shard key}
 //   noop    {k:"noop", e?, u?, from?, ns?, w?}                e: what is to be told of a change that several shards
 //                                                             made: "drop", "rename", "dropDatabase"
+//           {k:"noop", u, ns, orphans:[_id...]}               the documents that a "range" or an "unfile" deletes
 #ifndef SHARDLET_STORE_CHANGE_H
 #define SHARDLET_STORE_CHANGE_H
 
@@ -84,12 +85,12 @@ void change_create(struct change_list *l, const uint8_t uuid[16], const char *ns
                    const bson_t *shard_key, const bson_t *indexes); // indexes: array of {id, spec}; _id is implied
 // The names that a collection or an index had are for readers of local.oplog.rs.
 void change_drop(struct change_list *l, const uint8_t uuid[16], const char *from);
+void change_drop_view(struct change_list *l, const uint8_t uuid[16], const char *from);
 void change_rename(struct change_list *l, const uint8_t uuid[16], const char *from, const char *ns,
                    const uint8_t *drop_target);
 // The same of a change of the collection `ns` that only change streams with showExpandedEvents have: "createIndexes",
-// "dropIndexes", "modify", "shardCollection". about: the event's further fields.
-void change_announce(struct change_list *l, const char *what, const uint8_t uuid[16], const char *ns,
-                     const bson_t *about);
+// "dropIndexes", "modify", "shardCollection". about: the event's further fields. uuid NULL: it is a view.
+void change_announce(struct change_list *l, const char *what, const uint8_t *uuid, const char *ns, const bson_t *about);
 void change_options(struct change_list *l, const uint8_t uuid[16], const bson_t *options);
 void change_shard_key(struct change_list *l, const uint8_t uuid[16], const bson_t *key);
 void change_index(struct change_list *l, const uint8_t uuid[16], uint32_t id, const bson_t *spec);
@@ -107,6 +108,8 @@ void change_merge(struct change_list *l, const uint8_t uuid[16], uint32_t file, 
 void change_unfile(struct change_list *l, const uint8_t uuid[16], uint32_t file);
 void change_range_delete(struct change_list *l, const uint8_t uuid[16], uint32_t file, struct key min, struct key max,
                          int32_t n);
+// Changes nothing, but names documents of a range that is deleted. The last change of its entry: readers count them.
+void change_orphans(struct change_list *l, const struct collection *c, const bson_t *ids);
 void change_session(struct change_list *l, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id,
                     const bson_t *reply, const struct collection *c, const struct key *shard_key);
 void change_noop(struct change_list *l);
@@ -129,16 +132,16 @@ struct change {
 void changes_each(const bson_t *entry, bool (*fn)(void *ctx, const struct change *c), void *ctx);
 uint64_t entry_ts(const bson_t *entry);
 
-// The result of the last "build" and "range" slices that were applied, for the primary that paces them.
+// The result of the last "range" slice that was applied, for the primary that paces them.
 struct slice_result {
   int64_t last_rid;
   int64_t n;
   int64_t bytes;
   bool done;
-  bool duplicate;
-  bson_value_t duplicate_id; // EOD: it is not known which document it was
-  int32_t failed;            // a document's keys could not be made: the code of index_keys_of(), 0 = none
 };
 bool store_last_slice(const struct store *s, const uint8_t uuid[16], struct slice_result *out);
+// Appends to the array the _ids that change_range_delete() would delete now. Returns its n: this one, or less where the
+// _ids are long.
+int32_t store_next_slice(struct collection *c, uint32_t file, struct key min, struct key max, int32_t n, bson_t *ids);
 
 #endif

@@ -20,3 +20,27 @@ bool change_names_find(struct change_names *n, struct store *s, struct arena *a,
   n->keyed = true;
   return true;
 }
+
+struct telling {
+  bool (*fn)(void *ctx, const struct change *c);
+  void *ctx;
+};
+
+static bool tell(void *ctx, const struct change *c) {
+  const struct telling *t = ctx;
+  bson_t ids;
+  bson_iter_t it;
+  if (strcmp(c->kind, "noop") != 0 || !doc_doc(&c->raw, "orphans", &ids)) return t->fn(t->ctx, c);
+  struct change deletion = {.kind = "d", .doc = BSON_INITIALIZER};
+  memcpy(deletion.uuid, c->uuid, sizeof deletion.uuid);
+  doc_view(&deletion.raw, bson_get_data(&c->raw), c->raw.len);
+  for (bson_iter_init(&it, &ids); bson_iter_next(&it);) {
+    deletion.id = *bson_iter_value(&it);
+    if (!t->fn(t->ctx, &deletion)) return false;
+  }
+  return true;
+}
+
+void changes_each_told(const bson_t *entry, bool (*fn)(void *ctx, const struct change *c), void *ctx) {
+  changes_each(entry, tell, &(struct telling){fn, ctx});
+}

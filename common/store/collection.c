@@ -18,10 +18,14 @@ bool ns_is_internal(const char *ns) {
          (n == 5 && (memcmp(ns, "admin", 5) == 0 || memcmp(ns, "local", 5) == 0));
 }
 
+bool core_has_history(const struct collection_core *c) {
+  return !c->internal || (!strncmp(c->ns, "admin.", 6) && strncmp(c->ns, "admin.system.", 13) != 0);
+}
+
 // --- the core ---
 
-struct collection_core *core_new(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
-                                 const bson_t *shard_key) {
+struct collection_core *core_unlisted(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
+                                      const bson_t *shard_key) {
   struct collection_core *c = calloc(1, sizeof *c);
   if (!c) abort();
   c->store = s;
@@ -33,6 +37,12 @@ struct collection_core *core_new(struct store *s, const uint8_t uuid[16], const 
   c->internal = ns_is_internal(ns);
   c->next_index = 1;
   c->refs = 1;
+  return c;
+}
+
+struct collection_core *core_new(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
+                                 const bson_t *shard_key) {
+  struct collection_core *c = core_unlisted(s, uuid, ns, options, shard_key);
   (void)map_put(s->by_uuid, uuid, 16, c);
   (void)map_puts(s->by_ns, ns, c);
   return c;
@@ -46,7 +56,6 @@ void core_unref(struct collection_core *c) {
   intervals_free(&c->intervals);
   bson_destroy(c->options);
   bson_destroy(c->shard_key);
-  arena_free(c->slice_arena);
   free(c->ns);
   free(c);
 }
@@ -88,6 +97,22 @@ void core_add_index(struct collection_core *c, uint32_t id, const bson_t *spec, 
   grown[at] = (struct index_definition){.id = id, .spec = bson_copy(spec), .ready = ready};
   c->n_indexes++;
   if (id >= c->next_index) c->next_index = id + 1;
+}
+
+void core_add_id_index(struct collection_core *c) {
+  bson_t collation, clustered;
+  bool is_clustered = doc_doc(c->options, "clusteredIndex", &clustered);
+  const char *name = is_clustered ? doc_str(&clustered, "name", "_id_") : "_id_";
+  bson_t *id_index = BCON_NEW("v", BCON_INT32(2), "key", "{", "_id", BCON_INT32(1), "}", "name", BCON_UTF8(name));
+  if (is_clustered) {
+    BSON_APPEND_BOOL(id_index, "unique", true);
+    if (doc_has(c->options, "expireAfterSeconds"))
+      BSON_APPEND_INT32(id_index, "expireAfterSeconds", (int32_t)doc_i64(c->options, "expireAfterSeconds", 0));
+    BSON_APPEND_BOOL(id_index, "clustered", true);
+  }
+  if (doc_doc(c->options, "collation", &collation)) BSON_APPEND_DOCUMENT(id_index, "collation", &collation);
+  core_add_index(c, 0, id_index, true);
+  bson_destroy(id_index);
 }
 
 void core_remove_index(struct collection_core *c, uint32_t id) {
@@ -256,6 +281,8 @@ struct collection *store_view(struct store *s, const char *ns) {
 
 struct collection *store_collection_by_uuid(struct store *s, const uint8_t uuid[16]) {
   struct collection_core *c = map_get(s->by_uuid, uuid, 16);
+  for (struct collection_core *d = s->drafts; !c && d; d = d->next_draft)
+    if (!memcmp(d->uuid, uuid, sizeof d->uuid)) c = d;
   return c ? &c->newest->shown : NULL;
 }
 
@@ -328,7 +355,7 @@ bool collection_file_whole(const struct collection *c, uint32_t id) {
 }
 
 struct range_file *collection_file_for(const struct collection *c, struct shard_point at) {
-  if (!c->n_intervals) return NULL;
+  if (!c->n_intervals) return core_of(c)->draft_file.id ? &core_of(c)->draft_file : NULL;
   size_t low = 0, high = c->n_intervals;
   while (high - low > 1) {
     size_t middle = low + (high - low) / 2;

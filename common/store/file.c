@@ -4,11 +4,8 @@
 // machine lost power before its creation was durable) but the catalog knows is made again, as it was when it was made:
 // the catalog keeps the definitions of that moment, and the log has every entry since, because a snapshot makes all
 // files durable first.
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
@@ -221,34 +218,6 @@ bool file_touch(struct store_file *f) {
 
 // --- its end ---
 
-struct store_file *file_ref(struct store_file *f) {
-  f->refs++;
-  return f;
-}
-
-void file_destroy(struct store_file *f) {
-  if (f->forgotten) {
-    f->store->n_kept -= f->kept_open;
-    db_discard(&f->own_db);
-  } else if (f->own_db.sql) {
-    db_close(&f->own_db, false);
-    store_closed(f->store, &f->own_db);
-  }
-  if (!f->table.prefixed) {
-    if (!f->forgotten) store_remove_db(f->store, &f->own_db);
-    db_free(&f->own_db);
-  } else {
-    table_finalize(&f->table);
-  }
-  table_free(&f->table);
-  if (f->heir) file_unref(f->heir);
-  free(f);
-}
-
-void file_unref(struct store_file *f) {
-  if (--f->refs == 0) file_destroy(f);
-}
-
 static void close_forgotten(struct store_file *f) {
   if (f->own_db.sql) db_close(&f->own_db, false); // with a commit: the catalog that forgot it may not be durable yet
   f->store->n_kept -= f->kept_open;
@@ -298,11 +267,6 @@ void file_forget(struct store_file *f, bool dropped) {
 void file_merged(struct store_file *f, struct store_file *heir) {
   f->heir = file_ref(heir);
   file_forget(f, false);
-}
-
-struct store_file *file_now(struct store_file *f) {
-  while (f->heir) f = f->heir;
-  return f;
 }
 
 // --- ids ---

@@ -90,6 +90,23 @@ bool store_find_rid(struct collection *c, struct arena *a, uint32_t file, int64_
   return f && fetch(f, a, rid, doc);
 }
 
+int32_t store_next_slice(struct collection *c, uint32_t file, struct key min, struct key max, int32_t n, bson_t *ids) {
+  struct store_file *f = core_file(core_of(c), file);
+  if (!f || !file_read(f)) return n;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct arena *row __attribute__((cleanup(arena_cleanup))) = arena_new();
+  int64_t *rids = arena_alloc(a, (size_t)n * sizeof *rids);
+  size_t found = table_range_rids(&f->table, min, max, (size_t)n, rids);
+  for (size_t i = 0, named = 0; i < found; i++, arena_reset(row)) {
+    const bson_t *doc;
+    bson_value_t id;
+    if (ids->len >= ENTRY_TARGET_BYTES) return (int32_t)i;
+    if (fetch(f, row, rids[i], &doc) && doc_value(doc, "_id", &id))
+      doc_append_value(ids, arena_printf(row, "%zu", named++), &id);
+  }
+  return n;
+}
+
 // A unique index of a sharded collection begins with the shard key, so that a key's interval says which file it is in.
 static bool begins_with_shard_key(const struct collection_core *c, const struct index_form *form) {
   const bson_t *pattern = form->pattern;

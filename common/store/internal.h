@@ -82,11 +82,12 @@ struct collection_core { // one collection as it is now
   int64_t rid_counter;
   uint32_t index_counter;
   struct slice_result slice;
-  struct arena *slice_arena; // of slice.duplicate_id
   bool has_slice;
   struct generation *newest, *generations;
   bool stale; // to be shown anew at the end of the entry
   struct collection_core *next_stale;
+  struct range_file draft_file; // of a draft (draft.h): where its documents are going to be; id 0 = it is none
+  struct collection_core *next_draft;
   size_t refs; // generations, and one while the catalog knows it
 };
 
@@ -119,6 +120,7 @@ struct store {
   struct error unread_why;             // of the last one
   size_t n_kept;                       // forgotten files whose connections stay for their scans
   struct map *by_ns, *by_uuid, *files; // collection_core, collection_core, file_handle
+  struct collection_core *drafts;      // in none of these
   struct store_file *last_file;        // the last one an entry named
   struct scan *active;                 // scans with statements that are not saved
   struct sessions *sessions;
@@ -178,14 +180,9 @@ bool file_read(struct store_file *f);
 // For the entry being applied: whether the file needs it. Then it is open (made, if necessary) and in a write
 // transaction.
 bool file_touch(struct store_file *f);
-struct store_file *file_ref(struct store_file *f);
-void file_unref(struct store_file *f);
 void file_scan_ends(struct store_file *f);                       // one of f->scans, which the caller counted
 void file_forget(struct store_file *f, bool dropped);            // the catalog does, with the whole collection or alone
 void file_merged(struct store_file *f, struct store_file *heir); // the same, when its documents went to another file
-// Where the documents of a file are now: itself, or what it was merged into.
-struct store_file *file_now(struct store_file *f);
-void file_destroy(struct store_file *f);
 char *file_path(const struct store *s, const uint8_t uuid[16], const char *name); // malloc'd
 bool ids_read(struct collection_core *c);
 bool ids_touch(struct collection_core *c);
@@ -193,7 +190,14 @@ bool ids_load(struct collection_core *c, struct error *err);
 void ids_forget(struct collection_core *c);
 bool make_directory(const char *path, struct error *err);
 
-// --- applying (apply.c) ---
+// --- references to files (file_refs.c) ---
+struct store_file *file_ref(struct store_file *f);
+void file_unref(struct store_file *f);
+// Where the documents of a file are now: itself, or what it was merged into.
+struct store_file *file_now(struct store_file *f);
+void file_destroy(struct store_file *f);
+
+// --- the entry being applied (touched.c) ---
 bool store_touch(struct store *s,
                  struct db *d); // whether the open database needs the entry; then in a write transaction
 // The database needs nothing more of this entry: if the change being applied is the last one, it need not stay open for
@@ -202,17 +206,23 @@ void store_end_file(struct store *s, struct db *d);
 void core_mark_stale(struct collection_core *c);
 // A collection of this name is gone, with this entry: views of earlier times cannot say what it was.
 void store_name_changed(struct store *s, const char *ns);
+void store_end_entry(struct store *s); // all its changes are applied: readers see them from now on
 
 // --- collections in memory (collection.c) ---
 struct collection_core *core_new(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
                                  const bson_t *shard_key);
-void core_free(struct collection_core *c); // forgets it: readers keep their generations
+// The same, but neither its name nor its uuid leads to it.
+struct collection_core *core_unlisted(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
+                                      const bson_t *shard_key);
+void core_free(struct collection_core *c);              // forgets it: readers keep their generations
+bool core_has_history(const struct collection_core *c); // all that users may use in transactions
 void core_unref(struct collection_core *c);
 void core_show(struct collection_core *c); // makes a new generation
 void core_set_dropped(struct collection_core *c);
 struct collection_core *core_of(const struct collection *c);
 struct index_definition *core_index(const struct collection_core *c, uint32_t id);
 void core_add_index(struct collection_core *c, uint32_t id, const bson_t *spec, bool ready);
+void core_add_id_index(struct collection_core *c); // as its options have it
 void core_remove_index(struct collection_core *c, uint32_t id);
 void core_add_file(struct collection_core *c, struct store_file *f);
 void core_remove_file(struct collection_core *c, struct store_file *f);
@@ -227,10 +237,11 @@ void intervals_append(struct intervals *v, struct key min, uint32_t file);
 void intervals_set(struct intervals *v, struct key min, struct key max,
                    uint32_t file); // cuts what is there; len 0 = without bound
 void intervals_replace(struct intervals *v, uint32_t file, uint32_t by);
+void intervals_extend(struct intervals *v); // the shard key has one more field: MinKey in every bound
 uint32_t intervals_find(const struct intervals *v, struct key k);
 void intervals_free(struct intervals *v);
 
-// --- what is written of them (catalog.c): in a write transaction of the catalog ---
+// --- what is written of them (catalog.c; catalog_load.c reads it): in a write transaction of the catalog ---
 bool catalog_open(struct store *s, bool fresh, struct error *err);
 bool catalog_load(struct store *s, struct error *err);
 void catalog_put_collection(const struct collection_core *c);
@@ -255,6 +266,7 @@ struct sessions *sessions_load(struct store *s);
 void sessions_free(struct sessions *t);
 void sessions_finalize(struct sessions *t);
 void sessions_apply(struct store *s, const struct change *c);
+void sessions_forget_keys(struct store *s, const uint8_t collection[16]); // its shard key is another one now
 
 // --- stale rows of ids files (ids_purge.c) ---
 void ids_purge_free(struct purge *p);
@@ -281,6 +293,9 @@ bool store_is_file(const char *name);      // a database in one
 void remove_unknown_files(struct store *s);
 void remove_unknown_tables(struct store *s);     // of internal.sqlite
 uint64_t unknown_files_applied(struct store *s); // the highest index any file that the catalog does not know has
+
+// --- maintenance.c ---
+void store_checkpoint(struct operation *op, struct store *s, struct db *d); // for who has the mutex `maintenance`
 
 // --- durability (sync.c) ---
 struct sync_job { // what the pool is to fsync

@@ -89,6 +89,19 @@ void intervals_replace(struct intervals *v, uint32_t file, uint32_t by) {
   join_neighbours(v);
 }
 
+void intervals_extend(struct intervals *v) {
+  __attribute__((cleanup(buf_cleanup))) struct buf least = {0};
+  key_append(&least, &(bson_value_t){.value_type = BSON_TYPE_MINKEY}, false);
+  for (size_t i = 1; i < v->n; i++) { // the first one has no bound
+    struct owned_interval *x = &v->list[i];
+    uint8_t *longer = realloc(x->min, x->min_len + least.len);
+    if (!longer) abort();
+    memcpy(longer + x->min_len, least.data, least.len);
+    x->min = longer;
+    x->min_len += least.len;
+  }
+}
+
 uint32_t intervals_find(const struct intervals *v, struct key k) {
   return v->n ? v->list[position(v, k)].file : 0;
 }

@@ -113,7 +113,7 @@ static void checkpoint_closed(struct operation *op, struct db *d) {
   d->unsynced = false;
 }
 
-static void checkpoint(struct operation *op, struct store *s, struct db *d) {
+void store_checkpoint(struct operation *op, struct store *s, struct db *d) {
   int64_t start = clock_mono_ms();
   int64_t wal = (int64_t)d->wal_bytes;
   d->pins++;
@@ -160,7 +160,7 @@ static void run_checkpoints(struct operation *op, struct store *s) {
   size_t n;
   struct db **list = pin_all(s, &n);
   for (size_t i = 0; i < n; i++) {
-    if (needs_checkpoint(s, list[i])) checkpoint(op, s, list[i]);
+    if (needs_checkpoint(s, list[i])) store_checkpoint(op, s, list[i]);
   }
   unpin_all(list, n);
 }
@@ -174,7 +174,7 @@ static void give_wals_back(struct operation *op, struct store *s) {
   for (size_t i = 0; i < n; i++) {
     struct db *d = list[i];
     if (!d->sql || db_wal_file_bytes(d) <= GIVE_BACK || !fits(s, d)) continue;
-    checkpoint(op, s, d);
+    store_checkpoint(op, s, d);
     if (d->sql) db_truncate_wal(d);
   }
   unpin_all(list, n);

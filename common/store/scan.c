@@ -3,8 +3,6 @@
 
 #include "common/store/scan_tail.h"
 
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/store/source.h"
 
@@ -24,10 +22,6 @@ static void copy_ranges(struct scan *s, const struct scan_spec *spec) {
     s->ranges[i] = (struct key_range){.low = keep(s->arena, from[i].low), .high = keep(s->arena, from[i].high)};
 }
 
-static bool in_scan(const struct scan *s, const struct range_file *f) {
-  return s->only_file ? f->id == s->only_file : f->state == FILE_ACTIVE;
-}
-
 // The ids file takes the place of the _id index of all files that have none.
 static void add_sources(struct scan *s) {
   const struct collection *c = s->collection;
@@ -35,7 +29,7 @@ static void add_sources(struct scan *s) {
   s->sources = arena_zalloc(s->arena, (c->n_files + 1) * sizeof *s->sources);
   for (size_t i = 0; i < c->n_files; i++) {
     struct store_file *f = c->files[i]->handle;
-    if (!in_scan(s, c->files[i])) continue;
+    if (!scan_includes(s, c->files[i])) continue;
     file_ref(f)->scans++;
     if (by_id && !f->table.own_id) {
       ids = true;
@@ -61,6 +55,8 @@ struct scan *scan_open(struct arena *a, struct collection *c, const struct scan_
   s->index_id = spec->index ? spec->index->id : 0;
   s->backward = spec->backward;
   s->only_file = spec->only_file;
+  s->sieve = spec->sieve;
+  s->every_key = spec->every_key;
   s->doc = arena_alloc(a, sizeof *s->doc);
   copy_ranges(s, spec);
   add_sources(s);
@@ -71,15 +67,6 @@ struct scan *scan_open(struct arena *a, struct collection *c, const struct scan_
 
 // --- being active ---
 
-void scan_activate(struct scan *s) {
-  if (s->listed) return;
-  s->listed = true;
-  s->prev = NULL;
-  s->next = s->store->active;
-  if (s->next) s->next->prev = s;
-  s->store->active = s;
-}
-
 static void deactivate(struct scan *s) {
   if (!s->listed) return;
   s->listed = false;
@@ -89,17 +76,9 @@ static void deactivate(struct scan *s) {
   s->next = s->prev = NULL;
 }
 
-static void release_document(struct scan *s) {
-  if (!s->doc_stmt) return;
-  table_cursor_back(&s->doc_file->table, CURSOR_GET, s->doc_stmt);
-  s->doc_file->table.db->pins--;
-  s->doc_stmt = NULL;
-  s->doc_file = NULL;
-}
-
 void scan_save(struct scan *s) {
   if (!s->listed) return;
-  release_document(s);
+  scan_release_document(s);
   // Of merged sources only the first one's row was given; the others' rows are still to come.
   for (size_t i = 0; i < s->n_sources; i++)
     source_save(&s->sources[i], s->by_order && s->n_heap && &s->sources[i] != s->heap[0]);
@@ -114,12 +93,12 @@ void scans_save_all(struct store *s) {
 void scan_close(struct scan *s) {
   if (!s || s->closed) return;
   s->closed = true;
-  release_document(s);
+  scan_release_document(s);
   for (size_t i = 0; i < s->n_sources; i++) source_free(&s->sources[i]);
   deactivate(s);
   const struct collection *c = s->collection;
   for (size_t i = 0; i < c->n_files; i++) {
-    if (in_scan(s, c->files[i])) file_scan_ends(c->files[i]->handle);
+    if (scan_includes(s, c->files[i])) file_scan_ends(c->files[i]->handle);
   }
   collection_unref(s->collection);
 }
@@ -176,7 +155,7 @@ static enum step next_in_turn(struct scan *s, struct source **from, struct error
 }
 
 bool scan_next(struct scan *s, struct scan_row *row, struct error *err) {
-  if (err) *err = (struct error){0};
+  if (err) err->code = 0;
   if (s->collection->dropped)
     return error_set(err, ERR_QueryPlanKilled, "collection dropped: %s was dropped while it was read",
                      s->collection->ns);
@@ -188,12 +167,13 @@ bool scan_next(struct scan *s, struct scan_row *row, struct error *err) {
     if (got == STEP_END) scan_save(s);
     return false;
   }
-  *row = (struct scan_row){.file = from->file_id, .rid = from->rid, .key = from->key};
+  *row = (struct scan_row){
+      .file = from->file_id, .rid = from->rid, .key = from->key, .traits = from->traits, .sifted = from->sifted};
   return true;
 }
 
 void scan_skip(struct scan *s, struct key to) {
-  if (!s->indexed || s->backward) return;
+  if (!s->indexed) return;
   // Merged sources that stand on rows before that key come to the top one after the other, and are skipped there.
   if (!s->by_order && s->at < s->n_sources)
     source_skip(&s->sources[s->at], to);
@@ -202,41 +182,6 @@ void scan_skip(struct scan *s, struct key to) {
 }
 
 // --- documents ---
-
-struct store_file *scan_file(const struct scan *s, uint32_t id) {
-  const struct collection *c = s->collection;
-  struct range_file *f = collection_file(c, id);
-  if (f && in_scan(s, f) && !f->handle->heir) return f->handle;
-  for (size_t i = 0; i < c->n_files; i++) {
-    if (!in_scan(s, c->files[i]) || !c->files[i]->handle->heir) continue;
-    struct store_file *now = file_now(c->files[i]->handle);
-    if (now->table.file == id) return now;
-  }
-  return NULL;
-}
-
-bool scan_fetch(struct scan *s, struct store_file *f, int64_t rid) {
-  if (s->doc_stmt && s->doc_file == f) {
-    if (s->doc_rid == rid) return true;
-    sqlite3_reset(s->doc_stmt);
-  } else {
-    release_document(s);
-    uint64_t before = s->store->unread;
-    if (!file_read(f)) {
-      s->unread = s->unread || s->store->unread != before;
-      return false;
-    }
-    s->doc_stmt = table_cursor(&f->table, CURSOR_GET);
-    s->doc_file = f;
-    f->table.db->pins++;
-    scan_activate(s);
-  }
-  s->doc_rid = rid;
-  sqlite3_bind_int64(s->doc_stmt, 1, rid);
-  if (db_step(f->table.db, s->doc_stmt)) return true;
-  release_document(s);
-  return false;
-}
 
 const bson_t *scan_document(struct scan *s, const struct scan_row *row) {
   const struct source *from = NULL; // of the row, if nothing has happened since
@@ -263,6 +208,13 @@ int64_t scan_keys_examined(const struct scan *s) {
 
 int64_t scan_seeks(const struct scan *s) {
   return s->seeks;
+}
+
+void collection_index_traits(const struct collection *c, const struct index *i, struct key_traits *to) {
+  for (size_t k = 0; k < c->n_files; k++) {
+    const struct table_index *t = table_index(&c->files[k]->handle->table, i->id);
+    if (t) key_traits_add(to, &t->traits);
+  }
 }
 
 bool scan_tail(struct scan *s, struct error *err) {

@@ -8,6 +8,7 @@
 
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
+#include "common/store/successor.h"
 
 enum { MINUTE_MS = 60 * 1000, IDLE_MS = 30 * MINUTE_MS };
 
@@ -137,6 +138,13 @@ void sessions_apply(struct store *s, const struct change *c) {
   put_record(t, lsid, txn, stmt, &c->raw);
 }
 
+void sessions_forget_keys(struct store *s, const uint8_t collection[16]) {
+  sqlite3_stmt *q = db_prepare(&s->catalog, "UPDATE statements SET key = NULL WHERE uuid = ? AND key IS NOT NULL");
+  bind_blob(q, 1, collection, 16);
+  db_run(&s->catalog, q);
+  sqlite3_finalize(q);
+}
+
 // --- reading ---
 
 int64_t store_session_txn_number(struct store *s, const uint8_t lsid[16]) {
@@ -201,9 +209,10 @@ static void append_record(sqlite3_stmt *q, const struct collection *c, uint32_t 
 // Whether the record that q stands on is of the range.
 static bool is_in_range(sqlite3_stmt *q, const struct collection *c, struct key min, struct key max) {
   struct key uuid = column_key(q, 5), key = column_key(q, 4);
-  if (uuid.len != 16 || memcmp(uuid.data, c->uuid, 16) != 0) return false;
-  // A record without a key is of a time when the collection was not sharded: it goes with the whole of it.
-  if (sqlite3_column_type(q, 4) == SQLITE_NULL) return !min.len;
+  if (uuid.len != 16) return false;
+  // One without a key is of a time when the collection had another one, or none: its document may be in any range.
+  if (sqlite3_column_type(q, 4) == SQLITE_NULL) return successor_related(uuid.data, c->uuid);
+  if (memcmp(uuid.data, c->uuid, 16) != 0) return false;
   return key_compare(key, min) >= 0 && (!max.len || key_compare(key, max) < 0);
 }
 

@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "common/query/match/sieve.h"
+
 // --- statements ---
 
 static enum cursor_kind direction(const struct source *s) {
@@ -156,7 +158,9 @@ static bool wanted(struct source *s) {
   if (!s->file) return wanted_id(s);
   if (!scan->indexed) return true;
   const struct table_index *i = table_index(&s->file->table, scan->index_id);
-  return !i || !i->multikey || id_set_add(&s->seen, s->rid);
+  s->traits = i && !s->file->heir ? &i->traits : NULL; // the rows of a merged file are no longer kept up
+  s->sifted = scan->sieve && !sieve_passes(scan->sieve, s->key, scan->backward, &s->leap);
+  return s->sifted || !i || !i->multikey || scan->every_key || id_set_add(&s->seen, s->rid);
 }
 
 static bool next_range(struct source *s) {
@@ -168,6 +172,7 @@ static bool next_range(struct source *s) {
 }
 
 enum step source_next(struct source *s, struct error *err) {
+  if (s->sifted) source_skip(s, (struct key){s->leap.data, s->leap.len});
   while (!s->ended) {
     if (!s->stmt) {
       enum step found = seek(s, err);
@@ -203,7 +208,8 @@ void source_save(struct source *s, bool pending) {
   if (pending) { // its row is read again
     s->at_rid += s->scan->backward ? 1 : -1;
     s->scan->keys--;
-    id_set_remove(&s->seen, s->rid);
+    if (!s->sifted) id_set_remove(&s->seen, s->rid);
+    s->sifted = false;
     if (!s->file) before_key(s);
   }
   give_back(s);
@@ -211,7 +217,8 @@ void source_save(struct source *s, bool pending) {
 }
 
 void source_skip(struct source *s, struct key to) {
-  if (!s->stmt || !s->file) return;
+  s->sifted = false;
+  if ((!s->stmt && !s->placed) || !s->file) return;
   source_save(s, false);
   buf_clear(&s->at_key);
   buf_add(&s->at_key, to.data, to.len);
@@ -222,6 +229,7 @@ void source_skip(struct source *s, struct key to) {
 void source_free(struct source *s) {
   give_back(s);
   buf_free(&s->at_key);
+  buf_free(&s->leap);
   id_set_free(&s->seen);
 }
 

@@ -20,6 +20,9 @@ struct source {
   struct key key; // belongs to the statement
   uint32_t file_id;
   int64_t rid;
+  const struct key_traits *traits;
+  bool sifted;     // the sieve did not pass it:
+  struct buf leap; // the next step goes here
   // Without a statement, and if `placed`: where to go on, exclusively.
   bool placed;
   struct buf at_key;
@@ -34,7 +37,8 @@ struct scan {
   struct arena *arena;
   struct collection *collection;
   struct collection_core *core;
-  bool indexed, backward, by_order, closed;
+  bool indexed, backward, by_order, every_key, closed;
+  const struct sieve *sieve;
   uint32_t index_id, only_file;
   struct key_range *ranges;
   size_t n_ranges;
@@ -59,16 +63,19 @@ enum step { STEP_ROW, STEP_END, STEP_KILLED };
 enum step source_next(struct source *s, struct error *err);
 // Keeps the place: behind the row it stands on, or (pending) before it.
 void source_save(struct source *s, bool pending);
-// Goes on at this key, or behind it.
+// Goes on at this key or behind it; backward: before it.
 void source_skip(struct source *s, struct key to);
 void source_free(struct source *s);
 int source_compare(const struct source *a,
                    const struct source *b); // by the rows they stand on, in the scan's direction
 
+// --- scan_fetch.c ---
+bool scan_includes(const struct scan *s, const struct range_file *f);
 // A file that the scan may read: active when it was opened or asked for, or what such a one was merged into.
 struct store_file *scan_file(const struct scan *s, uint32_t id);
 // Reads the document, unless it is the one at hand already. false: it is not there.
 bool scan_fetch(struct scan *s, struct store_file *f, int64_t rid);
+void scan_release_document(struct scan *s); // the one at hand, if any
 void scan_activate(struct scan *s);
 
 #endif

@@ -139,6 +139,18 @@ static void clear_definitions(struct table *t) {
   t->shard_key = NULL;
 }
 
+// Earlier versions did not note them: of keys that such a one has written, anything may be true.
+static void read_traits(struct table_index *i, const bson_t *row) {
+  bson_value_t v;
+  if (doc_value(row, "traits", &v) && v.value_type == BSON_TYPE_BINARY &&
+      v.value.v_binary.data_len == sizeof i->traits) {
+    memcpy(&i->traits, v.value.v_binary.data, sizeof i->traits);
+    return;
+  }
+  if (i->entries) memset(i->traits.types, UINT8_MAX, sizeof i->traits.types);
+  if (i->multikey) memset(i->traits.arrays, UINT8_MAX, sizeof i->traits.arrays);
+}
+
 static void read_index(struct table *t, const bson_t *row) {
   bson_t spec;
   if (!doc_doc(row, "spec", &spec)) return;
@@ -151,6 +163,7 @@ static void read_index(struct table *t, const bson_t *row) {
   i->outdated = c && doc_has(row, "icu") && strcmp(doc_str(row, "icu", ""), collation_version(c)) != 0;
   i->entries = doc_i64(row, "entries", 0);
   i->key_bytes = doc_i64(row, "bytes", 0);
+  read_traits(i, row);
 }
 
 void table_define(struct table *t, const bson_t *definitions) {
@@ -183,6 +196,7 @@ static void write_definitions(const struct table *t, bson_t *out) {
     BSON_APPEND_BOOL(&row, "ready", i->ready);
     BSON_APPEND_BOOL(&row, "multikey", i->multikey);
     BSON_APPEND_BOOL(&row, "conflict", i->conflict);
+    BSON_APPEND_BINARY(&row, "traits", BSON_SUBTYPE_BINARY, (const uint8_t *)&i->traits, sizeof i->traits);
     BSON_APPEND_INT64(&row, "entries", i->entries);
     BSON_APPEND_INT64(&row, "bytes", i->key_bytes);
     if (i->form.collation) BSON_APPEND_UTF8(&row, "icu", collation_version(i->form.collation));
@@ -286,7 +300,7 @@ bool table_outdated(const struct table *t) {
   return any;
 }
 
-static void clear_index(struct table *t, struct table_index *i) {
+void table_clear_index(struct table *t, struct table_index *i) {
   char name[40];
   index_name(t, i->id, name);
   db_execf(t->db, "DELETE FROM %s", name);
@@ -294,29 +308,6 @@ static void clear_index(struct table *t, struct table_index *i) {
   i->entries = i->key_bytes = 0;
   i->highest_known = false;
   buf_clear(&i->highest);
-}
-
-void table_renew(struct table *t) {
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  for (size_t n = 0; n < t->n_indexes; n++) {
-    struct table_index *i = t->indexes[n];
-    if (!i->outdated) continue;
-    clear_index(t, i);
-    sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
-    sqlite3_bind_int64(s, 1, INT64_MIN);
-    while (db_step(t->db, s)) {
-      struct key bytes = column_key(s, 1);
-      struct index_keys keys;
-      int32_t failed;
-      bson_t doc;
-      arena_reset(a);
-      doc_view(&doc, bytes.data, bytes.len);
-      table_keys(i, a, &doc, &keys, &failed);
-      (void)table_add_keys(t, i, &keys, sqlite3_column_int64(s, 0));
-    }
-    table_cursor_back(t, CURSOR_FORWARD, s);
-  }
-  t->changed = true;
 }
 
 // --- statements for reading ---
@@ -342,6 +333,7 @@ sqlite3_stmt *table_cursor(struct table *t, enum cursor_kind kind) {
       [CURSOR_FORWARD] = "SELECT rid, doc FROM %s WHERE rid > ?1 ORDER BY rid",
       [CURSOR_BACKWARD] = "SELECT rid, doc FROM %s WHERE rid < ?1 ORDER BY rid DESC",
       [CURSOR_GET] = "SELECT rid, doc FROM %s WHERE rid = ?1",
+      [CURSOR_AHEAD] = "SELECT rid FROM %s WHERE rid > ?1 ORDER BY rid LIMIT 1 OFFSET ?2",
   };
   sqlite3_stmt *s = take(&t->idle[kind]);
   if (s) return s;

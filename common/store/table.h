@@ -10,11 +10,12 @@
 #include "common/base/buf.h"
 #include "common/bson/index_keys.h"
 #include "common/query/index/index_form.h"
+#include "common/store/build_progress.h"
 #include "common/store/change.h"
 #include "common/store/db.h"
 
 // Statements of a scan that are not in use; a scan takes one out and puts it back when it is saved.
-enum cursor_kind { CURSOR_FORWARD, CURSOR_BACKWARD, CURSOR_GET, CURSOR_KINDS };
+enum cursor_kind { CURSOR_FORWARD, CURSOR_BACKWARD, CURSOR_GET, CURSOR_AHEAD /* of documents only */, CURSOR_KINDS };
 
 // Greater than every key: no encoding begins with FF.
 #define KEY_ABOVE_ALL ((struct key){.data = (const uint8_t *)"\xff", .len = 1})
@@ -25,11 +26,13 @@ struct table_index {
   const bson_t *spec;
   struct index_form form;
   bool unique;
-  bool outdated;       // its keys were made by another version of ICU: table_renew() makes them anew
-  bool ready;          // the primary says that the build is complete
-  bool multikey;       // sticky: a document had an array here
-  bool multikey_shown; // readers know
-  bool conflict;       // a put met a key that another document has: the index is not complete
+  bool outdated;               // its keys were made by another version of ICU: table_renew() makes them anew
+  bool ready;                  // the primary says that the build is complete
+  bool multikey;               // sticky: a document had an array here
+  bool multikey_shown;         // readers know
+  bool conflict;               // a put met a key that another document has: the index is not complete
+  struct key_traits traits;    // sticky, too
+  struct build_progress built; // since the process began: not stored
   int64_t entries, key_bytes;
   double dirty_pages; // since the last commit, estimated
   struct buf highest; // the highest key put since the file was opened: keys above it go to the last page
@@ -78,6 +81,7 @@ struct table_index *table_shard_key_index(const struct table *t);
 // Whether an index is outdated, and what is to be done then before anything else.
 bool table_outdated(const struct table *t);
 void table_renew(struct table *t);
+void table_clear_index(struct table *t, struct table_index *i); // deletes its rows
 
 // --- documents; each in a write transaction, `a` for what is needed meanwhile ---
 // Inserts or replaces. Returns whether the rid was there. changed() sees what was there before, or NULL.
@@ -95,11 +99,12 @@ void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc,
 
 // --- slices ---
 enum { MAX_SLICE = 100000 }; // documents
-void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t after_rid, int64_t n,
-                 struct slice_result *out);
+void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t after_rid, int64_t n);
 // Deletes up to n documents whose shard key is in [min, max), calling gone() for each. len 0 = without bound.
 void table_delete_range(struct table *t, struct arena *a, struct key min, struct key max, int64_t n,
                         void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx, struct slice_result *out);
+// The rids that it would delete: how many.
+size_t table_range_rids(struct table *t, struct key min, struct key max, size_t n, int64_t *rids);
 
 // --- reading; the database is open and in a transaction ---
 // false: not there. The bytes are valid until the statement is given back.

@@ -7,44 +7,37 @@
 
 // --- building an index ---
 
-// Adds one document; false: its key belongs to another document already.
-static bool build_document(struct table *t, struct arena *a, struct table_index *i, int64_t rid, const bson_t *doc,
-                           struct slice_result *out) {
+static void build_document(struct table *t, struct arena *a, struct table_index *i, int64_t rid, const bson_t *doc) {
   struct index_keys keys;
   int32_t failed;
-  struct error refused = {0};
+  struct error refused;
   table_keys(i, a, doc, &keys, &failed);
   if (!failed && keys.n && !index_form_takes(&i->form, doc, &refused))
     failed = refused.code; // the keys are added anyway
-  if (failed && !out->failed) out->failed = failed;
-  if (table_add_keys(t, i, &keys, rid)) return true;
-  out->duplicate = true;
-  bson_value_t id;
-  if (doc_value(doc, "_id", &id)) out->duplicate_id = value_copy(a, &id);
-  return false;
+  if (!i->built.failed) i->built.failed = failed;
+  if (!table_add_keys(t, i, &keys, rid) && !i->built.duplicate_rid) i->built.duplicate_rid = rid;
 }
 
-void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t after_rid, int64_t n,
-                 struct slice_result *out) {
-  *out = (struct slice_result){.last_rid = after_rid, .done = true};
+void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t after_rid, int64_t n) {
   struct table_index *i = table_index(t, index_id);
   if (!i) return;
+  int64_t last = after_rid;
   sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
   sqlite3_bind_int64(s, 1, after_rid);
-  while (out->n < n && db_step(t->db, s)) {
+  for (; n > 0 && db_step(t->db, s); n--) {
     struct key bytes = column_key(s, 1);
     bson_t doc;
     doc_view(&doc, bytes.data, bytes.len);
-    out->last_rid = sqlite3_column_int64(s, 0);
-    out->n++;
-    out->bytes += (int64_t)bytes.len;
-    if (!build_document(t, a, i, out->last_rid, &doc, out)) break;
+    last = sqlite3_column_int64(s, 0);
+    build_document(t, a, i, last, &doc);
   }
-  out->done = !out->duplicate && out->n < n;
-  // A document that was put meanwhile, behind the slices, with a key that one of them had added.
-  if (i->conflict) out->duplicate = true;
   table_cursor_back(t, CURSOR_FORWARD, s);
   t->changed = true;
+  // Also of a document that was put meanwhile, behind the slices, with a key that one of them had added.
+  i->built.duplicate = i->conflict;
+  if (after_rid > i->built.up_to) return;
+  if (last > i->built.up_to) i->built.up_to = last;
+  i->built.done |= n > 0;
 }
 
 // --- deleting a range of the shard key ---
@@ -108,15 +101,19 @@ static size_t rids_by_scan(struct table *t, struct key min, struct key max, size
   return found;
 }
 
+size_t table_range_rids(struct table *t, struct key min, struct key max, size_t n, int64_t *rids) {
+  struct table_index *i = table_shard_key_index(t);
+  shard_key_normalize_range(t->shard_key, &min, &max);
+  return i ? rids_by_index(t, i, min, max, n, rids) : rids_by_scan(t, min, max, n, rids);
+}
+
 void table_delete_range(struct table *t, struct arena *a, struct key min, struct key max, int64_t n,
                         void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx, struct slice_result *out) {
   *out = (struct slice_result){0};
   if (n < 0) n = 0;
   if (n > MAX_SLICE) n = MAX_SLICE;
-  shard_key_normalize_range(t->shard_key, &min, &max);
   int64_t *rids = arena_alloc(a, (size_t)n * sizeof *rids);
-  struct table_index *i = table_shard_key_index(t);
-  size_t found = i ? rids_by_index(t, i, min, max, (size_t)n, rids) : rids_by_scan(t, min, max, (size_t)n, rids);
+  size_t found = table_range_rids(t, min, max, (size_t)n, rids);
   for (size_t k = 0; k < found; k++) {
     size_t size = table_remove(t, a, rids[k], gone, ctx);
     if (!size) continue;

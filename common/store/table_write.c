@@ -2,9 +2,6 @@
 //
 // None of it fails: the primary has checked what can be wrong with a document before it proposed it. Should a key of a
 // unique index be there already nevertheless, the row that is there stays, and the index is marked (conflict).
-#include <math.h>
-#include <string.h>
-
 #include "common/bson/doc.h"
 #include "common/store/table.h"
 
@@ -48,7 +45,8 @@ static sqlite3_stmt *erasing(struct table *t) {
 void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
                 int32_t *failed) {
   *failed = 0;
-  struct error err = {0};
+  struct error err;
+  err.code = 0; // not its kilobyte of text, for each key
   if (index_form_keys(a, &i->form, doc, out, &err)) return;
   *failed = err.code;
   *out = (struct index_keys){0};
@@ -99,6 +97,7 @@ static void erase_key(struct table *t, struct table_index *i, struct key k, int6
 
 bool table_add_keys(struct table *t, struct table_index *i, const struct index_keys *keys, int64_t rid) {
   if (keys->multikey) i->multikey = true;
+  key_traits_add(&i->traits, &keys->traits);
   bool all = true;
   for (size_t n = 0; n < keys->n; n++) all = insert_key(t, i, keys->keys[n], rid) && all;
   if (!all) i->conflict = true;
@@ -109,6 +108,7 @@ bool table_add_keys(struct table *t, struct table_index *i, const struct index_k
 static void change_keys(struct table *t, struct table_index *i, const struct index_keys *old,
                         const struct index_keys *new, int64_t rid) {
   if (new->multikey) i->multikey = true;
+  key_traits_add(&i->traits, &new->traits);
   size_t o = 0, n = 0;
   while (o < old->n || n < new->n) {
     int order = o == old->n ? 1 : n == new->n ? -1 : key_compare(old->keys[o], new->keys[n]);
@@ -146,6 +146,7 @@ static void replace_document(struct table *t, struct arena *a, int64_t rid, cons
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct table_index *i = t->indexes[n];
     if (i->id == 0) continue; // the _id of a document never changes
+    if (index_form_untouched(&i->form, old, doc)) continue;
     struct index_keys before, after;
     int32_t failed;
     table_keys(i, a, old, &before, &failed);
@@ -203,4 +204,27 @@ size_t table_remove(struct table *t, struct arena *a, int64_t rid,
   t->db->dirty_bytes += dirty_estimate(&t->dirty_pages, t->bytes);
   t->changed = true;
   return size;
+}
+
+void table_renew(struct table *t) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  for (size_t n = 0; n < t->n_indexes; n++) {
+    struct table_index *i = t->indexes[n];
+    if (!i->outdated) continue;
+    table_clear_index(t, i);
+    sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
+    sqlite3_bind_int64(s, 1, INT64_MIN);
+    while (db_step(t->db, s)) {
+      struct key bytes = column_key(s, 1);
+      struct index_keys keys;
+      int32_t failed;
+      bson_t doc;
+      arena_reset(a);
+      doc_view(&doc, bytes.data, bytes.len);
+      table_keys(i, a, &doc, &keys, &failed);
+      (void)table_add_keys(t, i, &keys, sqlite3_column_int64(s, 0));
+    }
+    table_cursor_back(t, CURSOR_FORWARD, s);
+  }
+  t->changed = true;
 }

@@ -93,7 +93,7 @@ static void catch_up(struct view *v, struct view_collection *p) {
 
 struct view_collection *view_part(struct view *v, const struct collection *c) {
   uint32_t number = core_of(c)->number;
-  if (c->internal || v->reader.lost) return NULL;
+  if (!core_has_history(core_of(c)) || v->reader.lost) return NULL;
   struct view_collection *p = map_get(v->collections, &number, sizeof number);
   if (!p) {
     p = arena_zalloc(v->arena, sizeof *p);
@@ -150,6 +150,7 @@ static void add_rows(struct view *v, struct view_index *x, const struct version 
     return;
   }
   x->multikey = x->multikey || keys.multikey;
+  key_traits_add(&x->traits, &keys.traits);
   for (size_t k = 0; k < keys.n; k++) ordered_put(x->rows, keys.keys[k], version->rid, version);
 }
 
@@ -164,6 +165,11 @@ struct view_index *view_rows(struct view *v, struct view_collection *p, const st
 bool view_multikey(struct view *v, const struct collection *c, const struct index *i) {
   struct view_collection *p = i->multikey ? NULL : view_part(v, c);
   return i->multikey || (p && p->n && view_rows(v, p, i)->multikey);
+}
+
+void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to) {
+  struct view_collection *p = view_part(v, c);
+  if (p && p->n) key_traits_add(to, &view_rows(v, p, i)->traits);
 }
 
 // --- single documents ---

@@ -4,7 +4,7 @@
 // invariant: what a view gives depends on its time and its own writes only, whatever is applied, merged or saved
 // meanwhile: before each row it learns of all that was applied.
 //
-// Internal collections have no history: they are read as they are.
+// Internal collections, but for users' own in `admin`, have no history: they are read as they are.
 #ifndef SHARDLET_STORE_VIEW_H
 #define SHARDLET_STORE_VIEW_H
 
@@ -41,6 +41,8 @@ bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32
 bool view_find_unique(struct view *v, struct collection *c, const struct index *i, struct key key, int64_t *rid);
 // Whether a document that the view has, or the index, makes the index one of arrays.
 bool view_multikey(struct view *v, const struct collection *c, const struct index *i);
+// Adds those of the versions that the view has beside the files.
+void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to);
 
 // --- own writes ---
 // Others have changed the document since: to change it as well is a conflict.

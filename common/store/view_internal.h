@@ -19,6 +19,7 @@ struct view_index { // the versions' rows in an index, or in order of insertion;
   bool by_rid; // in order of insertion
   struct index_form form;
   bool multikey;
+  struct key_traits traits;
   int32_t failed; // a version has no keys in the index: this code
   struct ordered *rows;
   size_t done; // versions that it has

@@ -181,7 +181,7 @@ static void give(struct view_scan *s, struct scan_row *row) {
   row->key = (struct key){s->at_key.data, s->at_key.len};
   s->at_rid = row->rid;
   s->began = true;
-  if (s->documents) (void)map_put(s->documents, &row->rid, sizeof row->rid, s);
+  if (s->documents && !row->sifted) (void)map_put(s->documents, &row->rid, sizeof row->rid, s);
 }
 
 bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err) {
@@ -194,6 +194,7 @@ bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err
   if (!s->peeked && !s->version) return false;
   const struct ordered_row *x = s->version;
   if (x && (!s->peeked || compare(s, x->key, x->rid, s->row.key, s->row.rid) < 0)) {
+    s->row.traits = NULL; // it is given later, when they may be gone
     s->given = x->value;
     *row = (struct scan_row){.file = s->given->file, .rid = x->rid, .key = x->key};
     give(s, row);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/net/security/security.h"
 #include "configsvr/balancer/balancer_thread.h"
 
 struct balancer {
@@ -33,13 +34,34 @@ static void post(struct balancer *b, struct balancer_order *o) {
   loop_post(b->thread->loop, balancer_obey, o);
 }
 
+static void apply_report(void *report) {
+  struct balancer_report *r = report;
+  struct balancer *b = r->to;
+  b->last = *r;
+  free(r);
+  event_signal(&b->changed);
+}
+
+static void take_answer(void *question) {
+  struct balancer_question *q = question;
+  if (q->abandoned) {
+    free(q);
+    return;
+  }
+  q->answered = true;
+  event_signal(&q->asker->changed);
+}
+
 struct balancer *balancer_new(struct loop *l) {
   struct balancer *b = allocate(sizeof *b);
   struct balancer_thread *t = b->thread = allocate(sizeof *t);
   b->loop = l;
   t->loop = loop_new();
+  loop_secure(t->loop, loop_security(l));
   t->daemon_loop = l;
   t->daemon = b;
+  t->apply_report = apply_report;
+  t->take_answer = take_answer;
   t->report.to = b;
   if (uv_thread_create(&t->id, balancer_thread_run, t) != 0)
     log_fatal("BALANCER", "The balancer's thread could not be started", NULL);
@@ -87,14 +109,6 @@ void balancer_wake(struct balancer *b) {
   if (b) post(b, order(b, ORDER_WAKE));
 }
 
-void balancer_apply_report(void *report) {
-  struct balancer_report *r = report;
-  struct balancer *b = r->to;
-  b->last = *r;
-  free(r);
-  event_signal(&b->changed);
-}
-
 struct balancer_state balancer_state(const struct balancer *b) {
   return b ? b->last.state : (struct balancer_state){0};
 }
@@ -116,16 +130,6 @@ bool balancer_wait_for_round(struct operation *op, struct balancer *b, struct er
     if (!event_wait(op, &b->changed, err)) return false;
   }
   return true;
-}
-
-void balancer_take_answer(void *question) {
-  struct balancer_question *q = question;
-  if (q->abandoned) {
-    free(q);
-    return;
-  }
-  q->answered = true;
-  event_signal(&q->asker->changed);
 }
 
 bool balancer_ask(struct operation *op, struct balancer *b, const char *ns, struct collection_balance *out,

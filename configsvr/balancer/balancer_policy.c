@@ -5,8 +5,20 @@
 
 enum { ANY_ZONE = -1 }; // "no zone": chunks outside of all zones, which every shard may have
 
+struct share { // what a shard has of one zone
+  int64_t chunks;
+  struct chunk first; // that is not jumbo; shard NULL: none
+};
+
+// Each of the three reasons looks at a chunk once at most, however many moves it finds.
 struct plan {
   const struct policy_input *in;
+  struct policy_shard **owners; // by a chunk's shard_number; NULL: it is none of the cluster's
+  bool *no_receiver;            // by zone + 1: none is left in this round
+  size_t draining;              // shards that do, have chunks and no move yet
+  int zone;                     // of the range that is walked
+  struct share *shares;         // in the order of in->shards
+  int64_t zone_chunks;
   struct policy_move *moves;
   size_t n;
 };
@@ -68,35 +80,18 @@ static const char *zone_name(const struct policy_input *in, int zone) {
 
 // --- shards ---
 
-static struct policy_shard *find_shard(const struct policy_input *in, const char *name) {
-  for (size_t i = 0; i < in->n_shards; i++) {
-    if (strcmp(in->shards[i].name, name) == 0) return &in->shards[i];
-  }
-  return NULL;
-}
-
 // What a shard carries under the policy: bytes, or chunks.
 static int64_t load_of(const struct policy_input *in, const struct policy_shard *s) {
   return in->classic ? (int64_t)chunk_map_shard_count(in->chunks, s->name) : s->size;
 }
 
 // The receiver for a zone: available, not draining, in the zone, with the least load; NULL = none.
-static struct policy_shard *least_loaded(const struct policy_input *in, const char *zone,
-                                         const struct policy_shard *but) {
+static struct policy_shard *least_loaded(const struct policy_input *in, const char *zone) {
   struct policy_shard *best = NULL;
   for (size_t i = 0; i < in->n_shards; i++) {
     struct policy_shard *s = &in->shards[i];
-    if (!s->available || s->draining || s == but || !has_zone(s, zone)) continue;
+    if (!s->available || s->draining || !has_zone(s, zone)) continue;
     if (!best || load_of(in, s) < load_of(in, best)) best = s;
-  }
-  return best;
-}
-
-static struct policy_shard *most_loaded(const struct policy_input *in) {
-  struct policy_shard *best = NULL;
-  for (size_t i = 0; i < in->n_shards; i++) {
-    struct policy_shard *s = &in->shards[i];
-    if (s->available && (!best || load_of(in, s) > load_of(in, best))) best = s;
   }
   return best;
 }
@@ -112,70 +107,65 @@ static void add(struct plan *p, struct policy_shard *from, struct policy_shard *
                                           .reason = reason};
 }
 
+static struct policy_shard *receiver(struct plan *p, int zone) {
+  struct policy_shard *to = p->no_receiver[zone + 1] ? NULL : least_loaded(p->in, zone_name(p->in, zone));
+  p->no_receiver[zone + 1] = !to;
+  return to;
+}
+
 // --- 1: draining ---
 
 static bool drain_chunk(void *ctx, const struct chunk *c) {
   struct plan *p = ctx;
-  struct policy_shard *from = find_shard(p->in, c->shard);
+  struct policy_shard *from = p->owners[c->shard_number];
   if (!from || !from->draining || !from->available || c->jumbo) return true;
-  struct policy_shard *to = least_loaded(p->in, zone_name(p->in, zone_of(p->in, c)), from);
-  if (to) add(p, from, to, c, REASON_DRAINING, 2);
-  return p->n < POLICY_MOVES_MAX;
-}
-
-static bool any_draining(const struct policy_input *in) {
-  for (size_t i = 0; i < in->n_shards; i++) {
-    if (in->shards[i].draining && in->shards[i].available) return true;
-  }
-  return false;
+  struct policy_shard *to = receiver(p, zone_of(p->in, c));
+  if (!to) return true;
+  add(p, from, to, c, REASON_DRAINING, 2);
+  return --p->draining > 0;
 }
 
 // --- 2: zones ---
 
+// The chunks of one range of a zone, and the one that begins at its end.
+static void walk_zone(struct plan *p, size_t zone, bool (*fn)(void *ctx, const struct chunk *c)) {
+  const struct policy_zone *z = &p->in->zones[zone];
+  p->zone = (int)zone;
+  chunk_map_each(p->in->chunks, (struct shard_point){z->min}, (struct shard_point){z->max}, fn, p);
+}
+
 static bool fix_zone(void *ctx, const struct chunk *c) {
   struct plan *p = ctx;
   const struct policy_input *in = p->in;
-  const char *zone = zone_name(in, zone_of(in, c));
-  struct policy_shard *from = find_shard(in, c->shard);
-  if (!zone || !from || !from->available || has_zone(from, zone) || (c->jumbo && !in->attempt_jumbo)) return true;
-  struct policy_shard *to = least_loaded(in, zone, from);
+  struct policy_shard *from = p->owners[c->shard_number];
+  if (!from || !from->available || has_zone(from, zone_name(in, p->zone)) || (c->jumbo && !in->attempt_jumbo))
+    return true;
+  struct policy_shard *to = zone_of(in, c) == p->zone ? receiver(p, p->zone) : NULL;
   if (to) add(p, from, to, c, REASON_ZONE, c->jumbo ? 2 : 0);
-  return p->n < POLICY_MOVES_MAX;
+  return to != NULL;
 }
 
 // --- 3: balance ---
 
-struct choice {
-  const struct policy_input *in;
-  const char *shard, *zone;
-  struct chunk chunk;
-  bool found;
-};
-
-static bool first_chunk(void *ctx, const struct chunk *c) {
-  struct choice *x = ctx;
-  if (c->jumbo || strcmp(c->shard, x->shard) != 0) return true;
-  const char *zone = zone_name(x->in, zone_of(x->in, c));
-  if (!zone != !x->zone || (zone && strcmp(zone, x->zone) != 0)) return true;
-  x->chunk = *c;
-  x->found = true;
-  return false;
+static bool survey_chunk(void *ctx, const struct chunk *c) {
+  struct plan *p = ctx;
+  const struct policy_shard *s = p->owners[c->shard_number];
+  struct share *share = s ? &p->shares[s - p->in->shards] : NULL;
+  bool known = !share || (share->first.shard && !p->in->classic); // only the classic policy counts
+  if (known || zone_of(p->in, c) != p->zone) return true;
+  p->zone_chunks++;
+  share->chunks++;
+  if (!share->first.shard && !c->jumbo) share->first = *c;
+  return true;
 }
 
-struct count { // chunks of one zone by shard
-  const struct policy_input *in;
-  const char *zone;
-  int64_t *counts, total;
-};
-
-static bool count_chunk(void *ctx, const struct chunk *c) {
-  struct count *x = ctx;
-  const char *zone = zone_name(x->in, zone_of(x->in, c));
-  if (!zone != !x->zone || (zone && strcmp(zone, x->zone) != 0)) return true;
-  const struct policy_shard *s = find_shard(x->in, c->shard);
-  if (s) x->counts[s - x->in->shards]++;
-  x->total++;
-  return true;
+static void survey(struct plan *p, const char *zone) {
+  memset(p->shares, 0, p->in->n_shards * sizeof *p->shares);
+  p->zone_chunks = 0;
+  p->zone = ANY_ZONE;
+  if (!zone) chunk_map_all(p->in->chunks, survey_chunk, p);
+  for (size_t i = 0; zone && i < p->in->n_zones; i++)
+    if (strcmp(p->in->zones[i].name, zone) == 0) walk_zone(p, i, survey_chunk);
 }
 
 // The classic thresholds: how far apart the fullest and the emptiest shard may be.
@@ -196,35 +186,22 @@ static bool is_uneven(const struct policy_input *in, const char *zone, const str
 }
 
 // One move inside a zone (NULL: outside of all). false: none is needed or possible.
-static bool balance_by_size(struct plan *p, const char *zone) {
+static bool balance_once(struct plan *p, const char *zone) {
   const struct policy_input *in = p->in;
-  struct policy_shard *from = most_loaded(in), *to = least_loaded(in, zone, NULL);
-  if (!from || !to || from == to || !is_uneven(in, zone, from, to)) return false;
-  struct choice x = {.in = in, .shard = from->name, .zone = zone};
-  chunk_map_all(in->chunks, first_chunk, &x);
-  if (x.found) add(p, from, to, &x.chunk, REASON_IMBALANCE, 0);
-  return x.found;
-}
-
-static bool balance_by_count(struct plan *p, const char *zone) {
-  const struct policy_input *in = p->in;
-  int64_t counts[256] = {0};
-  if (in->n_shards > 256) return false; // more shards than the classic policy ever saw
-  struct count n = {.in = in, .zone = zone, .counts = counts};
-  chunk_map_all(in->chunks, count_chunk, &n);
   struct policy_shard *from = NULL, *to = NULL;
+  int64_t most = 0, least = 0;
   for (size_t i = 0; i < in->n_shards; i++) {
     struct policy_shard *s = &in->shards[i];
+    int64_t load = in->classic ? p->shares[i].chunks : s->size;
     if (!s->available) continue;
-    if (!from || counts[i] > counts[from - in->shards]) from = s;
-    if (!s->draining && has_zone(s, zone) && (!to || counts[i] < counts[to - in->shards])) to = s;
+    // The fullest that has something to give: one that has not must not keep all others from becoming even.
+    if (p->shares[i].first.shard && (!from || load > most)) from = s, most = load;
+    if (!s->draining && (!to || load < least) && has_zone(s, zone)) to = s, least = load;
   }
   if (!from || !to || from == to) return false;
-  if (counts[from - in->shards] - counts[to - in->shards] < classic_threshold(n.total)) return false;
-  struct choice x = {.in = in, .shard = from->name, .zone = zone};
-  chunk_map_all(in->chunks, first_chunk, &x);
-  if (x.found) add(p, from, to, &x.chunk, REASON_IMBALANCE, 0);
-  return x.found;
+  if (in->classic ? most - least < classic_threshold(p->zone_chunks) : !is_uneven(in, zone, from, to)) return false;
+  add(p, from, to, &p->shares[from - in->shards].first, REASON_IMBALANCE, 0);
+  return true;
 }
 
 // Each zone once (several ranges may have one zone), then what is in none.
@@ -239,38 +216,39 @@ static void balance(struct plan *p) {
   for (size_t i = 0; i <= p->in->n_zones; i++) {
     if (i < p->in->n_zones && !is_first_of_zone(p->in, i)) continue;
     const char *zone = i < p->in->n_zones ? p->in->zones[i].name : NULL;
-    while (p->n < POLICY_MOVES_MAX && (p->in->classic ? balance_by_count(p, zone) : balance_by_size(p, zone))) {
-    }
+    survey(p, zone);
+    while (balance_once(p, zone)) continue;
   }
 }
 
 // --- all of it ---
 
-struct crossing {
-  const struct policy_input *in;
-  struct chunk *chunk;
-  bool found;
-};
-
-static bool find_crossing(void *ctx, const struct chunk *c) {
-  struct crossing *x = ctx;
-  const struct key *bound;
-  if (policy_zone_bounds_within(x->in, c, &bound, 1) == 0) return true;
-  if (x->chunk) *x->chunk = *c;
-  x->found = true;
+static bool find_crossing(const struct policy_input *in, struct chunk *crossing) {
+  for (size_t i = 0; i < 2 * in->n_zones; i++) {
+    const struct key *bound = i % 2 ? &in->zones[i / 2].max : &in->zones[i / 2].min;
+    struct chunk c;
+    chunk_map_find(in->chunks, (struct shard_point){*bound}, &c);
+    if (!is_within(bound, &c)) continue;
+    if (crossing) *crossing = c;
+    return true;
+  }
   return false;
 }
 
-size_t policy_balance(const struct policy_input *in, struct policy_move moves[POLICY_MOVES_MAX],
-                      struct chunk *crossing) {
-  struct plan p = {in, moves, 0};
-  if (in->n_zones > 0) {
-    struct crossing x = {in, crossing, false};
-    chunk_map_all(in->chunks, find_crossing, &x);
-    if (x.found) return 0;
+size_t policy_balance(const struct policy_input *in, struct policy_move *moves, struct chunk *crossing) {
+  if (find_crossing(in, crossing)) return 0;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct plan p = {.in = in, .moves = moves};
+  p.owners = arena_zalloc(a, (chunk_map_shard_numbers(in->chunks) + 1) * sizeof(struct policy_shard *));
+  p.no_receiver = arena_zalloc(a, (in->n_zones + 1) * sizeof *p.no_receiver);
+  p.shares = arena_alloc(a, in->n_shards * sizeof *p.shares);
+  for (size_t i = 0; i < in->n_shards; i++) {
+    struct policy_shard *s = &in->shards[i];
+    p.owners[chunk_map_shard_number(in->chunks, s->name)] = s;
+    p.draining += s->draining && s->available && chunk_map_shard_count(in->chunks, s->name) > 0;
   }
-  if (any_draining(in)) chunk_map_all(in->chunks, drain_chunk, &p);
-  if (in->n_zones > 0 && p.n < POLICY_MOVES_MAX) chunk_map_all(in->chunks, fix_zone, &p);
+  if (p.draining) chunk_map_all(in->chunks, drain_chunk, &p);
+  for (size_t i = 0; i < in->n_zones; i++) walk_zone(&p, i, fix_zone);
   balance(&p);
   return p.n;
 }

@@ -43,12 +43,9 @@ struct policy_move {
   enum move_reason reason;
 };
 
-enum { POLICY_MOVES_MAX = 64 }; // of one collection in one round
-
-// Appends to moves[], returns how many. A zone bound inside a chunk makes it return 0 with *crossing set to that chunk:
-// it has to be split first (crossing may be NULL).
-size_t policy_balance(const struct policy_input *in, struct policy_move moves[POLICY_MOVES_MAX],
-                      struct chunk *crossing);
+// Fills moves[], which has room for n_shards / 2, and returns how many. A zone bound inside a chunk makes it return 0
+// with *crossing set to that chunk: it has to be split first (crossing may be NULL).
+size_t policy_balance(const struct policy_input *in, struct policy_move *moves, struct chunk *crossing);
 // The zone bounds inside a chunk, in order; returns how many of at most `limit`.
 size_t policy_zone_bounds_within(const struct policy_input *in, const struct chunk *c, const struct key **out,
                                  size_t limit);

@@ -14,14 +14,14 @@ enum {
   SELECTION_MS = 5000,     // how long one round goes on looking at collections
   READ_TIMEOUT_MS = 60000, // everything that is read before the moves
   ZONE_BOUNDS_PER_CHUNK = 64,
-  MOVES_MAX = 256,
 };
 
 struct round {
   struct operation *op;
   struct balancer_term *term;
   struct balancer_view view;
-  struct ordered_move moves[MOVES_MAX];
+  struct ordered_move *moves; // room for half as many as there are shards
+  struct policy_move *chosen; // the same, for one collection
   size_t n, moved, splits;
   int64_t began_ms, selected_ms, throttled_ms, migrated_ms; // times it took; began: when
 };
@@ -64,7 +64,6 @@ static bool split_along_zones(struct round *r, const struct collection_view *c, 
 }
 
 static void order(struct round *r, const struct collection_view *c, const struct policy_move *m) {
-  if (r->n == MOVES_MAX) return;
   struct ordered_move *o = &r->moves[r->n++];
   *o = (struct ordered_move){.collection = &c->type,
                              .from = m->from,
@@ -80,14 +79,13 @@ static bool choose_of(struct round *r, struct collection_view *c, struct error *
   if (!view_open(r->op, r->term, c, err))
     return err->code == ERR_NamespaceNotSharded; // dropped meanwhile: nothing to do
   struct policy_input in = view_input(&r->view, c);
-  struct policy_move *chosen = arena_alloc(r->op->arena, POLICY_MOVES_MAX * sizeof *chosen);
   struct chunk crossing = {0};
-  size_t n = policy_balance(&in, chosen, &crossing);
+  size_t n = policy_balance(&in, r->chosen, &crossing);
   bool ok = true;
   if (crossing.shard) {
     ok = split_along_zones(r, c, &in, &crossing, err);
   }
-  for (size_t i = 0; i < n; i++) order(r, c, &chosen[i]);
+  for (size_t i = 0; i < n; i++) order(r, c, &r->chosen[i]);
   view_close(c);
   return ok;
 }
@@ -96,6 +94,8 @@ static bool choose(struct round *r, struct error *err) {
   struct collection_view *list;
   size_t n;
   if (!view_read_collections(r->op, r->term, NULL, &list, &n, err)) return false;
+  r->moves = arena_alloc(r->op->arena, r->view.n_shards / 2 * sizeof *r->moves);
+  r->chosen = arena_alloc(r->op->arena, r->view.n_shards / 2 * sizeof *r->chosen);
   for (size_t i = 0; i < n; i++) {
     if (available_shards(r) < 2 || clock_mono_ms() - r->began_ms > SELECTION_MS) return true;
     if (i % COLLECTIONS_PER_QUERY == 0) {
@@ -209,7 +209,7 @@ bool balancer_evaluate(struct operation *op, struct balancer_term *term, const c
     return false;
   }
   struct policy_input in = view_input(&v, c);
-  struct policy_move *moves = arena_alloc(op->arena, POLICY_MOVES_MAX * sizeof *moves);
+  struct policy_move *moves = arena_alloc(op->arena, v.n_shards / 2 * sizeof *moves);
   struct chunk crossing = {0};
   size_t moving = policy_balance(&in, moves, &crossing);
   *out = (struct collection_balance){.chunk_bytes = in.chunk_bytes, .compliant = moving == 0 && !crossing.shard};

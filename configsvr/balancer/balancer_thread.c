@@ -19,7 +19,7 @@ static void report(struct balancer_thread *t) {
   struct balancer_report *r = malloc(sizeof *r);
   if (!r) log_fatal("BALANCER", "Out of memory", NULL);
   *r = t->report;
-  loop_post(t->daemon_loop, balancer_apply_report, r);
+  loop_post(t->daemon_loop, t->apply_report, r);
 }
 
 // --- a term: referred to by its operation and by questions that are being answered ---
@@ -135,11 +135,11 @@ static void run_term(struct operation *op, void *arg) {
 static void answer(struct operation *op, void *arg) {
   struct balancer_question *q = arg;
   struct balancer_term *term = q->term;
-  struct loop *back = term->thread->daemon_loop;
+  struct balancer_thread *t = term->thread;
   op_deadline_in(op, ASK_TIMEOUT_MS, ERR_ExceededTimeLimit);
   q->ok = balancer_evaluate(op, term, q->ns, &q->answer, &q->err);
   q->err.extra = NULL; // it lives in this thread's memory
-  loop_post(back, balancer_take_answer, q);
+  loop_post(t->daemon_loop, t->take_answer, q);
   balancer_term_unref(term);
 }
 
@@ -151,7 +151,7 @@ static void ask(struct balancer_thread *t, struct balancer_question *q) {
     return;
   }
   error_set(&q->err, ERR_NotWritablePrimary, "The balancer is not running on this member");
-  loop_post(t->daemon_loop, balancer_take_answer, q);
+  loop_post(t->daemon_loop, t->take_answer, q);
 }
 
 static bool is_question(void *ctx, const struct operation *op) {

@@ -28,6 +28,9 @@ struct balancer_thread {
   uv_thread_t id;
   struct loop *loop, *daemon_loop;
   struct balancer *daemon; // only to be handed back in reports
+  // What is posted to the daemon's loop.
+  void (*apply_report)(void *report); // frees it
+  void (*take_answer)(void *question);
 
   // From here on the thread's own.
   struct remotes *remotes;
@@ -57,10 +60,6 @@ struct balancer_order {
   struct balancer_question *question; // ASK
 };
 void balancer_obey(void *order); // frees it
-
-// Posted to the daemon's loop; both in balancer.c.
-void balancer_apply_report(void *report); // frees it
-void balancer_take_answer(void *question);
 
 void balancer_term_unref(struct balancer_term *term);
 

@@ -63,7 +63,10 @@ static bool commit_membership(struct commit *c, void *args, struct error *err) {
     return error_set(err, ERR_ZoneStillInUse, "cannot remove a shard from zone if a chunk range is associated with it");
   }
   catalog_read_doc(c->cs, c->arena, "config.shards", x->shard, &doc);
-  return commit_put(c, "config.shards", with_tags(c, doc, &s, x), err);
+  bson_t *details = arena_bson(c->arena);
+  BCON_APPEND(details, "shard", BCON_UTF8(x->shard), "zone", BCON_UTF8(x->zone));
+  return commit_put(c, "config.shards", with_tags(c, doc, &s, x), err) &&
+         commit_log(c, x->add ? "addShardToZone" : "removeShardFromZone", "", details, err);
 }
 
 static bool change_membership(struct request *r, bool add, struct error *err) {
@@ -153,6 +156,14 @@ static bool zone_exists(struct commit *c, const char *zone, bool *exists, struct
   return true;
 }
 
+static bool log_range(struct commit *c, const struct range *x, const struct tag_type *row, struct error *err) {
+  bson_t *details = arena_bson(c->arena);
+  bson_value_t zone = x->zone ? value_str(x->zone) : value_null();
+  BCON_APPEND(details, "min", BCON_DOCUMENT(row->min), "max", BCON_DOCUMENT(row->max));
+  doc_append_value(details, "zone", &zone);
+  return commit_log(c, "updateZoneKeyRange", x->ns, details, err);
+}
+
 static bool commit_range(struct commit *c, void *args, struct error *err) {
   const struct range *x = args;
   const bson_t *min, *max;
@@ -168,14 +179,14 @@ static bool commit_range(struct commit *c, void *args, struct error *err) {
                      doc_text(c->arena, max));
   }
   if (!find_row(c, x, min, max, &row, &found, err)) return false;
-  if (!x->zone) return !found || commit_delete_oid(c, "config.tags", &row.id, err);
+  if (!x->zone) return !found || (commit_delete_oid(c, "config.tags", &row.id, err) && log_range(c, x, &row, err));
   if (found && strcmp(row.tag, x->zone) == 0) return true;
   if (!found) {
     row = (struct tag_type){.ns = x->ns, .min = min, .max = max};
     bson_oid_init(&row.id, NULL);
   }
   row.tag = x->zone;
-  return commit_put(c, "config.tags", tag_type_doc(c->arena, &row), err);
+  return commit_put(c, "config.tags", tag_type_doc(c->arena, &row), err) && log_range(c, x, &row, err);
 }
 
 bool config_update_zone_key_range(struct request *r, bson_t *reply, struct error *err) {

@@ -88,6 +88,22 @@ static bool start_draining(struct commit *c, struct removal *x, struct error *er
          log_row(c, x, "removeShard.start", err);
 }
 
+// Its log has events that change streams may not have read yet: up to the last change of any placement, by which at the
+// latest it lost what it had (mongos/streams/removed_shards.h).
+static bool remember(struct commit *c, const struct shard_type *s, struct error *err) {
+  bson_t *row = arena_bson(c->arena), *newest = arena_bson(c->arena);
+  const bson_t **placements;
+  uint64_t emptied = c->now;
+  BSON_APPEND_INT32(newest, "timestamp", -1);
+  if (local_find(&c->cs->node, c->arena, "config.placementHistory", arena_bson(c->arena), newest, 1, &placements))
+    (void)doc_timestamp(placements[0], "timestamp", &emptied);
+  doc_append_ts(row, "_id", c->now);
+  BSON_APPEND_UTF8(row, "name", s->name);
+  BSON_APPEND_UTF8(row, "host", s->host);
+  doc_append_ts(row, "emptySince", emptied);
+  return commit_put(c, "config.removedShards", row, err);
+}
+
 // Removes the shard and lets another one's topologyTime tell everybody that the topology changed.
 static bool finish(struct commit *c, struct removal *x, const struct shard_type *all, size_t n, struct error *err) {
   x->state = COMPLETED;
@@ -116,7 +132,7 @@ static bool commit_remove(struct commit *c, void *args, struct error *err) {
   if (!s.draining) return check_others(c, x, all, n, &s, err) && start_draining(c, x, err);
   x->state = ONGOING;
   x->empty = !has_chunks && x->n_databases == 0;
-  return !x->empty || !x->decided || finish(c, x, all, n, err);
+  return !x->empty || !x->decided || (remember(c, &s, err) && finish(c, x, all, n, err));
 }
 
 // invariant: a shard stays as long as others have prepared a transaction that it coordinates: nobody else can tell them

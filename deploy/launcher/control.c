@@ -4,11 +4,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/bson/doc.h"
 #include "deploy/launcher/actions.h"
-#include "deploy/launcher/launcher.h"
 
 enum { MAX_LINE = 64 * 1024, READ_BYTES = 4096 };
 
@@ -71,7 +69,7 @@ static void answer(struct operation *op, struct client *c, const char *line) {
   bson_destroy(&reply);
   bson_destroy(&fields);
   bson_destroy(request);
-  if (ends) launcher_stop(c->fleet);
+  if (ends) c->fleet->stop(c->fleet);
 }
 
 // The next line, from the operation's arena; NULL: there will be none.

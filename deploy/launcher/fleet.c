@@ -91,9 +91,14 @@ void fleet_plan(struct fleet *f) {
   struct set *routers = &f->sets[f->n_sets++];
   *routers = (struct set){.fleet = f, .name = "mongos"};
   struct member *router = add_member(f, "mongos", routers, "mongos", s->port);
-  add_arguments(router,
-                (const char *const[]){"--configdb", arena_printf(f->arena, "cfg/%s", hosts_from(f, s->port + 1)),
-                                      "--addShards", shards});
+  f->config = arena_printf(f->arena, "cfg/%s", hosts_from(f, s->port + 1));
+  add_arguments(router, (const char *const[]){"--configdb", f->config, "--addShards", shards});
+  for (struct member *m = f->members; s->access.config_file && m <= router; m++) {
+    add_arguments(m, (const char *const[]){"--config", s->access.config_file, NULL, NULL});
+    // A shard never gets a user of its own here: it would stay open to this machine for ever.
+    if (m != router || s->access.root_name)
+      add_arguments(m, (const char *const[]){"--setParameter", "enableLocalhostAuthBypass=false", NULL, NULL});
+  }
 }
 
 // --- starting ---

@@ -37,6 +37,7 @@ struct fleet {
   struct arena *arena; // for as long as the process lives
   struct settings settings;
   struct remotes *remotes;
+  const char *config;     // "cfg/host,host"
   struct member *members; // the config servers, shard after shard, the router
   size_t n;
   struct event ended; // a daemon has
@@ -45,6 +46,7 @@ struct fleet {
   bool up, stopping;
   uv_pipe_t *control;
   struct client *clients;
+  void (*stop)(struct fleet *f); // begins the orderly end
 };
 
 void fleet_plan(struct fleet *f); // who belongs to it, from the settings

@@ -1,14 +1,9 @@
 #include "deploy/launcher/launcher.h"
 
-#include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
@@ -81,7 +76,7 @@ static void end(struct operation *op, void *arg) {
   loop_stop(f->loop);
 }
 
-void launcher_stop(struct fleet *f) {
+static void launcher_stop(struct fleet *f) {
   if (f->stopping) return;
   f->stopping = true;
   (void)operation_start(f->loop, "end", end, f); // a launcher begins with its fleet
@@ -150,11 +145,13 @@ static void describe_member(const struct fleet *f, const struct member *m) {
 static void describe(const struct fleet *f) {
   const struct settings *s = &f->settings;
   const char *kept = s->temporary ? "end everything, and remove its data" : "end everything; the data stays";
-  (void)printf("\nThe cluster is up:  mongodb://127.0.0.1:%d/\n\n", s->port);
+  (void)printf("\nThe cluster is up:  mongodb://127.0.0.1:%d/%s\n\n", s->port, s->access.uri_options);
   describe_member(f, f->members + f->n - 1);
   for (size_t i = 0; i + 1 < f->n; i++) describe_member(f, &f->members[i]);
+  bool guarded = s->access.security->access_control, viewed = !guarded && !*s->access.uri_options;
   char connect[64], look[64], down[512];
-  (void)snprintf(connect, sizeof connect, "mongosh mongodb://127.0.0.1:%d/", s->port);
+  (void)snprintf(connect, sizeof connect, "mongosh mongodb://127.0.0.1:%d/%s%s", s->port, s->access.uri_options,
+                 guarded ? " -u NAME" : "");
   (void)snprintf(down, sizeof down, s->detach ? "%s" : "Ctrl-C here, or '%s'", s->down_hint);
   (void)snprintf(look, sizeof look, "http://127.0.0.1:%d/", s->port);
   const char *const hints[][2] = {
@@ -167,7 +164,11 @@ static void describe(const struct fleet *f) {
   int width = 0;
   for (size_t i = 0; i < n; i++) width = (int)strlen(hints[i][0]) > width ? (int)strlen(hints[i][0]) : width;
   (void)printf("\n");
-  for (size_t i = 0; i < n; i++) (void)printf("  %-*s   %s\n", width, hints[i][0], hints[i][1]);
+  for (size_t i = 0; i < n; i++)
+    if (viewed || hints[i][0] != look) (void)printf("  %-*s   %s\n", width, hints[i][0], hints[i][1]);
+  if (guarded && !s->access.root_name)
+    (void)printf("\nWhile it has no user, whoever connects from this machine can make the first one:\n"
+                 "  db.getSiblingDB('admin').createUser({user: 'NAME', pwd: passwordPrompt(), roles: ['root']})\n");
   (void)printf("\n");
 }
 
@@ -207,9 +208,17 @@ static bool await_member(struct operation *op, struct fleet *f, const struct mem
   return true;
 }
 
+// Before the router starts: who finds its port open can log in.
+static bool create_root(struct operation *op, struct fleet *f, struct error *err) {
+  const struct access_settings *s = &f->settings.access;
+  return !s->root_name ||
+         (await_member(op, f, f->members, err) && access_create_root(op, f->remotes, f->config, s, err));
+}
+
 // All at once: the router listens only after it has found the config servers and added the shards.
 static bool start_all(struct operation *op, struct fleet *f, struct error *err) {
   for (size_t i = 0; i < f->n; i++) {
+    if (is_router(&f->members[i]) && !create_root(op, f, err)) return false;
     if (!member_start(f, &f->members[i], err)) return false;
   }
   for (size_t i = 0; i < f->n; i++) {
@@ -242,7 +251,7 @@ static void start(struct operation *op, void *arg) {
   }
 }
 
-static bool prepare(struct launcher *l, const struct options *o, struct error *err) {
+static bool prepare(struct launcher *l, struct options *o, struct error *err) {
   struct fleet *f = &l->fleet;
   if (!settings_read(f->arena, o, &f->settings, err)) return false;
   if (chdir(f->settings.data) != 0) return error_set(err, ERR_InvalidPath, "cannot enter %s", f->settings.shown);
@@ -277,18 +286,21 @@ int launcher_run(int argc, char **argv) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = l.fleet.arena = arena_new();
   struct fleet *f = &l.fleet;
   struct error err = {0};
-  const struct options *o = options_parse(a, up_options, argc, argv, &err);
+  const struct option *table = options_join(a, up_options, security_options);
+  struct options *o = options_parse(a, table, argc, argv, &err);
   if (!o) return refuse(&err);
   if (options_has(o, "help")) {
-    (void)fputs(options_help(a, "shardlet up", "starts a cluster on this machine", up_options), stdout);
+    (void)fputs(options_help(a, "shardlet up", "starts a cluster on this machine", table), stdout);
     return 0;
   }
   if (options_has(o, "detach")) l.ready_fd = detach();
   if (!log_open("/dev/null", true, &err) || !prepare(&l, o, &err)) return refuse(&err);
   f->loop = loop_new();
+  loop_secure(f->loop, f->settings.access.security);
   f->remotes = remotes_new(f->loop, "shardlet");
   fleet_plan(f);
   watch_signals(&l);
+  f->stop = launcher_stop;
   control_listen(f);
   watch_with(&l);
   (void)operation_start(f->loop, "start", start, &l);

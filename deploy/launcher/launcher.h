@@ -5,6 +5,5 @@
 #include "deploy/launcher/fleet.h"
 
 int launcher_run(int argc, char **argv); // returns the exit code
-void launcher_stop(struct fleet *f);     // begins the orderly end
 
 #endif

@@ -134,7 +134,7 @@ static void set_hints(struct arena *a, const struct options *o, struct settings 
   s->revive_hint = arena_printf(a, make ? "make revive%s" : "shardlet revive%s", which);
 }
 
-bool settings_read(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
+bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err) {
   *s = (struct settings){.shown = options_string(o, "data", DEFAULT_FOLDER),
                          .bind = options_string(o, "bind", "127.0.0.1"),
                          .port = (int)options_int(o, "port", DEFAULT_PORT),
@@ -156,5 +156,5 @@ bool settings_read(struct arena *a, const struct options *o, struct settings *s,
   if (!make_folder(a, s, err) || !take_folder(a, s, err) || !check_shape(a, o, s, err) || !take_ports(s, err))
     return false;
   set_hints(a, o, s); // with the port that was found
-  return true;
+  return access_read(a, o, s->data, &s->access, err);
 }

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_LAUNCHER_SETTINGS_H
 #define SHARDLET_LAUNCHER_SETTINGS_H
 
-#include "common/base/options.h"
+#include "deploy/launcher/access.h"
 
 #define DEFAULT_FOLDER "shardlet-data"
 enum { DEFAULT_PORT = 27017, MAX_SHARDS = 99, MAX_MEMBERS = 7 };
@@ -14,6 +14,7 @@ struct settings {
   const char *bind;      // addresses of the router, with commas
   const char *down_hint; // how this cluster is ended and its members are revived, as its user would type it
   const char *revive_hint;
+  struct access_settings access;
   int port, shards, members;
   long with;      // the process that the cluster ends with; 0 = none
   bool temporary; // the folder goes with the cluster
@@ -25,7 +26,7 @@ struct settings {
 extern const struct option up_options[];
 
 // Checks everything, makes the folder, takes it and the ports. err says what to do.
-bool settings_read(struct arena *a, const struct options *o, struct settings *s, struct error *err);
+bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err);
 // How many ports the cluster takes, from the router's on.
 int settings_ports(const struct settings *s);
 // Writes down what the folder is bound to. Forgotten again when the first start has failed.

@@ -3,8 +3,10 @@
 
 #include <string.h>
 
+#include "common/base/arena_held.h"
 #include "common/bson/doc.h"
 #include "common/net/foreign_reads.h"
+#include "common/net/spill_files.h"
 #include "common/net/work.h"
 #include "mongos/transactions/transaction.h"
 
@@ -17,6 +19,7 @@ struct router_cursor *cursor_new(struct router *rt, const struct request *r, con
   c->arena = a;
   c->scratch = arena_new();
   c->ns = arena_strdup(a, ns);
+  arena_holds_bytes(a, &c->pending.len);
   c->at = NO_STREAM;
   c->limit = -1;
   c->fetch_size = -1;
@@ -43,6 +46,7 @@ struct shard_stream *cursor_add_stream(struct router_cursor *c) {
   c->streams = arena_grow(c->arena, c->streams, c->n_streams, &c->cap_streams, sizeof *c->streams);
   struct shard_stream *s = arena_zalloc(c->arena, sizeof *s); // in one place for ever: views point into it
   s->number = c->n_streams;
+  arena_holds_bytes(c->arena, &s->batch.len);
   c->streams[c->n_streams++] = s;
   return s;
 }
@@ -87,6 +91,7 @@ void cursor_set_tap(struct router_cursor *c,
 
 void cursor_free(struct router_cursor *c) {
   for (size_t i = 0; i < c->n_streams; i++) stream_free(c->streams[i]);
+  cursor_memory_release(&c->rt->cursor_memory, c->booked);
   buf_free(&c->pending);
   arena_free(c->scratch);
   arena_free(c->arena);
@@ -168,6 +173,13 @@ static bool fetch_missing(struct router_cursor *c, struct error *err) {
   return false;
 }
 
+// A step of op_in_batches(): one command may read far more of the shards than fits in memory, so their replies must not
+// stay in its arena.
+static bool fetch_once(struct operation *op, void *cursor, bool *more, struct error *err) {
+  *more = false;
+  return fetch_missing(cursor, err);
+}
+
 static void start_merge(struct router_cursor *c) {
   if (c->sort == NULL || c->merge != NULL) return;
   c->merge = merge_new(c->arena, c->n_streams);
@@ -207,13 +219,14 @@ static bool choose(struct router_cursor *c, ptrdiff_t *out, struct error *err) {
       *out = NO_STREAM;
       if (!any_wants_fetch(c)) return true;
     }
-    if (!fetch_missing(c, err)) return false;
+    if (!op_in_batches(c->op, fetch_once, c, err)) return false;
   }
 }
 
 // As a doc_source: the merged documents, before skip and limit.
 static bool next_merged(void *ctx, const bson_t **doc, struct error *err) {
   struct router_cursor *c = ctx;
+  arena_reset(c->scratch);
   start_merge(c);
   use_up(c);
   *doc = NULL;
@@ -236,6 +249,7 @@ void cursor_set_pipeline(struct router_cursor *c, const struct request *r, struc
                                           .stopping = &c->rt->stopping,
                                           .joins = true};
   c->pipeline = p;
+  pipeline_set_spilling(p, spill_files_for(c->rt->spill_files, r->body));
   if (pipeline_reads_others(p)) pipeline_set_host(p, foreign_reads_new(c->arena, r, &o));
   pipeline_start(p, (struct doc_source){.next = next_merged, .ctx = c});
 }
@@ -258,7 +272,6 @@ static bool next_in_window(struct router_cursor *c, const bson_t **doc, struct e
 
 // The next document for the client, valid until the next call; NULL at the end.
 static bool cursor_next(struct router_cursor *c, const bson_t **doc, struct error *err) {
-  arena_reset(c->scratch);
   if (c->pipeline != NULL) {
     work_yields(c->op, pipeline_budget(c->pipeline), NULL, NULL); // the documents are this cursor's own
     return pipeline_next(c->pipeline, doc, err);
@@ -367,6 +380,7 @@ bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool fir
   bson_init(&b.array);
   bool ok = fill(c, &b, first, batch_size, err);
   *more = ok && !single && (c->has_pending || !nothing_left(c));
+  if (*more) ok = *more = cursor_memory_book(&c->rt->cursor_memory, &c->booked, arena_held(c->arena), err);
   if (ok && *more && c->id == 0 && !c->killed) cursor_register(c);
   if (ok) {
     bson_t cursor;

@@ -54,6 +54,8 @@ void calls_kill_cursors(struct router *rt, const struct request *r, const struct
 bool cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size, bson_t *reply,
                      struct error *err);
 
+// For access control: see auth_hooks in common/auth/auth.h.
+const bson_t **cursor_claim(void *router, int64_t id, struct arena **memory);
 // The cursor that a reply names, if it goes on, belongs to another namespace from now on: of a view.
 void cursor_rename(struct router *rt, const bson_t *reply, const char *ns);
 

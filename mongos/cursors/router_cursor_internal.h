@@ -3,7 +3,7 @@
 #define SHARDLET_MONGOS_ROUTER_CURSOR_INTERNAL_H
 
 #include "common/net/cursor_time.h"
-#include "mongos/cursors/merge.h"
+#include "common/query/merge.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/cursors/shard_stream.h"
 
@@ -24,6 +24,7 @@ struct router_cursor {
   struct arena *scratch; // of the document at hand
   const char *ns;
   struct stream_session session;
+  const bson_t *claim; // access control's (common/auth/auth.h)
   bool has_lsid;
   uint8_t lsid[16];
   int64_t txn_number; // of the transaction that it was made in; -1 = none
@@ -55,6 +56,7 @@ struct router_cursor {
   bool partial_allowed, partial; // allowPartialResults; a shard was passed over
   int64_t last_used_ms;
   struct cursor_time time;
+  size_t booked; // cursor_memory.h
 };
 
 struct shard_stream *cursor_add_stream(struct router_cursor *c); // empty; the caller fills it

@@ -29,6 +29,7 @@ static void free_value(void *value) {
 void router_cursors_free(struct router_cursors *all) {
   if (all == NULL) return;
   map_free(all->by_id, free_value);
+  map_free(all->rt->cursor_kills, NULL);
   free(all);
 }
 
@@ -46,6 +47,13 @@ void cursor_register(struct router_cursor *c) {
 void cursor_unregister(struct router_cursor *c) {
   map_remove(c->rt->cursors->by_id, &c->id, sizeof c->id);
   c->id = 0;
+}
+
+const bson_t **cursor_claim(void *router, int64_t id, struct arena **memory) {
+  struct router_cursor *c = map_get(((struct router *)router)->cursors->by_id, &id, sizeof id);
+  if (c == NULL) return NULL;
+  *memory = c->arena;
+  return &c->claim;
 }
 
 // --- direct cursors ---
@@ -326,6 +334,7 @@ struct router_cursors *router_cursors_new(struct router *rt) {
   if (all == NULL) abort();
   all->rt = rt;
   all->by_id = map_new();
+  rt->cursor_kills = map_new();
   all->reaper = operation_start(rt->loop, "clientcursormon", reaper_run, all);
   return all;
 }

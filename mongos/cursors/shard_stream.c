@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <utlist.h>
 
 #include "common/bson/doc.h"
 #include "mongos/routing/shard_call.h"
@@ -10,6 +11,8 @@
 
 // A killCursors that is not answered within this is given up.
 enum { KILL_TIMEOUT_MS = 5000 };
+// To one host. Thousands of cursors may end in one moment, and each call under way is a connection.
+enum { KILLS_AT_ONCE = 64 };
 
 static void take_first(struct shard_stream *s) {
   bson_t array;
@@ -98,43 +101,51 @@ void stream_free(struct shard_stream *s) {
 // --- ending a shard's cursor ---
 
 struct kill_job {
+  char *db;
+  bson_t *body;
+  struct kill_job *prev, *next;
+};
+
+struct kill_queue { // of a host, while there is something to do
   struct router *rt;
-  char *host, *db, *collection;
-  int64_t id;
-  bson_t *lsid;
+  char *host;
+  struct kill_job *jobs;
+  size_t workers;
 };
 
 static void kill_run(struct operation *op, void *arg) {
-  struct kill_job *j = arg;
-  op_deadline_in(op, KILL_TIMEOUT_MS, ERR_NetworkTimeout);
-  bson_t *body = arena_bson(op->arena);
-  bson_append_utf8(body, "killCursors", -1, j->collection, -1);
-  bson_t cursors;
-  bson_append_array_begin(body, "cursors", -1, &cursors);
-  bson_append_int64(&cursors, "0", 1, j->id);
-  bson_append_array_end(body, &cursors);
-  if (j->lsid != NULL) bson_append_document(body, "lsid", -1, j->lsid);
-  struct remote_command cmd = {.db = j->db, .body = body};
-  const bson_t *reply;
-  struct error ignored;
-  remote_call(op, j->rt->remotes, j->host, &cmd, &reply, &ignored);
-  free(j->host);
-  free(j->db);
-  free(j->collection);
-  if (j->lsid != NULL) bson_destroy(j->lsid);
-  free(j);
+  struct kill_queue *q = arg;
+  for (struct kill_job *j; (j = q->jobs) != NULL; arena_reset(op->arena)) {
+    DL_DELETE(q->jobs, j);
+    struct remote_command cmd = {.db = j->db, .body = j->body, .timeout_ms = KILL_TIMEOUT_MS};
+    const bson_t *reply;
+    struct error ignored;
+    if (!op->killed) (void)remote_call(op, q->rt->remotes, q->host, &cmd, &reply, &ignored);
+    free(j->db);
+    bson_destroy(j->body);
+    free(j);
+  }
+  if (--q->workers > 0) return;
+  (void)map_removes(q->rt->cursor_kills, q->host);
+  free(q->host);
+  free(q);
 }
 
 void shard_cursor_kill(struct router *rt, const char *host, const char *db, const char *collection, int64_t id,
                        const bson_t *lsid) {
   if (id == 0 || rt->stopping) return;
-  struct kill_job *j = calloc(1, sizeof *j);
-  if (j == NULL) abort();
-  *j = (struct kill_job){.rt = rt,
-                         .host = strdup(host),
-                         .db = strdup(db),
-                         .collection = strdup(collection),
-                         .id = id,
-                         .lsid = lsid != NULL ? bson_copy(lsid) : NULL};
-  operation_start(rt->loop, "kill shard cursor", kill_run, j);
+  struct kill_queue *q = map_gets(rt->cursor_kills, host);
+  if (q == NULL) {
+    q = object_new(sizeof *q);
+    *q = (struct kill_queue){.rt = rt, .host = bson_strdup(host)};
+    (void)map_puts(rt->cursor_kills, host, q);
+  }
+  struct kill_job *j = object_new(sizeof *j);
+  j->db = bson_strdup(db);
+  j->body = BCON_NEW("killCursors", BCON_UTF8(collection), "cursors", "[", BCON_INT64(id), "]");
+  if (lsid != NULL) bson_append_document(j->body, "lsid", -1, lsid);
+  DL_APPEND(q->jobs, j);
+  if (q->workers == KILLS_AT_ONCE) return;
+  q->workers++;
+  operation_start(rt->loop, "kill shard cursor", kill_run, q);
 }

@@ -3,9 +3,9 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/profiling/profiler.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
-#include "mongos/transactions/transactions.h"
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
@@ -35,6 +35,10 @@ static bool run_shard_collection(struct request *r, bson_t *reply, struct error 
 static bool run_create(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"create", "writeConcern", "lsid", "txnNumber", NULL};
   if (!request_needs_collection(r, err)) return false;
+  if (r->transaction != NULL) { // a statement like any other, with the versions that an insert would have
+    struct broadcast b = {.r = r, .body = forward_body(r, NULL), .create = true, .plain = true};
+    return broadcast_run(&b, r->ns, reply, err);
+  }
   bson_t *body = arena_bson(r->op->arena);
   bson_append_utf8(body, "_shardsvrCreateCollection", -1, r->coll, -1);
   forward_fields(body, r->body, own);
@@ -55,7 +59,8 @@ static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
     return call.ok;
   }
   bson_t *body = arena_bson(r->op->arena);
-  bson_append_utf8(body, "_shardsvrDropCollection", -1, r->coll, -1);
+  // The profiler's is the primary member's own, and no business of the cluster.
+  bson_append_utf8(body, strcmp(r->coll, PROFILE_COLLECTION) ? "_shardsvrDropCollection" : "drop", -1, r->coll, -1);
   forward_fields(body, r->body, own);
   append_majority_concern(body, r);
   const bson_t *answer;
@@ -150,38 +155,17 @@ static bool run_move_collection(struct request *r, bson_t *reply, struct error *
   return ok;
 }
 
-static bool create_for(struct request *r, struct transaction *t, bson_t *reply, struct error *err) {
-  bool exists;
-  if (t == NULL) return run_create(r, reply, err);
-  if (!request_needs_collection(r, err) || !collection_exists(r, &exists, err)) return false;
-  if (exists) return error_set(err, ERR_NamespaceExists, "Collection %s already exists.", r->ns);
-  if (!run_create(r, reply, err)) return false;
-  made_collections_add(&t->made, t->arena, r->ns, false);
-  return true;
-}
-
-// A collection stays, whatever becomes of the transaction that makes it.
-static bool run_create_at_once(struct request *r, bson_t *reply, struct error *err) {
-  return transaction_run_outside(r, create_for, reply, err);
-}
-
 const struct command router_collection_commands[] = {
     {"shardCollection", "shardcollection", CMD_WRITE | CMD_ADMIN_ONLY, run_shard_collection,
      "gives a collection a shard key"},
-    {"create", NULL, CMD_WRITE | CMD_TRANSACTION, run_create_at_once, "creates a collection"},
+    {"create", NULL, CMD_WRITE | CMD_TRANSACTION, run_create, "creates a collection"},
     {"drop", NULL, CMD_WRITE, run_drop, "drops a collection"},
     {"renameCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_rename, "gives a collection another name"},
     {"collMod", NULL, CMD_WRITE, run_coll_mod, "changes a collection's options"},
     {"listCollections", NULL, CMD_READ, run_list_collections, "a database's collections"},
     {"moveCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_move_collection,
      "moves an unsharded collection to another shard"},
-    {"unshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"reshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"refineCollectionShardKey", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"abortReshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"commitReshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
     {"abortMoveCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
-    {"abortUnshardCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
     {"convertToCapped", NULL, CMD_WRITE, run_convert_to_capped, "limits a collection to its newest documents"},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -83,20 +83,6 @@ bool primary_call(struct request *r, const char *db, const char *command_db, boo
   return ok;
 }
 
-bool collection_exists(struct request *r, bool *exists, struct error *err) {
-  bson_t *body = arena_bson(r->op->arena), part, cursor, found;
-  const bson_t *answer;
-  bson_append_int32(body, "listCollections", -1, 1);
-  bson_append_document_begin(body, "filter", -1, &part);
-  bson_append_utf8(&part, "name", -1, r->coll, -1);
-  bson_append_document_end(body, &part);
-  bson_append_bool(body, "nameOnly", -1, true);
-  if (!primary_call(r, r->db, NULL, false, body, &answer, err)) return false;
-  *exists = answer != NULL && doc_doc(answer, "cursor", &cursor) && doc_doc(&cursor, "firstBatch", &found) &&
-            !bson_empty(&found);
-  return true;
-}
-
 // --- to every shard that has a part ---
 
 struct broadcast_job {
@@ -186,7 +172,7 @@ static bool broadcast_attempt(struct operation *op, struct router *rt, const str
   struct error first;
   bool ok = shard_calls_ok(rt, p, calls, n, &first);
   bool single = !placement_sharded(p) && b->flat_if_single;
-  if (!ok && (stale_is(&first) || single || !all_went_out(calls, n))) {
+  if (!ok && (stale_is(&first) || single || b->r->transaction != NULL || !all_went_out(calls, n))) {
     *err = first;
     return false;
   }

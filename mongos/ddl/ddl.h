@@ -25,9 +25,6 @@ struct broadcast {
 // 0.
 bool broadcast_run(struct broadcast *b, const char *ns, bson_t *reply, struct error *err);
 
-// Whether the request's collection is there: its database's primary shard knows.
-bool collection_exists(struct request *r, bool *exists, struct error *err);
-
 // Splits "db.coll" as a command's argument. err InvalidNamespace.
 bool split_namespace(struct request *r, const char *ns, const char **db, const char **coll, struct error *err);
 // The command's own value as a namespace "db.coll" (of admin commands). err TypeMismatch, InvalidNamespace.

@@ -4,7 +4,6 @@
 #include "common/bson/doc.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
-#include "mongos/transactions/transactions.h"
 #include "mongos/routing/forward.h"
 
 static bool is_id_index(const bson_t *key) {
@@ -76,32 +75,8 @@ static bool run_list_indexes(struct request *r, bson_t *reply, struct error *err
   return routed_run(r->op, router_of(r), r->ns, "listIndexes", false, list_attempt, &j, err);
 }
 
-// Collections that are there get no new index in a transaction. The shards say so, for they know which are new.
-static bool create_indexes_for(struct request *r, struct transaction *t, bson_t *reply, struct error *err) {
-  bool exists = false;
-  if (t == NULL) return run_create_indexes(r, reply, err);
-  if (!request_needs_collection(r, err)) return false;
-  const char *refused = made_collections_refuse(&t->made, r->ns);
-  if (refused != NULL && !collection_exists(r, &exists, err)) return false;
-  if (refused != NULL && exists) {
-    bson_t *body = forward_body(r, NULL);
-    bson_append_utf8(body, "inTransaction", -1, refused, -1);
-    r->body = body;
-  }
-  if (!run_create_indexes(r, reply, err)) return false;
-  if (!exists && doc_bool(reply, "createdCollectionAutomatically", false))
-    made_collections_add(&t->made, t->arena, r->ns, false);
-  return true;
-}
-
-// Indexes stay, whatever becomes of the transaction that makes them.
-static bool run_create_indexes_at_once(struct request *r, bson_t *reply, struct error *err) {
-  return transaction_run_outside(r, create_indexes_for, reply, err);
-}
-
 const struct command router_index_commands[] = {
-    {"createIndexes", NULL, CMD_WRITE | CMD_TRANSACTION, run_create_indexes_at_once,
-     "makes indexes on every shard concerned"},
+    {"createIndexes", NULL, CMD_WRITE | CMD_TRANSACTION, run_create_indexes, "makes indexes on every shard concerned"},
     {"dropIndexes", "deleteIndexes", CMD_WRITE, run_drop_indexes, "drops indexes on every shard concerned"},
     {"listIndexes", NULL, CMD_READ, run_list_indexes, "a collection's indexes"},
     {NULL, NULL, 0, NULL, NULL},

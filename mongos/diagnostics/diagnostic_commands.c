@@ -24,7 +24,7 @@ static bool run_set_parameter(struct request *r, bson_t *reply, struct error *er
 }
 
 static bool run_profile(struct request *r, bson_t *reply, struct error *err) {
-  return profile_set(dispatcher_profile(router_of(r)->dispatcher), true, r, reply, err);
+  return profile_set(dispatcher_profile(router_of(r)->dispatcher), r, reply, err);
 }
 
 static bool run_conn_pool_stats(struct request *r, bson_t *reply, struct error *err) {
@@ -33,7 +33,12 @@ static bool run_conn_pool_stats(struct request *r, bson_t *reply, struct error *
 }
 
 static bool run_diagnostic_data(struct request *r, bson_t *reply, struct error *err) {
-  diagnostic_data_append(r, router_of(r)->dispatcher, "router", "connPoolStats", reply);
+  diagnostic_data_append(r, router_of(r)->dispatcher, false, reply);
+  return true;
+}
+
+static bool run_cmd_line_opts(struct request *r, bson_t *reply, struct error *err) {
+  command_line_append(router_of(r)->command_line, NULL, reply);
   return true;
 }
 
@@ -56,6 +61,7 @@ const struct command router_diagnostic_commands[] = {
     {"profile", NULL, CMD_ANY_STATE, run_profile, "from when on commands are logged as slow"},
     {"connPoolStats", NULL, CMD_ANY_STATE, run_conn_pool_stats, "connections to other daemons"},
     {"getDiagnosticData", NULL, ADMIN, run_diagnostic_data, "what monitoring collects"},
+    {"getCmdLineOpts", NULL, ADMIN, run_cmd_line_opts, "how the process was started"},
     {"listCommands", NULL, ASK, run_list_commands, "all commands"},
     {"getParameter", NULL, ADMIN, run_get_parameter, "settings of this process"},
     {"setParameter", NULL, ADMIN, run_set_parameter, "changes a setting of this process"},

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/profiling/client.h"
 #include "common/net/transaction_protocol.h"
 #include "common/net/streams/output.h"
 
@@ -36,16 +37,9 @@ static bool names_command(const struct fail_command *f, const struct command *c)
   return false;
 }
 
-// The first hello says who the client is, and can be the one that fails.
-static void note_application(const struct request *r) {
-  bson_t client, application;
-  if (r->conn != NULL && doc_doc(r->body, "client", &client) && doc_doc(&client, "application", &application))
-    connection_set_application(r->conn, doc_str(&application, "name", ""));
-}
-
 static bool names_client(const bson_t *data, const struct request *r) {
-  const char *name = doc_str(data, "appName", NULL);
-  return name == NULL || (r->conn != NULL && strcmp(name, connection_application(r->conn)) == 0);
+  const char *name = doc_str(data, "appName", NULL), *own = client_application(r);
+  return name == NULL || (own != NULL && strcmp(name, own) == 0);
 }
 
 // Counts the command when it is one that is to fail.
@@ -88,7 +82,6 @@ static bool fail(const struct request *r, const bson_t *data, struct error *err)
 
 bool fail_command_before(struct request *r, struct error *err) {
   struct fail_command *f = router_of(r)->fail_command;
-  if (router_of(r)->test_commands) note_application(r);
   if (f == NULL || doc_has(f->data, "writeConcernError") || !strikes(f, r)) return true;
   const bson_t *data = doc_copy(r->op->arena, f->data); // it may be set anew while this one waits
   if (doc_bool(data, "blockConnection", false) && !op_sleep(r->op, doc_i64(data, "blockTimeMS", 0), err)) return false;

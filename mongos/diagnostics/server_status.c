@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/net/process_commands.h"
 #include "common/net/profile.h"
+#include "mongos/analysis/sampler.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/transactions/transactions.h"
@@ -61,6 +62,7 @@ static void append_metrics(struct router *rt, bson_t *reply) {
   bson_append_document_begin(&metrics, "cursor", -1, &part);
   router_cursors_status(rt->cursors, &part);
   bson_append_document_end(&metrics, &part);
+  profile_append_metrics(dispatcher_profile(rt->dispatcher), &metrics);
   bson_append_document_end(reply, &metrics);
 }
 
@@ -107,6 +109,7 @@ bool run_server_status(struct request *r, bson_t *reply, struct error *err) {
   profile_append_status(dispatcher_profile(rt->dispatcher), reply);
   append_opcounters(rt, reply);
   append_sharding(rt, reply);
+  sampler_append_status(rt->sampler, reply);
   append_transactions(rt, reply);
   append_memory(reply);
   append_metrics(rt, reply);

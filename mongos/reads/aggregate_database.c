@@ -5,7 +5,10 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/profile.h"
+#include "common/net/profiling/query_stats.h"
 #include "common/net/work.h"
+#include "mongos/analysis/sampler.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/writes/writing_pipeline.h"
 
@@ -93,6 +96,13 @@ static bool rows_of(struct request *r, const bson_t *stages, const char *stage, 
     doc_view(&options, argument->value.v_doc.data, argument->value.v_doc.data_len);
     return cluster_catalog(r, &options, array, err) && rows_of_array(r->op->arena, array, out);
   }
+  if (strcmp(stage, "$listSampledQueries") == 0)
+    return admin_only(r, stage, ERR_InvalidNamespace, err) && sampled_queries(r, argument, &out->docs, &out->n, err);
+  if (strcmp(stage, "$queryStats") == 0) {
+    bson_t *array = arena_bson(r->op->arena);
+    return query_stats_list(dispatcher_profile(router_of(r)->dispatcher)->queries, r, argument, array, err) &&
+           rows_of_array(r->op->arena, array, out);
+  }
   if (strcmp(stage, "$listLocalSessions") == 0) {
     bson_t *array = arena_bson(r->op->arena);
     logical_sessions_append(router_of(r)->sessions, array);
@@ -107,7 +117,7 @@ bool run_aggregate_database(struct request *r, const bson_t *stages, bson_t *rep
   bool has_let = doc_doc(r->body, "let", &let_view);
   struct pipeline *given = aggregate_parse(r->op->arena, stages, has_let ? &let_view : NULL, r->body, err);
   if (given == NULL) return false;
-  if (pipeline_writes(given) != NULL) return run_writing_pipeline(r, stages, pipeline_writes(given), reply, err);
+  if (pipeline_writes(given) != NULL) return run_writing_pipeline(r, pipeline_writes(given), reply, err);
   struct router_cursor *c = cursor_new(router_of(r), r, ns);
   struct arena *a = cursor_arena(c); // the pipeline may go on in later batches
   const bson_t *kept = doc_copy(a, stages);

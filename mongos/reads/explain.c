@@ -5,9 +5,11 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "mongos/reads/explain_phases.h"
 #include "mongos/reads/read_commands.h"
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/forward.h"
+#include "mongos/writes/write_commands.h"
 
 enum explained {
   EXPLAIN_FIND,
@@ -52,7 +54,7 @@ static bson_t *explain_body(struct explain_job *j, const bson_t *inner) {
 }
 
 static bool splits(const struct explain_job *j, size_t n) {
-  return j->kind == EXPLAIN_AGGREGATE && (n > 1 || j->plan.on_router);
+  return j->kind == EXPLAIN_AGGREGATE && (n > 1 || j->plan.on_router || j->plan.initial != NULL);
 }
 
 static const bson_t *inner_for(struct explain_job *j, struct arena *a, size_t n) {
@@ -111,11 +113,17 @@ static bool explain_attempt(struct operation *op, struct router *rt, const struc
   if (j->kind == EXPLAIN_AGGREGATE && j->plan.filter != NULL) f.filter = j->plan.filter;
   struct target *targets;
   size_t n;
-  bool exact;
+  bool exact = false;
   if (j->plan.initial != NULL) {
     n = placement_all(op->arena, p, &targets);
   } else if (!placement_targets(op->arena, p, &f, &targets, &n, &exact, err)) {
     return false;
+  }
+  struct explained_write w = {j->r, p, &f, explainable[j->kind].statements, targets, n, exact};
+  if ((w.statements || j->kind == EXPLAIN_MODIFY) && explain_has_phases(&w)) {
+    if (!explain_phases(&w, j->reply, err)) return false;
+    explain_append_common(j->r, &j->inner, j->reply);
+    return true;
   }
   int64_t started = clock_mono_ms();
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, explain_body(j, inner_for(j, op->arena, n)));
@@ -173,15 +181,47 @@ static bool prepare(struct explain_job *j, struct error *err) {
   return aggregate_plan(j->r->op->arena, &stages, j->has_let ? &j->let : NULL, &j->inner, &j->plan, err);
 }
 
+static bool explain_bulk_write(struct request *r, const bson_t *inner, bson_t *reply, struct error *err) {
+  struct request as = *r;
+  as.body = inner;
+  const bson_t *command = bulk_write_as_command(&as, &as.db, err);
+  if (command == NULL) return false;
+  bson_t *body = arena_bson(r->op->arena);
+  BSON_APPEND_DOCUMENT(body, "explain", command);
+  bson_copy_to_excluding_noinit(r->body, body, "explain", NULL);
+  as.body = body;
+  return run_explain(&as, reply, err);
+}
+
+// {aggregate: 1}: all stages are the router's, which explain does not run.
+static bool explain_own_pipeline(struct explain_job *j, struct error *err) {
+  struct arena *a = j->r->op->arena;
+  bson_t stages, *described = arena_bson(a);
+  if (!doc_doc(&j->inner, "pipeline", &stages)) bson_init(&stages);
+  struct pipeline *p = aggregate_parse(a, &stages, doc_doc(&j->inner, "let", &j->let) ? &j->let : NULL, &j->inner, err);
+  if (p == NULL) return false;
+  if (pipeline_initial_stage(p, NULL) == NULL)
+    return error_set(err, ERR_InvalidNamespace, "{aggregate: 1} is not valid here: a collection is required");
+  pipeline_describe(p, described);
+  BCON_APPEND(j->reply, "splitPipeline", BCON_NULL, "mongos", "{", "host", BCON_UTF8(router_of(j->r)->host_port),
+              "stages", BCON_ARRAY(described), "}");
+  explain_append_common(j->r, &j->inner, j->reply);
+  return true;
+}
+
 bool run_explain(struct request *r, bson_t *reply, struct error *err) {
   struct explain_job j = {.r = r, .reply = reply};
   bson_iter_t first;
   if (!doc_doc(r->body, "explain", &j.inner) || !bson_iter_init(&first, &j.inner) || !bson_iter_next(&first)) {
     return error_set(err, ERR_FailedToParse, "explain command requires a nested object");
   }
+  if (strcmp(bson_iter_key(&first), "bulkWrite") == 0) return explain_bulk_write(r, &j.inner, reply, err);
+  if (strcmp(bson_iter_key(&first), "insert") == 0)
+    return error_set(err, ERR_IllegalOperation, "Cannot explain cmd: insert");
   if (!which(bson_iter_key(&first), &j.kind)) {
     return error_set(err, ERR_CommandNotFound, "Explain failed due to unknown command: %s", bson_iter_key(&first));
   }
+  if (j.kind == EXPLAIN_AGGREGATE && iter_is_number(&first)) return explain_own_pipeline(&j, err);
   if (!BSON_ITER_HOLDS_UTF8(&first)) {
     return error_set(err, ERR_InvalidNamespace, "explain of '%s' requires a collection name", bson_iter_key(&first));
   }

@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/profiling/query_stats.h"
+#include "common/net/spill_files.h"
 #include "mongos/reads/explain.h"
 #include "mongos/routing/routing_cache.h"
 
@@ -77,7 +79,8 @@ static void append_totals(bson_t *to, const struct totals *t, int64_t millis) {
 
 static void append_shard_stats(const struct shard_call *calls, size_t n, bson_t *stages) {
   static const char *const fields[] = {"executionSuccess",  "nReturned",         "executionTimeMillis",
-                                       "totalKeysExamined", "totalDocsExamined", "executionStages"};
+                                       "totalKeysExamined", "totalDocsExamined", "executionStages",
+                                       "allPlansExecution"};
   bson_t shards;
   bson_append_array_begin(stages, "shards", -1, &shards);
   for (size_t i = 0; i < n; i++) {
@@ -126,6 +129,26 @@ void explain_append_query(struct request *r, const char *stage, const struct sha
   bson_append_document_end(reply, &stats);
 }
 
+// The router's stages, behind one that stands for its reading of the shards' cursors.
+static void append_merger(const struct pipeline_split *split, bson_t *out) {
+  bson_t stages, stage, inside;
+  bson_iter_t it;
+  BSON_APPEND_ARRAY_BEGIN(out, "mergerPart", &stages);
+  begin_element(&stages, 0, &stage);
+  BSON_APPEND_DOCUMENT_BEGIN(&stage, "$mergeCursors", &inside);
+  if (split->merge_sort != NULL) BSON_APPEND_DOCUMENT(&inside, "sort", split->merge_sort);
+  bson_append_document_end(&stage, &inside);
+  bson_append_document_end(&stages, &stage);
+  bson_iter_init(&it, split->merger);
+  for (size_t i = 1; bson_iter_next(&it); i++) {
+    iter_doc(&inside, &it);
+    begin_element(&stages, i, &stage);
+    bson_concat(&stage, &inside);
+    bson_append_document_end(&stages, &stage);
+  }
+  bson_append_array_end(out, &stages);
+}
+
 void explain_append_pipeline(struct request *r, const struct aggregate_plan *plan, const struct shard_call *calls,
                              size_t n, bson_t *reply) {
   bson_t split, shards;
@@ -133,7 +156,7 @@ void explain_append_pipeline(struct request *r, const struct aggregate_plan *pla
     bson_append_utf8(reply, "mergeType", -1, "mongos", -1);
     bson_append_document_begin(reply, "splitPipeline", -1, &split);
     bson_append_array(&split, "shardsPart", -1, plan->split.shards);
-    bson_append_array(&split, "mergerPart", -1, plan->split.merger);
+    append_merger(&plan->split, &split);
     bson_append_document_end(reply, &split);
   } else {
     bson_append_null(reply, "splitPipeline", -1);
@@ -161,7 +184,9 @@ void explain_append_common(struct request *r, const bson_t *inner, bson_t *reply
   bson_append_utf8(&info, "gitVersion", -1, shardlet_own_version, -1);
   bson_append_document_end(reply, &info);
   bson_append_document_begin(reply, "serverParameters", -1, &parameters);
+  spill_files_describe(rt->spill_files, &parameters);
   bson_append_document_end(reply, &parameters);
+  query_stats_append_hash(r, inner, reply);
   bson_append_document_begin(reply, "command", -1, &command);
   bson_concat(&command, inner);
   if (!doc_has(inner, "$db")) bson_append_utf8(&command, "$db", -1, r->db, -1);

@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/known_fields.h"
+#include "common/net/scripts/map_reduce.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/reads/views.h"
 #include "mongos/routing/snapshot.h"
@@ -78,7 +79,11 @@ static bool run_count_all(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool run_explain_all(struct request *r, bson_t *reply, struct error *err) {
-  return views_read(r, run_explain, reply, err);
+  return map_reduce_explained(r, err) && views_read(r, run_explain, reply, err);
+}
+
+static bool run_map_reduce(struct request *r, bson_t *reply, struct error *err) {
+  return map_reduce_run(router_of(r)->dispatcher, r, reply, err);
 }
 
 static bool run_find_at(struct request *r, bson_t *reply, struct error *err) {
@@ -102,6 +107,7 @@ const struct command router_read_commands[] = {
     {"count", NULL, CMD_READ, run_count_all, "how many documents match"},
     {"distinct", NULL, READ, run_distinct_at, "the different values of a field"},
     {"aggregate", NULL, READ, run_aggregate_at, "runs a pipeline"},
+    {"mapReduce", "mapreduce", CMD_READ, run_map_reduce, "groups documents by JavaScript"},
     {"explain", NULL, CMD_READ, run_explain_all, "how a command is routed and planned"},
     {NULL, NULL, 0, NULL, NULL},
 };

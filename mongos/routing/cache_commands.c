@@ -45,7 +45,8 @@ static bool database_version(struct request *r, const char *db, bson_t *reply, s
   return true;
 }
 
-// Shows what is cached, also when it is known to be old: only a collection never looked at is loaded.
+// Shows what is cached, also when it is known to be old: only a collection never looked at is loaded, and with
+// `cachedOnly` not even that.
 static bool run_get_shard_version(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   if (!BSON_ITER_HOLDS_UTF8(&r->first)) {
@@ -55,7 +56,7 @@ static bool run_get_shard_version(struct request *r, bson_t *reply, struct error
   if (strchr(ns, '.') == NULL) return database_version(r, ns, reply, err);
   struct placement p;
   struct routing *cached = routing_cache_peek(rt->cache, ns);
-  if (cached == NULL) {
+  if (cached == NULL && !doc_bool(r->body, "cachedOnly", false)) {
     if (!namespace_valid(ns, err) || !placement_get(r->op, rt, ns, false, &p, err)) return false;
     cached = p.routing;
   }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 
 // Milliseconds a metadata change may wait for its majority at least.
 enum { MAJORITY_WTIMEOUT_MS = 60000 };
@@ -22,14 +23,12 @@ static bool belongs_to_hop(const char *name) {
   return strcmp(name, "shardVersion") == 0 || strcmp(name, "databaseVersion") == 0;
 }
 
+static bool stays_behind(const char *name, const void *drop) {
+  return belongs_to_hop(name) || in_list(drop, name);
+}
+
 void forward_fields(bson_t *to, const bson_t *body, const char *const *drop) {
-  bson_iter_t it;
-  if (!bson_iter_init(&it, body)) return;
-  while (bson_iter_next(&it)) {
-    const char *name = bson_iter_key(&it);
-    if (belongs_to_hop(name) || in_list(drop, name)) continue;
-    doc_append_iter(to, NULL, &it);
-  }
+  elements_append(to, body, stays_behind, drop);
 }
 
 bson_t *forward_body(const struct request *r, const char *const *drop) {
@@ -59,7 +58,7 @@ void forward_reply(bson_t *to, const bson_t *reply) {
     const char *name = bson_iter_key(&it);
     if (name[0] == '$' || strcmp(name, "ok") == 0 || strcmp(name, "operationTime") == 0 ||
         strcmp(name, "electionId") == 0 || strcmp(name, "opTime") == 0 || strcmp(name, "readOnly") == 0 ||
-        strcmp(name, "madeCollection") == 0 || strcmp(name, "moved") == 0) {
+        strcmp(name, "moved") == 0) {
       continue;
     }
     doc_append_iter(to, NULL, &it);

@@ -87,36 +87,6 @@ static bool simple_collation(const struct placement *p, const bson_t *body) {
 
 // --- targets ---
 
-struct target target_config(void) {
-  return (struct target){0};
-}
-
-struct target target_unversioned(const char *shard) {
-  return (struct target){.shard = shard};
-}
-
-struct target target_primary(const struct placement *p) {
-  return (struct target){.shard = p->primary,
-                         .versioned = true,
-                         .version = chunk_version_unsharded(),
-                         .db_versioned = true,
-                         .db_version = p->db_version};
-}
-
-struct target target_database(const struct placement *p) {
-  return (struct target){.shard = p->primary, .db_versioned = true, .db_version = p->db_version};
-}
-
-struct target target_shard(const struct placement *p, const char *shard) {
-  return (struct target){
-      .shard = shard, .versioned = true, .version = chunk_map_shard_version(p->routing->chunks, shard)};
-}
-
-void target_append_versions(const struct target *t, bson_t *body) {
-  if (t->versioned) chunk_version_append(body, "shardVersion", &t->version);
-  if (t->db_versioned) database_version_append(body, "databaseVersion", &t->db_version);
-}
-
 // A value that a filter may give for equality in its plainest form: {field: value}.
 static bool plain_value(const bson_value_t *v, bool simple) {
   switch (v->value_type) {

@@ -168,7 +168,7 @@ static bool satisfies(const struct collection_entry *e, const struct routing *no
 }
 
 static bool reload_shards(struct operation *op, struct routing_cache *c, struct error *err) {
-  return !c->shards || shard_registry_reload(op, c->shards, err);
+  return !c->shards || shard_registry_follow(op, c->shards, err);
 }
 
 // One read of the config server. The entry's mutex is held.

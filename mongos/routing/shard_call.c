@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/profiling/client.h"
 #include "mongos/routing/forward.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/transactions/transaction.h"
@@ -81,7 +82,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   call->ok = false;
   call->reply = NULL;
   struct error err = {0};
-  if (r->transaction != NULL && call->target.shard == NULL) {
+  if (r->transaction != NULL && call->target.shard == NULL &&
+      strcmp(call->db != NULL ? call->db : r->db, "admin") != 0) {
     error_set(&call->err, ERR_OperationNotSupportedInTransaction,
               "Cannot run command against the config database in a transaction.");
     return;
@@ -95,12 +97,12 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   if (r->transaction != NULL) call->body = transaction_body(r->transaction, op->arena, call->body);
   target_append_versions(&call->target, call->body);
   if (r->transaction != NULL) {
-    if (kind == CALL_WRITE) made_collections_write(&r->transaction->made, r->ns);
     transaction_join(r->transaction, call->target.shard, call->body);
   } else {
     rw_defaults_append(r, kind, call->body);
   }
   append_preference(r, kind, call->body);
+  if (kind != CALL_DDL) client_pass_on(r, call->body);
   struct remote_command cmd = {.db = call->db != NULL ? call->db : r->db,
                                .body = call->body,
                                .sequences = call->sequences,
@@ -108,7 +110,10 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   struct view_leg *leg = rt->watched ? view_leg_begins(rt->view, r, call, kind) : NULL;
   call->ok = kind == CALL_PARTIAL_READ ? call_if_answers(r, op, set, call, &cmd, &err)
                                        : call_set(r, op, set, call, kind, may_repeat(r, kind), &cmd, &err);
-  if (r->transaction != NULL && call->ok) transaction_answered(r->transaction, call->target.shard, call->reply);
+  if (r->transaction != NULL && call->ok) {
+    transaction_answered(r->transaction, call->target.shard, call->reply);
+    call->ok = transaction_can_commit(r->transaction, &err);
+  }
   bool asked_in_vain = stale_is(&err) || err.code == ERR_CommandOnShardedViewNotSupportedOnMongod;
   if (r->transaction != NULL && !call->ok && asked_in_vain) transaction_leave_shard(r->transaction, call->target.shard);
   if (!call->ok) {
@@ -186,5 +191,20 @@ bool config_forward(struct request *r, const char *db, const bson_t *body, bson_
   if (!config_call(r->op, router_of(r), db, body, true, &reply, err)) return false;
   note_operation_time(r, reply);
   forward_reply(out, reply);
+  return true;
+}
+
+bool config_forward_write(struct request *r, bson_t *reply, struct error *err) {
+  struct shard_call call = {.target = target_config(), .body = forward_body(r, NULL)};
+  if (r->message != NULL) {
+    call.sequences = r->message->sequences;
+    call.n_sequences = r->message->n_sequences;
+  }
+  shard_call_run(r, r->op, &call, CALL_WRITE);
+  if (!call.ok) {
+    *err = call.err;
+    return false;
+  }
+  forward_reply(reply, call.reply);
   return true;
 }

@@ -8,18 +8,25 @@
 #include "common/net/streams/output.h"
 #include "mongos/cursors/router_cursor_internal.h"
 #include "mongos/routing/placement.h"
+#include "mongos/streams/present.h"
+#include "mongos/streams/removed_shards.h"
 
 enum {
   REACH_TIMEOUT_MS = 5000,
   REOPEN_MS = 20000, // how long a source may be away
+  OPEN_MS = 500,     // an attempt has at least so long
+  REMOVED_MS = 5000, // for the first answer of a shard that may be switched off for good
   PAUSE_MS = 100,    // before it is tried again
   BEHIND_S = 10,     // what an idle shard's time may be behind: its log is to reach back to where a stream goes on
 };
 
+enum { NO_MIGRATION_EVENTS = 31123 }; // error code
+
 static const char config_source[] = "config";
 
 struct feed {
-  const char *name; // of the shard
+  const char *name;            // of the shard
+  struct replica_set *removed; // where it was, if it is none any more
   struct shard_stream *stream;
   struct stream_place reached; // everything up to there is given, or in the batch
   struct stream_place given;   // ... is given, while there is an event at hand
@@ -38,6 +45,8 @@ struct change_stream {
   enum read_mode mode;
   struct feed **feeds;
   size_t n, cap;
+  const char **names; // in places
+  size_t n_names, cap_names;
   struct feed *used;        // its event was given last and is not used up yet
   struct stream_place last; // of the last event that is
 };
@@ -50,10 +59,10 @@ static bool is_config(const struct feed *f) {
 
 // Places live as long as the stream; there are few names in them.
 static const char *name_kept(struct change_stream *s, const char *name) {
-  if (!strcmp(name, s->spec.start.shard)) return s->spec.start.shard;
-  for (size_t i = 0; i < s->n; i++)
-    if (!strcmp(name, s->feeds[i]->name)) return s->feeds[i]->name;
-  return name[0] ? arena_strdup(s->arena, name) : "";
+  for (size_t i = 0; i < s->n_names; i++)
+    if (!strcmp(name, s->names[i])) return s->names[i];
+  s->names = arena_grow(s->arena, s->names, s->n_names, &s->cap_names, sizeof *s->names);
+  return s->names[s->n_names++] = arena_strdup(s->arena, name);
 }
 
 static bool read_place(struct change_stream *s, const bson_t *token, struct stream_place *out, struct error *err) {
@@ -90,7 +99,7 @@ static void append_read_fields(const struct change_stream *s, bson_t *body) {
   if (session->read_preference != NULL) bson_append_document(body, "$readPreference", -1, session->read_preference);
 }
 
-static void make_open_command(struct change_stream *s, const struct feed *f, bson_t *body) {
+static void make_open_command(struct change_stream *s, const struct feed *f, bool reads, bson_t *body) {
   bson_t pipeline, stage, spec, cursor;
   if (is_config(f))
     BSON_APPEND_UTF8(body, "aggregate", "shards");
@@ -112,16 +121,22 @@ static void make_open_command(struct change_stream *s, const struct feed *f, bso
   bson_append_document_end(&pipeline, &stage);
   bson_append_array_end(body, &pipeline);
   BSON_APPEND_DOCUMENT_BEGIN(body, "cursor", &cursor);
+  if (!reads) BSON_APPEND_INT32(&cursor, "batchSize", 0);
   bson_append_document_end(body, &cursor);
   append_read_fields(s, body);
 }
 
-static bool open_feed(struct operation *op, struct change_stream *s, struct feed *f, struct error *err) {
-  struct router *rt = s->cursor->rt;
-  struct replica_set *set = is_config(f) ? rt->config : shard_registry_get(op, rt->shards, f->name, err);
+static struct replica_set *set_of(struct operation *op, struct router *rt, const struct feed *f, struct error *err) {
+  if (is_config(f)) return rt->config;
+  return f->removed != NULL ? f->removed : shard_registry_get(op, rt->shards, f->name, err);
+}
+
+// set NULL: it fails, with *err as it is. reads: a first batch, which may take long.
+static bool open_feed(struct operation *op, struct change_stream *s, struct feed *f, struct replica_set *set,
+                      bool reads, struct error *err) {
   if (set == NULL) return false;
   bson_t *body = arena_bson(op->arena);
-  make_open_command(s, f, body);
+  make_open_command(s, f, reads, body);
   struct remote_command cmd = {.db = is_config(f) ? "config" : s->db, .body = body};
   const bson_t *reply;
   const char *host;
@@ -132,6 +147,29 @@ static bool open_feed(struct operation *op, struct change_stream *s, struct feed
   f->stream->db = f->stream->collection = NULL;
   f->away_since_ms = 0;
   return load(s, f, reply, err);
+}
+
+// Where it was. invariant: the removed shards are read after the present ones, so that none is missed between.
+static bool reopen_feed(struct operation *op, struct change_stream *s, struct feed *f, struct error *err) {
+  struct removed_shard *removed;
+  struct error unknown = {0};
+  size_t n;
+  int64_t left = s->until_ms - loop_now_ms(op->loop);
+  op_deadline_in(op, left > OPEN_MS ? left : OPEN_MS, ERR_MaxTimeMSExpired); // this branch's own
+  f->removed = NULL;
+  struct replica_set *set = set_of(op, s->cursor->rt, f, &unknown);
+  if (!removed_shards_since(op, s->cursor->rt, f->reached.ts, &removed, &n, err)) return false;
+  for (size_t i = 0; i < n && f->removed == NULL; i++)
+    if (!strcmp(removed[i].name, f->name)) set = f->removed = removed[i].set;
+  if (set == NULL) *err = unknown;
+  return open_feed(op, s, f, set, false, err);
+}
+
+// s->n: there is none.
+static size_t feed_named(const struct change_stream *s, const char *shard) {
+  size_t i = 0;
+  while (i < s->n && (is_config(s->feeds[i]) || strcmp(s->feeds[i]->name, shard) != 0)) i++;
+  return i;
 }
 
 static struct feed *add_feed(struct change_stream *s, const char *name, const struct stream_place *start) {
@@ -169,16 +207,9 @@ static void tell_reach(struct operation *op, struct change_stream *s, const stru
   (void)remote_call(op, s->cursor->rt->remotes, f->stream->host, &cmd, &reply, &ignored);
 }
 
-struct telling {
-  struct round *round;
-  uint64_t time;
-};
-
 static void tell_branch(struct operation *op, size_t i, void *ctx) {
-  const struct telling *t = ctx;
-  struct round *r = t->round;
-  if (r->waits[i] && r->feeds[i]->stream->id != 0 && r->feeds[i]->reached.ts <= t->time)
-    tell_reach(op, r->s, r->feeds[i], t->time);
+  const struct round *r = ctx;
+  if (r->waits[i]) tell_reach(op, r->s, r->feeds[i], r->first->at.ts);
 }
 
 static bool get_more(struct operation *op, struct change_stream *s, struct feed *f, struct error *err) {
@@ -193,6 +224,8 @@ static bool get_more(struct operation *op, struct change_stream *s, struct feed 
   return remote_call(op, s->cursor->rt->remotes, f->stream->host, &cmd, &reply, err) && load(s, f, reply, err);
 }
 
+// invariant: no timer is in an event's way. Until one source has an event all of them are listened to, and then each is
+// made to answer, also one that has got beyond it already.
 static void ask(struct operation *op, size_t i, void *ctx) {
   struct round *r = ctx;
   struct change_stream *s = r->s;
@@ -200,23 +233,22 @@ static void ask(struct operation *op, size_t i, void *ctx) {
   struct error err = {0};
   uint64_t now = s->cursor->rt->clock.time;
   if (f->stream->id == 0) {
-    int64_t left = s->until_ms - loop_now_ms(op->loop);
-    op_deadline_in(op, left > 0 ? left : 1, ERR_MaxTimeMSExpired); // this branch's own
-    r->ok[i] = open_feed(op, s, f, &err);
+    r->ok[i] = reopen_feed(op, s, f, &err);
   } else {
     r->waits[i] = true;
     if (r->first != NULL)
       tell_reach(op, s, f, r->first->at.ts);
     else if ((f->reached.ts >> 32) + BEHIND_S < now >> 32)
       tell_reach(op, s, f, now);
-    r->ok[i] = get_more(op, s, f, &err);
+    do {
+      r->ok[i] = get_more(op, s, f, &err);
+    } while (r->ok[i] && !f->stream->has && r->first == NULL && loop_now_ms(op->loop) < s->until_ms);
     r->waits[i] = false;
   }
   if (!r->ok[i]) error_copy(&r->errors[i], &err, s->cursor->op->arena);
-  bool others = false;
-  for (size_t k = 0; k < r->n; k++) others |= r->waits[k];
-  if (r->ok[i] && f->stream->has && others)
-    op_parallel(op, r->n, tell_branch, &(struct telling){.round = r, .time = f->at.ts});
+  if (!r->ok[i] || !f->stream->has || r->first != NULL) return;
+  r->first = f;
+  op_parallel(op, r->n, tell_branch, r);
 }
 
 static bool is_passing(const struct error *err) {
@@ -225,18 +257,25 @@ static bool is_passing(const struct error *err) {
          err->code == ERR_FailedToSatisfyReadPreference || err->code == ERR_MaxTimeMSExpired;
 }
 
+static void fail_by(const struct feed *f, const struct error *why, struct error *err) {
+  *err = *why;
+  if (f->removed != NULL && is_passing(why))
+    removed_shard_is_lost(f->name, err);
+  else
+    call_error_for_client(err, f->name);
+}
+
 // A source that is away for a moment is opened anew where it was.
 static bool is_lost(struct change_stream *s, struct feed *f, struct error *why, struct error *err) {
   int64_t now = loop_now_ms(s->cursor->rt->loop);
   f->stream->id = 0;
   if (!f->away_since_ms) f->away_since_ms = now;
   if (is_passing(why) && now - f->away_since_ms < REOPEN_MS) return false;
-  *err = *why;
-  call_error_for_client(err, f->name);
+  fail_by(f, why, err);
   return true;
 }
 
-// What a shard that is none any more had to say was read before its last range moved away.
+// A shard that is none any more, and has nothing left to say (reopen_feed()).
 static bool is_removed(struct change_stream *s, const struct feed *f, const struct error *why) {
   if (why->code != ERR_ShardNotFound) return false;
   size_t i = 0;
@@ -245,13 +284,16 @@ static bool is_removed(struct change_stream *s, const struct feed *f, const stru
   return true;
 }
 
-// Asks all that have nothing here, or have not got to the first event yet.
+// Asks all that have nothing here, or have not got to the first event yet; but first those that have no cursor.
 static bool fetch(struct operation *op, struct change_stream *s, const struct feed *first, struct error *err) {
   struct round r = {.s = s, .first = first, .feeds = arena_alloc(op->arena, s->n * sizeof *r.feeds)};
+  bool opens = false;
   for (size_t i = 0; i < s->n; i++) {
     struct feed *f = s->feeds[i];
     if (f->stream->has || (first != NULL && place_compare(&f->reached, &first->at) > 0)) continue;
-    r.feeds[r.n++] = f;
+    if (f->stream->id == 0 && !opens) r.n = 0;
+    opens |= f->stream->id == 0;
+    if (f->stream->id == 0 || !opens) r.feeds[r.n++] = f;
   }
   r.waits = arena_zalloc(op->arena, r.n);
   r.ok = arena_zalloc(op->arena, r.n);
@@ -302,8 +344,7 @@ static void follow_shards(struct change_stream *s, const struct feed *config) {
   bson_t key;
   if (!doc_doc(&config->stream->doc, "documentKey", &key)) return;
   const char *name = doc_str(&key, "_id", "");
-  size_t i = 0;
-  while (i < s->n && (is_config(s->feeds[i]) || strcmp(s->feeds[i]->name, name) != 0)) i++;
+  size_t i = feed_named(s, name);
   if (strcmp(type, "insert") == 0 && i == s->n) {
     struct stream_place start = place_before(config->at.ts);
     (void)add_feed(s, name, &start);
@@ -366,24 +407,37 @@ static void describe(void *ctx, const bson_t *batch, bson_t *cursor) {
 static void open_branch(struct operation *op, size_t i, void *ctx) {
   struct round *r = ctx;
   struct error err = {0};
-  r->ok[i] = open_feed(op, r->s, r->feeds[i], &err);
+  struct feed *f = r->feeds[i];
+  if (f->removed != NULL) op_deadline_in(op, REMOVED_MS, ERR_MaxTimeMSExpired); // this branch's own
+  r->ok[i] = open_feed(op, r->s, f, set_of(op, r->s->cursor->rt, f, &err), f->removed == NULL, &err);
   if (!r->ok[i]) error_copy(&r->errors[i], &err, r->s->cursor->op->arena);
 }
 
-static bool open_all(struct operation *op, struct change_stream *s, struct error *err) {
+// All that have been shards since the stream's start.
+static bool add_feeds(struct operation *op, struct change_stream *s, struct error *err) {
+  const struct stream_place *start = &s->spec.start;
   struct shard_type *shards;
-  size_t n;
+  struct removed_shard *removed;
+  size_t n, n_removed = 0;
   if (!shard_registry_all(op, s->cursor->rt->shards, true, &shards, &n, err)) return false;
-  (void)add_feed(s, config_source, &s->spec.start);
-  for (size_t i = 0; i < n; i++) (void)add_feed(s, shards[i].name, &s->spec.start);
+  if (s->spec.starts && !removed_shards_since(op, s->cursor->rt, start->ts, &removed, &n_removed, err)) return false;
+  (void)add_feed(s, config_source, start);
+  for (size_t i = 0; i < n_removed; i++)
+    if (feed_named(s, removed[i].name) == s->n) add_feed(s, removed[i].name, start)->removed = removed[i].set;
+  for (size_t i = 0; i < n; i++)
+    if (feed_named(s, shards[i].name) == s->n) (void)add_feed(s, shards[i].name, start);
+  return true;
+}
+
+static bool open_all(struct operation *op, struct change_stream *s, struct error *err) {
+  if (!add_feeds(op, s, err)) return false;
   struct round r = {.s = s, .feeds = s->feeds, .n = s->n, .ok = arena_zalloc(op->arena, s->n)};
   r.errors = arena_zalloc(op->arena, s->n * sizeof *r.errors);
-  op_parallel(op, s->n, open_branch, &r);
+  op_apart(op, s->n, open_branch, &r);
   if (!op_check(op, err)) return false;
   for (size_t i = 0; i < s->n; i++) {
     if (r.ok[i]) continue;
-    *err = r.errors[i];
-    call_error_for_client(err, s->feeds[i]->name);
+    fail_by(s->feeds[i], &r.errors[i], err);
     return false;
   }
   return true;
@@ -393,9 +447,9 @@ static bool set_up(struct change_stream *s, struct request *r, const bson_t *sta
   struct router *rt = router_of(r);
   const struct event_source source = {.next = next_event, .reached = reached, .ctx = s};
   if (!stream_spec_parse(r, s->arena, stages, &s->spec, err)) return false;
-  // What this router has heard of is over when the stream begins.
-  if (!s->spec.starts)
-    s->spec.start = place_before((rt->clock.time > r->after_cluster_time ? rt->clock.time : r->after_cluster_time) + 1);
+  if (s->spec.migrations)
+    return error_set(err, NO_MIGRATION_EVENTS, "Change streams from mongos may not show migration events");
+  if (!s->spec.starts) s->spec.start = place_before(present_time(r) + 1);
   s->last = s->spec.start;
   s->output = stream_output_new(r, s->arena, rt->dispatcher, &s->spec, stages, &source, err);
   return s->output != NULL && open_all(r->op, s, err);

@@ -4,7 +4,8 @@
 // every other shard has been read beyond it. Those that have nothing to say are asked to get there (_reachTime), which
 // costs an idle one an empty entry: so an event waits for some milliseconds, not for the next write of somebody else.
 //
-// The config servers are one more source, for the list of shards: one that is added is read from that time on.
+// The config servers are one more source, for the list of shards: one that is added is read from that time on, and one
+// that is removed up to it (removed_shards.h).
 //
 // invariant: a source is read without a gap and without a repetition, whoever leads it: what follows its last place is
 // asked for anew when its cursor is lost.

@@ -15,14 +15,17 @@ void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number
   t->for_client = NULL;
   t->participants = NULL;
   t->n = t->cap = 0;
-  t->made = (struct made_collections){0};
   t->recovery_shard = NULL;
   transaction_times_begin(&t->times);
 }
 
+static const char *name_of(const char *shard) {
+  return shard != NULL ? shard : CONFIG_PARTICIPANT;
+}
+
 static struct participant *find(struct transaction *t, const char *shard) {
   for (size_t i = 0; i < t->n; i++) {
-    if (strcmp(t->participants[i].shard, shard) == 0) return &t->participants[i];
+    if (strcmp(t->participants[i].shard, name_of(shard)) == 0) return &t->participants[i];
   }
   return NULL;
 }
@@ -45,7 +48,7 @@ void transaction_join(struct transaction *t, const char *shard, bson_t *body) {
   transaction_append_id(t, body);
   if (find(t, shard) != NULL) return;
   t->participants = arena_grow(t->arena, t->participants, t->n, &t->cap, sizeof *t->participants);
-  t->participants[t->n++] = (struct participant){.shard = arena_strdup(t->arena, shard)};
+  t->participants[t->n++] = (struct participant){.shard = arena_strdup(t->arena, name_of(shard))};
   bson_append_bool(body, "startTransaction", -1, true);
   if (t->read_concern != NULL) bson_append_document(body, "readConcern", -1, t->read_concern);
 }
@@ -54,8 +57,6 @@ void transaction_answered(struct transaction *t, const char *shard, const bson_t
   struct participant *p = find(t, shard);
   if (p == NULL) return;
   p->statements++;
-  const char *made = doc_str(reply, "madeCollection", NULL);
-  if (made != NULL) made_collections_add(&t->made, t->arena, made, true);
   if (doc_bool(reply, "readOnly", true)) return; // not said of what cannot write
   p->wrote = true;
   if (t->recovery_shard == NULL) t->recovery_shard = p->shard;
@@ -70,6 +71,13 @@ size_t transaction_writers(const struct transaction *t) {
   size_t n = 0;
   for (size_t i = 0; i < t->n; i++) n += t->participants[i].wrote;
   return n;
+}
+
+bool transaction_can_commit(struct transaction *t, struct error *err) {
+  const struct participant *config = find(t, NULL);
+  return config == NULL || !config->wrote || transaction_writers(t) == 1 ||
+         error_set(err, ERR_OperationNotSupportedInTransaction,
+                   "A transaction cannot write both to the 'admin' database and to others.");
 }
 
 static void append_writers(const struct transaction *t, bson_t *body) {

@@ -15,6 +15,9 @@ enum transaction_state {
   TRANSACTION_ABORTED,
 };
 
+// The config servers, which keep the database `admin`, take part under this name; a `shard` NULL below means them.
+#define CONFIG_PARTICIPANT "config"
+
 struct participant {
   const char *shard;
   int64_t statements; // that it has answered with ok: 1
@@ -31,7 +34,6 @@ struct transaction {
   const bson_t *for_client;   // of a router's own one: what its statements say of the client; NULL = it is a client's
   struct participant *participants;
   size_t n, cap;
-  struct made_collections made;
   struct transaction_times times;
   const char *recovery_shard; // the first that wrote: it coordinates, and knows the outcome; NULL = none wrote
   struct mutex turn;          // one command at a time
@@ -53,6 +55,8 @@ void transaction_answered(struct transaction *t, const char *shard, const bson_t
 // one the shard takes part no more: the statement, or a later one, may begin there anew.
 void transaction_leave_shard(struct transaction *t, const char *shard);
 
+// Whether what was written can be committed: config servers take no part in a commit of two phases. err 263.
+bool transaction_can_commit(struct transaction *t, struct error *err);
 size_t transaction_writers(const struct transaction *t);
 // lsid, txnNumber, autocommit: what all commands of a transaction carry.
 void transaction_append_id(const struct transaction *t, bson_t *body);

@@ -16,67 +16,9 @@
 #include "mongos/transactions/transactions.h"
 
 enum {
-  ABORT_TIMEOUT_MS = 5000,
   DELIVERY_MS = 30000, // so long a client waits for shards that have not heard of its commit: they will
   DELIVERY_PAUSE_MS = 50,
 };
-
-// Ends are idempotent: a shard answers a repeated one from its records.
-static bool ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, int64_t timeout_ms,
-                const bson_t **reply, struct error *err) {
-  struct replica_set *set = shard_registry_get(op, rt->shards, shard, err);
-  if (set == NULL) return false;
-  if (replica_set_call_primary(op, set, "admin", body, timeout_ms, true, reply, err)) return true;
-  call_error_for_client(err, shard);
-  return false;
-}
-
-// --- abort ---
-
-static bson_t *abort_body(struct arena *a, const struct transaction *t) {
-  bson_t *body = arena_bson(a);
-  bson_append_int32(body, "abortTransaction", -1, 1);
-  transaction_append_id(t, body);
-  return body;
-}
-
-struct aborts {
-  struct arena *arena;
-  struct router *rt;
-  const bson_t *body;
-  const char **shards;
-  size_t n;
-};
-
-static void abort_branch(struct operation *op, size_t i, void *ctx) {
-  const struct aborts *j = ctx;
-  const bson_t *reply;
-  struct error ignored; // the shard ends it by its age, or has ended it
-  (void)ask(op, j->rt, j->shards[i], j->body, ABORT_TIMEOUT_MS, &reply, &ignored);
-}
-
-static void run_aborts(struct operation *op, void *arg) {
-  struct aborts *j = arg;
-  op_parallel(op, j->n, abort_branch, j);
-  arena_free(j->arena);
-}
-
-static struct aborts *aborts_of(struct arena *a, struct router *rt, const struct transaction *t) {
-  struct aborts *j = arena_zalloc(a, sizeof *j);
-  *j = (struct aborts){.arena = a, .rt = rt, .body = abort_body(a, t), .n = t->n};
-  j->shards = arena_zalloc(a, (t->n + 1) * sizeof *j->shards);
-  for (size_t i = 0; i < t->n; i++) j->shards[i] = arena_strdup(a, t->participants[i].shard);
-  return j;
-}
-
-void transaction_abort_later(struct router *rt, const struct transaction *t) {
-  if (t->n == 0 || rt->stopping) return;
-  operation_start(rt->loop, "abort transaction", run_aborts, aborts_of(arena_new(), rt, t));
-}
-
-void transaction_abort_now(struct operation *op, struct router *rt, const struct transaction *t) {
-  if (t->n > 0) op_parallel(op, t->n, abort_branch, aborts_of(op->arena, rt, t));
-}
 
 static bool run_abort(struct request *r, bson_t *reply, struct error *err) {
   struct transaction *t = r->transaction;
@@ -109,7 +51,7 @@ static void confirm(struct operation *op, size_t i, void *ctx) {
   transaction_append_commit(t, p, body);
   const bson_t *reply;
   struct error err = {0};
-  p->confirmed = ask(op, router_of(c->r), p->shard, body, 0, &reply, &err);
+  p->confirmed = transaction_ask(op, router_of(c->r), p->shard, body, 0, &reply, &err);
   if (!p->confirmed) error_copy(&c->errors[i], &err, c->r->op->arena);
 }
 
@@ -131,7 +73,7 @@ static bool ask_for_client(struct request *r, const char *shard, bson_t *body, b
     bson_append_document(body, "writeConcern", -1, &r->write_concern);
   else if (r->transaction->for_client != NULL && usual != NULL)
     bson_append_document(body, "writeConcern", -1, usual);
-  if (!ask(r->op, router_of(r), shard, body, 0, &answer, err)) return false;
+  if (!transaction_ask(r->op, router_of(r), shard, body, 0, &answer, err)) return false;
   note_operation_time(r, answer);
   forward_reply(reply, answer);
   return true;
@@ -182,7 +124,8 @@ static void ask_shard(struct operation *op, size_t i, void *ctx) {
   const struct inquiry *q = ctx;
   const bson_t *reply;
   struct error err = {0};
-  if (!ask(op, router_of(q->r), q->shards[i].name, question(op->arena, q->r->transaction), 0, &reply, &err))
+  if (!transaction_ask(op, router_of(q->r), i ? q->shards[i - 1].name : CONFIG_PARTICIPANT,
+                       question(op->arena, q->r->transaction), 0, &reply, &err))
     error_copy(&q->errors[i], &err, q->r->op->arena);
 }
 
@@ -195,8 +138,9 @@ static bool ask_all(struct request *r, struct error *err) {
   size_t n;
   if (!shard_registry_all(r->op, router_of(r)->shards, true, &shards, &n, err)) return false;
   q.shards = shards;
-  q.errors = arena_zalloc(r->op->arena, (n + 1) * sizeof *q.errors);
-  if (n > 0) op_parallel(r->op, n, ask_shard, &q);
+  n++; // the config servers first
+  q.errors = arena_zalloc(r->op->arena, n * sizeof *q.errors);
+  op_parallel(r->op, n, ask_shard, &q);
   for (size_t i = 0; i < n; i++) {
     if (q.errors[i].code == 0) return true;
   }

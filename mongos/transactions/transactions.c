@@ -121,6 +121,7 @@ static bool check_place(const struct request *r, struct error *err) {
   if (r->read_mode != READ_PRIMARY && !(r->command->flags & CMD_ENDS_TRANSACTION)) {
     return error_set(err, ERR_InvalidOptions, "Read preference in a transaction must be primary");
   }
+  if (strcmp(r->db, "admin") == 0 && (r->coll != NULL || strcmp(r->name, "getMore") == 0)) return true;
   if (r->command->flags & CMD_ADMIN_ONLY || !(database_is_on_config(r->db) || strcmp(r->db, "local") == 0)) return true;
   return error_set(err, ERR_OperationNotSupportedInTransaction,
                    "Cannot run command against the '%s' database in a transaction.", r->db);
@@ -210,16 +211,6 @@ bool transactions_enter(struct request *r, struct error *err) {
     return false;
   }
   return take_part(r, t);
-}
-
-bool transaction_run_outside(struct request *r,
-                             bool (*run)(struct request *r, struct transaction *t, bson_t *reply, struct error *err),
-                             bson_t *reply, struct error *err) {
-  struct transaction *t = r->transaction;
-  r->transaction = NULL;
-  bool ok = run(r, t, reply, err);
-  r->transaction = t;
-  return ok;
 }
 
 // --- the end of a command ---

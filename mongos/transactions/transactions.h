@@ -30,14 +30,12 @@ struct transaction_counts *transactions_counts(struct transactions *all);
 // commitTransaction of the request's transaction: asks its shards. It may be asked again unless the error is a refusal.
 bool transaction_commit(struct request *r, bson_t *reply, struct error *err);
 bool transaction_is_refused(const struct error *err);
+// A commit or an abort, to a shard's primary. They are idempotent: a repeated one is answered from its records.
+bool transaction_ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, int64_t timeout_ms,
+                     const bson_t **reply, struct error *err);
 void transaction_abort_now(struct operation *op, struct router *rt,
                            const struct transaction *t); // waits for the shards
 // Tells all who take part, in the background: who does not hear it ends the transaction by its age.
 void transaction_abort_later(struct router *rt, const struct transaction *t);
-// Runs a command that takes effect at once, whatever becomes of the transaction in which the client gives it. run()
-// hears of that one, and sends nothing as a part of it.
-bool transaction_run_outside(struct request *r,
-                             bool (*run)(struct request *r, struct transaction *t, bson_t *reply, struct error *err),
-                             bson_t *reply, struct error *err);
 
 #endif

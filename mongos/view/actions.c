@@ -3,6 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "mongos/view/internal.h"
+#include "mongos/view/json.h"
 
 static const char *const launcher_actions[] = {"kill", "pause", "continue", "cut", "join", "revive"};
 enum { LAUNCHER_ACTIONS = sizeof launcher_actions / sizeof *launcher_actions };
@@ -11,6 +12,24 @@ static bool is_launcher_action(const char *what) {
   for (size_t i = 0; i < LAUNCHER_ACTIONS; i++)
     if (!strcmp(what, launcher_actions[i])) return true;
   return false;
+}
+
+static void switch_balancer(struct operation *op, struct view *v, const char *command) {
+  struct error err;
+  if (demo_command(op, v, "admin", NULL, &err, "{'%s':1}", command)) return;
+  struct buf *to = journal_event(v->journal, "acted");
+  buf_printf(to, ",\"ok\":false,\"text\":");
+  json_text(to, err.message);
+  journal_end(v->journal);
+  web_news(v->web);
+}
+
+static void start_balancer(struct operation *op, void *view) {
+  switch_balancer(op, view, "balancerStart");
+}
+
+static void stop_balancer(struct operation *op, void *view) {
+  switch_balancer(op, view, "balancerStop");
 }
 
 bool view_act(struct view *v, const bson_t *order, struct error *err) {
@@ -25,6 +44,11 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
   if (!strcmp(what, "writer")) {
     writer_switch(v->writer, doc_bool(order, "on", false));
     return !doc_bool(order, "on", false) || demo_start(v, "sample", err);
+  }
+  if (!strcmp(what, "balancer")) {
+    (void)operation_start(v->rt->loop, "viewBalancer", doc_bool(order, "on", false) ? start_balancer : stop_balancer,
+                          v);
+    return true;
   }
   if (is_launcher_action(what)) {
     const char *member = doc_str(order, "member", "");

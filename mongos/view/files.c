@@ -14,6 +14,7 @@ FILE_OF(app, "app.js")
 FILE_OF(state, "state.js")
 FILE_OF(stream, "stream.js")
 FILE_OF(map, "map.js")
+FILE_OF(strips, "strips.js")
 FILE_OF(traffic, "traffic.js")
 FILE_OF(words, "words.js")
 FILE_OF(timeline, "timeline.js")
@@ -29,6 +30,7 @@ static const struct view_file files[] = {
     SCRIPT(state),
     SCRIPT(stream),
     SCRIPT(map),
+    SCRIPT(strips),
     SCRIPT(traffic),
     SCRIPT(words),
     SCRIPT(timeline),

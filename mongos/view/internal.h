@@ -7,7 +7,7 @@
 #include "mongos/view/view.h"
 
 enum {
-  VIEW_WATCHERS = 5,
+  VIEW_WATCHERS = 6,
   VIEW_TICK_MS = 250,           // rates, and looks at the map
   VIEW_KEYFRAME_MS = 60 * 1000, // everything is told again, for pages that open later
   VIEW_COLLECTIONS = 4,         // that are watched at once
@@ -36,10 +36,9 @@ struct view {
   char *chosen[VIEW_COLLECTIONS]; // what pages look at, newest first
 };
 
+// --- audience.c ---
 // Whether anybody looks, or did a moment ago. A watcher ends when not.
 bool view_watched(const struct view *v);
-// A page came, or went.
-void view_page_opens(struct view *v);
 void view_page_closes(struct view *v);
 void view_choose(struct view *v, const char *ns);
 // Ends a round of a watcher: forgets its memory, waits. false: the watcher ends.
@@ -48,7 +47,12 @@ bool view_pause(struct operation *op, struct view *v, int64_t ms);
 void view_deadline(struct operation *op, int64_t ms);
 
 // --- web.c: HTTP ---
-struct web *web_new(struct view *v);
+struct web_hooks {
+  void (*page_opens)(struct view *v);
+  bool (*act)(struct view *v, const bson_t *order, struct error *err); // as view_act()
+  void (*actions)(struct view *v, struct buf *to);                     // as view_actions()
+};
+struct web *web_new(struct view *v, struct web_hooks hooks);
 void web_free(struct web *w); // its memory goes with the loop's next turns
 void web_accept(void *web, int socket);
 void web_news(struct web *w); // the journal has more; cheap, may be called often
@@ -65,13 +69,14 @@ struct samples *samples_new(struct view *v);
 void samples_free(struct samples *s);
 void samples_tick(struct operation *op, struct view *v); // a watcher
 
-// --- watch_map.c, watch_members.c, watch_sizes.c ---
+// --- watch_map.c, watch_members.c, watch_routers.c, watch_sizes.c ---
 struct map_watch *map_watch_new(struct view *v);
 void map_watch_free(struct map_watch *m);
 void map_watch_renew(struct map_watch *m); // the journal is empty: the last changes are to be told again
 void watch_map(struct operation *op, struct view *v);
 struct routing *map_watch_truth(const struct view *v, const char *ns); // NULL: not known; not referenced
 void watch_members(struct operation *op, struct view *v);
+void watch_routers(struct operation *op, struct view *v);
 void watch_sizes(struct operation *op, struct view *v);
 
 // --- writer.c: numbered orders, and whether all that were acknowledged are there ---
@@ -90,6 +95,8 @@ bool writer_touches(const struct writer *w); // something that began before is s
 
 // --- demos.c: what there is to try, on the real cluster, in collections of its own ---
 bool demo_start(struct view *v, const char *name, struct error *err);
+
+// --- command.c ---
 // Runs a command as a client would; fmt is JSON with printf's placeholders, single quotes standing for double ones.
 bool demo_command(struct operation *op, struct view *v, const char *db, const bson_t **reply, struct error *err,
                   const char *fmt, ...) __attribute__((format(printf, 6, 7)));

@@ -21,6 +21,7 @@ enum {
   WAITS_US = 150 * 1000, // a write that takes longer waits for something
   MOST_WAITING = 24,     // whose places are told
   TEXT_BYTES = 160,
+  PRINTED_BYTES = 4096, // a larger document is not made into text for the sake of its first line
 };
 
 struct view_leg {
@@ -203,9 +204,9 @@ static void add_place(struct view *v, struct buf *to, struct arena *a, const str
 static void add_text(struct buf *to, struct arena *a, const struct request *r) {
   bson_t subject;
   bool is_document;
-  const char *what = subject_of(r, &subject, &is_document) ? doc_text(a, &subject) : "";
-  size_t len = strlen(what);
-  while (len > TEXT_BYTES) len--;
+  const char *what = "";
+  if (subject_of(r, &subject, &is_document)) what = subject.len > PRINTED_BYTES ? "{ … }" : doc_text(a, &subject);
+  size_t len = strnlen(what, TEXT_BYTES);
   while (len && ((unsigned char)what[len] & 0xc0) == 0x80) len--; // not inside of a character
   buf_printf(to, ",\"op\":");
   json_text(to, r->command->name);

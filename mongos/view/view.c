@@ -1,11 +1,17 @@
-// The live view as a whole: who looks, and the watchers that run meanwhile.
+// The live view as a whole: its parts, and the watchers that run while somebody looks.
 #include "mongos/view/view.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/log.h"
 #include "mongos/view/internal.h"
+
+static void start_watching(struct view *v);
+
+static void page_opens(struct view *v) {
+  v->pages++;
+  start_watching(v);
+}
 
 struct view *view_new(struct router *rt) {
   struct view *v = object_new(sizeof *v);
@@ -14,7 +20,7 @@ struct view *view_new(struct router *rt) {
   v->samples = samples_new(v);
   v->maps = map_watch_new(v);
   v->writer = writer_new(v);
-  v->web = web_new(v);
+  v->web = web_new(v, (struct web_hooks){page_opens, view_act, view_actions});
   server_on_http(rt->server, web_accept, v->web);
   return v;
 }
@@ -31,46 +37,13 @@ void view_free(struct view *v) {
   free(v);
 }
 
-static void start_watching(struct view *v);
-
-// --- who looks ---
-
-bool view_watched(const struct view *v) {
-  return !v->rt->stopping && (v->pages || loop_now_ms(v->rt->loop) - v->left_ms < VIEW_LINGER_MS);
-}
-
-void view_choose(struct view *v, const char *ns) {
-  size_t at = 0;
-  while (at < VIEW_COLLECTIONS - 1 && v->chosen[at] && strcmp(v->chosen[at], ns) != 0) at++;
-  char *chosen = v->chosen[at] && !strcmp(v->chosen[at], ns) ? v->chosen[at] : NULL;
-  if (!chosen) {
-    free(v->chosen[at]);
-    chosen = bson_strdup(ns);
-  }
-  memmove(v->chosen + 1, v->chosen, at * sizeof *v->chosen);
-  v->chosen[0] = chosen;
-}
-
-void view_page_opens(struct view *v) {
-  v->pages++;
-  start_watching(v);
-}
-
-void view_page_closes(struct view *v) {
-  v->pages--;
-  v->left_ms = loop_now_ms(v->rt->loop);
-}
-
 // --- watchers ---
 
 static const struct {
   const char *what;
   void (*fn)(struct operation *op, struct view *v);
-} kinds[VIEW_WATCHERS] = {{"viewRequests", samples_tick},
-                          {"viewMap", watch_map},
-                          {"viewMembers", watch_members},
-                          {"viewSizes", watch_sizes},
-                          {"viewLauncher", watch_launcher}};
+} kinds[VIEW_WATCHERS] = {{"viewRequests", samples_tick}, {"viewMap", watch_map},     {"viewMembers", watch_members},
+                          {"viewRouters", watch_routers}, {"viewSizes", watch_sizes}, {"viewLauncher", watch_launcher}};
 
 struct watcher {
   struct view *view;
@@ -109,16 +82,4 @@ static void start_watching(struct view *v) {
     v->watchers++;
     (void)operation_start(v->rt->loop, kinds[i].what, run_watcher, w);
   }
-}
-
-bool view_pause(struct operation *op, struct view *v, int64_t ms) {
-  struct error err;
-  op->deadline_ms = OPERATION_NO_DEADLINE;
-  arena_reset(op->arena);
-  return op_sleep(op, ms, &err) && view_watched(v);
-}
-
-void view_deadline(struct operation *op, int64_t ms) {
-  op->deadline_ms = OPERATION_NO_DEADLINE;
-  op_deadline_in(op, ms, ERR_NetworkTimeout);
 }

@@ -15,8 +15,9 @@ enum {
   CHANGES = 60,       // of config.changelog that are looked at; more come in no quarter of a second
   FIRST_CHANGES = 12, // of before anybody looked
   SLOW_TICKS = 4,     // what need not be known as soon is asked every so many rounds
+  SAMPLED_TICKS = 20, // a sampled map is told whole after each change
   MOST_COLLECTIONS = 200,
-  DEFAULT_CHUNK_BYTES = 128 * 1024 * 1024,
+  DEFAULT_CHUNK_MIB = 128,
 };
 
 struct watched_map {
@@ -32,6 +33,7 @@ struct map_watch {
   char *moving;                     // a shard that receives a range
   uint64_t keyframe;                // of the rest
   struct buf collections, balancer; // as told last
+  int64_t chunk_mib;                // the cluster's chunk size
   bool answers;                     // the config servers do
 };
 
@@ -71,21 +73,27 @@ struct routing *map_watch_truth(const struct view *v, const char *ns) {
 // --- a map as text ---
 
 struct rows {
-  struct arena *arena;
   struct chunk *chunks; // views into the map
-  size_t n;
+  size_t n, step, skip;
 };
 
 static bool take_row(void *ctx, const struct chunk *c) {
   struct rows *r = ctx;
+  if (r->skip--) return true;
+  r->skip = r->step - 1;
   r->chunks[r->n++] = *c;
   return true;
 }
 
+static bool is_sampled(const struct routing *r) {
+  return r && r->tracked && chunk_map_count(r->chunks) > MOST_ROWS;
+}
+
 static struct rows rows_of(struct arena *a, const struct routing *r) {
-  struct rows rows = {.arena = a};
-  rows.chunks = arena_alloc(a, (r->tracked ? chunk_map_count(r->chunks) : 1) * sizeof *rows.chunks);
-  if (r->tracked) chunk_map_all(r->chunks, take_row, &rows);
+  size_t count = chunk_map_count(r->chunks);
+  struct rows rows = {.step = is_sampled(r) ? count / SLICES : 1};
+  rows.chunks = arena_alloc(a, (count / rows.step + 1) * sizeof *rows.chunks);
+  chunk_map_all(r->chunks, take_row, &rows);
   return rows;
 }
 
@@ -139,16 +147,16 @@ static void add_difference(struct buf *to, struct arena *a, const struct routing
   buf_printf(to, ",\"drop\":[%s],\"put\":[%s]", buf_str(&drop), buf_str(&put));
 }
 
-static void add_whole(struct buf *to, struct arena *a, const struct routing *r) {
+static void add_whole(struct buf *to, struct arena *a, const struct routing *r, int64_t chunk_mib) {
   const struct collection_type *c = &r->collection;
   buf_printf(to, ",\"key\":");
   json_doc(to, c->key);
   buf_printf(to, ",\"chunk_size\":%lld",
-             (long long)(c->max_chunk_size_bytes > 0 ? c->max_chunk_size_bytes : DEFAULT_CHUNK_BYTES));
+             (long long)(c->max_chunk_size_bytes > 0 ? c->max_chunk_size_bytes : chunk_mib * 1024 * 1024));
   struct rows rows = rows_of(a, r);
-  size_t step = rows.n > MOST_ROWS ? rows.n / SLICES : 1;
-  buf_printf(to, ",\"chunks\":%zu,\"sampled\":%s,\"ranges\":[", rows.n, step > 1 ? "true" : "false");
-  for (size_t i = 0; i < rows.n; i += step) {
+  buf_printf(to, ",\"chunks\":%zu,\"sampled\":%s,\"ranges\":[", chunk_map_count(r->chunks),
+             is_sampled(r) ? "true" : "false");
+  for (size_t i = 0; i < rows.n; i++) {
     if (i) buf_add_byte(to, ',');
     add_row(to, a, r, &rows.chunks[i]);
   }
@@ -183,10 +191,10 @@ static bool same_generation(const struct routing *a, const struct routing *b) {
 }
 
 static void tell_truth(struct view *v, struct arena *a, struct watched_map *m, struct routing *now, bool whole) {
-  if (now->tracked && (whole || chunk_map_count(now->chunks) > MOST_ROWS)) {
+  if (now->tracked && (whole || is_sampled(now) || is_sampled(m->truth))) {
     struct buf *to = begin(v, "map", m->ns);
     add_version(to, now);
-    add_whole(to, a, now);
+    add_whole(to, a, now, v->maps->chunk_mib);
   } else if (now->tracked) {
     struct buf *to = begin(v, "map_change", m->ns);
     add_version(to, now);
@@ -204,7 +212,8 @@ static void tell_router(struct view *v, struct arena *a, const struct watched_ma
   bool comparable = m->router && m->truth && same_generation(m->router, m->truth);
   buf_printf(to, ",\"known\":%s", comparable ? "true" : "false");
   if (comparable) add_version(to, m->router);
-  if (comparable && chunk_map_count(m->truth->chunks) <= MOST_ROWS) add_difference(to, a, m->truth, m->router);
+  if (comparable && !same_version(m->truth, m->router) && !is_sampled(m->truth) && !is_sampled(m->router))
+    add_difference(to, a, m->truth, m->router);
   end(v);
 }
 
@@ -282,6 +291,9 @@ static bool look_at_changes(struct operation *op, struct view *v, struct error *
   BSON_APPEND_INT32(newest, "$natural", -1);
   const bson_t **rows;
   size_t n, old = 0;
+  // Nearly always nothing has happened, and one row says so.
+  if (!catalog_find(op, v->rt->config, "changelog", arena_bson(op->arena), newest, 1, &rows, &n, err)) return false;
+  if (!n || (w->last_change && !strcmp(doc_str(rows[0], "_id", ""), w->last_change))) return true;
   if (!catalog_find(op, v->rt->config, "changelog", arena_bson(op->arena), newest, CHANGES, &rows, &n, err))
     return false;
   while (old < n && (!w->last_change || strcmp(doc_str(rows[old], "_id", ""), w->last_change) != 0)) old++;
@@ -356,16 +368,32 @@ static bool look_at_balancer(struct operation *op, struct view *v, bool again, s
   return true;
 }
 
+static bool look_at_chunk_size(struct operation *op, struct view *v, struct error *err) {
+  const bson_t **rows;
+  size_t n;
+  bson_t *filter = arena_bson(op->arena);
+  BSON_APPEND_UTF8(filter, "_id", "chunksize");
+  if (!catalog_find(op, v->rt->config, "settings", filter, NULL, 1, &rows, &n, err)) return false;
+  int64_t mib = n ? doc_i64(rows[0], "value", 0) : 0;
+  if (mib < 1 || mib > INT32_MAX) mib = DEFAULT_CHUNK_MIB;
+  if (v->maps->chunk_mib && v->maps->chunk_mib != mib) v->keyframe++;
+  v->maps->chunk_mib = mib;
+  return true;
+}
+
 static bool look(struct operation *op, struct view *v, int round, struct error *err) {
   bool again = v->maps->keyframe != v->keyframe;
   if (round % SLOW_TICKS == 0 || again) {
     if (!look_at_collections(op, v, again, err) || !look_at_balancer(op, v, again, err)) return false;
     v->maps->keyframe = v->keyframe;
+    if (!look_at_chunk_size(op, v, err)) return false;
   }
   if (!look_at_changes(op, v, err)) return false;
   for (size_t i = 0; i < VIEW_COLLECTIONS && v->chosen[i]; i++) {
     char *ns = arena_strdup(op->arena, v->chosen[i]); // another may be chosen meanwhile
-    if (!look_at_map(op, v, map_of(v->maps, ns), err)) return false;
+    struct watched_map *m = map_of(v->maps, ns);
+    if (is_sampled(m->truth) && round % SAMPLED_TICKS != 0) continue;
+    if (!look_at_map(op, v, m, err)) return false;
   }
   if (v->maps->moving) look_at_move(op, v);
   return true;

@@ -30,13 +30,13 @@ struct member_list {
 };
 
 // What it says of itself, or what its silence says.
-static const char *role_of(const bson_t *status, const struct error *err) {
+static const char *role_of(const bson_t *status, bool silent) {
   static const char *const roles[] = {"starting", "primary", "secondary", "recovering"};
   if (status) {
     int64_t state = doc_i64(status, "myState", 0);
     return state >= 0 && state < 4 ? roles[state] : "other";
   }
-  return err->code == ERR_NetworkTimeout || err->code == ERR_MaxTimeMSExpired ? "silent" : "gone";
+  return silent ? "silent" : "gone";
 }
 
 static int64_t last_write_of(const bson_t *status) {
@@ -51,7 +51,7 @@ static int64_t last_write_of(const bson_t *status) {
   return 0;
 }
 
-static void tell(struct member_watch *m, const bson_t *status, const struct error *err) {
+static void tell(struct member_watch *m, const bson_t *status, bool silent) {
   struct buf text = {0};
   struct view *v = m->view;
   buf_printf(&text, ",\"set\":");
@@ -60,7 +60,7 @@ static void tell(struct member_watch *m, const bson_t *status, const struct erro
   json_text(&text, m->name);
   buf_printf(&text, ",\"host\":");
   json_text(&text, m->host);
-  buf_printf(&text, ",\"role\":\"%s\"", role_of(status, err));
+  buf_printf(&text, ",\"role\":\"%s\"", role_of(status, silent));
   if (status) buf_printf(&text, ",\"term\":%lld", (long long)doc_i64(status, "term", 0));
   size_t lasting = text.len; // what follows changes all the time
   if (status) buf_printf(&text, ",\"written\":%lld", (long long)last_write_of(status));
@@ -91,7 +91,14 @@ static void ask(struct operation *op, void *arg) {
     BSON_APPEND_INT32(body, "replSetGetStatus", 1);
     struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = SILENT_MS, .probe = true};
     bool ok = remote_call(op, v->rt->remotes, m->host, &cmd, &reply, &err);
-    if (!op->killed && m->wanted) tell(m, ok ? reply : NULL, &err);
+    bool silent = !ok && err.code == ERR_NetworkTimeout;
+    if (!ok &&
+        !silent) { // The set's monitor ends calls to a silent member, too. One that is gone refuses the next at once.
+      int64_t began = loop_now_ms(op->loop);
+      ok = remote_call(op, v->rt->remotes, m->host, &cmd, &reply, &err);
+      silent = loop_now_ms(op->loop) - began > SILENT_MS / 2;
+    }
+    if (!op->killed && m->wanted) tell(m, ok ? reply : NULL, silent);
   } while (m->wanted && view_pause(op, v, pause_of(m->list)));
   m->wanted = false;
   v->watchers--;

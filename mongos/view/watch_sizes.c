@@ -12,7 +12,7 @@ enum {
   ROUND_MS = 1000,
   ASK_MS = 5000,
   REST = 30,          // times what the last answer took: a shard works a thirtieth of its time for this, at most
-  LEAST_REST_MS = 15, // between two ranges
+  LEAST_REST_MS = 50, // between two ranges, and for each shard that was asked for its total
   MOST_COUNTED = 300, // ranges; with more of them blocks are too small to be filled
 };
 
@@ -83,33 +83,22 @@ static void add_orphans(struct operation *op, struct view *v, const struct routi
   }
 }
 
-struct shard_names {
-  struct arena *arena;
-  const char **names;
-  size_t n, cap;
-};
-
-static void add_name(struct shard_names *s, const char *name) {
-  s->names = arena_grow(s->arena, s->names, s->n, &s->cap, sizeof *s->names);
-  s->names[s->n++] = name;
-}
-
-static void tell_totals(struct operation *op, struct view *v, const struct routing *r) {
+// Returns how many shards were asked.
+static size_t tell_totals(struct operation *op, struct view *v, const struct routing *r) {
   struct buf totals __attribute__((cleanup(buf_cleanup))) = {0}, orphans __attribute__((cleanup(buf_cleanup))) = {0};
-  struct shard_names s = {.arena = op->arena};
   struct shard_type *shards;
   size_t n;
   struct error err;
-  if (!shard_registry_all(op, v->rt->shards, false, &shards, &n, &err)) return;
-  for (size_t i = 0; i < n; i++) add_name(&s, shards[i].name);
-  for (size_t i = 0; i < s.n; i++) add_total(op, v, r, s.names[i], &totals);
-  for (size_t i = 0; i < s.n; i++) add_orphans(op, v, r, s.names[i], &orphans);
+  if (!shard_registry_all(op, v->rt->shards, false, &shards, &n, &err)) return 0;
+  for (size_t i = 0; i < n; i++) add_total(op, v, r, shards[i].name, &totals);
+  for (size_t i = 0; i < n; i++) add_orphans(op, v, r, shards[i].name, &orphans);
   struct buf *to = journal_event(v->journal, "totals");
   buf_printf(to, ",\"ns\":");
   json_text(to, r->ns);
   buf_printf(to, ",\"shards\":[%s],\"orphans\":[%s]", buf_str(&totals), buf_str(&orphans));
   journal_end(v->journal);
   web_news(v->web);
+  return n;
 }
 
 // --- ranges ---
@@ -187,8 +176,8 @@ void watch_sizes(struct operation *op, struct view *v) {
     struct routing *r = v->chosen[0] ? map_watch_truth(v, v->chosen[0]) : NULL;
     if (!r || !r->tracked) continue;
     (void)routing_ref(r);
-    tell_totals(op, v, r);
-    bool more = tell_sizes(op, v, r);
+    size_t shards = tell_totals(op, v, r);
+    bool more = tell_sizes(op, v, r) && rest_for(op, v, (int64_t)shards * LEAST_REST_MS);
     routing_unref(r);
     if (!more) return;
   } while (view_pause(op, v, ROUND_MS));

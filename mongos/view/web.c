@@ -2,6 +2,7 @@
 // has something, and no callback of its waits.
 //
 // Who may look: a browser on this machine, with a page of this server. Each check closes another way in:
+// - the router asks nobody for a password or for TLS;
 // - both ends of the connection are loopback addresses;
 // - Host names this machine: another site's name that resolves to 127.0.0.1 does not get in;
 // - Origin, where there is one, is this server; and all that tells or does something wants the token that stands in the
@@ -15,18 +16,22 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/security/security.h"
 #include "mongos/view/internal.h"
 #include "mongos/view/json.h"
 
 enum { IDLE_SECONDS = 60, MOST_SOCKETS = 100, BODY_BYTES = 4096, STREAM_BLOCK = 32 * 1024 };
+// Events go out together: a write to the socket costs more than making one, and the picture is 300 ms behind anyway.
+enum { GATHER_MS = 100 };
 
 struct web {
   struct view *view;
+  struct web_hooks hooks;
   struct MHD_Daemon *daemon; // NULL until the first browser comes
   uv_poll_t poll;
-  uv_timer_t timer;
-  int handles;       // that are not closed yet
-  bool closing, due; // due: run_later() waits for its turn
+  uv_timer_t timer, gathering;
+  int handles; // that are not closed yet
+  bool closing;
   struct page *pages;
   char token[33];
 };
@@ -67,10 +72,8 @@ static void on_ready(uv_poll_t *poll, int status, int events) {
   run(poll->data);
 }
 
-static void run_later(void *arg) {
-  struct web *w = arg;
-  w->due = false;
-  if (w->closing) return;
+static void send_news(uv_timer_t *timer) {
+  struct web *w = timer->data;
   for (struct page *p = w->pages; p; p = p->after) {
     if (!p->suspended || !journal_at(w->view->journal, p->next)) continue;
     p->suspended = false;
@@ -80,9 +83,8 @@ static void run_later(void *arg) {
 }
 
 void web_news(struct web *w) {
-  if (!w->pages || w->due || w->closing) return;
-  w->due = true;
-  loop_defer(w->view->rt->loop, run_later, w);
+  if (!w->pages || w->closing || uv_is_active((uv_handle_t *)&w->gathering)) return;
+  (void)uv_timer_start(&w->gathering, send_news, GATHER_MS, 0);
 }
 
 // --- guards ---
@@ -114,10 +116,13 @@ static bool names_this_machine(const char *host) {
 }
 
 // NULL: it may ask. Else why not.
-static const char *objection(struct MHD_Connection *c) {
+static const char *objection(const struct web *w, struct MHD_Connection *c) {
   const union MHD_ConnectionInfo *info = MHD_get_connection_info(c, MHD_CONNECTION_INFO_CONNECTION_FD);
   const char *host = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Host");
   const char *origin = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Origin");
+  const struct security *s = loop_security(w->view->rt->loop);
+  if (s->access_control || tls_mode(s->tls) == TLS_REQUIRED)
+    return "The live view knows neither users nor TLS, so it is closed on a router that asks for them.\n";
   if (!info || !stays_on_machine(info->connect_fd))
     return "This is a router of a sharded cluster: connect a MongoDB client. Its live view is for browsers on its own "
            "machine.\n";
@@ -229,8 +234,10 @@ static void write_hello(struct page *p) {
   json_text(&p->hello, shardlet_own_version);
   buf_printf(&p->hello, ",\"router\":");
   json_text(&p->hello, rt->host_port);
+  buf_printf(&p->hello, ",\"config\":");
+  json_text(&p->hello, rt->config_string);
   buf_printf(&p->hello, ",\"port\":%d,\"actions\":", server_port(rt->server));
-  view_actions(p->web->view, &p->hello);
+  p->web->hooks.actions(p->web->view, &p->hello);
   buf_printf(&p->hello, "}\n\n");
 }
 
@@ -243,7 +250,7 @@ static enum MHD_Result answer_stream(struct web *w, struct MHD_Connection *c) {
   p->after = w->pages;
   if (p->after) p->after->before = p;
   w->pages = p;
-  view_page_opens(w->view);
+  w->hooks.page_opens(w->view);
   write_hello(p);
   struct journal *j = w->view->journal;
   uint64_t seen = last ? strtoull(last, NULL, 10) + 1 : 0;
@@ -258,7 +265,7 @@ static enum MHD_Result answer_order(struct web *w, struct MHD_Connection *c, con
   bson_error_t bad;
   struct error err = {0};
   bson_t *order = b->too_long ? NULL : bson_new_from_json((const uint8_t *)b->data, (ssize_t)b->len, &bad);
-  bool ok = order ? view_act(w->view, order, &err) : error_set(&err, ERR_BadValue, "not an order");
+  bool ok = order ? w->hooks.act(w->view, order, &err) : error_set(&err, ERR_BadValue, "not an order");
   if (order) bson_destroy(order);
   if (ok) return answer_text(c, MHD_HTTP_ACCEPTED, "application/json", "{}");
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
@@ -284,7 +291,7 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c, const cha
     *len = 0;
     return MHD_YES;
   }
-  const char *no = objection(c);
+  const char *no = objection(w, c);
   if (no) return answer_text(c, MHD_HTTP_FORBIDDEN, plain, no);
   bool reads = !strcmp(method, "GET") || !strcmp(method, "HEAD"), stream = !strcmp(url, "/events");
   if (!strcmp(url, "/act") || stream) {
@@ -319,14 +326,16 @@ static bool start_daemon(struct web *w) {
   uv_loop_t *loop = loop_uv(w->view->rt->loop);
   (void)uv_poll_init(loop, &w->poll, info->epoll_fd);
   (void)uv_timer_init(loop, &w->timer);
-  w->handles = 2;
-  w->poll.data = w->timer.data = w;
+  (void)uv_timer_init(loop, &w->gathering);
+  w->handles = 3;
+  w->poll.data = w->gathering.data = w->timer.data = w;
   return uv_poll_start(&w->poll, UV_READABLE, on_ready) == 0;
 }
 
-struct web *web_new(struct view *v) {
+struct web *web_new(struct view *v, struct web_hooks hooks) {
   struct web *w = object_new(sizeof *w);
   w->view = v;
+  w->hooks = hooks;
   uint64_t secret[2];
   random_bytes(secret, sizeof secret);
   (void)snprintf(w->token, sizeof w->token, "%016llx%016llx", (unsigned long long)secret[0],
@@ -363,4 +372,5 @@ void web_free(struct web *w) {
   MHD_stop_daemon(w->daemon);
   uv_close((uv_handle_t *)&w->poll, on_closed);
   uv_close((uv_handle_t *)&w->timer, on_closed);
+  uv_close((uv_handle_t *)&w->gathering, on_closed);
 }

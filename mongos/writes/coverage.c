@@ -94,7 +94,7 @@ static void append_key(bson_t *to, const char *name, struct key k) {
 }
 
 // As common/node/crud/write_batch.h has them.
-static const bson_t *ranges_document(const struct selection *s) {
+static bson_t *ranges_document(const struct selection *s) {
   bson_t *array = arena_bson(s->ranges.arena), range;
   for (size_t i = 0; i < s->ranges.n; i++) {
     char text[16];
@@ -108,9 +108,26 @@ static const bson_t *ranges_document(const struct selection *s) {
   return array;
 }
 
-static bool same_collection(const struct chunk_map *a, const struct chunk_map *b) {
-  struct chunk_version x = chunk_map_version(a), y = chunk_map_version(b);
-  return chunk_version_same_generation(&x, &y);
+static bool same_key(const struct chunk_map *a, const struct chunk_map *b) {
+  return b != NULL && shard_key_equal_patterns(chunk_map_key(a)->pattern, chunk_map_key(b)->pattern);
+}
+
+// Ranges of another key cannot be subtracted: the shard looks at each document.
+static void append_done(bson_t *array, struct arena *a, const struct covered *done) {
+  struct selection s = {.shard = done->shard, .ranges = {.arena = a}};
+  bson_t element;
+  chunk_map_all(done->map, select_own, &s);
+  bson_append_document_begin(array, arena_printf(a, "%u", bson_count_keys(array)), -1, &element);
+  bson_append_document(&element, "key", -1, chunk_map_key(done->map)->pattern);
+  bson_append_array(&element, "done", -1, ranges_document(&s));
+  bson_append_document_end(array, &element);
+}
+
+static const bson_t *what_is_left(const struct coverage *c, const struct chunk_map *m, const struct selection *s) {
+  bson_t *array = ranges_document(s);
+  for (size_t k = 0; k < c->n; k++)
+    if (!same_key(c->done[k].map, m)) append_done(array, s->ranges.arena, &c->done[k]);
+  return array;
 }
 
 void coverage_restrict(const struct coverage *c, struct arena *a, const struct chunk_map *m,
@@ -120,12 +137,11 @@ void coverage_restrict(const struct coverage *c, struct arena *a, const struct c
   for (size_t i = 0; i < t->n; i++) {
     struct selection s = {.shard = t->targets[i].shard, .ranges = {.arena = a}};
     bool restricted = false;
-    chunk_map_all(m, select_own, &s);
-    for (size_t k = 0; k < c->n; k++) // what was done in a collection that is gone does not count in a new one
-      if (same_collection(c->done[k].map, m)) restricted |= subtract(&s.ranges, &c->done[k]);
-    if (s.ranges.n == 0) continue;
+    if (m != NULL) chunk_map_all(m, select_own, &s);
+    for (size_t k = 0; k < c->n; k++) restricted |= !same_key(c->done[k].map, m) || subtract(&s.ranges, &c->done[k]);
+    if (m != NULL && s.ranges.n == 0) continue;
     t->targets[kept] = t->targets[i];
-    t->only[kept++] = restricted ? ranges_document(&s) : NULL;
+    t->only[kept++] = restricted ? what_is_left(c, m, &s) : NULL;
   }
   t->n = kept;
 }

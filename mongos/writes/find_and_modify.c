@@ -143,7 +143,7 @@ static bool modify_attempt(struct operation *op, struct router *rt, const struct
 bool run_find_and_modify(struct request *r, bson_t *reply, struct error *err) {
   struct modify_job j = {.r = r, .reply = reply};
   if (!request_needs_collection(r, err)) return false;
-  if (database_is_on_config(r->db)) return forward_write_to_config(r, reply, err);
+  if (database_is_on_config(r->db)) return config_forward_write(r, reply, err);
   if (!body_document(r, "query", &j.query, err) || !body_document(r, "sort", &j.sort, err)) return false;
   j.has_sort = !bson_empty(&j.sort);
   j.upsert = doc_bool(r->body, "upsert", false);

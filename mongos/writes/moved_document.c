@@ -14,14 +14,6 @@
 // A write outside of a transaction waits for who has the document; one that has to be repeated waits as long by pauses.
 enum { TRIES = 200, PAUSE_DOUBLINGS = 7, MOST_LOST = 3 };
 
-bool moved_refuse(struct error *err) {
-  if (err->code != ERR_WouldChangeOwningShard || upsert_elsewhere(err)) return false;
-  error_set(
-      err, ERR_InvalidOptions,
-      "Document shard key value updates that cause the doc to move shards must be sent with write batch of size 1");
-  return true;
-}
-
 void moved_expect(const struct request *r, bson_t *body) {
   if (r->transaction != NULL) bson_append_bool(body, "takesMoved", -1, true);
 }

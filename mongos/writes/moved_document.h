@@ -16,7 +16,4 @@ void moved_expect(const struct request *r, bson_t *body);
 // After it: does what is left. The call's outcome is that of the whole then. false: the document could not move.
 bool moved_settle(struct request *r, struct shard_call *call, const char *ns, int32_t stmt_id);
 
-// A statement among several whose document would move. true: err was that, and says now that it cannot be so.
-bool moved_refuse(struct error *err);
-
 #endif

@@ -7,6 +7,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/net/work.h"
 #include "common/query/sort.h"
 #include "mongos/routing/body.h"
 
@@ -56,8 +57,10 @@ static void append_key_projection(bson_t *body, const struct shard_key *k) {
   bson_append_document_end(body, &projection);
 }
 
-static bson_t *find_body(struct arena *a, const struct placement *p, const struct filter_spec *f, const bson_t *sort) {
+const bson_t *two_phase_find_command(struct arena *a, const struct placement *p, const struct filter_spec *f,
+                                     const bson_t *sort) {
   bson_t *body = arena_bson(a), part;
+  bson_iter_t hint;
   bson_append_utf8(body, "find", -1, strchr(p->ns, '.') + 1, -1);
   bson_append_document(body, "filter", -1, f->filter);
   if (sort != NULL) {
@@ -68,7 +71,7 @@ static bson_t *find_body(struct arena *a, const struct placement *p, const struc
   bson_append_int32(body, "limit", -1, 1);
   bson_append_bool(body, "singleBatch", -1, true);
   if (f->options != NULL && doc_doc(f->options, "collation", &part)) bson_append_document(body, "collation", -1, &part);
-  if (f->options != NULL && doc_doc(f->options, "hint", &part)) bson_append_document(body, "hint", -1, &part);
+  if (f->options != NULL && doc_get(f->options, "hint", &hint)) doc_append_iter(body, NULL, &hint);
   if (f->command != NULL && doc_doc(f->command, "let", &part)) bson_append_document(body, "let", -1, &part);
   return body;
 }
@@ -108,7 +111,7 @@ bool two_phase_find(struct request *r, const struct placement *p, const struct f
   if (!collation_of(a, body_collated(a, p, NULL, f->options), &collation, err)) return false;
   if (order != NULL) sort_collate(order, collation);
   if (!placement_targets(a, p, f, &targets, &n, &exact, err)) return false;
-  struct shard_call *calls = shard_calls_new(a, targets, n, find_body(a, p, f, sort));
+  struct shard_call *calls = shard_calls_new(a, targets, n, two_phase_find_command(a, p, f, sort));
   for (size_t i = 0; i < n; i++) calls[i].db = p->db;
   shard_calls_run(r, r->op, calls, n, CALL_DDL);
   if (!shard_calls_ok(router_of(r), p, calls, n, err)) return false;
@@ -174,7 +177,8 @@ static const bson_t *upsert_filter(struct arena *a, const struct shard_key *k, c
 static struct update *parse_update(struct arena *a, const struct filter_spec *f, const bson_value_t *update,
                                    const bson_t *array_filters, const struct match **match, struct error *err) {
   bson_t u;
-  struct match_options o = {0};
+  struct match_options o = {.budget = arena_zalloc(a, sizeof(struct budget))};
+  work_yields(f->op, o.budget, NULL, NULL); // the routing table is held, the update is the command's
   if (!body_let(a, f->command, &o.let, err)) return NULL;
   if (f->options != NULL && !collation_of(a, f->options, &o.collation, err)) return NULL;
   *match = match_parse(a, f->filter, &o, err);

@@ -36,6 +36,9 @@ bool attempt_again(struct attempts *x, struct request *r, struct error *err);
 // sort NULL = any. command: the document whose let, collation and readConcern-free options apply.
 bool two_phase_find(struct request *r, const struct placement *p, const struct filter_spec *f, const bson_t *sort,
                     struct found_document *out, struct error *err);
+// What that sends to the shards.
+const bson_t *two_phase_find_command(struct arena *a, const struct placement *p, const struct filter_spec *f,
+                                     const bson_t *sort);
 
 // {$and: [filter, {_id: {$eq: ..}, key: {$eq: ..}...}]}
 const bson_t *two_phase_filter(struct arena *a, const bson_t *filter, const struct found_document *d);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "mongos/writes/coverage.h"
 #include "mongos/writes/moved_document.h"
 #include "mongos/writes/write_execution.h"
 
@@ -91,4 +92,16 @@ void write_child_call(const struct execution *x, const struct batch_child *c, st
   child_sequence(x, c, sequence);
   *out = (struct shard_call){
       .target = c->target, .body = child_body(x, c), .sequences = sequence, .n_sequences = 1, .db = x->w->db};
+}
+
+bool write_route(void *ctx, size_t op, struct batch_targeting *out, struct error *err) {
+  struct execution *x = ctx;
+  if (x->elsewhere != NULL && x->elsewhere[op] && placement_sharded(x->p)) {
+    out->alone = true;
+    return true;
+  }
+  if (!write_target(&x->targeter, op, out, err)) return false;
+  if (x->covered != NULL && x->covered[op] != NULL)
+    coverage_restrict(x->covered[op], x->r->op->arena, x->p->kind == PLACE_CHUNKS ? x->p->routing->chunks : NULL, out);
+  return true;
 }

@@ -4,13 +4,10 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/with_id.h"
 #include "mongos/routing/forward.h"
 
 enum { STATEMENTS_MAX = MESSAGE_MAX_STATEMENTS };
-
-const char *write_statements_field(enum write_kind kind) {
-  return kind == WRITE_INSERT ? "documents" : kind == WRITE_UPDATE ? "updates" : "deletes";
-}
 
 // A statement's number for retries: its place, unless the client (another router) numbers them itself.
 static bool number_statements(struct request *r, struct write_command *w, struct error *err) {
@@ -42,16 +39,6 @@ static const bson_t *base_of(struct request *r, enum write_kind kind) {
   return forward_body(r, unacknowledged ? without_concern : with_concern);
 }
 
-const bson_t *write_document_with_id(struct arena *a, const bson_t *doc) {
-  if (doc_has(doc, "_id")) return doc;
-  bson_t *out = arena_bson(a);
-  bson_oid_t id;
-  bson_oid_init(&id, NULL);
-  bson_append_oid(out, "_id", -1, &id);
-  bson_concat(out, doc);
-  return out;
-}
-
 static bool any_upsert(const struct write_command *w) {
   for (size_t i = 0; i < w->n; i++) {
     bson_t statement;
@@ -75,7 +62,7 @@ bool write_command_parse(struct request *r, enum write_kind kind, struct write_c
   out->statements = arena_alloc(r->op->arena, documents.count * sizeof *out->statements);
   bson_t doc;
   while (documents_next(&documents, &doc)) {
-    const bson_t *s = kind == WRITE_INSERT ? write_document_with_id(r->op->arena, &doc) : &doc;
+    const bson_t *s = kind == WRITE_INSERT ? doc_with_id(r->op->arena, &doc) : &doc;
     out->statements[out->n++] = (struct write_statement){.data = bson_get_data(s), .len = s->len};
   }
   if (!number_statements(r, out, err)) return false;

@@ -2,10 +2,9 @@
 #ifndef SHARDLET_MONGOS_WRITE_COMMAND_H
 #define SHARDLET_MONGOS_WRITE_COMMAND_H
 
+#include "common/net/bulk_write.h"
 #include "mongos/routing/placement.h"
 #include "mongos/writes/write_batch.h"
-
-enum write_kind { WRITE_INSERT, WRITE_UPDATE, WRITE_DELETE };
 
 struct write_statement {
   const uint8_t *data; // the document inserted, or {q, u, ...}, or {q, limit}
@@ -53,9 +52,6 @@ struct write_result {
   size_t n_retried, cap_retried;
 };
 
-// The document as a router sends it on: with an _id, made where there is none, so that every shard key has its value.
-const bson_t *write_document_with_id(struct arena *a, const bson_t *doc);
-
 // Reads a client's command in either form (array or kind-1 section).
 bool write_command_parse(struct request *r, enum write_kind kind, struct write_command *out, struct error *err);
 
@@ -78,8 +74,5 @@ void write_result_append_concern_error(const struct write_result *x, bson_t *rep
 void write_result_take_concern_errors(struct write_result *x, const struct write_result *from);
 // The fields of the client's reply, in their order, without ok.
 void write_result_append(struct write_result *x, enum write_kind kind, bool ordered, bson_t *reply);
-
-// "documents", "updates", "deletes".
-const char *write_statements_field(enum write_kind kind);
 
 #endif

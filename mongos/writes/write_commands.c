@@ -1,32 +1,15 @@
 // insert, update and delete: the commands themselves, and the table of the writing commands.
 #include "mongos/writes/write_commands.h"
 
-#include <string.h>
-
 #include "mongos/routing/forward.h"
-#include "mongos/routing/shard_call.h"
 #include "mongos/writes/write_command.h"
-
-bool forward_write_to_config(struct request *r, bson_t *reply, struct error *err) {
-  struct shard_call call = {.target = target_config(), .body = forward_body(r, NULL)};
-  if (r->message != NULL) {
-    call.sequences = r->message->sequences;
-    call.n_sequences = r->message->n_sequences;
-  }
-  shard_call_run(r, r->op, &call, CALL_WRITE);
-  if (!call.ok) {
-    *err = call.err;
-    return false;
-  }
-  forward_reply(reply, call.reply);
-  return true;
-}
+#include "mongos/routing/shard_call.h"
 
 static bool run_write(struct request *r, enum write_kind kind, bson_t *reply, struct error *err) {
   struct write_command w;
   struct write_result result;
   if (!request_needs_collection(r, err)) return false;
-  if (database_is_on_config(r->db)) return forward_write_to_config(r, reply, err);
+  if (database_is_on_config(r->db)) return config_forward_write(r, reply, err);
   write_result_init(&result, r->op->arena);
   if (!write_command_parse(r, kind, &w, err) || !write_execute(r, &w, &result, err)) return false;
   write_result_append(&result, kind, w.ordered, reply);

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "mongos/writes/moved_document.h"
+#include "mongos/routing/shard_call.h"
 
 void write_error_parse(struct arena *a, const bson_t *entry, int64_t *index, struct error *err) {
   *index = doc_i64(entry, "index", -1);
@@ -28,5 +28,13 @@ bool write_error_first(struct arena *a, const bson_t *reply, struct error *err) 
   if (!doc_doc(reply, "writeErrors", &list) || !bson_iter_init(&it, &list) || !bson_iter_next(&it)) return false;
   iter_doc(&entry, &it);
   write_error_parse(a, &entry, &index, err);
+  return true;
+}
+
+bool moved_refuse(struct error *err) {
+  if (err->code != ERR_WouldChangeOwningShard || upsert_elsewhere(err)) return false;
+  error_set(
+      err, ERR_InvalidOptions,
+      "Document shard key value updates that cause the doc to move shards must be sent with write batch of size 1");
   return true;
 }

@@ -10,4 +10,7 @@ void write_error_parse(struct arena *a, const bson_t *entry, int64_t *index, str
 // The reply's first one. false: there is none.
 bool write_error_first(struct arena *a, const bson_t *reply, struct error *err);
 
+// A statement among several whose document would move. true: err was that, and says now that it cannot be so.
+bool moved_refuse(struct error *err);
+
 #endif

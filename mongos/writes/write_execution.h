@@ -1,5 +1,5 @@
-// A batch of writes under way: what its rounds (write_exec.c), the children that they send (write_children.c) and runs
-// of ordered statements (write_ordered.c) share.
+// A batch of writes under way: what its rounds (write_exec.c), the children that they send (write_children.c), their
+// answers (write_replies.c) and runs of ordered statements (write_ordered.c) share.
 #ifndef SHARDLET_MONGOS_WRITE_EXECUTION_H
 #define SHARDLET_MONGOS_WRITE_EXECUTION_H
 
@@ -29,6 +29,9 @@ struct execution {
   bool placement_renewed;         // once, because of a statement that could not be routed
   bool renew;                     // ... is to be done now
   bool *elsewhere;                // upserts whose document belongs to another shard than their filter; NULL: none
+  struct recorded {
+    uint8_t n, n_modified;
+  } * recorded; // what shards answered from their records, by statement; NULL: nothing
   int rounds;
   struct {
     size_t end;       // the next run ends before this statement, which failed; 0: it ends anywhere
@@ -43,6 +46,9 @@ void write_child_call(const struct execution *x, const struct batch_child *c, st
                       struct shard_call *out);
 // A child's successful reply, of which single statements may have failed.
 void write_digest_reply(struct execution *x, const struct batch_child *c, const bson_t *reply);
+// A child's failure. false: it is the command's.
+bool write_digest_failure(struct execution *x, const struct batch_round *round, const struct batch_child *c,
+                          const struct shard_call *call, struct error *err);
 // A batch_target_fn: ctx is the execution.
 bool write_route(void *ctx, size_t op, struct batch_targeting *out, struct error *err);
 

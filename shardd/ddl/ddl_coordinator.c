@@ -80,7 +80,7 @@ static bool await_lock(struct operation *op, struct database_lock *d, struct err
   return mutex_lock(op, &d->mutex, err);
 }
 
-static bool lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err) {
+bool ddl_lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err) {
   struct database_lock *d = map_gets(l->databases, db);
   if (!d) {
     d = calloc(1, sizeof *d);
@@ -92,7 +92,7 @@ static bool lock_database(struct operation *op, struct ddl_locks *l, const char 
   return false;
 }
 
-static void unlock_database(struct ddl_locks *l, const char *db) {
+void ddl_unlock_database(struct ddl_locks *l, const char *db) {
   struct database_lock *d = map_gets(l->databases, db);
   if (!d) return;
   mutex_unlock(&d->mutex);
@@ -223,7 +223,7 @@ static bool finish_one(struct operation *op, struct shard *sh, const char *ns, c
   const bson_t *still;
   bson_value_t id;
   doc_value(doc, "_id", &id);
-  if (!lock_database(op, l, name, err)) return false;
+  if (!ddl_lock_database(op, l, name, err)) return false;
   bool ok = true;
   if (local_find_id(&sh->node, op->arena, DDL_NS, &id, &still)) {
     ok = migrations_hold(op, sh->migrations, ns, true, err);
@@ -232,7 +232,7 @@ static bool finish_one(struct operation *op, struct shard *sh, const char *ns, c
       migrations_release(sh->migrations, ns);
     }
   }
-  unlock_database(l, name);
+  ddl_unlock_database(l, name);
   return ok;
 }
 
@@ -254,20 +254,24 @@ static bool finish_earlier(struct operation *op, struct shard *sh, const char *n
 
 bool ddl_enter(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
   const char *db = namespace_database(op->arena, ns);
-  if (!lock_database(op, sh->ddl_locks, db, err)) return false;
+  if (!ddl_lock_database(op, sh->ddl_locks, db, err)) return false;
   if (migrations_hold(op, sh->migrations, ns, true, err)) {
     if (finish_earlier(op, sh, ns, err)) return true;
     migrations_release(sh->migrations, ns);
   }
-  unlock_database(sh->ddl_locks, db);
+  ddl_unlock_database(sh->ddl_locks, db);
   return false;
 }
 
-void ddl_leave(struct shard *sh, const char *ns) {
+void ddl_release(struct shard *sh, const char *ns) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  ddl_joined_no_more(sh, ns);
   migrations_release(sh->migrations, ns);
-  unlock_database(sh->ddl_locks, namespace_database(a, ns));
+  ddl_unlock_database(sh->ddl_locks, namespace_database(a, ns));
+}
+
+void ddl_leave(struct shard *sh, const char *ns) {
+  ddl_joined_no_more(sh, ns);
+  ddl_release(sh, ns);
 }
 
 // Two operations that each want both databases take them in the same order.
@@ -354,6 +358,8 @@ void ddl_resume_soon(struct shard *sh) {
 bool ddl_turn_away(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   metadata_invalidate_database(sh->metadata, db);
   struct write *w = write_begin(op, sh->node.repl);
+  // Prepared transactions that create collections in it (common/node/transactions/creations.h).
+  if (!write_await_namespace(op, w, db, true, err)) return false;
   change_noop(write_changes(w)); // what they have proposed stands before it in the log
   return write_commit(op, w, err);
 }
@@ -368,6 +374,19 @@ bool ddl_tracked_of(struct operation *op, struct shard *sh, const char *db, cons
   BSON_APPEND_UTF8(&range, "$lt", arena_printf(op->arena, "%s/", db)); // '/' is the character behind '.'
   bson_append_document_end(filter, &range);
   return catalog_find(op, sh->config, "collections", filter, NULL, 0, docs, n, err);
+}
+
+bool ddl_zones_of(struct operation *op, struct shard *sh, const char *ns, struct tag_type **zones, size_t *n,
+                  struct error *err) {
+  bson_t *filter = arena_bson(op->arena), *sort = arena_bson(op->arena);
+  const bson_t **docs;
+  BSON_APPEND_UTF8(filter, "ns", ns);
+  BSON_APPEND_INT32(sort, "min", 1);
+  if (!catalog_find(op, sh->config, "tags", filter, sort, 0, &docs, n, err)) return false;
+  *zones = arena_alloc(op->arena, (*n + 1) * sizeof **zones);
+  for (size_t i = 0; i < *n; i++)
+    if (!tag_type_parse(op->arena, docs[i], &(*zones)[i], err)) return false;
+  return true;
 }
 
 bool ddl_refused(const struct error *err) {

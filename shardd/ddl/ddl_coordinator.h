@@ -14,6 +14,9 @@
 
 struct ddl_locks *ddl_locks_new(void);
 void ddl_locks_free(struct ddl_locks *l); // NULL is allowed
+// The database's lock alone, for who changes nothing: moves go on.
+bool ddl_lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err);
+void ddl_unlock_database(struct ddl_locks *l, const char *db);
 
 // Whether `by` has the database's lock, for something recorded that has not got on for a while: a shard does not
 // answer. err says why. (What waits for the lock gives up then by itself: it has recorded nothing, and must not be done
@@ -24,6 +27,7 @@ bool ddl_is_stuck(const struct shard *sh, const char *db, const struct operation
 // (unless they are in their critical section: then they are waited for) and kept away. ns may be a database's name.
 bool ddl_enter(struct operation *op, struct shard *sh, const char *ns, struct error *err);
 void ddl_leave(struct shard *sh, const char *ns);
+void ddl_release(struct shard *sh, const char *ns); // the same by a command that goes on, and may still be joined
 // The same for two names, maybe of two databases; in any order.
 bool ddl_enter_both(struct operation *op, struct shard *sh, const char *a, const char *b, struct error *err);
 void ddl_leave_both(struct shard *sh, const char *a, const char *b);
@@ -82,6 +86,9 @@ bool ddl_turn_away(struct operation *op, struct shard *sh, const char *db, struc
 // The config server's documents of the database's collections.
 bool ddl_tracked_of(struct operation *op, struct shard *sh, const char *db, const bson_t ***docs, size_t *n,
                     struct error *err);
+// The ranges of the collection that are in zones, in order.
+bool ddl_zones_of(struct operation *op, struct shard *sh, const char *ns, struct tag_type **zones, size_t *n,
+                  struct error *err);
 // Whether a shard of this name may be given something. err ShardNotFound: there is none, or it is draining.
 bool ddl_check_target(struct operation *op, struct shard *sh, const char *shard, struct error *err);
 // After a commit on the config server failed: whether it has surely not committed, and will not.

@@ -11,11 +11,11 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/node/commands.h"
 #include "common/sharding/initial_chunks.h"
-#include "shardd/bson_array.h"
 #include "shardd/ddl/create_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
@@ -33,24 +33,16 @@ enum { RETRY_MS = 200 };
 
 static const bson_t *make_document(struct arena *a, const struct shard_collection *x,
                                    const struct initial_chunk *chunks, size_t n) {
-  bson_t *doc = ddl_document(a, x->ns, TYPE), list;
+  bson_t *doc = ddl_document(a, x->ns, TYPE);
   doc_append_uuid(doc, "uuid", x->uuid);
   BSON_APPEND_DOCUMENT(doc, "shardKey", x->key.pattern);
   BSON_APPEND_DOCUMENT(doc, "shardKeyBefore", x->key_before);
   BSON_APPEND_BOOL(doc, "unique", x->unique);
+  BSON_APPEND_BOOL(doc, "presplitHashedZones", x->presplit_hashed_zones);
   BSON_APPEND_BOOL(doc, "empty", x->empty);
   BSON_APPEND_BOOL(doc, "created", x->created);
   if (x->has_db_version) database_version_append(doc, "dbVersion", &x->db_version);
-  BSON_APPEND_ARRAY_BEGIN(doc, "chunks", &list);
-  struct bson_array out = {.bson = &list};
-  for (size_t i = 0; i < n; i++) {
-    bson_t *chunk = arena_bson(a);
-    BSON_APPEND_DOCUMENT(chunk, "min", chunks[i].min);
-    BSON_APPEND_DOCUMENT(chunk, "max", chunks[i].max);
-    BSON_APPEND_UTF8(chunk, "shard", chunks[i].shard);
-    bson_array_add(&out, chunk);
-  }
-  bson_append_array_end(doc, &list);
+  BSON_APPEND_ARRAY(doc, "chunks", initial_chunks_array(a, chunks, n));
   return doc;
 }
 
@@ -108,7 +100,7 @@ static void announce(struct operation *op, struct write *w, const char *ns, cons
   BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &description);
   BSON_APPEND_DOCUMENT(&description, "shardKey", &key);
   BSON_APPEND_BOOL(&description, "unique", doc_bool(doc, "unique", false));
-  BSON_APPEND_BOOL(&description, "presplitHashedZones", false);
+  BSON_APPEND_BOOL(&description, "presplitHashedZones", doc_bool(doc, "presplitHashedZones", false));
   BSON_APPEND_BOOL(&description, "capped", false);
   bson_append_document_end(about, &description);
   change_announce(write_changes(w), "shardCollection", uuid, ns, about);
@@ -166,19 +158,13 @@ bool ddl_resume_create(struct operation *op, struct shard *sh, const char *ns, c
 static bool first_chunks(struct operation *op, struct shard *sh, struct shard_collection *x,
                          struct initial_chunk **chunks, size_t *n, struct error *err) {
   struct arena *a = op->arena;
-  bson_t *filter = arena_bson(a), *sort = arena_bson(a);
-  const bson_t **docs;
   struct initial_chunks_spec spec = {
       .key = &x->key, .empty = x->empty, .primary = sh->name, .presplit_hashed_zones = x->presplit_hashed_zones};
   struct shard_type *shards;
-  BSON_APPEND_UTF8(filter, "ns", x->ns);
-  BSON_APPEND_INT32(sort, "min", 1);
+  struct tag_type *zones;
   if (!catalog_load_shards(op, sh->config, &shards, &spec.n_shards, err) ||
-      !catalog_find(op, sh->config, "tags", filter, sort, 0, &docs, &spec.n_zones, err))
+      !ddl_zones_of(op, sh, x->ns, &zones, &spec.n_zones, err))
     return false;
-  struct tag_type *zones = arena_alloc(a, (spec.n_zones + 1) * sizeof *zones);
-  for (size_t i = 0; i < spec.n_zones; i++)
-    if (!tag_type_parse(a, docs[i], &zones[i], err)) return false;
   spec.shards = shards;
   spec.zones = zones;
   return initial_chunks(a, &spec, chunks, n, err);

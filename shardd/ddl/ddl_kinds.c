@@ -2,6 +2,8 @@
 #include <string.h>
 
 #include "shardd/ddl/ddl_coordinator.h"
+#include "shardd/reshard/part.h"
+#include "shardd/reshard/switch.h"
 
 struct kind {
   const char *type;
@@ -11,7 +13,7 @@ struct kind {
 static const struct kind kinds[] = {
     {"createCollection", ddl_resume_create},    {"dropCollection", ddl_resume_drop},
     {"dropDatabase", ddl_resume_drop_database}, {"movePrimary", ddl_resume_move_primary},
-    {"renameCollection", ddl_resume_rename},
+    {"renameCollection", ddl_resume_rename},    {KEY_CHANGE, switch_resume},
 };
 
 ddl_steps ddl_steps_of(const char *type) {

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
-#include "shardd/bson_array.h"
 #include "shardd/metadata/metadata.h"
 
 static const bson_t *child_or_empty(struct arena *a, const bson_t *doc, const char *name) {

@@ -18,6 +18,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/store/successor.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/local_collection.h"
@@ -46,7 +47,7 @@ struct names {
 
 static bool add_name(void *ctx, struct collection *c) {
   struct names *l = ctx;
-  if (strncmp(c->ns, l->prefix, strlen(l->prefix)) != 0) return true;
+  if (strncmp(c->ns, l->prefix, strlen(l->prefix)) != 0 || namespace_is_aside(c->ns)) return true;
   l->ns = arena_grow(l->arena, l->ns, l->n, &l->cap, sizeof *l->ns);
   l->ns[l->n++] = arena_strdup(l->arena, c->ns);
   return true;

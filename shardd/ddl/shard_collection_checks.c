@@ -115,6 +115,11 @@ static bool check_unique_indexes(struct arena *a, const struct shard_collection 
   return true;
 }
 
+bool shard_collection_check_key(struct arena *a, const struct shard_collection *x, const struct collection *c,
+                                struct error *err) {
+  return check_collation(a, x, c, err) && check_unique_indexes(a, x, c, err);
+}
+
 static bool check_uniqueness_of(const struct shard_collection *x, const struct index *i, struct error *err) {
   bool is_id = i->id == 0; // unique by nature
   if (!x->unique || i->unique || is_id) return true;
@@ -157,9 +162,7 @@ bool shard_collection_prepare(struct operation *op, struct shard *sh, struct sha
     x->created = true;
     c = store_collection(sh->node.store, x->ns);
   }
-  if (!c || !check_options(x, c, err) || !check_collation(op->arena, x, c, err) ||
-      !check_unique_indexes(op->arena, x, c, err))
-    return false;
+  if (!c || !check_options(x, c, err) || !shard_collection_check_key(op->arena, x, c, err)) return false;
   struct collection_stats stats;
   collection_stats(c, &stats);
   x->empty = stats.count == 0;

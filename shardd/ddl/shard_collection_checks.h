@@ -28,6 +28,10 @@ bool shard_collection_parse(struct request *r, struct shard_collection *out, str
 bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, struct shard_collection *x,
                                     const struct routing *r, bool *done, const char **elsewhere, struct error *err);
 
+// Whether the collection's collation and unique indexes allow x's key.
+bool shard_collection_check_key(struct arena *a, const struct shard_collection *x, const struct collection *c,
+                                struct error *err);
+
 // Options, indexes, documents; called in the critical section. Where there are no documents, collection and index are
 // made.
 bool shard_collection_prepare(struct operation *op, struct shard *sh, struct shard_collection *x, struct error *err);

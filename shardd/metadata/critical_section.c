@@ -1,12 +1,10 @@
 // Entering, holding and leaving critical sections, and waiting for their end.
 #include "shardd/metadata/critical_section.h"
 
-#include <stdlib.h>
 #include <string.h>
 
-#include "common/bson/doc.h"
-
 enum {
+  NEWCOMER_MS = 25,       // of a transaction before it is turned away: clients begin again at once
   WAIT_UNKNOWN_MS = 5000, // for a migration whose commit's outcome is unknown
   WAIT_MS = 30000,        // for any section: the router asks again, which a client does not notice
 };
@@ -20,15 +18,6 @@ static void raise_section(struct critical_section *s, const char *owner, const c
   s->reason = strdup(reason);
   s->reads = reads;
   s->unknown_since_ms = 0;
-}
-
-void section_end(struct critical_section *s) {
-  free(s->owner);
-  free(s->reason);
-  s->owner = s->reason = NULL;
-  s->reads = false;
-  s->unknown_since_ms = 0;
-  event_signal(&s->changed);
 }
 
 // Everything evaluated under the namespace's lock before this call is applied when it returns.
@@ -116,6 +105,14 @@ bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struc
   bool ok = wait_for_end(op, n, write, err);
   metadata_unpin(n);
   return ok;
+}
+
+bool section_approach(struct operation *op, struct ns_metadata *n, bool newcomer, struct error *err) {
+  int64_t ms = newcomer && n->section.closed ? NEWCOMER_MS : n->section.brake_ms;
+  if (ms && !op_sleep(op, ms, err)) return false;
+  return !newcomer || !n->section.closed ||
+         error_set(err, ERR_SnapshotUnavailable, "The shard key of %s is about to change; please retry the transaction",
+                   n->ns);
 }
 
 const bson_t *section_document(struct arena *a, const char *ns, const char *owner, const char *reason, bool reads) {

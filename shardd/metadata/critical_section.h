@@ -22,7 +22,6 @@ void section_block_reads(struct shard *sh, const char *ns, const char *owner);
 void section_restore(struct shard *sh, const char *ns, const char *owner, const char *reason, bool reads);
 // Wakes all who wait; nothing when it is not held by owner.
 void section_leave(struct shard *sh, const char *ns, const char *owner);
-void section_end(struct critical_section *s); // whoever owns it; wakes all who wait
 void section_outcome_unknown(struct shard *sh, const char *ns, const char *owner, bool unknown);
 
 // Whether the section holds up this kind of operation now.
@@ -30,6 +29,11 @@ bool section_blocks(const struct ns_metadata *n, bool write);
 // Waits for its end. err: the operation's own deadline; ExceededTimeLimit after 5 s while a commit's outcome is
 // unknown, or after 30 s in any case (a router tries again).
 bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struct error *err);
+
+// For a write that meets a namespace which is braked or closed; n is pinned. newcomer: it is of a transaction that has
+// not written there on this shard. That one must not wait long, for it may be waited for on another shard: err
+// SnapshotUnavailable, with which its client begins again.
+bool section_approach(struct operation *op, struct ns_metadata *n, bool newcomer, struct error *err);
 
 // {_id: ns, reason: {owner, text}, blockReads}
 const bson_t *section_document(struct arena *a, const char *ns, const char *owner, const char *reason, bool reads);

@@ -39,7 +39,7 @@ void long_writes_end(struct shard *sh, const char *ns, struct key min, struct ke
 static bool begin(void *ctx, struct access *a) {
   const struct shard *sh = ctx;
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, a->ns);
-  if (n && n->section.near) return false;
+  if (n && n->section.near && !a->inside) return false; // those at work may wait for a transaction that is inside
   a->many_since_ms = loop_now_ms(sh->loop);
   return true;
 }
@@ -57,7 +57,8 @@ static bool wait(struct operation *op, void *ctx, const struct access *a, struct
   struct ns_metadata *n = metadata_ns(sh->metadata, a->ns);
   bool ok = true;
   metadata_pin(n);
-  while (ok && !a->many_since_ms && n->section.near) ok = event_wait(op, &n->section.changed, err);
+  while (ok && !a->many_since_ms && n->section.near && !(n->section.closed && a->view)) // a transaction asks again
+    ok = event_wait(op, &n->section.changed, err);
   if (ok && !a->inside && section_blocks(n, true)) ok = section_wait(op, n, true, err);
   metadata_unpin(n);
   return ok;

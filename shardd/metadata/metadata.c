@@ -8,7 +8,6 @@
 #include "common/base/log.h"
 #include "shardd/ddl/move_primary.h"
 #include "shardd/metadata/cache_writer.h"
-#include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/metadata_secondary.h"
 #include "shardd/migration/migration_recovery.h"
 
@@ -168,6 +167,15 @@ static bool invalidate_db(void *ctx, const void *key, size_t len, void *value) {
 static bool invalidate_ns(void *ctx, const void *key, size_t len, void *value) {
   forget_routing(value);
   return true;
+}
+
+void section_end(struct critical_section *s) {
+  free(s->owner);
+  free(s->reason);
+  s->owner = s->reason = NULL;
+  s->reads = false;
+  s->unknown_since_ms = 0;
+  event_signal(&s->changed);
 }
 
 static bool forget_ns(void *ctx, const void *key, size_t len, void *value) {

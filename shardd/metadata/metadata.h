@@ -31,6 +31,9 @@ struct critical_section {
   uint64_t entered;         // counts who asked for it, also once more for the same owner
   int64_t unknown_since_ms; // since when a commit's outcome is unknown (loop time); 0 = it is not
   size_t near;              // who is about to enter and waits for long writes (long_writes.h)
+  // Before a section on all shards (reshard/README.md): each write waits so long; transactions do not begin to write.
+  int64_t brake_ms;
+  bool closed;
   struct event changed;
 };
 
@@ -66,6 +69,7 @@ struct ns_metadata *metadata_ns(struct metadata *m, const char *ns);
 struct ns_metadata *metadata_find_ns(struct metadata *m, const char *ns); // NULL = nothing known or held
 void metadata_pin(struct ns_metadata *n);
 void metadata_unpin(struct ns_metadata *n);
+void section_end(struct critical_section *s); // whoever owns it; wakes all who wait
 
 // Forgets what is known; running refreshes do not count.
 void metadata_invalidate(struct metadata *m, const char *ns);

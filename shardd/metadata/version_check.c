@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "shardd/failpoint.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/long_writes.h"
 #include "shardd/ranges/range_deleter.h"
@@ -98,10 +99,14 @@ static bool enter(struct operation *op, void *ctx, const struct request *r, cons
   if (!r->has_shard_version) return version_check_database(op, sh, r, r->db, err);
   struct chunk_version received;
   if (!chunk_version_parse(&r->shard_version, &received, err)) return false;
+  if (write && sh->parameters.test_commands && !failpoint_hang(op, sh, "hangBeforeVersionCheckOfWrite", err))
+    return false;
   struct ns_metadata *n = metadata_ns(sh->metadata, ns);
   metadata_pin(n);
   bool refreshed = false, decided = false, ok = true;
   int attempts = 0;
+  if (write && (n->section.brake_ms || n->section.closed))
+    ok = section_approach(op, n, r->transaction && !out->inside, err);
   // invariant: the database is as the request has it in the step that lets it in (look() may wait, and decides nothing
   // then): one that is being dropped gets no new collection
   while (ok && !decided && attempts++ < CHECK_ATTEMPTS)

@@ -23,9 +23,10 @@ struct capture {
   struct rid_set known; // documents that the recipient has, or will be told of
   struct map *changed;  // encoded _id -> bson_t {_id}
   struct map *batch;    // the same: what the present batch is made of
-  bool with_records;
+  bool whole, with_records;
   struct kept_record *first_record, **last_record; // in the order of the log
   size_t id_bytes, memory;
+  bool overrun;               // changes were left out, however much is taken since
   const char *catalog_change; // what happened to the collection, NULL = nothing
 };
 
@@ -40,6 +41,13 @@ struct capture *capture_new(struct store *s, const uint8_t collection[16], struc
   c->changed = map_new();
   c->batch = map_new();
   c->last_record = &c->first_record;
+  return c;
+}
+
+struct capture *capture_new_whole(struct store *s, const uint8_t collection[16]) {
+  struct key none = {.data = (const uint8_t *)""};
+  struct capture *c = capture_new(s, collection, none, none);
+  c->whole = true;
   return c;
 }
 
@@ -58,7 +66,7 @@ void capture_free(struct capture *c) {
   free(c);
 }
 
-static void record(struct capture *c, const bson_value_t *id) {
+void capture_note(struct capture *c, const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   key_append(&key, id, false);
   if (map_get(c->changed, key.data, key.len) || map_get(c->batch, key.data, key.len)) return;
@@ -83,10 +91,10 @@ static bool is(const struct change *ch, const char *kind) {
   return !strcmp(ch->kind, kind);
 }
 
-// One without a shard key is of an unsharded collection, which moves as a whole.
+// One without a shard key may be of any range.
 static void keep_record(struct capture *c, const struct change *ch) {
   bson_value_t sk;
-  if (doc_value(&ch->raw, "sk", &sk) && sk.value_type == BSON_TYPE_BINARY) {
+  if (!c->whole && doc_value(&ch->raw, "sk", &sk) && sk.value_type == BSON_TYPE_BINARY) {
     struct key key = {.data = sk.value.v_binary.data, .len = sk.value.v_binary.data_len};
     if (key_compare(key, c->min) < 0 || key_compare(key, c->max) >= 0) return;
   }
@@ -100,15 +108,17 @@ static void keep_record(struct capture *c, const struct change *ch) {
 static bool capture_change(void *ctx, const struct change *ch) {
   struct capture *c = ctx;
   if (memcmp(ch->uuid, c->collection, 16)) return true;
-  if (is(ch, "p")) {
+  if (c->whole && (is(ch, "p") || is(ch, "d"))) {
+    capture_note(c, &ch->id);
+  } else if (is(ch, "p")) {
     if (in_range(c, ch)) {
       rid_set_add(&c->known, ch->rid);
-      record(c, &ch->id);
+      capture_note(c, &ch->id);
     } else if (rid_set_has(&c->known, ch->rid)) {
-      record(c, &ch->id); // it left the range: sent as deleted
+      capture_note(c, &ch->id); // it left the range: sent as deleted
     }
   } else if (is(ch, "d")) {
-    if (rid_set_has(&c->known, ch->rid)) record(c, &ch->id);
+    if (rid_set_has(&c->known, ch->rid)) capture_note(c, &ch->id);
   } else if (is(ch, "session")) {
     if (c->with_records) keep_record(c, ch);
   } else if (is(ch, "drop") || is(ch, "rename") || is(ch, "options") || is(ch, "shardkey") || is(ch, "index") ||
@@ -119,7 +129,8 @@ static bool capture_change(void *ctx, const struct change *ch) {
 }
 
 void capture_entry(struct capture *c, const bson_t *entry) {
-  if (c->memory <= CAPTURE_MAX_BYTES) changes_each(entry, capture_change, c);
+  if (!c->overrun) changes_each(entry, capture_change, c);
+  c->overrun |= c->memory > CAPTURE_MAX_BYTES;
 }
 
 void capture_sent(struct capture *c, int64_t rid) {
@@ -189,7 +200,7 @@ size_t capture_bytes(const struct capture *c) {
 
 bool capture_ok(const struct capture *c, struct error *err) {
   if (c->catalog_change) return error_set(err, ERR_Interrupted, "Migration aborted because %s", c->catalog_change);
-  if (c->memory > CAPTURE_MAX_BYTES)
+  if (c->overrun)
     return error_set(err, ERR_ExceededMemoryLimit,
                      "Aborting migration because more than %d MiB of changes were recorded for the range being moved",
                      CAPTURE_MAX_BYTES >> 20);

@@ -22,10 +22,13 @@ enum { CAPTURE_MAX_BYTES = 500 * 1024 * 1024 };
 struct capture;
 
 struct capture *capture_new(struct store *s, const uint8_t collection[16], struct key min, struct key max);
+// Of all documents of the collection, sent or not.
+struct capture *capture_new_whole(struct store *s, const uint8_t collection[16]);
 void capture_free(struct capture *c); // NULL is allowed
 
-void capture_entry(struct capture *c, const bson_t *entry); // a log entry that was just applied
-void capture_sent(struct capture *c, int64_t rid);          // this document goes to the recipient now
+void capture_entry(struct capture *c, const bson_t *entry);   // a log entry that was just applied
+void capture_sent(struct capture *c, int64_t rid);            // this document goes to the recipient now
+void capture_note(struct capture *c, const bson_value_t *id); // as if it had changed now
 
 // From here on capture_take() gives what changed before this call, or what is left of a batch that was full.
 void capture_begin_batch(struct capture *c);

@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "shardd/metadata/long_writes.h"
 #include "shardd/migration/migration_source.h"
+#include "shardd/migration/migrations.h"
 #include "shardd/peer.h"
 
 enum {
@@ -51,6 +52,24 @@ static bool caught_up(const struct donation *d, const char *state) {
   return left * 100 < d->request.max_chunk_bytes * d->sh->parameters.max_catch_up_percentage;
 }
 
+void donation_show(struct operation *op, const struct donation *d) {
+  static const char *const activities[MOVE_STEPS] = {"checking the request",        "reading the placement",
+                                                     "starting the recipient",      "waiting for the recipient's copy",
+                                                     "committing on the recipient", "committing on the config server"};
+  const bson_t *min = d->doc.min ? d->doc.min : d->request.min, *max = d->doc.max ? d->doc.max : d->request.max;
+  bson_t *about = migration_about(op, "moveRange", d->request.ns, min, max, d->sh->name, d->request.to, d->steps + 1,
+                                  MOVE_STEPS),
+         progress;
+  BSON_APPEND_UTF8(about, "activity", activities[d->steps]);
+  BSON_APPEND_UTF8(about, "migrationId", d->id_text);
+  BSON_APPEND_DOCUMENT_BEGIN(about, "progress", &progress);
+  doc_append_num(&progress, "done", d->cloned);
+  if (d->documents) doc_append_num(&progress, "total", d->documents);
+  doc_append_num(&progress, "bytes", d->cloned_bytes);
+  bson_append_document_end(about, &progress);
+  op->about = about;
+}
+
 static void log_progress(struct operation *op, struct donation *d, const char *state) {
   int64_t now = loop_now_ms(op->loop);
   if (d->progress_ms && now - d->progress_ms < PROGRESS_MS) return;
@@ -65,7 +84,9 @@ bool donation_catch_up(struct operation *op, struct donation *d, struct error *e
   int64_t end = loop_now_ms(op->loop) + CATCH_UP_MS, ready_ms = 0;
   for (int64_t pause = 1; loop_now_ms(op->loop) < end; pause = pause < 1024 ? pause * 2 : pause) {
     const bson_t *report;
+    int64_t cloned = d->cloned;
     if (!capture_ok(cloner_capture(d->cloner), err) || !ask_status(op, d, &report, err)) return false;
+    if (d->cloned != cloned) donation_show(op, d);
     log_progress(op, d, doc_str(report, "state", ""));
     int64_t now = loop_now_ms(op->loop);
     bool ready = caught_up(d, doc_str(report, "state", ""));

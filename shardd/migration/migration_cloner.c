@@ -3,9 +3,9 @@
 
 #include <string.h>
 
+#include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "common/store/scan.h"
-#include "shardd/bson_array.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/ranges/shard_index.h"
 

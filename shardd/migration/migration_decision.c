@@ -6,6 +6,7 @@
 //
 // Invariant: the decision `aborted` is written only when no config commit can succeed any more: none was begun, or the
 // chunk's version on the config server is above the one that the commit names.
+#include "shardd/metadata/metadata.h"
 #include "shardd/migration/migration_source.h"
 
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "shardd/metadata/cache_writer.h"
+#include "shardd/metadata/metadata.h"
 #include "shardd/peer.h"
 #include "shardd/ranges/range_deleter.h"
 #include "shardd/ranges/shard_index.h"
@@ -47,10 +49,20 @@ static bool settle_own_task(struct shard *sh, struct operation *op, struct write
   return local_put(&sh->node, w, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, &task), err);
 }
 
+// For change streams with showSystemEvents.
+static void announce_last_chunk(struct arena *a, struct shard *sh, struct write *w, const struct coordinator_doc *d) {
+  const struct ns_metadata *n = metadata_find_ns(sh->metadata, d->ns);
+  if (!n || !n->routing || !n->routing->tracked || chunk_map_shard_count(n->routing->chunks, sh->name)) return;
+  bson_t *about = arena_bson(a);
+  BCON_APPEND(about, "operationDescription", "{", "shardId", BCON_UTF8(sh->name), "}");
+  change_announce(write_changes(w), "migrateLastChunkFromShard", d->collection, d->ns, about);
+}
+
 static bool write_decision(struct operation *op, struct shard *sh, const struct coordinator_doc *d, int64_t orphans,
                            struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   write_atomic(w);
+  if (d->decision == DECISION_COMMITTED) announce_last_chunk(op->arena, sh, w, d);
   return put_coordinator(sh, op, w, d, err) && settle_own_task(sh, op, w, d, orphans, err) &&
          cache_add(op, sh, w, d->ns, err) && write_commit(op, w, err);
 }
@@ -89,9 +101,12 @@ static enum decision decision_by_owner(struct operation *op, struct shard *sh, c
 
 bool decision_find(struct operation *op, struct shard *sh, struct coordinator_doc *d, struct error *err) {
   if (!raise_version(op, sh, d, err)) return false;
-  struct routing *r = NULL;
-  bool incremental;
-  if (!catalog_load_routing(op, sh->config, d->ns, NULL, &r, &incremental, err)) return false;
+  // Reads and writes wait meanwhile: only what has changed is read.
+  const struct ns_metadata *n = metadata_find_ns(sh->metadata, d->ns);
+  struct routing *known = n && n->base ? routing_ref(n->base) : NULL, *r = NULL;
+  bool incremental, ok = catalog_load_routing(op, sh->config, d->ns, known, &r, &incremental, err);
+  routing_unref(known);
+  if (!ok) return false;
   d->decision = decision_by_owner(op, sh, d, r);
   routing_unref(r);
   log_info("MIGRATE", "The outcome of a migration was read from the config server", "namespace:s range:s decision:s",

@@ -16,7 +16,6 @@
 //         only the donor knows whether the config server made this shard the owner.
 #include "shardd/migration/migration_destination.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -28,7 +27,6 @@
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/migration/migration_recovery.h"
-#include "shardd/peer.h"
 #include "shardd/ranges/range_deleter.h"
 
 enum {
@@ -38,30 +36,6 @@ enum {
   REFRESH_RETRY_MS = 200,
   REFRESH_ATTEMPTS = 25, // then the metadata is left unknown, and who comes next refreshes it
 };
-
-struct reception *reception_new(struct shard *sh) {
-  struct reception *r = calloc(1, sizeof *r);
-  r->sh = sh;
-  r->refs = 1;
-  r->arena = arena_new();
-  return r;
-}
-
-void reception_unref(struct reception *r) {
-  if (!r || --r->refs > 0) return;
-  reception_ids_free(r);
-  arena_free(r->arena);
-  free(r);
-}
-
-void reception_set_state(struct reception *r, enum reception_state s) {
-  r->state = s;
-  event_signal(&r->changed);
-}
-
-void reception_interrupt(struct reception *r) {
-  if (r->op && r->state < RECEPTION_COMMIT_START) operation_kill(r->op, ERR_Interrupted);
-}
 
 // --- the steps ---
 
@@ -180,8 +154,19 @@ static bool await_word(struct operation *op, struct reception *r, struct error *
 // --- the whole ---
 
 static void show(struct operation *op, const struct reception *r, int step) {
-  op->about =
+  static const char *const activities[RECEIVE_STEPS] = {"waiting for orphans of the range to be deleted",
+                                                        "creating the collection and its indexes",
+                                                        "making a file for the range",
+                                                        "copying documents",
+                                                        "catching up",
+                                                        "keeping up until the donor commits",
+                                                        "taking the range over",
+                                                        "waiting for the donor's decision"};
+  bson_t *about =
       migration_about(op, "receiveRange", r->ns, r->min, r->max, r->from_shard, r->sh->name, step, RECEIVE_STEPS);
+  BSON_APPEND_UTF8(about, "activity", activities[step - 1]);
+  BSON_APPEND_UTF8(about, "migrationId", r->id_text);
+  op->about = about;
 }
 
 static bool receive(struct operation *op, struct reception *r, struct error *err) {

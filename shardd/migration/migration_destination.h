@@ -128,6 +128,8 @@ bool reception_settle(struct operation *op, struct shard *sh, const char *ns, co
 // Undoes what is staged and not adopted: the file (0: none is known) and the range deletion.
 bool reception_unstage(struct operation *op, struct shard *sh, const char *ns, const uint8_t id[16],
                        const uint8_t collection[16], uint32_t file, struct error *err);
+// Whether a range that this migration brought waits here for its donor's word.
+bool migration_is_adopted(struct operation *op, struct shard *sh, const uint8_t id[16]);
 
 // reception_word.c: for who waits in vain for the donor's word. Sets r->decision where nobody will say it any more.
 void reception_seek_word(struct operation *op, struct reception *r);

@@ -10,7 +10,6 @@
 #include "shardd/metadata/metadata.h"
 #include "shardd/migration/migration_destination.h"
 #include "shardd/migration/migration_source.h"
-#include "shardd/ranges/range_deleter.h"
 #include "shardd/ranges/shard_index.h"
 
 enum { RETRY_MS = 1000 }; // between attempts to decide and deliver
@@ -136,12 +135,6 @@ static bool drop_staged(struct operation *op, struct shard *sh, struct error *er
     }
   } while (s.n == AT_ONCE);
   return true;
-}
-
-bool migration_is_adopted(struct operation *op, struct shard *sh, const uint8_t id[16]) {
-  bson_value_t key = uuid_value(id);
-  const bson_t *doc;
-  return local_find_id(&sh->node, op->arena, RECIPIENTS_NS, &key, &doc);
 }
 
 // Pending range deletions of receptions that came to nothing. Whether one did is looked at again by

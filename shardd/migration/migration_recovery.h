@@ -21,9 +21,6 @@ void migration_restore_sections(struct shard *sh);
 // After the step-up: drops staged files, and waits again for the donor's word where a range was adopted.
 bool migration_recover_received(struct operation *op, struct shard *sh, struct error *err);
 
-// Whether a range that this migration brought waits here for its donor's word.
-bool migration_is_adopted(struct operation *op, struct shard *sh, const uint8_t id[16]);
-
 // Decides and delivers all that is left, in a fiber of its own which ends when that is done or the term is over.
 void migration_recover_soon(struct shard *sh);
 

@@ -96,6 +96,7 @@ static bool check_size(struct operation *op, struct donation *d, struct collecti
   struct key_range range = shard_index_range(op->arena, d->doc.min, d->doc.max);
   int64_t n = shard_index_count(op, c, shard_index_find(c, &d->key, NULL), &range, most + 1, err);
   if (n < 0) return false;
+  d->documents = n;
   if (n <= most) return true;
   return error_set(err, ERR_ChunkTooBig,
                    "Cannot move chunk: the maximum number of documents for a chunk is %lld, the maximum chunk size is "
@@ -137,7 +138,7 @@ static bool prepare_range(struct operation *op, struct donation *d, const struct
 static bool prepare(struct operation *op, struct donation *d, struct error *err) {
   if (!migration_finish_earlier(op, d->sh, d->request.ns, err)) return false;
   // The recipient's name may have been another replica set's when it was last looked up.
-  if (!shard_registry_reload(op, d->sh->shards, err)) return false;
+  if (!shard_registry_follow(op, d->sh->shards, err)) return false;
   struct routing *r;
   if (!metadata_load(op, d->sh->metadata, d->request.ns, &r, err)) return false;
   bool ok = prepare_range(op, d, r, err);
@@ -368,9 +369,7 @@ static bool run_steps(struct operation *op, struct donation *d, struct error *er
   static bool (*const steps[MOVE_STEPS])(struct operation *, struct donation *, struct error *) = {
       accept_request, prepare, start_clone, donation_catch_up, commit_on_recipient, commit_on_config};
   for (int i = 0; i < MOVE_STEPS; i++) {
-    const bson_t *min = d->doc.min ? d->doc.min : d->request.min, *max = d->doc.max ? d->doc.max : d->request.max;
-    op->about =
-        migration_about(op, "moveRange", d->request.ns, min, max, d->sh->name, d->request.to, i + 1, MOVE_STEPS);
+    donation_show(op, d);
     d->step_began_ms = loop_now_ms(op->loop);
     if (!steps[i](op, d, err)) return false;
     d->step_ms[i] = (int32_t)(loop_now_ms(op->loop) - d->step_began_ms);

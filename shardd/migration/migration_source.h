@@ -36,6 +36,7 @@ struct donation { // counted references: the running operation's, and one of eac
   bool in_section, commit_begun; // writes wait; the config server may have been told
   bool delivered, forgotten;     // the recipient knows the decision; the coordinator document is removed
   int64_t orphans;               // documents of the range, as the recipient has them
+  int64_t documents;             // of the range when it began; 0 = not counted
   int64_t progress_ms;           // when the log last told how far it is
   int64_t began_ms, step_began_ms, clone_began_ms, clone_ms, section_began_ms;
   int32_t step_ms[MOVE_STEPS];
@@ -62,6 +63,7 @@ bool migration_bounds(struct operation *op, struct donation *d, struct collectio
 
 // migration_catch_up.c: step 4, and the recipient's counts in what it reports.
 bool donation_catch_up(struct operation *op, struct donation *d, struct error *err);
+void donation_show(struct operation *op, const struct donation *d); // its step and progress, for currentOp
 void donation_read_counts(struct donation *d, const bson_t *report);
 
 // migration_rows.c: queues rows of config.changelog.

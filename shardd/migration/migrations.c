@@ -93,8 +93,8 @@ void migrations_release(struct migrations *m, const char *ns) {
   event_signal(&m->changed);
 }
 
-const bson_t *migration_about(struct operation *op, const char *command, const char *ns, const bson_t *min,
-                              const bson_t *max, const char *from, const char *to, int step, int steps) {
+bson_t *migration_about(struct operation *op, const char *command, const char *ns, const bson_t *min, const bson_t *max,
+                        const char *from, const char *to, int step, int steps) {
   bson_t *about = arena_bson(op->arena), child;
   BSON_APPEND_UTF8(about, "op", "none");
   BSON_APPEND_UTF8(about, "ns", ns);

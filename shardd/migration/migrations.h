@@ -33,8 +33,8 @@ bool migrations_hold(struct operation *op, struct migrations *m, const char *ns,
 void migrations_release(struct migrations *m, const char *ns);
 
 // What currentOp shows of a move at its next step (operation.about), in op's arena. min, max: NULL when not known yet.
-const bson_t *migration_about(struct operation *op, const char *command, const char *ns, const bson_t *min,
-                              const bson_t *max, const char *from, const char *to, int step, int steps);
+bson_t *migration_about(struct operation *op, const char *command, const char *ns, const bson_t *min, const bson_t *max,
+                        const char *from, const char *to, int step, int steps);
 
 // {source, destination, isDonorShard, chunk, collection} of serverStatus.sharding.migrations; nothing when none runs.
 void migrations_status(const struct migrations *m, bson_t *sharding);

@@ -10,10 +10,8 @@
 
 #include <string.h>
 
-#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "shardd/metadata/critical_section.h"
-#include "shardd/migration/migration_recovery.h"
 #include "shardd/ranges/range_deleter.h"
 
 // --- the adoption ---
@@ -91,6 +89,12 @@ bool reception_settle(struct operation *op, struct shard *sh, const char *ns, co
   return local_delete(&sh->node, w, RECIPIENTS_NS, &key, err) &&
          local_delete(&sh->node, w, SECTIONS_NS, &section, err) && settle_task(op, sh, w, id, decision, err) &&
          write_commit(op, w, err);
+}
+
+bool migration_is_adopted(struct operation *op, struct shard *sh, const uint8_t id[16]) {
+  bson_value_t key = uuid_value(id);
+  const bson_t *doc;
+  return local_find_id(&sh->node, op->arena, RECIPIENTS_NS, &key, &doc);
 }
 
 bool reception_unstage(struct operation *op, struct shard *sh, const char *ns, const uint8_t id[16],

@@ -41,7 +41,7 @@ bool reception_collection_gone(const struct reception *r, struct error *err) {
 bool reception_learn_collection(struct operation *op, struct reception *r, struct error *err) {
   struct collection_plan *plan = arena_alloc(op->arena, sizeof *plan);
   // The donor's name may have been another replica set's when it was last looked up.
-  if (!shard_registry_reload(op, r->sh->shards, err) || !ask_donor(op, r, plan, err)) return false;
+  if (!shard_registry_follow(op, r->sh->shards, err) || !ask_donor(op, r, plan, err)) return false;
   r->plan = plan;
   memcpy(r->collection, plan->uuid, 16);
   return true;

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/store/successor.h"
 #include "common/bson/doc.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/ranges/range_deletion_work.h"
@@ -51,6 +52,18 @@ void range_deleter_wake(struct range_deleter *d) {
 
 // --- the registry ---
 
+// A task may be older than the last fields of the shard key.
+static void refine_bounds(struct range_deleter *d, struct arena *a, struct range_deletion_doc *t) {
+  const struct collection *c = store_collection_by_uuid(d->sh->node.store, t->collection);
+  struct shard_key key;
+  if (!c || bson_count_keys(c->shard_key) <= bson_count_keys(t->min) ||
+      !shard_key_parse(a, doc_copy(a, c->shard_key), &key, NULL))
+    return;
+  t->min = shard_key_refined_bound(&key, a, t->min);
+  t->max = shard_key_refined_bound(&key, a, t->max);
+  t->key = key.pattern;
+}
+
 static void register_doc(struct range_deleter *d, const bson_t *doc) {
   struct arena *a = arena_new();
   struct range_deletion_doc parsed;
@@ -60,6 +73,7 @@ static void register_doc(struct range_deleter *d, const bson_t *doc) {
     arena_free(a);
     return;
   }
+  refine_bounds(d, a, &parsed);
   struct range_task *t = map_get(d->tasks, parsed.id, sizeof parsed.id);
   bool was_ready = t && !t->doc.pending;
   if (!t) {
@@ -74,14 +88,18 @@ static void register_doc(struct range_deleter *d, const bson_t *doc) {
   if (!was_ready && !parsed.pending) t->ready_ms = loop_now_ms(d->sh->loop);
 }
 
-void range_deleter_load(struct range_deleter *d) {
-  map_free(d->tasks, free_task);
-  d->tasks = map_new();
+void range_deleter_reread(struct range_deleter *d) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   const bson_t **docs;
   size_t n = local_find(&d->sh->node, a, RANGE_DELETIONS_NS, arena_bson(a), NULL, 0, &docs);
   for (size_t i = 0; i < n; i++) register_doc(d, docs[i]);
   event_signal(&d->changed);
+}
+
+void range_deleter_load(struct range_deleter *d) {
+  map_free(d->tasks, free_task);
+  d->tasks = map_new();
+  range_deleter_reread(d);
 }
 
 // On a secondary the deletions come whoever reads. The range is ready to be deleted: it has moved away for good, so a
@@ -213,8 +231,10 @@ static bool pick_ready(void *ctx, const void *key, size_t len, void *value) {
   struct pick *p = ctx;
   const struct range_task *t = value;
   if (t->doc.pending) return true;
+  const struct collection *c = store_collection_by_uuid(p->d->sh->node.store, t->doc.collection);
+  if (c && namespace_is_aside(c->ns)) return true; // resharded: all of it goes soon
   // Without its collection there is nothing to wait for, and the same collection may come back.
-  bool now = t->doc.now || !store_collection_by_uuid(p->d->sh->node.store, t->doc.collection);
+  bool now = t->doc.now || !c;
   int64_t delay = now ? 0 : p->d->sh->parameters.orphan_cleanup_delay_secs * 1000;
   int64_t left = t->ready_ms + delay - p->now;
   if (left > 0) {

@@ -23,6 +23,7 @@ void range_deleter_free(struct range_deleter *d); // NULL is allowed
 
 // From the documents as applied: at start and at every step-up. Delays begin anew.
 void range_deleter_load(struct range_deleter *d);
+void range_deleter_reread(struct range_deleter *d); // a shard key has changed, and with it the bounds; delays go on
 // A document of config.rangeDeletions was put or (doc NULL) deleted by a log entry.
 void range_deleter_applied(struct range_deleter *d, const bson_value_t *id, const bson_t *doc);
 void range_deleter_wake(struct range_deleter *d); // something a task may wait for has changed

@@ -8,7 +8,8 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 
-enum { SLICE_DOCUMENTS = 200 }; // about 3 ms of applying
+enum { SLICE_DOCUMENTS = 200 };  // about 3 ms of applying
+enum { NAMED_DOCUMENTS = 2000 }; // in one entry, of a file that is unlinked
 
 struct range {
   struct key min, max;
@@ -65,7 +66,12 @@ static bool delete_slice(struct operation *op, struct shard *sh, const struct ra
   while (!write_lock_name(w, slice) || !write_lock_namespace(w, t->ns, false)) // a wait for one frees the other
     if (!write_wait(op, w, err)) return false;
   if (!local_put(&sh->node, w, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, t), err)) return false;
-  change_range_delete(write_changes(w), t->collection, file, r->min, r->max, SLICE_DOCUMENTS);
+  struct collection *c = store_collection_by_uuid(sh->node.store, t->collection);
+  bson_t *ids = arena_bson(op->arena);
+  int32_t n = c ? store_next_slice(c, file, r->min, r->max, SLICE_DOCUMENTS, ids) : SLICE_DOCUMENTS;
+  write_of_move(w);
+  change_range_delete(write_changes(w), t->collection, file, r->min, r->max, n);
+  if (!bson_empty(ids)) change_orphans(write_changes(w), c, ids);
   if (!write_commit(op, w, err)) return false;
   *result = (struct slice_result){.done = true};
   store_last_slice(sh->node.store, t->collection, result);
@@ -100,6 +106,41 @@ static bool delete_documents(struct operation *op, struct shard *sh, struct rang
                              const struct range *r, uint32_t file, struct error *err) {
   struct deleting x = {.sh = sh, .task = t, .range = r, .file = file};
   return op_in_batches(op, delete_step, &x, err);
+}
+
+struct naming {
+  struct shard *sh;
+  struct collection *collection;
+  struct scan *scan;
+};
+
+static bool name_some(struct operation *op, void *ctx, bool *more, struct error *err) {
+  struct naming *x = ctx;
+  bson_t *ids = arena_bson(op->arena);
+  struct scan_row row;
+  bson_value_t id;
+  for (int n = 0; n < NAMED_DOCUMENTS && ids->len < ENTRY_TARGET_BYTES && (*more = scan_next(x->scan, &row, err));) {
+    const bson_t *doc = scan_document(x->scan, &row);
+    if (doc && doc_value(doc, "_id", &id)) doc_append_value(ids, arena_printf(op->arena, "%d", n++), &id);
+    if (!op_yield_due(op)) continue;
+    scan_save(x->scan);
+    if (!op_yield(op, err)) return false;
+  }
+  scan_save(x->scan);
+  if (bson_empty(ids)) return true; // also of a file that cannot be read: it is to go all the same
+  struct write *w = write_begin(op, x->sh->node.repl);
+  write_of_move(w);
+  change_orphans(write_changes(w), x->collection, ids);
+  return write_commit(op, w, err);
+}
+
+// Readers of the log learn which documents go with a file. Whoever takes over an interrupted task names them again.
+static bool name_documents(struct operation *op, struct shard *sh, struct collection *c, uint32_t file,
+                           struct error *err) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  if (c->dropped) return true;
+  struct naming x = {.sh = sh, .collection = c, .scan = scan_open(a, c, &(struct scan_spec){.only_file = file})};
+  return op_in_batches(op, name_some, &x, err);
 }
 
 static bool all_go(const struct collection *c, const struct file_plan *plans, size_t n) {
@@ -142,8 +183,11 @@ static bool delete_files(struct operation *op, struct shard *sh, struct range_de
                     .to_end = bound_is_all(t->max, BSON_TYPE_MAXKEY)};
   struct file_plan *plans;
   size_t n = plan_files(op->arena, c, &r, &plans);
-  for (size_t i = 0; i < n; i++)
-    if (!plans[i].unlink && !delete_documents(op, sh, t, &r, plans[i].file, err)) return false;
+  for (size_t i = 0; i < n; i++) {
+    uint32_t file = plans[i].file;
+    bool ok = plans[i].unlink ? name_documents(op, sh, c, file, err) : delete_documents(op, sh, t, &r, file, err);
+    if (!ok) return false;
+  }
   return finish(op, sh, t, plans, n, err);
 }
 

@@ -33,11 +33,12 @@ static bool owns_part(struct operation *op, struct shard *sh, const struct range
   struct routing *r;
   if (!metadata_load(op, sh->metadata, ns, &r, err)) return false;
   struct owner_search s = {.shard = sh->name, .max = bound_end(op->arena, t->max)};
-  bool same = r->tracked && !memcmp(r->collection.uuid, t->collection, 16);
+  bool same = r->tracked && !memcmp(r->collection.uuid, t->collection, 16) &&
+              chunk_map_key(r->chunks)->n == bson_count_keys(t->min);
   if (same) chunk_map_each(r->chunks, bound_point(op->arena, t->min), (struct shard_point){s.max}, is_owner, &s);
   routing_unref(r);
   *owned = s.found;
-  return same || error_set(err, ERR_ConflictingOperationInProgress, "%s was renamed or dropped meanwhile", ns);
+  return same || error_set(err, ERR_ConflictingOperationInProgress, "%s was renamed, refined or dropped meanwhile", ns);
 }
 
 // Asked for by its UUID: its name may change at any time, there and here one after the other.

@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "proto/reply.h"
-#include "shardd/bson_array.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/migration/migrations.h"
 #include "shardd/peer.h"

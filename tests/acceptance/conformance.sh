@@ -21,9 +21,9 @@ free_ports() { # the first of eight neighbouring ports that nobody listens on, b
   done
 }
 
-router=
+routers=()
 end() {
-  [[ -z $router ]] || { kill "$router" && wait "$router"; } 2>/dev/null || true
+  for router in "${routers[@]}"; do { kill "$router" && wait "$router"; } 2>/dev/null || true; done
   DATA=$work/data BIN=$bin deploy/local-cluster.sh stop >/dev/null || true
   rm -rf "$work"
 }
@@ -37,20 +37,22 @@ for ((i = 0; i < 300; i++)); do
 done
 grep -q 'cluster is up' "$work/cluster.out" || { cat "$work/cluster.out" >&2 && exit 1; }
 
-# Many tests need fail points, which a router has only when it is told so.
-"$bin/mongos" --port $((port + 7)) --configdb "cfg/127.0.0.1:$((port + 1))" --setParameter enableTestCommands=true \
-  >"$work/router.out" 2>&1 &
-router=$!
-for ((i = 0; i < 300; i++)); do
-  grep -q Listening "$work/router.out" && break
-  sleep 0.1
+# Many tests need fail points, which a router has only when it is told so; some need two routers.
+for at in $((port + 6)) $((port + 7)); do
+  "$bin/mongos" --port $at --configdb "cfg/127.0.0.1:$((port + 1))" --setParameter enableTestCommands=true \
+    >"$work/router-$at.out" 2>&1 &
+  routers+=($!)
+  for ((i = 0; i < 300; i++)); do
+    grep -qs Listening "$work/router-$at.out" && break
+    sleep 0.1
+  done
 done
 
 # The runner finds its modules beside itself, and its own folder may be read-only, which the copy must not be.
 cp -r "$runner"/{run.mjs,lib,data,package.json,driver-deviations.json} "$work/"
 chmod -R u+w "$work"
 ln -s "$PWD/tests/node_modules" "$work/node_modules"
-"$(tests/node.sh)" "$work/run.mjs" --uri "mongodb://127.0.0.1:$((port + 7))" --single-router --suite "$suites" \
+"$(tests/node.sh)" "$work/run.mjs" --uri "mongodb://127.0.0.1:$((port + 6)),127.0.0.1:$((port + 7))" --suite "$suites" \
   --known tests/acceptance/conformance-known.txt --timeout-ms 60000 >"$work/report" || { cat "$work/report" && exit 1; }
 grep '^suite' "$work/report"
 tail -n 1 "$work/report"

@@ -150,6 +150,40 @@ static void ordered_inserts(struct bench *b) {
   row(b, "insertMany of 1000 ordered, 2 shards (ms; unordered)", ours, limit, "ms", ours / limit, 2.5, false);
 }
 
+// The median of some runs of a command, in ms. undo: a command that follows each, or NULL.
+static double command_ms(struct bench *b, const char *command, const char *undo) {
+  enum { RUNS = 5 };
+  double times[RUNS];
+  for (int i = 0; i < RUNS; i++) {
+    double start = now_us();
+    (void)client_json(&b->client, b->arena, "bench", "%s", command);
+    times[i] = (now_us() - start) / 1e3;
+    if (undo) (void)client_json(&b->client, b->arena, "bench", "%s", undo);
+  }
+  return median(times, RUNS);
+}
+
+// Their bound is MongoDB's time, which beside.mjs measures.
+static void scans(struct bench *b) {
+  enum { ROWS = 100000 };
+  double scan, index;
+  (void)client_json(&b->client, b->arena, "admin", "{\"shardCollection\":\"bench.all\",\"key\":{\"k\":\"hashed\"}}");
+  (void)insert_many(b, "all", 0, ROWS);
+  (void)client_json(&b->client, b->arena, "bench",
+                    "{\"update\":\"all\",\"updates\":[{\"q\":{},\"u\":{\"$set\":{\"tags\":[1,2,3]}},\"multi\":true}]}");
+  limit_sqlite_scan_s(b->folder, ROWS, &scan, &index);
+  double ms = command_ms(b, "{\"count\":\"all\",\"query\":{\"status\":\"paid\"}}", NULL);
+  note("scan of 100,000, hashed key (ms; SQLite reads them)", ms, scan * 1e3, "ms");
+  ms = command_ms(b,
+                  "{\"aggregate\":\"all\",\"cursor\":{},\"pipeline\":[{\"$unwind\":\"$tags\"},"
+                  "{\"$group\":{\"_id\":\"$tags\",\"n\":{\"$sum\":\"$amount\"}}}]}",
+                  NULL);
+  note("$unwind and $group of them (ms; SQLite reads them)", ms, scan * 1e3, "ms");
+  ms = command_ms(b, "{\"createIndexes\":\"all\",\"indexes\":[{\"key\":{\"amount\":1},\"name\":\"built\"}]}",
+                  "{\"dropIndexes\":\"all\",\"index\":\"built\"}");
+  note("index build over them (ms; SQLite's CREATE INDEX)", ms, index * 1e3, "ms");
+}
+
 static double critical_section_ms(struct bench *b) {
   struct client shard;
   client_open(&shard, b->shard1);
@@ -278,12 +312,77 @@ static void move_large(struct bench *b) {
   moves(b, "large", 484000, 3, "128 MB");
 }
 
+// --- change streams ---
+
+static double insert_watched(struct bench *b) { // microseconds
+  double start = now_us();
+  arena_reset(b->arena);
+  (void)client_json(&b->client, b->arena, "bench", "{\"insert\":\"watched\",\"documents\":[{}]}");
+  return now_us() - start;
+}
+
+static long long open_stream(struct bench *b) {
+  bson_t cursor;
+  const bson_t *reply = client_json(&b->client, b->arena, "bench",
+                                    "{\"aggregate\":\"watched\",\"pipeline\":[{\"$changeStream\":{}}],\"cursor\":{}}");
+  if (!doc_doc(reply, "cursor", &cursor)) give_up("a change stream has no cursor");
+  return doc_i64(&cursor, "id", 0);
+}
+
+static void close_stream(struct bench *b, long long id) {
+  (void)client_json(&b->client, b->arena, "bench",
+                    "{\"killCursors\":\"watched\",\"cursors\":[{\"$numberLong\":\"%lld\"}]}", id);
+}
+
+// From before the insert to its event, while the other shard and the config server are idle.
+static void event_latency(struct bench *b) {
+  enum { ROUNDS = 200, AWAIT_MS = 5000, REST_US = 20000 };
+  long long id = open_stream(b);
+  int watcher = connect_loopback(b->router);
+  double times[ROUNDS], slowest = 0;
+  struct buf request = {0}, reply = {0};
+  bson_t *more = BCON_NEW("getMore", BCON_INT64(id), "collection", "watched", "maxTimeMS", BCON_INT32(AWAIT_MS));
+  client_message(&request, "bench", more);
+  for (int i = 0; i < ROUNDS; i++) {
+    write_all(watcher, request.data, request.len);
+    (void)usleep(REST_US); // everybody waits by then
+    double start = now_us();
+    (void)insert_watched(b);
+    read_message(watcher, &reply);
+    times[i] = (now_us() - start) / 1000;
+    if (times[i] > slowest) slowest = times[i];
+    if (!memmem(reply.data, reply.len, "documentKey", sizeof "documentKey")) give_up("an event did not come");
+  }
+  row(b, "insert to event, one shard idle: slowest of 200 (ms)", slowest, 50, "ms", slowest / 50, 1, false);
+  note("  their median (ms)", median(times, ROUNDS), 50, "ms");
+  close_stream(b, id);
+  (void)close(watcher);
+  bson_destroy(more);
+  buf_free(&request);
+  buf_free(&reply);
+}
+
+static void streams(struct bench *b) {
+  enum { ROUNDS = 1000, IN_A_ROW = 50 };
+  double without[ROUNDS], with[ROUNDS];
+  for (int at = 0; at < ROUNDS; at += IN_A_ROW) {
+    for (int i = 0; i < IN_A_ROW; i++) without[at + i] = insert_watched(b);
+    long long id = open_stream(b);
+    for (int i = 0; i < IN_A_ROW; i++) with[at + i] = insert_watched(b);
+    close_stream(b, id);
+  }
+  double ours = median(with, ROUNDS), plain = median(without, ROUNDS);
+  row(b, "insert, a stream open and unread (us; none open)", ours, plain, "us", ours / plain, 1.05, false);
+  event_latency(b);
+}
+
 static const struct {
   const char *name;
   void (*measure)(struct bench *b);
 } groups[] = {
     {"table", routing_table},     {"reads", point_reads},     {"inserts", single_inserts}, {"bulk", bulk_inserts},
-    {"ordered", ordered_inserts}, {"move-small", move_small}, {"move-large", move_large},
+    {"ordered", ordered_inserts}, {"move-small", move_small}, {"move-large", move_large},  {"scans", scans},
+    {"streams", streams},
 };
 
 static bool chosen(const char *name, char *const *names, int n) {

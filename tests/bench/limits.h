@@ -30,6 +30,9 @@ double limit_sqlite_rows_per_s(const char *folder, int rows);
 // Seconds to copy rows of documents (277 bytes) file to file with SQLite, keeping two indexes on the target.
 double limit_sqlite_copy_s(const char *folder, int rows);
 
+// Seconds that SQLite takes to read so many documents, and for CREATE INDEX over some bytes of them.
+void limit_sqlite_scan_s(const char *folder, int rows, double *scan, double *index);
+
 // Drives `clients` sockets on `port`, each sending `message` and waiting for one wire message, for this long.
 // Returns round trips a second. Also used against the real router.
 double load_per_s(int port, const void *message, size_t n, int clients, double seconds);

@@ -162,3 +162,19 @@ double limit_sqlite_copy_s(const char *folder, int rows) {
   (void)unlink(to_path);
   return seconds;
 }
+
+void limit_sqlite_scan_s(const char *folder, int rows, double *scan, double *index) {
+  char path[512];
+  folder_path(path, folder, "limit-scan.sqlite");
+  sqlite3 *db = open_rows(path);
+  insert_rows(db, rows);
+  double start = now_us();
+  sqlite3_stmt *read = prepare(db, "SELECT rid, doc FROM documents ORDER BY rid");
+  while (sqlite3_step(read) == SQLITE_ROW) (void)sqlite3_column_blob(read, 1);
+  (void)sqlite3_finalize(read);
+  *scan = (now_us() - start) / 1e6;
+  run(db, "CREATE INDEX built ON documents(substr(doc, 1, 10))");
+  *index = (now_us() - start) / 1e6 - *scan;
+  (void)sqlite3_close(db);
+  (void)unlink(path);
+}

@@ -125,6 +125,32 @@ static void shard_it(struct clerk *c, int name) {
   }
 }
 
+static bool refine(struct worker *w, const char *db, const char *coll, const char *key) {
+  return run(w, "create index", db, NULL, "{'createIndexes':'%s','indexes':[{'key':{%s,'w':1},'name':'refined %c'}]}",
+             coll, key, key[1]) &&
+         run(w, "refine", "admin", NULL, "{'refineCollectionShardKey':'%s.%s','key':{%s,'w':1}}", db, coll, key);
+}
+
+static void change_key(struct clerk *c, int name) {
+  struct worker *w = &c->worker;
+  const char *db = database_of(name), *coll = collection_named(name);
+  const char *key = rng_chance(&w->rng, 50) ? "'_id':'hashed'" : "'k':1";
+  int what = rng_below(&w->rng, 100);
+  shard_it(c, name); // most are not, for they do not live long
+  if (what < 50) {
+    (void)run(w, "reshard", "admin", NULL,
+              "{'reshardCollection':'%s.%s','key':{%s},'numInitialChunks':%d,'forceRedistribution':true}", db, coll,
+              key, 1 + rng_below(&w->rng, 5));
+  } else if (what < 55) {
+    (void)run(w, "abort reshard", "admin", NULL, "{'abortReshardCollection':'%s.%s'}", db, coll);
+  } else if (what < 70) {
+    if (run(w, "unshard", "admin", NULL, "{'unshardCollection':'%s.%s'}", db, coll))
+      (void)run(w, "untrack", "admin", NULL, "{'untrackUnshardedCollection':'%s.%s'}", db, coll);
+  } else if (!refine(w, db, coll, "'k':1")) {
+    (void)refine(w, db, coll, "'_id':'hashed'");
+  }
+}
+
 static int other_shard(struct clerk *c, const char *than) {
   int n = c->office->run.fleet.plan.shards, to = 1 + rng_below(&c->worker.rng, n);
   return to == atoi(than + 2) ? to % n + 1 : to;
@@ -153,8 +179,8 @@ static void work_on_chunk(struct clerk *c, int name) {
     bson_iter_t field;
     bool hashed = bson_iter_init_find(&field, ch->min, "_id");
     int64_t middle = hashed ? (int64_t)rng_next(rng) : rng_below(rng, KEY_SPREAD);
-    (void)run(&c->worker, "split", "admin", NULL, "{'split':'%s','middle':{'%s':{'$numberLong':'%lld'}}}", ns,
-              hashed ? "_id" : "k", (long long)middle);
+    (void)run(&c->worker, "split", "admin", NULL, "{'split':'%s','middle':{'%s':{'$numberLong':'%lld'}%s}}", ns,
+              hashed ? "_id" : "k", (long long)middle, bson_has_field(ch->min, "w") ? ",'w':1" : "");
   } else if (i + 1 < l.n) {
     char *end = bson_as_canonical_extended_json(l.list[i + 1].max, NULL);
     (void)run(&c->worker, "merge", "admin", NULL, "{'mergeChunks':'%s','bounds':[%s,%s]}", ns, min, end);
@@ -234,7 +260,9 @@ static void placer_turn(struct clerk *c) {
   int name = rng_below(rng, NAMES), what = rng_below(rng, 100);
   if (what < 15)
     shard_it(c, name);
-  else if (what < 65)
+  else if (what < 35)
+    change_key(c, name);
+  else if (what < 70)
     work_on_chunk(c, name);
   else if (what < 85)
     work_on_index(c, name);

@@ -74,6 +74,8 @@ void counters_check(struct run *run);
 void streams_setup(struct run *run); // what change streams tell of the counters
 void streams_turn(struct worker *w);
 void streams_end(struct worker *w);
+void transfer_stream_turn(struct worker *w); // ... and of the transfers
+void transfer_stream_end(struct worker *w);
 void streams_check(struct run *run);
 bool bank_setup(struct run *run);
 void bank_turn(struct worker *w);

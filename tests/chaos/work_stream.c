@@ -1,27 +1,36 @@
 // Change streams over the counters (work_counter.c): each increment is told once and in its order, whatever the cluster
 // goes through and however often the stream is ended and goes on. In the end what was told is what is there.
+//
+// One more over the transfers (work_transfer.c): the events of each are together, and replayed they keep the total.
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bson/doc.h"
 #include "tests/chaos/client.h"
 
-enum { COUNTERS = 8, EVENTS = 20, AWAIT_MS = 300, HISTORY_LOST = 286, LATE_MS = 120000 };
+enum { EVENTS = 20, AWAIT_MS = 300, HISTORY_LOST = 286, LATE_MS = 120000 };
 
-struct followed { // a collection
+enum { ACCOUNTS = 12, TRANSFER_EVENTS = 3 }; // two accounts and the ledger
+
+struct followed { // a collection of counters, or the transfers
   mongoc_change_stream_t *stream;
   mongoc_collection_t *coll;
   bson_t *token; // of what was told last; NULL = nothing yet
-  int64_t keys[COUNTERS], values[COUNTERS];
+  int64_t keys[ACCOUNTS], values[ACCOUNTS];
   int n;
-  int64_t events;
+  bool of_transfers;
+  uint64_t time;  // of the transfer at hand
+  int64_t events; // of it that were told
+  int64_t total;  // of all accounts; 0 = not known yet
 };
 
 struct streams {
-  struct followed list[PLACES];
+  struct followed list[PLACES], transfers;
 };
 
 void streams_setup(struct run *run) {
   run->streams = calloc(1, sizeof *run->streams);
+  run->streams->transfers.of_transfers = true;
 }
 
 static void close_stream(struct followed *f) {
@@ -35,8 +44,14 @@ static void open_stream(struct followed *f, mongoc_client_t *c, enum place p) {
   bson_t opts = BSON_INITIALIZER, pipeline = BSON_INITIALIZER;
   BSON_APPEND_INT64(&opts, "maxAwaitTimeMS", AWAIT_MS);
   if (f->token) BSON_APPEND_DOCUMENT(&opts, "resumeAfter", f->token);
-  f->coll = collection_of(c, "counter", p);
-  f->stream = mongoc_collection_watch(f->coll, &pipeline, &opts);
+  if (f->of_transfers) {
+    BCON_APPEND(&pipeline, "0", "{", "$match", "{", "ns.coll", BCON_REGEX("^(transfer|ledger)_", ""), "lsid", "{",
+                "$exists", BCON_BOOL(true), "}", "}", "}");
+    f->stream = mongoc_client_watch(c, &pipeline, &opts);
+  } else {
+    f->coll = collection_of(c, "counter", p);
+    f->stream = mongoc_collection_watch(f->coll, &pipeline, &opts);
+  }
   bson_destroy(&opts);
   bson_destroy(&pipeline);
 }
@@ -52,13 +67,13 @@ static bool number_at(const bson_t *event, const char *path, int64_t *out) {
 static int64_t *value_of(struct followed *f, int64_t key) {
   for (int i = 0; i < f->n; i++)
     if (f->keys[i] == key) return &f->values[i];
-  if (f->n == COUNTERS) return NULL;
+  if (f->n == ACCOUNTS) return NULL;
   f->keys[f->n] = key;
   f->values[f->n] = -1;
   return &f->values[f->n++];
 }
 
-static void take(struct run *run, struct followed *f, const bson_t *event) {
+static void take_increment(struct run *run, struct followed *f, const bson_t *event) {
   int64_t key, value;
   bool told =
       number_at(event, "documentKey._id", &key) &&
@@ -71,7 +86,37 @@ static void take(struct run *run, struct followed *f, const bson_t *event) {
     bson_free(text);
   }
   if (last) *last = value;
-  f->events++;
+}
+
+static void check_total(struct run *run, struct followed *f) {
+  int64_t sum = 0;
+  for (int i = 0; i < f->n; i++) sum += f->values[i];
+  if (f->total && sum != f->total)
+    report_violation(&run->report, "by a change stream the accounts have %lld, after %lld", (long long)sum,
+                     (long long)f->total);
+  f->total = sum;
+}
+
+static void take_transfer(struct run *run, struct followed *f, const bson_t *event) {
+  int64_t key, balance, k;
+  uint64_t time = 0;
+  (void)doc_timestamp(event, "clusterTime", &time);
+  if (f->events ? time != f->time : time < f->time) {
+    report_violation(&run->report, "a change stream tells of the time %llx after %lld events of the transfer at %llx",
+                     (unsigned long long)time, (long long)f->events, (unsigned long long)f->time);
+    f->events = 0;
+  }
+  f->time = time;
+  if (number_at(event, "documentKey._id", &key) && number_at(event, "updateDescription.updatedFields.n", &balance)) {
+    int64_t *account = value_of(f, number_at(event, "documentKey.k", &k) ? key : ~key); // both places have these keys
+    if (account) *account = balance;
+  }
+  f->events = (f->events + 1) % TRANSFER_EVENTS;
+  if (!f->events && f->n == ACCOUNTS) check_total(run, f);
+}
+
+static void take(struct run *run, struct followed *f, const bson_t *event) {
+  (f->of_transfers ? take_transfer : take_increment)(run, f, event);
   const bson_t *token = mongoc_change_stream_get_resume_token(f->stream);
   if (!token) return;
   bson_destroy(f->token);
@@ -88,8 +133,7 @@ static void follow(struct run *run, struct followed *f, mongoc_client_t *c, enum
   close_stream(f);
   if (why.code != HISTORY_LOST) return;
   bson_destroy(f->token);
-  f->token = NULL;
-  f->n = 0;
+  *f = (struct followed){.of_transfers = f->of_transfers};
 }
 
 void streams_turn(struct worker *w) {
@@ -101,6 +145,15 @@ void streams_turn(struct worker *w) {
 
 void streams_end(struct worker *w) {
   for (int p = 0; p < PLACES; p++) close_stream(&w->run->streams->list[p]);
+}
+
+void transfer_stream_turn(struct worker *w) {
+  follow(w->run, &w->run->streams->transfers, w->client, PLACE_RANGED);
+  if (rng_chance(&w->rng, 20)) transfer_stream_end(w);
+}
+
+void transfer_stream_end(struct worker *w) {
+  close_stream(&w->run->streams->transfers);
 }
 
 static bool is_complete(struct run *run, struct followed *f, mongoc_client_t *c, enum place p, bool last) {
@@ -133,5 +186,6 @@ void streams_check(struct run *run) {
     bson_destroy(f->token);
   }
   mongoc_client_destroy(c);
+  bson_destroy(run->streams->transfers.token);
   free(run->streams);
 }

@@ -24,6 +24,7 @@ static const struct role roles[] = {
     {"chunks", chunks_turn, NULL, 1, 0},
     {"transaction transfer", transfers_turn, NULL, 2, 3},
     {"transaction append", appends_turn, NULL, 3, 3},
+    {"transaction stream", transfer_stream_turn, transfer_stream_end, 1, 0},
     {"transaction read", transfers_read_turn, NULL, 1, 20},
 };
 

@@ -3,6 +3,7 @@
 // run.
 #include <stdint.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -11,6 +12,7 @@
 #include "common/query/match/match_internal.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/projection.h"
+#include "common/query/shape.h"
 #include "common/query/sort.h"
 #include "common/query/update/update_internal.h"
 #include "tests/fuzz/fiber_stack.h"
@@ -367,7 +369,7 @@ static bool next_document(void *ctx, const bson_t **doc, struct error *err) {
 static void try_pipeline(struct arena *a, const bson_t *stages, const bson_t *doc) {
   struct error err = {0};
   struct pipeline *p = pipeline_parse(a, stages, limited_variables(a, &err), &err);
-  if (!p) return;
+  if (!p || !pipeline_optimize(p, &err)) return;
   struct pipeline_split split;
   struct one_document source = {doc, 3};
   const bson_t *out;
@@ -395,6 +397,19 @@ static void try_expression(struct arena *a, const bson_t *spec, const bson_t *do
   if (e) expression_eval(e, a, doc, &out, &err);
 }
 
+static const char *same_name(void *ctx, struct arena *a, const char *name, size_t len) {
+  return arena_strndup(a, name, len);
+}
+
+static void try_shape(struct arena *a, const bson_t *spec, const char *field) {
+  bson_t *command = arena_bson(a), *shape = arena_bson(a), *renamed = arena_bson(a);
+  BSON_APPEND_UTF8(command, "find", "c");
+  BSON_APPEND_DOCUMENT(command, field, spec);
+  shape_of_command(a, "db", command, shape);
+  shape_rename(a, shape, &(struct shape_names){same_name, NULL}, renamed);
+  if (bson_count_keys(renamed) != bson_count_keys(shape)) abort();
+}
+
 static void try_input(const uint8_t *data, size_t size) {
   struct bytes b = {data, size, 0};
   struct arena *a = arena_new();
@@ -404,6 +419,7 @@ static void try_input(const uint8_t *data, size_t size) {
   if (what == 2 && (take(&b) & 1)) filters = make(a, &b, true);
   // Nothing else gets past the network.
   bool valid = doc_validate(bson_get_data(spec), spec->len, NULL) && doc_validate(bson_get_data(doc), doc->len, NULL);
+  if (valid) try_shape(a, spec, array ? "pipeline" : what == 0 ? "filter" : "projection");
   switch (valid ? what : 7) {
   case 0: try_filter(a, spec, doc); break;
   case 1: try_projection(a, spec, doc); break;

@@ -109,6 +109,23 @@ void set_restart_all(struct set *s) {
   }
 }
 
+mongoc_client_t *set_client(struct set *s) {
+  char uri[200];
+  (void)snprintf(uri, sizeof uri, "mongodb://127.0.0.1:%d/?replicaSet=%s&serverSelectionTryOnce=false",
+                 set_primary(s)->port, s->name);
+  return mongoc_client_new(uri);
+}
+
+void set_await_all(struct set *s) {
+  bool all = false;
+  for (int64_t end = now_ms() + 4 * ANSWER_MS; !all; assert_true(now_ms() < end)) {
+    bson_t reply;
+    set_must_answer(s, "test", &reply, "{'insert':'marks','documents':[{}],'writeConcern':{'w':3,'wtimeout':5000}}");
+    all = !bson_has_field(&reply, "writeConcernError");
+    bson_destroy(&reply);
+  }
+}
+
 // --- starting ---
 
 static void wait_for_answer(const struct process *p) {
@@ -160,6 +177,13 @@ static void set_initiate(const struct set *s) {
   mongoc_client_destroy(c);
 }
 
+void set_start(struct set *s) {
+  char folder[256];
+  folder_make(folder);
+  set_launch(s, folder, "shardd", "rs", SET_MAX_MEMBERS, "");
+  set_initiate(s);
+}
+
 static void start_router(struct set_cluster *c, int i, const char *configdb, const char *shards) {
   struct process *p = &c->routers[i];
   *p = (struct process){.program = "mongos", .port = free_port()};
@@ -207,6 +231,11 @@ static void end_in_order(struct process *p) {
 
 static void end_set(struct set *s) {
   for (int i = 0; i < s->n; i++) end_in_order(&s->members[i]);
+}
+
+void set_stop(struct set *s) {
+  end_set(s);
+  folder_remove(s->members[0].folder);
 }
 
 void set_cluster_stop(struct set_cluster *c) {

@@ -28,6 +28,8 @@ struct process *set_secondary(struct set *s, int nth);
 // Asks the primary, and its successor when it gives up its role meanwhile; fails with any other error. The reply must
 // be destroyed.
 void set_must_answer(struct set *s, const char *db, bson_t *reply, const char *json);
+mongoc_client_t *set_client(struct set *s); // follows its primary
+void set_await_all(struct set *s);          // until all three members have what was written
 
 // The primary goes: killed, or asked to step down. Returns the member that it was. Waits for its successor.
 struct process *set_kill_primary(struct set *s);
@@ -35,6 +37,9 @@ struct process *set_step_down_primary(struct set *s);
 void set_pause(struct set *s, struct process *member, bool pause); // SIGSTOP, SIGCONT
 void set_kill_all(struct set *const *sets, int n);                 // every member of each, at one instant
 void set_restart_all(struct set *s);                               // those that do not run, without waiting for them
+
+void set_start(struct set *s); // "rs", three shardd without a cluster
+void set_stop(struct set *s);
 
 // cfg, sh1, sh2 of n members each, two routers. The arguments are for every shardd.
 void set_cluster_start(struct set_cluster *c, int members, const char *shard_arguments);

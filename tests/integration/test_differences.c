@@ -66,11 +66,9 @@ static void all_refused(mongoc_client_t *client, const struct refusal *table, si
 
 static void whole_features(void **state) {
   static const struct refusal table[] = {
-      {"admin", "{'saslStart':1,'mechanism':'SCRAM-SHA-256','payload':''}", 18, "no users and passwords"},
-      {"admin", "{'createUser':'u','pwd':'p','roles':[]}", 59, "createUser"},
-      {"shop", "{'mapReduce':'c','map':'','reduce':'','out':{'inline':1}}", 59, "mapReduce"},
+      {"admin", "{'saslStart':1,'mechanism':'PLAIN','payload':''}", 334, "PLAIN"},
+      {"admin", "{'saslStart':1,'mechanism':'SCRAM-SHA-256','payload':''}", 18, "Access control is off"},
       {"admin", "{'profile':1}", 2, "not permitted on mongoS"},
-      {"admin", "{'setParameter':1,'logComponentVerbosity':{'query':{'verbosity':1}}}", 2, "default.query"},
   };
   all_refused(router, table, sizeof table / sizeof *table);
 }
@@ -88,7 +86,10 @@ static void no_users(void **state) {
 
 static void stages(void **state) {
   static const char *const names[] = {
-      "$search", "$searchMeta", "$vectorSearch", "$listSearchIndexes", "$queryStats",
+      "$search",
+      "$searchMeta",
+      "$vectorSearch",
+      "$listSearchIndexes",
   };
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
     char text[200];
@@ -99,13 +100,14 @@ static void stages(void **state) {
 
 static void filters_and_expressions(void **state) {
   static const struct refusal table[] = {
-      {"shop", "{'find':'c','filter':{'$where':'true'}}", 115, "$where"},
       {"shop", "{'find':'c','tailable':true}", 2, "tailable"},
-      {"shop", "{'aggregate':'c','pipeline':[{'$project':{'x':{'$function':{}}}}],'cursor':{}}", 115, "$function"},
-      {"shop", "{'aggregate':'c','pipeline':[{'$group':{'_id':1,'x':{'$accumulator':{}}}}],'cursor':{}}", 115,
-       "$accumulator"},
   };
   all_refused(router, table, sizeof table / sizeof *table);
+}
+
+// No difference, but a text that applications read: recorded cases compare only codes.
+static void a_missing_geo_index_is_told_by_its_field(void **state) {
+  refused(router, &(struct refusal){"shop", "{'find':'c','filter':{'at':{'$nearSphere':[1,1]}}}", 291, " field=at "});
 }
 
 static void indexes_and_collections(void **state) {
@@ -117,12 +119,7 @@ static void indexes_and_collections(void **state) {
 
 static void sharding(void **state) {
   static const struct refusal table[] = {
-      {"admin", "{'reshardCollection':'shop.c','key':{'g':1}}", 115, "reshardCollection"},
-      {"admin", "{'unshardCollection':'shop.c'}", 115, "unshardCollection"},
-      {"admin", "{'refineCollectionShardKey':'shop.c','key':{'k':1,'g':1}}", 115, "refineCollectionShardKey"},
       {"admin", "{'changePrimary':'shop','to':'sh2'}", 115, "changePrimary"},
-      {"admin", "{'shardCollection':'shop.h','key':{'k':'hashed'},'presplitHashedZones':true}", 115,
-       "presplitHashedZones"},
       {"admin", "{'configureCollectionBalancing':'shop.c','defragmentCollection':true}", 115, "defragmentCollection"},
   };
   all_refused(router, table, sizeof table / sizeof *table);
@@ -131,7 +128,6 @@ static void sharding(void **state) {
 static void the_members(void **state) {
   static const struct refusal table[] = {
       {"admin", "{'replSetSyncFrom':'127.0.0.1:1'}", 95, "primaries don't sync"},
-      {"shop", "{'profile':2}", 115, "system.profile"},
   };
   all_refused(shard, table, sizeof table / sizeof *table);
 }
@@ -141,6 +137,7 @@ int main(void) {
       cmocka_unit_test(whole_features),
       cmocka_unit_test(no_users),
       cmocka_unit_test(stages),
+      cmocka_unit_test(a_missing_geo_index_is_told_by_its_field),
       cmocka_unit_test(filters_and_expressions),
       cmocka_unit_test(indexes_and_collections),
       cmocka_unit_test(sharding),

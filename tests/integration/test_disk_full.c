@@ -1,6 +1,7 @@
 // A disk that fills while a member writes, on a small file system of its own: writes are refused with OutOfDiskSpace
 // before it is full, reads go on, freed space makes writes work again; a member that is killed meanwhile starts again;
-// nothing that was acknowledged is lost. Where mounting is not permitted, the test says so and is skipped.
+// nothing that was acknowledged is lost. The rest of a cluster goes on, and a log says what it lacks. Where mounting is
+// not permitted, the test says so and is skipped.
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>
@@ -18,7 +19,9 @@
 
 #include <cmocka.h>
 
-#include "tests/integration/harness.h"
+#include "common/bson/doc.h"
+#include "tests/integration/raw.h"
+#include "tests/integration/sets.h"
 
 enum { DISK_MIB = 260, BALLAST_MIB = 48, PAD = 100000, MAX_DOCS = 4000, OUT_OF_DISK_SPACE = 14031 };
 
@@ -150,11 +153,115 @@ static void a_config_servers_disk_fills(void **state) {
   a_disk_fills("configsvr", "config");
 }
 
+// --- in a cluster ---
+
+// Starts the daemon anew with its data and its log on the small disk.
+static void move_to_disk(struct process *p, const struct run *r, void (*start)(struct process *p)) {
+  char move[700];
+  assert_int_equal(process_end(p, SIGTERM), 0);
+  (void)snprintf(move, sizeof move, "mv '%s/%s'* '%s'", p->folder, p->name, r->folder);
+  assert_int_equal(system(move), 0);
+  (void)snprintf(p->folder, sizeof p->folder, "%s", r->folder);
+  start(p);
+}
+
+static void await_code(struct raw *c, int code, const char *db, const char *json) {
+  for (int64_t end = now_ms() + 30000; raw_code(c, db, "%s", json) != code; wait_ms(50)) assert_true(now_ms() < end);
+}
+
+static void the_rest_of_a_cluster_goes_on(void **state) {
+  static const char to_full[] = "{'insert':'c','documents':[{'k':1}]}",
+                    move[] = "{'moveChunk':'test.c','find':{'k':-1},'to':'sh2'}";
+  struct run r = {0};
+  struct cluster cluster;
+  if (!disk_make(&r)) skip();
+  cluster_start(&cluster, 2, 1, "");
+  move_to_disk(&cluster.shards[1], &r, process_start);
+  move_to_disk(&cluster.config, &r, process_start);
+  struct raw c = raw_dial(&cluster.routers[0]);
+  assert_int_equal(raw_code(&c, "admin", "{'enableSharding':'test','primaryShard':'sh1'}"), 0);
+  assert_int_equal(raw_code(&c, "admin", "{'shardCollection':'test.c','key':{'k':1}}"), 0);
+  assert_int_equal(raw_code(&c, "admin", "{'moveRange':'test.c','min':{'k':0},'toShard':'sh2'}"), 0);
+  assert_int_equal(raw_code(&c, "test", "{'insert':'c','documents':[{'k':2},{'k':-2}]}"), 0);
+  ballast_add(&r, "ballast", disk_free(&r) - (16 << 20));
+  await_code(&c, OUT_OF_DISK_SPACE, "test", to_full);
+  assert_int_equal(raw_code(&c, "admin", "{'flushRouterConfig':1}"), 0);
+  assert_int_equal(raw_code(&c, "test", "{'insert':'c','documents':[{'k':-3}]}"), 0);
+  bson_t reply;
+  assert_false(raw_command(&c, "admin", &reply, move));
+  assert_non_null(strstr(doc_str(&reply, "errmsg", ""), "free in the file system"));
+  bson_destroy(&reply);
+  assert_int_equal(raw_count(&c, "test", "c", "{'k':{'$ne':1}}"), 3);
+  assert_int_equal(raw_code(&c, "test", "{'drop':'c'}"), 0); // which is how room is made
+  raw_close(&c);
+  cluster_stop(&cluster);
+  disk_remove(&r);
+}
+
+static void a_set_goes_on_without_its_secondary(void **state) {
+  struct run r = {.db = "test"};
+  struct set s;
+  if (!disk_make(&r)) skip();
+  set_start(&s);
+  set_await_all(&s);
+  struct process *full = &s.members[2];
+  move_to_disk(full, &r, process_launch);
+  set_await_all(&s);
+  if (set_primary(&s) == full) (void)set_step_down_primary(&s);
+  mongoc_client_t *c = set_client(&s);
+  ballast_add(&r, "all", SIZE_MAX);
+  while (process_runs(full) && r.next < MAX_DOCS) assert_int_equal(insert_one(&r, c), 0);
+  assert_int_equal(insert_one(&r, c), 0);
+  ballast_remove(&r, "all");
+  process_launch(full);
+  set_await_all(&s);
+  check_all(&r, c);
+  mongoc_client_destroy(c);
+  set_stop(&s);
+  disk_remove(&r);
+}
+
+// Each is logged.
+static void connect_often(const struct process *p) {
+  for (int i = 0; i < 400; i++) {
+    struct raw c = raw_dial(p);
+    assert_int_equal(raw_code(&c, "test", i % 100 ? "{'ping':1}" : "{'insert':'c','documents':[{}]}"), 0);
+    raw_close(&c);
+  }
+}
+
+static void a_routers_log_has_no_room(void **state) {
+  struct run r = {0};
+  struct cluster cluster;
+  if (!disk_make(&r)) skip();
+  cluster_start(&cluster, 1, 1, "");
+  move_to_disk(&cluster.routers[0], &r, process_start);
+  ballast_add(&r, "all", SIZE_MAX);
+  connect_often(&cluster.routers[0]);
+  ballast_remove(&r, "all");
+  cluster_stop(&cluster);
+  char path[300], *line = NULL;
+  size_t room = 0;
+  int64_t lost = 0;
+  (void)snprintf(path, sizeof path, "%s/mongos0.log", r.folder);
+  FILE *log = fopen(path, "r");
+  while (getline(&line, &room, log) > 0) {
+    static const char head[] = "{\"t\":{\"$date", count[] = "\"lines\":";
+    if (strstr(line, head) != line || strstr(line + 1, head) || !strstr(line, "}\n")) fail_msg("torn: %s", line);
+    if (strstr(line, strerror(ENOSPC))) lost += atoi(strstr(line, count) + strlen(count));
+  }
+  assert_true(lost > 100);
+  free(line);
+  (void)fclose(log);
+  disk_remove(&r);
+}
+
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(a_shards_disk_fills),
-      cmocka_unit_test(a_config_servers_disk_fills),
+      cmocka_unit_test(a_shards_disk_fills),           cmocka_unit_test(a_config_servers_disk_fills),
+      cmocka_unit_test(the_rest_of_a_cluster_goes_on), cmocka_unit_test(a_set_goes_on_without_its_secondary),
+      cmocka_unit_test(a_routers_log_has_no_room),
   };
   int failed = cmocka_run_group_tests(tests, NULL, NULL);
   mongoc_cleanup();

@@ -150,7 +150,7 @@ static void an_error_waits_for_nobody(void **state) {
   bson_t reply;
   bool ok = raw_command(c, "ops", &reply,
                         "{'aggregate':'c','cursor':{},'maxTimeMS':20000,'pipeline':[{'$sort':{'_id':1}},{'$set':{'q':"
-                        "{'$divide':[1,'$x']}}},{'$match':%s},{'$match':{'none':1}}]}",
+                        "{'$divide':[1,'$x']}}},{'$match':{'$or':[{'q':0},%s]}},{'$count':'n'}]}",
                         VERY_SLOW);
   assert_false(ok);
   assert_int_not_equal(reply_i64(&reply, "code"), MAX_TIME_EXPIRED);

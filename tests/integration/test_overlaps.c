@@ -73,16 +73,18 @@ static int64_t code_of(const bson_t *reply) {
 // What another operation may have made impossible: it is over then.
 static bool is_refusal(int64_t code) {
   static const int codes[] = {
-      20,  // IllegalOperation: a collection that is not sharded is not split
-      23,  // AlreadyInitialized: sharded by another key
-      26,  // NamespaceNotFound
-      48,  // NamespaceExists
-      72,  // InvalidOptions: the shard key has no index yet; another one shards it
-      118, // NamespaceNotSharded
-      2,   // BadValue: a chunk with these bounds
-      96,  // OperationFailed: the same
-      70,  // ShardNotFound: it is being drained
-      276, // IndexBuildAborted: by a drop
+      20,     // IllegalOperation: a collection that is not sharded is not split
+      23,     // AlreadyInitialized: sharded by another key
+      26,     // NamespaceNotFound
+      48,     // NamespaceExists
+      72,     // InvalidOptions: the shard key has no index yet; another one shards it
+      118,    // NamespaceNotSharded
+      2,      // BadValue: a chunk with these bounds
+      96,     // OperationFailed: the same
+      70,     // ShardNotFound: it is being drained
+      276,    // IndexBuildAborted: by a drop
+      656450, // a chunk is named by the shard key of before
+      73,     // InvalidNamespace: what is sharded again stays tracked
   };
   for (size_t i = 0; i < sizeof codes / sizeof *codes; i++)
     if (codes[i] == code) return true;
@@ -187,6 +189,25 @@ static void build_index(struct round *r, mongoc_client_t *c) {
   (void)run(r, c, r->db, "{'createIndexes':'%s','indexes':[{'key':{'g':1,'k':1},'name':'g_1_k_1'}]}", r->coll);
 }
 
+// By the same key, which the others name.
+static void reshard(struct round *r, mongoc_client_t *c) {
+  (void)run(r, c, "admin",
+            "{'reshardCollection':'%s.s','key':{'k':1},'forceRedistribution':true,'shardDistribution':["
+            "{'shard':'sh2','min':{'k':{'$minKey':1}},'max':{'k':30}},{'shard':'sh1','min':{'k':30},'max':{'k':{'$"
+            "maxKey':1}}}]}",
+            r->db);
+}
+
+static void unshard(struct round *r, mongoc_client_t *c) {
+  (void)run(r, c, "admin", "{'unshardCollection':'%s.s','toShard':'sh1'}", r->db);
+  (void)run(r, c, "admin", "{'untrackUnshardedCollection':'%s.s'}", r->db);
+}
+
+static void refine(struct round *r, mongoc_client_t *c) {
+  (void)run(r, c, r->db, "{'createIndexes':'s','indexes':[{'key':{'k':1,'g':1},'name':'k_1_g_1'}]}");
+  (void)run(r, c, "admin", "{'refineCollectionShardKey':'%s.s','key':{'k':1,'g':1}}", r->db);
+}
+
 struct operation {
   const char *name;
   void (*run)(struct round *r, mongoc_client_t *c);
@@ -206,6 +227,9 @@ static const struct operation operations[] = {
     {"moveCollection", move_collection, 'u'},
     {"shardCollection", shard_collection, 'u'},
     {"index build", build_index, 0},
+    {"reshard", reshard, 's'},
+    {"unshard", unshard, 's'},
+    {"refine", refine, 's'},
 };
 enum { N_OPERATIONS = sizeof operations / sizeof *operations };
 

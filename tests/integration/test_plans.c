@@ -19,6 +19,8 @@
 enum { DOCS = 150, QUERIES = 60, TEXT = 1000 };
 
 static uint64_t seed;
+static uint32_t with_arrays; // of this collection: a bit for each of a, b, c, d
+static bool with_longs;
 
 static uint32_t pick(uint32_t below) {
   seed = seed * UINT64_C(6364136223846793005) + 1442695040888963407u;
@@ -46,14 +48,14 @@ static void add_scalar(char *text) {
   case 1: add(text, "{'$numberDouble':'%u.5'}", pick(6)); break;
   case 2: add(text, "'%c'", 'p' + (int)pick(4)); break;
   case 3: add(text, "%s", pick(2) ? "true" : "false"); break;
-  case 4: add(text, "{'$numberLong':'%u'}", pick(6)); break;
+  case 4: add(text, with_longs ? "{'$numberLong':'%u'}" : "%u", pick(6)); break;
   case 5: add(text, "{'$date':{'$numberLong':'%u'}}", pick(4)); break;
   default: add(text, "%u", pick(6));
   }
 }
 
-static void add_value(char *text) {
-  if (pick(6)) {
+static void add_value(char *text, bool arrays) {
+  if (!arrays || pick(6)) {
     add_scalar(text);
     return;
   }
@@ -70,13 +72,13 @@ static void add_document(char *text, int id) {
   for (int i = 0; i < 3; i++) {
     if (pick(5) == 0) continue; // missing
     add(text, ",'%c':", 'a' + i);
-    add_value(text);
+    add_value(text, with_arrays >> i & 1);
   }
   if (pick(3)) {
     add(text, ",'d':{'e':");
-    add_value(text);
+    add_value(text, with_arrays >> 3);
     add(text, "}");
-  } else if (pick(2)) {
+  } else if (with_arrays >> 3 && pick(2)) {
     add(text, ",'d':[{'e':%u},{'e':%u},{'f':1}]", pick(6), pick(6));
   }
   add(text, "}");
@@ -84,10 +86,11 @@ static void add_document(char *text, int id) {
 
 static void add_condition(char *text) {
   static const char *const orders[] = {"$lt", "$lte", "$gt", "$gte"};
-  switch (pick(11)) {
+  switch (pick(13)) {
   case 0: add(text, "{'%s':", orders[pick(4)]), add_scalar(text), add(text, "}"); break;
   case 1: add(text, "{'$gte':%u,'$lt':%u}", pick(4), 2 + pick(5)); break;
   case 2:
+  case 9:
     add(text, "{'%s':[", pick(4) ? "$in" : "$nin");
     for (uint32_t n = pick(4), i = 0; i <= n; i++) {
       if (i) add(text, ",");
@@ -101,7 +104,7 @@ static void add_condition(char *text) {
   case 6: add(text, "{'$elemMatch':{'$gt':%u,'$lt':%u}}", pick(3), 2 + pick(4)); break;
   case 7: add(text, "{'$size':%u}", pick(3)); break;
   case 8: add(text, "{'$regularExpression':{'pattern':'^%c','options':''}}", 'p' + (int)pick(4)); break;
-  default: add_value(text);
+  default: add_value(text, true);
   }
 }
 
@@ -117,6 +120,12 @@ static void add_filter(char *text, int depth) {
       add(text, "]");
       continue;
     }
+    if (i == 0 && pick(12) == 0) {
+      add(text, "'$expr':{'%s':['$%s',", pick(2) ? "$lt" : "$gte", field());
+      add_scalar(text);
+      add(text, "]}");
+      continue;
+    }
     add(text, "'%s':", i ? "b" : field());
     add_condition(text);
   }
@@ -124,7 +133,7 @@ static void add_filter(char *text, int depth) {
 }
 
 static void create_indexes(mongoc_client_t *c) {
-  for (uint32_t n = pick(4), i = 0; i <= n; i++) {
+  for (uint32_t n = pick(8), i = 0; i <= n; i++) {
     char key[TEXT] = "", more[TEXT] = "";
     const char *first = field(), *second = field();
     if (pick(6) == 0) {
@@ -134,6 +143,7 @@ static void create_indexes(mongoc_client_t *c) {
     } else {
       add(key, "'%s':%d", first, pick(2) ? 1 : -1);
     }
+    if (pick(3)) add(key, ",'_id':1"); // so that it can give the sorts
     if (pick(5) == 0) {
       add(more, ",'sparse':true");
     } else if (pick(5) == 0) {
@@ -194,6 +204,36 @@ static void distinct(mongoc_client_t *c, const char *path, const char *filter, c
   }
 }
 
+static char *results(mongoc_client_t *c, const char *filter, const char *stages, const char *hint) {
+  bson_t reply;
+  must_answer(c, "test", &reply, "{'aggregate':'plans','pipeline':[{'$match':%s},%s],'cursor':{'batchSize':1000}%s}",
+              filter, stages, hint);
+  bson_t cursor = BSON_INITIALIZER;
+  bson_iter_t it;
+  assert_true(bson_iter_init_find(&it, &reply, "cursor") && bson_append_iter(&cursor, NULL, 0, &it));
+  char *text = bson_as_canonical_extended_json(&cursor, NULL);
+  bson_destroy(&cursor);
+  bson_destroy(&reply);
+  return text;
+}
+
+// Values that are read from keys have the types that the documents have; a group's first document is found by leaps.
+static void compare_values(mongoc_client_t *c, const char *filter, uint64_t of) {
+  char stages[TEXT] = "";
+  const char *path = field();
+  int direction = pick(2) ? 1 : -1;
+  if (pick(2))
+    add(stages, "{'$project':{'v':'$%s'}},{'$sort':{'_id':1}}", path);
+  else
+    add(stages, "{'$sort':{'%s':%d,'_id':%d}},%s{'$group':{'_id':'$%s','v':{'$first':'$_id'}}},{'$sort':{'v':1}}", path,
+        direction, direction, pick(3) ? "" : "{'$limit':20},", path);
+  char *by_plan = results(c, filter, stages, ""), *by_scan = results(c, filter, stages, ",'hint':{'$natural':1}");
+  if (strcmp(by_plan, by_scan) != 0)
+    fail_msg("seed %lu: %s, %s\n%s\nnot %s", (unsigned long)of, filter, stages, by_plan, by_scan);
+  bson_free(by_plan);
+  bson_free(by_scan);
+}
+
 // What may be answered without the documents.
 static void compare_summaries(mongoc_client_t *c, const char *filter, int n, uint64_t of) {
   char by_plan[4 * TEXT], by_scan[4 * TEXT];
@@ -204,6 +244,7 @@ static void compare_summaries(mongoc_client_t *c, const char *filter, int n, uin
     fail_msg("%ld counted of %d documents, seed %lu: %s", (long)reply_i64(&reply, "n"), n, (unsigned long)of, filter);
   bson_destroy(&reply);
   for (int i = 0; i < 2; i++, filter = "{}") {
+    compare_values(c, filter, of);
     distinct(c, path, filter, "", by_plan);
     distinct(c, path, filter, ",'hint':{'$natural':1}", by_scan);
     if (strcmp(by_plan, by_scan) != 0)
@@ -218,7 +259,9 @@ static void compare_one(mongoc_client_t *c, uint64_t of) {
   bool ordered = pick(2);
   if (ordered) {
     const char *first = field();
-    add(rest, ",'sort':{'%s':%d,'_id':1}", first, pick(2) ? 1 : -1);
+    add(rest, ",'sort':{");
+    if (pick(3)) add(rest, "'%s':%d,", first, pick(2) ? 1 : -1);
+    add(rest, "'_id':%d}", pick(2) ? 1 : -1);
     if (pick(3) == 0) add(rest, ",'skip':%u,'limit':%u", pick(10), 1 + pick(30));
   }
   (void)snprintf(natural, sizeof natural, "%s,'hint':{'$natural':1}", rest);
@@ -242,6 +285,8 @@ static void one_collection(mongoc_client_t *c) {
   bson_t reply;
   (void)command(c, "test", &reply, "{'drop':'plans'}");
   bson_destroy(&reply);
+  with_arrays = pick(16) & pick(16);
+  with_longs = pick(3) == 0;
   bool indexes_first = pick(2);
   if (indexes_first) create_indexes(c);
   for (int id = 0; id < DOCS; id++) {

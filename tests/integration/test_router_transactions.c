@@ -13,7 +13,7 @@
 #include "tests/integration/raw.h"
 
 enum { INVALID = 72, TOO_OLD = 225, NO_SUCH = 251, COMMITTED = 256, STARTED = 117, DUPLICATE = 11000 };
-enum { EXISTS = 48, UNSUPPORTED = 263 };
+enum { NOT_FOUND = 26, EXISTS = 48, CONFLICT = 112, UNSUPPORTED = 263 };
 
 static struct cluster cluster;
 static struct raw a, b; // a connection to each router
@@ -250,6 +250,7 @@ static void test_definitions(void **state) {
       {"{'find':'j',%s}", "{'create':'plain',%s}", EXISTS},
       {"{'insert':'n2','documents':[{'x':1}],%s}", "{'create':'n2',%s}", EXISTS},
       {"{'find':'j',%s}", "{'create':'j',%s}", EXISTS},
+      {"{'find':'j',%s}", "{'create':'v','viewOn':'j','pipeline':[],%s}", UNSUPPORTED},
       {"{'find':'plain',%s}", "{'distinct':'j','key':'k',%s}", UNSUPPORTED},
       {"{'find':'j',%s}", "{'distinct':'plain','key':'k',%s}", 0},
       {"{'create':'n3',%s}", "{'createIndexes':'n3','indexes':[{'key':{'x':1},'name':'x'}],%s}", 0},
@@ -276,6 +277,120 @@ static void test_definitions(void **state) {
   }
 }
 
+// Options, an index and documents, which its own statements go by.
+static void create_made(int s) {
+  bson_t reply;
+  assert_int_equal(raw_code(&a, "db", "{'create':'made','collation':{'locale':'en','strength':2},%s}", of(s, 1, true)),
+                   0);
+  assert_int_equal(raw_code(&a, "db",
+                            "{'createIndexes':'made','indexes':[{'key':{'x':1},'name':'x','unique':true}],%s}",
+                            of(s, 1, false)),
+                   0);
+  assert_int_equal(
+      raw_code(&a, "db", "{'insert':'made','documents':[{'x':'a','v':1},{'x':['b','c'],'v':2}],%s}", of(s, 1, false)),
+      0);
+  assert_int_equal(
+      raw_code(&a, "db", "{'update':'made','updates':[{'q':{'x':'A'},'u':{'$inc':{'v':4}}}],%s}", of(s, 1, false)), 0);
+  assert_true(raw_command(&a, "db", &reply, "{'find':'made','filter':{'x':'C'},'hint':'x',%s}", of(s, 1, false)));
+  assert_int_equal(reply_i64(&reply, "cursor.firstBatch.0.v"), 2);
+  bson_destroy(&reply);
+  assert_int_equal(sum(&a, "made", of(s, 1, false)), 7);
+  assert_int_equal(raw_code(&b, "db", "{'listIndexes':'made'}"), NOT_FOUND);
+}
+
+static void test_creates_with_its_commit(void **state) {
+  bson_t reply;
+  int s = ++sessions;
+  create_made(s);
+  assert_true(raw_command(&a, "db", &reply, "{'insert':'made','documents':[{'x':'B'}],%s}", of(s, 1, false)));
+  assert_int_equal(reply_i64(&reply, "writeErrors.0.code"), DUPLICATE); // which aborts it
+  bson_destroy(&reply);
+  create_made(s = ++sessions);
+  assert_int_equal(raw_code(&a, "admin", "{'commitTransaction':1,%s}", of(s, 1, false)), 0);
+  assert_int_equal(sum(&b, "made", "'hint':'x'"), 7);
+  // One that is still open when its shard ends.
+  assert_int_equal(raw_code(&a, "db", "{'create':'never',%s}", of(++sessions, 1, true)), 0);
+}
+
+// Nobody waits for a transaction that creates a collection: it loses to whoever takes the name, or the database, first.
+static void test_creation_comes_too_late(void **state) {
+  static const struct {
+    const char *db, *command;
+  } others[] = {
+      {"late", "{'insert':'c','documents':[{}]}"},
+      {"late", "{'create':'c','viewOn':'d','pipeline':[]}"},
+      {"late", "{'dropDatabase':1}"},
+      {"admin", "{'shardCollection':'late.c','key':{'_id':'hashed'}}"},
+      {"admin", "{'movePrimary':'late','to':'sh2'}"},
+  };
+  for (size_t i = 0; i < sizeof others / sizeof *others; i++) {
+    bson_t reply;
+    int s = ++sessions;
+    assert_int_equal(raw_code(&a, "admin", "{'enableSharding':'late','primaryShard':'sh1'}"), 0);
+    assert_int_equal(raw_code(&a, "late", "{'insert':'c','documents':[{'v':1}],%s}", of(s, 1, true)), 0);
+    assert_int_equal(raw_code(&b, others[i].db, "%s", others[i].command), 0);
+    assert_false(raw_command(&a, "admin", &reply, "{'commitTransaction':1,%s}", of(s, 1, false)));
+    assert_int_equal(reply_i64(&reply, "code"), CONFLICT);
+    assert_true(is_transient(&reply));
+    bson_destroy(&reply);
+    assert_int_equal(raw_count(&a, "late", "c", "{'v':1}"), 0);
+    assert_int_equal(raw_code(&a, "late", "{'dropDatabase':1}"), 0);
+  }
+}
+
+// The config servers keep users' collections of `admin`.
+static void test_on_the_config_server(void **state) {
+  bson_t reply;
+  int s = ++sessions;
+  assert_int_equal(raw_code(&a, "admin", "{'insert':'own','documents':[{'v':1},{'v':2}],%s}", of(s, 1, true)), 0);
+  assert_int_equal(raw_code(&a, "db", "{'find':'none',%s}", of(s, 1, false)), 0);
+  assert_int_equal(raw_count(&b, "admin", "own", "{}"), 0);
+  assert_int_equal(raw_code(&a, "admin", "{'commitTransaction':1,%s}", of(s, 1, false)), 0);
+  assert_int_equal(raw_code(&b, "admin", "{'commitTransaction':1,%s}", of(s, 1, false)), 0); // without a token
+  assert_true(raw_command(&a, "admin", &reply, "{'find':'own','batchSize':1,%s}", of(s, 2, true)));
+  long long id = reply_i64(&reply, "cursor.id");
+  bson_destroy(&reply);
+  assert_int_equal(raw_code(&b, "admin", "{'delete':'own','deletes':[{'q':{},'limit':0}]}"), 0);
+  assert_true(raw_command(&a, "admin", &reply, "{'getMore':{'$numberLong':'%lld'},'collection':'own',%s}", id,
+                          of(s, 2, false)));
+  assert_int_equal(reply_i64(&reply, "cursor.nextBatch.0.v"), 2);
+  bson_destroy(&reply);
+  assert_int_equal(raw_code(&a, "admin", "{'commitTransaction':1,%s}", of(s, 2, false)), 0);
+  assert_int_equal(raw_code(&a, "admin", "{'insert':'own','documents':[{}],%s}", of(s, 3, true)), 0);
+  assert_int_equal(raw_code(&a, "db", "{'insert':'none','documents':[{}],%s}", of(s, 3, false)), UNSUPPORTED);
+  assert_int_equal(raw_code(&a, "admin", "{'commitTransaction':1,%s}", of(s, 3, false)), NO_SUCH);
+}
+
+static void test_bulk_write(void **state) {
+  struct raw member = raw_dial(&cluster.shards[0]), *both[] = {&a, &member};
+  for (int i = 0; i < 2; i++) {
+    bson_t reply;
+    int s = ++sessions;
+    assert_true(
+        raw_command(both[i], "admin", &reply,
+                    "{'bulkWrite':1,'nsInfo':[{'ns':'db.x'},{'ns':'db.y'}],'ops':[{'insert':0,'document':{'v':1}},"
+                    "{'update':0,'filter':{'v':1},'updateMods':{'$inc':{'v':1}}},"
+                    "{'update':1,'filter':{'_id':%d},'updateMods':{},'upsert':true}],%s}",
+                    i, of(s, 1, true)));
+    assert_int_equal(reply_i64(&reply, "nModified"), 1);
+    assert_int_equal(reply_i64(&reply, "cursor.firstBatch.2.upserted._id"), i);
+    bson_destroy(&reply);
+    assert_int_equal(raw_count(&b, "db", "y", "{}"), i);
+    assert_int_equal(raw_code(both[i], "admin", "{'commitTransaction':1,%s}", of(s, 1, false)), 0);
+    assert_int_equal(raw_count(&b, "db", "x", "{'v':2}"), i + 1);
+    // Outside of a transaction it goes on behind errors, of a statement and of a whole batch.
+    assert_true(
+        raw_command(both[i], "admin", &reply,
+                    "{'bulkWrite':1,'nsInfo':[{'ns':'db.y'}],'ordered':false,'ops':[{'insert':0,'document':{'_id':0}},"
+                    "{'update':0,'filter':{}},{'delete':0,'filter':{'_id':9}}]}"));
+    assert_int_equal(reply_i64(&reply, "nErrors"), 2);
+    assert_int_equal(reply_i64(&reply, "cursor.firstBatch.0.code"), DUPLICATE);
+    assert_int_equal(reply_i64(&reply, "cursor.firstBatch.2.ok"), 1);
+    bson_destroy(&reply);
+  }
+  raw_close(&member);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_idle_ones_are_shown),
@@ -287,6 +402,10 @@ int main(void) {
       cmocka_unit_test(test_moved_chunks),
       cmocka_unit_test(test_snapshots),
       cmocka_unit_test(test_definitions),
+      cmocka_unit_test(test_on_the_config_server),
+      cmocka_unit_test(test_bulk_write),
+      cmocka_unit_test(test_creation_comes_too_late),
+      cmocka_unit_test(test_creates_with_its_commit),
   };
   return cmocka_run_group_tests(tests, start, end);
 }

@@ -11,7 +11,7 @@
 #include <cmocka.h>
 #include <pthread.h>
 
-#include "tests/integration/harness.h"
+#include "tests/integration/raw.h"
 
 enum { LONG_MS = 20000, BAD_VALUE = 2, FAILED_TO_PARSE = 9 };
 
@@ -106,7 +106,7 @@ static void only_who_tails_waits(void **state) {
 
 // --- change streams ---
 
-enum { FATAL = 280 };
+enum { FATAL = 280, HISTORY_LOST = 286 };
 
 struct stream {
   mongoc_client_t *client;
@@ -148,17 +148,20 @@ static void stream_open(struct stream *s, mongoc_client_t *c, const char *coll, 
   bson_destroy(&reply);
 }
 
-// Reads until the events say that much, or nothing more can come.
+static void stream_more(struct stream *s, int ms) {
+  bson_t reply;
+  must_answer(s->client, s->db, &reply, "{'getMore':{'$numberLong':'%lld'},'collection':'%s','maxTimeMS':%d}",
+              (long long)s->id, s->coll ? s->coll : "$cmd.aggregate", ms);
+  take_events(s, &reply, "nextBatch");
+  bson_destroy(&reply);
+}
+
+// Reads until the events say that much, or nothing more can come. None of them may wait for the end of its getMore.
 static void stream_expect(struct stream *s, const char *events) {
   int64_t until = now_ms() + LONG_MS;
-  while (strlen(s->text) < strlen(events) && s->id && now_ms() < until) {
-    bson_t reply;
-    must_answer(s->client, s->db, &reply, "{'getMore':{'$numberLong':'%lld'},'collection':'%s','maxTimeMS':1000}",
-                (long long)s->id, s->coll ? s->coll : "$cmd.aggregate");
-    take_events(s, &reply, "nextBatch");
-    bson_destroy(&reply);
-  }
+  while (strlen(s->text) < strlen(events) && s->id && now_ms() < until) stream_more(s, LONG_MS);
   assert_string_equal(s->text, events);
+  assert_true(now_ms() < until);
   s->text[0] = 0;
 }
 
@@ -204,14 +207,7 @@ static void tells_of_databases(mongoc_client_t *c) {
   must(c, "test", "{'drop':'three'}");
   stream_expect(&s, "insert 2, rename, drop");
   must(c, "test", "{'dropDatabase':1}");
-  while (s.id && !strstr(s.text, "dropDatabase")) {
-    char so_far[4096];
-    (void)snprintf(so_far, sizeof so_far, "%s", s.text);
-    bson_t reply;
-    must_answer(c, "test", &reply, "{'getMore':{'$numberLong':'%lld'},'collection':'$cmd.aggregate'}", (long long)s.id);
-    take_events(&s, &reply, "nextBatch");
-    bson_destroy(&reply);
-  }
+  while (s.id && !strstr(s.text, "dropDatabase")) stream_more(&s, LONG_MS);
   assert_non_null(strstr(s.text, "dropDatabase, invalidate"));
   assert_int_equal(s.id, 0);
 }
@@ -220,6 +216,31 @@ static void streams_of_a_member(void **state) {
   mongoc_client_t *c = client_of(&member);
   tells_of_documents(c);
   tells_of_databases(c);
+  mongoc_client_destroy(c);
+}
+
+static void tells_of_definitions(void **state) {
+  mongoc_client_t *c = client_of(&member);
+  struct stream plain, expanded, system, raw;
+  bson_t reply;
+  must(c, "test", "{'insert':'d','documents':[{'_id':1},{'_id':2}]}");
+  stream_open(&plain, c, NULL, "");
+  stream_open(&raw, c, NULL, "'showRawUpdateDescription':true");
+  stream_open(&expanded, c, NULL, "'showExpandedEvents':true");
+  stream_open(&system, c, NULL, "'showExpandedEvents':true,'showSystemEvents':true");
+  must(c, "test", "{'createIndexes':'d','indexes':[{'key':{'a':1},'name':'a'}]}");
+  (void)must_fail(c, "test", "{'createIndexes':'d','indexes':[{'key':{'b':1},'name':'b','unique':true}]}");
+  must(c, "test", "{'create':'v','viewOn':'d','pipeline':[]}");
+  must(c, "test", "{'collMod':'v','viewOn':'e','pipeline':[]}");
+  must(c, "test", "{'drop':'v'}");
+  must(c, "test", "{'update':'d','updates':[{'q':{'_id':1},'u':{'$set':{'a':7}}}]}");
+  stream_expect(&plain, "update 1");
+  stream_expect(&expanded, "createIndexes, create, modify, drop, update 1");
+  stream_expect(&system,
+                "startIndexBuild, createIndexes, startIndexBuild, abortIndexBuild, create, modify, drop, update 1");
+  must_answer(c, "test", &reply, "{'getMore':{'$numberLong':'%lld'},'collection':'$cmd.aggregate'}", (long long)raw.id);
+  assert_int_equal(reply_i64(&reply, "cursor.nextBatch.0.rawUpdateDescription.diff.i.a"), 7);
+  bson_destroy(&reply);
   mongoc_client_destroy(c);
 }
 
@@ -302,14 +323,19 @@ static void refuses_what_it_cannot_do(void **state) {
 
 static struct cluster cluster;
 
-static void one_order_over_shards(void **state) {
-  mongoc_client_t *c = client_of(&cluster.routers[0]);
-  tells_of_documents(c);
-  tells_of_databases(c);
+// test.s: _ids below 100 on sh1, the others on sh2.
+static void spread(mongoc_client_t *c) {
   must(c, "admin", "{'enableSharding':'test','primaryShard':'sh1'}");
   must(c, "admin", "{'shardCollection':'test.s','key':{'_id':1}}");
   must(c, "admin", "{'split':'test.s','middle':{'_id':100}}");
   must(c, "admin", "{'moveChunk':'test.s','find':{'_id':100},'to':'sh2','_waitForDelete':true}");
+}
+
+static void one_order_over_shards(void **state) {
+  mongoc_client_t *c = client_of(&cluster.routers[0]);
+  tells_of_documents(c);
+  tells_of_databases(c);
+  spread(c);
   struct stream s;
   stream_open(&s, c, "s", "");
   for (int i = 1; i < 4; i++) {
@@ -324,11 +350,122 @@ static void one_order_over_shards(void **state) {
   stream_expect(&s, "update 101, delete 1, delete 2, delete 3, delete 101, delete 102, delete 103");
   must(c, "test", "{'drop':'s'}");
   stream_expect(&s, "drop, invalidate");
+  // What came before a stream is not told, also where its router has not heard of it.
+  mongoc_client_t *sh1 = client_of(&cluster.shards[0]);
+  must(sh1, "test", "{'insert':'before','documents':[{'_id':1}]}");
+  stream_open(&s, c, "before", "");
+  must(sh1, "test", "{'insert':'before','documents':[{'_id':2}]}");
+  stream_expect(&s, "insert 2");
+  mongoc_client_destroy(sh1);
+  mongoc_client_destroy(c);
+}
+
+// Inserts `id` into a collection on sh1 and 100 + id into test.s. sh1 has decided when this returns, and tells nobody:
+// sh2 asks after a second or two. The commit's answer is never read.
+static struct raw commit_by_halves(mongoc_client_t *sh1, const char *coll, int id) {
+  struct raw r = raw_dial(&cluster.routers[0]);
+  char of[200], text[300];
+  (void)snprintf(
+      of, sizeof of,
+      "'lsid':{'id':{'$uuid':'00000000-0000-4000-8000-%012d'}},'txnNumber':{'$numberLong':'1'},'autocommit':false", id);
+  assert_int_equal(
+      raw_code(&r, "test", "{'insert':'%s','documents':[{'_id':%d}],'startTransaction':true,%s}", coll, id, of), 0);
+  assert_int_equal(raw_code(&r, "test", "{'insert':'s','documents':[{'_id':%d}],%s}", 100 + id, of), 0);
+  (void)snprintf(text, sizeof text, "{'commitTransaction':1,%s}", of);
+  for (char *quote; (quote = strchr(text, '\''));) *quote = '"';
+  bson_t *commit = bson_new_from_json((const uint8_t *)text, -1, NULL);
+  raw_send(&r, "admin", commit, 0);
+  bson_destroy(commit);
+  for (int64_t until = now_ms() + LONG_MS; !count_documents(sh1, "test", coll, "{}"); wait_ms(10))
+    assert_true(now_ms() < until);
+  return r;
+}
+
+static void transactions_are_together(void **state) {
+  mongoc_client_t *c = client_of(&cluster.routers[0]), *sh1 = client_of(&cluster.shards[0]);
+  struct stream s, resumed;
+  bson_t reply;
+  char token[300];
+  spread(c);
+  stream_open(&s, c, "s", "");
+  must(sh1, "admin", "{'configureFailPoint':'hangBeforeSendingCommit','mode':'alwaysOn'}");
+  struct raw first = commit_by_halves(sh1, "s", 1);
+  must(c, "test", "{'insert':'s','documents':[{'_id':2},{'_id':102}]}");
+  must_answer(c, "test", &reply, "{'getMore':{'$numberLong':'%lld'},'collection':'s','batchSize':1,'maxTimeMS':%d}",
+              (long long)s.id, LONG_MS);
+  take_events(&s, &reply, "nextBatch");
+  bson_destroy(&reply);
+  (void)snprintf(token, sizeof token, "'resumeAfter':{'_data':'%s'}", s.token);
+  stream_expect(&s, "insert 1, insert 101, insert 2, insert 102");
+  stream_open(&resumed, c, "s", token); // in its middle
+  stream_expect(&resumed, "insert 101, insert 2, insert 102");
+  // sh1 has been read beyond the event before that comes.
+  struct raw second = commit_by_halves(sh1, "unwatched", 3);
+  stream_more(&s, 20);
+  stream_expect(&s, "insert 103");
+  must(sh1, "admin", "{'configureFailPoint':'hangBeforeSendingCommit','mode':'off'}");
+  raw_close(&first);
+  raw_close(&second);
+  mongoc_client_destroy(sh1);
+  mongoc_client_destroy(c);
+}
+
+static void tells_of_moves_when_asked(void **state) {
+  mongoc_client_t *c = client_of(&cluster.routers[0]), *sh1 = client_of(&cluster.shards[0]);
+  struct stream system, moves;
+  spread(c);
+  must(c, "test", "{'insert':'s','documents':[{'_id':1},{'_id':2},{'_id':51},{'_id':101},{'_id':102}]}");
+  stream_open(&system, c, "s", "'showExpandedEvents':true,'showSystemEvents':true");
+  stream_open(&moves, sh1, "s", "'showMigrationEvents':true");
+  must(c, "admin", "{'moveChunk':'test.s','find':{'_id':100},'to':'sh1','_waitForDelete':true}");
+  must(c, "admin", "{'moveChunk':'test.s','find':{'_id':100},'to':'sh2','_waitForDelete':true}"); // a file
+  must(c, "admin", "{'moveRange':'test.s','min':{'_id':0},'max':{'_id':50},'toShard':'sh2'}");    // a part of one
+  stream_expect(&system, "migrateLastChunkFromShard");
+  stream_expect(&moves, "insert 101, insert 102, delete 101, delete 102, delete 1, delete 2");
+  assert_int_equal(
+      count_documents(
+          sh1, "local", "oplog.rs",
+          "{\"o.applyOps\":{\"$elemMatch\":{\"op\":\"d\",\"fromMigrate\":true,\"o._id\":{\"$in\":[2,102]}}}}"),
+      2);
+  mongoc_client_destroy(sh1);
+  mongoc_client_destroy(c);
+}
+
+static void shards_come_and_go(void **state) {
+  mongoc_client_t *c = client_of(&cluster.routers[0]);
+  struct process third;
+  struct stream live, unread, resumed;
+  char before[300], after[300];
+  spread(c);
+  stream_open(&live, c, "s", "");
+  stream_open(&unread, c, "s", "");
+  (void)snprintf(before, sizeof before, "'resumeAfter':{'_data':'%s'}", live.token);
+  member_start(&third, cluster.folder, "shardd", "sh3", "");
+  must(c, "admin", "{'addShard':'sh3/127.0.0.1:%d'}", third.port);
+  must(c, "admin", "{'moveChunk':'test.s','find':{'_id':100},'to':'sh3','_waitForDelete':true}");
+  must(c, "test", "{'insert':'s','documents':[{'_id':101},{'_id':1}]}");
+  stream_expect(&live, "insert 101, insert 1");
+  must(c, "admin", "{'moveChunk':'test.s','find':{'_id':100},'to':'sh2'}");
+  for (int i = 0; i < 2; i++) must(c, "admin", "{'removeShard':'sh3'}");
+  assert_int_equal(count_documents(c, "config", "shards", "{}"), 2);
+  must(c, "test", "{'insert':'s','documents':[{'_id':102}]}");
+  stream_expect(&live, "insert 102");
+  (void)snprintf(after, sizeof after, "'resumeAfter':{'_data':'%s'}", live.token);
+  stream_expect(&unread, "insert 101, insert 1, insert 102");
+  stream_open(&resumed, c, "s", before);
+  stream_expect(&resumed, "insert 101, insert 1, insert 102");
+  assert_int_equal(process_end(&third, SIGTERM), 0);
+  must(c, "test", "{'insert':'s','documents':[{'_id':2}]}");
+  stream_expect(&live, "insert 2");
+  stream_open(&resumed, c, "s", after);
+  stream_expect(&resumed, "insert 2");
+  assert_int_equal(must_fail(c, "test", "{'aggregate':'s','pipeline':[{'$changeStream':{%s}}],'cursor':{}}", before),
+                   HISTORY_LOST);
   mongoc_client_destroy(c);
 }
 
 static int set_up_cluster(void **state) {
-  cluster_start(&cluster, 2, 1, "");
+  cluster_start(&cluster, 2, 1, "--setParameter enableTestCommands=true --setParameter orphanCleanupDelaySecs=0");
   return 0;
 }
 
@@ -342,9 +479,13 @@ int main(void) {
       cmocka_unit_test(follows_the_log),
       cmocka_unit_test(only_who_tails_waits),
       cmocka_unit_test(streams_of_a_member),
+      cmocka_unit_test(tells_of_definitions),
       cmocka_unit_test(splits_large_events),
       cmocka_unit_test(refuses_what_it_cannot_do),
       cmocka_unit_test_setup_teardown(one_order_over_shards, set_up_cluster, tear_down_cluster),
+      cmocka_unit_test_setup_teardown(transactions_are_together, set_up_cluster, tear_down_cluster),
+      cmocka_unit_test_setup_teardown(tells_of_moves_when_asked, set_up_cluster, tear_down_cluster),
+      cmocka_unit_test_setup_teardown(shards_come_and_go, set_up_cluster, tear_down_cluster),
   };
   return cmocka_run_group_tests_name("integration/streams", tests, set_up, tear_down);
 }

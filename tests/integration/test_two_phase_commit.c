@@ -150,6 +150,26 @@ static void test_prepared_and_killed(void **state) {
   assert_int_equal(value_on(0, ""), -5);
 }
 
+// So does a collection that it creates: its name and its file are given to no other.
+static void test_prepared_creation(void **state) {
+  int s = ++sessions;
+  for (int i = 0; i < 2; i++)
+    assert_int_equal(raw_code(&shard[i], "db", "{'insert':'new','documents':[{'n':1}],%s}", of(s, true)), 0);
+  prepare(s);
+  process_signal(&cluster.shards[0], SIGSTOP);
+  restart(1);
+  assert_int_equal(raw_code(&shard[1], "db", "{'insert':'new','documents':[{}],'maxTimeMS':100}"), TIMED_OUT);
+  assert_int_equal(raw_code(&shard[1], "db", "{'insert':'beside','documents':[{'n':2}]}"), 0);
+  // The decision as its coordinator would tell it, who is not let to answer a question for it first.
+  assert_int_equal(raw_code(&shard[1], "admin",
+                            "{'commitTransaction':1,'commitTimestamp':{'$timestamp':{'t':1,'i':1}},%s}", of(s, false)),
+                   0);
+  process_signal(&cluster.shards[0], SIGCONT);
+  restart(1);
+  assert_int_equal(raw_count(&shard[1], "db", "new", "{'n':1}"), 1);
+  assert_int_equal(raw_count(&shard[1], "db", "beside", "{'n':2}"), 1);
+}
+
 // The client has heard "committed" and goes on before this shard has: its next write waits, and the commit is not lost.
 static void test_session_goes_on(void **state) {
   reset();
@@ -248,7 +268,7 @@ int main(void) {
       cmocka_unit_test(test_commits_on_both),     cmocka_unit_test(test_aborts_on_both),
       cmocka_unit_test(test_prepared_and_killed), cmocka_unit_test(test_moves),
       cmocka_unit_test(test_coordinator_lost),    cmocka_unit_test(test_old_while_committed),
-      cmocka_unit_test(test_session_goes_on),
+      cmocka_unit_test(test_session_goes_on),     cmocka_unit_test(test_prepared_creation),
       cmocka_unit_test(test_coordinator_stays), // the last: sh1 is gone then
   };
   int failed = cmocka_run_group_tests(tests, start_cluster, end_cluster);

@@ -38,6 +38,7 @@ const statements = {
   remove: (q, limit = 0) => one({ delete: 'c', deletes: [{ q, limit }] }),
   findAndModify: options => one({ findAndModify: 'c', ...options }),
   run: command => one(command),
+  cost: ({ commands: [explain] }) => one({ explain, verbosity: 'executionStats' }),
   all: (...several) => ({ commands: several.flatMap(s => s.commands) }),
 };
 const settings = {

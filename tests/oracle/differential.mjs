@@ -1,8 +1,10 @@
 // Runs random statements on shardlet and on a real MongoDB, and prints the smallest cases that differ, as case files have them.
 //
 //   SEED=1 SECONDS=60 node tests/oracle/differential.mjs      BIN: the folder with the daemons (build); ROUND: that one only
+//   ALL=1: also the differences that have a known reason (explained.mjs)
 import path from 'node:path';
 import { answersAs, forms, parse } from './cases.mjs';
+import { reasonOf } from './explained.mjs';
 import { Generator } from './generate.mjs';
 import { Lane } from './lane.mjs';
 import { prepare, realMongoDB, startShardlet } from './servers.mjs';
@@ -10,10 +12,10 @@ import { shrink } from './shrink.mjs';
 import { text } from './text.mjs';
 
 /** @typedef {{ documents: object[], indexes: object[], name: string, args: any[] }} Trial a statement with what it runs on */
-/** @typedef {{ real: string, ours: string, message: string }} Outcome */
+/** @typedef {import('./explained.mjs').Outcome} Outcome */
 
 const seed = Number(process.env.SEED ?? 1), seconds = Number(process.env.SECONDS ?? 60);
-const lanes = 4, roundsOfASeed = 1e6;
+const lanes = 2, roundsOfASeed = 1e6;
 
 /** @param {Pick<Trial, 'documents' | 'indexes'>} on @param {{ name: string, args: any[] }[]} statements */
 function source({ documents, indexes }, statements) {
@@ -39,12 +41,13 @@ async function ask(pair, written) {
 
 /** The kind of an answer: an error's code, or a result. @param {string} answer */
 const kind = answer => /error \d+/.exec(answer)?.[0] ?? 'result';
-/** @param {Outcome} outcome */
-const differs = ({ real, ours, message }) => real !== ours && !(kind(ours) !== 'result' && /(not supported|not implemented)/i.test(message));
+/** @param {Trial} trial @param {Outcome} outcome */
+const explanation = (trial, outcome) => (process.env.ALL ? undefined : reasonOf({ ...outcome, statement: source(trial, [trial]) }));
 
 const real = await realMongoDB(), ours = await startShardlet(path.resolve(process.env.BIN ?? 'build'));
 /** @type {Lane[]} */ const open = [];
 /** Differences that were printed, by kind and operator. */ const seen = new Set();
+/** @type {Map<string, number>} */ const explained = new Map();
 const end = Date.now() + seconds * 1000;
 let round = Number(process.env.ROUND ?? 0), statements = 0, different = 0;
 
@@ -55,13 +58,18 @@ async function work(form, pair) {
     const outcomes = await ask(pair, source(made, made.statements));
     statements += outcomes.length;
     for (const [i, outcome] of outcomes.entries()) {
-      if (!differs(outcome)) continue;
+      if (outcome.real === outcome.ours) continue;
+      const trial = { documents: made.documents, indexes: made.indexes, ...made.statements[i] }, reason = explanation(trial, outcome);
+      if (reason) {
+        explained.set(reason, (explained.get(reason) ?? 0) + 1);
+        continue;
+      }
       different++;
-      const { name, args } = made.statements[i], operator = /\$\w+/.exec(text(args))?.[0] ?? '';
+      const { name, args } = trial, operator = /\$\w+/.exec(text(args))?.[0] ?? '';
       const sort = [name, operator, kind(outcome.real), kind(outcome.ours)].join(' ');
       if (seen.has(sort) || Date.now() > end) continue;
       seen.add(sort);
-      await report(form, pair, { documents: made.documents, indexes: made.indexes, name, args }, outcome, number);
+      await report(form, pair, trial, outcome, number);
     }
     if (process.env.ROUND) return;
   }
@@ -71,7 +79,7 @@ async function work(form, pair) {
 async function report(form, pair, trial, outcome, number) {
   const still = async (/** @type {Partial<Trial>} */ less) => {
     const [now] = await ask(pair, source({ ...trial, ...less }, [{ ...trial, ...less }]));
-    if (!differs(now) || kind(now.real) !== kind(outcome.real) || kind(now.ours) !== kind(outcome.ours)) return false;
+    if (now.real === now.ours || explanation({ ...trial, ...less }, now) || kind(now.real) !== kind(outcome.real) || kind(now.ours) !== kind(outcome.ours)) return false;
     outcome = now;
     return true;
   };
@@ -87,9 +95,10 @@ async function report(form, pair, trial, outcome, number) {
 try {
   const shards = [await prepare(real.host), await prepare(ours.host)];
   const workers = forms.filter(form => form === answersAs(form)).flatMap(form => Array.from({ length: lanes }, async (_, i) => {
-    const pair = await Promise.all([real, ours].map((server, at) => Lane.open(server.host, form, `oracle_random_${form}_${i}`, shards[at])));
+    const pair = await Promise.all([real, ours].map((server, at) => Lane.open(server.host, form, `oracle_random_${seed}_${form}_${i}`, shards[at])));
     open.push(...pair);
     await work(form, pair);
+    await pair[0].connection.run(pair[0].db, { dropDatabase: 1 });
   }));
   await Promise.all(workers);
 } catch (error) {
@@ -102,4 +111,5 @@ try {
   real.stop();
 }
 console.log(`\nseed ${seed}: ${statements} statements in ${round} rounds, ${different} differ, ${seen.size} kinds`);
+for (const [reason, times] of explained) console.log(`and ${times} with a reason: ${reason}`);
 if (different) process.exitCode = 1;

@@ -179,6 +179,9 @@ export class Generator {
 
   pipeline() {
     const stages = this.several(1, 3, () => this.stage());
+    // Behind these _id may not tell the whole order any more.
+    const ties = stages.findIndex(s => s.$unwind || s.$replaceRoot || (s.$project && '_id' in s.$project) || (s.$group && s.$group._id !== null));
+    if (ties >= 0) stages.push(...stages.splice(ties + 1).filter(s => !s.$sort && !s.$facet));
     return this.maybe(0.5) && stages.some(s => '$group' in s) ? [{ $sort: this.sort() }, ...stages] : stages;
   }
 

@@ -1,5 +1,6 @@
 // A collection of one form in a database of its own, on which cases run one after the other. Several lanes work at once.
 import { BSON } from 'mongodb';
+import { asksCost, costOf } from './cost.mjs';
 import { Connection } from './wire.mjs';
 import { document, fields, value } from './text.mjs';
 
@@ -9,7 +10,7 @@ import { document, fields, value } from './text.mjs';
  * @typedef {{ answer: string, message?: string }} Answer `message`: the texts of its errors
  */
 
-const reads = new Set(['find', 'count', 'distinct']);
+const reads = new Set(['find', 'count', 'distinct', 'explain']);
 /** What replies carry besides the answer. */
 const about = new Set(['ok', '$clusterTime', 'operationTime', 'electionId', 'opTime', 'lastCommittedOpTime', 'errmsg', 'code', 'codeName', 'errorLabels', 'shards', 'raw']);
 /** A shard takes part in one move at a time (ConflictingOperationInProgress), and may be busy (LockTimeout). */
@@ -138,6 +139,7 @@ export class Lane {
   async answerTo(command) {
     const reply = await this.connection.send(this.db, command), has = fields(reply);
     if (!['Double(1)', '1'].includes(get(reply, has, 'ok'))) return failure(reply, has); // MongoDB's routers say 1 of count on a view
+    if (asksCost(command)) return { answer: costOf(command, reply) };
     const cursor = has.find(f => f.name === 'cursor');
     if (!cursor) return plainAnswer(reply, has);
     const ns = fields(reply, cursor.at).find(f => f.name === 'ns');
@@ -207,7 +209,7 @@ function plainAnswer(reply, has) {
     answer += ` error ${get(reply, error, 'code')} at ${get(reply, error, 'index')}${details(reply, error)}`;
     messages.push(unquoted(get(reply, error, 'errmsg')));
   }
-  const distinct = has.find(f => f.name === 'values'); // in any order
+  const distinct = has.find(f => f.name === 'values' || f.name === 'results'); // in any order
   if (distinct) answer = `[${fields(reply, distinct.at).map(f => value(reply, f)).sort().join(', ')}]`;
   return { answer, message: messages.join('; ') };
 }

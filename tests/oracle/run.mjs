@@ -4,6 +4,7 @@
 //   node tests/oracle/run.mjs record [SUBJECT...]            cases without an answer; of subjects that are named, all
 import path from 'node:path';
 import { answersAs, forms, read, recordedForms, subjects, write } from './cases.mjs';
+import { agrees } from './cost.mjs';
 import { Known, line } from './known.mjs';
 import { Lane } from './lane.mjs';
 import { prepare, realMongoDB, startShardlet } from './servers.mjs';
@@ -100,10 +101,10 @@ async function replay(named) {
   try {
     await runAll(cluster.host, blocks, forms, (its, form, { answer, message }, last) => {
       const expected = its.answers[answersAs(form)];
-      if (answer !== expected && !last) return false;
+      if (!agrees(answer, expected) && !last) return false;
       ran++;
       if (expected === undefined) differs(its, form, '  has no answer yet: make record');
-      else if (answer !== expected) differs(its, form, `  MongoDB:  ${expected}\n  shardlet: ${answer}${message ? `   (${message})` : ''}`);
+      else if (!agrees(answer, expected)) differs(its, form, `  MongoDB:  ${expected}\n  shardlet: ${answer}${message ? `   (${message})` : ''}`);
       return true;
     });
   } finally {

@@ -24,10 +24,10 @@ async function freePorts() {
   }
 }
 
-/** @param {string} bin the folder with the daemons @returns {Promise<Cluster>} */
-export async function startShardlet(bin) {
+/** @param {string} bin the folder with the daemons @param {number} members of each set @returns {Promise<Cluster>} */
+export async function startShardlet(bin, members = 1) {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-oracle-')), port = await freePorts();
-  const env = { ...process.env, PORT: String(port), DATA: path.join(folder, 'data'), BIN: bin, SHARDS: '2', MEMBERS: '1' };
+  const env = { ...process.env, PORT: String(port), DATA: path.join(folder, 'data'), BIN: bin, SHARDS: '2', MEMBERS: String(members) };
   const script = path.join(root, 'deploy/local-cluster.sh');
   const run = spawn(script, ['start'], { env, stdio: ['ignore', 'pipe', 'pipe'] });
   const stop = () => {

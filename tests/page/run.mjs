@@ -3,27 +3,14 @@
 //
 //   node tests/page/run.mjs        BIN: the folder with the daemons (build); CHROMIUM: the browser (chromium)
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
 import path from 'node:path';
-import { createInterface } from 'node:readline';
-import { MongoClient } from 'mongodb';
 import { chromium } from 'playwright-core';
+import { bin, shardInto, startCluster } from '../cluster.mjs';
 
-const root = path.resolve(import.meta.dirname, '../..'), bin = path.resolve(root, process.env.BIN ?? 'build'), pictures = path.join(bin, 'pictures');
+const pictures = path.join(bin, 'pictures');
 const patience = 60000;
-
-async function startCluster() {
-  const launcher = spawn(path.join(bin, 'shardlet'), ['up', '--temporary', '--port', '0', '--shards', '3', '--members', '3', '--json', '--with', `${process.pid}`], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const [line] = await Promise.race([once(createInterface(launcher.stdout), 'line'), once(launcher, 'exit').then(() => assert.fail('the cluster did not start'))]);
-  launcher.stdout.resume();
-  const { uri, port } = JSON.parse(line);
-  return { uri, port, stop: async () => { launcher.kill('SIGTERM'); if (launcher.exitCode === null) await once(launcher, 'exit'); } };
-}
 
 /** The status that a request gets. */
 const status = (port, pathname, headers = {}, method = 'GET') => new Promise((resolve, reject) => {
@@ -47,13 +34,13 @@ async function checkGuards(port, token) {
   assert.equal(await status(port, '/nothing'), 404);
 }
 
-const cluster = await startCluster();
+let cluster = await startCluster(3, 3), other;
 fs.rmSync(pictures, { recursive: true, force: true });
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox', '--disable-gpu'] });
 const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
-const client = new MongoClient(cluster.uri), wrong = [];
+const wrong = [];
 page.on('pageerror', e => wrong.push(e.stack));
-page.on('console', m => { if (m.type() === 'error') wrong.push(m.text()); });
+page.on('console', m => { if (m.type() === 'error' && !m.text().includes('net::ERR_')) wrong.push(m.text()); });
 
 const press = name => page.getByRole('button', { name, exact: true }).click({ timeout: patience });
 const says = (selector, text) => page.waitForFunction(([where, what]) => document.querySelector(where)?.textContent.includes(what), [selector, text], { timeout: patience });
@@ -66,12 +53,31 @@ async function sees(text, picture, where = '#what') {
     return there;
   }, [where, text, !!picture], { timeout: patience });
   if (!picture) return;
-  await page.screenshot({ path: path.join(pictures, `${picture}.png`) });
+  await snap(picture);
   await page.locator('#pause').click();
 }
 
 /** Presses a button and sees what it does, however short: the page looks for it from before. */
 const tries = (button, ...expected) => Promise.all([sees(...expected), press(button)]);
+
+const snap = name => page.screenshot({ path: path.join(pictures, `${name}.png`) });
+const counts = (selector, n) => page.waitForFunction(([where, many]) => document.querySelectorAll(where).length === many, [selector, n], { timeout: patience });
+
+/** Chooses from a member's menu. */
+async function order(member, action) {
+  await page.locator(member).first().click({ timeout: patience });
+  await page.getByRole('menuitem', { name: action }).click({ timeout: patience });
+}
+
+async function open() {
+  await page.goto(`http://127.0.0.1:${cluster.port}/`);
+  await page.evaluate(() => { // every sentence, for a failure's report
+    globalThis.said = [];
+    const text = id => document.getElementById(id).textContent;
+    new MutationObserver(() => globalThis.said.push(`${new Date().toISOString().slice(14, 21)} ${text('what')} / ${text('why')} / ${text('notice')}`))
+      .observe(document.getElementById('sentence'), { subtree: true, childList: true, characterData: true });
+  });
+}
 
 const steps = {
   'nothing is sharded': async () => sees('No collection is sharded yet', 'empty'),
@@ -117,6 +123,7 @@ const steps = {
   },
   'it is revived': async () => {
     await page.locator('.member.gone').click();
+    await snap('member-menu');
     await page.getByRole('menuitem', { name: 'Revive' }).click({ timeout: patience });
     await happened('is back');
   },
@@ -125,7 +132,7 @@ const steps = {
     await page.locator('#collection').selectOption('live_view.orders');
     await Promise.all([
       says('#why', name),
-      client.db('live_view').collection('orders').find({ customerId: 1, [name]: 1 }, { comment: 'live view: key' }).toArray(),
+      cluster.client.db('live_view').collection('orders').find({ customerId: 1, [name]: 1 }, { comment: 'live view: key' }).toArray(),
     ]);
     assert.equal(await page.locator('img').count(), 0);
   },
@@ -133,17 +140,73 @@ const steps = {
   'nothing was lost': async () => {
     await says('#figures', 'lost');
     assert.equal(await page.locator('#figures dd').nth(3).textContent(), '0');
-    assert.deepEqual(wrong, []);
+    await press('Writer on');
+    await press('Light');
   },
+  'arrows read the ranges': async () => {
+    await page.locator('#space').press('ArrowRight');
+    await says('#notice', 'Min – 100 is on sh');
+  },
+  'a shard without a majority': async () => {
+    await order('[data-member=sh2-2]', 'Pause');
+    await order('[data-member=sh2-1]', 'Cut off');
+    await says('#why', 'Reconnect sh2-1 or continue sh2-2');
+    await sees('sh2 cannot elect a primary', 'no-majority');
+    await order('[data-member=sh2-2]', 'Continue');
+    await order('.member.cut', 'Reconnect');
+    await sees('all well');
+  },
+  'the router is lost': async () => {
+    await cluster.stop();
+    await sees('No connection for', 'no-router');
+  },
+  'ninety ranges': async () => {
+    cluster = await startCluster(20, 1);
+    await shardInto(cluster.client, 'shop.few', 90, 6);
+    await open();
+    await press('Balancer on');
+    await says('#balancer', 'Balancer off');
+    await sees('90 ranges on 6 shards', 'ninety-ranges');
+  },
+  '20 shards, 10,000 ranges, 3 routers': async () => {
+    await shardInto(cluster.client, 'shop.orders', 10000, 20);
+    await page.locator('#collection').selectOption('shop.orders');
+    await sees('10,000 ranges on 20 shards');
+    [other] = await Promise.all([cluster.addRouter(), cluster.addRouter()]);
+    await counts('#names .router', 3);
+    assert.equal(await page.locator('#names .router', { hasText: 'no map' }).count(), 2); // being looked at loads none
+  },
+  'another router’s map gets old, and new': async () => {
+    const find = client => client.db('shop').collection('orders').findOne({ customerId: 7777000 });
+    await find(other);
+    await Promise.all([
+      sees('copies the documents', 'twenty-shards-move', '#why'),
+      cluster.client.db('admin').command({ moveChunk: 'shop.orders', find: { customerId: 7777000 }, to: 'sh2' }).then(() => find(cluster.client)),
+    ]);
+    await sees('all well');
+    await counts('#names .router .bad', 1);
+    await press('Dark');
+    await snap('twenty-shards');
+    await page.locator('#space').evaluate(space => {
+      const { left, width } = space.getBoundingClientRect();
+      for (let i = 0; i < 28; i++) space.dispatchEvent(new WheelEvent('wheel', { deltaY: -1, clientX: left + Math.round((width - 126) * 0.7777) }));
+    });
+    await snap('zoomed');
+    await find(other);
+    await counts('#names .router .bad', 0);
+  },
+  'the config servers are gone': async () => {
+    await order('.member[data-member=cfg]', 'Kill');
+    await sees('The config servers are gone', 'config-gone');
+  },
+  'a router that has no map to show': async () => {
+    await page.goto(`http://127.0.0.1:${other.options.hosts[0].port}/`);
+    await sees('The router finds no config server', 'router-only');
+  },
+  'the page had no error': async () => assert.deepEqual(wrong, []),
 };
 
-await page.goto(`http://127.0.0.1:${cluster.port}/`);
-await page.evaluate(() => { // every sentence, for a failure's report
-  globalThis.said = [];
-  const text = id => document.getElementById(id).textContent;
-  new MutationObserver(() => globalThis.said.push(`${new Date().toISOString().slice(14, 21)} ${text('what')} / ${text('why')} / ${text('notice')}`))
-    .observe(document.getElementById('sentence'), { subtree: true, childList: true, characterData: true });
-});
+await open();
 let failed = false;
 for (const [name, step] of Object.entries(steps)) {
   const began = Date.now();
@@ -152,12 +215,11 @@ for (const [name, step] of Object.entries(steps)) {
     console.log(`ok   ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
   } catch (error) {
     failed = true;
-    console.log(`FAIL ${name}: ${error.message}\nThe page said:\n${(await page.evaluate(() => globalThis.said.slice(-25))).join('\n')}\n${wrong.join('\n')}`);
-    await page.screenshot({ path: path.join(pictures, 'failed.png') });
+    console.log(`FAIL ${name}: ${error.message}\nThe page said:\n${(await page.evaluate(() => globalThis.said?.slice(-25) ?? [])).join('\n')}\n${wrong.join('\n')}`);
+    await snap('failed');
     break;
   }
 }
-await client.close();
 await browser.close();
 await cluster.stop();
 process.exit(failed ? 1 : 0);

@@ -2,6 +2,9 @@
 //
 // Events come by the time of their entry in a shard's log, then by the shard's name, then as they stand in the entry. A
 // token is {_data: "82..."}, whose text compares as the place does; as in MongoDB the time stands right behind 82.
+//
+// A transaction over several shards has the time of its decision and the name of its coordinator, which has no other
+// entry of that time; on the other shards that name is followed by a byte 1 and their own. So nothing comes between.
 #ifndef SHARDLET_NET_PLACE_H
 #define SHARDLET_NET_PLACE_H
 

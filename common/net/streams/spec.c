@@ -42,7 +42,6 @@ static const struct field fields[] = {
 };
 
 static bool check_field(const bson_iter_t *it, struct error *err) {
-  static const char *const refused[] = {"showMigrationEvents", "showSystemEvents", "showRawUpdateDescription"};
   const char *name = bson_iter_key(it);
   size_t i = 0, n = sizeof fields / sizeof *fields;
   while (i < n && strcmp(fields[i].name, name) != 0) i++;
@@ -50,9 +49,6 @@ static bool check_field(const bson_iter_t *it, struct error *err) {
   if (bson_iter_type(it) != fields[i].type)
     return error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' is the wrong type '%s', expected type '%s'", STAGE,
                      name, type_name(bson_iter_type(it)), type_name(fields[i].type));
-  for (size_t k = 0; k < sizeof refused / sizeof *refused; k++)
-    if (strcmp(refused[k], name) == 0 && bson_iter_bool(it))
-      return error_set(err, ERR_CommandNotSupported, "%s option '%s' is not supported", STAGE, name);
   return true;
 }
 
@@ -116,6 +112,24 @@ static bool watched_by(const struct request *r, struct arena *a, const bson_t *d
   return !r->coll || namespace_valid(r->ns, err);
 }
 
+static bool is_internal(const char *ns) {
+  return !strncmp(ns, "admin.", 6) || !strncmp(ns, "config.", 7) || !strncmp(ns, "local.", 6);
+}
+
+// Those that hold what users wrote.
+static bool is_told_of_system(const char *name) {
+  return !strcmp(name, "js") || !strncmp(name, "resharding.", 11);
+}
+
+bool stream_spec_watches(const struct stream_spec *s, const char *ns) {
+  const char *dot = strchr(ns, '.');
+  if (!dot || (!strncmp(dot, ".system.", 8) && !(s->system && is_told_of_system(dot + 8)))) return false;
+  if (!s->db) return !is_internal(ns);
+  size_t len = (size_t)(dot - ns);
+  if (strlen(s->db) != len || strncmp(s->db, ns, len) != 0) return false;
+  return !s->collection || !strcmp(s->collection, dot + 1);
+}
+
 // --- the stages behind it ---
 
 static bool check_stage(const char *name, bool last, struct error *err) {
@@ -172,6 +186,9 @@ bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages,
   const char *shard = doc_str(doc, "$_shard", NULL);
   out->shard = shard;
   out->expanded = doc_bool(doc, "showExpandedEvents", false);
+  out->system = doc_bool(doc, "showSystemEvents", false);
+  out->migrations = doc_bool(doc, "showMigrationEvents", false);
+  out->raw_updates = doc_bool(doc, "showRawUpdateDescription", false);
   out->splits = doc_bool(doc, "$_splits", false);
   return images_of(doc, "fullDocument", "default", "updateLookup", &out->after, err) &&
          images_of(doc, "fullDocumentBeforeChange", "off", NULL, &out->before, err) && start_of(a, doc, out, err) &&
@@ -192,6 +209,8 @@ void stream_spec_for_shard(const struct stream_spec *s, struct arena *a, const c
   BSON_APPEND_DOCUMENT(out, "startAfter", place_token(a, start));
   if (!s->db) BSON_APPEND_BOOL(out, "allChangesForCluster", true);
   if (s->expanded) BSON_APPEND_BOOL(out, "showExpandedEvents", true);
+  if (s->system) BSON_APPEND_BOOL(out, "showSystemEvents", true);
+  if (s->raw_updates) BSON_APPEND_BOOL(out, "showRawUpdateDescription", true);
   if (s->splits) BSON_APPEND_BOOL(out, "$_splits", true);
   BSON_APPEND_UTF8(out, "$_shard", shard);
 }

@@ -16,6 +16,9 @@ struct stream_spec {
   const char *db, *collection; // NULL: all
   enum stream_images after, before;
   bool expanded;             // showExpandedEvents
+  bool system;               // showSystemEvents
+  bool migrations;           // showMigrationEvents
+  bool raw_updates;          // showRawUpdateDescription
   bool splits;               // $changeStreamSplitLargeEvent stands at the end
   bool starts;               // at a given place
   bool time_given;           // ... which startAtOperationTime names
@@ -31,6 +34,7 @@ bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages,
 void stream_spec_for_shard(const struct stream_spec *s, struct arena *a, const char *shard,
                            const struct stream_place *start, bson_t *out);
 
+bool stream_spec_watches(const struct stream_spec *s, const char *ns);
 // Whether the event of this type ends the stream, which watches what is no more.
 bool stream_spec_ends(const struct stream_spec *s, const bson_t *event);
 

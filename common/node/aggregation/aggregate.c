@@ -7,18 +7,25 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/net/foreign_reads.h"
+#include "common/net/spill_files.h"
 #include "common/net/streams/spec.h"
 #include "common/net/work.h"
 #include "common/node/aggregation/initial_stages.h"
+#include "common/node/aggregation/member_writer.h"
 #include "common/node/internal.h"
 #include "common/node/plans/reading.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/streams/change_stream.h"
+#include "common/node/transactions/creations.h"
 #include "common/query/index/index_form.h"
-#include "common/query/pipeline/pipeline.h"
+#include "common/query/pipeline/demand.h"
+#include "common/query/projection.h"
+#include "common/query/variables.h"
 
 struct aggregation {
   struct reading reading;
+  const bson_t *command; // with the collection's collation
+  struct variables *vars;
   struct pipeline *pipeline;
   struct operation *op; // of the command that pulls now
   bool own_source;      // the first stage makes its own documents
@@ -30,10 +37,8 @@ struct reading *aggregation_reading(struct aggregation *g) {
   return g->own_source ? NULL : &g->reading;
 }
 
-const bson_t *aggregation_stages(struct arena *a, const struct aggregation *g) {
-  bson_t *stages = arena_bson(a);
-  pipeline_describe(g->pipeline, stages);
-  return stages;
+struct pipeline *aggregation_pipeline(struct aggregation *g) {
+  return g->pipeline;
 }
 
 static bool next_read(void *ctx, const bson_t **doc, struct error *err) {
@@ -70,7 +75,8 @@ static void end_cursor(void *daemon, int64_t id) {
 }
 
 // This member reads its own collections only: a router keeps such stages to itself.
-static void read_others(struct request *r, struct arena *a, const bson_t *command, struct aggregation *g) {
+static const struct pipeline_host *own_collections(struct request *r, struct arena *a, const bson_t *command,
+                                                   struct aggregation *g) {
   struct node *n = request_node(r);
   const struct foreign_reads_options o = {.dispatcher = n->dispatcher,
                                           .op = &g->op,
@@ -79,7 +85,7 @@ static void read_others(struct request *r, struct arena *a, const bson_t *comman
                                           .collated = command,
                                           .end_cursor = end_cursor,
                                           .stopping = &n->own->stopping};
-  pipeline_set_host(g->pipeline, foreign_reads_new(a, r, &o));
+  return foreign_reads_new(a, r, &o);
 }
 
 // The documents of $collStats, $currentOp...: all at once, they are few.
@@ -121,14 +127,14 @@ static const char *field_of_places(const struct collection *c, struct error *err
   return NULL;
 }
 
-static const bson_t *leading_filter(struct arena *a, struct node *n, const char *ns, struct pipeline *p,
+static const bson_t *leading_filter(struct arena *a, const struct request *r, const char *ns, struct pipeline *p,
                                     struct error *err) {
   const char *key;
   if (!pipeline_is_near(p, &key)) {
     const bson_t *filter = pipeline_take_match(p);
     return filter ? filter : arena_bson(a);
   }
-  const struct collection *c = store_collection(n->store, ns);
+  const struct collection *c = request_collection(r, ns);
   if (!c) return arena_bson(a);
   if (!key) key = field_of_places(c, err);
   return key ? pipeline_near_filter(p, key) : NULL;
@@ -141,7 +147,7 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   q->options =
       (struct match_options){.let = let, .collation = collation, .budget = arena_zalloc(a, sizeof(struct budget))};
   q->options.metadata = pipeline_metadata(g->pipeline);
-  q->filter = leading_filter(a, request_node(r), ns, g->pipeline, err);
+  q->filter = leading_filter(a, r, ns, g->pipeline, err);
   if (!q->filter) return false;
   work_yields(r->op, q->options.budget, NULL, NULL); // the command is its own
   q->match = match_parse(a, q->filter, &q->options, err);
@@ -153,20 +159,27 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   int64_t limit = 0;
   if (pipeline_leading_sort(g->pipeline, &sort, &limit)) {
     if (!query_parse_sort(a, sort, q, err)) return false;
-    if (q->sort) pipeline_drop_leading_sort(g->pipeline);
+    const bson_t *needed = q->sort ? pipeline_drop_leading_sort(g->pipeline) : NULL;
+    // A text score is computed from the document as it comes out of the sort.
+    if (needed && !q->options.metadata->asked[META_SCORE])
+      q->sort_keeps = projection_parse(a, needed, false, NULL, NULL, NULL);
   }
+  struct pipeline_demand demand = pipeline_demand(a, g->pipeline);
+  q->needs = demand.paths;
+  q->distinct = demand.first_of;
+  q->limit = limit ? limit : demand.limit;
   if (!reading_open(r, a, ns, &g->reading, err)) return false;
   if (g->reading.executor && q->sort) executor_limit(g->reading.executor, limit);
   pipeline_start(g->pipeline, (struct doc_source){.next = next_read, .ctx = g});
   return true;
 }
 
-bool aggregation_open(struct request *r, struct arena *a, const bson_t *command, const char *ns,
-                      struct aggregation **out, struct error *err) {
+static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *command, const char *ns,
+                              struct aggregation **out, struct error *err) {
   struct aggregation *g = *out = arena_zalloc(a, sizeof *g);
   const bson_t *stages, *let;
   const struct collation *collation;
-  command = query_inherit(a, request_node(r)->store, ns, command);
+  command = query_inherit(a, r, ns, command);
   if (!optional_doc(a, command, "pipeline", true, &stages, err) || !optional_doc(a, command, "let", false, &let, err) ||
       !collation_of(a, command, &collation, err)) {
     return false;
@@ -180,24 +193,34 @@ bool aggregation_open(struct request *r, struct arena *a, const bson_t *command,
   work_yields(r->op, variables_budget(vars), NULL, NULL); // for what the first stage evaluates
   g->row = arena_child(a);
   g->pipeline = pipeline_parse(a, stages, vars, err);
-  if (!g->pipeline) return false;
+  if (!g->pipeline || !pipeline_optimize(g->pipeline, err)) return false;
+  pipeline_set_spilling(g->pipeline, spill_files_for(request_node(r)->spill_files, command));
   if (pipeline_reads_others(g->pipeline)) {
     if (r->transaction) {
       return error_set(err, ERR_OperationNotSupportedInTransaction,
                        "a transaction on a member that is asked directly cannot read another collection by $lookup, "
                        "$graphLookup or $unionWith");
     }
-    read_others(r, a, command, g);
+    pipeline_set_host(g->pipeline, own_collections(r, a, command, g));
   }
+  g->command = command;
+  g->vars = vars;
+  return true;
+}
+
+static bool open_source(struct request *r, struct arena *a, const char *ns, struct aggregation *g, struct error *err) {
   bson_value_t argument;
-  const char *stage = pipeline_writing_stage(g->pipeline, &argument);
-  if (stage) return error_set(err, ERR_CommandNotSupported, "pipeline stage %s is not supported", stage);
-  stage = pipeline_initial_stage(g->pipeline, &argument);
-  if (stage) return open_initial(r, a, ns, stage, &argument, vars, g, err);
+  const char *stage = pipeline_initial_stage(g->pipeline, &argument);
+  if (stage) return open_initial(r, a, ns, stage, &argument, g->vars, g, err);
   if (strstr(ns, ".$cmd.aggregate")) {
     return error_set(err, ERR_InvalidNamespace, "{aggregate: 1} is not valid here: a collection is required");
   }
-  return open_collection(r, a, command, ns, let, collation, g, err);
+  return open_collection(r, a, g->command, ns, g->vars->let, g->vars->collation, g, err);
+}
+
+bool aggregation_open(struct request *r, struct arena *a, const bson_t *command, const char *ns,
+                      struct aggregation **out, struct error *err) {
+  return parse_aggregation(r, a, command, ns, out, err) && open_source(r, a, ns, *out, err);
 }
 
 // aggregate: "coll", or 1 for stages that need no collection.
@@ -216,7 +239,6 @@ bool aggregate_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   const char *ns = aggregate_namespace(r, &r->first, r->op->arena, err);
   if (!ns) return false;
-  if (doc_bool(r->body, "explain", false)) return explain_command(r, r->body, "queryPlanner", reply, err);
   int64_t from = clock_mono_us(), batch_size;
   bson_t stages;
   bson_value_t stream;
@@ -225,7 +247,11 @@ bool aggregate_run(struct request *r, bson_t *reply, struct error *err) {
   if (!cursor_batch_size(r->body, true, &batch_size, err)) return false;
   struct cursor *c = cursor_new(r, ns);
   struct aggregation *g;
-  if (!aggregation_open(r, c->arena, c->command, ns, &g, err)) return false;
+  if (!parse_aggregation(r, c->arena, c->command, ns, &g, err)) return false;
+  g->op = r->op;
+  const struct writing_stage *w = pipeline_writes(g->pipeline);
+  if (w) return pipeline_write(r, w, &MEMBER_WRITER, own_collections(r, c->arena, g->command, g), reply, err);
+  if (!open_source(r, c->arena, ns, g, err)) return false;
   c->next = aggregation_next;
   c->save = aggregation_save;
   c->ctx = g;

@@ -6,6 +6,8 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/profile.h"
+#include "common/net/profiling/query_stats.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/diagnostics/current_op.h"
 #include "common/node/diagnostics/stats.h"
@@ -60,7 +62,7 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
   } else if (!strcmp(name, "latencyStats")) {
     static const uint8_t nobody[16];
     BSON_APPEND_DOCUMENT_BEGIN(out, name, &doc);
-    usage_latency_stats(n, c ? c->uuid : nobody, &doc);
+    usage_latency_stats(n, c ? c->uuid : nobody, doc_bool(options, "histograms", false), &doc);
     bson_append_document_end(out, &doc);
   } else if (!strcmp(name, "count")) {
     struct collection_stats stats;
@@ -77,10 +79,11 @@ static bool coll_stats_part(struct stage_request *s, const struct collection *c,
     doc_append_num(out, "count", stats.count);
   } else { // queryExecStats: the pipeline's parser knows no other
     bson_t scans;
+    int64_t total = c ? usage_index_ops(n, c->uuid, USAGE_SCANS) : 0;
     BSON_APPEND_DOCUMENT_BEGIN(out, name, &doc);
     BSON_APPEND_DOCUMENT_BEGIN(&doc, "collectionScans", &scans);
-    BSON_APPEND_INT64(&scans, "total", 0);
-    BSON_APPEND_INT64(&scans, "nonTailable", 0);
+    BSON_APPEND_INT64(&scans, "total", total);
+    BSON_APPEND_INT64(&scans, "nonTailable", total ? total - usage_index_ops(n, c->uuid, USAGE_TAILS) : 0);
     bson_append_document_end(&doc, &scans);
     bson_append_document_end(out, &doc);
   }
@@ -146,6 +149,10 @@ static bool current_op(struct stage_request *s, struct error *err) {
   return true;
 }
 
+static bool query_stats(struct stage_request *s, struct error *err) {
+  return query_stats_list(dispatcher_profile(request_node(s->r)->dispatcher)->queries, s->r, s->value, s->docs, err);
+}
+
 static bool no_documents(struct stage_request *s, struct error *err) {
   return true; // sessions are made by clients and kept nowhere but in their write records
 }
@@ -188,13 +195,9 @@ struct initial_stage {
 };
 
 static const struct initial_stage stages[] = {
-    {"$collStats", coll_stats},
-    {"$indexStats", index_stats},
-    {"$currentOp", current_op},
-    {"$listSessions", no_documents},
-    {"$listLocalSessions", local_sessions},
-    {"$documents", documents},
-    {"$planCacheStats", plan_cache_stats},
+    {"$collStats", coll_stats},   {"$indexStats", index_stats},          {"$currentOp", current_op},
+    {"$queryStats", query_stats}, {"$listSessions", no_documents},       {"$listLocalSessions", local_sessions},
+    {"$documents", documents},    {"$planCacheStats", plan_cache_stats},
 };
 
 bool initial_stage_documents(struct request *r, struct arena *a, const char *ns, const char *stage,

@@ -6,6 +6,8 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/profile.h"
+#include "common/net/profiling/profiler.h"
 #include "common/node/catalog/done.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
@@ -46,6 +48,22 @@ bool ddl_commit(struct ddl *d, struct write *w, struct error *err) {
   if (!write_commit(d->op, w, err)) return false;
   d->index = write_last_index(w);
   return true;
+}
+
+void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, const struct collection *c,
+                          const bson_t *const *specs, size_t n) {
+  bson_t description, list, *about = arena_bson(a);
+  BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &description);
+  BSON_APPEND_ARRAY_BEGIN(&description, "indexes", &list);
+  for (size_t i = 0; i < n; i++) {
+    char text[16];
+    const char *key;
+    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+    BSON_APPEND_DOCUMENT(&list, key, specs[i]);
+  }
+  bson_append_array_end(&description, &list);
+  bson_append_document_end(about, &description);
+  change_announce(write_changes(w), what, c->uuid, c->ns, about);
 }
 
 // [{id, spec}] of normalised specs, numbered from 1: _id's index is 0.
@@ -142,13 +160,14 @@ bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed,
   }
   *existed = true;
   *n_indexes = (int32_t)c->n_indexes;
-  change_drop(write_changes(w), c->uuid, ns);
+  (c->n_indexes ? change_drop : change_drop_view)(write_changes(w), c->uuid, ns);
   if (!ddl_note_done(d, w, NULL, err) || !ddl_commit(d, w, err)) return false;
   log_info("STORAGE", "Collection dropped", "namespace:s", ns);
   return true;
 }
 
 bool ddl_drop_database(struct ddl *d, const char *db, struct error *err) {
+  profiler_forget(dispatcher_profile(d->node->dispatcher)->profiler, db);
   struct names l = {.arena = d->op->arena, .db = db};
   store_each_collection(d->node->store, collect_name, &l);
   for (size_t i = 0; i < l.n; i++) {

@@ -15,9 +15,7 @@ struct ddl {
   struct access *access; // NULL: no version check
   const bson_t *command; // whose clientOperationKey is noted with the change (done.h); NULL: nobody sends it again
   bool quiet;            // a part of what is done on several shards: whoever leads that tells readers of the log of it
-  // createIndexes in a transaction that cannot make new ones on this collection: what the error calls it. NULL: it can.
-  const char *refused_in_transaction;
-  uint64_t index; // out: log position of the last change, for the write concern
+  uint64_t index;        // out: log position of the last change, for the write concern
 };
 
 struct collection_spec {
@@ -45,6 +43,10 @@ struct create_indexes_result {
 // DuplicateKey (11000) when documents violate a unique one, which is then removed again.
 bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, struct create_indexes_result *out,
                         struct error *err);
+// The same as a statement of the transaction that has the write `held`. Only its own drafts get new indexes, before it
+// writes to them.
+bool ddl_create_indexes_in(struct ddl *d, struct write *held, struct collection *c, const bson_t *specs,
+                           struct create_indexes_result *out, struct error *err);
 // which: a name, a key pattern or an array of names; "*": all but _id's (and, on a sharded collection, the shard
 // key's).
 bool ddl_drop_indexes(struct ddl *d, const char *ns, const bson_value_t *which, int32_t *n_was, struct error *err);
@@ -64,6 +66,9 @@ bool ddl_was_done(struct ddl *d, const bson_t **reply);
 bool ddl_note_done(struct ddl *d, struct write *w, const bson_t *reply, struct error *err); // in the change's own entry
 bool ddl_may_act(struct ddl *d, struct error *err);
 bool ddl_commit(struct ddl *d, struct write *w, struct error *err);
+// For change streams; what: the event's operationType.
+void ddl_announce_indexes(struct arena *a, struct write *w, const char *what, const struct collection *c,
+                          const bson_t *const *specs, size_t n);
 
 // --- index_build.c ---
 struct index_build;

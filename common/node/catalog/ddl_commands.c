@@ -6,10 +6,13 @@
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/done.h"
 #include "common/node/catalog/views.h"
+#include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/crud/capped.h"
 #include "common/node/crud/own_documents.h"
+#include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
 
 // --- create ---
@@ -26,30 +29,21 @@ static bool create_unless_there(struct ddl *d, const char *ns, const bson_t *com
   return !there || create_is_same(a, there, command, err);
 }
 
-// In a transaction collections and indexes are made at once, beside it: only where it has written nothing yet. A router
-// says so itself, for its createIndexes does not come as a statement.
-static const char *refused_in_transaction(const struct request *r) {
-  if (!store_collection(request_node(r)->store, r->ns)) return NULL;
-  if (r->transaction) return transaction_refuses_indexes(r->transaction, r->ns);
-  return r->has_shard_version ? doc_str(r->body, "inTransaction", NULL) : NULL;
-}
-
 bool create_run(struct request *r, bson_t *reply, struct error *err) {
   struct ddl d;
   bool created;
+  if (system_profile_is(r->ns)) return system_profile_create(r, err);
   if (!request_needs_collection(r, err) || !create_options_check(r->op->arena, r->ns, r->body, err) ||
       !ddl_begin(&d, r, r->ns, err)) {
     return false;
   }
   struct node *n = request_node(r);
-  if (r->transaction && store_collection(n->store, r->ns))
-    return error_set(err, ERR_NamespaceExists, "Collection %s already exists.", r->ns);
+  if (r->transaction) return creation_add(r, r->ns, create_options(r->op->arena, r->body), err);
   if (n->hooks.may_create && !n->hooks.may_create(r->op, n->hooks.ctx, r, r->ns, err)) return false;
   if (doc_has(r->body, "viewOn") && !ddl_namespace(n->store, r->ns) &&
       !view_check(r->op->arena, n->store, r->ns, create_options(r->op->arena, r->body), err))
     return false;
   if (!create_unless_there(&d, r->ns, r->body, &created, err)) return false;
-  if (created && r->transaction) transaction_made(r->transaction, r->ns);
   if (created) node_write_concern(r, d.index, reply);
   return true;
 }
@@ -86,7 +80,8 @@ bool drop_run(struct request *r, bson_t *reply, struct error *err) {
   bool existed;
   int32_t n_indexes;
   if (!request_needs_collection(r, err) || !not_the_clusters_own(r->ns, err)) return false;
-  if (own_documents_are(request_node(r), r->ns)) return own_drop(r, reply, err);
+  if (system_profile_is(r->ns)) return system_profile_drop(r, reply, err);
+  if (virtual_is_own(request_node(r), r->ns)) return own_drop(r, reply, err);
   if (!ddl_begin(&d, r, r->ns, err) || !ddl_drop(&d, r->ns, NULL, &existed, &n_indexes, err)) {
     return false;
   }
@@ -151,9 +146,10 @@ static bool create_for_indexes(struct request *r, struct ddl *d, bool *created, 
   struct node *n = request_node(r);
   *created = false;
   if (!views_refuse(n->store, r->ns, err)) return false;
-  if (store_collection(n->store, r->ns)) return true;
+  if (request_collection(r, r->ns)) return true;
   if (asks_for_clustered(r->body))
     return error_set(err, 6100900, "Cannot implicitly create a new collection with createIndex 'clustered' option");
+  if (r->transaction) return *created = creation_add(r, r->ns, arena_bson(r->op->arena), err);
   if (n->hooks.may_create && !n->hooks.may_create(r->op, n->hooks.ctx, r, r->ns, err)) return false;
   if (store_collection(n->store, r->ns)) return true;
   bool ok = ddl_create(d, &(struct collection_spec){.ns = r->ns}, err);
@@ -173,10 +169,11 @@ bool create_indexes_run(struct request *r, bson_t *reply, struct error *err) {
   }
   if (!specs)
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'createIndexes.indexes' is missing but a required field");
-  if (!ddl_begin(&d, r, r->ns, err)) return false;
-  d.refused_in_transaction = refused_in_transaction(r);
-  if (!create_for_indexes(r, &d, &created, err) || !ddl_create_indexes(&d, r->ns, specs, &done, err)) return false;
-  if (created && r->transaction) transaction_made(r->transaction, r->ns);
+  if (!ddl_begin(&d, r, r->ns, err) || !create_for_indexes(r, &d, &created, err)) return false;
+  bool ok = r->transaction ? ddl_create_indexes_in(&d, transaction_write(r->transaction), request_collection(r, r->ns),
+                                                   specs, &done, err)
+                           : ddl_create_indexes(&d, r->ns, specs, &done, err);
+  if (!ok) return false;
   BSON_APPEND_INT32(reply, "numIndexesBefore", done.before);
   BSON_APPEND_INT32(reply, "numIndexesAfter", done.after);
   if (created || !done.all_existed) BSON_APPEND_BOOL(reply, "createdCollectionAutomatically", created);

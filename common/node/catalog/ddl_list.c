@@ -7,6 +7,7 @@
 #include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/internal.h"
+#include "common/store/successor.h"
 #include "common/node/sessions/cursors.h"
 #include "common/query/match/match.h"
 
@@ -64,7 +65,7 @@ static void describe(const struct collections *l, const struct collection *c, bs
 
 static bool list_one(void *ctx, struct collection *c) {
   struct collections *l = ctx;
-  if (strcmp(c->db, l->r->db)) return true;
+  if (strcmp(c->db, l->r->db) || namespace_is_aside(c->ns)) return true;
   bson_t *doc = arena_bson(l->r->op->arena);
   describe(l, c, doc);
   if (!l->filter || match_doc(l->filter, doc)) append_element(l->docs, l->n++, doc);
@@ -93,7 +94,7 @@ bool list_collections_run(struct request *r, bson_t *reply, struct error *err) {
     return false;
   }
   if (filter && !bson_empty(filter)) {
-    l.filter = match_parse(a, filter, &(struct match_options){0}, err);
+    l.filter = match_parse_without_where(a, filter, &(struct match_options){0}, err);
     if (!l.filter) return false;
   }
   const char *ns = arena_printf(a, "%s.$cmd.listCollections", r->db);
@@ -162,7 +163,7 @@ bool list_databases_run(struct request *r, bson_t *reply, struct error *err) {
   const bson_t *filter;
   if (!optional_doc(a, r->body, "filter", false, &filter, err) || !node_read_concern(r, err)) return false;
   if (filter && !bson_empty(filter)) {
-    l.filter = match_parse(a, filter, &(struct match_options){0}, err);
+    l.filter = match_parse_without_where(a, filter, &(struct match_options){0}, err);
     if (!l.filter) return false;
   }
   struct map *sizes = map_new();

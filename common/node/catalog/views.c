@@ -102,7 +102,7 @@ static bool visit_stage(const struct graph *g, const char *db, const char *name,
   if (argument->value_type == BSON_TYPE_UTF8) return !reads || visit_named(g, db, argument, depth);
   if (argument->value_type != BSON_TYPE_DOCUMENT) return true;
   doc_view(&doc, argument->value.v_doc.data, argument->value.v_doc.data_len);
-  if (!strcmp(name, "$facet")) {
+  if (!strcmp(name, "$facet") || !strcmp(name, "$_internalFacetParts") || !strcmp(name, "$_internalFacetMerge")) {
     bson_iter_t it;
     for (bool more = bson_iter_init(&it, &doc); more && bson_iter_next(&it);) {
       iter_doc(&stages, &it);

@@ -9,6 +9,7 @@
 #include "common/net/work.h"
 #include "common/node/catalog/views.h"
 #include "common/node/crud/own_documents.h"
+#include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 #include "common/node/replication/oplog.h"
 
@@ -28,10 +29,15 @@ struct virtual_scan {
   size_t width;        // of the next window backwards: small at first, for who wants the newest only
   bool done;
   bool tails;
+  struct profile_scan *profile; // fills the window instead of the log; NULL: it is another collection
 };
 
 bool virtual_is(const char *ns) {
-  return !strcmp(ns, OPLOG_NS) || !strcmp(ns, STARTUP_NS) || views_is_list(ns);
+  return !strcmp(ns, OPLOG_NS) || !strcmp(ns, STARTUP_NS) || views_is_list(ns) || system_profile_is(ns);
+}
+
+bool virtual_is_own(const struct node *n, const char *ns) {
+  return !strncmp(ns, "local.", 6) && !virtual_is(ns) && !store_collection(n->store, ns);
 }
 
 // --- startup_log ---
@@ -113,7 +119,10 @@ struct virtual_scan *virtual_open(struct arena *a, struct node *n, const char *n
     v->n = views_list(a, n->store, ns, &v->docs);
     return v;
   }
-  v->docs = arena_alloc(a, MOST_ENTRIES * sizeof *v->docs);
+  if (system_profile_is(ns)) {
+    v->profile = profile_scan_open(a, n, ns, q);
+    return v;
+  }
   if (!strcmp(ns, STARTUP_NS)) {
     v->docs[v->n++] = startup_document(n, a);
     return v;
@@ -166,6 +175,11 @@ static bool read_backward(struct operation *op, struct virtual_scan *v, struct e
 static bool fill(struct operation *op, struct virtual_scan *v, struct error *err) {
   uint64_t first, last;
   v->n = v->at = v->bytes = 0;
+  if (v->profile) {
+    if (!profile_scan_next(op, v->profile, v->tails, v->docs, err)) return false;
+    v->n = v->docs[0] != NULL;
+    return true;
+  }
   if (v->window) arena_reset(v->window);
   while (!v->n && v->next <= v->last) {
     repl_log_bounds(v->node->repl, &first, &last);
@@ -203,7 +217,7 @@ bool virtual_next(struct operation *op, struct virtual_scan *v, const bson_t **d
 }
 
 bool virtual_at_end(const struct virtual_scan *v) {
-  return !v->tails && (v->done || (v->at == v->n && v->next > v->last));
+  return !v->tails && (v->done || (!v->profile && v->at == v->n && v->next > v->last));
 }
 
 // --- about them ---
@@ -213,6 +227,8 @@ int64_t virtual_count(const struct node *n, const char *ns) {
   const bson_t **docs;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   if (!strcmp(ns, STARTUP_NS)) return 1;
+  const struct profiled *profile = system_profile(n, ns);
+  if (system_profile_is(ns)) return profile ? (int64_t)(profile->end - profile->first) : 0;
   if (views_is_list(ns)) return (int64_t)views_list(a, n->store, ns, &docs);
   repl_log_bounds(n->repl, &first, &last);
   return first && last >= first ? (int64_t)(last - first + 1) : 0;
@@ -222,13 +238,18 @@ void virtual_storage_stats(const struct node *n, const char *ns, int64_t scale, 
   uint64_t bytes = 0, most = 0;
   int64_t count = virtual_count(n, ns);
   if (!strcmp(ns, OPLOG_NS)) repl_log_bytes(n->repl, &bytes, &most);
+  const struct profiled *profile = system_profile(n, ns);
+  if (profile) {
+    bytes = (uint64_t)profile->bytes;
+    most = (uint64_t)profile->most_bytes;
+  }
   doc_append_num(out, "size", (int64_t)bytes / scale);
   doc_append_num(out, "count", count);
   if (count) doc_append_num(out, "avgObjSize", (int64_t)bytes / count);
   doc_append_num(out, "storageSize", (int64_t)bytes / scale);
   doc_append_num(out, "freeStorageSize", 0);
   BSON_APPEND_BOOL(out, "capped", true);
-  doc_append_num(out, "max", 0);
+  doc_append_num(out, "max", profile ? profile->most_count : 0);
   doc_append_num(out, "maxSize", (int64_t)most / scale);
   BSON_APPEND_INT32(out, "nindexes", 0);
   bson_t sizes;
@@ -282,6 +303,8 @@ void virtual_list(const struct node *n, struct arena *a, const char *db, void (*
   uint64_t bytes = 0, most = 0;
   const char *views = arena_printf(a, "%s.system.views", db);
   if (virtual_count(n, views)) fn(ctx, describe_own(a, "system.views"));
+  const struct profiled *profile = system_profile(n, arena_printf(a, "%s." PROFILE_COLLECTION, db));
+  if (profile) fn(ctx, describe(a, PROFILE_COLLECTION, (uint64_t)profile->most_bytes));
   if (strcmp(db, "local") != 0) return;
   if (repl_config(n->repl)) {
     repl_log_bytes(n->repl, &bytes, &most);

@@ -12,7 +12,8 @@
 
 struct virtual_scan;
 
-bool virtual_is(const char *ns); // one of the first two
+bool virtual_is(const char *ns); // one of the first two, or a database's system.views or system.profile
+bool virtual_is_own(const struct node *n, const char *ns); // what is in there are the member's own documents
 // Lives in `a`; q must live as long. err CommandNotSupported: a sort in another order.
 struct virtual_scan *virtual_open(struct arena *a, struct node *n, const char *ns, const struct query *q,
                                   struct error *err);

@@ -34,14 +34,25 @@ static int64_t within(const struct query *q, int64_t n) {
 bool count_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct reading *out,
                 struct error *err) {
   *out = (struct reading){0};
-  command = query_inherit(a, request_node(r)->store, ns, command);
+  command = query_inherit(a, r, ns, command);
   if (!parse_count(r->op, a, command, &out->query, err)) return false;
-  out->query.counted = true;
+  out->query.needs = arena_bson(a);
   return reading_open(r, a, ns, out, err);
+}
+
+// As MongoDB: without a filter the statistics answer, orphans included. An index that is named may have fewer.
+bool count_is_known(const struct reading *x) {
+  return x->collection && bson_empty(x->query.filter) && !x->query.hint_name && !x->query.hint_key;
 }
 
 bool count_rows(struct operation *op, struct reading *x, int64_t *n, struct error *err) {
   const struct query *q = &x->query;
+  if (count_is_known(x)) {
+    struct collection_stats stats;
+    collection_stats(x->collection, &stats);
+    *n = within(q, stats.count);
+    return true;
+  }
   int64_t enough = q->limit && q->limit < INT64_MAX - q->skip ? q->skip + q->limit : INT64_MAX;
   int64_t rows = 0;
   while (rows < enough) {
@@ -59,14 +70,7 @@ bool count_run(struct request *r, bson_t *reply, struct error *err) {
   int64_t from = clock_mono_us(), n = 0;
   struct reading x;
   if (!count_open(r, r->op->arena, r->body, r->ns, &x, err)) return false;
-  if (x.collection && bson_empty(x.query.filter) && !x.query.hint_name && !x.query.hint_key) {
-    // As MongoDB: without a filter the statistics answer, orphans included. An index that is named may have fewer.
-    struct collection_stats stats;
-    collection_stats(x.collection, &stats);
-    n = within(&x.query, stats.count);
-  } else if (!count_rows(r->op, &x, &n, err)) {
-    return false;
-  }
+  if (!count_rows(r->op, &x, &n, err)) return false;
   doc_append_num(reply, "n", n);
   if (x.collection) usage_count(x.node, x.collection->uuid, USAGE_READ, clock_mono_us() - from);
   return true;
@@ -126,11 +130,15 @@ bool distinct_values(struct operation *op, struct reading *x, const char *key, b
 bool distinct_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct reading *out,
                    const char **key, struct error *err) {
   *out = (struct reading){0};
-  command = query_inherit(a, request_node(r)->store, ns, command);
+  command = query_inherit(a, r, ns, command);
   *key = doc_str(command, "key", NULL);
   if (!*key) return error_set(err, ERR_IDLFailedToParse, "BSON field 'distinct.key' is missing but a required field");
   if (!path_check(*key, err) || !query_parse(r->op, a, command, "query", &out->query, err)) return false;
+  bson_t *needs = arena_bson(a);
+  BSON_APPEND_INT32(needs, *key, 1);
+  out->query.needs = needs;
   out->query.distinct = *key;
+  out->query.by_elements = true;
   return reading_open(r, a, ns, out, err);
 }
 

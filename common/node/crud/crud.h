@@ -7,6 +7,7 @@
 bool find_run(struct request *r, bson_t *reply, struct error *err);
 bool insert_run(struct request *r, bson_t *reply, struct error *err);
 bool update_run(struct request *r, bson_t *reply, struct error *err);
+bool bulk_write_run(struct request *r, bson_t *reply, struct error *err);
 bool delete_run(struct request *r, bson_t *reply, struct error *err);
 bool find_and_modify_run(struct request *r, bson_t *reply, struct error *err);
 bool count_run(struct request *r, bson_t *reply, struct error *err);

@@ -1,6 +1,9 @@
 // The table of the CRUD commands.
+#include "common/net/scripts/map_reduce.h"
 #include "common/node/catalog/views.h"
+#include "common/bson/doc.h"
 #include "common/node/crud/crud.h"
+#include "common/node/internal.h"
 #include "common/node/node.h"
 #include "common/node/sessions/cursors.h"
 
@@ -16,12 +19,21 @@ static bool distinct_through_views(struct request *r, bson_t *reply, struct erro
   return views_run(r, reply, err, distinct_run);
 }
 
+// {aggregate, explain: true} is the older form of the explain command.
+static bool explain_by_flag(struct request *r, bson_t *reply, struct error *err) {
+  return explain_command(r, r->body, "queryPlanner", reply, err);
+}
+
 static bool aggregate_through_views(struct request *r, bson_t *reply, struct error *err) {
-  return views_run(r, reply, err, aggregate_run);
+  return views_run(r, reply, err, doc_bool(r->body, "explain", false) ? explain_by_flag : aggregate_run);
 }
 
 static bool explain_through_views(struct request *r, bson_t *reply, struct error *err) {
-  return views_run(r, reply, err, explain_run);
+  return map_reduce_explained(r, err) && views_run(r, reply, err, explain_run);
+}
+
+static bool map_reduce(struct request *r, bson_t *reply, struct error *err) {
+  return map_reduce_run(request_node(r)->dispatcher, r, reply, err);
 }
 
 const struct command node_crud_commands[] = {
@@ -31,12 +43,14 @@ const struct command node_crud_commands[] = {
     {"killCursors", NULL, CMD_TRANSACTION, cursor_kill_command, "ends cursors"},
     {"update", NULL, CMD_WRITE | CMD_VERSIONED | CMD_TRANSACTION, update_run, "changes documents"},
     {"delete", NULL, CMD_WRITE | CMD_VERSIONED | CMD_TRANSACTION, delete_run, "removes documents"},
+    {"bulkWrite", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_TRANSACTION, bulk_write_run, "writes to several collections"},
     {"findAndModify", "findandmodify", CMD_WRITE | CMD_VERSIONED | CMD_TRANSACTION, find_and_modify_run,
      "changes one document and returns it"},
     {"count", NULL, CMD_READ | CMD_VERSIONED, count_through_views, "counts documents"},
     {"distinct", NULL, CMD_READ | CMD_VERSIONED | CMD_TRANSACTION, distinct_through_views,
      "the different values of a field"},
     {"aggregate", NULL, CMD_READ | CMD_VERSIONED | CMD_TRANSACTION, aggregate_through_views, "runs a pipeline"},
+    {"mapReduce", "mapreduce", CMD_READ, map_reduce, "groups documents by JavaScript"},
     {"explain", NULL, CMD_READ | CMD_VERSIONED, explain_through_views, "how a command is answered"},
     {0},
 };

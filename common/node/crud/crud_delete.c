@@ -1,7 +1,7 @@
 // The delete command.
+#include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
-#include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/own_documents.h"
@@ -45,28 +45,6 @@ enum step delete_evaluate(struct batch *b, void *statement, struct error *err) {
   return step == STEP_DONE && found ? delete_document(b, s, c, &row, err) : step;
 }
 
-bool delete_statement_parse(struct request *r, struct arena *a, const bson_t *spec, struct delete_statement *s,
-                            struct error *err) {
-  *s = (struct delete_statement){0};
-  bson_iter_t it;
-  if (!doc_get(spec, "limit", &it) || !iter_is_number(&it)) {
-    return error_set(err, ERR_IDLFailedToParse, "BSON field 'delete.deletes.limit' is missing but a required field");
-  }
-  int64_t limit = iter_i64(&it);
-  if (limit != 0 && limit != 1) {
-    return error_set(err, ERR_FailedToParse, "The limit field in delete objects must be 0 or 1. Got %lld",
-                     (long long)limit);
-  }
-  s->multi = limit == 0;
-  if (s->multi && r->has_txn_number && !r->transaction) {
-    return error_set(err, ERR_InvalidOptions, "Cannot use retryable writes with limit=0");
-  }
-  if (s->multi) s->done = map_in_arena(a);
-  if (s->multi && r->has_shard_version) s->only = key_ranges_parse(a, spec);
-  spec = query_inherit(a, request_node(r)->store, r->ns, spec);
-  return query_parse_statement(r->op, a, spec, r->body, &s->query, err);
-}
-
 static enum outcome run_statement(struct batch *b, size_t i, size_t total, const bson_t *spec, int32_t *n,
                                   struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -100,7 +78,7 @@ bool delete_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_InvalidLength, "Write batch sizes must be between 1 and %d. Got 0 operations.",
                      MESSAGE_MAX_STATEMENTS);
   }
-  if (own_documents_are(request_node(r), r->ns)) return own_delete(r, &specs, reply, err);
+  if (virtual_is_own(request_node(r), r->ns)) return own_delete(r, &specs, reply, err);
   struct batch *b = arena_alloc(r->op->arena, sizeof *b);
   int32_t n = 0;
   if (!batch_begin(b, r, r->ns, err) || !delete_all(b, &specs, &n, err) || !batch_commit(b, err)) return false;

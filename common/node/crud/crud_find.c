@@ -46,17 +46,16 @@ static bool projection_is_simple(const bson_t *spec) {
   return true;
 }
 
-// A hashed index does not have the values.
-static bool projection_is_covered(const struct find *f) {
-  const bson_t *key = f->reading.plan.index_key;
+// The paths of a projection that only lists some; else NULL.
+static const bson_t *listed_paths(struct arena *a, const struct find *f) {
+  bson_t *paths = arena_bson(a);
   bson_iter_t it;
-  if (!key || f->reading.plan.collated || f->sort_key_fields || !projection_covered_by(f->projection, key))
-    return false;
-  bson_iter_init(&it, key);
-  while (bson_iter_next(&it)) {
-    if (!iter_is_number(&it)) return false;
+  if (!doc_has(f->projection_spec, "_id")) BSON_APPEND_INT32(paths, "_id", 1);
+  for (bson_iter_init(&it, f->projection_spec); bson_iter_next(&it);) {
+    if (bson_count_keys(paths) > KEY_MAX_FIELDS) return NULL;
+    if (bson_iter_as_bool(&it)) BSON_APPEND_INT32(paths, bson_iter_key(&it), 1);
   }
-  return true;
+  return projection_covered_by(f->projection, paths) ? paths : NULL;
 }
 
 void find_shape(const struct find *f, struct tree_shape *shape) {
@@ -65,7 +64,6 @@ void find_shape(const struct find *f, struct tree_shape *shape) {
   shape->projection = f->projection_spec;
   if (!f->projection) return;
   shape->projection_simple = projection_is_simple(f->projection_spec);
-  shape->projection_covered = projection_is_covered(f);
 }
 
 static bool check_options(const bson_t *command, const char *ns, bool *tailable, struct error *err) {
@@ -131,6 +129,7 @@ static bool parse_projection(struct arena *a, const bson_t *command, struct find
   if (bson_empty(spec)) return true;
   f->projection_spec = spec;
   f->projection = projection_parse(a, spec, true, q->match, &q->options, err);
+  if (f->projection && !doc_bool(command, "returnKey", false)) f->reading.query.needs = listed_paths(a, f);
   return f->projection != NULL;
 }
 
@@ -158,6 +157,7 @@ static bool open_tail(struct find *f, const char *ns, struct error *err) {
         "error processing query: ns=%s planner returned error :: caused by :: tailable cursor requested on "
         "non capped collection",
         ns);
+  if (c && !f->reading.plan.empty) usage_count_index(f->reading.node, c->uuid, USAGE_TAILS);
   if (c) collection_stats(c, &stats);
   f->tailable = stats.count > 0;
   return true;
@@ -166,7 +166,7 @@ static bool open_tail(struct find *f, const char *ns, struct error *err) {
 bool find_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct find **out,
                struct error *err) {
   struct find *f = *out = arena_zalloc(a, sizeof *f);
-  command = query_inherit(a, request_node(r)->store, ns, command);
+  command = query_inherit(a, r, ns, command);
   if (!check_options(command, ns, &f->tailable, err) ||
       !query_parse(r->op, a, command, "filter", &f->reading.query, err) ||
       !query_parse_ends(a, command, &f->reading.query, err) || !follow_order(f, ns) ||

@@ -1,4 +1,5 @@
 // The insert command.
+#include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
 #include "common/bson/doc.h"
@@ -52,7 +53,7 @@ bool insert_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_InvalidLength, "Write batch sizes must be between 1 and %d. Got 0 operations.",
                      MESSAGE_MAX_STATEMENTS);
   }
-  if (own_documents_are(request_node(r), r->ns)) return own_insert(r, &docs, reply, err);
+  if (virtual_is_own(request_node(r), r->ns)) return own_insert(r, &docs, reply, err);
   struct batch *b = arena_alloc(r->op->arena, sizeof *b);
   int32_t n = 0;
   if (!batch_begin(b, r, r->ns, err) || !insert_all(b, &docs, &n, err) || !batch_commit(b, err)) return false;

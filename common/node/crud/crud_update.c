@@ -1,8 +1,7 @@
 // The update command.
+#include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
-#include "common/base/clock.h"
-#include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/crud/update_step.h"
@@ -13,54 +12,6 @@ struct update_totals {
   bson_t *upserted; // array of {index, _id}
   uint32_t n_upserted;
 };
-
-bool update_modification_parse(struct request *r, struct arena *a, const bson_t *spec, const char *field,
-                               struct update_statement *s, struct error *err) {
-  bson_iter_t it;
-  bool there = doc_get(spec, field, &it), pipeline = there && BSON_ITER_HOLDS_ARRAY(&it);
-  if (!pipeline && !(there && BSON_ITER_HOLDS_DOCUMENT(&it))) {
-    return error_set(err, ERR_FailedToParse, "Update argument must be either an object or an array");
-  }
-  const bson_t *filters, *u = iter_child(a, &it);
-  if (!optional_doc(a, spec, "arrayFilters", true, &filters, err)) return false;
-  // Only a replacement has timestamps at its top.
-  if (!pipeline) u = document_with_times(r, a, u);
-  s->update = update_parse(a, u, pipeline, filters, &s->query.options, err);
-  return s->update != NULL;
-}
-
-static bool parse_update(struct request *r, struct arena *a, const bson_t *spec, struct update_statement *s,
-                         struct error *err) {
-  if (!update_modification_parse(r, a, spec, "u", s, err)) return false;
-  if (s->multi && update_is_replacement(s->update)) {
-    return error_set(err, ERR_FailedToParse, "multi update is not supported for replacement-style update");
-  }
-  return true;
-}
-
-bool update_statement_parse(struct request *r, struct arena *a, const bson_t *spec, struct update_statement *s,
-                            struct error *err) {
-  *s = (struct update_statement){.arena = a, .now_ms = clock_wall_ms()};
-  s->multi = doc_bool(spec, "multi", false);
-  s->upsert = doc_bool(spec, "upsert", false);
-  if (doc_has(spec, "c")) {
-    return error_set(err, ERR_CommandNotSupported, "update field 'c' is not supported: use the command's 'let'");
-  }
-  const bson_t *sort;
-  spec = query_inherit(a, request_node(r)->store, r->ns, spec);
-  if (!query_parse_statement(r->op, a, spec, r->body, &s->query, err) || !parse_update(r, a, spec, s, err) ||
-      !optional_doc(a, spec, "sort", false, &sort, err)) {
-    return false;
-  }
-  if (s->upsert && !query_may_upsert(&s->query, err)) return false;
-  if (sort && s->multi) return error_set(err, ERR_FailedToParse, "Cannot specify sort with multi=true");
-  if (s->multi && r->has_txn_number && !r->transaction) {
-    return error_set(err, ERR_InvalidOptions, "Cannot use retryable writes with multi=true");
-  }
-  if (s->multi) s->done = map_in_arena(a);
-  if (s->multi && r->has_shard_version) s->only = key_ranges_parse(a, spec);
-  return query_parse_sort(a, sort, &s->query, err);
-}
 
 static void add_upserted(struct update_totals *t, size_t i, const bson_value_t *id) {
   char text[16];
@@ -124,7 +75,7 @@ bool update_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_InvalidLength, "Write batch sizes must be between 1 and %d. Got 0 operations.",
                      MESSAGE_MAX_STATEMENTS);
   }
-  if (own_documents_are(request_node(r), r->ns)) return own_update(r, &specs, reply, err);
+  if (virtual_is_own(request_node(r), r->ns)) return own_update(r, &specs, reply, err);
   struct batch *b = arena_alloc(r->op->arena, sizeof *b);
   struct update_totals t = {.upserted = arena_bson(r->op->arena)};
   if (!batch_begin(b, r, r->ns, err) || !update_all(b, &specs, &t, err) || !batch_commit(b, err)) return false;

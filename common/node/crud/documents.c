@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/node/internal.h"
 #include "common/query/type_names.h"
 
@@ -77,6 +78,10 @@ static bool inspect(const bson_t *doc, bool *has_id, bool *id_first, struct erro
   return true;
 }
 
+static bool is_named(const char *name, const void *wanted) {
+  return strcmp(name, wanted) == 0;
+}
+
 bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err) {
   bool has_id, id_first;
   if (!inspect(doc, &has_id, &id_first, err)) return false;
@@ -97,13 +102,10 @@ bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out,
     bson_oid_init(&oid, NULL);
     BSON_APPEND_OID(fixed, "_id", &oid);
   } else {
-    bson_iter_init_find(&it, doc, "_id");
+    (void)doc_get(doc, "_id", &it);
     doc_append_iter(fixed, NULL, &it);
   }
-  bson_iter_init(&it, doc);
-  while (bson_iter_next(&it)) {
-    if (strcmp(bson_iter_key(&it), "_id")) doc_append_iter(fixed, NULL, &it);
-  }
+  elements_append(fixed, doc, is_named, "_id");
   *out = fixed;
   return true;
 }

@@ -10,7 +10,6 @@
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/net/work.h"
-#include "common/node/catalog/virtual.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/update_step.h"
 #include "common/node/internal.h"
@@ -31,10 +30,6 @@ struct own_documents {
   struct map *ids; // of all; the values say nothing
   struct mutex saving;
 };
-
-bool own_documents_are(const struct node *n, const char *ns) {
-  return !strncmp(ns, "local.", 6) && !virtual_is(ns) && !store_collection(n->store, ns);
-}
 
 // --- in memory ---
 

@@ -14,7 +14,6 @@ struct own_documents;
 struct own_documents *own_documents_open(const char *dbpath, struct error *err);
 void own_documents_free(struct own_documents *all); // NULL is allowed
 
-bool own_documents_are(const struct node *n, const char *ns); // whether what is in there is of this kind
 // insert, update and delete of such a collection; r->ns names it.
 bool own_insert(struct request *r, struct documents *docs, bson_t *reply, struct error *err);
 bool own_update(struct request *r, struct documents *specs, bson_t *reply, struct error *err);

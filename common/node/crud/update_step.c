@@ -48,6 +48,8 @@ static enum step place_update(struct batch *b, const struct update_statement *s,
                               const bson_t *before, const bson_t *after, struct place *to, struct error *err) {
   if (bson_empty(c->shard_key)) return STEP_DONE;
   if (!shard_key_check_updated(c->shard_key, after, err)) return STEP_FAILED;
+  if (index_fields_same(c->shard_key, before, after))
+    return collection_point_of(c, b->scratch, after, &to->at, err) ? STEP_DONE : STEP_FAILED;
   struct shard_point old;
   if (!collection_point_of(c, b->scratch, before, &old, err) ||
       !collection_point_of(c, b->scratch, after, &to->at, err)) {
@@ -228,15 +230,40 @@ static enum step leave_insert(struct batch *b, struct collection *c, const bson_
   return STEP_DONE;
 }
 
-enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c, struct error *err) {
-  const bson_t *made, *doc;
-  work_holds(b->op, s->query.options.budget);
-  if (!update_upsert_document(s->update, b->scratch, s->query.match, s->now_ms, &made, err) ||
-      !document_for_insert(b->scratch, made, &doc, err)) {
+static void make_ahead(struct operation *op, void *ctx) {
+  struct update_statement *s = ctx;
+  s->made_error = arena_zalloc(s->arena, sizeof *s->made_error);
+  work_yields(op, s->query.options.budget, NULL, NULL); // the statement is this command's own
+  if (!update_upsert_document(s->update, s->arena, s->query.match, s->now_ms, &s->made, s->made_error)) s->made = NULL;
+  work_rests(s->query.options.budget);
+}
+
+// What an upsert inserts depends on the statement alone: if it takes long it is made once, while others run.
+static enum step make_document(struct batch *b, struct update_statement *s, const bson_t **made, struct error *err) {
+  struct budget *budget = s->query.options.budget;
+  *made = s->made;
+  if (s->made) return STEP_DONE;
+  if (s->made_error) {
+    error_copy(err, s->made_error, b->scratch);
     return STEP_FAILED;
   }
+  work_pauses(b->op, budget);
+  bool ok = update_upsert_document(s->update, b->scratch, s->query.match, s->now_ms, made, err),
+       paused = budget->paused;
+  work_rests(budget);
+  if (!paused) return ok ? STEP_DONE : STEP_FAILED;
+  b->work = make_ahead;
+  b->work_ctx = s;
+  return STEP_LONG;
+}
+
+enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c, struct error *err) {
+  const bson_t *made, *doc;
+  enum step step = make_document(b, s, &made, err);
+  if (step != STEP_DONE) return step;
+  if (!document_for_insert(b->scratch, made, &doc, err)) return STEP_FAILED;
   bool moves;
-  enum step step = place_upsert(b, c, doc, &moves, err);
+  step = place_upsert(b, c, doc, &moves, err);
   if (step != STEP_DONE) return step;
   step = (moves ? leave_insert : insert_step)(b, c, doc, answer_of(b, s, NULL, doc, true), err);
   if (step != STEP_DONE) return step;

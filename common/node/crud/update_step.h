@@ -25,6 +25,8 @@ struct update_statement {
   int64_t now_ms;
   int position; // of the array element that the filter met in the document at hand, -1 = none
   struct update_ahead ahead;
+  const bson_t *made;       // what an upsert inserts, if that was made ahead
+  struct error *made_error; // ... or why not; NULL: it was not tried
   // The record for retries of a single update; findAndModify makes its own. NULL: {n, nModified[, upserted]}.
   const bson_t *(*answer)(struct arena *a, void *ctx, const bson_t *before, const bson_t *after, bool inserted);
   void *answer_ctx;

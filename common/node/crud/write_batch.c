@@ -10,8 +10,10 @@
 #include "common/net/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
+#include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
 #include "common/sharding/version.h"
+#include "common/store/draft.h"
 #include "proto/reply.h"
 
 enum {
@@ -58,9 +60,6 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   b->matched_bytes = (size_t)doc_i64(r->body, "matchedOf", 0) / 8 + 1;
   if (r->has_shard_version && doc_has(r->body, "matchedOf")) b->matched = arena_zalloc(a, b->matched_bytes);
   if (b->retryable && !session_txn_is_current(b->client, err)) return false;
-  if (r->transaction && !strncmp(ns, "admin.", 6))
-    return error_set(err, ERR_OperationNotSupportedInTransaction,
-                     "Cannot write to the 'admin' database in a transaction.");
   b->w = r->transaction ? transaction_write(r->transaction) : write_begin(r->op, b->n->repl);
   return write_admit(b->op, b->n->repl, err) && enter(b, err);
 }
@@ -128,7 +127,7 @@ enum step batch_may_act(struct batch *b, struct error *err) {
   // invariant: a transaction does not get the namespace behind a critical section: it would keep it, and count as
   // inside
   if (b->transaction && !node_still(b->n, b->access, true, err)) return STEP_AGAIN;
-  if (!write_lock_namespace(b->w, b->ns, false)) return STEP_WAIT;
+  if (!b->in_draft && !write_lock_namespace(b->w, b->ns, false)) return STEP_WAIT;
   if (!repl_in_office(b->n->repl)) {
     error_set(err, ERR_NotWritablePrimary, "not primary while writing to %s", b->ns);
     return STEP_FAILED;
@@ -230,10 +229,10 @@ static bool check_again(struct batch *b, struct error *err) {
 // --- the collection ---
 
 // The first insert of a namespace creates it: an entry of its own, before the documents are evaluated.
-// Also in a transaction, at once: others see it before the commit, and it stays after an abort.
 static enum step create_implicitly(struct batch *b, struct error *err) {
   struct node *n = b->n;
-  struct write *w = b->transaction ? write_begin(b->op, n->repl) : b->w;
+  struct write *w = b->w;
+  if (b->transaction) return creation_add(b->r, b->ns, arena_bson(b->op->arena), err) ? STEP_DONE : STEP_FAILED;
   if (!batch_commit(b, err)) return STEP_FAILED;
   if (n->hooks.may_create && !n->hooks.may_create(b->op, n->hooks.ctx, b->r, b->ns, err)) return STEP_FAILED;
   if (!write_await_namespace(b->op, w, b->ns, true, err)) return STEP_FAILED;
@@ -253,15 +252,14 @@ static enum step create_implicitly(struct batch *b, struct error *err) {
   uuid_new(uuid);
   bson_t *empty = arena_bson(b->op->arena);
   change_create(write_changes(w), uuid, b->ns, empty, store_next_file_id(n->store), empty, empty);
-  if (!write_commit(b->op, w, err)) return STEP_FAILED;
-  if (b->transaction) transaction_made(b->transaction, b->ns);
-  return STEP_DONE;
+  return write_commit(b->op, w, err) ? STEP_DONE : STEP_FAILED;
 }
 
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err) {
   *out = NULL;
   if (!node_writable_namespace(b->r, b->ns, err)) return STEP_FAILED;
-  *out = store_collection(b->n->store, b->ns);
+  *out = request_collection(b->r, b->ns);
+  b->in_draft = b->transaction && *out && collection_is_draft(*out);
   if (b->transaction && !view_covers(b->access->view, b->ns, *out, err)) return STEP_FAILED;
   if (!*out && !views_refuse(b->n->store, b->ns, err)) return STEP_FAILED;
   if (*out || !create) return STEP_DONE;
@@ -315,6 +313,15 @@ static const bson_t *nothing_done(const struct batch *b) {
   return answer;
 }
 
+// Other shards may have the same record: a router that asks all of them counts it once.
+static void note_repeated(struct batch *b, const bson_t *answer) {
+  char text[16];
+  const char *key;
+  if (!b->repeated) b->repeated = arena_bson(b->op->arena);
+  bson_uint32_to_string((uint32_t)b->statement, &key, text, sizeof text);
+  BSON_APPEND_BOOL(b->repeated, key, doc_i64(answer, "nModified", 0) > 0);
+}
+
 // What the statement answered when it was executed before; NULL: it was not.
 static const bson_t *find_answer(struct batch *b) {
   if (!b->retryable) return NULL;
@@ -326,6 +333,7 @@ static const bson_t *find_answer(struct batch *b) {
   const char *key;
   bson_uint32_to_string(b->n_retried++, &key, text, sizeof text);
   BSON_APPEND_INT32(b->retried, key, id);
+  if (b->matched) note_repeated(b, answer);
   return answer;
 }
 
@@ -341,6 +349,8 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
     enum step step = conclude(b, evaluate(b, statement, err), err);
     arena_reset(b->plans); // no scan is open when others run
     if (step == STEP_FAILED && b->many && b->access->ended) step = STEP_AGAIN;
+    // invariant: what a statement did not find, it has looked for in the collection that it was routed to
+    if (b->access->replaced && !b->acted && (step == STEP_DONE || step == STEP_FAILED)) step = STEP_AGAIN;
     switch (step) {
     case STEP_DONE: return OUTCOME_DONE;
     case STEP_FAILED: return record_error(b, i, total, err);
@@ -378,6 +388,7 @@ void batch_reply(struct batch *b, bson_t *reply) {
   if (b->n_errors) BSON_APPEND_ARRAY(reply, "writeErrors", b->write_errors);
   if (b->moved) BSON_APPEND_DOCUMENT(reply, "moved", b->moved);
   if (b->matched) BSON_APPEND_BINARY(reply, "matched", BSON_SUBTYPE_BINARY, b->matched, (uint32_t)b->matched_bytes);
+  if (b->repeated) BSON_APPEND_DOCUMENT(reply, "repeated", b->repeated);
   if (b->stale && b->n->hooks.stale_config_seen) b->n->hooks.stale_config_seen(b->n->hooks.ctx);
   uint64_t index = write_last_index(b->w);
   if (!b->transaction) node_write_concern(b->r, index ? index : repl_last_applied(b->n->repl).index, reply);

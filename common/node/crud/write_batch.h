@@ -40,6 +40,7 @@ struct batch {
   const char *ns;
   struct access *access;
   struct transaction *transaction; // that the command is a statement of, or NULL
+  bool in_draft;                   // the collection is one that it creates: the name is not locked
   // Whose retries are answered from records: `r`, or a copy of it with the session of the client for which a router has
   // begun the transaction (common/net/transaction_protocol.h).
   const struct request *client;
@@ -68,8 +69,9 @@ struct batch {
   uint32_t n_errors, n_retried;
   uint8_t *matched; // a bit for each statement that found a document, for a router that asked; else NULL
   size_t matched_bytes;
-  bool stale;   // a StaleConfig is among the errors
-  bool refused; // the last statement, as stale: it changed nothing, and will be sent again
+  bson_t *repeated; // with it, of those answered from records: {place in the command: whether it modified}; or NULL
+  bool stale;       // a StaleConfig is among the errors
+  bool refused;     // the last statement, as stale: it changed nothing, and will be sent again
 };
 
 // Checks namespace, transaction number and versions. Everything lives in r->op's arena.
@@ -109,7 +111,7 @@ bool batch_concerns_pending(const struct batch *b, const struct query *q);
 void batch_remember(struct batch *b, const bson_t *after);
 // The last thing before effects are added: session and namespace lock, primary, versions.
 enum step batch_may_act(struct batch *b, struct error *err);
-// Adds the statement's record for retries to the entry. at NULL: it belongs to no place, and stays here.
+// Adds the statement's record for retries to the entry. at NULL: it belongs to no place.
 void batch_record(struct batch *b, struct change_list *l, const bson_t *answer, const struct collection *c,
                   const struct shard_point *at);
 
@@ -181,8 +183,8 @@ enum step target_first(struct batch *b, struct collection **c, const struct quer
                        struct error *err);
 // Parts of the shard key's range, as a router names them that has the rest of the statement done.
 struct key_ranges;
-// {onlyRanges: [{min, max}]} in encoded keys, a missing max has no end; NULL = everything. Lives in `a`, refers to
-// spec.
+// {onlyRanges: [{min, max}]} in encoded keys, a missing max has no end; NULL = everything. An element {key, done:
+// [{min, max}]} leaves out ranges of an earlier shard key. Lives in `a`, refers to spec.
 struct key_ranges *key_ranges_parse(struct arena *a, const bson_t *spec);
 // All documents (in `only`), each once: `done` remembers those that were acted on, also over a second evaluation.
 enum step target_each(struct batch *b, struct collection *c, const struct query *q, const struct key_ranges *only,

@@ -29,16 +29,22 @@ static bool pause_scan(struct batch *b, struct executor *e, struct collection **
   return look_again(b, e, c, err);
 }
 
-static bool open_targets(struct batch *b, struct collection *c, const struct query *q, struct executor **e, bool *sorts,
-                         struct error *err) {
+// one: the first row will do. *sorts: sorting would lose where the rows are, so the caller has to look for that one.
+static bool open_targets(struct batch *b, struct collection **c, const struct query *q, bool one, struct executor **e,
+                         bool *sorts, struct error *err) {
   struct plan *p = arena_alloc(b->plans, sizeof *p);
-  if (!plan_choose(b->plans, c, q, b->access, p, err)) return false;
+  if (!plan_choose(b->plans, *c, q, b->access, p, err)) return false;
+  bool by_distance = p->by_distance;
+  p->by_distance = false;
+  *e = executor_open(b->plans, b->n, *c, q, p, b->access, err);
+  if (!*e) return false;
+  executor_for_write(*e, one);
+  for (enum exec_status status; (status = executor_choose(*e, b->op, err)) != EXEC_END;) {
+    if (status == EXEC_ERROR || !pause_scan(b, *e, c, err)) return false;
+  }
   plan_note(b->r, p);
-  // Sorting would lose where the rows are: the first one is looked for here.
-  *sorts = p->needs_sort || p->by_distance;
-  p->needs_sort = p->by_distance = false;
-  *e = executor_open(b->plans, b->n, c, q, p, b->access, err);
-  return *e != NULL;
+  *sorts = p->needs_sort || by_distance;
+  return true;
 }
 
 // Reads a row again after others ran. *there false: it is gone, does not match any more or is not this shard's.
@@ -104,7 +110,7 @@ enum step target_first(struct batch *b, struct collection **c, const struct quer
   struct executor *e;
   bool sorts;
   *found = false;
-  if (!open_targets(b, *c, q, &e, &sorts, err)) return STEP_FAILED;
+  if (!open_targets(b, c, q, true, &e, &sorts, err)) return STEP_FAILED;
   if (sorts) return least_row(b, c, q, e, row, found, err);
   for (;;) {
     switch (executor_next(e, b->op, row, err)) {
@@ -132,6 +138,8 @@ static enum step act_with_waits(struct batch *b, struct collection **c, struct e
 }
 
 struct key_ranges {
+  const bson_t *key;       // of ranges that are done
+  struct key_ranges *done; // the next of these
   size_t n;
   struct span {
     struct key min, max; // max.data NULL: no end
@@ -144,22 +152,33 @@ static struct key key_in(const bson_t *doc, const char *field) {
   return (struct key){.data = v.value.v_binary.data, .len = v.value.v_binary.data_len};
 }
 
-struct key_ranges *key_ranges_parse(struct arena *a, const bson_t *spec) {
-  bson_t list, range;
+static struct key_ranges *spans_of(struct arena *a, const bson_t *list) {
+  struct key_ranges *r = arena_zalloc(a, sizeof *r + (bson_count_keys(list) + 1) * sizeof *r->ranges);
+  bson_t range;
   bson_iter_t it;
-  if (!doc_doc(spec, "onlyRanges", &list) || !bson_iter_init(&it, &list)) return NULL;
-  struct key_ranges *r = arena_zalloc(a, sizeof *r + (bson_count_keys(&list) + 1) * sizeof *r->ranges);
-  while (bson_iter_next(&it)) {
+  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
     iter_doc(&range, &it);
-    r->ranges[r->n++] = (struct span){key_in(&range, "min"), key_in(&range, "max")};
+    if (!doc_has(&range, "done")) r->ranges[r->n++] = (struct span){key_in(&range, "min"), key_in(&range, "max")};
   }
   return r;
 }
 
-static bool is_in(const struct batch *b, const struct key_ranges *only, const bson_t *doc) {
-  struct shard_point at;
-  if (!only || !b->access->owner_map) return true;
-  if (!path_shard_point(b->scratch, doc, chunk_map_key(b->access->owner_map)->pattern, &at, NULL)) return true;
+struct key_ranges *key_ranges_parse(struct arena *a, const bson_t *spec) {
+  bson_t list, element, key, done;
+  bson_iter_t it;
+  if (!doc_doc(spec, "onlyRanges", &list) || !bson_iter_init(&it, &list)) return NULL;
+  struct key_ranges *r = spans_of(a, &list), *last = r;
+  while (bson_iter_next(&it)) {
+    iter_doc(&element, &it);
+    if (!doc_doc(&element, "key", &key) || !doc_doc(&element, "done", &done)) continue;
+    last->done = spans_of(a, &done);
+    last = last->done;
+    last->key = doc_copy(a, &key);
+  }
+  return r;
+}
+
+static bool has_point(const struct key_ranges *only, struct shard_point at) {
   size_t low = 0, high = only->n; // the first range that begins behind the key
   while (low < high) {
     size_t mid = (low + high) / 2;
@@ -173,11 +192,20 @@ static bool is_in(const struct batch *b, const struct key_ranges *only, const bs
   return !max.data || key_compare(at.key, max) < 0;
 }
 
+static bool is_in(const struct batch *b, const struct key_ranges *only, const bson_t *doc) {
+  struct shard_point at;
+  if (!only) return true;
+  for (const struct key_ranges *done = only->done; done; done = done->done)
+    if (path_shard_point(b->scratch, doc, done->key, &at, NULL) && has_point(done, at)) return false;
+  const struct chunk_map *m = b->access->owner_map;
+  return !m || !path_shard_point(b->scratch, doc, chunk_map_key(m)->pattern, &at, NULL) || has_point(only, at);
+}
+
 enum step target_each(struct batch *b, struct collection *c, const struct query *q, const struct key_ranges *only,
                       struct map *done, act_on act, void *ctx, struct error *err) {
   struct executor *e;
   bool sorts;
-  if (!open_targets(b, c, q, &e, &sorts, err)) return STEP_FAILED;
+  if (!open_targets(b, &c, q, false, &e, &sorts, err)) return STEP_FAILED;
   for (;;) {
     struct exec_row row;
     enum exec_status status = executor_next(e, b->op, &row, err);

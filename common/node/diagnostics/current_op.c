@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/net/current_op.h"
 #include "common/node/commands.h"
+#include "common/net/profiling/client.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/transaction.h"
@@ -36,15 +37,24 @@ static bool append_cursor(void *ctx, const struct cursor *c) {
   BSON_APPEND_DATE_TIME(&cursor, "createdDate", c->created_wall_ms);
   BSON_APPEND_INT64(&cursor, "nDocsReturned", c->returned);
   BSON_APPEND_BOOL(&cursor, "noCursorTimeout", c->no_timeout);
-  BSON_APPEND_DOCUMENT(&cursor, "originatingCommand", c->command);
+  client_show_command(&cursor, "originatingCommand", c->command);
   bson_append_document_end(&doc, &cursor);
   bson_append_document_end(l->array, &doc);
   return true;
 }
 
+// By MongoDB's name for its thread, which scripts look for through a router.
+static void append_fsync_lock(struct listing *l) {
+  char text[16];
+  BCON_APPEND(l->array, next_key(l, text), "{", "type", "op", "host", BCON_UTF8(l->node->host_port), "desc",
+              "fsyncLockWorker", "active", BCON_BOOL(true), "op", "none", "lockCount",
+              BCON_INT64(l->node->own->fsync_locks), "}");
+}
+
 void current_ops(struct node *n, const struct current_ops_wanted *w, bson_t *array) {
   struct listing l = {.node = n, .array = array};
   current_op_append(n->loop, n->host_port, w->internal, transaction_describe, array, &l.n);
+  if (n->own->fsync_locks) append_fsync_lock(&l);
   if (w->idle_sessions) transactions_append_idle(n, array, &l.n);
   if (w->idle_cursors) cursors_each(n, append_cursor, &l);
 }
@@ -54,6 +64,7 @@ bool current_op_run(struct request *r, bson_t *reply, struct error *err) {
   bool all = doc_bool(r->body, "$all", false);
   struct current_ops_wanted wanted = {.internal = all, .idle_cursors = all, .idle_sessions = true};
   current_ops(request_node(r), &wanted, array);
+  if (request_node(r)->own->fsync_locks) BSON_APPEND_BOOL(reply, "fsyncLock", true);
   return current_op_reply(r, array, reply, err);
 }
 

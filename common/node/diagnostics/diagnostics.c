@@ -8,6 +8,7 @@
 #include "common/net/process_commands.h"
 #include "common/net/profile.h"
 #include "common/node/commands.h"
+#include "common/node/diagnostics/maintenance.h"
 #include "common/node/internal.h"
 #include "common/node/rw_defaults.h"
 #include "common/node/sessions/cursors.h"
@@ -22,7 +23,7 @@ static bool set_parameter_run(struct request *r, bson_t *reply, struct error *er
 }
 
 static bool profile_run(struct request *r, bson_t *reply, struct error *err) {
-  return profile_set(dispatcher_profile(request_node(r)->dispatcher), false, r, reply, err);
+  return profile_set(dispatcher_profile(request_node(r)->dispatcher), r, reply, err);
 }
 
 static bool conn_pool_stats_run(struct request *r, bson_t *reply, struct error *err) {
@@ -31,7 +32,12 @@ static bool conn_pool_stats_run(struct request *r, bson_t *reply, struct error *
 }
 
 static bool diagnostic_data_run(struct request *r, bson_t *reply, struct error *err) {
-  diagnostic_data_append(r, request_node(r)->dispatcher, "shard", "replSetGetStatus", reply);
+  diagnostic_data_append(r, request_node(r)->dispatcher, true, reply);
+  return true;
+}
+
+static bool cmd_line_opts_run(struct request *r, bson_t *reply, struct error *err) {
+  command_line_append(request_node(r)->own->command_line, node_cluster_role(request_node(r), r->op->arena), reply);
   return true;
 }
 
@@ -110,9 +116,10 @@ const struct command node_diagnostic_commands[] = {
      "sets the read and write concern of commands that name none"},
     {"getDefaultRWConcern", NULL, CMD_ADMIN_ONLY | CMD_READ, get_rw_defaults_run,
      "the read and write concern of commands that name none"},
-    {"profile", NULL, CMD_ANY_STATE, profile_run, "from when on commands are logged as slow"},
+    {"profile", NULL, CMD_ANY_STATE, profile_run, "which commands are logged as slow, and kept in system.profile"},
     {"connPoolStats", NULL, CMD_ANY_STATE, conn_pool_stats_run, "connections to other daemons"},
     {"getDiagnosticData", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, diagnostic_data_run, "what monitoring collects"},
+    {"getCmdLineOpts", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, cmd_line_opts_run, "how the process was started"},
     {"top", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, top_run, "how much time each collection takes"},
     {"listCommands", NULL, CMD_ANY_STATE, list_commands_run, "all commands"},
     {"currentOp", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, current_op_run, "what runs now"},

@@ -13,6 +13,7 @@
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/transaction.h"
+#include "common/repl/metrics.h"
 
 void node_append_server_info(const struct node *n, bson_t *out) {
   const char *colon = strrchr(n->host_port, ':');
@@ -60,6 +61,7 @@ static void append_metrics(struct node *n, bson_t *reply) {
   BSON_APPEND_DOCUMENT_BEGIN(&metrics, "cursor", &part);
   cursors_status(n, &part);
   bson_append_document_end(&metrics, &part);
+  profile_append_metrics(dispatcher_profile(n->dispatcher), &metrics);
   ttl_monitor_status(n->own->ttl, &metrics);
   bson_append_document_end(reply, &metrics);
 }
@@ -123,6 +125,7 @@ bool server_status_run(struct request *r, bson_t *reply, struct error *err) {
   append_opcounters(n, reply);
   append_transactions(n, reply);
   if (repl_config(n->repl)) append_repl(n, reply);
+  repl_append_elections(n->repl, reply);
   if (n->hooks.server_status) n->hooks.server_status(n->hooks.ctx, reply);
   append_storage_engine(reply);
   append_memory(reply);

@@ -228,6 +228,8 @@ static void append_text(bson_t *array, const char *text) {
 bool validate_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   struct access *access;
+  if (doc_bool(r->body, "background", false) && doc_bool(r->body, "full", false))
+    return error_set(err, ERR_InvalidOptions, "validate takes 'background' or 'full', not both");
   if (!request_needs_collection(r, err) || !node_enter(r, r->op->arena, r->ns, false, &access, err)) return false;
   struct collection *c = store_collection(n->store, r->ns);
   if (store_view(n->store, r->ns)) return error_set(err, ERR_CommandNotSupportedOnView, "Cannot validate a view");

@@ -3,13 +3,15 @@
 #include <string.h>
 
 #include "common/base/map.h"
+#include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 
-enum { KINDS = 3 };
+enum { KINDS = 3, BUCKETS = 32 };
 
 struct usage {
   int64_t ops[KINDS], micros[KINDS];
+  int64_t buckets[][BUCKETS]; // of a collection, for each kind: those that took 2^i microseconds, or up to twice that
 };
 
 struct index_usage_key {
@@ -20,7 +22,7 @@ struct index_usage_key {
 static struct usage *usage_of(struct node *n, const uint8_t uuid[16], bool make) {
   struct usage *u = map_get(n->own->usage, uuid, 16);
   if (!u && make) {
-    u = calloc(1, sizeof *u);
+    u = object_new(sizeof *u + KINDS * sizeof *u->buckets);
     map_put(n->own->usage, uuid, 16, u);
   }
   return u;
@@ -30,6 +32,8 @@ void usage_count(struct node *n, const uint8_t uuid[16], enum usage_kind kind, i
   struct usage *u = usage_of(n, uuid, true);
   u->ops[kind]++;
   u->micros[kind] += micros;
+  int bucket = 63 - __builtin_clzll((uint64_t)micros | 1);
+  u->buckets[kind][bucket < BUCKETS ? bucket : BUCKETS - 1]++;
 }
 
 // An index's own count is kept in the same map, under the longer key.
@@ -55,12 +59,26 @@ int64_t usage_index_ops(struct node *n, const uint8_t uuid[16], uint32_t index_i
   return u ? u->ops[USAGE_READ] : 0;
 }
 
-void usage_latency_stats(struct node *n, const uint8_t uuid[16], bson_t *out) {
+static void append_histogram(const int64_t *buckets, bson_t *out) { // buckets NULL: all are empty
+  bson_t array;
+  struct bson_array list = {.bson = &array};
+  BSON_APPEND_ARRAY_BEGIN(out, "histogram", &array);
+  for (int i = 0; buckets && i < BUCKETS; i++) {
+    if (!buckets[i]) continue;
+    bson_t *bucket = BCON_NEW("micros", BCON_INT64(i ? INT64_C(1) << i : 0), "count", BCON_INT64(buckets[i]));
+    bson_array_add(&list, bucket);
+    bson_destroy(bucket);
+  }
+  bson_append_array_end(out, &array);
+}
+
+void usage_latency_stats(struct node *n, const uint8_t uuid[16], bool histograms, bson_t *out) {
   static const char *const names[] = {"reads", "writes", "commands", "transactions"};
   const struct usage *u = usage_of(n, uuid, false);
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
     bson_t child;
     BSON_APPEND_DOCUMENT_BEGIN(out, names[i], &child);
+    if (histograms) append_histogram(u && i < KINDS ? u->buckets[i] : NULL, &child);
     BSON_APPEND_INT64(&child, "latency", u && i < KINDS ? u->micros[i] : 0);
     BSON_APPEND_INT64(&child, "ops", u && i < KINDS ? u->ops[i] : 0);
     BSON_APPEND_INT64(&child, "queryableEncryptionLatencyMicros", 0);

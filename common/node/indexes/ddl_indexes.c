@@ -11,6 +11,7 @@
 #include "common/query/index/index_form.h"
 #include "common/query/type_names.h"
 #include "common/sharding/shard_key.h"
+#include "common/store/draft.h"
 
 enum { MAX_INDEXES = 64 };
 
@@ -182,7 +183,7 @@ static bool normalise_all(struct ddl *d, const struct collection *c, const bson_
       return error_set(err, ERR_TypeMismatch, "The elements of the 'indexes' array must be objects");
     }
     const bson_t *spec = iter_child(a, &it);
-    if (d->access && c) spec = query_inherit(a, d->node->store, c->ns, spec);
+    if (d->access && c) spec = query_inherit_from(a, c, spec);
     bool ok = doc_has(spec, "name") || !doc_has(spec, "key") ||
               error_set(err, ERR_FailedToParse, "The 'name' field is a required property of an index specification");
     if (!ok || !index_spec_normalise(a, spec, &out->specs[out->n_specs++], err)) {
@@ -190,22 +191,6 @@ static bool normalise_all(struct ddl *d, const struct collection *c, const bson_
     }
   }
   return out->n_specs || error_set(err, ERR_BadValue, "Must specify at least one index to create");
-}
-
-static void announce(struct ddl *d, struct write *w, const char *what, const struct collection *c,
-                     const bson_t *const *specs, size_t n) {
-  bson_t description, list, *about = arena_bson(d->op->arena);
-  BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &description);
-  BSON_APPEND_ARRAY_BEGIN(&description, "indexes", &list);
-  for (size_t i = 0; i < n; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    BSON_APPEND_DOCUMENT(&list, key, specs[i]);
-  }
-  bson_append_array_end(&description, &list);
-  bson_append_document_end(about, &description);
-  change_announce(write_changes(w), what, c->uuid, c->ns, about);
 }
 
 // Adds the declarations to the write; indexes of an empty collection are ready at once.
@@ -234,10 +219,12 @@ static bool declare(struct ddl *d, struct write *w, struct collection *c, struct
     }
     uint32_t id = collection_next_index_id(c);
     change_index(write_changes(w), c->uuid, id, spec);
+    if (collection_is_draft(c)) draft_add_index(c, id, spec);
     if (empty) change_index_ready(write_changes(w), c->uuid, id);
     if (!empty) want->ids[want->n_ids++] = id;
   }
-  if (added) announce(d, w, "createIndexes", c, there + c->n_indexes, added);
+  if (added)
+    ddl_announce_indexes(d->op->arena, w, empty ? "createIndexes" : "startIndexBuild", c, there + c->n_indexes, added);
   out->before = count_indexes(c);
   out->after = out->before + (int32_t)added;
   out->all_existed = added == 0;
@@ -254,23 +241,22 @@ static bool wait_for_builds(struct ddl *d, const char *ns, const struct wanted *
   return true;
 }
 
-// invariant: a command of a transaction does not wait for the namespace, which its own transaction may have.
-static bool only_look(struct ddl *d, struct collection *c, struct wanted *want, struct create_indexes_result *out,
-                      struct error *err) {
-  struct write *w = write_begin(d->op, d->node->repl);
-  bool ok = declare(d, w, c, want, out, err);
-  write_abandon(w);
-  if (!ok || out->all_existed) return ok;
+// invariant: it does not wait for the namespace, which its own transaction may have. Where it fails the transaction
+// ends, and with it what was declared.
+bool ddl_create_indexes_in(struct ddl *d, struct write *held, struct collection *c, const bson_t *specs,
+                           struct create_indexes_result *out, struct error *err) {
+  struct wanted *want = arena_zalloc(d->op->arena, sizeof *want);
+  bool draft = collection_is_draft(collection_hold(d->op->arena, c));
+  if (!normalise_all(d, c, specs, want, err) || !declare(d, held, c, want, out, err)) return false;
+  if (out->all_existed || (draft && !draft_was_written(c))) return true;
   return error_set(err, ERR_OperationNotSupportedInTransaction,
                    "Cannot create new indexes on %s collection %s in a multi-document transaction.",
-                   d->refused_in_transaction, c->ns);
+                   draft ? "non-empty" : "existing", c->ns);
 }
 
 bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, struct create_indexes_result *out,
                         struct error *err) {
   struct wanted *want = arena_zalloc(d->op->arena, sizeof *want);
-  struct collection *there = d->refused_in_transaction ? store_collection(d->node->store, ns) : NULL;
-  if (there) return normalise_all(d, there, specs, want, err) && only_look(d, there, want, out, err);
   struct write *w = write_begin(d->op, d->node->repl);
   if (!ddl_lock(d, w, ns, err)) return false;
   struct collection *c = store_collection(d->node->store, ns);
@@ -388,7 +374,7 @@ static bool add_drops(struct ddl *ddl, struct write *w, const struct collection 
     const struct index *x = c->indexes[i];
     if (!d.gone[i]) continue;
     change_unindex(write_changes(w), c->uuid, x->id, c->ns, x->name);
-    announce(ddl, w, "dropIndexes", c, &x->spec, 1);
+    ddl_announce_indexes(a, w, "dropIndexes", c, &x->spec, 1);
   }
   return true;
 }

@@ -15,9 +15,13 @@
 #include "common/node/crud/write_batch.h"
 #include "common/node/internal.h"
 #include "common/query/index/index_form.h"
+#include "common/store/build_progress.h"
 #include "common/store/scan.h"
 
-enum { SLICE_RIDS = 200 }; // about a millisecond of applying: nobody waits longer for it
+enum {
+  SLICE_RIDS = 200,    // less than a millisecond of applying: no reader waits longer for it
+  SLICES_AT_ONCE = 10, // they share a sync of the log; a write may have to wait for them all
+};
 
 struct build_key {
   uint8_t uuid[16];
@@ -48,26 +52,13 @@ static struct collection *build_target(const struct index_build *b, const struct
   return *index ? c : NULL;
 }
 
-static bool lock_slice(struct operation *op, struct index_build *b, struct write *w, struct error *err) {
-  char text[37];
-  uuid_text(b->key.uuid, text);
-  const char *name = arena_printf(op->arena, "slice/%s", text);
-  while (!write_lock_name(w, name)) {
-    if (!write_wait(op, w, err)) return false;
-  }
-  return true;
-}
-
-static bool report_duplicate(struct index_build *b, const struct slice_result *slice, struct error *err) {
+static bool report_duplicate(struct index_build *b, uint32_t file, int64_t rid, struct error *err) {
   const struct index *i;
   struct collection *c = build_target(b, &i);
-  uint32_t file;
-  int64_t rid;
   const bson_t *doc;
   struct index_keys keys;
-  if (c && slice->duplicate_id.value_type != BSON_TYPE_EOD &&
-      store_find_id(c, b->arena, &slice->duplicate_id, &file, &rid, &doc) &&
-      index_form_keys(b->arena, i->form, doc, &keys, NULL) && keys.n) {
+  if (c && store_find_rid(c, b->arena, file, rid, &doc) && index_form_keys(b->arena, i->form, doc, &keys, NULL) &&
+      keys.n) {
     return duplicate_error(err, b->arena, c->ns, i, doc, keys.keys[0]);
   }
   return error_set(err, ERR_DuplicateKey, "E11000 duplicate key error collection: %s index: %s",
@@ -85,35 +76,36 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
                                                          : "");
 }
 
+// Proposes the next slices and waits until they are applied.
+static bool build_slices(struct operation *op, struct index_build *b, const struct range_file *f, int64_t after,
+                         struct error *err) {
+  int64_t starts[SLICES_AT_ONCE] = {after};
+  size_t n = 1;
+  uint32_t file = f->id;
+  while (n < SLICES_AT_ONCE && build_slice_end(f, SLICE_RIDS, &after)) starts[n++] = after;
+  struct write *w = write_begin(op, b->node->repl);
+  for (size_t k = 0; k < n; k++) {
+    change_index_build(write_changes(w), b->key.uuid, b->key.id, file, starts[k], SLICE_RIDS);
+    if (!write_propose(w, err)) return false;
+  }
+  return write_commit(op, w, err);
+}
+
 static bool build_file(struct operation *op, struct index_build *b, uint32_t file, struct error *err) {
-  struct slice_result slice = {.last_rid = INT64_MIN};
-  while (!slice.done) {
+  for (bool first = true;; first = false) {
     const struct index *i;
     arena_reset(op->arena);
-    struct write *w = write_begin(op, b->node->repl);
-    if (!lock_slice(op, b, w, err)) return false;
     struct collection *c = build_target(b, &i);
-    if (!c) {
-      write_abandon(w);
+    if (!c)
       return error_set(err, ERR_IndexBuildAborted, "Index build aborted: the index or its collection was dropped");
-    }
-    if (!collection_file(c, file)) { // the file has gone, and its documents with it
-      write_abandon(w);
-      return true;
-    }
-    change_index_build(write_changes(w), c->uuid, i->id, file, slice.last_rid, SLICE_RIDS);
-    if (!write_commit(op, w, err)) return false;
-    if (!store_last_slice(b->node->store, b->key.uuid, &slice)) {
-      c = build_target(b, &i); // what was there when it was proposed may have been dropped before it was applied
-      if (c && collection_file(c, file))
-        return error_set(err, ERR_InternalError, "an index slice of file %u left no result", file);
-      slice.done = false;
-      continue;
-    }
-    if (slice.failed) return report_failure(b, slice.failed, err);
-    if (slice.duplicate) return report_duplicate(b, &slice, err);
+    const struct range_file *f = collection_file(c, file);
+    const struct build_progress *p = f ? build_progress_of(f, i->id) : NULL;
+    if (!p) return true; // the file has gone, and its documents with it
+    if (p->failed) return report_failure(b, p->failed, err);
+    if (p->duplicate) return report_duplicate(b, file, p->duplicate_rid, err);
+    if (p->done && !first) return true; // a new primary learns by one more slice of duplicates that came since
+    if (!build_slices(op, b, f, p->up_to, err)) return false;
   }
-  return true;
 }
 
 static bool build_all(struct operation *op, struct index_build *b, struct error *err) {
@@ -147,6 +139,7 @@ static bool conclude(struct operation *op, struct index_build *b, bool ready, st
   } else {
     change_unindex(write_changes(w), c->uuid, i->id, c->ns, i->name);
   }
+  ddl_announce_indexes(op->arena, w, ready ? "createIndexes" : "abortIndexBuild", c, &i->spec, 1);
   if (!write_commit(op, w, err)) return false;
   log_info("INDEX", ready ? "Index build done" : "Index build failed, the index is removed", "namespace:s index:s", ns,
            name);

@@ -110,7 +110,7 @@ static const struct index_option {
     {"name", TEXT, IGNORED},
     {"v", NUMBER, IGNORED},
     {"ns", ANY, IGNORED},
-    {"background", FLAG, IGNORED},
+    {"background", FLAG, KEPT}, // means nothing, but is listed
     {"dropDups", FLAG, IGNORED},
     {"unique", FLAG, KEPT},
     {"sparse", FLAG, KEPT},
@@ -153,8 +153,8 @@ static bool has_type(const bson_iter_t *it, enum value_kind type) {
 static bool keep_option(struct arena *a, const bson_iter_t *it, enum value_kind type, bson_t *out, struct error *err) {
   const char *name = bson_iter_key(it);
   if (type == FLAG) {
-    // As MongoDB keeps them: only of `sparse` a false, too.
-    if (bson_iter_as_bool(it) || (BSON_ITER_HOLDS_BOOL(it) && !strcmp(name, "sparse")))
+    // As MongoDB keeps them: only of `sparse` and `background` a false, too.
+    if (bson_iter_as_bool(it) || (BSON_ITER_HOLDS_BOOL(it) && (!strcmp(name, "sparse") || !strcmp(name, "background"))))
       BSON_APPEND_BOOL(out, name, bson_iter_as_bool(it));
     return true;
   }
@@ -165,7 +165,7 @@ static bool keep_option(struct arena *a, const bson_iter_t *it, enum value_kind 
       return error_set(err, ERR_BadValue, "The field 'collation' cannot be an empty object.");
     return collation_append(a, holder, out, err);
   }
-  const struct match *m = match_parse(a, iter_child(a, it), &(struct match_options){0}, err);
+  const struct match *m = match_parse_without_where(a, iter_child(a, it), &(struct match_options){0}, err);
   if (!m || !match_fits_index(m, err)) return false;
   BSON_APPEND_DOCUMENT(out, name, iter_child(a, it));
   return true;

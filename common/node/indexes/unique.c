@@ -211,6 +211,7 @@ static enum step take(struct batch *b, const struct index *i, const bson_t *befo
 static enum step check_index(struct batch *b, struct collection *c, const struct index *i, const bson_t *before,
                              const bson_t *after, int64_t rid, struct error *err) {
   struct index_keys old, new;
+  if (before && after && index_form_untouched(i->form, before, after)) return STEP_DONE;
   if (!index_keys_in(i, b->scratch, before, &old, err) || !index_keys_in(i, b->scratch, after, &new, err))
     return STEP_FAILED;
   enum step step = new.n ? take(b, i, before, after, err) : STEP_DONE;

@@ -7,37 +7,20 @@
 #ifndef SHARDLET_NODE_EXECUTOR_H
 #define SHARDLET_NODE_EXECUTOR_H
 
+#include "common/node/plans/plan_run.h"
 #include "common/node/plans/planner.h"
-
-enum exec_status { EXEC_ROW, EXEC_END, EXEC_PAUSE, EXEC_ERROR };
-
-struct exec_row {
-  const bson_t *doc; // valid until the next call
-  uint32_t file;     // where it is; not known (0) when rows are sorted after the scan
-  int64_t rid;
-};
-
-struct branch_counters { // up to the end of this branch
-  int64_t keys, seeks, rows;
-};
-
-struct exec_counters {
-  int64_t keys, docs;   // examined
-  int64_t filtered;     // left out because this shard does not own them
-  int64_t scanned_rows; // rows the scan gave
-  int64_t matched;      // rows that passed filter and ownership
-  int64_t seeks;
-  int64_t pauses;
-  int64_t sorted_bytes;
-  int64_t micros;                         // time spent in executor_next()
-  const struct branch_counters *branches; // of a plan that has some; all zero: not read
-};
 
 struct executor;
 
 // q, p and x must live as long as `a`. The executor holds the collection and ends with the arena.
 struct executor *executor_open(struct arena *a, struct node *n, struct collection *c, const struct query *q,
-                               const struct plan *p, struct access *x, struct error *err);
+                               struct plan *p, struct access *x, struct error *err);
+// For who changes the rows that it gets: they are as they are now, and never sorted. one: the first will do.
+void executor_for_write(struct executor *e, bool one);
+// Tries the plan and its rivals, if it has some, before the first executor_next(). EXEC_END: *p is the best one now.
+enum exec_status executor_choose(struct executor *e, const struct operation *op, struct error *err);
+struct trial;
+const struct trial *executor_trial(const struct executor *e); // NULL: there were no rivals
 // op NULL: never EXEC_PAUSE. want: how many rows of a blocking sort are needed at most, see executor_limit().
 enum exec_status executor_next(struct executor *e, const struct operation *op, struct exec_row *row, struct error *err);
 // Gives each document its record id, as a last field of this name.
@@ -65,8 +48,5 @@ void executor_close(struct executor *e);
 void executor_counters(const struct executor *e, struct exec_counters *out);
 bool executor_at_end(const struct executor *e);
 struct collection *executor_collection(const struct executor *e);
-
-// Whether the shard owns the document; true where nothing is filtered.
-bool access_owns(const struct access *x, struct arena *scratch, const bson_t *doc);
 
 #endif

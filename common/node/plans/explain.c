@@ -5,14 +5,17 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
+#include "common/net/profiling/query_stats.h"
+#include "common/net/spill_files.h"
 #include "common/net/work.h"
 #include "common/node/crud/crud.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/update_step.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
-#include "common/node/plans/explain_plan.h"
+#include "common/node/plans/explain_trial.h"
 #include "common/node/plans/reading.h"
+#include "common/query/pipeline/pipeline.h"
 #include "common/query/projection.h"
 
 struct explaining {
@@ -26,7 +29,7 @@ struct explaining {
   struct reading *reading;
   struct plan_tree tree;
   struct exec_counters counters;
-  int64_t millis;
+  int64_t begun_us, millis; // millis: of a pipeline
 };
 
 // --- queryPlanner ---
@@ -71,6 +74,10 @@ static void append_hashes(struct explaining *x, const bson_t *parsed, bson_t *ou
   bson_destroy(key);
 }
 
+static const struct trial *trial_of(const struct explaining *x) {
+  return x->reading->executor ? executor_trial(x->reading->executor) : NULL;
+}
+
 static void append_planner(struct explaining *x, bson_t *out) {
   bson_t doc, plan, *parsed = arena_bson(x->arena);
   match_describe(x->reading->query.match, parsed);
@@ -81,7 +88,7 @@ static void append_planner(struct explaining *x, bson_t *out) {
   BSON_APPEND_DOCUMENT(&doc, "parsedQuery", parsed);
   BSON_APPEND_BOOL(&doc, "indexFilterSet", false);
   append_hashes(x, parsed, &doc);
-  BSON_APPEND_INT32(&doc, "optimizationTimeMillis", 0);
+  doc_append_num(&doc, "optimizationTimeMillis", x->reading->planning_us / 1000);
   BSON_APPEND_BOOL(&doc, "maxIndexedOrSolutionsReached", false);
   BSON_APPEND_BOOL(&doc, "maxIndexedAndSolutionsReached", false);
   BSON_APPEND_BOOL(&doc, "maxScansToExplodeReached", false);
@@ -90,7 +97,7 @@ static void append_planner(struct explaining *x, bson_t *out) {
   BSON_APPEND_BOOL(&plan, "isCached", false);
   plan_tree_append(x->arena, &tree, &plan);
   bson_append_document_end(&doc, &plan);
-  BSON_APPEND_ARRAY(&doc, "rejectedPlans", arena_bson(x->arena));
+  explain_rejected(x->arena, trial_of(x), &tree.shape, &doc);
   bson_append_document_end(out, &doc);
 }
 
@@ -101,22 +108,18 @@ static void append_execution(struct explaining *x, bson_t *out) {
   BSON_APPEND_DOCUMENT_BEGIN(out, "executionStats", &doc);
   BSON_APPEND_BOOL(&doc, "executionSuccess", true);
   doc_append_num(&doc, "nReturned", x->tree.returned);
-  doc_append_num(&doc, "executionTimeMillis", x->millis);
+  doc_append_num(&doc, "executionTimeMillis", (clock_mono_us() - x->begun_us) / 1000);
   doc_append_num(&doc, "totalKeysExamined", x->counters.keys);
   doc_append_num(&doc, "totalDocsExamined", x->counters.docs);
   BSON_APPEND_DOCUMENT_BEGIN(&doc, "executionStages", &stages);
   plan_tree_append(x->arena, &x->tree, &stages);
   bson_append_document_end(&doc, &stages);
-  if (x->all_plans) BSON_APPEND_ARRAY(&doc, "allPlansExecution", arena_bson(x->arena));
+  if (x->all_plans) explain_tried(x->arena, trial_of(x), &x->tree.shape, &doc);
   bson_append_document_end(out, &doc);
 }
 
-// The store keeps values only in documents, so a covered projection reads them there; that is no document of the plan.
 static void take_counters(struct explaining *x) {
   if (x->reading->executor) executor_counters(x->reading->executor, &x->counters);
-  for (size_t i = 0; i < x->tree.n; i++) {
-    if (x->tree.stages[i] == STAGE_PROJECTION_COVERED) x->counters.docs = 0;
-  }
   x->tree.counters = &x->counters;
 }
 
@@ -137,19 +140,16 @@ static bool explain_find(struct explaining *x, struct error *err) {
   struct tree_shape shape = {.root = STAGE_EOF, .sharded = is_sharded(x->reading)};
   find_shape(f, &shape);
   plan_tree_make(&x->tree, &x->reading->query, plan_of(x->reading), &shape);
-  int64_t from = clock_mono_us();
   while (x->execute) {
     const bson_t *doc;
     if (!find_next(x->r->op, f, &doc, err)) return false;
     if (!doc) break;
     x->tree.returned++;
   }
-  x->millis = (clock_mono_us() - from) / 1000;
   return true;
 }
 
 static bool run_rows(struct explaining *x, int64_t *rows, struct error *err) {
-  int64_t from = clock_mono_us();
   *rows = 0;
   while (x->execute) {
     const bson_t *doc;
@@ -157,7 +157,6 @@ static bool run_rows(struct explaining *x, int64_t *rows, struct error *err) {
     if (!doc) break;
     (*rows)++;
   }
-  x->millis = (clock_mono_us() - from) / 1000;
   return true;
 }
 
@@ -167,15 +166,11 @@ static bool explain_count(struct explaining *x, struct error *err) {
   const struct query *q = &x->reading->query;
   struct tree_shape shape = {.root = STAGE_COUNT, .skip = q->skip, .limit = q->limit};
   plan_tree_make(&x->tree, q, plan_of(x->reading), &shape);
-  if (bson_empty(q->filter)) {
+  if (count_is_known(x->reading)) {
     x->tree.n = 0;
     x->tree.stages[x->tree.n++] = STAGE_FAST_COUNT;
-    return true;
   }
-  int64_t from = clock_mono_us();
-  if (x->execute && !count_rows(x->r->op, x->reading, &x->tree.returned, err)) return false;
-  x->millis = (clock_mono_us() - from) / 1000;
-  return true;
+  return !x->execute || count_rows(x->r->op, x->reading, &x->tree.counted, err);
 }
 
 static bool explain_distinct(struct explaining *x, struct error *err) {
@@ -183,12 +178,11 @@ static bool explain_distinct(struct explaining *x, struct error *err) {
   x->reading = arena_zalloc(x->arena, sizeof *x->reading);
   if (!distinct_open(x->r, x->arena, x->command, x->ns, x->reading, &key, err)) return false;
   struct tree_shape shape = {.root = STAGE_EOF, .sharded = is_sharded(x->reading)};
-  if (x->reading->plan.value_fields) {
+  if (x->reading->plan.keys.alone) {
     bson_t *values = arena_bson(x->arena);
     BSON_APPEND_INT32(values, "_id", 0);
     BSON_APPEND_INT32(values, key, 1);
     shape.projection = values;
-    shape.projection_covered = true;
   }
   plan_tree_make(&x->tree, &x->reading->query, plan_of(x->reading), &shape);
   return run_rows(x, &x->tree.returned, err);
@@ -208,11 +202,14 @@ static bool only_statement(struct explaining *x, const char *field, const bson_t
   return true;
 }
 
-static bool open_write(struct explaining *x, const struct query *q, enum stage_kind root, struct error *err) {
+static bool open_write(struct explaining *x, const struct query *q, enum stage_kind root, bool multi,
+                       struct error *err) {
   x->reading = arena_zalloc(x->arena, sizeof *x->reading);
   x->reading->query = *q;
+  x->reading->query.limit = !multi;
   if (!views_refuse(request_node(x->r)->store, x->ns, err) || !reading_open(x->r, x->arena, x->ns, x->reading, err))
     return false;
+  if (x->reading->executor) executor_limit(x->reading->executor, !multi);
   struct tree_shape shape = {.root = root, .sharded = is_sharded(x->reading)};
   plan_tree_make(&x->tree, &x->reading->query, plan_of(x->reading), &shape);
   return true;
@@ -257,14 +254,14 @@ static bool explain_update(struct explaining *x, struct error *err) {
   const bson_t *spec;
   struct update_statement s;
   return only_statement(x, "updates", &spec, err) && update_statement_parse(x->r, x->arena, spec, &s, err) &&
-         open_write(x, &s.query, STAGE_UPDATE, err) && run_update(x, &s, err);
+         open_write(x, &s.query, STAGE_UPDATE, s.multi, err) && run_update(x, &s, err);
 }
 
 static bool explain_delete(struct explaining *x, struct error *err) {
   const bson_t *spec;
   struct delete_statement s;
   return only_statement(x, "deletes", &spec, err) && delete_statement_parse(x->r, x->arena, spec, &s, err) &&
-         open_write(x, &s.query, STAGE_DELETE, err) && run_delete(x, s.multi, err);
+         open_write(x, &s.query, STAGE_DELETE, s.multi, err) && run_delete(x, s.multi, err);
 }
 
 // What findAndModify changes, as the statement of an update command.
@@ -285,16 +282,22 @@ static const bson_t *as_statement(struct arena *a, const bson_t *command) {
   return statement;
 }
 
-static bool explain_find_and_modify(struct explaining *x, struct error *err) {
+static bool run_modify(struct explaining *x, struct error *err) {
   struct update_statement s;
   struct query q;
   if (doc_bool(x->command, "remove", false)) {
-    const bson_t *command = query_inherit(x->arena, request_node(x->r)->store, x->ns, x->command);
-    return query_parse(x->r->op, x->arena, command, "query", &q, err) && open_write(x, &q, STAGE_DELETE, err) &&
+    const bson_t *command = query_inherit(x->arena, x->r, x->ns, x->command);
+    return query_parse(x->r->op, x->arena, command, "query", &q, err) && open_write(x, &q, STAGE_DELETE, false, err) &&
            run_delete(x, false, err);
   }
   return update_statement_parse(x->r, x->arena, as_statement(x->arena, x->command), &s, err) &&
-         open_write(x, &s.query, STAGE_UPDATE, err) && run_update(x, &s, err);
+         open_write(x, &s.query, STAGE_UPDATE, false, err) && run_update(x, &s, err);
+}
+
+static bool explain_find_and_modify(struct explaining *x, struct error *err) {
+  if (!run_modify(x, err)) return false;
+  x->tree.returned = x->tree.would_match || (x->tree.would_upsert && doc_bool(x->command, "new", false));
+  return true;
 }
 
 // --- aggregate ---
@@ -315,7 +318,7 @@ static void append_stages(struct explaining *x, const bson_t *rest) {
   BSON_APPEND_DOCUMENT_BEGIN(&one, "$cursor", &cursor);
   append_query_part(x, &cursor);
   bson_append_document_end(&one, &cursor);
-  if (x->execute) BSON_APPEND_INT64(&one, "nReturned", x->counters.matched);
+  if (x->execute) BSON_APPEND_INT64(&one, "nReturned", x->tree.returned);
   if (x->execute) BSON_APPEND_INT64(&one, "executionTimeMillisEstimate", x->millis);
   bson_append_document_end(&stages, &one);
   bson_iter_init(&it, rest);
@@ -331,27 +334,33 @@ static void append_stages(struct explaining *x, const bson_t *rest) {
 static bool explain_aggregate(struct explaining *x, struct error *err) {
   struct aggregation *g;
   if (!aggregation_open(x->r, x->arena, x->command, x->ns, &g, err)) return false;
-  x->reading = aggregation_reading(g);
-  const bson_t *rest = aggregation_stages(x->arena, g);
-  if (!x->reading) {
-    BSON_APPEND_ARRAY(x->reply, "stages", rest);
-    return true;
-  }
-  struct tree_shape shape = {.root = STAGE_EOF, .sharded = is_sharded(x->reading)};
-  plan_tree_make(&x->tree, &x->reading->query, plan_of(x->reading), &shape);
-  int64_t from = clock_mono_us();
-  while (x->execute) {
-    const bson_t *doc;
+  struct pipeline *p = aggregation_pipeline(g);
+  int64_t returned = 0;
+  if (x->execute) pipeline_watch(p);
+  for (const bson_t *doc; x->execute; returned++) {
     if (!aggregation_next(x->r->op, g, &doc, err)) return false;
     if (!doc) break;
-    x->tree.returned++;
   }
-  x->millis = (clock_mono_us() - from) / 1000;
-  if (bson_empty(rest)) {
+  bson_t *rest = arena_bson(x->arena);
+  pipeline_describe(p, rest);
+  x->reading = aggregation_reading(g);
+  if (!x->reading) return BSON_APPEND_ARRAY(x->reply, "stages", rest);
+  struct pipeline_as_find find;
+  bool as_find = pipeline_is_find(p, &find);
+  if (!as_find) find = (struct pipeline_as_find){0};
+  struct tree_shape shape = {.root = STAGE_EOF,
+                             .sharded = is_sharded(x->reading),
+                             .skip = find.skip,
+                             .limit = find.limit,
+                             .projection = find.projection,
+                             .projection_simple = find.simple};
+  plan_tree_make(&x->tree, &x->reading->query, plan_of(x->reading), &shape);
+  x->tree.returned = as_find ? returned : pipeline_source_effort(p).returned;
+  x->millis = pipeline_source_effort(p).micros / 1000;
+  if (as_find)
     append_query_part(x, x->reply);
-  } else {
+  else
     append_stages(x, rest);
-  }
   return true;
 }
 
@@ -374,11 +383,11 @@ static const struct family families[] = {
 
 static void append_tail(struct explaining *x) {
   bson_t doc;
+  query_stats_append_hash(x->r, x->command, x->reply);
   BSON_APPEND_DOCUMENT(x->reply, "command", x->command);
   node_append_server_info(request_node(x->r), x->reply);
   BSON_APPEND_DOCUMENT_BEGIN(x->reply, "serverParameters", &doc);
-  BSON_APPEND_INT32(&doc, "internalDocumentSourceGroupMaxMemoryBytes", 100 * 1024 * 1024);
-  BSON_APPEND_INT32(&doc, "internalQueryMaxBlockingSortMemoryUsageBytes", 100 * 1024 * 1024);
+  spill_files_describe(request_node(x->r)->spill_files, &doc);
   bson_append_document_end(x->reply, &doc);
 }
 
@@ -423,6 +432,7 @@ bool explain_command(struct request *r, const bson_t *command, const char *verbo
   x->arena = r->op->arena;
   x->command = command;
   x->reply = reply;
+  x->begun_us = clock_mono_us();
   bson_iter_t first;
   if (!bson_iter_init(&first, command) || !bson_iter_next(&first)) {
     return error_set(err, ERR_FailedToParse, "explain command requires a nested object");

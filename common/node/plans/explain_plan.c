@@ -8,8 +8,6 @@
 #include "common/query/geo/near.h"
 #include "common/query/match/match.h"
 
-enum { SORT_MEMORY_LIMIT = 100 * 1024 * 1024 };
-
 static const char *const names[] = {
     [STAGE_EOF] = "EOF",
     [STAGE_COLLSCAN] = "COLLSCAN",
@@ -20,6 +18,7 @@ static const char *const names[] = {
     [STAGE_DISTINCT_SCAN] = "DISTINCT_SCAN",
     [STAGE_SUBPLAN] = "SUBPLAN",
     [STAGE_OR] = "OR",
+    [STAGE_SORT_MERGE] = "SORT_MERGE",
     [STAGE_FETCH] = "FETCH",
     [STAGE_NEAR_SPHERE] = "GEO_NEAR_2DSPHERE",
     [STAGE_NEAR_PLANE] = "GEO_NEAR_2D",
@@ -57,15 +56,15 @@ static bool is_one_range(const struct plan *p) {
   return true;
 }
 
+static enum stage_kind scan_stage(const struct plan *p, bool counts) {
+  if (p->n_branches) return p->gives_sort ? STAGE_SORT_MERGE : STAGE_OR;
+  if (p->keys.value_fields) return STAGE_DISTINCT_SCAN;
+  return counts && p->keys.alone && p->bounds.covers_filter && is_one_range(p) ? STAGE_COUNT_SCAN : STAGE_IXSCAN;
+}
+
 static void push_access(struct plan_tree *t, const struct plan *p, bool covered) {
   bool filter_stage = p->ownership == OWNERSHIP_ON_DOC || p->ownership == OWNERSHIP_ON_KEY;
-  if (p->n_branches) {
-    if (filter_stage) push(t, STAGE_SHARDING_FILTER);
-    push(t, STAGE_FETCH);
-    push(t, STAGE_OR);
-    return;
-  }
-  if (!p->index_name) {
+  if (!p->index_name && !p->n_branches) {
     if (filter_stage) push(t, STAGE_SHARDING_FILTER);
     push(t, STAGE_COLLSCAN);
     return;
@@ -75,14 +74,11 @@ static void push_access(struct plan_tree *t, const struct plan *p, bool covered)
   if (filter_stage && (!on_key || covered)) push(t, STAGE_SHARDING_FILTER);
   if (!covered) push(t, STAGE_FETCH);
   if (filter_stage && on_key && !covered) push(t, STAGE_SHARDING_FILTER);
-  push(t, p->value_fields                                     ? STAGE_DISTINCT_SCAN
-          : p->keys_alone && !filter_stage && is_one_range(p) ? STAGE_COUNT_SCAN
-                                                              : STAGE_IXSCAN);
+  push(t, scan_stage(p, t->shape.root == STAGE_COUNT && !filter_stage));
 }
 
 void plan_tree_make(struct plan_tree *t, const struct query *q, const struct plan *p, const struct tree_shape *s) {
-  *t = (struct plan_tree){
-      .query = q, .plan = p, .projection = s->projection, .skip = s->skip, .limit = s->limit, .at_end = true};
+  *t = (struct plan_tree){.query = q, .plan = p, .shape = *s};
   if (s->root != STAGE_EOF) push(t, s->root);
   if (!p || p->empty) {
     push(t, STAGE_EOF);
@@ -93,24 +89,22 @@ void plan_tree_make(struct plan_tree *t, const struct query *q, const struct pla
     push(t, STAGE_EXPRESS);
     return;
   }
-  // A covered projection takes the values that the index has; a sort that is still to be done needs the documents.
-  bool covered = s->projection && s->projection_covered && p->index_name && p->covers_filter && !p->multikey &&
-                 !p->needs_sort && p->ownership != OWNERSHIP_ON_DOC;
-  if (s->limit && !p->needs_sort) push(t, STAGE_LIMIT);
+  bool covered = p->keys.alone;
+  if (s->limit && !p->needs_sort && s->root != STAGE_COUNT) push(t, STAGE_LIMIT);
   if (s->projection) {
     push(t, covered                ? STAGE_PROJECTION_COVERED
             : s->projection_simple ? STAGE_PROJECTION_SIMPLE
                                    : STAGE_PROJECTION_DEFAULT);
   }
-  if (s->skip) push(t, STAGE_SKIP);
+  if (s->skip && s->root != STAGE_COUNT) push(t, STAGE_SKIP);
   if (p->needs_sort) push(t, STAGE_SORT);
-  push_access(t, p, covered || p->keys_alone);
+  push_access(t, p, covered);
 }
 
 // --- the residual filter ---
 
 static bool exact_field(const struct plan *p, const char *path) {
-  if (p->multikey) return false;
+  if (p->multikey && !p->plain) return false;
   for (size_t i = 0; i < p->bounds.n_fields; i++) {
     if (!strcmp(p->bounds.fields[i].path, path)) return p->bounds.fields[i].exact;
   }
@@ -139,12 +133,13 @@ static bool branches_say_all(const struct query *q, const struct plan *p) {
   return p->n_branches && match_is_or(q->match);
 }
 
-const bson_t *plan_residual(struct arena *a, const struct query *q, const struct plan *p) {
+// What the index leaves of the filter, as match_describe() writes it; {} when nothing is left.
+static const bson_t *plan_residual(struct arena *a, const struct query *q, const struct plan *p) {
   bson_t *all = arena_bson(a), *kept = arena_bson(a), *out = arena_bson(a);
   match_describe(q->match, all);
   if (branches_say_all(q, p)) return out;
   if (!p->index_name) return all;
-  if (p->covers_filter) return out;
+  if (p->covers_filter || p->keys.filter.whole) return out;
   bson_iter_t it, part;
   uint32_t n = 0;
   if (bson_iter_init_find(&it, all, "$and") && BSON_ITER_HOLDS_ARRAY(&it)) {
@@ -169,41 +164,40 @@ static int64_t rows_of(const struct plan_tree *t, enum stage_kind kind) {
   const struct exec_counters *c = t->counters;
   bool on_key = t->plan && t->plan->ownership == OWNERSHIP_ON_KEY;
   switch (kind) {
-  case STAGE_OR: return c->docs;
+  case STAGE_EOF: return t->n == 1 ? t->returned : 0;
+  case STAGE_OR:
+  case STAGE_SORT_MERGE: return c->scanned_rows - c->doubles;
   case STAGE_DISTINCT_SCAN:
   case STAGE_COUNT_SCAN:
   case STAGE_IXSCAN: return c->scanned_rows;
   case STAGE_COLLSCAN: return c->matched + c->filtered;
   case STAGE_FETCH: return on_key ? c->matched : c->matched + c->filtered;
-  case STAGE_SHARDING_FILTER: return on_key ? c->scanned_rows - c->filtered : c->matched;
-  case STAGE_SKIP: return c->matched > t->skip ? c->matched - t->skip : 0;
+  case STAGE_SHARDING_FILTER: return on_key ? c->scanned_rows - c->doubles - c->filtered : c->matched;
+  case STAGE_SORT: return c->sorted_rows;
+  case STAGE_SUBPLAN: return t->shape.root == STAGE_EOF ? t->returned : c->matched;
   default: return t->returned;
   }
 }
 
-static int64_t works_of(const struct plan_tree *t, enum stage_kind kind) {
-  const struct exec_counters *c = t->counters;
-  switch (kind) {
-  case STAGE_DISTINCT_SCAN:
-  case STAGE_COUNT_SCAN:
-  case STAGE_IXSCAN: return c->keys + t->at_end;
-  case STAGE_COLLSCAN: return c->docs + t->at_end;
-  default: return (t->plan && (t->plan->index_name || t->plan->n_branches) ? c->keys : c->docs) + t->at_end;
-  }
+// A limit, a count and a write end by themselves, and leave the stages below them where they are.
+static bool has_ended(const struct plan_tree *t, enum stage_kind kind) {
+  if (kind == STAGE_EOF || kind == STAGE_FAST_COUNT || kind == t->shape.root) return true;
+  return t->counters->ended || (kind == STAGE_LIMIT && t->returned == t->shape.limit);
 }
 
 static void append_execution(const struct plan_tree *t, enum stage_kind kind, bson_t *out) {
-  int64_t rows = rows_of(t, kind), works = works_of(t, kind);
+  bool ended = has_ended(t, kind);
+  int64_t rows = rows_of(t, kind), works = (t->counters->keys ? t->counters->keys : t->counters->docs) + ended;
   if (works < rows) works = rows;
   doc_append_num(out, "nReturned", rows);
   doc_append_num(out, "executionTimeMillisEstimate", t->counters->micros / 1000);
   doc_append_num(out, "works", works);
   doc_append_num(out, "advanced", rows);
-  doc_append_num(out, "needTime", works - rows - (works > rows && t->at_end ? 1 : 0));
+  doc_append_num(out, "needTime", works - rows - (works > rows && ended ? 1 : 0));
   BSON_APPEND_INT32(out, "needYield", 0);
   doc_append_num(out, "saveState", t->counters->pauses);
   doc_append_num(out, "restoreState", t->counters->pauses);
-  BSON_APPEND_INT32(out, "isEOF", t->at_end);
+  BSON_APPEND_INT32(out, "isEOF", ended);
 }
 
 // The one range of a count: its ends in the index's order.
@@ -221,20 +215,35 @@ static void append_range_end(const struct index_bounds *b, bool end, bson_t *out
   BSON_APPEND_BOOL(out, end ? "endKeyInclusive" : "startKeyInclusive", inclusive);
 }
 
-static void append_ixscan(const struct plan_tree *t, enum stage_kind kind, bson_t *out) {
+// "a.b": ["a"]: the beginnings of a field's path that are arrays in some document.
+static void append_array_paths(struct arena *a, const struct plan *p, size_t field, bson_t *out) {
+  const char *path = p->bounds.fields[field].path;
+  bson_t list;
+  BSON_APPEND_ARRAY_BEGIN(out, path, &list);
+  for (size_t end = 0, component = 0, n = 0; p->plain && (!end || path[end - 1]); end++) {
+    end += strcspn(path + end, ".");
+    if (p->arrays[field] & key_array_bit(component++))
+      bson_append_utf8(&list, arena_printf(a, "%zu", n++), -1, path, (int)end);
+  }
+  bson_append_array_end(out, &list);
+}
+
+// In the order in which they are read.
+static void append_bounds(struct arena *a, const struct plan *p, bson_t *out) {
+  struct index_bounds b = p->bounds;
+  if (b.n_fields) b.fields = arena_memdup(a, b.fields, b.n_fields * sizeof *b.fields);
+  for (size_t i = 0; p->backward && i < b.n_fields; i++) b.fields[i].direction *= -1;
+  bounds_describe(&b, out);
+}
+
+static void append_ixscan(struct arena *a, const struct plan_tree *t, enum stage_kind kind, bson_t *out) {
   const struct plan *p = t->plan;
   bson_t doc;
-  bson_iter_t it;
   BSON_APPEND_DOCUMENT(out, "keyPattern", p->index_key);
   BSON_APPEND_UTF8(out, "indexName", p->index_name);
   BSON_APPEND_BOOL(out, "isMultiKey", p->multikey);
   BSON_APPEND_DOCUMENT_BEGIN(out, "multiKeyPaths", &doc);
-  bson_iter_init(&it, p->index_key);
-  while (bson_iter_next(&it)) {
-    bson_t none;
-    bson_append_array_begin(&doc, bson_iter_key(&it), -1, &none);
-    bson_append_array_end(&doc, &none);
-  }
+  for (size_t i = 0; i < p->bounds.n_fields; i++) append_array_paths(a, p, i, &doc);
   bson_append_document_end(out, &doc);
   BSON_APPEND_BOOL(out, "isUnique", p->unique);
   BSON_APPEND_BOOL(out, "isSparse", p->sparse);
@@ -246,7 +255,7 @@ static void append_ixscan(const struct plan_tree *t, enum stage_kind kind, bson_
     append_range_end(&p->bounds, false, &doc);
     append_range_end(&p->bounds, true, &doc);
   } else if (!p->min && !p->max) {
-    bounds_describe(&p->bounds, &doc);
+    append_bounds(a, p, &doc);
   }
   if (p->min) BSON_APPEND_DOCUMENT(&doc, "startKey", p->min);
   if (p->max) BSON_APPEND_DOCUMENT(&doc, "endKey", p->max);
@@ -255,20 +264,21 @@ static void append_ixscan(const struct plan_tree *t, enum stage_kind kind, bson_
   doc_append_num(out, "keysExamined", t->counters->keys);
   if (kind != STAGE_IXSCAN) return;
   doc_append_num(out, "seeks", t->counters->seeks);
-  BSON_APPEND_INT32(out, "dupsTested", 0);
-  BSON_APPEND_INT32(out, "dupsDropped", 0);
+  const struct scan_counters *s = p->multikey ? t->counters->scans : NULL;
+  doc_append_num(out, "dupsTested", s ? s->keys - s->sifted : 0);
+  doc_append_num(out, "dupsDropped", s ? s->keys - s->sifted - s->rows : 0);
 }
 
 static void append_sort(const struct plan_tree *t, bson_t *out) {
   BSON_APPEND_DOCUMENT(out, "sortPattern", t->query->sort_spec);
-  BSON_APPEND_INT32(out, "memLimit", SORT_MEMORY_LIMIT);
-  if (t->limit) doc_append_num(out, "limitAmount", t->skip + t->limit);
+  doc_append_num(out, "memLimit", t->query->spilling.memory[SPILL_SORT]);
+  if (t->shape.limit) doc_append_num(out, "limitAmount", t->shape.skip + t->shape.limit);
   BSON_APPEND_UTF8(out, "type", "simple");
   if (!t->counters) return;
   BSON_APPEND_INT64(out, "totalDataSizeSorted", t->counters->sorted_bytes);
-  BSON_APPEND_BOOL(out, "usedDisk", false);
-  BSON_APPEND_INT64(out, "spills", 0);
-  BSON_APPEND_INT64(out, "spilledDataStorageSize", 0);
+  BSON_APPEND_BOOL(out, "usedDisk", t->counters->sort.spills > 0);
+  BSON_APPEND_INT64(out, "spills", t->counters->sort.spills);
+  BSON_APPEND_INT64(out, "spilledDataStorageSize", t->counters->sort.bytes);
 }
 
 static void append_write(const struct plan_tree *t, enum stage_kind kind, bson_t *out) {
@@ -291,7 +301,7 @@ static void append_specific(struct arena *a, const struct plan_tree *t, enum sta
     break;
   case STAGE_DISTINCT_SCAN:
   case STAGE_COUNT_SCAN:
-  case STAGE_IXSCAN: append_ixscan(t, kind, out); break;
+  case STAGE_IXSCAN: append_ixscan(a, t, kind, out); break;
   case STAGE_EXPRESS:
     BSON_APPEND_UTF8(out, "keyPattern", doc_text(a, t->plan->index_key));
     BSON_APPEND_UTF8(out, "indexName", t->plan->index_name);
@@ -314,49 +324,46 @@ static void append_specific(struct arena *a, const struct plan_tree *t, enum sta
     if (c) doc_append_num(out, "chunkSkips", c->filtered);
     break;
   case STAGE_SORT: append_sort(t, out); break;
-  case STAGE_SKIP: doc_append_num(out, "skipAmount", t->skip); break;
-  case STAGE_LIMIT: doc_append_num(out, "limitAmount", t->limit); break;
+  case STAGE_SKIP: doc_append_num(out, "skipAmount", t->shape.skip); break;
+  case STAGE_LIMIT: doc_append_num(out, "limitAmount", t->shape.limit); break;
   case STAGE_PROJECTION_SIMPLE:
   case STAGE_PROJECTION_DEFAULT:
-  case STAGE_PROJECTION_COVERED: BSON_APPEND_DOCUMENT(out, "transformBy", t->projection); break;
+  case STAGE_PROJECTION_COVERED: BSON_APPEND_DOCUMENT(out, "transformBy", t->shape.projection); break;
+  case STAGE_FAST_COUNT:
   case STAGE_COUNT:
     if (!c) break;
-    doc_append_num(out, "nCounted", t->returned);
-    doc_append_num(out, "nSkipped", t->skip);
+    doc_append_num(out, "nCounted", t->counted);
+    doc_append_num(out, "nSkipped", t->counted || c->matched > t->shape.skip ? t->shape.skip : c->matched);
     break;
   case STAGE_UPDATE:
   case STAGE_DELETE: append_write(t, kind, out); break;
+  case STAGE_SORT_MERGE:
   case STAGE_OR:
+    if (kind == STAGE_SORT_MERGE) BSON_APPEND_DOCUMENT(out, "sortPattern", t->query->sort_spec);
     if (!c) break;
     doc_append_num(out, "dupsTested", c->scanned_rows);
-    doc_append_num(out, "dupsDropped", c->scanned_rows - c->docs);
+    doc_append_num(out, "dupsDropped", c->doubles);
     break;
   case STAGE_SUBPLAN:
-  case STAGE_EOF:
-  case STAGE_FAST_COUNT: break;
+  case STAGE_EOF: break;
   }
 }
 
 static void append_stage(struct arena *a, const struct plan_tree *t, size_t i, bson_t *out);
 
 static void append_branches(struct arena *a, const struct plan_tree *t, bson_t *out) {
-  struct branch_counters before = {0};
   bson_t list, stage;
   BSON_APPEND_ARRAY_BEGIN(out, "inputStages", &list);
   for (size_t i = 0; i < t->plan->n_branches; i++) {
     char text[16];
     const char *key;
     struct exec_counters own = {0};
-    struct plan_tree one = {.query = t->query, .plan = &t->plan->branches[i], .n = 1, .at_end = t->at_end};
+    struct plan_tree one = {.query = t->query, .plan = &t->plan->branches[i], .n = 1};
     one.stages[0] = one.plan->empty ? STAGE_EOF : STAGE_IXSCAN;
     if (t->counters) {
-      struct branch_counters now = t->counters->branches[i];
-      if (now.keys || now.seeks) {
-        own.keys = now.keys - before.keys;
-        own.seeks = now.seeks - before.seeks;
-        own.scanned_rows = now.rows - before.rows;
-        before = now;
-      }
+      const struct scan_counters *s = &t->counters->scans[i];
+      own = (struct exec_counters){
+          .keys = s->keys, .seeks = s->seeks, .scanned_rows = s->rows - s->unfit, .scans = s, .ended = s->ended};
       one.counters = &own;
     }
     bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
@@ -374,9 +381,14 @@ static void append_stage(struct arena *a, const struct plan_tree *t, size_t i, b
     const bson_t *residual = plan_residual(a, t->query, t->plan);
     if (!bson_empty(residual)) BSON_APPEND_DOCUMENT(out, "filter", residual);
   }
+  if (kind == STAGE_IXSCAN && t->plan->keys.filter.match) {
+    bson_t *by_key = arena_bson(a);
+    match_describe(t->plan->keys.filter.match, by_key);
+    BSON_APPEND_DOCUMENT(out, "filter", by_key);
+  }
   if (t->counters) append_execution(t, kind, out);
   append_specific(a, t, kind, out);
-  if (kind == STAGE_OR) append_branches(a, t, out);
+  if (kind == STAGE_OR || kind == STAGE_SORT_MERGE) append_branches(a, t, out);
   if (i + 1 == t->n) return;
   bson_t input;
   BSON_APPEND_DOCUMENT_BEGIN(out, "inputStage", &input);

@@ -11,7 +11,10 @@
 //   the filter fixes the whole shard key                  FETCH > IXSCAN
 //   unversioned or available                              no SHARDING_FILTER
 //   an $or whose alternatives have an index each          SUBPLAN > FETCH > OR > IXSCAN, IXSCAN...
+//   these, or parts of one index, each in the sort's order FETCH > SORT_MERGE > IXSCAN, IXSCAN...
 //   {_id: v}, not sharded                                 EXPRESS_IXSCAN
+//
+// A plan without FETCH still reads a document where its key does not say a value; totalDocsExamined counts these.
 #ifndef SHARDLET_NODE_EXPLAIN_PLAN_H
 #define SHARDLET_NODE_EXPLAIN_PLAN_H
 
@@ -27,6 +30,7 @@ enum stage_kind {
   STAGE_DISTINCT_SCAN,
   STAGE_SUBPLAN,
   STAGE_OR,
+  STAGE_SORT_MERGE,
   STAGE_FETCH,
   STAGE_NEAR_SPHERE,
   STAGE_NEAR_PLANE,
@@ -44,34 +48,31 @@ enum stage_kind {
 
 enum { MAX_STAGES = 10 };
 
+struct tree_shape {
+  enum stage_kind root;     // STAGE_COUNT, STAGE_UPDATE, STAGE_DELETE on top; STAGE_EOF: nothing on top
+  const bson_t *projection; // NULL = none
+  bool projection_simple;
+  int64_t skip, limit;
+  bool sharded; // the collection
+};
+
 struct plan_tree {
   const struct query *query;
   const struct plan *plan; // NULL: the collection is not there, or nothing is read
-  const bson_t *projection;
-  int64_t skip, limit;
+  struct tree_shape shape;
   enum stage_kind stages[MAX_STAGES]; // root first
   size_t n;
   // What was examined; NULL: the plan only.
   const struct exec_counters *counters;
   int64_t returned; // by the root
-  bool at_end;
+  int64_t counted;
   // Of a write that was not made.
   int64_t would_match, would_modify;
   bool would_upsert;
 };
 
-struct tree_shape {
-  enum stage_kind root;     // STAGE_COUNT, STAGE_UPDATE, STAGE_DELETE on top; STAGE_EOF: nothing on top
-  const bson_t *projection; // NULL = none
-  bool projection_simple, projection_covered;
-  int64_t skip, limit;
-  bool sharded; // the collection
-};
-
 void plan_tree_make(struct plan_tree *t, const struct query *q, const struct plan *p, const struct tree_shape *s);
 // The root's fields, with `inputStage` below.
 void plan_tree_append(struct arena *a, const struct plan_tree *t, bson_t *out);
-// What the index's bounds leave of the filter, as match_describe() writes it; {} when nothing is left.
-const bson_t *plan_residual(struct arena *a, const struct query *q, const struct plan *p);
 
 #endif

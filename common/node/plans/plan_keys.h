@@ -1,19 +1,21 @@
-// Whether an index's keys say all that is asked, so that documents need not be read: to count those that match, or to
-// find the different values of a path, for which one document of each value will do.
+// What an index's keys say, so that documents need not be read: whether they match, whose they are, the values that are
+// asked for, that a value was given already.
 #ifndef SHARDLET_NODE_PLAN_KEYS_H
 #define SHARDLET_NODE_PLAN_KEYS_H
 
-#include "common/node/plans/planner.h"
+#include "common/node/plans/plan.h"
 
-// b: what the filter says of the index.
-//
-// invariant: only where each document has one row, every document has one, the row alone says whether the filter takes
-// the document and whether this shard owns it, and (distinct) equal keys mean equal values.
-bool keys_suffice(const struct query *q, const struct access *x, const struct index *index,
-                  const struct index_bounds *b, bool multikey);
-// Whether that is a reason to read all of an index that the filter does not bound.
-bool keys_lead_to_values(const struct query *q, const struct index *index);
-// How many leading fields of the key it takes to know the value.
-size_t keys_value_fields(const struct query *q, const struct index *index);
+// Fills p->keys, of a plan that has its bounds and its order.
+void plan_use_keys(struct arena *a, const struct query *q, const struct access *x, struct plan *p);
+// Whether its keys begin with the points of a filtered access' shard key.
+bool plan_has_points(const struct plan *p, const struct access *x);
+// Whether a scan meets each element of the field's arrays, in each document that it meets.
+bool plan_reads_all_elements(const struct plan *p, size_t field);
+
+// invariant: something is concluded from a row's key only if this holds: no array has come since the plan was made.
+bool plan_trusts(const struct plan *p, const struct scan_row *row);
+void plan_key_fields(const struct plan *p, struct key key, struct key out[KEY_MAX_FIELDS]);
+// A document of these fields, in the index's order. NULL: the key does not say one of them (key_field_value()).
+const bson_t *plan_key_document(struct arena *a, const struct plan *p, const struct scan_row *row, uint32_t fields);
 
 #endif

@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/net/work.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/creations.h"
 #include "common/query/expression/expression.h"
 #include "common/query/metadata.h"
 
@@ -88,8 +89,11 @@ bool query_may_upsert(const struct query *q, struct error *err) {
          error_set(err, ERR_QueryFeatureNotAllowed, "$expr is not allowed in the query predicate for an upsert");
 }
 
-const bson_t *query_inherit(struct arena *a, struct store *s, const char *ns, const bson_t *spec) {
-  const struct collection *c = ns ? store_collection(s, ns) : NULL;
+const bson_t *query_inherit(struct arena *a, const struct request *r, const char *ns, const bson_t *spec) {
+  return query_inherit_from(a, ns ? request_collection(r, ns) : NULL, spec);
+}
+
+const bson_t *query_inherit_from(struct arena *a, const struct collection *c, const bson_t *spec) {
   bson_t own;
   bson_iter_t it;
   if (!c || bson_empty(c->options) || !doc_get(c->options, "collation", &it)) return spec;

@@ -11,22 +11,29 @@
 struct query {
   const bson_t *filter; // {} = everything
   struct match *match;
-  struct match_options options; // with a budget that everything parsed with them spends from
-  const bson_t *sort_spec;      // as given, NULL = none
-  struct sort *sort;            // NULL = none, also for $natural
-  int natural;                  // 1, -1: the order of insertion is asked for by sort or hint; 0 = not
-  const char *hint_name;        // an index by its name or
-  const bson_t *hint_key;       // by its key; NULL = none
-  int64_t skip, limit;          // limit 0 = none
-  const bson_t *min, *max;      // find's: only keys of the hinted index from min up to max; NULL = no such end
+  struct match_options options;        // with a budget that everything parsed with them spends from
+  const bson_t *sort_spec;             // as given, NULL = none
+  struct sort *sort;                   // NULL = none, also for $natural
+  struct spill_options spilling;       // of a sort that no index gives
+  const struct projection *sort_keeps; // ... and what it keeps of a document; NULL = all
+  int natural;                         // 1, -1: the order of insertion is asked for by sort or hint; 0 = not
+  const char *hint_name;               // an index by its name or
+  const bson_t *hint_key;              // by its key; NULL = none
+  int64_t skip, limit;                 // limit 0 = none
+  const bson_t *min, *max;             // find's: only keys of the hinted index from min up to max; NULL = no such end
   // What is asked of the documents, where that is little:
-  bool counted;         // how many there are
-  const char *distinct; // which values they have in this path; NULL = all of them
+  const bson_t *needs;  // only the paths that are this one's names; {}: how many there are. NULL = everything
+  const char *distinct; // the first one for each value of this path will do; NULL = all of them
+  bool by_elements;     // ... an array counting as its elements
+  bool explained;       // its time is measured
 };
+
+struct request; // common/net/command.h
 
 // The command or statement with the default collation of the collection that it names, where it says none itself; in
 // `a` if that is another one.
-const bson_t *query_inherit(struct arena *a, struct store *s, const char *ns, const bson_t *spec);
+const bson_t *query_inherit(struct arena *a, const struct request *r, const char *ns, const bson_t *spec);
+const bson_t *query_inherit_from(struct arena *a, const struct collection *c, const bson_t *spec); // c may be NULL
 
 // Reads `filter_field`, sort, hint, let, skip, limit and collation of `command`, which must live as long as the query
 // (a cursor's query is parsed from a copy of its command). May yield.

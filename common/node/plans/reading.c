@@ -1,14 +1,29 @@
 // Opens and drives an executor on behalf of a command.
 #include "common/node/plans/reading.h"
 
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/net/spill_files.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/creations.h"
 #include "common/node/transactions/prepared.h"
+
+static bool choose(struct operation *op, struct executor *e, struct error *err) {
+  enum exec_status status;
+  while ((status = executor_choose(e, op, err)) == EXEC_PAUSE) {
+    if (!executor_pause(op, e, err)) return false;
+  }
+  executor_save(e); // the caller may yield before its first row
+  return status == EXEC_END;
+}
 
 bool reading_open(struct request *r, struct arena *a, const char *ns, struct reading *out, struct error *err) {
   struct node *n = request_node(r);
   out->node = n;
+  out->query.explained = strcmp(bson_iter_key(&r->first), "explain") == 0;
   out->ns = arena_strdup(a, ns);
   uint64_t time = r->at_cluster_time > r->after_cluster_time ? r->at_cluster_time : r->after_cluster_time;
   if (!node_read_concern(r, err) || (time && !r->transaction && !prepared_await(r->op, n, ns, time, err)) ||
@@ -16,15 +31,19 @@ bool reading_open(struct request *r, struct arena *a, const char *ns, struct rea
       !node_enter(r, a, ns, false, &out->access, err))
     return false;
   // No yield from the version check to the opened executor: what it saw is what is read.
-  out->collection = store_collection(n->store, ns);
-  if (!out->collection && (virtual_is(ns) || own_documents_are(n, ns)))
+  out->collection = request_collection(r, ns);
+  if (!out->collection && (virtual_is(ns) || virtual_is_own(n, ns)))
     return (out->virtual = virtual_open(a, n, out->ns, &out->query, err)) != NULL;
   if (!out->collection && !views_redirect(a, n->store, ns, err)) return false;
   if (!out->collection) return !out->access->view || view_covers(out->access->view, out->ns, NULL, err);
+  int64_t from = out->query.explained ? clock_mono_us() : 0;
   if (!plan_choose(a, out->collection, &out->query, out->access, &out->plan, err)) return false;
-  plan_note(r, &out->plan);
+  if (out->query.sort) out->query.spilling = spill_files_for(n->spill_files, r->body);
   out->executor = executor_open(a, n, out->collection, &out->query, &out->plan, out->access, err);
-  return out->executor != NULL;
+  if (!out->executor || (out->plan.n_rivals && !choose(r->op, out->executor, err))) return false;
+  if (from) out->planning_us = clock_mono_us() - from;
+  plan_note(r, &out->plan);
+  return true;
 }
 
 bool reading_next(struct operation *op, struct reading *x, const bson_t **doc, struct error *err) {

@@ -13,6 +13,7 @@ struct reading {
   struct access *access;
   struct collection *collection; // NULL: not there, nothing is read
   struct plan plan;
+  int64_t planning_us;          // for explain, the trial included
   struct executor *executor;    // NULL without a collection
   struct virtual_scan *virtual; // instead of all that: a collection made when it is read; NULL = it is not one
 };
@@ -36,6 +37,7 @@ void find_shape(const struct find *f, struct tree_shape *shape); // projection, 
 // --- count and distinct (count_distinct.c) ---
 bool count_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct reading *out,
                 struct error *err);
+bool count_is_known(const struct reading *x); // from the statistics
 bool count_rows(struct operation *op, struct reading *x, int64_t *n, struct error *err);
 bool distinct_open(struct request *r, struct arena *a, const bson_t *command, const char *ns, struct reading *out,
                    const char **key, struct error *err);
@@ -48,7 +50,6 @@ bool aggregation_open(struct request *r, struct arena *a, const bson_t *command,
                       struct aggregation **out, struct error *err);
 bool aggregation_next(struct operation *op, void *ctx, const bson_t **doc, struct error *err);
 struct reading *aggregation_reading(struct aggregation *g);
-// The stages that the plan does not answer; an empty array when it answers all.
-const bson_t *aggregation_stages(struct arena *a, const struct aggregation *g);
+struct pipeline *aggregation_pipeline(struct aggregation *g);
 
 #endif

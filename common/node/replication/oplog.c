@@ -51,13 +51,13 @@ static void append_id(bson_t *to, const char *name, const bson_value_t *id) {
   bson_append_document_end(to, &doc);
 }
 
-// Of an update what changed, in MongoDB's form.
-static void append_difference(struct conversion *x, const bson_t *outline, const bson_t *after, bson_t *doc) {
+void oplog_append_difference(struct arena *a, const bson_t *outline, const bson_t *after, const char *field,
+                             bson_t *doc) {
   bson_t o, diff;
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "o", &o);
+  BSON_APPEND_DOCUMENT_BEGIN(doc, field, &o);
   BSON_APPEND_INT32(&o, "$v", VERSION);
   BSON_APPEND_DOCUMENT_BEGIN(&o, "diff", &diff);
-  outline_diff(x->arena, outline, after, &diff);
+  outline_diff(a, outline, after, &diff);
   bson_append_document_end(&o, &diff);
   bson_append_document_end(doc, &o);
 }
@@ -67,7 +67,7 @@ static void add_put(struct conversion *x, const struct change *change) {
   bool replaces = doc_bool(&change->raw, "o", false);
   bson_t *doc = begin(x, replaces ? "u" : "i", x->names.ns, change->uuid);
   if (doc_doc(&change->raw, "w", &outline))
-    append_difference(x, &outline, &change->doc, doc);
+    oplog_append_difference(x->arena, &outline, &change->doc, "o", doc);
   else
     BSON_APPEND_DOCUMENT(doc, "o", &change->doc);
   append_id(doc, "o2", &change->id);
@@ -156,15 +156,6 @@ static void add_session(struct conversion *x, const struct change *change) {
   x->last->stmt_id = statement;
 }
 
-// The documents are not named: the log has the range only, and how many go at most.
-static void add_range_deletion(struct conversion *x, const struct collection *c, const struct change *change) {
-  bson_t o, *doc = begin(x, "n", c->ns, change->uuid);
-  BSON_APPEND_DOCUMENT_BEGIN(doc, "o", &o);
-  BSON_APPEND_UTF8(&o, "msg", "documents of a range that moved away were deleted");
-  bson_append_document_end(doc, &o);
-  BSON_APPEND_BOOL(doc, "fromMigrate", true);
-}
-
 static bool add_change(void *ctx, const struct change *change) {
   struct conversion *x = ctx;
   size_t before = x->n;
@@ -188,8 +179,6 @@ static bool add_change(void *ctx, const struct change *change) {
     if (!doc_bool(&change->raw, "q", false)) (put ? add_put : add_delete)(x, change);
   } else if (c && !strcmp(change->kind, "index"))
     add_index(x, c, change);
-  else if (c && !strcmp(change->kind, "range"))
-    add_range_deletion(x, c, change);
   else
     x->other = arena_strdup(x->arena, change->kind);
   bool of_move = doc_bool(&change->raw, "m", false);
@@ -240,6 +229,7 @@ static void append_apply_ops(const struct conversion *x, bson_t *out) {
   }
   bson_append_array_end(&o, &list);
   bson_append_document_end(out, &o);
+  if (x->of_move) BSON_APPEND_BOOL(out, "fromMigrate", true);
 }
 
 static void append_nothing(const struct conversion *x, bson_t *out) {
@@ -264,7 +254,7 @@ static void append_session(const struct conversion *x, bson_t *out) {
 const bson_t *oplog_document(struct arena *a, struct store *s, int64_t term, const bson_t *entry) {
   struct conversion x = {.arena = a, .store = s};
   x.end = &x.first;
-  changes_each(entry, add_change, &x);
+  changes_each_told(entry, add_change, &x);
   bson_t *out = arena_bson(a);
   if (x.has_session) append_session(&x, out);
   if (x.n == 1)

@@ -11,5 +11,8 @@
 #include "common/store/store.h"
 
 const bson_t *oplog_document(struct arena *a, struct store *s, int64_t term, const bson_t *entry);
+// What an update changed, in the form of MongoDB's oplog: field: {$v: 2, diff}.
+void oplog_append_difference(struct arena *a, const bson_t *outline, const bson_t *after, const char *field,
+                             bson_t *doc);
 
 #endif

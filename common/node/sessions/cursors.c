@@ -3,21 +3,26 @@
 
 #include <string.h>
 
+#include "common/base/arena_held.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/cursor_memory.h"
 #include "common/net/known_fields.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/profiling/report.h"
 #include "common/node/internal.h"
 
 struct cursors {
   struct map *by_id; // int64_t -> struct cursor
   int64_t timed_out, opened;
+  struct cursor_memory memory;
 };
 
-struct cursors *cursors_new(void) {
+struct cursors *cursors_new(struct parameters *p) {
   struct cursors *all = calloc(1, sizeof *all);
   all->by_id = map_new();
+  cursor_memory_init(&all->memory, p);
   return all;
 }
 
@@ -35,6 +40,7 @@ void cursors_free(struct node *n) {
 
 static void drop_cursor(struct node *n, struct cursor *c) {
   if (c->id) map_remove(n->cursors->by_id, &c->id, sizeof c->id);
+  cursor_memory_release(&n->cursors->memory, c->booked);
   arena_free(c->arena);
 }
 
@@ -106,6 +112,7 @@ static void finish(struct node *n, struct cursor *c) {
 static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bson_t *batch, bool *more,
                        struct error *err) {
   *more = true;
+  struct effort *effort = operation_effort(op);
   for (uint32_t i = 0; i < batch_size; i++) {
     const bson_t *doc = c->unread;
     if (!doc && !c->next(op, c->ctx, &doc, err)) return false;
@@ -128,15 +135,19 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
     bson_append_document(batch, key, (int)len, doc);
     c->unread = NULL;
     c->returned++;
+    if (effort) effort->returned++;
   }
   if (c->at_end && !c->unread && c->at_end(c->ctx)) *more = false;
   return true;
 }
 
 // Answers with the batch, and keeps the cursor or frees it.
-static void end_batch(struct request *r, struct cursor *c, const char *batch_name, const bson_t *batch, bool keep,
-                      bson_t *reply) {
+static bool end_batch(struct request *r, struct cursor *c, const char *batch_name, const bson_t *batch, bool keep,
+                      bson_t *reply, struct error *err) {
+  if (keep && !cursor_memory_book(&request_node(r)->cursors->memory, &c->booked, arena_held(c->arena), err))
+    return false;
   bson_t doc;
+  if (keep && !c->plans) c->plans = arena_strdup(c->arena, r->plans);
   if (keep) give_back(request_node(r), c);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "cursor", &doc);
   BSON_APPEND_ARRAY(&doc, batch_name, batch);
@@ -146,6 +157,7 @@ static void end_batch(struct request *r, struct cursor *c, const char *batch_nam
   if (c->at_cluster_time) doc_append_ts(&doc, "atClusterTime", c->at_cluster_time);
   bson_append_document_end(reply, &doc);
   if (!keep) finish(request_node(r), c);
+  return true;
 }
 
 bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool single, bson_t *reply,
@@ -153,8 +165,7 @@ bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool 
   bson_t *batch = arena_bson(r->op->arena);
   bool more;
   if (!fill_batch(r->op, c, batch_size, batch, &more, err)) return failed_during(err, c->work);
-  end_batch(r, c, "firstBatch", batch, (more || c->tailable) && !single, reply);
-  return true;
+  return end_batch(r, c, "firstBatch", batch, (more || c->tailable) && !single, reply, err);
 }
 
 bool cursor_batch_size(const bson_t *command, bool required, int64_t *batch_size, struct error *err) {
@@ -284,13 +295,14 @@ bool cursor_get_more(struct request *r, bson_t *reply, struct error *err) {
   if (!c) return false;
   if (r->max_time_ms && !c->awaits) return cursor_refuse_time(err);
   n->own->ops.getmore++;
+  request_note_plan(r, c->plans);
+  if (c->command->len <= REPORT_COMMAND_BYTES) r->originating = doc_copy(r->op->arena, c->command);
   lend(r, c);
   if (!c->tailable) cursor_time_resume(&c->time, r->op);
   bson_t *batch = arena_bson(r->op->arena);
   bool more;
   if (!await_batch(r, c, batch_size, batch, &more, err)) return failed_during(err, "Executor error during getMore");
-  end_batch(r, c, "nextBatch", batch, more && !c->killed, reply);
-  return true;
+  return end_batch(r, c, "nextBatch", batch, more && !c->killed, reply, err);
 }
 
 struct cursor *cursor_find(const struct node *n, int64_t id) {

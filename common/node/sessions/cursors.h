@@ -28,6 +28,7 @@ struct cursor {
   const char *work;     // what goes before an error of the first batch, NULL: nothing
   const bson_t *unread; // was read and did not fit into the batch
   struct arena *held;   // its memory: as many may not fit as there are batches
+  const bson_t *claim;  // access control's (common/auth/auth.h)
   bool has_lsid;
   uint8_t lsid[16];
   int64_t txn_number;       // of the transaction that it belongs to, and ends with; -1 = none
@@ -35,17 +36,19 @@ struct cursor {
   bool no_timeout, killed;
   bool of_router; // which says now and then that the session lives, until it is gone itself
   struct cursor_time time;
+  size_t booked;          // cursor_memory.h
   struct operation *user; // the command that reads from it now, NULL = idle
   struct loan *loan;      // internal: how that command's arena gives it back
   int64_t last_used_ms, created_wall_ms;
   int64_t returned;      // documents so far
   const bson_t *command; // that opened it, for currentOp
+  const char *plans;     // ... and how it reads
 };
 
 enum { CURSOR_FIRST_BATCH = 101, CURSOR_BATCH_BYTES = 16 * 1024 * 1024 };
 
-struct cursors *cursors_new(void);
-void cursors_free(struct node *n); // all of them, at the node's end
+struct cursors *cursors_new(struct parameters *p); // adds its own
+void cursors_free(struct node *n);                 // all of them, at the node's end
 
 // A cursor under construction in an arena of its own, which `op`'s arena frees unless cursor_reply() keeps it.
 struct cursor *cursor_new(struct request *r, const char *ns);

@@ -7,38 +7,24 @@
 #include "common/bson/path.h"
 #include "common/net/streams/output.h"
 #include "common/net/streams/split.h"
+#include "common/node/replication/oplog.h"
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
 
 struct reading {
   struct log_events *x;
-  uint64_t ts;
+  struct stream_place place; // of the next change
   int64_t wall_ms;
-  uint32_t number; // of the next change
   struct change_names names;
   // Of a transaction.
   bool in_transaction;
   uint8_t lsid[16];
   int64_t txn_number;
+  const char *decided_by; // of one over several shards: its coordinator, "" = this shard; else NULL
   struct error *err;
   bool ok;
   bool again; // the stream goes on behind this very change, which may have ended it
 };
-
-// --- whose events ---
-
-static bool is_internal(const char *ns) {
-  return !strncmp(ns, "admin.", 6) || !strncmp(ns, "config.", 7) || !strncmp(ns, "local.", 6);
-}
-
-static bool watches(const struct stream_spec *s, const char *ns) {
-  const char *dot = strchr(ns, '.');
-  if (!dot || !strncmp(dot, ".system.", 8)) return false;
-  if (!s->db) return !is_internal(ns);
-  size_t len = (size_t)(dot - ns);
-  if (strlen(s->db) != len || strncmp(s->db, ns, len) != 0) return false;
-  return !s->collection || !strcmp(s->collection, dot + 1);
-}
 
 static bool find_collection(struct reading *r, const struct change *c) {
   return change_names_find(&r->names, r->x->store, r->x->arena, c);
@@ -55,20 +41,6 @@ static void append_ns(bson_t *event, const char *field, const char *ns) {
   bson_append_document_end(event, &doc);
 }
 
-static struct stream_place place_of(const struct reading *r) {
-  const char *shard = r->x->spec->shard;
-  return (struct stream_place){.ts = r->ts, .event = true, .shard = shard ? shard : "", .number = r->number};
-}
-
-static void append_head(struct reading *r, bson_t *event, const char *type, const uint8_t *uuid) {
-  struct stream_place p = place_of(r);
-  BSON_APPEND_DOCUMENT(event, "_id", place_token(r->x->arena, &p));
-  BSON_APPEND_UTF8(event, "operationType", type);
-  doc_append_ts(event, "clusterTime", r->ts);
-  if (r->x->spec->expanded && uuid) doc_append_uuid(event, "collectionUUID", uuid);
-  BSON_APPEND_DATE_TIME(event, "wallTime", r->wall_ms);
-}
-
 static void append_transaction(const struct reading *r, bson_t *event) {
   // Of nobody's name: there are no users.
   static const uint8_t uid[] = {0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb, 0xf4,
@@ -81,6 +53,15 @@ static void append_transaction(const struct reading *r, bson_t *event) {
   doc_append_uuid(&lsid, "id", r->lsid);
   BSON_APPEND_BINARY(&lsid, "uid", BSON_SUBTYPE_BINARY, uid, sizeof uid);
   bson_append_document_end(event, &lsid);
+}
+
+static void append_head(struct reading *r, bson_t *event, const char *type, const uint8_t *uuid) {
+  append_transaction(r, event);
+  BSON_APPEND_DOCUMENT(event, "_id", place_token(r->x->arena, &r->place));
+  BSON_APPEND_UTF8(event, "operationType", type);
+  doc_append_ts(event, "clusterTime", r->place.ts);
+  if (r->x->spec->expanded && uuid) doc_append_uuid(event, "collectionUUID", uuid);
+  BSON_APPEND_DATE_TIME(event, "wallTime", r->wall_ms);
 }
 
 static void append_key(const struct reading *r, const struct change *c, bson_t *event) {
@@ -105,7 +86,7 @@ static bool lacks_image(struct reading *r, bool before, const char *type) {
   bson_t *event = arena_bson(r->x->arena);
   BSON_APPEND_UTF8(event, "operationType", type);
   append_ns(event, "ns", r->names.ns);
-  doc_append_ts(event, "clusterTime", r->ts);
+  doc_append_ts(event, "clusterTime", r->place.ts);
   return error_set(r->err, ERR_NoMatchingDocument,
                    "Change stream was configured to require a %s for all %s events, but the %s was not found for "
                    "event: %s",
@@ -132,7 +113,7 @@ static void put(struct log_events *x, const bson_t *event) {
 // What a reply to a router cannot hold goes in parts, but for those that the client has had.
 static bool add_parts(struct reading *r, const bson_t *event) {
   const struct stream_place *start = &r->x->spec->start;
-  struct stream_place whole = *start, p = place_of(r);
+  struct stream_place whole = *start, p = r->place;
   const bson_t **parts;
   uint32_t n;
   if (!event_split(r->x->arena, event, &parts, &n, r->err)) return false;
@@ -154,9 +135,9 @@ static bool add_write(struct reading *r, const struct change *c, bool put) {
   bool old = doc_bool(&c->raw, "o", false), updates = old && doc_doc(&c->raw, "w", &outline);
   const bson_t *kept = doc_doc(&c->raw, "b", &before) ? &before : NULL;
   const char *type = !put ? "delete" : updates ? "update" : old ? "replace" : "insert";
-  if (!kept && (!put || old) && s->before == IMAGES_REQUIRED) return lacks_image(r, true, type);
-  if (!kept && updates && s->after == IMAGES_REQUIRED) return lacks_image(r, false, type);
-  append_transaction(r, event);
+  bool lacks = !kept && !doc_bool(&c->raw, "m", false); // moves keep no images
+  if (lacks && (!put || old) && s->before == IMAGES_REQUIRED) return lacks_image(r, true, type);
+  if (lacks && updates && s->after == IMAGES_REQUIRED) return lacks_image(r, false, type);
   append_head(r, event, type, c->uuid);
   if (put && !updates)
     BSON_APPEND_DOCUMENT(event, "fullDocument", &c->doc);
@@ -164,7 +145,9 @@ static bool add_write(struct reading *r, const struct change *c, bool put) {
     append_image(event, false, s->after, kept ? &c->doc : NULL);
   append_ns(event, "ns", r->names.ns);
   append_key(r, c, event);
-  if (updates) {
+  if (updates && s->raw_updates) {
+    oplog_append_difference(r->x->arena, &outline, &c->doc, "rawUpdateDescription", event);
+  } else if (updates) {
     BSON_APPEND_DOCUMENT_BEGIN(event, "updateDescription", &part);
     outline_description(r->x->arena, &outline, &c->doc, s->expanded, &part);
     bson_append_document_end(event, &part);
@@ -177,7 +160,7 @@ static bool add_write(struct reading *r, const struct change *c, bool put) {
 
 static bool add_rename(struct reading *r, const struct change *c, const char *from) {
   const char *to = doc_str(&c->raw, "ns", "");
-  if (!watches(r->x->spec, from) && !watches(r->x->spec, to)) return true;
+  if (!stream_spec_watches(r->x->spec, from) && !stream_spec_watches(r->x->spec, to)) return true;
   bson_t *event = arena_bson(r->x->arena);
   append_ns(event, "to", to);
   append_head(r, event, "rename", c->uuid);
@@ -193,9 +176,11 @@ static bool add_rename(struct reading *r, const struct change *c, const char *fr
 }
 
 static bool add_drop(struct reading *r, const struct change *c, const char *from) {
-  if (!watches(r->x->spec, from)) return true;
+  const struct stream_spec *s = r->x->spec;
+  bool view = doc_bool(&c->raw, "view", false);
+  if (!stream_spec_watches(s, from) || (view && (s->collection || !(s->expanded || s->system)))) return true;
   bson_t *event = arena_bson(r->x->arena);
-  append_head(r, event, "drop", c->uuid);
+  append_head(r, event, "drop", view ? NULL : c->uuid);
   append_ns(event, "ns", from);
   return add(r, event);
 }
@@ -222,7 +207,7 @@ static void append_id_index(bson_t *description) {
 
 static bool add_create(struct reading *r, const struct change *c) {
   const char *ns = doc_str(&c->raw, "ns", "");
-  if (!watches(r->x->spec, ns)) return true;
+  if (!stream_spec_watches(r->x->spec, ns)) return true;
   bson_t description, options, *event = arena_bson(r->x->arena);
   bool view = !c->file;
   append_head(r, event, "create", view ? NULL : c->uuid);
@@ -238,9 +223,9 @@ static bool add_create(struct reading *r, const struct change *c) {
 // What whoever made the change has announced (change_announce()).
 static bool add_announced(struct reading *r, const struct change *c, const char *what, const char *ns) {
   bson_t about;
-  if (!watches(r->x->spec, ns) || !doc_doc(&c->raw, "w", &about)) return true;
+  if (!stream_spec_watches(r->x->spec, ns) || !doc_doc(&c->raw, "w", &about)) return true;
   bson_t *event = arena_bson(r->x->arena);
-  append_head(r, event, what, c->uuid);
+  append_head(r, event, what, doc_has(&c->raw, "u") ? c->uuid : NULL);
   append_ns(event, "ns", ns);
   bson_concat(event, &about);
   return add(r, event);
@@ -248,14 +233,21 @@ static bool add_announced(struct reading *r, const struct change *c, const char 
 
 // --- an entry ---
 
+// What only showSystemEvents tells: how indexes are built, and how a collection comes to a shard and leaves it.
+static bool is_of_system(const char *kind, bool of_move) {
+  if (of_move) return !strcmp(kind, "create") || !strcmp(kind, "createIndexes");
+  return !strcmp(kind, "startIndexBuild") || !strcmp(kind, "abortIndexBuild") ||
+         !strcmp(kind, "migrateLastChunkFromShard");
+}
+
 static bool add_change(struct reading *r, const struct change *c) {
   const char *kind = doc_str(&c->raw, "e", c->kind), *from = doc_str(&c->raw, "from", "");
-  bool put = !strcmp(kind, "p");
+  bool put = !strcmp(kind, "p"), of_move = doc_bool(&c->raw, "m", false);
   if (put || !strcmp(kind, "d")) {
-    if (!find_collection(r, c) || doc_bool(&c->raw, "m", false) || doc_bool(&c->raw, "q", false)) return true;
-    return !watches(r->x->spec, r->names.ns) || add_write(r, c, put);
+    if (!find_collection(r, c) || (of_move && !r->x->spec->migrations) || doc_bool(&c->raw, "q", false)) return true;
+    return !stream_spec_watches(r->x->spec, r->names.ns) || add_write(r, c, put);
   }
-  if (doc_bool(&c->raw, "m", false)) return true;
+  if (is_of_system(kind, of_move) ? !r->x->spec->system : of_move) return true;
   if (!strcmp(kind, "drop")) return add_drop(r, c, from);
   if (!strcmp(kind, "rename")) return add_rename(r, c, from);
   if (!strcmp(kind, "dropDatabase")) return add_drop_database(r, from);
@@ -266,7 +258,7 @@ static bool add_change(struct reading *r, const struct change *c) {
 
 static bool read_change(void *ctx, const struct change *c) {
   struct reading *r = ctx;
-  struct stream_place p = place_of(r);
+  struct stream_place p = r->place;
   const struct stream_place *start = &r->x->spec->start;
   if (start->fragment) p.fragment = UINT32_MAX; // an event that the client has a part of comes again
   int after = place_compare(&p, start);
@@ -276,7 +268,7 @@ static bool read_change(void *ctx, const struct change *c) {
     r->ok = add_change(r, c);
   else if (write)
     (void)find_collection(r, c);
-  r->number++;
+  r->place.number++;
   return r->ok;
 }
 
@@ -284,18 +276,31 @@ static bool find_transaction(void *ctx, const struct change *c) {
   struct reading *r = ctx;
   if (strcmp(c->kind, "session") != 0 || doc_i64(&c->raw, "s", 0) >= 0) return true;
   bson_t answer;
-  if (doc_doc(&c->raw, "r", &answer) && doc_bool(&answer, "own", false)) return false; // of a router
+  if (!doc_doc(&c->raw, "r", &answer) || doc_bool(&answer, "own", false)) return false; // of a router
+  r->decided_by = doc_str(&answer, "decidedBy", NULL);
   r->in_transaction = doc_uuid(&c->raw, "l", r->lsid);
   r->txn_number = doc_i64(&c->raw, "t", 0);
   return false;
 }
 
+struct stream_place log_events_place(struct arena *a, const struct stream_spec *s, const bson_t *entry, bool *late) {
+  struct stream_place p = {.ts = entry_ts(entry), .event = true, .shard = s->shard ? s->shard : ""};
+  struct reading r = {0};
+  uint64_t decided = 0;
+  if (s->shard && doc_timestamp(entry, "at", &decided)) changes_each(entry, find_transaction, &r);
+  if (r.decided_by) p.ts = decided;
+  *late = r.decided_by && r.decided_by[0];
+  if (*late) p.shard = arena_printf(a, "%s\1%s", r.decided_by, p.shard);
+  return p;
+}
+
 bool log_events_add(struct log_events *x, const bson_t *entry, struct error *err) {
-  struct reading r = {.x = x, .ts = entry_ts(entry), .err = err, .ok = true};
+  bool late;
+  struct reading r = {.x = x, .place = log_events_place(x->arena, x->spec, entry, &late), .err = err, .ok = true};
   bson_iter_t wall;
-  if (r.ts < x->spec->start.ts) return true;
+  if (r.place.ts < x->spec->start.ts) return true;
   if (doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall)) r.wall_ms = bson_iter_date_time(&wall);
   changes_each(entry, find_transaction, &r);
-  changes_each(entry, read_change, &r);
+  (x->spec->migrations ? changes_each_told : changes_each)(entry, read_change, &r);
   return r.ok;
 }

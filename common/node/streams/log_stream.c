@@ -2,6 +2,7 @@
 #include "common/node/streams/log_stream.h"
 
 #include "common/node/internal.h"
+#include "common/node/streams/late_commits.h"
 #include "common/node/streams/log_events.h"
 
 enum { MOST_EVENTS = 256, MOST_BYTES = 1 << 20 };
@@ -13,14 +14,15 @@ struct log_stream {
   struct log_events events;
   size_t at;
   uint64_t next; // index in the log; 0 = to be looked for
-  uint64_t read; // time of the last entry that was read
+  uint64_t read; // all events up to this time have been given
+  struct late_commits *late;
 };
 
 struct log_stream *log_stream_new(struct arena *a, struct node *n, struct stream_spec *spec) {
   struct log_stream *s = arena_zalloc(a, sizeof *s);
   *s = (struct log_stream){.node = n, .spec = spec, .window = arena_child(a)};
   if (!spec->starts) spec->start = place_before(repl_last_applied(n->repl).ts + 1);
-  s->read = spec->start.ts - 1;
+  s->late = late_commits_new(a, n, spec);
   return s;
 }
 
@@ -30,36 +32,56 @@ static bool lost(struct error *err) {
 }
 
 struct filling {
+  struct operation *op;
   struct log_stream *s;
+  uint64_t settled; // what has a later time waits
   size_t bytes;
-  bool ok;
+  bool ok, stopped; // before the end of the log
   struct error *err;
 };
+
+static bool has_room(const struct filling *f) {
+  return f->ok && (!f->s->events.n || (f->s->events.n < MOST_EVENTS && f->bytes < MOST_BYTES));
+}
+
+static bool add_entry(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
+  struct filling *f = ctx;
+  f->bytes += entry->len;
+  return f->ok = log_events_add(&f->s->events, entry, f->err);
+}
+
+// false: there is no room for more.
+static bool add_late(struct filling *f, const struct stream_place *before) {
+  for (uint64_t index; has_room(f) && (index = late_commits_take(f->s->late, before));)
+    if (!repl_read_entry(f->op, f->s->node->repl, index, add_entry, f, f->err)) f->ok = false;
+  return has_room(f);
+}
 
 static bool take_entry(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
   struct filling *f = ctx;
   struct log_stream *s = f->s;
-  f->ok = log_events_add(&s->events, entry, f->err);
-  if (!f->ok) return false;
-  s->next = index + 1;
-  s->read = entry_ts(entry);
-  f->bytes += entry->len;
-  return !s->events.n || (s->events.n < MOST_EVENTS && f->bytes < MOST_BYTES);
+  bool late;
+  struct stream_place p = log_events_place(s->window, s->spec, entry, &late);
+  f->stopped = p.ts > f->settled || (!late && !(add_late(f, &p) && add_entry(f, index, term, entry)));
+  if (!f->stopped) s->next = index + 1;
+  return !f->stopped;
 }
 
 static bool fill(struct operation *op, struct log_stream *s, struct error *err) {
-  struct filling f = {.s = s, .ok = true, .err = err};
+  struct filling f = {.op = op, .s = s, .ok = true, .err = err};
   uint64_t first, last;
   arena_reset(s->window);
   s->events = (struct log_events){.arena = s->window, .store = s->node->store, .spec = s->spec};
   s->at = 0;
   if (!s->next && !repl_find_time(op, s->node->repl, s->spec->start.ts, &s->next, err)) return lost(err);
   repl_log_bounds(s->node->repl, &first, &last);
-  if (s->next > last) return true;
   if (s->next < first) return lost(err);
-  uint64_t next = s->next;
-  if (!repl_read_log(op, s->node->repl, s->next, take_entry, &f, err)) return false;
-  if (s->next == next && f.ok) s->next = last + 1; // only entries that are no documents
+  if (!late_commits_find(op, s->late, s->next, &f.settled, err) ||
+      !repl_read_log(op, s->node->repl, s->next, take_entry, &f, err))
+    return false;
+  if (!f.stopped && s->next <= last) s->next = last + 1; // entries that are no documents
+  struct stream_place end = place_before(f.settled + 1);
+  if (add_late(&f, &end) && !s->events.n && f.settled > s->read) s->read = f.settled;
   return f.ok;
 }
 

@@ -1,4 +1,5 @@
-// A change stream over this member's log: what is applied here, committed by a majority, in the order of the log.
+// A change stream over this member's log: what is applied here, committed by a majority, in the order of the log; for a
+// router with transactions at the time of their decision (late_commits.h).
 //
 // It keeps nothing but its place: a stream that nobody reads costs nothing, and where nobody watches nothing is done.
 #ifndef SHARDLET_NODE_LOG_STREAM_H

@@ -28,6 +28,7 @@ struct transaction {
   int64_t term, started_ms;
   struct transaction_times times;
   const bson_t *read_concern; // NULL = none
+  const char *coordinator;    // the shard that decides, once it is prepared; NULL = this one
   bool prepared;              // ever
   bool confirmed;             // it has ended, and only read here: others may have written, and committed or not
   struct view *view;          // NULL before the first statement that reads or writes
@@ -39,9 +40,8 @@ struct transaction {
   int32_t statements;         // that were carried out
   // A router's own, for a client's write: it goes on at once, or is gone.
   bool for_client;
-  int64_t rested_ms; // since when no command uses it
-  struct made_collections made;
-  size_t told_made; // as many of them a router has heard of
+  int64_t rested_ms;          // since when no command uses it
+  struct creation *creations; // creations.h; in its arena
 };
 
 struct transactions {

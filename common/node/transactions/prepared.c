@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
+#include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
 
 enum { AWAIT_MS = 5, AWAIT_CLIENTS_MS = 1000 };
@@ -50,8 +51,13 @@ static void note_client_write(const struct transaction *t) {
 static bool prepare(struct request *r, struct transaction *t, const char *coordinator, struct error *err) {
   bool proposed;
   (void)transaction_write(t);
+  if (!creations_claim(t, err)) {
+    transaction_give_up(t);
+    return false;
+  }
   t->state = TRANSACTION_PREPARED;
   t->prepared = true;
+  t->coordinator = arena_strdup(t->arena, coordinator);
   t->node->own->transactions->prepared++;
   note_client_write(t);
   if (write_document(r, t, coordinator, &proposed, err)) return true;
@@ -103,11 +109,15 @@ bool transaction_abort_prepared(struct request *r, struct transaction *t, struct
 
 // --- a new primary ---
 
-// invariant: rids that prepared documents have are given to no others: the commit would overwrite them.
-static bool keep_rid(void *ctx, const struct change *c) {
+// invariant: rids of prepared documents and file ids of prepared collections are given to no others: the commit would
+// overwrite them.
+static bool keep_numbers(void *ctx, const struct change *c) {
   struct collection *at = store_collection_by_uuid(ctx, c->uuid);
   if (at && c->rid) {
     while (collection_next_rid(at) <= c->rid) continue;
+  }
+  if (!strcmp(c->kind, "create")) {
+    while (store_next_file_id(ctx) <= c->file) continue;
   }
   return true;
 }
@@ -119,11 +129,12 @@ static void restore_one(struct operation *op, struct node *n, const bson_t *doc)
   uint8_t lsid[16];
   if (!doc_doc(doc, "_id", &id) || !doc_uuid(&id, "lsid", lsid)) return;
   struct transaction *t = transaction_restore(n, lsid, doc_i64(&id, "txnNumber", 0));
+  t->coordinator = arena_strdup(t->arena, doc_str(doc, "coordinator", ""));
   t->for_client = doc_bool(doc, "forClient", false);
   note_client_write(t);
   while (!write_restore(transaction_write(t), doc))
     if (!op_sleep(op, AWAIT_MS, NULL)) return;
-  changes_each(doc, keep_rid, n->store);
+  changes_each(doc, keep_numbers, n->store);
 }
 
 void prepared_restore(struct operation *op, struct node *n) {
@@ -133,37 +144,6 @@ void prepared_restore(struct operation *op, struct node *n) {
 }
 
 // --- readers ---
-
-static bool concerns(const bson_t *doc, const char *ns, uint64_t time) {
-  uint64_t prepared;
-  bson_t list;
-  bson_iter_t it;
-  if (!doc_timestamp(doc, "time", &prepared) || prepared > time) return false;
-  if (!ns) return true;
-  if (!doc_doc(doc, "ns", &list) || !bson_iter_init(&it, &list)) return true;
-  while (bson_iter_next(&it))
-    if (BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), ns)) return true;
-  return false;
-}
-
-static bool any_concerns(struct node *n, const char *ns, uint64_t time) {
-  struct collection *c = store_collection(n->store, PREPARED_NS);
-  struct collection_stats stats = {0};
-  if (c) collection_stats(c, &stats);
-  if (!stats.count) return false;
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  const bson_t **docs;
-  size_t found = local_find(n, a, PREPARED_NS, arena_bson(a), NULL, 0, &docs);
-  for (size_t i = 0; i < found; i++)
-    if (concerns(docs[i], ns, time)) return true;
-  return false;
-}
-
-bool prepared_await(struct operation *op, struct node *n, const char *ns, uint64_t time, struct error *err) {
-  while (any_concerns(n, ns, time))
-    if (!op_sleep(op, AWAIT_MS, err)) return false;
-  return true;
-}
 
 struct client_writes {
   const struct node *node;
@@ -211,7 +191,7 @@ bool transaction_decide(struct request *r, struct transaction *t, const char *ns
     transaction_give_up(t);
     return error_set(err, ERR_NotWritablePrimary, "not primary");
   }
-  if (!local_put(t->node, transaction_write(t), ns, doc, err)) {
+  if (!creations_claim(t, err) || !local_put(t->node, transaction_write(t), ns, doc, err)) {
     transaction_give_up(t);
     return false;
   }

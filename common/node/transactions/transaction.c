@@ -57,6 +57,7 @@ void transaction_end(struct transaction *t, enum transaction_state state) {
   t->arena = NULL;
   t->view = NULL;
   t->write = NULL;
+  t->creations = NULL;
   all->aborted += state == TRANSACTION_ABORTED;
   all->committed += state == TRANSACTION_COMMITTED;
   all->prepared_aborted += t->prepared && state == TRANSACTION_ABORTED;
@@ -188,10 +189,9 @@ static void open_anew(struct transaction *t, int64_t txn_number) {
   t->started_ms = loop_now_ms(t->node->loop);
   transaction_times_begin(&t->times);
   t->read_concern = NULL;
+  t->coordinator = NULL;
   t->failed = t->given_up = t->prepared = t->confirmed = t->for_client = false;
   t->statements = 0;
-  t->made = (struct made_collections){0};
-  t->told_made = 0;
 }
 
 // Waits while the session's transaction is prepared: the client may have heard of a decision that has yet to come here.
@@ -294,13 +294,9 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
   struct transaction *t = r->transaction;
   if (!t) return;
   r->transaction = NULL;
-  if (!err && (r->has_shard_version || r->has_database_version)) {
+  // Config servers, which check no versions, get none from a router.
+  if (!err && (r->has_shard_version || r->has_database_version || !t->node->hooks.enter))
     BSON_APPEND_BOOL(reply, "readOnly", !transaction_wrote(t));
-    if (t->told_made < t->made.n) {
-      BSON_APPEND_UTF8(reply, "madeCollection", t->made.list[t->told_made].ns);
-      t->told_made++;
-    }
-  }
   // What is a view comes back as a statement on its collection.
   bool is_view = err && err->code == ERR_CommandOnShardedViewNotSupportedOnMongod && t->statements;
   if ((err && !is_view) || t->failed)
@@ -326,13 +322,21 @@ bool transaction_has_namespace(const struct transaction *t, const char *ns) {
   return t->write && write_has_namespace(t->write, ns);
 }
 
-void transaction_made(struct transaction *t, const char *ns) {
-  made_collections_add(&t->made, t->arena, ns, false);
+struct holder_search {
+  const char *ns;
+  bool found;
+};
+
+static bool find_holder(void *ctx, const void *key, size_t len, void *value) {
+  struct holder_search *s = ctx;
+  s->found = transaction_has_namespace(value, s->ns);
+  return !s->found;
 }
 
-const char *transaction_refuses_indexes(const struct transaction *t, const char *ns) {
-  const char *refused = made_collections_refuse(&t->made, ns);
-  return refused || !transaction_has_namespace(t, ns) ? refused : "non-empty";
+bool transactions_have_namespace(const struct node *n, const char *ns) {
+  struct holder_search s = {.ns = ns};
+  map_each(n->own->transactions->by_lsid, find_holder, &s);
+  return s.found;
 }
 
 static size_t memory_of(const struct transaction *t) {

@@ -23,7 +23,7 @@ void transactions_free(struct transactions *all); // NULL is allowed
 // The dispatcher's hooks. Before a command: r->transaction, when it is a statement of one. May wait for another command
 // of the session. err: NoSuchTransaction, TransactionTooOld, TransactionCommitted...
 bool transaction_enter(struct request *r, struct error *err);
-// After it, when it was let in; err NULL = it went well. Appends readOnly and madeCollection to a router's reply.
+// After it, when it was let in; err NULL = it went well. Appends readOnly to a router's reply.
 void transaction_leave(struct request *r, bson_t *reply, const struct error *err);
 
 // The view that its statements read through: opened by the first one. NULL with err SnapshotTooOld.
@@ -32,10 +32,7 @@ struct view *transaction_view(struct transaction *t, struct request *r, struct e
 struct write *transaction_write(struct transaction *t);
 // Whether it has the namespace's lock, and so keeps it from moving, being dropped...
 bool transaction_has_namespace(const struct transaction *t, const char *ns);
-// It has made a collection, which is there at once and stays after an abort.
-void transaction_made(struct transaction *t, const char *ns);
-// Whether a collection that is there gets no new index in it: what an error calls it, "existing" or "non-empty".
-const char *transaction_refuses_indexes(const struct transaction *t, const char *ns);
+bool transactions_have_namespace(const struct node *n, const char *ns); // any of them, open or prepared
 // Whether another change fits. err TransactionTooLarge.
 bool transaction_has_room(const struct transaction *t, struct error *err);
 // A statement's error that is in the reply of a command which succeeds (writeErrors) ends the transaction, too.

@@ -1,29 +1,14 @@
 // commitTransaction and abortTransaction.
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
 
-enum { PREPARED_IN_PROGRESS = 267 }; // error code
-
-void transaction_record(struct transaction *t, uint64_t time) {
-  bson_t answer = BSON_INITIALIZER;
-  if (time) doc_append_ts(&answer, "time", time);
-  if (t->for_client) BSON_APPEND_BOOL(&answer, "own", true); // a router's: to readers of the log it is none
-  change_session(write_changes(t->write), t->lsid, t->txn_number, -1, &answer, NULL, NULL);
-  bson_destroy(&answer);
-}
-
-bool transaction_propose(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
-  bool prepared = t->state == TRANSACTION_PREPARED;
-  write_release(t->write);
-  bool ok = write_commit(r->op, t->write, err);
-  *index = write_last_index(t->write);
-  // invariant: once the entry is proposed only the log knows what became of it: nobody is told "aborted".
-  transaction_end(t, ok ? TRANSACTION_COMMITTED : *index || prepared ? TRANSACTION_COMMITTING : TRANSACTION_ABORTED);
-  return ok;
-}
-
 static bool commit_changes(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
+  if (!creations_claim(t, err)) {
+    transaction_end(t, TRANSACTION_ABORTED);
+    return false;
+  }
   transaction_record(t, 0);
   return transaction_propose(r, t, index, err);
 }
@@ -43,43 +28,6 @@ static bool commit_reads(struct request *r, struct transaction *t, struct error 
 static bool cannot_tell(const struct request *r) {
   const struct transaction *t = transaction_find(request_node(r), r->lsid);
   return doc_i64(r->body, "statements", -1) == 0 && t && t->txn_number == r->txn_number && t->confirmed;
-}
-
-bool transaction_await_log(struct request *r, struct error *err) {
-  struct write *w = write_begin(r->op, request_node(r)->repl);
-  change_noop(write_changes(w));
-  return write_commit(r->op, w, err);
-}
-
-enum transaction_step transaction_step(const struct request *r, const struct transaction *t,
-                                       enum transaction_message m) {
-  enum transaction_known known = !t ? KNOWN_GONE : t->state == TRANSACTION_PREPARED ? KNOWN_PREPARED : KNOWN_OPEN;
-  return transaction_next(m, known, t ? t->statements : 0, doc_i64(r->body, "statements", -1));
-}
-
-bool transaction_is_gone(const struct error *err) {
-  return err->code == ERR_NoSuchTransaction || err->code == ERR_TransactionCommitted ||
-         err->code == ERR_TransactionTooOld;
-}
-
-bool transaction_not_yet(const struct request *r, struct error *err) {
-  return error_set(err, PREPARED_IN_PROGRESS, "Transaction %lld is prepared: only its coordinator decides",
-                   (long long)r->txn_number);
-}
-
-bool transaction_ask_log(struct request *r, enum transaction_message m, bool (*decision)(struct request *r, uint64_t *),
-                         uint64_t *time, struct error *err) {
-  struct node *n = request_node(r);
-  transaction_bury(r);
-  if (!transaction_await_log(r, err)) return false;
-  const bson_t *record = store_session_statement(n->store, r->op->arena, r->lsid, r->txn_number, -1);
-  if (record) (void)doc_timestamp(record, "time", time);
-  if (transaction_by_log(m, record != NULL, !record && decision && decision(r, time))) {
-    transaction_unbury(r);
-    return true;
-  }
-  return error_set(err, ERR_NoSuchTransaction, "Transaction with { txnNumber: %lld } has been aborted.",
-                   (long long)r->txn_number);
 }
 
 // Carries out one message about the end of the request's transaction, which it takes and gives back. *index: of the

@@ -24,6 +24,11 @@ static bool leave_unfolded(struct budget *b, struct error *err) {
   return false;
 }
 
+// The daemons put the cluster's time there: common/net/time_variable.h.
+static bool check_let_name(struct expr_parser *p, const char *name) {
+  return !strcmp(name, "CLUSTER_TIME") || expr_check_variable_name(p, name);
+}
+
 bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, struct error *err) {
   *values = NULL;
   if (!let) return true;
@@ -35,7 +40,7 @@ bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, str
   bson_iter_t it;
   for (bool more = bson_iter_init(&it, let); more && bson_iter_next(&it);) {
     struct expr_parser p = {.arena = a, .vars = &vars, .err = err};
-    if (!expr_check_variable_name(&p, bson_iter_key(&it))) return false;
+    if (!check_let_name(&p, bson_iter_key(&it))) return false;
     vars.let = so_far;
     struct expression *e = expression_parse(a, bson_iter_value(&it), &vars, err);
     bson_value_t value;
@@ -61,7 +66,7 @@ struct variables *variables_new(struct arena *a, const bson_t *let, int64_t now_
   bson_iter_t it;
   if (!bson_iter_init(&it, vars->let)) return vars;
   while (bson_iter_next(&it)) {
-    if (!expr_check_variable_name(&p, bson_iter_key(&it))) return NULL;
+    if (!check_let_name(&p, bson_iter_key(&it))) return NULL;
   }
   return vars;
 }
@@ -98,6 +103,10 @@ struct expression *expr_constant(struct arena *a, bson_value_t v) {
 
 bool expr_is_constant(const struct expression *e) {
   return e->eval == eval_constant;
+}
+
+bool expr_is_checked(const struct expr_parser *p, const struct expression *e) {
+  return e && expr_is_constant(e) && !p->vars->fails_late;
 }
 
 // --- field paths ---
@@ -259,7 +268,7 @@ static struct expression *parse_system_variable(struct expr_parser *p, const cha
     const char *known[] = {"CLUSTER_TIME", "SEARCH_META", "USER_ROLES", "JS_SCOPE"};
     for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
       if (strcmp(name, known[i]) != 0) continue;
-      error_set(p->err, ERR_CommandNotSupported, "the variable $$%s is not supported", name);
+      error_set(p->err, ERR_CommandNotSupported, "the variable $$%s is not supported here", name);
       return NULL;
     }
     error_set(p->err, 17276, "Use of undefined variable: %s", name);
@@ -336,13 +345,13 @@ static struct expression *fold(struct expr_parser *p, struct expression *e) {
   static const uint8_t empty[] = {5, 0, 0, 0, 0};
   struct evaluation v = {.scratch = p->arena,
                          .doc = arena_bson_view(p->arena, empty, sizeof empty),
-                         .err = p->err,
+                         .err = p->vars->fails_late ? NULL : p->err,
                          .budget = &p->vars->folding,
                          .collation = p->vars->collation};
   v.slots = arena_alloc(p->arena, p->vars->n_slots * sizeof *v.slots);
   bson_value_t result;
   if (e->eval(e, &v, &result)) return expr_constant(p->arena, result);
-  return p->vars->folding.left > 0 ? NULL : e;
+  return p->vars->folding.left > 0 && !p->vars->fails_late ? NULL : e;
 }
 
 static size_t count_fields(const bson_value_t *v) {
@@ -472,20 +481,36 @@ bool expr_parse_arguments(struct expr_parser *p, struct expression *e, const bso
   return true;
 }
 
+// MongoDB's order of evaluation, which shows in the rounding of sums and in which arguments can fail.
+static bool gather_constants(struct expr_parser *p, struct expression *e) {
+  struct expression *constants = arena_alloc(p->arena, sizeof *constants);
+  *constants = *e;
+  constants->args = arena_alloc(p->arena, e->n * sizeof(struct expression *));
+  constants->n = 0;
+  size_t others = 0;
+  for (size_t i = 0; i < e->n; i++) {
+    if (expr_is_constant(e->args[i]))
+      constants->args[constants->n++] = e->args[i];
+    else
+      e->args[others++] = e->args[i];
+  }
+  if (!others || !constants->n) return true;
+  e->n = others + 1;
+  e->args[others] = constants->n == 1 ? constants->args[0] : fold(p, constants);
+  return e->args[others] != NULL;
+}
+
 static struct expression *parse_operator(struct expr_parser *p, const char *name, const bson_value_t *spec) {
   const struct expr_operator *op = expr_operator_find(name);
   if (!op) {
     error_set(p->err, ERR_InvalidPipelineOperator, "Unrecognized expression '%s'", name);
     return NULL;
   }
-  if (op->refused) {
-    error_set(p->err, ERR_CommandNotSupported, "the expression %s is not supported", name);
-    return NULL;
-  }
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   e->op = op;
   e->eval = op->eval ? op->eval : eval_call;
   if (!(op->parse ? op->parse(p, e, spec) : expr_parse_arguments(p, e, spec))) return NULL;
+  if (op->commutative && !p->vars->fails_late && !gather_constants(p, e)) return NULL;
   if (op->check && !op->check(p, e)) return NULL;
   return fold(p, e);
 }

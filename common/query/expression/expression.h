@@ -29,8 +29,7 @@ void variables_describe_by(struct variables *vars, struct metadata *m);
 void variables_collate(struct variables *vars, const struct collation *c);
 
 // The expression belongs to the arena and borrows nothing from spec; vars must live as long. err:
-// InvalidPipelineOperator (168) "Unrecognized expression '$foo'"; CommandNotSupported for those that MongoDB has and
-// this project has not.
+// InvalidPipelineOperator (168) "Unrecognized expression '$foo'".
 struct expression *expression_parse(struct arena *a, const bson_value_t *spec, struct variables *vars,
                                     struct error *err);
 

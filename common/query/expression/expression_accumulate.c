@@ -75,10 +75,10 @@ static bool check_percentile(struct expr_parser *p, struct expression *e) {
 }
 
 const struct expr_operator EXPR_ACCUMULATE[] = {
-    {.name = "$sum", .max = EXPR_VARIADIC, .call = accumulate},
+    {.name = "$sum", .max = EXPR_VARIADIC, .call = accumulate, .commutative = true},
     {.name = "$avg", .max = EXPR_VARIADIC, .call = accumulate},
-    {.name = "$min", .max = EXPR_VARIADIC, .call = accumulate},
-    {.name = "$max", .max = EXPR_VARIADIC, .call = accumulate},
+    {.name = "$min", .max = EXPR_VARIADIC, .call = accumulate, .commutative = true},
+    {.name = "$max", .max = EXPR_VARIADIC, .call = accumulate, .commutative = true},
     {.name = "$stdDevPop", .max = EXPR_VARIADIC, .call = accumulate},
     {.name = "$stdDevSamp", .max = EXPR_VARIADIC, .call = accumulate},
     {"$firstN", "n*5787906 input*5787907", 0, 0, .call = accumulate_several, .no_object = 5787801,

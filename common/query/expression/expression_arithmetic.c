@@ -173,7 +173,7 @@ static bool call_mod(const struct expr_call *c, bson_value_t *out) {
   }
   int wa = number_width(a->value_type), wb = number_width(b->value_type), width = wa > wb ? wa : wb;
   bool zero = wb == 3 ? decimal_is_zero(b->value.v_decimal128) : value_double(b) == 0;
-  if (zero) return error_set(c->v->err, 16610, "can't $mod by zero");
+  if (zero) return error_set(c->v->err, width == 3 ? 5733415 : 16610, "can't $mod by zero");
   if (width == 3) {
     *out = value_decimal(decimal_modulo(decimal_of(a), decimal_of(b)));
   } else if (width == 2) {
@@ -255,15 +255,15 @@ static bool call_bit_not(const struct expr_call *c, bson_value_t *out) {
 }
 
 const struct expr_operator EXPR_ARITHMETIC[] = {
-    {"$add", NULL, 0, EXPR_VARIADIC, .call = call_add},
+    {"$add", NULL, 0, EXPR_VARIADIC, .call = call_add, .null_decides = EXPR_VARIADIC},
     {"$subtract", NULL, 2, 2, .call = call_subtract},
-    {"$multiply", NULL, 0, EXPR_VARIADIC, .call = call_multiply},
+    {"$multiply", NULL, 0, EXPR_VARIADIC, .call = call_multiply, .null_decides = EXPR_VARIADIC},
     {"$divide", NULL, 2, 2, .call = call_divide},
     {"$mod", NULL, 2, 2, .call = call_mod},
     {"$abs", NULL, 1, 1, .call = call_abs},
-    {"$bitAnd", NULL, 0, EXPR_VARIADIC, .call = call_bit_and},
-    {"$bitOr", NULL, 0, EXPR_VARIADIC, .call = call_bit_or},
-    {"$bitXor", NULL, 0, EXPR_VARIADIC, .call = call_bit_xor},
+    {"$bitAnd", NULL, 0, EXPR_VARIADIC, .call = call_bit_and, .null_decides = EXPR_VARIADIC, .commutative = true},
+    {"$bitOr", NULL, 0, EXPR_VARIADIC, .call = call_bit_or, .null_decides = EXPR_VARIADIC, .commutative = true},
+    {"$bitXor", NULL, 0, EXPR_VARIADIC, .call = call_bit_xor, .null_decides = EXPR_VARIADIC, .commutative = true},
     {"$bitNot", NULL, 1, 1, .call = call_bit_not},
     {NULL},
 };

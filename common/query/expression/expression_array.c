@@ -51,7 +51,7 @@ static bool call_array_elem_at(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 28690, "$arrayElemAt's second argument must be a numeric value, but is %s",
                      name_of(at));
   }
-  if (!value_is_integral(at, &index) || index > INT32_MAX || index < INT32_MIN) {
+  if (!expr_is_int32(at, &index)) {
     return error_set(c->v->err, 28691, "$arrayElemAt's second argument must be representable as a 32-bit integer: %s",
                      value_text(c->v->scratch, at));
   }
@@ -85,7 +85,7 @@ static bool slice_number(const struct expr_call *c, size_t i, int64_t *out) {
     return error_set(c->v->err, not_numeric[i], "%s argument to $slice must be numeric, but is of type: %s", which,
                      name_of(&c->args[i]));
   }
-  if (!value_is_integral(&c->args[i], out)) {
+  if (!expr_is_int32(&c->args[i], out)) {
     return error_set(c->v->err, not_integral[i], "%s argument to $slice can't be represented as a 32-bit integer: %s",
                      which, value_text(c->v->scratch, &c->args[i]));
   }
@@ -95,9 +95,7 @@ static bool slice_number(const struct expr_call *c, size_t i, int64_t *out) {
 // [array, n]: the first n or, when negative, the last; [array, position, n].
 static bool call_slice(const struct expr_call *c, bson_value_t *out) {
   *out = value_null();
-  for (size_t i = 0; i < c->n; i++) {
-    if (value_is_nullish(&c->args[i])) return true;
-  }
+  if (value_is_nullish(&c->args[0]) || value_is_nullish(&c->args[1])) return true;
   if (!value_is_array(&c->args[0])) {
     return error_set(c->v->err, 28724, "First argument to $slice must be an array, but is of type: %s",
                      name_of(&c->args[0]));
@@ -110,6 +108,7 @@ static bool call_slice(const struct expr_call *c, bson_value_t *out) {
     count = first < 0 ? -first : first;
     first = first < 0 && count < size ? size - count : 0;
   } else {
+    if (value_is_nullish(&c->args[2])) return true;
     if (!slice_number(c, 2, &count)) return false;
     if (count <= 0) {
       return error_set(c->v->err, 28729, "Third argument to $slice must be positive: %s",
@@ -159,7 +158,7 @@ static bool call_in(const struct expr_call *c, bson_value_t *out) {
 static bool index_limit(const struct expr_call *c, size_t i, const char *what, int64_t otherwise, int64_t *out) {
   *out = otherwise;
   if (i >= c->n) return true;
-  if (!value_is_number(&c->args[i]) || !value_is_integral(&c->args[i], out)) {
+  if (!expr_is_int32(&c->args[i], out)) {
     return error_set(c->v->err, 40096,
                      "$indexOfArray requires an integral %s index, found a value of type: %s, with "
                      "value: %s",
@@ -168,6 +167,15 @@ static bool index_limit(const struct expr_call *c, size_t i, const char *what, i
   if (*out >= 0) return true;
   return error_set(c->v->err, 40097, "$indexOfArray requires a nonnegative %s index, found: %lld", what,
                    (long long)*out);
+}
+
+static bool check_index_of_array(struct expr_parser *p, struct expression *e) {
+  const bson_value_t *array = &e->args[0]->constant;
+  bool all_constant = true;
+  for (size_t i = 1; i < e->n; i++) all_constant &= expr_is_constant(e->args[i]);
+  return all_constant || !expr_is_checked(p, e->args[0]) || value_is_nullish(array) || value_is_array(array) ||
+         error_set(p->err, 50809, "First operand of $indexOfArray must be an array. First argument is of type: %s",
+                   name_of(array));
 }
 
 static bool call_index_of_array(const struct expr_call *c, bson_value_t *out) {
@@ -199,7 +207,7 @@ static bool range_number(const struct expr_call *c, size_t i, int64_t *out) {
     return error_set(c->v->err, codes[i], "$range requires a numeric %s value, found value of type: %s", what[i],
                      name_of(v));
   }
-  if (!value_is_integral(v, out) || *out > INT32_MAX || *out < INT32_MIN) {
+  if (!expr_is_int32(v, out)) {
     return error_set(c->v->err, codes[i] + 1,
                      "$range requires a %s value that can be represented as a 32-bit integer, "
                      "found value: %s",
@@ -255,10 +263,11 @@ const struct expr_operator EXPR_ARRAY[] = {
     {"$arrayElemAt", NULL, 2, 2, .call = call_array_elem_at},
     {"$first", NULL, 1, 1, .call = call_first},
     {"$last", NULL, 1, 1, .call = call_last},
-    {"$slice", NULL, 2, 3, .call = call_slice},
-    {"$concatArrays", NULL, 0, EXPR_VARIADIC, .call = call_concat_arrays, .associative = true},
+    {"$slice", NULL, 2, 3, .call = call_slice, .null_decides = 2},
+    {"$concatArrays", NULL, 0, EXPR_VARIADIC, .call = call_concat_arrays, .associative = true,
+     .null_decides = EXPR_VARIADIC},
     {"$in", NULL, 2, 2, .call = call_in},
-    {"$indexOfArray", NULL, 2, 4, .call = call_index_of_array},
+    {"$indexOfArray", NULL, 2, 4, .call = call_index_of_array, .null_decides = 1, .check = check_index_of_array},
     {"$range", NULL, 2, 3, .call = call_range},
     {"$reverseArray", NULL, 1, 1, .call = call_reverse_array},
     {NULL},

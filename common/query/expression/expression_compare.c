@@ -76,6 +76,16 @@ static bool eval_or(const struct expression *e, struct evaluation *v, bson_value
   return eval_until(e, v, true, out);
 }
 
+// A constant that decides stands last; the others need not be looked at then.
+static bool drop_undeciding(struct expr_parser *p, struct expression *e) {
+  struct expression **last = e->n ? &e->args[e->n - 1] : NULL;
+  if (last && expr_is_checked(p, *last) && expr_truthy(&(*last)->constant) == (e->eval == eval_or)) {
+    e->args = last;
+    e->n = 1;
+  }
+  return true;
+}
+
 static bool call_not(const struct expr_call *c, bson_value_t *out) {
   *out = value_bool(!expr_truthy(&c->args[0]));
   return true;
@@ -89,8 +99,8 @@ const struct expr_operator EXPR_COMPARE[] = {
     {"$lt", NULL, 2, 2, .call = call_lt},
     {"$lte", NULL, 2, 2, .call = call_lte},
     {"$cmp", NULL, 2, 2, .call = call_cmp},
-    {"$and", NULL, 0, EXPR_VARIADIC, .eval = eval_and},
-    {"$or", NULL, 0, EXPR_VARIADIC, .eval = eval_or},
+    {"$and", NULL, 0, EXPR_VARIADIC, .eval = eval_and, .commutative = true, .check = drop_undeciding},
+    {"$or", NULL, 0, EXPR_VARIADIC, .eval = eval_or, .commutative = true, .check = drop_undeciding},
     {"$not", NULL, 1, 1, .call = call_not},
     {NULL},
 };
@@ -195,7 +205,7 @@ static bool parse_switch(struct expr_parser *p, struct expression *e, const bson
   }
   if (e->args[2 * n]) return true;
   for (size_t i = 0; i < 2 * n; i += 2) {
-    if (!expr_is_constant(e->args[i]) || expr_truthy(&e->args[i]->constant)) return true;
+    if (!expr_is_checked(p, e->args[i]) || expr_truthy(&e->args[i]->constant)) return true;
   }
   return error_set(p->err, 40069,
                    "Cannot execute a switch statement where all the cases evaluate to false without a default");

@@ -30,8 +30,25 @@ bool expr_check_zone(struct expr_parser *p, struct expression *e) {
   for (const char *c = e->op->fields; strncmp(c, "timezone", 8) != 0; c++) i += *c == ' ';
   const struct expression *name = e->args[i];
   struct date_zone zone;
-  return !name || !expr_is_constant(name) || !value_is_string(&name->constant) ||
+  bool folds = true; // then evaluating it tells whether the zone is needed
+  for (size_t k = 0; k < e->n; k++) folds &= !e->args[k] || expr_is_constant(e->args[k]);
+  return folds || !expr_is_checked(p, name) || !value_is_string(&name->constant) ||
          date_zone_named(name->constant.value.v_utf8.str, &zone, p->err);
+}
+
+bool expr_check_format(const struct expression *e, struct evaluation *v, const bson_value_t *format,
+                       const char *letters, int32_t no_string) {
+  if (value_is_nullish(format)) return true;
+  if (!value_is_string(format)) {
+    return error_set(v->err, no_string, "%s requires that 'format' be a string, found: %s with value %s", e->op->name,
+                     type_name(format->value_type), value_text(v->scratch, format));
+  }
+  for (const char *f = strchr(format->value.v_utf8.str, '%'); f; f = strchr(f + 2, '%')) {
+    if (!f[1]) return error_set(v->err, 18535, "Unmatched '%%' at end of format string");
+    if (!strchr(letters, f[1]))
+      return error_set(v->err, 18536, "Invalid format character '%%%c' in format string", f[1]);
+  }
+  return true;
 }
 
 const char *expr_date_text(struct arena *a, int64_t ms) {
@@ -45,7 +62,7 @@ const char *expr_date_text(struct arena *a, int64_t ms) {
 
 static bool parse_part(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   bson_iter_t it;
-  bool named = value_is_doc(spec) && value_iter(spec, &it) && bson_iter_next(&it) && bson_iter_key(&it)[0] != '$';
+  bool named = value_is_doc(spec) && value_iter(spec, &it) && (!bson_iter_next(&it) || bson_iter_key(&it)[0] != '$');
   if (named) return expr_parse_arguments(p, e, spec);
   const bson_value_t *arg = spec;
   bson_value_t element;
@@ -190,8 +207,7 @@ static const struct specifier SPECIFIERS[] = {
     {'u', "%lld", ISO_WEEKDAY},
 };
 
-static bool add_specifier(struct evaluation *v, struct buf *to, char letter, const struct date_parts *p,
-                          int64_t offset) {
+static void add_specifier(struct buf *to, char letter, const struct date_parts *p, int64_t offset) {
   for (size_t i = 0; i < sizeof SPECIFIERS / sizeof *SPECIFIERS; i++) {
     if (SPECIFIERS[i].letter != letter) continue;
     char text[32];
@@ -200,18 +216,15 @@ static bool add_specifier(struct evaluation *v, struct buf *to, char letter, con
     int width = format[1] == '0' ? format[2] - '0' : 0;
     (void)snprintf(text, sizeof text, "%0*lld", width, (long long)part_value(p, SPECIFIERS[i].part));
     buf_printf(to, "%s", text);
-    return true;
+    return;
   }
   int64_t minutes = offset / MS_PER_MINUTE, magnitude = minutes < 0 ? -minutes : minutes;
   switch (letter) {
-  case '%': buf_add_byte(to, '%'); return true;
-  case 'b': buf_add(to, MONTHS[p->month - 1], 3); return true;
-  case 'B': buf_printf(to, "%s", MONTHS[p->month - 1]); return true;
-  case 'z':
-    buf_printf(to, "%c%02d%02d", minutes < 0 ? '-' : '+', (int)(magnitude / 60), (int)(magnitude % 60));
-    return true;
-  case 'Z': buf_printf(to, "%lld", (long long)minutes); return true;
-  default: return error_set(v->err, 18536, "Invalid format character '%%%c' in format string", letter);
+  case 'b': buf_add(to, MONTHS[p->month - 1], 3); return;
+  case 'B': buf_printf(to, "%s", MONTHS[p->month - 1]); return;
+  case 'z': buf_printf(to, "%c%02d%02d", minutes < 0 ? '-' : '+', (int)(magnitude / 60), (int)(magnitude % 60)); return;
+  case 'Z': buf_printf(to, "%lld", (long long)minutes); return;
+  default: buf_add_byte(to, '%');
   }
 }
 
@@ -230,32 +243,29 @@ static bool format_date(struct evaluation *v, const char *format, int64_t ms, in
       buf_add_byte(&text, (uint8_t)*f);
       continue;
     }
-    f++;
-    if (!*f) return error_set(v->err, 18535, "Unmatched '%%' at end of format string");
-    if (!add_specifier(v, &text, *f, &p, offset)) return false;
+    add_specifier(&text, *++f, &p, offset);
   }
   *out = value_strn(arena_strndup(v->scratch, buf_str(&text), text.len), text.len);
   return true;
 }
 
-// Arguments: date, format, timezone, onNull.
-static bool call_date_to_string(const struct expr_call *c, bson_value_t *out) {
+// Arguments: date, format, timezone, onNull. A format or a zone that is given and null makes null.
+static bool eval_date_to_string(const struct expression *e, struct evaluation *v, bson_value_t *out) {
+  bson_value_t date, format, name;
+  struct date_zone zone = {0};
   int64_t ms;
-  struct date_zone zone;
-  *out = c->e->args[3] ? c->args[3] : value_null();
-  for (size_t i = 0; i < 3; i++) {
-    // A format or a zone that is given and null makes null.
-    if ((i == 0 || c->e->args[i]) && value_is_nullish(&c->args[i])) return true;
+  if (!expr_argument(e, 0, v, &date) || !expr_argument(e, 1, v, &format) ||
+      !expr_check_format(e, v, &format, "YmdHMSLjwUVGubBzZ%", 18533) || !expr_argument(e, 2, v, &name) ||
+      (!value_is_nullish(&name) && !expr_zone_of(v, &name, &zone))) {
+    return false;
   }
-  if (!expr_date_of(c->v, &c->args[0], &ms) || !expr_zone_of(c->v, &c->args[2], &zone)) return false;
-  if (c->e->args[1] && !value_is_string(&c->args[1])) {
-    return error_set(c->v->err, 18533, "$dateToString requires that 'format' be a string, found: %s with value %s",
-                     type_name(c->args[1].value_type), value_text(c->v->scratch, &c->args[1]));
-  }
-  bool utc = !zone.rules && zone.offset == 0;
-  const char *format = utc ? "%Y-%m-%dT%H:%M:%S.%LZ" : "%Y-%m-%dT%H:%M:%S.%L";
-  if (c->e->args[1]) format = c->args[1].value.v_utf8.str;
-  return format_date(c->v, format, ms, date_zone_offset_at(&zone, ms), out);
+  *out = value_null();
+  if (value_is_nullish(&date)) return !e->args[3] || expr_argument(e, 3, v, out);
+  if ((e->args[1] && value_is_nullish(&format)) || (e->args[2] && value_is_nullish(&name))) return true;
+  if (!e->args[1])
+    format = value_str(!zone.rules && zone.offset == 0 ? "%Y-%m-%dT%H:%M:%S.%LZ" : "%Y-%m-%dT%H:%M:%S.%L");
+  return expr_date_of(v, &date, &ms) && expr_spend(v, expr_work_on(&format, 1)) &&
+         format_date(v, format.value.v_utf8.str, ms, date_zone_offset_at(&zone, ms), out) && expr_account(v, out);
 }
 
 const struct expr_operator EXPR_DATE[] = {
@@ -285,7 +295,7 @@ const struct expr_operator EXPR_DATE[] = {
      .parse = parse_part, .no_such_field = 40535},
     {"$isoDayOfWeek", "date*40539 timezone", 0, 0, .call = call_iso_day_of_week, .check = expr_check_zone,
      .parse = parse_part, .no_such_field = 40535},
-    {"$dateToString", "date*18628 format timezone onNull", 0, 0, .call = call_date_to_string, .check = expr_check_zone,
+    {"$dateToString", "date*18628 format timezone onNull", 0, 0, .eval = eval_date_to_string, .check = expr_check_zone,
      .no_object = 18629, .no_such_field = 18534},
     {NULL},
 };

@@ -46,7 +46,7 @@ static bool unit_of(const struct expr_call *c, size_t arg, enum unit *out) {
 static bool check_constants(struct expr_parser *p, struct expression *e) {
   enum unit unit;
   const struct expression *arg = e->args[strcmp(e->op->name, "$dateDiff") == 0 ? 2 : 1];
-  if (expr_is_constant(arg) && !value_is_nullish(&arg->constant) &&
+  if (expr_is_checked(p, arg) && !value_is_nullish(&arg->constant) &&
       !unit_named(p->err, e->op->name, &arg->constant, &unit)) {
     return false;
   }
@@ -56,10 +56,10 @@ static bool check_constants(struct expr_parser *p, struct expression *e) {
 static const char *const WEEKDAYS[] = {"sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"};
 
 // The weekday that weeks begin on: Sunday unless given, in full or by its first three letters.
-static bool week_start(const struct expr_call *c, size_t arg, int *out) {
+static bool week_start(const struct expr_call *c, size_t arg, enum unit unit, int *out) {
   const bson_value_t *v = &c->args[arg];
   *out = 0;
-  if (!c->e->args[arg]) return true;
+  if (!c->e->args[arg] || unit != UNIT_WEEK) return true;
   for (int i = 0; value_is_string(v) && i < 7; i++) {
     const char *s = v->value.v_utf8.str;
     if (strcasecmp(s, WEEKDAYS[i]) == 0 || (strlen(s) == 3 && strncasecmp(s, WEEKDAYS[i], 3) == 0)) {
@@ -165,7 +165,7 @@ static bool call_date_diff(const struct expr_call *c, bson_value_t *out) {
   if (any_null(c, out)) return true;
   if (!unit_of(c, 2, &unit) || !date_of(c, 0, 5166307, "%s requires 'startDate' to be a date, but got %s", &from) ||
       !date_of(c, 1, 5166307, "%s requires 'endDate' to be a date, but got %s", &to) ||
-      !expr_zone_of(c->v, &c->args[3], &zone) || !week_start(c, 4, &first_weekday)) {
+      !expr_zone_of(c->v, &c->args[3], &zone) || !week_start(c, 4, unit, &first_weekday)) {
     return false;
   }
   int64_t last = unit_number(date_to_local(&zone, to), unit, first_weekday), difference;
@@ -208,7 +208,7 @@ static bool call_date_trunc(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 5439018, "$dateTrunc requires 'binSize' to be greater than 0, but got value %lld",
                      (long long)size);
   }
-  if (!expr_zone_of(c->v, &c->args[3], &zone) || !week_start(c, 4, &first_weekday)) return false;
+  if (!expr_zone_of(c->v, &c->args[3], &zone) || !week_start(c, 4, unit, &first_weekday)) return false;
   int64_t unit_size = UNITS[unit].months ? UNITS[unit].months : UNITS[unit].ms;
   bool ok = !__builtin_mul_overflow(size, unit_size, &bin);
   // Days and longer units are bins of local time; shorter ones are lengths of time since the reference's instant.
@@ -232,12 +232,12 @@ static bool call_date_trunc(const struct expr_call *c, bson_value_t *out) {
 
 const struct expr_operator EXPR_DATE_MATH[] = {
     {"$dateAdd", "startDate*5166402 unit*5166402 amount*5166402 timezone", 0, 0, .call = call_date_add,
-     .check = check_constants, .no_object = 5166400, .no_such_field = 5166401},
+     .check = check_constants, .no_object = 5166400, .no_such_field = 5166401, .null_decides = EXPR_VARIADIC},
     {"$dateSubtract", "startDate*5166402 unit*5166402 amount*5166402 timezone", 0, 0, .call = call_date_subtract,
-     .check = check_constants, .no_object = 5166400, .no_such_field = 5166401},
+     .check = check_constants, .no_object = 5166400, .no_such_field = 5166401, .null_decides = EXPR_VARIADIC},
     {"$dateDiff", "startDate*5166303 endDate*5166304 unit*5166305 timezone startOfWeek", 0, 0, .call = call_date_diff,
-     .check = check_constants, .no_object = 5166301, .no_such_field = 5166302},
+     .check = check_constants, .no_object = 5166301, .no_such_field = 5166302, .null_decides = EXPR_VARIADIC},
     {"$dateTrunc", "date*5439009 unit*5439010 binSize timezone startOfWeek", 0, 0, .call = call_date_trunc,
-     .check = check_constants, .no_object = 5439007, .no_such_field = 5439008},
+     .check = check_constants, .no_object = 5439007, .no_such_field = 5439008, .null_decides = EXPR_VARIADIC},
     {NULL},
 };

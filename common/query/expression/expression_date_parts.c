@@ -26,13 +26,14 @@ static bool call_to_parts(const struct expr_call *c, bson_value_t *out) {
   int iso_week;
   struct date_parts p;
   *out = value_null();
-  for (size_t i = 0; i < c->n; i++) {
-    if ((i == 0 || c->e->args[i]) && value_is_nullish(&c->args[i])) return true;
-  }
+  if (c->e->args[1] && value_is_nullish(&c->args[1])) return true;
+  if (!expr_zone_of(c->v, &c->args[1], &zone)) return false;
+  if (c->e->args[2] && value_is_nullish(&c->args[2])) return true;
   if (c->e->args[2] && c->args[2].value_type != BSON_TYPE_BOOL) {
     return error_set(c->v->err, 40521, "iso8601 must evaluate to a bool, found %s", name_of(&c->args[2]));
   }
-  if (!expr_date_of(c->v, &c->args[0], &ms) || !expr_zone_of(c->v, &c->args[1], &zone)) return false;
+  if (value_is_nullish(&c->args[0])) return true;
+  if (!expr_date_of(c->v, &c->args[0], &ms)) return false;
   date_split(date_to_local(&zone, ms), &p);
   date_iso_week(&p, &iso_year, &iso_week);
   bool iso = c->e->args[2] && c->args[2].value.v_bool;
@@ -79,40 +80,39 @@ static bool check_parts(struct expr_parser *p, struct expression *e) {
          error_set(p->err, 40516, "$dateFromParts requires either 'year' or 'isoWeekYear' to be present");
 }
 
-static bool part_of(const struct expr_call *c, enum part which, int64_t *out) {
-  const bson_value_t *v = &c->args[which];
+static bool part_of(struct evaluation *in, enum part which, const bson_value_t *v, int64_t *out) {
   const char *name = PART_NAMES[which];
-  *out = which < HOUR; // days, weeks and months count from 1
-  if (!c->e->args[which]) return true;
   if (!value_is_number(v) || !value_is_integral(v, out)) {
-    return error_set(c->v->err, 40515, "'%s' must evaluate to an integer, found %s with value %s", name, name_of(v),
-                     value_text(c->v->scratch, v));
+    return error_set(in->err, 40515, "'%s' must evaluate to an integer, found %s with value %s", name, name_of(v),
+                     value_text(in->scratch, v));
   }
   bool year = which == YEAR || which == ISO_YEAR, wide = which == SECOND || which == MILLISECOND;
   if (year && (*out < 1 || *out > 9999)) {
-    return error_set(c->v->err, 40523, "'%s' must evaluate to an integer in the range 1 to 9999, found %lld", name,
+    return error_set(in->err, 40523, "'%s' must evaluate to an integer in the range 1 to 9999, found %lld", name,
                      (long long)*out);
   }
   int64_t most = wide ? INT64_MAX / (2 * MS_PER_SECOND) : INT16_MAX;
   if (*out >= -most - 1 && *out <= most) return true;
-  return error_set(c->v->err, 31034,
+  return error_set(in->err, 31034,
                    "'%s' must evaluate to a value in the range [%lld, %lld]; value %lld is not in range", name,
                    (long long)(-most - 1), (long long)most, (long long)*out);
 }
 
-static bool call_from_parts(const struct expr_call *c, bson_value_t *out) {
-  int64_t v[N_PARTS];
-  struct date_zone zone;
+// The time first, then the zone, then the day, as in MongoDB: the first that is null or wrong decides.
+static bool eval_from_parts(const struct expression *e, struct evaluation *in, bson_value_t *out) {
+  int64_t v[N_PARTS] = {[MONTH] = 1, [DAY] = 1, [ISO_WEEK] = 1, [ISO_WEEKDAY] = 1};
+  struct date_zone zone = {0};
   *out = value_null();
-  for (size_t i = 0; i < c->n; i++) {
-    if (c->e->args[i] && value_is_nullish(&c->args[i])) return true;
+  for (size_t k = 0; k <= N_PARTS; k++) {
+    enum part i = (enum part)((HOUR + k) % (N_PARTS + 1));
+    bson_value_t given;
+    if (!e->args[i]) continue;
+    if (!expr_argument(e, i, in, &given)) return false;
+    if (value_is_nullish(&given)) return true;
+    if (!(i == ZONE ? expr_zone_of(in, &given, &zone) : part_of(in, i, &given, &v[i]))) return false;
   }
-  for (enum part i = YEAR; i < N_PARTS; i++) {
-    if (!part_of(c, i, &v[i])) return false;
-  }
-  if (!expr_zone_of(c->v, &c->args[ZONE], &zone)) return false;
-  int64_t days = c->e->args[ISO_YEAR] ? iso_days(v[ISO_YEAR], v[ISO_WEEK], v[ISO_WEEKDAY])
-                                      : date_days(v[YEAR], (int)v[MONTH], 1) + v[DAY] - 1;
+  int64_t days = e->args[ISO_YEAR] ? iso_days(v[ISO_YEAR], v[ISO_WEEK], v[ISO_WEEKDAY])
+                                   : date_days(v[YEAR], (int)v[MONTH], 1) + v[DAY] - 1;
   int64_t ms = ((days * 24 + v[HOUR]) * 60 + v[MINUTE]) * MS_PER_MINUTE;
   *out = value_date(date_from_local(&zone, date_shift(date_shift(ms, v[SECOND] * MS_PER_SECOND), v[MILLISECOND])));
   return true;
@@ -171,8 +171,7 @@ static bool read_zone(const char **at, bool minutes, struct reading *r) {
   return true;
 }
 
-// *bad: the letter of a format that is none.
-static bool read_by_format(const char *text, const char *format, struct reading *r, char *bad) {
+static bool read_by_format(const char *text, const char *format, struct reading *r) {
   for (; *format; format++) {
     if (*format != '%') {
       if (*text++ != *format) return false;
@@ -188,11 +187,8 @@ static bool read_by_format(const char *text, const char *format, struct reading 
       ok = read_month(&text, letter == 'B', &r->v[MONTH]);
     } else if (letter == 'z' || letter == 'Z') {
       ok = read_zone(&text, letter == 'Z', r);
-    } else if (letter == '%') {
-      ok = *text++ == '%';
     } else {
-      *bad = letter ? letter : '%';
-      return false;
+      ok = *text++ == '%';
     }
     if (!ok) return false;
   }
@@ -225,13 +221,11 @@ static bool read_date(const char *text, const char *format, int64_t *ms, bool *z
     return date_parse(text, ms, zone) || error_set(err, ERR_ConversionFailure, "Error parsing date string '%s'", text);
   }
   struct reading r;
-  char bad = 0;
   int64_t days;
   memset(&r, -1, sizeof r);
   r.offset = 0;
   r.zone = false;
-  if (!read_by_format(text, format, &r, &bad)) {
-    if (bad) return error_set(err, 18536, "Invalid format character '%%%c' in format string", bad);
+  if (!read_by_format(text, format, &r)) {
     return error_set(err, ERR_ConversionFailure, "Error parsing date string '%s' by format '%s'", text, format);
   }
   if (!days_read(&r, &days)) {
@@ -267,22 +261,18 @@ static bool date_of_string(struct evaluation *v, const bson_value_t *text, const
 // What is not needed of onNull and onError is not evaluated.
 static bool eval_from_string(const struct expression *e, struct evaluation *v, bson_value_t *out) {
   bson_value_t text, format, name;
-  struct date_zone zone;
+  struct date_zone zone = {0};
   int64_t ms;
   if (!expr_argument(e, DATE_STRING, v, &text) || !expr_argument(e, FORMAT, v, &format) ||
-      !expr_argument(e, TIMEZONE, v, &name)) {
+      !expr_check_format(e, v, &format, "YmdGVuHMSLjbBzZ%", 40684) || !expr_argument(e, TIMEZONE, v, &name) ||
+      (!value_is_nullish(&name) && !expr_zone_of(v, &name, &zone))) {
     return false;
   }
   *out = value_null();
   if (value_is_nullish(&text)) return !e->args[ON_NULL] || expr_argument(e, ON_NULL, v, out);
   if (e->args[FORMAT] && value_is_nullish(&format)) return true;
   if (e->args[TIMEZONE] && value_is_nullish(&name)) return true;
-  if (e->args[FORMAT] && !value_is_string(&format)) {
-    return error_set(v->err, 40684, "$dateFromString requires that 'format' be a string, found: %s with value %s",
-                     name_of(&format), value_text(v->scratch, &format));
-  }
   struct error err = {0};
-  if (!expr_zone_of(v, &name, &zone)) return false;
   if (date_of_string(v, &text, e->args[FORMAT] ? format.value.v_utf8.str : NULL, &zone, &ms, &err)) {
     *out = value_date(ms);
     return true;
@@ -310,7 +300,7 @@ const struct expr_operator EXPR_DATE_PARTS[] = {
     {"$dateToParts", "date*40522 timezone iso8601", .call = call_to_parts, .check = expr_check_zone, .no_object = 40524,
      .no_such_field = 40520},
     {"$dateFromParts", "year month day isoWeekYear isoWeek isoDayOfWeek hour minute second millisecond timezone",
-     .call = call_from_parts, .check = check_parts, .no_object = 40519, .no_such_field = 40518},
+     .eval = eval_from_parts, .check = check_parts, .no_object = 40519, .no_such_field = 40518},
     {"$dateFromString", "dateString*40542 format timezone onNull onError", .eval = eval_from_string,
      .check = expr_check_zone, .no_object = 40540, .no_such_field = 40541},
     {"$tsSecond", NULL, 1, 1, .call = call_timestamp_part},

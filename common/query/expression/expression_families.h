@@ -22,6 +22,6 @@ extern const struct expr_operator EXPR_OBJECT[];       // expression_object.c
 extern const struct expr_operator EXPR_ACCUMULATE[];   // expression_accumulate.c: $sum, $max...
 extern const struct expr_operator EXPR_TRIGONOMETRY[]; // expression_trigonometry.c
 extern const struct expr_operator EXPR_META[];         // expression_meta.c
-extern const struct expr_operator EXPR_REFUSED[];      // expression_operators.c
+extern const struct expr_operator EXPR_SCRIPT[];       // expression_script.c
 
 #endif

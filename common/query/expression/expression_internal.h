@@ -75,7 +75,10 @@ struct expr_operator {
   int32_t no_object, no_such_field; // codes for another argument than an object, and for one with another field
   bool volatile_value;              // differs between evaluations ($rand): never folded
   bool associative;                 // op(op(a, b), c) is op(a, b, c): $reduce calls it once with all
-  bool refused;                     // known, but not there
+  bool commutative;                 // ... in any order: its constants are put together, behind the other arguments
+  // Of so many first arguments a nullish one makes the result null: those behind it are not evaluated, and so cannot
+  // fail.
+  int null_decides;
 };
 
 const struct expr_operator *expr_operator_find(const char *name);
@@ -85,6 +88,8 @@ struct expression *expr_parse(struct expr_parser *p, const bson_value_t *spec);
 bool expr_parse_arguments(struct expr_parser *p, struct expression *e, const bson_value_t *spec);
 struct expression *expr_constant(struct arena *a, bson_value_t v);
 bool expr_is_constant(const struct expression *e);
+// Whether an argument is given, constant, and to be refused already now if it is wrong.
+bool expr_is_checked(const struct expr_parser *p, const struct expression *e);
 // A variable bound from here on, until expr_unbind(); returns its slot.
 size_t expr_bind(struct expr_parser *p, const char *name);
 void expr_unbind(struct expr_parser *p, size_t n);
@@ -108,7 +113,8 @@ size_t expr_work_on(const bson_value_t *args, size_t n); // what a function that
 bool expr_account(struct evaluation *v, const bson_value_t *made);
 // A number as an int64: doubles are cut off, decimals rounded to even; decimals out of range give INT64_MIN.
 bool expr_coerce_to_long(struct evaluation *v, const bson_value_t *from, int64_t *out);
-bool expr_truthy(const bson_value_t *v); // null, undefined, missing, false and 0 are not
+bool expr_is_int32(const bson_value_t *v, int64_t *out); // a number of any type, whole and within 32 bits
+bool expr_truthy(const bson_value_t *v);                 // null, undefined, missing, false and 0 are not
 
 const char *expr_date_text(struct arena *a, int64_t ms); // 2024-01-31T12:34:56.789Z
 

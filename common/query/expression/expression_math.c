@@ -248,8 +248,8 @@ static bool parse_rand(struct expr_parser *p, struct expression *e, const bson_v
 const struct expr_operator EXPR_MATH[] = {
     {"$ceil", NULL, 1, 1, .call = call_ceil},
     {"$floor", NULL, 1, 1, .call = call_floor},
-    {"$round", NULL, 1, 2, .call = call_round},
-    {"$trunc", NULL, 1, 2, .call = call_trunc},
+    {"$round", NULL, 1, 2, .call = call_round, .null_decides = 1},
+    {"$trunc", NULL, 1, 2, .call = call_trunc, .null_decides = 1},
     {"$sqrt", NULL, 1, 1, .call = call_sqrt},
     {"$exp", NULL, 1, 1, .call = call_exp},
     {"$ln", NULL, 1, 1, .call = call_ln},

@@ -15,6 +15,17 @@ static bool parse_literal(struct expr_parser *p, struct expression *e, const bso
   return true;
 }
 
+static bool eval_argument(const struct expression *e, struct evaluation *v, bson_value_t *out) {
+  return expr_argument(e, 0, v, out);
+}
+
+// {$expr: e} is e, also where that is an array.
+static bool parse_expr(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
+  e->args = arena_alloc(p->arena, sizeof(struct expression *));
+  e->args[e->n++] = expr_parse(p, spec);
+  return e->args[0] != NULL;
+}
+
 // --- documents under construction: setting a field keeps its place ---
 
 // Appends `doc` to `to` with field `name` set to v; removed when v is missing; appended when new.
@@ -278,6 +289,7 @@ static bool call_binary_size(const struct expr_call *c, bson_value_t *out) {
 }
 
 const struct expr_operator EXPR_OBJECT[] = {
+    {"$expr", .eval = eval_argument, .parse = parse_expr},
     {"$literal", NULL, 1, 1, .parse = parse_literal},
     {"$const", NULL, 1, 1, .parse = parse_literal},
     {"$mergeObjects", NULL, 0, EXPR_VARIADIC, .call = call_merge_objects, .associative = true},

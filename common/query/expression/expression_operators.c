@@ -1,13 +1,7 @@
-// The families of operators, and those operators of MongoDB that are refused by name.
+// The families of operators.
 #include "common/query/expression/expression_families.h"
 
 #include <string.h>
-
-const struct expr_operator EXPR_REFUSED[] = {
-    {"$accumulator", .refused = true},
-    {"$function", .refused = true},
-    {NULL},
-};
 
 static const struct expr_operator *find_in(const struct expr_operator *table, const char *name) {
   for (; table->name; table++) {
@@ -18,9 +12,9 @@ static const struct expr_operator *find_in(const struct expr_operator *table, co
 
 const struct expr_operator *expr_operator_find(const char *name) {
   const struct expr_operator *const families[] = {
-      EXPR_COMPARE, EXPR_CONDITIONAL, EXPR_ARITHMETIC,   EXPR_MATH, EXPR_STRING,  EXPR_TEXT_SEARCH, EXPR_ARRAY,
-      EXPR_ARRANGE, EXPR_SCOPE,       EXPR_SET,          EXPR_TYPE, EXPR_DATE,    EXPR_DATE_MATH,   EXPR_DATE_PARTS,
-      EXPR_OBJECT,  EXPR_ACCUMULATE,  EXPR_TRIGONOMETRY, EXPR_META, EXPR_REFUSED,
+      EXPR_COMPARE, EXPR_CONDITIONAL, EXPR_ARITHMETIC,   EXPR_MATH, EXPR_STRING, EXPR_TEXT_SEARCH, EXPR_ARRAY,
+      EXPR_ARRANGE, EXPR_SCOPE,       EXPR_SET,          EXPR_TYPE, EXPR_DATE,   EXPR_DATE_MATH,   EXPR_DATE_PARTS,
+      EXPR_OBJECT,  EXPR_ACCUMULATE,  EXPR_TRIGONOMETRY, EXPR_META, EXPR_SCRIPT,
   };
   for (size_t i = 0; i < sizeof families / sizeof(const struct expr_operator *); i++) {
     const struct expr_operator *op = find_in(families[i], name);

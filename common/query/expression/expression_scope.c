@@ -168,7 +168,7 @@ static bool filter_limit(const struct expression *e, struct evaluation *v, int64
   *limit = INT64_MAX;
   if (!expr_argument(e, 2, v, &n)) return false;
   if (value_is_nullish(&n)) return true;
-  if (!value_is_number(&n) || !value_is_integral(&n, limit)) {
+  if (!expr_is_int32(&n, limit)) {
     return error_set(v->err, 327391, "$filter: limit must be represented as a 32-bit integral value: %s",
                      value_text(v->scratch, &n));
   }
@@ -184,9 +184,11 @@ static bool eval_filter(const struct expression *e, struct evaluation *v, bson_v
   if (!value_is_array(&input)) {
     return error_set(v->err, 28651, "input to $filter must be an array not %s", name_of(&input));
   }
+  bson_iter_t it;
+  *out = input;
+  if (!value_iter(&input, &it) || !bson_iter_next(&it)) return true;
   if (!filter_limit(e, v, &limit)) return false;
   struct array_builder list;
-  bson_iter_t it;
   array_begin(&list, v);
   struct rounds rounds __attribute__((cleanup(rounds_end))) = rounds_begin(v);
   for (value_iter(&input, &it); list.n < limit && bson_iter_next(&it); rounds_next(&rounds)) {

@@ -166,7 +166,7 @@ static bool check_set_equals(struct expr_parser *p, struct expression *e) {
   if (e->n < 2) return error_set(p->err, 17045, "$setEquals needs at least two arguments had: %zu", e->n);
   for (size_t i = 0; i < e->n; i++) {
     const struct expression *arg = e->args[i];
-    if (expr_is_constant(arg) && !value_is_array(&arg->constant)) {
+    if (expr_is_checked(p, arg) && !value_is_array(&arg->constant)) {
       return not_all_arrays(p->err, 5887502, i, &arg->constant);
     }
   }
@@ -213,8 +213,10 @@ static bool call_any_element_true(const struct expr_call *c, bson_value_t *out) 
 }
 
 const struct expr_operator EXPR_SET[] = {
-    {"$setUnion", NULL, 0, EXPR_VARIADIC, .call = call_set_union, .associative = true},
-    {"$setIntersection", NULL, 0, EXPR_VARIADIC, .call = call_set_intersection},
+    {"$setUnion", NULL, 0, EXPR_VARIADIC, .call = call_set_union, .associative = true, .null_decides = EXPR_VARIADIC,
+     .commutative = true},
+    {"$setIntersection", NULL, 0, EXPR_VARIADIC, .call = call_set_intersection, .null_decides = EXPR_VARIADIC,
+     .commutative = true},
     {"$setDifference", NULL, 2, 2, .call = call_set_difference},
     {"$setIsSubset", NULL, 2, 2, .call = call_set_is_subset},
     {"$setEquals", NULL, 0, EXPR_VARIADIC, .call = call_set_equals, .check = check_set_equals},

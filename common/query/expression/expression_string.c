@@ -137,12 +137,12 @@ static bool call_strcasecmp(const struct expr_call *c, bson_value_t *out) {
 static bool call_substr_bytes(const struct expr_call *c, bson_value_t *out) {
   bson_value_t v;
   const bson_value_t *from = &c->args[1], *count = &c->args[2];
+  if (!coerce(c, &c->args[0], &v)) return false;
   if (!value_is_number(from) || !value_is_number(count)) {
     bool first = !value_is_number(from);
     return error_set(c->v->err, first ? 16034 : 16035, "%s:  %s must be a numeric type (is BSON type %s)",
                      c->e->op->name, first ? "starting index" : "length", name_of(first ? from : count));
   }
-  if (!coerce(c, &c->args[0], &v)) return false;
   const char *s = v.value.v_utf8.str;
   int64_t len = v.value.v_utf8.len, start, n;
   if (!expr_coerce_to_long(c->v, from, &start) || !expr_coerce_to_long(c->v, count, &n)) return false;
@@ -173,14 +173,14 @@ static bool call_substr_cp(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 34450, "$substrCP: starting index must be a numeric type (is BSON type %s)",
                      name_of(from));
   }
-  if (!value_is_integral(from, &start)) {
+  if (!expr_is_int32(from, &start)) {
     return error_set(c->v->err, 34451, "$substrCP: starting index cannot be represented as a 32-bit integral value: %s",
                      value_text(c->v->scratch, from));
   }
   if (!value_is_number(count)) {
     return error_set(c->v->err, 34452, "$substrCP: length must be a numeric type (is BSON type %s)", name_of(count));
   }
-  if (!value_is_integral(count, &n)) {
+  if (!expr_is_int32(count, &n)) {
     return error_set(c->v->err, 34453, "$substrCP: length cannot be represented as a 32-bit integral value: %s",
                      value_text(c->v->scratch, count));
   }
@@ -200,7 +200,7 @@ static bool index_argument(const struct expr_call *c, size_t i, const char *what
   *out = otherwise;
   if (i >= c->n) return true;
   const bson_value_t *v = &c->args[i];
-  if (!value_is_number(v) || !value_is_integral(v, out)) {
+  if (!expr_is_int32(v, out)) {
     return error_set(c->v->err, 40096, "%s requires an integral %s index, found a value of type: %s, with value: %s",
                      c->e->op->name, what, name_of(v), value_text(c->v->scratch, v));
   }
@@ -320,11 +320,12 @@ static bool is_trimmed(const char *s, size_t len, const bson_value_t *chars) {
 static bool trim(const struct expr_call *c, bool left, bool right, bson_value_t *out) {
   const bson_value_t *input = &c->args[0], *chars = &c->args[1];
   *out = value_null();
-  if (value_is_nullish(input) || (c->e->args[1] && value_is_nullish(chars))) return true;
+  if (value_is_nullish(input)) return true;
   if (!value_is_string(input)) {
     return error_set(c->v->err, 50699, "%s requires its input to be a string, got %s (of type %s) instead.",
                      c->e->op->name, value_text(c->v->scratch, input), name_of(input));
   }
+  if (c->e->args[1] && value_is_nullish(chars)) return true;
   if (c->e->args[1] && !value_is_string(chars)) {
     return error_set(c->v->err, 50700, "%s requires 'chars' to be a string, got %s (of type %s) instead.",
                      c->e->op->name, value_text(c->v->scratch, chars), name_of(chars));
@@ -359,7 +360,7 @@ static bool call_rtrim(const struct expr_call *c, bson_value_t *out) {
 }
 
 const struct expr_operator EXPR_STRING[] = {
-    {"$concat", NULL, 0, EXPR_VARIADIC, .call = call_concat, .associative = true},
+    {"$concat", NULL, 0, EXPR_VARIADIC, .call = call_concat, .associative = true, .null_decides = EXPR_VARIADIC},
     {"$toUpper", NULL, 1, 1, .call = call_to_upper},
     {"$toLower", NULL, 1, 1, .call = call_to_lower},
     {"$strLenBytes", NULL, 1, 1, .call = call_str_len_bytes},
@@ -368,11 +369,14 @@ const struct expr_operator EXPR_STRING[] = {
     {"$substr", NULL, 3, 3, .call = call_substr_bytes},
     {"$substrBytes", NULL, 3, 3, .call = call_substr_bytes},
     {"$substrCP", NULL, 3, 3, .call = call_substr_cp},
-    {"$indexOfBytes", NULL, 2, 4, .call = call_index_of_bytes},
-    {"$indexOfCP", NULL, 2, 4, .call = call_index_of_cp},
+    {"$indexOfBytes", NULL, 2, 4, .call = call_index_of_bytes, .null_decides = 1},
+    {"$indexOfCP", NULL, 2, 4, .call = call_index_of_cp, .null_decides = 1},
     {"$split", NULL, 2, 2, .call = call_split},
-    {"$trim", "input*50695 chars", 0, 0, .call = call_trim, .no_object = 50696, .no_such_field = 50694},
-    {"$ltrim", "input*50695 chars", 0, 0, .call = call_ltrim, .no_object = 50696, .no_such_field = 50694},
-    {"$rtrim", "input*50695 chars", 0, 0, .call = call_rtrim, .no_object = 50696, .no_such_field = 50694},
+    {"$trim", "input*50695 chars", 0, 0, .call = call_trim, .no_object = 50696, .no_such_field = 50694,
+     .null_decides = 1},
+    {"$ltrim", "input*50695 chars", 0, 0, .call = call_ltrim, .no_object = 50696, .no_such_field = 50694,
+     .null_decides = 1},
+    {"$rtrim", "input*50695 chars", 0, 0, .call = call_rtrim, .no_object = 50696, .no_such_field = 50694,
+     .null_decides = 1},
     {NULL},
 };

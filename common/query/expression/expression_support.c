@@ -12,10 +12,17 @@ bool expr_argument(const struct expression *e, size_t i, struct evaluation *v, b
   return i >= e->n || !e->args[i] || e->args[i]->eval(e->args[i], v, out);
 }
 
+bool expr_is_int32(const bson_value_t *v, int64_t *out) {
+  return value_is_number(v) && value_is_integral(v, out) && *out >= INT32_MIN && *out <= INT32_MAX;
+}
+
 bool expr_evaluate_all(const struct expression *e, struct evaluation *v, bson_value_t **out) {
   *out = arena_alloc(v->scratch, e->n * sizeof **out);
   for (size_t i = 0; i < e->n; i++) {
     if (!expr_argument(e, i, v, &(*out)[i])) return false;
+    bool decides = e->op->null_decides == EXPR_VARIADIC || i < (size_t)e->op->null_decides;
+    if (decides && e->args[i] && value_is_nullish(&(*out)[i]))
+      while (++i < e->n) (*out)[i] = value_missing();
   }
   return true;
 }

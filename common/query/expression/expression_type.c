@@ -359,9 +359,10 @@ static bool eval_convert(const struct expression *e, struct evaluation *v, bson_
     return false;
   }
   *out = value_null();
+  if (!value_is_nullish(&to) && !target_of(v, &to, &target)) return false;
   if (value_is_nullish(&input)) return !e->args[ON_NULL] || expr_argument(e, ON_NULL, v, out);
   if (value_is_nullish(&to)) return true;
-  if (!target_of(v, &to, &target) || !binary_format_of(v, &format, &target.format)) return false;
+  if (!binary_format_of(v, &format, &target.format)) return false;
   struct error why = {0};
   struct evaluation trial = *v;
   trial.err = &why;

@@ -40,12 +40,28 @@ const struct index_type *index_type_of(const bson_t *pattern, const char **word)
 
 // --- forms ---
 
+const char *index_summary(struct arena *a, const bson_t *pattern) {
+  struct buf fields __attribute__((cleanup(buf_cleanup))) = {0};
+  bson_iter_t it;
+  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+    buf_printf(&fields, "%s %s: ", fields.len ? "," : "", bson_iter_key(&it));
+    if (BSON_ITER_HOLDS_UTF8(&it))
+      buf_printf(&fields, "\"%s\"", bson_iter_utf8(&it, NULL));
+    else
+      buf_printf(&fields, "%lld", (long long)iter_i64(&it));
+  }
+  return arena_printf(a, "IXSCAN {%s }", buf_str(&fields));
+}
+
 bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err) {
   const char *word;
   bson_t *pattern = arena_alloc(a, sizeof *pattern), filter;
   if (!doc_doc(spec, "key", pattern)) pattern = arena_bson(a);
   *out = (struct index_form){
       .pattern = pattern, .type = index_type_of(pattern, &word), .sparse = doc_bool(spec, "sparse", false)};
+  out->summary = index_summary(a, pattern);
+  out->plain =
+      index_form_is_of_values(out) && !index_has_positions(pattern) && bson_count_keys(pattern) <= KEY_MAX_FIELDS;
   bool ok = out->type || error_set(err, ERR_CannotCreateIndex, "Unknown index plugin '%s'", word);
   ok = collation_of(a, spec, &out->collation, ok ? err : NULL) && ok;
   if (doc_doc(spec, "partialFilterExpression", &filter)) {
@@ -62,6 +78,10 @@ bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *
   if (!f->type->keys(a, f, doc, out, err)) return false;
   if (f->sparse && out->all_missing) *out = (struct index_keys){.all_missing = true};
   return true;
+}
+
+bool index_form_untouched(const struct index_form *f, const bson_t *before, const bson_t *after) {
+  return f->plain && !f->partial && index_fields_same(f->pattern, before, after);
 }
 
 bool index_form_takes(const struct index_form *f, const bson_t *doc, struct error *err) {

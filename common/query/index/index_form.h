@@ -14,7 +14,9 @@ struct index_form {
   const struct collation *collation; // NULL = simple
   const struct match *partial;       // NULL = every document
   bool sparse;
-  const void *state; // the type's own
+  bool plain;          // index_form_is_of_values(), and no path names a position in an array
+  const char *summary; // index_summary()
+  const void *state;   // the type's own
 };
 
 struct index_type {
@@ -38,6 +40,8 @@ struct index_type {
 // The type of a key pattern; NULL: there is no such, *word names it.
 const struct index_type *index_type_of(const bson_t *pattern, const char **word);
 const struct index_type *index_type_named(const char *word);
+// "IXSCAN { a: 1 }", as logs name a scan of it.
+const char *index_summary(struct arena *a, const bson_t *pattern);
 
 // false: something in the spec cannot be read. The form does without it then and can be used: a member that applies
 // what its primary has checked goes on.
@@ -46,6 +50,8 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
 // None for a document that a partial or sparse index leaves out. err: CannotIndexParallelArrays...
 bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                      struct error *err);
+// Whether two versions of a document are sure to have the same keys, as after most updates: cheaper than making them.
+bool index_form_untouched(const struct index_form *f, const bson_t *before, const bson_t *after);
 // Whether its keys are the values of the pattern's fields, in its order: those of geo and wildcard indexes are not.
 bool index_form_is_of_values(const struct index_form *f);
 // Whether a code is what the two functions around this say of a document, and nothing else's.

@@ -5,16 +5,14 @@
 // values.
 #include "common/query/match/bounds.h"
 
-#include <math.h>
 #include <string.h>
 
 #include "common/bson/collation.h"
 #include "common/bson/compare.h"
-#include "common/bson/hash.h"
+#include "common/bson/key_fields.h"
 #include "common/query/match/bounds_geo.h"
-#include "common/query/match/intervals.h"
+#include "common/query/match/bounds_leaf.h"
 #include "common/query/match/match_internal.h"
-#include "common/query/type_names.h"
 #include "common/query/values.h"
 
 struct field_set {
@@ -34,188 +32,38 @@ struct builder {
   size_t n_fields;
   const int *directions;
   const char *const *kinds; // "hashed", "2dsphere"...; NULL = by a direction
-  bool multikey;
+  const char *const *paths;
+  const uint8_t *arrays; // of each field (struct key_traits); NULL: not known, but for
+  bool multikey;         // whether there are any
+  size_t choice, *conflicts;
+  bool in_expression;
   const struct collation *collation; // of the keys; NULL = simple
   bool same_collation;               // the match has it, too
 };
 
-// --- one value or type ---
+// --- arrays ---
 
-static const uint8_t EMPTY_DOCUMENT[] = {5, 0, 0, 0, 0};
-
-static bson_value_t empty_document(bson_type_t type) {
-  return value_raw(type, EMPTY_DOCUMENT, sizeof EMPTY_DOCUMENT);
+// The components of a field's path that may be arrays, without those that $elemMatch has entered. rest: the end of the
+// path that is left there.
+static unsigned open_arrays(const struct builder *b, size_t field, const char *rest) {
+  if (!rest || !*rest) return 0;
+  unsigned arrays = b->arrays ? b->arrays[field] : b->multikey ? UINT8_MAX : 0;
+  size_t entered = 0;
+  for (const char *c = b->paths[field]; arrays && c < rest; c++) entered += *c == '.';
+  return arrays & ~(key_array_bit(entered) - 1u);
 }
 
-static bson_value_t oid_of(uint8_t byte) {
-  bson_value_t v = {.value_type = BSON_TYPE_OID};
-  memset(v.value.v_oid.bytes, byte, sizeof v.value.v_oid.bytes);
-  return v;
-}
-
-static bson_value_t timestamp_of(uint32_t n) {
-  bson_value_t v = {.value_type = BSON_TYPE_TIMESTAMP};
-  v.value.v_timestamp.timestamp = n;
-  v.value.v_timestamp.increment = n;
-  return v;
-}
-
-// All values that a comparison with a value of this type can be true for (NaN apart). false: not expressed.
-static bool type_range(bson_type_t type, struct interval *out) {
-  bson_value_t binary = {.value_type = BSON_TYPE_BINARY};
-  switch (type) {
-  case BSON_TYPE_INT32:
-  case BSON_TYPE_INT64:
-  case BSON_TYPE_DOUBLE:
-  case BSON_TYPE_DECIMAL128: *out = interval_of(value_real(-INFINITY), true, value_real(INFINITY), true); return true;
-  case BSON_TYPE_UTF8:
-  case BSON_TYPE_SYMBOL:
-    *out = interval_of(value_str(""), true, empty_document(BSON_TYPE_DOCUMENT), false);
-    return true;
-  case BSON_TYPE_DOCUMENT:
-    *out = interval_of(empty_document(BSON_TYPE_DOCUMENT), true, empty_document(BSON_TYPE_ARRAY), false);
-    return true;
-  case BSON_TYPE_BINARY: *out = interval_of(binary, true, oid_of(0), false); return true;
-  case BSON_TYPE_OID: *out = interval_of(oid_of(0), true, oid_of(0xff), true); return true;
-  case BSON_TYPE_BOOL: *out = interval_of(value_bool(false), true, value_bool(true), true); return true;
-  case BSON_TYPE_DATE_TIME: *out = interval_of(value_date(INT64_MIN), true, value_date(INT64_MAX), true); return true;
-  case BSON_TYPE_TIMESTAMP: *out = interval_of(timestamp_of(0), true, timestamp_of(UINT32_MAX), true); return true;
-  case BSON_TYPE_NULL:
-  case BSON_TYPE_UNDEFINED:
-  case BSON_TYPE_MINKEY:
-  case BSON_TYPE_MAXKEY: *out = interval_point((bson_value_t){.value_type = type}); return true;
-  default: return false;
+// The components with which both paths begin.
+static unsigned common_components(const char *x, const char *y) {
+  unsigned common = 0;
+  for (size_t i = 0;; i++) {
+    size_t n = strcspn(x, ".");
+    if (n != strcspn(y, ".") || memcmp(x, y, n) != 0) return common;
+    common |= key_array_bit(i);
+    if (!x[n] || !y[n]) return common;
+    x += n + 1;
+    y += n + 1;
   }
-}
-
-static bool is_nan(const bson_value_t *v) {
-  return value_is_number(v) && isnan(value_double(v));
-}
-
-static struct interval_set one(struct arena *a, struct interval i) {
-  return intervals_from(a, &i, 1);
-}
-
-// {a: v}. An array is met by its elements' keys: by the first element's, or as an element itself.
-static struct interval_set equal_to(struct arena *a, const bson_value_t *v, bool *exact) {
-  *exact = v->value_type != BSON_TYPE_ARRAY && v->value_type != BSON_TYPE_NULL;
-  if (v->value_type != BSON_TYPE_ARRAY) return one(a, interval_point(*v));
-  bson_iter_t it;
-  struct interval two[2] = {interval_point(*v), interval_point((bson_value_t){.value_type = BSON_TYPE_UNDEFINED})};
-  if (value_iter(v, &it) && bson_iter_next(&it)) two[1] = interval_point(*bson_iter_value(&it));
-  return intervals_from(a, two, 2);
-}
-
-// $lt, $lte, $gt, $gte: the part of the operand's type below or above it.
-static struct interval_set order_set(struct arena *a, const struct match_node *n, bool *exact) {
-  const bson_value_t *v = &n->value;
-  bool or_equal = n->kind == MATCH_LTE || n->kind == MATCH_GTE, less = n->kind == MATCH_LT || n->kind == MATCH_LTE;
-  struct interval i;
-  *exact = v->value_type != BSON_TYPE_NULL;
-  if (v->value_type == BSON_TYPE_MINKEY || v->value_type == BSON_TYPE_MAXKEY) {
-    i = intervals_all(a).list[0]; // these two compare with every type
-  } else if (!type_range(v->value_type, &i)) {
-    *exact = false;
-    return intervals_all(a);
-  } else if (is_nan(v)) {
-    i = interval_point(*v);
-  }
-  if (less) {
-    i.high = *v;
-    i.high_inclusive = or_equal;
-  } else {
-    i.low = *v;
-    i.low_inclusive = or_equal;
-  }
-  return one(a, i);
-}
-
-// Strings that begin with the pattern's literal prefix, or all strings; and the same regex stored as a value.
-// Keys under a collation do not begin as their strings do.
-static void regex_intervals(const struct builder *b, const bson_value_t *re, struct interval out[2], bool *exact) {
-  struct arena *a = b->arena;
-  size_t len;
-  const char *pattern = re->value.v_regex.regex;
-  const char *prefix = regex_prefix(a, pattern, strlen(pattern), re->value.v_regex.options, &len, exact);
-  out[1] = interval_point(*re);
-  type_range(BSON_TYPE_UTF8, &out[0]);
-  *exact &= !b->collation;
-  if (len == 0 || b->collation) return;
-  out[0].low = value_strn(prefix, len);
-  // The next string that does not begin so: the last byte plus one. As keys are compared bytewise, it need not be
-  // UTF-8; 0xFF never occurs in UTF-8.
-  char *after = arena_strndup(a, prefix, len);
-  after[len - 1] = (char)((unsigned char)after[len - 1] + 1);
-  out[0].high = value_strn(after, len);
-}
-
-static struct interval_set in_set(const struct builder *b, const struct match_node *n, bool *exact) {
-  struct arena *a = b->arena;
-  struct interval *list = arena_alloc(a, (2 * n->n_in + 2 * n->n_regexes) * sizeof *list);
-  size_t count = 0;
-  *exact = true;
-  for (size_t i = 0; i < n->n_in; i++) {
-    bool one_exact;
-    if (n->in[i].value_type != BSON_TYPE_ARRAY && n->in[i].value_type != BSON_TYPE_NULL) {
-      list[count++] = interval_point(n->in[i]);
-      continue;
-    }
-    struct interval_set s = equal_to(a, &n->in[i], &one_exact);
-    for (size_t k = 0; k < s.n; k++) list[count++] = s.list[k];
-    *exact &= one_exact;
-  }
-  for (size_t i = 0; i < n->n_regexes; i++) {
-    bool one_exact;
-    regex_intervals(b, &n->regex_values[i], list + count, &one_exact);
-    count += 2;
-    *exact &= one_exact;
-  }
-  return intervals_from(a, list, count);
-}
-
-static struct interval_set type_set(struct arena *a, const struct match_node *n) {
-  struct interval list[32];
-  size_t count = 0;
-  for (int code = -1; code <= 127; code++) {
-    bson_type_t type;
-    if (!type_from_number(code, &type) || !(n->types & type_bit(type))) continue;
-    if (!type_range(type, &list[count])) return intervals_all(a);
-    if (type_bit(type) & type_bits_number()) list[count].low = value_real(NAN);
-    count++;
-  }
-  return intervals_from(a, list, count);
-}
-
-// The set of a leaf, as if it stood under an ordinary (not hashed) field.
-static struct interval_set leaf_set(const struct builder *b, const struct match_node *n, bool *exact) {
-  struct arena *a = b->arena;
-  struct interval i[2];
-  *exact = false;
-  switch (n->kind) {
-  case MATCH_EQ: return equal_to(a, &n->value, exact);
-  case MATCH_LT:
-  case MATCH_LTE:
-  case MATCH_GT:
-  case MATCH_GTE: return order_set(a, n, exact);
-  case MATCH_IN: return in_set(b, n, exact);
-  case MATCH_REGEX: regex_intervals(b, &n->regex_values[0], i, exact); return intervals_from(a, i, 2);
-  case MATCH_TYPE: return type_set(a, n);
-  case MATCH_MOD: type_range(BSON_TYPE_DOUBLE, &i[0]); return one(a, i[0]);
-  default: return intervals_all(a);
-  }
-}
-
-// Under a hashed field only equalities say anything: the points of their hashes. Different values may share a hash.
-static struct interval_set hashed_set(struct arena *a, const struct match_node *n) {
-  const bson_value_t *values = n->kind == MATCH_EQ ? &n->value : n->in;
-  size_t count = n->kind == MATCH_EQ ? 1 : n->n_in;
-  if ((n->kind != MATCH_EQ && n->kind != MATCH_IN) || n->n_regexes) return intervals_all(a);
-  struct interval *list = arena_alloc(a, count * sizeof *list);
-  for (size_t i = 0; i < count; i++) {
-    if (values[i].value_type == BSON_TYPE_ARRAY) return intervals_all(a);
-    list[i] = interval_point(value_int64(bson_hash64(&values[i], 0)));
-  }
-  return intervals_from(a, list, count);
 }
 
 // --- nodes ---
@@ -274,7 +122,13 @@ static struct node_bounds leaf_bounds(const struct builder *b, const struct matc
     f->exact = false;
     if (!b->same_collation && speaks_of_text(n)) continue; // the index has strings in another order
     const struct match_node *leaf = collated(b, n);
-    f->set = b->directions[i] == 0 ? hashed_set(b->arena, leaf) : leaf_set(b, leaf, &f->exact);
+    if (b->in_expression && n->kind != MATCH_EQ && !b->arrays) continue;
+    struct leaf_field field = {.arena = b->arena,
+                               .collated = b->collation != NULL,
+                               .arrays = b->arrays && b->arrays[i],
+                               .null_is_exact = b->arrays && !strchr(b->paths[i], '.'),
+                               .of_expression = b->in_expression};
+    f->set = b->directions[i] == 0 ? bounds_of_hashes(b->arena, leaf) : bounds_of_leaf(&field, leaf, &f->exact);
     out.covers = f->exact;
   }
   return out;
@@ -300,15 +154,11 @@ static bool narrow(const struct builder *b, struct field_set *to, const struct f
     to->exact &= by->exact;
     return false;
   }
-  bool better = narrowness(&by->set) > narrowness(&to->set);
+  size_t conflict = ++*b->conflicts;
+  bool better = b->choice ? b->choice == conflict + 1 : narrowness(&by->set) > narrowness(&to->set);
   if (better) to->set = by->set;
   to->exact = false;
   return better;
-}
-
-static bool same_root(const char *x, const char *y) {
-  size_t n = strcspn(x, ".");
-  return n == strcspn(y, ".") && memcmp(x, y, n) == 0;
 }
 
 // Conditions on "a.b" and "a.c" can be met by different elements of an array a, whose keys are then in different index
@@ -316,7 +166,8 @@ static bool same_root(const char *x, const char *y) {
 static void separate(const struct builder *b, struct field_set *fields, const char *const *paths, const size_t *from) {
   for (size_t k = 1; k < b->n_fields; k++) {
     for (size_t i = 0; i < k && fields[k].touched; i++) {
-      if (!fields[i].touched || from[i] == from[k] || !same_root(paths[i], paths[k])) continue;
+      if (!fields[i].touched || from[i] == from[k]) continue;
+      if (!(open_arrays(b, i, paths[i]) & common_components(b->paths[i], b->paths[k]))) continue;
       fields[k].set = intervals_all(b->arena);
       fields[k].exact = false;
       break;
@@ -324,19 +175,18 @@ static void separate(const struct builder *b, struct field_set *fields, const ch
   }
 }
 
-// intersect: the conditions speak of one value.
-static struct node_bounds and_bounds(const struct builder *b, const struct match_node *n, const char *const *paths,
-                                     bool intersect) {
+static struct node_bounds and_bounds(const struct builder *b, const struct match_node *n, const char *const *paths) {
   struct node_bounds out = silent(b, true);
   size_t *from = arena_zalloc(b->arena, b->n_fields * sizeof *from);
   for (size_t i = 0; i < n->n; i++) {
     struct node_bounds child = node_bounds(b, n->children[i], paths);
     out.covers &= child.covers;
     for (size_t k = 0; k < b->n_fields; k++) {
-      if (narrow(b, &out.fields[k], &child.fields[k], intersect)) from[k] = i;
+      if (narrow(b, &out.fields[k], &child.fields[k], !open_arrays(b, k, paths[k]))) from[k] = i;
     }
   }
-  if (!intersect) separate(b, out.fields, paths, from);
+  separate(b, out.fields, paths, from);
+  for (size_t k = 0; k < b->n_fields; k++) out.covers &= out.fields[k].exact;
   return out;
 }
 
@@ -366,8 +216,7 @@ static struct node_bounds or_bounds(const struct builder *b, const struct match_
   return out;
 }
 
-// The complement of a condition that its set expresses exactly. (null is none of those: where a path leads through an
-// empty array, {$ne: null} matches a document whose index key is null.)
+// The complement of a condition that its set expresses exactly. What does not exist has the key null.
 static struct node_bounds not_bounds(const struct builder *b, const struct match_node *n, const char *const *paths) {
   const struct match_node *child = n->children[0];
   struct node_bounds out = silent(b, false);
@@ -375,7 +224,12 @@ static struct node_bounds not_bounds(const struct builder *b, const struct match
       child->kind == MATCH_EQ || child->kind == MATCH_IN || (child->kind >= MATCH_LTE && child->kind <= MATCH_GTE);
   if (!simple) {
     for (size_t i = 0; n->path && i < b->n_fields; i++) {
-      if (paths[i] && strcmp(paths[i], n->path) == 0) out.fields[i].touched = true, out.fields[i].exact = false;
+      if (!paths[i] || strcmp(paths[i], n->path) != 0) continue;
+      struct interval null = interval_point(value_null());
+      out.fields[i].touched = true;
+      out.fields[i].exact = false;
+      if (child->kind == MATCH_EXISTS && b->arrays && b->directions[i])
+        out.fields[i].set = intervals_from(b->arena, &null, 1);
     }
     return out;
   }
@@ -386,6 +240,7 @@ static struct node_bounds not_bounds(const struct builder *b, const struct match
     f->touched = true;
     f->exact = inner.fields[i].exact;
     if (f->exact) f->set = intervals_complement(b->arena, &inner.fields[i].set);
+    if (open_arrays(b, i, paths[i])) inner.covers = f->exact = false; // another element may be what is excluded
   }
   out.covers = inner.covers;
   return out;
@@ -407,20 +262,29 @@ static struct node_bounds elem_object_bounds(const struct builder *b, const stru
 static struct node_bounds elem_value_bounds(const struct builder *b, const struct match_node *n,
                                             const char *const *paths) {
   const char **self = arena_alloc(b->arena, b->n_fields * sizeof *self);
-  for (size_t i = 0; i < b->n_fields; i++) self[i] = paths[i] && strcmp(paths[i], n->path) == 0 ? "" : NULL;
-  return and_bounds(b, n, self, true);
+  for (size_t i = 0; i < b->n_fields; i++) {
+    // An array in an array is one key.
+    self[i] = paths[i] && *paths[i] && strcmp(paths[i], n->path) == 0 ? "" : NULL;
+  }
+  return and_bounds(b, n, self);
+}
+
+static struct node_bounds expr_bounds(const struct builder *b, const struct match_node *n, const char *const *paths) {
+  struct builder inside = *b;
+  inside.in_expression = true;
+  return and_bounds(&inside, n, paths);
 }
 
 static struct node_bounds node_bounds(const struct builder *b, const struct match_node *n, const char *const *paths) {
   struct node_bounds out;
   switch (n->kind) {
-  case MATCH_AND: return and_bounds(b, n, paths, !b->multikey);
+  case MATCH_AND: return and_bounds(b, n, paths);
   case MATCH_OR: return or_bounds(b, n, paths);
   case MATCH_NOT: return not_bounds(b, n, paths);
   case MATCH_TRUE: return silent(b, true);
   case MATCH_NOR:
   case MATCH_SCHEMA: return silent(b, false);
-  case MATCH_EXPR: out = and_bounds(b, n, paths, !b->multikey); break;
+  case MATCH_EXPR: out = expr_bounds(b, n, paths); break;
   case MATCH_FALSE:
     out = silent(b, true);
     for (size_t i = 0; i < b->n_fields; i++) out.fields[i] = (struct field_set){{NULL, 0}, true, true};
@@ -437,9 +301,9 @@ static struct node_bounds node_bounds(const struct builder *b, const struct matc
 
 // --- the result ---
 
-// Whether bounds_ranges() expresses all of the fields' intervals: single values, then one field of any intervals, and,
-// if those are points, one interval of the next field; nothing behind.
-static bool ranges_express(const struct index_bounds *b) {
+// Single values, then one field of any intervals, and, if those are points, one interval of the next field; nothing
+// behind.
+bool bounds_fit_ranges(const struct index_bounds *b) {
   size_t i = 0;
   while (i < b->n_fields && b->fields[i].n == 1 && interval_is_point(&b->fields[i].intervals[0])) i++;
   if (i < b->n_fields) {
@@ -463,16 +327,12 @@ static void summarize(struct index_bounds *out) {
     out->n_constrained += leading;
     out->all_points &= s.n == 1 && interval_is_point(&s.list[0]);
   }
-  out->covers_filter &= ranges_express(out);
+  out->covers_filter &= bounds_fit_ranges(out);
 }
 
-bool bounds_build(struct arena *a, const struct match *m, const bson_t *pattern, bool multikey,
+static bool build(struct arena *a, const struct match *m, const struct bounds_index *index, bool multikey,
                   struct index_bounds *out) {
-  return bounds_build_by(a, m, NULL, pattern, multikey, out);
-}
-
-bool bounds_build_by(struct arena *a, const struct match *m, const struct collation *c, const bson_t *pattern,
-                     bool multikey, struct index_bounds *out) {
+  const bson_t *pattern = index->pattern;
   *out = (struct index_bounds){.n_fields = bson_count_keys(pattern)};
   out->fields = arena_zalloc(a, out->n_fields * sizeof *out->fields);
   int *directions = arena_alloc(a, out->n_fields * sizeof *directions);
@@ -486,14 +346,38 @@ bool bounds_build_by(struct arena *a, const struct match *m, const struct collat
     directions[i] = BSON_ITER_HOLDS_UTF8(&it) ? 0 : bson_iter_as_double(&it) < 0 ? -1 : 1;
     kinds[i] = BSON_ITER_HOLDS_UTF8(&it) ? arena_strdup(a, bson_iter_utf8(&it, NULL)) : NULL;
   }
-  bool same = collation_same(m->runtime->collation, c);
-  struct builder b = {a, out->n_fields, directions, kinds, multikey, c, same};
+  struct builder b = {.arena = a,
+                      .n_fields = out->n_fields,
+                      .directions = directions,
+                      .kinds = kinds,
+                      .paths = paths,
+                      .arrays = index->arrays,
+                      .multikey = multikey,
+                      .choice = index->choice,
+                      .conflicts = &out->conflicts,
+                      .collation = index->collation,
+                      .same_collation = collation_same(m->runtime->collation, index->collation)};
   struct node_bounds root = node_bounds(&b, m->root, paths);
   for (i = 0; i < out->n_fields; i++) {
     const struct field_set *f = &root.fields[i];
     out->fields[i] = (struct field_bounds){paths[i], directions[i], f->set.list, f->set.n, f->exact};
   }
-  out->covers_filter = root.covers && !multikey;
+  out->exact = out->covers_filter = root.covers && !multikey;
   summarize(out);
   return out->n_constrained > 0;
+}
+
+bool bounds_build(struct arena *a, const struct match *m, const bson_t *pattern, bool multikey,
+                  struct index_bounds *out) {
+  return bounds_build_by(a, m, NULL, pattern, multikey, out);
+}
+
+bool bounds_build_by(struct arena *a, const struct match *m, const struct collation *c, const bson_t *pattern,
+                     bool multikey, struct index_bounds *out) {
+  return build(a, m, &(struct bounds_index){.pattern = pattern, .collation = c}, multikey, out);
+}
+
+bool bounds_build_for(struct arena *a, const struct match *m, const struct bounds_index *index,
+                      struct index_bounds *out) {
+  return build(a, m, index, false, out);
 }

@@ -31,6 +31,8 @@ struct index_bounds {
   size_t n_constrained; // leading fields whose intervals are less than [MinKey, MaxKey]
   bool all_points;      // every field is fixed to one value (a point lookup)
   bool covers_filter; // no residual filter is needed when the index is not multikey and bounds_ranges() joined nothing
+  bool exact;         // a document matches if it has a key with each field in its intervals (sieve.h)
+  size_t conflicts;   // conditions that were not intersected with an earlier one, because of arrays
 };
 
 // multikey: the index has expanded arrays, so that bounds of different conditions on one path must not be intersected.
@@ -43,6 +45,18 @@ bool bounds_build(struct arena *a, const struct match *m, const bson_t *pattern,
 bool bounds_build_by(struct arena *a, const struct match *m, const struct collation *c, const bson_t *pattern,
                      bool multikey, struct index_bounds *out);
 
+// The same for an index of which it is known where its arrays are, and whose paths name no positions. As in MongoDB:
+// conditions on one field are intersected, and those on two fields combined, unless they can be met by different
+// elements of an array: one on their common path that no $elemMatch around both has entered.
+struct bounds_index {
+  const bson_t *pattern;
+  const struct collation *collation;
+  const uint8_t *arrays; // of struct key_traits
+  size_t choice;         // among conditions in conflict: 1 to conflicts + 1; 0 = the one that looks narrowest
+};
+bool bounds_build_for(struct arena *a, const struct match *m, const struct bounds_index *index,
+                      struct index_bounds *out);
+
 // As ranges of encoded keys for a scan, in the pattern's directions: leading point fields are fixed, the first field
 // with several intervals multiplies, later fields contribute their overall range (exactness is the filter's job).
 // At most `limit` ranges: beyond it neighbouring ones are joined. No range at all: nothing can match.
@@ -51,6 +65,8 @@ struct key_range {
 };
 size_t bounds_ranges(struct arena *a, const struct index_bounds *b, const bson_t *pattern, size_t limit,
                      struct key_range **out);
+// Whether these have no keys but those with each field in its intervals, when none is joined.
+bool bounds_fit_ranges(const struct index_bounds *b);
 // How many ranges there are when none is joined.
 size_t bounds_range_count(const struct index_bounds *b);
 

@@ -28,7 +28,11 @@ struct match_options {
 // err as MongoDB's: BadValue "unknown operator: $foo", FailedToParse... An operator that MongoDB has and this project
 // has not is refused by name. The tree borrows from nothing: `filter` may go away.
 struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err);
+// For filters that are not the query of a read or write: $where is BadValue.
+struct match *match_parse_without_where(struct arena *a, const bson_t *filter, const struct match_options *o,
+                                        struct error *err);
 
+bool match_runs_scripts(const struct match *m); // $where, $function
 bool match_always_true(const struct match *m);
 struct budget *match_budget(const struct match *m); // of its options
 
@@ -64,7 +68,8 @@ bool match_value(const struct match *m, const bson_value_t *v);
 
 // The alternatives of its $or (at the top level or under $and), each as a filter that says all else, too: what matches
 // the filter matches one of them. NULL: there is no $or. They live as long as `a` and the filter.
-struct match **match_alternatives(struct arena *a, const struct match *m, size_t *n);
+// NULL also for more than `most`. Behind these *n come the same alternatives alone.
+struct match **match_alternatives(struct arena *a, const struct match *m, size_t most, size_t *n);
 bool match_is_or(const struct match *m); // it says nothing else
 
 // The value that the filter fixes a dotted path to by equality at the top level or under $and; not from $in, regex,

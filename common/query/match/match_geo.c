@@ -6,11 +6,6 @@
 #include "common/query/text/text.h"
 #include "common/query/values.h"
 
-struct arena *match_scratch(struct match_runtime *r) {
-  if (!r->scratch) r->scratch = arena_new();
-  return r->scratch;
-}
-
 static bool test_geo(const struct match_node *n, const bson_value_t *v) {
   struct geometry g;
   if (!v || !(value_is_doc(v) || value_is_array(v))) return false;
@@ -123,5 +118,5 @@ static bool looks_deep(const struct match_node *n) {
 }
 
 bool match_measures_long(const struct match *m, const bson_t *doc) {
-  return doc->len > GEOMETRY_LARGE && looks_deep(m->root);
+  return doc->len > GEOMETRY_LARGE && looks_deep(m->root) && !m->runtime->scripts; // scripts need the loop
 }

@@ -52,7 +52,7 @@ static bool has_expr(const struct match_node *n) {
   for (size_t i = 0; i < n->n; i++) {
     if (has_expr(n->children[i])) return true;
   }
-  return n->kind == MATCH_EXPR;
+  return n->kind == MATCH_EXPR && strcmp(n->name, "$where") != 0;
 }
 
 bool match_has_expr(const struct match *m) {
@@ -235,13 +235,14 @@ static const struct match_node *find_or(const struct match_node *root) {
   return NULL;
 }
 
-struct match **match_alternatives(struct arena *a, const struct match *m, size_t *n) {
+struct match **match_alternatives(struct arena *a, const struct match *m, size_t most, size_t *n) {
   const struct match_node *root = m->root, *either = find_or(root);
-  if (!either) return NULL;
-  struct match **out = arena_alloc(a, either->n * sizeof *out);
+  if (!either || either->n > most) return NULL;
+  struct match **out = arena_alloc(a, 2 * either->n * sizeof *out);
   for (*n = 0; *n < either->n; ++*n) {
     struct match *one = out[*n] = arena_memdup(a, m, sizeof *m);
     one->root = either->children[*n];
+    out[either->n + *n] = arena_memdup(a, one, sizeof *one);
     if (either == root) continue;
     one->root = arena_memdup(a, root, sizeof *root);
     one->root->children = arena_memdup(a, root->children, root->n * sizeof(struct match_node *));

@@ -79,7 +79,7 @@ struct match_node {
   int64_t divisor, remainder;    // MOD
   int64_t size;                  // SIZE
   struct bits_test bits;         // BITS
-  struct expression *expr;       // EXPR; its children are equalities that it implies, for bounds alone
+  struct expression *expr;       // EXPR; its children are comparisons that it implies, for bounds alone
   const struct schema *schema;   // SCHEMA
   struct schema_use *schema_use; // SCHEMA
   const struct geometry *geo;    // GEO
@@ -92,6 +92,7 @@ struct match_node {
 // regular expressions never writes it.
 struct match_runtime {
   const struct collation *collation; // does not change
+  bool scripts;                      // nor this
   struct budget *budget;
   bool interrupted;      // ... by the budget: a failure only until the filter is used again
   struct arena *scratch; // created at the first use
@@ -110,6 +111,7 @@ struct match_parser {
   const struct match_options *options;
   struct variables *variables; // made at the first $expr
   struct match_runtime *runtime;
+  bool no_where;
   bool sub_document; // inside $elemMatch: $expr is not allowed
   struct error *err;
 };

@@ -4,62 +4,16 @@
 // evaluation see the shortest tree.
 #include "common/query/match/match_internal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/clock.h"
 #include "common/bson/compare.h"
 #include "common/query/metadata.h"
+#include "common/query/script/script.h"
 #include "common/query/values.h"
 #include "common/query/variables.h"
 
 enum { MATCH_MAX_DEPTH = 100 }; // of nested operators, so that recursion over a tree is bounded
-
-struct match_node *match_node_new(struct match_parser *p, enum match_kind kind, const char *name, const char *path) {
-  struct match_node *n = arena_zalloc(p->arena, sizeof *n);
-  n->kind = kind;
-  n->name = name;
-  n->runtime = p->runtime;
-  if (path) {
-    n->path = path;
-    n->parts = path_parts(p->arena, path, &n->n_parts);
-  }
-  return n;
-}
-
-void match_node_add(struct match_parser *p, struct match_node *to, struct match_node *child) {
-  if (to->kind == MATCH_AND && child->kind == MATCH_AND) {
-    for (size_t i = 0; i < child->n; i++) match_node_add(p, to, child->children[i]);
-    return;
-  }
-  // Powers of two are full: grow there.
-  if ((to->n & (to->n + 1)) == 0) {
-    struct match_node **grown = arena_alloc(p->arena, (2 * to->n + 1) * sizeof(struct match_node *));
-    if (to->n) memcpy(grown, to->children, to->n * sizeof(struct match_node *));
-    to->children = grown;
-  }
-  to->children[to->n++] = child;
-}
-
-struct path_part *path_parts(struct arena *a, const char *path, size_t *n) {
-  *n = 1;
-  for (const char *c = path; *c; c++) *n += *c == '.';
-  struct path_part *parts = arena_alloc(a, *n * sizeof *parts);
-  const char *at = path;
-  for (size_t i = 0; i < *n; i++) {
-    size_t len = strcspn(at, ".");
-    parts[i] = (struct path_part){arena_strndup(a, at, len), len, -1};
-    bool digits = len > 0 && len <= 10 && (len == 1 || at[0] != '0'); // "01" names a field, never an element
-    int64_t index = 0;
-    for (size_t k = 0; digits && k < len; k++) {
-      digits = at[k] >= '0' && at[k] <= '9';
-      index = index * 10 + (at[k] - '0');
-    }
-    if (digits) parts[i].index = index;
-    at += len + 1;
-  }
-  return parts;
-}
 
 bool match_is_operator_doc(const bson_value_t *v) {
   bson_iter_t it;
@@ -157,18 +111,23 @@ static struct match_node *parse_list(struct match_parser *p, const struct pathle
 }
 
 // {$eq: ['$a', 5]}: equality as expressions have it implies the filter {a: 5}, which an index can answer. (Not for an
-// array: the path may lead through one, and gives an array of what is inside then.)
-static bool add_implied_equality(struct match_parser *p, struct match_node *to, const bson_value_t *path,
-                                 const bson_value_t *other) {
+// array: the path may lead through one, and gives an array of what is inside then.) $lt and its like compare across
+// types, which bounds know of.
+static bool add_implied_comparison(struct match_parser *p, struct match_node *to, enum match_kind kind,
+                                   const bson_value_t *path, const bson_value_t *other) {
   if (!value_is_string(path) || path->value.v_utf8.str[0] != '$' || path->value.v_utf8.str[1] == '$') return true;
   struct expression *e = expression_parse(p->arena, other, p->variables, p->err);
   bson_value_t v;
   if (!e) return false;
   if (!expression_is_constant(e, &v) || value_is_array(&v) || v.value_type == BSON_TYPE_REGEX) return true;
   if (value_is_missing(&v) || v.value_type == BSON_TYPE_UNDEFINED) return true;
+  // To them a missing field is less than null, whose key it has.
+  if (kind != MATCH_EQ && v.value_type == BSON_TYPE_NULL) return true;
   struct match_node *implied = match_parse_equality(p, arena_strdup(p->arena, path->value.v_utf8.str + 1), &v);
-  if (implied) match_node_add(p, to, implied);
-  return implied != NULL;
+  if (!implied) return false;
+  implied->kind = kind;
+  match_node_add(p, to, implied);
+  return true;
 }
 
 static bool add_implied(struct match_parser *p, struct match_node *to, const bson_value_t *expr) {
@@ -182,11 +141,19 @@ static bool add_implied(struct match_parser *p, struct match_node *to, const bso
     }
     return true;
   }
-  if (strcmp(name, "$eq") != 0 || !bson_iter_next(&args)) return true;
+  static const struct comparison {
+    const char *name;
+    enum match_kind kind, mirrored;
+  } comparisons[] = {{"$eq", MATCH_EQ, MATCH_EQ}, {"$lt", MATCH_LT, MATCH_GT},    {"$lte", MATCH_LTE, MATCH_GTE},
+                     {"$gt", MATCH_GT, MATCH_LT}, {"$gte", MATCH_GTE, MATCH_LTE}, {NULL}};
+  const struct comparison *c = comparisons;
+  while (c->name && strcmp(c->name, name) != 0) c++;
+  if (!c->name || !bson_iter_next(&args)) return true;
   bson_iter_t second = args;
   if (!bson_iter_next(&second)) return true;
   const bson_value_t left = *bson_iter_value(&args), right = *bson_iter_value(&second);
-  return add_implied_equality(p, to, &left, &right) && add_implied_equality(p, to, &right, &left);
+  return add_implied_comparison(p, to, c->kind, &left, &right) &&
+         add_implied_comparison(p, to, c->mirrored, &right, &left);
 }
 
 static struct match_node *parse_expr(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
@@ -271,9 +238,26 @@ static struct match_node *parse_text(struct match_parser *p, const struct pathle
   return match_parse_text(p, op->name, arg);
 }
 
-static struct match_node *refuse(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
-  error_set(p->err, ERR_CommandNotSupported, "%s is not supported", op->name);
-  return NULL;
+static bool check_where(const struct match_parser *p, const bson_value_t *arg) {
+  struct script s;
+  if (p->no_where) return error_set(p->err, ERR_BadValue, "$where is not allowed in this context");
+  if (p->sub_document) return error_set(p->err, ERR_BadValue, "$where can only be applied to the top-level document");
+  if (!script_enabled())
+    return error_set(p->err, ERR_BadValue, "JavaScript is switched off on this server (--noscripting)");
+  if (!script_of(p->arena, arg, &s)) return error_set(p->err, ERR_BadValue, "$where takes a string or code");
+  if (s.scope) return error_set(p->err, 4649201, "$where takes no code with a scope");
+  return s.code.value.v_utf8.len || error_set(p->err, ERR_BadValue, "the code of $where must not be empty");
+}
+
+static struct match_node *parse_where(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
+  if (!check_where(p, arg)) return NULL;
+  bson_t *code = arena_bson(p->arena), *test = arena_bson(p->arena);
+  doc_append_value(code, "$literal", arg);
+  BCON_APPEND(test, "$_jsWhere", "[", BCON_DOCUMENT(code), "$$ROOT", "]");
+  bson_value_t v = value_doc(test);
+  struct match_node *n = parse_expr(p, op, &v);
+  if (n) n->value = *arg;
+  return n;
 }
 
 static const struct pathless PATHLESS[] = {
@@ -287,7 +271,7 @@ static const struct pathless PATHLESS[] = {
     {"$ref", MATCH_EQ, parse_dbref},
     {"$id", MATCH_EQ, parse_dbref},
     {"$db", MATCH_EQ, parse_dbref},
-    {"$where", MATCH_TRUE, refuse},
+    {"$where", MATCH_EXPR, parse_where},
     {"$text", MATCH_TEXT, parse_text},
     {"$jsonSchema", MATCH_SCHEMA, parse_schema},
     {"$sampleRate", MATCH_EXPR, parse_sample_rate},
@@ -380,14 +364,15 @@ static void free_scratch(void *arg) {
   arena_free(r->scratch);
 }
 
-struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err) {
+static struct match *parse(struct arena *a, const bson_t *filter, const struct match_options *o, bool no_where,
+                           struct error *err) {
   struct match *m = arena_zalloc(a, sizeof *m);
   m->arena = a;
   m->runtime = arena_zalloc(a, sizeof *m->runtime);
   m->runtime->budget = o ? o->budget : NULL;
   m->runtime->collation = o ? o->collation : NULL;
   arena_on_free(a, free_scratch, m->runtime);
-  struct match_parser p = {.arena = a, .options = o, .runtime = m->runtime, .err = err};
+  struct match_parser p = {.arena = a, .options = o, .runtime = m->runtime, .no_where = no_where, .err = err};
   const bson_t *copy = doc_copy(a, filter);
   bson_value_t obj = value_raw(BSON_TYPE_DOCUMENT, bson_get_data(copy), copy->len);
   m->root = match_parse_object(&p, &obj);
@@ -405,8 +390,22 @@ struct match *match_parse(struct arena *a, const bson_t *filter, const struct ma
   }
   if (o && o->metadata && text) o->metadata->given[META_SCORE] = true;
   if (o && o->metadata && match_near(m)) o->metadata->given[META_DISTANCE] = o->metadata->given[META_PLACE] = true;
+  m->runtime->scripts = p.variables && p.variables->scripts;
   match_sort(m->root);
   return m;
+}
+
+struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err) {
+  return parse(a, filter, o, false, err);
+}
+
+struct match *match_parse_without_where(struct arena *a, const bson_t *filter, const struct match_options *o,
+                                        struct error *err) {
+  return parse(a, filter, o, true, err);
+}
+
+bool match_runs_scripts(const struct match *m) {
+  return m->runtime->scripts;
 }
 
 struct budget *match_budget(const struct match *m) {

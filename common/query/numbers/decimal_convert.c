@@ -55,7 +55,7 @@ static bson_decimal128_t from_double(double v, int digits) {
 }
 
 bson_decimal128_t decimal_from_double(double v) {
-  return from_double(v, DBL_DIG);
+  return from_double(v, v == 0 ? 1 : DBL_DIG);
 }
 
 bson_decimal128_t decimal_from_double_exact(double v) {

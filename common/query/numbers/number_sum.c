@@ -80,8 +80,20 @@ bson_value_t number_sum_result(const struct number_sum *s) {
   return s->widest == BSON_TYPE_INT64 ? value_int64(n) : value_number(n);
 }
 
-// [type, integers' low and high half, doubles' high, low and plain sum, decimals (absent: none)]
-void number_sum_save(const struct number_sum *s, bson_t *array) {
+// The shortest of three forms that loses nothing: an integer; [doubles' high and low, integers]; or [type, integers'
+// low and high half, doubles' high, low and plain sum, decimals (absent: none)].
+bson_value_t number_sum_save(const struct number_sum *s, struct arena *a) {
+  bool fits = s->integers == (int64_t)s->integers;
+  if (s->widest == BSON_TYPE_EOD || (s->widest == BSON_TYPE_INT32 && s->integers == (int32_t)s->integers))
+    return value_int32((int32_t)s->integers);
+  if (s->widest == BSON_TYPE_INT64 && fits) return value_int64((int64_t)s->integers);
+  bson_t *array = arena_bson(a);
+  if (s->widest == BSON_TYPE_DOUBLE && fits && isfinite(s->high + s->low)) {
+    bson_append_double(array, "0", 1, s->high);
+    bson_append_double(array, "1", 1, s->low);
+    doc_append_num(array, "2", (int64_t)s->integers);
+    return value_array(array);
+  }
   bson_append_int32(array, "0", 1, (int32_t)s->widest);
   bson_append_int64(array, "1", 1, (int64_t)(uint64_t)s->integers);
   bson_append_int64(array, "2", 1, (int64_t)(s->integers >> 64));
@@ -89,13 +101,23 @@ void number_sum_save(const struct number_sum *s, bson_t *array) {
   bson_append_double(array, "4", 1, s->low);
   bson_append_double(array, "5", 1, s->plain);
   if (s->has_decimal) bson_append_decimal128(array, "6", 1, &s->decimals);
+  return value_array(array);
 }
 
-bool number_sum_merge(struct number_sum *s, const bson_value_t *array) {
+bool number_sum_merge(struct number_sum *s, const bson_value_t *saved) {
   bson_t doc;
   bson_value_t decimals;
-  if (!value_is_array(array)) return false;
-  doc_view(&doc, array->value.v_doc.data, array->value.v_doc.data_len);
+  bson_iter_t it;
+  if (value_is_number(saved)) number_sum_add(s, saved);
+  if (!value_is_array(saved)) return value_is_number(saved);
+  doc_view(&doc, saved->value.v_doc.data, saved->value.v_doc.data_len);
+  if (bson_count_keys(&doc) == 3) {
+    for (value_iter(saved, &it); bson_iter_next(&it);) {
+      if (!iter_is_number(&it)) return false;
+      number_sum_add(s, bson_iter_value(&it));
+    }
+    return true;
+  }
   if (bson_count_keys(&doc) < 6) return false;
   bson_type_t type = (bson_type_t)doc_i64(&doc, "0", 0);
   if (type == BSON_TYPE_EOD) return true;

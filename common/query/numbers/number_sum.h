@@ -8,6 +8,8 @@
 #include <bson/bson.h>
 #include <stdbool.h>
 
+#include "common/base/arena.h"
+
 struct number_sum {   // all zero: the sum of nothing, int32 0
   bson_type_t widest; // BSON_TYPE_EOD while nothing was added
   __int128 integers;
@@ -25,8 +27,9 @@ bson_value_t number_sum_result(const struct number_sum *s);
 double number_sum_double(const struct number_sum *s);
 bson_decimal128_t number_sum_decimal(const struct number_sum *s);
 
-// The state as an array, and a state joined with such an array: how a partial sum travels from a shard to the router.
-void number_sum_save(const struct number_sum *s, bson_t *array);
-bool number_sum_merge(struct number_sum *s, const bson_value_t *array); // false: not such an array
+// The state as a value in `a`, and a state joined with such a value: how a partial sum travels from a shard to the
+// router.
+bson_value_t number_sum_save(const struct number_sum *s, struct arena *a);
+bool number_sum_merge(struct number_sum *s, const bson_value_t *saved); // false: not such a value
 
 #endif

@@ -18,7 +18,6 @@ bool accumulator_parse(struct arena *a, const char *op, const bson_value_t *arg,
                                    .collation = vars->collation};
   bson_value_t one = value_int32(1);
   if (!out->type) return error_set(err, 15952, "unknown group operator '%s'", op);
-  if (out->type->refused) return error_set(err, ERR_CommandNotSupported, "the accumulator %s is not supported", op);
   if (out->type->parse) {
     struct accumulator_parser p = {.arena = a, .vars = vars, .name = out->type->name, .err = err};
     return out->type->parse(&p, arg, out);
@@ -86,12 +85,23 @@ bool accumulator_begin(struct accumulator *a, const struct accumulator_call *c, 
     }
   }
   if (c->type->begin) c->type->begin(a, n);
-  return true;
+  return !c->type->start || c->type->start(a, id, scratch, err);
+}
+
+bool accumulator_merge(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+  return (a->type->merge ? a->type->merge : a->type->add)(a, partial, err);
 }
 
 bool accumulator_take(struct accumulator *a, const bson_t *doc, bool merge, struct arena *scratch, struct error *err) {
   bson_value_t v;
   if (!expression_eval(a->call->input, scratch, doc, &v, err)) return false;
   a->doc = doc;
-  return (merge && a->type->merge ? a->type->merge : a->type->add)(a, &v, err);
+  return (merge ? accumulator_merge : a->type->add)(a, &v, err);
+}
+
+bool accumulator_finish(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
+                        struct error *err) {
+  if (a->type->finish) return a->type->finish(a, partial, scratch, out, err);
+  (partial && a->type->partial ? a->type->partial : a->type->result)(a, scratch, out);
+  return true;
 }

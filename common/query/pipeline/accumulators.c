@@ -10,18 +10,6 @@
 #include "common/query/expression/expression_internal.h"
 #include "common/query/numbers/decimal.h"
 
-static void hold(struct accumulator *a, const bson_value_t *v) {
-  if (!a->held.holder)
-    a->held.holder = arena_bson(a->arena);
-  else
-    bson_reinit(a->held.holder);
-  bson_iter_t it;
-  doc_append_value(a->held.holder, "", v);
-  a->bytes = a->held.holder->len;
-  a->any = true;
-  if (bson_iter_init(&it, a->held.holder) && bson_iter_next(&it)) a->held.value = *bson_iter_value(&it);
-}
-
 static void result_held(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
   *out = a->any ? a->held.value : value_null();
 }
@@ -46,9 +34,7 @@ static void result_sum(struct accumulator *a, struct arena *scratch, bson_value_
 }
 
 static void partial_sum(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
-  bson_t *array = arena_bson(scratch);
-  number_sum_save(&a->sum, array);
-  *out = value_array(array);
+  *out = number_sum_save(&a->sum, scratch);
 }
 
 static bool add_count(struct accumulator *a, const bson_value_t *v, struct error *err) {
@@ -86,29 +72,30 @@ static void result_avg(struct accumulator *a, struct arena *scratch, bson_value_
 }
 
 static void partial_avg(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
-  bson_t *doc = arena_bson(scratch), array;
-  bson_append_array_begin(doc, "sum", -1, &array);
-  number_sum_save(&a->sum, &array);
-  bson_append_array_end(doc, &array);
-  bson_append_int64(doc, "count", -1, a->count);
+  bson_t *doc = arena_bson(scratch);
+  bson_value_t sum = number_sum_save(&a->sum, scratch);
+  doc_append_value(doc, "sum", &sum);
+  doc_append_num(doc, "count", a->count);
   *out = value_doc(doc);
 }
 
 // --- $min, $max, $first, $last ---
 
 static bool add_min(struct accumulator *a, const bson_value_t *v, struct error *err) {
-  if (!value_is_nullish(v) && (!a->any || value_compare_by(a->collation, v, &a->held.value) < 0)) hold(a, v);
+  if (!value_is_nullish(v) && (!a->any || value_compare_by(a->collation, v, &a->held.value) < 0))
+    accumulator_hold(a, v);
   return true;
 }
 
 static bool add_max(struct accumulator *a, const bson_value_t *v, struct error *err) {
-  if (!value_is_nullish(v) && (!a->any || value_compare_by(a->collation, v, &a->held.value) > 0)) hold(a, v);
+  if (!value_is_nullish(v) && (!a->any || value_compare_by(a->collation, v, &a->held.value) > 0))
+    accumulator_hold(a, v);
   return true;
 }
 
 static void hold_or_null(struct accumulator *a, const bson_value_t *v) {
   bson_value_t null = value_null();
-  hold(a, value_is_missing(v) ? &null : v);
+  accumulator_hold(a, value_is_missing(v) ? &null : v);
 }
 
 static bool add_first(struct accumulator *a, const bson_value_t *v, struct error *err) {
@@ -151,7 +138,8 @@ static bool merge_list(struct accumulator *a, const bson_value_t *partial, struc
   bson_iter_t it;
   if (!value_is_array(partial)) return bad_partial(a, err);
   for (value_iter(partial, &it); bson_iter_next(&it);) {
-    if (!a->type->add(a, bson_iter_value(&it), err)) return false;
+    if (!a->type->add(a, bson_iter_value(&it), err) || !budget_spend(a->call ? a->call->budget : NULL, 2, err))
+      return false;
   }
   return true;
 }
@@ -241,19 +229,18 @@ static void result_merge_objects(struct accumulator *a, struct arena *scratch, b
 }
 
 static const struct accumulator_type TYPES[] = {
-    {"$sum", add_sum, merge_sum, result_sum, partial_sum, false},
-    {"$count", add_count, merge_sum, result_sum, partial_sum, false},
-    {"$avg", add_avg, merge_avg, result_avg, partial_avg, false},
-    {"$min", add_min, NULL, result_held, NULL, false},
-    {"$max", add_max, NULL, result_held, NULL, false},
-    {"$first", add_first, NULL, result_held, NULL, false},
-    {"$last", add_last, NULL, result_held, NULL, false},
-    {"$push", add_push, merge_list, result_list, NULL, false},
-    {"$addToSet", add_to_set, merge_list, result_list, NULL, false},
-    {"$stdDevPop", add_std_dev, merge_std_dev, result_std_dev_pop, partial_std_dev, false},
-    {"$stdDevSamp", add_std_dev, merge_std_dev, result_std_dev_samp, partial_std_dev, false},
-    {"$mergeObjects", add_merge_objects, NULL, result_merge_objects, NULL, false},
-    {.name = "$accumulator", .refused = true},
+    {"$sum", add_sum, merge_sum, result_sum, partial_sum},
+    {"$count", add_count, merge_sum, result_sum, partial_sum},
+    {"$avg", add_avg, merge_avg, result_avg, partial_avg},
+    {"$min", add_min, NULL, result_held, NULL},
+    {"$max", add_max, NULL, result_held, NULL},
+    {"$first", add_first, NULL, result_held, NULL},
+    {"$last", add_last, NULL, result_held, NULL},
+    {"$push", add_push, merge_list, result_list, NULL},
+    {"$addToSet", add_to_set, merge_list, result_list, NULL},
+    {"$stdDevPop", add_std_dev, merge_std_dev, result_std_dev_pop, partial_std_dev},
+    {"$stdDevSamp", add_std_dev, merge_std_dev, result_std_dev_samp, partial_std_dev},
+    {"$mergeObjects", add_merge_objects, NULL, result_merge_objects, NULL},
 };
 
 const struct accumulator_type *accumulator_find(const char *name) {
@@ -261,6 +248,9 @@ const struct accumulator_type *accumulator_find(const char *name) {
     if (strcmp(TYPES[i].name, name) == 0) return &TYPES[i];
   }
   for (const struct accumulator_type *t = ACCUMULATORS_RANKING; t->name; t++) {
+    if (strcmp(t->name, name) == 0) return t;
+  }
+  for (const struct accumulator_type *t = ACCUMULATORS_SCRIPT; t->name; t++) {
     if (strcmp(t->name, name) == 0) return t;
   }
   return NULL;

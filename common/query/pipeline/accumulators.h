@@ -22,6 +22,7 @@ struct accumulator_call {
   struct sort *sort;
   const double *quantiles;
   size_t n_quantiles;
+  struct accumulator_scripts *scripts;
   struct budget *budget;
   const struct collation *collation;
 };
@@ -59,11 +60,13 @@ struct accumulator_type {
   bool (*merge)(struct accumulator *a, const bson_value_t *partial, struct error *err); // NULL: as add
   void (*result)(struct accumulator *a, struct arena *scratch, bson_value_t *out);
   void (*partial)(struct accumulator *a, struct arena *scratch, bson_value_t *out); // NULL: as result
-  bool refused;
   // Of those whose argument is not one expression:
   bool (*parse)(struct accumulator_parser *p, const bson_value_t *arg, struct accumulator_call *out);
   void (*begin)(struct accumulator *a, int64_t n);
   const char *input; // the name of the argument that is taken in of each document
+  // Of scripts, which can fail at both ends: instead of begin, and of result and partial.
+  bool (*start)(struct accumulator *a, const bson_value_t *id, struct arena *scratch, struct error *err);
+  bool (*finish)(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out, struct error *err);
 };
 
 struct accumulator_parser {
@@ -74,6 +77,7 @@ struct accumulator_parser {
 };
 
 extern const struct accumulator_type ACCUMULATORS_RANKING[]; // accumulators_ranking.c; ends with a line without a name
+extern const struct accumulator_type ACCUMULATORS_SCRIPT[];  // accumulators_script.c
 
 const struct accumulator_type *accumulator_find(const char *name);
 void accumulator_init(struct accumulator *a, const struct accumulator_type *type, struct arena *arena);
@@ -89,8 +93,25 @@ void accumulator_merging_call(const struct accumulator_call *c, const char *name
 // An accumulator of a group with this _id (missing: none); c has to outlive it.
 bool accumulator_begin(struct accumulator *a, const struct accumulator_call *c, const bson_value_t *id,
                        struct arena *arena, struct arena *scratch, struct error *err);
+bool accumulator_merge(struct accumulator *a, const bson_value_t *partial, struct error *err);
 // Takes in what the call says of a document, or (merge) the partial value that it has.
 bool accumulator_take(struct accumulator *a, const bson_t *doc, bool merge, struct arena *scratch, struct error *err);
+// Its result, or its partial value.
+bool accumulator_finish(struct accumulator *a, bool partial, struct arena *scratch, bson_value_t *out,
+                        struct error *err);
+
+// A copy of v, which does not point into the old one, becomes a->held.
+static inline void accumulator_hold(struct accumulator *a, const bson_value_t *v) {
+  if (!a->held.holder)
+    a->held.holder = arena_bson(a->arena);
+  else
+    bson_reinit(a->held.holder);
+  bson_iter_t it;
+  doc_append_value(a->held.holder, "", v);
+  a->bytes = a->held.holder->len;
+  a->any = true;
+  if (bson_iter_init(&it, a->held.holder) && bson_iter_next(&it)) a->held.value = *bson_iter_value(&it);
+}
 
 // Arguments of $median and $percentile, as the expressions have them too. $percentile's `p` goes into *out.
 bool accumulator_check_quantiles(const bson_value_t *v, struct arena *a, struct accumulator_call *out,

@@ -253,17 +253,17 @@ static bool parse_quantiles(struct accumulator_parser *p, const bson_value_t *ar
 }
 
 const struct accumulator_type ACCUMULATORS_RANKING[] = {
-    {"$top", add_sorted, merge_ranking, result_single, partial_ranking, false, parse_sorted, keep_first, "output"},
-    {"$topN", add_sorted, merge_ranking, result_ranking, partial_ranking, false, parse_sorted, keep_first, "output"},
-    {"$bottom", add_sorted, merge_ranking, result_single, partial_ranking, false, parse_sorted, keep_last, "output"},
-    {"$bottomN", add_sorted, merge_ranking, result_ranking, partial_ranking, false, parse_sorted, keep_last, "output"},
-    {"$firstN", add_arrival, merge_ranking, result_ranking, partial_ranking, false, parse_several, keep_first, "input"},
-    {"$lastN", add_arrival, merge_ranking, result_ranking, partial_ranking, false, parse_several, keep_latest, "input"},
-    {"$minN", add_least, merge_ranking, result_ranking, partial_ranking, false, parse_several, keep_first, "input"},
-    {"$maxN", add_greatest, merge_ranking, result_ranking, partial_ranking, false, parse_several, keep_first, "input"},
-    {"$median", add_quantile, merge_quantiles, result_median, partial_quantiles, false, parse_quantiles,
-     begin_quantiles, "input"},
-    {"$percentile", add_quantile, merge_quantiles, result_percentile, partial_quantiles, false, parse_quantiles,
+    {"$top", add_sorted, merge_ranking, result_single, partial_ranking, parse_sorted, keep_first, "output"},
+    {"$topN", add_sorted, merge_ranking, result_ranking, partial_ranking, parse_sorted, keep_first, "output"},
+    {"$bottom", add_sorted, merge_ranking, result_single, partial_ranking, parse_sorted, keep_last, "output"},
+    {"$bottomN", add_sorted, merge_ranking, result_ranking, partial_ranking, parse_sorted, keep_last, "output"},
+    {"$firstN", add_arrival, merge_ranking, result_ranking, partial_ranking, parse_several, keep_first, "input"},
+    {"$lastN", add_arrival, merge_ranking, result_ranking, partial_ranking, parse_several, keep_latest, "input"},
+    {"$minN", add_least, merge_ranking, result_ranking, partial_ranking, parse_several, keep_first, "input"},
+    {"$maxN", add_greatest, merge_ranking, result_ranking, partial_ranking, parse_several, keep_first, "input"},
+    {"$median", add_quantile, merge_quantiles, result_median, partial_quantiles, parse_quantiles, begin_quantiles,
+     "input"},
+    {"$percentile", add_quantile, merge_quantiles, result_percentile, partial_quantiles, parse_quantiles,
      begin_quantiles, "input"},
     {NULL},
 };

@@ -1,9 +1,36 @@
-// Pipelines: what the caller takes over, running.
+// Pipelines: what all stages share, and running them.
 #include <string.h>
 
-#include "common/query/match/match_internal.h"
+#include "common/base/clock.h"
+#include "common/base/arena_held.h"
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/transform.h"
 #include "common/query/variables.h"
+
+// --- stages ---
+
+bool stage_is(const struct stage *s, const char *name) {
+  return strcmp(s->type->name, name) == 0;
+}
+
+bson_value_t stage_option(const struct stage *s, const char *name) {
+  bson_value_t found = value_missing();
+  bson_iter_t it;
+  if (!value_is_doc(&s->spec)) return found;
+  for (value_iter(&s->spec, &it); bson_iter_find(&it, name);) found = *bson_iter_value(&it); // as parsers: the last
+  return found;
+}
+
+static void free_arena(void *arena) {
+  arena_free(arena);
+}
+
+struct arena *stage_arena(const struct stage *s) {
+  struct arena *a = arena_new();
+  arena_on_free(s->pipeline->arena, free_arena, a);
+  arena_holds_arena(s->pipeline->arena, a);
+  return a;
+}
 
 // --- other collections ---
 
@@ -13,55 +40,6 @@ bool pipeline_reads_others(const struct pipeline *p) {
 
 void pipeline_set_host(struct pipeline *p, const struct pipeline_host *host) {
   p->host = host;
-}
-
-// --- what the caller takes over ---
-
-const char *pipeline_initial_stage(const struct pipeline *p, bson_value_t *argument) {
-  if (p->n == 0 || !p->stages[0]->type->initial) return NULL;
-  if (argument) *argument = p->stages[0]->spec;
-  return p->stages[0]->type->name;
-}
-
-const char *pipeline_writing_stage(const struct pipeline *p, bson_value_t *argument) {
-  if (p->n == 0 || !p->stages[p->n - 1]->type->writes) return NULL;
-  if (argument) *argument = p->stages[p->n - 1]->spec;
-  return p->stages[p->n - 1]->type->name;
-}
-
-static bool is_stage(const struct pipeline *p, size_t i, const char *name) {
-  return i < p->n && strcmp(p->stages[i]->type->name, name) == 0;
-}
-
-const bson_t *pipeline_take_match(struct pipeline *p) {
-  size_t from = p->first;
-  while (is_stage(p, p->first, "$match")) p->first++;
-  if (p->first == from + 1) {
-    const bson_value_t *filter = &p->stages[from]->spec;
-    return arena_bson_view(p->arena, filter->value.v_doc.data, filter->value.v_doc.data_len);
-  }
-  bson_t *all = arena_bson(p->arena), list;
-  if (p->first == from) return all;
-  bson_append_array_begin(all, "$and", -1, &list);
-  for (size_t i = from; i < p->first; i++) {
-    char text[16];
-    const char *key;
-    bson_uint32_to_string((uint32_t)(i - from), &key, text, sizeof text);
-    doc_append_value(&list, key, &p->stages[i]->spec);
-  }
-  bson_append_array_end(all, &list);
-  return all;
-}
-
-bool pipeline_leading_sort(const struct pipeline *p, const bson_t **sort, int64_t *limit) {
-  const struct sort *s = p->first < p->n ? stage_sort_of(p->stages[p->first], limit) : NULL;
-  if (s) *sort = sort_pattern(s);
-  return s != NULL;
-}
-
-void pipeline_drop_leading_sort(struct pipeline *p) {
-  int64_t limit;
-  if (p->first < p->n && stage_sort_of(p->stages[p->first], &limit)) p->first++;
 }
 
 // --- running ---
@@ -82,44 +60,64 @@ const struct collation *pipeline_collation(const struct pipeline *p) {
   return p->vars ? p->vars->collation : NULL;
 }
 
-static bool pull_from(struct pipeline *p, size_t end, const bson_t **doc, struct error *err) {
-  if (!budget_spend(pipeline_budget(p), 1, err)) return false;
-  // Those that pass on what they get.
-  while (end > p->first && (p->stages[end - 1]->absorbed || !p->stages[end - 1]->type->next)) end--;
-  if (end > p->first) return p->stages[end - 1]->type->next(p->stages[end - 1], doc, err);
+// s NULL: the source.
+static bool next_of(struct pipeline *p, struct stage *s, const bson_t **doc, struct error *err) {
+  if (s) return s->type->next(s, doc, err);
   *doc = NULL;
   return !p->source.next || p->source.next(p->source.ctx, doc, err);
 }
 
+static bool pull_from(struct pipeline *p, size_t end, const bson_t **doc, struct error *err) {
+  if (!budget_spend(pipeline_budget(p), 1, err)) return false;
+  // Those that pass on what they get.
+  while (end > p->first && (p->stages[end - 1]->absorbed || !p->stages[end - 1]->type->next)) end--;
+  struct stage *s = end > p->first ? p->stages[end - 1] : NULL;
+  if (!p->watched) return next_of(p, s, doc, err);
+  struct stage_effort *effort = s ? &s->effort : &p->source_effort;
+  int64_t from = clock_mono_us();
+  if (!next_of(p, s, doc, err)) return false;
+  effort->micros += clock_mono_us() - from;
+  effort->returned += *doc != NULL;
+  return true;
+}
+
 bool stage_pull(struct stage *s, const bson_t **doc, struct error *err) {
   arena_reset(s->scratch);
-  return pull_from(s->pipeline, s->at, doc, err);
+  if (!pull_from(s->pipeline, s->at, doc, err)) return false;
+  return !s->narrow || !*doc || transform_apply(s->narrow, s->scratch, *doc, doc, err);
 }
 
 bool pipeline_next(struct pipeline *p, const bson_t **doc, struct error *err) {
   return pull_from(p, p->n, doc, err);
 }
 
-bool stage_memory_exceeded(const struct stage *s, struct error *err) {
-  return error_set(err, ERR_QueryExceededMemoryLimitNoDiskUseAllowed,
-                   "Exceeded memory limit for %s, %d bytes, and spilling to disk is not supported", s->type->name,
-                   PIPELINE_STAGE_MAX_BYTES);
+// --- memory and disk ---
+
+void pipeline_set_spilling(struct pipeline *p, struct spill_options o) {
+  p->spilling = o;
 }
 
-// --- description ---
+struct spill *stage_spill(struct stage *s, enum spill_kind kind) {
+  if (s->spill.who) return &s->spill;
+  const struct pipeline *p = s->pipeline;
+  while (p->outer) p = p->outer;
+  s->spill = spill_of(&p->spilling, kind, s->type->name, pipeline_budget(p));
+  return &s->spill;
+}
 
-void pipeline_describe(const struct pipeline *p, bson_t *array) {
-  for (size_t i = 0; i < p->n; i++) {
-    const struct stage *s = p->stages[i];
-    char text[16];
-    const char *key;
-    bson_t stage;
-    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document_begin(array, key, -1, &stage);
-    if (s->type->describe)
-      s->type->describe(s, &stage);
-    else
-      doc_append_value(&stage, s->type->name, &s->spec);
-    bson_append_document_end(array, &stage);
-  }
+struct sorter *stage_sorter(struct stage *s, struct arena *a, const struct sort *by, int64_t limit) {
+  struct sorter *x = sorter_new(a, by, (uint64_t)limit < SIZE_MAX ? (size_t)limit : 0);
+  sorter_spill_to(x, stage_spill(s, SPILL_SORT));
+  return x;
+}
+
+bool stage_next_sorted(struct sorter *x, const bson_t **doc, struct error *err) {
+  if (!sorter_work(x, err)) return false;
+  *doc = sorter_next(x);
+  return true;
+}
+
+bool stage_memory_exceeded(const struct stage *s, struct error *err) {
+  return error_set(err, ERR_ExceededMemoryLimit, "%s needs more than %d bytes of memory for what cannot go to disk",
+                   s->type->name, PIPELINE_STAGE_MAX_BYTES);
 }

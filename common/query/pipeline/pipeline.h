@@ -37,6 +37,9 @@ struct pipeline_host {
 // $shardedDataDistribution, $documents, $changeStream...) are recognised as `initial`: see below.
 struct pipeline *pipeline_parse(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err);
 
+// Moves $match, $skip and $limit forward where the results stay the same. Before anything else is asked of it.
+bool pipeline_optimize(struct pipeline *p, struct error *err);
+
 bool pipeline_knows_stage(const char *name); // also one that is refused by name
 
 // The first stage when it produces its own documents, e.g. "$collStats" with its argument; NULL when the source is a
@@ -60,7 +63,8 @@ const bson_t *pipeline_take_match(struct pipeline *p);
 // A leading $sort (after the matches), with the limit that follows it (0 = none), which the caller may answer from an
 // index.
 bool pipeline_leading_sort(const struct pipeline *p, const bson_t **sort, int64_t *limit);
-void pipeline_drop_leading_sort(struct pipeline *p); // ... when it did
+// ... when it did. Returns a $project's specification of the fields that it has to keep; NULL: all.
+const bson_t *pipeline_drop_leading_sort(struct pipeline *p);
 
 // Splits for a sharded collection: `shards` runs on every shard, `merger` on the router
 // over the shards' results. merge_sort: the pattern by which the shards' streams are to be merged first, or NULL. Both
@@ -76,11 +80,30 @@ struct budget *pipeline_budget(const struct pipeline *p);
 
 struct metadata *pipeline_metadata(const struct pipeline *p); // what $meta gives; the source fills it
 
-// Runs: pull documents until *doc is NULL. Memory limit 100 MiB a blocking stage (292).
+// How much memory each stage may hold, and where it may put more. Without this: 100 MiB, and nowhere.
+void pipeline_set_spilling(struct pipeline *p, struct spill_options o);
+
+// Runs: pull documents until *doc is NULL.
 void pipeline_start(struct pipeline *p, struct doc_source source);
 bool pipeline_next(struct pipeline *p, const bson_t **doc, struct error *err);
 
-// The stages as an array, in MongoDB's serialised form, for explain.
+// --- explain (pipeline_explain.c) ---
+
+void pipeline_watch(struct pipeline *p); // before it runs: the description is to tell what each stage did
+// The stages that the caller has not taken over, as an array, in MongoDB's serialised form.
 void pipeline_describe(const struct pipeline *p, bson_t *array);
+
+struct stage_effort {
+  int64_t returned, micros; // the time includes that of the stages before
+};
+struct stage_effort pipeline_source_effort(const struct pipeline *p);
+
+// Whether those stages are no more than a find can do besides filter and sort: $skip, $limit, $project, in this order.
+struct pipeline_as_find {
+  int64_t skip, limit;      // 0: none
+  const bson_t *projection; // NULL: none
+  bool simple;              // it only chooses fields
+};
+bool pipeline_is_find(const struct pipeline *p, struct pipeline_as_find *out);
 
 #endif

@@ -26,8 +26,9 @@ enum stage_placement {
   PLACE_GROUP,  // a partial group on the shards, a merging one on the router
   PLACE_SORT,   // sorted on the shards, merged on the router
   PLACE_NEAR,   // on the shards, merged by distance on the router
-  PLACE_LIMIT,  // on both
-  PLACE_SKIP,   // on the router; with a limit behind it the shards give no more than is needed
+  PLACE_LIMIT,  // on the router; the shards give no more than it and the $skip and $limit behind it read
+  PLACE_SAMPLE, // lots are drawn on the shards, and compared on the router
+  PLACE_FACET,  // each facet is split, if that leaves less to send for all of them
   PLACE_MERGER, // on the router, as is everything behind it
 };
 
@@ -51,9 +52,12 @@ struct stage {
   struct pipeline *pipeline;
   bson_value_t spec;
   void *state;
-  struct arena *scratch; // of the document given out last; emptied by stage_pull()
-  size_t at;             // in the pipeline
-  bool absorbed;         // the stage before does its work
+  struct arena *scratch;          // of the document given out last; emptied by stage_pull()
+  size_t at;                      // in the pipeline
+  bool absorbed;                  // the stage before does its work
+  const struct transform *narrow; // leaves what is needed of the documents that it pulls; NULL: all is
+  struct spill spill;             // see stage_spill()
+  struct stage_effort effort;
 };
 
 struct pipeline {
@@ -66,6 +70,9 @@ struct pipeline {
   struct pipeline *outer;           // of a $facet's part
   const struct pipeline_host *host; // of the outermost one
   bool foreign;                     // of the outermost one: some stage reads other collections
+  struct spill_options spilling;    // of the outermost one
+  bool watched;                     // efforts are kept
+  struct stage_effort source_effort;
 };
 
 extern const struct stage_type STAGES_SIMPLE[];  // stages.c: $match, $sort, $limit, $skip, $project...
@@ -81,6 +88,7 @@ extern const struct stage_type STAGES_WRITING[]; // stage_writing.c: $out, $merg
 extern const struct stage_type STAGES_REDACT[];  // stage_redact.c
 extern const struct stage_type STAGES_BUCKET_AUTO[];
 extern const struct stage_type STAGES_DENSIFY[];
+extern const struct stage_type STAGES_GROUP_ENDS[];
 extern const struct stage_type STAGES_WINDOW[];
 extern const struct stage_type STAGES_FILL[];
 extern const struct stage_type STAGES_GEO_NEAR[];           // stage_geo_near.c
@@ -93,18 +101,43 @@ const struct collation *pipeline_collation(const struct pipeline *p); // NULL = 
 // Adds a stage {name: spec} behind those that are there; spec is copied.
 bool pipeline_add_stage(struct stage_parser *p, const char *name, const bson_value_t *spec);
 struct pipeline *pipeline_parse_stages(struct stage_parser *outer, const bson_t *stages);
+void pipeline_append(struct pipeline *p, struct stage *s); // one that is parsed
+// Tells each $sort of the $limit behind it, and each $lookup of its $unwind.
+void pipeline_join_neighbours(struct pipeline *p);
+bool pipeline_advance_matches(struct pipeline *p, struct error *err); // optimize_match.c
+
+bool stage_is(const struct stage *s, const char *name);
+bson_value_t stage_option(const struct stage *s, const char *name); // a field of its specification, or missing
+struct arena *stage_arena(const struct stage *s); // another one, to be reset at will; it goes with the pipeline
 
 // The next document of the stage before; empties the stage's scratch first.
 bool stage_pull(struct stage *s, const bson_t **doc, struct error *err);
 
-bool stage_memory_exceeded(const struct stage *s, struct error *err); // sets error 292, returns false
+// The stage's memory and disk.
+struct spill *stage_spill(struct stage *s, enum spill_kind kind);
+struct sorter *stage_sorter(struct stage *s, struct arena *a, const struct sort *by, int64_t limit); // that uses them
+bool stage_next_sorted(struct sorter *x, const bson_t **doc, struct error *err);
+// For what no disk helps with, such as one group. Sets ExceededMemoryLimit, returns false.
+bool stage_memory_exceeded(const struct stage *s, struct error *err);
 
 // $sort and $limit, for splitting and for those who sort by index.
 const struct sort *stage_sort_of(const struct stage *s, int64_t *limit); // NULL: no $sort
 const struct sort *stage_near_sort(const struct stage *s);               // of $geoNear: by its distance
-int64_t stage_limit_of(const struct stage *s);                           // 0: no $limit
-int64_t stage_skip_of(const struct stage *s);                            // 0: no $skip
 void stage_sort_set_limit(struct stage *s, int64_t limit);
+// How many documents the $skip and $limit stages at the beginning of these read at most; 0 = all.
+int64_t stages_read_at_most(struct stage *const *stages, size_t n);
+
+const struct projection *stage_projection_of(const struct stage *s); // NULL: no $project, $addFields or $unset
+
+struct facet {
+  const char *name, *number;
+  struct pipeline *pipeline;
+  struct facet *next;
+};
+const struct facet *stage_facets_of(const struct stage *s); // NULL: no $facet, nor a half of one
+
+// The field in which $_internalSampleLots, a shard's half of $sample, tells what a document drew.
+#define SAMPLE_LOT "\x01lot"
 
 // Where an $unwind leads; *index_path NULL: no index is wanted. false: no $unwind.
 bool stage_unwind_of(const struct stage *s, const char **path, const char **index_path, bool *preserve);
@@ -116,7 +149,14 @@ void append_with(bson_t *out, const uint8_t *data, size_t len, const char *path,
 void stage_lookup_absorb(struct stage *s, struct stage *behind);
 
 // The two halves of a $group, as specifications.
-void stage_group_partial(const struct stage *s, bson_t *out);
-void stage_group_merge(const struct stage *s, bson_t *out);
+const bson_t *stage_group_partial(struct arena *a, const struct stage *s);
+const bson_t *stage_group_merge(struct arena *a, const struct stage *s);
+// Whether it is a $group that has no accumulators but $first and (*last) $last; one that counts all and no more.
+bool stage_group_takes_ends(const struct stage *s, bool *last);
+bool stage_group_only_counts(const struct stage *s);
+bool stage_group_collects(const struct stage *s); // of a $group: its values grow with the documents
+// What a document is grouped by: the value, in the stage's scratch, and in *key bytes that are equal within a group.
+bool stage_group_key(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id, struct buf *key,
+                     struct error *err);
 
 #endif

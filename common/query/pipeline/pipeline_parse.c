@@ -3,16 +3,11 @@
 
 #include "common/query/pipeline/pipeline_internal.h"
 
-static void free_scratch(void *arg) {
-  struct stage *s = arg;
-  arena_free(s->scratch);
-}
-
 static bool check_place(struct stage_parser *p, const struct stage_type *type) {
   const struct pipeline *pipe = p->pipeline;
   if (type->refused) return error_set(p->err, ERR_CommandNotSupported, "%s is not supported", type->name);
   bool reads = type->initial || type == STAGES_GEO_NEAR;
-  if (p->inside_facet && (reads || type->writes || strcmp(type->name, "$facet") == 0)) {
+  if (p->inside_facet && (reads || type->writes || type->placement == PLACE_FACET)) {
     return error_set(p->err, 40600, "%s is not allowed to be used within a $facet stage", type->name);
   }
   if (p->inside && type->writes) {
@@ -34,6 +29,12 @@ static struct pipeline *outermost(struct pipeline *p) {
   return p;
 }
 
+void pipeline_append(struct pipeline *p, struct stage *s) {
+  p->stages = arena_grow(p->arena, p->stages, p->n, &p->cap, sizeof *p->stages);
+  s->at = p->n;
+  p->stages[p->n++] = s;
+}
+
 bool pipeline_add_stage(struct stage_parser *p, const char *name, const bson_value_t *spec) {
   struct pipeline *pipe = p->pipeline;
   const struct stage_type *type = stage_type_find(name);
@@ -47,11 +48,8 @@ bool pipeline_add_stage(struct stage_parser *p, const char *name, const bson_val
   bool added = false;
   if (type->parse && !type->parse(p, s, &added)) return false;
   if (added) return true; // other stages stand for it
-  pipe->stages = arena_grow(p->arena, pipe->stages, pipe->n, &pipe->cap, sizeof *pipe->stages);
-  s->at = pipe->n;
-  s->scratch = arena_new();
-  arena_on_free(p->arena, free_scratch, s);
-  pipe->stages[pipe->n++] = s;
+  s->scratch = stage_arena(s);
+  pipeline_append(pipe, s);
   return true;
 }
 
@@ -71,19 +69,11 @@ static bool add_element(struct stage_parser *p, const bson_value_t *element) {
   return pipeline_add_stage(p, name, bson_iter_value(&it));
 }
 
-// A $sort needs to keep no more than the $limit behind it lets through (and the $skip between them skips).
-static void limit_sorts(struct pipeline *p) {
-  for (size_t i = 0; i < p->n; i++) {
-    int64_t skipped = 0, limit = 0;
-    if (!stage_sort_of(p->stages[i], &limit)) continue;
-    for (size_t k = i + 1; k < p->n; k++) {
-      int64_t skip = stage_skip_of(p->stages[k]), n = stage_limit_of(p->stages[k]);
-      if (n) {
-        if (!__builtin_add_overflow(skipped, n, &n)) stage_sort_set_limit(p->stages[i], n);
-        break;
-      }
-      if (!skip || __builtin_add_overflow(skipped, skip, &skipped)) break;
-    }
+void pipeline_join_neighbours(struct pipeline *p) {
+  for (size_t i = 0; i + 1 < p->n; i++) {
+    struct stage *s = p->stages[i];
+    if (stage_is(s, "$sort")) stage_sort_set_limit(s, stages_read_at_most(p->stages + i + 1, p->n - i - 1));
+    stage_lookup_absorb(s, p->stages[i + 1]);
   }
 }
 
@@ -103,8 +93,7 @@ struct pipeline *pipeline_parse_stages(struct stage_parser *outer, const bson_t 
   while (bson_iter_next(&it)) {
     if (!add_element(&p, bson_iter_value(&it))) return NULL;
   }
-  limit_sorts(pipe);
-  for (size_t i = 0; i + 1 < pipe->n; i++) stage_lookup_absorb(pipe->stages[i], pipe->stages[i + 1]);
+  pipeline_join_neighbours(pipe);
   return pipe;
 }
 

@@ -1,127 +1,193 @@
-// Splits a pipeline between shards and a router (reference: the aggregation rows of MongoDB's sharded behaviour).
+// Splits a pipeline between shards and a router.
 //
 // Stages that look at one document at a time run on the shards, up to the first one that needs all documents; that one
-// is divided as its placement says, and everything behind it runs on the router.
-#include <string.h>
-
-#include "common/query/pipeline/pipeline_internal.h"
+// is divided as its placement says, and everything behind it runs on the router. Only the fields that the router's part
+// depends on leave the shards.
+#include "common/query/pipeline/dependencies.h"
 #include "common/query/variables.h"
+
+struct stages {
+  struct stage *const *at;
+  size_t n;
+};
+
+struct half {
+  bson_t *stages;
+  uint32_t n;
+};
 
 struct halves {
   struct arena *arena;
-  bson_t *shards, *merger;
-  uint32_t n_shards, n_merger;
-  const struct sort *merge_sort;
+  bool scored; // text scores are asked for, which only a plain stream of documents carries
+  struct half shards, merger;
+  const bson_t *merge_sort;
+  bool divided; // some stage needs the documents of all shards
+  bool partial; // the shards give partial results instead of documents
+  bool reduced; // what they give is less than all documents have, and fits into replies
 };
 
-static void append_stage(bson_t *to, uint32_t *n, const char *name, const bson_value_t *spec) {
+static struct stages behind(struct stages list, size_t n) {
+  return (struct stages){list.at + n, list.n - n};
+}
+
+static void append(struct half *to, const char *name, bson_value_t spec) {
   char text[16];
   const char *key;
   bson_t stage;
-  bson_uint32_to_string((*n)++, &key, text, sizeof text);
-  bson_append_document_begin(to, key, -1, &stage);
-  doc_append_value(&stage, name, spec);
-  bson_append_document_end(to, &stage);
+  bson_uint32_to_string(to->n++, &key, text, sizeof text);
+  bson_append_document_begin(to->stages, key, -1, &stage);
+  doc_append_value(&stage, name, &spec);
+  bson_append_document_end(to->stages, &stage);
 }
 
-static void to_shards(struct halves *h, const struct stage *s) {
-  append_stage(h->shards, &h->n_shards, s->type->name, &s->spec);
+static void append_stage(struct half *to, const struct stage *s) {
+  append(to, s->type->name, s->spec);
 }
 
-static void to_merger(struct halves *h, const struct stage *s) {
-  append_stage(h->merger, &h->n_merger, s->type->name, &s->spec);
-}
-
-static void limit_shards(struct halves *h, int64_t limit) {
-  bson_value_t n = value_int64(limit);
-  append_stage(h->shards, &h->n_shards, "$limit", &n);
-}
-
-static void split_group(struct halves *h, const struct stage *s) {
-  char text[16];
-  const char *key;
-  bson_t stage;
-  bson_uint32_to_string(h->n_shards++, &key, text, sizeof text);
-  bson_append_document_begin(h->shards, key, -1, &stage);
-  stage_group_partial(s, &stage);
-  bson_append_document_end(h->shards, &stage);
-  bson_uint32_to_string(h->n_merger++, &key, text, sizeof text);
-  bson_append_document_begin(h->merger, key, -1, &stage);
-  stage_group_merge(s, &stage);
-  bson_append_document_end(h->merger, &stage);
-}
-
-// How many documents a $skip at `i` and a $limit right behind it need at most; 0 = all.
-static int64_t needed_behind_skip(const struct pipeline *p, size_t i) {
-  int64_t n = 0;
-  for (; i < p->n; i++) {
-    int64_t skip = stage_skip_of(p->stages[i]), limit = stage_limit_of(p->stages[i]);
-    if (limit) return __builtin_add_overflow(n, limit, &n) ? 0 : n;
-    if (strcmp(p->stages[i]->type->name, "$skip") != 0 || __builtin_add_overflow(n, skip, &n)) return 0;
-  }
-  return 0;
-}
-
-// Divides the stage that ends the shards' part. Returns where the router goes on.
-static size_t divide(struct halves *h, const struct pipeline *p, size_t i) {
-  const struct stage *s = p->stages[i];
-  int64_t limit = 0;
-  switch (s->type->placement) {
-  case PLACE_GROUP: split_group(h, s); return i + 1;
-  case PLACE_SORT:
-    to_shards(h, s);
-    h->merge_sort = stage_sort_of(s, &limit);
-    if (limit) limit_shards(h, limit);
-    return i + 1;
-  case PLACE_NEAR:
-    to_shards(h, s);
-    h->merge_sort = stage_near_sort(s);
-    limit = needed_behind_skip(p, i + 1);
-    if (limit) limit_shards(h, limit);
-    return i + 1;
-  case PLACE_LIMIT: to_shards(h, s); return i;
-  case PLACE_SKIP:
-    limit = needed_behind_skip(p, i);
-    if (limit) limit_shards(h, limit);
-    return i;
-  default: return i;
-  }
-}
-
-// An $unwind at the end of the shards' part only multiplies what goes over the network.
-static size_t without_final_unwinds(const struct pipeline *p, size_t end) {
-  while (end > p->first && strcmp(p->stages[end - 1]->type->name, "$unwind") == 0) end--;
-  return end;
-}
-
-// What the router does with the documents may ask for their scores.
-static void carry_score(struct halves *h, bool have_it) {
-  bson_value_t one = value_int32(1);
-  if (have_it) append_stage(h->shards, &h->n_shards, "$_internalCarryScore", &one);
-  bson_t *rest = h->merger;
-  h->merger = arena_bson(h->arena);
-  h->n_merger = 0;
-  append_stage(h->merger, &h->n_merger, "$_internalTakeScore", &one);
+static void prepend(struct arena *a, struct half *to, const char *name, bson_value_t spec) {
   bson_iter_t it, stage;
-  for (bson_iter_init(&it, rest); bson_iter_next(&it);) {
+  bson_iter_init(&it, to->stages);
+  *to = (struct half){.stages = arena_bson(a)};
+  append(to, name, spec);
+  while (bson_iter_next(&it)) {
     if (bson_iter_recurse(&it, &stage) && bson_iter_next(&stage))
-      append_stage(h->merger, &h->n_merger, bson_iter_key(&stage), bson_iter_value(&stage));
+      append(to, bson_iter_key(&stage), *bson_iter_value(&stage));
   }
+}
+
+// --- fewer documents, fewer fields; `rest` is what the router runs ---
+
+static void limit_shards(struct halves *h, struct stages rest) {
+  int64_t limit = stages_read_at_most(rest.at, rest.n);
+  if (limit) append(&h->shards, "$limit", value_int64(limit));
+  h->reduced = limit != 0;
+}
+
+static void narrow_shards(struct halves *h, struct stages rest) {
+  struct dependencies d = dependencies_of(h->arena, rest.at, rest.n);
+  if (h->merge_sort) depend_on_sort(&d, h->merge_sort);
+  const bson_t *projection = dependencies_projection(&d);
+  if (projection) append(&h->shards, "$project", value_doc(projection));
+}
+
+static void keep_group_ends(struct halves *h, struct stages rest) {
+  bool last;
+  if (h->scored || !rest.n || !stage_group_takes_ends(rest.at[0], &last)) return;
+  struct dependencies d = {.arena = h->arena};
+  bson_value_t id = stage_option(rest.at[0], "_id");
+  depend_on_expression(&d, &id);
+  if (d.unsteady) return;
+  bson_t *spec = arena_bson(h->arena);
+  doc_append_value(spec, "by", &id);
+  BSON_APPEND_BOOL(spec, "last", last);
+  append(&h->shards, "$_internalGroupEnds", value_doc(spec));
+  h->reduced = true;
+}
+
+// --- dividing a stage ---
+
+static struct halves split(struct arena *a, struct stages list, bool scored);
+
+static void divide_group(struct halves *h, const struct stage *s) {
+  append(&h->shards, "$group", value_doc(stage_group_partial(h->arena, s)));
+  append(&h->merger, "$group", value_doc(stage_group_merge(h->arena, s)));
+  h->partial = true;
+  h->reduced = !stage_group_collects(s);
+}
+
+// Each shard draws as many as are asked for and tells their lots; the least lots of all win.
+static void divide_sample(struct halves *h, const struct stage *s) {
+  bson_value_t size = stage_option(s, "size");
+  bson_t *by_lot = arena_bson(h->arena);
+  BSON_APPEND_INT32(by_lot, SAMPLE_LOT, 1);
+  h->merge_sort = by_lot;
+  h->reduced = true;
+  append(&h->shards, "$_internalSampleLots", s->spec);
+  if (value_i64(&size)) append(&h->merger, "$limit", value_int64(value_i64(&size)));
+  append(&h->merger, "$unset", value_str(SAMPLE_LOT));
+}
+
+// A facet's stages, behind the $sort that stands before the $facet (NULL: none) unless they only count.
+static struct stages facet_stages(struct arena *a, struct stage *sort, const struct pipeline *p) {
+  if (!sort || (p->n && stage_group_only_counts(p->stages[0]))) return (struct stages){p->stages, p->n};
+  struct stage **list = arena_alloc(a, (p->n + 1) * sizeof *list);
+  list[0] = sort;
+  for (size_t i = 0; i < p->n; i++) list[i + 1] = p->stages[i];
+  return (struct stages){list, p->n + 1};
+}
+
+// Splits each facet. false: one needs all documents on the router, so the others may as well read them there.
+static bool divide_facet(struct halves *h, struct stage *sort, const struct stage *s) {
+  if (h->scored || !stage_is(s, "$facet")) return false;
+  bson_t *shards = arena_bson(h->arena), *merger = arena_bson(h->arena);
+  for (const struct facet *f = stage_facets_of(s); f; f = f->next) {
+    struct halves part = split(h->arena, facet_stages(h->arena, sort, f->pipeline), false);
+    if (!part.reduced) return false;
+    if (part.merge_sort) prepend(h->arena, &part.merger, "$sort", value_doc(part.merge_sort));
+    BSON_APPEND_ARRAY(shards, f->name, part.shards.stages);
+    BSON_APPEND_ARRAY(merger, f->name, part.merger.stages);
+  }
+  append(&h->shards, "$_internalFacetParts", value_doc(shards));
+  append(&h->merger, "$_internalFacetMerge", value_doc(merger));
+  h->partial = true;
+  return true;
+}
+
+static void divide_sorted(struct halves *h, struct stages list, const struct sort *by) {
+  append_stage(&h->shards, list.at[0]);
+  h->merge_sort = sort_pattern(by);
+  limit_shards(h, behind(list, 1));
+}
+
+// Divides the first of the stages, which ends the shards' part. Returns how many are done with.
+static size_t divide(struct halves *h, struct stages list) {
+  struct stage *s = list.at[0];
+  int64_t limit;
+  switch (s->type->placement) {
+  case PLACE_GROUP: divide_group(h, s); return 1;
+  case PLACE_SAMPLE: divide_sample(h, s); return 1;
+  case PLACE_FACET: return divide_facet(h, NULL, s) ? 1 : 0;
+  case PLACE_SORT:
+    if (list.n > 1 && divide_facet(h, s, list.at[1])) return 2;
+    divide_sorted(h, list, stage_sort_of(s, &limit));
+    return 1;
+  case PLACE_NEAR: divide_sorted(h, list, stage_near_sort(s)); return 1;
+  case PLACE_LIMIT: limit_shards(h, list); return 0;
+  default: return 0;
+  }
+}
+
+// --- the whole ---
+
+static size_t count_for_shards(struct stages list) {
+  size_t n = 0;
+  while (n < list.n && list.at[n]->type->placement == PLACE_SHARDS) n++;
+  if (n == list.n || list.at[n]->type->placement != PLACE_MERGER) return n;
+  // An $unwind at the end of the shards' part would only multiply what goes over the network.
+  while (n && stage_is(list.at[n - 1], "$unwind")) n--;
+  return n;
+}
+
+static struct halves split(struct arena *a, struct stages list, bool scored) {
+  struct halves h = {.arena = a, .scored = scored, .shards.stages = arena_bson(a), .merger.stages = arena_bson(a)};
+  size_t n = count_for_shards(list);
+  for (size_t i = 0; i < n; i++) append_stage(&h.shards, list.at[i]);
+  h.divided = n < list.n;
+  if (!h.divided) return h;
+  struct stages rest = behind(list, n + divide(&h, behind(list, n)));
+  if (!h.partial && h.shards.n + 2 < PIPELINE_MAX_STAGES) {
+    if (list.at[n]->type->placement == PLACE_SORT) keep_group_ends(&h, rest);
+    narrow_shards(&h, rest);
+  }
+  for (size_t i = 0; i < rest.n; i++) append_stage(&h.merger, rest.at[i]);
+  return h;
 }
 
 void pipeline_split(struct arena *a, const struct pipeline *p, struct pipeline_split *out) {
-  struct halves h = {.arena = a, .shards = arena_bson(a), .merger = arena_bson(a)};
-  size_t end = p->first;
-  while (end < p->n && p->stages[end]->type->placement == PLACE_SHARDS) end++;
-  bool divided = end < p->n;
-  bool keeps_all = divided && p->stages[end]->type->placement == PLACE_MERGER;
-  size_t on_shards = keeps_all ? without_final_unwinds(p, end) : end;
-  for (size_t i = p->first; i < on_shards; i++) to_shards(&h, p->stages[i]);
-  for (size_t i = on_shards; i < end; i++) to_merger(&h, p->stages[i]);
-  if (divided) {
-    for (size_t i = divide(&h, p, end); i < p->n; i++) to_merger(&h, p->stages[i]);
+  struct halves h = split(a, (struct stages){p->stages, p->n}, p->vars->metadata->asked[META_SCORE]);
+  if (h.scored && h.divided) {
+    if (!h.partial) append(&h.shards, "$_internalCarryScore", value_int32(1));
+    prepend(a, &h.merger, "$_internalTakeScore", value_int32(1));
   }
-  bool grouped = divided && p->stages[end]->type->placement == PLACE_GROUP;
-  if (p->vars->metadata->asked[META_SCORE] && divided) carry_score(&h, !grouped);
-  *out = (struct pipeline_split){h.shards, h.merger, h.merge_sort ? sort_pattern(h.merge_sort) : NULL};
+  *out = (struct pipeline_split){h.shards.stages, h.merger.stages, h.merge_sort};
 }

@@ -1,5 +1,4 @@
 // $bucketAuto: as many buckets as asked for, about equally full, over the documents sorted by an expression.
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/compare.h"
@@ -13,14 +12,6 @@ struct output {
   struct accumulator_call call;
 };
 
-struct sorted_document {
-  uint8_t *data; // {k: what it is sorted by, d: the document}
-  size_t len;
-  bson_value_t key, doc; // in data
-  size_t arrival;
-  const struct collation *collation;
-};
-
 struct bucket_auto {
   struct expression *by;
   int64_t n_buckets;
@@ -28,21 +19,15 @@ struct bucket_auto {
   struct output *outputs;
   size_t n_outputs;
   // Running.
-  struct sorted_document *docs;
-  size_t n, cap, bytes;
-  bool collected;
-  size_t at;            // of the next bucket's first document
+  struct sorter *sorted; // {k: what it is sorted by, i: how many came before it, d: the document}
+  size_t n;
+  const bson_t *ahead;  // the next of them, NULL at the end
+  bson_value_t key;     // ... and its k
   int64_t given;        // buckets
   bson_value_t last;    // the boundary between the bucket before and the next, by granularity
-  struct arena *bucket; // accumulators of the one being made
+  struct arena *bucket; // of the one being made
+  struct sorter *taken; // its documents, in the order in which they came: so $push and $first are to see them
 };
-
-static void free_documents(void *arg) {
-  struct bucket_auto *b = arg;
-  for (size_t i = 0; i < b->n; i++) free(b->docs[i].data);
-  free(b->docs);
-  arena_free(b->bucket);
-}
 
 // --- parsing ---
 
@@ -109,8 +94,7 @@ static bool parse_bucket_auto(struct stage_parser *p, struct stage *s, bool *add
   struct bucket_auto *b = arena_zalloc(p->arena, sizeof *b);
   bson_iter_t it;
   s->state = b;
-  b->bucket = arena_new();
-  arena_on_free(p->arena, free_documents, b);
+  b->bucket = stage_arena(s);
   if (!value_is_doc(&s->spec)) {
     return error_set(p->err, 40240, "The argument to $bucketAuto must be an object, but found type: %s",
                      type_name(s->spec.value_type));
@@ -137,8 +121,8 @@ static bool parse_bucket_auto(struct stage_parser *p, struct stage *s, bool *add
 // --- running ---
 
 static bool keep(struct stage *s, struct bucket_auto *b, const bson_t *doc, struct error *err) {
+  struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
   bson_value_t key;
-  bson_iter_t it;
   if (!expression_eval(b->by, s->scratch, doc, &key, err)) return false;
   if (value_is_missing(&key)) key = value_null();
   if (b->granularity && !value_is_number(&key)) {
@@ -152,88 +136,91 @@ static bool keep(struct stage *s, struct bucket_auto *b, const bson_t *doc, stru
                      "$bucketAuto can specify a 'granularity' with non-negative numbers only, but found a negative "
                      "number");
   }
-  bson_t both = BSON_INITIALIZER;
-  doc_append_value(&both, "k", &key);
-  bson_append_document(&both, "d", -1, doc);
-  b->docs = array_grow(b->docs, &b->cap, b->n + 1, sizeof *b->docs);
-  struct sorted_document *to = &b->docs[b->n];
-  *to = (struct sorted_document){
-      .data = object_new(both.len), .len = both.len, .arrival = b->n, .collation = pipeline_collation(s->pipeline)};
-  memcpy(to->data, bson_get_data(&both), both.len);
-  bson_destroy(&both);
-  b->n++;
-  b->bytes += to->len + sizeof *to;
-  bson_iter_init_from_data(&it, to->data, to->len);
-  if (bson_iter_next(&it)) to->key = *bson_iter_value(&it);
-  if (bson_iter_next(&it)) to->doc = *bson_iter_value(&it);
-  return b->bytes <= PIPELINE_STAGE_MAX_BYTES || stage_memory_exceeded(s, err);
+  bson_t *entry = arena_bson(s->scratch);
+  doc_append_value(entry, "k", &key);
+  BSON_APPEND_INT64(entry, "i", (int64_t)b->n++);
+  BSON_APPEND_DOCUMENT(entry, "d", doc);
+  key_append_by(pipeline_collation(s->pipeline), &bytes, &key, false);
+  return sorter_add_by(b->sorted, (struct key){bytes.data, bytes.len}, entry, err) && sorter_work(b->sorted, err);
 }
 
-static int by_key(const void *a, const void *b) {
-  const struct sorted_document *x = a, *y = b;
-  return value_compare_by(x->collation, &x->key, &y->key);
-}
-
-static int by_arrival(const void *a, const void *b) {
-  const struct sorted_document *x = a, *y = b;
-  return (x->arrival > y->arrival) - (x->arrival < y->arrival);
+static bool look_ahead(struct stage *s, struct bucket_auto *b, struct error *err) {
+  if (!stage_next_sorted(b->sorted, &b->ahead, err)) return false;
+  if (b->ahead) doc_value(b->ahead, "k", &b->key);
+  return budget_spend(pipeline_budget(s->pipeline), 4, err);
 }
 
 static bool collect(struct stage *s, struct bucket_auto *b, struct error *err) {
   const bson_t *doc;
+  b->sorted = stage_sorter(s, s->pipeline->arena, NULL, 0);
   for (;;) {
     if (!stage_pull(s, &doc, err)) return false;
     if (!doc) break;
     if (!keep(s, b, doc, err)) return false;
   }
-  b->collected = true;
-  return budget_sort(pipeline_budget(s->pipeline), b->docs, b->n, sizeof *b->docs, by_key, err);
+  return sorter_finish(b->sorted, pipeline_budget(s->pipeline), err) && look_ahead(s, b, err);
 }
 
-// Where the bucket that begins at b->at ends, and its boundaries. Equal values stay together.
-static size_t find_end(struct bucket_auto *b, bson_value_t *min, bson_value_t *max) {
-  size_t size = (b->n * 2 + (size_t)b->n_buckets) / (2 * (size_t)b->n_buckets), end = b->at + (size ? size : 1);
-  if (end > b->n || b->given + 1 == b->n_buckets) end = b->n;
-  *min = b->docs[b->at].key;
-  *max = b->docs[end - 1].key;
-  if (!b->granularity) {
-    while (end < b->n && value_compare_by(b->docs[end].collation, &b->docs[end].key, max) == 0) end++;
-    if (end < b->n) *max = b->docs[end].key;
-    return end;
+static bool take_one(struct stage *s, struct bucket_auto *b, struct error *err) {
+  uint64_t arrival = BSON_UINT64_TO_BE((uint64_t)doc_i64(b->ahead, "i", 0));
+  bson_t doc;
+  doc_doc(b->ahead, "d", &doc);
+  return sorter_add_by(b->taken, (struct key){(const uint8_t *)&arrival, sizeof arrival}, &doc, err) &&
+         sorter_work(b->taken, err) && look_ahead(s, b, err);
+}
+
+// Whether the next document belongs to a bucket that has its share and reaches to `max`: equal values stay together.
+static bool belongs(const struct stage *s, const struct bucket_auto *b, const bson_value_t *max) {
+  int order = value_compare_by(pipeline_collation(s->pipeline), &b->key, max);
+  return b->granularity ? order < 0 || value_double(&b->key) == 0 : order == 0;
+}
+
+// Takes the documents of the next bucket, and tells its boundaries.
+static bool take_bucket(struct stage *s, struct bucket_auto *b, bson_value_t *min, bson_value_t *max,
+                        struct error *err) {
+  size_t share = b->given + 1 == b->n_buckets ? b->n : (b->n * 2 + (size_t)b->n_buckets) / (2 * (size_t)b->n_buckets);
+  b->taken = stage_sorter(s, b->bucket, NULL, 0);
+  *max = *min = value_copy(b->bucket, &b->key);
+  for (size_t i = 0; b->ahead && (i < share || !i); i++) {
+    arena_reset(s->scratch);
+    *max = value_copy(s->scratch, &b->key);
+    if (!take_one(s, b, err)) return false;
   }
-  *min = b->given ? b->last : granularity_round(b->granularity, min, false);
-  *max = granularity_round(b->granularity, max, true);
-  while (end < b->n && (value_compare(&b->docs[end].key, max) < 0 || value_double(&b->docs[end].key) == 0)) end++;
+  if (b->granularity) {
+    *min = b->given ? b->last : granularity_round(b->granularity, min, false);
+    *max = granularity_round(b->granularity, max, true);
+  }
+  while (b->ahead && belongs(s, b, max)) {
+    if (!take_one(s, b, err)) return false;
+  }
+  if (b->ahead && !b->granularity) *max = b->key;
   // Zero is in no series: a bucket of zeros reaches to below the next number.
-  if (value_double(max) == 0 && end < b->n) *max = granularity_round(b->granularity, &b->docs[end].key, false);
+  if (b->ahead && b->granularity && value_double(max) == 0) *max = granularity_round(b->granularity, &b->key, false);
   b->last = *max;
-  return end;
+  return sorter_finish(b->taken, pipeline_budget(s->pipeline), err);
 }
 
-static bool fill(struct stage *s, struct bucket_auto *b, size_t end, bson_t *out, struct error *err) {
+static bool fill(struct stage *s, struct bucket_auto *b, bson_t *out, struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct accumulator *accumulators = arena_zalloc(b->bucket, b->n_outputs * sizeof *accumulators);
   bson_value_t none = value_missing();
   for (size_t i = 0; i < b->n_outputs; i++) {
     if (!accumulator_begin(&accumulators[i], &b->outputs[i].call, &none, b->bucket, s->scratch, err)) return false;
   }
-  // In the order in which they came, as $push and $first are to see them.
-  struct budget *budget = pipeline_budget(s->pipeline);
-  if (!budget_sort(budget, b->docs + b->at, end - b->at, sizeof *b->docs, by_arrival, err)) return false;
-  for (size_t k = b->at; k < end; k++) {
-    bson_t doc;
+  for (const bson_t *doc;;) {
     size_t bytes = 0;
-    doc_view(&doc, b->docs[k].doc.value.v_doc.data, b->docs[k].doc.value.v_doc.data_len);
+    if (!stage_next_sorted(b->taken, &doc, err) || !budget_spend(pipeline_budget(s->pipeline), 2, err)) return false;
+    if (!doc) break;
     for (size_t i = 0; i < b->n_outputs; i++) {
-      if (!accumulator_take(&accumulators[i], &doc, false, scratch, err)) return false;
+      if (!accumulator_take(&accumulators[i], doc, false, scratch, err)) return false;
       bytes += accumulators[i].bytes;
     }
-    if (b->bytes + bytes > PIPELINE_STAGE_MAX_BYTES) return stage_memory_exceeded(s, err);
+    if (bytes > PIPELINE_STAGE_MAX_BYTES) return stage_memory_exceeded(s, err);
     arena_reset(scratch);
   }
   for (size_t i = 0; i < b->n_outputs; i++) {
     bson_value_t v;
-    accumulators[i].type->result(&accumulators[i], s->scratch, &v);
+    if (!accumulator_finish(&accumulators[i], false, s->scratch, &v, err)) return false;
     doc_append_value(out, b->outputs[i].name, &v);
   }
   return true;
@@ -241,20 +228,19 @@ static bool fill(struct stage *s, struct bucket_auto *b, size_t end, bson_t *out
 
 static bool next_bucket_auto(struct stage *s, const bson_t **doc, struct error *err) {
   struct bucket_auto *b = s->state;
-  if (!b->collected && !collect(s, b, err)) return false;
+  if (!b->sorted && !collect(s, b, err)) return false;
   arena_reset(s->scratch);
   arena_reset(b->bucket);
   *doc = NULL;
-  if (b->at == b->n) return true;
+  if (!b->ahead) return true;
   bson_value_t min, max;
+  if (!take_bucket(s, b, &min, &max, err)) return false;
   bson_t *out = arena_bson(s->scratch), id;
-  size_t end = find_end(b, &min, &max);
   bson_append_document_begin(out, "_id", -1, &id);
   doc_append_value(&id, "min", &min);
   doc_append_value(&id, "max", &max);
   bson_append_document_end(out, &id);
-  if (!fill(s, b, end, out, err)) return false;
-  b->at = end;
+  if (!fill(s, b, out, err)) return false;
   b->given++;
   *doc = out;
   return true;

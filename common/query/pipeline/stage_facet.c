@@ -1,45 +1,32 @@
 // $facet: several pipelines over the same documents, their results as arrays of one document.
-#include <stdlib.h>
+//
+// Split over shards, $_internalFacetParts gives the results of its pipelines one by one, each as {number: result}, and
+// $_internalFacetMerge hands each of its pipelines those of its number.
 #include <string.h>
 
 #include "common/query/pipeline/pipeline_internal.h"
-
-struct facet {
-  const char *name;
-  struct pipeline *pipeline;
-  struct facet *next;
-};
-
-struct kept {
-  uint8_t *data;
-  size_t len;
-};
+#include "common/query/spill/column.h"
 
 struct facet_stage {
   struct facet *first;
-  struct kept *docs; // all input documents
-  size_t n, cap, bytes;
-  size_t at; // of the facet that reads them
-  bson_t *current;
-  bool done;
+  struct columns *kept;
+  struct column *docs; // all input documents; NULL: not read yet
+  size_t at;           // of the facet that reads them
+  const struct facet *reading;
+  bool merging;
+  bson_t current;
 };
-
-static void free_facet(void *arg) {
-  struct facet_stage *f = arg;
-  for (size_t i = 0; i < f->n; i++) free(f->docs[i].data);
-  free(f->docs);
-}
 
 static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
   struct facet_stage *f = arena_zalloc(p->arena, sizeof *f);
   struct facet **last = &f->first;
   bson_iter_t it;
   s->state = f;
-  arena_on_free(p->arena, free_facet, f);
+  f->merging = stage_is(s, "$_internalFacetMerge");
   if (!value_is_doc(&s->spec) || !value_iter(&s->spec, &it) || s->spec.value.v_doc.data_len <= 5) {
     return error_set(p->err, 40169, "the $facet specification must be a non-empty object");
   }
-  while (bson_iter_next(&it)) {
+  for (size_t i = 0; bson_iter_next(&it); i++) {
     bson_t stages;
     const char *name = bson_iter_key(&it);
     if (!BSON_ITER_HOLDS_ARRAY(&it)) {
@@ -53,6 +40,7 @@ static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
     inner.inside_facet = true;
     struct facet *one = arena_zalloc(p->arena, sizeof *one);
     one->name = arena_strdup(p->arena, name);
+    one->number = arena_printf(p->arena, "%zu", i);
     one->pipeline = pipeline_parse_stages(&inner, &stages);
     if (!one->pipeline) return false;
     *last = one;
@@ -63,35 +51,37 @@ static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
 
 static bool keep_all(struct stage *s, struct facet_stage *f, struct error *err) {
   const bson_t *doc;
+  f->kept = columns_new(s->pipeline->arena, stage_spill(s, SPILL_GROUP));
+  f->docs = column_new(f->kept);
   for (;;) {
     if (!stage_pull(s, &doc, err)) return false;
     if (!doc) return true;
-    f->bytes += doc->len + sizeof *f->docs;
-    if (f->bytes > PIPELINE_STAGE_MAX_BYTES) return stage_memory_exceeded(s, err);
-    f->docs = array_grow(f->docs, &f->cap, f->n + 1, sizeof *f->docs);
-    uint8_t *copy = malloc(doc->len);
-    if (!copy) return stage_memory_exceeded(s, err);
-    memcpy(copy, bson_get_data(doc), doc->len);
-    f->docs[f->n++] = (struct kept){copy, doc->len};
+    if (!column_add(f->docs, value_doc(doc))) return columns_ok(f->kept, err);
   }
 }
 
 static bool next_kept(void *ctx, const bson_t **doc, struct error *err) {
   struct facet_stage *f = ctx;
-  *doc = NULL;
-  if (f->at == f->n) return true;
-  doc_view(f->current, f->docs[f->at].data, f->docs[f->at].len);
-  f->at++;
-  *doc = f->current;
+  for (*doc = NULL; !*doc && f->at < column_length(f->docs); f->at++) {
+    bson_t tagged;
+    column_doc(f->docs, f->at, f->merging ? &tagged : &f->current);
+    if (!columns_ok(f->kept, err)) return false;
+    if (!f->merging || doc_doc(&tagged, f->reading->number, &f->current)) *doc = &f->current;
+  }
   return true;
+}
+
+static void begin_facet(struct facet_stage *f, const struct facet *one) {
+  f->reading = one;
+  f->at = 0;
+  if (one) pipeline_start(one->pipeline, (struct doc_source){next_kept, f});
 }
 
 static bool run_facet(struct facet_stage *f, const struct facet *one, bson_t *out, struct error *err) {
   bson_t list;
   const bson_t *doc;
   bool ok = true;
-  f->at = 0;
-  pipeline_start(one->pipeline, (struct doc_source){next_kept, f});
+  begin_facet(f, one);
   bson_append_array_begin(out, one->name, -1, &list);
   for (uint32_t i = 0; (ok = pipeline_next(one->pipeline, &doc, err)) && doc; i++) {
     char text[16];
@@ -110,12 +100,10 @@ static bool run_facet(struct facet_stage *f, const struct facet *one, bson_t *ou
 static bool next_facet(struct stage *s, const bson_t **doc, struct error *err) {
   struct facet_stage *f = s->state;
   *doc = NULL;
-  if (f->done) return true;
+  if (f->docs) return true;
   if (!keep_all(s, f, err)) return false;
   arena_reset(s->scratch);
   bson_t *out = arena_bson(s->scratch);
-  f->current = arena_bson(s->scratch);
-  f->done = true;
   for (const struct facet *one = f->first; one; one = one->next) {
     if (!run_facet(f, one, out, err)) return false;
   }
@@ -125,7 +113,31 @@ static bool next_facet(struct stage *s, const bson_t **doc, struct error *err) {
   return true;
 }
 
+static bool next_part(struct stage *s, const bson_t **doc, struct error *err) {
+  struct facet_stage *f = s->state;
+  if (!f->docs) {
+    if (!keep_all(s, f, err)) return false;
+    begin_facet(f, f->first);
+  }
+  for (*doc = NULL; f->reading; begin_facet(f, f->reading->next)) {
+    if (!pipeline_next(f->reading->pipeline, doc, err)) return false;
+    if (!*doc) continue;
+    arena_reset(s->scratch);
+    bson_t *tagged = arena_bson(s->scratch);
+    BSON_APPEND_DOCUMENT(tagged, f->reading->number, *doc);
+    *doc = tagged;
+    break;
+  }
+  return true;
+}
+
+const struct facet *stage_facets_of(const struct stage *s) {
+  return s->type->parse == parse_facet ? ((const struct facet_stage *)s->state)->first : NULL;
+}
+
 const struct stage_type STAGES_FACET[] = {
-    {"$facet", parse_facet, next_facet, .placement = PLACE_MERGER, .on_router = true},
+    {"$facet", parse_facet, next_facet, .placement = PLACE_FACET, .on_router = true},
+    {"$_internalFacetParts", parse_facet, next_part, .placement = PLACE_FACET},
+    {"$_internalFacetMerge", parse_facet, next_facet, .placement = PLACE_FACET, .on_router = true},
     {NULL},
 };

@@ -7,17 +7,22 @@
 struct unwind {
   const char *path, *index_path; // index_path NULL: not wanted
   bool preserve;                 // a document without elements is given once
-  // The document being unwound.
-  struct arena *held;
+  // The document being unwound, which stays until the next one is pulled.
   const bson_t *doc;
+  uint32_t around[DOC_MAX_DEPTH]; // where the documents begin that the array lies in
+  size_t depth;
+  uint32_t type_at; // where the array's field does
   bson_value_t array;
   bson_iter_t at;
   int64_t index;
+  bool more;       // `at` stands on an element
+  struct buf made; // the document of the element before
+  bson_t view;
 };
 
-static void free_held(void *arg) {
+static void free_unwind(void *arg) {
   struct unwind *u = arg;
-  arena_free(u->held);
+  buf_free(&u->made);
 }
 
 static bool take_path(struct stage_parser *p, struct unwind *u, const bson_value_t *v) {
@@ -64,8 +69,7 @@ static bool take_option(struct stage_parser *p, struct unwind *u, const char *ke
 static bool parse_unwind(struct stage_parser *p, struct stage *s, bool *added) {
   struct unwind *u = arena_zalloc(p->arena, sizeof *u);
   s->state = u;
-  u->held = arena_new();
-  arena_on_free(p->arena, free_held, u);
+  arena_on_free(p->arena, free_unwind, u);
   if (value_is_string(&s->spec)) return take_path(p, u, &s->spec);
   if (!value_is_doc(&s->spec)) {
     return error_set(p->err, 15981, "expected either a string or an object as specification for $unwind stage, got %s",
@@ -125,44 +129,71 @@ static const bson_t *unwound(struct stage *s, const struct unwind *u, const bson
   return numbered;
 }
 
-// The value at the path, which leads through documents only.
-static bson_value_t value_at(const bson_t *doc, const char *path) {
+// The value at the path, which leads through documents only; remembers the way there.
+static bson_value_t find_value(struct unwind *u, const bson_t *doc) {
   bson_value_t v = value_doc(doc);
-  for (const char *at = path; at; at = at[strcspn(at, ".")] ? at + strcspn(at, ".") + 1 : NULL) {
+  const uint8_t *data = v.value.v_doc.data;
+  u->depth = 0;
+  for (const char *at = u->path; value_is_doc(&v); at++) {
+    size_t len = strcspn(at, ".");
+    bson_t holder;
     bson_iter_t it;
-    if (!value_is_doc(&v) || !value_iter(&v, &it) || !bson_iter_find_w_len(&it, at, (int)strcspn(at, "."))) {
-      return value_missing();
-    }
+    doc_view(&holder, v.value.v_doc.data, v.value.v_doc.data_len);
+    if (!doc_get_n(&holder, at, len, &it)) break;
+    u->around[u->depth] = (uint32_t)(v.value.v_doc.data - data);
+    u->type_at = u->around[u->depth++] + bson_iter_offset(&it);
     v = *bson_iter_value(&it);
+    at += len;
+    if (!*at) return v;
   }
-  return v;
+  return value_missing();
+}
+
+static void add_to_length(uint8_t *document, uint32_t more) {
+  uint32_t len;
+  memcpy(&len, document, sizeof len);
+  len = BSON_UINT32_TO_LE(BSON_UINT32_FROM_LE(len) + more);
+  memcpy(document, &len, sizeof len);
+}
+
+// The next element's document: the bytes before the array, the element's, and those behind the array.
+static const bson_t *splice_next(struct unwind *u) {
+  const uint8_t *data = bson_get_data(u->doc), *array = u->array.value.v_doc.data;
+  uint32_t array_len = u->array.value.v_doc.data_len, before = (uint32_t)(array - data);
+  uint32_t element = bson_iter_offset(&u->at), value = element + bson_iter_key_len(&u->at) + 2;
+  u->more = bson_iter_next(&u->at);
+  uint32_t value_len = (u->more ? bson_iter_offset(&u->at) : array_len - 1) - value;
+  buf_clear(&u->made);
+  buf_add(&u->made, data, before);
+  buf_add(&u->made, array + value, value_len);
+  buf_add(&u->made, array + array_len, u->doc->len - before - array_len);
+  u->made.data[u->type_at] = array[element];
+  for (size_t i = 0; i < u->depth; i++) add_to_length(u->made.data + u->around[i], value_len - array_len);
+  doc_view(&u->view, u->made.data, u->made.len);
+  return &u->view;
 }
 
 static bool next_unwind(struct stage *s, const bson_t **doc, struct error *err) {
   struct unwind *u = s->state;
   bson_value_t null = value_null(), missing = value_missing();
   for (;;) {
-    if (u->doc && bson_iter_next(&u->at)) {
+    if (u->more) {
       bson_value_t index = value_int64(u->index++);
       arena_reset(s->scratch);
-      *doc = unwound(s, u, u->doc, bson_iter_value(&u->at), &index);
-      return true;
+      *doc = unwound(s, u, splice_next(u), NULL, &index);
+      return budget_spend(pipeline_budget(s->pipeline), (*doc)->len / 256, err);
     }
-    u->doc = NULL;
     if (!stage_pull(s, doc, err)) return false;
     if (!*doc) return true;
-    bson_value_t v = value_at(*doc, u->path);
+    bson_value_t v = find_value(u, *doc);
     bool none = value_is_nullish(&v);
     if (value_is_array(&v)) {
-      // The document is kept for as long as its elements are given out; the source's copy is not.
-      arena_reset(u->held);
-      u->doc = arena_bson_copy(u->held, bson_get_data(*doc), (*doc)->len);
-      u->array = value_at(u->doc, u->path);
+      u->doc = *doc;
+      u->array = v;
       u->index = 0;
-      value_iter(&u->array, &u->at);
-      none = u->array.value.v_doc.data_len <= 5;
-      if (!none) continue;
-      u->doc = NULL;
+      u->more = value_iter(&v, &u->at) && bson_iter_next(&u->at);
+      if (u->more) continue;
+      none = true;
     }
     if (none && !u->preserve) continue;
     // An empty array's field goes; null and missing stay as they are; what is no array is its own only element.

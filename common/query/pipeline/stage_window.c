@@ -13,6 +13,7 @@
 struct output {
   const char *path;
   struct window_field field;
+  struct column *results; // of the partition
 };
 
 struct window_stage {
@@ -23,19 +24,12 @@ struct window_stage {
   struct transform *set, *clean; // the results into their places, and away from where they come
   // Running.
   struct window_rows rows;
-  bson_value_t **results; // by output, by row
   size_t at;
   struct arena *next_arena;
   const bson_t *next; // the first document of the next partition
   bson_value_t key;   // of the partition; in next_arena, then in that of the rows
   bool ended;
 };
-
-static void free_window(void *arg) {
-  struct window_stage *w = arg;
-  arena_free(w->rows.arena);
-  arena_free(w->next_arena);
-}
 
 // --- parsing ---
 
@@ -130,9 +124,9 @@ static bool parse_computing(struct stage_parser *p, struct stage *s, bool *added
   struct window_stage *w = arena_zalloc(p->arena, sizeof *w);
   struct window_spec spec;
   s->state = w;
-  w->rows.arena = arena_new();
-  w->next_arena = arena_new();
-  arena_on_free(p->arena, free_window, w);
+  w->rows.stage = s;
+  w->rows.arena = stage_arena(s);
+  w->next_arena = stage_arena(s);
   if (!read_spec(p, &s->spec, &spec)) return false;
   if (!value_is_missing(&spec.by)) {
     w->by = expression_parse(p->arena, &spec.by, p->vars, p->err);
@@ -222,23 +216,22 @@ static bool read_partition(struct stage *s, struct window_stage *w, struct error
   bson_value_t key = value_null(), next;
   if (!w->next && !look_ahead(s, w, &w->key, err)) return false;
   arena_reset(rows->arena);
-  rows->docs = NULL;
-  rows->n = rows->cap = w->at = 0;
+  rows->columns = columns_new(rows->arena, stage_spill(s, SPILL_WINDOW));
+  rows->docs = column_new(rows->columns);
+  rows->n = w->at = 0;
   rows->budget = pipeline_budget(s->pipeline);
   if (w->next) key = value_copy(rows->arena, &w->key);
   while (w->next) {
-    rows->docs = arena_grow(rows->arena, rows->docs, rows->n, &rows->cap, sizeof *rows->docs);
-    rows->docs[rows->n++] = doc_copy(rows->arena, w->next);
-    if (arena_bytes(rows->arena) > PIPELINE_STAGE_MAX_BYTES) return stage_memory_exceeded(s, err);
+    if (!column_add(rows->docs, value_doc(w->next))) return columns_ok(rows->columns, err);
+    rows->n++;
     if (!look_ahead(s, w, &next, err)) return false;
     w->key = next;
     if (w->next && value_compare_by(pipeline_collation(s->pipeline), &next, &key) != 0) break;
   }
-  w->results = arena_alloc(rows->arena, w->n_outputs * sizeof(bson_value_t *));
-  for (size_t i = 0; i < w->n_outputs; i++) {
-    w->results[i] = arena_alloc(rows->arena, rows->n * sizeof **w->results);
-    if (rows->n && !w->outputs[i].field.function->run(rows, &w->outputs[i].field, w->results[i], err)) return false;
-    if (arena_bytes(rows->arena) > PIPELINE_STAGE_MAX_BYTES) return stage_memory_exceeded(s, err);
+  for (struct output *o = w->outputs; rows->n && o < w->outputs + w->n_outputs; o++) {
+    o->results = column_new(rows->columns);
+    bool ok = o->field.function->run(rows, &o->field, o->results, err);
+    if (!columns_ok(rows->columns, err) || !ok) return false;
   }
   return true;
 }
@@ -253,21 +246,21 @@ static bool next_window(struct stage *s, const bson_t **doc, struct error *err) 
   }
   arena_reset(s->scratch);
   size_t at = w->at++;
-  if (!w->n_outputs) {
-    *doc = w->rows.docs[at];
-    return true;
-  }
+  *doc = column_doc(w->rows.docs, at, arena_alloc(s->scratch, sizeof(bson_t)));
+  if (!w->n_outputs) return columns_ok(w->rows.columns, err);
   bson_t *with = arena_bson(s->scratch), results;
-  bson_concat(with, w->rows.docs[at]);
+  bson_concat(with, *doc);
   bson_append_document_begin(with, RESULTS, -1, &results);
   for (size_t i = 0; i < w->n_outputs; i++) {
     char text[16];
     const char *key;
     bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    doc_append_value(&results, key, &w->results[i][at]);
+    bson_value_t v = column_at(w->outputs[i].results, at);
+    if (!value_is_missing(&v)) doc_append_value(&results, key, &v);
   }
   bson_append_document_end(with, &results);
-  return transform_apply(w->set, s->scratch, with, doc, err) && transform_apply(w->clean, s->scratch, *doc, doc, err);
+  return columns_ok(w->rows.columns, err) && transform_apply(w->set, s->scratch, with, doc, err) &&
+         transform_apply(w->clean, s->scratch, *doc, doc, err);
 }
 
 const struct stage_type STAGES_WINDOW[] = {

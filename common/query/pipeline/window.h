@@ -4,12 +4,16 @@
 
 #include "common/query/pipeline/accumulators.h"
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/spill/column.h"
 
-// A partition, in the order of sortBy. All its memory goes with its arena.
+// A partition, in the order of sortBy. Whatever is kept for each row is in a column: there may be more than fits
+// in memory. A function that fails for the columns' sake need not say why.
 struct window_rows {
+  const struct stage *stage;
   struct arena *arena;
-  const bson_t **docs;
-  size_t n, cap;
+  struct columns *columns;
+  struct column *docs;
+  size_t n;
   const struct sort *sort; // NULL: none
   const char *sort_path;   // of a sort by one field; NULL: none, or several
   struct budget *budget;
@@ -49,19 +53,35 @@ struct window_function {
   const char *name;
   // NULL: the argument is one expression.
   bool (*parse)(struct window_parser *p, const bson_value_t *arg, struct window_field *f);
-  // Fills in a value for each row; they belong to the rows' arena.
-  bool (*run)(const struct window_rows *rows, const struct window_field *f, bson_value_t *out, struct error *err);
+  // Adds a value for each row.
+  bool (*run)(const struct window_rows *rows, const struct window_field *f, struct column *out, struct error *err);
 };
 
 const struct window_function *window_function_find(const char *name); // also of an accumulator
 bool window_parse_accumulator(struct window_parser *p, const bson_value_t *arg, struct window_field *f);
-bool window_run_accumulator(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+bool window_run_accumulator(const struct window_rows *rows, const struct window_field *f, struct column *out,
                             struct error *err);
 
 // {documents: [-1, 0]} or {range: [-1, 0], unit: "day"}; missing: the whole partition.
 bool window_parse_bounds(struct window_parser *p, const bson_value_t *spec, struct window_bounds *out);
-// The window of each row: from[i] up to to[i], without it. Both never go back from one row to the next.
-bool window_ranges(const struct window_rows *rows, const struct window_bounds *b, size_t *from, size_t *to,
+
+// What an expression gives for each row, `otherwise` where that is missing; NULL: it failed.
+struct column *window_evaluate(const struct window_rows *rows, const struct expression *e, bson_value_t otherwise,
+                               struct error *err);
+struct column *window_sorted_by(const struct window_rows *rows, bson_value_t otherwise); // the same of sort_path
+
+struct window_ranges {
+  const struct window_bounds *bounds;
+  size_t n;
+  struct column *ends; // of windows by range: two for each row
+};
+bool window_ranges(const struct window_rows *rows, const struct window_bounds *b, struct window_ranges *out,
                    struct error *err);
+
+// The window of a row: from up to `to`, without it. Both never go back from one row to the next.
+struct window_range {
+  size_t from, to;
+};
+struct window_range window_range_at(const struct window_ranges *r, size_t i);
 
 #endif

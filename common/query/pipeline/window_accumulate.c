@@ -13,9 +13,11 @@ enum { SHORT = 32 };
 struct sliding {
   const struct window_rows *rows;
   const struct accumulator_call *call;
-  const bson_value_t *inputs;
-  struct arena *block;  // the results up to the middle, and the accumulator behind it
-  bson_value_t *before; // [k - start]: of start + k to the middle
+  struct column *inputs, *out;
+  struct window_ranges ranges;
+  struct arena *block;   // of the accumulators that last longer than a row
+  struct arena *scratch; // of a row
+  struct column *before; // its last value is the result of start to the middle, the one before that of start + 1...
   size_t start, middle, end;
   struct accumulator behind; // of middle to end
   struct error *err;
@@ -44,34 +46,30 @@ static bool begin(struct accumulator *a, const struct accumulator_call *call, st
 }
 
 static bool take(const struct sliding *x, struct accumulator *a, size_t i) {
-  a->doc = x->rows->docs[i];
-  return budget_spend(x->rows->budget, 2, x->err) && a->type->add(a, &x->inputs[i], x->err);
+  bson_t doc;
+  bson_value_t v = column_at(x->inputs, i);
+  if (x->call->sort) a->doc = column_doc(x->rows->docs, i, &doc);
+  bool ok = columns_ok(x->rows->columns, x->err) && a->type->add(a, &v, x->err);
+  a->doc = NULL;
+  return ok && (a->bytes <= PIPELINE_STAGE_MAX_BYTES || stage_memory_exceeded(x->rows->stage, x->err));
 }
 
-static bool fits(const struct window_rows *rows, size_t bytes, struct error *err) {
-  return arena_bytes(rows->arena) + bytes <= PIPELINE_STAGE_MAX_BYTES ||
-         error_set(err, ERR_QueryExceededMemoryLimitNoDiskUseAllowed,
-                   "Exceeded memory limit for $setWindowFields, %d bytes, and spilling to disk is not supported",
-                   PIPELINE_STAGE_MAX_BYTES);
-}
-
-static bool run_growing(struct sliding *x, const size_t *to, bson_value_t *out) {
+static bool run_growing(struct sliding *x) {
   struct accumulator a;
-  struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
-  size_t at = 0;
-  if (!begin(&a, x->call, x->rows->arena, x->err)) return false;
-  for (size_t i = 0; i < x->rows->n; i++) {
-    if (i && to[i] == to[i - 1]) {
-      out[i] = out[i - 1];
+  if (!begin(&a, x->call, x->block, x->err)) return false;
+  for (size_t i = 0, at = 0; i < x->rows->n; i++) {
+    size_t to = window_range_at(&x->ranges, i).to;
+    if (i && to == at) {
+      if (!column_repeat(x->out)) return false;
       continue;
     }
-    for (; at < to[i]; at++) {
+    for (; at < to; at++) {
       if (!take(x, &a, at)) return false;
     }
-    a.type->result(&a, scratch, &out[i]);
-    out[i] = value_copy(x->rows->arena, &out[i]);
-    arena_reset(scratch);
-    if (!budget_spend(x->rows->budget, a.bytes / 64, x->err) || !fits(x->rows, a.bytes, x->err)) return false;
+    bson_value_t v;
+    arena_reset(x->scratch);
+    a.type->result(&a, x->scratch, &v);
+    if (!column_add(x->out, v) || !budget_spend(x->rows->budget, a.bytes / 64, x->err)) return false;
   }
   return true;
 }
@@ -82,61 +80,52 @@ static void narrow(const struct accumulator *a, bson_value_t *v) {
   if (a->count == 1 && strcmp(a->type->name, "$stdDevPop") == 0) *v = value_int32(0);
 }
 
-static void give(const struct sliding *x, struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+static bool give(const struct sliding *x, struct accumulator *a) {
   const char *name = a->type->name;
-  a->type->result(a, scratch, out);
-  if (strcmp(name, "$sum") == 0 || strcmp(name, "$stdDevPop") == 0) narrow(a, out);
-  *out = value_copy(x->rows->arena, out);
+  bson_value_t v;
+  a->type->result(a, x->scratch, &v);
+  if (strcmp(name, "$sum") == 0 || strcmp(name, "$stdDevPop") == 0) narrow(a, &v);
+  return column_add(x->out, v);
 }
 
-static bool run_short(struct sliding *x, size_t from, size_t to, bson_value_t *out) {
+static bool run_short(struct sliding *x, struct window_range w) {
   struct accumulator a;
-  arena_reset(x->block);
-  if (!begin(&a, x->call, x->block, x->err)) return false;
-  for (size_t i = from; i < to; i++) {
+  if (!begin(&a, x->call, x->scratch, x->err)) return false;
+  for (size_t i = w.from; i < w.to; i++) {
     if (!take(x, &a, i)) return false;
   }
-  give(x, &a, x->block, out);
-  return fits(x->rows, a.bytes, x->err);
+  return give(x, &a);
 }
 
-static void save(struct accumulator *a, struct arena *arena, bson_value_t *out) {
-  (a->type->partial ? a->type->partial : a->type->result)(a, arena, out);
-}
-
-static bool join(const struct sliding *x, struct accumulator *a, const bson_value_t *partial) {
-  return (a->type->merge ? a->type->merge : a->type->add)(a, partial, x->err);
-}
-
-static bool move_middle(struct sliding *x, size_t from, size_t to) {
+static bool move_middle(struct sliding *x, struct window_range w) {
   struct accumulator a;
   arena_reset(x->block);
-  x->before = arena_alloc(x->block, (to - from) * sizeof *x->before);
-  x->start = from;
-  x->middle = x->end = to;
+  x->start = w.from;
+  x->middle = x->end = w.to;
   if (!begin(&a, x->call, x->block, x->err) || !begin(&x->behind, x->call, x->block, x->err)) return false;
-  for (size_t i = to; i-- > from;) {
-    if (!take(x, &a, i)) return false;
-    save(&a, x->block, &x->before[i - from]);
-    x->before[i - from] = value_copy(x->block, &x->before[i - from]);
+  for (size_t i = w.to; i-- > w.from; arena_reset(x->scratch)) {
+    bson_value_t partial;
+    if (!take(x, &a, i) || !accumulator_finish(&a, true, x->scratch, &partial, x->err) ||
+        !column_add(x->before, partial))
+      return false;
   }
-  return fits(x->rows, arena_bytes(x->block), x->err);
+  return true;
 }
 
-static bool run_long(struct sliding *x, size_t from, size_t to, struct arena *scratch, bson_value_t *out) {
+static bool run_long(struct sliding *x, struct window_range w) {
   struct accumulator a;
-  bson_value_t behind;
-  arena_reset(scratch);
-  if ((from >= x->middle || !x->before) && !move_middle(x, from, to)) return false;
-  for (; x->end < to; x->end++) {
+  bson_value_t partial;
+  if (w.from >= x->middle && !move_middle(x, w)) return false;
+  for (; x->end < w.to; x->end++) {
     if (!take(x, &x->behind, x->end)) return false;
   }
-  if (!begin(&a, x->call, scratch, x->err)) return false;
-  save(&x->behind, scratch, &behind);
-  if (from < x->middle && !join(x, &a, &x->before[from - x->start])) return false;
-  if (!join(x, &a, &behind)) return false;
-  give(x, &a, scratch, out);
-  return true;
+  if (!begin(&a, x->call, x->scratch, x->err)) return false;
+  if (w.from < x->middle) {
+    partial = column_at(x->before, column_length(x->before) - 1 - (w.from - x->start));
+    if (!accumulator_merge(&a, &partial, x->err)) return false;
+  }
+  return accumulator_finish(&x->behind, true, x->scratch, &partial, x->err) &&
+         accumulator_merge(&a, &partial, x->err) && give(x, &a);
 }
 
 static bool joins_in_any_order(const char *name) {
@@ -147,23 +136,27 @@ static bool joins_in_any_order(const char *name) {
   return false;
 }
 
-bool window_run_accumulator(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
-                            struct error *err) {
-  size_t *from = arena_alloc(rows->arena, rows->n * sizeof *from), *to = arena_alloc(rows->arena, rows->n * sizeof *to);
-  bson_value_t *inputs = arena_alloc(rows->arena, rows->n * sizeof *inputs);
-  if (!window_ranges(rows, &f->bounds, from, to, err)) return false;
-  for (size_t i = 0; i < rows->n; i++) {
-    if (!expression_eval(f->call.input, rows->arena, rows->docs[i], &inputs[i], err)) return false;
+static bool has_long_window(const struct sliding *x) {
+  for (size_t i = 0; i < x->rows->n && budget_spend(x->rows->budget, 1, NULL); i++) {
+    struct window_range w = window_range_at(&x->ranges, i);
+    if (w.to - w.from > SHORT) return true;
   }
+  return false;
+}
+
+bool window_run_accumulator(const struct window_rows *rows, const struct window_field *f, struct column *out,
+                            struct error *err) {
   struct arena *block __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct sliding x = {.rows = rows, .call = &f->call, .inputs = inputs, .block = block, .err = err};
-  if (f->bounds.lower.kind == BOUND_UNBOUNDED) return run_growing(&x, to, out);
-  size_t longest = 0;
-  for (size_t i = 0; i < rows->n; i++) longest = to[i] - from[i] > longest ? to[i] - from[i] : longest;
-  bool join = longest > SHORT && joins_in_any_order(f->call.type->name);
+  struct sliding x = {.rows = rows, .call = &f->call, .out = out, .block = block, .scratch = scratch, .err = err};
+  if (!window_ranges(rows, &f->bounds, &x.ranges, err)) return false;
+  x.inputs = window_evaluate(rows, f->call.input, value_missing(), err);
+  if (!x.inputs) return false;
+  if (f->bounds.lower.kind == BOUND_UNBOUNDED) return run_growing(&x);
+  if (joins_in_any_order(f->call.type->name) && has_long_window(&x)) x.before = column_new(rows->columns);
   for (size_t i = 0; i < rows->n; i++) {
-    if (!(join ? run_long(&x, from[i], to[i], scratch, &out[i]) : run_short(&x, from[i], to[i], &out[i]))) return false;
+    arena_reset(scratch);
+    if (!(x.before ? run_long : run_short)(&x, window_range_at(&x.ranges, i))) return false;
   }
   return true;
 }

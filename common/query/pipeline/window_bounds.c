@@ -115,6 +115,31 @@ bool window_parse_bounds(struct window_parser *p, const bson_value_t *spec, stru
 
 // --- running ---
 
+struct column *window_evaluate(const struct window_rows *rows, const struct expression *e, bson_value_t otherwise,
+                               struct error *err) {
+  struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct column *out = column_new(rows->columns);
+  for (size_t i = 0; i < rows->n; i++) {
+    bson_t doc;
+    bson_value_t v;
+    if (!expression_eval(e, scratch, column_doc(rows->docs, i, &doc), &v, err) ||
+        !column_add(out, value_is_missing(&v) ? otherwise : v))
+      return NULL;
+    arena_reset(scratch);
+  }
+  return out;
+}
+
+struct column *window_sorted_by(const struct window_rows *rows, bson_value_t otherwise) {
+  struct column *out = column_new(rows->columns);
+  for (size_t i = 0; i < rows->n; i++) {
+    bson_t doc;
+    bson_value_t v;
+    if (!column_add(out, path_get(column_doc(rows->docs, i, &doc), rows->sort_path, &v) ? v : otherwise)) return NULL;
+  }
+  return out;
+}
+
 // i + offset, kept within 0..n.
 static size_t shifted(size_t i, int64_t offset, size_t n) {
   if (offset < 0) return (uint64_t) - (offset + 1) >= i ? 0 : i - (size_t)-offset;
@@ -126,7 +151,6 @@ static void document_range(const struct window_bounds *b, size_t i, size_t n, si
   *to = b->upper.kind == BOUND_UNBOUNDED ? n : shifted(i, b->upper.offset, n);
   bool before_all = b->upper.kind == BOUND_OFFSET && b->upper.offset < 0 && (uint64_t) - (b->upper.offset + 1) >= i;
   if (b->upper.kind != BOUND_UNBOUNDED && *to < n && !before_all) ++*to;
-  if (*from > *to) *from = *to;
 }
 
 static bool check_key(const struct window_bounds *b, const bson_value_t *v, struct error *err) {
@@ -151,35 +175,53 @@ static bool edge_at(const struct window_bound *b, const bson_value_t *key, struc
   return expression_eval(b->edge, scratch, doc, out, err); // a number or a date points nowhere
 }
 
-static bool value_ranges(const struct window_rows *r, const struct window_bounds *b, size_t *from, size_t *to,
+// The first row from `at` on whose key is not below the edge, or (beyond) is above it.
+static size_t pass_edge(struct column *keys, size_t at, const bson_value_t *edge, bool beyond) {
+  for (; at < column_length(keys); at++) {
+    bson_value_t key = column_at(keys, at);
+    if (value_is_missing(&key) || value_compare(&key, edge) >= (int)beyond) break;
+  }
+  return at;
+}
+
+static bool value_ranges(const struct window_rows *r, const struct window_bounds *b, struct column *ends,
                          struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
-  bson_value_t *keys = arena_alloc(r->arena, r->n * sizeof *keys), edge;
-  for (size_t i = 0; i < r->n; i++) {
-    if (!path_get(r->docs[i], r->sort_path, &keys[i])) keys[i] = value_missing();
-    if (!check_key(b, &keys[i], err)) return false;
-  }
+  struct column *keys = window_sorted_by(r, value_missing());
+  if (!keys) return false;
   size_t low = 0, high = 0;
   for (size_t i = 0; i < r->n; i++) {
-    if (!budget_spend(r->budget, 4, err)) return false;
+    bson_value_t key = column_at(keys, i), edge;
+    if (!check_key(b, &key, err)) return false;
     if (b->lower.kind == BOUND_OFFSET) {
-      if (!edge_at(&b->lower, &keys[i], scratch, &edge, err)) return false;
-      while (low < r->n && value_compare(&keys[low], &edge) < 0) low++;
+      if (!edge_at(&b->lower, &key, scratch, &edge, err)) return false;
+      low = pass_edge(keys, low, &edge, false);
     }
     if (b->upper.kind == BOUND_OFFSET) {
-      if (!edge_at(&b->upper, &keys[i], scratch, &edge, err)) return false;
-      while (high < r->n && value_compare(&keys[high], &edge) <= 0) high++;
+      if (!edge_at(&b->upper, &key, scratch, &edge, err)) return false;
+      high = pass_edge(keys, high, &edge, true);
     }
-    from[i] = b->lower.kind == BOUND_CURRENT ? i : low;
-    to[i] = b->upper.kind == BOUND_CURRENT ? i + 1 : b->upper.kind == BOUND_UNBOUNDED ? r->n : high;
-    if (from[i] > to[i]) from[i] = to[i];
+    size_t from = b->lower.kind == BOUND_CURRENT ? i : low;
+    size_t to = b->upper.kind == BOUND_CURRENT ? i + 1 : b->upper.kind == BOUND_UNBOUNDED ? r->n : high;
+    if (!column_add(ends, value_number((int64_t)from)) || !column_add(ends, value_number((int64_t)to))) return false;
   }
   return true;
 }
 
-bool window_ranges(const struct window_rows *r, const struct window_bounds *b, size_t *from, size_t *to,
+bool window_ranges(const struct window_rows *r, const struct window_bounds *b, struct window_ranges *out,
                    struct error *err) {
-  if (b->range) return value_ranges(r, b, from, to, err);
-  for (size_t i = 0; i < r->n; i++) document_range(b, i, r->n, &from[i], &to[i]);
-  return budget_spend(r->budget, r->n / 8, err);
+  *out = (struct window_ranges){b, r->n, b->range ? column_new(r->columns) : NULL};
+  return !b->range || value_ranges(r, b, out->ends, err);
+}
+
+struct window_range window_range_at(const struct window_ranges *r, size_t i) {
+  struct window_range w;
+  if (r->ends) {
+    bson_value_t from = column_at(r->ends, 2 * i), to = column_at(r->ends, 2 * i + 1);
+    w = (struct window_range){(size_t)value_i64(&from), (size_t)value_i64(&to)};
+  } else {
+    document_range(r->bounds, i, r->n, &w.from, &w.to);
+  }
+  if (w.from > w.to) w.from = w.to;
+  return w;
 }

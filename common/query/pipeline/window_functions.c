@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "common/bson/compare.h"
-#include "common/bson/path.h"
 #include "common/query/dates.h"
 #include "common/query/numbers/decimal.h"
 #include "common/query/pipeline/window.h"
@@ -23,24 +22,6 @@ static bool no_window(struct window_parser *p) {
   return !p->has_window || refuse(p, "'window' field is not allowed in %s");
 }
 
-// What the input gives for each row; nothing is null.
-static bson_value_t *evaluate(const struct window_rows *rows, const struct expression *input, struct error *err) {
-  bson_value_t *out = arena_alloc(rows->arena, rows->n * sizeof *out);
-  for (size_t i = 0; i < rows->n; i++) {
-    if (!expression_eval(input, rows->arena, rows->docs[i], &out[i], err)) return NULL;
-    if (value_is_missing(&out[i])) out[i] = value_null();
-  }
-  return out;
-}
-
-static bson_value_t *sorted_by(const struct window_rows *rows) {
-  bson_value_t *out = arena_alloc(rows->arena, rows->n * sizeof *out);
-  for (size_t i = 0; i < rows->n; i++) {
-    if (!path_get(rows->docs[i], rows->sort_path, &out[i])) out[i] = value_null();
-  }
-  return out;
-}
-
 // --- $documentNumber, $rank, $denseRank ---
 
 static bool parse_rank(struct window_parser *p, const bson_value_t *arg, struct window_field *f) {
@@ -55,36 +36,38 @@ static bool parse_rank(struct window_parser *p, const bson_value_t *arg, struct 
                    p->name);
 }
 
-static bool run_document_number(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool run_document_number(const struct window_rows *rows, const struct window_field *f, struct column *out,
                                 struct error *err) {
-  for (size_t i = 0; i < rows->n; i++) out[i] = value_number((int64_t)i + 1);
+  for (size_t i = 0; i < rows->n; i++) {
+    if (!column_add(out, value_number((int64_t)i + 1))) return false;
+  }
   return true;
 }
 
-static bool run_ranks(const struct window_rows *rows, bool dense, bson_value_t *out, struct error *err) {
+static bool run_ranks(const struct window_rows *rows, bool dense, struct column *out, struct error *err) {
   struct buf keys[2] = {{0}, {0}}; // of this row and of the one before
   int64_t rank = 0;
   bool ok = true;
   for (size_t i = 0; i < rows->n && ok; i++) {
     struct buf *key = &keys[i % 2], *before = &keys[(i + 1) % 2];
+    bson_t doc;
     buf_clear(key);
-    sort_key_append(rows->sort, rows->docs[i], key);
+    sort_key_append(rows->sort, column_doc(rows->docs, i, &doc), key);
     bool tied = i && key->len == before->len && memcmp(key->data, before->data, key->len) == 0;
     if (!tied) rank = dense ? rank + 1 : (int64_t)i + 1;
-    out[i] = value_number(rank);
-    ok = budget_spend(rows->budget, 4, err);
+    ok = column_add(out, value_number(rank));
   }
   buf_free(&keys[0]);
   buf_free(&keys[1]);
   return ok;
 }
 
-static bool run_rank(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool run_rank(const struct window_rows *rows, const struct window_field *f, struct column *out,
                      struct error *err) {
   return run_ranks(rows, false, out, err);
 }
 
-static bool run_dense_rank(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool run_dense_rank(const struct window_rows *rows, const struct window_field *f, struct column *out,
                            struct error *err) {
   return run_ranks(rows, true, out, err);
 }
@@ -124,16 +107,19 @@ static bool parse_shift(struct window_parser *p, const bson_value_t *arg, struct
   return f->input || refuse(p, "%s requires an 'output' expression.");
 }
 
-static bool run_shift(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool run_shift(const struct window_rows *rows, const struct window_field *f, struct column *out,
                       struct error *err) {
+  struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   for (size_t i = 0; i < rows->n; i++) {
     int64_t from = (int64_t)i + f->by;
-    out[i] = value_missing();
+    bson_t doc;
+    bson_value_t v = value_missing();
     if (from >= 0 && from < (int64_t)rows->n &&
-        !expression_eval(f->input, rows->arena, rows->docs[from], &out[i], err)) {
+        !expression_eval(f->input, scratch, column_doc(rows->docs, (size_t)from, &doc), &v, err)) {
       return false;
     }
-    if (value_is_missing(&out[i])) out[i] = f->fallback;
+    if (!column_add(out, value_is_missing(&v) ? f->fallback : v)) return false;
+    arena_reset(scratch);
   }
   return true;
 }
@@ -144,11 +130,14 @@ static bool parse_locf(struct window_parser *p, const bson_value_t *arg, struct 
   return no_window(p) && parse_input(p, arg, f);
 }
 
-static bool run_locf(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool run_locf(const struct window_rows *rows, const struct window_field *f, struct column *out,
                      struct error *err) {
-  const bson_value_t *in = evaluate(rows, f->input, err);
+  struct column *in = window_evaluate(rows, f->input, value_null(), err);
   if (!in) return false;
-  for (size_t i = 0; i < rows->n; i++) out[i] = value_is_nullish(&in[i]) && i ? out[i - 1] : in[i];
+  for (size_t i = 0; i < rows->n; i++) {
+    bson_value_t v = column_at(in, i);
+    if (!(value_is_nullish(&v) && i ? column_repeat(out) : column_add(out, v))) return false;
+  }
   return true;
 }
 
@@ -181,32 +170,39 @@ static bson_value_t between(const bson_value_t *x, const bson_value_t *x0, const
   return value_real(value_double(y0) + (value_double(&at) - value_double(&from)) * slope);
 }
 
-static bool run_linear_fill(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool check_point(struct column *places, size_t i, const bson_value_t *y, struct error *err) {
+  bson_value_t x = column_at(places, i), before = i ? column_at(places, i - 1) : value_null();
+  if (!value_is_number(&x) && x.value_type != BSON_TYPE_DATE_TIME) {
+    return error_set(err, ERR_TypeMismatch, "Value of the sortBy field must be numeric or a date, but found %s",
+                     type_name(x.value_type));
+  }
+  if (value_compare(&x, &before) == 0)
+    return error_set(err, 6050106, "There can be no repeated values in the sort field");
+  return value_is_nullish(y) || value_is_number(y) ||
+         error_set(err, ERR_TypeMismatch, "Value to be filled must be numeric or nullish, but found %s",
+                   type_name(y->value_type));
+}
+
+static bool run_linear_fill(const struct window_rows *rows, const struct window_field *f, struct column *out,
                             struct error *err) {
-  const bson_value_t *in = evaluate(rows, f->input, err);
-  if (!in) return false;
-  const bson_value_t *x = sorted_by(rows);
-  size_t known = rows->n; // the last row that has a value
+  struct column *in = window_evaluate(rows, f->input, value_null(), err);
+  struct column *places = window_sorted_by(rows, value_null());
+  if (!in || !places) return false;
+  bson_value_t x0 = value_missing(), y0 = x0; // of the last row that has a value
   for (size_t i = 0; i < rows->n; i++) {
-    if (!value_is_number(&x[i]) && x[i].value_type != BSON_TYPE_DATE_TIME) {
-      return error_set(err, ERR_TypeMismatch, "Value of the sortBy field must be numeric or a date, but found %s",
-                       type_name(x[i].value_type));
+    bson_value_t x1 = column_at(places, i), y1 = column_at(in, i);
+    if (!check_point(places, i, &y1, err)) return false;
+    if (value_is_nullish(&y1)) continue;
+    while (column_length(out) < i) {
+      bson_value_t x = column_at(places, column_length(out));
+      if (!column_add(out, value_is_missing(&y0) ? value_null() : between(&x, &x0, &x1, &y0, &y1))) return false;
     }
-    if (i && value_compare(&x[i], &x[i - 1]) == 0) {
-      return error_set(err, 6050106, "There can be no repeated values in the sort field");
-    }
-    out[i] = in[i];
-    if (value_is_nullish(&in[i])) {
-      out[i] = value_null();
-      continue;
-    }
-    if (!value_is_number(&in[i])) {
-      return error_set(err, ERR_TypeMismatch, "Value to be filled must be numeric or nullish, but found %s",
-                       type_name(in[i].value_type));
-    }
-    for (size_t k = known + 1; known < rows->n && k < i; k++)
-      out[k] = between(&x[k], &x[known], &x[i], &in[known], &in[i]);
-    known = i;
+    if (!column_add(out, y1)) return false;
+    x0 = x1;
+    y0 = y1;
+  }
+  while (column_length(out) < rows->n) {
+    if (!column_add(out, value_null())) return false;
   }
   return true;
 }
@@ -249,21 +245,22 @@ static bool parse_moving_average(struct window_parser *p, const bson_value_t *ar
 }
 
 // In decimals, as MongoDB; what comes out is a double until a decimal was among the numbers.
-static bool run_moving_average(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool run_moving_average(const struct window_rows *rows, const struct window_field *f, struct column *out,
                                struct error *err) {
-  const bson_value_t *in = evaluate(rows, f->input, err);
+  struct column *in = window_evaluate(rows, f->input, value_null(), err);
   if (!in) return false;
   bson_decimal128_t alpha = decimal_of(&f->alpha), rest = decimal_subtract(decimal_from_i64(1), alpha), last;
   bool any = false, decimal = false;
   for (size_t i = 0; i < rows->n; i++) {
-    if (value_is_number(&in[i])) {
-      bson_decimal128_t v = decimal_of(&in[i]);
+    bson_value_t x = column_at(in, i);
+    if (value_is_number(&x)) {
+      bson_decimal128_t v = decimal_of(&x);
       last = any ? decimal_add(decimal_multiply(v, alpha), decimal_multiply(last, rest)) : v;
       any = true;
-      decimal |= is_decimal(&in[i]);
+      decimal |= is_decimal(&x);
     }
-    out[i] = !any ? value_null() : decimal ? value_decimal(last) : value_real(decimal_to_double(last));
-    if (!budget_spend(rows->budget, 20, err)) return false;
+    x = !any ? value_null() : decimal ? value_decimal(last) : value_real(decimal_to_double(last));
+    if (!column_add(out, x) || !budget_spend(rows->budget, 20, err)) return false;
   }
   return true;
 }
@@ -287,9 +284,9 @@ static bool read_pair(const bson_value_t *v, bson_value_t pair[2]) {
   return n == 2;
 }
 
-static void add_pair(struct pairs *p, const bson_value_t *v) {
+static void add_pair(struct pairs *p, bson_value_t v) {
   bson_value_t pair[2];
-  if (!read_pair(v, pair)) return;
+  if (!read_pair(&v, pair)) return;
   double x = value_double(&pair[0]), y = value_double(&pair[1]), off = y - p->mean_y;
   p->n++;
   p->decimals += is_decimal(&pair[0]) && is_decimal(&pair[1]);
@@ -298,9 +295,9 @@ static void add_pair(struct pairs *p, const bson_value_t *v) {
   p->products += (x - p->mean_x) * off;
 }
 
-static void remove_pair(struct pairs *p, const bson_value_t *v) {
+static void remove_pair(struct pairs *p, bson_value_t v) {
   bson_value_t pair[2];
-  if (!read_pair(v, pair)) return;
+  if (!read_pair(&v, pair)) return;
   if (--p->n == 0) {
     *p = (struct pairs){0};
     return;
@@ -320,28 +317,28 @@ static bson_value_t covariance(const struct pairs *p, bool sample) {
   return p->decimals ? value_decimal(decimal_from_double_exact(c)) : value_real(c);
 }
 
-static bool run_covariance(const struct window_rows *rows, const struct window_field *f, bool sample, bson_value_t *out,
-                           struct error *err) {
-  size_t *from = arena_alloc(rows->arena, rows->n * sizeof *from), *to = arena_alloc(rows->arena, rows->n * sizeof *to);
-  const bson_value_t *in = evaluate(rows, f->input, err);
-  if (!in || !window_ranges(rows, &f->bounds, from, to, err)) return false;
+static bool run_covariance(const struct window_rows *rows, const struct window_field *f, bool sample,
+                           struct column *out, struct error *err) {
+  struct window_ranges ranges;
+  struct column *in = window_evaluate(rows, f->input, value_null(), err);
+  if (!in || !window_ranges(rows, &f->bounds, &ranges, err)) return false;
   struct pairs p = {0};
   size_t first = 0, end = 0;
   for (size_t i = 0; i < rows->n; i++) {
-    for (; end < to[i]; end++) add_pair(&p, &in[end]);
-    for (; first < from[i]; first++) remove_pair(&p, &in[first]);
-    out[i] = covariance(&p, sample);
-    if (!budget_spend(rows->budget, 4, err)) return false;
+    struct window_range w = window_range_at(&ranges, i);
+    for (; end < w.to; end++) add_pair(&p, column_at(in, end));
+    for (; first < w.from; first++) remove_pair(&p, column_at(in, first));
+    if (!column_add(out, covariance(&p, sample))) return false;
   }
   return true;
 }
 
-static bool run_covariance_pop(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool run_covariance_pop(const struct window_rows *rows, const struct window_field *f, struct column *out,
                                struct error *err) {
   return run_covariance(rows, f, false, out, err);
 }
 
-static bool run_covariance_samp(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool run_covariance_samp(const struct window_rows *rows, const struct window_field *f, struct column *out,
                                 struct error *err) {
   return run_covariance(rows, f, true, out, err);
 }
@@ -381,13 +378,14 @@ static bool parse_calculus(struct window_parser *p, const bson_value_t *arg, str
 
 // Whether all rows are sorted by what the unit asks for.
 static bool check_places(const struct window_rows *rows, const struct window_field *f, const char *name,
-                         const bson_value_t *x, struct error *err) {
+                         struct column *places, struct error *err) {
   for (size_t i = 0; i < rows->n; i++) {
-    bool date = x[i].value_type == BSON_TYPE_DATE_TIME;
+    bson_value_t x = column_at(places, i);
+    bool date = x.value_type == BSON_TYPE_DATE_TIME;
     if (date && !f->unit_ms) return error_set(err, 5624901, "%s where the sortBy is a Date requires an 'unit'", name);
     if (!date && f->unit_ms)
       return error_set(err, 5624900, "%s with 'unit' expects the sortBy field to be a Date", name);
-    if (!date && !value_is_number(&x[i]))
+    if (!date && !value_is_number(&x))
       return error_set(err, 5624902, "%s expects the sortBy field to be numeric", name);
   }
   return true;
@@ -410,85 +408,102 @@ static bson_value_t quotient(const bson_value_t *a, const bson_value_t *b) {
 }
 
 // What lies between two places, in units.
-static bson_value_t distance(const struct window_field *f, const bson_value_t *from, const bson_value_t *to) {
-  bson_value_t a = place(from), b = place(to), run = minus(&b, &a), unit = value_int64(f->unit_ms);
+static bson_value_t distance(const struct window_field *f, bson_value_t from, bson_value_t to) {
+  bson_value_t a = place(&from), b = place(&to), run = minus(&b, &a), unit = value_int64(f->unit_ms);
   return f->unit_ms ? quotient(&run, &unit) : run;
 }
 
-static bool run_derivative(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool slope(const struct window_field *f, struct column *x, struct column *y, struct window_range w,
+                  bson_value_t *out, struct error *err) {
+  *out = value_null();
+  if (w.to - w.from < 2) return true;
+  bson_value_t first = column_at(y, w.from), last = column_at(y, w.to - 1);
+  if (value_is_nullish(&first) || value_is_nullish(&last)) {
+    return error_set(err, 5624903, "$derivative input must not be null or missing");
+  }
+  if (!value_is_number(&first) || !value_is_number(&last)) {
+    return error_set(err, ERR_TypeMismatch, "can't $subtract %s from %s", type_name(first.value_type),
+                     type_name(last.value_type));
+  }
+  bson_value_t run = distance(f, column_at(x, w.from), column_at(x, w.to - 1)), rise = minus(&last, &first);
+  if (value_double(&run) != 0) *out = quotient(&rise, &run);
+  return true;
+}
+
+static bool run_derivative(const struct window_rows *rows, const struct window_field *f, struct column *out,
                            struct error *err) {
-  size_t *from = arena_alloc(rows->arena, rows->n * sizeof *from), *to = arena_alloc(rows->arena, rows->n * sizeof *to);
-  const bson_value_t *y = evaluate(rows, f->input, err), *x = sorted_by(rows);
-  if (!y || !check_places(rows, f, "$derivative", x, err) || !window_ranges(rows, &f->bounds, from, to, err))
+  struct window_ranges ranges;
+  struct column *y = window_evaluate(rows, f->input, value_null(), err), *x = window_sorted_by(rows, value_null());
+  if (!y || !x || !check_places(rows, f, "$derivative", x, err) || !window_ranges(rows, &f->bounds, &ranges, err))
     return false;
   for (size_t i = 0; i < rows->n; i++) {
-    out[i] = value_null();
-    if (to[i] - from[i] < 2) continue;
-    size_t first = from[i], last = to[i] - 1;
-    if (value_is_nullish(&y[first]) || value_is_nullish(&y[last])) {
-      return error_set(err, 5624903, "$derivative input must not be null or missing");
-    }
-    if (!value_is_number(&y[first]) || !value_is_number(&y[last])) {
-      return error_set(err, ERR_TypeMismatch, "can't $subtract %s from %s", type_name(y[first].value_type),
-                       type_name(y[last].value_type));
-    }
-    bson_value_t run = distance(f, &x[first], &x[last]), rise = minus(&y[last], &y[first]);
-    if (value_double(&run) != 0) out[i] = quotient(&rise, &run);
+    bson_value_t v;
+    if (!slope(f, x, y, window_range_at(&ranges, i), &v, err) || !column_add(out, v)) return false;
   }
   return true;
 }
 
-// The area up to each row, and how many decimals made it.
-struct areas {
-  long double *plain;
-  bson_decimal128_t *exact; // NULL without decimals
-  size_t *decimals;
+// The area from the beginning up to a row.
+struct area {
+  size_t row;
+  long double plain;
+  bson_decimal128_t exact; // of a curve with decimals
+  size_t decimals;         // how many rows before it have one
 };
 
-static void add_area(struct areas *a, const struct window_field *f, const bson_value_t *x, const bson_value_t *y,
-                     size_t i) {
-  bson_value_t run = distance(f, &x[i - 1], &x[i]);
-  a->plain[i] = a->plain[i - 1] + value_double(&run) * (value_double(&y[i - 1]) + value_double(&y[i])) / 2;
-  if (!a->exact) return;
-  bson_decimal128_t both = decimal_add(decimal_of(&y[i - 1]), decimal_of(&y[i]));
-  bson_decimal128_t part = decimal_divide(decimal_multiply(both, decimal_of(&run)), decimal_from_i64(2));
-  a->exact[i] = decimal_add(a->exact[i - 1], part);
+struct curve {
+  const struct window_field *field;
+  struct column *x, *y;
+  bool decimals;
+};
+
+static bool has_decimal(const struct curve *c, size_t row) {
+  bson_value_t x = column_at(c->x, row), y = column_at(c->y, row);
+  return is_decimal(&x) || is_decimal(&y);
+}
+
+static void extend_area(struct area *a, const struct curve *c, size_t row) {
+  for (; a->row < row; a->row++) {
+    bson_value_t run = distance(c->field, column_at(c->x, a->row), column_at(c->x, a->row + 1));
+    bson_value_t y0 = column_at(c->y, a->row), y1 = column_at(c->y, a->row + 1);
+    if (value_is_missing(&y1)) return; // the columns have failed
+    a->plain += value_double(&run) * (value_double(&y0) + value_double(&y1)) / 2;
+    if (!c->decimals) continue;
+    bson_decimal128_t both = decimal_add(decimal_of(&y0), decimal_of(&y1));
+    a->exact = decimal_add(a->exact, decimal_divide(decimal_multiply(both, decimal_of(&run)), decimal_from_i64(2)));
+    a->decimals += has_decimal(c, a->row);
+  }
+}
+
+static bson_value_t area_of(const struct curve *c, struct area *first, struct area *last, struct window_range w) {
+  if (w.to - w.from < 2) return w.to > w.from ? value_int32(0) : value_null();
+  extend_area(first, c, w.from);
+  extend_area(last, c, w.to - 1);
+  if (last->decimals > first->decimals || has_decimal(c, last->row))
+    return value_decimal(decimal_subtract(last->exact, first->exact));
+  return value_real((double)(last->plain - first->plain));
 }
 
 // By sums from the beginning: that of a window is the difference of two.
-static bool run_integral(const struct window_rows *rows, const struct window_field *f, bson_value_t *out,
+static bool run_integral(const struct window_rows *rows, const struct window_field *f, struct column *out,
                          struct error *err) {
-  size_t n = rows->n, *from = arena_alloc(rows->arena, n * sizeof *from),
-         *to = arena_alloc(rows->arena, n * sizeof *to);
-  const bson_value_t *y = evaluate(rows, f->input, err), *x = sorted_by(rows);
-  if (!y || !check_places(rows, f, "$integral", x, err) || !window_ranges(rows, &f->bounds, from, to, err))
+  struct window_ranges ranges;
+  struct column *y = window_evaluate(rows, f->input, value_null(), err), *x = window_sorted_by(rows, value_null());
+  if (!y || !x || !check_places(rows, f, "$integral", x, err) || !window_ranges(rows, &f->bounds, &ranges, err))
     return false;
-  struct areas a = {.plain = arena_alloc(rows->arena, n * sizeof *a.plain),
-                    .decimals = arena_alloc(rows->arena, (n + 1) * sizeof *a.decimals)};
-  a.decimals[0] = 0;
-  for (size_t i = 0; i < n; i++) {
-    if (!value_is_number(&y[i])) {
+  struct curve c = {f, x, y, false};
+  for (size_t i = 0; i < rows->n; i++) {
+    bson_value_t v = column_at(y, i);
+    if (!value_is_number(&v)) {
       return error_set(err, 5423900,
                        "The input value of $integral window function must be a vector of 2 value, the first value must "
                        "be numeric or date type and the second must be numeric.");
     }
-    a.decimals[i + 1] = a.decimals[i] + (is_decimal(&y[i]) || is_decimal(&x[i]));
+    c.decimals |= has_decimal(&c, i);
   }
-  if (a.decimals[n]) a.exact = arena_alloc(rows->arena, n * sizeof *a.exact);
-  a.plain[0] = 0;
-  if (a.exact) a.exact[0] = decimal_from_i64(0);
-  for (size_t i = 1; i < n; i++) {
-    add_area(&a, f, x, y, i);
-    if (!budget_spend(rows->budget, a.exact ? 20 : 2, err)) return false;
-  }
-  for (size_t i = 0; i < n; i++) {
-    size_t length = to[i] - from[i], last = to[i] - 1;
-    if (length < 2)
-      out[i] = length ? value_int32(0) : value_null();
-    else if (a.decimals[to[i]] > a.decimals[from[i]])
-      out[i] = value_decimal(decimal_subtract(a.exact[last], a.exact[from[i]]));
-    else
-      out[i] = value_real((double)(a.plain[last] - a.plain[from[i]]));
+  struct area first = {.exact = decimal_from_i64(0)}, last = first;
+  for (size_t i = 0; i < rows->n; i++) {
+    if (!column_add(out, area_of(&c, &first, &last, window_range_at(&ranges, i)))) return false;
   }
   return true;
 }
@@ -514,6 +529,7 @@ const struct window_function *window_function_find(const char *name) {
   for (size_t i = 0; i < sizeof FUNCTIONS / sizeof *FUNCTIONS; i++) {
     if (strcmp(FUNCTIONS[i].name, name) == 0) return &FUNCTIONS[i];
   }
-  bool other = strcmp(name, "$mergeObjects") == 0 || strcmp(name, "$accumulator") == 0;
+  bool other =
+      strcmp(name, "$mergeObjects") == 0 || strcmp(name, "$accumulator") == 0 || strcmp(name, "$_jsReduce") == 0;
   return !other && accumulator_find(name) ? &accumulator : NULL;
 }

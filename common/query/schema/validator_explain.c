@@ -403,16 +403,16 @@ void validator_explain(struct arena *a, const bson_t *filter, const struct colla
 
 struct match *validator_parse(struct arena *a, const bson_t *filter, int64_t now_ms, const struct collation *c,
                               struct error *err) {
-  static const char where[] = "$where ";
   struct error why = {0};
-  struct match *m = match_parse(a, filter, &(struct match_options){.now_ms = now_ms, .collation = c}, &why);
+  struct match *m =
+      match_parse_without_where(a, filter, &(struct match_options){.now_ms = now_ms, .collation = c}, &why);
   bool in_or;
   if (m && match_near(m))
     error_set(&why, 5626500, "$geoNear, $near, and $nearSphere are not allowed in this context");
   else if (m && match_text(m, &in_or))
     error_set(&why, ERR_BadValue, "$text is not allowed in this context");
-  else if (why.code == ERR_CommandNotSupported && !strncmp(why.message, where, sizeof where - 1))
-    error_set(&why, ERR_BadValue, "$where is not allowed in this context");
+  else if (m && match_runs_scripts(m))
+    error_set(&why, 4660800, "a validator cannot have $function");
   if (!why.code) return m;
   if (err) *err = why;
   return NULL;

@@ -8,11 +8,6 @@ enum { MAX_PADDING = 1500000 }; // nulls that setting a far array element may cr
 // The new value of what a node speaks of; missing: not there, before or behind.
 static bool apply_node(const struct update_node *n, struct update_run *r, const bson_value_t *old, bson_value_t *out);
 
-const char *update_document_id(const struct update_run *r) {
-  bson_value_t id;
-  return doc_value(r->doc, "_id", &id) ? arena_printf(r->arena, "_id: %s", value_text(r->arena, &id)) : "no id";
-}
-
 // The name of the field that a step leads to in a document; `$` there is the matched element's index.
 static const char *field_name(const struct update_node *n, const struct update_run *r) {
   return n->step == STEP_POSITIONAL ? arena_printf(r->arena, "%d", r->position) : n->name;

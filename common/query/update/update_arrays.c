@@ -305,7 +305,7 @@ static bool parse_pull(struct update_parser *p, struct update_leaf *l) {
   if (queries_documents(&l->value)) {
     bson_t filter;
     doc_view(&filter, l->value.value.v_doc.data, l->value.value.v_doc.data_len);
-    l->match = match_parse(p->arena, &filter, p->options, p->err);
+    l->match = match_parse_without_where(p->arena, &filter, p->options, p->err);
     return l->match != NULL;
   }
   if (!value_is_doc(&l->value) && l->value.value_type != BSON_TYPE_REGEX) return true;
@@ -316,7 +316,7 @@ static bool parse_pull(struct update_parser *p, struct update_leaf *l) {
   }
   bson_t *filter = arena_bson(p->arena);
   doc_append_value(filter, "", &l->value);
-  l->match = match_parse(p->arena, filter, p->options, p->err);
+  l->match = match_parse_without_where(p->arena, filter, p->options, p->err);
   return l->match != NULL;
 }
 

@@ -1,5 +1,4 @@
 // Operators on one field: $set, $unset, $inc, $mul, $min, $max, $rename, $setOnInsert, $currentDate, $bit.
-#include <math.h>
 #include <string.h>
 
 #include "common/bson/compare.h"
@@ -8,6 +7,11 @@
 #include "common/query/numbers/number_sum.h"
 #include "common/query/type_names.h"
 #include "common/query/update/update_internal.h"
+
+const char *update_document_id(const struct update_run *r) {
+  bson_value_t id;
+  return doc_value(r->doc, "_id", &id) ? arena_printf(r->arena, "_id: %s", value_text(r->arena, &id)) : "no id";
+}
 
 static const char *name_of(const bson_value_t *v) {
   return type_name(v->value_type);
@@ -28,13 +32,6 @@ static bool apply_set(const struct update_leaf *l, struct update_run *r, const b
 static bool apply_unset(const struct update_leaf *l, struct update_run *r, const bson_value_t *old, bson_value_t *out) {
   *out = value_missing();
   return true;
-}
-
-// What does nothing this time creates no path either.
-bool update_leaf_is_active(const struct update_leaf *l, const struct update_run *r) {
-  bson_value_t v;
-  if (l->source) return path_get(r->doc, l->source, &v);
-  return r->insert || strcmp(l->op->name, "$setOnInsert") != 0;
 }
 
 // --- $inc, $mul ---

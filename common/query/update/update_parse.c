@@ -7,6 +7,7 @@
 #include "common/query/transform.h"
 #include "common/query/type_names.h"
 #include "common/query/update/update_internal.h"
+#include "common/query/variables.h"
 
 enum { PIPELINE_MAX_STAGES = 200 };
 
@@ -99,7 +100,7 @@ static bool parse_filter(struct update_parser *p, const bson_value_t *v, struct 
     return error_set(p->err, ERR_FailedToParse,
                      "Cannot use an expression without a top-level field name in arrayFilters");
   }
-  out->match = match_parse(p->arena, &filter, p->options, p->err);
+  out->match = match_parse_without_where(p->arena, &filter, p->options, p->err);
   if (!out->match) return error_prefix(p->err, "Error parsing array filter");
   const char *other;
   if (!common_name(p->arena, out->match->root, &out->name, &other)) {
@@ -197,6 +198,7 @@ static bool parse_pipeline(struct update *u, struct update_parser *p, const bson
   // $$NOW is set when the update is applied.
   u->vars = variables_new(p->arena, p->options ? p->options->let : NULL, 0, p->err);
   if (!u->vars) return false;
+  u->vars->fails_late = true;
   variables_spend_from(u->vars, p->options ? p->options->budget : NULL);
   variables_collate(u->vars, p->options ? p->options->collation : NULL);
   u->stages = arena_zalloc(p->arena, n * sizeof(struct transform *));

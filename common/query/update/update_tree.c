@@ -1,7 +1,6 @@
 // The tree of an update: paths, conflicts, merging.
 #include "common/query/update/update_internal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/budget.h"
@@ -91,6 +90,11 @@ static bool classify(struct update_parser *p, struct update_node *n, const char 
   return true;
 }
 
+// $[] and $[id] cannot stand beside a name, an index or $.
+static bool speaks_of_many(const struct update_node *n) {
+  return n->step == STEP_ALL || n->step == STEP_FILTERED;
+}
+
 static bool conflict(struct update_parser *p, const char *path, const char *at) {
   return error_set(p->err, 40, "Updating the path '%s' would create a conflict at '%s'", path, at);
 }
@@ -119,6 +123,7 @@ bool update_tree_leaf(struct update_parser *p, const char *path, struct update_l
       child->name = arena_strndup(p->arena, at, len);
       child->path = so_far;
       if (!classify(p, child, path, node == p->root)) return false;
+      if (node->n && speaks_of_many(node->children[0]) != speaks_of_many(child)) return conflict(p, path, node->path);
       add_child(p->arena, node, child);
     }
     node = child;
@@ -158,6 +163,13 @@ struct update_node *update_tree_merge(struct arena *a, struct update_node *const
   }
   sort_children(out);
   return out;
+}
+
+// What does nothing this time creates no path either.
+bool update_leaf_is_active(const struct update_leaf *l, const struct update_run *r) {
+  bson_value_t v;
+  if (l->source) return path_get(r->doc, l->source, &v);
+  return r->insert || strcmp(l->op->name, "$setOnInsert") != 0;
 }
 
 static bool any_leaf(const struct update_node *n, const struct update_run *r,

@@ -106,12 +106,14 @@ function showBar(moment, c) {
   const select = /** @type {HTMLSelectElement} */ ($('collection'));
   if (select.value !== ns && document.activeElement !== select) select.value = ns;
   const facts = c ? [['key', shell(c.key)], [count(c.chunks), c.chunks === 1 ? 'range' : 'ranges'], ['', size(Object.values(c.totals).reduce((a, b) => a + b, 0))],
-    ['version', c.version.join('|')], ['balancer', moment.balancer === null ? '…' : moment.balancer ? 'on' : 'off']] : [];
+    ['version', c.version.join('|')]] : [];
   renew($('facts'), facts, () => facts.map(([a, b], i) => {
     const fact = element('span');
     fact.append(i === 1 ? element('b', `${a} `) : `${a} `, i === 1 ? b : element('b', b));
     return fact;
   }));
+  $('balancer').hidden = moment.balancer === null;
+  say($('balancer'), moment.balancer ? 'Balancer on' : 'Balancer off');
   $('pause').setAttribute('aria-pressed', String(!time.live && time.speed === 0));
   $('slow').setAttribute('aria-pressed', String(!time.live && time.speed > 0 && time.speed < 1));
   say($('live'), time.live ? 'Live' : 'Back to live');
@@ -147,13 +149,12 @@ function showFigures(moment) {
   const waiting = Object.values(moment.rate).reduce((a, f) => a + f.waiting, 0);
   /** @type {[string, string, string][]} */
   const figures = [[count(second), 'writes/s', 'large'], [count(w?.acknowledged ?? 0), 'acknowledged', ''], [count(waiting), 'waiting', waiting ? 'bad' : ''],
-    [count(w?.lost ?? 0), w?.checked ? 'lost' : 'lost', w?.lost ? 'bad' : '']];
+    [count(w?.lost ?? 0), 'lost', w?.lost ? 'bad' : '']];
   renew($('figures'), figures, () => figures.flatMap(([n, name, kind]) => [element('dd', n, kind), element('dt', name)]));
   $('figures').title = w ? `${count(w.checked)} of the writer’s orders were read back` : '';
 }
 
-/** @param {Moment} moment */
-function showButtons(moment) {
+function showButtons() {
   const live = history.moment(Infinity), has = live.collections.length > 0 || !!ns, kill = live.hello?.actions?.length;
   renew($('demos'), [has, live.demo, kill], () => {
     /** @param {string} text @param {() => void} run @param {string} [kind] */
@@ -170,15 +171,14 @@ function showButtons(moment) {
   $('writer').hidden = !has;
   say($('writer'), on ? 'Writer on' : 'Writer off');
   $('writer').setAttribute('aria-pressed', String(on));
-  void moment;
 }
 
 /** The ranges for those who do not see the picture. @param {Collection | null} c */
 function showTable(c) {
   const body = /** @type {HTMLElement} */ ($('as-text').querySelector('tbody')), rows = (c?.ranges ?? []).slice(0, 500);
-  renew(body, [c?.version, rows.length], () => rows.map((r, i) => {
+  renew(body, [c?.ns, c?.version, rows.length, Object.keys(c?.sizes ?? {}).length], () => rows.map((r, i) => {
     const tr = element('tr');
-    tr.append(element('th', rangeText(r.min, rows[i + 1]?.min ?? null)), element('td', r.shard), element('td', c?.sizes[r.min[0]] ? size(c.sizes[r.min[0]]) : ''));
+    tr.append(element('th', rangeText(r.min, c?.ranges[i + 1]?.min ?? null)), element('td', r.shard), element('td', c?.sizes[r.min[0]] ? size(c.sizes[r.min[0]]) : ''));
     return tr;
   }));
 }
@@ -200,11 +200,10 @@ function draw(now) {
   const step = move ? moveStep(move, at)[0] : 0, askStep = ask ? stepAt(ask.legs.some(l => l[3] === 'stale') ? staleTimes : askTimes, at - ask.begins)[0] : 0;
   /** @type {Picture} */
   const picture = { history, at, clock: at, moment, collection, ns, move, ask, still: still.matches };
-  space.layOut(moment);
+  space.layOut(moment, collection);
   space.draw(picture);
   line.draw(history, Math.max(at, time.live ? at : wall), at, moment.news.concat(history.moment(wall).news.filter(n => n.at > at)), space.colours);
-  const old = !!collection?.router?.known && collection.router.ranges.some(r => collection.ranges[/** @type {any} */ (space.places).indexOf(r.min)].shard !== r.shard);
-  drawNames($('names'), moment, space.rows, space.routerY ?? 0, old);
+  drawNames($('names'), moment, space.rows, space.routers);
   const lostMs = lostSince ? Date.now() - lostSince : 0;
   const [what, why] = sentence({ moment, collection, move, step, ask, askStep, lostMs, at, showing: ns, demo: moment.demo });
   say($('what'), what);
@@ -214,7 +213,7 @@ function draw(now) {
   showSteps(move, step);
   showNews(moment.news);
   showFigures(moment);
-  showButtons(moment);
+  showButtons();
   showTable(collection);
 }
 
@@ -261,6 +260,7 @@ $('slow').onclick = slow;
 $('live').onclick = goLive;
 $('theme').onclick = turnTheme;
 $('writer').onclick = () => act({ do: 'writer', on: !history.moment(Infinity).writer?.on });
+$('balancer').onclick = () => act({ do: 'balancer', on: !history.moment(Infinity).balancer });
 $('collection').onchange = () => choose(/** @type {HTMLSelectElement} */ ($('collection')).value, true);
 $('line').onpointerdown = $('line').onpointermove = e => { if (e.buttons) leaveLive(e.type === 'pointerdown' ? 1 : time.speed, line.at(e.offsetX)); };
 $('space').addEventListener('wheel', e => {
@@ -269,10 +269,20 @@ $('space').addEventListener('wheel', e => {
   space.zoomBy(e.deltaY > 0 ? 1.25 : 0.8, Math.min(1, e.offsetX / space.width));
 }, { passive: false });
 
+let readRange = -1;
+/** Arrows move the time; on the map they go from range to range, and say it. @param {number} by */
+function arrow(by) {
+  const c = history.collection(time.at, ns);
+  if (document.activeElement?.id !== 'space' || !c) return leaveLive(0, time.at + by * 250);
+  readRange = Math.max(0, Math.min(c.ranges.length - 1, readRange + by));
+  const r = c.ranges[readRange], bytes = c.sizes[r.min[0]];
+  return notice(`${rangeText(r.min, c.ranges[readRange + 1]?.min ?? null)} is on ${r.shard}${bytes === undefined ? '' : `, ${size(bytes)}`}`);
+}
+
 /** @type {Record<string, () => void>} */
 const keys = {
   ' ': pause, s: slow, l: goLive, d: turnTheme, '+': () => space.zoomBy(0.7), '-': () => space.zoomBy(1.4), Escape: closeMenu,
-  ArrowLeft: () => leaveLive(0, time.at - 250), ArrowRight: () => leaveLive(0, time.at + 250),
+  ArrowLeft: () => arrow(-1), ArrowRight: () => arrow(1),
 };
 document.addEventListener('keydown', e => {
   const on = /** @type {HTMLElement} */ (e.target);

@@ -1,5 +1,6 @@
 // The map: left to right the shard key, top to bottom who has it.
-import { staleTimes } from './state.js';
+import { rangeAt, staleTimes } from './state.js';
+import { drawConfig, drawRouter, layOutRouters, stripHeight } from './strips.js';
 import { drawMoves, drawTraffic } from './traffic.js';
 import { count, duration, keyText, leaderless, primaryOf, rangeText, shardsOf, size } from './words.js';
 /** @import { Collection, History, Key, Moment, Move, Range, Request } from './state.js' */
@@ -11,7 +12,7 @@ import { count, duration, keyText, leaderless, primaryOf, rangeText, shardsOf, s
 export const slideMs = 600;
 /** Until then a request with an old map has not reached the right shard. */
 const refusedMs = staleTimes.slice(0, 4).reduce((a, b) => a + b);
-const totalsWidth = 126, strip = 38, between = 10, axis = 22, sparkMs = 15000;
+const totalsWidth = 126, leastRow = 16, leastBlock = 6, axis = 22, sparkMs = 15000;
 
 /** Where keys are: each range as wide as the others; a new cut opens within a moment. */
 export class Places {
@@ -23,22 +24,15 @@ export class Places {
     const n = c.ranges.length, t = Math.min(1, (at - c.changedAt) / slideMs);
     /** @type {number[]} */
     this.edges = c.ranges.map((_, i) => i / n);
-    if (t < 1 && c.previous.length && c.previous.length !== n) {
+    this.slides = t < 1 && c.previous.length > 0 && c.previous.length !== n;
+    if (this.slides) {
       const before = new Places({ ...c, ranges: c.previous, previous: [] }, at);
       this.edges = c.ranges.map((r, i) => before.of(r.min) * (1 - t) + (i / n) * t);
     }
     this.edges.push(1);
   }
   /** The range that has a key. @param {Key} key */
-  indexOf(key) {
-    let low = 0, high = this.ranges.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.ranges[middle].min[0] <= key[0]) low = middle + 1;
-      else high = middle;
-    }
-    return Math.max(0, low - 1);
-  }
+  indexOf(key) { return rangeAt(this.ranges, key); }
   /** From 0 to 1. @param {Key} key @returns {number} */
   of(key) {
     const i = this.indexOf(key), min = this.ranges[i].min, max = this.ranges[i + 1]?.min;
@@ -75,7 +69,12 @@ export class Space {
     this.zoom = { from: 0, to: 1 };
     /** @type {Row[]} */
     this.rows = [];
-    this.width = this.height = 0;
+    this.routers = layOutRouters(null);
+    this.width = this.height = this.rangeWidth = 0;
+    /** Where requests begin to fall. */
+    this.fallY = 0;
+    /** @type {{key: string, places: Places | null, image: OffscreenCanvas} | null} */
+    this.covered = null;
     /** @type {Colours} */
     this.colours = /** @type {any} */ ({});
     /** @type {Record<string, CanvasPattern>} */
@@ -106,20 +105,23 @@ export class Space {
     return (this.hatches[colour] = pattern);
   }
 
-  /** Rows for the shards; returns whether they are others than before. @param {Moment} moment */
-  layOut(moment) {
+  /** Rows for routers and shards; where they have no room the map scrolls. @param {Moment} moment @param {Collection | null} c */
+  layOut(moment, c) {
+    this.routers = layOutRouters(c);
+    this.fallY = Math.max(...this.routers.map(r => r.y + r.h));
+    const shards = shardsOf(moment), top = this.fallY + (shards.length > 10 ? 34 : 56), gap = shards.length > 10 ? 3 : 12;
+    this.canvas.style.minHeight = `${top + shards.length * (leastRow + gap) + axis}px`;
     const { clientWidth: w, clientHeight: h } = this.canvas, ratio = devicePixelRatio;
     if (this.canvas.width !== Math.round(w * ratio) || this.canvas.height !== Math.round(h * ratio)) {
       this.canvas.width = Math.round(w * ratio);
       this.canvas.height = Math.round(h * ratio);
     }
     this.g.setTransform(ratio, 0, 0, ratio, 0, 0);
+    this.g.imageSmoothingEnabled = false;
     this.width = w - totalsWidth;
     this.height = h;
-    const shards = shardsOf(moment), top = strip * 2 + between + (shards.length > 10 ? 34 : 56), gap = shards.length > 10 ? 3 : 12;
     const each = (h - axis - top + gap) / Math.max(1, shards.length);
-    this.rows = shards.map((shard, i) => ({ shard, y: top + i * each, h: Math.max(6, each - gap) }));
-    this.routerY = strip + between;
+    this.rows = shards.map((shard, i) => ({ shard, y: top + i * each, h: each - gap }));
   }
 
   /** @param {number} place from 0 to 1 */
@@ -141,17 +143,15 @@ export class Space {
   draw(p) {
     const { g, colours: k } = this;
     g.clearRect(0, 0, this.width + totalsWidth, this.height);
-    this.places = p.collection ? new Places(p.collection, p.at) : null;
-    this.shares.clear();
-    for (const r of p.collection?.ranges ?? []) this.shares.set(r.shard, (this.shares.get(r.shard) ?? 0) + 1);
+    this.place(p.collection, p.at);
     for (const row of this.rows) this.box(0, row.y, this.width, row.h, { fill: k.row });
     if (p.collection && this.places) {
       g.save();
       g.beginPath();
       g.rect(-2, -2, this.width + 4, this.height);
       g.clip();
-      this.drawConfig(p, p.collection);
-      this.drawRouter(p, p.collection);
+      drawConfig(this, p, p.collection);
+      for (const router of this.routers) drawRouter(this, p.collection, router);
       this.drawOldCopies(p, p.collection);
       this.drawRanges(p, p.collection);
       drawMoves(this, p, p.collection);
@@ -159,7 +159,7 @@ export class Space {
       g.restore();
       this.drawAxis(p.collection);
     } else {
-      for (const y of [0, strip + between]) this.box(1, y + 1, this.width - 2, strip - 2, { stroke: k.line });
+      for (const y of [0, this.routers[0].y]) this.box(1, y + 1, this.width - 2, stripHeight - 2, { stroke: k.line });
     }
     for (const row of this.rows) {
       this.drawLeaderless(p, row);
@@ -171,7 +171,7 @@ export class Space {
   box(x, y, w, h, { fill, stroke, width = 1, dash = [], round = 3 }) {
     const { g } = this;
     g.beginPath();
-    g.roundRect(x, y, Math.max(0, w), Math.max(0, h), Math.min(round, w / 2, h / 2));
+    g.roundRect(x, y, Math.max(0, w), Math.max(0, h), Math.max(0, Math.min(round, w / 2, h / 2)));
     if (fill) { g.fillStyle = fill; g.fill(); }
     if (!stroke) return;
     g.strokeStyle = stroke;
@@ -207,67 +207,41 @@ export class Space {
     return [x, this.x(edges[i + 1]) - x];
   }
 
-  /** A strip too narrow for names: the height of a mark is the shard. @param {Range[]} ranges @param {(i: number) => [number, number]} span @param {number} y @param {string} colour */
-  fingerprint(ranges, span, y, colour) {
-    const n = this.rows.length, each = strip / Math.max(1, n), at = new Map(this.rows.map((r, i) => [r.shard, i]));
-    this.box(0, y, this.width, strip, { fill: this.colours.row });
-    this.g.fillStyle = colour;
-    ranges.forEach((r, i) => {
-      const [x, w] = span(i);
-      if (x + w >= 0 && x <= this.width) this.g.fillRect(x, y + (at.get(r.shard) ?? 0) * each, Math.max(w, 0.5), Math.max(1.5, Math.min(6, each)));
-    });
+  /** The numbers of the ranges that are in view. */
+  inView() {
+    const { edges } = /** @type {Places} */ (this.places);
+    const first = Math.max(0, edges.findLastIndex(e => e <= this.zoom.from)), last = Math.min(edges.length - 2, edges.findLastIndex(e => e < this.zoom.to));
+    return Array.from({ length: last - first + 1 }, (_, i) => first + i);
   }
 
-  /** @param {Picture} p @param {Collection} c */
-  drawConfig(p, c) {
-    const k = this.colours, wide = this.span(0)[1], gone = !p.moment.config || leaderless(p.moment, 'config') > 0;
-    if (wide < 30) this.fingerprint(c.ranges, i => /** @type {[number, number]} */ (this.span(i)), 0, k.edge);
-    else {
-      c.ranges.forEach((r, i) => {
-        const [x, w] = this.span(i);
-        if (x > this.width || x + w < 0) return;
-        this.box(x + 1, 0, w - 2, strip, { fill: k.empty });
-        this.rangeLabel(r, x, w, 0);
-      });
+  /** A pixel for each shard and each pixel of the width: which part of the keys there the shard has. @param {Collection} c */
+  coverage(c) {
+    const width = Math.max(1, Math.round(this.width)), rows = new Map(this.rows.map((r, i) => [r.shard, i]));
+    const key = JSON.stringify([width, this.zoom, [...rows.keys()], this.colours.edge]);
+    if (this.covered?.key === key && this.covered.places === this.places) return this.covered.image;
+    const image = new OffscreenCanvas(width, Math.max(1, rows.size)), parts = new Float32Array(width * image.height);
+    for (const i of this.inView()) {
+      const [x, w] = this.span(i), row = rows.get(c.ranges[i].shard);
+      if (row === undefined) continue;
+      for (let px = Math.max(0, Math.floor(x)); px < Math.min(width, x + w); px++) parts[row * width + px] += Math.min(px + 1, x + w) - Math.max(px, x);
     }
-    if (!gone) return;
-    this.box(1, 1, this.width - 2, strip - 2, { fill: k.ground + 'aa' });
-    this.box(1, 1, this.width - 2, strip - 2, { fill: this.hatch(k.orange), stroke: k.orange, width: 2 });
-    this.label('No answer: this is the last known map', this.width / 2, strip / 2, k.orange, true);
+    const pixels = new ImageData(width, image.height), g = /** @type {OffscreenCanvasRenderingContext2D} */ (image.getContext('2d'));
+    parts.forEach((part, i) => (pixels.data[i * 4 + 3] = 255 * Math.sqrt(part))); // the root: one range in ten is still seen
+    g.putImageData(pixels, 0, 0);
+    g.globalCompositeOperation = 'source-in';
+    g.fillStyle = this.colours.edge;
+    g.fillRect(0, 0, width, image.height);
+    this.covered = { key, places: this.places, image };
+    return image;
   }
 
-  /** @param {Range} r @param {number} x @param {number} w @param {number} y */
-  rangeLabel(r, x, w, y) {
-    const used = this.write(r.shard, x + 10, y + 23, { bold: true, most: w - 14 });
-    this.write(`v ${r.major}|${r.minor}`, x + w - 9, y + 23, { colour: this.colours.quiet, align: 'right', most: w - used - 30 });
-  }
-
-  /** @param {Picture} p @param {Collection} c */
-  drawRouter(p, c) {
-    const k = this.colours, y = this.routerY ?? 0, { router } = c, places = /** @type {Places} */ (this.places);
-    if (!router?.known) {
-      this.box(1, y + 1, this.width - 2, strip - 2, { stroke: k.edge, dash: [3, 3] });
-      this.write('Nobody asked this router yet: it will read the map when it needs it', 12, y + 23, { colour: k.quiet, most: this.width - 20 });
-      return;
-    }
-    const edges = router.ranges.map(r => this.x(places.of(r.min))), narrow = (edges[1] ?? this.width) - edges[0] < 30 && router.ranges.length > 1;
-    edges.push(this.x(1));
-    /** @type {(i: number) => [number, number]} */
-    const span = i => [edges[i], edges[i + 1] - edges[i]];
-    if (narrow) this.fingerprint(router.ranges, span, y, k.edge);
-    router.ranges.forEach((r, i) => {
-      const [x, w] = span(i);
-      if (x > this.width || x + w < 0) return;
-      const truth = c.ranges[places.indexOf(r.min)], old = truth.shard !== r.shard;
-      if (narrow && !old) return;
-      this.box(x + 1.5, y + 1, w - 3, strip - 2, { fill: old ? this.hatch(k.orange) : k.row, stroke: old ? k.orange : k.edge, width: old ? 2 : 1, dash: old ? [] : [3, 2] });
-      if (!old) this.rangeLabel(r, x, w, y);
-      else if (w > 30) {
-        const text = w > 100 ? `${r.shard}, now ${truth.shard}` : r.shard;
-        this.box(x + 5, y + 7, Math.min(w - 10, text.length * 7 + 12), 24, { fill: k.card });
-        this.write(text, x + 10, y + 23, { colour: k.orange, bold: true, most: w - 14 });
-      }
-    });
+  /** Made anew only when the ranges change or slide: there may be 20,000. @param {Collection | null} c @param {number} at */
+  place(c, at) {
+    this.rangeWidth = this.width / (this.zoom.to - this.zoom.from) / (c?.ranges.length ?? 1);
+    if (c && this.places?.ranges === c.ranges && !this.places.slides && at - c.changedAt >= slideMs) return;
+    this.places = c && new Places(c, at);
+    this.shares.clear();
+    for (const r of c?.ranges ?? []) this.shares.set(r.shard, (this.shares.get(r.shard) ?? 0) + 1);
   }
 
   /** @param {Picture} p @param {Collection} c */
@@ -294,11 +268,16 @@ export class Space {
 
   /** @param {Picture} p @param {Collection} c */
   drawRanges(p, c) {
+    if (this.rangeWidth < leastBlock) {
+      const image = this.coverage(c);
+      this.rows.forEach((row, i) => this.g.drawImage(image, 0, i, image.width, 1, 0, row.y, image.width, row.h));
+      return;
+    }
     const refused = p.ask?.legs.some(l => l[3] === 'stale') && p.at - p.ask.begins < refusedMs;
     const asked = p.ask && !refused ? new Set(p.ask.legs.filter(l => l[3] === 'ok').map(l => l[0])) : null;
-    c.ranges.forEach((r, i) => {
-      const row = this.row(r.shard), [x, w] = this.span(i);
-      if (!row || x > this.width || x + w < 0) return;
+    this.inView().forEach(i => {
+      const r = c.ranges[i], row = this.row(r.shard), [x, w] = this.span(i);
+      if (!row) return;
       let { y } = row;
       const slide = p.history.moves.findLast(m => m.ns === c.ns && m.min[0] === r.min[0] && m.commits !== null && m.commits <= p.at);
       const old = slide && slide.to === r.shard && p.at - /** @type {number} */ (slide.commits) < slideMs && !p.still ? this.row(slide.from) : undefined;
@@ -314,11 +293,6 @@ export class Space {
   /** @param {Collection} c @param {Range} r @param {{x: number, w: number, y: number, h: number, next: Range | undefined, lit: boolean}} at */
   drawBlock(c, r, { x, w, y, h, next, lit }) {
     const { g, colours: k } = this, level = this.level(c, r), known = c.sizes[r.min[0]] !== undefined;
-    if (w < 6) {
-      g.fillStyle = k.edge;
-      g.fillRect(x, y, Math.max(w, 0.7), h);
-      return;
-    }
     g.save();
     g.beginPath();
     g.roundRect(x + 1.5, y, w - 3, h, 4);
@@ -347,10 +321,10 @@ export class Space {
     let free = -10;
     const { edges } = /** @type {Places} */ (this.places);
     c.ranges.forEach((r, i) => {
-      const x = this.x(edges[i]), text = keyText(r.min);
+      const x = this.x(edges[i]);
       if (x < -1 || x > this.width - 60 || x < free) return;
-      const width = this.write(text, i ? x : Math.max(0, x), this.height - 6, { colour: this.colours.quiet, align: i ? 'center' : 'left' });
-      free = x + width / 2 + 40;
+      const width = this.write(keyText(r.min), i ? x : Math.max(0, x), this.height - 6, { colour: this.colours.quiet, align: i ? 'center' : 'left' });
+      free = x + Math.max(width, 40) + 30;
     });
     if (this.zoom.to === 1) this.write('Max', this.width, this.height - 6, { colour: this.colours.quiet, align: 'right' });
   }

@@ -1,6 +1,7 @@
 // The members of the replica sets: their marks, and what can be done to them.
 import { isAway, membersOf, primaryOf } from './words.js';
 /** @import { Row } from './map.js' */
+/** @import { Strip } from './strips.js' */
 /** @import { Member, Moment } from './state.js' */
 
 /** @type {Record<string, string>} */
@@ -36,12 +37,25 @@ function state(moment, set) {
   return lines;
 }
 
+/** @param {Strip} r @param {boolean} flat @param {Moment} moment */
+function routerName(r, flat, moment) {
+  const div = document.createElement('div'), title = document.createElement('b'), old = r.old.length > 0, [host, port] = r.name.split(':');
+  div.className = flat ? 'router flat' : 'router';
+  div.style.top = `${r.y}px`;
+  div.style.height = `${r.h}px`;
+  div.title = r.name;
+  title.textContent = r.own ? r.name : moment.hello?.router.startsWith(`${host}:`) ? `Router :${port}` : host;
+  const short = old ? 'old map' : r.map?.known ? 'current' : 'no map', long = old ? 'its copy is old' : 'its copy of the map';
+  div.append(title, small(flat ? short : long, old ? 'bad' : ''));
+  return div;
+}
+
 /**
  * The names at the left: config servers, router, shards.
- * @param {HTMLElement} place @param {Moment} moment @param {Row[]} rows @param {number} routerY @param {boolean} old the router's map is
+ * @param {HTMLElement} place @param {Moment} moment @param {Row[]} rows @param {Strip[]} routers
  */
-export function drawNames(place, moment, rows, routerY, old) {
-  const key = JSON.stringify([Object.values(moment.members).map(m => [m.name, m.role, m.term]), rows, routerY, old]);
+export function drawNames(place, moment, rows, routers) {
+  const key = JSON.stringify([Object.values(moment.members).map(m => [m.name, m.role, m.term]), rows, routers.map(r => [r.name, r.map?.known, !r.old.length])]);
   if (place.dataset.key === key) return;
   place.dataset.key = key;
   const focused = /** @type {HTMLElement | null} */ (document.activeElement)?.dataset?.member;
@@ -59,12 +73,7 @@ export function drawNames(place, moment, rows, routerY, old) {
     if (h >= 56) div.append(...state(moment, set));
     return div;
   };
-  const router = document.createElement('div'), title = document.createElement('b');
-  router.style.top = `${routerY}px`;
-  router.style.height = '38px';
-  title.textContent = 'Router';
-  router.append(title, small(old ? 'its copy is old' : 'its copy of the map', old ? 'bad' : ''));
-  place.replaceChildren(row('config', 0, 38, 'Config servers'), router, ...rows.map(r => row(r.shard, r.y, r.h, r.shard)));
+  place.replaceChildren(row('config', 0, 38, 'Config servers'), ...routers.map(r => routerName(r, routers.length > 1, moment)), ...rows.map(r => row(r.shard, r.y, r.h, r.shard)));
   if (focused) /** @type {HTMLElement | null} */ (place.querySelector(`[data-member="${CSS.escape(focused)}"]`))?.focus();
 }
 

@@ -8,17 +8,17 @@
  * A key: its encoding (sorts as the keys do), its text, its number if it begins with one.
  * @typedef {[string, string, number?]} Key
  * @typedef {{min: Key, shard: string, major: number, minor: number, jumbo: number}} Range
- * @typedef {{known: boolean, version: [number, number], ranges: Range[]}} RouterMap
+ * @typedef {{known: boolean, version: [number, number], ranges: Range[] | null}} RouterMap
  * @typedef {{shard: string, min: Key, max: Key, documents: number, since: number}} OldCopy
  * @typedef {{ns: string, key: Record<string, unknown>, chunkSize: number, chunks: number, sampled: boolean, version: [number, number],
- *   ranges: Range[], router: RouterMap | null, sizes: Record<string, number>, totals: Record<string, number>, orphans: OldCopy[],
+ *   ranges: Range[], router: RouterMap | null, others: Record<string, RouterMap>, sizes: Record<string, number>, totals: Record<string, number>, orphans: OldCopy[],
  *   previous: Range[], changedAt: number}} Collection
- * @typedef {{set: string, name: string, host: string, role: string, found?: string, term: number, written: number, since: number}} Member
+ * @typedef {{set: string, name: string, host: string, role: string, found?: string, term: number, written: number, since: number, ledUntil?: number}} Member
  * @typedef {{reads: number, writes: number, waiting: number, failed: number}} Figures
  * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number}} Writer
  * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean}} News
  * @typedef {{ns: string, shard: string, from: Key | null, to: Key | null}} Waiting
- * @typedef {{hello: any, collections: string[], members: Record<string, Member>, balancer: boolean | null, config: boolean,
+ * @typedef {{hello: any, collections: string[], members: Record<string, Member>, balancer: boolean | null, config: boolean, configSince: number,
  *   rate: Record<string, Figures>, waiting: Waiting[], writer: Writer | null, demo: string | null, news: News[],
  *   daemons: Record<string, {name: string, state: string}>}} Moment
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
@@ -36,10 +36,10 @@ const untilCommit = stepTimes.slice(0, 5).reduce((a, b) => a + b);
 export const askTimes = [900, 1000, 900], staleTimes = [800, 1100, 700, 800, 2600];
 const sum = (/** @type {number[]} */ list) => list.reduce((a, b) => a + b, 0);
 /** A story that is told so much later is told fast. */
-const tooLate = 30000, justNow = 3000, keptMs = 10 * 60 * 1000, mostNews = 200;
+const tooLate = 10000, justNow = 3000, keptMs = 10 * 60 * 1000, mostNews = 200;
 
 /** @type {Moment} */
-const nothing = { hello: null, collections: [], members: {}, balancer: null, config: true, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {} };
+const nothing = { hello: null, collections: [], members: {}, balancer: null, config: true, configSince: 0, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {} };
 
 /** @param {any[]} row @returns {Range} */
 const range = ([min, shard, major, minor, jumbo]) => ({ min, shard, major, minor, jumbo });
@@ -55,7 +55,7 @@ function changed(ranges, e) {
 function withRole(now, m, at) {
   const before = now.members[m.name], found = m.found ?? m.role, cut = now.daemons[m.host]?.state === 'cut off' && found !== 'primary' && found !== 'secondary';
   const role = cut ? 'cut' : found;
-  return { ...now.members, [m.name]: { ...before, ...m, found, role, since: before?.role === role ? before.since : at } };
+  return { ...now.members, [m.name]: { ...before, ...m, found, role, since: before?.role === role ? before.since : at, ledUntil: before?.role === 'primary' ? at : before?.ledUntil } };
 }
 
 /** The last entry at or before a time. @template {{at: number}} T @param {T[]} list @param {number} at @returns {number} */
@@ -67,6 +67,17 @@ export function lastAt(list, at) {
     else high = middle;
   }
   return low - 1;
+}
+
+/** The number of the range that has a key. @param {Range[]} ranges @param {Key} key */
+export function rangeAt(ranges, key) {
+  let low = 0, high = ranges.length;
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (ranges[middle].min[0] <= key[0]) low = middle + 1;
+    else high = middle;
+  }
+  return Math.max(0, low - 1);
 }
 
 export class History {
@@ -118,7 +129,7 @@ export class History {
       case 'collections': return { ...now, collections: e.names };
       case 'balancer': return { ...now, balancer: e.on };
       case 'demo': return { ...now, demo: e.state === 'begins' ? e.name : null };
-      case 'config': return { ...now, config: e.answers };
+      case 'config': return { ...now, config: e.answers, configSince: e.at };
       case 'writer': return { ...now, writer: /** @type {any} */ (e) };
       case 'member': return { ...now, members: withRole(now, /** @type {any} */ (e), e.at) };
       case 'launcher': {
@@ -154,7 +165,7 @@ export class History {
       case 'map':
         put(from, {
           ns: e.ns, key: e.key, chunkSize: e.chunk_size, chunks: e.chunks, sampled: e.sampled, version: e.version, ranges: e.ranges.map(range),
-          router: c?.router ?? null, sizes: c?.sizes ?? {}, totals: c?.totals ?? {}, orphans: c?.orphans ?? [],
+          router: c?.router ?? null, others: c?.others ?? {}, sizes: c?.sizes ?? {}, totals: c?.totals ?? {}, orphans: c?.orphans ?? [],
           previous: [], changedAt: 0,
         });
         for (const m of this.moves) // what this map has already is over
@@ -167,7 +178,10 @@ export class History {
       }
       case 'map_change': if (c) this.tellChange(e, c, from, hurry, put); break;
       case 'router_map':
-        if (c) put(from, { router: { known: e.known, version: e.version ?? [0, 0], ranges: e.known && e.put ? changed(c.ranges, e) : [] } });
+        if (c) put(from, { router: e.put ? { known: true, version: e.version, ranges: changed(c.ranges, e) } : this.copyOf(c, e.version ?? [0, 0]) });
+        break;
+      case 'routers':
+        if (c) put(from, { others: Object.fromEntries(e.routers.map((/** @type {[string, number, number]} */ [name, ...version]) => [name, this.copyOf(c, version, c.others[name])])) });
         break;
       case 'size': if (c) put(from, { sizes: { ...c.sizes, [e.min[0]]: e.bytes } }); break;
       case 'totals':
@@ -183,21 +197,28 @@ export class History {
         if (move) move.bytes = e.bytes;
         break;
       }
-      case 'change': this.tellMove(e, from); break;
-      case 'request': this.tellRequest(e, from, hurry); break;
+      case 'change': if (c) this.tellMove(e, c, from); break;
+      case 'request': this.tellRequest(e, from); break;
     }
+  }
+
+  /** A router's copy by its version; without ranges if this page never saw that one. @param {Collection} c @param {[number, number]} version @param {RouterMap} [before] @returns {RouterMap} */
+  copyOf(c, version, before) {
+    const same = (/** @type {{version: number[]} | undefined} */ m) => m?.version[0] === version[0] && m.version[1] === version[1];
+    if (before?.ranges && same(before)) return before;
+    return { known: version[0] > 0, version, ranges: c.sampled ? null : (this.maps.findLast(m => same(m.maps[c.ns]))?.maps[c.ns].ranges ?? null) };
   }
 
   /** @param {Event} e @param {Collection} c @param {number} from @param {number} hurry @param {(at: number, change: Partial<Collection>) => void} put */
   tellChange(e, c, from, hurry, put) {
-    const owners = new Map(c.ranges.map(r => [r.min[0], r.shard])), ranges = changed(c.ranges, e);
-    const moved = ranges.filter(r => owners.has(r.min[0]) && owners.get(r.min[0]) !== r.shard);
+    const ownerOf = (/** @type {Range} */ r) => c.ranges[rangeAt(c.ranges, r.min)].shard, ranges = changed(c.ranges, e);
+    const moved = ranges.filter((r, i) => ownerOf(r) !== r.shard && !(r.minor && i && ranges[i - 1].shard === r.shard && ownerOf(ranges[i - 1]) === ownerOf(r))); // not its later cuts
     let at = from;
     for (const r of moved) {
       let move = this.moves.findLast(m => m.ns === e.ns && m.min[0] === r.min[0] && m.to === r.shard && m.commits === null);
       if (!move) {
         move = {
-          ns: e.ns, min: r.min, max: ranges[ranges.indexOf(r) + 1]?.min ?? null, from: owners.get(r.min[0]) ?? '', to: r.shard, begins: from, commits: null,
+          ns: e.ns, min: r.min, max: ranges[ranges.indexOf(r) + 1]?.min ?? null, from: ownerOf(r), to: r.shard, begins: from, commits: null,
           ends: null, steps: [], bytes: 0, failed: null,
         };
         this.moves.push(move);
@@ -210,11 +231,11 @@ export class History {
     if (moved.length) this.told = at + stepTimes[5] * hurry;
   }
 
-  /** The config servers' own words about a move. @param {Event} e @param {number} from */
-  tellMove(e, from) {
+  /** The config servers' own words about a move. @param {Event} e @param {Collection} c @param {number} from */
+  tellMove(e, c, from) {
     if (!e.what.startsWith('moveChunk.') || !e.min) return;
     const move = this.moves.findLast(m => m.ns === e.ns && m.min[0] === e.min[0] && m.to === e.details.to && m.steps.length === 0);
-    if (e.what === 'moveChunk.start' && !move && e.at - e.time < justNow) {
+    if (e.what === 'moveChunk.start' && !move && e.at - e.time < justNow && c.ranges[rangeAt(c.ranges, e.min)].shard !== e.details.to) {
       this.moves.push({
         ns: e.ns, min: e.min, max: e.max ?? null, from: e.details.from, to: e.details.to, begins: from, commits: null, ends: null, steps: [], bytes: 0,
         failed: null,
@@ -222,20 +243,23 @@ export class History {
     }
     if (e.what !== 'moveChunk.from' || !move) return;
     for (let i = 1; `step ${i} of 6` in e.details; i++) move.steps.push(e.details[`step ${i} of 6`]);
-    if (e.details.note === 'success') return;
+    if (e.details.note === 'success') {
+      move.ends ??= Math.max(from, move.begins + sum(stepTimes)); // also if no map ever shows it: a sampled one, or it has moved on
+      return;
+    }
     move.failed = e.details.errmsg ?? 'aborted';
     move.ends = from;
   }
 
-  /** @param {Event} e @param {number} from @param {number} hurry */
-  tellRequest(e, from, hurry) {
+  /** @param {Event} e @param {number} from */
+  tellRequest(e, from) {
     const r = /** @type {Request} */ (/** @type {any} */ ({ ...e, id: this.requestsSeen++, begins: e.at, ends: e.at + 750 }));
     if (e.demo) {
       const stale = r.legs.some(leg => leg[3] === 'stale');
       r.begins = from;
-      r.ends = from + sum(stale ? staleTimes : askTimes) * hurry;
+      r.ends = from + sum(stale ? staleTimes : askTimes);
       // What the router has learnt by it is shown when it has asked the config servers.
-      this.told = stale ? from + sum(staleTimes.slice(0, 3)) * hurry : r.ends;
+      this.told = stale ? from + sum(staleTimes.slice(0, 3)) : r.ends;
     }
     (e.demo ? this.asks : this.requests).push(r);
   }

@@ -64,7 +64,8 @@ export class TimeLine {
       if (at < 0 || at > width + 1) continue;
       const left = at + 4 + text > width + 30 ? at - 4 - text : at + 4, line = free.findIndex(end => Math.min(at, left) > end);
       g.fillStyle = n.bad ? k.orange : k.edge;
-      g.fillRect(at, line === 0 ? 6 : 20, 1.5, floor - (line === 0 ? 6 : 20));
+      const from = line < 0 ? top : line === 0 ? 6 : 20;
+      g.fillRect(at, from, 1.5, floor - from);
       if (line < 0) continue;
       g.fillStyle = n.bad ? k.orange : k.quiet;
       g.textAlign = 'left';

@@ -66,13 +66,17 @@ const rowOf = (s, c, key) => (s.places ? s.row(c.ranges[s.places.indexOf(key)].s
 
 /** @param {Space} s @param {Picture} p @param {Collection} c */
 export function drawTraffic(s, p, c) {
-  const { requests } = p.history, { g, colours: k } = s, y0 = (s.routerY ?? 0) + 38;
+  const { requests } = p.history, { g, colours: k } = s, y0 = s.fallY;
   if (p.ask) g.globalAlpha = 0.45;
   let drawn = 0;
   for (let i = lastAt(requests, p.clock); i >= 0 && requests[i].at > p.clock - fallMs - landMs && drawn < mostDots; i--) {
     const r = requests[i];
-    if (r.ns !== c.ns || !r.from) continue;
+    if (r.ns !== c.ns) continue;
     drawn++;
+    if (!r.from) {
+      drawScattered(s, p, r);
+      continue;
+    }
     const row = rowOf(s, c, r.from), x = s.xOf(r.from), age = p.clock - r.at;
     if (!row || x < 0 || x > s.width) continue;
     const range = c.ranges[/** @type {any} */ (s.places).indexOf(r.from)], level = Math.min(1, s.level(c, range)), y1 = row.y + row.h * (1 - level);
@@ -103,6 +107,14 @@ export function drawTraffic(s, p, c) {
     dot(s, s.xOf(w.from), row.y - 7, 6, false);
   }
   if (p.ask?.ns === c.ns) drawAsk(s, p, c, p.ask, y0);
+}
+
+/** A request without the key: a line over the whole width, through all rows. @param {Space} s @param {Picture} p @param {Request} r */
+function drawScattered(s, p, r) {
+  const t = (p.clock - r.at) / fallMs, last = s.rows.at(-1);
+  if (t >= 1 || !last) return;
+  s.g.fillStyle = s.colours.blue;
+  s.g.fillRect(0, s.fallY + (p.still ? 8 : (last.y - s.fallY) * t * t), s.width, 1);
 }
 
 /** @param {Space} s @param {number} x @param {number} y @param {number} r @param {boolean} ring a read */

@@ -46,7 +46,7 @@ export const shardsOf = moment =>
 export function leaderless(moment, set) {
   const members = membersOf(moment, set);
   if (!members.length || primaryOf(moment, set)) return 0;
-  return Math.max(...members.map(m => m.since));
+  return Math.max(...members.map(m => m.ledUntil ?? 0)) || Math.min(...members.map(m => m.since));
 }
 
 const away = ['gone', 'silent', 'cut'];
@@ -99,6 +99,8 @@ export function newsOf(before, after, e, history) {
 
 /** @type {Record<string, string>} */
 const lostWords = { gone: 'is gone', silent: 'does not answer', cut: 'is cut off' };
+/** @type {Record<string, string>} */
+const cures = { gone: 'revive', silent: 'continue', cut: 'reconnect' };
 
 /** One line for a member that went, which tells in the end who took over. @param {Moment} before @param {Moment} after @param {Member & {at: number}} e @param {Function} add @param {History} history */
 function memberNews(before, after, e, add, history) {
@@ -132,10 +134,13 @@ export function sentence(now) {
     const others = shards.length > 1 ? ' The other shards go on.' : '';
     if (here.length * 2 <= members.length) {
       const need = members.length > 1 ? `${here.length} of ${members.length} members is left, a majority is needed.` : 'It has one member only.';
-      return [`${set} cannot elect a primary`, `${need} Revive ${lost.join(' or ')}: its writes wait at the router.${others}`];
+      const cure = members.filter(m => isAway(m.role)).map(m => `${cures[m.role]} ${m.name}`).join(' or ').replace(/^./, first => first.toUpperCase());
+      return [`${set} cannot elect a primary`, `${need} ${cure}: its writes wait at the router.${others}`];
     }
     return [`${set} has no primary`, `${lost.length ? `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} gone. ` : ''}Its writes wait at the router while the other members elect.${others}`];
   }
+  if (!moment.config && !c)
+    return ['The router finds no config server', `No answer for ${duration(Math.max(0, now.at - (leaderless(moment, 'config') || moment.configSince)))} from ${moment.hello?.config}.`];
   if (!moment.config || leaderless(moment, 'config'))
     return ['The config servers are gone', 'Reads and writes go on with the map that the router has. Nothing can be split or moved until a majority is back.'];
   if (move) {
@@ -149,17 +154,17 @@ export function sentence(now) {
     return ['A range moves', why[now.step]];
   }
   if (ask) return askSentence(ask, now.askStep, c, shards.length);
-  if (now.demo === 'sample' || (!c && now.demo)) return ['Loading the sample data', 'live_view.orders is sharded by customerId and gets 20,000 orders.'];
+  if (now.demo === 'sample' || (!moment.collections.length && now.demo)) return ['Loading the sample data', 'live_view.orders is sharded by customerId and gets 20,000 orders.'];
   if (now.demo === 'increasing') return ['An increasing key heats one shard', 'Each new customer has the highest id so far, so every insert lands at the right end. The other shards are idle.'];
   if (now.demo === 'hashed') return ['A hashed key spreads the writes', 'The same growing ids, placed by their hash: neighbours land anywhere, and every shard works.'];
   if (now.demo === 'fill') return ['A range fills up', 'A split cuts it in two. That changes the map alone: no document moves.'];
   if (!c) {
     return moment.collections.length
-      ? ['Choose a collection', 'The list is at the top.']
+      ? [`Reading the map of ${now.showing}`, 'Other collections are in the list at the top.']
       : ['No collection is sharded yet', 'Shard one with sh.shardCollection("shop.orders", {customerId: 1}), or load the sample data: 20,000 orders.'];
   }
   const away = Object.values(moment.members).filter(m => isAway(m.role));
-  if (away.length) return [`${away.map(m => m.name).join(', ')} ${away.length > 1 ? 'are' : 'is'} ${away.every(m => m.role === 'silent') ? 'silent' : 'gone'}`, 'The other members are a majority: everything goes on.'];
+  if (away.length) return [`${away.map(m => m.name).join(', ')} ${away.length > 1 ? 'are' : 'is'} ${away.every(m => m.role === 'silent') ? 'silent' : away.every(m => m.role === 'cut') ? 'cut off' : 'gone'}`, 'The other members are a majority: everything goes on.'];
   const on = new Set(c.ranges.map(r => r.shard)).size;
   return [`${many(c.chunks, 'range')} on ${many(on, 'shard')}, all well`, `Left to right: the shard key, ${keyNames(c)}. Top to bottom: who has it. A block fills with documents; a falling dot is a write.`];
 }

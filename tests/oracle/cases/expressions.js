@@ -246,3 +246,7 @@ expression({$foo: 1})
 expression({$add: 1, $subtract: 1})
 //= error 16410 Location16410
 //: Invalid $project :: caused by :: Consider using $getField or $setField for a field path with '.' or '$'. :: caused by :: FieldPath field names may not start with '$', given '$add'.
+
+documents({_id: 1, a: 2})
+expression([{$expr: '$a'}, {$expr: ['$a']}, {$expr: {$add: [1, 2]}}])
+//= [{_id: 1, v: [2, [2], 3]}]

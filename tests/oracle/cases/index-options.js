@@ -128,3 +128,12 @@ unsharded: all(run({createIndexes: 'c', indexes: [{key: {a: 1}, name: 'x', prepa
 unsharded: run({createIndexes: 'c', indexes: [{key: {a: 1}, name: 'x', unique: true, prepareUnique: true}]})
 //= error 67 CannotCreateIndex
 //: Error in specification { key: { a: 1 }, name: "x", unique: true, prepareUnique: true } :: caused by :: Invalid index specification { key: { a: 1 }, name: "x", unique: true, prepareUnique: true }; cannot create an index with the 'unique' option and the 'prepareUnique' option
+documents({_id: 1})
+on('unsharded')
+index({a: 1}, {background: false})
+index({b: 1}, {background: 1})
+run({listIndexes: 'c'})
+//= [{v: 2, key: {_id: 1}, name: '_id_'}, {v: 2, key: {a: 1}, name: 'a_1', background: false}, {v: 2, key: {b: 1}, name: 'b_1', background: true}]
+run({validate: 'c', background: true, full: true})
+//= error 72 InvalidOptions
+//: Running the validate command with both { background: true } and { full: true } is not supported.

@@ -18,7 +18,7 @@ struct world {
   struct policy_shard shards[5];
   struct policy_zone zones[4];
   struct policy_input in;
-  struct policy_move moves[POLICY_MOVES_MAX];
+  struct policy_move moves[8];
   struct chunk crossing;
   size_t n;
 };
@@ -134,6 +134,15 @@ static void threshold_is_three_chunks(void **state) {
   w.shards[0].size = 3 * MIB;
   run(&w);
   assert_int_equal(w.n, 1);
+  end(&w);
+}
+
+static void a_shard_with_nothing_to_give_holds_up_nobody(void **state) {
+  struct world w = make(3, "0x12");
+  w.shards[0].size = 100 * MIB;
+  w.shards[1].size = 90 * MIB;
+  run(&w);
+  expect(&w, 0, "sh1", "sh2", 1, REASON_IMBALANCE);
   end(&w);
 }
 
@@ -275,13 +284,12 @@ static void classic_thresholds(void **state) {
   }
 }
 
-// As many shards drain as one round has room for; a chunk that is outside of its zone waits for the next one.
-static void a_round_has_room_for_so_many_moves(void **state) {
-  enum { DRAINING = POLICY_MOVES_MAX, SHARDS = 2 * DRAINING + 2, OUTSIDE = SHARDS - 2 };
+static void all_shards_move_in_one_round(void **state) {
+  enum { DRAINING = 80, SHARDS = 2 * DRAINING + 2, OUTSIDE = SHARDS - 2 };
   struct world w = make(1, "0");
   struct policy_shard *shards = arena_zalloc(w.a, SHARDS * sizeof *shards);
   struct chunk *chunks = arena_zalloc(w.a, (DRAINING + 1) * sizeof *chunks);
-  struct policy_move *moves = calloc(POLICY_MOVES_MAX, sizeof *moves);
+  struct policy_move *moves = calloc(SHARDS / 2, sizeof *moves);
   for (int i = 0; i < SHARDS; i++)
     shards[i] = (struct policy_shard){
         .name = arena_printf(w.a, "sh%d", i), .draining = i < DRAINING, .available = true, .tags = tags(&w, "z")};
@@ -302,8 +310,9 @@ static void a_round_has_room_for_so_many_moves(void **state) {
                             .zones = &all,
                             .n_zones = 1,
                             .chunk_bytes = MIB};
-  assert_int_equal(policy_balance(&in, moves, NULL), POLICY_MOVES_MAX);
-  assert_int_equal(moves[POLICY_MOVES_MAX - 1].reason, REASON_DRAINING);
+  assert_int_equal(policy_balance(&in, moves, NULL), SHARDS / 2);
+  assert_int_equal(moves[DRAINING - 1].reason, REASON_DRAINING);
+  assert_int_equal(moves[DRAINING].reason, REASON_ZONE);
   free(moves);
   chunk_map_unref((struct chunk_map *)in.chunks);
   end(&w);
@@ -319,6 +328,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(ten_moves_and_then_balanced),
       cmocka_unit_test(threshold_is_three_chunks),
+      cmocka_unit_test(a_shard_with_nothing_to_give_holds_up_nobody),
       cmocka_unit_test(a_shard_takes_part_in_one_move),
       cmocka_unit_test(neither_side_of_the_ideal_alone),
       cmocka_unit_test(jumbo_chunks_stay),
@@ -328,7 +338,7 @@ int main(void) {
       cmocka_unit_test(zoned_chunks_balance_within_their_zone),
       cmocka_unit_test(a_zone_bound_inside_a_chunk_comes_before_all),
       cmocka_unit_test(classic_thresholds),
-      cmocka_unit_test(a_round_has_room_for_so_many_moves),
+      cmocka_unit_test(all_shards_move_in_one_round),
       cmocka_unit_test(reasons_have_the_servers_names),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);

@@ -123,7 +123,7 @@ static void each_key_is_done_once(void **state) {
   }
 }
 
-static void a_new_collection_is_not_done(void **state) {
+static void done_also_after_resharding(void **state) {
   struct arena *a = arena_new();
   struct coverage *c = NULL;
   int owner[CHUNKS] = {0};
@@ -134,8 +134,11 @@ static void a_new_collection_is_not_done(void **state) {
   assert_int_equal(t.n, 0);
   t = everybody(a, now);
   coverage_restrict(c, a, now, &t);
+  assert_int_equal(t.n, 0);
+  t = everybody(a, now);
+  coverage_restrict(c, a, NULL, &t);
   assert_int_equal(t.n, 1);
-  assert_null(t.only[0]);
+  assert_true(bson_has_field(t.only[0], "0.done.0.min"));
   chunk_map_unref(was);
   chunk_map_unref(now);
   arena_free(a);
@@ -144,7 +147,7 @@ static void a_new_collection_is_not_done(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(each_key_is_done_once),
-      cmocka_unit_test(a_new_collection_is_not_done),
+      cmocka_unit_test(done_also_after_resharding),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -138,27 +138,12 @@ static void for_a_client(void **state) {
   bson_destroy(body);
 }
 
-static void new_collections_get_indexes(void **state) {
-  struct fixture *f = *state;
-  struct made_collections m = {0};
-  assert_string_equal(made_collections_refuse(&m, "db.a"), "existing");
-  made_collections_add(&m, f->arena, "db.a", false);
-  made_collections_add(&m, f->arena, "db.b", false);
-  assert_null(made_collections_refuse(&m, "db.a"));
-  made_collections_write(&m, "db.b");
-  assert_null(made_collections_refuse(&m, "db.a"));
-  assert_string_equal(made_collections_refuse(&m, "db.b"), "non-empty");
-  made_collections_write(&m, NULL);
-  assert_string_equal(made_collections_refuse(&m, "db.a"), "non-empty");
-}
-
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(test_each_shard_begins_once, set_up, tear_down),
       cmocka_unit_test_setup_teardown(test_a_shard_that_refused_begins_anew, set_up, tear_down),
       cmocka_unit_test_setup_teardown(test_commit_names_what_was_answered, set_up, tear_down),
       cmocka_unit_test_setup_teardown(for_a_client, set_up, tear_down),
-      cmocka_unit_test_setup_teardown(new_collections_get_indexes, set_up, tear_down),
       cmocka_unit_test(test_labels),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);

@@ -95,8 +95,8 @@ static void take_slow(void *ctx, const char *line, size_t len) {
 
 static bool profile_command(struct fixture *f, const char *json, struct error *err) {
   bson_t *body = bson_new_from_json((const uint8_t *)json, -1, NULL), reply = BSON_INITIALIZER;
-  struct request r = {.body = body};
-  bool ok = profile_set(dispatcher_profile(f->dispatcher), false, &r, &reply, err);
+  struct request r = {.body = body, .db = "admin"};
+  bool ok = profile_set(dispatcher_profile(f->dispatcher), &r, &reply, err);
   bson_destroy(&reply);
   bson_destroy(body);
   return ok;
@@ -110,8 +110,6 @@ static void slow_commands(struct operation *op, void *arg) {
   bson_t command, truncated;
   setup(&f, op);
   log_set_verbosity(LOG_INFO);
-  EXPECT(!profile_command(&f, "{\"profile\": 2}", &err) && err.code == ERR_CommandNotSupported);
-  EXPECT(!profile_command(&f, "{\"profile\": 0, \"filter\": {}}", &err) && err.code == ERR_CommandNotSupported);
   EXPECT(!profile_command(&f, "{\"profile\": 0, \"sampleRate\": 2}", &err) && err.code == ERR_BadValue);
   EXPECT(!profile_command(&f, "{\"profile\": 0, \"slowms\": \"x\"}", &err) && err.code == ERR_TypeMismatch);
   EXPECT(profile_command(&f, "{\"profile\": 0, \"slowms\": -1}", &err));

@@ -23,7 +23,7 @@ static const bson_t *json(struct arena *a, const char *text) {
 static void stored_form(void **state) {
   static const char *const cases[][2] = {
       {"{\"key\": {\"a\": 1}, \"name\": \"a_1\", \"background\": true}",
-       "{\"v\": 2, \"key\": {\"a\": 1}, \"name\": \"a_1\"}"},
+       "{\"v\": 2, \"key\": {\"a\": 1}, \"name\": \"a_1\", \"background\": true}"},
       {"{\"key\": {\"a\": 1, \"b.c\": -1}}", "{\"v\": 2, \"key\": {\"a\": 1, \"b.c\": -1}, \"name\": \"a_1_b.c_-1\"}"},
       {"{\"key\": {\"u\": \"hashed\"}}", "{\"v\": 2, \"key\": {\"u\": \"hashed\"}, \"name\": \"u_hashed\"}"},
       {"{\"v\": 2, \"key\": {\"a\": 1}, \"name\": \"x\", \"unique\": true, \"sparse\": false}",

@@ -106,7 +106,7 @@ static void chooses_by_sort(void **state) {
   const struct plan *p = plan(f, "{\"a\": 5}", "{\"b\": 1}", NULL);
   assert_true(p->gives_sort && p->backward && !p->needs_sort);
   p = plan(f, "{\"a\": {\"$in\": [1, 2]}}", "{\"b\": 1}", NULL);
-  assert_true(!p->gives_sort && p->needs_sort);
+  assert_true(p->gives_sort && p->n_branches == 2);
   p = plan(f, "{\"x\": 1}", "{\"b\": 1}", NULL);
   assert_true(p->needs_sort && !p->index_name);
 }
@@ -186,15 +186,16 @@ static struct chunk_map *one_chunk(struct fixture *f, const char *pattern) {
 }
 
 static const char *stages(struct fixture *f, const char *filter, const char *projection, const struct access *x) {
-  const struct plan *p = plan(f, filter, NULL, x);
+  struct plan *p = arena_alloc(f->a, sizeof *p);
   struct query *q = arena_zalloc(f->a, sizeof *q);
   struct error err = {0};
   assert_true(query_of_filter(f->a, json(f->a, filter), q, &err));
   struct tree_shape shape = {.root = STAGE_EOF, .sharded = x && x->filtered};
   if (projection) {
     shape.projection = json(f->a, projection);
-    shape.projection_simple = shape.projection_covered = true;
+    q->needs = shape.projection;
   }
+  assert_true(plan_choose(f->a, &f->c, q, x, p, &err));
   struct plan_tree t;
   plan_tree_make(&t, q, p, &shape);
   bson_t *out = arena_bson(f->a);
@@ -221,7 +222,7 @@ static void placement_of_the_ownership_filter(void **state) {
   assert_string_equal(stages(f, "{\"k\": {\"$gte\": 1}}", NULL, &x), "FETCH > SHARDING_FILTER > IXSCAN");
   assert_string_equal(stages(f, "{\"k\": {\"$gte\": 1}, \"z\": 1}", NULL, &x), "SHARDING_FILTER > FETCH > IXSCAN");
   assert_string_equal(stages(f, "{\"a\": 1}", NULL, &x), "SHARDING_FILTER > FETCH > IXSCAN");
-  assert_string_equal(stages(f, "{\"k\": {\"$gte\": 1}}", "{\"k\": 1, \"_id\": 0}", &x),
+  assert_string_equal(stages(f, "{\"k\": {\"$gte\": 1}}", "{\"k\": 1}", &x),
                       "PROJECTION_COVERED > SHARDING_FILTER > IXSCAN");
   assert_string_equal(stages(f, "{\"k\": 5}", NULL, &x), "FETCH > IXSCAN");
   assert_string_equal(stages(f, "{\"_id\": 5}", NULL, &x), "SHARDING_FILTER > FETCH > IXSCAN");
@@ -248,9 +249,10 @@ static const char *reads(struct fixture *f, const char *filter, const char *dist
   struct error err = {0};
   assert_true(query_of_filter(f->a, json(f->a, filter), &q, &err));
   q.distinct = distinct;
-  q.counted = !distinct;
+  q.by_elements = true;
+  q.needs = distinct ? NULL : arena_bson(f->a);
   assert_true(plan_choose(f->a, &f->c, &q, x, &p, &err));
-  return p.keys_alone ? "count" : p.value_fields ? "one of each value" : "documents";
+  return p.keys.alone ? "count" : p.keys.value_fields ? "one of each value" : "documents";
 }
 
 static void keys_alone_where_they_say_all(void **state) {
@@ -261,8 +263,8 @@ static void keys_alone_where_they_say_all(void **state) {
   add_index(f, "h_hashed", "{\"h\": \"hashed\"}");
   assert_string_equal(reads(f, "{\"a\": {\"$gt\": 1}}", NULL, NULL), "count");
   assert_string_equal(reads(f, "{\"a\": 1, \"b\": {\"$lt\": 1}}", NULL, NULL), "count");
-  assert_string_equal(reads(f, "{\"a\": {\"$gt\": 1}, \"b\": 1}", NULL, NULL), "documents"); // the ranges are wider
-  assert_string_equal(reads(f, "{\"a\": null}", NULL, NULL), "documents");
+  assert_string_equal(reads(f, "{\"a\": {\"$gt\": 1}, \"b\": 1}", NULL, NULL), "count"); // by the sieve
+  assert_string_equal(reads(f, "{\"a\": null}", NULL, NULL), "count");
   assert_string_equal(reads(f, "{\"a\": 1, \"z\": 1}", NULL, NULL), "documents");
   assert_string_equal(reads(f, "{\"h\": 1}", NULL, NULL), "documents");
   assert_string_equal(reads(f, "{}", "a", NULL), "one of each value");
@@ -271,7 +273,7 @@ static void keys_alone_where_they_say_all(void **state) {
   assert_string_equal(reads(f, "{\"z\": 1}", "a", NULL), "documents");
   // Whose the documents are is told by an index that begins with the shard key.
   assert_string_equal(reads(f, "{\"a\": 1}", NULL, &x), "documents");
-  assert_string_equal(reads(f, "{}", "a", &x), "documents");
+  assert_string_equal(reads(f, "{}", "a", &x), "one of each value");
   assert_string_equal(reads(f, "{\"k\": {\"$gt\": 1}}", NULL, &x), "count");
   assert_string_equal(reads(f, "{\"k\": 1}", NULL, &x), "count");
   assert_string_equal(reads(f, "{\"k\": 1}", "c", &x), "one of each value");
@@ -280,7 +282,7 @@ static void keys_alone_where_they_say_all(void **state) {
   assert_string_equal(reads(f, "{}", "a", NULL), "documents");
   a->multikey = false;
   a->sparse = true;
-  assert_string_equal(reads(f, "{\"a\": 1}", NULL, NULL), "documents");
+  assert_string_equal(reads(f, "{\"a\": 1}", NULL, NULL), "count");
   assert_string_equal(reads(f, "{}", "a", NULL), "documents");
   chunk_map_unref(x.owner_map);
 }

@@ -5,7 +5,7 @@
 #include "common/bson/key.h"
 #include "common/bson/collation.h"
 #include "common/query/index/wildcard.h"
-#include "common/query/match/bounds.h"
+#include "common/query/match/sieve.h"
 
 static void texts(void **state) {
   static const struct {
@@ -242,6 +242,39 @@ static void random_bounds(void **state) {
   assert_true(matched >= 2000 && covered >= 150); // the test tests something
 }
 
+// Where the arrays are known: what matches has a key that passes the sieve, and by exact bounds nothing else has.
+static void known_arrays(void **state) {
+  static const char *const patterns[] = {"{'a': 1}",
+                                         "{'a.b': -1}",
+                                         "{'a.b': 1, 'a.c': -1}",
+                                         "{'a': -1, 'b': 1}",
+                                         "{'b': -1, 'a.b': 1, 'a': 1}",
+                                         "{'b': 1, 'a': 'hashed'}"};
+  struct dice d = {20261225};
+  size_t exact = 0;
+  for (int round = 0; round < 30000; round++) {
+    struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+    struct buf next __attribute__((cleanup(buf_cleanup))) = {0};
+    const char *filter = random_filter(a, &d, 2), *pattern = patterns[roll(&d, sizeof patterns / sizeof *patterns)];
+    const char *text = arena_printf(a, roll(&d, 5) ? "{'a': %s, 'b': %s}" : "{'a': %s, 'z': %s}",
+                                    random_value(a, &d, 3), random_value(a, &d, 1));
+    struct match *m = match_parse(a, json(a, filter), NULL, NULL);
+    struct index_keys keys;
+    struct index_bounds b;
+    struct bounds_index index = {json(a, pattern), NULL, keys.traits.arrays, roll(&d, 3)};
+    if (!index_keys_of(a, index.pattern, json(a, text), &keys, NULL)) continue;
+    bounds_build_for(a, m, &index, &b);
+    bool match = match_doc(m, json(a, text)), in = false, backward = roll(&d, 2);
+    for (size_t i = 0; i < keys.n && !in; i++) {
+      in = sieve_passes(sieve_new(a, &b), keys.keys[i], backward, &next);
+      assert_true(in || (key_compare(keys.keys[i], (struct key){next.data, next.len}) >= 0) == backward);
+    }
+    if (match ? !in : in && b.exact) fail_msg("%s by %s of %s: matches %d", filter, pattern, text, match);
+    exact += b.exact && keys.multikey;
+  }
+  assert_true(exact >= 100);
+}
+
 // Under collations, and in wildcard indexes: what matches is found.
 static void random_forms(void **state) {
   static const char *const specs[] = {
@@ -306,8 +339,13 @@ static void wildcards_give_up(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(texts),         cmocka_unit_test(multikey),     cmocka_unit_test(points),
-      cmocka_unit_test(random_bounds), cmocka_unit_test(random_forms), cmocka_unit_test(wildcards_give_up),
+      cmocka_unit_test(texts),
+      cmocka_unit_test(multikey),
+      cmocka_unit_test(known_arrays),
+      cmocka_unit_test(points),
+      cmocka_unit_test(random_bounds),
+      cmocka_unit_test(random_forms),
+      cmocka_unit_test(wildcards_give_up),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -387,7 +387,6 @@ static void errors(void **state) {
       {"'$a..b'", 15998, "FieldPath field names may not be empty strings."},
       {"'$$nope'", 17276, "Use of undefined variable: nope"},
       {"'$$CLUSTER_TIME'", ERR_CommandNotSupported, "$$CLUSTER_TIME"},
-      {"{'$function': {}}", ERR_CommandNotSupported, "$function"},
       {"{'$meta': 'randVal'}", ERR_CommandNotSupported, "randVal"},
       {"{'a.b': 1}", 16412, "FieldPath field names may not contain '.'"},
       {"{'$add': ['$s', 1]}", ERR_TypeMismatch, "$add only supports numeric or date types, not string"},

@@ -257,7 +257,6 @@ static void parse_errors(void **state) {
       {"{'a': {'$bitsAllSet': [-1]}}", ERR_BadValue, ">= 0"},
       {"{'a': {'$elemMatch': {'$expr': 1}}}", ERR_BadValue, "$expr can only be applied to the top-level document"},
       {"{'$expr': {'$foo': 1}}", ERR_InvalidPipelineOperator, "Unrecognized expression '$foo'"},
-      {"{'$where': 'x'}", ERR_CommandNotSupported, "$where is not supported"},
       {"{'a': {'$geoWithin': 1}}", ERR_BadValue, "must be an object"},
       {"{'$text': {}}", ERR_NoSuchKey, "$search"},
   };

@@ -171,10 +171,15 @@ static void on_send(void *ctx, const struct consensus_message *message) {
   struct consensus_message m = *message;
   struct entry *state = NULL;
   if (m.peer < 1 || m.peer > (uint64_t)s->plan.nodes) sim_break(s, "a message to nobody");
+  if (m.kind == RAFT_MSG_APPEND) { // as the transport, which at times has room for few entries or none
+    bool full = s->plan.drop && !s->quiet && sim_below(s, 4) == 0;
+    send_window_fit(&x->n->windows[m.peer], &m, log->first, full ? (uint32_t)sim_below(s, 3) : UINT32_MAX);
+  }
   if (m.kind == RAFT_MSG_APPEND && m.n_entries) {
     if (m.index + 1 < log->first || m.index + m.n_entries > log->last)
       sim_break(s, "node %d sends what it does not have", x->n->id);
     m.entries = &log->entries[m.index + 1];
+    send_window_sent(&x->n->windows[m.peer], &m);
   }
   if (m.kind == RAFT_MSG_SNAPSHOT) {
     if (log->mark.index != m.index || log->mark.term != m.index_term)
@@ -238,6 +243,7 @@ void node_start(struct simulation *s, struct node *n) {
   n->memory.vote = st.voted_for;
   n->applied = n->disk.mark.index;
   n->state = n->disk.state;
+  memset(n->windows, 0, sizeof n->windows);
   n->c = consensus_new(&o, &out);
   consensus_set_eligible(n->c, n->eligible);
   struct error err;
@@ -372,6 +378,7 @@ static void sim_deliver(struct simulation *s, struct node *n, const struct happe
   (void)snprintf(address, sizeof address, "node:%d", h->from);
   m.peer = (uint64_t)h->from;
   m.address = address;
+  send_window_heard(&n->windows[m.peer], &m);
   if (h->kind == EVENT_COPIED) {
     n->copying = false;
     m.term = consensus_term(n->c);

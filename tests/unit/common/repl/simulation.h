@@ -12,6 +12,7 @@
 
 #include <setjmp.h>
 
+#include "common/repl/send_window.h"
 #include "tests/unit/common/repl/simulated_disk.h"
 
 enum { MAX_NODES = 7, MAX_TERM = 4096, ELECTION_MS = 100, HEARTBEAT_MS = 20 };
@@ -39,6 +40,7 @@ struct node {
   struct buf held[64];
   int held_to[64];
   size_t n_held;
+  struct send_window windows[MAX_NODES + 1];
   uint64_t applied, state;
   bool snapshotting, copying;
   enum consensus_role was;

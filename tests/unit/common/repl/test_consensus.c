@@ -240,6 +240,22 @@ static void idle_script(struct simulation *s) {
   if (members_voters(consensus_members(leader->c)) != 3) sim_break(s, "the third one has no vote");
 }
 
+static bool leads_after_standing_still(struct simulation *s, struct node *n) {
+  s->now += ELECTION_MS;
+  consensus_timeout(n->c, s->now);
+  node_settle(s, n);
+  return sim_leader(s) == n;
+}
+
+// A leader that stood still has not read the others' answers yet. One that never reads any has to go all the same.
+static void still_script(struct simulation *s) {
+  struct node *leader = elected(s);
+  sim_run(s, s->now + sim_below(s, 2 * ELECTION_MS));
+  if (!leads_after_standing_still(s, leader)) sim_break(s, "the leader took its own pause for the others' silence");
+  for (int i = 0; leads_after_standing_still(s, leader); i++)
+    if (i == 3) sim_break(s, "a leader that hears nobody stays");
+}
+
 // --- a majority is lost for good ---
 
 static bool is_newer(const struct node *a, const struct node *b) {
@@ -459,6 +475,10 @@ static void test_idle_promotion(void **state) {
   run_plan("a vote in an idle set", &p, 50, idle_script);
 }
 
+static void test_standing_still(void **state) {
+  run_plan("a leader stands still", &base, 100, still_script);
+}
+
 static void test_trail(void **state) {
   struct trail t = {0};
   trail_reset(&t, 5, 4, 2);
@@ -544,21 +564,14 @@ static void test_damaged_state(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_idle_promotion),
-      cmocka_unit_test(test_trail),
-      cmocka_unit_test(test_message_damage),
-      cmocka_unit_test(test_damaged_state),
-      cmocka_unit_test(test_one),
-      cmocka_unit_test(test_three),
-      cmocka_unit_test(test_three_snapshots_transfers),
-      cmocka_unit_test(test_changes),
-      cmocka_unit_test(test_growing),
-      cmocka_unit_test(test_copies),
-      cmocka_unit_test(test_five_slow_disks),
-      cmocka_unit_test(test_ineligible),
-      cmocka_unit_test(test_caretaker),
-      cmocka_unit_test(test_forced),
-      cmocka_unit_test(test_hand_over),
+      cmocka_unit_test(test_idle_promotion), cmocka_unit_test(test_standing_still),
+      cmocka_unit_test(test_trail),          cmocka_unit_test(test_message_damage),
+      cmocka_unit_test(test_damaged_state),  cmocka_unit_test(test_one),
+      cmocka_unit_test(test_three),          cmocka_unit_test(test_three_snapshots_transfers),
+      cmocka_unit_test(test_changes),        cmocka_unit_test(test_growing),
+      cmocka_unit_test(test_copies),         cmocka_unit_test(test_five_slow_disks),
+      cmocka_unit_test(test_ineligible),     cmocka_unit_test(test_caretaker),
+      cmocka_unit_test(test_forced),         cmocka_unit_test(test_hand_over),
       cmocka_unit_test(test_shrinking),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);

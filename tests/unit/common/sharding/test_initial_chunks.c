@@ -140,7 +140,7 @@ static void zones_and_holes(void **state) {
   assert_int_equal(err.code, ERR_CannotCreateChunkDistribution);
   s.spec.presplit_hashed_zones = true;
   assert_false(initial_chunks(s.a, &s.spec, &c, &n, &err));
-  assert_int_equal(err.code, ERR_CommandNotSupported);
+  assert_int_equal(err.code, 31387);
   arena_free(s.a);
 }
 

@@ -1,4 +1,5 @@
 // Collections, documents and indexes: applying entries and reading what they did, also after a restart.
+#include "common/store/build_progress.h"
 #include "tests/unit/common/store/fixture.h"
 
 #define INDEX_X "[{\"id\": 1, \"spec\": {\"v\": 2, \"key\": {\"x\": 1}, \"name\": \"x_1\"}}]"
@@ -143,12 +144,10 @@ static void test_unique(void **state) {
 static const char SPEC_Y[] = "{\"v\": 2, \"key\": {\"y\": 1}, \"name\": \"y_1\"}";
 static const char SPEC_Y_UNIQUE[] = "{\"v\": 2, \"key\": {\"y\": 1}, \"name\": \"y_1\", \"unique\": true}";
 
-static struct slice_result build(struct fixture *f, int64_t after, int32_t n) {
+static struct build_progress build(struct fixture *f, int64_t after, int32_t n) {
   change_index_build(f->list, UUID_A, 4, 1, after, n);
   apply(f);
-  struct slice_result r;
-  assert_true(store_last_slice(f->s, UUID_A, &r));
-  return r;
+  return *build_progress_of(coll(f, UUID_A)->files[0], 4);
 }
 
 static void test_index_build(void **state) {
@@ -160,18 +159,24 @@ static void test_index_build(void **state) {
   struct collection *c = coll(f, UUID_A);
   assert_int_equal(c->n_indexes, 2);
   assert_false(c->indexes[1]->ready);
-  struct slice_result r = build(f, 0, 4);
-  assert_int_equal(r.n, 4);
-  assert_int_equal(r.last_rid, 4);
+  struct build_progress r = build(f, 0, 4);
+  assert_int_equal(r.up_to, 4);
+  assert_false(r.done);
+  int64_t end = 4;
+  assert_true(build_slice_end(c->files[0], 4, &end));
+  assert_int_equal(end, 8);
+  assert_false(build_slice_end(c->files[0], 4, &end));
+  r = build(f, 8, 4); // behind a gap
+  assert_int_equal(r.up_to, 4);
   assert_false(r.done);
   put(f, UUID_A, 1, 2, "{\"_id\": 2, \"y\": 1}"); // maintained meanwhile: behind the slices
   put(f, UUID_A, 1, 9, "{\"_id\": 9, \"y\": 2}"); // and before them
   put(f, UUID_A, 1, 11, "{\"_id\": 11, \"y\": 3}");
-  r = build(f, r.last_rid, 4);
+  r = build(f, r.up_to, 4);
   assert_false(r.done);
-  r = build(f, r.last_rid, 4);
+  r = build(f, r.up_to, 4);
   assert_true(r.done);
-  assert_int_equal(r.n, 3);
+  assert_int_equal(r.up_to, 11);
   assert_false(r.duplicate);
   change_index_ready(f->list, UUID_A, 4);
   apply(f);
@@ -193,12 +198,12 @@ static void test_unique_build_meets_duplicates(void **state) {
   for (int i = 1; i <= 6; i++) put(f, UUID_A, 1, i, arena_printf(f->a, "{\"_id\": %d, \"y\": %d}", i, i == 5 ? 2 : i));
   change_index(f->list, UUID_A, 4, json(f, SPEC_Y_UNIQUE));
   apply(f);
-  struct slice_result r = build(f, 0, 3);
+  struct build_progress r = build(f, 0, 3);
   assert_false(r.duplicate);
-  r = build(f, r.last_rid, 3);
+  r = build(f, r.up_to, 3);
   assert_true(r.duplicate);
   assert_false(r.done);
-  assert_int_equal(value_i64(&r.duplicate_id), 5);
+  assert_int_equal(r.duplicate_rid, 5);
   change_unindex(f->list, UUID_A, 4, "db.a", "x");
   apply(f);
   // A key that was put behind the slices.
@@ -210,8 +215,7 @@ static void test_unique_build_meets_duplicates(void **state) {
   put(f, UUID_A, 1, 5, "{\"_id\": 5, \"y\": 50}");
   change_index_build(f->list, UUID_A, 5, 1, 4, 10);
   apply(f);
-  assert_true(store_last_slice(f->s, UUID_A, &r));
-  assert_true(r.duplicate);
+  assert_true(build_progress_of(coll(f, UUID_A)->files[0], 5)->duplicate);
 }
 
 static void test_keys_that_cannot_be_made(void **state) {
@@ -220,7 +224,7 @@ static void test_keys_that_cannot_be_made(void **state) {
   put(f, UUID_A, 1, 1, "{\"_id\": 1, \"y\": [1, 2], \"z\": [3, 4]}");
   change_index(f->list, UUID_A, 4, json(f, "{\"v\": 2, \"key\": {\"y\": 1, \"z\": 1}, \"name\": \"yz\"}"));
   apply(f);
-  struct slice_result r = build(f, 0, 10);
+  struct build_progress r = build(f, 0, 10);
   assert_int_equal(r.failed, ERR_CannotIndexParallelArrays);
 }
 

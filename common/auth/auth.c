@@ -1,0 +1,142 @@
+// The guard at a daemon's door. See auth.h.
+#include "common/auth/auth.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/auth/login.h"
+#include "common/auth/names.h"
+#include "common/auth/restrictions.h"
+#include "common/auth/rules/rules.h"
+#include "common/base/clock.h"
+#include "common/base/log.h"
+#include "common/base/map.h"
+#include "common/bson/doc.h"
+
+enum { CLOCK_SKEW_SECONDS = 60 };
+
+static void name_user(struct request *r, const char *user, const char *db) {
+  r->user = arena_memdup(r->op->arena, &(struct user_name){user, db}, sizeof *r->user);
+}
+
+// A client passes on the latest time that it has heard, and could make one up: that of a stranger is not believed, nor
+// one from the future. It is overwritten in the message, which is this request's own.
+static void doubt_cluster_time(const struct request *r, bool known) {
+  bson_t gossip;
+  bson_iter_t it;
+  if (!doc_doc(r->body, "$clusterTime", &gossip) || !doc_get(&gossip, "clusterTime", &it) ||
+      !BSON_ITER_HOLDS_TIMESTAMP(&it))
+    return;
+  if (!known || (int64_t)(iter_timestamp(&it) >> 32) > clock_wall_ms() / 1000 + CLOCK_SKEW_SECONDS)
+    bson_iter_overwrite_timestamp(&it, 0, 0);
+}
+
+// --- strangers ---
+
+static bool comes_from_this_machine(const struct request *r) {
+  struct sockaddr_storage client, server;
+  return connection_addresses(r->conn, &client, &server) &&
+         (address_in_range(&client, "127.0.0.0/8") || address_in_range(&client, "::1"));
+}
+
+// The localhost exception: while there is nobody who could log in, the cluster can be put together and get its first
+// user.
+static bool admit_first_steps(struct check *c, const struct rule *rule) {
+  struct auth *a = auth_of(c->r);
+  struct privileges *p = privileges_new(c->arena);
+  privileges_grant(p, RESOURCE_CLUSTER, "addShard replSetConfigure replSetGetStatus");
+  privileges_grant(p, "admin.", "createUser createRole setAuthenticationRestriction");
+  privileges_grant(p, EXTERNAL_DB ".", "createUser");
+  privileges_grant(p, RESOURCE_ANY, "grantRole");
+  c->user = arena_memdup(c->arena, &(struct user){.id = "", .privileges = p}, sizeof *c->user);
+  bool any;
+  if (!a->localhost_exception || a->knows_somebody || !comes_from_this_machine(c->r) || !rule_check(c, rule) ||
+      !a->hooks.knows_anybody(c->r->op, a->hooks.daemon, &any, c->err))
+    return false;
+  a->knows_somebody = a->knows_somebody || any;
+  return !a->knows_somebody;
+}
+
+static bool admit_stranger(struct check *c, const struct rule *rule) {
+  struct request *r = c->r;
+  r->has_lsid = r->has_txn_number = false; // sessions are users'
+  if (rule && !r->autocommit_given && (rule->scope == OPEN || (rule->first_step && admit_first_steps(c, rule))))
+    return true;
+  return error_set(c->err, ERR_Unauthorized, "Command %s requires authentication", r->command->name);
+}
+
+// --- the guard ---
+
+static bool admit(struct request *r, struct error *err) {
+  struct auth *a = auth_of(r);
+  struct login *l = connection_login(r->conn);
+  struct arena *arena = r->op->arena;
+  bson_t client;
+  if (l) l->claim = NULL;
+  if (l && l->member) {
+    if (doc_doc(r->body, "$audit", &client)) name_user(r, doc_str(&client, "user", ""), doc_str(&client, "db", ""));
+    return true;
+  }
+  if (l && l->id) name_user(r, arena_strdup(arena, id_name(l->id)), namespace_database(arena, l->id));
+  if (!a->security->access_control) return true;
+  const struct rule *rule = rule_of(a->rules, r->command);
+  struct check c = {.r = r, .body = r->body, .arena = arena, .hooks = &a->hooks, .rules = a->rules, .err = err};
+  c.claim = arena_bson(arena);
+  if (!login_user(r, &c.user, err)) return false;
+  doubt_cluster_time(r, c.user != NULL);
+  if (!l || !c.user) return admit_stranger(&c, rule);
+  claim_begin(&c);
+  l->claim = c.claim;
+  if (rule_check(&c, rule)) return true;
+  if (err->code == ERR_Unauthorized)
+    log_info("ACCESS", "Checking authorization failed", "user:s db:s client:s error:e", r->user->user, r->user->db,
+             connection_remote(r->conn), err);
+  return false;
+}
+
+// A cursor without a claim is no user's: so are those that a pipeline reads other collections with.
+static void answered(struct request *r, bson_t *reply) {
+  const struct auth_hooks *hooks = &auth_of(r)->hooks;
+  const struct login *l = connection_login(r->conn);
+  struct arena *memory;
+  bson_t cursor;
+  if (l && l->claim && doc_doc(reply, "cursor", &cursor)) {
+    const bson_t **claim = hooks->cursor_claim(hooks->daemon, doc_i64(&cursor, "id", 0), &memory);
+    if (claim && !*claim) *claim = doc_copy(memory, l->claim);
+  }
+  if (r->command->flags & CMD_OP_QUERY && doc_has(reply, "maxWireVersion")) login_answer_hello(r, reply);
+}
+
+static bool is_open(const struct guard *g, const struct command *c) {
+  const struct rule *rule = rule_of(((const struct auth *)g)->rules, c);
+  return rule && rule->scope == OPEN;
+}
+
+struct auth *auth_new(struct loop *l, const struct auth_hooks *hooks, struct parameters *parameters) {
+  struct auth *a = object_new(sizeof *a);
+  *a = (struct auth){.guard = {admit, answered, is_open},
+                     .hooks = *hooks,
+                     .security = loop_security(l),
+                     .users = user_cache_new(&a->hooks),
+                     .rules = rules_new(),
+                     .schema_version = AUTH_SCHEMA_VERSION,
+                     .localhost_exception = true};
+  parameters_add_bool(parameters, "enableLocalhostAuthBypass", &a->localhost_exception, false);
+  parameters_add_int(parameters, "authSchemaVersion", &a->schema_version, a->schema_version, a->schema_version, false);
+  return a;
+}
+
+void auth_free(struct auth *a) {
+  if (!a) return;
+  user_cache_free(a->users);
+  map_free(a->rules, NULL);
+  free(a);
+}
+
+struct guard *auth_guard(struct auth *a) {
+  return &a->guard;
+}
+
+void auth_users_changed(struct auth *a) {
+  user_cache_invalidate(a->users);
+}

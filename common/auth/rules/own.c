@@ -1,0 +1,189 @@
+// Rules about what is a user's own: cursors, sessions, operations, and their part of the lists of what there is.
+#include <openssl/sha.h>
+#include <string.h>
+
+#include "common/auth/names.h"
+#include "common/auth/rules/rules.h"
+#include "common/bson/doc.h"
+
+// --- cursors ---
+
+void claim_begin(struct check *c) {
+  doc_append_uuid(c->claim, "", c->user->identity);
+}
+
+static bool is_own(const struct check *c, const bson_t *claim) {
+  uint8_t identity[16];
+  return claim && doc_uuid(claim, "", identity) && !memcmp(identity, c->user->identity, sizeof identity);
+}
+
+static const bson_t **claim_of(const struct check *c, const bson_iter_t *id) {
+  struct arena *unused;
+  return c->hooks->cursor_claim(c->hooks->daemon, iter_i64(id), &unused);
+}
+
+// What it took to open the cursor is asked again: a change stream ends for who has lost the role.
+bool check_get_more(struct check *c) {
+  const bson_t **claim = claim_of(c, &c->r->first);
+  bson_iter_t it;
+  if (!claim) return true; // for the handler to say
+  if (!is_own(c, *claim)) return refuse(c, "the cursor is another user's");
+  for (bson_iter_init(&it, *claim); bson_iter_next(&it);)
+    if (BSON_ITER_HOLDS_UTF8(&it) && !need(c, bson_iter_key(&it), bson_iter_utf8(&it, NULL))) return false;
+  return true;
+}
+
+// By what the cursor reads, not by the collection that the command says it does.
+static bool may_kill(const struct check *c, const bson_t *claim) {
+  bson_iter_t it;
+  if (is_own(c, claim) || may(c, RESOURCE_CLUSTER, "killAnyCursor")) return true;
+  return claim && bson_iter_init_find(&it, claim, "") && bson_iter_next(&it) &&
+         may(c, bson_iter_key(&it), "killAnyCursor");
+}
+
+bool check_kill_cursors(struct check *c) {
+  bson_t ids;
+  bson_iter_t it;
+  if (!request_required_doc(c->r, "cursors", &ids, c->err)) return false;
+  for (bson_iter_init(&it, &ids); bson_iter_next(&it);) {
+    const bson_t **claim = claim_of(c, &it);
+    if (claim && !may_kill(c, *claim)) return refuse(c, "the cursor is another user's");
+  }
+  return true;
+}
+
+// --- sessions ---
+
+// Invariant: within the cluster a session's id begins with these bytes of its user's identity; the rest is a hash of
+// the id that the client chose. So nobody can name another's session, transaction or retryable write, on any daemon and
+// after any restart, and nothing behind this door has to know of users.
+enum { OWNER_BYTES = 6 };
+
+void own_session(const struct check *c, const bson_t *lsid) {
+  uint8_t both[32], digest[SHA256_DIGEST_LENGTH];
+  bson_value_t id;
+  if (!doc_uuid(lsid, "id", both) || !doc_value(lsid, "id", &id)) return; // refused by whoever reads it
+  memcpy(both + 16, c->user->identity, 16);
+  memcpy(id.value.v_binary.data, SHA256(both, sizeof both, digest), 16);
+  memcpy(id.value.v_binary.data, c->user->identity, OWNER_BYTES);
+}
+
+const bson_t *own_sessions_filter(struct check *c, const char *path) {
+  bson_t *filter = arena_bson(c->arena), range;
+  uint8_t id[16] = {0};
+  memcpy(id, c->user->identity, OWNER_BYTES);
+  BSON_APPEND_DOCUMENT_BEGIN(filter, path, &range);
+  doc_append_uuid(&range, "$gte", id);
+  memset(id + OWNER_BYTES, 0xff, sizeof id - OWNER_BYTES);
+  doc_append_uuid(&range, "$lte", id);
+  bson_append_document_end(filter, &range);
+  return filter;
+}
+
+// A session is named by the client's id for it, or as currentOp shows it.
+bool check_sessions(struct check *c) {
+  bool any = !strcmp(c->r->name, "killSessions") && may(c, RESOURCE_CLUSTER, "killAnySession");
+  bson_t *named = arena_bson(c->arena), lsid;
+  bson_iter_t it;
+  uint8_t id[16];
+  size_t n = 0;
+  if (!BSON_ITER_HOLDS_ARRAY(&c->r->first)) return true; // for the handler to refuse
+  for (bson_iter_recurse(&c->r->first, &it); bson_iter_next(&it);) {
+    if (n > MESSAGE_MAX_STATEMENTS) return error_set(c->err, ERR_InvalidLength, "Too many sessions are named at once");
+    iter_doc(&lsid, &it);
+    if (any) doc_append_iter(named, arena_printf(c->arena, "%zu", n++), &it);
+    if (doc_uuid(&lsid, "id", id) && memcmp(id, c->user->identity, OWNER_BYTES) != 0) own_session(c, &lsid);
+    doc_append_iter(named, arena_printf(c->arena, "%zu", n++), &it);
+  }
+  replace_field(c, c->r->name, value_array(named));
+  return true;
+}
+
+bool check_kill_all_sessions(struct check *c) {
+  bson_t users;
+  iter_doc(&users, &c->r->first);
+  return bson_empty(&users) ||
+         error_set(c->err, ERR_CommandNotSupported,
+                   "killAllSessions of some users is not supported: killSessions takes the ids that currentOp shows");
+}
+
+// --- operations ---
+
+// Puts a filter before those of an $and: so the user's own sees nothing else, and cannot tell of it by an error.
+static bson_t *both(struct check *c, const bson_t *first, const bson_t *second) {
+  bson_t *list = arena_bson(c->arena);
+  BSON_APPEND_DOCUMENT(list, "0", first);
+  if (second) BSON_APPEND_DOCUMENT(list, "1", second);
+  return list;
+}
+
+static const bson_t *joined(struct check *c, const char *by, const bson_t *list) {
+  bson_t *filter = arena_bson(c->arena);
+  BSON_APPEND_ARRAY(filter, by, list);
+  return filter;
+}
+
+const bson_t *own_operations_filter(struct check *c) {
+  bson_t *running = arena_bson(c->arena);
+  user_name_append(running, "effectiveUsers", c->r->user);
+  return joined(c, "$or", both(c, running, own_sessions_filter(c, "lsid.id")));
+}
+
+bool check_current_op(struct check *c) {
+  bool own = doc_bool(c->body, "$ownOps", false);
+  if ((!own || c->hooks->routes) && !need(c, RESOURCE_CLUSTER, "inprog")) return false;
+  bson_t list;
+  const bson_t *given = doc_doc(c->body, "$and", &list) ? joined(c, "$and", &list) : NULL;
+  if (own) replace_field(c, "$and", value_array(both(c, own_operations_filter(c), given)));
+  return true;
+}
+
+bool check_kill_op(struct check *c) {
+  const struct operation *op = operation_find(c->r->op->loop, (uint64_t)doc_i64(c->body, "op", -1));
+  const struct user_name *owner = op ? operation_user(op) : NULL, *asker = c->r->user;
+  return (owner && !strcmp(owner->user, asker->user) && !strcmp(owner->db, asker->db)) ||
+         need(c, RESOURCE_CLUSTER, "killop");
+}
+
+// --- lists ---
+
+// Lets the command list these names only, and with `pattern` (may be NULL) those that match it.
+static void narrow_list(struct check *c, const struct names *names, const char *pattern) {
+  bson_t *list = arena_bson(c->arena), *filter = arena_bson(c->arena), given;
+  for (size_t i = 0; i < names->n; i++) bson_append_utf8(list, arena_printf(c->arena, "%zu", i), -1, names->ids[i], -1);
+  if (pattern) bson_append_regex(list, arena_printf(c->arena, "%zu", names->n), -1, pattern, "");
+  BSON_APPEND_DOCUMENT(filter, "name", joined(c, "$in", list));
+  bool filtered = doc_doc(c->body, "filter", &given);
+  replace_field(c, "filter", value_doc(joined(c, "$and", both(c, filter, filtered ? &given : NULL))));
+}
+
+bool check_list_databases(struct check *c) {
+  if (!doc_bool(c->body, "authorizedDatabases", !may(c, RESOURCE_CLUSTER, "listDatabases")))
+    return need(c, RESOURCE_CLUSTER, "listDatabases");
+  struct names names = {.arena = c->arena};
+  const char *resource, *pattern = NULL;
+  for (size_t i = 0; (resource = privileges_resource(c->user->privileges, i)); i++) {
+    if (!strcmp(resource, RESOURCE_DATABASES))
+      pattern = "^(?!(config|local)$)";
+    else if (resource_database(c->arena, resource))
+      names_add(&names, namespace_database(c->arena, resource));
+    else if (strcmp(resource, RESOURCE_CLUSTER) != 0)
+      return true; // something in every database
+  }
+  narrow_list(c, &names, pattern);
+  return true;
+}
+
+bool check_list_collections(struct check *c) {
+  const struct privileges *p = c->user->privileges;
+  if (!doc_bool(c->body, "authorizedCollections", false) || !doc_bool(c->body, "nameOnly", false))
+    return need(c, c->resource, "listCollections");
+  if (privileges_reach(p, RESOURCE_ANY)) return true;
+  struct names names = {.arena = c->arena};
+  const char *resource;
+  for (size_t i = 0; (resource = privileges_resource(p, i)); i++)
+    if ((*resource == '.' || id_is_of(resource, c->r->db)) && *id_name(resource)) names_add(&names, id_name(resource));
+  bool ordinary = privileges_reach(p, c->resource);
+  narrow_list(c, &names, ordinary ? "^(?!system\\.)" : NULL);
+  return ordinary || names.n || need(c, c->resource, "listCollections");
+}

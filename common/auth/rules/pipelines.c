@@ -1,0 +1,214 @@
+// What the stages of a pipeline ask of their user. One that is not listed here is for the cluster's members only.
+#include <string.h>
+
+#include "common/auth/rules/rules.h"
+#include "common/bson/doc.h"
+#include "common/query/pipeline/pipeline.h"
+
+// A stage at its place.
+struct step {
+  bson_t stage, spec; // {$name: spec}; a spec that is no document is empty here
+  const char *name;
+  const char *source; // the pipeline's collection, or its database
+  bool leads;         // the first stage of the request itself, whose results can be narrowed to the user's own
+};
+
+static bool check_stages(struct check *c, const bson_t *stages, const char *source, bool outermost);
+
+// --- other collections ---
+
+static bool check_lookup(struct check *c, const struct step *s) {
+  return check_reading(c, &s->spec, "from");
+}
+
+static bool check_union(struct check *c, const struct step *s) {
+  return bson_empty(&s->spec) ? check_reading(c, &s->stage, s->name) : check_reading(c, &s->spec, "coll");
+}
+
+static bool check_facet(struct check *c, const struct step *s) {
+  bson_iter_t it;
+  bson_t stages;
+  for (bson_iter_init(&it, &s->spec); bson_iter_next(&it);) {
+    iter_doc(&stages, &it);
+    if (!check_stages(c, &stages, s->source, false)) return false;
+  }
+  return true;
+}
+
+// Of a field that is "collection" or {db, coll}.
+static const char *named_collection(struct check *c, const bson_t *doc, const char *field) {
+  bson_t names;
+  if (!doc_doc(doc, field, &names)) return collection_resource(c, c->r->db, name_in(c, doc, field, NULL));
+  if (!fields_differ(c, &names)) return NULL;
+  return collection_resource(c, name_in(c, &names, "db", c->r->db), name_in(c, &names, "coll", NULL));
+}
+
+static bool check_out(struct check *c, const struct step *s) {
+  return need_to_write(c, named_collection(c, &s->stage, s->name), "insert remove");
+}
+
+static bool check_merge(struct check *c, const struct step *s) {
+  const char *to =
+      bson_empty(&s->spec) ? named_collection(c, &s->stage, s->name) : named_collection(c, &s->spec, "into");
+  if (!strcmp(doc_str(&s->spec, "whenMatched", ""), "fail")) return need_to_write(c, to, "insert");
+  bool inserts = !strcmp(doc_str(&s->spec, "whenNotMatched", "insert"), "insert");
+  return need_to_write(c, to, inserts ? "insert update" : "update");
+}
+
+// --- stages that make their own documents ---
+
+static bool check_change_stream(struct check *c, const struct step *s) {
+  bool all = doc_bool(&s->spec, "allChangesForCluster", false);
+  return need(c, all ? RESOURCE_DATABASES : s->source, "find changeStream");
+}
+
+static bool check_catalog(struct check *c, const struct step *s) {
+  if (may(c, RESOURCE_CLUSTER, "listClusterCatalog") || !strcmp(c->r->db, "admin"))
+    return need(c, RESOURCE_CLUSTER, "listClusterCatalog");
+  return need(c, namespace_resource(c, c->r->db), "listCollections");
+}
+
+// Puts a $match behind the request's first stage.
+static bool narrow(struct check *c, const bson_t *filter) {
+  bson_t stages, *narrowed = arena_bson(c->arena);
+  bson_iter_t it;
+  size_t n = 0;
+  (void)doc_doc(c->body, "pipeline", &stages);
+  for (bson_iter_init(&it, &stages); bson_iter_next(&it);) {
+    doc_append_iter(narrowed, arena_printf(c->arena, "%zu", n++), &it);
+    if (n > 1) continue;
+    BCON_APPEND(narrowed, "1", "{", "$match", BCON_DOCUMENT((bson_t *)filter), "}");
+    n++;
+  }
+  replace_field(c, "pipeline", value_array(narrowed));
+  return true;
+}
+
+static bool check_operations(struct check *c, const struct step *s) {
+  bool own = s->leads && !doc_bool(&s->spec, "allUsers", false);
+  bool here = !c->hooks->routes || doc_bool(&s->spec, "localOps", false);
+  return ((own && here) || need(c, RESOURCE_CLUSTER, "inprog")) && (!own || narrow(c, own_operations_filter(c)));
+}
+
+static bool check_listed_sessions(struct check *c, const struct step *s) {
+  if (doc_has(&s->spec, "users"))
+    return error_set(c->err, ERR_CommandNotSupported, "'users' of %s is not supported: allUsers is", s->name);
+  if (s->leads && !doc_bool(&s->spec, "allUsers", false)) return narrow(c, own_sessions_filter(c, "_id.id"));
+  return need(c, RESOURCE_CLUSTER, "listSessions");
+}
+
+static const struct stage_rule {
+  const char *name;
+  bool (*check)(struct check *c, const struct step *s);
+  const char *on_source, *on_cluster; // actions
+  bool describes;                     // its collection, and reads none of its documents
+} rules[] = {
+    {"$lookup", check_lookup},
+    {"$graphLookup", check_lookup},
+    {"$unionWith", check_union},
+    {"$facet", check_facet},
+    {"$out", check_out},
+    {"$merge", check_merge},
+    {"$changeStream", check_change_stream},
+    {"$currentOp", check_operations},
+    {"$listLocalSessions", check_listed_sessions},
+    {"$listSessions", check_listed_sessions, .describes = true},
+    {"$listClusterCatalog", check_catalog},
+    {"$collStats", .on_source = "collStats", .describes = true},
+    {"$indexStats", .on_source = "indexStats", .describes = true},
+    {"$planCacheStats", .on_source = "planCacheRead", .describes = true},
+    {"$listSearchIndexes", .on_source = "listSearchIndexes", .describes = true},
+    {"$shardedDataDistribution", .on_cluster = "shardedDataDistribution"},
+    {"$listSampledQueries", .on_cluster = "listSampledQueries"},
+    {"$queryStats", .on_cluster = "queryStatsRead"},
+    {"$querySettings", .on_cluster = "querySettings"},
+    {0},
+};
+
+// Those that see nothing but their input.
+static const char *const plain_stages[] = {"$match",
+                                           "$project",
+                                           "$group",
+                                           "$sort",
+                                           "$limit",
+                                           "$skip",
+                                           "$addFields",
+                                           "$set",
+                                           "$unset",
+                                           "$unwind",
+                                           "$count",
+                                           "$replaceRoot",
+                                           "$replaceWith",
+                                           "$sortByCount",
+                                           "$bucket",
+                                           "$bucketAuto",
+                                           "$densify",
+                                           "$fill",
+                                           "$geoNear",
+                                           "$redact",
+                                           "$sample",
+                                           "$setWindowFields",
+                                           "$documents",
+                                           "$search",
+                                           "$searchMeta",
+                                           "$vectorSearch",
+                                           "$changeStreamSplitLargeEvent"};
+
+static const struct stage_rule *rule_of_stage(const char *name) {
+  const struct stage_rule *rule = rules;
+  while (rule->name && strcmp(rule->name, name) != 0) rule++;
+  return rule;
+}
+
+static bool check_step(struct check *c, const struct step *s) {
+  for (size_t i = 0; i < sizeof plain_stages / sizeof *plain_stages; i++)
+    if (!strcmp(s->name, plain_stages[i])) return true;
+  const struct stage_rule *rule = rule_of_stage(s->name);
+  if (!pipeline_knows_stage(s->name))
+    return error_set(c->err, 40324, "Unrecognized pipeline stage name: '%s'", s->name);
+  if (!rule->name) return need_membership(c, s->name);
+  bson_iter_t it;
+  for (bson_iter_init(&it, &s->spec); bson_iter_next(&it);)
+    if (*bson_iter_key(&it) == '$' && !need_membership(c, bson_iter_key(&it))) return false;
+  if (rule->check != check_facet && !fields_differ(c, &s->spec)) return false;
+  if (rule->check) return rule->check(c, s);
+  return rule->on_source ? need(c, s->source, rule->on_source) : need(c, RESOURCE_CLUSTER, rule->on_cluster);
+}
+
+static bool check_stages(struct check *c, const bson_t *stages, const char *source, bool outermost) {
+  struct step s = {.source = source, .leads = outermost};
+  bson_iter_t it;
+  for (bson_iter_init(&it, stages); bson_iter_next(&it); s.leads = false) {
+    if (!BSON_ITER_HOLDS_DOCUMENT(&it))
+      return error_set(c->err, ERR_TypeMismatch, "Each element of the 'pipeline' array must be an object");
+    iter_doc(&s.stage, &it);
+    if (bson_count_keys(&s.stage) != 1)
+      return error_set(c->err, 40323, "A pipeline stage specification object must contain exactly one field.");
+    s.name = command_name(&s.stage);
+    if (!doc_doc(&s.stage, s.name, &s.spec)) bson_init(&s.spec);
+    if (!check_step(c, &s)) return false;
+  }
+  return true;
+}
+
+// from: the field with the collection's name; NULL: the pipeline has none.
+static bool check_pipeline(struct check *c, const bson_t *spec, const char *from, bool outermost) {
+  const char *db = c->r->db;
+  const char *source = from ? collection_resource(c, db, name_in(c, spec, from, NULL)) : namespace_resource(c, db);
+  bson_t stages, first;
+  if (!source) return false;
+  if (!doc_doc(spec, "pipeline", &stages)) bson_init(&stages);
+  // A $lookup may put stages of its own in front.
+  bool describes =
+      outermost && doc_doc(&stages, command_name(&stages), &first) && rule_of_stage(command_name(&first))->describes;
+  return (!from || describes || need(c, source, "find")) && check_stages(c, &stages, source, outermost);
+}
+
+bool check_reading(struct check *c, const bson_t *spec, const char *from) {
+  return check_pipeline(c, spec, doc_has(spec, from) ? from : NULL, false);
+}
+
+bool check_aggregate(struct check *c) {
+  bool of_database = doc_i64(c->body, "aggregate", 0) == 1;
+  return check_pipeline(c, c->body, of_database ? NULL : "aggregate", c->body == c->r->body);
+}

@@ -1,0 +1,113 @@
+// See user_cache.h.
+#include "common/auth/user_cache.h"
+
+#include <openssl/sha.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/map.h"
+#include "common/bson/doc.h"
+
+enum {
+  FRESH_MS = 1000,
+  PATIENCE_MS = 2000, // for an answer, when there is an older one
+  REST_MS = 10000,    // after none came: config servers that are away must not hold up every command
+};
+
+// There is one for each user that was ever found; strangers' guesses leave none.
+struct entry {
+  struct arena *arena; // NULL: the user was dropped
+  struct user user;
+  uint64_t question; // that this answers
+  int64_t asked_ms, rests_until_ms;
+  size_t asking;
+};
+
+struct user_cache {
+  const struct auth_hooks *hooks;
+  struct map *entries;
+  uint64_t questions;  // asked so far
+  uint64_t valid_from; // answers to earlier ones are known to be outdated
+};
+
+struct user_cache *user_cache_new(const struct auth_hooks *hooks) {
+  struct user_cache *c = object_new(sizeof *c);
+  *c = (struct user_cache){.hooks = hooks, .entries = map_new()};
+  return c;
+}
+
+static void free_entry(void *value) {
+  arena_free(((struct entry *)value)->arena);
+  free(value);
+}
+
+void user_cache_free(struct user_cache *c) {
+  map_free(c->entries, free_entry);
+  free(c);
+}
+
+void user_cache_invalidate(struct user_cache *c) {
+  c->valid_from = c->questions + 1;
+}
+
+static void fill(struct entry *e, const char *id, const bson_t *doc) {
+  if (doc && e->arena && doc_equal_bytes(doc, e->user.doc)) return;
+  arena_free(e->arena);
+  struct arena *a = e->arena = doc ? arena_new() : NULL;
+  if (!doc) return;
+  e->user = (struct user){.id = arena_strdup(a, id), .doc = doc_copy(a, doc), .privileges = privileges_new(a)};
+  bson_t privileges;
+  if (doc_doc(doc, "inheritedPrivileges", &privileges)) (void)privileges_parse(e->user.privileges, &privileges, NULL);
+  uint8_t *text = arena_zalloc(a, 16 + strlen(id)), digest[SHA256_DIGEST_LENGTH];
+  (void)doc_uuid(doc, "userId", text);
+  memcpy(text + 16, id, strlen(id));
+  memcpy(e->user.identity, SHA256(text, 16 + strlen(id), digest), sizeof e->user.identity);
+}
+
+static bool ask(struct operation *op, struct user_cache *c, const char *id, struct error *err) {
+  uint64_t question = ++c->questions;
+  int64_t now = loop_now_ms(op->loop);
+  const bson_t *doc;
+  if (!c->hooks->find_user(op, c->hooks->daemon, id, &doc, err)) return false;
+  struct entry *e = map_gets(c->entries, id);
+  if (!e && doc) (void)map_puts(c->entries, id, e = object_new(sizeof *e));
+  if (!e || e->question > question) return true; // answers may overtake each other
+  fill(e, id, doc);
+  e->question = question;
+  e->asked_ms = now;
+  e->rests_until_ms = 0;
+  return true;
+}
+
+static bool ask_again(struct operation *op, struct user_cache *c, struct entry *e, const char *id, struct error *err) {
+  int64_t deadline_ms = op->deadline_ms;
+  int32_t deadline_code = op->deadline_code;
+  op_deadline_in(op, PATIENCE_MS, ERR_ExceededTimeLimit);
+  e->asking++;
+  bool answered = ask(op, c, id, err);
+  e->asking--;
+  op->deadline_ms = deadline_ms;
+  op->deadline_code = deadline_code;
+  if (!op_check(op, err)) return false; // a client that hangs up earns no rest
+  if (!answered) e->rests_until_ms = loop_now_ms(op->loop) + REST_MS;
+  return true;
+}
+
+// Of a busy user's commands one asks, and the others go on meanwhile.
+static bool is_due(const struct entry *e, bool fresh, int64_t now) {
+  int64_t grace = e->asking ? PATIENCE_MS : 0;
+  return now >= e->rests_until_ms + grace && (fresh || now >= e->asked_ms + FRESH_MS + grace);
+}
+
+bool user_cache_get(struct operation *op, struct user_cache *c, const char *id, bool fresh, const struct user **user,
+                    struct error *err) {
+  struct entry *e = map_gets(c->entries, id);
+  if (!e || e->question < c->valid_from) {
+    if (!ask(op, c, id, err)) return false;
+    e = map_gets(c->entries, id);
+  } else if (is_due(e, fresh, loop_now_ms(op->loop)) && !ask_again(op, c, e, id, err)) {
+    return false;
+  }
+  *user = e && e->arena ? &e->user : NULL;
+  return true;
+}

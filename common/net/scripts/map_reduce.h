@@ -1,0 +1,12 @@
+// The command mapReduce, which routers and members alike run as an aggregate of their own.
+#ifndef SHARDLET_NET_SCRIPTS_MAP_REDUCE_H
+#define SHARDLET_NET_SCRIPTS_MAP_REDUCE_H
+
+#include "common/net/command.h"
+
+// An explain of a mapReduce becomes one of that aggregate; others stay as they are.
+bool map_reduce_explained(struct request *r, struct error *err);
+
+bool map_reduce_run(struct dispatcher *d, struct request *r, bson_t *reply, struct error *err);
+
+#endif

@@ -1,0 +1,45 @@
+// See guard.h.
+#include "common/net/security/guard.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/net/operation_internal.h"
+
+const struct user_name *operation_user(const struct operation *op) {
+  while (op && !operation_request(op)) op = op->parent;
+  return op ? operation_request(op)->user : NULL;
+}
+
+void user_name_append(bson_t *doc, const char *field, const struct user_name *name) {
+  BCON_APPEND(doc, field, "{", "user", BCON_UTF8(name->user), "db", BCON_UTF8(name->db), "}");
+}
+
+void user_name_append_list(bson_t *doc, const char *field, const struct user_name *name) {
+  bson_t list;
+  BSON_APPEND_ARRAY_BEGIN(doc, field, &list);
+  user_name_append(&list, "0", name);
+  bson_append_array_end(doc, &list);
+}
+
+static bool is_secret(const char *field) {
+  static const char *const names[] = {"pwd", "password", "payload", "key", "speculativeAuthenticate"};
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+    if (!strcmp(field, names[i])) return true;
+  return false;
+}
+
+void request_hide_secrets(struct request *r) {
+  unsigned flags = r->command->flags;
+  r->sent = r->body;
+  if (!(flags & CMD_SECRET) && !(flags & CMD_OP_QUERY && doc_has(r->body, "speculativeAuthenticate"))) return;
+  bson_t *shown = arena_bson(r->op->arena);
+  bson_iter_t it;
+  for (bson_iter_init(&it, r->body); bson_iter_next(&it);) {
+    if (is_secret(bson_iter_key(&it)))
+      BSON_APPEND_UTF8(shown, bson_iter_key(&it), "xxx");
+    else
+      doc_append_iter(shown, NULL, &it);
+  }
+  r->body = shown;
+}

@@ -1,0 +1,123 @@
+// See security.h.
+#include "common/net/security/security.h"
+
+#include <ctype.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "common/net/loop_internal.h"
+
+enum { SHORTEST_KEY = 6, LONGEST_KEY = 1024 };
+
+const struct option security_options[] = {
+    {"auth", 0, OPTION_FLAG, NULL, NULL, "let in known users only"},
+    {"security.authorization", 0, OPTION_STRING, "security.authorization", "enabled"},
+    {"keyFile", 0, OPTION_STRING, "security.keyFile", "FILE", "the secret that daemons share; implies --auth"},
+    {"clusterAuthMode", 0, OPTION_STRING, "security.clusterAuthMode", "keyFile"},
+    {"tlsMode", 0, OPTION_STRING, "net.tls.mode", "MODE", "disabled, allowTLS, preferTLS or requireTLS"},
+    {"tlsCertificateKeyFile", 0, OPTION_STRING, "net.tls.certificateKeyFile", "FILE", "certificate and key, as PEM"},
+    {"tlsCertificateKeyFilePassword", 0, OPTION_STRING, "net.tls.certificateKeyFilePassword", "TEXT", "of that key"},
+    {"tlsClusterFile", 0, OPTION_STRING, "net.tls.clusterFile", "FILE", "another one, to call other daemons with"},
+    {"tlsClusterPassword", 0, OPTION_STRING, "net.tls.clusterPassword", "TEXT", "of that key"},
+    {"tlsCAFile", 0, OPTION_STRING, "net.tls.CAFile", "FILE", "who vouches for clients and daemons"},
+    {"tlsCRLFile", 0, OPTION_STRING, "net.tls.CRLFile", "FILE", "revoked certificates"},
+    {"tlsDisabledProtocols", 0, OPTION_STRING, "net.tls.disabledProtocols", "LIST", "TLS1_2 or TLS1_3"},
+    {"tlsAllowConnectionsWithoutCertificates", 0, OPTION_FLAG, "net.tls.allowConnectionsWithoutCertificates", NULL,
+     "of clients"},
+    {"tlsAllowInvalidCertificates", 0, OPTION_FLAG, "net.tls.allowInvalidCertificates", NULL, "but not to log in"},
+    {"tlsAllowInvalidHostnames", 0, OPTION_FLAG, "net.tls.allowInvalidHostnames", NULL, "of other daemons"},
+    {0},
+};
+
+// --- the key file ---
+
+// All daemons use the same salt, so that each derives its keys once and a new connection costs a few hashes.
+static bool add_key(struct security *s, struct buf *text, struct error *err) {
+  static const char salt[] = "shardlet: the cluster's key.";
+  if (text->len < SHORTEST_KEY || text->len > LONGEST_KEY)
+    return error_set(err, ERR_BadValue, "a key has %d to %d characters, not %zu", SHORTEST_KEY, LONGEST_KEY, text->len);
+  if (s->n_keys == CLUSTER_KEYS) return error_set(err, ERR_BadValue, "it has more than %d keys", CLUSTER_KEYS);
+  struct scram_keys *k = &s->keys[s->n_keys++];
+  scram_keys_init(k, SCRAM_SHA_256);
+  k->salt_len = sizeof salt - 1;
+  memcpy(k->salt, salt, k->salt_len);
+  scram_derive(k, buf_str(text));
+  buf_clear(text);
+  return true;
+}
+
+// One key, or a YAML list of them. White space does not count.
+static bool read_keys(FILE *f, struct security *s, struct error *err) {
+  struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
+  struct stat about;
+  if (fstat(fileno(f), &about) != 0 || about.st_mode & (S_IRWXG | S_IRWXO))
+    return error_set(err, ERR_BadValue, "its permissions are too open: chmod 600 it");
+  bool line_begins = true;
+  for (int c; (c = fgetc(f)) != EOF; line_begins = c == '\n' || (line_begins && isspace(c))) {
+    if (isalnum(c) || c == '+' || c == '/' || c == '=') {
+      buf_add_byte(&text, (uint8_t)c);
+    } else if (c == '-' && line_begins) {
+      if (text.len && !add_key(s, &text, err)) return false;
+    } else if (!isspace(c) && c != '"' && c != '\'') {
+      return error_set(err, ERR_BadValue, "a key is made of the characters of base64: openssl rand -base64 756");
+    }
+  }
+  return add_key(s, &text, err);
+}
+
+static bool load_key_file(const char *path, struct security *s, struct error *err) {
+  struct error why;
+  FILE *f = fopen(path, "re");
+  bool ok = f ? read_keys(f, s, &why) : error_set(&why, ERR_BadValue, "%s", strerror(errno));
+  if (f) (void)fclose(f);
+  return ok || error_set(err, ERR_BadValue, "--keyFile: cannot use %s: %s", path, why.message);
+}
+
+// --- options ---
+
+static bool read_access_control(const struct options *o, struct security *s, struct error *err) {
+  const char *setting = options_string(o, "security.authorization", "disabled");
+  const char *key_file = options_string(o, "keyFile", NULL), *mode = options_string(o, "clusterAuthMode", NULL);
+  bool enabled = !strcmp(setting, "enabled");
+  if (!enabled && strcmp(setting, "disabled") != 0)
+    return error_set(err, ERR_BadValue, "security.authorization is enabled or disabled, not '%s'", setting);
+  if (mode && (strcmp(mode, "keyFile") != 0 || !key_file))
+    return error_set(err, ERR_BadValue, "--clusterAuthMode %s: daemons know each other by --keyFile only", mode);
+  s->access_control = enabled || key_file || options_has(o, "auth");
+  if (s->access_control && options_has(o, "noauth"))
+    return error_set(err, ERR_BadValue, "--noauth does not go with --auth or --keyFile");
+  if (key_file) return load_key_file(key_file, s, err);
+  if (!s->access_control || (!options_has(o, "replSet") && !options_has(o, "configdb"))) return true;
+  return error_set(err, ERR_BadValue, "--auth needs --keyFile in a replica set or a cluster: daemons log in with it");
+}
+
+const struct security *security_from_options(struct arena *a, const struct options *o, struct error *err) {
+  struct security *s = arena_zalloc(a, sizeof *s);
+  if (!read_access_control(o, s, err) || !tls_from_options(a, o, &s->tls, err)) return NULL;
+  for (const struct option *x = security_options; x->name && !s->tls; x++) {
+    if (strncmp(x->name, "tls", 3) != 0 || !strcmp(x->name, "tlsMode") || !options_has(o, x->name)) continue;
+    (void)error_set(err, ERR_BadValue, "--%s needs TLS: add --tlsMode requireTLS", x->name);
+    return NULL;
+  }
+  return s;
+}
+
+void security_hide_passwords(const struct options *o) {
+  for (const struct option *x = security_options; x->name; x++) {
+    size_t n = 0;
+    const char *const *given = strstr(x->name, "Password") ? options_list(o, x->name, &n) : NULL;
+    for (size_t i = 0; i < n; i++) memset((char *)given[i], 'x', strlen(given[i]));
+  }
+}
+
+void loop_secure(struct loop *l, const struct security *s) {
+  l->security = s;
+}
+
+const struct security *loop_security(const struct loop *l) {
+  static const struct security none;
+  return l->security ? l->security : &none;
+}

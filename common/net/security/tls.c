@@ -1,0 +1,241 @@
+// See tls.h.
+#include "common/net/security/tls.h"
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/log.h"
+
+enum { RECORD_BYTES = 16 * 1024 };
+
+struct tls {
+  enum tls_mode mode;
+  SSL_CTX *incoming, *outgoing;
+  BIO_METHOD *buffers;
+  bool any_host_name;
+};
+
+struct tls_session {
+  SSL *ssl;
+  // The caller's, during one call: an idle session keeps no buffer.
+  const uint8_t *input;
+  size_t input_len;
+  struct buf *output;
+};
+
+// Empties this thread's queue of errors, which the next call would take for its own.
+static const char *take_reason(void) {
+  unsigned long code = ERR_peek_error();
+  const char *text = ERR_SYSTEM_ERROR(code) ? strerror(ERR_GET_REASON(code)) : ERR_reason_error_string(code);
+  ERR_clear_error();
+  return text ? text : "TLS has failed";
+}
+
+// --- what OpenSSL takes for the network ---
+
+static int read_input(BIO *bio, char *to, size_t room, size_t *n) {
+  struct tls_session *s = BIO_get_data(bio);
+  BIO_clear_retry_flags(bio);
+  *n = room < s->input_len ? room : s->input_len;
+  if (!*n) {
+    BIO_set_retry_read(bio);
+    return 0;
+  }
+  memcpy(to, s->input, *n);
+  s->input += *n;
+  s->input_len -= *n;
+  return 1;
+}
+
+static int write_output(BIO *bio, const char *data, size_t len, size_t *n) {
+  buf_add(((struct tls_session *)BIO_get_data(bio))->output, data, len);
+  *n = len;
+  return 1;
+}
+
+static long control(BIO *bio, int what, long number, void *pointer) {
+  return what == BIO_CTRL_FLUSH;
+}
+
+// --- settings ---
+
+static void free_tls(void *arg) {
+  struct tls *t = arg;
+  SSL_CTX_free(t->incoming);
+  SSL_CTX_free(t->outgoing);
+  BIO_meth_free(t->buffers);
+}
+
+static bool unusable(const struct options *o, const char *option, struct error *err) {
+  return error_set(err, ERR_BadValue, "--%s: cannot use %s: %s", option, options_string(o, option, ""), take_reason());
+}
+
+static bool load_identity(SSL_CTX *ctx, const struct options *o, const char *option, const char *password,
+                          struct error *err) {
+  const char *path = options_string(o, option, "");
+  // Without any, OpenSSL would ask at the terminal.
+  SSL_CTX_set_default_passwd_cb_userdata(ctx, (void *)options_string(o, password, ""));
+  if (SSL_CTX_use_certificate_chain_file(ctx, path) != 1) return unusable(o, option, err);
+  if (SSL_CTX_use_PrivateKey_file(ctx, path, SSL_FILETYPE_PEM) == 1 && SSL_CTX_check_private_key(ctx) == 1) return true;
+  return error_set(err, ERR_BadValue,
+                   "--%s: %s has to hold the certificate's private key, too, and --%s its password if it has one: %s",
+                   option, path, password, take_reason());
+}
+
+static bool load_trust(SSL_CTX *ctx, const struct options *o, struct error *err) {
+  const char *authorities = options_string(o, "tlsCAFile", NULL), *revoked = options_string(o, "tlsCRLFile", NULL);
+  if (!(authorities ? SSL_CTX_load_verify_file(ctx, authorities) : SSL_CTX_set_default_verify_paths(ctx)))
+    return unusable(o, "tlsCAFile", err);
+  if (!revoked) return true;
+  X509_STORE *store = SSL_CTX_get_cert_store(ctx);
+  if (!X509_load_crl_file(X509_STORE_add_lookup(store, X509_LOOKUP_file()), revoked, X509_FILETYPE_PEM))
+    return unusable(o, "tlsCRLFile", err);
+  return X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
+}
+
+static bool disable_protocols(SSL_CTX *ctx, const char *list, struct error *err) {
+  static const uint64_t versions[] = {SSL_OP_NO_TLSv1, SSL_OP_NO_TLSv1_1, SSL_OP_NO_TLSv1_2, SSL_OP_NO_TLSv1_3};
+  for (; *list; list += 6 + (list[6] == ',')) {
+    if (strcspn(list, ",") != 6 || strncmp(list, "TLS1_", 5) != 0 || list[5] < '0' || list[5] > '3')
+      return error_set(err, ERR_BadValue, "--tlsDisabledProtocols takes TLS1_0 to TLS1_3 with commas, not '%s'", list);
+    SSL_CTX_set_options(ctx, versions[list[5] - '0']);
+  }
+  return true;
+}
+
+// The verdict is kept all the same, for tls_peer_subject().
+static int accept_invalid(int valid, X509_STORE_CTX *store) {
+  return 1;
+}
+
+static bool configure(SSL_CTX *ctx, const struct options *o, int verify, struct error *err) {
+  SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
+  SSL_CTX_set_options(ctx, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET);
+  SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF); // every connection shows its certificate
+  SSL_CTX_set_num_tickets(ctx, 0);
+  SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS);
+  SSL_CTX_set_verify(ctx, verify, options_has(o, "tlsAllowInvalidCertificates") ? accept_invalid : NULL);
+  return load_trust(ctx, o, err) && disable_protocols(ctx, options_string(o, "tlsDisabledProtocols", ""), err);
+}
+
+// Without authorities of one's own no client is asked: the system's would vouch for anybody.
+static int client_verification(const struct options *o) {
+  if (!options_has(o, "tlsCAFile")) return SSL_VERIFY_NONE;
+  if (options_has(o, "tlsAllowConnectionsWithoutCertificates")) return SSL_VERIFY_PEER;
+  return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
+}
+
+bool tls_from_options(struct arena *a, const struct options *o, const struct tls **out, struct error *err) {
+  static const char *const modes[] = {"disabled", "allowTLS", "preferTLS", "requireTLS"};
+  static const char own[] = "tlsCertificateKeyFile", own_password[] = "tlsCertificateKeyFilePassword";
+  const char *given = options_string(o, "tlsMode", modes[0]);
+  struct tls *t = arena_zalloc(a, sizeof *t);
+  while (t->mode < TLS_REQUIRED && strcmp(modes[t->mode], given) != 0) t->mode++;
+  if (strcmp(modes[t->mode], given) != 0)
+    return error_set(err, ERR_BadValue, "--tlsMode is disabled, allowTLS, preferTLS or requireTLS, not '%s'", given);
+  *out = NULL;
+  if (t->mode == TLS_DISABLED) return true;
+  if (!options_has(o, own))
+    return error_set(err, ERR_BadValue, "--tlsMode %s needs --%s: a certificate and its key, as PEM", given, own);
+  t->incoming = SSL_CTX_new(TLS_server_method());
+  t->outgoing = SSL_CTX_new(TLS_client_method());
+  t->buffers = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "buffers");
+  t->any_host_name = options_has(o, "tlsAllowInvalidHostnames");
+  arena_on_free(a, free_tls, t);
+  if (!t->incoming || !t->outgoing || !t->buffers) return unusable(o, "tlsMode", err);
+  BIO_meth_set_read_ex(t->buffers, read_input);
+  BIO_meth_set_write_ex(t->buffers, write_output);
+  BIO_meth_set_ctrl(t->buffers, control);
+  *out = t;
+  if (!configure(t->incoming, o, client_verification(o), err) || !configure(t->outgoing, o, SSL_VERIFY_PEER, err) ||
+      !load_identity(t->incoming, o, own, own_password, err))
+    return false;
+  return options_has(o, "tlsClusterFile") ? load_identity(t->outgoing, o, "tlsClusterFile", "tlsClusterPassword", err)
+                                          : load_identity(t->outgoing, o, own, own_password, err);
+}
+
+enum tls_mode tls_mode(const struct tls *t) {
+  return t ? t->mode : TLS_DISABLED;
+}
+
+// --- sessions ---
+
+// A record's type and version. As a message's length they would be more than 64 KB, which no first message has.
+bool tls_begins(const uint8_t *data, size_t len) {
+  return data[0] == SSL3_RT_HANDSHAKE && (len < 3 || (data[1] == TLS1_VERSION_MAJOR && data[2] != 0));
+}
+
+static struct tls_session *session_new(const struct tls *t, SSL_CTX *ctx) {
+  struct tls_session *s = object_new(sizeof *s);
+  BIO *bio = BIO_new(t->buffers);
+  s->ssl = SSL_new(ctx);
+  if (!bio || !s->ssl) log_fatal("NETWORK", "Out of memory for a TLS connection", NULL);
+  BIO_set_data(bio, s);
+  BIO_set_init(bio, 1);
+  SSL_set_bio(s->ssl, bio, bio);
+  return s;
+}
+
+struct tls_session *tls_accept(const struct tls *t) {
+  struct tls_session *s = session_new(t, t->incoming);
+  SSL_set_accept_state(s->ssl);
+  return s;
+}
+
+struct tls_session *tls_connect(const struct tls *t, const char *name) {
+  struct tls_session *s = session_new(t, t->outgoing);
+  ASN1_OCTET_STRING *address = a2i_IPADDRESS(name);
+  if (!address) SSL_set_tlsext_host_name(s->ssl, name);
+  ASN1_OCTET_STRING_free(address);
+  if (!t->any_host_name && !SSL_set1_host(s->ssl, name)) log_fatal("NETWORK", "Out of memory for a host's name", NULL);
+  SSL_set_connect_state(s->ssl);
+  return s;
+}
+
+void tls_session_free(struct tls_session *s) {
+  if (!s) return;
+  SSL_free(s->ssl);
+  free(s);
+}
+
+const char *tls_receive(struct tls_session *s, const uint8_t *data, size_t len, struct buf *plain, struct buf *wire) {
+  s->input = data;
+  s->input_len = len;
+  s->output = wire;
+  ERR_clear_error();
+  for (size_t n; SSL_read_ex(s->ssl, buf_reserve(plain, RECORD_BYTES), RECORD_BYTES, &n);) plain->len += n;
+  s->input_len = 0;
+  int state = SSL_get_error(s->ssl, 0);
+  if (state == SSL_ERROR_WANT_READ) return NULL;
+  if (state == SSL_ERROR_ZERO_RETURN) return "";
+  bool certificate = ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED;
+  const char *reason = take_reason();
+  return certificate ? X509_verify_cert_error_string(SSL_get_verify_result(s->ssl)) : reason;
+}
+
+bool tls_established(const struct tls_session *s) {
+  return SSL_is_init_finished(s->ssl);
+}
+
+bool tls_send(struct tls_session *s, const struct buf *plain, struct buf *wire) {
+  size_t n;
+  (void)buf_reserve(wire, plain->len + (plain->len / RECORD_BYTES + 1) * SSL3_RT_SEND_MAX_ENCRYPTED_OVERHEAD);
+  s->output = wire;
+  return SSL_write_ex(s->ssl, plain->data, plain->len, &n);
+}
+
+const char *tls_peer_subject(const struct tls_session *s, struct arena *a) {
+  const X509 *certificate = SSL_get0_peer_certificate(s->ssl);
+  if (!certificate || SSL_get_verify_result(s->ssl) != X509_V_OK) return NULL;
+  BIO *text = BIO_new(BIO_s_mem());
+  unsigned long form = XN_FLAG_RFC2253 & ~ASN1_STRFLGS_ESC_MSB; // UTF-8 stays as it is
+  char *data = NULL;
+  bool printed = text && X509_NAME_print_ex(text, X509_get_subject_name(certificate), 0, form) > 0;
+  long len = printed ? BIO_get_mem_data(text, &data) : 0;
+  const char *subject = len > 0 ? arena_strndup(a, data, (size_t)len) : NULL;
+  BIO_free(text);
+  return subject;
+}

@@ -1,0 +1,36 @@
+// TLS by OpenSSL, as a filter of bytes: it knows no socket, and never waits.
+#ifndef SHARDLET_NET_TLS_H
+#define SHARDLET_NET_TLS_H
+
+#include "common/base/buf.h"
+#include "common/base/options.h"
+
+// Clients may use TLS from ALLOWED on, daemons use it among themselves from PREFERRED on.
+enum tls_mode { TLS_DISABLED, TLS_ALLOWED, TLS_PREFERRED, TLS_REQUIRED };
+
+struct tls; // a process's certificates and settings; any thread may use it
+
+// From --tlsMode and its kin; lives in `a`. *out is NULL without TLS. err BadValue: the option, its file, and why.
+bool tls_from_options(struct arena *a, const struct options *o, const struct tls **out, struct error *err);
+enum tls_mode tls_mode(const struct tls *t); // t may be NULL
+
+// Whether a connection's first bytes (len > 0) begin a handshake.
+bool tls_begins(const uint8_t *data, size_t len);
+
+struct tls_session;
+
+struct tls_session *tls_accept(const struct tls *t);
+// name: the host or address that the other side's certificate has to name. tls_receive() of no bytes begins.
+struct tls_session *tls_connect(const struct tls *t, const char *name);
+void tls_session_free(struct tls_session *s); // NULL is allowed
+
+// Takes bytes from the network. What they say is appended to *plain, and to *wire what has to be sent in answer, also
+// after a failure. Returns NULL, or why the session is over: a static text, "" when the other side has ended it.
+const char *tls_receive(struct tls_session *s, const uint8_t *data, size_t len, struct buf *plain, struct buf *wire);
+bool tls_established(const struct tls_session *s);
+// Appends the encrypted form of *plain to *wire. false: the session is over.
+bool tls_send(struct tls_session *s, const struct buf *plain, struct buf *wire);
+// The subject of the other side's certificate as RFC 2253 writes it; NULL: it has shown none that is valid.
+const char *tls_peer_subject(const struct tls_session *s, struct arena *a);
+
+#endif

@@ -1,0 +1,10 @@
+// $merge and $out on a member that is asked directly (common/net/writing/writer.h). A secondary reads its own data and
+// sends the writes to its primary.
+#ifndef SHARDLET_NODE_MEMBER_WRITER_H
+#define SHARDLET_NODE_MEMBER_WRITER_H
+
+#include "common/net/writing/writer.h"
+
+extern const struct pipeline_writer MEMBER_WRITER;
+
+#endif

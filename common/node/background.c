@@ -1,0 +1,38 @@
+// The fibers that do a member's own work, from their start until the member stops.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/node/node.h"
+#include "common/node/internal.h"
+
+struct background {
+  struct node *node;
+  void (*fn)(struct operation *op, void *arg);
+  void *arg;
+};
+
+static const char background_prefix[] = "node: ";
+
+static void run_background(struct operation *op, void *arg) {
+  struct background b = *(struct background *)arg;
+  free(arg);
+  b.fn(op, b.arg);
+  b.node->own->fibers--;
+  event_signal(&b.node->own->fiber_ended);
+}
+
+void node_background(struct node *n, const char *what, void (*fn)(struct operation *op, void *arg), void *arg) {
+  struct background *b = malloc(sizeof *b);
+  *b = (struct background){.node = n, .fn = fn, .arg = arg};
+  n->own->fibers++;
+  operation_start(n->loop, arena_printf(n->own->arena, "%s%s", background_prefix, what), run_background, b);
+}
+
+static bool is_background(void *ctx, const struct operation *op) {
+  return op->what && !strncmp(op->what, background_prefix, sizeof background_prefix - 1);
+}
+
+void node_end_background(struct operation *op, struct node *n) {
+  operations_kill(n->loop, ERR_InterruptedAtShutdown, is_background, NULL);
+  while (n->own->fibers && event_wait(op, &n->own->fiber_ended, NULL)) continue;
+}

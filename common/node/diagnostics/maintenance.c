@@ -1,0 +1,170 @@
+// See maintenance.h.
+#include "common/node/diagnostics/maintenance.h"
+
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/net/cluster_parameters.h"
+#include "common/net/known_fields.h"
+#include "common/node/catalog/views.h"
+#include "common/node/diagnostics/db_hash.h"
+#include "common/node/internal.h"
+#include "common/node/local.h"
+#include "common/repl/metrics.h"
+#include "common/repl/pause.h"
+#include "common/store/freeze.h"
+
+// --- fsync ---
+
+static bool lock(struct request *r, struct error *err) {
+  enum { ACQUISITION_MS = 90000 };
+  struct node *n = request_node(r);
+  int64_t ms = doc_i64(r->body, "fsyncLockAcquisitionTimeoutMillis", ACQUISITION_MS);
+  if (ms > 0 && ms <= INT32_MAX) op_deadline_in(r->op, ms, ERR_LockTimeout);
+  if (!mutex_lock(r->op, &n->own->fsync_locking, err)) return false;
+  bool ok = n->own->fsync_locks || repl_pause(r->op, n->repl, err);
+  n->own->fsync_locks += ok;
+  mutex_unlock(&n->own->fsync_locking);
+  return ok;
+}
+
+static bool flush(struct request *r, struct error *err) {
+  struct node *n = request_node(r);
+  if (!mutex_lock(r->op, &n->own->fsync_locking, err)) return false;
+  if (!n->own->fsync_locks) (void)store_snapshot(r->op, n->store); // fails only with its operation
+  mutex_unlock(&n->own->fsync_locking);
+  return op_check(r->op, err);
+}
+
+static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
+  struct node *n = request_node(r);
+  enum member_state state = repl_state(n->repl);
+  if (state != MEMBER_PRIMARY && state != MEMBER_SECONDARY)
+    return error_set(err, ERR_NotPrimaryOrSecondary, "this member is neither primary nor secondary");
+  if (!doc_bool(r->body, "lock", false))
+    return flush(r, err) && BSON_APPEND_INT32(reply, "numFiles", 1); // as MongoDB, of any number
+  if (!lock(r, err)) return false;
+  log_warn("STORAGE", "Locked against writes until fsyncUnlock", "lockCount:l", n->own->fsync_locks);
+  BSON_APPEND_UTF8(reply, "info", "now locked against writes, use db.fsyncUnlock() to unlock");
+  BSON_APPEND_INT64(reply, "lockCount", n->own->fsync_locks);
+  return true;
+}
+
+static bool unlock_run(struct request *r, bson_t *reply, struct error *err) {
+  struct node *n = request_node(r);
+  if (!n->own->fsync_locks) return error_set(err, ERR_IllegalOperation, "fsyncUnlock called when not locked");
+  if (--n->own->fsync_locks == 0) repl_resume(n->repl);
+  log_info("STORAGE", "fsyncUnlock completed", "lockCount:l", n->own->fsync_locks);
+  BSON_APPEND_UTF8(reply, "info", "fsyncUnlock completed");
+  BSON_APPEND_INT64(reply, "lockCount", n->own->fsync_locks);
+  return true;
+}
+
+void maintenance_stop(struct node *n) {
+  if (n->own->fsync_locks) repl_resume(n->repl);
+  n->own->fsync_locks = 0;
+}
+
+// Of internal commands those that begin a move or a change of the catalog: they would keep readers out, too. A
+// transaction may end, since it may have only read.
+static bool waits_for_unlock(const struct command *c) {
+  if (!(c->flags & CMD_WRITE) || c->flags & CMD_ENDS_TRANSACTION) return false;
+  return c->flags & CMD_INTERNAL ? !strncmp(c->name, "_shardsvr", 9) : strcmp(c->name, "appendOplogNote") != 0;
+}
+
+bool maintenance_admit(struct request *r, struct error *err) {
+  struct node *n = request_node(r);
+  default_max_time_apply(n->own->default_max_time_ms, r);
+  if (!n->own->fsync_locks || !waits_for_unlock(r->command)) return true;
+  return (!repl_in_office(n->repl) && strcmp(r->db, "local") != 0) || repl_await_resume(r->op, n->repl, err);
+}
+
+static bool lock_info_run(struct request *r, bson_t *reply, struct error *err) {
+  repl_append_locks(request_node(r)->repl, reply);
+  return true;
+}
+
+// --- compact ---
+
+static uint32_t file_at(const struct collection *c, size_t i) { // 0 to n_files
+  return i < c->n_files ? c->files[i]->id : IDS_FILE;
+}
+
+// Writes wait for one file at a time.
+static bool compact_files(struct operation *op, struct node *n, const struct collection *c, int64_t *freed,
+                          struct error *err) {
+  enum { BETWEEN_MS = 10 };
+  for (size_t i = 0; i <= c->n_files; i++) {
+    if (!repl_pause(op, n->repl, err)) return false;
+    bool ok = store_compact(op, c, file_at(c, i), freed, err);
+    repl_resume(n->repl);
+    if (!ok || !op_sleep(op, BETWEEN_MS, err)) return false;
+  }
+  log_info("STORAGE", "Compacted", "namespace:s bytesFreed:l", c->ns, *freed);
+  return true;
+}
+
+static bool compact_run(struct request *r, bson_t *reply, struct error *err) {
+  struct node *n = request_node(r);
+  int64_t least_mb = doc_i64(r->body, "freeSpaceTargetMB", 0), unused = 0, freed = 0;
+  bool dry = doc_bool(r->body, "dryRun", false);
+  if (!request_needs_collection(r, err) || !views_refuse(n->store, r->ns, err)) return false;
+  if (least_mb < 0) return field_below(err, "freeSpaceTargetMB", 0, least_mb);
+  if (!dry && repl_in_office(n->repl) && !n->own->standalone && !doc_bool(r->body, "force", false))
+    return error_set(err, ERR_IllegalOperation,
+                     "writes to a primary wait while it compacts: use force:true to do it all the same");
+  struct collection *c = store_collection(n->store, r->ns);
+  if (!c) return error_set(err, ERR_NamespaceNotFound, "collection does not exist");
+  collection_hold(r->op->arena, c);
+  for (size_t i = 0; i <= c->n_files; i++) {
+    unused += store_unused_bytes(c, file_at(c, i));
+    if (!op_yield_if_due(r->op, err)) return false;
+  }
+  if (!dry && unused >> 20 >= least_mb && !compact_files(r->op, n, c, &freed, err)) return false;
+  doc_append_num(reply, dry ? "estimatedBytesFreed" : "bytesFreed", dry ? unused : freed);
+  return true;
+}
+
+// --- cluster parameters, of a replica set by itself: in a cluster they are the routers' business ---
+
+static const bson_t *stored(struct node *n, struct arena *a, const char *ns, const char *name) {
+  bson_value_t id = value_str(name);
+  const bson_t *doc;
+  return local_find_id(n, a, ns, &id, &doc) ? doc : NULL;
+}
+
+const char *node_cluster_role(struct node *n, struct arena *a) {
+  if (!strcmp(n->program, "configsvr")) return "configsvr";
+  return stored(n, a, "admin.system.version", "shardIdentity") ? "shardsvr" : NULL;
+}
+
+void maintenance_tick(struct node *n) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  int64_t ms = default_max_time_of(stored(n, a, "config." CLUSTER_PARAMETERS, DEFAULT_MAX_TIME));
+  n->own->default_max_time_ms = ms && !node_cluster_role(n, a) ? ms : 0;
+}
+
+static bool get_parameter_run(struct request *r, bson_t *reply, struct error *err) {
+  return cluster_parameters_get(request_node(r)->dispatcher, r, reply, err);
+}
+
+static bool set_parameter_run(struct request *r, bson_t *reply, struct error *err) {
+  struct node *n = request_node(r);
+  if (node_cluster_role(n, r->op->arena))
+    return error_set(err, ERR_CommandNotSupported, "in a sharded cluster, setClusterParameter is for a mongos");
+  if (!cluster_parameter_set(n->dispatcher, r, n->clock.time, err)) return false;
+  maintenance_tick(n);
+  return true;
+}
+
+const struct command node_maintenance_commands[] = {
+    {"fsync", NULL, CMD_ADMIN_ONLY, fsync_run, "brings all files up to date; with lock: true they stay so"},
+    {"fsyncUnlock", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, unlock_run, "takes one lock of fsync back"},
+    {"lockInfo", NULL, CMD_ADMIN_ONLY, lock_info_run, "which collections are locked by writes"},
+    {"compact", NULL, 0, compact_run, "gives a collection's unused space back"},
+    {"dbHash", "dbhash", CMD_READ, db_hash_run, "a hash of each collection, to compare members by"},
+    {"getClusterParameter", NULL, CMD_ADMIN_ONLY, get_parameter_run, "settings of the whole set"},
+    {"setClusterParameter", NULL, CMD_ADMIN_ONLY | CMD_WRITE, set_parameter_run, "changes a setting of the whole set"},
+    {0},
+};

@@ -1,0 +1,16 @@
+// What an operator does to one member: fsync and its lock, compact, dbHash, lockInfo; cluster parameters.
+#ifndef SHARDLET_NODE_DIAGNOSTICS_MAINTENANCE_H
+#define SHARDLET_NODE_DIAGNOSTICS_MAINTENANCE_H
+
+#include "common/node/node.h"
+
+extern const struct command node_maintenance_commands[];
+
+// Before every command: a write waits while the member is locked; a read gets the default maxTimeMS.
+bool maintenance_admit(struct request *r, struct error *err);
+void maintenance_tick(struct node *n); // about once a second
+void maintenance_stop(struct node *n); // the lock ends with the process
+
+const char *node_cluster_role(struct node *n, struct arena *a); // "shardsvr", "configsvr"; NULL: in no cluster
+
+#endif

@@ -1,0 +1,21 @@
+// system.profile as a collection: the profiler's documents (net/profiling/profiler.h). Every member has its own.
+#ifndef SHARDLET_NODE_DIAGNOSTICS_SYSTEM_PROFILE_H
+#define SHARDLET_NODE_DIAGNOSTICS_SYSTEM_PROFILE_H
+
+#include "common/net/profiling/profiler.h"
+#include "common/node/node.h"
+#include "common/node/plans/query.h"
+
+bool system_profile_is(const char *ns);                                      // NULL is allowed
+const struct profiled *system_profile(const struct node *n, const char *ns); // NULL: there is none
+// The commands create and drop on it.
+bool system_profile_create(struct request *r, struct error *err);
+bool system_profile_drop(struct request *r, bson_t *reply, struct error *err);
+
+// Reads those that are there when it is opened, but for those that make room meanwhile. ns and q must live as long as
+// `a`. The query's order is kept; its filter is the caller's to ask.
+struct profile_scan *profile_scan_open(struct arena *a, struct node *n, const char *ns, const struct query *q);
+// *doc: valid until the next call, NULL at the end. tails: what came since is read, too.
+bool profile_scan_next(struct operation *op, struct profile_scan *s, bool tails, const bson_t **doc, struct error *err);
+
+#endif

@@ -1,0 +1,252 @@
+#include "common/node/plans/candidate.h"
+
+#include <string.h>
+
+#include "common/bson/collation.h"
+#include "common/bson/compare.h"
+#include "common/bson/doc.h"
+#include "common/node/plans/plan_keys.h"
+#include "common/node/plans/plan_order.h"
+#include "common/query/geo/near.h"
+#include "common/query/index/index_form.h"
+#include "common/query/index/wildcard.h"
+#include "common/query/match/intervals.h"
+#include "common/store/view.h"
+
+static bool field_is_points(const struct field_bounds *f) {
+  for (size_t i = 0; i < f->n; i++) {
+    if (!interval_is_point(&f->intervals[i])) return false;
+  }
+  return f->n > 0;
+}
+
+static bool lies_within(const struct interval *in, const struct interval *o) {
+  int low = value_compare(&o->low, &in->low), high = value_compare(&in->high, &o->high);
+  return (low < 0 || (low == 0 && (o->low_inclusive || !in->low_inclusive))) &&
+         (high < 0 || (high == 0 && (o->high_inclusive || !in->high_inclusive)));
+}
+
+// Whether every interval of `inner` lies within one of `outer`. Both lists are in order, and their intervals apart.
+static bool intervals_within(const struct field_bounds *inner, const struct field_bounds *outer) {
+  size_t k = 0;
+  for (size_t i = 0; i < inner->n; i++) {
+    const struct interval *in = &inner->intervals[i];
+    while (k + 1 < outer->n && value_compare(&outer->intervals[k].high, &in->low) < 0) k++;
+    // The next one has it where this one ends at the point with which it begins.
+    bool found = k < outer->n && lies_within(in, &outer->intervals[k]);
+    if (!found && !(k + 1 < outer->n && lies_within(in, &outer->intervals[k + 1]))) return false;
+  }
+  return true;
+}
+
+// {path: condition} of a partial index follows from the query when the query's values of the path, each condition taken
+// alone (as for an array), lie within the condition's, and those say all of it. {$exists: true} follows from any bounds
+// without null.
+static bool implies_condition(struct arena *a, const struct match *m, const struct collation *c, const char *path,
+                              const bson_t *condition) {
+  bson_t *pattern = arena_bson(a);
+  BSON_APPEND_INT32(pattern, path, 1);
+  struct index_bounds query, wanted;
+  bool bounded = bounds_build_by(a, m, c, pattern, true, &query);
+  bson_iter_t it, op;
+  bson_iter_init_find(&it, condition, path);
+  if (BSON_ITER_HOLDS_DOCUMENT(&it) && bson_iter_recurse(&it, &op) && bson_iter_next(&op) &&
+      !strcmp(bson_iter_key(&op), "$exists") && bson_iter_as_bool(&op) && !bson_iter_next(&op)) {
+    bson_value_t null = value_null();
+    struct interval at_null = {.low = null, .high = null, .low_inclusive = true, .high_inclusive = true};
+    struct field_bounds missing = {.intervals = &at_null, .n = 1};
+    return match_demands_field(m, path) || !intervals_within(&missing, &query.fields[0]);
+  }
+  struct match *alone = match_parse(a, condition, &(struct match_options){.collation = c}, NULL);
+  if (!bounded || !alone || !bounds_build_by(a, alone, c, pattern, false, &wanted) || !wanted.fields[0].exact)
+    return false;
+  return intervals_within(&query.fields[0], &wanted.fields[0]);
+}
+
+static bool filter_implies(struct arena *a, const struct match *m, const struct collation *c,
+                           const bson_t *partial_filter) {
+  bson_iter_t it;
+  bson_iter_init(&it, partial_filter);
+  while (bson_iter_next(&it)) {
+    if (bson_iter_key(&it)[0] == '$') return false;
+    bson_t *condition = arena_bson(a);
+    doc_append_iter(condition, NULL, &it);
+    if (!implies_condition(a, m, c, bson_iter_key(&it), condition)) return false;
+  }
+  return true;
+}
+
+static bool bound(struct arena *a, const struct match *m, const struct index *index, const bson_t *pattern,
+                  const struct plan *p, size_t choice, struct index_bounds *out) {
+  const struct collation *c = index->form->collation;
+  if (!p->plain) return bounds_build_by(a, m, c, pattern, p->multikey, out);
+  return bounds_build_for(a, m, &(struct bounds_index){pattern, c, p->arrays, choice}, out);
+}
+
+// A sparse index lacks the documents without any of its fields; it may answer only what such a document cannot match.
+// Bounds of the field's values say so, also for a hashed index, whose own bounds are of hashes.
+static bool first_field_excludes_missing(struct arena *a, const struct match *m, const struct index *index,
+                                         const struct plan *p) {
+  bson_iter_t first;
+  bson_iter_init(&first, index->key);
+  if (!bson_iter_next(&first)) return false;
+  bson_t *pattern = arena_bson(a);
+  BSON_APPEND_INT32(pattern, bson_iter_key(&first), 1);
+  struct index_bounds values;
+  if (p->plain && match_demands_field(m, bson_iter_key(&first))) return true;
+  if (!bound(a, m, index, pattern, p, 0, &values) || !values.n_fields) return false;
+  bson_value_t null = value_null();
+  struct interval at_null = {.low = null, .high = null, .low_inclusive = true, .high_inclusive = true};
+  struct field_bounds missing = {.intervals = &at_null, .n = 1};
+  return !intervals_within(&missing, &values.fields[0]);
+}
+
+// Whether the filter says something of a field that the index has as places or words (of `path` alone, if it is given):
+// others find nothing in it, for documents without them are left out.
+static bool bounds_special(const struct index *index, const struct index_bounds *b, const char *path) {
+  bson_iter_t it;
+  bson_iter_init(&it, index->key);
+  for (size_t i = 0; i < b->n_fields && bson_iter_next(&it); i++) {
+    struct interval_set set = {b->fields[i].intervals, b->fields[i].n};
+    if (BSON_ITER_HOLDS_UTF8(&it) && !intervals_is_all(&set) && (!path || !strcmp(path, b->fields[i].path)))
+      return true;
+  }
+  return false;
+}
+
+bool index_is_text(const struct index *index) {
+  return index->form->type && !strcmp(index->form->type->name, "text");
+}
+
+static bool is_special(const struct index *index) {
+  const char *type = index->form->type ? index->form->type->name : "";
+  return index_is_text(index) || !strcmp(type, "2dsphere") || !strcmp(type, "2d");
+}
+
+const char *special_path(const struct match *m) {
+  bool in_or;
+  if (match_near(m)) return match_near(m)->path;
+  return match_text(m, &in_or) && !in_or ? "_fts" : NULL;
+}
+
+// The fields before the words have to be given.
+static bool leads_to_words(const struct index *index, const struct index_bounds *b) {
+  for (size_t i = 0; i < b->n_fields && strcmp(b->fields[i].path, "_fts") != 0; i++) {
+    if (!field_is_points(&b->fields[i])) return false;
+  }
+  return true;
+}
+
+static void describe(const struct planning *g, const struct index *i, struct plan *p) {
+  struct view *v = g->access ? g->access->view : NULL;
+  p->index_name = i->name;
+  p->index_id = i->id;
+  p->index_key = i->key;
+  p->unique = i->unique;
+  p->sparse = i->sparse;
+  p->partial = i->partial_filter != NULL;
+  p->collated = i->form->collation != NULL;
+  p->multikey = v ? view_multikey(v, g->collection, i) : i->multikey;
+  p->plain = i->form->plain;
+  if (!p->plain || !p->multikey) return;
+  struct key_traits traits = {0};
+  collection_index_traits(g->collection, i, &traits);
+  if (v) view_index_traits(v, g->collection, i, &traits);
+  p->plain = memcmp(p->arrays, traits.arrays, sizeof p->arrays) != 0; // they are somewhere
+  memcpy(p->arrays, traits.arrays, sizeof p->arrays);
+}
+
+static size_t leading_points(const struct index_bounds *b, size_t from) {
+  size_t n = 0;
+  while (from + n < b->n_fields && field_is_points(&b->fields[from + n])) n++;
+  return n;
+}
+
+// The first field of its keys is the path that it answers by.
+static bool consider_wildcard(const struct planning *g, bool hinted, struct candidate *c) {
+  const struct match *m = g->query->match;
+  struct plan *p = &c->plan;
+  if (special_path(m) || !wildcard_bounds(g->arena, m, c->index->form, hinted, &p->index_key, &p->bounds)) return false;
+  c->points = leading_points(&p->bounds, 1);
+  c->constrained = p->bounds.n_constrained - (p->bounds.n_constrained > 0);
+  return true;
+}
+
+// Whether each document that matches is within the bounds.
+static bool is_complete(const struct planning *g, const struct candidate *c) {
+  const struct index *i = c->index;
+  const struct index_bounds *b = &c->plan.bounds;
+  if (!c->plan.plain && is_special(i))
+    return c->constrained && bounds_special(i, b, NULL) && (!index_is_text(i) || leads_to_words(i, b));
+  return !i->sparse || first_field_excludes_missing(g->arena, g->query->match, i, &c->plan);
+}
+
+static void consider_order(const struct planning *g, struct candidate *c) {
+  enum {
+    MOST_STATEMENTS = 1000, // that are open at once
+    MOST_BYTES = 1 << 20,   // of the filter, for all parts: each gets ranges of its own, while others wait
+  };
+  const struct query *q = g->query;
+  struct plan *p = &c->plan;
+  if (!q->sort || !collation_same(q->options.collation, c->index->form->collation)) return;
+  size_t most = p->plain && !q->min && !q->max ? c->points : 0;
+  if ((q->min || q->max) && p->multikey) return;
+  for (size_t split = 0, parts = 1;; split++) {
+    p->gives_sort = plan_gives_sort(p, split, q->sort_spec, &p->backward);
+    if (p->gives_sort) c->split = split;
+    if (p->gives_sort || split == most) return;
+    parts *= p->bounds.fields[split].n;
+    if (parts > PLAN_MAX_BRANCHES || parts * g->collection->n_files > MOST_STATEMENTS ||
+        parts * q->filter->len > MOST_BYTES)
+      return;
+  }
+}
+
+static bool is_beside_the_point(const struct query *q, const struct index *index) {
+  bson_iter_t first;
+  if (!index->form->plain || q->sort || q->distinct) return false;
+  return bson_iter_init(&first, index->key) && bson_iter_next(&first) &&
+         !match_may_bound(q->match, bson_iter_key(&first));
+}
+
+bool candidate_consider(const struct planning *g, const struct index *index, bool hinted, size_t choice,
+                        struct candidate *out) {
+  const struct query *q = g->query;
+  struct plan *p = &out->plan;
+  if (!index->ready || index->hidden || (!hinted && is_beside_the_point(q, index))) return false;
+  if (index->partial_filter && !hinted &&
+      !filter_implies(g->arena, q->match, index->form->collation, index->partial_filter))
+    return false;
+  *out = (struct candidate){.index = index};
+  describe(g, index, p);
+  if (index->form->type == &wildcard_type) return consider_wildcard(g, hinted, out);
+  bool bounded = bound(g->arena, q->match, index, index->key, p, choice, &p->bounds);
+  out->constrained = p->bounds.n_constrained;
+  const char *must = special_path(q->match);
+  if (must && !(bounded && is_special(index) && bounds_special(index, &p->bounds, must))) return false;
+  if (!hinted && !is_complete(g, out)) return false;
+  p->all_points = p->bounds.all_points;
+  p->covers_filter = p->plain ? p->bounds.exact : p->bounds.covers_filter;
+  out->points = leading_points(&p->bounds, 0);
+  out->unique_point = (index->unique || index->id == 0) && out->points == p->bounds.n_fields;
+  consider_order(g, out);
+  // An index that leaves documents out is narrow by itself.
+  bool selects = (p->sparse || p->partial) && p->plain && match_demands_field(q->match, p->bounds.fields[0].path);
+  bool useful = bounded || hinted || p->gives_sort || selects;
+  if (useful || q->distinct) plan_use_keys(g->arena, q, g->access, p);
+  // The store finds a document by its _id directly; a row of the ids file is true only if the document is there.
+  if (index->id == 0 && (p->all_points || index->in_ids_file)) p->keys.alone = false;
+  return useful || p->keys.value_fields == 1;
+}
+
+bool candidate_better(const struct candidate *x, const struct candidate *y) {
+  const struct plan *p = &x->plan, *q = &y->plan;
+  if (x->unique_point != y->unique_point) return x->unique_point;
+  if (x->points != y->points) return x->points > y->points;
+  if (x->constrained != y->constrained) return x->constrained > y->constrained;
+  if (!p->keys.value_fields != !q->keys.value_fields) return p->keys.value_fields;
+  if (p->keys.alone != q->keys.alone) return p->keys.alone;
+  if (p->gives_sort != q->gives_sort) return p->gives_sort;
+  if (p->bounds.n_fields != q->bounds.n_fields) return p->bounds.n_fields < q->bounds.n_fields;
+  return p->index_id < q->index_id;
+}

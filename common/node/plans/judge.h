@@ -1,0 +1,25 @@
+// Whether a document matches, where that may take long: it is then matched in a copy, while others run.
+#ifndef SHARDLET_NODE_JUDGE_H
+#define SHARDLET_NODE_JUDGE_H
+
+#include "common/node/plans/query.h"
+
+enum exec_status { EXEC_ROW, EXEC_END, EXEC_PAUSE, EXEC_ERROR };
+
+struct judge {
+  const struct query *query;
+  struct arena *parent;
+  struct arena *arena; // of the copy; NULL: there was none yet
+  const bson_t *doc;   // NULL: none at the moment
+  bool done, matches;
+  int changed; // how often the document was another one afterwards
+};
+
+// EXEC_ROW: it does; EXEC_END: it does not; EXEC_PAUSE (never with op NULL): judge_work(), and ask again. The query's
+// budget goes on to pause: the caller puts it to rest.
+enum exec_status judge_document(struct judge *j, const struct operation *op, const bson_t *doc, struct error *err);
+bool judge_has_work(const struct judge *j);
+// With a budget that yields.
+bool judge_work(struct operation *op, struct judge *j, struct error *err);
+
+#endif

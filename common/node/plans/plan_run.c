@@ -1,0 +1,188 @@
+#include "common/node/plans/plan_run.h"
+
+#include <string.h>
+
+#include "common/bson/path.h"
+#include "common/net/work.h"
+#include "common/node/plans/plan_keys.h"
+#include "common/sharding/chunk_map.h"
+#include "common/store/view.h"
+
+// A query for one _id needs no scan: the store finds it directly.
+static bool is_id_lookup(const struct plan *p) {
+  return p->index_name && p->index_id == 0 && !p->collated && p->bounds.all_points && p->n_ranges == 1 &&
+         !p->needs_sort;
+}
+
+bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan *p, struct error *err) {
+  *r = (struct plan_run){.x = x, .plan = p, .indexed = p->index_name || p->n_branches, .done = p->empty};
+  if (p->empty || is_id_lookup(p)) return true;
+  r->rows = plan_rows_open(x->arena, x->collection, x->view, p, x->query->sort_spec, err);
+  return r->rows != NULL;
+}
+
+void plan_run_close(struct plan_run *r) {
+  if (r->rows) plan_rows_close(r->rows);
+  id_set_free(&r->given);
+  buf_free(&r->value);
+  r->done = true;
+}
+
+void plan_run_counters(const struct plan_run *r, struct exec_counters *out) {
+  size_t n = 0;
+  *out = r->counters;
+  out->ended = r->done;
+  if (r->rows) out->scans = plan_rows_counters(r->rows, &n);
+  for (size_t i = 0; r->indexed && i < n; i++) {
+    out->keys += out->scans[i].keys;
+    out->seeks += out->scans[i].seeks;
+  }
+}
+
+// --- documents ---
+
+static void hold(struct plan_run *r, const struct exec_row *row) {
+  r->held = true;
+  r->held_row = (struct exec_row){.file = row->file, .rid = row->rid};
+}
+
+void plan_run_again(struct plan_run *r, const struct exec_row *row) {
+  hold(r, row);
+  r->counters.matched--;
+  r->counters.docs++;
+}
+
+static enum exec_status accept_match(struct plan_run *r, const struct exec_row *row, bool owned) {
+  if (!owned && !access_owns(r->x->access, r->x->scratch, row->doc)) {
+    r->counters.filtered++;
+    return EXEC_END;
+  }
+  // invariant: a document has one record id on a shard, wherever its file is merged to
+  if (r->plan->n_branches) (void)id_set_add(&r->given, row->rid);
+  r->counters.matched++;
+  return EXEC_ROW;
+}
+
+static enum exec_status accept_document(struct plan_run *r, const struct operation *op, const struct exec_row *row,
+                                        bool owned, struct error *err) {
+  enum exec_status status = judge_document(&r->x->judge, op, row->doc, err);
+  if (status == EXEC_PAUSE) hold(r, row);
+  return status == EXEC_ROW ? accept_match(r, row, owned) : status;
+}
+
+static enum exec_status accept_held(struct plan_run *r, const struct operation *op, struct exec_row *row,
+                                    struct error *err) {
+  r->held = false;
+  *row = r->held_row;
+  row->doc = document_again(r->x->scratch, r->x->collection, r->x->view, &row->file, row->rid);
+  return row->doc ? accept_document(r, op, row, false, err) : EXEC_END;
+}
+
+static enum exec_status lookup_id(struct plan_run *r, const struct operation *op, struct exec_row *row,
+                                  struct error *err) {
+  const struct run_context *x = r->x;
+  const bson_value_t *id = &r->plan->bounds.fields[0].intervals[0].low;
+  r->done = true;
+  r->counters.seeks++;
+  if (!(x->view ? view_find_id(x->view, x->collection, x->scratch, id, &row->file, &row->rid, &row->doc)
+                : store_find_id(x->collection, x->scratch, id, &row->file, &row->rid, &row->doc)))
+    return EXEC_END;
+  r->counters.keys = r->counters.scanned_rows = r->counters.docs = 1;
+  return accept_document(r, op, row, false, err);
+}
+
+// --- one document for each value ---
+
+// Documents without the field have the key of those with null there: they give no value, and the next one is read, too.
+static void note_value(struct plan_run *r, struct key key, const bson_t *doc) {
+  struct key fields[KEY_MAX_FIELDS];
+  size_t last = r->plan->keys.value_fields - 1;
+  const struct field_bounds *f = &r->plan->bounds.fields[last];
+  bson_value_t v;
+  bool array;
+  plan_key_fields(r->plan, key, fields);
+  buf_clear(&r->value);
+  r->leaps = !key_field_is_nullish(fields[last], f->direction < 0) || path_get_single(doc, f->path, &v, &array);
+  if (r->leaps) buf_add(&r->value, key.data, (size_t)(fields[last].data - key.data) + fields[last].len);
+}
+
+static bool is_repeated(const struct plan_run *r, struct key key) {
+  return r->value.len && key.len >= r->value.len && memcmp(key.data, r->value.data, r->value.len) == 0;
+}
+
+// --- keys ---
+
+enum verdict { VERDICT_NO, VERDICT_OPEN, VERDICT_YES };
+
+static enum verdict judge_key(const struct plan_run *r, const struct operation *op, const struct plan_row *at) {
+  const struct match_part *part = &at->plan->keys.filter;
+  if (at->plan->covers_filter) return VERDICT_YES;
+  const bson_t *values = part->match ? plan_key_document(r->x->scratch, at->plan, &at->at, part->fields) : NULL;
+  if (!values) return VERDICT_OPEN;
+  if (op) work_pauses(op, r->x->query->options.budget);
+  if (match_doc(part->match, values)) return part->whole ? VERDICT_YES : VERDICT_OPEN;
+  return match_ok(part->match, NULL) ? VERDICT_NO : VERDICT_OPEN; // what takes long, or fails, is the judge's
+}
+
+// What stands for the document of a row that matches; NULL: it has to be read.
+static const bson_t *stand_in(const struct plan_run *r, const struct plan_row *at, bool owned) {
+  const struct query *q = r->x->query;
+  if (r->x->writes) return NULL;
+  bool unseen = r->counters.matched < q->skip || (q->needs && bson_empty(q->needs));
+  if (unseen && owned && !r->plan->needs_sort) return arena_bson(r->x->scratch);
+  return at->plan->keys.alone ? plan_key_document(r->x->scratch, at->plan, &at->at, at->plan->keys.fields) : NULL;
+}
+
+// What decides on the key alone comes first.
+static enum exec_status accept_row(struct plan_run *r, const struct operation *op, const struct plan_row *at,
+                                   bool owned, struct exec_row *row, struct error *err) {
+  const struct access *x = r->x->access;
+  bool trusted = plan_trusts(at->plan, &at->at);
+  r->leaps = trusted && is_repeated(r, at->at.key);
+  enum verdict verdict = r->leaps ? VERDICT_NO : trusted ? judge_key(r, op, at) : VERDICT_OPEN;
+  if (verdict == VERDICT_NO) {
+    at->counters->unfit++;
+    return EXEC_END;
+  }
+  r->counters.scanned_rows++;
+  if (r->plan->n_branches && id_set_has(&r->given, at->at.rid)) {
+    r->counters.doubles++;
+    return EXEC_END;
+  }
+  if (!owned && at->plan->keys.shard_points) {
+    owned = chunk_map_owned_by(x->owner_map, (struct shard_point){at->at.key}, x->shard);
+    r->counters.filtered += !owned;
+    if (!owned) return EXEC_END;
+  }
+  *row = (struct exec_row){verdict == VERDICT_YES ? stand_in(r, at, owned) : NULL, at->at.file, at->at.rid};
+  bool by_key = row->doc != NULL;
+  if (!by_key) row->doc = plan_rows_document(r->rows, r->x->scratch, at);
+  if (!row->doc) return EXEC_END;
+  r->counters.docs += !by_key;
+  enum exec_status status = by_key ? accept_match(r, row, owned) : accept_document(r, op, row, owned, err);
+  if (status == EXEC_ROW && trusted && r->plan->keys.value_fields) note_value(r, at->at.key, row->doc);
+  return status;
+}
+
+static bool owns_all(const struct plan_run *r) {
+  const struct plan *p = r->plan;
+  if (p->ownership == OWNERSHIP_NONE) return true;
+  if (p->n_branches && p->gives_sort) return false; // their rows were read in earlier steps
+  return ownership_proved(&r->x->proof, r->x->collection, r->x->access);
+}
+
+enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row,
+                               struct error *err) {
+  struct plan_row at;
+  arena_reset(r->x->scratch);
+  if (r->held) return accept_held(r, op, row, err);
+  if (r->done) return EXEC_END;
+  if (!r->rows) return lookup_id(r, op, row, err);
+  if (r->leaps) plan_rows_skip(r->rows, r->x->scratch, (struct key){r->value.data, r->value.len});
+  r->leaps = false;
+  bool owned = owns_all(r);
+  enum rows_step got = plan_rows_next(r->rows, &at, err);
+  if (got == ROWS_ROW) return accept_row(r, op, &at, owned, row, err);
+  r->done = got == ROWS_END;
+  return got == ROWS_ERROR ? EXEC_ERROR : EXEC_END;
+}

@@ -1,0 +1,65 @@
+// One plan at work: which rows of its scans match and are this shard's. Nothing here yields.
+#ifndef SHARDLET_NODE_PLAN_RUN_H
+#define SHARDLET_NODE_PLAN_RUN_H
+
+#include "common/base/id_set.h"
+#include "common/node/plans/judge.h"
+#include "common/node/plans/ownership.h"
+#include "common/node/plans/plan_rows.h"
+
+struct exec_row {
+  const bson_t *doc; // valid until the next call
+  uint32_t file;     // where it is; not known (0) when rows are sorted after the scan
+  int64_t rid;
+};
+
+struct exec_counters {
+  int64_t keys, docs;   // examined
+  int64_t filtered;     // left out because this shard does not own them
+  int64_t scanned_rows; // rows the scans gave, but those that the filter refused by their key
+  int64_t doubles;      // of these: given by another branch before
+  int64_t matched;      // rows that passed filter and ownership
+  int64_t seeks;
+  int64_t pauses;
+  int64_t sorted_bytes, sorted_rows; // put into the sort; given by it
+  struct spill sort;
+  int64_t micros;                    // time spent in executor_next(), for explain
+  const struct scan_counters *scans; // one for each branch of the plan, or one; NULL: nothing was scanned
+  bool ended;                        // all rows were read
+};
+
+// What the plans of one query share.
+struct run_context {
+  struct arena *arena, *scratch; // scratch: one row's
+  struct collection *collection; // held
+  const struct query *query;
+  struct access *access;
+  struct view *view; // the access' own
+  bool writes;       // whoever takes the rows: each needs its document
+  struct judge judge;
+  struct ownership_proof proof;
+};
+
+struct plan_run {
+  struct run_context *x;
+  const struct plan *plan;
+  struct plan_rows *rows; // NULL: a lookup by _id, or an empty plan
+  bool indexed;           // the plan's, for the end: it may be gone when the arena goes
+  bool done;
+  bool held; // the next step reads this row again, to judge it
+  struct exec_row held_row;
+  struct id_set given; // by the branches
+  struct buf value;    // the leading fields of the last key whose value was given; empty = none
+  bool leaps;          // ... the next step goes behind them
+  struct exec_counters counters;
+};
+
+bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan *p, struct error *err);
+// Looks at one row. EXEC_END: it does not pass, or there is none (r->done). EXEC_PAUSE: the judge has work.
+enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row, struct error *err);
+// Takes back a row that was given: the next step looks at it as it is then.
+void plan_run_again(struct plan_run *r, const struct exec_row *row);
+void plan_run_counters(const struct plan_run *r, struct exec_counters *out);
+void plan_run_close(struct plan_run *r);
+
+#endif

@@ -1,0 +1,147 @@
+// See directory.h.
+#include "common/node/users/directory.h"
+
+#include <string.h>
+
+#include "common/auth/auth.h"
+#include "common/auth/builtin_roles.h"
+#include "common/auth/restrictions.h"
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/node/internal.h"
+#include "common/node/local.h"
+
+// --- reading ---
+
+const bson_t *directory_find(struct node *n, struct arena *a, const char *ns, const char *id) {
+  bson_value_t key = value_str(id);
+  const bson_t *doc;
+  return local_find_id(n, a, ns, &key, &doc) ? doc : NULL;
+}
+
+void directory_list(struct node *n, const char *ns, const char *db, struct names *out) {
+  bson_t *filter = arena_bson(out->arena), *sort = arena_bson(out->arena);
+  const bson_t **docs;
+  if (db) BSON_APPEND_UTF8(filter, "db", db);
+  BSON_APPEND_INT32(sort, "_id", 1);
+  size_t found = local_find(n, out->arena, ns, filter, sort, 0, &docs);
+  for (size_t i = 0; i < found; i++) {
+    const char *id = doc_str(docs[i], "_id", "");
+    if (strchr(id, '.') && directory_find(n, out->arena, ns, id)) names_add(out, id);
+  }
+}
+
+void directory_roles_of(const bson_t *doc, struct names *out) {
+  (void)names_parse(out, doc, "roles", "role", "", NULL); // what is malformed gives nothing
+}
+
+struct inheritance directory_inherit(struct node *n, const struct names *roles) {
+  struct arena *a = roles->arena;
+  struct inheritance all = {.roles.arena = a, .privileges = privileges_new(a), .restrictions = arena_bson(a)};
+  for (size_t i = 0; i < roles->n; i++) names_add(&all.roles, roles->ids[i]);
+  for (size_t i = 0, lists = 0; i < all.roles.n; i++) { // which grows meanwhile
+    const char *id = all.roles.ids[i];
+    const bson_t *doc = builtin_role_exists(id) ? NULL : directory_find(n, a, ROLES_NS, id);
+    bson_t list;
+    builtin_role_grant(a, id, all.privileges);
+    if (!doc) continue;
+    directory_roles_of(doc, &all.roles);
+    if (doc_doc(doc, "privileges", &list)) (void)privileges_parse(all.privileges, &list, NULL);
+    if (doc_doc(doc, "authenticationRestrictions", &list) && !bson_empty(&list))
+      doc_append_array(all.restrictions, arena_printf(a, "%zu", lists++), &list);
+  }
+  return all;
+}
+
+// --- changing ---
+
+// The dump tools look at it before they touch users.
+static bool note_schema(struct edit *e) {
+  static const char ns[] = "admin.system.version";
+  if (directory_find(e->node, e->arena, ns, "authSchema") || write_is_empty(e->write)) return true;
+  BCON_APPEND(e->fields, "_id", "authSchema", "currentVersion", BCON_INT32(AUTH_SCHEMA_VERSION));
+  return edit_put(e, ns, NULL);
+}
+
+bool directory_check_name(const struct request *r, struct error *err) {
+  if (!strcmp(r->db, "local")) return error_set(err, ERR_BadValue, "The database local has neither users nor roles");
+  bool of_many = !strncmp(r->name, "dropAll", 7) || !strcmp(r->name, "_mergeAuthzCollections");
+  return of_many || (r->coll && *r->coll && strlen(r->coll) <= LONGEST_NAME) ||
+         error_set(err, ERR_BadValue, "%s needs a name of 1 to %d bytes", r->name, LONGEST_NAME);
+}
+
+bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *fields, bson_t *reply,
+                    struct error *err) {
+  struct node *n = request_node(r);
+  struct arena *a = r->op->arena;
+  struct edit e = {r, n, a, write_begin(r->op, n->repl), fields ? fields : arena_bson(a), reply, err};
+  if (!directory_check_name(r, err)) return false;
+  write_atomic(e.write);
+  while (!write_lock_name(e.write, "users and roles"))
+    if (!write_wait(r->op, e.write, err)) return false;
+  if (!change(&e) || !note_schema(&e)) {
+    write_abandon(e.write);
+    return false;
+  }
+  if (!write_commit(r->op, e.write, err)) return false;
+  auth_users_changed(n->auth);
+  log_info("ACCESS", "Users or roles were changed", "command:s name:s db:s by:s", r->name, r->coll, r->db,
+           r->user ? arena_printf(a, "%s@%s", r->user->user, r->user->db) : NULL);
+  node_write_concern(r, write_last_index(e.write), reply);
+  return true;
+}
+
+bool edit_put(struct edit *e, const char *ns, const bson_t *old) {
+  bson_t *doc = arena_bson(e->arena);
+  bson_iter_t it, other;
+  for (bool any = old && bson_iter_init(&it, old); any && bson_iter_next(&it);)
+    doc_append_iter(doc, NULL, doc_get(e->fields, bson_iter_key(&it), &other) ? &other : &it);
+  for (bson_iter_init(&it, e->fields); bson_iter_next(&it);)
+    if (!doc_has(doc, bson_iter_key(&it))) doc_append_iter(doc, NULL, &it);
+  bson_reinit(e->fields);
+  if (doc->len > DOC_MAX_BYTES || !doc_nests_within(bson_get_data(doc), doc->len, DOC_MAX_STORED_DEPTH))
+    return error_set(e->err, ERR_BSONObjectTooLarge, "The document for %s is too large, or nested too deeply", ns);
+  return local_put(e->node, e->write, ns, doc, e->err);
+}
+
+bool edit_delete(struct edit *e, const char *ns, const struct names *ids) {
+  for (size_t i = 0; i < ids->n; i++) {
+    bson_value_t id = value_str(ids->ids[i]);
+    if (!local_delete(e->node, e->write, ns, &id, e->err)) return false;
+  }
+  return true;
+}
+
+bool edit_gives(const struct edit *e, const char *field) {
+  bson_t unused;
+  return doc_doc(e->r->body, field, &unused);
+}
+
+bool edit_revokes(const struct edit *e) {
+  return !strncmp(e->r->name, "revoke", 6);
+}
+
+bool edit_take_roles(struct edit *e, const bson_t *holder, struct names *named) {
+  struct names all = *named = (struct names){.arena = e->arena};
+  if (!edit_gives(e, "roles")) return true;
+  if (!names_parse(named, e->r->body, "roles", "role", e->r->db, e->err)) return false;
+  if (holder && !named->n) return error_set(e->err, ERR_BadValue, "%s needs at least one role", e->r->name);
+  if (holder) directory_roles_of(holder, &all);
+  for (size_t i = 0; i < named->n; i++) {
+    const char *id = named->ids[i];
+    if (!builtin_role_exists(id) && !names_have(&all, id) && !directory_find(e->node, e->arena, ROLES_NS, id))
+      return error_set(e->err, ERR_RoleNotFound, "Could not find role: %s@%s", id_name(id),
+                       namespace_database(e->arena, id));
+    names_add(&all, id);
+  }
+  names_append_roles(&all, edit_revokes(e) ? named : NULL, e->fields, "roles");
+  return true;
+}
+
+bool edit_take_restrictions(struct edit *e) {
+  static const char field[] = "authenticationRestrictions";
+  bson_t list;
+  if (!doc_doc(e->r->body, field, &list)) return true;
+  doc_append_array(e->fields, field, &list);
+  return restrictions_check(&list, e->err);
+}

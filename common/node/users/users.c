@@ -1,0 +1,168 @@
+// usersInfo and rolesInfo, and the same for access control. See users.h.
+#include "common/node/users/users.h"
+
+#include <string.h>
+
+#include "common/auth/builtin_roles.h"
+#include "common/bson/doc.h"
+#include "common/node/internal.h"
+#include "common/node/local.h"
+#include "common/node/sessions/cursors.h"
+#include "common/node/users/directory.h"
+#include "common/query/match/match.h"
+
+struct shown {
+  bool credentials, custom_data, privileges, restrictions;
+};
+
+static struct shown shown_by(const bson_t *command) {
+  return (struct shown){doc_bool(command, "showCredentials", false), doc_bool(command, "showCustomData", true),
+                        doc_bool(command, "showPrivileges", false),
+                        doc_bool(command, "showAuthenticationRestrictions", false)};
+}
+
+static void copy_field(const bson_t *from, const char *field, bson_t *to) {
+  bson_iter_t it;
+  if (doc_get(from, field, &it)) doc_append_iter(to, NULL, &it);
+}
+
+static void list_of(const bson_t *doc, const char *field, bson_t *view) {
+  if (!doc_doc(doc, field, view)) bson_init(view);
+}
+
+// NULL: there is none.
+static const bson_t *describe_user(struct node *n, struct arena *a, const char *id, struct shown shown) {
+  const bson_t *stored = directory_find(n, a, USERS_NS, id);
+  if (!stored) return NULL;
+  struct names roles = {.arena = a};
+  bson_t *out = arena_bson(a), *mechanisms = arena_bson(a), list;
+  bson_iter_t it;
+  size_t k = 0;
+  BSON_APPEND_UTF8(out, "_id", id);
+  copy_field(stored, "userId", out);
+  id_append(id, "user", out);
+  if (shown.credentials) copy_field(stored, "credentials", out);
+  if (shown.custom_data) copy_field(stored, "customData", out);
+  directory_roles_of(stored, &roles);
+  names_append_roles(&roles, NULL, out, "roles");
+  list_of(stored, "credentials", &list);
+  for (bson_iter_init(&it, &list); bson_iter_next(&it);)
+    bson_append_utf8(mechanisms, arena_printf(a, "%zu", k++), -1, bson_iter_key(&it), -1);
+  BSON_APPEND_ARRAY(out, "mechanisms", mechanisms);
+  if (!shown.privileges && !shown.restrictions) return out;
+  struct inheritance all = directory_inherit(n, &roles);
+  list_of(stored, "authenticationRestrictions", &list);
+  if (shown.restrictions) doc_append_array(out, "authenticationRestrictions", &list);
+  names_append_roles(&all.roles, NULL, out, "inheritedRoles");
+  privileges_append(all.privileges, out, "inheritedPrivileges");
+  BSON_APPEND_ARRAY(out, "inheritedAuthenticationRestrictions", all.restrictions);
+  return out;
+}
+
+static const bson_t *describe_role(struct node *n, struct arena *a, const char *id, struct shown shown) {
+  bool builtin = builtin_role_exists(id);
+  const bson_t *stored = builtin ? arena_bson(a) : directory_find(n, a, ROLES_NS, id);
+  if (!stored) return NULL;
+  struct names itself = {.arena = a}, roles = {.arena = a};
+  bson_t *out = arena_bson(a), *lists = arena_bson(a), list;
+  names_add(&itself, id);
+  directory_roles_of(stored, &roles);
+  struct inheritance all = directory_inherit(n, &itself);
+  copy_field(stored, "_id", out);
+  id_append(id, "role", out);
+  BSON_APPEND_BOOL(out, "isBuiltin", builtin);
+  names_append_roles(&roles, NULL, out, "roles");
+  names_append_roles(&all.roles, &itself, out, "inheritedRoles");
+  if (shown.privileges) {
+    if (builtin) privileges_append(all.privileges, out, "privileges");
+    copy_field(stored, "privileges", out);
+    privileges_append(all.privileges, out, "inheritedPrivileges");
+  }
+  if (!shown.restrictions) return out;
+  list_of(stored, "authenticationRestrictions", &list);
+  if (!bson_empty(&list)) doc_append_array(lists, "0", &list);
+  BSON_APPEND_ARRAY(out, "authenticationRestrictions", lists);
+  BSON_APPEND_ARRAY(out, "inheritedAuthenticationRestrictions", all.restrictions);
+  return out;
+}
+
+// --- the commands ---
+
+static bool append_all(struct request *r, const struct names *ids,
+                       const bson_t *(*describe)(struct node *n, struct arena *a, const char *id, struct shown shown),
+                       const char *field, bson_t *reply, struct error *err) {
+  struct arena *scratch = arena_child(r->op->arena);
+  bson_t *array = arena_bson(r->op->arena), given;
+  list_of(r->body, "filter", &given);
+  const struct match *filter = match_parse(r->op->arena, &given, &(struct match_options){0}, err);
+  if (!filter) return false;
+  for (size_t i = 0, n = 0; i < ids->n; i++) {
+    const bson_t *doc = describe(request_node(r), scratch, ids->ids[i], shown_by(r->body));
+    if (doc && match_doc(filter, doc)) bson_append_document(array, arena_printf(scratch, "%zu", n++), -1, doc);
+    arena_reset(scratch);
+    if (array->len > DOC_MAX_BYTES) return error_set(err, ERR_BSONObjectTooLarge, "Too many %s for one reply", field);
+    if (!op_yield_if_due(r->op, err)) return false;
+  }
+  return BSON_APPEND_ARRAY(reply, field, array);
+}
+
+bool users_info_run(struct request *r, bson_t *reply, struct error *err) {
+  struct names ids = {.arena = r->op->arena};
+  struct shown shown = shown_by(r->body);
+  bson_t which;
+  iter_doc(&which, &r->first);
+  bool everywhere = doc_bool(&which, "forAllDBs", false), all = everywhere || iter_is_number(&r->first);
+  if ((all || doc_has(r->body, "filter")) && (shown.privileges || shown.restrictions))
+    return error_set(err, ERR_IllegalOperation, "Privileges and restrictions are shown only of users who are named");
+  if (all)
+    directory_list(request_node(r), USERS_NS, everywhere ? NULL : r->db, &ids);
+  else if (!names_parse(&ids, r->body, r->name, "user", r->db, err))
+    return false;
+  return append_all(r, &ids, describe_user, "users", reply, err);
+}
+
+bool roles_info_run(struct request *r, bson_t *reply, struct error *err) {
+  struct names ids = {.arena = r->op->arena};
+  if (iter_is_number(&r->first)) {
+    directory_list(request_node(r), ROLES_NS, r->db, &ids);
+    if (doc_bool(r->body, "showBuiltinRoles", false)) builtin_roles_of(r->db, &ids);
+  } else if (!names_parse(&ids, r->body, r->name, "role", r->db, err)) {
+    return false;
+  }
+  return append_all(r, &ids, describe_role, "roles", reply, err);
+}
+
+const struct command node_user_commands[] = {
+#define MANAGEMENT_COMMAND(name, flags, run, help) {name, NULL, flags, run, help},
+#include "common/auth/management_commands.def"
+#undef MANAGEMENT_COMMAND
+    {0},
+};
+
+// --- for access control ---
+
+static bool find_user(struct operation *op, void *daemon, const char *id, const bson_t **user, struct error *err) {
+  struct shown all = {.credentials = true, .privileges = true, .restrictions = true};
+  *user = describe_user(daemon, op->arena, id, all);
+  return true;
+}
+
+static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct error *err) {
+  const bson_t *all = arena_bson(op->arena), *one;
+  *any =
+      local_find_one(daemon, op->arena, USERS_NS, all, &one) || local_find_one(daemon, op->arena, ROLES_NS, all, &one);
+  return true;
+}
+
+static const bson_t **cursor_claim(void *daemon, int64_t id, struct arena **memory) {
+  struct cursor *c = cursor_find(daemon, id);
+  if (!c) return NULL;
+  *memory = c->arena;
+  return &c->claim;
+}
+
+struct auth *node_auth_new(struct node *n) {
+  struct auth_hooks hooks = {
+      .daemon = n, .find_user = find_user, .knows_anybody = knows_anybody, .cursor_claim = cursor_claim};
+  return auth_new(n->loop, &hooks, &n->parameters);
+}

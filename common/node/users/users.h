@@ -1,0 +1,16 @@
+// A member's users and roles: the commands about them, and what its access control asks of it.
+#ifndef SHARDLET_NODE_USERS_H
+#define SHARDLET_NODE_USERS_H
+
+#include "common/auth/auth.h"
+#include "common/node/node.h"
+
+struct auth *node_auth_new(struct node *n); // before its parameters are read
+
+extern const struct command node_user_commands[];
+
+#define MANAGEMENT_COMMAND(name, flags, run, help) bool(run)(struct request * r, bson_t * reply, struct error * err);
+#include "common/auth/management_commands.def"
+#undef MANAGEMENT_COMMAND
+
+#endif

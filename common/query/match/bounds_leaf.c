@@ -1,0 +1,188 @@
+// The values that one condition admits.
+#include "common/query/match/bounds_leaf.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "common/bson/hash.h"
+#include "common/query/type_names.h"
+#include "common/query/values.h"
+
+static const uint8_t EMPTY_DOCUMENT[] = {5, 0, 0, 0, 0};
+
+static bson_value_t empty_document(bson_type_t type) {
+  return value_raw(type, EMPTY_DOCUMENT, sizeof EMPTY_DOCUMENT);
+}
+
+static bson_value_t oid_of(uint8_t byte) {
+  bson_value_t v = {.value_type = BSON_TYPE_OID};
+  memset(v.value.v_oid.bytes, byte, sizeof v.value.v_oid.bytes);
+  return v;
+}
+
+static bson_value_t timestamp_of(uint32_t n) {
+  bson_value_t v = {.value_type = BSON_TYPE_TIMESTAMP};
+  v.value.v_timestamp.timestamp = n;
+  v.value.v_timestamp.increment = n;
+  return v;
+}
+
+// All values that a comparison with a value of this type can be true for (NaN apart). false: not expressed.
+static bool type_range(bson_type_t type, struct interval *out) {
+  bson_value_t binary = {.value_type = BSON_TYPE_BINARY};
+  switch (type) {
+  case BSON_TYPE_INT32:
+  case BSON_TYPE_INT64:
+  case BSON_TYPE_DOUBLE:
+  case BSON_TYPE_DECIMAL128: *out = interval_of(value_real(-INFINITY), true, value_real(INFINITY), true); return true;
+  case BSON_TYPE_UTF8:
+  case BSON_TYPE_SYMBOL:
+    *out = interval_of(value_str(""), true, empty_document(BSON_TYPE_DOCUMENT), false);
+    return true;
+  case BSON_TYPE_DOCUMENT:
+    *out = interval_of(empty_document(BSON_TYPE_DOCUMENT), true, empty_document(BSON_TYPE_ARRAY), false);
+    return true;
+  case BSON_TYPE_BINARY: *out = interval_of(binary, true, oid_of(0), false); return true;
+  case BSON_TYPE_OID: *out = interval_of(oid_of(0), true, oid_of(0xff), true); return true;
+  case BSON_TYPE_BOOL: *out = interval_of(value_bool(false), true, value_bool(true), true); return true;
+  case BSON_TYPE_DATE_TIME: *out = interval_of(value_date(INT64_MIN), true, value_date(INT64_MAX), true); return true;
+  case BSON_TYPE_TIMESTAMP: *out = interval_of(timestamp_of(0), true, timestamp_of(UINT32_MAX), true); return true;
+  case BSON_TYPE_NULL:
+  case BSON_TYPE_UNDEFINED:
+  case BSON_TYPE_MINKEY:
+  case BSON_TYPE_MAXKEY: *out = interval_point((bson_value_t){.value_type = type}); return true;
+  default: return false;
+  }
+}
+
+static bool is_nan(const bson_value_t *v) {
+  return value_is_number(v) && isnan(value_double(v));
+}
+
+static struct interval_set one(struct arena *a, struct interval i) {
+  return intervals_from(a, &i, 1);
+}
+
+// {a: v}. An array is met by its elements' keys: by the first element's, or as an element itself.
+static struct interval_set equal_to(const struct leaf_field *b, const bson_value_t *v, bool *exact) {
+  struct arena *a = b->arena;
+  *exact = v->value_type != BSON_TYPE_ARRAY && (v->value_type != BSON_TYPE_NULL || b->null_is_exact);
+  if (v->value_type != BSON_TYPE_ARRAY) return one(a, interval_point(*v));
+  bson_iter_t it;
+  struct interval two[2] = {interval_point(*v), interval_point((bson_value_t){.value_type = BSON_TYPE_UNDEFINED})};
+  if (value_iter(v, &it) && bson_iter_next(&it)) two[1] = interval_point(*bson_iter_value(&it));
+  return intervals_from(a, two, 2);
+}
+
+// $lt, $lte, $gt, $gte: the part of the operand's type below or above it.
+static struct interval_set order_set(const struct leaf_field *b, const struct match_node *n, bool *exact) {
+  struct arena *a = b->arena;
+  const bson_value_t *v = &n->value;
+  bool or_equal = n->kind == MATCH_LTE || n->kind == MATCH_GTE, less = n->kind == MATCH_LT || n->kind == MATCH_LTE;
+  struct interval i;
+  *exact = v->value_type != BSON_TYPE_NULL;
+  if (b->of_expression || v->value_type == BSON_TYPE_MINKEY || v->value_type == BSON_TYPE_MAXKEY) {
+    i = intervals_all(a).list[0]; // these compare with every type, also with an array as a whole
+    *exact = !b->arrays;
+    if (b->arrays) return intervals_all(a);
+  } else if (!type_range(v->value_type, &i)) {
+    *exact = false;
+    return intervals_all(a);
+  } else if (is_nan(v)) {
+    i = interval_point(*v);
+  }
+  if (less) {
+    i.high = *v;
+    i.high_inclusive = or_equal;
+  } else {
+    i.low = *v;
+    i.low_inclusive = or_equal;
+  }
+  return one(a, i);
+}
+
+// Strings that begin with the pattern's literal prefix, or all strings; and the same regex stored as a value.
+// Keys under a collation do not begin as their strings do.
+static void regex_intervals(const struct leaf_field *b, const bson_value_t *re, struct interval out[2], bool *exact) {
+  struct arena *a = b->arena;
+  size_t len;
+  const char *pattern = re->value.v_regex.regex;
+  const char *prefix = regex_prefix(a, pattern, strlen(pattern), re->value.v_regex.options, &len, exact);
+  out[1] = interval_point(*re);
+  type_range(BSON_TYPE_UTF8, &out[0]);
+  *exact &= !b->collated;
+  if (len == 0 || b->collated) return;
+  out[0].low = value_strn(prefix, len);
+  // The next string that does not begin so: the last byte plus one. As keys are compared bytewise, it need not be
+  // UTF-8; 0xFF never occurs in UTF-8.
+  char *after = arena_strndup(a, prefix, len);
+  after[len - 1] = (char)((unsigned char)after[len - 1] + 1);
+  out[0].high = value_strn(after, len);
+}
+
+static struct interval_set in_set(const struct leaf_field *b, const struct match_node *n, bool *exact) {
+  struct arena *a = b->arena;
+  struct interval *list = arena_alloc(a, (2 * n->n_in + 2 * n->n_regexes) * sizeof *list);
+  size_t count = 0;
+  *exact = true;
+  for (size_t i = 0; i < n->n_in; i++) {
+    bool one_exact;
+    if (n->in[i].value_type != BSON_TYPE_ARRAY && n->in[i].value_type != BSON_TYPE_NULL) {
+      list[count++] = interval_point(n->in[i]);
+      continue;
+    }
+    struct interval_set s = equal_to(b, &n->in[i], &one_exact);
+    for (size_t k = 0; k < s.n; k++) list[count++] = s.list[k];
+    *exact &= one_exact;
+  }
+  for (size_t i = 0; i < n->n_regexes; i++) {
+    bool one_exact;
+    regex_intervals(b, &n->regex_values[i], list + count, &one_exact);
+    count += 2;
+    *exact &= one_exact;
+  }
+  return intervals_from(a, list, count);
+}
+
+static struct interval_set type_set(struct arena *a, const struct match_node *n) {
+  struct interval list[32];
+  size_t count = 0;
+  for (int code = -1; code <= 127; code++) {
+    bson_type_t type;
+    if (!type_from_number(code, &type) || !(n->types & type_bit(type))) continue;
+    if (!type_range(type, &list[count])) return intervals_all(a);
+    if (type_bit(type) & type_bits_number()) list[count].low = value_real(NAN);
+    count++;
+  }
+  return intervals_from(a, list, count);
+}
+
+struct interval_set bounds_of_leaf(const struct leaf_field *b, const struct match_node *n, bool *exact) {
+  struct arena *a = b->arena;
+  struct interval i[2];
+  *exact = false;
+  switch (n->kind) {
+  case MATCH_EQ: return equal_to(b, &n->value, exact);
+  case MATCH_LT:
+  case MATCH_LTE:
+  case MATCH_GT:
+  case MATCH_GTE: return order_set(b, n, exact);
+  case MATCH_IN: return in_set(b, n, exact);
+  case MATCH_REGEX: regex_intervals(b, &n->regex_values[0], i, exact); return intervals_from(a, i, 2);
+  case MATCH_TYPE: return type_set(a, n);
+  case MATCH_MOD: type_range(BSON_TYPE_DOUBLE, &i[0]); return one(a, i[0]);
+  default: return intervals_all(a);
+  }
+}
+
+struct interval_set bounds_of_hashes(struct arena *a, const struct match_node *n) {
+  const bson_value_t *values = n->kind == MATCH_EQ ? &n->value : n->in;
+  size_t count = n->kind == MATCH_EQ ? 1 : n->n_in;
+  if ((n->kind != MATCH_EQ && n->kind != MATCH_IN) || n->n_regexes) return intervals_all(a);
+  struct interval *list = arena_alloc(a, count * sizeof *list);
+  for (size_t i = 0; i < count; i++) {
+    if (values[i].value_type == BSON_TYPE_ARRAY) return intervals_all(a);
+    list[i] = interval_point(value_int64(bson_hash64(&values[i], 0)));
+  }
+  return intervals_from(a, list, count);
+}

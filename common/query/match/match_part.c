@@ -1,0 +1,63 @@
+#include "common/query/match/match_part.h"
+
+#include <string.h>
+
+#include "common/query/match/match_internal.h"
+
+// Adds the fields that the node speaks of. false: it needs more than `fields`.
+static bool stays_within(const struct match_node *n, const struct index_bounds *b, uint32_t fields, uint32_t *used) {
+  if (n->kind == MATCH_AND || n->kind == MATCH_OR || n->kind == MATCH_NOR || n->kind == MATCH_NOT) {
+    for (size_t i = 0; i < n->n; i++) {
+      if (!stays_within(n->children[i], b, fields, used)) return false;
+    }
+    return true;
+  }
+  for (size_t i = 0; n->test && n->kind != MATCH_GEO && i < b->n_fields; i++) {
+    if (!(fields >> i & 1) || strcmp(b->fields[i].path, n->path) != 0) continue;
+    *used |= 1u << i;
+    return true;
+  }
+  return false;
+}
+
+struct match_part match_part_of(struct arena *a, const struct match *m, const struct index_bounds *b, uint32_t fields) {
+  uint32_t used = 0;
+  if (stays_within(m->root, b, fields, &used)) return (struct match_part){m, used, true};
+  struct match_part out = {0};
+  if (m->root->kind != MATCH_AND) return out;
+  struct match *part = arena_memdup(a, m, sizeof *m);
+  struct match_node *all = part->root = arena_memdup(a, m->root, sizeof *all);
+  all->children = arena_alloc(a, all->n * sizeof(struct match_node *));
+  all->n = 0;
+  for (size_t i = 0; i < m->root->n; i++) {
+    used = 0;
+    if (!stays_within(m->root->children[i], b, fields, &used)) continue;
+    all->children[all->n++] = m->root->children[i];
+    out.fields |= used;
+    out.match = part;
+  }
+  return out;
+}
+
+static bool demands(const struct match_node *n, const char *path) {
+  for (size_t i = 0; n->kind == MATCH_AND && i < n->n; i++) {
+    if (demands(n->children[i], path)) return true;
+  }
+  return n->kind == MATCH_EXISTS && strcmp(n->path, path) == 0;
+}
+
+bool match_demands_field(const struct match *m, const char *path) {
+  return demands(m->root, path);
+}
+
+static bool may_bound(const struct match_node *n, const char *path) {
+  if (n->path) return strncmp(n->path, path, strlen(n->path)) == 0;
+  for (size_t i = 0; i < n->n; i++) {
+    if (may_bound(n->children[i], path)) return true;
+  }
+  return n->kind == MATCH_FALSE;
+}
+
+bool match_may_bound(const struct match *m, const char *path) {
+  return may_bound(m->root, path);
+}

@@ -1,0 +1,20 @@
+// The conditions of a filter that an index can judge without the document.
+#ifndef SHARDLET_QUERY_MATCH_PART_H
+#define SHARDLET_QUERY_MATCH_PART_H
+
+#include "common/query/match/bounds.h"
+
+struct match_part {
+  const struct match *match; // NULL: there are none
+  uint32_t fields;           // that they speak of
+  bool whole;                // the filter has no others
+};
+
+// Those that look at nothing but the values of `fields`: bit i is field i of `b`.
+struct match_part match_part_of(struct arena *a, const struct match *m, const struct index_bounds *b, uint32_t fields);
+// false: an index that begins with this path gets no bounds from the filter. Cheaper than making them.
+bool match_may_bound(const struct match *m, const char *path);
+// Whether the filter has {path: {$exists: true}} among what it demands.
+bool match_demands_field(const struct match *m, const char *path);
+
+#endif

@@ -1,0 +1,38 @@
+#include "common/query/pipeline/demand.h"
+
+#include "common/query/pipeline/dependencies.h"
+
+static const char *path_of(bson_value_t v) {
+  const char *text = value_is_string(&v) ? v.value.v_utf8.str : "";
+  return text[0] == '$' && text[1] != '$' ? text + 1 : NULL;
+}
+
+// A $group by one field, with no accumulator but $first.
+static const char *first_of(const struct stage *s) {
+  bson_iter_t it;
+  if (stage_is(s, "$_internalGroupEnds")) {
+    bson_value_t last = stage_option(s, "last");
+    return value_truthy(&last) ? NULL : path_of(stage_option(s, "by"));
+  }
+  if (!stage_is(s, "$group")) return NULL;
+  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+    bson_t accumulator;
+    iter_doc(&accumulator, &it);
+    if (strcmp(bson_iter_key(&it), "_id") != 0 && !doc_has(&accumulator, "$first")) return NULL;
+  }
+  return path_of(stage_option(s, "_id"));
+}
+
+struct pipeline_demand pipeline_demand(struct arena *a, const struct pipeline *p) {
+  struct pipeline_demand out = {0};
+  if (p->first == p->n) return out;
+  const struct stage *s = p->stages[p->first];
+  out.first_of = first_of(s);
+  if (stage_is(s, "$limit")) out.limit = value_i64(&s->spec);
+  struct dependencies d = dependencies_of(a, p->stages + p->first, p->n - p->first);
+  if (d.whole || d.unsteady) return out;
+  bson_t *paths = arena_bson(a);
+  for (size_t i = 0; i < d.n; i++) BSON_APPEND_INT32(paths, d.paths[i], 1);
+  out.paths = paths;
+  return out;
+}

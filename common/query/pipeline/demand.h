@@ -1,0 +1,16 @@
+// How little of its source a pipeline can do with, for whoever plans the reading. More is never wrong.
+#ifndef SHARDLET_QUERY_DEMAND_H
+#define SHARDLET_QUERY_DEMAND_H
+
+#include "common/query/pipeline/pipeline.h"
+
+struct pipeline_demand {
+  const bson_t *paths;  // only those that are this one's names; NULL: whole documents
+  int64_t limit;        // it takes no more documents; 0 = all
+  const char *first_of; // only the first document for each value of this path; NULL = all
+};
+
+// Of the stages that the caller has not taken over.
+struct pipeline_demand pipeline_demand(struct arena *a, const struct pipeline *p);
+
+#endif

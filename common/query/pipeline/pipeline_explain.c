@@ -1,0 +1,66 @@
+// A pipeline as explain shows it.
+#include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/projection_internal.h"
+
+void pipeline_watch(struct pipeline *p) {
+  p->watched = true;
+  for (size_t i = 0; i < p->n; i++) {
+    for (const struct facet *f = stage_facets_of(p->stages[i]); f; f = f->next) pipeline_watch(f->pipeline);
+  }
+}
+
+struct stage_effort pipeline_source_effort(const struct pipeline *p) {
+  return p->source_effort;
+}
+
+static void describe_facets(const struct stage *s, bson_t *out) {
+  bson_t facets, stages;
+  BSON_APPEND_DOCUMENT_BEGIN(out, s->type->name, &facets);
+  for (const struct facet *f = stage_facets_of(s); f; f = f->next) {
+    BSON_APPEND_ARRAY_BEGIN(&facets, f->name, &stages);
+    pipeline_describe(f->pipeline, &stages);
+    bson_append_array_end(&facets, &stages);
+  }
+  bson_append_document_end(out, &facets);
+}
+
+static void describe_effort(const struct spill *spill, struct stage_effort effort, bson_t *out) {
+  if (spill->who) {
+    BSON_APPEND_BOOL(out, "usedDisk", spill->spills > 0);
+    BSON_APPEND_INT64(out, "spills", spill->spills);
+    BSON_APPEND_INT64(out, "spilledDataStorageSize", spill->bytes);
+  }
+  BSON_APPEND_INT64(out, "nReturned", effort.returned);
+  BSON_APPEND_INT64(out, "executionTimeMillisEstimate", effort.micros / 1000);
+}
+
+void pipeline_describe(const struct pipeline *p, bson_t *array) {
+  struct stage_effort effort = p->source_effort;
+  for (size_t i = p->first; i < p->n; i++) {
+    const struct stage *s = p->stages[i];
+    bson_t stage;
+    BSON_APPEND_DOCUMENT_BEGIN(array, arena_printf(p->arena, "%zu", i - p->first), &stage);
+    if (stage_facets_of(s))
+      describe_facets(s, &stage);
+    else if (s->type->describe)
+      s->type->describe(s, &stage);
+    else
+      doc_append_value(&stage, s->type->name, &s->spec);
+    if (s->type->next && !s->absorbed) effort = s->effort; // else it passes on what it gets
+    if (p->watched) describe_effort(&s->spill, effort, &stage);
+    bson_append_document_end(array, &stage);
+  }
+}
+
+bool pipeline_is_find(const struct pipeline *p, struct pipeline_as_find *out) {
+  size_t i = p->first;
+  *out = (struct pipeline_as_find){0};
+  if (i < p->n && stage_is(p->stages[i], "$skip")) out->skip = value_i64(&p->stages[i++]->spec);
+  if (i < p->n && stage_is(p->stages[i], "$limit")) out->limit = value_i64(&p->stages[i++]->spec);
+  if (i < p->n && stage_is(p->stages[i], "$project")) {
+    const struct projection *projection = stage_projection_of(p->stages[i++]);
+    out->projection = projection->spec;
+    out->simple = projection->simple;
+  }
+  return i == p->n && out->limit <= INT64_MAX - out->skip;
+}

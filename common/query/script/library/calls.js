@@ -1,0 +1,91 @@
+// From a client's text to a function, and the ways to call one (enum script_use).
+(function (internal) {
+  'use strict';
+  var UNKNOWN_ERROR = 8, INTERPRETER_FAILURE = 139, CODE = Symbol('code');
+  var LANGUAGE = ' (scripts run on Duktape, which has the syntax of ECMAScript 5 and plain arrow functions: no let, classes, template ' +
+    'strings, for...of, destructuring, spread or ?.)';
+  var FUNCTION = /^(\s|\/\/.*\n|\/\*[\s\S]*?\*\/)*function\b/;
+  var compiled = Object.create(null);
+
+  internal.fail = function (code, message) {
+    var error = new Error(message);
+    error[CODE] = code;
+    throw error;
+  };
+
+  function parsed(body) {
+    try {
+      return Function(body);
+    } catch (syntax) {
+      return null;
+    }
+  }
+
+  function returning(expression) { return '\nreturn (' + expression + '\n)'; }
+
+  // A last statement that is an expression is the result. Where it begins, only the parser knows.
+  function ofStatements(text) {
+    var whole = Function(text), boundary = /;|[}\n](?!\s*[-+([/])/g;
+    while (boundary.test(text)) {
+      var head = text.slice(0, boundary.lastIndex), last = text.slice(boundary.lastIndex);
+      if (/^\s*(\{|function\b)/.test(last) || !parsed(returning(last)) || !parsed(head)) continue;
+      var inComment = parsed(head + '@');
+      if (!inComment) return Function(head + returning(last));
+    }
+    return whole;
+  }
+
+  function ofText(text) {
+    if (!text.trim()) throw new Error('a script must not be empty');
+    var bare = text.replace(/;\s*(\/\/[^\n'"]*\s*)?$/, ''), expression = parsed(returning(bare));
+    if (!expression && !parsed(text) && text.includes('=>')) {
+      var plain = internal.withoutArrows(text);
+      if (plain !== text) return ofText(plain);
+    }
+    if (expression) return FUNCTION.test(bare) ? expression() : expression;
+    if (/^\s*function\s*\(/.test(bare)) Function('(' + bare + '\n)'); // throws what is wrong in it, not that it has no name
+    return ofStatements(parsed(bare) ? bare : text);
+  }
+
+  internal.compile = function (text) {
+    try {
+      return compiled[text] || (compiled[text] = ofText(text));
+    } catch (error) {
+      if (error instanceof SyntaxError) error.message += LANGUAGE;
+      throw error;
+    }
+  };
+
+  var uses = [
+    function call(f, _subject, args) { return f.apply({}, args); },
+    function test(f, doc) { return Boolean(f.call(globalThis.obj = doc)); },
+    function map(f, doc) {
+      var emitted = [];
+      globalThis.emit = function (key, value) {
+        if (arguments.length !== 2) internal.fail(31220, 'emit takes a key and a value');
+        emitted.push(internal.copy({ k: key === undefined ? null : key, v: value })); // the script may go on to change them
+      };
+      f.call(doc);
+      globalThis.emit = undefined;
+      return emitted;
+    },
+    function fold(f, first, calls) {
+      return calls.reduce(function (state, args) { return f.apply({}, [state].concat(args)); }, first);
+    }
+  ];
+
+  internal.run = function (text, use, subject, args, scope) {
+    if (scope) Object.assign(globalThis, scope);
+    return { value: uses[use](internal.compile(text), subject, args) };
+  };
+
+  internal.explain = function (thrown) {
+    if (!(thrown instanceof Error)) return { code: UNKNOWN_ERROR, errmsg: 'uncaught exception: ' + String(thrown) };
+    return { code: thrown[CODE] || INTERPRETER_FAILURE, errmsg: thrown[CODE] ? thrown.message : String(thrown) };
+  };
+
+  // Duktape's own has finalizers, which would run when the next operation has the process.
+  delete globalThis.Duktape;
+  delete globalThis.internal;
+  return internal;
+})(globalThis.internal);

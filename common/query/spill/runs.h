@@ -1,0 +1,17 @@
+// Sorted runs of records on disk, and their merge. Everything may yield (spill.h).
+#ifndef SHARDLET_QUERY_RUNS_H
+#define SHARDLET_QUERY_RUNS_H
+
+#include "common/base/arena.h"
+#include "common/query/spill/tape.h"
+
+struct runs;
+
+struct runs *runs_new(struct arena *a, struct spill *s);                     // belongs to the arena
+bool runs_add(struct runs *r, struct tape_record record, struct error *err); // in the order of their keys
+void runs_end_one(struct runs *r);
+// After the last run has ended: all records by their keys, those of equal keys in the order in which they were added.
+// *out is valid until the next call, and NULL at the end.
+bool runs_next(struct runs *r, const struct tape_record **out, struct error *err);
+
+#endif

@@ -1,0 +1,90 @@
+// Who a member is: what it tells and notes of itself, and who answers at an address.
+#include <raft.h>
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/repl/repl_internal.h"
+
+enum { ASK_MS = 5000 };
+
+void repl_identity(const struct repl *r, bson_t *reply) {
+  BSON_APPEND_INT64(reply, "instance", (int64_t)r->instance);
+  BSON_APPEND_UTF8(reply, "set", r->set_name);
+  BSON_APPEND_UTF8(reply, "role", r->role);
+  BSON_APPEND_BOOL(reply, "initiated", r->consensus || r->initiating);
+  if (!r->consensus) return;
+  bson_oid_t set;
+  BSON_APPEND_UTF8(reply, "host", r->self);
+  if (config_set_id(r->config, &set)) BSON_APPEND_OID(reply, "replicaSetId", &set);
+  survivors_describe(r, reply);
+}
+
+bool identity_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err) {
+  bson_oid_t own, other;
+  bson_iter_t it;
+  if (!config_set_id(r->config, &own) || !doc_get(told, "replicaSetId", &it) || !BSON_ITER_HOLDS_OID(&it)) return true;
+  bson_oid_copy(bson_iter_oid(&it), &other);
+  if (bson_oid_equal(&own, &other)) return true;
+  char own_text[25], other_text[25];
+  bson_oid_to_string(&own, own_text);
+  bson_oid_to_string(&other, other_text);
+  return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                   "Our replica set ID of %s did not match that of %s, which is %s: it is in another set, with data of "
+                   "its own. Empty its data directory to add it",
+                   own_text, host, other_text);
+}
+
+bool identity_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err) {
+  *out = (struct identity){.instance = r->instance, .initiated = r->consensus != NULL, .self = true};
+  if (!strcmp(host, r->self)) return true;
+  if (!r->remotes) return error_set(err, ERR_NodeNotFound, "%s is not %s", host, r->self);
+  bson_t body = BSON_INITIALIZER;
+  BSON_APPEND_INT32(&body, "_isSelf", 1);
+  struct remote_command cmd = {.db = "admin", .body = &body, .timeout_ms = ASK_MS};
+  const bson_t *reply;
+  bool ok = remote_call(op, r->remotes, host, &cmd, &reply, err);
+  bson_destroy(&body);
+  if (!ok) {
+    if (error_is_network(err->code)) err->code = ERR_NodeNotFound;
+    return error_prefix(err, "%s", host);
+  }
+  out->instance = (uint64_t)doc_i64(reply, "instance", 0);
+  out->initiated = doc_bool(reply, "initiated", false);
+  out->self = out->instance == r->instance;
+  const char *set = doc_str(reply, "set", "");
+  if (strcmp(set, r->set_name) != 0)
+    return error_set(err, ERR_InvalidReplicaSetConfig, "%s was started for the replica set \"%s\", not \"%s\"", host,
+                     set, r->set_name);
+  const char *role = doc_str(reply, "role", "");
+  if (strcmp(role, r->role) != 0)
+    return error_set(err, ERR_InvalidReplicaSetConfig, "%s is a %s, this member a %s: a set has one kind of daemon",
+                     host, role, r->role);
+  if (!survivors_may_join(r, reply) && !identity_same_set(r, reply, host, err)) return false;
+  const char *known = doc_str(reply, "host", host); // raft's id of a member is made of its name
+  return !r->config || !strcmp(known, host) ||
+         error_set(err, ERR_InvalidReplicaSetConfig,
+                   "%s is the member %s of this set under another name: a member's host cannot be changed. Add it as "
+                   "%s, or empty its data directory first",
+                   host, known, known);
+}
+
+// One process under two names would count twice in every majority.
+bool identity_is_another(const struct members *m, const char *host, uint64_t instance, struct error *err) {
+  for (size_t i = 0; i < m->n; i++) {
+    if (m->list[i].id != raft_digest(m->list[i].address, instance)) continue;
+    return error_set(err, ERR_InvalidReplicaSetConfig, "The hosts %s and %s are the same member", m->list[i].address,
+                     host);
+  }
+  return true;
+}
+
+void identity_note(struct repl *r, bool joining) {
+  bson_t note = BSON_INITIALIZER;
+  BSON_APPEND_INT64(&note, "instance", (int64_t)r->instance);
+  BSON_APPEND_UTF8(&note, "set", r->set_name);
+  BSON_APPEND_UTF8(&note, "self", r->self);
+  BSON_APPEND_INT64(&note, "id", (int64_t)r->id);
+  if (joining) BSON_APPEND_BOOL(&note, "joining", true);
+  raft_log_note(r->log, "identity", &note, NULL, NULL);
+  bson_destroy(&note);
+}

@@ -1,0 +1,60 @@
+// See pause.h.
+#include "common/repl/pause.h"
+
+#include "common/base/clock.h"
+#include "common/net/command.h"
+#include "common/repl/repl_internal.h"
+#include "common/store/freeze.h"
+
+bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) {
+  while (r->paused) {
+    operation_waits_for_lock(op, true);
+    bool woken = event_wait(op, &r->resumed, err);
+    operation_waits_for_lock(op, false);
+    if (!woken) return false;
+  }
+  return true;
+}
+
+// Writes that are on their way are answered first.
+static bool drain(struct operation *op, struct repl *r, struct error *err) {
+  for (uint64_t last = consensus_last(r->consensus); r->leading && r->applied < last;)
+    if (!event_wait(op, &r->progressed, err)) return false;
+  return true;
+}
+
+// The first write after a checkpoint begins the WAL anew, which a copy must not meet half way: so that is this one.
+static void keep_log(struct operation *op, struct repl *r) {
+  bson_t *note = arena_bson(op->arena);
+  BSON_APPEND_INT64(note, "micros", clock_mono_us());
+  raft_log_defer_checkpoints(r->log, true);
+  raft_log_note(r->log, "paused", note, NULL, NULL);
+  raft_log_sync(op, r->log);
+}
+
+static void end_pause(struct repl *r) {
+  r->paused = r->held = false;
+  standing_update(r);
+  event_signal(&r->resumed);
+}
+
+bool repl_pause(struct operation *op, struct repl *r, struct error *err) {
+  if (!repl_await_resume(op, r, err)) return false;
+  if (r->state != MEMBER_PRIMARY && r->state != MEMBER_SECONDARY)
+    return error_set(err, ERR_NotPrimaryOrSecondary, "this member is %s", member_state_name(r->state));
+  r->paused = true;
+  standing_update(r);
+  r->held = drain(op, r, err);
+  if (!r->held || !store_freeze(op, r->store, err)) {
+    end_pause(r);
+    return false;
+  }
+  keep_log(op, r);
+  return true;
+}
+
+void repl_resume(struct repl *r) {
+  raft_log_defer_checkpoints(r->log, false);
+  store_thaw(r->store);
+  end_pause(r);
+}

@@ -1,0 +1,23 @@
+// How far the slices of an index build (change_index_build()) have come in a file, for the primary that paces them.
+//
+// It may propose several at once, each from where it expects the one before to end. If documents come in between, that
+// one ends earlier and leaves a gap: progress stops there, and the next slices begin there.
+#ifndef SHARDLET_STORE_BUILD_PROGRESS_H
+#define SHARDLET_STORE_BUILD_PROGRESS_H
+
+#include "common/store/store.h"
+
+struct build_progress {
+  int64_t up_to; // invariant: all documents up to this rid have their keys
+  bool done;     // ... and all others
+  bool duplicate;
+  int64_t duplicate_rid; // 0: it is not known which document it was
+  int32_t failed;        // a document's keys could not be made: the code of index_keys_of(), 0 = none
+};
+
+// NULL: the file has no such index. Valid until others run.
+const struct build_progress *build_progress_of(const struct range_file *f, uint32_t index_id);
+// Moves *rid to where a slice of n documents behind it would end now. false: the file ends before.
+bool build_slice_end(const struct range_file *f, int64_t n, int64_t *rid);
+
+#endif

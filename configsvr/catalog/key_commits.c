@@ -1,0 +1,141 @@
+// The config server's part of changing a shard key, one entry each: resharding and refining.
+//
+// Both name the epoch that they begin with and the one that they make, by which a repetition is known. An error with
+// `refused: true` says that it is not committed; any other leaves that open.
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "configsvr/catalog/chunk_commands.h"
+#include "configsvr/catalog/collection_parts.h"
+#include "configsvr/commands.h"
+
+enum { REFINED_BYTES_MOST = 12 << 20, CHUNK_ROW_BYTES = 300 }; // all chunks are rewritten in one entry
+
+struct key_commit {
+  const struct request *r;
+  const char *ns, *logged_as;
+  bson_oid_t old_epoch, new_epoch;
+  struct shard_key key;
+  struct new_chunk *chunks; // of a resharding
+  size_t n_chunks;
+  // Writes the collection, which has its new key and generation, and what belongs to it.
+  bool (*put)(struct commit *c, const struct key_commit *x, struct collection_type *coll, struct error *err);
+};
+
+static bool refuse(const struct key_commit *x, struct error *err) {
+  bson_t *extra = arena_bson(x->r->op->arena);
+  BSON_APPEND_BOOL(extra, "refused", true);
+  return error_extra(err, x->r->op->arena, extra);
+}
+
+static bool commit_key(struct commit *c, void *args, struct error *err) {
+  const struct key_commit *x = args;
+  struct collection_type coll;
+  bool found;
+  if (!catalog_read_collection(c->cs, c->arena, x->ns, &coll, &found, err)) return false;
+  if (found && bson_oid_equal(&coll.epoch, &x->new_epoch)) return true;
+  if (!found || !bson_oid_equal(&coll.epoch, &x->old_epoch)) {
+    error_set(err, ERR_ConflictingOperationInProgress, "%s is another collection by now", x->ns);
+    return refuse(x, err);
+  }
+  bson_t *details = arena_bson(c->arena);
+  BSON_APPEND_DOCUMENT(details, "oldKey", coll.key);
+  BSON_APPEND_DOCUMENT(details, "newKey", x->key.pattern);
+  coll.key = x->key.pattern;
+  coll.epoch = x->new_epoch;
+  coll.timestamp = c->now;
+  coll.lastmod_ms = clock_wall_ms();
+  return (x->put(c, x, &coll, err) && commit_log(c, x->logged_as, x->ns, details, err)) || refuse(x, err);
+}
+
+static bool parse(struct request *r, struct key_commit *x, struct error *err) {
+  const bson_t *pattern;
+  if (!doc_oid(r->body, "oldEpoch", &x->old_epoch) || !doc_oid(r->body, "newEpoch", &x->new_epoch))
+    return error_set(err, ERR_BadValue, "oldEpoch and newEpoch must be ObjectIds");
+  return request_namespace(r, &x->ns, err) && request_copy_doc(r, "key", &pattern, err) &&
+         shard_key_parse(r->op->arena, pattern, &x->key, err);
+}
+
+static bool run(struct request *r, struct key_commit *x, struct error *err) {
+  static const char *const locked[] = {"config.collections", "config.chunks", "config.tags", "config.shards"};
+  return commit_run(r->op, config_of(r), locked, sizeof locked / sizeof *locked, commit_key, x, err);
+}
+
+// --- resharding ---
+
+static bool put_zones(struct commit *c, const struct key_commit *x, struct error *err) {
+  bson_t zones, row;
+  bson_iter_t it;
+  struct shard_type *shards;
+  size_t n;
+  if (!doc_doc(x->r->body, "zones", &zones)) return true;
+  if (!catalog_read_shards(c->cs, c->arena, &shards, &n, err)) return false;
+  for (bson_iter_init(&it, &zones); bson_iter_next(&it);) {
+    struct tag_type zone;
+    size_t i = 0;
+    iter_doc(&row, &it);
+    if (!tag_type_parse(c->arena, &row, &zone, err)) return false;
+    while (i < n && !tags_name_zone(shards[i].tags, zone.tag)) i++;
+    if (i == n) return error_set(err, ERR_ZoneNotFound, "zone %s does not exist any more", zone.tag);
+    bson_oid_init(&zone.id, NULL);
+    if (!commit_put(c, "config.tags", tag_type_doc(c->arena, &zone), err)) return false;
+  }
+  return true;
+}
+
+// The old chunks belong to nobody from here on: the leader has them deleted when writes go on again.
+static bool put_resharded(struct commit *c, const struct key_commit *x, struct collection_type *coll,
+                          struct error *err) {
+  struct chunk_version version;
+  if (!doc_uuid(x->r->body, "uuid", coll->uuid)) return error_set(err, ERR_BadValue, "uuid must be a UUID");
+  coll->unique = doc_bool(x->r->body, "unique", false);
+  coll->unsplittable = doc_bool(x->r->body, "unsplittable", false);
+  return delete_tags(c, x->ns, err) && put_zones(c, x, err) &&
+         put_collection(c, coll, x->chunks, x->n_chunks, &version, err);
+}
+
+bool config_commit_reshard_collection(struct request *r, bson_t *reply, struct error *err) {
+  bool whole = doc_bool(r->body, "unsplittable", false);
+  struct key_commit x = {
+      .r = r, .put = put_resharded, .logged_as = whole ? "unshardCollection.end" : "reshardCollection.end"};
+  if (!parse(r, &x, err) || !parse_new_chunks(r, r->op->arena, x.key.pattern, &x.chunks, &x.n_chunks, err))
+    return refuse(&x, err);
+  return run(r, &x, err);
+}
+
+// --- refining ---
+
+static bool refine_chunks(struct commit *c, const struct key_commit *x, const uint8_t uuid[16], struct error *err) {
+  struct chunk_type *chunks;
+  size_t bytes = 0, n = chunks_of(c->cs, c->arena, uuid, NULL, NULL, REFINED_BYTES_MOST / CHUNK_ROW_BYTES + 1, &chunks);
+  for (size_t i = 0; i < n; i++) {
+    chunks[i].min = shard_key_refined_bound(&x->key, c->arena, chunks[i].min);
+    chunks[i].max = shard_key_refined_bound(&x->key, c->arena, chunks[i].max);
+    chunks[i].has_jumbo = chunks[i].jumbo = false; // it may be split now
+    bytes += CHUNK_ROW_BYTES + chunks[i].min->len + chunks[i].max->len;
+  }
+  if (bytes > REFINED_BYTES_MOST)
+    return error_set(err, ERR_InvalidOptions, "%s has too many chunks to be refined: merge some, or reshard it", x->ns);
+  for (size_t i = 0; i < n; i++)
+    if (!chunk_put(c, &chunks[i], err)) return false;
+  return true;
+}
+
+static bool put_refined(struct commit *c, const struct key_commit *x, struct collection_type *coll, struct error *err) {
+  struct tag_type *zones;
+  size_t n;
+  if (!refine_chunks(c, x, coll->uuid, err) || !catalog_read_tags(c->cs, c->arena, x->ns, &zones, &n, err))
+    return false;
+  for (size_t i = 0; i < n; i++) {
+    zones[i].min = shard_key_refined_bound(&x->key, c->arena, zones[i].min);
+    zones[i].max = shard_key_refined_bound(&x->key, c->arena, zones[i].max);
+    if (!commit_put(c, "config.tags", tag_type_doc(c->arena, &zones[i]), err)) return false;
+  }
+  return commit_put(c, "config.collections", collection_type_doc(c->arena, coll), err);
+}
+
+bool config_commit_refine_shard_key(struct request *r, bson_t *reply, struct error *err) {
+  struct key_commit x = {.r = r, .put = put_refined, .logged_as = "refineCollectionShardKey.end"};
+  return (parse(r, &x, err) || refuse(&x, err)) && run(r, &x, err);
+}

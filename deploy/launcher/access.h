@@ -1,0 +1,22 @@
+// A cluster that lets in only whom it knows, or speaks TLS: what `up` tells the daemons, and the first user.
+#ifndef SHARDLET_LAUNCHER_ACCESS_H
+#define SHARDLET_LAUNCHER_ACCESS_H
+
+#include "common/net/remote.h"
+#include "common/net/security/security.h"
+
+struct access_settings {
+  const struct security *security;       // the launcher's own: it is a member like the daemons
+  const char *config_file;               // for each daemon; NULL: there is nothing to tell
+  const char *root_name, *root_password; // NULL: the first user comes by the localhost exception
+  const char *uri_options;               // "" or "?tls=true"
+};
+
+// From security_options and the environment. Writes the daemons' settings into the data folder, and for --auth a key.
+// A folder that has had access control keeps it.
+bool access_read(struct arena *a, struct options *o, const char *folder, struct access_settings *s, struct error *err);
+// Makes the user root_name on the config servers ("cfg/host,host"), unless they have users already.
+bool access_create_root(struct operation *op, struct remotes *r, const char *config, const struct access_settings *s,
+                        struct error *err);
+
+#endif

@@ -1,0 +1,171 @@
+// See analyze.h.
+#include "mongos/analysis/analyze.h"
+
+#include <math.h>
+
+#include "common/bson/array.h"
+#include "common/bson/doc.h"
+#include "mongos/analysis/distribution.h"
+#include "mongos/analysis/key_sample.h"
+#include "mongos/analysis/sampler.h"
+#include "mongos/ddl/ddl.h"
+
+enum { SAMPLE_SIZE = 10000000, COMMON_VALUES = 5 };
+static const double MONOTONIC = 0.7; // from this correlation on
+
+struct analysis {
+  struct request *r;
+  struct arena *arena;
+  struct subject collection;
+  struct shard_key key;
+  const bson_t *stats; // collStats
+  int64_t documents;   // without orphans
+  struct key_sample sample;
+};
+
+static const bson_t *ask(const struct analysis *x, bson_t *body, struct error *err) {
+  if (x->r->has_read_preference) BSON_APPEND_DOCUMENT(body, "$readPreference", &x->r->read_preference);
+  return own_command(x->r->op, router_of(x->r), x->collection.db, body, err);
+}
+
+// --- keyCharacteristics ---
+
+static void add_new(struct bson_array *list, bson_t *doc) { // from BCON_NEW(), destroyed here
+  bson_array_add(list, doc);
+  bson_destroy(doc);
+}
+
+// Gives {documents, distinct, arrays, common: [{_id: [the key's values], n}]}.
+static const bson_t *counting_pipeline(const struct analysis *x) {
+  struct bson_array stages = {.bson = arena_bson(x->arena)}, values = {.bson = arena_bson(x->arena)};
+  int64_t size = doc_i64(x->r->body, "sampleSize", SAMPLE_SIZE);
+  double rate = doc_double(x->r->body, "sampleRate", (double)size / (double)x->documents);
+  for (size_t i = 0; i < x->key.n; i++)
+    add_new(&values,
+            BCON_NEW("$ifNull", "[", BCON_UTF8(arena_printf(x->arena, "$%s", x->key.paths[i])), BCON_NULL, "]"));
+  if (rate < 1) add_new(&stages, BCON_NEW("$match", "{", "$sampleRate", BCON_DOUBLE(rate), "}"));
+  add_new(&stages, BCON_NEW("$group", "{", "_id", BCON_ARRAY(values.bson), "n", "{", "$sum", BCON_INT32(1), "}", "}"));
+  bson_t *all = arena_bson(x->arena);
+  BCON_APPEND(all, "_id", BCON_NULL, "documents", "{", "$sum", "$n", "}", "distinct", "{", "$sum", BCON_INT32(1), "}");
+  BCON_APPEND(all, "arrays", "{", "$max", "{", "$anyElementTrue", "{", "$map", "{", "input", "$_id", "in", "{",
+              "$isArray", "$$this", "}", "}", "}", "}", "}");
+  BCON_APPEND(all, "common", "{", "$topN", "{", "n", BCON_INT32(COMMON_VALUES), "sortBy", "{", "n", BCON_INT32(-1), "}",
+              "output", "$$ROOT", "}", "}");
+  add_new(&stages, BCON_NEW("$group", BCON_DOCUMENT(all)));
+  return stages.bson;
+}
+
+static void append_common(const struct analysis *x, const bson_t *counts, bson_t *out) {
+  struct bson_array list = {.bson = arena_bson(x->arena)};
+  bson_iter_t it, field;
+  bson_t group;
+  for (bool more = bson_iter_init(&it, part_at(x->arena, counts, "common")); more && bson_iter_next(&it);) {
+    bson_t *value = arena_bson(x->arena);
+    iter_doc(&group, &it);
+    bson_iter_init(&field, part_at(x->arena, &group, "_id"));
+    for (size_t i = 0; i < x->key.n && bson_iter_next(&field); i++) doc_append_iter(value, x->key.paths[i], &field);
+    add_new(&list, BCON_NEW("value", BCON_DOCUMENT(value), "frequency", BCON_INT64(doc_i64(&group, "n", 0))));
+  }
+  BSON_APPEND_ARRAY(out, "mostCommonValues", list.bson);
+}
+
+// Whether an index of just these fields keeps them so.
+static bool is_unique(const struct analysis *x, const bson_t *indexes) {
+  bson_iter_t it;
+  bson_t spec;
+  for (bool more = bson_iter_init(&it, indexes); more && bson_iter_next(&it);) {
+    iter_doc(&spec, &it);
+    const bson_t *pattern = part_at(x->arena, &spec, "key");
+    if (bson_count_keys(pattern) != x->key.n || !shard_key_keeps_unique(&x->key, pattern)) continue;
+    if (doc_bool(&spec, "sparse", false) || doc_has(&spec, "partialFilterExpression")) continue;
+    if (doc_bool(&spec, "unique", x->key.n == 1 && doc_has(pattern, "_id"))) return true;
+  }
+  return false;
+}
+
+static void append_monotonicity(const struct analysis *x, bson_t *out) {
+  double correlation = x->key.hashed == 0 ? 0 : key_sample_correlation(x->arena, &x->sample);
+  if (isnan(correlation))
+    BCON_APPEND(out, "monotonicity", "{", "type", "unknown", "}");
+  else
+    BCON_APPEND(out, "monotonicity", "{", "recordIdCorrelationCoefficient", BCON_DOUBLE(correlation), "type",
+                fabs(correlation) >= MONOTONIC ? "monotonic" : "not monotonic", "}");
+}
+
+static bool append_characteristics(const struct analysis *x, bson_t *reply, struct error *err) {
+  const char *coll = x->collection.coll;
+  bson_t *body = BCON_NEW("aggregate", BCON_UTF8(coll), "pipeline", BCON_ARRAY(counting_pipeline(x)), "cursor", "{",
+                          "}", "collation", "{", "locale", "simple", "}", "allowDiskUse", BCON_BOOL(true));
+  const bson_t *counted = ask(x, body, err);
+  const bson_t *indexes = counted ? ask(x, BCON_NEW("listIndexes", BCON_UTF8(coll)), err) : NULL;
+  if (!indexes) return false;
+  const bson_t *counts = part_at(x->arena, counted, "cursor.firstBatch.0");
+  if (bson_empty(counts))
+    return error_set(err, ERR_IllegalOperation, "No document was sampled: choose a larger sample");
+  if (doc_bool(counts, "arrays", false)) return error_set(err, ERR_BadValue, "The shard key contains an array field");
+  int64_t total = doc_i64(x->stats, "count", 0);
+  bson_t doc;
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "keyCharacteristics", &doc);
+  BSON_APPEND_INT64(&doc, "numDocsTotal", total);
+  if (doc_bool(x->stats, "sharded", false)) BSON_APPEND_INT64(&doc, "numOrphanDocs", total - x->documents);
+  BSON_APPEND_INT64(&doc, "avgDocSizeBytes", doc_i64(x->stats, "avgObjSize", 0));
+  BSON_APPEND_INT64(&doc, "numDocsSampled", doc_i64(counts, "documents", 0));
+  BSON_APPEND_BOOL(&doc, "isUnique", is_unique(x, part_at(x->arena, indexes, "cursor.firstBatch")));
+  BSON_APPEND_INT64(&doc, "numDistinctValues", doc_i64(counts, "distinct", 0));
+  append_common(x, counts, &doc);
+  append_monotonicity(x, &doc);
+  bson_append_document_end(reply, &doc);
+  return true;
+}
+
+// --- the command ---
+
+static bool check_options(const bson_t *body, struct error *err) {
+  double rate = doc_double(body, "sampleRate", 1);
+  if (!(rate > 0 && rate <= 1))
+    return error_set(err, ERR_BadValue, "'sampleRate' must be greater than 0, and at most 1");
+  if (doc_i64(body, "sampleSize", 1) <= 0) return error_set(err, ERR_BadValue, "'sampleSize' must be greater than 0");
+  if (doc_has(body, "sampleRate") && doc_has(body, "sampleSize"))
+    return error_set(err, ERR_InvalidOptions, "Cannot specify both 'sampleRate' and 'sampleSize'");
+  return doc_bool(body, "keyCharacteristics", true) || doc_bool(body, "readWriteDistribution", true) ||
+         error_set(err, ERR_InvalidOptions, "Cannot skip analyzing all metrics");
+}
+
+static bool count_documents(struct analysis *x, struct error *err) {
+  bson_iter_t it;
+  bson_t shard;
+  x->stats = ask(x, BCON_NEW("collStats", BCON_UTF8(x->collection.coll)), err);
+  if (!x->stats) return false;
+  x->documents = doc_i64(x->stats, "count", 0);
+  for (bool more = bson_iter_init(&it, part_at(x->arena, x->stats, "shards")); more && bson_iter_next(&it);) {
+    iter_doc(&shard, &it);
+    x->documents -= doc_i64(&shard, "numOrphanDocs", 0);
+  }
+  return x->documents > 0 || error_set(err, ERR_IllegalOperation, "Cannot analyze a shard key for an empty collection");
+}
+
+static bool run_analyze(struct request *r, bson_t *reply, struct error *err) {
+  struct analysis x = {.r = r, .arena = r->op->arena};
+  const char *ns, *db, *coll;
+  if (!namespace_argument(r, &ns, &db, &coll, err) || !check_options(r->body, err) ||
+      !shard_key_parse(x.arena, part_at(x.arena, r->body, "key"), &x.key, err))
+    return false;
+  if (!subject_find(r->op, router_of(r), ns, &x.collection, err) || !count_documents(&x, err) ||
+      !key_sample_take(r, &x.collection, &x.key, x.documents, &x.sample, err))
+    return false;
+  if (doc_bool(r->body, "keyCharacteristics", true) && !append_characteristics(&x, reply, err)) return false;
+  if (!doc_bool(r->body, "readWriteDistribution", true)) return true;
+  struct chunk_map *ranges = key_sample_ranges(x.arena, &x.sample, &x.key, err);
+  if (!ranges) return false;
+  bool ok = distribution_append(r, &x.collection, ranges, reply, err);
+  chunk_map_unref(ranges);
+  return ok;
+}
+
+const struct command router_analysis_commands[] = {
+    {"analyzeShardKey", NULL, CMD_ADMIN_ONLY | CMD_READ, run_analyze,
+     "how well a key would spread documents and queries"},
+    {"configureQueryAnalyzer", NULL, CMD_ADMIN_ONLY | CMD_WRITE, run_configure_analyzer,
+     "samples a collection's queries, for analyzeShardKey"},
+    {0},
+};

@@ -1,0 +1,9 @@
+// analyzeShardKey: how well a key would spread documents and queries. It reads the documents, and needs no index.
+#ifndef SHARDLET_MONGOS_ANALYSIS_ANALYZE_H
+#define SHARDLET_MONGOS_ANALYSIS_ANALYZE_H
+
+#include "common/net/command.h"
+
+extern const struct command router_analysis_commands[]; // analyzeShardKey configureQueryAnalyzer
+
+#endif

@@ -1,0 +1,37 @@
+// See subject.h.
+#include "mongos/analysis/subject.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/bson/path.h"
+#include "mongos/routing/placement.h"
+
+const bson_t *own_command(struct operation *op, struct router *rt, const char *db, bson_t *body, struct error *err) {
+  bson_t *reply = arena_bson(op->arena);
+  bool ok = dispatch_local(rt->dispatcher, op, db, body, reply, err);
+  bson_destroy(body);
+  return ok ? reply : NULL;
+}
+
+const bson_t *part_at(struct arena *a, const bson_t *doc, const char *path) {
+  bson_value_t v;
+  if (!path_get(doc, path, &v) || (v.value_type != BSON_TYPE_DOCUMENT && v.value_type != BSON_TYPE_ARRAY))
+    return arena_bson(a);
+  return arena_bson_view(a, v.value.v_doc.data, v.value.v_doc.data_len);
+}
+
+bool subject_find(struct operation *op, struct router *rt, const char *ns, struct subject *out, struct error *err) {
+  struct arena *a = op->arena;
+  *out = (struct subject){.ns = ns, .db = namespace_database(a, ns), .coll = strchr(ns, '.') + 1};
+  if (database_is_on_config(out->db) || !strcmp(out->db, "local"))
+    return error_set(err, ERR_IllegalOperation, "Cannot run against an internal collection");
+  const bson_t *reply =
+      own_command(op, rt, out->db,
+                  BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(out->coll), "}"), err);
+  if (!reply) return false;
+  out->options = part_at(a, reply, "cursor.firstBatch.0.options");
+  if (doc_has(out->options, "viewOn")) return error_set(err, ERR_CommandNotSupportedOnView, "%s is a view", ns);
+  return doc_uuid(part_at(a, reply, "cursor.firstBatch.0.info"), "uuid", out->uuid) ||
+         error_set(err, ERR_NamespaceNotFound, "The namespace %s does not exist", ns);
+}

@@ -1,0 +1,38 @@
+// Commands that change a collection's shard key. The database's primary shard leads them (shardd/reshard/README.md).
+#include <ctype.h>
+
+#include "mongos/ddl/ddl.h"
+#include "mongos/routing/forward.h"
+#include "mongos/routing/routing_cache.h"
+
+// reshardCollection goes there as _shardsvrReshardCollection, and so on.
+static bool run_on_primary_shard(struct request *r, bson_t *reply, struct error *err) {
+  const char *const own[] = {r->name, "writeConcern", "lsid", "txnNumber", "maxTimeMS", NULL};
+  const char *ns, *db, *coll;
+  const bson_t *answer;
+  if (!namespace_argument(r, &ns, &db, &coll, err)) return false;
+  bson_t *body = arena_bson(r->op->arena);
+  bson_append_utf8(body, arena_printf(r->op->arena, "_shardsvr%c%s", toupper(r->name[0]), r->name + 1), -1, coll, -1);
+  forward_fields(body, r->body, own);
+  append_majority_concern(body, r);
+  bool ok = primary_call(r, db, NULL, false, body, &answer, err);
+  routing_cache_invalidate(router_of(r)->cache, ns, NULL, NULL);
+  return ok && (answer != NULL || error_set(err, ERR_NamespaceNotFound, "database %s not found", db));
+}
+
+enum { ADMIN = CMD_WRITE | CMD_ADMIN_ONLY };
+
+const struct command router_shard_key_commands[] = {
+    {"reshardCollection", NULL, ADMIN, run_on_primary_shard, "distributes a collection anew, by any shard key"},
+    {"unshardCollection", NULL, ADMIN, run_on_primary_shard, "brings a sharded collection to one shard"},
+    {"refineCollectionShardKey", NULL, ADMIN, run_on_primary_shard, "adds fields to a shard key"},
+    {"untrackUnshardedCollection", NULL, ADMIN, run_on_primary_shard,
+     "takes an unsharded collection out of config.collections"},
+    {"abortReshardCollection", NULL, ADMIN, run_on_primary_shard,
+     "ends a resharding and leaves the collection as it was"},
+    {"abortUnshardCollection", NULL, ADMIN, run_on_primary_shard,
+     "ends an unsharding and leaves the collection as it was"},
+    {"commitReshardCollection", NULL, ADMIN, run_on_primary_shard,
+     "lets a resharding block writes however far it is behind"},
+    {NULL, NULL, 0, NULL, NULL},
+};

@@ -1,0 +1,221 @@
+// See maintenance.h.
+#include "mongos/diagnostics/maintenance.h"
+
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/base/map.h"
+#include "common/bson/doc.h"
+#include "common/net/cluster_parameters.h"
+#include "mongos/cursors/router_cursor.h"
+#include "mongos/ddl/ddl.h"
+#include "mongos/routing/forward.h"
+
+// --- fsync, lockInfo: on the primary of every set ---
+
+// shard NULL: the config servers. Sent once, for locks are counted. Appends the answer to *raw.
+static bool ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, bson_t *raw,
+                struct error *err) {
+  struct replica_set *set = shard ? shard_registry_get(op, rt->shards, shard, err) : rt->config;
+  const char *name = set ? arena_strdup(op->arena, replica_set_string(set)) : NULL;
+  const bson_t *reply;
+  bson_t part;
+  if (!set || !replica_set_call_primary(op, set, "admin", body, 0, false, &reply, err)) {
+    call_error_for_client(err, shard);
+    return false;
+  }
+  BSON_APPEND_DOCUMENT_BEGIN(raw, name, &part);
+  forward_reply(&part, reply);
+  BSON_APPEND_DOUBLE(&part, "ok", 1);
+  bson_append_document_end(raw, &part);
+  return true;
+}
+
+struct undoing {
+  struct router *rt;
+  char *shard;
+};
+
+// In an operation of its own: the client's may have been ended.
+static void undo_lock(struct operation *op, void *arg) {
+  struct undoing *u = arg;
+  struct error err = {0};
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "fsyncUnlock", 1);
+  if (!ask(op, u->rt, u->shard, body, arena_bson(op->arena), &err))
+    log_warn("SHARDING", "A shard may still be locked by an fsync that failed", "shard:s error:e", u->shard, &err);
+  bson_free(u->shard);
+  bson_free(u);
+}
+
+// The config servers last: what a shard is just finishing may need them.
+static bool run_fsync(struct request *r, bson_t *reply, struct error *err) {
+  struct router *rt = router_of(r);
+  bson_t *body = forward_body(r, NULL), *raw = arena_bson(r->op->arena);
+  struct shard_type *shards;
+  size_t n, done = 0;
+  if (!shard_registry_all(r->op, rt->shards, true, &shards, &n, err)) return false;
+  while (done < n && ask(r->op, rt, shards[done].name, body, raw, err)) done++;
+  if (done == n && ask(r->op, rt, NULL, body, raw, err)) {
+    BCON_APPEND(reply, "numFiles", BCON_INT32(1), "all", "{", "raw", BCON_DOCUMENT(raw), "}");
+    return true;
+  }
+  for (size_t i = 0; i < done && doc_bool(r->body, "lock", false); i++) {
+    struct undoing *u = bson_malloc(sizeof *u);
+    *u = (struct undoing){rt, bson_strdup(shards[i].name)};
+    operation_start(rt->loop, "fsyncUnlock", undo_lock, u);
+  }
+  return false;
+}
+
+// One that fails keeps none of the others from being asked.
+static bool ask_shards(struct request *r, bson_t *raw, struct error *err) {
+  struct router *rt = router_of(r);
+  struct shard_type *shards;
+  struct error other = {0};
+  size_t n;
+  bool ok = true;
+  (void)shard_registry_reload(r->op, rt->shards, &other); // without config servers: those that are known
+  if (!shard_registry_all(r->op, rt->shards, false, &shards, &n, err)) return false;
+  for (size_t i = 0; i < n; i++)
+    ok = ask(r->op, rt, shards[i].name, forward_body(r, NULL), raw, ok ? err : &other) && ok;
+  return ok;
+}
+
+static bool run_unlock(struct request *r, bson_t *reply, struct error *err) {
+  bson_t *raw = arena_bson(r->op->arena);
+  struct error other = {0};
+  bool ok = ask(r->op, router_of(r), NULL, forward_body(r, NULL), raw, err);
+  return ask_shards(r, raw, ok ? err : &other) && ok && BSON_APPEND_DOCUMENT(reply, "raw", raw);
+}
+
+static bool run_lock_info(struct request *r, bson_t *reply, struct error *err) {
+  bson_t *raw = arena_bson(r->op->arena);
+  return ask_shards(r, raw, err) && BSON_APPEND_DOCUMENT(reply, "raw", raw);
+}
+
+static bool run_compact(struct request *r, bson_t *reply, struct error *err) {
+  return error_set(err, ERR_CommandNotSupported,
+                   "compact not allowed through mongos: give it to each member of a shard");
+}
+
+// --- checkMetadataConsistency: each database's primary shard does it ---
+
+struct findings {
+  const bson_t **docs;
+  size_t n, cap;
+};
+
+static void add_finding(struct arena *a, struct findings *f, const bson_t *doc) {
+  f->docs = arena_grow(a, f->docs, f->n, &f->cap, sizeof *f->docs);
+  f->docs[f->n++] = doc_copy(a, doc);
+}
+
+static bool check_database(struct request *r, const char *db, struct findings *f, struct error *err) {
+  static const char *const own[] = {"cursor", "$readPreference", NULL};
+  const bson_t *reply;
+  bson_t list, doc;
+  bson_iter_t it;
+  if (database_is_on_config(db)) return true; // nothing of it is on shards
+  if (!primary_call(r, db, NULL, false, forward_renamed(r, "_shardsvrCheckMetadataConsistency", NULL, own), &reply,
+                    err))
+    return false;
+  if (!reply) return strcmp(db, r->db) != 0 || error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
+  for (bool more = doc_doc(reply, "inconsistencies", &list) && bson_iter_init(&it, &list);
+       more && bson_iter_next(&it);) {
+    iter_doc(&doc, &it);
+    add_finding(r->op->arena, f, &doc);
+  }
+  return true;
+}
+
+// A collection whose database was not there. It is read again: both may have been dropped in between.
+static bool check_hidden(struct request *r, const bson_t *collection, struct findings *f, struct error *err) {
+  bson_t *finding = arena_bson(r->op->arena);
+  const bson_t **still;
+  size_t n;
+  if (!catalog_find(r->op, router_of(r)->config, "collections", collection, NULL, 1, &still, &n, err)) return false;
+  BCON_APPEND(finding, "type", "HiddenShardedCollection", "description",
+              "The collection's database is not in config.databases", "details", "{", "namespace",
+              BCON_UTF8(doc_str(collection, "_id", "")), "collection", BCON_DOCUMENT(collection), "}");
+  if (n) add_finding(r->op->arena, f, finding);
+  return true;
+}
+
+static bool check_cluster(struct request *r, struct findings *f, struct error *err) {
+  struct arena *a = r->op->arena;
+  const bson_t **collections, **databases, *all = arena_bson(a);
+  size_t n_collections, n;
+  if (r->coll) return error_set(err, ERR_InvalidNamespace, "on admin, %s takes no collection: %s", r->name, r->coll);
+  if (!catalog_find(r->op, router_of(r)->config, "collections", all, NULL, 0, &collections, &n_collections, err) ||
+      !catalog_find(r->op, router_of(r)->config, "databases", all, NULL, 0, &databases, &n, err))
+    return false;
+  struct map *known = map_new();
+  bool ok = true;
+  for (size_t i = 0; ok && i < n; i++) {
+    (void)map_puts(known, doc_str(databases[i], "_id", ""), known);
+    ok = check_database(r, doc_str(databases[i], "_id", ""), f, err);
+  }
+  for (size_t i = 0; ok && i < n_collections; i++) {
+    const char *db = namespace_database(a, doc_str(collections[i], "_id", ""));
+    ok = database_is_on_config(db) || map_gets(known, db) || check_hidden(r, collections[i], f, err);
+  }
+  map_free(known, NULL);
+  return ok;
+}
+
+static bool run_check(struct request *r, bson_t *reply, struct error *err) {
+  struct findings f = {0};
+  bson_t options;
+  if (!r->coll && doc_double(r->body, r->name, 0) != 1)
+    return error_set(err, ERR_BadValue, "%s takes a collection's name or 1", r->name);
+  if (r->coll && !request_needs_collection(r, err)) return false;
+  if (strcmp(r->db, "admin") != 0 ? !check_database(r, r->db, &f, err) : !check_cluster(r, &f, err)) return false;
+  struct router_cursor *c =
+      cursor_new(router_of(r), r, r->ns ? r->ns : arena_printf(r->op->arena, "%s.$cmd.aggregate", r->db));
+  cursor_add_documents(c, f.docs, f.n);
+  int64_t batch_size = doc_doc(r->body, "cursor", &options) ? doc_i64(&options, "batchSize", -1) : -1;
+  return cursor_reply(r->op, c, true, batch_size, false, reply, err);
+}
+
+// --- cluster parameters ---
+
+void cluster_parameters_load(struct operation *op, struct router *rt) {
+  bson_t *filter = arena_bson(op->arena);
+  struct error err = {0};
+  const bson_t **docs;
+  size_t n;
+  BSON_APPEND_UTF8(filter, "_id", DEFAULT_MAX_TIME);
+  if (catalog_find(op, rt->config, CLUSTER_PARAMETERS, filter, NULL, 1, &docs, &n, &err))
+    rt->default_max_time_ms = default_max_time_of(n ? docs[0] : NULL);
+  else
+    log_debug("SHARDING", "The cluster parameters were not read", "error:e", &err);
+}
+
+static bool run_get_parameter(struct request *r, bson_t *reply, struct error *err) {
+  cluster_parameters_load(r->op, router_of(r));
+  return cluster_parameters_get(router_of(r)->dispatcher, r, reply, err);
+}
+
+static bool run_set_parameter(struct request *r, bson_t *reply, struct error *err) {
+  struct router *rt = router_of(r);
+  bson_t given;
+  if (!cluster_parameter_set(rt->dispatcher, r, rt->clock.time, err)) return false;
+  iter_doc(&given, &r->first);
+  catalog_log_change(r->op, rt->config, rt->host_port, "config", "setClusterParameter.end",
+                     "config." CLUSTER_PARAMETERS, &given);
+  cluster_parameters_load(r->op, rt);
+  return true;
+}
+
+const struct command router_maintenance_commands[] = {
+    {"fsync", NULL, CMD_ADMIN_ONLY, run_fsync, "brings the primaries' files up to date; with lock: true they stay so"},
+    {"fsyncUnlock", NULL, CMD_ADMIN_ONLY, run_unlock, "takes one lock of fsync back"},
+    {"lockInfo", NULL, CMD_ADMIN_ONLY, run_lock_info, "which collections are locked by writes"},
+    {"compact", NULL, 0, run_compact, "not for routers"},
+    {"checkMetadataConsistency", NULL, CMD_READ, run_check, "compares the catalog with what the shards have"},
+    {"getClusterParameter", NULL, CMD_ADMIN_ONLY, run_get_parameter, "settings of the whole cluster"},
+    {"setClusterParameter", NULL, CMD_ADMIN_ONLY | CMD_WRITE, run_set_parameter,
+     "changes a setting of the whole cluster"},
+    {0},
+};

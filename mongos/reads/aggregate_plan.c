@@ -1,0 +1,83 @@
+// What a pipeline asks of the shards, and what it leaves to the router.
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/collation.h"
+#include "common/bson/doc.h"
+#include "mongos/reads/aggregate.h"
+#include "mongos/routing/forward.h"
+
+struct pipeline *aggregate_parse(struct arena *a, const bson_t *stages, const bson_t *let, const bson_t *command,
+                                 struct error *err) {
+  const struct collation *collation;
+  if (!let_evaluate(a, let, &let, err) || !collation_of(a, command, &collation, err)) return NULL;
+  struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
+  if (vars == NULL) return NULL;
+  variables_collate(vars, collation);
+  struct pipeline *p = pipeline_parse(a, stages, vars, err);
+  return p != NULL && pipeline_optimize(p, err) ? p : NULL;
+}
+
+static bool refuse(const char *stage, const char *why, struct error *err) {
+  return error_set(err, ERR_CommandNotSupported, "%s is not supported by this router: %s", stage, why);
+}
+
+static bool produced_by_shards(const char *stage) {
+  return strcmp(stage, "$collStats") == 0 || strcmp(stage, "$indexStats") == 0 || strcmp(stage, "$planCacheStats") == 0;
+}
+
+// All stages but the first.
+static const bson_t *without_first(struct arena *a, const bson_t *stages) {
+  bson_t *rest = arena_bson(a);
+  bson_iter_t it;
+  uint32_t n = 0;
+  for (bool more = bson_iter_init(&it, stages) && bson_iter_next(&it); more && bson_iter_next(&it); n++) {
+    char text[16];
+    const char *key;
+    (void)bson_uint32_to_string(n, &key, text, sizeof text);
+    doc_append_iter(rest, key, &it);
+  }
+  return rest;
+}
+
+static const bson_t *first_only(struct arena *a, const bson_t *stages) {
+  bson_t *first = arena_bson(a);
+  bson_iter_t it;
+  if (bson_iter_init(&it, stages) && bson_iter_next(&it)) doc_append_iter(first, "0", &it);
+  return first;
+}
+
+bool aggregate_plan(struct arena *a, const bson_t *stages, const bson_t *let, const bson_t *command,
+                    struct aggregate_plan *out, struct error *err) {
+  *out = (struct aggregate_plan){0};
+  struct pipeline *p = aggregate_parse(a, stages, let, command, err);
+  if (p == NULL) return false;
+  out->writes = pipeline_writes(p);
+  out->initial = pipeline_initial_stage(p, &out->initial_argument);
+  if (out->initial != NULL) {
+    if (!produced_by_shards(out->initial)) return refuse(out->initial, "what it gives is not in the collection", err);
+    out->filter = arena_bson(a);
+    out->split.shards = first_only(a, stages);
+    out->split.merger = without_first(a, stages);
+    return true;
+  }
+  out->on_router = pipeline_reads_others(p) || out->writes != NULL;
+  pipeline_split(a, p, &out->split);
+  out->filter = pipeline_take_match(p); // last, for it takes the stages out
+  return true;
+}
+
+bson_t *aggregate_for_shards(struct arena *a, const bson_t *body, const struct aggregate_plan *plan) {
+  static const char *const replaced[] = {"pipeline", "cursor", NULL};
+  bson_t *to = arena_bson(a), cursor;
+  forward_fields(to, body, replaced);
+  bson_append_array(to, "pipeline", -1, plan->split.shards);
+  // With work left for the router the client's batch size says nothing about how much is to be fetched.
+  if (bson_empty(plan->split.merger) && doc_doc(body, "cursor", &cursor)) {
+    bson_append_document(to, "cursor", -1, &cursor);
+  } else {
+    bson_t empty = BSON_INITIALIZER;
+    bson_append_document(to, "cursor", -1, &empty);
+  }
+  return to;
+}

@@ -1,0 +1,79 @@
+// See users.h.
+#include "mongos/users.h"
+
+#include <string.h>
+
+#include "common/auth/names.h"
+#include "common/bson/doc.h"
+#include "mongos/cursors/router_cursor.h"
+#include "mongos/routing/forward.h"
+#include "mongos/routing/shard_call.h"
+
+enum { QUESTION_MS = 15000 };
+
+static bool run_on_config(struct request *r, bson_t *reply, struct error *err) {
+  static const char *const own[] = {"writeConcern", "lsid", NULL};
+  struct router *rt = router_of(r);
+  bool writes = r->command->flags & CMD_WRITE;
+  bson_t *body = arena_bson(r->op->arena);
+  const bson_t *answer;
+  forward_fields(body, r->sent, own);
+  if (writes) append_majority_concern(body, r);
+  if (!config_call(r->op, rt, r->db, body, !writes, &answer, err)) return false;
+  if (writes) auth_users_changed(rt->auth);
+  note_operation_time(r, answer);
+  forward_reply(reply, answer);
+  return true;
+}
+
+const struct command router_user_commands[] = {
+#define MANAGEMENT_COMMAND(name, flags, run, help) {name, NULL, flags, run_on_config, help},
+#include "common/auth/management_commands.def"
+#undef MANAGEMENT_COMMAND
+    {0},
+};
+
+// --- for access control ---
+
+// A secondary will do: people log in during an election, too.
+static bool find_user(struct operation *op, void *daemon, const char *id, const bson_t **user, struct error *err) {
+  struct router *rt = daemon;
+  bson_t *body = arena_bson(op->arena), *name = arena_bson(op->arena), users, one;
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = QUESTION_MS, .movable = true};
+  const bson_t *reply;
+  const char *host;
+  *user = NULL;
+  if (*id == '.' || !*id_name(id) || strlen(id) > 2 * LONGEST_NAME) return true;
+  id_append(id, "user", name);
+  BCON_APPEND(body, "usersInfo", BCON_DOCUMENT(name), "showCredentials", BCON_BOOL(true), "showCustomData",
+              BCON_BOOL(false), "showPrivileges", BCON_BOOL(true), "showAuthenticationRestrictions", BCON_BOOL(true),
+              "$readPreference", "{", "mode", "primaryPreferred", "}");
+  if (!replica_set_call(op, rt->config, READ_PRIMARY_PREFERRED, NULL, true, &cmd, &reply, &host, err)) {
+    call_error_for_client(err, NULL);
+    return false;
+  }
+  if (doc_doc(reply, "users", &users) && doc_doc(&users, "0", &one)) *user = doc_copy(op->arena, &one);
+  return true;
+}
+
+static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct error *err) {
+  static const char *const collections[] = {"system.users", "system.roles"};
+  *any = false;
+  for (size_t i = 0; i < 2 && !*any; i++) {
+    bson_t *body = arena_bson(op->arena);
+    const bson_t *reply;
+    BCON_APPEND(body, "count", BCON_UTF8(collections[i]), "readConcern", "{", "level", "majority", "}");
+    if (!config_call(op, daemon, "admin", body, true, &reply, err)) return false;
+    *any = doc_i64(reply, "n", 1) != 0;
+  }
+  return true;
+}
+
+struct auth *router_auth_new(struct router *rt) {
+  struct auth_hooks hooks = {.daemon = rt,
+                             .routes = true,
+                             .find_user = find_user,
+                             .knows_anybody = knows_anybody,
+                             .cursor_claim = cursor_claim};
+  return auth_new(rt->loop, &hooks, &rt->parameters);
+}

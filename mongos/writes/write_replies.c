@@ -1,0 +1,159 @@
+// What a shard's answer to a child means for its statements.
+#include "common/bson/doc.h"
+#include "mongos/transactions/transaction.h"
+#include "mongos/writes/coverage.h"
+#include "mongos/writes/moved_document.h"
+#include "mongos/writes/two_phase.h"
+#include "mongos/writes/write_error.h"
+#include "mongos/writes/write_execution.h"
+
+static void note(struct execution *x, const struct batch_child *c, size_t i, enum child_outcome outcome, bool matched) {
+  size_t op = c->ops[i];
+  const struct batch_op *o = &x->batch->ops[op];
+  if (outcome == CHILD_EXECUTED && !o->only_one && placement_sharded(x->p) && batch_others(o)) {
+    if (x->covered == NULL) x->covered = arena_zalloc(x->outer, x->w->n * sizeof *x->covered);
+    coverage_add(&x->covered[op], x->outer, x->p->routing->chunks, c->target.shard);
+  }
+  batch_child_op(x->batch, op, outcome, matched);
+}
+
+static void stale(struct execution *x, const struct error *err) {
+  stale_learn(router_of(x->r), x->p, err);
+}
+
+// The errors of a reply, by the child's numbers: NULL where there is none.
+static struct error **errors_by_number(struct execution *x, const struct batch_child *c, const bson_t *reply) {
+  struct arena *a = x->r->op->arena;
+  bson_t list, entry;
+  bson_iter_t it;
+  if (!doc_doc(reply, "writeErrors", &list) || !bson_iter_init(&it, &list)) return NULL;
+  struct error **errors = arena_zalloc(a, c->n * sizeof *errors);
+  while (bson_iter_next(&it)) {
+    struct error *e = arena_zalloc(a, sizeof *e);
+    int64_t index;
+    iter_doc(&entry, &it);
+    write_error_parse(a, &entry, &index, e);
+    if (index >= 0 && (size_t)index < c->n) errors[index] = e;
+  }
+  return errors;
+}
+
+// The statement goes through two phases in a round of its own, which finds out where the document belongs.
+static void upsert_alone(struct execution *x, const struct batch_child *c, size_t i) {
+  if (x->elsewhere == NULL) x->elsewhere = arena_zalloc(x->outer, x->w->n * sizeof *x->elsewhere);
+  x->elsewhere[c->ops[i]] = true;
+  note(x, c, i, CHILD_STALE, false);
+}
+
+static bool has_bit(const bson_value_t *bits, size_t i) {
+  return bits->value_type == BSON_TYPE_BINARY && i / 8 < bits->value.v_binary.data_len &&
+         (bits->value.v_binary.data[i / 8] >> i % 8 & 1) != 0;
+}
+
+// Both shards of a document that was moved have the record of it, and one answer is enough.
+static bool answered_already(const struct execution *x, const bson_t *reply) {
+  return x->w->n == 1 && x->out->n_retried > 0 && reply_is_retried(reply);
+}
+
+// A statement that names its document by _id goes to all shards, and after a change of the shard key each has its
+// record: what was counted for it before is taken back. Before the child's statements are noted.
+static void count_once(struct execution *x, const struct batch_child *c, const bson_t *reply,
+                       const bson_value_t *matched) {
+  bson_t repeated;
+  bson_iter_t it;
+  if (doc_doc(reply, "repeated", &repeated) && bson_iter_init(&it, &repeated)) {
+    if (x->recorded == NULL) x->recorded = arena_zalloc(x->outer, x->w->n * sizeof *x->recorded);
+    while (bson_iter_next(&it)) {
+      size_t i = strtoul(bson_iter_key(&it), NULL, 10);
+      if (i < c->n) x->recorded[c->ops[i]] = (struct recorded){.n = 1, .n_modified = bson_iter_as_bool(&it)};
+    }
+  }
+  for (size_t i = 0; x->recorded != NULL && i < c->n; i++) {
+    if (!has_bit(matched, i) || !x->batch->ops[c->ops[i]].matched) continue;
+    x->out->n -= x->recorded[c->ops[i]].n;
+    x->out->n_modified -= x->recorded[c->ops[i]].n_modified;
+  }
+}
+
+void write_digest_reply(struct execution *x, const struct batch_child *c, const bson_t *reply) {
+  struct error **errors = errors_by_number(x, c, reply);
+  bson_value_t matched;
+  if (!doc_value(reply, "matched", &matched) || matched.value_type != BSON_TYPE_BINARY) matched = value_null();
+  if (!answered_already(x, reply)) {
+    write_result_add(x->out, reply, c->ops, c->n, c->target.shard);
+    count_once(x, c, reply, &matched);
+  }
+  bool stopped = false; // an ordered child executes nothing after an error
+  for (size_t i = 0; i < c->n; i++) {
+    const struct error *e = errors != NULL ? errors[i] : NULL;
+    if (stopped) {
+      note(x, c, i, CHILD_NOT_REACHED, false);
+    } else if (e == NULL) {
+      note(x, c, i, CHILD_EXECUTED, has_bit(&matched, i));
+    } else if (stale_is(e)) {
+      stale(x, e);
+      note(x, c, i, CHILD_STALE, false);
+    } else if (upsert_elsewhere(e)) {
+      upsert_alone(x, c, i);
+    } else {
+      write_result_error(x->out, c->ops[i], e);
+      note(x, c, i, CHILD_ERROR, false);
+    }
+    stopped = stopped || (e != NULL && x->w->ordered);
+  }
+}
+
+bool write_ends_command(const struct request *r, const struct error *err) {
+  if (r->transaction != NULL && transaction_error_label(r->command, err->code) != NULL) return true;
+  return (error_is_network(err->code) && r->has_txn_number) || error_is_interruption(err->code);
+}
+
+// Whether the failure of a child is the failure of the command: when a repetition by the client can repair it, when the
+// operation itself has to end, or when the shard refused all that there is.
+static bool fails_whole(const struct execution *x, const struct batch_round *round, const struct shard_call *call) {
+  if (write_ends_command(x->r, &call->err) || x->r->transaction != NULL) return true;
+  if (error_is_network(call->err.code)) return false;
+  return x->rounds == 1 && round->n == 1 && round->children[0].n == x->w->n;
+}
+
+// Whether other shards have found all the documents that the child names by their _id: then nothing is missing.
+static bool found_already(const struct execution *x, const struct batch_child *c) {
+  for (size_t i = 0; i < c->n; i++) {
+    const struct batch_op *o = &x->batch->ops[c->ops[i]];
+    if (!o->only_one || !o->matched) return false;
+  }
+  return true;
+}
+
+bool write_digest_failure(struct execution *x, const struct batch_round *round, const struct batch_child *c,
+                          const struct shard_call *call, struct error *err) {
+  if (stale_is(&call->err)) {
+    stale(x, &call->err);
+    for (size_t i = 0; i < c->n; i++) note(x, c, i, CHILD_STALE, false);
+    return true;
+  }
+  if (upsert_elsewhere(&call->err) && c->n == 1) {
+    upsert_alone(x, c, 0);
+    return true;
+  }
+  struct error refused = call->err;
+  if (moved_refuse(&refused) && x->r->transaction == NULL) { // one of several statements
+    write_result_error(x->out, c->ops[0], &refused);
+    note(x, c, 0, CHILD_ERROR, false);
+    return true;
+  }
+  if (found_already(x, c)) {
+    for (size_t i = 0; i < c->n; i++) note(x, c, i, CHILD_EXECUTED, false);
+    return true;
+  }
+  if (fails_whole(x, round, call)) {
+    error_copy(err, &refused, x->outer);
+    return false;
+  }
+  for (size_t i = 0; i < c->n; i++) {
+    if (i > 0 && x->w->ordered) break; // they failed with the first one
+    write_result_error(x->out, c->ops[i], &call->err);
+    note(x, c, i, CHILD_ERROR, false);
+  }
+  return true;
+}

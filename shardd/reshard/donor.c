@@ -1,0 +1,184 @@
+// Reading what a donor sends.
+#include "shardd/reshard/donor.h"
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "common/bson/array.h"
+#include "shardd/reshard/outbox.h"
+#include "shardd/reshard/walk.h"
+
+enum {
+  ROUND_MS = 250,
+  SAMPLE_REPLY_BYTES = 1 << 20,
+  SAMPLE_KEY_BYTES = 800, // longer keys become no bounds: all chunks have to fit into one command
+};
+
+struct donor {
+  struct arena *arena, *scratch; // scratch: of one document
+  struct store *store;
+  struct capture *capture;
+  struct outbox *outbox; // NULL until it is prepared
+  struct walk sample, clone;
+  struct session_place records_at;
+  bool records_read; // all that there were; new ones are in the capture
+  enum donor_round round;
+  int64_t until_ms; // when the round ends, by clock_mono_ms()
+  int64_t documents, bytes, changes;
+};
+
+struct donor *donor_new(struct shard *sh, struct collection *c, const struct routing *routing) {
+  struct arena *a = arena_new();
+  struct donor *d = arena_alloc(a, sizeof *d);
+  struct walk walk = {.sh = sh, .routing = routing, .end_rid = collection_next_rid(c)};
+  *d = (struct donor){.arena = a,
+                      .scratch = arena_new(),
+                      .store = sh->node.store,
+                      .capture = capture_new_whole(sh->node.store, routing->collection.uuid),
+                      .sample = walk,
+                      .clone = walk};
+  return d;
+}
+
+void donor_free(struct donor *d) {
+  if (!d) return;
+  walk_free(&d->sample);
+  walk_free(&d->clone);
+  capture_free(d->capture);
+  arena_free(d->scratch);
+  arena_free(d->arena);
+}
+
+void donor_applied(struct donor *d, const bson_t *entry) {
+  capture_entry(d->capture, entry);
+}
+
+bool donor_prepare(struct donor *d, const bson_t *plan, struct error *err) {
+  d->outbox = outbox_new(d->arena, d->clone.sh, d->capture, plan, err);
+  return d->outbox != NULL;
+}
+
+// Between two documents.
+static bool goes_on(struct donor *d) {
+  arena_reset(d->scratch);
+  return clock_mono_ms() < d->until_ms;
+}
+
+bool donor_sample(struct operation *op, struct donor *d, const struct shard_key *key, double share, bson_t *reply,
+                  struct error *err) {
+  struct bson_array keys = {.bson = arena_bson(op->arena)};
+  d->until_ms = clock_mono_ms() + ROUND_MS;
+  while (!d->sample.over && keys.bytes < SAMPLE_REPLY_BYTES && goes_on(d)) {
+    const bson_t *doc, *its;
+    if (!walk_next(op, &d->sample, share, d->scratch, &doc, err)) return false;
+    // The clone says which document has none.
+    if (doc && shard_key_of_document(key, d->scratch, doc, &its, err) && its->len <= SAMPLE_KEY_BYTES)
+      bson_array_add(&keys, its);
+  }
+  walk_save(&d->sample);
+  BSON_APPEND_ARRAY(reply, "keys", keys.bson);
+  BSON_APPEND_INT32(reply, "more", !d->sample.over);
+  return true;
+}
+
+// --- sending ---
+
+static bool flush(struct operation *op, struct donor *d, struct error *err) {
+  walk_save(&d->clone);
+  return outbox_send(op, d->outbox, d->round == ROUND_LAST, err);
+}
+
+static bool make_room(struct operation *op, struct donor *d, size_t bytes, struct error *err) {
+  return !outbox_is_full(d->outbox, bytes) || flush(op, d, err);
+}
+
+static bool send_clone(struct operation *op, struct donor *d, struct error *err) {
+  while (!d->clone.over && goes_on(d)) {
+    const bson_t *doc;
+    if (!walk_next(op, &d->clone, 1, d->scratch, &doc, err)) return false;
+    if (!doc) continue;
+    if (!make_room(op, d, doc->len, err) || !outbox_document(d->outbox, d->scratch, doc, false, err)) return false;
+    d->documents++;
+    d->bytes += doc->len;
+  }
+  return true;
+}
+
+static bool send_record(struct operation *op, struct donor *d, const bson_t *record, struct error *err) {
+  if (!make_room(op, d, record->len, err)) return false;
+  outbox_record(d->outbox, d->scratch, record);
+  return op_yield_if_due(op, err);
+}
+
+static bool send_old_records(struct operation *op, struct donor *d, struct error *err) {
+  capture_records(d->capture); // invariant: before the first page is read
+  while (!d->records_read && goes_on(d)) {
+    const struct collection *c = walk_collection(&d->clone, err);
+    bson_t *page = arena_bson(d->scratch), record;
+    bson_iter_t it;
+    if (!c) return false;
+    d->records_read = !store_sessions_for_range(d->store, c, (struct key){0}, (struct key){0}, &d->records_at, page);
+    for (bson_iter_init(&it, page); bson_iter_next(&it);) {
+      iter_doc(&record, &it);
+      if (!send_record(op, d, &record, err)) return false;
+    }
+    if (!op_yield_if_due(op, err)) return false;
+  }
+  return true;
+}
+
+static bool send_change(struct operation *op, struct donor *d, const bson_value_t *id, struct error *err) {
+  struct collection *c = walk_collection(&d->clone, err);
+  uint64_t unread = store_unread(d->store);
+  const bson_t *doc;
+  if (!c) return false;
+  bool there = store_find_id(c, d->scratch, id, NULL, NULL, &doc) && walk_owns(&d->clone, d->scratch, doc);
+  if (!store_all_read(d->store, unread, err) || !make_room(op, d, there ? doc->len : 0, err)) return false;
+  d->changes++;
+  if (there) return outbox_document(d->outbox, d->scratch, doc, true, err);
+  outbox_deletion(d->outbox, d->scratch, id);
+  return true;
+}
+
+// invariant: each document once before the next flush, for a recipient applies deletions first.
+static bool send_changes(struct operation *op, struct donor *d, struct error *err) {
+  for (bson_t *record; goes_on(d) && (record = capture_take_record(d->capture));) {
+    bool ok = send_record(op, d, record, err);
+    bson_destroy(record);
+    if (!ok) return false;
+  }
+  capture_begin_batch(d->capture);
+  for (bson_value_t id; goes_on(d) && capture_take(d->capture, d->scratch, &id);)
+    if (!send_change(op, d, &id, err) || !op_yield_if_due(op, err)) return false;
+  return true;
+}
+
+static bool send_next(struct operation *op, struct donor *d, struct error *err) {
+  bool ok = !d->clone.over     ? send_clone(op, d, err)
+            : !d->records_read ? send_old_records(op, d, err)
+                               : send_changes(op, d, err);
+  walk_save(&d->clone);
+  return ok && flush(op, d, err);
+}
+
+static bool is_sound(const struct donor *d, struct error *err) {
+  if (!capture_saw_catalog_change(d->capture)) return capture_ok(d->capture, err);
+  return error_set(err, ERR_ConflictingOperationInProgress,
+                   "The name, indexes or options of %s changed while it was copied", d->clone.routing->ns);
+}
+
+bool donor_send(struct operation *op, struct donor *d, enum donor_round round, bson_t *reply, struct error *err) {
+  if (!d->outbox || (round != ROUND_SOME && !d->records_read))
+    return error_set(err, ERR_IllegalOperation, "The resharding has not come to this step");
+  d->round = round;
+  d->until_ms = round == ROUND_SOME ? clock_mono_ms() + ROUND_MS : INT64_MAX;
+  // The first one may only have finished the capture's batch of the round before.
+  if (!send_next(op, d, err) || (round != ROUND_SOME && !send_next(op, d, err)) || !is_sound(d, err)) return false;
+  int64_t left = (int64_t)capture_count(d->capture);
+  BSON_APPEND_INT32(reply, "cloning", !d->records_read);
+  BSON_APPEND_INT64(reply, "left", left);
+  BSON_APPEND_INT64(reply, "leftBytes", d->documents ? left * (d->bytes / d->documents) : 0);
+  BSON_APPEND_INT64(reply, "documents", d->documents);
+  BSON_APPEND_INT64(reply, "bytes", d->bytes);
+  BSON_APPEND_INT64(reply, "changes", d->changes);
+  return true;
+}

@@ -1,0 +1,32 @@
+// A shard that has documents of a collection that is resharded: it sends all of them, then the records of retryable
+// writes, then what has changed meanwhile, again and again.
+//
+// Invariant: changes are captured from before the first document is read, and a changed document is read when it is
+// sent. So when nobody writes and nothing is left, the recipients have exactly what is here.
+#ifndef SHARDLET_SHARDD_RESHARD_DONOR_H
+#define SHARDLET_SHARDD_RESHARD_DONOR_H
+
+#include "shardd/shard.h"
+
+struct donor;
+
+// Begins to capture. routing: outlives it, and this shard's ranges stay as they are there.
+struct donor *donor_new(struct shard *sh, struct collection *c, const struct routing *routing);
+void donor_free(struct donor *d); // NULL is allowed; no call may be running
+void donor_applied(struct donor *d, const bson_t *entry);
+
+// {keys, more}: the next ones of about this share of the documents.
+bool donor_sample(struct operation *op, struct donor *d, const struct shard_key *key, double share, bson_t *reply,
+                  struct error *err);
+
+bool donor_prepare(struct donor *d, const bson_t *plan, struct error *err); // as for outbox_new()
+
+enum donor_round {
+  ROUND_SOME, // works for a fraction of a second
+  ROUND_REST, // writes are blocked: all that is left
+  ROUND_LAST, // every donor has sent its rest: what recipients have refused so far
+};
+// Answers {cloning, left, leftBytes, documents, bytes, changes}: what is still to be sent, and what was.
+bool donor_send(struct operation *op, struct donor *d, enum donor_round round, bson_t *reply, struct error *err);
+
+#endif

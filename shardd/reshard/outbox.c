@@ -1,0 +1,179 @@
+// Sorting documents by their new owners, and sending them.
+#include "shardd/reshard/outbox.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/bson/path.h"
+#include "common/bson/array.h"
+#include "shardd/peer.h"
+
+enum { BATCH_BYTES = 512 * 1024 }; // for all recipients together
+
+enum list { DELETED, DOCUMENTS, RECORDS, LISTS };
+
+struct parcel {
+  const char *shard;
+  struct bson_array lists[LISTS];
+};
+
+struct outbox {
+  struct arena *arena;
+  struct shard *sh;
+  struct capture *capture;
+  bson_t *head; // of every batch
+  struct chunk_map *map;
+  struct parcel *parcels;
+  size_t n, cap, bytes;
+};
+
+// --- from the plan ---
+
+static struct chunk_map *map_of(struct arena *a, const bson_t *key, const bson_t *list, struct error *err) {
+  struct chunk *chunks = arena_zalloc(a, bson_count_keys(list) * sizeof *chunks);
+  struct chunk_version any = chunk_version_ignored();
+  size_t n = 0;
+  bson_t row, min, max;
+  bson_iter_t it;
+  for (bson_iter_init(&it, list); bson_iter_next(&it);) {
+    iter_doc(&row, &it);
+    if (!doc_doc(&row, "min", &min) || !doc_doc(&row, "max", &max)) continue; // the gap is an error
+    chunks[n++] = (struct chunk){.min = bound_key(a, &min),
+                                 .max = bound_key(a, &max),
+                                 .max_doc = doc_copy(a, &max),
+                                 .shard = doc_str(&row, "shard", ""),
+                                 .major = 1};
+  }
+  return chunk_map_make(key, &any, chunks, n, err);
+}
+
+static void release_map(void *map) {
+  chunk_map_unref(map);
+}
+
+static bool add_parcel(void *outbox, const char *shard) {
+  struct outbox *o = outbox;
+  o->parcels = arena_grow(o->arena, o->parcels, o->n, &o->cap, sizeof *o->parcels);
+  struct parcel *p = &o->parcels[o->n++];
+  p->shard = shard;
+  for (int i = 0; i < LISTS; i++) p->lists[i] = (struct bson_array){.bson = arena_bson(o->arena)};
+  return true;
+}
+
+struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *capture, const bson_t *plan,
+                          struct error *err) {
+  bson_t key, chunks, donors;
+  uint8_t id[16];
+  if (!doc_uuid(plan, "id", id) || !doc_doc(plan, "key", &key) || !doc_doc(plan, "chunks", &chunks) ||
+      !doc_doc(plan, "donors", &donors)) {
+    error_set(err, ERR_NoSuchKey, "The plan of a resharding needs id, key, chunks and donors");
+    return NULL;
+  }
+  struct outbox *o = arena_alloc(a, sizeof *o);
+  *o = (struct outbox){
+      .arena = a, .sh = sh, .capture = capture, .head = arena_bson(a), .map = map_of(a, &key, &chunks, err)};
+  if (!o->map) return NULL;
+  arena_on_free(a, release_map, o->map);
+  chunk_map_shards(o->map, add_parcel, o);
+  BSON_APPEND_INT32(o->head, "_shardsvrReshardReceive", 1);
+  doc_append_uuid(o->head, "id", id);
+  BSON_APPEND_INT64(o->head, "donor", doc_i64(&donors, sh->name, -1));
+  BSON_APPEND_INT64(o->head, "donors", bson_count_keys(&donors));
+  return o;
+}
+
+// --- filling ---
+
+bool outbox_is_full(const struct outbox *o, size_t bytes) {
+  return o->bytes && o->bytes + bytes > BATCH_BYTES;
+}
+
+static void add(struct outbox *o, size_t parcel, enum list list, const bson_t *doc) {
+  bson_array_add(&o->parcels[parcel].lists[list], doc);
+  o->bytes += doc->len;
+}
+
+static const bson_t *id_document(struct arena *a, const bson_value_t *id) {
+  bson_t *doc = arena_bson(a);
+  doc_append_value(doc, "_id", id);
+  return doc;
+}
+
+bool outbox_document(struct outbox *o, struct arena *scratch, const bson_t *doc, bool changed, struct error *err) {
+  struct shard_point at;
+  struct chunk owner;
+  bson_value_t id = value_null();
+  doc_value(doc, "_id", &id);
+  if (!path_shard_point(scratch, doc, chunk_map_key(o->map)->pattern, &at, err))
+    return error_prefix(err, "The document with _id %s cannot have the new shard key", value_text(scratch, &id));
+  chunk_map_find(o->map, at, &owner);
+  const bson_t *gone = changed ? id_document(scratch, &id) : NULL;
+  for (size_t i = 0; i < o->n; i++) {
+    if (!strcmp(o->parcels[i].shard, owner.shard))
+      add(o, i, DOCUMENTS, doc);
+    else if (gone)
+      add(o, i, DELETED, gone);
+  }
+  return true;
+}
+
+void outbox_deletion(struct outbox *o, struct arena *scratch, const bson_value_t *id) {
+  const bson_t *gone = id_document(scratch, id);
+  for (size_t i = 0; i < o->n; i++) add(o, i, DELETED, gone);
+}
+
+void outbox_record(struct outbox *o, struct arena *scratch, const bson_t *record) {
+  bson_t *keyless = arena_bson(scratch);
+  bson_copy_to_excluding_noinit(record, keyless, "sk", "u", NULL);
+  for (size_t i = 0; i < o->n; i++) add(o, i, RECORDS, keyless);
+}
+
+// --- sending ---
+
+struct sending {
+  struct outbox *o;
+  bool last;
+  struct error error; // the first one
+};
+
+static void note_refused(struct outbox *o, const bson_t *reply) {
+  bson_t ids;
+  bson_iter_t it;
+  if (!doc_doc(reply, "refused", &ids)) return;
+  for (bson_iter_init(&it, &ids); bson_iter_next(&it);) capture_note(o->capture, bson_iter_value(&it));
+}
+
+static void send_parcel(struct operation *op, size_t i, void *ctx) {
+  static const char *const names[LISTS] = {"deleted", "documents", "records"};
+  struct sending *s = ctx;
+  struct parcel *p = &s->o->parcels[i];
+  struct error err = {0};
+  const bson_t *reply;
+  if (!p->lists[DELETED].n && !p->lists[DOCUMENTS].n && !p->lists[RECORDS].n) return;
+  bson_t *cmd = arena_bson(op->arena);
+  bson_concat(cmd, s->o->head);
+  BSON_APPEND_BOOL(cmd, "last", s->last);
+  for (int k = 0; k < LISTS; k++) {
+    doc_append_array(cmd, names[k], p->lists[k].bson);
+    bson_reinit(p->lists[k].bson);
+    p->lists[k] = (struct bson_array){.bson = p->lists[k].bson};
+  }
+  if (peer_call(op, s->o->sh, p->shard, "admin", cmd, PEER_TIMEOUT_MS, false, &reply, &err))
+    note_refused(s->o, reply);
+  else if (!s->error.code)
+    s->error = err;
+}
+
+static bool send_all(struct operation *op, void *ctx, bool *more, struct error *err) {
+  struct sending *s = ctx;
+  *more = false;
+  op_parallel(op, s->o->n, send_parcel, s);
+  *err = s->error;
+  return !err->code;
+}
+
+bool outbox_send(struct operation *op, struct outbox *o, bool last, struct error *err) {
+  if (!o->bytes) return true;
+  o->bytes = 0;
+  return op_in_batches(op, send_all, &(struct sending){.o = o, .last = last}, err); // for an arena of its own
+}

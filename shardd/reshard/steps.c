@@ -1,0 +1,273 @@
+// What the leader of a change of a shard key asks of every shard, step by step (README.md).
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/node/transactions/transaction.h"
+#include "common/store/successor.h"
+#include "shardd/ddl/ddl_run.h"
+#include "shardd/ddl/local_collection.h"
+#include "shardd/ddl/shard_collection_checks.h"
+#include "shardd/metadata/critical_section.h"
+#include "shardd/metadata/long_writes.h"
+#include "shardd/migration/migrations.h"
+#include "shardd/ranges/range_deleter.h"
+#include "shardd/ranges/shard_index.h"
+#include "shardd/reshard/part.h"
+#include "shardd/reshard/recipient.h"
+#include "shardd/reshard/swap.h"
+
+enum { LOOK_MS = 2 }; // for the end of transactions
+
+// The step is to be tried again later.
+static bool answer_busy(bson_t *reply) {
+  return BSON_APPEND_INT32(reply, "busy", 1);
+}
+
+static struct collection *collection_of(const struct part *p) {
+  return store_collection_by_uuid(p->sh->node.store, p->routing->collection.uuid);
+}
+
+static bool has_chunks(const struct part *p) {
+  return chunk_map_shard_count(p->routing->chunks, p->sh->name) > 0;
+}
+
+static bool new_key(struct arena *a, const struct part *p, struct shard_key *out, struct error *err) {
+  bson_t pattern;
+  if (!doc_doc(p->request, "key", &pattern)) return error_set(err, ERR_NoSuchKey, "The first step has named no key");
+  return shard_key_parse(a, doc_copy(a, &pattern), out, err);
+}
+
+// Whether the collection here may have the new key, if there is one. Answers `unindexed` where a copy needs an index.
+static bool check_key(struct arena *a, const struct part *p, bson_t *reply, struct error *err) {
+  struct buf why __attribute__((cleanup(buf_cleanup))) = {0};
+  struct shard_collection x = {.ns = p->ns,
+                               .simple_collation = true,
+                               .enforce_uniqueness_check = doc_bool(p->request, "enforceUniquenessCheck", true)};
+  const struct collection *c = collection_of(p);
+  if (!has_chunks(p)) return true;
+  if (!c) return error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped meanwhile", p->ns);
+  if (!doc_has(p->request, "key")) return true;
+  if (!new_key(a, p, &x.key, err) || !shard_collection_check_key(a, &x, c, err)) return false;
+  if (shard_index_find(c, &x.key, &why)) return true;
+  if (doc_bool(p->request, "copies", false)) return BSON_APPEND_INT32(reply, "unindexed", 1);
+  return error_set(err, ERR_InvalidOptions,
+                   "Please create an index that starts with the proposed shard key before refining it. %s",
+                   buf_str(&why));
+}
+
+// --- the beginning ---
+
+// invariant: from here to the part's end no range of the collection comes to this shard or leaves it.
+static bool fix_ranges(struct operation *op, struct part *p, struct error *err) {
+  bson_oid_t epoch;
+  struct routing *r;
+  if (p->routing) return true;
+  p->holds_migrations = migrations_hold(op, p->sh->migrations, p->ns, true, err);
+  if (!p->holds_migrations || !metadata_load(op, p->sh->metadata, p->ns, &r, err)) return false;
+  p->routing = r;
+  return (r->tracked && doc_oid(p->request, "epoch", &epoch) && bson_oid_equal(&epoch, &r->collection.epoch)) ||
+         error_set(err, ERR_ConflictingOperationInProgress, "%s is another collection by now", p->ns);
+}
+
+static bool add_bytes(void *sum, struct collection *c) {
+  for (size_t i = 0; !c->internal && i < c->n_files; i++) *(int64_t *)sum += c->files[i]->bytes;
+  return true;
+}
+
+static bool begin(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  int64_t load = 0;
+  if (!fix_ranges(r->op, p, err) || !check_key(r->op->arena, p, reply, err)) return false;
+  store_each_collection(p->sh->node.store, add_bytes, &load);
+  BSON_APPEND_INT64(reply, "load", load);
+  if (!doc_bool(p->request, "copies", false) || !has_chunks(p)) return true;
+  struct collection *c = collection_of(p);
+  struct collection_stats stats;
+  donor_free(p->donor); // another shard was busy
+  p->donor = NULL;
+  if (index_is_being_built(c)) return answer_busy(reply);
+  p->donor = donor_new(p->sh, c, p->routing); // invariant: it sees any change of what is described here
+  collection_plan_append(reply, c);
+  collection_stats(c, &stats);
+  BSON_APPEND_INT64(reply, "documents", stats.count - range_deleter_orphans(p->sh->deleter, c->uuid));
+  BSON_APPEND_INT64(reply, "bytes", stats.bytes);
+  return true;
+}
+
+// Orphans are deleted by the index of the shard key, and a shard without chunks was not asked to build the new one.
+static bool index_orphans(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  const struct collection *c = collection_of(p);
+  struct shard_key key;
+  if (!new_key(r->op->arena, p, &key, err)) return false;
+  if (!c || !range_deleter_has_any(p->sh->deleter, c->uuid) || shard_index_find(c, &key, NULL)) return true;
+  (void)local_create_index(r->op, p->sh, p->ns, key.pattern, false, err); // without it their deletion takes longer
+  return true;
+}
+
+// --- the copy ---
+
+static bool sample(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  struct shard_key key;
+  return !p->donor || (new_key(r->op->arena, p, &key, err) &&
+                       donor_sample(r->op, p->donor, &key, doc_double(r->body, "share", 1), reply, err));
+}
+
+static bool prepare(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  struct arena *a = r->op->arena;
+  struct ddl d = {.op = r->op, .node = &p->sh->node, .quiet = true};
+  struct collection_plan plan;
+  bson_t recipients, key;
+  if (!request_required_doc(r, "recipients", &recipients, err) || !request_required_doc(r, "key", &key, err) ||
+      !collection_plan_parse(a, aside_namespace(a, p->ns, p->id), r->body, &plan, err) ||
+      (p->donor && !donor_prepare(p->donor, r->body, err)))
+    return false;
+  struct collection_spec spec = {
+      .ns = plan.ns, .uuid = p->id, .options = plan.options, .shard_key = &key, .indexes = plan.indexes};
+  if (!doc_has(&recipients, p->sh->name)) return true;
+  BSON_APPEND_INT32(reply, "receives", 1);
+  return ddl_create(&d, &spec, err);
+}
+
+static bool copy(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  p->metadata->section.brake_ms = (uint16_t)doc_i64(r->body, "brakeMillis", 0);
+  return !p->donor || donor_send(r->op, p->donor, ROUND_SOME, reply, err);
+}
+
+// --- towards the critical section ---
+
+static bool await_long_writes(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  part_hold_long_writes(p);
+  if (!long_writes_await(r->op, p->sh, p->ns, err)) return false;
+  return !long_writes_since(p->sh, p->ns, INT64_MAX) || answer_busy(reply);
+}
+
+static bool await_transactions(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  int64_t since = loop_now_ms(r->op->loop);
+  p->metadata->section.closed = true;
+  event_signal(&p->metadata->section.changed);
+  while (transactions_have_namespace(&p->sh->node, p->ns)) {
+    if (loop_now_ms(r->op->loop) - since >= doc_i64(r->body, "millis", 0)) return answer_busy(reply);
+    if (!op_sleep(r->op, LOOK_MS, err)) return false;
+  }
+  return true;
+}
+
+struct blocking {
+  struct part *p;
+  bson_t *reply;
+  struct error error; // the first one
+};
+
+// Both at once, for writes wait.
+static void record_or_send(struct operation *op, size_t i, void *ctx) {
+  struct blocking *b = ctx;
+  const struct part *p = b->p;
+  struct error err = {0};
+  bool ok = i ? donor_send(op, p->donor, ROUND_REST, b->reply, &err)
+              : op_check(op, &err) && local_put_now(op, &p->sh->node, SECTIONS_NS,
+                                                    section_document(op->arena, p->ns, p->owner, p->owner, true), &err);
+  if (!ok && !b->error.code) b->error = err;
+}
+
+// invariant: who answers this, and is not busy, serves nobody until it is told the outcome, whoever is primary.
+static bool block(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  struct blocking b = {.p = p, .reply = reply};
+  part_let_writes_in(p); // as far as the section, which is there before they run
+  if (!section_enter(r->op, p->sh, p->ns, p->owner, p->owner, false, err))
+    return err->code == ERR_LockTimeout && answer_busy(reply);
+  if (long_writes_since(p->sh, p->ns, INT64_MAX)) return answer_busy(reply);
+  if (check_key(r->op->arena, p, reply, &b.error)) op_parallel(r->op, p->donor ? 2 : 1, record_or_send, &b);
+  section_block_reads(p->sh, p->ns, p->owner);
+  if (!b.error.code) return true;
+  section_leave(p->sh, p->ns, p->owner);
+  *err = b.error;
+  return false;
+}
+
+static bool send_refused(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  return !p->donor || donor_send(r->op, p->donor, ROUND_LAST, reply, err);
+}
+
+static bool reopen(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  part_let_writes_in(p);
+  return swap_finish(r->op, p->sh, p->ns, p->id, NULL, err);
+}
+
+// --- the commands ---
+
+typedef bool (*step_fn)(struct request *r, struct part *p, bson_t *reply, struct error *err);
+
+static step_fn step_named(const char *name) {
+  static const struct {
+    const char *name;
+    step_fn run;
+  } steps[] = {
+      {"begin", begin},
+      {"indexOrphans", index_orphans},
+      {"sample", sample},
+      {"prepare", prepare},
+      {"copy", copy},
+      {"awaitLongWrites", await_long_writes},
+      {"awaitTransactions", await_transactions},
+      {"block", block},
+      {"sendRefused", send_refused},
+      {"reopen", reopen},
+  };
+  for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)
+    if (!strcmp(steps[i].name, name)) return steps[i].run;
+  return NULL;
+}
+
+static bool read_attempt(const struct request *r, uint8_t id[16], struct error *err) {
+  if (!doc_uuid(r->body, "id", id) || !r->coll)
+    return error_set(err, ERR_BadValue, "%s needs a namespace and an id", r->name);
+  return shard_require_identity(shard_of(r), err) && namespace_valid(r->coll, err);
+}
+
+static bool given_up(const struct request *r, struct error *err) {
+  return error_set(err, ERR_NoSuchReshardCollection, "This shard has given up its part in the change of %s", r->coll);
+}
+
+static bool step_command(struct request *r, bson_t *reply, struct error *err) {
+  struct shard *sh = shard_of(r);
+  const char *name = doc_str(r->body, "step", "");
+  uint8_t id[16];
+  if (!read_attempt(r, id, err) || !shard_wait_recovered(r->op, sh, err)) return false;
+  struct part *p = part_find(sh, id);
+  if (!strcmp(name, "end")) {
+    part_end(p);
+    return true;
+  }
+  step_fn run = step_named(name);
+  if (!run) return error_set(err, ERR_BadValue, "Unknown step '%s'", name);
+  if (!p && run == begin && !sh->stopping) p = part_new(sh, r->coll, id, r->body);
+  if (!p || p->step) return given_up(r, err);
+  p->step = r->op;
+  bool ok = run(r, p, reply, err);
+  p->step = NULL;
+  if (p->ended) ok = given_up(r, err);
+  if (!ok) part_end(p);
+  return ok;
+}
+
+static bool finish(struct request *r, bson_t *reply, struct error *err) {
+  struct shard *sh = shard_of(r);
+  uint8_t id[16];
+  bson_t outcome;
+  if (!read_attempt(r, id, err)) return false;
+  part_end(part_find(sh, id));
+  return swap_finish(r->op, sh, r->coll, id, doc_doc(r->body, "outcome", &outcome) ? &outcome : NULL, err);
+}
+
+static bool finish_command(struct request *r, bson_t *reply, struct error *err) {
+  return ddl_run(r, finish, reply, err);
+}
+
+enum { INTERNAL = CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL };
+
+const struct command shardd_reshard_part_commands[] = {
+    {"_shardsvrReshardStep", NULL, INTERNAL, step_command, "One step of this shard in a change of a shard key."},
+    {"_shardsvrReshardReceive", NULL, INTERNAL, recipient_receive,
+     "Takes documents of a collection that is resharded."},
+    {"_shardsvrReshardFinish", NULL, INTERNAL, finish_command, "Carries out or undoes a change of a shard key here."},
+    {0},
+};

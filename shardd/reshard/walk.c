@@ -1,0 +1,70 @@
+// File by file, each in the order of insertion. What files are merged into meanwhile is one more file.
+#include "shardd/reshard/walk.h"
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "common/node/plans/executor.h"
+
+struct collection *walk_collection(const struct walk *w, struct error *err) {
+  struct collection *c = store_collection_by_uuid(w->sh->node.store, w->routing->collection.uuid);
+  if (!c) error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped meanwhile", w->routing->ns);
+  return c;
+}
+
+bool walk_owns(const struct walk *w, struct arena *a, const bson_t *doc) {
+  return access_owns(&(struct access){.filtered = true, .owner_map = w->routing->chunks, .shard = w->sh->name}, a, doc);
+}
+
+void walk_save(struct walk *w) {
+  if (w->scan) scan_save(w->scan);
+}
+
+static void end_file(struct walk *w) {
+  arena_free(w->arena);
+  w->arena = NULL;
+  w->scan = NULL;
+}
+
+void walk_free(struct walk *w) {
+  end_file(w);
+  id_set_free(&w->begun);
+}
+
+static bool next_file(struct walk *w, struct error *err) {
+  struct collection *c = walk_collection(w, err);
+  if (!c) return false;
+  for (size_t i = 0; i < c->n_files && !w->scan; i++) {
+    if (c->files[i]->state != FILE_ACTIVE || !id_set_add(&w->begun, c->files[i]->id)) continue;
+    w->file = c->files[i]->id;
+    w->arena = arena_new();
+    w->scan = scan_open(w->arena, c, &(struct scan_spec){.only_file = w->file});
+  }
+  w->over = !w->scan;
+  return true;
+}
+
+// A file that is gone had only orphans, or has an heir.
+static bool has_ended_well(const struct walk *w, struct error *err) {
+  if (err->code != ERR_QueryPlanKilled) return !err->code;
+  const struct collection *c = walk_collection(w, err);
+  return c && !collection_file(c, w->file);
+}
+
+bool walk_next(struct operation *op, struct walk *w, double share, struct arena *a, const bson_t **doc,
+               struct error *err) {
+  struct scan_row row;
+  *doc = NULL;
+  if (op_yield_due(op)) {
+    walk_save(w);
+    if (!op_yield(op, err)) return false;
+  }
+  if (!w->scan) return next_file(w, err);
+  if (!scan_next(w->scan, &row, err) || row.rid >= w->end_rid) {
+    end_file(w);
+    return has_ended_well(w, err);
+  }
+  if (share < 1 && (double)(uint32_t)random_u64() >= share * UINT32_MAX) return true;
+  const bson_t *found = scan_document(w->scan, &row);
+  if (found && walk_owns(w, a, found)) *doc = doc_copy(a, found);
+  return true;
+}

@@ -1,0 +1,107 @@
+// Plans that are tried, what explain says of them and of writes, and reads that do not ask whose each document is.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Long } from 'mongodb';
+import { fails, has, range, start } from './cluster.mjs';
+
+const { router, admin, member, sharded } = await start();
+const sh1 = await member('sh1');
+const stages = plan => (plan ? [plan, ...stages(plan.inputStage)] : []);
+const indexOf = plan => stages(plan).at(-1).indexName;
+const ids = async cursor => (await cursor.toArray()).map(d => d._id);
+
+async function indexed(name, documents, ...keys) {
+  const c = router.db('plans').collection(name);
+  await c.insertMany(documents);
+  await c.createIndexes(keys.map(key => ({ key })));
+  return c;
+}
+
+test('the same query takes the index that is best for its values, and tells of the other', async () => {
+  const c = await indexed('skewed', range(300).map(i => ({ _id: i, a: +(i < 295), b: +(i > 4) })), { a: 1 }, { b: 1 });
+  for (const [filter, winner, loser] of [[{ a: 0, b: 1 }, 'a_1', 'b_1'], [{ a: 1, b: 0 }, 'b_1', 'a_1']]) {
+    const { queryPlanner, executionStats } = await c.find(filter).explain('allPlansExecution'), [shard] = queryPlanner.winningPlan.shards;
+    assert.deepEqual([shard.winningPlan, ...shard.rejectedPlans].map(indexOf), [winner, loser]);
+    has(executionStats, { nReturned: 5, totalKeysExamined: 5, totalDocsExamined: 5 });
+    const [won, lost] = executionStats.allPlansExecution[0].allPlans;
+    assert.deepEqual([won.executionStages.isEOF, lost.executionStages.isEOF], [1, 0]);
+    assert.ok(lost.totalKeysExamined <= 6);
+  }
+});
+
+test('what a trial has found is given once, also when it is too much to keep', async () => {
+  const c = await indexed('large', range(120).map(i => ({ _id: i, a: 1, b: 1, pad: 'x'.repeat(60000) })), { a: 1 }, { b: 1 });
+  assert.deepEqual(await ids(c.find({ a: 1, b: 1 }, { projection: { pad: 0 }, batchSize: 7 })), range(120));
+});
+
+test('writers that try plans change each document as it is then', async () => {
+  const c = await indexed('counters', range(600).map(i => ({ _id: i, a: i % 3, b: i % 4, n: 0 })), { a: 1 }, { b: 1 });
+  await Promise.all(range(20).map(() => c.updateMany({ a: 1, b: 1 }, { $inc: { n: 1 } })));
+  assert.deepEqual(await c.distinct('n', { a: 1, b: 1 }), [20]);
+  const taken = await Promise.all(range(20).map(() => c.findOneAndUpdate({ a: 2, b: 2 }, { $set: { b: 9 } }, { sort: { _id: 1 } })));
+  assert.deepEqual(taken.map(d => d._id).sort((x, y) => x - y), range(20).map(i => 2 + 12 * i));
+});
+
+test('keys stop standing for documents when an array or another type comes under a cursor', async () => {
+  const c = await indexed('covered', range(10).map(i => ({ _id: i, a: i })), { a: 1 });
+  const find = () => c.find({ a: { $gte: 0 } }, { projection: { _id: 0, a: 1 }, batchSize: 1, promoteLongs: false });
+  has((await find().explain('executionStats')).executionStats, { totalDocsExamined: 0 });
+  for (const [changed, a] of [[await indexed('arrays', range(10).map(i => ({ a: i })), { a: 1 }), [20, 21]], [c, Long.fromInt(20)]]) {
+    const cursor = changed.find({ a: { $gte: 0 } }, { projection: { _id: 0, a: 1 }, batchSize: 1, promoteLongs: false });
+    await cursor.next();
+    await changed.insertOne({ a });
+    assert.deepEqual((await cursor.toArray()).slice(8), [{ a: 9 }, { a }]);
+  }
+  has((await find().explain('executionStats')).executionStats, { totalDocsExamined: 11 });
+});
+
+test('merged and leaping scans of a transaction see its time and its own writes', async () => {
+  const c = await indexed('seen', range(60).map(i => ({ _id: i, a: i % 3, b: i })), { a: 1, b: 1 });
+  await router.withSession(async session => {
+    session.startTransaction();
+    await c.insertMany([{ _id: 60, a: 1, b: 60 }, { _id: 61, a: 2, b: 61 }], { session });
+    const merged = c.find({ a: { $in: [0, 1] } }, { sort: { b: -1 }, batchSize: 2, session });
+    await merged.hasNext();
+    await c.updateMany({ _id: { $lt: 60 } }, { $inc: { b: 1000 } });
+    assert.deepEqual((await merged.toArray()).map(d => d.b), range(61).filter(i => i % 3 < 2).reverse());
+    assert.equal(await c.countDocuments({ a: { $gte: 1 }, b: { $in: [3, 4, 5, 60] } }, { session }), 3);
+  });
+});
+
+test('a long scan leaves out orphans, also those that come while it runs', async () => {
+  await admin.command({ shardCollection: 'plans.hashed', key: { k: 'hashed' } });
+  const c = await indexed('hashed', range(5000).map(i => ({ _id: i, k: i, a: 1 })), { a: 1 }), direct = sh1.db('plans').collection('hashed');
+  const counted = async () => (await router.db('plans').command({ explain: { count: 'hashed', query: { a: 1 } } })).executionStats.executionStages.shards.find(s => s.shardName === 'sh1');
+  const own = new Set(await ids(direct.find())), k = range(5000).find(i => !own.has(i));
+  assert.ok((await counted()).totalDocsExamined < own.size / 2, 'nothing was proved');
+  const cursor = c.find({}, { batchSize: 300 });
+  await cursor.hasNext();
+  await direct.insertOne({ _id: -1, k, a: 1 });
+  assert.equal((await ids(cursor)).length, 5000);
+  assert.equal(await c.countDocuments({ a: 1 }), 5000);
+  has(await counted(), { totalDocsExamined: own.size + 1 });
+});
+
+test('a build fails for a document in any of its slices', async () => {
+  const c = await indexed('built', range(2500).map(i => ({ _id: i, u: i === 700 ? 3 : i, ...i === 300 && { a: [1], b: [2] } })), { u: -1 });
+  assert.equal(await c.countDocuments({}, { hint: { u: -1 } }), 2500);
+  await assert.rejects(c.createIndex({ u: 1 }, { unique: true }), /u: 3/);
+  await fails(c.createIndex({ a: 1, b: 1 }), 171);
+});
+
+test('a write without the shard key is explained as a search, and a write on one shard', async () => {
+  const c = await sharded('phases', range(200).map(i => ({ _id: i, a: i }))), db = router.db('phases'), u = { $set: { b: 1 } };
+  for (const [on, explain, shardName, done] of [
+    [db, { update: 'c', updates: [{ q: { a: 150 }, u }] }, 'sh2', { nWouldModify: 1 }],
+    [db, { update: 'c', updates: [{ q: { a: -1 }, u: { $set: { _id: 500 } }, upsert: true }] }, 'sh2', { nWouldUpsert: 1 }],
+    [db, { delete: 'c', deletes: [{ q: { a: -1 }, limit: 1 }] }, 'sh1', { nWouldDelete: 0 }],
+    [db, { findAndModify: 'c', sort: { a: -1 }, remove: true }, 'sh2', { nWouldDelete: 1, nReturned: 1 }],
+    [admin, { bulkWrite: 1, ops: [{ update: 0, filter: { a: 5 }, updateMods: u }], nsInfo: [{ ns: 'phases.c' }] }, 'sh1', { nWouldModify: 1 }]]) {
+    const { executionStats } = await on.command({ explain }), { winningPlan } = (await on.command({ explain, verbosity: 'queryPlanner' })).queryPlanner;
+    assert.deepEqual([winningPlan.stage, winningPlan.shards.length, winningPlan.inputStage.winningPlan.shards.length], ['SHARD_WRITE', 1, 2]);
+    assert.deepEqual(executionStats.executionStages.shards.map(s => s.shardName), [shardName]);
+    has(executionStats.executionStages.shards[0].executionStages, done);
+    assert.ok(executionStats.inputStage.totalDocsExamined > 100);
+  }
+  assert.equal(await c.countDocuments({ b: null }), 200);
+});

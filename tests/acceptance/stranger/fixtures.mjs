@@ -1,0 +1,107 @@
+// Certificates, programs, and a connection that sends what no driver would. All in a folder of its own, on loopback.
+import assert from 'node:assert/strict';
+import { execFileSync, spawn } from 'node:child_process';
+import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import net from 'node:net';
+import os from 'node:os';
+import path from 'node:path';
+import readline from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
+import tls from 'node:tls';
+import { BSON, MongoClient } from 'mongodb';
+
+export const bin = path.resolve(process.env.BIN ?? 'build');
+export const work = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-stranger.'));
+export const file = name => path.join(work, name);
+const endings = [];
+
+/** Ends all clients and programs, the newest first. */
+export async function endAll() {
+  while (endings.length) await endings.pop()();
+}
+
+export const openssl = (...args) => execFileSync('openssl', args, { cwd: work, stdio: 'pipe' });
+
+/** NAME.pem with its key, and NAME.crt without. */
+export function certificate(name, subject, { by, host, password } = {}) {
+  openssl('req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-subj', subject, '-keyout', `${name}.key`, '-out', `${name}.crt`,
+    ...password ? ['-passout', `pass:${password}`] : ['-noenc'], ...by ? ['-CA', `${by}.pem`] : [], ...host ? ['-addext', `subjectAltName=${host}`] : []);
+  fs.writeFileSync(file(`${name}.pem`), ['crt', 'key'].map(part => fs.readFileSync(file(`${name}.${part}`))).join(''));
+}
+
+let nextPort = Number(process.env.PORT ?? 0);
+
+/** Starts a program and waits for the line that says it is up. */
+export async function start(program, args, env) {
+  const child = spawn(`${bin}/${program}`, [...args, ...args.includes('--port') ? [] : ['--port', String(nextPort)]], { cwd: work, env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
+  if (nextPort) nextPort += 10;
+  const ended = once(child, 'exit'), lines = [];
+  const end = async () => { child.kill(); assert.equal((await ended)[0], 0, `the exit code of ${program}`); };
+  endings.push(end);
+  const port = await new Promise((resolve, reject) => {
+    readline.createInterface(child.stdout).on('line', line => {
+      const up = line.match(/mongodb:\/\/127.0.0.1:(\d+)/) ?? line.match(/Ready to serve.*127.0.0.1:(\d+)/);
+      lines.push(line);
+      if (up) resolve(Number(up[1]));
+    });
+    ended.then(() => reject(new Error(`${program} has ended`)));
+  });
+  return { port, lines };
+}
+
+export function client(port, options) {
+  const c = new MongoClient(`mongodb://127.0.0.1:${port}/`, { directConnection: true, serverSelectionTimeoutMS: 60000, ...options });
+  endings.push(() => c.close());
+  return c;
+}
+
+export async function until(what, condition) {
+  for (const end = Date.now() + 60000; Date.now() < end; await sleep(50)) {
+    const result = await condition();
+    if (result) return result;
+  }
+  assert.fail(`never: ${what}`);
+}
+
+/** A function that sends a command as it is and gives the reply. A field named `x~` is sent as a second `x`. */
+export async function wire(port, secure) {
+  const socket = secure ? tls.connect({ host: '127.0.0.1', port, ...secure }) : net.connect(port, '127.0.0.1');
+  const chunks = socket[Symbol.asyncIterator]();
+  socket.setTimeout(180000, () => socket.destroy());
+  endings.push(() => socket.destroy());
+  await once(socket, secure ? 'secureConnect' : 'connect');
+  return async (db, command, announced) => {
+    const body = encode({ ...command, $db: db }), head = Buffer.alloc(21);
+    head.writeInt32LE(announced ?? head.length + body.length);
+    head.writeInt32LE(2013, 12);
+    socket.write(Buffer.concat([head, body]));
+    let reply = Buffer.alloc(0);
+    while (reply.length < 4 || reply.length < reply.readInt32LE()) reply = Buffer.concat([reply, (await chunks.next()).value ?? assert.fail('closed')]);
+    return BSON.deserialize(reply.subarray(head.length), { promoteLongs: false });
+  };
+}
+
+function encode(doc) {
+  const fields = Object.entries(doc).map(([key, value]) => {
+    const name = key.replace(/~$/, ''), type = { Object: '\x03', Array: '\x04' }[value?.constructor.name];
+    return type ? Buffer.concat([Buffer.from(`${type}${name}\0`), encode(value)]) : BSON.serialize({ [name]: value }).subarray(4, -1);
+  });
+  const bytes = Buffer.concat([Buffer.alloc(4), ...fields, Buffer.alloc(1)]);
+  bytes.writeInt32LE(bytes.length);
+  return bytes;
+}
+
+/** SCRAM-SHA-256 on such a connection, the long way that old drivers go. Returns the two messages. */
+export async function logIn(send, user, password, db = 'admin') {
+  const hmac = (key, text) => createHmac('sha256', key).update(text).digest(), bare = `n=${user},r=nonce`;
+  const first = { saslStart: 1, mechanism: 'SCRAM-SHA-256', payload: Buffer.from(`n,,${bare}`) };
+  const challenge = (await send(db, first)).payload.toString('utf8'), [nonce, salt, count] = challenge.split(',').map(part => part.slice(2));
+  const key = hmac(pbkdf2Sync(password, Buffer.from(salt, 'base64'), Number(count), 32, 'sha256'), 'Client Key');
+  const proof = hmac(createHash('sha256').update(key).digest(), `${bare},${challenge},c=biws,r=${nonce}`).map((byte, i) => byte ^ key[i]);
+  const second = { saslContinue: 1, conversationId: 1, payload: Buffer.from(`c=biws,r=${nonce},p=${proof.toString('base64')}`) };
+  assert.equal((await send(db, second)).done, false);
+  assert.equal((await send(db, { ...second, payload: Buffer.alloc(0) })).done, true);
+  return [first, second];
+}

@@ -1,0 +1,100 @@
+// The ways to turn access control and TLS on, and to get them wrong.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import { bin, client, endAll, file, logIn, openssl, start, until, wire, work } from './fixtures.mjs';
+
+const write = (name, text, mode = 0o600) => { fs.writeFileSync(file(name), text); fs.chmodSync(file(name), mode); return name; };
+const daemon = (folder, ...args) => { fs.mkdirSync(file(folder), { recursive: true }); return start('shardd', ['--dbpath', folder, ...args]); };
+const identity = ['--tlsCertificateKeyFile', 'server.pem', '--tlsCertificateKeyFilePassword', "key's-secret", '--tlsCAFile', 'ca.crt'];
+const showing = name => ({ ca: fs.readFileSync(file('ca.crt')), ...name && { cert: fs.readFileSync(file(`${name}.crt`)), key: fs.readFileSync(file(`${name}.key`)) } });
+const root = { createUser: 'root', pwd: 'p', roles: ['root'] }, auth = { username: 'root', password: 'p' };
+
+export async function mistakesAreNamed() {
+  for (const [message, ...args] of [
+    [/needs --keyFile/, '--auth'], [/too open/, '--keyFile', write('open', 'abcdefgh', 0o644)], [/6 to 1024/, '--keyFile', write('short', 'abc')],
+    [/base64/, '--keyFile', write('odd', 'abcdef!')], [/No such file/, '--keyFile', 'none'], [/--keyFile only/, '--clusterAuthMode', 'x509'],
+    [/needs TLS/, '--tlsCAFile', 'ca.crt'], [/needs --tlsCertificateKeyFile/, '--tlsMode', 'requireTLS'], [/not 'on'/, '--tlsMode', 'on'],
+    [/its password/, '--tlsMode', 'requireTLS', '--tlsCertificateKeyFile', 'server.pem'],
+  ]) {
+    const { status, stderr } = spawnSync(`${bin}/shardd`, ['--replSet', 'rs', ...args], { cwd: work, encoding: 'utf8' });
+    assert.match(stderr, message);
+    assert.equal(status, 2);
+  }
+  const up = ['up', '--data', 'never', '--port', process.env.PORT ?? '0', '--tlsMode', 'requireTLS', ...identity, '--tlsCertificateKeyFile', 'elsewhere.pem'];
+  assert.match(spawnSync(`${bin}/shardlet`, up, { cwd: work, encoding: 'utf8' }).stderr, /IP address mismatch/);
+}
+
+export async function offUntilAskedFor() {
+  const { port } = await daemon('single', '--standalone');
+  await assert.rejects(client(port, { auth }).connect(), { code: 18, message: /Access control is off/ });
+  await client(port).db('admin').command(root);
+  await client(port, { auth }).db('a').collection('c').insertMany([{}, {}, {}]);
+  await endAll();
+  await daemon('single', '--standalone', '--port', String(port), '-f', write('single.yaml', 'security:\n  authorization: enabled\n'));
+  await assert.rejects(client(port).db('admin').command({ ...root, createUser: 'second' }), { code: 13 });
+  assert.equal((await client(port, { auth }).db('a').collection('c').find({}, { batchSize: 1 }).toArray()).length, 3);
+}
+
+export async function certificatesAreChecked() {
+  write('index', '');
+  const authority = ['ca', '-config', write('ca.cnf', '[own]\ndatabase=index\n'), '-name', 'own', '-md', 'sha256', '-cert', 'ca.crt', '-keyfile', 'ca.key'];
+  openssl(...authority, '-revoke', 'elsewhere.crt');
+  openssl(...authority, '-gencrl', '-crldays', '1', '-out', 'ca.crl');
+  const { port } = await daemon('strict', '--standalone', '--tlsMode', 'allowTLS', ...identity, '--tlsCRLFile', 'ca.crl', '--tlsDisabledProtocols', 'TLS1_1,TLS1_2');
+  const options = async secure => JSON.stringify(await (await wire(port, secure))('admin', { getCmdLineOpts: 1 }));
+  assert.match(await options(), /allowTLS/);
+  assert.doesNotMatch(await options(showing('carol')), /secret/);
+  for (const secure of [showing(), showing('forged'), showing('elsewhere'), { ...showing('carol'), maxVersion: 'TLSv1.2' }]) await assert.rejects(options(secure));
+
+  const lax = await daemon('lax', '--standalone', '--auth', '--tlsMode', 'requireTLS', ...identity, '--tlsAllowInvalidCertificates');
+  const forged = await wire(lax.port, showing('forged')), x509 = { authenticate: 1, mechanism: 'MONGODB-X509' };
+  await forged('$external', { createUser: 'CN=carol,O=Shop\\, Inc.', roles: [] });
+  assert.equal((await forged('$external', x509)).code, 18);
+  assert.equal((await (await wire(lax.port, showing('carol')))('$external', x509)).ok, 1);
+}
+
+export async function onlyMembersJoinASet() {
+  const join = (name, key, ...more) => daemon(name, '--replSet', 'rs', '--tlsMode', 'preferTLS', ...identity, ...key ? ['--keyFile', write(`${name}.key`, key)] : [], ...more);
+  const first = await join('first', '- oldkey\n- newkey\n', '--setParameter', 'logSizeKB=128', '--oplogSize', '1', '--tlsClusterFile', 'carol.pem'), send = await wire(first.port);
+  assert.equal((await send('admin', { replSetInitiate: {} })).ok, 1);
+  await until('the first user', async () => (await send('admin', root)).ok);
+  await logIn(send, 'root', 'p');
+  for (let i = 0; i < 8; i++) await send('a', { insert: 'c', documents: [{ text: 'x'.repeat(1 << 19) }] });
+  const add = async ({ port }) => until('it is listed', async () => {
+    const { config } = await send('admin', { replSetGetConfig: 1 });
+    if (config.members.some(m => m.host.endsWith(`:${port}`))) return true;
+    config.members.push({ _id: config.members.length, host: `127.0.0.1:${port}`, votes: 0, priority: 0 });
+    await send('admin', { replSetReconfig: { ...config, version: config.version + 1 }, maxTimeMS: 2000 });
+    return false;
+  });
+  const second = await join('second', 'new\nkey\n');
+  await add(second);
+  await until('it has copied the data', async () => (await (await wire(second.port))('admin', { hello: 1 })).secondary);
+  assert.ok(second.lines.some(line => /initial sync/i.test(line)));
+  assert.equal(await client(second.port, { auth }).db('a').collection('c').countDocuments(), 8);
+  for (const [why, ...how] of [['key file', 'wrong', 'otherkey'], ['key file', 'keyless'], ['mismatch', 'misnamed', 'newkey', '--tlsCertificateKeyFile', 'elsewhere.pem']]) {
+    const other = await join(...how);
+    await add(other);
+    await until(`the log says why ${how[0]} is left out`, () => first.lines.some(line => line.includes(why) && line.includes(`:${other.port}`)));
+    assert.equal((await (await wire(other.port))('admin', { hello: 1 })).setName, undefined);
+  }
+}
+
+export async function theImageMakesItsRootUser() {
+  // The image's own command, but on loopback and in this folder.
+  const dockerfile = fs.readFileSync(new URL('../../../deploy/Dockerfile', import.meta.url), 'utf8').replaceAll('\\\n', '');
+  const command = JSON.parse(dockerfile.match(/^CMD (.*)/m)[1])[2].replace('exec shardlet', 'echo');
+  const words = env => spawnSync('sh', ['-c', command], { env: { PATH: process.env.PATH, SHARDS: '1', ...env }, encoding: 'utf8' }).stdout.trim().split(' ');
+  assert.ok(!words({ MONGO_INITDB_ROOT_USERNAME: '' }).includes('--auth'));
+  const user = { MONGO_INITDB_ROOT_USERNAME: 'root' };
+  let port;
+  for (const env of [{ ...user, MONGO_INITDB_ROOT_PASSWORD_FILE: write('password', 'p\n') }, { ...user, MONGO_INITDB_ROOT_PASSWORD: 'comes too late' }, {}]) {
+    await endAll();
+    ({ port } = await start('shardlet', [...words(env), '--bind', '127.0.0.1', '--data', 'image', '--with', String(process.pid), ...port ? ['--port', String(port)] : []], env));
+    await assert.rejects(client(port).db('a').collection('c').findOne(), { code: 13 });
+    await client(port, { auth }).db('a').collection('c').insertOne({});
+  }
+  spawnSync(`${bin}/shardlet`, ['kill', 'cfg', '--data', file('image')]); // the router goes by what it knew
+  assert.equal((await client(port, { auth }).db('a').collection('c').find().toArray()).length, 3);
+}
