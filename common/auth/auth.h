@@ -6,7 +6,7 @@
 #ifndef SHARDLET_AUTH_AUTH_H
 #define SHARDLET_AUTH_AUTH_H
 
-#include "common/net/parameters.h"
+#include "common/net/parameters/parameters.h"
 #include "common/net/security/guard.h"
 
 struct auth;

@@ -6,7 +6,7 @@
 // function of BSON, and the one who runs it says what a long one does.
 //
 // A look may let other fibers run, if the owner has it so: an evaluation keeps no pointer into anything but its
-// arguments, and its owner vouches for those (see common/net/work.h). A look that said no says so again: what was
+// arguments, and its owner vouches for those (see common/net/loop/work.h). A look that said no says so again: what was
 // interrupted ends soon, however errors are treated on the way.
 #ifndef SHARDLET_BASE_BUDGET_H
 #define SHARDLET_BASE_BUDGET_H

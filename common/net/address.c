@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
-#include "common/net/loop_internal.h"
+#include "common/net/loop/loop_internal.h"
 
 bool address_split(struct arena *a, const char *host, const char **name, int *port, struct error *err) {
   const char *colon = strrchr(host, ':'), *end = host + strlen(host);

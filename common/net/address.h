@@ -2,7 +2,7 @@
 #ifndef SHARDLET_NET_ADDRESS_H
 #define SHARDLET_NET_ADDRESS_H
 
-#include "common/net/operation.h"
+#include "common/net/loop/operation.h"
 
 enum { DEFAULT_PORT = 27017, ADDRESSES_MAX = 8 };
 

@@ -3,7 +3,7 @@
 #define SHARDLET_NET_DAEMON_H
 
 #include "common/base/options.h"
-#include "common/net/operation.h"
+#include "common/net/loop/operation.h"
 
 struct daemon {
   const char *program, *summary;

@@ -8,7 +8,7 @@
 #include "common/base/buf.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/operation_internal.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/query/type_names.h"
 
 enum { TIMEOUT_MINUTES = 30, MAX_SESSIONS = 1000000 };

@@ -4,7 +4,7 @@
 #ifndef SHARDLET_NET_LOGICAL_SESSIONS_H
 #define SHARDLET_NET_LOGICAL_SESSIONS_H
 
-#include "common/net/command.h"
+#include "common/net/requests/command.h"
 
 struct logical_sessions;
 typedef uint8_t session_id[16];

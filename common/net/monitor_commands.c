@@ -3,9 +3,9 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/pool.h"
+#include "common/net/remote/pool.h"
 #include "common/net/process_commands.h"
-#include "common/net/remote_internal.h"
+#include "common/net/remote/remote_internal.h"
 
 // --- plans are chosen by rule and kept nowhere ---
 

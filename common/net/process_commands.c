@@ -11,7 +11,7 @@
 #include "common/base/log.h"
 #include "common/base/log_recent.h"
 #include "common/bson/doc.h"
-#include "common/net/connection.h"
+#include "common/net/server/connection.h"
 #include "common/net/daemon.h"
 
 // --- the log ---

@@ -3,8 +3,8 @@
 #define SHARDLET_NET_PROCESS_COMMANDS_H
 
 #include "common/base/options.h"
-#include "common/net/command.h"
-#include "common/net/remote.h"
+#include "common/net/requests/command.h"
+#include "common/net/remote/remote.h"
 
 extern const struct command process_commands[];
 extern const struct command monitor_commands[]; // setFeatureCompatibilityVersion planCacheClear

@@ -9,8 +9,8 @@
 
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
-#include "common/net/time_variable.h"
-#include "common/net/transaction_protocol.h"
+#include "common/net/requests/time_variable.h"
+#include "common/net/requests/transaction_protocol.h"
 #include "common/node/transactions/transaction.h"
 
 // A member that is neither primary nor secondary (starting, recovering, removed) serves no data. A primary that stood

@@ -3,10 +3,10 @@
 #define SHARDLET_NODE_INTERNAL_H
 
 #include "common/base/map.h"
-#include "common/net/topology.h"
+#include "common/net/server/topology.h"
 #include "common/node/node.h"
 #include "common/node/rw_defaults.h"
-#include "common/store/view.h"
+#include "common/store/views/view.h"
 
 struct opcounters {
   int64_t insert, query, update, remove, getmore, command;

@@ -15,7 +15,7 @@
 #include "common/node/catalog/ddl.h"
 #include "common/node/internal.h"
 #include "common/node/plans/executor.h"
-#include "common/store/scan.h"
+#include "common/store/reads/scan.h"
 
 // --- reading ---
 

@@ -9,9 +9,9 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "common/repl/initial_sync.h"
+#include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/transport.h"
+#include "common/repl/consensus/transport.h"
 
 enum { SLICE_US = 2000, READ_ENTRIES = 256, READ_BYTES = 1 << 20, BEHIND_MS = 5, HELD_MS = 1, LONG_BYTES = 1 << 20 };
 

@@ -2,9 +2,9 @@
 #include "common/repl/pause.h"
 
 #include "common/base/clock.h"
-#include "common/net/command.h"
+#include "common/net/requests/command.h"
 #include "common/repl/repl_internal.h"
-#include "common/store/freeze.h"
+#include "common/store/files/freeze.h"
 
 bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) {
   while (r->paused) {

@@ -2,7 +2,8 @@
 // log.
 //
 // Invariant: a plain copy of the directory, file by file, is what a crash would have left. No entry that changes
-// something is applied and the store is frozen (store/freeze.h); the log's file is not written, and its WAL only grows.
+// something is applied and the store is frozen (store/files/freeze.h); the log's file is not written, and its WAL only
+// grows.
 //
 // Clients wait before they write (repl_await_resume()). What was past that point, and the daemon's own work, is
 // proposed and committed as ever, and waits to be applied.

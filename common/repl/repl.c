@@ -7,9 +7,9 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/repl/initial_sync.h"
+#include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/transport.h"
+#include "common/repl/consensus/transport.h"
 
 enum {
   DRAIN_MS = 2000, // for proposals that are under way when the process is told to end

@@ -10,9 +10,9 @@
 #define SHARDLET_REPL_REPL_H
 
 #include "common/net/cluster_time.h"
-#include "common/net/operation.h"
-#include "common/net/remote.h"
-#include "common/net/server.h"
+#include "common/net/loop/operation.h"
+#include "common/net/remote/remote.h"
+#include "common/net/server/server.h"
 #include "common/store/change.h"
 #include "common/store/store.h"
 

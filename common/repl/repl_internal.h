@@ -12,11 +12,11 @@
 #ifndef SHARDLET_REPL_REPL_INTERNAL_H
 #define SHARDLET_REPL_REPL_INTERNAL_H
 
-#include "common/repl/config.h"
-#include "common/repl/consensus.h"
-#include "common/repl/log.h"
+#include "common/repl/members/config.h"
+#include "common/repl/consensus/consensus.h"
+#include "common/repl/log/log.h"
 #include "common/repl/metrics.h"
-#include "common/repl/proposal.h"
+#include "common/repl/writes/proposal.h"
 #include "common/repl/repl.h"
 
 enum {

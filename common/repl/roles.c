@@ -5,9 +5,9 @@
 // itself primary. What was proposed and not applied when leadership is lost may or may not take effect.
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "common/repl/initial_sync.h"
+#include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/transport.h"
+#include "common/repl/consensus/transport.h"
 
 enum { RETRY_MS = 50 };
 

@@ -7,7 +7,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/transport.h"
+#include "common/repl/consensus/transport.h"
 
 enum {
   CHECK_MS = 200,

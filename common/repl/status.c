@@ -4,9 +4,9 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/repl/initial_sync.h"
+#include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/transport.h"
+#include "common/repl/consensus/transport.h"
 
 enum { LEAST_HEALTHY_MS = 2000 };
 

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_SHARDING_CATALOG_CLIENT_H
 #define SHARDLET_SHARDING_CATALOG_CLIENT_H
 
-#include "common/net/replica_set.h"
+#include "common/net/remote/replica_set.h"
 #include "common/sharding/catalog_types.h"
 #include "common/sharding/chunk_map.h"
 

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_SHARDING_CATALOG_SCAN_H
 #define SHARDLET_SHARDING_CATALOG_SCAN_H
 
-#include "common/net/replica_set.h"
+#include "common/net/remote/replica_set.h"
 
 struct catalog_query {
   const char *collection; // of the database config

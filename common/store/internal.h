@@ -9,13 +9,13 @@
 #define SHARDLET_STORE_INTERNAL_H
 
 #include "common/base/map.h"
-#include "common/net/operation.h"
+#include "common/net/loop/operation.h"
 #include "common/store/change.h"
-#include "common/store/history.h"
-#include "common/store/ids.h"
-#include "common/store/scan.h"
+#include "common/store/views/history.h"
+#include "common/store/tables/ids.h"
+#include "common/store/reads/scan.h"
 #include "common/store/store.h"
-#include "common/store/table.h"
+#include "common/store/tables/table.h"
 
 struct collection_core;
 struct sessions;

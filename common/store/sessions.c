@@ -8,7 +8,7 @@
 
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
-#include "common/store/successor.h"
+#include "common/store/catalog/successor.h"
 
 enum { MINUTE_MS = 60 * 1000, IDLE_MS = 30 * MINUTE_MS };
 

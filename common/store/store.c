@@ -11,7 +11,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "common/store/copy.h"
+#include "common/store/files/copy.h"
 #include "common/store/internal.h"
 
 enum { DEFAULT_CACHE = 64 << 20, DEFAULT_OPEN_FILES = 256, LEAST_OPEN_FILES = 4 };

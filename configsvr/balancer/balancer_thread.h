@@ -2,7 +2,7 @@
 #ifndef SHARDLET_CONFIGSVR_BALANCER_THREAD_H
 #define SHARDLET_CONFIGSVR_BALANCER_THREAD_H
 
-#include "common/net/remote.h"
+#include "common/net/remote/remote.h"
 #include "configsvr/balancer/balancer.h"
 
 struct balancer_question { // made and freed by the daemon's thread; in between it belongs to the balancer's

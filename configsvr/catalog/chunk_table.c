@@ -5,7 +5,7 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
-#include "common/store/scan.h"
+#include "common/store/reads/scan.h"
 
 // --- a walk over one index of config.chunks ---
 

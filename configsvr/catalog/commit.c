@@ -2,7 +2,7 @@
 #include "configsvr/catalog/commit.h"
 
 #include "common/bson/doc.h"
-#include "common/repl/write.h"
+#include "common/repl/writes/write.h"
 #include "common/sharding/changelog.h"
 #include "configsvr/catalog/setup.h"
 

@@ -3,7 +3,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/repl/write.h"
+#include "common/repl/writes/write.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/trim.h"
 #include "configsvr/shards/shard_hosts.h"

@@ -3,8 +3,8 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/repl/write.h"
-#include "common/store/scan.h"
+#include "common/repl/writes/write.h"
+#include "common/store/reads/scan.h"
 
 enum { TRIM_ROWS = 1000, TRIM_TURNS = 100 }; // rows an entry, entries a visit
 

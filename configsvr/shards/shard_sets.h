@@ -2,7 +2,7 @@
 #ifndef SHARDLET_CONFIGSVR_SHARD_SETS_H
 #define SHARDLET_CONFIGSVR_SHARD_SETS_H
 
-#include "common/net/replica_set.h"
+#include "common/net/remote/replica_set.h"
 #include "configsvr/config_server.h"
 
 void shard_sets_init(struct config_server *cs);

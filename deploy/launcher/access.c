@@ -10,7 +10,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/replica_set.h"
+#include "common/net/remote/replica_set.h"
 #include "deploy/launcher/folder.h"
 
 static bool write_private(const char *path, const struct buf *text, struct error *err) {

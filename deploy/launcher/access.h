@@ -2,7 +2,7 @@
 #ifndef SHARDLET_LAUNCHER_ACCESS_H
 #define SHARDLET_LAUNCHER_ACCESS_H
 
-#include "common/net/remote.h"
+#include "common/net/remote/remote.h"
 #include "common/net/security/security.h"
 
 struct access_settings {

@@ -4,7 +4,7 @@
 
 #include <sys/types.h>
 
-#include "common/net/remote.h"
+#include "common/net/remote/remote.h"
 #include "deploy/launcher/settings.h"
 
 struct member {

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/sharding/catalog_scan.h"
 #include "common/sharding/targeting.h"
 #include "mongos/analysis/sampler.h"

@@ -5,9 +5,9 @@
 
 #include "common/base/arena_held.h"
 #include "common/bson/doc.h"
-#include "common/net/foreign_reads.h"
-#include "common/net/spill_files.h"
-#include "common/net/work.h"
+#include "common/net/reading/foreign_reads.h"
+#include "common/net/reading/spill_files.h"
+#include "common/net/loop/work.h"
 #include "mongos/transactions/transaction.h"
 
 // --- making one ---

@@ -1,5 +1,5 @@
 // currentOp, killOp and $currentOp: what the shards do, under the numbers "shard:opid", and with localOps this router.
-#include "common/net/current_op.h"
+#include "common/net/profiling/current_op.h"
 
 #include <stdlib.h>
 #include <string.h>

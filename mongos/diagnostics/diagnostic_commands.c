@@ -3,7 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/process_commands.h"
-#include "common/net/profile.h"
+#include "common/net/profiling/profile.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/diagnostics/hello.h"
 #include "mongos/reads/aggregate.h"

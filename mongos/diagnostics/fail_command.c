@@ -9,7 +9,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/profiling/client.h"
-#include "common/net/transaction_protocol.h"
+#include "common/net/requests/transaction_protocol.h"
 #include "common/net/streams/output.h"
 
 struct fail_command {

@@ -6,7 +6,7 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/cluster_parameters.h"
+#include "common/net/parameters/cluster_parameters.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/forward.h"

@@ -7,7 +7,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/process_commands.h"
-#include "common/net/profile.h"
+#include "common/net/profiling/profile.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/routing_cache.h"

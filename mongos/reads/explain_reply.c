@@ -3,7 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/profiling/query_stats.h"
-#include "common/net/spill_files.h"
+#include "common/net/reading/spill_files.h"
 #include "mongos/reads/explain.h"
 #include "mongos/routing/routing_cache.h"
 

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/known_fields.h"
+#include "common/net/requests/known_fields.h"
 #include "common/net/scripts/map_reduce.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/reads/views.h"

@@ -8,7 +8,7 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
-#include "common/net/known_fields.h"
+#include "common/net/requests/known_fields.h"
 #include "common/query/match/match.h"
 #include "common/query/sort.h"
 #include "mongos/cursors/router_cursor.h"

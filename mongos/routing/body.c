@@ -2,7 +2,7 @@
 #include "mongos/routing/body.h"
 
 #include "common/bson/doc.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/query/expression/expression.h"
 #include "common/query/match/match.h"
 #include "mongos/routing/placement.h"

@@ -5,7 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/sharding/targeting.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/routing_cache.h"

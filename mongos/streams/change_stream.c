@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/operation_internal.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/net/streams/output.h"
 #include "mongos/cursors/router_cursor_internal.h"
 #include "mongos/routing/placement.h"

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/operation_internal.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/sharding/catalog_client.h"
 
 enum { ANSWER_MS = 2000 };

@@ -4,8 +4,8 @@
 #ifndef SHARDLET_MONGOS_TRANSACTION_H
 #define SHARDLET_MONGOS_TRANSACTION_H
 
-#include "common/net/transaction_protocol.h"
-#include "common/net/transaction_times.h"
+#include "common/net/requests/transaction_protocol.h"
+#include "common/net/profiling/transaction_times.h"
 
 enum transaction_state {
   TRANSACTION_UNKNOWN,    // this router has seen nothing of it but its end

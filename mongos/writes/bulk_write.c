@@ -1,4 +1,4 @@
-// bulkWrite through a router: each of its batches is routed as any other (common/net/bulk_write.h).
+// bulkWrite through a router: each of its batches is routed as any other (common/net/requests/bulk_write.h).
 #include <string.h>
 
 #include "common/bson/doc.h"

@@ -7,7 +7,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/query/sort.h"
 #include "mongos/routing/body.h"
 

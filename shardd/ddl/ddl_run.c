@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/known_fields.h"
+#include "common/net/requests/known_fields.h"
 #include "common/node/catalog/done.h"
 #include "shardd/background.h"
 #include "shardd/ddl/ddl_coordinator.h"

@@ -18,7 +18,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/store/successor.h"
+#include "common/store/catalog/successor.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/local_collection.h"

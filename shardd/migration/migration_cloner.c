@@ -5,7 +5,7 @@
 
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
-#include "common/store/scan.h"
+#include "common/store/reads/scan.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/ranges/shard_index.h"
 

@@ -11,7 +11,7 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/store/scan.h"
+#include "common/store/reads/scan.h"
 
 enum { MAX_NOTED = 10000 }; // looked up while writes wait
 

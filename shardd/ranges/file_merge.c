@@ -6,7 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/store/scan.h"
+#include "common/store/reads/scan.h"
 #include "shardd/failpoint.h"
 #include "shardd/migration/migrations.h"
 #include "shardd/ranges/range_deleter.h"

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
-#include "common/store/successor.h"
+#include "common/store/catalog/successor.h"
 #include "common/bson/doc.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/ranges/range_deletion_work.h"

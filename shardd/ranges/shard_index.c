@@ -2,7 +2,7 @@
 #include "shardd/ranges/shard_index.h"
 
 #include "common/bson/doc.h"
-#include "common/net/operation.h"
+#include "common/net/loop/operation.h"
 #include "common/query/index/index_form.h"
 #include "shardd/migration/migration_documents.h"
 

@@ -3,7 +3,7 @@
 #define SHARDLET_SHARDD_SHARD_INDEX_H
 
 #include "common/sharding/shard_key.h"
-#include "common/store/scan.h"
+#include "common/store/reads/scan.h"
 
 // A ready index of which the shard key is a prefix, not sparse, not partial, not multikey; NULL = none. The one with
 // exactly the shard key's fields is preferred. why (may be NULL): a line for each index that has the prefix but does

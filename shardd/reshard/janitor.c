@@ -6,7 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/store/successor.h"
+#include "common/store/catalog/successor.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/metadata/critical_section.h"

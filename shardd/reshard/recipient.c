@@ -4,7 +4,7 @@
 #include "common/bson/doc.h"
 #include "common/node/crud/write_batch.h"
 #include "common/query/index/index_form.h"
-#include "common/store/successor.h"
+#include "common/store/catalog/successor.h"
 #include "shardd/migration/migration_destination.h"
 
 enum { MOST_DONORS = 100000 };

@@ -3,7 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/node/transactions/transaction.h"
-#include "common/store/successor.h"
+#include "common/store/catalog/successor.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/ddl/shard_collection_checks.h"

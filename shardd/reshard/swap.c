@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/store/successor.h"
+#include "common/store/catalog/successor.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/reshard/part.h"

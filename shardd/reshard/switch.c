@@ -4,7 +4,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/store/successor.h"
+#include "common/store/catalog/successor.h"
 #include "shardd/failpoint.h"
 #include "shardd/metadata/version_check.h"
 #include "shardd/peer.h"

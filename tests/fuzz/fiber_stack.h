@@ -2,7 +2,7 @@
 #ifndef SHARDLET_FUZZ_FIBER_STACK_H
 #define SHARDLET_FUZZ_FIBER_STACK_H
 
-#include "common/net/fiber.h"
+#include "common/net/loop/fiber.h"
 
 struct input {
   struct stack stack;

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/repl/consensus.h"
+#include "common/repl/consensus/consensus.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

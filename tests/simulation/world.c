@@ -7,7 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/timers.h"
+#include "common/net/loop/timers.h"
 #include "tests/chaos/rng.h"
 #include "tests/simulation/simulation.h"
 

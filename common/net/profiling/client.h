@@ -3,7 +3,7 @@
 #ifndef SHARDLET_NET_PROFILING_CLIENT_H
 #define SHARDLET_NET_PROFILING_CLIENT_H
 
-#include "common/net/command.h"
+#include "common/net/requests/command.h"
 
 // Keeps it, if this is such a hello. router: this process's host:port if it is one, else NULL.
 void client_note(const struct request *r, const char *router);

@@ -5,7 +5,7 @@
 #ifndef SHARDLET_NET_PROFILING_QUERY_STATS_H
 #define SHARDLET_NET_PROFILING_QUERY_STATS_H
 
-#include "common/net/parameters.h"
+#include "common/net/parameters/parameters.h"
 
 void query_stats_add_parameter(struct parameters *p, int64_t *rate);
 // examines: this process reads documents itself, so that keysExamined and its like are known.

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_NET_PROFILING_REPORT_H
 #define SHARDLET_NET_PROFILING_REPORT_H
 
-#include "common/net/command.h"
+#include "common/net/requests/command.h"
 
 enum { REPORT_COMMAND_BYTES = 10 * 1024 }; // fields of a command that do not fit are left out
 

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_NET_SCRIPTS_MAP_REDUCE_H
 #define SHARDLET_NET_SCRIPTS_MAP_REDUCE_H
 
-#include "common/net/command.h"
+#include "common/net/requests/command.h"
 
 // An explain of a mapReduce becomes one of that aggregate; others stay as they are.
 bool map_reduce_explained(struct request *r, struct error *err);

@@ -12,7 +12,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/loop_internal.h"
+#include "common/net/loop/loop_internal.h"
 #include "common/query/script/engine.h"
 
 enum {

@@ -5,7 +5,7 @@
 #ifndef SHARDLET_NET_SCRIPTS_WORKERS_H
 #define SHARDLET_NET_SCRIPTS_WORKERS_H
 
-#include "common/net/operation.h"
+#include "common/net/loop/operation.h"
 
 // Only a program that calls engine_main() when it is told to may have workers. Closed when no operation is left.
 void workers_open(struct loop *l);

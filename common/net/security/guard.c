@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/operation_internal.h"
+#include "common/net/loop/operation_internal.h"
 
 const struct user_name *operation_user(const struct operation *op) {
   while (op && !operation_request(op)) op = op->parent;

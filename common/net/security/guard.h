@@ -3,7 +3,7 @@
 #ifndef SHARDLET_NET_GUARD_H
 #define SHARDLET_NET_GUARD_H
 
-#include "common/net/command.h"
+#include "common/net/requests/command.h"
 
 // Sees every command that comes over a connection. Those that a daemon gives itself are part of one that was let in.
 struct guard {

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/net/loop_internal.h"
+#include "common/net/loop/loop_internal.h"
 
 enum { SHORTEST_KEY = 6, LONGEST_KEY = 1024 };
 

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_NET_SECURITY_H
 #define SHARDLET_NET_SECURITY_H
 
-#include "common/net/loop.h"
+#include "common/net/loop/loop.h"
 #include "common/net/security/scram.h"
 #include "common/net/security/tls.h"
 

@@ -6,9 +6,9 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
-#include "common/net/operation_internal.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/net/streams/split.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/variables.h"
 

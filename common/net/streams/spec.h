@@ -2,7 +2,7 @@
 #ifndef SHARDLET_NET_STREAM_SPEC_H
 #define SHARDLET_NET_STREAM_SPEC_H
 
-#include "common/net/command.h"
+#include "common/net/requests/command.h"
 #include "common/net/streams/place.h"
 
 enum stream_images {

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_NET_WRITING_WRITER_H
 #define SHARDLET_NET_WRITING_WRITER_H
 
-#include "common/net/foreign_reads.h"
+#include "common/net/reading/foreign_reads.h"
 #include "common/query/pipeline/writing.h"
 
 // What differs between a router and a member.

@@ -6,7 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
-#include "common/net/profile.h"
+#include "common/net/profiling/profile.h"
 #include "common/net/profiling/query_stats.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/diagnostics/current_op.h"

@@ -19,7 +19,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/planner.h"
 #include "common/sharding/shard_key.h"
-#include "common/store/scan.h"
+#include "common/store/reads/scan.h"
 
 enum { MAX_VIOLATIONS = 100 };
 

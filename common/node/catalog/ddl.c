@@ -6,7 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/profile.h"
+#include "common/net/profiling/profile.h"
 #include "common/net/profiling/profiler.h"
 #include "common/node/catalog/done.h"
 #include "common/node/catalog/views.h"

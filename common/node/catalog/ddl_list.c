@@ -7,7 +7,7 @@
 #include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/internal.h"
-#include "common/store/successor.h"
+#include "common/store/catalog/successor.h"
 #include "common/node/sessions/cursors.h"
 #include "common/query/match/match.h"
 

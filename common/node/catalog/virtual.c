@@ -6,7 +6,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/daemon.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/node/catalog/views.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/diagnostics/system_profile.h"

@@ -7,7 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
 #include "common/bson/path.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/crud/write_batch.h"
 #include "common/node/internal.h"

@@ -9,7 +9,7 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/update_step.h"
 #include "common/node/internal.h"

@@ -3,7 +3,7 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/query/update/outline.h"
 #include "common/sharding/chunk_map.h"

@@ -7,13 +7,13 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
 #include "common/sharding/version.h"
-#include "common/store/draft.h"
+#include "common/store/catalog/draft.h"
 #include "proto/reply.h"
 
 enum {
@@ -193,7 +193,7 @@ bool batch_wait(struct batch *b, struct error *err) {
 }
 
 // invariant: of a command that fails with NotWritablePrimary nothing was written, so that a router may send it again
-// (common/net/replica_set_select.c). Entries before the one that was refused are applied: a part of it was.
+// (common/net/remote/replica_set_select.c). Entries before the one that was refused are applied: a part of it was.
 static bool fail_command(const struct batch *b, struct error *err) {
   if (err->code != ERR_NotWritablePrimary || !write_last_index(b->w)) return false;
   return error_set(err, ERR_InterruptedDueToReplStateChange,

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/current_op.h"
+#include "common/net/profiling/current_op.h"
 #include "common/node/commands.h"
 #include "common/net/profiling/client.h"
 #include "common/node/internal.h"

@@ -6,7 +6,7 @@
 #include "common/bson/hash.h"
 #include "common/net/logical_sessions.h"
 #include "common/net/process_commands.h"
-#include "common/net/profile.h"
+#include "common/net/profiling/profile.h"
 #include "common/node/commands.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/internal.h"

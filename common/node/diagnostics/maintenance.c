@@ -5,15 +5,15 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/cluster_parameters.h"
-#include "common/net/known_fields.h"
+#include "common/net/parameters/cluster_parameters.h"
+#include "common/net/requests/known_fields.h"
 #include "common/node/catalog/views.h"
 #include "common/node/diagnostics/db_hash.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
 #include "common/repl/metrics.h"
 #include "common/repl/pause.h"
-#include "common/store/freeze.h"
+#include "common/store/files/freeze.h"
 
 // --- fsync ---
 

@@ -7,7 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/net/daemon.h"
 #include "common/net/process_commands.h"
-#include "common/net/profile.h"
+#include "common/net/profiling/profile.h"
 #include "common/node/commands.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"

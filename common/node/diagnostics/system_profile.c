@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/known_fields.h"
-#include "common/net/profile.h"
-#include "common/net/work.h"
+#include "common/net/requests/known_fields.h"
+#include "common/net/profiling/profile.h"
+#include "common/net/loop/work.h"
 #include "common/node/internal.h"
 
 static struct profiler *profiler_of(const struct node *n) {

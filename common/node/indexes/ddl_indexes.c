@@ -11,7 +11,7 @@
 #include "common/query/index/index_form.h"
 #include "common/query/type_names.h"
 #include "common/sharding/shard_key.h"
-#include "common/store/draft.h"
+#include "common/store/catalog/draft.h"
 
 enum { MAX_INDEXES = 64 };
 

@@ -15,8 +15,8 @@
 #include "common/node/crud/write_batch.h"
 #include "common/node/internal.h"
 #include "common/query/index/index_form.h"
-#include "common/store/build_progress.h"
-#include "common/store/scan.h"
+#include "common/store/tables/build_progress.h"
+#include "common/store/reads/scan.h"
 
 enum {
   SLICE_RIDS = 200,    // less than a millisecond of applying: no reader waits longer for it

@@ -12,7 +12,7 @@
 #include "common/query/numbers/decimal.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
-#include "common/store/scan.h"
+#include "common/store/reads/scan.h"
 
 enum {
   LOOK_MS = 1000, // how soon a change of the parameters counts

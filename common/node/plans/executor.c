@@ -2,7 +2,7 @@
 #include "common/node/plans/executor.h"
 
 #include "common/base/clock.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/near_rows.h"
 #include "common/node/plans/trial.h"

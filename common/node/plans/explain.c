@@ -6,8 +6,8 @@
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
 #include "common/net/profiling/query_stats.h"
-#include "common/net/spill_files.h"
-#include "common/net/work.h"
+#include "common/net/reading/spill_files.h"
+#include "common/net/loop/work.h"
 #include "common/node/crud/crud.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/update_step.h"
@@ -391,7 +391,7 @@ static void append_tail(struct explaining *x) {
   bson_append_document_end(x->reply, &doc);
 }
 
-// Another word than these and queryPlanner was refused before (net/known_fields.h).
+// Another word than these and queryPlanner was refused before (net/requests/known_fields.h).
 static void set_verbosity(struct explaining *x, const char *verbosity) {
   x->all_plans = !strcmp(verbosity, "allPlansExecution");
   x->execute = x->all_plans || !strcmp(verbosity, "executionStats");

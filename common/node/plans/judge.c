@@ -2,7 +2,7 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/query/geo/near.h"
 

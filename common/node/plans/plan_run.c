@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "common/bson/path.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/node/plans/plan_keys.h"
 #include "common/sharding/chunk_map.h"
-#include "common/store/view.h"
+#include "common/store/views/view.h"
 
 // A query for one _id needs no scan: the store finds it directly.
 static bool is_id_lookup(const struct plan *p) {

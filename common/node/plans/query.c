@@ -5,7 +5,7 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
-#include "common/net/work.h"
+#include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"
 #include "common/query/expression/expression.h"

@@ -3,7 +3,7 @@
 #ifndef SHARDLET_NODE_QUERY_H
 #define SHARDLET_NODE_QUERY_H
 
-#include "common/net/operation.h"
+#include "common/net/loop/operation.h"
 #include "common/query/match/match.h"
 #include "common/query/sort.h"
 #include "common/store/store.h"
@@ -28,7 +28,7 @@ struct query {
   bool explained;       // its time is measured
 };
 
-struct request; // common/net/command.h
+struct request; // common/net/requests/command.h
 
 // The command or statement with the default collation of the collection that it names, where it says none itself; in
 // `a` if that is another one.

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/net/spill_files.h"
+#include "common/net/reading/spill_files.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"

@@ -11,7 +11,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
-#include "common/repl/config.h"
+#include "common/repl/members/config.h"
 
 enum {
   ASK_MS = 2000,

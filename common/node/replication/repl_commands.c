@@ -7,7 +7,7 @@
 #include "common/node/internal.h"
 #include "common/node/replication/initiation.h"
 #include "common/query/type_names.h"
-#include "common/repl/config.h"
+#include "common/repl/members/config.h"
 
 enum { STEP_DOWN_S = 60, CATCH_UP_S = 10 }; // of a step-down that does not say
 enum { LEAST_LOG_MB = 990, MOST_LOG_MB = 1 << 30 };

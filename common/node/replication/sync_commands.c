@@ -1,4 +1,4 @@
-// Initial sync: what a member that copies this one's data asks for (repl/initial_sync.h).
+// Initial sync: what a member that copies this one's data asks for (repl/members/initial_sync.h).
 #include "common/node/internal.h"
 
 static bool begin_run(struct request *r, bson_t *reply, struct error *err) {

@@ -7,7 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
-#include "common/store/draft.h"
+#include "common/store/catalog/draft.h"
 
 enum { MOST_CREATIONS = 256 }; // all their files are made, and are open, while one entry is applied
 

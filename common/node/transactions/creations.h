@@ -1,5 +1,5 @@
-// Collections that a transaction creates. Its own statements work on drafts (common/store/draft.h); for everybody else
-// they come into being with the entry that commits it, indexes and documents included, or never.
+// Collections that a transaction creates. Its own statements work on drafts (common/store/catalog/draft.h); for
+// everybody else they come into being with the entry that commits it, indexes and documents included, or never.
 //
 // An open transaction has no lock on such a name, so that nobody waits for it. Whoever creates the collection first
 // wins, and the other transactions end with a write conflict when they commit, as in MongoDB.

@@ -24,7 +24,7 @@ static bool leave_unfolded(struct budget *b, struct error *err) {
   return false;
 }
 
-// The daemons put the cluster's time there: common/net/time_variable.h.
+// The daemons put the cluster's time there: common/net/requests/time_variable.h.
 static bool check_let_name(struct expr_parser *p, const char *name) {
   return !strcmp(name, "CLUSTER_TIME") || expr_check_variable_name(p, name);
 }

@@ -1,7 +1,7 @@
 // Accumulators of $group as expressions, over the elements of one array; $sum, $avg, $min, $max, $stdDevPop and
 // $stdDevSamp also over their arguments when there are several (arrays among them are then values like others).
 #include "common/query/expression/expression_families.h"
-#include "common/query/pipeline/accumulators.h"
+#include "common/query/pipeline/accumulators/accumulators.h"
 
 static bool take_in(const struct expr_call *c, struct accumulator *a, const bson_value_t *values, size_t n) {
   for (size_t i = 0; i < n && expr_spend(c->v, 1); i++) {

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 
 #include "common/bson/doc.h"
-#include "common/net/command.h"
-#include "common/net/replica_set.h"
+#include "common/net/requests/command.h"
+#include "common/net/remote/replica_set.h"
 #include "tests/unit/common/net/net_test.h"
 
 enum { CROWD = 8, FIND_MS = 100 };

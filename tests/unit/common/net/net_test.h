@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "common/base/log.h"
-#include "common/net/operation.h"
+#include "common/net/loop/operation.h"
 
 static int failures;
 

@@ -6,9 +6,9 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/channel.h"
-#include "common/net/command.h"
-#include "common/net/remote.h"
+#include "common/net/remote/channel.h"
+#include "common/net/requests/command.h"
+#include "common/net/remote/remote.h"
 #include "net_test.h"
 #include "proto/reply.h"
 

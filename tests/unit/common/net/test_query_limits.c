@@ -3,7 +3,7 @@
 
 #include <alloca.h>
 
-#include "common/net/loop.h"
+#include "common/net/loop/loop.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/projection.h"
 #include "common/query/transform.h"

@@ -3,8 +3,8 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/command.h"
-#include "common/net/replica_set.h"
+#include "common/net/requests/command.h"
+#include "common/net/remote/replica_set.h"
 #include "net_test.h"
 
 enum { MEMBERS = 3 };

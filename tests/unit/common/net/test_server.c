@@ -1,7 +1,7 @@
 // Commands through a server: errors, envelopes, kills, timeouts, disconnects, listening.
 #include "common/base/log.h"
 #include "common/base/log_recent.h"
-#include "common/net/profile.h"
+#include "common/net/profiling/profile.h"
 #include "server_fixture.h"
 
 // --- commands ---

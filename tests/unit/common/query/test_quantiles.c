@@ -1,8 +1,8 @@
 // $median and $percentile of more numbers than are kept, and over shards; $topN and kin among many.
 #include <math.h>
 
-#include "common/query/pipeline/quantiles.h"
-#include "common/query/pipeline/ranking.h"
+#include "common/query/pipeline/accumulators/quantiles.h"
+#include "common/query/pipeline/accumulators/ranking.h"
 #include "json.h"
 
 enum { MANY = 200000, PARTS = 4 };

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 
 #include "common/repl/repl_internal.h"
-#include "common/repl/write.h"
+#include "common/repl/writes/write.h"
 #include "tests/unit/common/repl/faulty_disk.h"
 #include "tests/unit/common/store/script.h"
 

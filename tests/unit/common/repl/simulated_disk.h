@@ -2,7 +2,7 @@
 #ifndef SHARDLET_TESTS_REPL_SIMULATED_DISK_H
 #define SHARDLET_TESTS_REPL_SIMULATED_DISK_H
 
-#include "common/repl/consensus.h"
+#include "common/repl/consensus/consensus.h"
 
 enum { MAX_INDEX = 8192 };
 

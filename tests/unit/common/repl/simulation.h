@@ -12,7 +12,7 @@
 
 #include <setjmp.h>
 
-#include "common/repl/send_window.h"
+#include "common/repl/consensus/send_window.h"
 #include "tests/unit/common/repl/simulated_disk.h"
 
 enum { MAX_NODES = 7, MAX_TERM = 4096, ELECTION_MS = 100, HEARTBEAT_MS = 20 };

@@ -13,7 +13,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/write.h"
+#include "common/repl/writes/write.h"
 #include "common/store/change.h"
 #include "common/store/internal.h"
 

@@ -17,7 +17,7 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
-#include "common/repl/log.h"
+#include "common/repl/log/log.h"
 
 struct fixture {
   char dir[64];

@@ -16,8 +16,8 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/write.h"
-#include "common/store/scan.h"
+#include "common/repl/writes/write.h"
+#include "common/store/reads/scan.h"
 
 enum { KILLS = 100, WRITERS = 4, MOST = 100000 };
 

@@ -19,10 +19,10 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/command.h"
+#include "common/net/requests/command.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/write.h"
-#include "common/store/scan.h"
+#include "common/repl/writes/write.h"
+#include "common/store/reads/scan.h"
 
 enum { NODES = 4, FOUNDERS = 3, MOST = 200000, WRITERS = 4 };
 

@@ -16,7 +16,7 @@
 #include "common/bson/doc.h"
 #include "common/store/change.h"
 #include "common/store/internal.h"
-#include "common/store/scan.h"
+#include "common/store/reads/scan.h"
 #include "common/store/store.h"
 
 static const uint8_t UUID_A[16] = {0xaa, 1}, UUID_B[16] = {0xbb, 2}, UUID_C[16] = {0xcc, 3};

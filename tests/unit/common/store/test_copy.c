@@ -4,7 +4,7 @@
 // An argument is the seed.
 #include <fcntl.h>
 
-#include "common/store/copy.h"
+#include "common/store/files/copy.h"
 #include "tests/unit/common/store/script.h"
 
 enum { ENTRIES = 300, COPIES = 12 };

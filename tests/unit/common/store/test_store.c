@@ -1,5 +1,5 @@
 // Collections, documents and indexes: applying entries and reading what they did, also after a restart.
-#include "common/store/build_progress.h"
+#include "common/store/tables/build_progress.h"
 #include "tests/unit/common/store/fixture.h"
 
 #define INDEX_X "[{\"id\": 1, \"spec\": {\"v\": 2, \"key\": {\"x\": 1}, \"name\": \"x_1\"}}]"

@@ -12,7 +12,7 @@
 #include <cmocka.h>
 #include <sqlite3.h>
 
-#include "common/store/wal_vfs.h"
+#include "common/store/files/wal_vfs.h"
 
 enum { HEADER = 24, PAGE = 4096, FRAME = HEADER + PAGE, FIRST = 32 };
 

@@ -1,0 +1,25 @@
+// How common/net makes operations by hand, and waits that nothing cuts short. Internal to common/net.
+#ifndef SHARDLET_NET_OPERATION_INTERNAL_H
+#define SHARDLET_NET_OPERATION_INTERNAL_H
+
+#include "common/net/loop/operation.h"
+
+// In the loop's ring from new to end; its memory is the arena's. The fiber is the caller's to set.
+struct operation *operation_new(struct loop *l, struct arena *a, const char *what);
+void operation_end(struct operation *op);
+void operation_has_thread(struct operation *op); // it got the thread just now: its slice begins
+
+// For those who list operations: when it began, and the command that it runs now, NULL = none.
+struct request;
+int64_t operation_started_us(const struct operation *op);
+struct request *operation_request(const struct operation *op);
+void operation_runs(struct operation *op, struct request *r);
+
+// event_wait() that neither a kill nor a deadline ends: for ends that must not be left half done.
+void event_await(struct operation *op, struct event *e);
+
+// op_parallel(), but a single branch, too, has a fiber of its own: for work that nests in itself, of which one stack
+// holds only so much.
+void op_apart(struct operation *op, size_t n, void (*fn)(struct operation *op, size_t i, void *ctx), void *ctx);
+
+#endif

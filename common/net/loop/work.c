@@ -1,0 +1,78 @@
+// The looks of operations' budgets. See work.h.
+#include "common/net/loop/work.h"
+
+#include "common/base/clock.h"
+#include "common/net/scripts/workers.h"
+
+static bool look_and_yield(struct budget *b, struct error *err) {
+  struct operation *op = b->ctx;
+  if (!op_yield_due(op)) return op_check(op, err);
+  if (b->save) b->save(b->save_ctx);
+  return op_yield(op, err);
+}
+
+static bool look_and_pause(struct budget *b, struct error *err) {
+  if (!op_yield_due(b->ctx)) return true;
+  b->paused = true;
+  return error_set(err, ERR_InternalError, "an evaluation that was to be done again was not");
+}
+
+static bool look_and_hold(struct budget *b, struct error *err) {
+  struct operation *op = b->ctx;
+  if (op->deadline_ms > clock_mono_ms()) return true;
+  uv_update_time(loop_uv(op->loop)); // the loop's time stands still until others run
+  return op_check(op, err);
+}
+
+// Most calls are answered sooner than a scan is put to rest and taken up again: so long the thread waits.
+static const bson_t *run_script(struct budget *b, const bson_t *call, const bson_t *scope, struct arena *a,
+                                struct error *err) {
+  enum { PATIENCE_US = 500, HOLDING_PATIENCE_US = 10000 };
+  if (!budget_spend(b, BUDGET_ROUND, err)) return NULL; // before, so that no pause throws an answer away
+  const bson_t *answer =
+      b->paused ? NULL
+                : workers_try(b->ctx, call, scope, b->look == look_and_hold ? HOLDING_PATIENCE_US : PATIENCE_US, a);
+  if (answer) return answer;
+  if (b->look == look_and_yield) {
+    if (b->save) b->save(b->save_ctx);
+    return workers_call(b->ctx, call, scope, a, err);
+  }
+  b->paused = true;
+  b->left = 0;
+  error_set(err, ERR_CommandNotSupported, "JavaScript is not supported in this place");
+  return NULL;
+}
+
+static void begin(struct budget *b, bool (*look)(struct budget *b, struct error *err), const struct operation *op) {
+  b->left = BUDGET_ROUND;
+  b->look = look;
+  b->ctx = (void *)op;
+  b->save = NULL;
+  b->run_script = op ? run_script : NULL;
+  b->paused = false;
+}
+
+void work_yields(struct operation *op, struct budget *b, void (*save)(void *ctx), void *ctx) {
+  begin(b, look_and_yield, op);
+  b->save = save;
+  b->save_ctx = ctx;
+}
+
+void work_pauses(const struct operation *op, struct budget *b) {
+  begin(b, look_and_pause, op);
+}
+
+void work_holds(const struct operation *op, struct budget *b) {
+  begin(b, look_and_hold, op);
+}
+
+void work_rests(struct budget *b) {
+  begin(b, NULL, NULL);
+}
+
+bool work_in_pool(struct budget *b, void (*job)(void *arg), void *arg, struct error *err) {
+  if (b->look != look_and_yield) return error_set(err, ERR_InternalError, "an evaluation that may not wait has to");
+  if (b->save) b->save(b->save_ctx);
+  op_run_in_pool(b->ctx, job, arg);
+  return op_check(b->ctx, err);
+}

@@ -1,0 +1,92 @@
+// One command on one channel, and the two by which a daemon logs in on a new one.
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/net/remote/remote_internal.h"
+#include "common/net/security/guard.h"
+#include "common/net/security/security.h"
+#include "proto/reply.h"
+
+enum { KEEP_BUFFER_BYTES = 1024 * 1024 };
+
+static bool send_command(struct remotes *r, struct channel *c, const struct remote_command *cmd,
+                         const struct user_name *user, bool *sent) {
+  bson_t more = BSON_INITIALIZER;
+  BSON_APPEND_UTF8(&more, "$db", cmd->db);
+  if (user) user_name_append(&more, "$audit", user);
+  if (r->outgoing) r->outgoing(r->gossip_ctx, &more);
+  buf_clear(&r->out);
+  message_write_joined(&r->out, ++c->last_id, 0, 0, cmd->body, &more, cmd->sequences, cmd->n_sequences);
+  bson_destroy(&more);
+  bool ok = channel_send(c, &r->out, sent);
+  if (r->out.cap > KEEP_BUFFER_BYTES) buf_free(&r->out);
+  return ok;
+}
+
+static void free_message(void *arg) {
+  buf_free(arg);
+}
+
+// Parses a reply, which then belongs to the arena.
+static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, const bson_t **reply, struct error *err) {
+  struct buf *held = arena_memdup(a, &bytes, sizeof bytes);
+  arena_on_free(a, free_message, held);
+  struct message *m = arena_alloc(a, sizeof *m);
+  if (!message_parse(a, held->data, held->len, m, err)) return false;
+  if (m->response_to != request_id || m->opcode != OP_MSG) {
+    return error_set(err, ERR_ProtocolError, "it is no answer to the command");
+  }
+  *reply = &m->body;
+  return true;
+}
+
+bool exchange(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
+              int64_t until_ms, bool *sent, const bson_t **reply, struct error *err) {
+  struct buf bytes = {0};
+  const struct user_name *user = c->logged_in ? operation_user(op) : NULL;
+  c->movable = cmd->movable;
+  if (!send_command(r, c, cmd, user, sent)) return error_set(err, c->fail_code, "%s", c->fail_text);
+  if (!channel_receive(op, c, until_ms, &bytes, err)) return false;
+  return read_reply(op->arena, bytes, c->last_id, reply, err);
+}
+
+// --- logging in as a member of the cluster ---
+
+// Sends *message in the command, and replaces it by the answer.
+static bool sasl_step(struct operation *op, struct remotes *r, struct channel *c, bson_t *body, const char **message,
+                      int64_t until_ms, struct error *err) {
+  struct remote_command cmd = {.db = MEMBER_DB, .body = body};
+  const bson_t *reply;
+  bool sent;
+  scram_append_payload(body, *message);
+  if (!exchange(op, r, c, &cmd, until_ms, &sent, &reply, err) || !reply_check(reply, op->arena, err)) return false;
+  *message = scram_payload(op->arena, reply);
+  return *message || error_set(err, ERR_AuthenticationFailed, "the other side does not speak SCRAM");
+}
+
+static bool log_in_with(struct operation *op, struct remotes *r, struct channel *c, const struct scram_keys *key,
+                        int64_t until_ms, struct error *err) {
+  struct scram s = {.arena = op->arena};
+  bson_t *first = arena_bson(op->arena), *second = arena_bson(op->arena);
+  BCON_APPEND(first, "saslStart", BCON_INT32(1), "mechanism", BCON_UTF8(scram_name(key->hash)), "options", "{",
+              "skipEmptyExchange", BCON_BOOL(true), "}");
+  BCON_APPEND(second, "saslContinue", BCON_INT32(1), "conversationId", BCON_INT32(1));
+  const char *message = scram_client_begin(&s, MEMBER_USER);
+  if (!sasl_step(op, r, c, first, &message, until_ms, err)) return false;
+  message = scram_client_prove(&s, key, message);
+  if (message && !sasl_step(op, r, c, second, &message, until_ms, err)) return false;
+  return (message && scram_client_verify(&s, key, message)) ||
+         error_set(err, ERR_AuthenticationFailed, "the other side does not prove that it has the key");
+}
+
+bool log_in(struct operation *op, struct remotes *r, struct channel *c, const char *host, int64_t until_ms,
+            struct error *err) {
+  const struct security *s = loop_security(r->loop);
+  if (!s->n_keys) return true;
+  for (size_t i = 0; i < s->n_keys; i++) {
+    c->logged_in = log_in_with(op, r, c, &s->keys[i], until_ms, err);
+    if (c->logged_in || err->code != ERR_AuthenticationFailed) return c->logged_in;
+  }
+  log_warn("ACCESS", "Another daemon does not have this one's key file", "host:s", host);
+  // As good as not there: callers turn to other members, and no client takes it for its own password.
+  return error_set(err, ERR_HostUnreachable, "it does not have the same --keyFile");
+}

@@ -1,0 +1,116 @@
+// The connections to one host: idle ones, the last used first, busy ones, and those that are being made.
+#include "common/net/remote/pool.h"
+
+#include <stdlib.h>
+
+struct pool {
+  struct channel *idle, *busy;
+  struct opening *openings;
+  size_t n_idle, n_busy, n_openings, n_created;
+};
+
+static void list_add(struct channel **list, struct channel *c) {
+  c->prev = NULL;
+  c->next = *list;
+  if (c->next) c->next->prev = c;
+  *list = c;
+}
+
+static void list_remove(struct channel **list, struct channel *c) {
+  if (c->next) c->next->prev = c->prev;
+  if (c->prev)
+    c->prev->next = c->next;
+  else
+    *list = c->next;
+}
+
+struct pool *pool_new(void) {
+  return object_new(sizeof(struct pool));
+}
+
+void pool_free(void *pool) {
+  free(pool);
+}
+
+// An idle connection that ends takes itself out.
+static void idle_failed(void *ctx, struct channel *c) {
+  struct pool *p = ctx;
+  list_remove(&p->idle, c);
+  p->n_idle--;
+  channel_close(c);
+}
+
+// Neither failed nor with bytes that nobody asked for, after which the two sides would disagree about where a message
+// ends.
+static bool clean(const struct channel *c) {
+  return !c->fail_code && !c->early.len && !c->frame.bytes.len;
+}
+
+static void add_busy(struct pool *p, struct channel *c) {
+  c->on_fail = NULL;
+  list_add(&p->busy, c);
+  p->n_busy++;
+}
+
+struct channel *pool_take_idle(struct pool *p) {
+  while (p->idle && !clean(p->idle)) idle_failed(p, p->idle);
+  struct channel *c = p->idle;
+  if (!c) return NULL;
+  list_remove(&p->idle, c);
+  p->n_idle--;
+  add_busy(p, c);
+  return c;
+}
+
+void pool_add_busy(struct pool *p, struct channel *c) {
+  add_busy(p, c);
+  p->n_created++;
+}
+
+void pool_add_opening(struct pool *p, struct opening *o) {
+  o->prev = NULL;
+  o->next = p->openings;
+  if (o->next) o->next->prev = o;
+  p->openings = o;
+  p->n_openings++;
+}
+
+void pool_remove_opening(struct pool *p, struct opening *o) {
+  if (o->next) o->next->prev = o->prev;
+  if (o->prev)
+    o->prev->next = o->next;
+  else
+    p->openings = o->next;
+  p->n_openings--;
+}
+
+void pool_check_in(struct pool *p, struct channel *c, bool usable) {
+  list_remove(&p->busy, c);
+  p->n_busy--;
+  if (usable && clean(c) && p->n_idle < POOL_IDLE_MAX) {
+    c->ctx = p;
+    c->on_fail = idle_failed;
+    list_add(&p->idle, c);
+    p->n_idle++;
+  } else {
+    channel_close(c);
+  }
+}
+
+void pool_close_idle(struct pool *p) {
+  while (p->idle) idle_failed(p, p->idle);
+}
+
+void pool_fail_busy(struct pool *p, bool all, int32_t code, const char *text) {
+  for (struct channel *c = p->busy; c; c = c->next)
+    if (all || c->movable) channel_fail(c, code, text);
+  for (struct opening *o = p->openings; o; o = o->next) opening_fail(o, code, text);
+}
+
+size_t pool_busy(const struct pool *p) {
+  return p->n_busy + p->n_openings;
+}
+
+struct pool_counts pool_counts(const struct pool *p) {
+  return (struct pool_counts){p->n_idle, p->n_busy, p->n_openings, p->n_created};
+}

@@ -1,0 +1,151 @@
+// Commands to other daemons: pools of connections, one command at a time on each.
+#include "common/net/remote/remote.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/net/daemon.h"
+#include "common/net/loop/loop_internal.h"
+#include "common/net/remote/pool.h"
+#include "common/net/remote/remote_internal.h"
+#include "proto/reply.h"
+
+static void free_remotes(void *arg) {
+  struct remotes *r = arg;
+  map_free(r->pools, pool_free);
+  map_free(r->probes, pool_free);
+  buf_free(&r->out);
+  arena_free(r->arena);
+  free(r);
+}
+
+struct remotes *remotes_new(struct loop *l, const char *app_name) {
+  struct remotes *r = object_new(sizeof *r);
+  r->loop = l;
+  r->arena = arena_new();
+  r->app_name = arena_strdup(r->arena, app_name);
+  r->pools = map_new();
+  r->probes = map_new();
+  loop_at_free(l, free_remotes, r);
+  return r;
+}
+
+static bool close_pool(void *ctx, const void *key, size_t len, void *value) {
+  pool_close_idle(value);
+  pool_fail_busy(value, true, ERR_InterruptedAtShutdown, "interrupted at shutdown");
+  return true;
+}
+
+void remotes_close(struct remotes *r) {
+  if (r->closed) return;
+  r->closed = true;
+  streams_close(r);
+  map_each(r->pools, close_pool, NULL);
+  map_each(r->probes, close_pool, NULL);
+}
+
+void remotes_forget(struct remotes *r, const char *host) {
+  struct pool *p = map_gets(r->pools, host), *probes = map_gets(r->probes, host);
+  if (p) pool_close_idle(p);
+  if (probes) pool_close_idle(probes);
+}
+
+void remotes_interrupt(struct remotes *r, const char *host, bool all) {
+  static const char why[] = "the other side stopped answering";
+  struct pool *p = map_gets(r->pools, host), *probes = map_gets(r->probes, host);
+  if (p) pool_fail_busy(p, all, ERR_HostUnreachable, why);
+  if (probes) pool_fail_busy(probes, all, ERR_HostUnreachable, why);
+}
+
+size_t remotes_waiting(const struct remotes *r, const char *host) {
+  const struct pool *p = map_gets(r->pools, host);
+  return p ? pool_busy(p) : 0;
+}
+
+void remotes_set_gossip(struct remotes *r, void (*incoming)(void *ctx, const bson_t *reply),
+                        void (*outgoing)(void *ctx, bson_t *body), void *ctx) {
+  r->incoming = incoming;
+  r->outgoing = outgoing;
+  r->gossip_ctx = ctx;
+}
+
+// --- a call ---
+
+// The first command on a new connection: tells the other side who calls.
+static bool shake_hands(struct operation *op, struct remotes *r, struct channel *c, int64_t until_ms,
+                        struct error *err) {
+  bson_t *hello =
+      BCON_NEW("hello", BCON_INT32(1), "client", "{", "application", "{", "name", BCON_UTF8(r->app_name), "}", "driver",
+               "{", "name", "shardlet", "version", BCON_UTF8(shardlet_own_version), "}", "os", "{", "type", "Linux",
+               "}", "}", "internalClient", "{", "minWireVersion", BCON_INT32(0), "maxWireVersion", BCON_INT32(25), "}");
+  struct remote_command cmd = {.db = "admin", .body = hello};
+  const bson_t *reply = NULL;
+  bool sent, ok = exchange(op, r, c, &cmd, until_ms, &sent, &reply, err) && reply_check(reply, op->arena, err);
+  bson_destroy(hello);
+  return ok;
+}
+
+static struct channel *connect_new(struct operation *op, struct remotes *r, struct pool *p, const char *host,
+                                   int64_t until_ms, struct error *err) {
+  int64_t latest = loop_now_ms(op->loop) + CONNECT_MS;
+  if (until_ms > latest) until_ms = latest;
+  struct opening o = {0};
+  pool_add_opening(p, &o);
+  struct channel *c = channel_open(op, host, r->scratch, &o, until_ms, err);
+  bool ok = c && shake_hands(op, r, c, until_ms, err) && log_in(op, r, c, host, until_ms, err);
+  pool_remove_opening(p, &o);
+  if (ok || !c) return c;
+  channel_close(c);
+  (void)error_prefix(err, "Error connecting to %s", host);
+  return NULL;
+}
+
+static struct pool *pool_of(struct map *pools, const char *host) {
+  struct pool *p = map_gets(pools, host);
+  if (p) return p;
+  p = pool_new();
+  (void)map_puts(pools, host, p);
+  return p;
+}
+
+// A connection that nobody else uses now. *fresh: it was made for this call.
+static struct channel *check_out(struct operation *op, struct remotes *r, struct pool *p, const char *host,
+                                 int64_t until_ms, bool *fresh, struct error *err) {
+  *fresh = false;
+  struct channel *c = pool_take_idle(p);
+  if (c) return c;
+  *fresh = true;
+  c = connect_new(op, r, p, host, until_ms, err);
+  if (c && r->closed) {
+    channel_close(c);
+    (void)error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
+    c = NULL;
+  }
+  if (c) pool_add_busy(p, c);
+  return c;
+}
+
+bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
+                 const bson_t **reply, struct error *err) {
+  bool unused, *sent = cmd->may_have_run ? cmd->may_have_run : &unused;
+  *sent = false;
+  *reply = NULL;
+  if (r->closed) return error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
+  int64_t until_ms = cmd->timeout_ms ? loop_now_ms(op->loop) + cmd->timeout_ms : INT64_MAX;
+  struct pool *p = pool_of(cmd->probe ? r->probes : r->pools, host);
+  for (int attempt = 0;; attempt++) {
+    bool fresh;
+    struct channel *c = check_out(op, r, p, host, until_ms, &fresh, err);
+    if (!c) return false;
+    bool ok = exchange(op, r, c, cmd, until_ms, sent, reply, err);
+    pool_check_in(p, c, ok);
+    if (ok) break;
+    if (!*sent && !fresh && attempt == 0 && op_check(op, NULL)) {
+      pool_close_idle(p); // one of them was dead, so they all may be: the next one is new
+      continue;
+    }
+    return error_prefix(err, "Error communicating with %s", host);
+  }
+  if (r->incoming) r->incoming(r->gossip_ctx, *reply);
+  return reply_check(*reply, op->arena, err);
+}

@@ -1,0 +1,157 @@
+// Turns for large requests, and the end of connections that hold memory and move nothing.
+#include "common/net/server/buffers.h"
+
+#include <utlist.h>
+
+#include "proto/message.h"
+
+enum {
+  MIB = 1024 * 1024,
+  // Time is counted in looks: a process that was stopped must not take everybody else for stalled.
+  LOOK_MS = 500,
+  STALLED_LOOKS = 6,
+  PROGRESS_BYTES = 64 * 1024,
+  // Those that run may wait for a lock that only one in the queue can free: a class that stands still takes one more.
+  STUCK_LOOKS = 10,
+  OVERDRAFT = 4,
+  UNSENT_BYTES = 256 * MIB, // at OVERDRAFT times as much one idle look is enough
+};
+
+static const struct {
+  size_t largest, together;
+} sizes[BUFFERS_CLASSES] = {{4UL * MIB, 64UL * MIB}, {17UL * MIB, 96UL * MIB}, {SIZE_MAX, 3UL * MESSAGE_MAX_BYTES}};
+
+static size_t class_of(const struct claim *c) {
+  size_t i = 0;
+  while (c->bytes > sizes[i].largest) i++;
+  return i;
+}
+
+void buffers_init(struct buffers *b, struct loop *l, const struct buffer_hooks *hooks) {
+  b->hooks = hooks;
+  (void)uv_timer_init(loop_uv(l), &b->timer);
+  b->timer.data = b;
+}
+
+void buffers_close(struct buffers *b) {
+  if (!uv_is_closing((uv_handle_t *)&b->timer)) uv_close((uv_handle_t *)&b->timer, NULL);
+}
+
+static void look(uv_timer_t *timer);
+
+static void keep_looking(struct buffers *b) {
+  if (!uv_is_active((uv_handle_t *)&b->timer)) (void)uv_timer_start(&b->timer, look, LOOK_MS, 0); // refused once closed
+}
+
+static void append(struct claim **list, struct claim *c) {
+  DL_APPEND(*list, c);
+}
+
+static void take_out(struct claim **list, struct claim *c) {
+  DL_DELETE(*list, c);
+}
+
+static void begin_moving(struct buffers *b, struct claim **list, struct claim *c) {
+  c->state = CLAIM_MOVES;
+  c->moved = b->hooks->moved(c);
+  c->idle_looks = 0;
+  append(list, c);
+}
+
+// --- requests ---
+
+static void admit(struct buffers *b, struct size_class *k, struct claim *c) {
+  k->bytes += c->bytes;
+  k->idle_looks = 0;
+  begin_moving(b, &k->admitted, c);
+}
+
+static bool admit_first(struct buffers *b, struct size_class *k, size_t together) {
+  struct claim *c = k->waiting;
+  if (!c || k->bytes + c->bytes > together) return false;
+  take_out(&k->waiting, c);
+  admit(b, k, c);
+  b->hooks->admitted(c);
+  return true;
+}
+
+void buffers_claim_request(struct buffers *b, struct claim *c, size_t bytes) {
+  c->bytes = bytes;
+  struct size_class *k = &b->classes[class_of(c)];
+  if (!k->waiting && k->bytes + bytes <= sizes[class_of(c)].together) {
+    admit(b, k, c);
+    return;
+  }
+  c->state = CLAIM_WAITS;
+  append(&k->waiting, c);
+  b->queued++;
+  keep_looking(b);
+}
+
+void buffers_release_request(struct buffers *b, struct claim *c) {
+  if (c->state == CLAIM_NONE) return;
+  size_t i = class_of(c);
+  struct size_class *k = &b->classes[i];
+  take_out(c->state == CLAIM_WAITS ? &k->waiting : &k->admitted, c);
+  if (c->state != CLAIM_WAITS) k->bytes -= c->bytes;
+  c->state = CLAIM_NONE;
+  k->idle_looks = 0;
+  while (admit_first(b, k, sizes[i].together)) continue;
+}
+
+// --- replies ---
+
+void buffers_set_unsent(struct buffers *b, struct claim *c, size_t bytes) {
+  if (bytes && !c->bytes) begin_moving(b, &b->replies, c);
+  if (!bytes && c->bytes) take_out(&b->replies, c);
+  b->unsent = b->unsent - c->bytes + bytes;
+  c->bytes = bytes;
+  if (b->unsent > UNSENT_BYTES) keep_looking(b);
+}
+
+// --- who moves nothing ---
+
+static int idle_looks(const struct buffers *b, struct claim *c) {
+  size_t moved = b->hooks->moved(c);
+  if (moved - c->moved < PROGRESS_BYTES) return ++c->idle_looks;
+  c->moved = moved;
+  return c->idle_looks = 0;
+}
+
+static void look_at_class(struct buffers *b, size_t i) {
+  struct size_class *k = &b->classes[i];
+  for (struct claim *c = k->admitted, *next; c && k->waiting; c = next) {
+    next = c->next;
+    if (c->state != CLAIM_MOVES || idle_looks(b, c) < STALLED_LOOKS) continue;
+    b->stalled++;
+    buffers_release_request(b, c);
+    b->hooks->stalled(c);
+  }
+  if (k->waiting && ++k->idle_looks >= STUCK_LOOKS) (void)admit_first(b, k, OVERDRAFT * sizes[i].together);
+  if (k->waiting) keep_looking(b);
+}
+
+static void look(uv_timer_t *timer) {
+  struct buffers *b = timer->data;
+  for (size_t i = 0; i < BUFFERS_CLASSES; i++) look_at_class(b, i);
+  for (struct claim *c = b->replies, *next; c && b->unsent > UNSENT_BYTES; c = next) {
+    next = c->next;
+    if (idle_looks(b, c) < (b->unsent / OVERDRAFT > UNSENT_BYTES ? 1 : STALLED_LOOKS)) continue;
+    b->stalled++;
+    buffers_set_unsent(b, c, 0);
+    b->hooks->stalled(c);
+  }
+  if (b->unsent > UNSENT_BYTES) keep_looking(b);
+}
+
+void buffers_status(const struct buffers *b, bson_t *network) {
+  size_t large = 0;
+  for (size_t i = 0; i < BUFFERS_CLASSES; i++) large += b->classes[i].bytes;
+  bson_t doc;
+  BSON_APPEND_DOCUMENT_BEGIN(network, "buffers", &doc);
+  BSON_APPEND_INT64(&doc, "largeMessageBytes", (int64_t)large);
+  BSON_APPEND_INT64(&doc, "largeMessagesQueued", b->queued);
+  BSON_APPEND_INT64(&doc, "unsentBytes", (int64_t)b->unsent);
+  BSON_APPEND_INT64(&doc, "stalledClosed", b->stalled);
+  bson_append_document_end(network, &doc);
+}

@@ -1,0 +1,269 @@
+// Accumulators of $group.
+#include "common/query/pipeline/accumulators/accumulators.h"
+
+#include <math.h>
+#include <string.h>
+
+#include "common/base/map.h"
+#include "common/bson/compare.h"
+#include "common/bson/key.h"
+#include "common/query/expression/expression_internal.h"
+#include "common/query/numbers/decimal.h"
+
+static void result_held(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  *out = a->any ? a->held.value : value_null();
+}
+
+static bool bad_partial(const struct accumulator *a, struct error *err) {
+  return error_set(err, ERR_InternalError, "a partial result of %s has not the expected form", a->type->name);
+}
+
+// --- $sum, $count ---
+
+static bool add_sum(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  if (value_is_number(v)) number_sum_add(&a->sum, v);
+  return true;
+}
+
+static bool merge_sum(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+  return number_sum_merge(&a->sum, partial) || bad_partial(a, err);
+}
+
+static void result_sum(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  *out = a->sum.widest == BSON_TYPE_EOD ? value_int32(0) : number_sum_result(&a->sum);
+}
+
+static void partial_sum(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  *out = number_sum_save(&a->sum, scratch);
+}
+
+static bool add_count(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  bson_value_t one = value_int32(1);
+  number_sum_add(&a->sum, &one);
+  return true;
+}
+
+// --- $avg: the sum and how many numbers made it ---
+
+static bool add_avg(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  if (!value_is_number(v)) return true;
+  number_sum_add(&a->sum, v);
+  a->count++;
+  return true;
+}
+
+static bool merge_avg(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+  bson_t doc;
+  bson_value_t sum;
+  if (!value_is_doc(partial)) return bad_partial(a, err);
+  doc_view(&doc, partial->value.v_doc.data, partial->value.v_doc.data_len);
+  if (!doc_value(&doc, "sum", &sum) || !number_sum_merge(&a->sum, &sum)) return bad_partial(a, err);
+  a->count += doc_i64(&doc, "count", 0);
+  return true;
+}
+
+static void result_avg(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  if (a->count == 0)
+    *out = value_null();
+  else if (a->sum.widest != BSON_TYPE_DECIMAL128)
+    *out = value_real(number_sum_double(&a->sum) / (double)a->count);
+  else
+    *out = value_decimal(decimal_divide(number_sum_decimal(&a->sum), decimal_from_i64(a->count)));
+}
+
+static void partial_avg(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  bson_t *doc = arena_bson(scratch);
+  bson_value_t sum = number_sum_save(&a->sum, scratch);
+  doc_append_value(doc, "sum", &sum);
+  doc_append_num(doc, "count", a->count);
+  *out = value_doc(doc);
+}
+
+// --- $min, $max, $first, $last ---
+
+static bool add_min(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  if (!value_is_nullish(v) && (!a->any || value_compare_by(a->collation, v, &a->held.value) < 0))
+    accumulator_hold(a, v);
+  return true;
+}
+
+static bool add_max(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  if (!value_is_nullish(v) && (!a->any || value_compare_by(a->collation, v, &a->held.value) > 0))
+    accumulator_hold(a, v);
+  return true;
+}
+
+static void hold_or_null(struct accumulator *a, const bson_value_t *v) {
+  bson_value_t null = value_null();
+  accumulator_hold(a, value_is_missing(v) ? &null : v);
+}
+
+static bool add_first(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  if (!a->any) hold_or_null(a, v);
+  return true;
+}
+
+static bool add_last(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  hold_or_null(a, v);
+  return true;
+}
+
+// --- $push, $addToSet ---
+
+static void append(struct accumulator *a, const bson_value_t *v) {
+  char text[16];
+  const char *key;
+  bson_uint32_to_string(a->n++, &key, text, sizeof text);
+  doc_append_value(a->list, key, v);
+  a->bytes = a->list->len;
+}
+
+static bool add_push(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  if (!value_is_missing(v)) append(a, v);
+  return true;
+}
+
+static bool add_to_set(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  __attribute__((cleanup(buf_cleanup))) struct buf key = {0};
+  if (value_is_missing(v)) return true;
+  key_append_by(a->collation, &key, v, false);
+  if (map_get(a->seen, key.data, key.len)) return true;
+  map_put(a->seen, key.data, key.len, a);
+  append(a, v);
+  a->bytes = a->list->len + map_count(a->seen) * (key.len + 64);
+  return true;
+}
+
+static bool merge_list(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+  bson_iter_t it;
+  if (!value_is_array(partial)) return bad_partial(a, err);
+  for (value_iter(partial, &it); bson_iter_next(&it);) {
+    if (!a->type->add(a, bson_iter_value(&it), err) || !budget_spend(a->call ? a->call->budget : NULL, 2, err))
+      return false;
+  }
+  return true;
+}
+
+static void result_list(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  *out = value_array(a->list);
+}
+
+// --- $stdDevPop, $stdDevSamp ---
+
+static bool add_std_dev(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  if (!value_is_number(v)) return true;
+  double x = value_double(v), distance = x - a->mean;
+  a->count++;
+  a->mean += distance / (double)a->count;
+  a->squares += distance * (x - a->mean);
+  return true;
+}
+
+// Chan's formula for joining two runs of Welford's algorithm.
+static bool merge_std_dev(struct accumulator *a, const bson_value_t *partial, struct error *err) {
+  bson_t doc;
+  if (!value_is_doc(partial)) return bad_partial(a, err);
+  doc_view(&doc, partial->value.v_doc.data, partial->value.v_doc.data_len);
+  int64_t count = doc_i64(&doc, "count", 0);
+  if (count == 0) return true;
+  double total = (double)(a->count + count), distance = doc_double(&doc, "mean", 0) - a->mean;
+  a->squares += doc_double(&doc, "m2", 0) + distance * distance * (double)a->count * (double)count / total;
+  a->mean += distance * (double)count / total;
+  a->count += count;
+  return true;
+}
+
+static void partial_std_dev(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  bson_t *doc = arena_bson(scratch);
+  bson_append_double(doc, "m2", -1, a->squares);
+  bson_append_double(doc, "mean", -1, a->mean);
+  bson_append_int64(doc, "count", -1, a->count);
+  *out = value_doc(doc);
+}
+
+static void result_std_dev_pop(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  *out = a->count ? value_real(sqrt(a->squares / (double)a->count)) : value_null();
+}
+
+static void result_std_dev_samp(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  *out = a->count > 1 ? value_real(sqrt(a->squares / (double)(a->count - 1))) : value_null();
+}
+
+// --- $mergeObjects ---
+
+// The fields of all documents one after another, so that taking one in costs what it is long. Those that are repeated
+// are joined now and then, when they have doubled the list.
+
+static bson_value_t join_fields(const struct accumulator *a, struct arena *scratch) {
+  struct evaluation v = {.scratch = scratch};
+  struct object_builder joined;
+  bson_value_t all = value_doc(a->list);
+  object_begin(&joined, &v);
+  expr_merge_into(&joined, &all);
+  return object_end(&joined);
+}
+
+static bool add_merge_objects(struct accumulator *a, const bson_value_t *v, struct error *err) {
+  enum { WORTH_IT = 64 * 1024 };
+  if (value_is_nullish(v)) return true;
+  if (!value_is_doc(v)) {
+    return error_set(err, 5911200, "$mergeObjects only supports objects");
+  }
+  bson_t fields;
+  doc_view(&fields, v->value.v_doc.data, v->value.v_doc.data_len);
+  (void)bson_concat(a->list, &fields);
+  if (a->list->len > 2 * a->joined + WORTH_IT) {
+    struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
+    bson_value_t joined = join_fields(a, scratch);
+    doc_view(&fields, joined.value.v_doc.data, joined.value.v_doc.data_len);
+    bson_reinit(a->list);
+    (void)bson_concat(a->list, &fields);
+    a->joined = a->list->len;
+  }
+  a->bytes = a->list->len;
+  return true;
+}
+
+static void result_merge_objects(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
+  *out = join_fields(a, scratch);
+}
+
+static const struct accumulator_type TYPES[] = {
+    {"$sum", add_sum, merge_sum, result_sum, partial_sum},
+    {"$count", add_count, merge_sum, result_sum, partial_sum},
+    {"$avg", add_avg, merge_avg, result_avg, partial_avg},
+    {"$min", add_min, NULL, result_held, NULL},
+    {"$max", add_max, NULL, result_held, NULL},
+    {"$first", add_first, NULL, result_held, NULL},
+    {"$last", add_last, NULL, result_held, NULL},
+    {"$push", add_push, merge_list, result_list, NULL},
+    {"$addToSet", add_to_set, merge_list, result_list, NULL},
+    {"$stdDevPop", add_std_dev, merge_std_dev, result_std_dev_pop, partial_std_dev},
+    {"$stdDevSamp", add_std_dev, merge_std_dev, result_std_dev_samp, partial_std_dev},
+    {"$mergeObjects", add_merge_objects, NULL, result_merge_objects, NULL},
+};
+
+const struct accumulator_type *accumulator_find(const char *name) {
+  for (size_t i = 0; i < sizeof TYPES / sizeof *TYPES; i++) {
+    if (strcmp(TYPES[i].name, name) == 0) return &TYPES[i];
+  }
+  for (const struct accumulator_type *t = ACCUMULATORS_RANKING; t->name; t++) {
+    if (strcmp(t->name, name) == 0) return t;
+  }
+  for (const struct accumulator_type *t = ACCUMULATORS_SCRIPT; t->name; t++) {
+    if (strcmp(t->name, name) == 0) return t;
+  }
+  return NULL;
+}
+
+static void free_seen(void *map) {
+  map_free(map, NULL);
+}
+
+void accumulator_init(struct accumulator *a, const struct accumulator_type *type, struct arena *arena) {
+  *a = (struct accumulator){.type = type, .arena = arena};
+  if (type->result == result_list || type->result == result_merge_objects) a->list = arena_bson(arena);
+  if (type->add != add_to_set) return;
+  a->seen = map_new();
+  arena_on_free(arena, free_seen, a->seen);
+}

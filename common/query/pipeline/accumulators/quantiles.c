@@ -1,0 +1,135 @@
+// Quantiles: numbers with how many each stands for. When there are too many, neighbours are joined, fewer towards the
+// ends, where quantiles are asked for to the promille.
+#include "common/query/pipeline/accumulators/quantiles.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/buf.h"
+#include "common/query/values.h"
+
+enum { MAX_POINTS = 8192, FINENESS = 200 };
+
+struct point {
+  double x, weight;
+};
+
+struct quantiles {
+  struct point *points;
+  size_t n, cap;
+  size_t sorted; // so many of them, the first ones
+  double total;
+};
+
+static void free_quantiles(void *arg) {
+  struct quantiles *q = arg;
+  free(q->points);
+}
+
+struct quantiles *quantiles_new(struct arena *a) {
+  struct quantiles *q = arena_zalloc(a, sizeof *q);
+  arena_on_free(a, free_quantiles, q);
+  return q;
+}
+
+static int by_number(const void *a, const void *b) {
+  const struct point *x = a, *y = b;
+  return (x->x > y->x) - (x->x < y->x);
+}
+
+// Few new ones find their places one by one: a running window asks again after each.
+static void sort_points(struct quantiles *q) {
+  enum { FEW = 16 };
+  if (q->n - q->sorted > FEW) {
+    qsort(q->points, q->n, sizeof *q->points, by_number);
+    q->sorted = q->n;
+  }
+  for (; q->sorted < q->n; q->sorted++) {
+    struct point new = q->points[q->sorted];
+    size_t low = 0, high = q->sorted;
+    while (low < high) {
+      size_t middle = (low + high) / 2;
+      if (q->points[middle].x <= new.x)
+        low = middle + 1;
+      else
+        high = middle;
+    }
+    memmove(&q->points[low + 1], &q->points[low], (q->sorted - low) * sizeof *q->points);
+    q->points[low] = new;
+  }
+}
+
+static void join_neighbours(struct quantiles *q) {
+  size_t n = 0;
+  double before = 0;
+  sort_points(q);
+  for (size_t i = 1; i < q->n; i++) {
+    struct point *last = &q->points[n];
+    const struct point *next = &q->points[i];
+    double weight = last->weight + next->weight, middle = (before + weight / 2) / q->total;
+    bool alike = last->x == next->x || (isfinite(last->x) && isfinite(next->x));
+    if (alike && weight <= 4 * q->total * middle * (1 - middle) / FINENESS) {
+      if (last->x != next->x) last->x += (next->x - last->x) * next->weight / weight;
+      last->weight = weight;
+    } else {
+      before += last->weight;
+      q->points[++n] = *next;
+    }
+  }
+  q->n = q->sorted = n + 1;
+}
+
+static void add_point(struct quantiles *q, struct point p) {
+  if (q->n == MAX_POINTS) join_neighbours(q);
+  q->points = array_grow(q->points, &q->cap, q->n + 1, sizeof *q->points);
+  q->points[q->n++] = p;
+  q->total += p.weight;
+}
+
+void quantiles_add(struct quantiles *q, double x) {
+  if (!isnan(x)) add_point(q, (struct point){x, 1});
+}
+
+bool quantiles_any(const struct quantiles *q) {
+  return q->n > 0;
+}
+
+double quantiles_at(struct quantiles *q, double p) {
+  double rank = fmin(fmax(ceil(q->total * p) - 1, 0), q->total - 1), before = 0;
+  size_t i = 0;
+  sort_points(q);
+  for (; i + 1 < q->n && before + q->points[i].weight <= rank; i++) before += q->points[i].weight;
+  const struct point *at = &q->points[i];
+  // A point stands in the middle of those it was made of; between two of them the way is straight.
+  double off = rank - (before + (at->weight - 1) / 2);
+  if (at->weight <= 1 || off == 0 || (off < 0 ? i == 0 : i + 1 == q->n)) return at->x;
+  const struct point *beside = off < 0 ? at - 1 : at + 1;
+  return isfinite(beside->x) ? at->x + (beside->x - at->x) * fabs(off) * 2 / (at->weight + beside->weight) : at->x;
+}
+
+size_t quantiles_bytes(const struct quantiles *q) {
+  return q->cap * sizeof *q->points;
+}
+
+void quantiles_save(const struct quantiles *q, bson_t *array) {
+  for (size_t i = 0; i < 2 * q->n; i++) {
+    char text[16];
+    const char *key;
+    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+    bson_append_double(array, key, -1, i % 2 ? q->points[i / 2].weight : q->points[i / 2].x);
+  }
+}
+
+bool quantiles_merge(struct quantiles *q, const bson_value_t *array) {
+  bson_iter_t it;
+  if (!value_is_array(array)) return false;
+  for (value_iter(array, &it); bson_iter_next(&it);) {
+    struct point p = {.x = value_double(bson_iter_value(&it))};
+    if (!bson_iter_next(&it)) return false;
+    p.weight = value_double(bson_iter_value(&it));
+    if (!(p.weight > 0)) return false;
+    add_point(q, p);
+  }
+  return true;
+}

@@ -1,0 +1,148 @@
+// The values that come first or last by a key: a heap with the one on top that goes next.
+#include "common/query/pipeline/accumulators/ranking.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/query/values.h"
+
+struct ranked {
+  uint8_t *bytes; // the key, then a document {"": value}
+  size_t key_len, len;
+  uint64_t arrival;
+};
+
+struct ranking {
+  size_t limit;
+  enum ranking_end end;
+  struct ranked *heap;
+  size_t n, cap, bytes;
+  uint64_t arrivals;
+};
+
+static void free_ranking(void *arg) {
+  struct ranking *r = arg;
+  for (size_t i = 0; i < r->n; i++) free(r->heap[i].bytes);
+  free(r->heap);
+}
+
+struct ranking *ranking_new(struct arena *a, size_t n, enum ranking_end end) {
+  struct ranking *r = arena_zalloc(a, sizeof *r);
+  r->limit = n;
+  r->end = end;
+  arena_on_free(a, free_ranking, r);
+  return r;
+}
+
+static int by_key(const void *a, const void *b) {
+  const struct ranked *x = a, *y = b;
+  int order = key_compare((struct key){x->bytes, x->key_len}, (struct key){y->bytes, y->key_len});
+  return order ? order : (x->arrival > y->arrival) - (x->arrival < y->arrival);
+}
+
+// Whether x has to go before y when there are too many. Of equal keys the one that came last goes.
+static bool goes_first(const struct ranking *r, const struct ranked *x, const struct ranked *y) {
+  if (r->end == KEEP_LATEST) return x->arrival < y->arrival;
+  int order = key_compare((struct key){x->bytes, x->key_len}, (struct key){y->bytes, y->key_len});
+  if (order == 0) return x->arrival > y->arrival;
+  return r->end == KEEP_FIRST ? order > 0 : order < 0;
+}
+
+static void sift_up(struct ranking *r, size_t at) {
+  struct ranked moving = r->heap[at];
+  for (; at > 0 && goes_first(r, &moving, &r->heap[(at - 1) / 2]); at = (at - 1) / 2)
+    r->heap[at] = r->heap[(at - 1) / 2];
+  r->heap[at] = moving;
+}
+
+static void sift_down(struct ranking *r, size_t at) {
+  struct ranked moving = r->heap[at];
+  for (size_t child; (child = 2 * at + 1) < r->n; at = child) {
+    if (child + 1 < r->n && goes_first(r, &r->heap[child + 1], &r->heap[child])) child++;
+    if (!goes_first(r, &r->heap[child], &moving)) break;
+    r->heap[at] = r->heap[child];
+  }
+  r->heap[at] = moving;
+}
+
+void ranking_add(struct ranking *r, struct key key, const bson_value_t *v) {
+  struct ranked new = {.bytes = (uint8_t *)key.data, .key_len = key.len, .arrival = r->arrivals++};
+  bool full = r->n == r->limit;
+  if (full && !goes_first(r, &r->heap[0], &new)) return;
+  bson_t doc = BSON_INITIALIZER;
+  doc_append_value(&doc, "", v);
+  new.len = key.len + doc.len;
+  new.bytes = object_new(new.len);
+  if (key.len) memcpy(new.bytes, key.data, key.len);
+  memcpy(new.bytes + key.len, bson_get_data(&doc), doc.len);
+  bson_destroy(&doc);
+  r->bytes += new.len;
+  if (full) {
+    r->bytes -= r->heap[0].len;
+    free(r->heap[0].bytes);
+    r->heap[0] = new;
+    sift_down(r, 0);
+    return;
+  }
+  r->heap = array_grow(r->heap, &r->cap, r->n + 1, sizeof *r->heap);
+  r->heap[r->n++] = new;
+  sift_up(r, r->n - 1);
+}
+
+size_t ranking_bytes(const struct ranking *r) {
+  return r->bytes + r->cap * sizeof *r->heap;
+}
+
+static bool value_of(const struct ranked *x, bson_iter_t *it) {
+  return bson_iter_init_from_data(it, x->bytes + x->key_len, x->len - x->key_len) && bson_iter_next(it);
+}
+
+// In order; it is a heap again afterwards, as values may follow (a window gives its result after each).
+static void sort_heap(struct ranking *r, struct budget *b) {
+  (void)budget_sort(b, r->heap, r->n, sizeof *r->heap, by_key, NULL);
+}
+
+static void make_heap(struct ranking *r) {
+  for (size_t i = r->n / 2; i-- > 0;) sift_down(r, i);
+}
+
+void ranking_values(struct ranking *r, struct budget *b, bson_t *array) {
+  sort_heap(r, b);
+  for (size_t i = 0; i < r->n; i++) {
+    char text[16];
+    const char *key;
+    bson_iter_t it;
+    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+    if (value_of(&r->heap[i], &it)) doc_append_iter(array, key, &it);
+  }
+  make_heap(r);
+}
+
+void ranking_save(struct ranking *r, struct budget *b, bson_t *array) {
+  sort_heap(r, b);
+  for (size_t i = 0; i < r->n; i++) {
+    char text[16];
+    const char *key;
+    bson_iter_t it;
+    bson_t pair;
+    bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+    bson_append_document_begin(array, key, -1, &pair);
+    bson_append_binary(&pair, "k", -1, BSON_SUBTYPE_BINARY, r->heap[i].bytes, (uint32_t)r->heap[i].key_len);
+    if (value_of(&r->heap[i], &it)) doc_append_iter(&pair, "v", &it);
+    bson_append_document_end(array, &pair);
+  }
+  make_heap(r);
+}
+
+bool ranking_merge(struct ranking *r, const bson_value_t *array) {
+  bson_iter_t it;
+  if (!value_is_array(array)) return false;
+  for (value_iter(array, &it); bson_iter_next(&it);) {
+    bson_t pair;
+    bson_value_t key, v;
+    iter_doc(&pair, &it);
+    if (!doc_value(&pair, "k", &key) || key.value_type != BSON_TYPE_BINARY || !doc_value(&pair, "v", &v)) return false;
+    ranking_add(r, (struct key){key.value.v_binary.data, key.value.v_binary.data_len}, &v);
+  }
+  return true;
+}

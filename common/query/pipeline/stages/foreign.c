@@ -1,0 +1,78 @@
+// Common parts of the stages that read other collections. See foreign.h.
+#include "common/query/pipeline/stages/foreign.h"
+
+#include "common/bson/path.h"
+#include "common/query/type_names.h"
+#include "common/query/variables.h"
+
+enum { MAX_SUB_PIPELINES = 20 };
+
+const struct pipeline_host *stage_host(const struct stage *s) {
+  const struct pipeline *p = s->pipeline;
+  while (p->outer) p = p->outer;
+  return p->host;
+}
+
+const bson_t *stage_let(const struct stage *s) {
+  return s->pipeline->vars ? s->pipeline->vars->let : NULL;
+}
+
+bool stage_check_sub_pipeline(struct stage_parser *outer, const char *stage, const bson_t *stages,
+                              const bson_t *variables) {
+  struct stage_parser p = *outer;
+  p.pipeline = NULL;
+  p.inside = stage;
+  p.inside_facet = false;
+  if (++p.depth > MAX_SUB_PIPELINES) {
+    return error_set(p.err, ERR_MaxSubPipelineDepthExceeded,
+                     "Maximum number of nested sub-pipelines exceeded. Limit is %d", MAX_SUB_PIPELINES);
+  }
+  bson_t *names = arena_bson(p.arena);
+  if (outer->vars->let) bson_concat(names, outer->vars->let);
+  if (variables) bson_concat(names, variables);
+  p.vars = variables_new(p.arena, names, outer->vars->now_ms, p.err);
+  if (!p.vars) return false;
+  p.vars->names_only = true;
+  variables_collate(p.vars, outer->vars->collation);
+  return pipeline_parse_stages(&p, stages) != NULL;
+}
+
+bool stage_take_collection(struct stage_parser *p, const char *stage, const char *name, const bson_value_t *v,
+                           const char **to) {
+  if (!value_is_string(v)) {
+    return error_set(p->err, ERR_FailedToParse, "%s argument '%s' must be a string, found %s: %s", stage, name,
+                     value_text(p->arena, v), type_name(v->value_type));
+  }
+  *to = v->value.v_utf8.str;
+  if (**to && (*to)[0] != '.' && strlen(*to) == v->value.v_utf8.len) return true;
+  return error_set(p->err, ERR_InvalidNamespace, "Invalid namespace specified: the %s of %s is '%s'", name, stage, *to);
+}
+
+bool stage_check_path(const char *path, struct error *err) {
+  if (!*path) return error_set(err, 40352, "FieldPath cannot be constructed with empty string");
+  size_t len = strlen(path);
+  if (path[len - 1] == '.') return error_set(err, 40353, "FieldPath must not end with a '.'.");
+  for (const char *part = path; part; part = strchr(part, '.') ? strchr(part, '.') + 1 : NULL) {
+    if (*part == '.') return error_set(err, 15998, "FieldPath field names may not be empty strings.");
+    if (*part == '$') {
+      return error_set(err, 16410,
+                       "FieldPath field names may not start with '$'. Consider using $getField or "
+                       "$setField.");
+    }
+  }
+  return path_fits(path, err);
+}
+
+bool stages_make_documents(const bson_t *stages) {
+  bson_iter_t it, stage;
+  return bson_iter_init(&it, stages) && bson_iter_next(&it) && BSON_ITER_HOLDS_DOCUMENT(&it) &&
+         bson_iter_recurse(&it, &stage) && bson_iter_next(&stage) && strcmp(bson_iter_key(&stage), "$documents") == 0;
+}
+
+const bson_t *match_stages(struct arena *a, const bson_t *filter) {
+  bson_t *stages = arena_bson(a), stage;
+  bson_append_document_begin(stages, "0", -1, &stage);
+  bson_append_document(&stage, "$match", -1, filter);
+  bson_append_document_end(stages, &stage);
+  return stages;
+}

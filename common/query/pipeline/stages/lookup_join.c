@@ -1,0 +1,343 @@
+// Joining by equal fields, a batch at a time. See lookup_join.h.
+#include "common/query/pipeline/stages/lookup_join.h"
+
+#include <stdlib.h>
+
+#include "common/base/map.h"
+#include "common/bson/key.h"
+#include "common/bson/path.h"
+#include "common/query/pipeline/stages/foreign.h"
+
+enum {
+  FIRST_BATCH = 100,
+  LARGEST_BATCH = 1600,
+  BATCH_BYTES = 4 * 1024 * 1024,
+  // Partners of a batch that are kept. With more of them each document asks for its own, which need not be kept.
+  PARTNER_BYTES = 32 * 1024 * 1024,
+};
+
+// --- values ---
+
+struct value_list {
+  bson_t *array;
+  uint32_t n;
+};
+
+static void add_value(struct value_list *l, const bson_value_t *v) {
+  char text[16];
+  const char *key;
+  bson_uint32_to_string(l->n++, &key, text, sizeof text);
+  doc_append_value(l->array, key, v);
+}
+
+static void add_last(struct value_list *l, const bson_value_t *v) {
+  bson_iter_t it;
+  if (!value_is_array(v)) {
+    add_value(l, v);
+    return;
+  }
+  for (value_iter(v, &it); bson_iter_next(&it);) add_value(l, bson_iter_value(&it));
+}
+
+static bool is_index(const char *part, size_t len) {
+  return len > 0 && strspn(part, "0123456789") >= len;
+}
+
+// The first component is a field's name also when it is a number; later ones are places in arrays as well.
+static void collect(struct value_list *l, const uint8_t *data, size_t len, const char *path) {
+  size_t part = strcspn(path, ".");
+  bson_iter_t it;
+  if (!bson_iter_init_from_data(&it, data, len) || !bson_iter_find_w_len(&it, path, (int)part)) return;
+  bson_value_t v = *bson_iter_value(&it);
+  for (path += part; *path == '.' && value_is_array(&v) && is_index(path + 1, strcspn(path + 1, "."));) {
+    part = strcspn(++path, ".");
+    if (!value_iter(&v, &it) || !bson_iter_find_w_len(&it, path, (int)part)) return;
+    v = *bson_iter_value(&it);
+    path += part;
+  }
+  if (!*path) {
+    add_last(l, &v);
+  } else if (value_is_doc(&v)) {
+    collect(l, v.value.v_doc.data, v.value.v_doc.data_len, path + 1);
+  } else if (value_is_array(&v)) {
+    for (value_iter(&v, &it); bson_iter_next(&it);) {
+      const bson_value_t *inner = bson_iter_value(&it);
+      if (value_is_doc(inner)) collect(l, inner->value.v_doc.data, inner->value.v_doc.data_len, path + 1);
+    }
+  }
+}
+
+const bson_t *path_values(struct arena *a, const bson_t *doc, const char *path) {
+  struct value_list l = {.array = arena_bson(a)};
+  collect(&l, bson_get_data(doc), doc->len, path);
+  return l.array;
+}
+
+const bson_t *join_values(struct arena *a, const bson_t *doc, const char *path) {
+  const bson_t *values = path_values(a, doc, path);
+  if (!bson_empty(values)) return values;
+  bson_t *null = arena_bson(a);
+  bson_append_null(null, "0", 1);
+  return null;
+}
+
+static bool has_regex(const bson_t *values) {
+  bson_iter_t it;
+  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+    if (BSON_ITER_HOLDS_REGEX(&it)) return true;
+  }
+  return false;
+}
+
+const bson_t *join_filter(struct arena *a, const char *path, const bson_t *values) {
+  bson_t *filter = arena_bson(a), condition, list;
+  if (!has_regex(values)) {
+    bson_append_document_begin(filter, path, -1, &condition);
+    doc_append_array(&condition, "$in", values);
+    bson_append_document_end(filter, &condition);
+    return filter;
+  }
+  // $in would search by a regular expression.
+  bson_iter_t it;
+  bson_append_array_begin(filter, "$or", -1, &list);
+  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+    bson_t one;
+    bson_append_document_begin(&list, bson_iter_key(&it), -1, &one);
+    bson_append_document_begin(&one, path, -1, &condition);
+    doc_append_iter(&condition, "$eq", &it);
+    bson_append_document_end(&one, &condition);
+    bson_append_document_end(&list, &one);
+  }
+  bson_append_array_end(filter, &list);
+  return filter;
+}
+
+// --- a batch ---
+
+// Documents with the same values have the same partners.
+struct probe {
+  const struct match *match;
+  const bson_t *filter;
+  size_t *partners; // places in join.partners
+  size_t n, cap;
+};
+
+// The probes that ask for a value. Whether a document that has it is theirs the probe's match says: a path through
+// arrays and nulls have rules of their own.
+struct asking {
+  struct probe **probes;
+  size_t n, cap;
+};
+
+struct local_doc {
+  const bson_t *doc;
+  struct probe *probe;
+};
+
+struct join {
+  struct stage *stage;
+  const char *collection, *local, *foreign;
+  struct arena *arena; // of the batch
+  struct map *probes;  // by their values' keys
+  struct map *asking;  // by a value's key
+  struct value_list values;
+  struct asking nulls;
+  struct local_doc *docs;
+  size_t n_docs, cap_docs, at;
+  const bson_t **partners;
+  size_t n_partners, cap_partners, partner_bytes;
+  size_t next_partner;
+  struct buf key;
+  size_t want;
+  bool source_ended;
+  bool apart;                // too many partners: each document asks for its own
+  struct foreign_read *read; // ... by this
+};
+
+static void end_read(struct join *j) {
+  if (j->read) stage_host(j->stage)->end(j->read);
+  j->read = NULL;
+}
+
+static void free_join(void *arg) {
+  struct join *j = arg;
+  end_read(j);
+  map_free(j->probes, NULL);
+  map_free(j->asking, NULL);
+  buf_free(&j->key);
+  arena_free(j->arena);
+}
+
+struct join *join_new(struct stage *s, const char *collection, const char *local, const char *foreign) {
+  struct arena *a = s->pipeline->arena;
+  struct join *j = arena_zalloc(a, sizeof *j);
+  *j = (struct join){.stage = s, .collection = collection, .local = local, .foreign = foreign, .want = FIRST_BATCH};
+  j->arena = arena_new();
+  arena_on_free(a, free_join, j);
+  return j;
+}
+
+static void ask(struct join *j, struct asking *x, struct probe *p) {
+  if (x->n && x->probes[x->n - 1] == p) return; // [1, 1]
+  x->probes = arena_grow(j->arena, x->probes, x->n, &x->cap, sizeof *x->probes);
+  x->probes[x->n++] = p;
+}
+
+static struct asking *asking_for(const struct join *j, const bson_value_t *v, struct buf *key) {
+  buf_clear(key);
+  key_append_by(pipeline_collation(j->stage->pipeline), key, v, false);
+  return map_get(j->asking, key->data, key->len);
+}
+
+static void ask_for_values(struct join *j, const bson_t *values, struct probe *p) {
+  bson_iter_t it;
+  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+    const bson_value_t *v = bson_iter_value(&it);
+    if (value_is_nullish(v)) ask(j, &j->nulls, p);
+    struct asking *x = asking_for(j, v, &j->key);
+    if (!x) {
+      x = arena_zalloc(j->arena, sizeof *x);
+      (void)map_put(j->asking, j->key.data, j->key.len, x);
+      add_value(&j->values, v);
+    }
+    ask(j, x, p);
+  }
+}
+
+static struct probe *probe_of(struct join *j, const bson_t *doc, struct error *err) {
+  const bson_t *values = join_values(j->arena, doc, j->local);
+  buf_clear(&j->key);
+  key_append_doc(&j->key, values, NULL);
+  struct probe *p = map_get(j->probes, j->key.data, j->key.len);
+  if (p) return p;
+  p = arena_zalloc(j->arena, sizeof *p);
+  (void)map_put(j->probes, j->key.data, j->key.len, p);
+  p->filter = join_filter(j->arena, j->foreign, values);
+  struct match_options o = {.collation = pipeline_collation(j->stage->pipeline)};
+  p->match = match_parse(j->arena, p->filter, &o, err);
+  if (!p->match) return NULL;
+  ask_for_values(j, values, p);
+  return p;
+}
+
+static void begin_batch(struct join *j) {
+  end_read(j);
+  map_free(j->probes, NULL);
+  map_free(j->asking, NULL);
+  j->probes = map_new();
+  j->asking = map_new();
+  arena_reset(j->arena);
+  j->values = (struct value_list){.array = arena_bson(j->arena)};
+  j->nulls = (struct asking){0};
+  j->docs = NULL;
+  j->partners = NULL;
+  j->n_docs = j->cap_docs = j->at = j->n_partners = j->cap_partners = j->partner_bytes = 0;
+  j->apart = false;
+}
+
+static bool take_docs(struct join *j, struct error *err) {
+  for (size_t bytes = 0; j->n_docs < j->want && bytes < BATCH_BYTES;) {
+    const bson_t *doc;
+    if (!stage_pull(j->stage, &doc, err)) return false;
+    if (!doc) {
+      j->source_ended = true;
+      return true;
+    }
+    bytes += doc->len;
+    doc = arena_bson_copy(j->arena, bson_get_data(doc), doc->len);
+    struct probe *p = probe_of(j, doc, err);
+    if (!p) return false;
+    j->docs = arena_grow(j->arena, j->docs, j->n_docs, &j->cap_docs, sizeof *j->docs);
+    j->docs[j->n_docs++] = (struct local_doc){doc, p};
+  }
+  if (j->want < LARGEST_BATCH) j->want *= 2;
+  return true;
+}
+
+// --- their partners ---
+
+struct offer { // of one document to the probes
+  struct join *j;
+  const bson_t *doc;
+  size_t place;
+  bool taken;
+};
+
+static void offer_to(struct offer *o, const struct asking *x) {
+  for (size_t i = 0; x && i < x->n; i++) {
+    struct probe *p = x->probes[i];
+    if ((p->n && p->partners[p->n - 1] == o->place) || !match_doc(p->match, o->doc)) continue;
+    p->partners = arena_grow(o->j->arena, p->partners, p->n, &p->cap, sizeof *p->partners);
+    p->partners[p->n++] = o->place;
+    o->taken = true;
+  }
+}
+
+static bool offer_value(void *ctx, const bson_value_t *v) {
+  struct offer *o = ctx;
+  if (!v) return true;
+  offer_to(o, asking_for(o->j, v, &o->j->key));
+  bson_iter_t it;
+  if (!value_is_array(v)) return true;
+  for (value_iter(v, &it); bson_iter_next(&it);) {
+    offer_to(o, asking_for(o->j, bson_iter_value(&it), &o->j->key));
+  }
+  return true;
+}
+
+static void add_partner(struct join *j, const bson_t *doc) {
+  struct offer o = {.j = j, .doc = doc, .place = j->n_partners};
+  offer_to(&o, &j->nulls);
+  (void)path_each(doc, j->foreign, offer_value, &o);
+  if (!o.taken) return; // changed since it was found
+  j->partner_bytes += doc->len;
+  j->partners = arena_grow(j->arena, j->partners, j->n_partners, &j->cap_partners, sizeof *j->partners);
+  j->partners[j->n_partners++] = arena_bson_copy(j->arena, bson_get_data(doc), doc->len);
+}
+
+static bool open_read(struct join *j, const bson_t *filter, struct error *err) {
+  const struct pipeline_host *host = stage_host(j->stage);
+  return host->open(host->ctx, j->collection, match_stages(j->arena, filter), NULL, &j->read, err);
+}
+
+static bool take_partners(struct join *j, struct error *err) {
+  const struct pipeline_host *host = stage_host(j->stage);
+  if (!open_read(j, join_filter(j->arena, j->foreign, j->values.array), err)) return false;
+  for (;;) {
+    const bson_t *doc;
+    if (!host->next(j->read, &doc, err)) return false;
+    if (!doc) break;
+    add_partner(j, doc);
+    if (j->partner_bytes > PARTNER_BYTES) {
+      j->apart = true;
+      break;
+    }
+    if (!budget_spend(pipeline_budget(j->stage->pipeline), 20 + doc->len / 64, err)) return false;
+  }
+  end_read(j);
+  return true;
+}
+
+bool join_next(struct join *j, const bson_t **doc, struct error *err) {
+  *doc = NULL;
+  if (j->at == j->n_docs) {
+    if (j->source_ended) return true;
+    begin_batch(j);
+    if (!take_docs(j, err)) return false;
+    if (!j->n_docs) return true;
+    if (!take_partners(j, err)) return false;
+  }
+  const struct local_doc *next = &j->docs[j->at++];
+  *doc = next->doc;
+  j->next_partner = 0;
+  if (!j->apart) return true;
+  end_read(j);
+  return open_read(j, next->probe->filter, err);
+}
+
+bool join_partner(struct join *j, const bson_t **partner, struct error *err) {
+  if (j->apart) return stage_host(j->stage)->next(j->read, partner, err);
+  const struct probe *p = j->docs[j->at - 1].probe;
+  *partner = j->next_partner < p->n ? j->partners[p->partners[j->next_partner++]] : NULL;
+  return true;
+}

@@ -1,0 +1,300 @@
+// $group: one document for each value of _id, in the order in which the values first came.
+//
+// Split over shards, the shards run it with {$willBeMerged: true} and give partial values of the accumulators; the
+// router groups these by their _id with {$doingMerge: true}. Groups that fill the memory go to disk in the same form,
+// as a run sorted by _id; then they come out in that order.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/arena_held.h"
+#include "common/base/map.h"
+#include "common/bson/key.h"
+#include "common/query/pipeline/accumulators/accumulators.h"
+#include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/spill/runs.h"
+#include "common/query/variables.h"
+
+struct group_field {
+  const char *name;
+  struct accumulator_call call;
+};
+
+struct group {
+  bson_value_t id;
+  struct accumulator *accumulators;
+  struct key key;
+};
+
+struct group_stage {
+  struct expression *id;
+  struct group_field *fields;
+  size_t n_fields;
+  bool partial, merging;
+  // Running.
+  struct arena *held; // the groups in memory
+  struct map *by_key;
+  struct group **groups; // malloc'd
+  size_t n, cap, given;
+  struct runs *runs;               // NULL: none are on disk
+  const struct tape_record *ahead; // the next of those
+  struct buf key;                  // of the document at hand
+  size_t bytes;                    // that the groups have besides `held`
+  bool collected;
+};
+
+// --- parsing ---
+
+// {_id: {a: 1}} would be a choice of fields.
+static bool check_id(struct stage_parser *p, const bson_value_t *id) {
+  bson_iter_t it;
+  if (!value_is_doc(id)) return true;
+  for (value_iter(id, &it); bson_iter_next(&it);) {
+    const bson_value_t *v = bson_iter_value(&it);
+    if (bson_iter_key(&it)[0] == '$') return true;
+    if (value_is_number(v) || v->value_type == BSON_TYPE_BOOL) {
+      return error_set(p->err, 17390, "$group does not support inclusion-style expressions");
+    }
+  }
+  return true;
+}
+
+static bool parse_flags(struct group_stage *g, const bson_value_t *spec, size_t *n) {
+  bson_iter_t it;
+  *n = 0;
+  for (value_iter(spec, &it); bson_iter_next(&it); (*n)++) {
+    if (strcmp(bson_iter_key(&it), "$doingMerge") == 0) g->merging = value_truthy(bson_iter_value(&it));
+    if (strcmp(bson_iter_key(&it), "$willBeMerged") == 0) g->partial = value_truthy(bson_iter_value(&it));
+  }
+  return *n > 0;
+}
+
+static void free_groups(void *arg) {
+  struct group_stage *g = arg;
+  map_free(g->by_key, NULL);
+  free(g->groups);
+  buf_free(&g->key);
+}
+
+static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
+  struct group_stage *g = arena_zalloc(p->arena, sizeof *g);
+  bson_iter_t it;
+  size_t n;
+  s->state = g;
+  if (!value_is_doc(&s->spec)) return error_set(p->err, 15947, "a group's fields must be specified in an object");
+  parse_flags(g, &s->spec, &n);
+  g->fields = arena_zalloc(p->arena, n * sizeof *g->fields);
+  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+    const char *name = bson_iter_key(&it);
+    if (strcmp(name, "$doingMerge") == 0 || strcmp(name, "$willBeMerged") == 0) continue;
+    if (strcmp(name, "_id") != 0) {
+      bson_value_t spec = *bson_iter_value(&it);
+      struct group_field *f = &g->fields[g->n_fields++];
+      f->name = arena_strdup(p->arena, name);
+      if (!accumulator_parse_field(p->arena, f->name, &spec, g->merging, p->vars, &f->call, p->err)) return false;
+      continue;
+    }
+    if (g->id) return error_set(p->err, 15948, "a group's _id may only be specified once");
+    if (!g->merging && !check_id(p, bson_iter_value(&it))) return false;
+    g->id = expression_parse(p->arena, bson_iter_value(&it), p->vars, p->err);
+    if (!g->id) return false;
+  }
+  if (!g->id) return error_set(p->err, 15955, "a group specification must include an _id");
+  g->by_key = map_new();
+  g->held = stage_arena(s);
+  arena_on_free(p->arena, free_groups, g);
+  arena_holds_bytes(p->arena, &g->bytes);
+  return true;
+}
+
+// --- running ---
+
+static struct group *group_new(struct stage *s, struct group_stage *g, const bson_value_t *id, struct key key,
+                               struct error *err) {
+  struct group *group = arena_alloc(g->held, sizeof *group);
+  group->id = value_copy(g->held, id);
+  group->key = (struct key){arena_memdup(g->held, key.data, key.len), key.len};
+  group->accumulators = arena_alloc(g->held, g->n_fields * sizeof *group->accumulators);
+  for (size_t i = 0; i < g->n_fields; i++) {
+    if (!accumulator_begin(&group->accumulators[i], &g->fields[i].call, id, g->held, s->scratch, err)) return NULL;
+  }
+  return group;
+}
+
+static struct group *group_of(struct stage *s, struct group_stage *g, const bson_value_t *id, struct error *err) {
+  enum { MAP_ENTRY_BYTES = 100 };
+  struct group *group = map_get(g->by_key, g->key.data, g->key.len);
+  if (group) return group;
+  group = group_new(s, g, id, (struct key){g->key.data, g->key.len}, err);
+  if (!group) return NULL;
+  map_put(g->by_key, g->key.data, g->key.len, group);
+  g->groups = array_grow(g->groups, &g->cap, g->n + 1, sizeof *g->groups);
+  g->groups[g->n++] = group;
+  g->bytes += MAP_ENTRY_BYTES + g->key.len;
+  for (size_t i = 0; i < g->n_fields; i++) g->bytes += group->accumulators[i].bytes;
+  return group;
+}
+
+// Its document, in the stage's scratch; NULL: err is set. It is not looked up again.
+static const bson_t *finish_group(struct stage *s, struct group_stage *g, struct group *group, bool partial,
+                                  struct error *err) {
+  map_remove(g->by_key, group->key.data, group->key.len); // one by one, for freeing a large map holds the thread
+  arena_reset(s->scratch);
+  bson_t *out = arena_bson(s->scratch);
+  doc_append_value(out, "_id", &group->id);
+  for (size_t i = 0; i < g->n_fields; i++) {
+    bson_value_t v;
+    if (!accumulator_finish(&group->accumulators[i], partial, s->scratch, &v, err)) return NULL;
+    if (value_is_missing(&v)) v = value_null();
+    doc_append_value(out, g->fields[i].name, &v);
+  }
+  return out;
+}
+
+bool stage_group_key(struct stage *s, const struct expression *by, const bson_t *doc, bson_value_t *id, struct buf *key,
+                     struct error *err) {
+  if (!expression_eval(by, s->scratch, doc, id, err)) {
+    if (err && err->code == 40066) err->code = 7158303; // a $switch without a match, which is what $bucket makes
+    return false;
+  }
+  if (value_is_missing(id)) *id = value_null();
+  buf_clear(key);
+  key_append_by(pipeline_collation(s->pipeline), key, id, false);
+  return true;
+}
+
+static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
+  bson_value_t id;
+  if (!stage_group_key(s, g->id, doc, &id, &g->key, err)) return false;
+  struct group *group = group_of(s, g, &id, err);
+  if (!group) return false;
+  for (size_t i = 0; i < g->n_fields; i++) {
+    struct accumulator *a = &group->accumulators[i];
+    size_t before = a->bytes;
+    if (!accumulator_take(a, doc, g->merging, s->scratch, err)) return false;
+    g->bytes += a->bytes - before;
+  }
+  return true;
+}
+
+static int by_key(const void *a, const void *b) {
+  return key_compare((*(struct group *const *)a)->key, (*(struct group *const *)b)->key);
+}
+
+static bool write_run(struct stage *s, struct group_stage *g, struct error *err) {
+  if (!spill_begin(&s->spill, err) || !budget_sort(s->spill.budget, g->groups, g->n, sizeof *g->groups, by_key, err))
+    return false;
+  if (!g->runs) g->runs = runs_new(s->pipeline->arena, &s->spill);
+  for (size_t i = 0; i < g->n; i++) {
+    const bson_t *doc = finish_group(s, g, g->groups[i], true, err);
+    if (!doc || !runs_add(g->runs, (struct tape_record){g->groups[i]->key, {bson_get_data(doc), doc->len}}, err))
+      return false;
+  }
+  runs_end_one(g->runs);
+  g->n = g->bytes = 0;
+  arena_reset(g->held);
+  return true;
+}
+
+// Joins the parts that the next group has in the runs; NULL: err is set.
+static struct group *read_group(struct stage *s, struct group_stage *g, struct error *err) {
+  struct group *group = NULL;
+  arena_reset(g->held);
+  do {
+    bson_iter_t it;
+    size_t bytes = 0;
+    (void)bson_iter_init_from_data(&it, g->ahead->value.data, g->ahead->value.len);
+    (void)bson_iter_next(&it); // _id
+    if (!group) group = group_new(s, g, bson_iter_value(&it), g->ahead->key, err);
+    if (!group) return NULL;
+    for (struct accumulator *a = group->accumulators; bson_iter_next(&it); a++) {
+      if (!accumulator_merge(a, bson_iter_value(&it), err)) return NULL;
+      bytes += a->bytes;
+    }
+    if (!(bytes <= PIPELINE_STAGE_MAX_BYTES || stage_memory_exceeded(s, err)) || !runs_next(g->runs, &g->ahead, err))
+      return NULL;
+  } while (g->ahead && key_compare(g->ahead->key, group->key) == 0);
+  return group;
+}
+
+static bool collect(struct stage *s, struct group_stage *g, struct error *err) {
+  size_t memory = stage_spill(s, SPILL_GROUP)->memory;
+  for (const bson_t *doc;;) {
+    if (!stage_pull(s, &doc, err)) return false;
+    if (!doc) break;
+    if (!accumulate(s, g, doc, err)) return false;
+    if (g->bytes + arena_bytes(g->held) > memory && !write_run(s, g, err)) return false;
+  }
+  g->collected = true;
+  return !g->runs || (write_run(s, g, err) && runs_next(g->runs, &g->ahead, err));
+}
+
+static bool next_group(struct stage *s, const bson_t **doc, struct error *err) {
+  struct group_stage *g = s->state;
+  if (!g->collected && !collect(s, g, err)) return false;
+  *doc = NULL;
+  if (!g->ahead && g->given == g->n) return true;
+  struct group *group = g->ahead ? read_group(s, g, err) : g->groups[g->given++];
+  if (group) *doc = finish_group(s, g, group, g->partial, err);
+  memset(s->pipeline->vars->metadata->value, 0, sizeof s->pipeline->vars->metadata->value); // it was of others
+  return *doc != NULL;
+}
+
+// --- splitting ---
+
+const bson_t *stage_group_partial(struct arena *a, const struct stage *s) {
+  bson_t *spec = arena_bson(a);
+  bson_concat(spec, arena_bson_view(a, s->spec.value.v_doc.data, s->spec.value.v_doc.data_len));
+  bson_append_bool(spec, "$willBeMerged", -1, true);
+  return spec;
+}
+
+const bson_t *stage_group_merge(struct arena *a, const struct stage *s) {
+  const struct group_stage *g = s->state;
+  bson_t *spec = arena_bson(a), accumulator;
+  bson_append_utf8(spec, "_id", -1, "$_id", -1);
+  for (size_t i = 0; i < g->n_fields; i++) {
+    bson_append_document_begin(spec, g->fields[i].name, -1, &accumulator);
+    accumulator_merging_call(&g->fields[i].call, g->fields[i].name, &accumulator);
+    bson_append_document_end(spec, &accumulator);
+  }
+  bson_append_bool(spec, "$doingMerge", -1, true);
+  return spec;
+}
+
+static bool calls(const struct group_field *f, const char *accumulator) {
+  return strcmp(f->call.type->name, accumulator) == 0;
+}
+
+bool stage_group_takes_ends(const struct stage *s, bool *last) {
+  if (s->type != STAGES_GROUP) return false;
+  const struct group_stage *g = s->state;
+  *last = false;
+  for (const struct group_field *f = g->fields; f < g->fields + g->n_fields; f++) {
+    if (!calls(f, "$first") && !calls(f, "$last")) return false;
+    *last |= calls(f, "$last");
+  }
+  return true;
+}
+
+bool stage_group_only_counts(const struct stage *s) {
+  if (s->type != STAGES_GROUP) return false;
+  const struct group_stage *g = s->state;
+  bson_value_t constant;
+  for (const struct group_field *f = g->fields; f < g->fields + g->n_fields; f++) {
+    if (!(calls(f, "$sum") || calls(f, "$count")) || !expression_is_constant(f->call.input, &constant)) return false;
+  }
+  return expression_is_constant(g->id, &constant);
+}
+
+bool stage_group_collects(const struct stage *s) {
+  const struct group_stage *g = s->state;
+  for (const struct group_field *f = g->fields; f < g->fields + g->n_fields; f++) {
+    if (calls(f, "$push") || calls(f, "$addToSet") || calls(f, "$mergeObjects")) return true;
+  }
+  return false;
+}
+
+const struct stage_type STAGES_GROUP[] = {
+    {"$group", parse_group, next_group, .placement = PLACE_GROUP, .on_router = true},
+    {NULL},
+};

@@ -1,0 +1,335 @@
+// $lookup: an array of what another collection has for each document, by equal fields, by a pipeline, or by both.
+#include <string.h>
+
+#include "common/query/pipeline/stages/lookup_join.h"
+#include "common/query/pipeline/stages/foreign.h"
+#include "common/query/type_names.h"
+#include "common/query/variables.h"
+
+// What one document's results may take together; the documents of a reply have a limit of their own.
+enum { RESULT_MAX_BYTES = 100 * 1024 * 1024 };
+
+struct let_variable {
+  const char *name;
+  struct expression *value;
+};
+
+// Results that are the same for every document.
+struct kept {
+  struct arena *arena;
+  const bson_t **docs;
+  size_t n, cap, bytes;
+  bool whole;   // all of them are here
+  bool refused; // they are too many to be kept, or not the same
+};
+
+struct lookup {
+  const char *from;                 // NULL: the pipeline makes its own documents
+  const char *as, *local, *foreign; // local, foreign NULL: by the pipeline alone
+  const bson_t *stages;             // NULL: by the fields alone
+  struct let_variable *let;
+  size_t n_let;
+  // An $unwind of the results right behind: its documents are given one by one and need no array.
+  bool unwinds, preserve;
+  const char *index_path;
+
+  struct join *join;  // by the fields alone
+  struct arena *held; // else: the document at hand, its pipeline
+  struct foreign_read *read;
+  struct kept kept;
+  size_t next_kept;
+
+  const bson_t *doc; // whose results are being given, NULL = none
+  int64_t given;
+};
+
+// --- parsing ---
+
+static bool string_option(struct stage_parser *p, const char *name, const bson_value_t *v, const char **to) {
+  if (!value_is_string(v)) {
+    return error_set(p->err, ERR_FailedToParse, "$lookup argument '%s' must be a string, found %s: %s", name,
+                     value_text(p->arena, v), type_name(v->value_type));
+  }
+  *to = v->value.v_utf8.str;
+  return true;
+}
+
+static bool take_let(struct stage_parser *p, struct lookup *l, const bson_value_t *v) {
+  if (!value_is_doc(v)) {
+    return error_set(p->err, ERR_FailedToParse, "$lookup argument 'let: %s' must be an object, is type %s",
+                     value_text(p->arena, v), type_name(v->value_type));
+  }
+  bson_t names;
+  doc_view(&names, v->value.v_doc.data, v->value.v_doc.data_len);
+  if (!variables_new(p->arena, &names, 0, p->err)) return false;
+  bson_iter_t it;
+  l->let = arena_alloc(p->arena, (bson_count_keys(&names) + 1) * sizeof *l->let);
+  for (value_iter(v, &it); bson_iter_next(&it); l->n_let++) {
+    struct expression *e = expression_parse(p->arena, bson_iter_value(&it), p->vars, p->err);
+    if (!e) return false;
+    l->let[l->n_let] = (struct let_variable){arena_strdup(p->arena, bson_iter_key(&it)), e};
+  }
+  return true;
+}
+
+static bool take_option(struct stage_parser *p, struct lookup *l, const char *name, const bson_value_t *v) {
+  if (strcmp(name, "from") == 0) return stage_take_collection(p, "$lookup", "from", v, &l->from);
+  if (strcmp(name, "let") == 0) return take_let(p, l, v);
+  if (strcmp(name, "pipeline") == 0) {
+    if (!value_is_array(v))
+      return error_set(p->err, ERR_TypeMismatch, "'pipeline' option must be specified as an array");
+    l->stages = arena_bson_view(p->arena, v->value.v_doc.data, v->value.v_doc.data_len);
+    return true;
+  }
+  const char **to = strcmp(name, "as") == 0             ? &l->as
+                    : strcmp(name, "localField") == 0   ? &l->local
+                    : strcmp(name, "foreignField") == 0 ? &l->foreign
+                                                        : NULL;
+  const char *text = NULL;
+  if (!string_option(p, name, v, &text)) return false;
+  if (!to) return error_set(p->err, ERR_FailedToParse, "unknown argument to $lookup: %s", name);
+  if (!*text) return true; // as if it was not there
+  *to = text;
+  return stage_check_path(text, p->err);
+}
+
+static bool check_options(struct stage_parser *p, const struct lookup *l) {
+  if (!l->from && !(l->stages && stages_make_documents(l->stages))) {
+    return error_set(p->err, ERR_FailedToParse, "must specify 'pipeline' when 'from' is empty");
+  }
+  if (!l->as) return error_set(p->err, ERR_FailedToParse, "must specify 'as' field for a $lookup");
+  if (l->stages) {
+    return !l->local == !l->foreign ||
+           error_set(p->err, ERR_FailedToParse,
+                     "$lookup requires both or neither of 'localField' and 'foreignField' to be specified");
+  }
+  if (!l->local || !l->foreign) {
+    return error_set(p->err, ERR_FailedToParse,
+                     "$lookup requires either 'pipeline' or both 'localField' and 'foreignField' to be specified");
+  }
+  return !l->let || error_set(p->err, ERR_FailedToParse, "$lookup with a 'let' argument must also specify 'pipeline'");
+}
+
+// $sample and $rand give others each time.
+static bool is_random(const bson_t *doc) {
+  bson_iter_t it;
+  for (bool more = bson_iter_init(&it, doc); more && bson_iter_next(&it);) {
+    const char *name = bson_iter_key(&it);
+    if (strcmp(name, "$sample") == 0 || strcmp(name, "$rand") == 0 || strcmp(name, "$sampleRate") == 0) return true;
+    bson_t inner;
+    if (!BSON_ITER_HOLDS_DOCUMENT(&it) && !BSON_ITER_HOLDS_ARRAY(&it)) continue;
+    iter_doc(&inner, &it);
+    if (is_random(&inner)) return true;
+  }
+  return false;
+}
+
+static void end_read(struct stage *s, struct lookup *l) {
+  if (l->read) stage_host(s)->end(l->read);
+  l->read = NULL;
+}
+
+static void free_lookup(void *arg) {
+  struct stage *s = arg;
+  struct lookup *l = s->state;
+  end_read(s, l);
+  arena_free(l->held);
+  arena_free(l->kept.arena);
+}
+
+static bool parse_lookup(struct stage_parser *p, struct stage *s, bool *added) {
+  struct lookup *l = arena_zalloc(p->arena, sizeof *l);
+  s->state = l;
+  l->held = arena_new();
+  l->kept.arena = arena_new();
+  arena_on_free(p->arena, free_lookup, s);
+  if (!value_is_doc(&s->spec)) {
+    return error_set(p->err, ERR_FailedToParse, "the $lookup stage specification must be an object, but found %s",
+                     type_name(s->spec.value_type));
+  }
+  bson_iter_t it;
+  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+    if (!take_option(p, l, bson_iter_key(&it), bson_iter_value(&it))) return false;
+  }
+  if (!check_options(p, l)) return false;
+  if (!l->stages) {
+    l->join = join_new(s, l->from, l->local, l->foreign);
+    return true;
+  }
+  l->kept.refused = l->n_let || l->local || is_random(l->stages);
+  bson_t *names = arena_bson(p->arena);
+  for (size_t i = 0; i < l->n_let; i++) bson_append_null(names, l->let[i].name, -1);
+  return stage_check_sub_pipeline(p, "$lookup", l->stages, names);
+}
+
+void stage_lookup_absorb(struct stage *s, struct stage *behind) {
+  const char *path, *index_path;
+  bool preserve;
+  if (s->type->parse != parse_lookup || !stage_unwind_of(behind, &path, &index_path, &preserve)) return;
+  struct lookup *l = s->state;
+  if (strcmp(path, l->as) != 0) return;
+  l->unwinds = behind->absorbed = true;
+  l->preserve = preserve;
+  l->index_path = index_path;
+}
+
+// --- running a pipeline for a document ---
+
+// The variables that the pipeline sees: its own, and those of the pipeline that it stands in.
+static bool evaluate_let(const struct stage *s, const struct lookup *l, const bson_t **values, struct error *err) {
+  const bson_t *outer = stage_let(s);
+  bson_t *let = arena_bson(l->held);
+  for (size_t i = 0; i < l->n_let; i++) {
+    bson_value_t v;
+    if (!expression_eval(l->let[i].value, l->held, l->doc, &v, err)) return false;
+    if (value_is_missing(&v)) v.value_type = BSON_TYPE_UNDEFINED; // as let_evaluate() has it
+    doc_append_value(let, l->let[i].name, &v);
+  }
+  bson_iter_t it;
+  for (bool more = outer && bson_iter_init(&it, outer); more && bson_iter_next(&it);) {
+    if (!doc_has(let, bson_iter_key(&it))) doc_append_iter(let, NULL, &it);
+  }
+  *values = let;
+  return true;
+}
+
+// The pipeline over the documents that the fields join with this one.
+static const bson_t *stages_for(const struct lookup *l) {
+  if (!l->local) return l->stages;
+  const bson_t *filter = join_filter(l->held, l->foreign, join_values(l->held, l->doc, l->local));
+  bson_t *stages = arena_bson(l->held), stage;
+  uint32_t n = 0;
+  bson_iter_t it;
+  bool more = bson_iter_init(&it, l->stages), matched = false;
+  for (more = more && bson_iter_next(&it); more || !matched; n++) {
+    char text[16];
+    const char *key;
+    bson_uint32_to_string(n, &key, text, sizeof text);
+    if (!matched && (n > 0 || l->from)) { // behind a stage that makes the documents
+      bson_append_document_begin(stages, key, -1, &stage);
+      bson_append_document(&stage, "$match", -1, filter);
+      bson_append_document_end(stages, &stage);
+      matched = true;
+      continue;
+    }
+    doc_append_iter(stages, key, &it);
+    more = bson_iter_next(&it);
+  }
+  return stages;
+}
+
+static bool next_by_pipeline(struct stage *s, struct lookup *l, struct error *err) {
+  const struct pipeline_host *host = stage_host(s);
+  const bson_t *let;
+  end_read(s, l);
+  if (!stage_pull(s, &l->doc, err)) return false;
+  if (!l->doc) return true;
+  arena_reset(l->held);
+  l->doc = arena_bson_copy(l->held, bson_get_data(l->doc), l->doc->len);
+  l->next_kept = 0;
+  if (l->kept.whole) return true;
+  l->kept.n = 0;
+  return evaluate_let(s, l, &let, err) && host->open(host->ctx, l->from, stages_for(l), let, &l->read, err);
+}
+
+static void keep(struct kept *k, const bson_t *doc) {
+  if (k->refused) return;
+  k->bytes += doc->len;
+  k->refused = k->bytes > RESULT_MAX_BYTES;
+  if (k->refused) {
+    arena_reset(k->arena);
+    return;
+  }
+  k->docs = arena_grow(k->arena, k->docs, k->n, &k->cap, sizeof *k->docs);
+  k->docs[k->n++] = arena_bson_copy(k->arena, bson_get_data(doc), doc->len);
+}
+
+static bool result_of_pipeline(struct stage *s, struct lookup *l, const bson_t **result, struct error *err) {
+  if (l->kept.whole) {
+    *result = l->next_kept < l->kept.n ? l->kept.docs[l->next_kept++] : NULL;
+    return true;
+  }
+  if (!stage_host(s)->next(l->read, result, err)) return false;
+  if (*result) {
+    keep(&l->kept, *result);
+  } else if (!l->kept.refused) {
+    l->kept.whole = true;
+    l->next_kept = l->kept.n; // of this document all were given
+  }
+  return true;
+}
+
+// --- the stage ---
+
+static bool next_doc(struct stage *s, struct lookup *l, struct error *err) {
+  l->given = 0;
+  return l->join ? join_next(l->join, &l->doc, err) : next_by_pipeline(s, l, err);
+}
+
+static bool next_result(struct stage *s, struct lookup *l, const bson_t **result, struct error *err) {
+  return l->join ? join_partner(l->join, result, err) : result_of_pipeline(s, l, result, err);
+}
+
+static const bson_t *with_results(struct stage *s, const struct lookup *l, const bson_value_t *results,
+                                  const bson_value_t *index) {
+  bson_t *out = arena_bson(s->scratch);
+  append_with(out, bson_get_data(l->doc), l->doc->len, l->as, results);
+  if (!index || !l->index_path) return out;
+  bson_t *numbered = arena_bson(s->scratch);
+  append_with(numbered, bson_get_data(out), out->len, l->index_path, index);
+  return numbered;
+}
+
+static bool next_unwound(struct stage *s, struct lookup *l, const bson_t **doc, struct error *err) {
+  for (;;) {
+    if (!l->doc && !next_doc(s, l, err)) return false;
+    *doc = NULL;
+    if (!l->doc) return true;
+    const bson_t *result;
+    if (!next_result(s, l, &result, err)) return false;
+    arena_reset(s->scratch);
+    if (result) {
+      bson_value_t v = value_doc(result), index = value_int64(l->given++);
+      *doc = with_results(s, l, &v, &index);
+      return true;
+    }
+    if (!l->given && l->preserve) {
+      bson_value_t missing = value_missing(), null = value_null();
+      *doc = with_results(s, l, &missing, &null);
+      l->doc = NULL;
+      return true;
+    }
+    l->doc = NULL;
+  }
+}
+
+static bool next_lookup(struct stage *s, const bson_t **doc, struct error *err) {
+  struct lookup *l = s->state;
+  if (l->unwinds) return next_unwound(s, l, doc, err);
+  if (!next_doc(s, l, err)) return false;
+  *doc = NULL;
+  if (!l->doc) return true;
+  arena_reset(s->scratch);
+  bson_t *list = arena_bson(s->scratch);
+  const bson_t *result;
+  for (uint32_t n = 0;; n++) {
+    if (!next_result(s, l, &result, err)) return false;
+    if (!result) break;
+    char text[16];
+    const char *key;
+    bson_uint32_to_string(n, &key, text, sizeof text);
+    if ((size_t)list->len + result->len > RESULT_MAX_BYTES) {
+      return error_set(err, 4568, "Total size of documents in %s matching pipeline's $lookup stage exceeds %d bytes",
+                       l->from ? l->from : "the $documents", RESULT_MAX_BYTES);
+    }
+    bson_append_document(list, key, -1, result);
+  }
+  bson_value_t v = value_array(list);
+  *doc = with_results(s, l, &v, NULL);
+  return true;
+}
+
+const struct stage_type STAGES_LOOKUP[] = {
+    {"$lookup", parse_lookup, next_lookup, .placement = PLACE_MERGER, .on_router = true, .foreign = true},
+    {NULL},
+};

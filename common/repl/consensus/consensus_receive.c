@@ -1,0 +1,150 @@
+// Messages of other members, as events for libraft. The faults' numbers are those of consensus.h.
+#include "common/base/log.h"
+#include "common/repl/consensus/consensus_internal.h"
+
+// Fault 6, two changes of members and one rollback: a change on top of one that we hold as uncommitted proves that one
+// committed. libraft does not draw that conclusion, and would later roll back two steps. So it is told first.
+static void confirm_change(struct consensus *c, const struct raft_append_entries *a) {
+  uint64_t pending = c->raft.configuration_uncommitted_index, previous = a->prev_log_index;
+  if (!pending || pending > previous || previous > c->trail.last || previous < c->trail.first) return;
+  if (consensus_installing(c) || a->term < raft_current_term(&c->raft)) return;
+  if (trail_term(&c->trail, previous) != a->prev_log_term) return;
+  if (trail_term(&c->trail, previous + 1) == a->entries[0].term) return; // we have this change already
+  struct raft_event e = {.type = RAFT_CONFIGURATION};
+  e.configuration.index = pending;
+  struct raft_buffer copy;
+  if (raft_configuration_encode(&c->raft.configuration, &copy) ||
+      raft_configuration_decode(&copy, &e.configuration.conf))
+    log_fatal("REPL", "Out of memory in consensus", NULL);
+  raft_free(copy.base);
+  consensus_step_or_die(c, &e);
+}
+
+static void deliver_part(struct consensus *c, const struct consensus_message *m, struct raft_message *rm, size_t at,
+                         size_t n) {
+  struct raft_append_entries *a = &rm->append_entries;
+  a->n_entries = (unsigned)n;
+  a->entries = NULL;
+  if (n) {
+    a->entries = raft_calloc(n, sizeof *a->entries);
+    void *token = raft_malloc(1);
+    if (!a->entries || !token) log_fatal("REPL", "Out of memory in consensus", NULL);
+    for (size_t i = 0; i < n; i++) {
+      struct entry *e = m->entries[at + i];
+      a->entries[i] = (struct raft_entry){
+          .term = e->term, .type = (enum raft_entry_type)e->type, .buf = {e->data, e->len}, .batch = token};
+    }
+    if (a->entries[0].type == RAFT_CHANGE) confirm_change(c, a);
+  }
+  c->stepping = a->entries;
+  c->stepping_entries = m->entries + at;
+  c->n_stepping = n;
+  struct raft_event e = {.type = RAFT_RECEIVE, .receive = {rm}};
+  consensus_step_or_die(c, &e);
+  c->stepping = NULL;
+  raft_free(a->entries); // the token went with what was taken, or libraft freed it
+}
+
+static void receive_append(struct consensus *c, const struct consensus_message *m, struct raft_message *rm) {
+  struct raft_append_entries *a = &rm->append_entries;
+  *a = (struct raft_append_entries){
+      .term = m->term, .prev_log_index = m->index, .prev_log_term = m->index_term, .leader_commit = m->commit};
+  size_t at = 0;
+  c->stale = m->term < raft_current_term(&c->raft);
+  c->stale_previous = m->index;
+  // Fault 2, entries below the follower's first are taken as new and appended behind its last: libraft is shown nothing
+  // at or below what is applied here. What is applied is committed, so the leader has the same.
+  if (!consensus_installing(c) && !c->stale && a->prev_log_index < c->applied) {
+    uint64_t skip = c->applied - a->prev_log_index;
+    at = skip < m->n_entries ? (size_t)skip : m->n_entries;
+    a->prev_log_index = c->applied;
+    a->prev_log_term = trail_term(&c->trail, c->applied);
+  }
+  // Fault 7, a change of members that is not first in a message is recorded under the first one's index: cut before
+  // each.
+  do {
+    size_t n = at < m->n_entries ? 1 : 0;
+    while (at + n < m->n_entries && m->entries[at + n]->type != ENTRY_CHANGE) n++;
+    deliver_part(c, m, rm, at, n);
+    a->prev_log_index += n;
+    if (n) a->prev_log_term = m->entries[at + n - 1]->term;
+    at += n;
+  } while (at < m->n_entries);
+  c->stale = false;
+}
+
+static void receive_snapshot(struct consensus *c, const struct consensus_message *m, struct raft_message *rm) {
+  rm->install_snapshot = (struct raft_install_snapshot){.version = 0,
+                                                        .term = m->term,
+                                                        .last_index = m->index,
+                                                        .last_term = m->index_term,
+                                                        .conf_index = m->configuration_index,
+                                                        .data = {consensus_token(), 1}};
+  consensus_decode_configuration(m->configuration, &rm->install_snapshot.conf);
+  c->stepping_snapshot = m->snapshot;
+  c->stepping_configuration = m->configuration;
+  c->stale = m->term < raft_current_term(&c->raft);
+  c->stale_previous = 0;
+  struct raft_event e = {.type = RAFT_RECEIVE, .receive = {rm}};
+  consensus_step_or_die(c, &e);
+  c->stale = false;
+  c->stepping_snapshot = c->stepping_configuration = NULL;
+}
+
+static struct raft_server *own_server(struct consensus *c) {
+  for (unsigned i = 0; i < c->raft.configuration.n; i++)
+    if (c->raft.configuration.servers[i].id == c->raft.id) return &c->raft.configuration.servers[i];
+  return NULL;
+}
+
+// A member that is no voter votes, too, when it is asked: who asks has made it one, and counts its vote only then.
+// libraft looks into the member's own list instead, so that a leader that dies before it has told a new voter about
+// itself could leave nobody who can be elected; with one voter that becomes two that would be for ever. Nor does
+// libraft let such a member notice that its leader is silent.
+static void receive_vote_request(struct consensus *c, struct raft_event *e) {
+  struct raft_server *self = own_server(c);
+  int role = self ? self->role : RAFT_VOTER;
+  if (role != RAFT_VOTER) {
+    self->role = RAFT_VOTER;
+    if (c->now - c->leader_heard >= c->raft.election_timeout) e->receive.message->request_vote.disrupt_leader = true;
+  }
+  consensus_step_or_die(c, e);
+  self = own_server(c);
+  if (self && role != RAFT_VOTER) self->role = role;
+}
+
+// Version 2: the layout of 0.22. With less, libraft would take a granted pre-vote for a vote.
+void consensus_receive(struct consensus *c, uint64_t now, const struct consensus_message *m) {
+  consensus_set_now(c, now);
+  if (!filter_incoming(c, m)) return;
+  struct raft_message rm = {
+      .type = (enum raft_message_type)m->kind, .server_id = m->peer, .server_address = m->address};
+  struct raft_event e = {.type = RAFT_RECEIVE, .receive = {&rm}};
+  switch (m->kind) {
+  case RAFT_MSG_APPEND: receive_append(c, m, &rm); return;
+  case RAFT_MSG_SNAPSHOT: receive_snapshot(c, m, &rm); return;
+  case RAFT_MSG_APPEND_RESULT:
+    rm.append_entries_result = (struct raft_append_entries_result){
+        .version = 2, .term = m->term, .rejected = m->rejected, .last_log_index = m->last};
+    break;
+  case RAFT_MSG_VOTE:
+    rm.request_vote = (struct raft_request_vote){.version = 2,
+                                                 .term = m->term,
+                                                 .candidate_id = m->peer,
+                                                 .last_log_index = m->index,
+                                                 .last_log_term = m->index_term,
+                                                 .disrupt_leader = m->disrupt,
+                                                 .pre_vote = m->pre_vote};
+    receive_vote_request(c, &e);
+    return;
+  case RAFT_MSG_VOTE_RESULT:
+    rm.request_vote_result = (struct raft_request_vote_result){
+        .version = 2, .term = m->term, .vote_granted = m->granted, .pre_vote = m->pre_vote};
+    break;
+  case RAFT_MSG_TIMEOUT_NOW:
+    rm.timeout_now =
+        (struct raft_timeout_now){.term = m->term, .last_log_index = m->index, .last_log_term = m->index_term};
+    break;
+  }
+  consensus_step_or_die(c, &e);
+}

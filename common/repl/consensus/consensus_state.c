@@ -1,0 +1,49 @@
+// What a member knows of the set and its log now; nothing here changes anything.
+#include "common/repl/consensus/consensus.h"
+#include "common/repl/consensus/consensus_internal.h"
+
+enum consensus_role consensus_role(const struct consensus *c) {
+  switch (c->raft.state) {
+  case RAFT_LEADER: return CONSENSUS_LEADER;
+  case RAFT_CANDIDATE: return CONSENSUS_CANDIDATE;
+  default: return CONSENSUS_FOLLOWER;
+  }
+}
+
+uint64_t consensus_leader(const struct consensus *c) {
+  if (c->raft.state == RAFT_LEADER) return c->raft.id; // raft_leader() names none while leadership is handed over
+  return c->raft.state == RAFT_FOLLOWER ? c->raft.follower_state.current_leader.id : 0;
+}
+
+bool consensus_transferring(const struct consensus *c) {
+  return raft_transferee(&c->raft) != 0;
+}
+
+uint64_t consensus_term(const struct consensus *c) {
+  return raft_current_term(&c->raft);
+}
+
+uint64_t consensus_commit(const struct consensus *c) {
+  // While a snapshot is installed the index may already name what only the snapshot has.
+  return consensus_installing(c) ? c->applied : c->commit;
+}
+
+uint64_t consensus_first(const struct consensus *c) {
+  return c->trail.first;
+}
+
+uint64_t consensus_last(const struct consensus *c) {
+  return c->trail.last;
+}
+
+uint64_t consensus_term_of(const struct consensus *c, uint64_t index) {
+  return trail_term(&c->trail, index);
+}
+
+bool consensus_installing(const struct consensus *c) {
+  return c->incoming.index != 0;
+}
+
+const struct snapshot_mark *consensus_last_snapshot(const struct consensus *c) {
+  return &c->snapshot;
+}

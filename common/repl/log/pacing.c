@@ -1,0 +1,261 @@
+// Keeping the log short: snapshots when enough was written, and what is read from the log by others.
+//
+// A snapshot is the store's: everything up to an index is in its files and on disk. Only then entries are removed, but
+// for a tail that members which are a little behind, change capture and local.oplog.rs still read.
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/repl/members/initial_sync.h"
+#include "common/repl/repl_internal.h"
+#include "common/repl/consensus/transport.h"
+
+enum {
+  CHECK_MS = 200,
+  READ_ENTRIES = 256,
+  READ_BYTES = 1 << 20,
+  LOOK_BACK = 64, // entries of other types between documents
+  UNWRITTEN = 64, // entries that a member may have applied before they are on its disk
+  ANSWERS_MS = 60000,
+};
+
+// A snapshot is taken after so much (repl_options.log_bytes): what is not in one is applied again after a crash, 32 MiB
+// in about a second. As much is kept behind it, and read back at every start, at 3 us an entry; by a member alone less.
+static uint64_t tail_bytes(const struct repl *r) {
+  return r->consensus && consensus_alone(r->consensus) ? r->log_bytes / 4 : r->log_bytes;
+}
+
+// Four times as much is kept at most for members that are behind, or what replSetResizeOplog says. For one that copies
+// all data as much as the disk has room for: it has to come to its end however long it takes. A member that falls back
+// further begins an initial sync (anew).
+static uint64_t behind_bytes(const struct repl *r) {
+  return r->kept_bytes ? r->kept_bytes : r->log_bytes * 4;
+}
+
+// ... and for readers of local.oplog.rs and change streams, that may go on where they were. Not on a disk that is
+// nearly full.
+static uint64_t readers_bytes(const struct repl *r) {
+  uint64_t bytes = r->kept_bytes ? r->kept_bytes : r->readers_bytes, room = store_free_bytes(r->store) / 4;
+  return bytes < room ? bytes : room;
+}
+
+// --- the position ---
+
+static bool take_position(const struct entry *e, struct log_position *out) {
+  bson_t doc;
+  bson_iter_t it;
+  if (e->type != ENTRY_COMMAND) return false;
+  entry_doc(e, &doc);
+  out->optime.ts = entry_ts(&doc);
+  out->optime.term = (int64_t)e->term;
+  if (doc_get(&doc, "wall", &it)) out->wall_ms = bson_iter_date_time(&it);
+  return true;
+}
+
+bool pacing_last_document(struct operation *op, struct repl *r, uint64_t index, struct log_position *out) {
+  bool found = false;
+  for (uint64_t at = index; !found && at >= raft_log_first(r->log) && at + LOOK_BACK > index && at; at--) {
+    struct entry *e = raft_log_get(r->log, at);
+    if (e)
+      e = entry_ref(e);
+    else if (raft_log_read(op, r->log, at, 1, 1, &e) != 1)
+      break;
+    found = take_position(e, out);
+    out->optime.index = at;
+    entry_unref(e);
+  }
+  return found;
+}
+
+void pacing_position(struct operation *op, struct repl *r, uint64_t index, struct log_position *out) {
+  *out = (struct log_position){.optime = r->last, .wall_ms = r->last_wall_ms};
+  if (r->last.index > index && !pacing_last_document(op, r, index, out)) *out = (struct log_position){0};
+  out->optime.index = index;
+}
+
+void pacing_note_position(struct repl *r, const struct log_position *p) {
+  bson_t note = BSON_INITIALIZER;
+  BSON_APPEND_INT64(&note, "index", (int64_t)p->optime.index);
+  BSON_APPEND_INT64(&note, "term", p->optime.term);
+  doc_append_ts(&note, "ts", p->optime.ts);
+  BSON_APPEND_DATE_TIME(&note, "wall", p->wall_ms);
+  raft_log_note(r->log, "position", &note, NULL, NULL);
+  bson_destroy(&note);
+}
+
+// --- snapshots ---
+
+// The last entry that another member is known to have on disk; 0 = unknown. Who does not lead keeps its log for the
+// others, too: it may lead next. It hears what they have applied only, which may be a little more.
+static uint64_t progress_of(const struct repl *r, uint64_t id) {
+  const struct report *told = transport_report(r->transport, id);
+  uint64_t match = r->leading ? consensus_match(r->consensus, id) : 0;
+  if (match || !told) return match;
+  return told->applied > UNWRITTEN ? told->applied - UNWRITTEN : told->applied;
+}
+
+// It has copied all data and gets what was written meanwhile: as a copy, that has to come to its end, whoever leads.
+static bool is_finishing_copy(const struct repl *r, uint64_t id) {
+  const struct report *told = transport_report(r->transport, id);
+  return told && (told->state == MEMBER_STARTUP2 || told->state == MEMBER_RECOVERING) &&
+         loop_now_ms(r->loop) - transport_heard(r->transport, id) < ANSWERS_MS;
+}
+
+// The index behind which the log is kept for whoever has it up to `last`, if that takes no more than `most` bytes.
+// Entry `last` itself stays: what follows it can only be sent with its term.
+static uint64_t kept_for(const struct repl *r, uint64_t last, uint64_t most) {
+  uint64_t furthest = raft_log_tail(r->log, most);
+  return last > furthest ? last - 1 : furthest;
+}
+
+// The index behind which the log is kept.
+static uint64_t kept_from(struct repl *r) {
+  uint64_t from = raft_log_tail(r->log, tail_bytes(r));
+  uint64_t room = store_free_bytes(r->store) / 4; // a disk that is nearly full is not filled with what others lack
+  uint64_t first = raft_log_first(r->log), copies = copy_source_needs(r, from);
+  if (copies < from) from = kept_for(r, copies, room);
+  const struct members *m = consensus_members(r->consensus);
+  for (size_t i = 0; i < m->n; i++) {
+    uint64_t id = m->list[i].id, last = progress_of(r, id);
+    if (id == r->id || (last && last < first)) continue; // too far behind already
+    uint64_t most = last && is_finishing_copy(r, id) ? room : behind_bytes(r);
+    uint64_t kept = kept_for(r, last, most < room ? most : room);
+    if (kept < from) from = kept;
+  }
+  copy_source_end_below(r, from);
+  return from;
+}
+
+bool pacing_snapshot(struct operation *op, struct repl *r) {
+  uint64_t index = store_snapshot(op, r->store);
+  if (!index) return false;
+  if (index > r->applied) index = r->applied;
+  struct log_position position;
+  pacing_position(op, r, index, &position);
+  pacing_note_position(r, &position);
+  uint64_t from = kept_from(r), trailing = from < index ? index - from : 0;
+  if (!consensus_snapshot(r->consensus, drive_now(), index, trailing)) return false;
+  raft_log_keep(r->log, readers_bytes(r));
+  raft_log_mark(r->log, consensus_last_snapshot(r->consensus), consensus_first(r->consensus));
+  log_debug("REPL", "Snapshot", "index:l first:l last:l", (int64_t)index, (int64_t)raft_log_first(r->log),
+            (int64_t)raft_log_last(r->log));
+  return true;
+}
+
+static void pacing_fiber(struct operation *op, void *arg) {
+  struct repl *r = arg;
+  while (op_sleep(op, CHECK_MS, NULL)) {
+    uint64_t since = raft_log_bytes_after(r->log, consensus_last_snapshot(r->consensus)->index);
+    if (since > r->log_bytes && !r->replay_target) (void)pacing_snapshot(op, r);
+  }
+  if (!r->stopping) pacing_start(r); // somebody killed the operation
+}
+
+void pacing_start(struct repl *r) {
+  (void)repl_job(r, "replSnapshots", pacing_fiber, r);
+}
+
+void repl_log_bounds(const struct repl *r, uint64_t *first, uint64_t *last) {
+  *first = raft_log_oldest(r->log);
+  *last = r->applied;
+}
+
+void repl_log_bytes(const struct repl *r, uint64_t *bytes, uint64_t *most) {
+  uint64_t first = raft_log_first(r->log);
+  *bytes = raft_log_bytes_after(r->log, first ? first - 1 : 0);
+  *most = r->kept_bytes ? r->kept_bytes : r->readers_bytes;
+  if (!*most) *most = r->log_bytes + tail_bytes(r);
+}
+
+bool repl_resize_log(struct operation *op, struct repl *r, uint64_t bytes, struct error *err) {
+  bson_t note = BSON_INITIALIZER;
+  BSON_APPEND_INT64(&note, "bytes", (int64_t)bytes);
+  raft_log_note(r->log, LOG_SIZE_NOTE, &note, NULL, NULL);
+  bson_destroy(&note);
+  raft_log_sync(op, r->log);
+  r->kept_bytes = bytes;
+  return op_check(op, err);
+}
+
+// Calls fn for one entry. false: fn wants no more.
+static bool give(const struct entry *e, uint64_t index,
+                 bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx) {
+  if (e->type != ENTRY_COMMAND) return true;
+  bson_t doc;
+  entry_doc(e, &doc);
+  return fn(ctx, index, (int64_t)e->term, &doc);
+}
+
+// The time of the first document in [from, below). *at: its index; false: there is none.
+static bool time_from(struct operation *op, struct repl *r, uint64_t from, uint64_t below, uint64_t *at, uint64_t *ts) {
+  for (*at = from; *at < below; (*at)++) {
+    struct entry *e = raft_log_get(r->log, *at);
+    struct log_position p = {0};
+    if (e)
+      e = entry_ref(e);
+    else if (raft_log_read(op, r->log, *at, 1, 1, &e) != 1)
+      return false;
+    bool found = take_position(e, &p);
+    entry_unref(e);
+    *ts = p.optime.ts;
+    if (found) return true;
+  }
+  return false;
+}
+
+bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t *index, struct error *err) {
+  uint64_t first = raft_log_oldest(r->log), low = first, high = r->applied + 1, at, found;
+  while (low < high) {
+    uint64_t middle = low + (high - low) / 2;
+    if (time_from(op, r, middle, high, &at, &found) && found < ts)
+      low = at + 1;
+    else
+      high = middle;
+  }
+  *index = low;
+  // What was cut is older than the first entry that is left.
+  if (low > first || first <= 1 || ts > r->last.ts ||
+      (time_from(op, r, first, r->applied + 1, &at, &found) && found <= ts))
+    return op_check(op, err);
+  return error_set(err, ERR_ChangeStreamHistoryLost, "the log does not reach back to that time any more");
+}
+
+bool repl_read_entry(struct operation *op, struct repl *r, uint64_t index,
+                     bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,
+                     struct error *err) {
+  struct entry *e = raft_log_get(r->log, index);
+  if (e)
+    (void)entry_ref(e);
+  else if (!raft_log_read(op, r->log, index, 1, READ_BYTES, &e))
+    return error_set(err, ERR_ChangeStreamHistoryLost, "the log does not reach back to entry %llu any more",
+                     (unsigned long long)index);
+  (void)give(e, index, fn, ctx);
+  entry_unref(e);
+  return true;
+}
+
+bool repl_read_log(struct operation *op, struct repl *r, uint64_t from,
+                   bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,
+                   struct error *err) {
+  struct entry **entries = arena_alloc(op->arena, READ_ENTRIES * sizeof(struct entry *));
+  if (from < raft_log_oldest(r->log))
+    return error_set(err, ERR_OperationFailed, "the log does not reach back to entry %llu any more",
+                     (unsigned long long)from);
+  bool more = true;
+  for (uint64_t at = from; more && at <= r->applied;) {
+    struct entry *e = raft_log_get(r->log, at);
+    size_t n = 1;
+    if (e)
+      entries[0] = entry_ref(e);
+    else
+      n = raft_log_read(op, r->log, at, r->applied - at < READ_ENTRIES ? (size_t)(r->applied - at) + 1 : READ_ENTRIES,
+                        READ_BYTES, entries);
+    if (!n)
+      return error_set(err, ERR_OperationFailed, "the log was cut while it was read, at entry %llu",
+                       (unsigned long long)at);
+    for (size_t i = 0; i < n; i++, at++) {
+      more = more && give(entries[i], at, fn, ctx);
+      entry_unref(entries[i]);
+    }
+    if (!op_yield_if_due(op, err)) return false;
+  }
+  return true;
+}

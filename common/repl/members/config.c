@@ -1,0 +1,106 @@
+// The configuration document of a set: where it lives. What it says is in config_document.c, what a user may write in
+// config_given.c.
+//
+// It is a replicated document in local.system.replset, whose uuid is the same in every set, so that applying recognises
+// a new one without looking at names.
+#include "common/repl/members/config.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/repl/repl_internal.h"
+#include "common/repl/writes/write.h"
+#include "common/store/reads/scan.h"
+
+static const uint8_t config_uuid[16] = {0x72, 0x65, 0x70, 0x6c, 0x73, 0x65, 0x40, 0x74,
+                                        0x80, 0x63, 0x6f, 0x6e, 0x66, 0x69, 0x67, 0x31};
+static const char config_ns[] = "local.system.replset";
+
+// --- where it lives ---
+
+const bson_t *config_load(struct repl *r, struct arena *a) {
+  struct collection *c = store_collection_by_uuid(r->store, config_uuid);
+  bson_value_t id = value_str(r->set_name);
+  uint32_t file;
+  int64_t rid;
+  const bson_t *doc = NULL;
+  return c && store_find_id(c, a, &id, &file, &rid, &doc) ? doc : NULL;
+}
+
+static void take_over(struct repl *r, const bson_t *config) {
+  bson_destroy(r->config);
+  r->config = bson_copy(config);
+  r->election_ms = (uint64_t)config_election_timeout(config);
+  if (!r->consensus) return;
+  consensus_set_election_timeout(r->consensus, (uint32_t)r->election_ms / 2);
+  standing_update(r);
+}
+
+static bool is_newer(const bson_t *config, const bson_t *than) {
+  int64_t term = doc_i64(config, "term", 0), old_term = doc_i64(than, "term", 0);
+  return term != old_term ? term > old_term : doc_i64(config, "version", 0) > doc_i64(than, "version", 0);
+}
+
+bool config_is_unwritten(const struct repl *r, const bson_t *applied) {
+  return r->config && (!applied || is_newer(r->config, applied));
+}
+
+void config_replace(struct repl *r, const bson_t *config) {
+  raft_log_note(r->log, CONFIG_NOTE, config, NULL, NULL);
+  take_over(r, config);
+}
+
+// One that was added knows the configuration that did it, and then applies the log, where earlier ones are without it.
+static bool look_at_change(void *ctx, const struct change *c) {
+  struct repl *r = ctx;
+  if (memcmp(c->uuid, config_uuid, sizeof config_uuid) != 0 || strcmp(c->kind, "p") != 0) return true;
+  r->config_index = r->applied + 1;
+  if (!r->config || !is_newer(r->config, &c->doc)) take_over(r, &c->doc);
+  return true;
+}
+
+void config_applied(struct repl *r, const bson_t *entry) {
+  // Nearly every entry is about something else: its first change tells.
+  bson_t changes, first;
+  uint8_t uuid[16];
+  if (!doc_doc(entry, "c", &changes) || !doc_doc(&changes, "0", &first) || !doc_uuid(&first, "u", uuid)) return;
+  if (!memcmp(uuid, config_uuid, sizeof config_uuid)) changes_each(entry, look_at_change, r);
+}
+
+void config_reload(struct repl *r, struct arena *a) {
+  const bson_t *config = config_load(r, a);
+  if (config) take_over(r, config);
+}
+
+bool config_learn_removal(struct repl *r, const bson_t *told) {
+  const char *set = doc_str(told, "_id", "");
+  if (!r->config || strcmp(set, r->set_name) != 0 || !is_newer(told, r->config)) return false;
+  struct config_walk walk = {0};
+  struct config_member m;
+  while (config_next_member(told, &walk, &m))
+    if (!strcmp(m.host, r->self)) return false;
+  take_over(r, told);
+  return true;
+}
+
+static bool create_collection(struct operation *op, struct repl *r, struct error *err) {
+  bson_t empty = BSON_INITIALIZER;
+  struct write *w = write_begin(op, r);
+  change_create(write_changes(w), config_uuid, config_ns, &empty, store_next_file_id(r->store), &empty, &empty);
+  return write_commit(op, w, err);
+}
+
+bool config_write(struct operation *op, struct repl *r, const bson_t *config, struct error *err) {
+  if (!store_collection_by_uuid(r->store, config_uuid) && !create_collection(op, r, err)) return false;
+  struct collection *c = store_collection_by_uuid(r->store, config_uuid);
+  if (!c) return error_set(err, ERR_InternalError, "%s is not there", config_ns);
+  bson_value_t id;
+  uint32_t file = c->files[0]->id;
+  int64_t rid;
+  const bson_t *old;
+  if (!doc_value(config, "_id", &id) || !store_find_id(c, op->arena, &id, &file, &rid, &old))
+    rid = collection_next_rid(c);
+  struct write *w = write_begin(op, r);
+  change_put(write_changes(w), c, file, rid, config);
+  return write_commit(op, w, err);
+}

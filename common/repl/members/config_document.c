@@ -1,0 +1,126 @@
+// What a set's configuration document says, and which may follow it.
+#include <string.h>
+
+#include "common/repl/members/config.h"
+#include "common/bson/doc.h"
+#include "common/repl/repl_internal.h"
+
+size_t config_members(const bson_t *config) {
+  bson_t members;
+  return config && doc_doc(config, "members", &members) ? bson_count_keys(&members) : 0;
+}
+
+bool config_next_member(const bson_t *config, struct config_walk *walk, struct config_member *out) {
+  bson_iter_t field;
+  if (!walk->begun) {
+    if (!config || !bson_iter_init_find(&field, config, "members") || !bson_iter_recurse(&field, &walk->it))
+      return false;
+    walk->begun = true;
+  }
+  if (!bson_iter_next(&walk->it)) return false;
+  bson_t doc;
+  iter_doc(&doc, &walk->it);
+  *out = (struct config_member){.id = (int32_t)doc_i64(&doc, "_id", -1),
+                                .host = doc_str(&doc, "host", ""),
+                                .priority = doc_double(&doc, "priority", 1),
+                                .votes = doc_i64(&doc, "votes", 1),
+                                .hidden = doc_bool(&doc, "hidden", false)};
+  return true;
+}
+
+int64_t config_election_timeout(const bson_t *config) {
+  bson_t settings;
+  int64_t ms = config && doc_doc(config, "settings", &settings)
+                   ? doc_i64(&settings, "electionTimeoutMillis", DEFAULT_ELECTION_MS)
+                   : DEFAULT_ELECTION_MS;
+  return ms < MIN_ELECTION_MS ? MIN_ELECTION_MS : ms;
+}
+
+int64_t config_heartbeat_interval(const bson_t *config) {
+  bson_t settings;
+  return config && doc_doc(config, "settings", &settings) ? doc_i64(&settings, "heartbeatIntervalMillis", 2000) : 2000;
+}
+
+bool config_set_id(const bson_t *config, bson_oid_t *out) {
+  bson_t settings;
+  bson_iter_t it;
+  if (!config || !doc_doc(config, "settings", &settings) || !bson_iter_init_find(&it, &settings, "replicaSetId") ||
+      !BSON_ITER_HOLDS_OID(&it))
+    return false;
+  bson_oid_copy(bson_iter_oid(&it), out);
+  return true;
+}
+
+void config_put_set_id(bson_t *config, const bson_oid_t *id) {
+  bson_iter_t it, found;
+  if (bson_iter_init(&it, config) && bson_iter_find_descendant(&it, "settings.replicaSetId", &found))
+    bson_iter_overwrite_oid(&found, id);
+}
+
+static bool incompatible(struct error *err, const char *text) {
+  return error_set(err, ERR_NewReplicaSetConfigurationIncompatible, "%s", text);
+}
+
+static bool find_member(const bson_t *config, const char *host, struct config_member *out) {
+  struct config_walk walk = {0};
+  while (config_next_member(config, &walk, out))
+    if (!strcmp(out->host, host)) return true;
+  return false;
+}
+
+// How many voters the first has that the second has not.
+static size_t voters_missing(const bson_t *config, const bson_t *other) {
+  struct config_walk walk = {0};
+  struct config_member m, same;
+  size_t n = 0;
+  while (config_next_member(config, &walk, &m)) n += m.votes && !(find_member(other, m.host, &same) && same.votes);
+  return n;
+}
+
+static bool has_voter(const bson_t *config, int32_t id, struct config_member *out) {
+  struct config_walk walk = {0};
+  while (config_next_member(config, &walk, out))
+    if (out->id == id) return out->votes > 0;
+  return false;
+}
+
+bool config_may_follow(const bson_t *old, const bson_t *next, bool force, struct error *err) {
+  struct config_walk walk = {0};
+  struct config_member m, before, same;
+  bson_oid_t id, old_id;
+  if (config_set_id(old, &old_id) && config_set_id(next, &id) && !bson_oid_equal(&id, &old_id))
+    return incompatible(err, "New and old configurations differ in replica set ID");
+  while (config_next_member(next, &walk, &m)) {
+    if (!find_member(old, m.host, &before)) {
+      if (!force && m.votes && has_voter(old, m.id, &before) && !find_member(next, before.host, &same))
+        return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                         "The host of the member with _id %d cannot be changed from %s to %s: remove the one, then add "
+                         "the other, without data",
+                         m.id, before.host, m.host);
+      continue;
+    }
+    if (before.id == m.id) continue;
+    return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                     "New and old configurations both have members with host of %s but in the new configuration the "
+                     "_id field is %d and in the old configuration it is %d for replica set %s",
+                     m.host, m.id, before.id, doc_str(next, "_id", ""));
+  }
+  if (!force && voters_missing(old, next) + voters_missing(next, old) > 1)
+    return incompatible(err, "Non force replica set reconfig can only add or remove at most 1 voting member");
+  return true;
+}
+
+bool config_elects(const struct repl *r, const bson_t *config, const char *self, struct error *err) {
+  long long version = doc_i64(config, "version", 1), term = doc_i64(config, "term", 0);
+  struct config_member m;
+  if (!self || !find_member(config, self, &m))
+    return error_set(
+        err, ERR_NodeNotFound,
+        "No host described in new configuration with {version: %lld, term: %lld} for replica set %s maps to this node",
+        version, term, r->set_name);
+  if (m.priority > 0) return true;
+  return error_set(err, ERR_NodeNotElectable,
+                   "This node, %s, with _id MemberId(%d) is not electable under the new configuration with {version: "
+                   "%lld, term: %lld} for replica set %s",
+                   self, m.id, version, term, r->set_name);
+}

@@ -1,0 +1,246 @@
+// The members of a set of several: telling those that do not know yet that they are in it, and bringing raft's list of
+// members to what the configuration document says, one change at a time (the rules are consensus_members.c's).
+#include <raft.h>
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/repl/repl_internal.h"
+#include "common/repl/consensus/transport.h"
+
+enum {
+  STEP_MS = 250,
+  TELL_MS = 2000,
+  ADD_MS = 1000,      // between two tries to reach members that are to be added
+  SILENT_MS = 3000,   // a member that was not heard of for so long is asked who it is
+  FOUNDING_STEPS = 8, // for so long a founder stands before all others
+};
+
+// --- telling ---
+
+// The first entry of the log, while it is there: a founding member needs it, one that is added later does not.
+static struct entry *founding_entry(struct operation *op, struct repl *r) {
+  struct entry *e = raft_log_get(r->log, 1);
+  if (e) return entry_ref(e);
+  return raft_log_first(r->log) == 1 && raft_log_read(op, r->log, 1, 1, 1, &e) == 1 ? e : NULL;
+}
+
+static bool tell(struct operation *op, struct repl *r, const char *host, uint64_t id, struct error *err) {
+  if (!r->config) return error_set(err, ERR_NotYetInitialized, "there is no configuration yet");
+  struct entry *first = founding_entry(op, r); // NULL: too long ago; the member gets what was from its leader
+  struct members founders = {0};
+  if (first && !members_decode(first->data, first->len, &founders))
+    log_fatal("REPL", "The log's first entry is no list of members", NULL);
+  bson_t body = BSON_INITIALIZER;
+  BSON_APPEND_INT32(&body, "_raftBootstrap", 1);
+  BSON_APPEND_UTF8(&body, "set", r->set_name);
+  BSON_APPEND_UTF8(&body, "self", host);
+  BSON_APPEND_INT64(&body, "id", (int64_t)id);
+  BSON_APPEND_DOCUMENT(&body, "config", r->config);
+  if (first && members_find(&founders, id))
+    BSON_APPEND_BINARY(&body, "first", BSON_SUBTYPE_BINARY, first->data, first->len);
+  struct remote_command cmd = {.db = "admin", .body = &body, .timeout_ms = TELL_MS};
+  const bson_t *reply;
+  bool ok = remote_call(op, r->remotes, host, &cmd, &reply, err);
+  bson_destroy(&body);
+  members_free(&founders);
+  entry_unref(first);
+  return ok;
+}
+
+static bool is_silent(const struct repl *r, uint64_t id, int64_t ms) {
+  int64_t heard = transport_heard(r->transport, id);
+  return heard < 0 || loop_now_ms(r->loop) - heard >= ms;
+}
+
+// Members that were never heard of may not know that they are in the set: a crash of whoever founded it, or of them.
+// Nor may silent ones know that it has gone on by force. Each is tried, though one before it may be down.
+static void tell_silent(struct operation *op, struct repl *r) {
+  const struct members *m = consensus_members(r->consensus);
+  for (size_t i = 0; i < m->n; i++) {
+    uint64_t id = m->list[i].id;
+    bool unheard = transport_heard(r->transport, id) < 0;
+    if (id == r->id || !(unheard || (r->has_former && is_silent(r, id, SILENT_MS)))) continue;
+    const char *host = arena_strdup(op->arena, m->list[i].address);
+    struct error err;
+    if (r->has_former && r->leading) survivors_tell(op, r, host, id);
+    if (unheard && !tell(op, r, host, id, &err))
+      log_debug("REPL", "A member does not answer yet", "host:s error:e", host, &err);
+    m = consensus_members(r->consensus); // may be others now: whom this round misses is told in the next
+  }
+}
+
+// --- changing ---
+
+static bool config_has(const struct repl *r, const char *host, struct config_member *out) {
+  struct config_walk walk = {0};
+  while (config_next_member(r->config, &walk, out))
+    if (!strcmp(out->host, host)) return true;
+  return false;
+}
+
+// The present members with one of them in another role (or without it: remove).
+static void change_one(struct repl *r, uint64_t id, bool remove, enum member_role role) {
+  const struct members *now = consensus_members(r->consensus);
+  struct members next = {0};
+  struct error err;
+  for (size_t i = 0; i < now->n; i++) {
+    const struct member *m = &now->list[i];
+    if (m->id != id)
+      members_add(&next, m->id, m->address, m->role);
+    else if (!remove)
+      members_add(&next, m->id, m->address, role);
+  }
+  if (consensus_change(r->consensus, drive_now(), &next, &err))
+    drive_settle(r);
+  else
+    log_debug("REPL", "The members cannot be changed now", "error:e", &err);
+  members_free(&next);
+}
+
+static void add_one(struct operation *op, struct repl *r, const char *host) {
+  struct identity who;
+  struct error err;
+  uint64_t term = r->leading, configuration = r->config_index;
+  if (!identity_ask(op, r, host, &who, &err)) {
+    if (r->told_absent != configuration)
+      log_warn("REPL", "A member that is to be added does not answer; it is added when it does", "host:s error:e", host,
+               &err);
+    return;
+  }
+  struct config_member m;
+  if (r->leading != term || !consensus_can_change(r->consensus) || !config_has(r, host, &m)) return;
+  const struct members *now = consensus_members(r->consensus);
+  if (members_by_host(now, host)) return;
+  struct members next = {0};
+  for (size_t i = 0; i < now->n; i++) members_add(&next, now->list[i].id, now->list[i].address, now->list[i].role);
+  members_add(&next, raft_digest(host, who.instance), host, ROLE_STANDBY);
+  if (consensus_change(r->consensus, drive_now(), &next, &err)) drive_settle(r);
+  members_free(&next);
+}
+
+// Members of the configuration that raft does not know yet: each is asked who it is. Beside the other steps, which must
+// not wait for one that does not answer.
+static void add_fiber(struct operation *op, void *arg) {
+  struct repl *r = arg;
+  uint64_t configuration = r->config_index;
+  struct config_walk walk = {0};
+  struct config_member c;
+  const char **hosts = arena_alloc(op->arena, (config_members(r->config) + 1) * sizeof *hosts);
+  size_t n = 0;
+  while (config_next_member(r->config, &walk, &c))
+    if (!members_by_host(consensus_members(r->consensus), c.host)) hosts[n++] = arena_strdup(op->arena, c.host);
+  for (size_t i = 0; i < n && repl_is_primary(r) && op_check(op, NULL); i++) add_one(op, r, hosts[i]);
+  r->told_absent = configuration;
+  r->add_at = loop_now_ms(r->loop) + ADD_MS;
+  r->adding = false;
+}
+
+// --- members whose data directory was emptied ---
+
+// A silent member whose host answers as somebody else: the old one has lost its memory and never comes back. It is
+// removed (so its vote is never cast by the new one), and then added anew like any member.
+static void remove_emptied(struct operation *op, struct repl *r) {
+  const struct members *m = consensus_members(r->consensus);
+  int64_t now = loop_now_ms(r->loop);
+  uint64_t term = r->leading;
+  for (size_t i = 0; i < m->n; i++) {
+    uint64_t id = m->list[i].id;
+    int64_t heard = transport_heard(r->transport, id);
+    if (id == r->id || now - (heard < 0 ? r->started_ms : heard) < SILENT_MS) continue;
+    const char *host = arena_strdup(op->arena, m->list[i].address);
+    struct identity who;
+    struct error err;
+    bool emptied = identity_ask(op, r, host, &who, &err) && raft_digest(host, who.instance) != id;
+    m = consensus_members(r->consensus); // asking took time
+    if (r->leading != term || !consensus_can_change(r->consensus)) return;
+    if (!emptied || i >= m->n || m->list[i].id != id) continue;
+    log_warn("REPL", "A member has come back without its data: it is replaced by a new one", "host:s", host);
+    change_one(r, id, true, ROLE_STANDBY);
+    return;
+  }
+}
+
+// A new voter has all that a secondary has: until then it would be counted, and could not help.
+static bool is_ready(const struct repl *r, uint64_t id) {
+  const struct report *told = transport_report(r->transport, id);
+  return told && told->state == MEMBER_SECONDARY;
+}
+
+// Raft sends nothing to a member that was removed, so it has to have applied the configuration that removes it: else it
+// would take itself for a secondary. One that is silent is not waited for: it asks when it is back. Nor for long: where
+// its vote is needed for a majority, this member would not lead any more.
+static bool knows_configuration(const struct repl *r, uint64_t id) {
+  const struct report *told = transport_report(r->transport, id);
+  return is_silent(r, id, (int64_t)r->election_ms / 4) || !told || told->applied >= r->config_index;
+}
+
+// --- steps ---
+
+// One step from raft's members to the configuration's: removals and demotions first, then promotions, then additions.
+// false: there is nothing to do.
+static bool step(struct repl *r) {
+  const struct members *m = consensus_members(r->consensus);
+  struct config_member c;
+  for (size_t i = 0; i < m->n; i++) {
+    const struct member *x = &m->list[i];
+    bool wanted = config_has(r, x->address, &c);
+    if (wanted && (c.votes || x->role != ROLE_VOTER)) continue;
+    if (x->id == r->id)
+      standing_hand_over(r); // somebody else removes this one
+    else if (wanted || knows_configuration(r, x->id))
+      change_one(r, x->id, !wanted, ROLE_STANDBY);
+    return true;
+  }
+  struct config_walk walk = {0};
+  bool absent = false;
+  while (config_next_member(r->config, &walk, &c)) {
+    const struct member *x = members_by_host(m, c.host);
+    absent = absent || !x;
+    if (!x || !c.votes || x->role == ROLE_VOTER || !is_ready(r, x->id)) continue;
+    if (consensus_caught_up(r->consensus, x->id))
+      change_one(r, x->id, false, ROLE_VOTER);
+    else
+      (void)consensus_catch_up(r->consensus, drive_now(), x->id);
+    return true;
+  }
+  if (absent && !r->adding && (loop_now_ms(r->loop) >= r->add_at || r->told_absent != r->config_index))
+    r->adding = repl_job(r, "replAdd", add_fiber, r) != NULL;
+  return r->adding;
+}
+
+bool membership_in_force(const struct repl *r) {
+  const struct members *m = consensus_members(r->consensus);
+  struct config_walk walk = {0};
+  struct config_member c;
+  if (consensus_members_pending(r->consensus)) return false;
+  for (size_t i = 0; i < m->n; i++)
+    if (m->list[i].role == ROLE_VOTER && !(config_has(r, m->list[i].address, &c) && c.votes)) return false;
+  while (config_next_member(r->config, &walk, &c)) {
+    const struct member *x = members_by_host(m, c.host);
+    if (x && c.votes && x->role != ROLE_VOTER && is_ready(r, x->id) && !is_silent(r, x->id, SILENT_MS)) return false;
+  }
+  return true;
+}
+
+static void membership_fiber(struct operation *op, void *arg) {
+  struct repl *r = arg;
+  if (r->founder && r->remotes) tell_silent(op, r);
+  bool timed_out;
+  for (size_t steps = 1; event_wait_for(op, &r->members_due, STEP_MS, &timed_out, NULL) || timed_out;
+       steps += timed_out) {
+    arena_reset(op->arena);
+    if (steps > FOUNDING_STEPS) standing_founded(r);
+    bool several = consensus_members(r->consensus)->n > 1;
+    if (several && r->remotes) tell_silent(op, r);
+    transport_tell(r->transport, 0);
+    transport_keep(r->transport, consensus_members(r->consensus));
+    bool may = repl_is_primary(r) && consensus_can_change(r->consensus);
+    if (may && !step(r) && several) remove_emptied(op, r);
+    drive_settle(r);
+  }
+  if (!r->stopping) membership_start(r); // somebody killed the operation
+}
+
+void membership_start(struct repl *r) {
+  (void)repl_job(r, "replMembers", membership_fiber, r);
+}

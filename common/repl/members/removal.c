@@ -1,0 +1,113 @@
+// Learning that the set goes on without this member. Raft sends nothing to a member that was removed; one that was away
+// then would serve what it has for ever. And members that were given up by force (survivors.c) may be a majority of
+// what they know: they must not go on as if nothing had happened.
+//
+// So a member asks all others once before it stands for election, and those that are silent now and again.
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/repl/repl_internal.h"
+#include "common/repl/consensus/transport.h"
+
+enum {
+  FIRST_MS = 1000, // for all answers before the first election
+  LOOK_MS = 2000,
+  ASK_MS = 2000,
+  FORGOTTEN_MS = 5000, // nothing was heard for so long
+};
+
+static bool ask(struct operation *op, struct repl *r, const char *host, const char *command, int64_t ms,
+                const bson_t **reply) {
+  bson_t *body = arena_bson(op->arena);
+  struct error err;
+  BSON_APPEND_INT32(body, command, 1);
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ms};
+  return remote_call(op, r->remotes, host, &cmd, reply, &err);
+}
+
+static void note_left_behind(struct repl *r, const char *host) {
+  bson_t note = BSON_INITIALIZER;
+  bson_oid_t id;
+  if (r->left_behind || !config_set_id(r->config, &id)) return;
+  r->left_behind = true;
+  BSON_APPEND_OID(&note, "id", &id);
+  raft_log_note(r->log, LEFT_BEHIND_NOTE, &note, NULL, NULL);
+  bson_destroy(&note);
+  log_warn("REPL",
+           "The set was made to go on without this member: what only this one has is not in it. To take it in again, "
+           "add it to the configuration, without its data if that is asked for",
+           "toldBy:s", host);
+  standing_update(r);
+  drive_settle(r);
+}
+
+static void look(struct operation *op, struct repl *r, const char *host, int64_t ms) {
+  const bson_t *reply;
+  bson_t config;
+  if (!ask(op, r, host, "_isSelf", ms, &reply)) return;
+  if (survivors_left_behind(r, reply)) {
+    note_left_behind(r, host);
+    return;
+  }
+  struct error other;
+  if (!identity_same_set(r, reply, host, &other) || !ask(op, r, host, "replSetGetConfig", ms, &reply)) return;
+  if (doc_doc(reply, "config", &config) && config_learn_removal(r, &config))
+    log_warn("REPL", "This member was removed from its set while it was away", "toldBy:s configVersion:l", host,
+             doc_i64(r->config, "version", 0));
+}
+
+struct others {
+  struct repl *r;
+  const char **hosts;
+  size_t n;
+};
+
+static struct others others_of(struct operation *op, struct repl *r) {
+  struct config_walk walk = {0};
+  struct config_member m;
+  struct others o = {r, arena_alloc(op->arena, (config_members(r->config) + 1) * sizeof *o.hosts), 0};
+  while (config_next_member(r->config, &walk, &m))
+    if (strcmp(m.host, r->self) != 0) o.hosts[o.n++] = arena_strdup(op->arena, m.host);
+  return o;
+}
+
+static void look_first(struct operation *op, size_t i, void *ctx) {
+  const struct others *o = ctx;
+  look(op, o->r, o->hosts[i], FIRST_MS);
+}
+
+static bool is_silent(const struct repl *r, const char *host) {
+  const struct member *m = members_by_host(consensus_members(r->consensus), host);
+  int64_t heard = m ? transport_heard(r->transport, m->id) : -1;
+  return loop_now_ms(r->loop) - (heard < 0 ? r->started_ms : heard) >= FORGOTTEN_MS;
+}
+
+// Raft has sent nothing to this member for long: there is no leader, it is cut off, or it is in the set no more.
+static bool is_left_alone(const struct repl *r) {
+  int64_t since = r->led_ms > r->started_ms ? r->led_ms : r->started_ms;
+  return !r->leading && loop_now_ms(r->loop) - since >= FORGOTTEN_MS;
+}
+
+static void removal_fiber(struct operation *op, void *arg) {
+  struct repl *r = arg;
+  if (r->asking) {
+    struct others o = others_of(op, r);
+    if (o.n) op_parallel(op, o.n, look_first, &o);
+    r->asking = false;
+    standing_update(r);
+    drive_settle(r);
+  }
+  for (size_t turn = 0; op_sleep(op, LOOK_MS, NULL); turn++) {
+    arena_reset(op->arena);
+    if (r->removed) continue;
+    struct others o = others_of(op, r);
+    const char *host = o.n ? o.hosts[turn % o.n] : NULL;
+    if (host && (is_left_alone(r) || is_silent(r, host))) look(op, r, host, ASK_MS);
+  }
+  if (!r->stopping) removal_start(r); // somebody killed the operation
+}
+
+void removal_start(struct repl *r) {
+  if (r->remotes) (void)repl_job(r, "replRemoval", removal_fiber, r);
+}

@@ -1,0 +1,288 @@
+// A set that has lost its majority for good goes on by force, as a set of its survivors.
+//
+// replSetReconfig with force, on a member without a primary:
+//
+//   1. Nobody else may lead: a member that hears of a primary, or of one within two election timeouts, passes the
+//      command on to it.
+//   2. Of the members that the new configuration names those are asked that answer. The command goes to the one whose
+//      log is the newest: only what the lost members alone had is lost.
+//   3. That one becomes the only voter (consensus_force()), and all of its log is committed. One write to its log has
+//      that, the new configuration, and the set's new id.
+//   4. The others follow when their data is a part of its: they take over the new id, and get their votes as any member
+//      that is added.
+//
+// The id (settings.replicaSetId) is what keeps the lost ones away if they come back: members of different ids do not
+// talk to each other. Each member asks the others whether they have gone on without it, before it stands for election
+// and then now and again (removal.c); so a majority that comes back finds out, if it can reach a survivor.
+#include <raft.h>
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/repl/members/initial_sync.h"
+#include "common/repl/repl_internal.h"
+#include "common/repl/consensus/transport.h"
+
+enum {
+  ASK_MS = 3000,
+  PASS_ON_MS = 120000,
+  LOOK_MS = 100,
+  FORCED_TERMS = 1000, // more elections than those who come back hold before they ask
+};
+
+struct position { // of an entry
+  uint64_t index, term;
+};
+
+struct survivor {
+  const char *host;
+  uint64_t id;
+  struct position last, commit;
+  uint64_t term;
+};
+
+// --- who has what ---
+
+static void append_position(bson_t *to, const char *name, uint64_t index, uint64_t term) {
+  bson_t sub;
+  BSON_APPEND_DOCUMENT_BEGIN(to, name, &sub);
+  BSON_APPEND_INT64(&sub, "index", (int64_t)index);
+  BSON_APPEND_INT64(&sub, "term", (int64_t)term);
+  bson_append_document_end(to, &sub);
+}
+
+static struct position take_position(const bson_t *from, const char *name) {
+  bson_t sub;
+  if (!doc_doc(from, name, &sub)) return (struct position){0};
+  return (struct position){(uint64_t)doc_i64(&sub, "index", 0), (uint64_t)doc_i64(&sub, "term", 0)};
+}
+
+void survivors_describe(const struct repl *r, bson_t *reply) {
+  const struct consensus *c = r->consensus;
+  uint64_t last = consensus_last(c), commit = consensus_commit(c);
+  append_position(reply, "last", last, consensus_term_of(c, last));
+  append_position(reply, "commit", commit, consensus_term_of(c, commit));
+  BSON_APPEND_INT64(reply, "term", (int64_t)consensus_term(c));
+  if (r->has_former) BSON_APPEND_OID(reply, "formerId", &r->former);
+}
+
+static bool told_id(const bson_t *told, const char *name, bson_oid_t *out) {
+  bson_iter_t it;
+  if (!doc_get(told, name, &it) || !BSON_ITER_HOLDS_OID(&it)) return false;
+  bson_oid_copy(bson_iter_oid(&it), out);
+  return true;
+}
+
+// What a member has committed is a part of this one's log, or so old that it gets all data anew.
+static bool is_part(const struct repl *r, const struct position *commit) {
+  uint64_t term = consensus_term_of(r->consensus, commit->index);
+  return commit->index <= consensus_last(r->consensus) && (!term || term == commit->term);
+}
+
+bool survivors_may_join(const struct repl *r, const bson_t *told) {
+  bson_oid_t id;
+  struct position commit = take_position(told, "commit");
+  return r->has_former && told_id(told, "replicaSetId", &id) && bson_oid_equal(&id, &r->former) && is_part(r, &commit);
+}
+
+bool survivors_left_behind(const struct repl *r, const bson_t *told) {
+  bson_oid_t own, former;
+  return config_set_id(r->config, &own) && told_id(told, "formerId", &former) && bson_oid_equal(&own, &former);
+}
+
+static bool ask(struct operation *op, struct repl *r, const char *host, const bson_t **reply, struct error *err) {
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "_isSelf", 1);
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ASK_MS};
+  return remote_call(op, r->remotes, host, &cmd, reply, err);
+}
+
+// A member of this set that answers, with its data.
+static bool find_survivor(struct operation *op, struct repl *r, const char *host, struct survivor *out) {
+  const bson_t *reply;
+  struct error err;
+  bson_oid_t own, id;
+  if (!ask(op, r, host, &reply, &err)) return false;
+  const struct member *m = members_by_host(consensus_members(r->consensus), host);
+  if (!m || m->id != raft_digest(host, (uint64_t)doc_i64(reply, "instance", 0)) || !config_set_id(r->config, &own) ||
+      !told_id(reply, "replicaSetId", &id) || !bson_oid_equal(&own, &id))
+    return false;
+  *out = (struct survivor){.host = arena_strdup(op->arena, host),
+                           .id = m->id,
+                           .last = take_position(reply, "last"),
+                           .commit = take_position(reply, "commit"),
+                           .term = (uint64_t)doc_i64(reply, "term", 0)};
+  return true;
+}
+
+// --- going on ---
+
+// The command on another member. false without err: it does not answer.
+static bool pass_on(struct operation *op, struct repl *r, const char *host, const bson_t *given, struct error *err) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
+  BSON_APPEND_DOCUMENT(body, "replSetReconfig", given);
+  BSON_APPEND_BOOL(body, "force", true);
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = PASS_ON_MS};
+  struct error why = {0};
+  log_info("REPL", "A forced configuration is passed on to another member", "host:s", host);
+  if (remote_call(op, r->remotes, arena_strdup(op->arena, host), &cmd, &reply, &why)) return true;
+  if (!error_is_network(why.code)) *err = why;
+  return false;
+}
+
+static bool is_led(const struct repl *r) {
+  int64_t since = r->led_ms > r->started_ms ? r->led_ms : r->started_ms;
+  return consensus_leader(r->consensus) || loop_now_ms(r->loop) - since < 2 * (int64_t)r->election_ms;
+}
+
+enum outcome { NOBODY_LEADS, SELF_LEADS, DONE, FAILED };
+
+static enum outcome leave_to_primary(struct operation *op, struct repl *r, const bson_t *given, struct error *err) {
+  while (is_led(r)) {
+    const char *primary = status_primary(r);
+    if (repl_is_primary(r)) return SELF_LEADS;
+    if (primary && strcmp(primary, r->self) != 0) {
+      if (pass_on(op, r, primary, given, err)) return DONE;
+      if (err->code) return FAILED;
+    }
+    if (!op_sleep(op, LOOK_MS, err)) return FAILED;
+  }
+  return NOBODY_LEADS;
+}
+
+static bool can_lead(const struct config_member *m) {
+  return m->votes && m->priority > 0;
+}
+
+static bool is_newer(const struct position *a, const struct position *b) {
+  return a->term != b->term ? a->term > b->term : a->index > b->index;
+}
+
+// Those of the new configuration that answer. *best: who is to go on; NULL = this member.
+static size_t gather(struct operation *op, struct repl *r, const bson_t *config, struct survivor *all,
+                     const struct survivor **best, bool *electable) {
+  struct config_walk walk = {0};
+  struct config_member m;
+  uint64_t last = consensus_last(r->consensus);
+  struct position newest = {last, consensus_term_of(r->consensus, last)};
+  size_t n = 0;
+  *best = NULL;
+  *electable = false;
+  while (config_next_member(config, &walk, &m)) *electable = *electable || (!strcmp(m.host, r->self) && can_lead(&m));
+  walk = (struct config_walk){0};
+  while (config_next_member(config, &walk, &m)) {
+    bool leads = can_lead(&m);
+    if (!strcmp(m.host, r->self) || !find_survivor(op, r, m.host, &all[n])) continue;
+    if (leads && (is_newer(&all[n].last, &newest) || (!*electable && !*best))) {
+      *best = &all[n];
+      newest = all[n].last;
+    }
+    n++;
+  }
+  return n;
+}
+
+// The set's new id, and a version and term above all that the lost members may come back with.
+static void mark_forced(struct repl *r, bson_t *config, uint64_t term) {
+  bson_iter_t it;
+  bson_oid_t id;
+  bson_oid_init(&id, NULL);
+  config_put_set_id(config, &id);
+  if (bson_iter_init_find(&it, config, "term")) bson_iter_overwrite_int32(&it, (int32_t)term);
+}
+
+// Without a wait from the last look at who leads on: until then this member may still vote for somebody.
+static bool go_on(struct operation *op, struct repl *r, bson_t *config, const struct survivor *others, size_t n,
+                  struct error *err) {
+  uint64_t term = consensus_term(r->consensus);
+  struct members members = {0};
+  if (is_led(r)) return error_set(err, ERR_ConfigurationInProgress, "the set has a primary again");
+  members_add(&members, r->id, r->self, ROLE_VOTER);
+  for (size_t i = 0; i < n; i++) {
+    if (others[i].term > term) term = others[i].term;
+    if (is_part(r, &others[i].commit)) members_add(&members, others[i].id, others[i].host, ROLE_STANDBY);
+  }
+  term += FORCED_TERMS;
+  mark_forced(r, config, term);
+  r->has_former = config_set_id(r->config, &r->former);
+  raft_log_cork(r->log, true);
+  bool ok = consensus_force(r->consensus, drive_now(), term, &members, err);
+  if (ok) survivors_adopt(r, config);
+  raft_log_cork(r->log, false);
+  members_free(&members);
+  if (!ok) return false;
+  log_warn("REPL",
+           "This set goes on by force, without a majority of its former members: what only the others had is lost",
+           "term:l lastEntry:l config:b", (int64_t)term, (int64_t)consensus_last(r->consensus) - 1, config);
+  raft_log_sync(op, r->log);
+  drive_settle(r);
+  return true;
+}
+
+void survivors_adopt(struct repl *r, const bson_t *config) {
+  bson_t former = BSON_INITIALIZER;
+  if (r->has_former) BSON_APPEND_OID(&former, "id", &r->former);
+  raft_log_note(r->log, FORMER_NOTE, &former, NULL, NULL);
+  bson_destroy(&former);
+  r->left_behind = false;
+  config_replace(r, config);
+  transport_reset(r->transport);
+}
+
+bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, bson_t *config, bool *is_primary,
+                     struct error *err) {
+  enum outcome led = leave_to_primary(op, r, given, err);
+  *is_primary = led == SELF_LEADS;
+  if (led != NOBODY_LEADS) return led != FAILED;
+  if (initial_sync_under_way(r))
+    return error_set(err, ERR_OperationFailed, "this member does not have all of the set's data: use another one");
+  struct survivor *others = arena_alloc(op->arena, (config_members(config) + 1) * sizeof *others);
+  const struct survivor *best;
+  bool electable;
+  size_t n = gather(op, r, config, others, &best, &electable);
+  if (best) {
+    if (pass_on(op, r, best->host, given, err)) return true;
+    return err->code ? false : error_set(err, ERR_HostUnreachable, "%s does not answer any more", best->host);
+  }
+  if (!electable)
+    return error_set(err, ERR_NodeNotElectable, "no member that answers could be primary by this configuration");
+  if (!go_on(op, r, config, others, n, err) || !repl_wait_primary(op, r, err)) return false;
+  for (size_t i = 0; i < n; i++) survivors_tell(op, r, others[i].host, others[i].id);
+  return true;
+}
+
+// --- those that follow ---
+
+void survivors_tell(struct operation *op, struct repl *r, const char *host, uint64_t id) {
+  const bson_t *reply;
+  struct error err;
+  if (!ask(op, r, host, &reply, &err) || !survivors_may_join(r, reply)) return;
+  struct position commit = take_position(reply, "commit");
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "_raftBootstrap", 1);
+  BSON_APPEND_UTF8(body, "set", r->set_name);
+  BSON_APPEND_UTF8(body, "self", host);
+  BSON_APPEND_INT64(body, "id", (int64_t)id);
+  BSON_APPEND_DOCUMENT(body, "config", r->config);
+  BSON_APPEND_OID(body, "formerId", &r->former);
+  append_position(body, "commit", commit.index, commit.term);
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ASK_MS};
+  if (!remote_call(op, r->remotes, host, &cmd, &reply, &err))
+    log_info("REPL", "A member does not follow the forced configuration yet", "host:s error:e", host, &err);
+}
+
+bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, const bson_t *config,
+                      struct error *err) {
+  struct position commit = take_position(told, "commit");
+  if (!survivors_left_behind(r, told)) return true; // nothing new
+  // Nothing was committed here since the other one compared.
+  if (consensus_commit(r->consensus) != commit.index)
+    return error_set(err, ERR_ConflictingOperationInProgress, "this member has gone on meanwhile");
+  log_warn("REPL", "The set goes on by force; this member follows", "config:b", config);
+  r->has_former = config_set_id(r->config, &r->former);
+  survivors_adopt(r, config);
+  raft_log_sync(op, r->log);
+  drive_settle(r);
+  return true;
+}

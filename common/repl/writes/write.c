@@ -1,0 +1,428 @@
+// A write: the statements of one fiber, evaluated under locks and turned into entries.
+//
+// The open proposal collects locks and changes until the entry is full, is waited for, or is committed. Each statement
+// asks for the list of changes once, after it has its locks: the locks taken since the last such call go with these
+// changes when the entry is full and a new one begins.
+#include "common/repl/writes/write.h"
+
+#include <string.h>
+
+#include "common/base/buf.h"
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "common/repl/pause.h"
+#include "common/repl/repl_internal.h"
+
+enum {
+  IN_FLIGHT_BYTES = 32 << 20,   // proposed and not applied
+  FIRST_ENTRY_BYTES = 64 << 10, // the log writes a batch's first entry while the rest is evaluated
+  BEHIND_MS = 5,
+  HELD_WAIT_MS = 1000, // of a transaction for a namespace: who has it may wait for the transaction, over other shards
+  ALONE_MS = 500,      // who wants a namespace alone keeps others out so long, while transactions have it,
+  LEAST_FREE_BYTES = 64 << 20, // of the file system: below that a primary takes no more writes
+};
+
+struct write {
+  struct repl *repl;
+  struct change_list list; // of the open proposal
+  struct proposals *ps;
+  uint64_t writer;
+  struct proposal *open;  // NULL = nothing locked or changed since the last one
+  uint64_t term, entry;   // of the open proposal; entry: write_entry()
+  uint64_t unread;        // store_unread() when it was opened
+  struct proposal **sent; // waited for by the next commit
+  size_t n_sent, cap_sent;
+  bool atomic, held, yields, patient;
+  int32_t failed; // an entry in between was refused: the code. Nothing more is proposed before the commit that says so
+  struct lock *refused; // what write_wait() waits for
+  enum lock_mode refused_mode;
+  uint64_t last_index, last_ts;
+};
+
+static void drop_sent(struct write *w) {
+  for (size_t i = 0; i < w->n_sent; i++) proposal_unref(w->ps, w->sent[i]);
+  w->n_sent = 0;
+}
+
+static void drop_refused(struct write *w) {
+  if (w->refused) lock_forget(&w->ps->locks, w->refused, w->writer);
+  w->refused = NULL;
+}
+
+static void drop_open(struct write *w) {
+  if (w->open) proposal_unref(w->ps, w->open);
+  w->open = NULL;
+  changes_clear(&w->list);
+}
+
+static void write_cleanup(void *arg) {
+  struct write *w = arg;
+  drop_open(w);
+  drop_refused(w);
+  drop_sent(w);
+  free(w->sent);
+  changes_cleanup(&w->list);
+}
+
+static struct write *new_write(struct arena *a, struct repl *r) {
+  struct write *w = arena_zalloc(a, sizeof *w);
+  w->repl = r;
+  w->ps = &r->proposals;
+  w->writer = ++w->ps->writers;
+  changes_init(&w->list);
+  arena_on_free(a, write_cleanup, w);
+  return w;
+}
+
+struct write *write_begin(struct operation *op, struct repl *r) {
+  return new_write(op->arena, r);
+}
+
+static void open_proposal(struct write *w) {
+  if (w->open) return;
+  w->open = proposal_new(w->writer);
+  w->open->owner.held = w->held;
+  w->term = w->ps->term;
+  w->entry = ++w->ps->entries;
+  w->unread = store_unread(w->repl->store);
+}
+
+struct write *write_begin_held(struct arena *a, struct repl *r) {
+  struct write *w = new_write(a, r);
+  w->held = w->atomic = true;
+  open_proposal(w); // which says in what term
+  return w;
+}
+
+void write_release(struct write *w) {
+  w->held = false;
+}
+
+bool write_is_unwanted(const struct write *w) {
+  return w->open && w->open->owner.unwanted;
+}
+
+size_t write_bytes(const struct write *w, uint32_t *changes) {
+  *changes = w->list.n;
+  return w->list.bytes;
+}
+
+bool write_has_namespace(const struct write *w, const char *ns) {
+  return w->open && lock_held_by(&w->ps->locks, &w->open->owner, LOCK_NAMESPACE, ns, strlen(ns));
+}
+
+uint64_t write_entry(struct write *w) {
+  open_proposal(w);
+  return w->entry;
+}
+
+// --- locks ---
+
+static bool take(struct write *w, enum lock_kind kind, const void *key, size_t len, enum lock_mode mode) {
+  struct lock *lock;
+  if (!w->failed && !w->ps->term) w->failed = w->ps->refusal;
+  if (!w->failed && w->held && w->term != w->ps->term) w->failed = ERR_NotWritablePrimary; // its locks may be another's
+  if (w->failed) return false;                                                             // write_wait() says why
+  open_proposal(w);
+  if (lock_take(&w->ps->locks, &w->open->owner, kind, key, len, mode, &lock)) {
+    if (w->refused == lock) drop_refused(w);
+    return true;
+  }
+  if (w->refused != lock) {
+    (void)lock_ref(lock);
+    drop_refused(w);
+    w->refused = lock;
+  }
+  w->refused_mode = mode;
+  return false;
+}
+
+bool write_lock_document(struct write *w, const struct collection *c, int64_t rid) {
+  uint8_t key[24];
+  memcpy(key, c->uuid, 16);
+  memcpy(key + 16, &rid, 8);
+  return take(w, LOCK_DOCUMENT, key, sizeof key, LOCK_EXCLUSIVE);
+}
+
+bool write_lock_unique(struct write *w, const struct collection *c, uint32_t index_id, struct key key) {
+  struct buf b __attribute__((cleanup(buf_cleanup))) = {0};
+  buf_add(&b, c->uuid, 16);
+  buf_add_u32le(&b, index_id);
+  buf_add(&b, key.data, key.len);
+  return take(w, LOCK_UNIQUE, b.data, b.len, LOCK_EXCLUSIVE);
+}
+
+bool write_lock_session(struct write *w, const uint8_t lsid[16]) {
+  return take(w, LOCK_SESSION, lsid, 16, LOCK_OWN);
+}
+
+bool write_lock_namespace(struct write *w, const char *ns, bool exclusive) {
+  return take(w, LOCK_NAMESPACE, ns, strlen(ns), exclusive ? LOCK_EXCLUSIVE : LOCK_SHARED);
+}
+
+bool write_lock_name(struct write *w, const char *name) {
+  return take(w, LOCK_NAME, name, strlen(name), LOCK_EXCLUSIVE);
+}
+
+// --- changes ---
+
+static void fail_open(struct write *w, int32_t code) {
+  w->failed = code;
+  drop_open(w);
+}
+
+// Sends the open proposal, which has changes.
+static void send_open(struct write *w) {
+  struct proposals *ps = w->ps;
+  if (!ps->term || ps->term != w->term) {
+    fail_open(w, ps->term ? ERR_NotWritablePrimary : ps->refusal);
+    return;
+  }
+  uint64_t ts = cluster_clock_tick(ps->clock);
+  const bson_t *doc = changes_finish(&w->list, ts, clock_wall_ms());
+  if (doc->len > ENTRY_MOST_BYTES) {
+    fail_open(w, ERR_BSONObjectTooLarge);
+    return;
+  }
+  // invariant: what was not found was not there
+  struct error why;
+  if (!store_all_read(w->repl->store, w->unread, &why) || !store_can_apply(w->repl->store, doc, &why)) {
+    fail_open(w, why.code);
+    return;
+  }
+  if (!proposal_send(ps, w->open, doc, ts)) {
+    fail_open(w, ERR_NotWritablePrimary);
+    return;
+  }
+  w->last_index = w->open->index;
+  w->last_ts = ts;
+  w->sent = array_grow(w->sent, &w->cap_sent, w->n_sent + 1, sizeof(struct proposal *));
+  w->sent[w->n_sent++] = w->open;
+  w->open = NULL;
+  changes_clear(&w->list);
+}
+
+static void continue_in_new_entry(struct write *w) {
+  struct proposal *next = proposal_new(w->writer);
+  lock_continue(&w->ps->locks, &w->open->owner, &next->owner, w->open->owner.mark);
+  send_open(w);
+  if (w->failed) {
+    proposal_unref(w->ps, next);
+    next = proposal_new(w->writer); // takes what is still evaluated; never sent
+  }
+  w->open = next;
+  w->entry = ++w->ps->entries;
+}
+
+struct change_list *write_changes(struct write *w) {
+  open_proposal(w);
+  size_t full = w->n_sent ? ENTRY_TARGET_BYTES : FIRST_ENTRY_BYTES;
+  if (!w->atomic && w->list.n && w->list.bytes >= full) continue_in_new_entry(w);
+  if (!w->held) w->open->owner.mark = w->ps->locks.next_hold; // what is locked from now on is for the next statement
+  return &w->list;
+}
+
+struct saving {
+  bson_t *namespaces, *locks;
+  uint32_t n_namespaces, n_locks;
+};
+
+static void save_lock(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
+  struct saving *s = ctx;
+  char text[16];
+  const char *name;
+  struct buf b __attribute__((cleanup(buf_cleanup))) = {0};
+  buf_add_byte(&b, (uint8_t)kind);
+  buf_add_byte(&b, (uint8_t)mode);
+  buf_add(&b, key, len);
+  bson_uint32_to_string(s->n_locks++, &name, text, sizeof text);
+  BSON_APPEND_BINARY(s->locks, name, BSON_SUBTYPE_BINARY, b.data, (uint32_t)b.len);
+  if (kind != LOCK_NAMESPACE) return;
+  bson_uint32_to_string(s->n_namespaces++, &name, text, sizeof text);
+  bson_append_utf8(s->namespaces, name, -1, (const char *)key, (int)len);
+}
+
+void write_save(const struct write *w, bson_t *out) {
+  bson_t namespaces = BSON_INITIALIZER, locks = BSON_INITIALIZER;
+  struct saving s = {.namespaces = &namespaces, .locks = &locks};
+  if (w->open) lock_each(&w->open->owner, save_lock, &s);
+  BSON_APPEND_ARRAY(out, "ns", &namespaces);
+  BSON_APPEND_ARRAY(out, "locks", &locks);
+  if (w->list.n) BSON_APPEND_ARRAY(out, "c", &w->list.changes);
+  bson_destroy(&namespaces);
+  bson_destroy(&locks);
+}
+
+static bool again(void *ctx, const struct change *c) {
+  change_again(write_changes(ctx), &c->raw);
+  return true;
+}
+
+bool write_restore(struct write *w, const bson_t *saved) {
+  bson_t locks;
+  bson_iter_t it;
+  if (!doc_doc(saved, "locks", &locks) || !bson_iter_init(&it, &locks)) return false;
+  while (bson_iter_next(&it)) {
+    const uint8_t *b;
+    uint32_t len;
+    bson_iter_binary(&it, NULL, &len, &b);
+    if (len < 2 || !take(w, (enum lock_kind)b[0], b + 2, len - 2, (enum lock_mode)b[1])) return false;
+  }
+  changes_each(saved, again, w);
+  return true;
+}
+
+void write_at(struct write *w, uint64_t time) {
+  w->list.at = time;
+}
+
+void write_atomic(struct write *w) {
+  w->atomic = true;
+}
+
+void write_of_move(struct write *w) {
+  w->list.of_move = true;
+}
+
+bool write_is_empty(const struct write *w) {
+  return !w->list.n;
+}
+
+void write_yields_to_transactions(struct write *w) {
+  w->yields = true;
+}
+
+void write_is_patient(struct write *w) {
+  w->patient = true;
+}
+
+void write_abandon(struct write *w) {
+  drop_open(w);
+  drop_refused(w);
+  w->atomic = false;
+}
+
+// --- proposing and waiting ---
+
+static bool say_failed(struct write *w, struct error *err) {
+  int32_t code = w->failed;
+  w->failed = 0;
+  if (code == ERR_InvalidPath || code == ERR_UserDataInconsistent || code == ERR_NonExistentPath)
+    return store_all_read(w->repl->store, UINT64_MAX, err); // says which file
+  if (code == ERR_BSONObjectTooLarge)
+    return error_set(err, code, "what has to change at once is more than %d MiB", ENTRY_MOST_BYTES >> 20);
+  return error_set(err, code, code == ERR_ShutdownInProgress ? "this member is shutting down" : "not primary");
+}
+
+bool write_propose(struct write *w, struct error *err) {
+  if (w->held) return !w->failed || say_failed(w, err);
+  if (!w->failed && w->open && w->list.n) send_open(w);
+  drop_open(w); // locks without changes
+  return w->failed ? say_failed(w, err) : true;
+}
+
+static bool wait_sent(struct operation *op, struct write *w, struct error *err) {
+  int32_t lost = 0;
+  bool ok = true;
+  for (size_t i = 0; i < w->n_sent && ok; i++) {
+    struct proposal *p = w->sent[i];
+    while (ok && p->state == PROPOSAL_SENT) ok = event_wait(op, &p->done, err);
+    if (p->state == PROPOSAL_LOST) lost = p->lost_code;
+  }
+  drop_sent(w);
+  if (!ok || !lost) return ok;
+  return error_set(err, lost,
+                   "operation was interrupted because this member is not primary any more; it may have taken effect");
+}
+
+static bool propose_and_wait(struct operation *op, struct write *w, struct error *err) {
+  struct error refusal;
+  bool proposed = write_propose(w, &refusal), applied = wait_sent(op, w, err);
+  if (!applied) return false; // unknown outweighs refused
+  if (proposed) return true;
+  return error_set(err, refusal.code, "%s", refusal.message);
+}
+
+bool write_commit(struct operation *op, struct write *w, struct error *err) {
+  drop_refused(w);
+  w->atomic = w->held;
+  return propose_and_wait(op, w, err);
+}
+
+// A transaction waits for nobody's lock, but for a short time for a namespace.
+static bool wait_held(struct operation *op, struct write *w, struct error *err) {
+  if (!lock_is_namespace(w->refused))
+    return error_set(err, ERR_WriteConflict,
+                     "Caused by :: Write conflict during plan execution and yielding is disabled. :: Please retry your "
+                     "operation or multi-document transaction.");
+  bool timed_out = false;
+  if (lock_wait(op, w->refused, w->writer, w->refused_mode, HELD_WAIT_MS, &timed_out, err)) return true;
+  return !timed_out
+             ? false
+             : error_set(err, ERR_LockTimeout, "Unable to acquire the lock of a namespace within %d ms", HELD_WAIT_MS);
+}
+
+// Waits to have a namespace alone. invariant: a transaction that nobody goes on with stops no other writers: they are
+// kept out half of the time only, and in the end it has to go.
+static bool wait_alone(struct operation *op, struct write *w, struct error *err) {
+  int64_t patience = w->ps->patience_ms;
+  for (int64_t waited = 0;;) {
+    bool timed_out = false;
+    if (lock_wait(op, w->refused, w->writer, w->refused_mode, ALONE_MS, &timed_out, err)) return true;
+    if (!timed_out) return false;
+    if (!lock_is_held(w->refused)) continue; // by a transaction
+    if (w->yields)
+      return error_set(err, ERR_LockTimeout, "A transaction has the namespace, and did not end within %d ms", ALONE_MS);
+    if (!w->patient && (waited += 2 * ALONE_MS) > patience) {
+      lock_unwanted(w->refused);
+      continue;
+    }
+    lock_step_back(w->refused, w->writer);
+    if (!op_sleep(op, w->patient ? patience : ALONE_MS, err)) return false;
+    lock_intend(w->refused, w->writer);
+  }
+}
+
+static bool wait_refused(struct operation *op, struct write *w, struct error *err) {
+  if (w->held) return wait_held(op, w, err);
+  if (w->refused_mode == LOCK_EXCLUSIVE && lock_is_namespace(w->refused)) return wait_alone(op, w, err);
+  return lock_wait(op, w->refused, w->writer, w->refused_mode, -1, NULL, err);
+}
+
+bool write_wait(struct operation *op, struct write *w, struct error *err) {
+  if (!propose_and_wait(op, w, err)) {
+    drop_refused(w);
+    return false;
+  }
+  if (!w->refused) return op_check(op, err);
+  bool ok = wait_refused(op, w, err);
+  // An intent on a namespace stays until the lock is taken, or is forgotten with this write.
+  if (!ok || !lock_intended(w->refused, w->writer)) drop_refused(w);
+  return ok;
+}
+
+bool write_await_namespace(struct operation *op, struct write *w, const char *ns, bool exclusive, struct error *err) {
+  while (!write_lock_namespace(w, ns, exclusive))
+    if (!write_wait(op, w, err)) return false;
+  return true;
+}
+
+uint64_t write_last_index(const struct write *w) {
+  return w->last_index;
+}
+
+bool write_admit(struct operation *op, struct repl *r, struct error *err) {
+  struct proposals *ps = &r->proposals;
+  int64_t since = clock_mono_ms();
+  while (store_free_bytes(r->store) < LEAST_FREE_BYTES && store_gives_back(r->store, since))
+    if (!op_sleep(op, BEHIND_MS, err)) return false;
+  if (store_free_bytes(r->store) < LEAST_FREE_BYTES)
+    return error_set(err, ERR_OutOfDiskSpace,
+                     "less than %d MiB are free in the file system of the data directory: writes are refused",
+                     LEAST_FREE_BYTES >> 20);
+  while (ps->bytes >= IN_FLIGHT_BYTES)
+    if (!event_wait(op, &ps->room, err)) return false;
+  while (store_behind(r->store)) // a checkpoint does not keep up with the writing
+    if (!op_sleep(op, BEHIND_MS, err)) return false;
+  return repl_await_resume(op, r, err) && op_check(op, err);
+}
