@@ -60,6 +60,9 @@ static void take_over(struct operation *op, void *ctx) {
   struct shard *sh = ctx;
   int64_t term = repl_term(sh->node.repl);
   struct error err = {0};
+  // invariant: what ends prepared transactions waits for no recovery, which may need the locks that they hold.
+  background_start(sh, "shardIdentity", identity_keep, sh);
+  background_start(sh, "transactions", coordinator_run, sh);
   while (!migration_recover_received(op, sh, &err)) {
     log_warn("MIGRATE", "Dropping what was received before is tried again", "error:e", &err);
     arena_reset(op->arena); // with it what the failed try still has locked
@@ -67,10 +70,8 @@ static void take_over(struct operation *op, void *ctx) {
   }
   sh->recovered_term = term;
   event_signal(&sh->changed);
-  background_start(sh, "shardIdentity", identity_keep, sh);
   background_start(sh, "forgottenSections", ddl_end_leftovers, sh);
   background_start(sh, "rangeDeleter", range_deleter_run, sh->deleter);
-  background_start(sh, "transactions", coordinator_run, sh);
   background_start(sh, "rangeFileMerger", file_merger_run, sh->file_merger);
   background_start(sh, "autoSplit", auto_split_run, sh->auto_split);
   background_start(sh, "reshardingJanitor", janitor_run, sh);

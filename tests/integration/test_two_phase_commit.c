@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "tests/integration/pending.h"
 #include "tests/integration/raw.h"
 
 enum { LOCK_TIMEOUT = 24, TIMED_OUT = 50, UNAVAILABLE = 246, NO_SUCH = 251, PREPARED = 267 };
@@ -21,7 +22,7 @@ static struct raw shard[2];
 static int sessions;
 
 static int start_cluster(void **state) {
-  cluster_start(&cluster, 2, 1, "");
+  cluster_start(&cluster, 2, 1, "--setParameter enableTestCommands=1");
   for (int i = 0; i < 2; i++) shard[i] = raw_dial(&cluster.shards[i]);
   return 0;
 }
@@ -220,6 +221,27 @@ static void test_coordinator_lost(void **state) {
   assert_int_equal(coordinate(s, both), NO_SUCH);
 }
 
+// A new primary drops the half of a range that it finds, for which the prepared transaction has to end first.
+static void test_prepared_beside_half_a_range(void **state) {
+  mongoc_client_t *router = client_of(&cluster.routers[0]);
+  struct pending move;
+  int s = ++sessions;
+  must(router, "admin", "{'enableSharding':'half','primaryShard':'sh1'}");
+  must(router, "admin", "{'shardCollection':'half.c','key':{'_id':1}}");
+  must(router, "half", "{'insert':'c','documents':[{'_id':1},{'_id':2}]}");
+  must(router, "admin", "{'split':'half.c','middle':{'_id':2}}");
+  must(router, "admin", "{'moveChunk':'half.c','find':{'_id':2},'to':'sh2'}");
+  pending_start_until(&move, &cluster.routers[0], "{'moveChunk':'half.c','find':{'_id':1},'to':'sh2'}",
+                      &cluster.shards[1], "migrateThreadHangAtStep4");
+  assert_int_equal(raw_code(&shard[1], "half", "{'insert':'c','documents':[{'_id':3}],%s}", of(s, true)), 0);
+  prepare(s);
+  restart(1);
+  assert_int_equal(raw_code(&shard[1], "half", "{'insert':'c','documents':[{'_id':3}],'maxTimeMS':30000}"), 0);
+  (void)pending_join(&move);
+  must(router, "half", "{'dropDatabase':1}");
+  mongoc_client_destroy(router);
+}
+
 // Its age ends a transaction that is forgotten, not one that is being committed: its entry may be in the log.
 static void test_old_while_committed(void **state) {
   static const char set[] = "{'setParameter':1,'transactionLifetimeLimitSeconds':%d}";
@@ -265,10 +287,15 @@ static void test_moves(void **state) {
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_commits_on_both),     cmocka_unit_test(test_aborts_on_both),
-      cmocka_unit_test(test_prepared_and_killed), cmocka_unit_test(test_moves),
-      cmocka_unit_test(test_coordinator_lost),    cmocka_unit_test(test_old_while_committed),
-      cmocka_unit_test(test_session_goes_on),     cmocka_unit_test(test_prepared_creation),
+      cmocka_unit_test(test_commits_on_both),
+      cmocka_unit_test(test_aborts_on_both),
+      cmocka_unit_test(test_prepared_and_killed),
+      cmocka_unit_test(test_moves),
+      cmocka_unit_test(test_coordinator_lost),
+      cmocka_unit_test(test_old_while_committed),
+      cmocka_unit_test(test_session_goes_on),
+      cmocka_unit_test(test_prepared_creation),
+      cmocka_unit_test(test_prepared_beside_half_a_range),
       cmocka_unit_test(test_coordinator_stays), // the last: sh1 is gone then
   };
   int failed = cmocka_run_group_tests(tests, start_cluster, end_cluster);
