@@ -2,7 +2,7 @@
 // vote without standing. Each fault was found by simulation; the numbers are those of consensus.h's header comment.
 #include "common/repl/consensus/consensus_internal.h"
 
-enum { CARETAKER_PATIENCE = 4, CARETAKER_TRY = 2 }; // in election timeouts
+enum { CARETAKER_PATIENCE = 4, CARETAKER_TRY = 2, FORGETFUL_PATIENCE = 2 }; // in election timeouts
 
 bool filter_incoming(struct consensus *c, const struct consensus_message *m) {
   uint64_t term = raft_current_term(&c->raft);
@@ -20,6 +20,24 @@ bool filter_incoming(struct consensus *c, const struct consensus_message *m) {
     return true;
   default: return true;
   }
+}
+
+// One such refusal may be a late one (fault 1). Not so an unbroken row of them.
+bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m) {
+  uint64_t timeout = c->raft.election_timeout;
+  raft_index match;
+  if (m->kind != RAFT_MSG_APPEND_RESULT || m->term != raft_current_term(&c->raft)) return false;
+  if (!m->rejected || raft_match_index(&c->raft, m->peer, &match) || m->rejected > match) {
+    if (c->forgetful.id == m->peer) c->forgetful.id = 0;
+    return false;
+  }
+  if (!c->forgetful.id || c->now - c->forgetful.last > timeout) {
+    c->forgetful.id = m->peer;
+    c->forgetful.since = c->now;
+  }
+  if (c->forgetful.id != m->peer) return false;
+  c->forgetful.last = c->now;
+  return c->now - c->forgetful.since > FORGETFUL_PATIENCE * timeout;
 }
 
 static bool may_stand(struct consensus *c) {

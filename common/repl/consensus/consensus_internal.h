@@ -33,6 +33,10 @@ struct consensus {
   size_t n_configurations, cap_configurations;
   struct members members; // of consensus_members()
 
+  struct { // a follower that keeps saying that it has less than it once acknowledged
+    uint64_t id, since, last;
+  } forgetful;
+
   bool eligible;
   uint64_t leader_seen;   // when a leader was last known
   uint64_t leader_heard;  // when one of this term said anything
@@ -59,6 +63,8 @@ void consensus_decode_configuration(const struct entry *e, struct raft_configura
 // consensus_filter.c
 bool filter_incoming(struct consensus *c, const struct consensus_message *m); // false: to be dropped
 bool filter_outgoing(struct consensus *c, struct raft_message *m);            // may change it; false: to be dropped
+// Whether the sender has lost entries that this leader counts as its own: it was restored from a backup.
+bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m);
 uint64_t filter_timer(const struct consensus *c);
 void filter_tick(struct consensus *c); // the caretaker's clock and its handing over
 

@@ -113,9 +113,22 @@ static void receive_vote_request(struct consensus *c, struct raft_event *e) {
   if (self && role != RAFT_VOTER) self->role = role;
 }
 
+// libraft never takes back what a follower has acknowledged; the leader of the next term asks anew.
+static void end_term(struct consensus *c, const struct consensus_message *m) {
+  log_warn("REPL", "A member has older data than it had: an election lets it catch up", "member:s", m->address);
+  struct raft_message rm = {.type = RAFT_APPEND_ENTRIES_RESULT,
+                            .server_id = m->peer,
+                            .server_address = m->address,
+                            .append_entries_result = {.version = 2, .term = m->term + 1, .rejected = m->rejected}};
+  struct raft_event e = {.type = RAFT_RECEIVE, .receive = {&rm}};
+  c->forgetful.id = 0;
+  consensus_step_or_die(c, &e);
+}
+
 // Version 2: the layout of 0.22. With less, libraft would take a granted pre-vote for a vote.
 void consensus_receive(struct consensus *c, uint64_t now, const struct consensus_message *m) {
   consensus_set_now(c, now);
+  if (filter_has_forgotten(c, m)) return end_term(c, m);
   if (!filter_incoming(c, m)) return;
   struct raft_message rm = {
       .type = (enum raft_message_type)m->kind, .server_id = m->peer, .server_address = m->address};

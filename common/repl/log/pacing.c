@@ -92,8 +92,8 @@ static uint64_t progress_of(const struct repl *r, uint64_t id) {
   return told->applied > UNWRITTEN ? told->applied - UNWRITTEN : told->applied;
 }
 
-// It has copied all data and gets what was written meanwhile: as a copy, that has to come to its end, whoever leads.
-static bool is_finishing_copy(const struct repl *r, uint64_t id) {
+// It copies all data, or gets what was written meanwhile: that has to come to its end, whoever leads.
+static bool is_copying(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
   return told && (told->state == MEMBER_STARTUP2 || told->state == MEMBER_RECOVERING) &&
          loop_now_ms(r->loop) - transport_heard(r->transport, id) < ANSWERS_MS;
@@ -115,8 +115,10 @@ static uint64_t kept_from(struct repl *r) {
   const struct members *m = consensus_members(r->consensus);
   for (size_t i = 0; i < m->n; i++) {
     uint64_t id = m->list[i].id, last = progress_of(r, id);
-    if (id == r->id || (last && last < first)) continue; // too far behind already
-    uint64_t most = last && is_finishing_copy(r, id) ? room : behind_bytes(r);
+    // Only the leader knows where a copy that is under way will go on: the others cut nothing meanwhile.
+    bool copying = is_copying(r, id) && (!r->leading || (last && last >= first));
+    if (id == r->id || (!copying && last && last < first)) continue; // too far behind already
+    uint64_t most = copying ? room : behind_bytes(r);
     uint64_t kept = kept_for(r, last, most < room ? most : room);
     if (kept < from) from = kept;
   }

@@ -189,6 +189,10 @@ bool repl_copy_begin(struct operation *op, struct repl *r, const bson_t *body, b
   // From here to the session without a wait: the log is not cut in between.
   if (r->leading != term) return error_set(err, ERR_NotWritablePrimary, "not primary any more");
   if (!mark->index) return error_set(err, ERR_OperationFailed, "there is no snapshot to begin with yet");
+  // The call to copy may have crossed the member's word that an earlier copy is complete.
+  uint64_t match = consensus_match(r->consensus, member);
+  if (match && match >= consensus_first(r->consensus))
+    return error_set(err, ERR_OperationFailed, "no copy is needed: the log has all that this member lacks");
   struct copy_session *s = session_new(r, member);
   if (!s) return error_set(err, ERR_ConflictingOperationInProgress, "too many members copy already");
   s->index = mark->index;
