@@ -53,7 +53,8 @@ static bson_t *make_document(struct worker *w, int writer, int i) {
                   BCON_UTF8(pad));
 }
 
-// The newest time at which something was acknowledged, for all.
+// The newest time at which something was acknowledged, for all. A write counts as acknowledged only after this, and a
+// scan as begun before it takes the time: so it waits for all that it is expected to see.
 static void remember_time(struct sets *s, const mongoc_client_session_t *session) {
   uint32_t seconds, increment;
   mongoc_client_session_get_operation_time(session, &seconds, &increment);
@@ -87,12 +88,12 @@ static void insert(struct worker *w, struct set_writer *own, mongoc_collection_t
   (void)mongoc_client_session_append(own->session, &opts, NULL);
   atomic_store(&items->n, first + n);
   bool ok = mongoc_collection_insert_many(coll, (const bson_t **)docs, (size_t)n, &opts, &reply, &why);
+  if (ok) remember_time(w->run->sets, own->session);
   int64_t now = now_ns();
   for (int i = 0; i < n; i++) {
     if (ok) atomic_store(&items->list[first + i].inserted, now);
     bson_destroy(docs[i]);
   }
-  if (ok) remember_time(w->run->sets, own->session);
   if (why.code == 11000)
     report_violation(&w->run->report, "an insert of new keys was answered with %s: it was applied twice", why.message);
   bson_destroy(&opts);
@@ -111,8 +112,8 @@ static void delete_one(struct worker *w, struct set_writer *own, mongoc_collecti
   atomic_store(&it->delete_called, now_ns());
   bool ok = mongoc_collection_delete_one(coll, filter, &opts, &reply, &why);
   if (ok) {
-    atomic_store(&it->deleted, now_ns());
     remember_time(w->run->sets, own->session);
+    atomic_store(&it->deleted, now_ns());
   }
   if (ok && doc_number(&reply, "deletedCount") != 1)
     report_violation(&w->run->report, "set: key %lld was acknowledged and the delete of it found %lld documents",
@@ -177,7 +178,6 @@ static bool scan_all(mongoc_client_t *c, enum place p, mongoc_client_session_t *
   if (session) (void)mongoc_client_session_append(session, opts, NULL);
   mongoc_read_prefs_t *prefs = mongoc_read_prefs_new(secondary ? MONGOC_READ_SECONDARY : MONGOC_READ_PRIMARY);
   mongoc_collection_t *coll = collection_of(c, "set", p);
-  s->from = now_ns();
   mongoc_cursor_t *cursor = mongoc_collection_find_with_opts(coll, &filter, opts, prefs);
   const bson_t *doc;
   while (mongoc_cursor_next(cursor, &doc)) count_document(s, doc);
@@ -202,7 +202,7 @@ static void judge_scan(struct run *run, enum place p, const struct scan *s, cons
 void sets_scan_turn(struct worker *w) {
   bool secondary = w->run->fleet.plan.members > 1 && rng_chance(&w->rng, 50);
   enum place p = (enum place)rng_below(&w->rng, PLACES);
-  struct scan s = {0};
+  struct scan s = {.from = now_ns()};
   bson_error_t why = {0};
   mongoc_client_session_t *session = mongoc_client_start_session(w->client, NULL, NULL);
   if (secondary && session) advance_session(w->run->sets, session);
@@ -218,7 +218,7 @@ void sets_check(struct run *run) {
   for (int router = 0; router < FLEET_ROUTERS; router++) {
     mongoc_client_t *c = fleet_router_client(&run->fleet, 1 << router);
     for (int p = 0; p < PLACES; p++) {
-      struct scan s = {0};
+      struct scan s = {.from = now_ns()};
       bson_error_t why = {0};
       if (scan_all(c, (enum place)p, NULL, false, &s, &why))
         judge_scan(run, (enum place)p, &s, "final scan");

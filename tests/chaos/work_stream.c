@@ -117,6 +117,7 @@ static void take_transfer(struct run *run, struct followed *f, const bson_t *eve
 
 static void take(struct run *run, struct followed *f, const bson_t *event) {
   (f->of_transfers ? take_transfer : take_increment)(run, f, event);
+  report_count(&run->report, "stream event", OUTCOME_OK);
   const bson_t *token = mongoc_change_stream_get_resume_token(f->stream);
   if (!token) return;
   bson_destroy(f->token);
@@ -132,6 +133,7 @@ static void follow(struct run *run, struct followed *f, mongoc_client_t *c, enum
   if (!mongoc_change_stream_error_document(f->stream, &why, &reply)) return;
   close_stream(f);
   if (why.code != HISTORY_LOST) return;
+  report_count(&run->report, "stream event", OUTCOME_FAILED);
   bson_destroy(f->token);
   *f = (struct followed){.of_transfers = f->of_transfers};
 }
