@@ -106,7 +106,7 @@ static bool add_months(int64_t ms, int64_t months, int64_t *out) {
 
 static bool date_add(const struct expr_call *c, int sign, bson_value_t *out) {
   enum unit unit;
-  int64_t ms, amount, result;
+  int64_t ms, amount, result = 0;
   struct date_zone zone;
   if (any_null(c, out)) return true;
   if (!unit_of(c, 1, &unit)) return false;
