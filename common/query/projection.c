@@ -355,12 +355,7 @@ struct projection *projection_parse(struct arena *a, const bson_t *spec, bool fi
   p.options = o;
   p.out->match = m;
   if (!parse_fields(&p, err)) return NULL;
-  p.out->scripts = vars->scripts || (p.out->positional && match_runs_scripts(m));
   return p.out;
-}
-
-bool projection_runs_scripts(const struct projection *p) {
-  return p->scripts;
 }
 
 struct projection *projection_parse_stage(struct arena *a, const bson_t *spec, struct variables *vars,

@@ -18,7 +18,6 @@ bool projection_apply(const struct projection *p, struct arena *scratch, const b
 bool projection_is_positional(const struct projection *p);
 // Whether it has expressions or conditions, which may take long.
 bool projection_evaluates(const struct projection *p);
-bool projection_runs_scripts(const struct projection *p); // of a find's
 // Whether only fields of `pattern` are needed (a covered query).
 bool projection_covered_by(const struct projection *p, const bson_t *pattern);
 

@@ -39,8 +39,7 @@ struct projection {
   const struct match *match; // the query, for the positional operator
   struct budget *budget;     // may be NULL
   const char *positional;    // "a.b" of {"a.b.$": 1}, NULL = none
-  bool scripts;
-  bool simple; // only whole fields included or excluded
+  bool simple;               // only whole fields included or excluded
   const bson_t *spec;
 };
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
@@ -147,7 +148,7 @@ static bool run_list_databases(struct request *r, bson_t *reply, struct error *e
   struct shard_type *shards;
   size_t n;
   bson_t filter_doc;
-  struct match_options options = {0};
+  struct match_options options = {.budget = work_yielding(r->op)};
   const struct match *filter = NULL;
   if (!body_document(r, "filter", &filter_doc, err)) return false;
   if (!bson_empty(&filter_doc) && (filter = match_parse_without_where(a, &filter_doc, &options, err)) == NULL)
@@ -168,7 +169,7 @@ static bool run_list_databases(struct request *r, bson_t *reply, struct error *e
   if (list.n > 0) qsort(list.items, list.n, sizeof *list.items, compare_names);
   reply_databases(&list, filter, doc_bool(r->body, "nameOnly", false), reply);
   free(list.items);
-  return true;
+  return filter == NULL || match_ok(filter, err);
 }
 
 const struct command router_database_commands[] = {

@@ -1,7 +1,6 @@
 // The looks of operations' budgets. See work.h.
 #include "common/net/loop/work.h"
 
-#include "common/base/clock.h"
 #include "common/net/scripts/workers.h"
 
 static bool look_and_yield(struct budget *b, struct error *err) {
@@ -17,21 +16,12 @@ static bool look_and_pause(struct budget *b, struct error *err) {
   return error_set(err, ERR_InternalError, "an evaluation that was to be done again was not");
 }
 
-static bool look_and_hold(struct budget *b, struct error *err) {
-  struct operation *op = b->ctx;
-  if (op->deadline_ms > clock_mono_ms()) return true;
-  uv_update_time(loop_uv(op->loop)); // the loop's time stands still until others run
-  return op_check(op, err);
-}
-
 // Most calls are answered sooner than a scan is put to rest and taken up again: so long the thread waits.
 static const bson_t *run_script(struct budget *b, const bson_t *call, const bson_t *scope, struct arena *a,
                                 struct error *err) {
-  enum { PATIENCE_US = 500, HOLDING_PATIENCE_US = 10000 };
+  enum { PATIENCE_US = 500 };
   if (!budget_spend(b, BUDGET_ROUND, err)) return NULL; // before, so that no pause throws an answer away
-  const bson_t *answer =
-      b->paused ? NULL
-                : workers_try(b->ctx, call, scope, b->look == look_and_hold ? HOLDING_PATIENCE_US : PATIENCE_US, a);
+  const bson_t *answer = b->paused ? NULL : workers_try(b->ctx, call, scope, PATIENCE_US, a);
   if (answer) return answer;
   if (b->look == look_and_yield) {
     if (b->save) b->save(b->save_ctx);
@@ -58,12 +48,14 @@ void work_yields(struct operation *op, struct budget *b, void (*save)(void *ctx)
   b->save_ctx = ctx;
 }
 
-void work_pauses(const struct operation *op, struct budget *b) {
-  begin(b, look_and_pause, op);
+struct budget *work_yielding(struct operation *op) {
+  struct budget *b = arena_alloc(op->arena, sizeof *b);
+  work_yields(op, b, NULL, NULL);
+  return b;
 }
 
-void work_holds(const struct operation *op, struct budget *b) {
-  begin(b, look_and_hold, op);
+void work_pauses(const struct operation *op, struct budget *b) {
+  begin(b, look_and_pause, op);
 }
 
 void work_rests(struct budget *b) {

@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "common/net/requests/known_fields.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/profiling/client.h"
@@ -105,7 +106,7 @@ static const struct match *filter_of(struct request *r, struct error *err) {
     if (known_field_is_generic(name) || !strcmp(name, "$all") || !strcmp(name, "$ownOps")) continue;
     doc_append_iter(filter, NULL, &it);
   }
-  return match_parse_without_where(r->op->arena, filter, &(struct match_options){0}, err);
+  return match_parse_without_where(r->op->arena, filter, &(struct match_options){.budget = work_yielding(r->op)}, err);
 }
 
 bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, struct error *err) {
@@ -125,7 +126,7 @@ bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, str
     bson_append_document(&list, key, (int)len, &doc);
   }
   bson_append_array_end(reply, &list);
-  return true;
+  return match_ok(filter, err);
 }
 
 void current_op_kill(struct request *r, int64_t id, bson_t *reply) {

@@ -3,6 +3,7 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "common/node/catalog/views.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
@@ -68,7 +69,7 @@ static bool list_one(void *ctx, struct collection *c) {
   if (strcmp(c->db, l->r->db) || namespace_is_aside(c->ns)) return true;
   bson_t *doc = arena_bson(l->r->op->arena);
   describe(l, c, doc);
-  if (!l->filter || match_doc(l->filter, doc)) append_element(l->docs, l->n++, doc);
+  append_element(l->docs, l->n++, doc);
   return true;
 }
 
@@ -81,7 +82,22 @@ static void list_virtual(void *ctx, const bson_t *doc) {
     BSON_APPEND_UTF8(brief, "type", "collection");
     shown = brief;
   }
-  if (!l->filter || match_doc(l->filter, shown)) append_element(l->docs, l->n++, shown);
+  append_element(l->docs, l->n++, shown);
+}
+
+// Others may run meanwhile: so not while the catalog is walked.
+static bool filter_listed(struct collections *l, struct error *err) {
+  const bson_t *all = l->docs;
+  bson_t doc;
+  bson_iter_t it;
+  l->docs = arena_bson(l->r->op->arena);
+  l->n = 0;
+  for (bson_iter_init(&it, all); bson_iter_next(&it);) {
+    iter_doc(&doc, &it);
+    if (match_doc(l->filter, &doc)) append_element(l->docs, l->n++, &doc);
+    if (!match_ok(l->filter, err)) return false;
+  }
+  return true;
 }
 
 bool list_collections_run(struct request *r, bson_t *reply, struct error *err) {
@@ -94,17 +110,18 @@ bool list_collections_run(struct request *r, bson_t *reply, struct error *err) {
     return false;
   }
   if (filter && !bson_empty(filter)) {
-    l.filter = match_parse_without_where(a, filter, &(struct match_options){0}, err);
+    l.filter = match_parse_without_where(a, filter, &(struct match_options){.budget = work_yielding(r->op)}, err);
     if (!l.filter) return false;
   }
   const char *ns = arena_printf(a, "%s.$cmd.listCollections", r->db);
   struct access *access;
   if (!node_enter(r, a, ns, false, &access, err)) return false; // it is the primary shard that knows all of them
-  struct cursor *c = cursor_new(r, ns);
-  l.docs = arena_bson(c->arena);
+  l.docs = arena_bson(a);
   store_each_collection(request_node(r)->store, list_one, &l);
   virtual_list(request_node(r), a, r->db, list_virtual, &l);
-  cursor_from_array(c, l.docs);
+  if (l.filter && !filter_listed(&l, err)) return false;
+  struct cursor *c = cursor_new(r, ns);
+  cursor_from_array(c, doc_copy(c->arena, l.docs));
   return cursor_reply(r, c, batch_size, false, reply, err);
 }
 
@@ -163,13 +180,14 @@ bool list_databases_run(struct request *r, bson_t *reply, struct error *err) {
   const bson_t *filter;
   if (!optional_doc(a, r->body, "filter", false, &filter, err) || !node_read_concern(r, err)) return false;
   if (filter && !bson_empty(filter)) {
-    l.filter = match_parse_without_where(a, filter, &(struct match_options){0}, err);
+    l.filter = match_parse_without_where(a, filter, &(struct match_options){.budget = work_yielding(r->op)}, err);
     if (!l.filter) return false;
   }
   struct map *sizes = map_new();
   arena_on_free(a, free_sizes, sizes);
   store_each_collection(request_node(r)->store, add_size, sizes); // in order of names
   map_each(sizes, list_database, &l);
+  if (l.filter && !match_ok(l.filter, err)) return false;
   BSON_APPEND_ARRAY(reply, "databases", l.array);
   if (l.name_only) return true;
   BSON_APPEND_INT64(reply, "totalSize", l.total);

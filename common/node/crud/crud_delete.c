@@ -5,27 +5,33 @@
 #include "common/bson/doc.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/own_documents.h"
+#include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
+
+static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *before, const bson_t *after) {
+  const struct delete_statement *s = statement;
+  if (s->answer) return s->answer(a, s->answer_ctx, before);
+  bson_t *plain = arena_bson(a);
+  BSON_APPEND_INT32(plain, "n", 1);
+  return plain;
+}
 
 enum step delete_document(struct batch *b, void *statement, struct collection *c, const struct exec_row *row,
                           struct error *err) {
   struct delete_statement *s = statement;
+  struct recipe recipe = {NULL, answer_of, s, s->query.options.budget};
+  struct preparation p = {0};
   enum step step = batch_lock_document(b, c, row->rid, err);
+  if (step == STEP_DONE) step = prepare_document(b, c, row, &recipe, &p, err);
   if (step == STEP_DONE) step = unique_check(b, c, row->doc, NULL, row->rid, err);
   if (step == STEP_DONE) step = batch_may_act(b, err);
   if (step != STEP_DONE) return step;
   struct shard_point at = {0};
   if (b->retryable && !collection_point_of(c, b->scratch, row->doc, &at, err)) return STEP_FAILED;
-  const bson_t *answer = s->answer ? s->answer(b->scratch, s->answer_ctx, row->doc) : NULL;
-  if (!answer) {
-    bson_t *plain = arena_bson(b->scratch);
-    BSON_APPEND_INT32(plain, "n", 1);
-    answer = plain;
-  }
   struct change_list *l = write_changes(b->w);
   change_remove(l, c, (struct document_place){row->file, row->rid}, row->doc);
   batch_wrote(b, c, row->file, row->rid, NULL);
-  batch_record(b, l, answer, c, &at);
+  batch_record(b, l, p.answer, c, &at);
   if (!s->multi && s->arena) s->before = doc_copy(s->arena, row->doc);
   s->deleted++;
   return STEP_DONE;

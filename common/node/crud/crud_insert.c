@@ -4,22 +4,34 @@
 
 #include "common/bson/doc.h"
 #include "common/node/crud/own_documents.h"
-#include "common/node/crud/write_batch.h"
+#include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
 
 struct insert_statement {
+  struct request *r;
   const bson_t *doc;
   const bson_t *answer;
+  struct budget budget;
 };
 
-static enum step evaluate_insert(struct batch *b, void *statement, struct error *err) {
+static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
+                          struct error *err) {
   const struct insert_statement *s = statement;
+  return document_for_insert(a, document_with_times(s->r, a, s->doc), &out->after, err);
+}
+
+static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *before, const bson_t *after) {
+  return ((const struct insert_statement *)statement)->answer;
+}
+
+static enum step evaluate_insert(struct batch *b, void *statement, struct error *err) {
+  struct insert_statement *s = statement;
   struct collection *c;
-  const bson_t *doc;
+  struct preparation p;
   enum step step = batch_collection(b, true, &c, err);
   if (step != STEP_DONE) return step;
-  if (!document_for_insert(b->scratch, document_with_times(b->r, b->scratch, s->doc), &doc, err)) return STEP_FAILED;
-  return insert_step(b, c, doc, s->answer, err);
+  step = prepare_document(b, c, NULL, &(struct recipe){make_document, answer_of, s, &s->budget}, &p, err);
+  return step == STEP_DONE ? insert_step(b, c, &p, err) : step;
 }
 
 // Both forms of the command: an array in the body, or a section of documents.
@@ -30,7 +42,7 @@ static bool insert_all(struct batch *b, struct documents *docs, int32_t *n, stru
   else
     BSON_APPEND_INT32(answer, "n", 1);
   for (size_t i = 0; documents_next(docs, &doc); i++) {
-    struct insert_statement s = {.doc = &doc, .answer = answer};
+    struct insert_statement s = {.r = b->r, .doc = &doc, .answer = answer};
     const bson_t *before;
     switch (batch_run(b, i, docs->count, evaluate_insert, &s, &before, err)) {
     case OUTCOME_ANSWERED: (*n)++; break;

@@ -36,8 +36,6 @@ static bool parse_modify(struct request *r, struct modify *m, struct error *err)
   if (fields && !bson_empty(fields)) {
     m->projection = projection_parse(a, fields, true, q->match, &q->options, err);
     if (!m->projection) return false;
-    if (projection_runs_scripts(m->projection)) // the answer for retries is made with the write, where nobody can wait
-      return error_set(err, ERR_CommandNotSupported, "JavaScript is not supported in the projection of findAndModify");
     if (m->return_new && projection_is_positional(m->projection)) {
       return error_set(err, ERR_BadValue, "cannot use a positional projection and return the new document");
     }

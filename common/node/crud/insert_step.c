@@ -5,7 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/node/crud/capped.h"
-#include "common/node/crud/validation.h"
+#include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
 #include "common/node/plans/executor.h"
 #include "common/sharding/chunk_map.h"
@@ -23,22 +23,20 @@ bool document_is_owned(struct batch *b, const struct collection *c, const bson_t
                             "the document belongs to a chunk of another shard");
 }
 
-bool document_is_valid(struct batch *b, const struct collection *c, const bson_t *before, const bson_t *doc,
-                       struct error *err) {
+bool document_is_valid(struct batch *b, const struct preparation *p, struct error *err) {
   const struct node_hooks *h = &b->n->hooks;
-  if (h->validate && !strncmp(b->ns, "config.", 7) && !h->validate(h->ctx, b->ns, doc, err)) return false;
-  return bson_empty(c->options) || doc_bool(b->r->body, "bypassDocumentValidation", false) ||
-         validation_accepts(b->n->own->validators, b->scratch, c, before, doc, err);
+  if (h->validate && !strncmp(b->ns, "config.", 7) && !h->validate(h->ctx, b->ns, p->after, err)) return false;
+  return validation_enforce(b->scratch, b->ns, p->after, p->validity, err);
 }
 
-enum step insert_step(struct batch *b, struct collection *c, const bson_t *doc, const bson_t *answer,
-                      struct error *err) {
+enum step insert_step(struct batch *b, struct collection *c, const struct preparation *p, struct error *err) {
+  const bson_t *doc = p->after;
   struct shard_point at = {0};
   if (!collection_point_of(c, b->scratch, doc, &at, err) || !document_is_owned(b, c, doc, at, err)) return STEP_FAILED;
   enum step step = unique_check(b, c, NULL, doc, 0, err);
   if (step == STEP_DONE) step = batch_may_act(b, err);
   if (step != STEP_DONE) return step;
-  if (!document_is_valid(b, c, NULL, doc, err)) return STEP_FAILED;
+  if (!document_is_valid(b, p, err)) return STEP_FAILED;
   step = capped_make_room(b, c, doc, err);
   if (step != STEP_DONE) return step;
   int64_t rid = collection_next_rid(c);
@@ -46,6 +44,6 @@ enum step insert_step(struct batch *b, struct collection *c, const bson_t *doc, 
   struct change_list *l = write_changes(b->w);
   change_put(l, c, file->id, rid, doc);
   batch_wrote(b, c, file->id, rid, doc);
-  batch_record(b, l, answer, c, &at);
+  batch_record(b, l, p->answer, c, &at);
   return STEP_DONE;
 }

@@ -27,7 +27,8 @@ struct own_documents {
   char *path; // of the file: a document {ns, doc} after the other
   struct own *all;
   size_t n, cap, bytes;
-  struct map *ids; // of all; the values say nothing
+  struct map *ids;       // of all; the values say nothing
+  struct mutex changing; // a statement has it, and yields: readers copy what they need at once
   struct mutex saving;
 };
 
@@ -61,12 +62,12 @@ static void replace(struct own_documents *d, struct own *o, const bson_t *doc) {
   o->doc = bson_copy(doc);
 }
 
-// Those of the namespace that match (NULL: all), or the first one only.
-static size_t take_out(struct own_documents *d, const char *ns, const struct match *match, bool only_one) {
+// Those of the namespace that are chosen (by their place; NULL: all).
+static size_t take_out(struct own_documents *d, const char *ns, const bool *chosen) {
   size_t kept = 0, n = d->n;
   for (size_t i = 0; i < n; i++) {
     struct own o = d->all[i];
-    if ((only_one && kept < i) || strcmp(o.ns, ns) != 0 || (match && !match_doc(match, o.doc))) {
+    if (strcmp(o.ns, ns) != 0 || (chosen && !chosen[i])) {
       d->all[kept++] = o;
       continue;
     }
@@ -255,18 +256,18 @@ static bool upsert(struct result *x, uint32_t i, const struct update_statement *
   return true;
 }
 
-// All of a statement in one uninterrupted step: the documents are few.
 static bool update_statement(struct result *x, uint32_t i, const bson_t *spec, struct error *err) {
   struct update_statement s;
   struct own_documents *d = x->documents;
   if (!update_statement_parse(x->r, x->arena, spec, &s, err)) return false;
   if (s.query.sort) return error_set(err, ERR_CommandNotSupported, "a sorted update in the database local");
-  work_holds(x->r->op, s.query.options.budget);
+  work_yields(x->r->op, s.query.options.budget, NULL, NULL);
   int32_t found = 0;
   for (size_t k = 0; k < d->n && (s.multi || !found); k++) {
     const bson_t *after;
     bool modified;
     int position;
+    if (!budget_spend(s.query.options.budget, 10, err)) return false;
     if (strcmp(d->all[k].ns, x->r->ns) != 0 || !match_doc_position(s.query.match, d->all[k].doc, &position)) continue;
     if (!update_apply(s.update, x->arena, d->all[k].doc, position, s.now_ms, false, &after, &modified, err) ||
         !check_room(d, after, err))
@@ -282,8 +283,14 @@ static bool update_statement(struct result *x, uint32_t i, const bson_t *spec, s
 static bool delete_statement(struct result *x, uint32_t i, const bson_t *spec, struct error *err) {
   struct delete_statement s;
   if (!delete_statement_parse(x->r, x->arena, spec, &s, err)) return false;
-  work_holds(x->r->op, s.query.options.budget);
-  x->n += (int32_t)take_out(x->documents, x->r->ns, s.query.match, !s.multi);
+  work_yields(x->r->op, s.query.options.budget, NULL, NULL);
+  const struct own_documents *d = x->documents;
+  bool *chosen = arena_zalloc(x->arena, d->n * sizeof *chosen);
+  for (size_t k = 0; k < d->n && match_ok(s.query.match, NULL); k++) {
+    chosen[k] = !strcmp(d->all[k].ns, x->r->ns) && match_doc(s.query.match, d->all[k].doc);
+    if (chosen[k] && !s.multi) break;
+  }
+  x->n += (int32_t)take_out(x->documents, x->r->ns, chosen);
   return match_ok(s.query.match, err);
 }
 
@@ -293,14 +300,17 @@ static bool run_all(struct request *r, struct documents *given, struct result *x
   bson_t one;
   struct error why;
   bool ordered = doc_bool(r->body, "ordered", true);
-  *x = (struct result){.r = r, .documents = request_node(r)->own->documents, .arena = r->op->arena};
+  *x = (struct result){.r = r, .documents = request_node(r)->own->documents, .arena = arena_child(r->op->arena)};
   x->errors = arena_bson(r->op->arena);
   x->upserted = arena_bson(r->op->arena);
   for (uint32_t i = 0; documents_next(given, &one); i++) {
     bool ok = !r->has_txn_number ||
               error_set(&why, ERR_IllegalOperation, "retryable writes is not supported for unreplicated ns: %s", r->ns);
+    if (!mutex_lock(r->op, &x->documents->changing, err)) return false;
+    arena_reset(x->arena);
     ok = ok && run(x, i, &one, &why);
-    if (!op_yield_if_due(r->op, err)) return false; // between statements others run
+    mutex_unlock(&x->documents->changing);
+    if (!op_check(r->op, err) || !op_yield_if_due(r->op, err)) return false;
     if (ok) continue;
     reply_append_write_error(x->errors, x->n_errors++, (int32_t)i, &why);
     if (ordered) break;
@@ -340,7 +350,10 @@ bool own_delete(struct request *r, struct documents *specs, bson_t *reply, struc
 
 bool own_drop(struct request *r, bson_t *reply, struct error *err) {
   struct own_documents *d = request_node(r)->own->documents;
-  if (!take_out(d, r->ns, NULL, false)) return true; // as MongoDB, which answers the same for what is not there
+  if (!mutex_lock(r->op, &d->changing, err)) return false;
+  size_t n = take_out(d, r->ns, NULL);
+  mutex_unlock(&d->changing);
+  if (!n) return true; // as MongoDB, which answers the same for what is not there
   BSON_APPEND_INT32(reply, "nIndexesWas", 1);
   BSON_APPEND_UTF8(reply, "ns", r->ns);
   return save(r->op, d, err);

@@ -3,7 +3,7 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/loop/work.h"
+#include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
 #include "common/query/update/outline.h"
 #include "common/sharding/chunk_map.h"
@@ -13,10 +13,11 @@ static const bson_t *copy_doc(struct arena *a, const bson_t *doc) {
   return doc ? doc_copy(a, doc) : NULL;
 }
 
-static const bson_t *answer_of(struct batch *b, const struct update_statement *s, const bson_t *before,
-                               const bson_t *after, bool inserted) {
-  if (s->answer) return s->answer(b->scratch, s->answer_ctx, before, after, inserted);
-  bson_t *answer = arena_bson(b->scratch);
+static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *before, const bson_t *after) {
+  const struct update_statement *s = statement;
+  bool inserted = !before;
+  if (s->answer) return s->answer(a, s->answer_ctx, before, after, inserted);
+  bson_t *answer = arena_bson(a);
   BSON_APPEND_INT32(answer, "n", 1);
   BSON_APPEND_INT32(answer, "nModified", inserted ? 0 : 1);
   bson_value_t id;
@@ -107,57 +108,21 @@ static void add_update(struct batch *b, const struct update_statement *s, struct
   batch_remember(b, after);
 }
 
-static bool evaluate(struct update_statement *s, struct arena *a, const bson_t *before, const bson_t **after,
-                     bool *modified, struct error *err) {
+static bool make_version(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
+                         struct error *err) {
+  struct update_statement *s = statement;
+  const bson_t *made;
+  if (!before)
+    return update_upsert_document(s->update, a, s->query.match, s->now_ms, &made, err) &&
+           document_for_insert(a, made, &out->after, err);
   s->position = -1;
   match_doc_position(s->query.match, before, &s->position);
-  return update_apply(s->update, a, before, s->position, s->now_ms, false, after, modified, err);
+  return update_apply(s->update, a, before, s->position, s->now_ms, false, &out->after, &out->modified, err);
 }
 
-static void evaluate_ahead(struct operation *op, void *ctx) {
-  struct update_statement *s = ctx;
-  struct update_ahead *x = &s->ahead;
-  work_yields(op, s->query.options.budget, NULL, NULL); // the copy and the statement are this command's own
-  x->ok = evaluate(s, x->arena, x->before, &x->after, &x->modified, x->err);
-  x->done = true;
-  work_rests(s->query.options.budget);
-}
-
-static enum step evaluate_later(struct batch *b, struct update_statement *s, const bson_t *before) {
-  struct update_ahead *x = &s->ahead;
-  if (x->arena)
-    arena_reset(x->arena);
-  else
-    x->arena = arena_child(s->arena);
-  x->before = doc_copy(x->arena, before);
-  x->err = arena_zalloc(x->arena, sizeof *x->err);
-  x->done = false;
-  b->work = evaluate_ahead;
-  b->work_ctx = s;
-  return STEP_LONG;
-}
-
-// The document's new version. The locks that are held, and effects that are not proposed, allow no yield here: what
-// takes long is evaluated ahead, without them, and counts if the document is still the same then.
-static enum step new_version(struct batch *b, struct update_statement *s, const bson_t *before, const bson_t **after,
-                             bool *modified, struct error *err) {
-  enum { MOST_CHANGES = 3 }; // of a document that changes all the time the new version is made while nobody else runs
-  struct update_ahead *x = &s->ahead;
-  struct budget *budget = s->query.options.budget;
-  if (x->before) {
-    bool same = x->done && doc_equal_bytes(before, x->before);
-    x->changed = same ? 0 : x->changed + 1;
-    x->before = NULL;
-    if (same && !x->ok) error_copy(err, x->err, b->scratch);
-    *after = x->after;
-    *modified = x->modified;
-    if (same) return x->ok ? STEP_DONE : STEP_FAILED;
-  }
-  (x->changed < MOST_CHANGES ? work_pauses : work_holds)(b->op, budget);
-  bool ok = evaluate(s, b->scratch, before, after, modified, err), paused = budget->paused;
-  work_rests(budget);
-  if (paused) return evaluate_later(b, s, before);
-  return ok ? STEP_DONE : STEP_FAILED;
+static enum step prepare(struct batch *b, struct update_statement *s, const struct collection *c,
+                         const struct exec_row *row, struct preparation *out, struct error *err) {
+  return prepare_document(b, c, row, &(struct recipe){make_version, answer_of, s, s->query.options.budget}, out, err);
 }
 
 enum step update_document(struct batch *b, void *statement, struct collection *c, const struct exec_row *row,
@@ -165,24 +130,23 @@ enum step update_document(struct batch *b, void *statement, struct collection *c
   struct update_statement *s = statement;
   enum step locked = batch_lock_document(b, c, row->rid, err);
   if (locked != STEP_DONE) return locked;
-  const bson_t *after;
-  bool modified;
-  enum step evaluated = new_version(b, s, row->doc, &after, &modified, err);
+  struct preparation p;
+  enum step evaluated = prepare(b, s, c, row, &p, err);
   if (evaluated != STEP_DONE) return evaluated;
-  if (modified) {
+  const bson_t *after = p.after;
+  if (p.modified) {
     struct place to = {.file = row->file};
     enum step step = place_update(b, s, c, row->doc, after, &to, err);
     if (step == STEP_DONE) step = unique_check(b, c, row->doc, to.elsewhere ? NULL : after, row->rid, err);
     if (step == STEP_DONE) step = batch_may_act(b, err);
     if (step != STEP_DONE) return step;
-    if (!document_is_valid(b, c, row->doc, after, err)) return STEP_FAILED;
+    if (!document_is_valid(b, &p, err)) return STEP_FAILED;
     if (b->retryable && !bson_empty(c->shard_key) && !to.at.key.data)
       collection_point_of(c, b->scratch, after, &to.at, NULL);
-    const bson_t *answer = answer_of(b, s, row->doc, after, false);
     if (to.elsewhere)
-      add_departure(b, c, row, after, answer, &to.at);
+      add_departure(b, c, row, after, p.answer, &to.at);
     else
-      add_update(b, s, c, row, to.file, after, answer, &to.at);
+      add_update(b, s, c, row, to.file, after, p.answer, &to.at);
     s->modified++;
   }
   s->matched++;
@@ -220,52 +184,24 @@ static enum step place_upsert(struct batch *b, const struct collection *c, const
   return STEP_FAILED;
 }
 
-static enum step leave_insert(struct batch *b, struct collection *c, const bson_t *doc, const bson_t *answer,
-                              struct error *err) {
+static enum step leave_insert(struct batch *b, struct collection *c, const struct preparation *p, struct error *err) {
   enum step step = batch_may_act(b, err);
   if (step != STEP_DONE) return step;
-  if (!document_is_valid(b, c, NULL, doc, err)) return STEP_FAILED;
-  if (b->retryable) batch_record(b, write_changes(b->w), answer, c, NULL);
-  batch_moved(b, doc, answer);
+  if (!document_is_valid(b, p, err)) return STEP_FAILED;
+  if (b->retryable) batch_record(b, write_changes(b->w), p->answer, c, NULL);
+  batch_moved(b, p->after, p->answer);
   return STEP_DONE;
 }
 
-static void make_ahead(struct operation *op, void *ctx) {
-  struct update_statement *s = ctx;
-  s->made_error = arena_zalloc(s->arena, sizeof *s->made_error);
-  work_yields(op, s->query.options.budget, NULL, NULL); // the statement is this command's own
-  if (!update_upsert_document(s->update, s->arena, s->query.match, s->now_ms, &s->made, s->made_error)) s->made = NULL;
-  work_rests(s->query.options.budget);
-}
-
-// What an upsert inserts depends on the statement alone: if it takes long it is made once, while others run.
-static enum step make_document(struct batch *b, struct update_statement *s, const bson_t **made, struct error *err) {
-  struct budget *budget = s->query.options.budget;
-  *made = s->made;
-  if (s->made) return STEP_DONE;
-  if (s->made_error) {
-    error_copy(err, s->made_error, b->scratch);
-    return STEP_FAILED;
-  }
-  work_pauses(b->op, budget);
-  bool ok = update_upsert_document(s->update, b->scratch, s->query.match, s->now_ms, made, err),
-       paused = budget->paused;
-  work_rests(budget);
-  if (!paused) return ok ? STEP_DONE : STEP_FAILED;
-  b->work = make_ahead;
-  b->work_ctx = s;
-  return STEP_LONG;
-}
-
 enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c, struct error *err) {
-  const bson_t *made, *doc;
-  enum step step = make_document(b, s, &made, err);
+  struct preparation p;
+  enum step step = prepare(b, s, c, NULL, &p, err);
   if (step != STEP_DONE) return step;
-  if (!document_for_insert(b->scratch, made, &doc, err)) return STEP_FAILED;
+  const bson_t *doc = p.after;
   bool moves;
   step = place_upsert(b, c, doc, &moves, err);
   if (step != STEP_DONE) return step;
-  step = (moves ? leave_insert : insert_step)(b, c, doc, answer_of(b, s, NULL, doc, true), err);
+  step = (moves ? leave_insert : insert_step)(b, c, &p, err);
   if (step != STEP_DONE) return step;
   batch_remember(b, doc);
   bson_value_t id;

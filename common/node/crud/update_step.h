@@ -6,16 +6,6 @@
 #include "common/node/plans/executor.h"
 #include "common/query/update/update.h"
 
-// The new version of a document, made from a copy while others run because that takes long; or why there is none.
-struct update_ahead {
-  struct arena *arena;  // NULL: never needed
-  const bson_t *before; // NULL: none at the moment
-  const bson_t *after;
-  bool done, ok, modified;
-  struct error *err;
-  int changed; // how often the document was another one afterwards
-};
-
 struct update_statement {
   struct query query;
   struct update *update;
@@ -24,9 +14,6 @@ struct update_statement {
   const struct key_ranges *only; // ... and what it is about; NULL = everything
   int64_t now_ms;
   int position; // of the array element that the filter met in the document at hand, -1 = none
-  struct update_ahead ahead;
-  const bson_t *made;       // what an upsert inserts, if that was made ahead
-  struct error *made_error; // ... or why not; NULL: it was not tried
   // The record for retries of a single update; findAndModify makes its own. NULL: {n, nModified[, upserted]}.
   const bson_t *(*answer)(struct arena *a, void *ctx, const bson_t *before, const bson_t *after, bool inserted);
   void *answer_ctx;

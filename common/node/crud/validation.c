@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/collation.h"
@@ -39,7 +38,7 @@ bool validation_check(struct arena *a, const char *ns, const bson_t *command, st
   if (!strcmp(db, "admin") || !strcmp(db, "config") || !strcmp(db, "local"))
     return error_set(err, ERR_InvalidOptions,
                      "Document validators are not allowed on collection %s in the %s internal database", ns, db);
-  return validator_parse(a, &filter, 0, NULL, err) != NULL;
+  return validator_parse(a, &filter, &(struct match_options){0}, err) != NULL;
 }
 
 const bson_t *validation_options(struct arena *a, const bson_t *options, const bson_t *command, bool modifies) {
@@ -67,7 +66,9 @@ const bson_t *validation_options(struct arena *a, const bson_t *options, const b
 struct kept {
   uint64_t generation; // of the collection
   struct arena *arena;
-  struct match *match;
+  struct match *match;  // NULL: parsing was interrupted, or fails though it did not once
+  struct budget budget; // the match's: stands in for that of who uses it
+  bool of_now;
 };
 
 struct validators {
@@ -97,65 +98,82 @@ static bool speaks_of_time(const bson_t *filter) {
   return memmem(bson_get_data(filter), filter->len, now, sizeof now - 1) != NULL;
 }
 
-static const struct collation *collation_in(struct arena *a, const struct collection *c) {
+static const struct collation *collation_in(struct arena *a, const struct validated *c) {
   const struct collation *out;
   return collation_of(a, c->options, &out, NULL) ? out : NULL;
 }
 
-// NULL: it cannot be parsed, though it could once.
-static const struct match *parsed(struct validators *v, struct arena *a, const struct collection *c,
-                                  const bson_t *filter, struct error *err) {
-  if (speaks_of_time(filter)) return validator_parse(a, filter, clock_wall_ms(), collation_in(a, c), err);
-  struct kept *k = map_get(v->by_uuid, c->uuid, sizeof c->uuid);
-  if (k && k->generation == c->generation) return k->match;
-  if (k) free_kept(map_remove(v->by_uuid, c->uuid, sizeof c->uuid));
+// A match serves one at a time, and its user may yield: so it is not among the kept ones meanwhile.
+static struct kept *borrow(struct validators *v, const struct validated *c, const bson_t *filter,
+                           const struct budget *budget) {
+  struct kept *k = map_remove(v->by_uuid, c->uuid, VALIDATED_UUID_BYTES);
+  if (k && k->generation == c->generation) {
+    k->budget = *budget;
+    return k;
+  }
+  if (k) free_kept(k);
+  k = calloc(1, sizeof *k);
+  *k = (struct kept){
+      .generation = c->generation, .arena = arena_new(), .budget = *budget, .of_now = speaks_of_time(filter)};
+  struct match_options o = {.collation = collation_in(k->arena, c), .budget = &k->budget};
+  k->match = validator_parse(k->arena, filter, &o, NULL);
+  return k;
+}
+
+static void give_back(struct validators *v, const struct validated *c, struct kept *k, struct budget *budget) {
+  *budget = k->budget;
+  if (k->of_now || !k->match || !validator_is_usable(k->match) || map_get(v->by_uuid, c->uuid, VALIDATED_UUID_BYTES)) {
+    free_kept(k);
+    return;
+  }
   if (map_count(v->by_uuid) == MOST_KEPT) { // some are of collections that are gone
     map_free(v->by_uuid, free_kept);
     v->by_uuid = map_new();
   }
-  k = calloc(1, sizeof *k);
-  *k = (struct kept){.generation = c->generation, .arena = arena_new()};
-  k->match = validator_parse(k->arena, filter, 0, collation_in(k->arena, c), err);
-  (void)map_put(v->by_uuid, c->uuid, sizeof c->uuid, k);
-  return k->match;
+  (void)map_put(v->by_uuid, c->uuid, VALIDATED_UUID_BYTES, k);
 }
 
 // --- documents ---
 
-static bool refuse(struct arena *a, const struct collection *c, const bson_t *filter, const bson_t *doc,
-                   struct error *err) {
+static const bson_t *refusal(struct arena *a, const struct validated *c, const bson_t *filter, const bson_t *doc,
+                             struct budget *budget) {
   bson_t *extra = arena_bson(a), info;
   BSON_APPEND_DOCUMENT_BEGIN(extra, "errInfo", &info);
-  validator_explain(a, filter, collation_in(a, c), doc, &info);
+  validator_explain(a, filter, &(struct match_options){.collation = collation_in(a, c), .budget = budget}, doc, &info);
   bson_append_document_end(extra, &info);
-  error_set(err, ERR_DocumentValidationFailure, "Document failed validation");
-  return error_extra(err, a, extra);
+  return extra;
 }
 
-// A filter that cannot be evaluated does not match. It remembers that, and is not kept.
-static bool matches(struct validators *v, struct arena *a, const struct collection *c, const bson_t *filter,
-                    const bson_t *doc) {
-  const struct match *m = parsed(v, a, c, filter, NULL);
-  bool yes = m && match_doc(m, doc);
-  if (m && !match_ok(m, NULL)) {
-    struct kept *k = map_remove(v->by_uuid, c->uuid, sizeof c->uuid);
-    if (k) free_kept(k);
-  }
+// A filter that cannot be evaluated does not match.
+static bool matches(struct validators *v, const struct validated *c, const bson_t *filter, const bson_t *doc,
+                    struct budget *budget) {
+  struct kept *k = borrow(v, c, filter, budget);
+  bool yes = k->match && match_doc(k->match, doc);
+  give_back(v, c, k, budget);
   return yes;
 }
 
-bool validation_accepts(struct validators *v, struct arena *a, const struct collection *c, const bson_t *before,
-                        const bson_t *doc, struct error *err) {
+struct validity validation_judge(struct validators *v, struct arena *a, const struct validated *c, const bson_t *before,
+                                 const bson_t *doc, struct budget *budget) {
+  const struct validity valid = {0};
   bson_t filter;
-  if (bson_empty(c->options) || !doc_doc(c->options, "validator", &filter)) return true;
+  if (!doc_doc(c->options, "validator", &filter)) return valid;
   const char *level = doc_str(c->options, "validationLevel", "strict");
-  if (!strcmp(level, "off")) return true;
-  if (matches(v, a, c, &filter, doc)) return true;
+  if (!strcmp(level, "off") || matches(v, c, &filter, doc, budget)) return valid;
   // Under `moderate` a document that was wrong before may stay wrong.
-  if (before && !strcmp(level, "moderate") && !matches(v, a, c, &filter, before)) return true;
-  if (strcmp(doc_str(c->options, "validationAction", "error"), "warn") != 0) return refuse(a, c, &filter, doc, err);
+  if (before && !strcmp(level, "moderate") && !matches(v, c, &filter, before, budget)) return valid;
+  bool warns = !strcmp(doc_str(c->options, "validationAction", "error"), "warn");
+  return (struct validity){.invalid = true, .refusal = warns ? NULL : refusal(a, c, &filter, doc, budget)};
+}
+
+bool validation_enforce(struct arena *a, const char *ns, const bson_t *doc, struct validity v, struct error *err) {
   bson_value_t id;
-  log_warn("STORAGE", "Document would fail validation", "namespace:s id:s", c->ns,
-           doc_value(doc, "_id", &id) ? value_text(a, &id) : "");
+  if (v.refusal) {
+    error_set(err, ERR_DocumentValidationFailure, "Document failed validation");
+    return error_extra(err, a, v.refusal);
+  }
+  if (v.invalid)
+    log_warn("STORAGE", "Document would fail validation", "namespace:s id:s", ns,
+             doc_value(doc, "_id", &id) ? value_text(a, &id) : "");
   return true;
 }

@@ -99,7 +99,55 @@ static enum step check_session(struct batch *b, struct error *err) {
   return attempt_check(b->n->own->attempts, b->client, &b->attempt, id, err) ? STEP_DONE : STEP_FAILED;
 }
 
+static void end_reservation(struct batch *b) {
+  if (b->reserved.lock) write_abandon(b->reserved.lock);
+  b->reserved.state = RESERVATION_NONE;
+}
+
+static bool is_reserved(const struct batch *b, const struct collection *c, int64_t rid) {
+  const struct reservation *r = &b->reserved;
+  return r->state == RESERVATION_HELD && r->rid == rid && !memcmp(r->collection, c->uuid, sizeof c->uuid);
+}
+
+void batch_reserve(struct batch *b, const struct collection *c, int64_t rid) {
+  struct reservation *r = &b->reserved;
+  if (b->transaction || is_reserved(b, c, rid)) return; // a transaction's view does not change
+  end_reservation(b);
+  if (!r->lock) r->lock = write_begin(b->op, b->n->repl);
+  r->state = RESERVATION_WANTED;
+  r->rid = rid;
+  memcpy(r->collection, c->uuid, sizeof c->uuid);
+}
+
+// Of a collection that is gone there is nothing to lock.
+static bool lock_reserved(const struct batch *b, struct write *w) {
+  const struct collection *c = store_collection_by_uuid(b->n->store, b->reserved.collection);
+  return !c || write_lock_document(w, c, b->reserved.rid);
+}
+
+static bool await_reservation(struct batch *b, struct error *err) {
+  if (b->reserved.state != RESERVATION_WANTED) return true;
+  while (!lock_reserved(b, b->reserved.lock))
+    if (!write_wait(b->op, b->reserved.lock, err)) return false;
+  b->reserved.state = RESERVATION_HELD;
+  return true;
+}
+
+// The lock goes to the write that has the change.
+static bool use_reservation(struct batch *b) {
+  if (b->reserved.state != RESERVATION_HELD) return true;
+  end_reservation(b);
+  return lock_reserved(b, b->w);
+}
+
+void batch_next_document(struct batch *b) {
+  end_reservation(b);
+  b->document = (struct document_work){0};
+}
+
 enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid, struct error *err) {
+  if (is_reserved(b, c, rid)) return STEP_DONE;
+  end_reservation(b);
   if (!write_lock_document(b->w, c, rid)) return STEP_WAIT;
   if (!b->transaction || !view_changed(b->access->view, c, rid)) return STEP_DONE;
   error_set(
@@ -121,6 +169,7 @@ void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer) {
 }
 
 enum step batch_may_act(struct batch *b, struct error *err) {
+  if (!use_reservation(b)) return STEP_WAIT;
   enum step step = check_session(b, err);
   if (step != STEP_DONE) return step;
   if (b->transaction && !transaction_has_room(b->transaction, err)) return STEP_FAILED;
@@ -177,7 +226,8 @@ void batch_record(struct batch *b, struct change_list *l, const bson_t *answer, 
 
 bool batch_pause(struct batch *b, struct error *err) {
   // Proposing frees the locks of a statement that failed.
-  return write_propose(b->w, err) && op_yield(b->op, err) && write_admit(b->op, b->n->repl, err);
+  return write_propose(b->w, err) && await_reservation(b, err) && op_yield(b->op, err) &&
+         write_admit(b->op, b->n->repl, err);
 }
 
 bool batch_work(struct batch *b, struct error *err) {
@@ -187,6 +237,7 @@ bool batch_work(struct batch *b, struct error *err) {
 }
 
 bool batch_wait(struct batch *b, struct error *err) {
+  end_reservation(b);
   if (!write_wait(b->op, b->w, err)) return false;
   forget_pending(b);
   return true;
@@ -203,6 +254,7 @@ static bool fail_command(const struct batch *b, struct error *err) {
 // invariant: what a statement found is not from the past, also when nothing was to be written: then a barrier takes the
 // entry's place.
 bool batch_commit(struct batch *b, struct error *err) {
+  end_reservation(b);
   uint64_t before = write_last_index(b->w);
   bool barrier = !b->transaction; // whose commit does that for all of its statements
   if (!write_commit(b->op, b->w, err) ||
@@ -373,6 +425,7 @@ enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate e
                        const bson_t **answer, struct error *err) {
   b->partly = false;
   enum outcome outcome = run_statement(b, i, total, evaluate, statement, answer, err);
+  batch_next_document(b);
   end_many(b);
   if (outcome == OUTCOME_ABORT) (void)fail_command(b, err);
   return outcome;

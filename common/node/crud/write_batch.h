@@ -32,6 +32,21 @@ enum step {
   STEP_FAILED, // err says why
 };
 
+// What was done ahead for the document at hand; in the batch's `ahead_arena`.
+struct document_work {
+  struct ahead *ahead;    // preparation.c
+  struct taking *takings; // what indexes said of its new version (unique.c)
+  int in_vain;            // how often the document was another one afterwards
+};
+
+// batch_reserve()
+struct reservation {
+  enum { RESERVATION_NONE, RESERVATION_WANTED, RESERVATION_HELD } state;
+  uint8_t collection[16];
+  int64_t rid;
+  struct write *lock; // has the document's lock, and never a change
+};
+
 struct batch {
   struct request *r;
   struct node *n;
@@ -61,7 +76,9 @@ struct batch {
   bool many, partly;    // it changes many documents; it has changed some at an earlier attempt or at this one
   void (*work)(struct operation *op, void *ctx); // of STEP_LONG: evaluates a copy ahead. May yield.
   void *work_ctx;
-  struct taking *takings;     // large documents that indexes were asked about ahead (unique.c)
+  struct document_work document;
+  struct arena *ahead_arena; // NULL: never needed
+  struct reservation reserved;
   struct capped_room *capped; // of a capped collection (crud/capped.h); NULL: nothing was added to one
   int64_t started_us;
   // --- the reply ---
@@ -102,8 +119,12 @@ bool batch_pause(struct batch *b, struct error *err);
 // Proposes and waits for the lock that was refused. batch_run() does so for STEP_WAIT.
 bool batch_wait(struct batch *b, struct error *err);
 
-// Does the `work` of STEP_LONG, with nothing unproposed and no lock held.
+// Does the `work` of STEP_LONG, with nothing unproposed and no lock held but a reservation.
 bool batch_work(struct batch *b, struct error *err);
+// From the next batch_pause() on other writers of this one document wait, so that a long evaluation of it comes to an
+// end. That lasts until the statement acts, ends, or waits for a lock itself: so there is no deadlock.
+void batch_reserve(struct batch *b, const struct collection *c, int64_t rid);
+void batch_next_document(struct batch *b); // forgets what was done ahead and reserved
 
 struct query;
 // Whether the filter matches a new version that an earlier statement made and that cannot be read yet: STEP_WAIT.
@@ -154,19 +175,19 @@ bool index_values_of_key(struct arena *a, const struct collation *c, const bson_
 // delete); also that every index can hold it. rid: its own, for an update. STEP_FAILED: E11000.
 enum step unique_check(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after, int64_t rid,
                        struct error *err);
+// Whether that will ask for STEP_LONG; `after` must have been prepared ahead then (preparation.h).
+bool unique_check_takes_long(const struct collection *c, const bson_t *after);
 // Fills err as MongoDB words a duplicate: message, keyPattern, keyValue.
 bool duplicate_error(struct error *err, struct arena *a, const char *ns, const struct index *i, const bson_t *doc,
                      struct key key);
 
 // --- insert_step.c ---
 
-// Adds a new document: keys, ownership, place. Used by insert and by upserts. answer: the record for retries.
-enum step insert_step(struct batch *b, struct collection *c, const bson_t *doc, const bson_t *answer,
-                      struct error *err);
-// What the collection's validator, and of config.* the daemon, say of a document that a client stores in the place of
-// `before` (NULL: it is new); part of the step that acts.
-bool document_is_valid(struct batch *b, const struct collection *c, const bson_t *before, const bson_t *doc,
-                       struct error *err);
+struct preparation;
+// Adds a new document: keys, ownership, place. Used by insert and by upserts.
+enum step insert_step(struct batch *b, struct collection *c, const struct preparation *p, struct error *err);
+// What the collection's validator, and of config.* the daemon, say of the new version; part of the step that acts.
+bool document_is_valid(struct batch *b, const struct preparation *p, struct error *err);
 // Whether this shard may hold the document under the checked metadata; err StaleConfig. at: its place in `c`.
 bool document_is_owned(struct batch *b, const struct collection *c, const bson_t *doc, struct shard_point at,
                        struct error *err);

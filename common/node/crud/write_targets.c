@@ -23,7 +23,9 @@ static bool look_again(struct batch *b, const struct executor *e, struct collect
 }
 
 static bool pause_scan(struct batch *b, struct executor *e, struct collection **c, struct error *err) {
+  int64_t rid;
   executor_save(e);
+  if (executor_is_outrun(e, &rid)) batch_reserve(b, executor_collection(e), rid);
   if (!batch_pause(b, err)) return false;
   if (executor_has_work(e) && (!executor_work(b->op, e, err) || !batch_pause(b, err))) return false;
   return look_again(b, e, c, err);
@@ -59,7 +61,7 @@ static bool reread(struct batch *b, struct executor *e, struct collection **c, s
     *there = v ? view_find_rid(v, *c, b->scratch, row->file, row->rid, &row->doc)
                : store_find_rid(*c, b->scratch, row->file, row->rid, &row->doc);
     if (!store_all_read(b->n->store, unread, err)) return false;
-    enum exec_status status = *there ? executor_judge(e, b->op, row->doc, err) : EXEC_END;
+    enum exec_status status = *there ? executor_judge(e, b->op, row, err) : EXEC_END;
     *there = status == EXEC_ROW && access_owns(b->access, b->scratch, row->doc);
     if (status != EXEC_PAUSE) return status != EXEC_ERROR;
     if (!pause_scan(b, e, c, err)) return false;
@@ -217,6 +219,7 @@ enum step target_each(struct batch *b, struct collection *c, const struct query 
     enum step step = act_with_waits(b, &c, e, &row, act, ctx, err);
     if (step != STEP_DONE) return step;
     map_put(done, &rid, sizeof rid, done);
+    batch_next_document(b);
     arena_reset(b->scratch);
   }
 }

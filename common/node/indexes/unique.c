@@ -4,6 +4,7 @@
 // them meanwhile, and a later statement of the same batch waits until it sees them as they will be.
 #include "common/node/crud/write_batch.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/collation.h"
@@ -19,11 +20,12 @@ bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, st
   return index_form_keys(a, i->form, doc, out, err);
 }
 
+static int compare_keys(const void *a, const void *b) {
+  return key_compare(*(const struct key *)a, *(const struct key *)b);
+}
+
 static bool contains(const struct index_keys *set, struct key key) {
-  for (size_t k = 0; k < set->n; k++) {
-    if (key_compare(set->keys[k], key) == 0) return true;
-  }
-  return false;
+  return set->n && bsearch(&key, set->keys, set->n, sizeof key, compare_keys);
 }
 
 // Walks the combinations of values that the pattern's fields have in the document (at most one of them an array) until
@@ -168,7 +170,7 @@ static bool is_taken(const struct index *i, const bson_t *before, const bson_t *
 // pool, without locks, and counts if the document is still the same then.
 struct taking {
   struct taking *next;
-  uint32_t index_id;
+  const bson_t *spec;
   struct index_form form;
   const bson_t *doc;
   bool taken;
@@ -184,25 +186,32 @@ static void take_ahead(struct operation *op, void *ctx) {
   op_run_in_pool(op, take_in_pool, ctx);
 }
 
+enum { LARGE = 40000 }; // bytes
+
+static bool takes_long(const struct index *i, const bson_t *after) {
+  return after->len >= LARGE && i->form->type && i->form->type->takes_long;
+}
+
+bool unique_check_takes_long(const struct collection *c, const bson_t *after) {
+  for (size_t k = 1; k < c->n_indexes; k++)
+    if (takes_long(c->indexes[k], after)) return true;
+  return false;
+}
+
 static enum step take(struct batch *b, const struct index *i, const bson_t *before, const bson_t *after,
                       struct error *err) {
-  enum { LARGE = 40000, MOST_TRIES = 8 }; // bytes; a document that is another one each time is looked at here
-  size_t tries = 0;
-  for (const struct taking *t = b->takings; t; t = t->next) {
-    if (t->index_id != i->id) continue;
-    tries++;
-    if (!doc_equal_bytes(t->doc, after)) continue;
+  for (const struct taking *t = b->document.takings; t; t = t->next) {
+    if (!doc_equal_bytes(t->spec, i->spec)) continue;
     if (t->taken) return STEP_DONE;
     *err = t->err;
     return STEP_FAILED;
   }
-  if (after->len < LARGE || tries >= MOST_TRIES || !i->form->type || !i->form->type->takes_long)
-    return is_taken(i, before, after, err) ? STEP_DONE : STEP_FAILED;
-  struct arena *a = b->op->arena;
+  if (!takes_long(i, after)) return is_taken(i, before, after, err) ? STEP_DONE : STEP_FAILED;
+  struct arena *a = b->ahead_arena;
   struct taking *t = arena_zalloc(a, sizeof *t);
-  *t = (struct taking){.next = b->takings, .index_id = i->id, .doc = doc_copy(a, after)};
-  (void)index_form_read(a, doc_copy(a, i->spec), &t->form, NULL);
-  b->takings = t;
+  *t = (struct taking){.next = b->document.takings, .spec = doc_copy(a, i->spec), .doc = after};
+  (void)index_form_read(a, t->spec, &t->form, NULL);
+  b->document.takings = t;
   b->work = take_ahead;
   b->work_ctx = t;
   return STEP_LONG;

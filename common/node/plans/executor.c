@@ -56,8 +56,13 @@ struct executor *executor_open(struct arena *a, struct node *n, struct collectio
 }
 
 void executor_for_write(struct executor *e, bool one) {
-  e->x.writes = true;
+  e->x.writes = e->x.judge.needs_present = true;
   if (e->trial && one) e->trial->wanted = 1;
+}
+
+bool executor_is_outrun(const struct executor *e, int64_t *rid) {
+  *rid = e->x.judge.rid;
+  return judge_has_work(&e->x.judge) && e->x.judge.changed >= JUDGE_MOST_CHANGES;
 }
 
 enum exec_status executor_choose(struct executor *e, const struct operation *op, struct error *err) {
@@ -155,8 +160,9 @@ bool executor_pause(struct operation *op, struct executor *e, struct error *err)
   return op_yield(op, err) && executor_work(op, e, err) && executor_alive(e, err);
 }
 
-enum exec_status executor_judge(struct executor *e, const struct operation *op, const bson_t *doc, struct error *err) {
-  enum exec_status status = judge_document(&e->x.judge, op, doc, err);
+enum exec_status executor_judge(struct executor *e, const struct operation *op, struct exec_row *row,
+                                struct error *err) {
+  enum exec_status status = judge_document(&e->x.judge, op, row->rid, &row->doc, err);
   work_rests(e->x.query->options.budget);
   return status;
 }

@@ -40,7 +40,10 @@ bool executor_has_work(const struct executor *e);
 bool executor_work(struct operation *op, struct executor *e, struct error *err);
 // Whether a document matches the query: EXEC_ROW, EXEC_END for no, EXEC_ERROR; EXEC_PAUSE: that takes long, do the work
 // and ask again.
-enum exec_status executor_judge(struct executor *e, const struct operation *op, const bson_t *doc, struct error *err);
+enum exec_status executor_judge(struct executor *e, const struct operation *op, struct exec_row *row,
+                                struct error *err);
+// At a pause of a write: whether a document changes faster than it is judged. The caller keeps its writers out then.
+bool executor_is_outrun(const struct executor *e, int64_t *rid);
 // After any other wait: is the collection still there, may the access still be used?
 bool executor_alive(const struct executor *e, struct error *err);
 // Ends the scan before its arena goes.

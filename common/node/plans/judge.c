@@ -15,26 +15,23 @@ static void judge_later(struct judge *j, const bson_t *doc) {
   j->done = false;
 }
 
-enum exec_status judge_document(struct judge *j, const struct operation *op, const bson_t *doc, struct error *err) {
-  enum { MOST_CHANGES = 3 }; // a document that changes all the time is judged while nobody else runs
+enum exec_status judge_document(struct judge *j, const struct operation *op, int64_t rid, const bson_t **doc,
+                                struct error *err) {
   struct budget *b = j->query->options.budget;
-  if (j->doc) {
-    bool same = j->done && doc_equal_bytes(doc, j->doc);
-    j->changed = same ? 0 : j->changed + 1;
-    j->doc = NULL;
-    if (same) return j->matches ? EXEC_ROW : EXEC_END;
+  const bson_t *judged = j->done && j->rid == rid ? j->doc : NULL;
+  j->doc = NULL;
+  j->rid = rid;
+  if (judged && doc_equal_bytes(*doc, judged)) return j->matches ? EXEC_ROW : EXEC_END;
+  j->changed = judged ? j->changed + 1 : 0;
+  if (j->changed >= JUDGE_MOST_CHANGES && !(j->needs_present && j->matches)) {
+    *doc = judged;
+    return j->matches ? EXEC_ROW : EXEC_END;
   }
-  if (op && j->changed < MOST_CHANGES && match_measures_long(j->query->match, doc)) {
-    judge_later(j, doc);
-    return EXEC_PAUSE;
-  }
-  if (op && j->changed < MOST_CHANGES)
-    work_pauses(op, b);
-  else if (op)
-    work_holds(op, b);
-  if (match_doc(j->query->match, doc)) return EXEC_ROW;
-  if (b->paused) {
-    judge_later(j, doc);
+  bool later = op && match_measures_long(j->query->match, *doc);
+  if (op) work_pauses(op, b);
+  if (!later && match_doc(j->query->match, *doc)) return EXEC_ROW;
+  if (later || b->paused) {
+    judge_later(j, *doc);
     return EXEC_PAUSE;
   }
   return match_ok(j->query->match, err) ? EXEC_END : EXEC_ERROR;

@@ -63,9 +63,9 @@ static enum exec_status accept_match(struct plan_run *r, const struct exec_row *
   return EXEC_ROW;
 }
 
-static enum exec_status accept_document(struct plan_run *r, const struct operation *op, const struct exec_row *row,
+static enum exec_status accept_document(struct plan_run *r, const struct operation *op, struct exec_row *row,
                                         bool owned, struct error *err) {
-  enum exec_status status = judge_document(&r->x->judge, op, row->doc, err);
+  enum exec_status status = judge_document(&r->x->judge, op, row->rid, &row->doc, err);
   if (status == EXEC_PAUSE) hold(r, row);
   return status == EXEC_ROW ? accept_match(r, row, owned) : status;
 }

@@ -5,6 +5,7 @@
 
 #include "common/auth/builtin_roles.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
 #include "common/node/sessions/cursors.h"
@@ -94,14 +95,15 @@ static bool append_all(struct request *r, const struct names *ids,
   struct arena *scratch = arena_child(r->op->arena);
   bson_t *array = arena_bson(r->op->arena), given;
   list_of(r->body, "filter", &given);
-  const struct match *filter = match_parse(r->op->arena, &given, &(struct match_options){0}, err);
+  const struct match *filter =
+      match_parse_without_where(r->op->arena, &given, &(struct match_options){.budget = work_yielding(r->op)}, err);
   if (!filter) return false;
   for (size_t i = 0, n = 0; i < ids->n; i++) {
     const bson_t *doc = describe(request_node(r), scratch, ids->ids[i], shown_by(r->body));
     if (doc && match_doc(filter, doc)) bson_append_document(array, arena_printf(scratch, "%zu", n++), -1, doc);
     arena_reset(scratch);
     if (array->len > DOC_MAX_BYTES) return error_set(err, ERR_BSONObjectTooLarge, "Too many %s for one reply", field);
-    if (!op_yield_if_due(r->op, err)) return false;
+    if (!match_ok(filter, err) || !op_yield_if_due(r->op, err)) return false;
   }
   return BSON_APPEND_ARRAY(reply, field, array);
 }

@@ -4,13 +4,14 @@
 
 #include "common/query/match/match.h"
 
-// The filter as one of a validator, where $where, $text and what sorts by distance have no place (BadValue). now_ms: as
-// in struct match_options. c: the collection's collation. The match borrows from nothing.
-struct match *validator_parse(struct arena *a, const bson_t *filter, int64_t now_ms, const struct collation *c,
-                              struct error *err);
+// The filter as one of a validator, where $where, $text and what sorts by distance have no place (BadValue). The
+// match borrows from nothing.
+struct match *validator_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err);
+// For another document. One that could not be evaluated is not, but one that its budget interrupted.
+bool validator_is_usable(const struct match *m);
 
 // {failingDocumentId, details}: MongoDB's errInfo for a document that the filter refuses.
-void validator_explain(struct arena *a, const bson_t *filter, const struct collation *c, const bson_t *doc,
+void validator_explain(struct arena *a, const bson_t *filter, const struct match_options *o, const bson_t *doc,
                        bson_t *out);
 
 #endif

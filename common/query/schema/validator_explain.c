@@ -20,7 +20,7 @@ enum {
 struct explanation {
   struct arena *arena;
   const bson_t *doc;
-  const struct collation *collation;
+  const struct match_options *options;
   size_t room;
   const char *unknown; // a clause that cannot be explained; NULL = none
 };
@@ -86,7 +86,7 @@ static const bson_t *as_filter(struct arena *a, const struct clause *c) {
 }
 
 static bool holds(const struct explanation *e, const bson_t *filter) {
-  const struct match *m = match_parse(e->arena, filter, &(struct match_options){.collation = e->collation}, NULL);
+  const struct match *m = match_parse(e->arena, filter, e->options, NULL);
   return m && match_doc(m, e->doc);
 }
 
@@ -307,7 +307,8 @@ static void explain_list(struct explanation *e, const struct clause *c, bool tur
 
 static void explain_schema(struct explanation *e, const struct clause *c, bool turned, bson_t *out) {
   bson_t list;
-  const struct schema *s = schema_parse(e->arena, c->arg, NULL, NULL);
+  struct schema_use use = {.budget = e->options->budget, .failure = arena_zalloc(e->arena, sizeof *use.failure)};
+  const struct schema *s = schema_parse(e->arena, c->arg, &use, NULL);
   BSON_APPEND_UTF8(out, "operatorName", "$jsonSchema");
   if (s) schema_append_texts(s, out);
   if (turned || !s) {
@@ -323,7 +324,7 @@ static void explain_schema(struct explanation *e, const struct clause *c, bool t
 static void explain_clause(struct explanation *e, const struct clause *c, bool turned, bson_t *out) {
   enum { WORDS = 200 };
   size_t size = as_filter(e->arena, c)->len + WORDS;
-  e->room = e->room > size ? e->room - size : 0;
+  e->room = e->room > size && budget_spend(e->options->budget, e->doc->len / WORDS, NULL) ? e->room - size : 0;
   if (!e->room) return;
   if (!strcmp(c->name, "$and") || !strcmp(c->name, "$or") || !strcmp(c->name, "$nor")) {
     explain_list(e, c, turned, out);
@@ -379,9 +380,9 @@ static void append_note(int32_t code, const char *text, bson_t *out) {
   bson_append_document_end(out, &details);
 }
 
-void validator_explain(struct arena *a, const bson_t *filter, const struct collation *c, const bson_t *doc,
+void validator_explain(struct arena *a, const bson_t *filter, const struct match_options *o, const bson_t *doc,
                        bson_t *out) {
-  struct explanation e = {.arena = a, .doc = doc, .collation = c, .room = ROOM};
+  struct explanation e = {.arena = a, .doc = doc, .options = o, .room = ROOM};
   bson_value_t whole = value_doc(filter), id;
   bson_t *details = arena_bson(a);
   if (doc_value(doc, "_id", &id)) doc_append_value(out, "failingDocumentId", &id);
@@ -401,11 +402,9 @@ void validator_explain(struct arena *a, const bson_t *filter, const struct colla
 
 // --- what a validator may be ---
 
-struct match *validator_parse(struct arena *a, const bson_t *filter, int64_t now_ms, const struct collation *c,
-                              struct error *err) {
+struct match *validator_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err) {
   struct error why = {0};
-  struct match *m =
-      match_parse_without_where(a, filter, &(struct match_options){.now_ms = now_ms, .collation = c}, &why);
+  struct match *m = match_parse_without_where(a, filter, o, &why);
   bool in_or;
   if (m && match_near(m))
     error_set(&why, 5626500, "$geoNear, $near, and $nearSphere are not allowed in this context");
@@ -416,4 +415,8 @@ struct match *validator_parse(struct arena *a, const bson_t *filter, int64_t now
   if (!why.code) return m;
   if (err) *err = why;
   return NULL;
+}
+
+bool validator_is_usable(const struct match *m) {
+  return match_ok(m, NULL) || m->runtime->interrupted;
 }

@@ -62,7 +62,7 @@ static void explanation_is_limited(void **state) {
   long_text[LENGTH] = 0;
   BSON_APPEND_INT32(doc, "_id", 7);
   BSON_APPEND_UTF8(doc, "a", long_text);
-  validator_explain(a, filter, NULL, doc, info);
+  validator_explain(a, filter, &(struct match_options){0}, doc, info);
   assert_int_equal(doc_i64(info, "failingDocumentId", 0), 7);
   assert_true(doc_has(info, "note"));
   assert_true(info->len < 1000);
@@ -82,7 +82,7 @@ static void explanation_is_not_too_deep(void **state) {
   }
   bson_t *filter = arena_bson(a), *info = arena_bson(a);
   BSON_APPEND_DOCUMENT(filter, "$jsonSchema", schema);
-  validator_explain(a, filter, NULL, doc, info);
+  validator_explain(a, filter, &(struct match_options){0}, doc, info);
   assert_int_equal(doc_i64(info, "failingDocumentId", 0), 7);
   assert_true(doc_nests_within(bson_get_data(info), info->len, DOC_MAX_STORED_DEPTH));
   arena_free(a);
