@@ -184,9 +184,9 @@ static struct shard *shard_new(struct loop *l) {
   struct shard *sh = memset(aligned_alloc(128, size), 0, size);
   sh->loop = l;
   sh->recovered_term = -1;
-  sh->metadata = metadata_new(sh);
+  sh->metadata = metadata_new(sh, cache_flush_soon);
   sh->deleter = range_deleter_new(sh);
-  sh->migrations = migrations_new(sh);
+  sh->migrations = migrations_new(sh, migration_recover_soon);
   sh->parts = parts_new();
   sh->ddl_locks = ddl_locks_new();
   sh->ddl_jobs = ddl_jobs_new();

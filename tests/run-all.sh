@@ -10,6 +10,7 @@ step() { echo; echo "== $* ($((SECONDS - started)) s)"; }
 
 step "build"
 make --no-print-directory -s -j"$jobs" all
+tests/circles.sh
 step "build with ASan and UBSan"
 make --no-print-directory -s -j"$jobs" SAN=1 BUILD=build-san all
 step "unit tests"

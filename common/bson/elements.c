@@ -48,7 +48,6 @@ void elements_append(bson_t *to, const bson_t *from, bool (*leaves_out)(const ch
   uint32_t size = htole32((uint32_t)len);
   memcpy(bytes, &size, sizeof size);
   bson_t kept;
-  doc_view(&kept, bytes, len);
-  bson_concat(to, &kept);
+  if (bson_init_static(&kept, bytes, len)) bson_concat(to, &kept);
   if (bytes != small) bson_free(bytes);
 }

@@ -1,9 +1,11 @@
-// One cursor of the router: the shards' streams, their merge, and the making of batches.
+// One cursor of the router: its id, the shards' streams, their merge, and the making of batches.
 #include "mongos/cursors/router_cursor_internal.h"
 
 #include <string.h>
 
 #include "common/base/arena_held.h"
+#include "common/base/clock.h"
+#include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/net/reading/foreign_reads.h"
 #include "common/net/reading/spill_files.h"
@@ -108,6 +110,35 @@ void cursor_kill_streams(struct router_cursor *c) {
 void cursor_discard(struct router_cursor *c) {
   cursor_kill_streams(c);
   cursor_free(c);
+}
+
+void cursor_register(struct router_cursor *c) {
+  struct router_cursors *all = c->rt->cursors;
+  do {
+    c->id = (int64_t)(random_u64() >> 1);
+  } while (c->id == 0 || map_get(all->by_id, &c->id, sizeof c->id) != NULL);
+  map_put(all->by_id, &c->id, sizeof c->id, c);
+  c->last_used_ms = clock_mono_ms();
+  cursor_time_rest(&c->time, all->rt->loop);
+  all->opened++;
+}
+
+void cursor_unregister(struct router_cursor *c) {
+  map_remove(c->rt->cursors->by_id, &c->id, sizeof c->id);
+  c->id = 0;
+}
+
+enum cursor_kill cursor_kill(struct router *rt, int64_t id) {
+  struct router_cursor *c = map_get(rt->cursors->by_id, &id, sizeof id);
+  if (c == NULL) return CURSOR_NOT_FOUND;
+  cursor_unregister(c);
+  if (c->op == NULL) {
+    cursor_discard(c);
+    return CURSOR_KILLED;
+  }
+  c->killed = true; // whoever uses it discards it
+  operation_kill(c->op, ERR_CursorNotFound);
+  return CURSOR_KILLED;
 }
 
 // --- the merged stream ---

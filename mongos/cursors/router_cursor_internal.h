@@ -59,6 +59,13 @@ struct router_cursor {
   size_t booked; // cursor_memory.h
 };
 
+struct router_cursors {
+  struct router *rt;
+  struct map *by_id;
+  int64_t timed_out, opened;
+  struct operation *reaper;
+};
+
 struct shard_stream *cursor_add_stream(struct router_cursor *c); // empty; the caller fills it
 void cursor_free(struct router_cursor *c);                       // its memory; the shards' cursors stay
 void cursor_kill_streams(struct router_cursor *c);               // ends the shards' cursors, in the background

@@ -1,4 +1,4 @@
-// All cursors of the router: their ids, getMore, killCursors, and the end of those that nobody uses.
+// All cursors of the router: getMore, and the end of those that nobody uses.
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,13 +15,6 @@ enum {
   REFRESH_TIMEOUT_MS = 10000,
 };
 
-struct router_cursors {
-  struct router *rt;
-  struct map *by_id;
-  int64_t timed_out, opened;
-  struct operation *reaper;
-};
-
 static void free_value(void *value) {
   cursor_free(value);
 }
@@ -31,22 +24,6 @@ void router_cursors_free(struct router_cursors *all) {
   map_free(all->by_id, free_value);
   map_free(all->rt->cursor_kills, NULL);
   free(all);
-}
-
-void cursor_register(struct router_cursor *c) {
-  struct router_cursors *all = c->rt->cursors;
-  do {
-    c->id = (int64_t)(random_u64() >> 1);
-  } while (c->id == 0 || map_get(all->by_id, &c->id, sizeof c->id) != NULL);
-  map_put(all->by_id, &c->id, sizeof c->id, c);
-  c->last_used_ms = clock_mono_ms();
-  cursor_time_rest(&c->time, all->rt->loop);
-  all->opened++;
-}
-
-void cursor_unregister(struct router_cursor *c) {
-  map_remove(c->rt->cursors->by_id, &c->id, sizeof c->id);
-  c->id = 0;
 }
 
 const bson_t **cursor_claim(void *router, int64_t id, struct arena **memory) {
@@ -190,19 +167,6 @@ bool cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batc
   if (!c->killed) cursor_unregister(c);
   cursor_discard(c);
   return ok;
-}
-
-enum cursor_kill cursor_kill(struct router *rt, int64_t id) {
-  struct router_cursor *c = map_get(rt->cursors->by_id, &id, sizeof id);
-  if (c == NULL) return CURSOR_NOT_FOUND;
-  cursor_unregister(c);
-  if (c->op == NULL) {
-    cursor_discard(c);
-    return CURSOR_KILLED;
-  }
-  c->killed = true; // whoever uses it discards it
-  operation_kill(c->op, ERR_CursorNotFound);
-  return CURSOR_KILLED;
 }
 
 void calls_kill_cursors(struct router *rt, const struct request *r, const struct shard_call *calls, size_t n) {

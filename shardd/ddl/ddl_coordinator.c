@@ -1,4 +1,4 @@
-// Locks, documents and calls of DDL operations; taking them up again.
+// Documents and calls of DDL operations; taking them up again.
 #include "shardd/ddl/ddl_coordinator.h"
 
 #include <stdlib.h>
@@ -16,103 +16,15 @@
 
 enum {
   RETRY_MS = 1000,
-  STUCK_MS = 10000, // after as long without success others are told; each try may take 15 s itself
   ANSWER_MS = 5000, // for an answer to "are you there"
   ABSENT_MS = 3000, // for any member to come back
   LOOK_MS = 100,
-  LOOK_AFTER_MS = 2000, // how often who waits for the lock looks whether that has a future
 };
-
-struct database_lock {
-  struct mutex mutex;
-  size_t users;                  // holder and waiters
-  const struct operation *stuck; // the holder's, while what it has recorded cannot go on; NULL = it can
-  int64_t stuck_since_ms;        // loop time
-  struct error why;              // without extra fields
-};
-
-struct ddl_locks {
-  struct map *databases; // name -> struct database_lock
-  bool resuming, resume_again;
-};
-
-struct ddl_locks *ddl_locks_new(void) {
-  struct ddl_locks *l = calloc(1, sizeof *l);
-  l->databases = map_new();
-  return l;
-}
-
-void ddl_locks_free(struct ddl_locks *l) {
-  if (!l) return;
-  map_free(l->databases, free);
-  free(l);
-}
 
 const char *ddl_owner(struct arena *a, const char *type, const uint8_t uuid[16]) {
   char text[37];
   uuid_text(uuid, text);
   return arena_printf(a, "%s/%s", type, text);
-}
-
-// --- locks ---
-
-static void drop_user(struct ddl_locks *l, const char *db, struct database_lock *d) {
-  if (--d->users > 0) return;
-  map_removes(l->databases, db);
-  free(d);
-}
-
-static bool is_stuck(const struct operation *op, const struct database_lock *d, struct error *err) {
-  if (!d->stuck || loop_now_ms(op->loop) - d->stuck_since_ms < STUCK_MS) return false;
-  // Not the cause's own code: that would be taken for this member's absence.
-  error_set(err, ERR_FailedToSatisfyReadPreference,
-            "An operation on the database is recorded and cannot go on; it does as soon as it can :: caused by :: %s",
-            d->why.message);
-  return true;
-}
-
-static bool await_lock(struct operation *op, struct database_lock *d, struct error *err) {
-  while (d->mutex.held) {
-    bool timed_out;
-    if (event_wait_for(op, &d->mutex.freed, LOOK_AFTER_MS, &timed_out, err)) return true; // it was handed over
-    if (!timed_out || is_stuck(op, d, err)) return false;
-  }
-  return mutex_lock(op, &d->mutex, err);
-}
-
-bool ddl_lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err) {
-  struct database_lock *d = map_gets(l->databases, db);
-  if (!d) {
-    d = calloc(1, sizeof *d);
-    map_puts(l->databases, db, d);
-  }
-  d->users++;
-  if (await_lock(op, d, err)) return true;
-  drop_user(l, db, d);
-  return false;
-}
-
-void ddl_unlock_database(struct ddl_locks *l, const char *db) {
-  struct database_lock *d = map_gets(l->databases, db);
-  if (!d) return;
-  mutex_unlock(&d->mutex);
-  drop_user(l, db, d);
-}
-
-bool ddl_is_stuck(const struct shard *sh, const char *db, const struct operation *by, struct error *err) {
-  const struct database_lock *d = map_gets(sh->ddl_locks->databases, db);
-  return d && d->stuck == by && is_stuck(by, d, err);
-}
-
-// why NULL: it goes on.
-static void note_stuck(struct operation *op, struct shard *sh, const char *ns, const struct error *why) {
-  struct database_lock *d = map_gets(sh->ddl_locks->databases, namespace_database(op->arena, ns));
-  if (!d) return;
-  if (why && !d->stuck) d->stuck_since_ms = loop_now_ms(op->loop);
-  d->stuck = why ? op : NULL;
-  if (!why) return;
-  d->why = *why;
-  d->why.extra = NULL;
 }
 
 // --- documents ---
@@ -180,12 +92,12 @@ static bool carry_on(struct operation *op, void *ctx, bool *more, struct error *
   const struct carrying *c = ctx;
   struct error refused = {0};
   *more = !c->steps(op, c->sh, c->ns, c->doc, &refused, err);
-  note_stuck(op, c->sh, c->ns, *more ? err : NULL);
+  ddl_note_stuck(op, c->sh, c->ns, *more ? err : NULL);
   if (!*more && refused.code) *err = refused;
   if (!*more) return !refused.code;
   struct error why = *err;
   if (!op_check(op, err) || !repl_in_office(c->sh->node.repl)) {
-    note_stuck(op, c->sh, c->ns, NULL);
+    ddl_note_stuck(op, c->sh, c->ns, NULL);
     return op_check(op, err) && error_set(err, ERR_NotWritablePrimary, "not primary");
   }
   log_warn("SHARDING", "A recorded operation cannot go on now and is tried again", "namespace:s error:e", c->ns, &why);
@@ -195,7 +107,7 @@ static bool carry_on(struct operation *op, void *ctx, bool *more, struct error *
 bool ddl_carry_out(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, ddl_steps steps,
                    struct error *err) {
   bool ok = op_in_batches(op, carry_on, &(struct carrying){sh, ns, doc, steps}, err);
-  note_stuck(op, sh, ns, NULL);
+  ddl_note_stuck(op, sh, ns, NULL);
   return ok;
 }
 

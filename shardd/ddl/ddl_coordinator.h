@@ -8,20 +8,10 @@
 #define SHARDLET_SHARDD_DDL_COORDINATOR_H
 
 #include "common/node/catalog/ddl.h"
+#include "shardd/ddl/ddl_locks.h"
 #include "shardd/metadata/metadata.h"
 
 #define DDL_NS "config.system.sharding_ddl_coordinators"
-
-struct ddl_locks *ddl_locks_new(void);
-void ddl_locks_free(struct ddl_locks *l); // NULL is allowed
-// The database's lock alone, for who changes nothing: moves go on.
-bool ddl_lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err);
-void ddl_unlock_database(struct ddl_locks *l, const char *db);
-
-// Whether `by` has the database's lock, for something recorded that has not got on for a while: a shard does not
-// answer. err says why. (What waits for the lock gives up then by itself: it has recorded nothing, and must not be done
-// later.)
-bool ddl_is_stuck(const struct shard *sh, const char *db, const struct operation *by, struct error *err);
 
 // The database's lock, after what is left of earlier operations on `ns` was completed. Migrations of ns are ended
 // (unless they are in their critical section: then they are waited for) and kept away. ns may be a database's name.

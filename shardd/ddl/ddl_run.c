@@ -8,7 +8,7 @@
 #include "common/net/requests/known_fields.h"
 #include "common/node/catalog/done.h"
 #include "shardd/background.h"
-#include "shardd/ddl/ddl_coordinator.h"
+#include "shardd/ddl/ddl_locks.h"
 
 enum { LOOK_AFTER_MS = 2000 }; // how often who waits looks whether there is something to wait for
 

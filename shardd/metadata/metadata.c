@@ -7,7 +7,6 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "shardd/ddl/move_primary.h"
-#include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/metadata_secondary.h"
 #include "shardd/migration/migration_recovery.h"
 
@@ -22,11 +21,13 @@ struct metadata {
   struct map *namespaces; // ns -> struct ns_metadata
   struct map *databases;  // db -> struct db_metadata
   uint64_t last_seq;
+  void (*refreshed)(struct shard *sh, const char *ns);
 };
 
-struct metadata *metadata_new(struct shard *sh) {
+struct metadata *metadata_new(struct shard *sh, void (*refreshed)(struct shard *sh, const char *ns)) {
   struct metadata *m = calloc(1, sizeof *m);
   m->sh = sh;
+  m->refreshed = refreshed;
   m->namespaces = map_new();
   m->databases = map_new();
   return m;
@@ -281,7 +282,7 @@ static bool refresh_ns(struct operation *op, struct metadata *m, struct ns_metad
     bool ok = load_routing(op, m, n, &r, err);
     if (refresh_end(&n->refresh, ok)) {
       install(m, n, r);
-      if (repl_is_primary(m->sh->node.repl)) cache_flush_soon(m->sh, n->ns);
+      if (repl_is_primary(m->sh->node.repl)) m->refreshed(m->sh, n->ns);
     } else {
       routing_unref(r);
     }

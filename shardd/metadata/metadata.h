@@ -60,7 +60,8 @@ struct db_metadata {
   size_t pins;
 };
 
-struct metadata *metadata_new(struct shard *sh);
+// refreshed: told on a primary when a routing table was loaded; it does not yield.
+struct metadata *metadata_new(struct shard *sh, void (*refreshed)(struct shard *sh, const char *ns));
 void metadata_free(struct metadata *m);       // NULL is allowed
 void metadata_forget_all(struct metadata *m); // at step-up and step-down: all unknown, critical sections left
 

@@ -26,7 +26,6 @@
 #include "shardd/failpoint.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/metadata.h"
-#include "shardd/migration/migration_recovery.h"
 #include "shardd/ranges/range_deleter.h"
 
 enum {
@@ -231,7 +230,7 @@ static void end_reception(struct operation *op, void *reception) {
   unregister(r);
   // The recovery leaves alone what is registered, so it begins after that. Also for a range that an earlier reception
   // had adopted, and that could not wait for its donor's word while this one ran.
-  if (!clean || local_count(&r->sh->node, RECIPIENTS_NS, arena_bson(op->arena))) migration_recover_soon(r->sh);
+  if (!clean || local_count(&r->sh->node, RECIPIENTS_NS, arena_bson(op->arena))) r->sh->migrations->left_over(r->sh);
   log_steps(op, r);
 }
 
@@ -277,7 +276,7 @@ void migration_destination_resume(struct operation *op, void *reception) {
 static bool release_unknown(struct operation *op, struct shard *sh, const uint8_t id[16], struct error *err) {
   if (!repl_barrier(op, sh->node.repl, err)) return false;
   if (!migration_is_adopted(op, sh, id)) return true; // settled, or nothing was adopted
-  migration_recover_soon(sh);
+  sh->migrations->left_over(sh);
   return error_set(err, ERR_ConflictingOperationInProgress, "The range that was received is being recovered");
 }
 

@@ -13,9 +13,10 @@ struct hold {
   size_t n;
 };
 
-struct migrations *migrations_new(struct shard *sh) {
+struct migrations *migrations_new(struct shard *sh, void (*left_over)(struct shard *sh)) {
   struct migrations *m = calloc(1, sizeof *m);
   m->sh = sh;
+  m->left_over = left_over;
   m->holds = map_new();
   return m;
 }

@@ -10,15 +10,16 @@ struct reception; // migration_destination.h
 
 struct migrations {
   struct shard *sh;
-  struct donation *donation;        // the running one; NULL = none
-  struct reception *reception;      // the running one, or one restored at step-up that waits for its donor's word
-  struct reception *last_reception; // the one that ended last: its donor may still ask how; NULL = none
-  struct map *holds;                // ns -> how many splits, merges and DDL operations keep migrations away
-  bool recovering, recover_again;   // migration_recovery.c
+  struct donation *donation;           // the running one; NULL = none
+  struct reception *reception;         // the running one, or one restored at step-up that waits for its donor's word
+  struct reception *last_reception;    // the one that ended last: its donor may still ask how; NULL = none
+  struct map *holds;                   // ns -> how many splits, merges and DDL operations keep migrations away
+  bool recovering, recover_again;      // migration_recovery.c
+  void (*left_over)(struct shard *sh); // told by a reception that leaves something to be recovered
   struct event changed;
 };
 
-struct migrations *migrations_new(struct shard *sh);
+struct migrations *migrations_new(struct shard *sh, void (*left_over)(struct shard *sh));
 void migrations_free(struct migrations *m); // NULL is allowed
 
 // Whether one of `ns` runs, or waits for its donor's word.

@@ -192,7 +192,7 @@ struct sim_node *sim_shard_start(int shard) {
   sh->name = m->node.name;
   sh->node.daemon = m;
   sh->config = replica_set_watch(sim.loop, m->node.remotes, SIM_CONFIG, NULL);
-  sh->metadata = metadata_new(sh);
+  sh->metadata = metadata_new(sh, cache_flush_soon);
   version_check_hooks(sh, &sh->node.hooks);
   return &m->node;
 }

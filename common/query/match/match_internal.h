@@ -111,6 +111,9 @@ struct match_parser {
   const struct match_options *options;
   struct variables *variables; // made at the first $expr
   struct match_runtime *runtime;
+  // For $elemMatch, where a whole filter begins anew: match_parse_object() and match_is_pathless().
+  struct match_node *(*parse_object)(struct match_parser *p, const bson_value_t *obj);
+  bool (*is_pathless)(const char *name);
   bool no_where;
   bool sub_document; // inside $elemMatch: $expr is not allowed
   struct error *err;
@@ -145,7 +148,7 @@ struct match_operator {
   bool (*parse)(const struct match_leaf *l); // false: l->p->err is set
 };
 const struct match_operator *match_operator_find(const char *name);
-const char *match_pathless_name(size_t i);
+const char *match_leaf_name(size_t i);     // of those under a field; NULL behind the last
 const char *match_operator_name(size_t i); // of all, also those without a field; NULL behind the last
 
 bool match_parse_bits(const struct match_leaf *l);

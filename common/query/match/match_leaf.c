@@ -17,6 +17,29 @@ static struct match_node *leaf_new(struct match_parser *p, const struct match_op
   return n;
 }
 
+bool match_is_operator_doc(const bson_value_t *v) {
+  bson_iter_t it;
+  if (!value_is_doc(v) || !value_iter(v, &it) || !bson_iter_next(&it) || bson_iter_key(&it)[0] != '$') return false;
+  // A document with $ref and $id is a DBRef: a value.
+  bool ref = false, id = false;
+  do {
+    ref |= strcmp(bson_iter_key(&it), "$ref") == 0;
+    id |= strcmp(bson_iter_key(&it), "$id") == 0;
+  } while (bson_iter_next(&it));
+  return !(ref && id);
+}
+
+struct match_node *match_parse_equality(struct match_parser *p, const char *path, const bson_value_t *v) {
+  if (v->value_type == BSON_TYPE_UNDEFINED) {
+    error_set(p->err, ERR_BadValue, "cannot compare to undefined");
+    return NULL;
+  }
+  struct match_node *n = match_node_new(p, MATCH_EQ, "$eq", path);
+  n->test = match_test_eq;
+  n->value = *v;
+  return n;
+}
+
 static bool parse_eq(const struct match_leaf *l) {
   struct match_node *n = match_parse_equality(l->p, l->path, l->arg);
   if (!n) return false;
@@ -236,14 +259,14 @@ static bool parse_elem_match(const struct match_leaf *l) {
   l->p->sub_document = true;
   // {$elemMatch: {$gt: 1}} looks at the elements themselves; {$elemMatch: {$or: [..]}} and fields look into them.
   bool of_values = match_is_operator_doc(l->arg) && value_iter(l->arg, &it) && bson_iter_next(&it) &&
-                   !match_is_pathless(bson_iter_key(&it));
+                   !l->p->is_pathless(bson_iter_key(&it));
   struct match_node *n = match_node_new(l->p, of_values ? MATCH_ELEM_VALUE : MATCH_ELEM_OBJECT, l->op->name, l->path);
   n->value = *l->arg;
   bool ok;
   if (of_values) {
     ok = match_parse_field(l->p, "", l->arg, n);
   } else {
-    struct match_node *child = match_parse_object(l->p, l->arg);
+    struct match_node *child = l->p->parse_object(l->p, l->arg);
     ok = child != NULL;
     if (ok) match_node_add(l->p, n, child);
   }
@@ -373,9 +396,8 @@ static const struct match_operator OPERATORS[] = {
     {"$geoNear", MATCH_NEAR, match_misplaced_near},
 };
 
-const char *match_operator_name(size_t i) {
-  size_t n = sizeof OPERATORS / sizeof *OPERATORS;
-  return i < n ? OPERATORS[i].name : match_pathless_name(i - n);
+const char *match_leaf_name(size_t i) {
+  return i < sizeof OPERATORS / sizeof *OPERATORS ? OPERATORS[i].name : NULL;
 }
 
 const struct match_operator *match_operator_find(const char *name) {
@@ -383,4 +405,20 @@ const struct match_operator *match_operator_find(const char *name) {
     if (strcmp(OPERATORS[i].name, name) == 0) return &OPERATORS[i];
   }
   return NULL;
+}
+
+bool match_parse_field(struct match_parser *p, const char *path, const bson_value_t *ops, struct match_node *to) {
+  bson_iter_t it;
+  if (near_is(ops)) return match_parse_near(p, path, ops, to);
+  for (value_iter(ops, &it); bson_iter_next(&it);) {
+    const char *name = bson_iter_key(&it);
+    const struct match_operator *op = match_operator_find(name);
+    if (!op && strcmp(name, "$where") == 0) {
+      return error_set(p->err, ERR_BadValue, "$where cannot be applied to a field");
+    }
+    if (!op) return error_set(p->err, ERR_BadValue, "unknown operator: %s", name);
+    struct match_leaf leaf = {p, op, path, bson_iter_value(&it), ops, to};
+    if (!op->parse(&leaf)) return false;
+  }
+  return true;
 }

@@ -15,29 +15,6 @@
 
 enum { MATCH_MAX_DEPTH = 100 }; // of nested operators, so that recursion over a tree is bounded
 
-bool match_is_operator_doc(const bson_value_t *v) {
-  bson_iter_t it;
-  if (!value_is_doc(v) || !value_iter(v, &it) || !bson_iter_next(&it) || bson_iter_key(&it)[0] != '$') return false;
-  // A document with $ref and $id is a DBRef: a value.
-  bool ref = false, id = false;
-  do {
-    ref |= strcmp(bson_iter_key(&it), "$ref") == 0;
-    id |= strcmp(bson_iter_key(&it), "$id") == 0;
-  } while (bson_iter_next(&it));
-  return !(ref && id);
-}
-
-struct match_node *match_parse_equality(struct match_parser *p, const char *path, const bson_value_t *v) {
-  if (v->value_type == BSON_TYPE_UNDEFINED) {
-    error_set(p->err, ERR_BadValue, "cannot compare to undefined");
-    return NULL;
-  }
-  struct match_node *n = match_node_new(p, MATCH_EQ, "$eq", path);
-  n->test = match_test_eq;
-  n->value = *v;
-  return n;
-}
-
 // --- operators without a field ---
 
 struct pathless {
@@ -277,8 +254,9 @@ static const struct pathless PATHLESS[] = {
     {"$sampleRate", MATCH_EXPR, parse_sample_rate},
 };
 
-const char *match_pathless_name(size_t i) {
-  return i < sizeof PATHLESS / sizeof *PATHLESS ? PATHLESS[i].name : NULL;
+const char *match_operator_name(size_t i) {
+  size_t n = sizeof PATHLESS / sizeof *PATHLESS;
+  return i < n ? PATHLESS[i].name : match_leaf_name(i - n);
 }
 
 static const struct pathless *pathless_find(const char *name) {
@@ -293,22 +271,6 @@ bool match_is_pathless(const char *name) {
 }
 
 // --- fields ---
-
-bool match_parse_field(struct match_parser *p, const char *path, const bson_value_t *ops, struct match_node *to) {
-  bson_iter_t it;
-  if (near_is(ops)) return match_parse_near(p, path, ops, to);
-  for (value_iter(ops, &it); bson_iter_next(&it);) {
-    const char *name = bson_iter_key(&it);
-    const struct match_operator *op = match_operator_find(name);
-    if (!op && strcmp(name, "$where") == 0) {
-      return error_set(p->err, ERR_BadValue, "$where cannot be applied to a field");
-    }
-    if (!op) return error_set(p->err, ERR_BadValue, "unknown operator: %s", name);
-    struct match_leaf leaf = {p, op, path, bson_iter_value(&it), ops, to};
-    if (!op->parse(&leaf)) return false;
-  }
-  return true;
-}
 
 static bool parse_element(struct match_parser *p, const bson_iter_t *at, struct match_node *to) {
   bson_iter_t it = *at;
@@ -372,7 +334,13 @@ static struct match *parse(struct arena *a, const bson_t *filter, const struct m
   m->runtime->budget = o ? o->budget : NULL;
   m->runtime->collation = o ? o->collation : NULL;
   arena_on_free(a, free_scratch, m->runtime);
-  struct match_parser p = {.arena = a, .options = o, .runtime = m->runtime, .no_where = no_where, .err = err};
+  struct match_parser p = {.arena = a,
+                           .options = o,
+                           .runtime = m->runtime,
+                           .parse_object = match_parse_object,
+                           .is_pathless = match_is_pathless,
+                           .no_where = no_where,
+                           .err = err};
   const bson_t *copy = doc_copy(a, filter);
   bson_value_t obj = value_raw(BSON_TYPE_DOCUMENT, bson_get_data(copy), copy->len);
   m->root = match_parse_object(&p, &obj);
