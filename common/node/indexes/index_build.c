@@ -19,7 +19,7 @@
 #include "common/store/reads/scan.h"
 
 enum {
-  SLICE_RIDS = 200,    // less than a millisecond of applying: no reader waits longer for it
+  SLICE_RIDS = 400,    // less than a millisecond of applying: no reader waits longer for it
   SLICES_AT_ONCE = 10, // they share a sync of the log; a write may have to wait for them all
 };
 

@@ -52,8 +52,9 @@ static struct table_index *index_new(uint32_t id, const bson_t *spec) {
 
 static void index_finalize(struct table_index *i) {
   sqlite3_finalize(i->insert);
+  sqlite3_finalize(i->insert_rows);
   sqlite3_finalize(i->erase);
-  i->insert = i->erase = NULL;
+  i->insert = i->insert_rows = i->erase = NULL;
   for (int k = 0; k < CURSOR_KINDS; k++) {
     sqlite3_finalize(i->idle[k]);
     i->idle[k] = NULL;

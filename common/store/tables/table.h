@@ -37,7 +37,7 @@ struct table_index {
   double dirty_pages; // since the last commit, estimated
   struct buf highest; // the highest key put since the file was opened: keys above it go to the last page
   bool highest_known; // it is the highest of all keys, or one that is gone was
-  sqlite3_stmt *insert, *erase;
+  sqlite3_stmt *insert, *insert_rows, *erase;
   sqlite3_stmt *idle[CURSOR_KINDS]; // GET: the document of a unique key
 };
 
@@ -90,8 +90,18 @@ bool table_put(struct table *t, struct arena *a, int64_t rid, const bson_t *doc,
 // Deletes the document and returns its size; 0: it is not there. gone() sees it before.
 size_t table_remove(struct table *t, struct arena *a, int64_t rid,
                     void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx);
-// false: a key of a unique index belongs to another document; that one stays.
-bool table_add_keys(struct table *t, struct table_index *i, const struct index_keys *keys, int64_t rid);
+// Rows for one index, which go in by one statement: that takes half the time of one each.
+enum { INDEX_ROWS = 25 };
+struct index_rows {
+  struct table_index *index;
+  struct key keys[INDEX_ROWS];
+  int64_t rids[INDEX_ROWS];
+  size_t n;
+  int64_t duplicate_rid; // the first whose key in a unique index belongs to another document, which keeps it; 0 = none
+};
+// The keys' bytes have to stay until table_flush_rows(), after which all are in the index.
+void table_add_rows(struct table *t, struct index_rows *r, const struct index_keys *keys, int64_t rid);
+void table_flush_rows(struct table *t, struct index_rows *r);
 // The keys a document has in the index: none when it is sparse or partial and leaves the document out, or when the keys
 // cannot be made (*failed receives the code).
 void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out,

@@ -7,7 +7,8 @@
 
 // --- building an index ---
 
-static void build_document(struct table *t, struct arena *a, struct table_index *i, int64_t rid, const bson_t *doc) {
+static void build_document(struct table *t, struct arena *a, struct index_rows *rows, int64_t rid, const bson_t *doc) {
+  struct table_index *i = rows->index;
   struct index_keys keys;
   int32_t failed;
   struct error refused;
@@ -15,12 +16,13 @@ static void build_document(struct table *t, struct arena *a, struct table_index 
   if (!failed && keys.n && !index_form_takes(&i->form, doc, &refused))
     failed = refused.code; // the keys are added anyway
   if (!i->built.failed) i->built.failed = failed;
-  if (!table_add_keys(t, i, &keys, rid) && !i->built.duplicate_rid) i->built.duplicate_rid = rid;
+  table_add_rows(t, rows, &keys, rid);
 }
 
 void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t after_rid, int64_t n) {
   struct table_index *i = table_index(t, index_id);
   if (!i) return;
+  struct index_rows rows = {.index = i, .duplicate_rid = i->built.duplicate_rid};
   int64_t last = after_rid;
   sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
   sqlite3_bind_int64(s, 1, after_rid);
@@ -29,9 +31,11 @@ void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t af
     bson_t doc;
     doc_view(&doc, bytes.data, bytes.len);
     last = sqlite3_column_int64(s, 0);
-    build_document(t, a, i, last, &doc);
+    build_document(t, a, &rows, last, &doc);
   }
   table_cursor_back(t, CURSOR_FORWARD, s);
+  table_flush_rows(t, &rows);
+  i->built.duplicate_rid = rows.duplicate_rid;
   t->changed = true;
   // Also of a document that was put meanwhile, behind the slices, with a key that one of them had added.
   i->built.duplicate = i->conflict;

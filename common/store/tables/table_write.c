@@ -95,20 +95,69 @@ static void erase_key(struct table *t, struct table_index *i, struct key k, int6
   i->key_bytes -= (int64_t)k.len;
 }
 
-bool table_add_keys(struct table *t, struct table_index *i, const struct index_keys *keys, int64_t rid) {
+static void note_traits(struct table_index *i, const struct index_keys *keys) {
   if (keys->multikey) i->multikey = true;
   key_traits_add(&i->traits, &keys->traits);
-  bool all = true;
-  for (size_t n = 0; n < keys->n; n++) all = insert_key(t, i, keys->keys[n], rid) && all;
-  if (!all) i->conflict = true;
-  return all;
+}
+
+static void add_keys(struct table *t, struct table_index *i, const struct index_keys *keys, int64_t rid) {
+  note_traits(i, keys);
+  for (size_t n = 0; n < keys->n; n++) {
+    if (!insert_key(t, i, keys->keys[n], rid)) i->conflict = true;
+  }
+}
+
+// OR FAIL: it ends at a row that is there, and keeps those before.
+static sqlite3_stmt *inserting_rows(struct table *t, struct table_index *i) {
+  static const char one[] = ",(?,?)";
+  if (i->insert_rows) return i->insert_rows;
+  char rows[INDEX_ROWS * sizeof one];
+  for (size_t n = 0; n < INDEX_ROWS; n++) memcpy(rows + n * (sizeof one - 1), one, sizeof one);
+  i->insert_rows = t->prefixed
+                       ? db_preparef(t->db, "INSERT OR FAIL INTO index_%u_%u VALUES %s", t->file, i->id, rows + 1)
+                       : db_preparef(t->db, "INSERT OR FAIL INTO index_%u VALUES %s", i->id, rows + 1);
+  return i->insert_rows;
+}
+
+// How many of the first rows went in.
+static size_t insert_rows(struct table *t, const struct index_rows *r) {
+  struct table_index *i = r->index;
+  sqlite3_stmt *s = inserting_rows(t, i);
+  for (int n = 0; n < INDEX_ROWS; n++) {
+    bind_key(s, 2 * n + 1, r->keys[n]);
+    sqlite3_bind_int64(s, 2 * n + 2, r->rids[n]);
+  }
+  size_t added = db_run_unique(t->db, s) ? INDEX_ROWS : (size_t)sqlite3_changes(t->db->sql);
+  for (size_t n = 0; n < added; n++) {
+    t->db->dirty_bytes += note_key(i, r->keys[n]);
+    i->entries++;
+    i->key_bytes += (int64_t)r->keys[n].len;
+  }
+  return added;
+}
+
+void table_flush_rows(struct table *t, struct index_rows *r) {
+  for (size_t n = r->n == INDEX_ROWS ? insert_rows(t, r) : 0; n < r->n; n++) {
+    if (insert_key(t, r->index, r->keys[n], r->rids[n])) continue;
+    r->index->conflict = true;
+    if (!r->duplicate_rid) r->duplicate_rid = r->rids[n];
+  }
+  r->n = 0;
+}
+
+void table_add_rows(struct table *t, struct index_rows *r, const struct index_keys *keys, int64_t rid) {
+  note_traits(r->index, keys);
+  for (size_t n = 0; n < keys->n; n++) {
+    r->keys[r->n] = keys->keys[n];
+    r->rids[r->n++] = rid;
+    if (r->n == INDEX_ROWS) table_flush_rows(t, r);
+  }
 }
 
 // Both are sorted: what only one of them has goes, or comes.
 static void change_keys(struct table *t, struct table_index *i, const struct index_keys *old,
                         const struct index_keys *new, int64_t rid) {
-  if (new->multikey) i->multikey = true;
-  key_traits_add(&i->traits, &new->traits);
+  note_traits(i, new);
   size_t o = 0, n = 0;
   while (o < old->n || n < new->n) {
     int order = o == old->n ? 1 : n == new->n ? -1 : key_compare(old->keys[o], new->keys[n]);
@@ -134,7 +183,7 @@ static void insert_document(struct table *t, struct arena *a, int64_t rid, const
     struct index_keys keys;
     int32_t failed;
     table_keys(t->indexes[n], a, doc, &keys, &failed);
-    (void)table_add_keys(t, t->indexes[n], &keys, rid);
+    add_keys(t, t->indexes[n], &keys, rid);
   }
   t->count++;
   t->bytes += doc->len;
@@ -222,7 +271,7 @@ void table_renew(struct table *t) {
       arena_reset(a);
       doc_view(&doc, bytes.data, bytes.len);
       table_keys(i, a, &doc, &keys, &failed);
-      (void)table_add_keys(t, i, &keys, sqlite3_column_int64(s, 0));
+      add_keys(t, i, &keys, sqlite3_column_int64(s, 0));
     }
     table_cursor_back(t, CURSOR_FORWARD, s);
   }

@@ -218,6 +218,25 @@ static void test_unique_build_meets_duplicates(void **state) {
   assert_true(build_progress_of(coll(f, UUID_A)->files[0], 5)->duplicate);
 }
 
+// Rows go in many at a time: one that is there, or a duplicate, may be at any place among them.
+static void test_build_of_many_rows(void **state) {
+  enum { N = 3 * INDEX_ROWS, TWICE = 2 * INDEX_ROWS + 7 };
+  struct fixture *f = *state;
+  create(f, UUID_A, "db.a", 1, "{}", arena_printf(f->a, "[{\"id\": 1, \"spec\": %s}]", SPEC_Y_UNIQUE));
+  for (int i = 1; i <= N; i++)
+    put(f, UUID_A, 1, i, arena_printf(f->a, "{\"_id\": %d, \"y\": \"%d\"}", i, i == TWICE ? 4 : i * i));
+  change_index(f->list, UUID_A, 4, json(f, SPEC_Y_UNIQUE));
+  apply(f);
+  assert_false(build(f, INDEX_ROWS + 3, 2).duplicate);
+  for (int again = 0; again < 2; again++) {
+    assert_int_equal(build(f, 0, N).duplicate_rid, TWICE);
+    const struct collection *c = coll(f, UUID_A);
+    assert_int_equal(collection_index_bytes(c, c->indexes[2]), collection_index_bytes(c, c->indexes[1]));
+    assert_string_equal(ids_of(f, UUID_A, (struct scan_spec){.index = c->indexes[2]}, 3),
+                        ids_of(f, UUID_A, (struct scan_spec){.index = c->indexes[1]}, 3));
+  }
+}
+
 static void test_keys_that_cannot_be_made(void **state) {
   struct fixture *f = *state;
   create(f, UUID_A, "db.a", 1, "{}", "[]");
@@ -371,6 +390,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(test_unique, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_index_build, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_unique_build_meets_duplicates, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_build_of_many_rows, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_keys_that_cannot_be_made, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_catalog_changes, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_views_and_listing, fixture_setup, fixture_teardown),
