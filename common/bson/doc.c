@@ -19,13 +19,6 @@ bool doc_has(const bson_t *doc, const char *name) {
   return doc_get(doc, name, &it);
 }
 
-bool doc_value(const bson_t *doc, const char *name, bson_value_t *out) {
-  bson_iter_t it;
-  if (!doc_get(doc, name, &it)) return false;
-  *out = *bson_iter_value(&it);
-  return true;
-}
-
 bool iter_is_number(const bson_iter_t *it) {
   return BSON_ITER_HOLDS_NUMBER(it) || BSON_ITER_HOLDS_DECIMAL128(it);
 }

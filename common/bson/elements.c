@@ -25,13 +25,49 @@ const uint8_t element_sizes[UINT8_MAX + 1] = {
 };
 
 bool doc_get_n(const bson_t *doc, const char *name, size_t n, bson_iter_t *it) {
-  for (struct elements e = elements_of(doc); elements_next(&e);) {
-    if (elements_name_length(&e) != n) continue;
-    size_t same = 0;
-    while (same < n && elements_name(&e)[same] == name[same]) same++;
-    if (same == n) return elements_iter(&e, it);
+  struct elements e = elements_of(doc);
+  return elements_find(&e, name, n) && elements_iter(&e, it);
+}
+
+// Not inlined: an iterator needs a frame that is aligned to 128 bytes.
+__attribute__((noinline)) static bool rare_value(const struct elements *e, bson_value_t *out) {
+  bson_iter_t it;
+  if (!elements_iter(e, &it)) return false;
+  *out = *bson_iter_value(&it);
+  return true;
+}
+
+bool elements_value(const struct elements *e, bson_value_t *out) {
+  enum { LEAST = 5 }; // bytes of a string or a document: its length and a zero
+  uint8_t *at = (uint8_t *)e->data + e->value;
+  uint32_t len = (uint32_t)(e->next - e->value);
+  uint64_t bits;
+  *out = (bson_value_t){.value_type = e->data[e->at]};
+  switch (out->value_type) {
+  case BSON_TYPE_INT32: out->value.v_int32 = (int32_t)elements_integer(e); return true;
+  case BSON_TYPE_INT64:
+  case BSON_TYPE_DATE_TIME:
+  case BSON_TYPE_DOUBLE:
+    memcpy(&bits, at, sizeof bits);
+    out->value.v_int64 = (int64_t)le64toh(bits);
+    return true;
+  case BSON_TYPE_OID: memcpy(&out->value.v_oid, at, sizeof out->value.v_oid); return true;
+  case BSON_TYPE_UTF8:
+    out->value.v_utf8.str = (char *)at + sizeof len;
+    out->value.v_utf8.len = len - LEAST;
+    return len >= LEAST && !at[len - 1];
+  case BSON_TYPE_DOCUMENT:
+  case BSON_TYPE_ARRAY:
+    out->value.v_doc.data = at;
+    out->value.v_doc.data_len = len;
+    return len >= LEAST;
+  default: return rare_value(e, out);
   }
-  return false;
+}
+
+bool doc_value(const bson_t *doc, const char *name, bson_value_t *out) {
+  struct elements e = elements_of(doc);
+  return elements_find(&e, name, strlen(name)) && elements_value(&e, out);
 }
 
 // Their bytes are gathered and appended at once, which is cheaper than appending each.

@@ -20,8 +20,12 @@ struct elements {
 enum { ELEMENT_COUNTED = 0x40, ELEMENT_TWO_TEXTS = 0x80 };
 extern const uint8_t element_sizes[UINT8_MAX + 1];
 
+static inline struct elements elements_in(const uint8_t *data, size_t len) {
+  return (struct elements){.data = data, .end = len ? len - 1 : 0, .next = sizeof(uint32_t)};
+}
+
 static inline struct elements elements_of(const bson_t *doc) {
-  return (struct elements){.data = bson_get_data(doc), .end = doc->len - 1, .next = sizeof(uint32_t)};
+  return elements_in(bson_get_data(doc), doc->len);
 }
 
 // Behind the zero that ends the text at `at`. Names are too short for a call of strlen() to pay.
@@ -76,6 +80,20 @@ static inline bool elements_iter(const struct elements *e, bson_iter_t *it) {
   return bson_iter_init_from_data_at_offset(it, e->data, e->end + 1, (uint32_t)e->at,
                                             (uint32_t)elements_name_length(e));
 }
+
+// Goes on to the element with this name of n bytes.
+__attribute__((always_inline)) static inline bool elements_find(struct elements *e, const char *name, size_t n) {
+  while (elements_next(e)) {
+    if (elements_name_length(e) != n) continue;
+    size_t same = 0;
+    while (same < n && elements_name(e)[same] == name[same]) same++;
+    if (same == n) return true;
+  }
+  return false;
+}
+
+// The present element's value, as libbson's iterator gives it. false: it is damaged.
+bool elements_value(const struct elements *e, bson_value_t *out);
 
 // Appends the fields of `from`, but for some.
 void elements_append(bson_t *to, const bson_t *from, bool (*leaves_out)(const char *name, const void *ctx),

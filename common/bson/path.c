@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/bson/hash.h"
 
 // The field named by the first component of `path`; *rest: what follows its dot, or NULL.
@@ -109,22 +110,14 @@ bool path_each(const bson_t *doc, const char *path, bool (*fn)(void *ctx, const 
 }
 
 bool path_get_single(const bson_t *doc, const char *path, bson_value_t *out, bool *array) {
-  bson_t at;
-  doc_view(&at, bson_get_data(doc), doc->len);
   *array = false;
-  for (;;) {
-    bson_iter_t it;
-    const char *rest;
-    if (!find_component(&at, path, &it, &rest)) return false;
-    *array = BSON_ITER_HOLDS_ARRAY(&it);
-    if (*array) return false;
-    if (!rest) {
-      *out = *bson_iter_value(&it);
-      return true;
-    }
-    if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return false;
-    iter_doc(&at, &it);
-    path = rest;
+  for (struct elements e = elements_of(doc);; e = elements_in(e.data + e.value, e.next - e.value)) {
+    const char *end = strchrnul(path, '.');
+    if (!elements_find(&e, path, (size_t)(end - path))) return false;
+    *array = e.data[e.at] == BSON_TYPE_ARRAY;
+    if (!*end) return !*array && elements_value(&e, out);
+    if (e.data[e.at] != BSON_TYPE_DOCUMENT) return false;
+    path = end + 1;
   }
 }
 

@@ -1,5 +1,6 @@
 // Expressions: what is not an operator (literals, field paths, variables, objects and arrays), and how operators and
 // their arguments are parsed and evaluated.
+#include "common/bson/elements.h"
 #include "common/query/expression/expression_internal.h"
 
 #include <stdlib.h>
@@ -118,15 +119,12 @@ static bool path_of_value(const struct expression *e, size_t part, const bson_va
 
 static bool path_of_document(const struct expression *e, size_t part, const uint8_t *data, size_t len,
                              struct evaluation *v, bson_value_t *out) {
-  bson_iter_t it;
+  struct elements at = elements_in(data, len);
+  bson_value_t field;
+  bool last = part + 1 == e->n;
+  if (elements_find(&at, e->names[part], strlen(e->names[part])) && elements_value(&at, last ? out : &field))
+    return expr_spend(v, at.at / FIELD_BYTES) && (last || path_of_value(e, part + 1, &field, v, out));
   *out = value_missing();
-  if (!bson_iter_init_from_data(&it, data, len)) return true;
-  while (bson_iter_next(&it)) {
-    if (strcmp(bson_iter_key(&it), e->names[part]) == 0) {
-      if (!expr_spend(v, it.off / FIELD_BYTES)) return false;
-      return path_of_value(e, part + 1, bson_iter_value(&it), v, out);
-    }
-  }
   return expr_spend(v, len / FIELD_BYTES);
 }
 

@@ -1,6 +1,7 @@
 // $unwind: a document for each element of an array.
 #include <string.h>
 
+#include "common/bson/elements.h"
 #include "common/bson/path.h"
 #include "common/query/pipeline/pipeline_internal.h"
 
@@ -11,9 +12,8 @@ struct unwind {
   const bson_t *doc;
   uint32_t around[DOC_MAX_DEPTH]; // where the documents begin that the array lies in
   size_t depth;
-  uint32_t type_at; // where the array's field does
-  bson_value_t array;
-  bson_iter_t at;
+  uint32_t type_at, value_at; // where the array's field does, and its value
+  struct elements at;
   int64_t index;
   bool more;       // `at` stands on an element
   struct buf made; // the document of the element before
@@ -135,14 +135,12 @@ static bson_value_t find_value(struct unwind *u, const bson_t *doc) {
   const uint8_t *data = v.value.v_doc.data;
   u->depth = 0;
   for (const char *at = u->path; value_is_doc(&v); at++) {
-    size_t len = strcspn(at, ".");
-    bson_t holder;
-    bson_iter_t it;
-    doc_view(&holder, v.value.v_doc.data, v.value.v_doc.data_len);
-    if (!doc_get_n(&holder, at, len, &it)) break;
-    u->around[u->depth] = (uint32_t)(v.value.v_doc.data - data);
-    u->type_at = u->around[u->depth++] + bson_iter_offset(&it);
-    v = *bson_iter_value(&it);
+    size_t len = (size_t)(strchrnul(at, '.') - at);
+    struct elements e = elements_in(v.value.v_doc.data, v.value.v_doc.data_len);
+    if (!elements_find(&e, at, len) || !elements_value(&e, &v)) break;
+    uint32_t holder = u->around[u->depth++] = (uint32_t)(e.data - data);
+    u->type_at = holder + (uint32_t)e.at;
+    u->value_at = holder + (uint32_t)e.value;
     at += len;
     if (!*at) return v;
   }
@@ -158,18 +156,20 @@ static void add_to_length(uint8_t *document, uint32_t more) {
 
 // The next element's document: the bytes before the array, the element's, and those behind the array.
 static const bson_t *splice_next(struct unwind *u) {
-  const uint8_t *data = bson_get_data(u->doc), *array = u->array.value.v_doc.data;
-  uint32_t array_len = u->array.value.v_doc.data_len, before = (uint32_t)(array - data);
-  uint32_t element = bson_iter_offset(&u->at), value = element + bson_iter_key_len(&u->at) + 2;
-  u->more = bson_iter_next(&u->at);
-  uint32_t value_len = (u->more ? bson_iter_offset(&u->at) : array_len - 1) - value;
-  buf_clear(&u->made);
-  buf_add(&u->made, data, before);
-  buf_add(&u->made, array + value, value_len);
-  buf_add(&u->made, array + array_len, u->doc->len - before - array_len);
-  u->made.data[u->type_at] = array[element];
-  for (size_t i = 0; i < u->depth; i++) add_to_length(u->made.data + u->around[i], value_len - array_len);
-  doc_view(&u->view, u->made.data, u->made.len);
+  const uint8_t *array = u->at.data, *value = array + u->at.value;
+  uint32_t array_len = (uint32_t)u->at.end + 1, value_len = (uint32_t)(u->at.next - u->at.value);
+  if (u->made.len == u->doc->len - array_len + value_len) { // as long as the element before: all else is in its place
+    memcpy(u->made.data + u->value_at, value, value_len);
+  } else {
+    buf_clear(&u->made);
+    buf_add(&u->made, array - u->value_at, u->value_at);
+    buf_add(&u->made, value, value_len);
+    buf_add(&u->made, array + array_len, u->doc->len - u->value_at - array_len);
+    for (size_t i = 0; i < u->depth; i++) add_to_length(u->made.data + u->around[i], value_len - array_len);
+    doc_view(&u->view, u->made.data, u->made.len);
+  }
+  u->made.data[u->type_at] = array[u->at.at];
+  u->more = elements_next(&u->at);
   return &u->view;
 }
 
@@ -178,9 +178,12 @@ static bool next_unwind(struct stage *s, const bson_t **doc, struct error *err) 
   bson_value_t null = value_null(), missing = value_missing();
   for (;;) {
     if (u->more) {
-      bson_value_t index = value_int64(u->index++);
-      arena_reset(s->scratch);
-      *doc = unwound(s, u, splice_next(u), NULL, &index);
+      *doc = splice_next(u);
+      if (u->index_path) {
+        bson_value_t index = value_int64(u->index++);
+        arena_reset(s->scratch);
+        *doc = unwound(s, u, *doc, NULL, &index);
+      }
       return budget_spend(pipeline_budget(s->pipeline), (*doc)->len / 256, err);
     }
     if (!stage_pull(s, doc, err)) return false;
@@ -189,9 +192,10 @@ static bool next_unwind(struct stage *s, const bson_t **doc, struct error *err) 
     bool none = value_is_nullish(&v);
     if (value_is_array(&v)) {
       u->doc = *doc;
-      u->array = v;
       u->index = 0;
-      u->more = value_iter(&v, &u->at) && bson_iter_next(&u->at);
+      u->at = elements_in(v.value.v_doc.data, v.value.v_doc.data_len);
+      u->more = elements_next(&u->at);
+      buf_clear(&u->made);
       if (u->more) continue;
       none = true;
     }

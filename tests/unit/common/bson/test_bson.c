@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "common/base/arena.h"
+#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
 #include "common/bson/index_keys.h"
@@ -210,12 +211,17 @@ static void finding_fields(void **state) {
       -1, &why);
   assert_non_null(doc);
   bson_iter_t each, ours, theirs;
+  bson_value_t v;
+  bool array;
   for (assert_true(bson_iter_init(&each, doc)); bson_iter_next(&each);) {
     const char *name = bson_iter_key(&each);
     assert_true(doc_get(doc, name, &ours) && bson_iter_init_find(&theirs, doc, name));
     assert_int_equal(ours.off, theirs.off);
     assert_int_equal(bson_iter_type(&ours), bson_iter_type(&theirs));
     assert_string_equal(bson_iter_key(&ours), name);
+    assert_true(doc_value(doc, name, &v));
+    assert_int_equal(v.value_type, bson_iter_type(&theirs));
+    assert_int_equal(value_compare(&v, bson_iter_value(&theirs)), 0);
     assert_int_equal(bson_iter_next(&ours), bson_iter_next(&theirs));
     assert_int_equal(ours.off, theirs.off);
   }
@@ -229,6 +235,8 @@ static void finding_fields(void **state) {
     bson_t damaged;
     assert_true(bson_init_static(&damaged, bytes, doc->len));
     (void)doc_get(&damaged, "last", &ours);
+    (void)doc_value(&damaged, "a", &v);
+    (void)path_get_single(&damaged, "ab.a", &v, &array);
     free(bytes);
   }
   bson_destroy(doc);
