@@ -235,7 +235,7 @@ bool candidate_consider(const struct planning *g, const struct index *index, boo
   bool useful = bounded || hinted || p->gives_sort || selects;
   if (useful || q->distinct) plan_use_keys(g->arena, q, g->access, p);
   // The store finds a document by its _id directly; a row of the ids file is true only if the document is there.
-  if (index->id == 0 && (p->all_points || index->in_ids_file)) p->keys.alone = false;
+  if (index->id == 0 && (p->all_points || index->in_ids_file)) p->keys.alone = p->keys.picks = false;
   return useful || p->keys.value_fields == 1;
 }
 

@@ -5,6 +5,7 @@
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/near_rows.h"
+#include "common/node/plans/picks.h"
 #include "common/node/plans/trial.h"
 #include "common/query/projection.h"
 
@@ -18,6 +19,8 @@ struct executor {
   struct near_rows *near; // rows by distance; NULL: as the scan gives them
   bool in_ring;           // ... one of their rings is being scanned
   bool names_rows;
+  struct picks *picks; // of a plan whose keys pick
+  bool picked;         // ... all rows were offered
   struct sorter *sorter;
   bool sorted;  // the sorter has everything
   bool to_sort; // it has, but sorting takes long
@@ -200,11 +203,39 @@ static bool add_to_sort(struct executor *e, const bson_t *doc, struct error *err
   return sorter_add(e->sorter, doc, err);
 }
 
+static enum exec_status give_up_picks(struct executor *e, const struct operation *op, struct exec_row *row,
+                                      struct error *err) {
+  e->plan->keys.picks = false;
+  if (e->trial) e->trial->taken = e->trial->winner->n_kept;
+  begin_sort(e);
+  return plan_run_anew(e->run, e->plan, err) ? next_from_scan(e, op, row, err) : EXEC_ERROR;
+}
+
+static enum exec_status next_picked(struct executor *e, const struct operation *op, struct exec_row *row,
+                                    struct error *err) {
+  enum exec_status status;
+  if (!e->picks) e->picks = picks_new(e->x.arena, e->x.query);
+  while (!e->picked) {
+    status = next_from_scan(e, op, row, err);
+    if (status == EXEC_PAUSE || status == EXEC_ERROR) return status;
+    e->picked = status == EXEC_END;
+    if (!e->picked && !picks_offer(e->picks, row)) return give_up_picks(e, op, row, err);
+  }
+  if (!e->run->held) {
+    if (op && op_yield_due(op)) return EXEC_PAUSE;
+    if (!picks_next(e->picks, row)) return EXEC_END;
+    plan_run_again(e->run, row);
+  }
+  status = next_from_scan(e, op, row, err);
+  bool changed = status == EXEC_END || (status == EXEC_ROW && !picks_confirm(e->picks, row->doc));
+  return changed ? give_up_picks(e, op, row, err) : status;
+}
+
 static enum exec_status next_sorted(struct executor *e, const struct operation *op, struct exec_row *row,
                                     struct error *err) {
   if (!e->sorter) begin_sort(e);
   while (!e->sorted) {
-    enum exec_status status = next_from_scan(e, op, row, err);
+    enum exec_status status = (e->plan->keys.picks ? next_picked : next_from_scan)(e, op, row, err);
     if (status == EXEC_PAUSE || status == EXEC_ERROR) return status;
     if (status == EXEC_ROW) {
       if (!add_to_sort(e, row->doc, err)) return EXEC_ERROR;

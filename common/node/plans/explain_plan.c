@@ -97,8 +97,9 @@ void plan_tree_make(struct plan_tree *t, const struct query *q, const struct pla
                                    : STAGE_PROJECTION_DEFAULT);
   }
   if (s->skip && s->root != STAGE_COUNT) push(t, STAGE_SKIP);
+  if (p->keys.picks) push(t, STAGE_FETCH);
   if (p->needs_sort) push(t, STAGE_SORT);
-  push_access(t, p, covered);
+  push_access(t, p, covered || p->keys.picks);
 }
 
 // --- the residual filter ---
@@ -171,7 +172,8 @@ static int64_t rows_of(const struct plan_tree *t, enum stage_kind kind) {
   case STAGE_COUNT_SCAN:
   case STAGE_IXSCAN: return c->scanned_rows;
   case STAGE_COLLSCAN: return c->matched + c->filtered;
-  case STAGE_FETCH: return on_key ? c->matched : c->matched + c->filtered;
+  case STAGE_FETCH:
+    return t->plan && t->plan->keys.picks ? c->sorted_rows : on_key ? c->matched : c->matched + c->filtered;
   case STAGE_SHARDING_FILTER: return on_key ? c->scanned_rows - c->doubles - c->filtered : c->matched;
   case STAGE_SORT: return c->sorted_rows;
   case STAGE_SUBPLAN: return t->shape.root == STAGE_EOF ? t->returned : c->matched;

@@ -61,6 +61,11 @@ static bool sorts_by_values(const struct query *q, uint32_t known, struct plan *
   return !q->sort || (!sort_by_metadata(q->sort) && add_fields(p, q->sort_spec, known, &p->keys.fields));
 }
 
+static bool may_pick(const struct query *q, const struct plan *p) {
+  enum { MOST_PICKS = 2000 }; // they are sorted while others wait
+  return q->sort && !p->gives_sort && !p->all_points && q->limit > 0 && q->limit <= MOST_PICKS - q->skip;
+}
+
 bool plan_has_points(const struct plan *p, const struct access *x) {
   return p->plain && !p->collated && !p->multikey && shard_key_leads(chunk_map_key(x->owner_map), p->index_key);
 }
@@ -74,10 +79,13 @@ void plan_use_keys(struct arena *a, const struct query *q, const struct access *
   const struct shard_key *key = x && x->filtered && x->owner_map ? chunk_map_key(x->owner_map) : NULL;
   k->shard_points = key && plan_has_points(p, x);
   if (q->distinct) k->value_fields = value_fields(q, x, p);
-  if (!q->needs) return;
-  uint32_t given = known | (k->value_fields ? 1u << (k->value_fields - 1) : 0);
-  k->alone = add_fields(p, q->needs, given, &k->fields) && sorts_by_values(q, known, p) &&
-             (!key || k->shard_points || add_fields(p, key->pattern, known, &k->fields));
+  if (!q->needs && !may_pick(q, p)) return;
+  if (!sorts_by_values(q, known, p) || (key && !k->shard_points && !add_fields(p, key->pattern, known, &k->fields)))
+    return;
+  uint32_t given = known | (k->value_fields ? 1u << (k->value_fields - 1) : 0), all = k->fields;
+  k->alone = q->needs && add_fields(p, q->needs, given, &all);
+  if (k->alone) k->fields = all;
+  k->picks = !k->alone && may_pick(q, p);
 }
 
 // --- reading ---

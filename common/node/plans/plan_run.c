@@ -21,6 +21,14 @@ bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan 
   return r->rows != NULL;
 }
 
+bool plan_run_anew(struct plan_run *r, const struct plan *p, struct error *err) {
+  static const struct key_range everything;
+  r->plan = p;
+  r->done = false;
+  r->counters.matched = 0;
+  return plan_rows_restart(r->rows, p->n_ranges ? p->ranges : &everything, p->n_ranges ? p->n_ranges : 1, err);
+}
+
 void plan_run_close(struct plan_run *r) {
   if (r->rows) plan_rows_close(r->rows);
   id_set_free(&r->given);
@@ -130,7 +138,8 @@ static const bson_t *stand_in(const struct plan_run *r, const struct plan_row *a
   if (r->x->writes) return NULL;
   bool unseen = r->counters.matched < q->skip || (q->needs && bson_empty(q->needs));
   if (unseen && owned && !r->plan->needs_sort) return arena_bson(r->x->scratch);
-  return at->plan->keys.alone ? plan_key_document(r->x->scratch, at->plan, &at->at, at->plan->keys.fields) : NULL;
+  const struct key_use *k = &at->plan->keys;
+  return k->alone || r->plan->keys.picks ? plan_key_document(r->x->scratch, at->plan, &at->at, k->fields) : NULL;
 }
 
 // What decides on the key alone comes first.

@@ -100,7 +100,7 @@ static enum ownership_filter place_ownership(const struct planning *g, const str
   if (!g->query->options.collation &&
       shard_key_of_filter(chunk_map_key(x->owner_map), g->arena, g->query->match, &fixed))
     return OWNERSHIP_KEY_FIXED;
-  return p->keys.shard_points || p->keys.alone ? OWNERSHIP_ON_KEY : OWNERSHIP_ON_DOC;
+  return p->keys.shard_points || p->keys.alone || p->keys.picks ? OWNERSHIP_ON_KEY : OWNERSHIP_ON_DOC;
 }
 
 static void plan_use(struct arena *a, const struct candidate *from, struct plan *out) {
@@ -197,6 +197,7 @@ static bool plan_branch(const struct planning *whole, struct match *alternative,
   struct ranking r;
   q.match = alternative;
   q.distinct = NULL;
+  q.limit = 0; // of all alternatives together
   g.query = &q;
   rank_indexes(&g, false, &r);
   for (struct candidate *c = r.list; c < r.list + r.n && c->constrained; c++) {

@@ -55,6 +55,24 @@ test('keys stop standing for documents when an array or another type comes under
   has((await find().explain('executionStats')).executionStats, { totalDocsExamined: 11 });
 });
 
+test('a sort with a limit picks by keys, and misses no row when those that it picked change', async () => {
+  const n = 6000, c = await indexed('picked', range(n).map(i => ({ _id: i, a: i, b: i })), { a: 1, b: 1 });
+  const find = () => c.find({ a: { $gte: 0 } }, { sort: { b: 1 }, skip: 1, limit: 3 });
+  const { queryPlanner, executionStats } = await find().explain('executionStats');
+  assert.deepEqual(stages(queryPlanner.winningPlan.shards[0].winningPlan).slice(-3).map(s => s.stage), ['FETCH', 'SORT', 'IXSCAN']);
+  has(executionStats, { totalKeysExamined: n, totalDocsExamined: 4 });
+  assert.deepEqual(await ids(find()), [1, 2, 3]);
+  let writing = true;
+  const write = async () => {
+    for (const _id of range(60)) await (_id % 2 ? c.deleteOne({ _id }) : c.updateOne({ _id }, { $set: { b: n } }));
+    writing = false;
+  };
+  const read = async () => {
+    while (writing) assert.deepEqual((await find().toArray()).map(d => d.b < 70), [true, true, true]);
+  };
+  await Promise.all([write(), read()]);
+});
+
 test('merged and leaping scans of a transaction see its time and its own writes', async () => {
   const c = await indexed('seen', range(60).map(i => ({ _id: i, a: i % 3, b: i })), { a: 1, b: 1 });
   await router.withSession(async session => {
