@@ -206,7 +206,8 @@ static bool open_write(struct explaining *x, const struct query *q, enum stage_k
                        struct error *err) {
   x->reading = arena_zalloc(x->arena, sizeof *x->reading);
   x->reading->query = *q;
-  x->reading->query.limit = !multi && !q->sort; // a write sorts documents, and picks nothing by keys
+  x->reading->query.limit = !multi;
+  x->reading->query.as_write = true;
   if (!views_refuse(request_node(x->r)->store, x->ns, err) || !reading_open(x->r, x->arena, x->ns, x->reading, err))
     return false;
   if (x->reading->executor) executor_limit(x->reading->executor, !multi);

@@ -63,7 +63,8 @@ static bool sorts_by_values(const struct query *q, uint32_t known, struct plan *
 
 static bool may_pick(const struct query *q, const struct plan *p) {
   enum { MOST_PICKS = 2000 }; // they are sorted while others wait
-  return q->sort && !p->gives_sort && !p->all_points && q->limit > 0 && q->limit <= MOST_PICKS - q->skip;
+  return q->sort && !q->as_write && !p->gives_sort && !p->all_points && q->limit > 0 &&
+         q->limit <= MOST_PICKS - q->skip;
 }
 
 bool plan_has_points(const struct plan *p, const struct access *x) {

@@ -26,6 +26,7 @@ struct query {
   const char *distinct; // the first one for each value of this path will do; NULL = all of them
   bool by_elements;     // ... an array counting as its elements
   bool explained;       // its time is measured
+  bool as_write;        // it is explained for a write, which reads each document that it sorts
 };
 
 struct request; // common/net/requests/command.h
