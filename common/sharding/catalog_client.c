@@ -76,13 +76,14 @@ struct chunk_list { // all chunks read so far, in order of lastmod
   const struct shard_key *key;
   struct chunk *chunks;
   size_t n, cap;
+  uint64_t placed_at; // the latest onCurrentShardSince
 };
 
 static bool add_chunk(void *ctx, const bson_t *doc, struct error *err) {
   struct chunk_list *l = ctx;
   if (l->n == l->cap) l->chunks = array_grow(l->chunks, &l->cap, l->n + 1, sizeof *l->chunks);
   bson_t min, max; // min goes in as its encoding only: a million documents would be 160 MB
-  uint64_t lastmod;
+  uint64_t lastmod, since;
   const char *shard = doc_str(doc, "shard", NULL);
   if (!shard || !doc_doc(doc, "min", &min) || !doc_doc(doc, "max", &max) || !doc_timestamp(doc, "lastmod", &lastmod)) {
     return error_set(err, ERR_IncompatibleShardingMetadata,
@@ -90,6 +91,7 @@ static bool add_chunk(void *ctx, const bson_t *doc, struct error *err) {
   }
   if (bson_count_keys(&max) != l->key->n) // it was refined between the two reads
     return error_set(err, ERR_IncompatibleShardingMetadata, "A document of config.chunks is of another shard key");
+  if (doc_timestamp(doc, "onCurrentShardSince", &since) && since > l->placed_at) l->placed_at = since;
   struct chunk *c = &l->chunks[l->n++];
   *c = (struct chunk){.max_doc = doc_copy(l->arena, &max),
                       .shard = arena_strdup(l->arena, shard),
@@ -174,16 +176,18 @@ static struct chunk_map *make_map(struct operation *op, const struct collection_
   return job.result;
 }
 
-static struct chunk_map *load_map(struct operation *op, struct replica_set *config, const struct collection_type *coll,
+static struct chunk_map *load_map(struct operation *op, struct replica_set *config, struct routing *r,
                                   struct error *err) {
+  const struct collection_type *coll = &r->collection;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new(); // apart from the operation's, for it may be
                                                                          // large
   struct shard_key key;
   struct chunk_map *m = NULL;
-  struct chunk_list l = {.arena = a, .key = &key};
+  struct chunk_list l = {.arena = a, .key = &key, .placed_at = coll->timestamp};
   if (shard_key_parse(a, coll->key, &key, err) && read_chunks(op, config, coll, 0, &l, err))
     m = make_map(op, coll, NULL, &l, err);
   free(l.chunks);
+  r->placed_at = l.placed_at;
   return m;
 }
 
@@ -215,10 +219,12 @@ static void read_branch(struct operation *op, size_t i, void *ctx) {
 }
 
 // The chunks of a row that was read. NULL: err.
-static struct chunk_map *chunks_of(struct operation *op, struct parallel_read *p, const struct collection_type *coll,
-                                   bool *incremental, struct error *err) {
+static struct chunk_map *chunks_of(struct operation *op, struct parallel_read *p, struct routing *r, bool *incremental,
+                                   struct error *err) {
+  const struct collection_type *coll = &r->collection;
   *incremental = p->known && same_generation(p->known, coll);
-  if (!*incremental) return load_map(op, p->config, coll, err);
+  if (!*incremental) return load_map(op, p->config, r, err);
+  r->placed_at = p->newer.placed_at > p->known->placed_at ? p->newer.placed_at : p->known->placed_at;
   if (p->newer_read) return make_map(op, coll, p->known->chunks, &p->newer, err);
   *err = p->newer_error;
   return NULL;
@@ -232,8 +238,7 @@ static struct routing *routing_of(struct operation *op, struct parallel_read *p,
   struct routing *r = routing_new(p->ns);
   if (!p->row) return r; // not tracked
   r->tracked = true;
-  if (collection_type_parse(r->arena, p->row, &r->collection, err))
-    r->chunks = chunks_of(op, p, &r->collection, incremental, err);
+  if (collection_type_parse(r->arena, p->row, &r->collection, err)) r->chunks = chunks_of(op, p, r, incremental, err);
   if (r->chunks) return r;
   routing_unref(r);
   return NULL;

@@ -12,6 +12,7 @@ struct routing {
   struct collection_type collection; // valid when `tracked`; its pointers live as long as the routing
   bool tracked;                      // false: unsharded and untracked, on the database's primary shard
   struct chunk_map *chunks;          // NULL when not tracked
+  uint64_t placed_at; // cluster time since which all chunks are where they are; set by catalog_load_routing()
   struct arena *arena;
   size_t refs;
 };

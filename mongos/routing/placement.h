@@ -26,6 +26,7 @@ struct target {
   bool versioned, db_versioned;
   struct chunk_version version;
   struct database_version db_version;
+  uint64_t placed_at; // of the routing table that chose it; 0 = none did
 };
 
 enum { STALE_RETRIES = 10 };

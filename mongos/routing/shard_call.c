@@ -76,18 +76,23 @@ static bool may_repeat(const struct request *r, enum call_kind kind) {
   return r->transaction == NULL && (kind != CALL_WRITE || r->has_txn_number);
 }
 
+// false with the call's error.
+static bool transaction_allows(const struct request *r, struct shard_call *call) {
+  if (call->target.shard == NULL && strcmp(call->db != NULL ? call->db : r->db, "admin") != 0)
+    return error_set(&call->err, ERR_OperationNotSupportedInTransaction,
+                     "Cannot run command against the config database in a transaction.");
+  // The first statement reads all again when it is routed again, but for what it asks in turn ($lookup).
+  bool anew = r->starts_transaction && r->conn != NULL;
+  return transaction_may_route(r->transaction, call->target.placed_at, anew ? router_of(r)->clock.time : 0, &call->err);
+}
+
 void shard_call_run(struct request *r, struct operation *op, struct shard_call *call, enum call_kind kind) {
   struct router *rt = router_of(r);
   struct arena *keep = r->op->arena;
   call->ok = false;
   call->reply = NULL;
   struct error err = {0};
-  if (r->transaction != NULL && call->target.shard == NULL &&
-      strcmp(call->db != NULL ? call->db : r->db, "admin") != 0) {
-    error_set(&call->err, ERR_OperationNotSupportedInTransaction,
-              "Cannot run command against the config database in a transaction.");
-    return;
-  }
+  if (r->transaction != NULL && !transaction_allows(r, call)) return;
   struct replica_set *set = set_of(op, rt, call->target.shard, &err);
   if (set == NULL) {
     error_copy(&call->err, &err, keep);

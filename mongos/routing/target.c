@@ -22,8 +22,10 @@ struct target target_database(const struct placement *p) {
 }
 
 struct target target_shard(const struct placement *p, const char *shard) {
-  return (struct target){
-      .shard = shard, .versioned = true, .version = chunk_map_shard_version(p->routing->chunks, shard)};
+  return (struct target){.shard = shard,
+                         .versioned = true,
+                         .version = chunk_map_shard_version(p->routing->chunks, shard),
+                         .placed_at = p->routing->placed_at};
 }
 
 void target_append_versions(const struct target *t, bson_t *body) {

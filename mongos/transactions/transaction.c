@@ -13,6 +13,7 @@ void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number
   t->lsid = doc_copy(t->arena, lsid);
   t->read_concern = read_concern != NULL ? doc_copy(t->arena, read_concern) : NULL;
   t->for_client = NULL;
+  t->placed_by = 0;
   t->participants = NULL;
   t->n = t->cap = 0;
   t->recovery_shard = NULL;
@@ -30,6 +31,11 @@ static struct participant *find(struct transaction *t, const char *shard) {
   return NULL;
 }
 
+static void add(struct transaction *t, const char *shard, bool wrote) {
+  t->participants = arena_grow(t->arena, t->participants, t->n, &t->cap, sizeof *t->participants);
+  t->participants[t->n++] = (struct participant){.shard = arena_strdup(t->arena, name_of(shard)), .wrote = wrote};
+}
+
 void transaction_append_id(const struct transaction *t, bson_t *body) {
   bson_append_document(body, "lsid", -1, t->lsid);
   bson_append_int64(body, "txnNumber", -1, t->number);
@@ -44,11 +50,25 @@ bson_t *transaction_body(const struct transaction *t, struct arena *a, bson_t *b
   return own;
 }
 
+// invariant: a transaction does not meet a document on two shards. Without `snapshot` each has a view of its own, and
+// the second would see no conflict with what others wrote between the two. A shard that was read has heard of
+// `placed_by`, and reads end before a change of placement is committed: its time is later.
+bool transaction_may_route(struct transaction *t, uint64_t placed_at, uint64_t anew, struct error *err) {
+  if (t->placed_by == 0 || placed_at <= t->placed_by) return true;
+  if (anew != 0) t->placed_by = anew;
+  return anew != 0 ||
+         error_set(err, ERR_MigrationConflict,
+                   "The collection has undergone a catalog change operation at time Timestamp(%u, %u) and no "
+                   "longer satisfies the requirements for the current transaction which requires "
+                   "Timestamp(%u, %u). Transaction will be aborted.",
+                   (unsigned)(placed_at >> 32), (unsigned)placed_at, (unsigned)(t->placed_by >> 32),
+                   (unsigned)t->placed_by);
+}
+
 void transaction_join(struct transaction *t, const char *shard, bson_t *body) {
   transaction_append_id(t, body);
   if (find(t, shard) != NULL) return;
-  t->participants = arena_grow(t->arena, t->participants, t->n, &t->cap, sizeof *t->participants);
-  t->participants[t->n++] = (struct participant){.shard = arena_strdup(t->arena, name_of(shard))};
+  add(t, shard, false);
   bson_append_bool(body, "startTransaction", -1, true);
   if (t->read_concern != NULL) bson_append_document(body, "readConcern", -1, t->read_concern);
 }
@@ -65,6 +85,10 @@ void transaction_answered(struct transaction *t, const char *shard, const bson_t
 void transaction_leave_shard(struct transaction *t, const char *shard) {
   struct participant *p = find(t, shard);
   if (p != NULL && p->statements == 0) *p = t->participants[--t->n];
+}
+
+void transaction_found_writer(struct transaction *t, const char *shard) {
+  add(t, shard, true);
 }
 
 size_t transaction_writers(const struct transaction *t) {

@@ -32,6 +32,7 @@ struct transaction {
   const bson_t *lsid;
   const bson_t *read_concern; // for each shard's first statement; NULL = none
   const bson_t *for_client;   // of a router's own one: what its statements say of the client; NULL = it is a client's
+  uint64_t placed_by; // the router's clock before it first read anything; 0: it need not care (transaction_may_route())
   struct participant *participants;
   size_t n, cap;
   struct transaction_times times;
@@ -47,6 +48,9 @@ void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number
 // What a command for a shard has of its client's envelope gives way to the transaction's, which transaction_join()
 // adds.
 bson_t *transaction_body(const struct transaction *t, struct arena *a, bson_t *body);
+// Whether a statement may go by a routing table of that time. anew: the clock, when nothing that was read so far
+// counts; else 0. err MigrationConflict.
+bool transaction_may_route(struct transaction *t, uint64_t placed_at, uint64_t anew, struct error *err);
 // Makes a command the next statement of the transaction on a shard, which takes part from now on.
 void transaction_join(struct transaction *t, const char *shard, bson_t *body);
 // The shard has answered it with ok: 1.
@@ -54,6 +58,8 @@ void transaction_answered(struct transaction *t, const char *shard, const bson_t
 // The shard has refused the statement as the wrong one to ask, which ended what there was on it. If it was its first
 // one the shard takes part no more: the statement, or a later one, may begin there anew.
 void transaction_leave_shard(struct transaction *t, const char *shard);
+// Of one that another router ran: this shard has committed it.
+void transaction_found_writer(struct transaction *t, const char *shard);
 
 // Whether what was written can be committed: config servers take no part in a commit of two phases. err 263.
 bool transaction_can_commit(struct transaction *t, struct error *err);

@@ -12,6 +12,7 @@
 #include "common/bson/doc.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
+#include "mongos/transactions/commit_concern.h"
 #include "mongos/transactions/transaction_counts.h"
 #include "mongos/transactions/transactions.h"
 
@@ -68,11 +69,7 @@ static bool readers_confirm(struct request *r, struct error *err) {
 }
 
 static bool ask_for_client(struct request *r, const char *shard, bson_t *body, bson_t *reply, struct error *err) {
-  const bson_t *answer, *usual = router_of(r)->defaults.write;
-  if (r->has_write_concern)
-    bson_append_document(body, "writeConcern", -1, &r->write_concern);
-  else if (r->transaction->for_client != NULL && usual != NULL)
-    bson_append_document(body, "writeConcern", -1, usual);
+  const bson_t *answer;
   if (!transaction_ask(r->op, router_of(r), shard, body, 0, &answer, err)) return false;
   note_operation_time(r, answer);
   forward_reply(reply, answer);
@@ -100,7 +97,8 @@ bool transaction_commit(struct request *r, bson_t *reply, struct error *err) {
     if (!commit_writes(r, answer, err)) return false;
     bool all = !doc_bool(answer, "undelivered", false) || loop_now_ms(r->op->loop) - since > DELIVERY_MS;
     if (all || !op_sleep(r->op, DELIVERY_PAUSE_MS, &ignored)) {
-      bson_copy_to_excluding_noinit(answer, reply, "undelivered", NULL);
+      bson_copy_to_excluding_noinit(answer, reply, "undelivered", "writeConcernError", NULL);
+      commit_await_concern(r, reply);
       return true;
     }
   }
@@ -142,8 +140,9 @@ static bool ask_all(struct request *r, struct error *err) {
   q.errors = arena_zalloc(r->op->arena, n * sizeof *q.errors);
   op_parallel(r->op, n, ask_shard, &q);
   for (size_t i = 0; i < n; i++) {
-    if (q.errors[i].code == 0) return true;
+    if (q.errors[i].code == 0) transaction_found_writer(r->transaction, i ? shards[i - 1].name : NULL);
   }
+  if (r->transaction->n > 0) return true;
   for (size_t i = 0; i < n; i++) {
     if (q.errors[i].code == ERR_NoSuchTransaction || q.errors[i].code == ERR_PreparedTransactionInProgress) continue;
     *err = q.errors[i];
@@ -153,7 +152,7 @@ static bool ask_all(struct request *r, struct error *err) {
                    r->transaction->number);
 }
 
-static bool recover(struct request *r, bson_t *reply, struct error *err) {
+static bool recover(struct request *r, struct error *err) {
   bson_t token;
   if (!doc_doc(r->body, "recoveryToken", &token)) return ask_all(r, err);
   const char *shard = doc_str(&token, "recoveryShardId", NULL);
@@ -162,7 +161,9 @@ static bool recover(struct request *r, bson_t *reply, struct error *err) {
                      "Recovery token is empty, meaning the transaction only performed reads "
                      "and can be safely retried");
   }
-  return ask_for_client(r, shard, question(r->op->arena, r->transaction), reply, err);
+  if (!ask_for_client(r, shard, question(r->op->arena, r->transaction), arena_bson(r->op->arena), err)) return false;
+  transaction_found_writer(r->transaction, shard);
+  return true;
 }
 
 // Whether the shard has said that it did not commit. Anything else may still turn out as committed: the client repeats.
@@ -172,7 +173,10 @@ bool transaction_is_refused(const struct error *err) {
 
 static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
   struct transaction *t = r->transaction;
-  if (t->state == TRANSACTION_COMMITTED) return true;
+  if (t->state == TRANSACTION_COMMITTED) {
+    commit_await_concern(r, reply);
+    return true;
+  }
   if (t->state == TRANSACTION_ABORTED) {
     return error_set(err, ERR_NoSuchTransaction, "Transaction with { txnNumber: %" PRId64 " } has been aborted.",
                      t->number);
@@ -183,7 +187,8 @@ static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
   int64_t from = clock_mono_us();
   transaction_count_commit(counts, t, type);
   if (known) t->state = TRANSACTION_COMMITTING;
-  if (known ? transaction_commit(r, reply, err) : recover(r, reply, err)) {
+  if (known ? transaction_commit(r, reply, err) : recover(r, err)) {
+    if (!known) commit_await_concern(r, reply);
     transaction_set_state(router_of(r), t, TRANSACTION_COMMITTED, NULL);
     transaction_count_committed(counts, type, clock_mono_us() - from);
     return true;

@@ -43,6 +43,12 @@ void transactions_free(struct transactions *all) {
   free(all);
 }
 
+// Its session has ended or gone on. A commit that failed may not have reached those who wrote, and others wait for
+// their locks; who has begun to commit takes no abort.
+static void abandon(struct router *rt, const struct transaction *t) {
+  if (t->state == TRANSACTION_OPEN || t->state == TRANSACTION_COMMITTING) transaction_abort_later(rt, t);
+}
+
 // --- sessions that ended ---
 
 struct choice {
@@ -57,7 +63,7 @@ static bool forget_chosen(void *ctx, const void *key, size_t len, void *value) {
   if (x->lsid != NULL && memcmp(x->lsid, key, len) != 0) return true;
   if (x->ended_only && logical_sessions_idle_ms(x->all->rt->sessions, key) != INT64_MAX) return true;
   if (t->users > 0) return true; // its command was ended as well, and ends it
-  if (t->state == TRANSACTION_OPEN) transaction_abort_later(x->all->rt, t);
+  abandon(x->all->rt, t);
   map_remove(x->all->by_session, key, len);
   free_one(t);
   return true;
@@ -146,8 +152,11 @@ static bool begin(struct request *r, struct transaction *t, struct error *err) {
     return error_set(err, ERR_ConflictingOperationInProgress, "txnNumber %" PRId64 " for session %s already started",
                      t->number, doc_text(r->op->arena, &r->lsid_doc));
   }
-  if (t->state == TRANSACTION_OPEN) transaction_abort_later(router_of(r), t);
+  abandon(router_of(r), t);
   transaction_reset(t, &r->lsid_doc, r->txn_number, TRANSACTION_OPEN, read_concern_of(r));
+  // Of a snapshot the shards know the time, and what came later. A clock that has heard nothing yet is before all.
+  uint64_t now = router_of(r)->clock.time;
+  if (r->read_level != LEVEL_SNAPSHOT) t->placed_by = now != 0 ? now : 1;
   router_of(r)->transactions->counts.started++;
   return true;
 }
@@ -175,7 +184,7 @@ static bool take_up(struct request *r, struct transaction *t, struct error *err)
   if (r->starts_transaction) return begin(r, t, err);
   if (!(r->command->flags & CMD_ENDS_TRANSACTION)) return go_on(r, t, err);
   if (t->number == r->txn_number) return true;
-  if (t->state == TRANSACTION_OPEN) transaction_abort_later(router_of(r), t);
+  abandon(router_of(r), t);
   transaction_reset(t, &r->lsid_doc, r->txn_number, TRANSACTION_UNKNOWN, NULL); // another router had it
   return true;
 }

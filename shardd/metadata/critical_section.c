@@ -5,6 +5,7 @@
 
 enum {
   NEWCOMER_MS = 25,       // of a transaction before it is turned away: clients begin again at once
+  BRIEF_MS = 1000,        // of a transaction
   WAIT_UNKNOWN_MS = 5000, // for a migration whose commit's outcome is unknown
   WAIT_MS = 30000,        // for any section: the router asks again, which a client does not notice
 };
@@ -103,6 +104,22 @@ static bool wait_for_end(struct operation *op, struct ns_metadata *n, bool write
 bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struct error *err) {
   metadata_pin(n);
   bool ok = wait_for_end(op, n, write, err);
+  metadata_unpin(n);
+  return ok;
+}
+
+bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool write, bool many, struct error *err) {
+  int64_t end = loop_now_ms(op->loop) + BRIEF_MS;
+  bool ok = true;
+  metadata_pin(n);
+  // When it is closed the statement asks again, and is turned away.
+  while (ok && (section_blocks(n, write) || (many && n->section.near && !n->section.closed))) {
+    int64_t left = end - loop_now_ms(op->loop);
+    bool timed_out = false;
+    ok = left > 0 ? event_wait_for(op, &n->section.changed, left, &timed_out, err) || timed_out
+                  : error_set(err, ERR_LockTimeout, "The placement of %s is being changed, for more than %d ms", n->ns,
+                              BRIEF_MS);
+  }
   metadata_unpin(n);
   return ok;
 }

@@ -55,11 +55,11 @@ static void end(void *ctx, struct access *a) {
 static bool wait(struct operation *op, void *ctx, const struct access *a, struct error *err) {
   struct shard *sh = ctx;
   struct ns_metadata *n = metadata_ns(sh->metadata, a->ns);
+  if (a->view) return a->inside || section_wait_briefly(op, n, true, !a->many_since_ms, err); // of a transaction
   bool ok = true;
   metadata_pin(n);
-  while (ok && !a->many_since_ms && n->section.near && !(n->section.closed && a->view)) // a transaction asks again
-    ok = event_wait(op, &n->section.changed, err);
-  if (ok && !a->inside && section_blocks(n, true)) ok = section_wait(op, n, true, err);
+  while (ok && !a->many_since_ms && n->section.near) ok = event_wait(op, &n->section.changed, err);
+  if (ok && section_blocks(n, true)) ok = section_wait(op, n, true, err);
   metadata_unpin(n);
   return ok;
 }

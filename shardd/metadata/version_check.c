@@ -72,10 +72,12 @@ static void grant(struct shard *sh, struct ns_metadata *n, struct access *out) {
 }
 
 // One look at the namespace: *decided when it is granted (true) or refused (false); otherwise something was waited for.
-static bool look(struct operation *op, struct shard *sh, struct ns_metadata *n, const struct chunk_version *received,
-                 bool write, bool *refreshed, bool *decided, struct access *out, struct error *err) {
+static bool look(struct operation *op, struct shard *sh, const struct request *r, struct ns_metadata *n,
+                 const struct chunk_version *received, bool write, bool *refreshed, bool *decided, struct access *out,
+                 struct error *err) {
   *decided = false;
-  if (!out->inside && section_blocks(n, write)) return section_wait(op, n, write, err);
+  if (!out->inside && section_blocks(n, write))
+    return r->transaction ? section_wait_briefly(op, n, write, false, err) : section_wait(op, n, write, err);
   bool unknown = !n->routing;
   if (unknown) sh->counters.stale_config_errors++; // what MongoDB raises inside, and answers by a refresh
   bool fits = !unknown && (chunk_version_is_ignored(received) || chunk_version_compatible(received, &n->version));
@@ -111,7 +113,7 @@ static bool enter(struct operation *op, void *ctx, const struct request *r, cons
   // then): one that is being dropped gets no new collection
   while (ok && !decided && attempts++ < CHECK_ATTEMPTS)
     ok = version_check_database(op, sh, r, r->db, err) &&
-         look(op, sh, n, &received, write, &refreshed, &decided, out, err);
+         look(op, sh, r, n, &received, write, &refreshed, &decided, out, err);
   if (ok && !decided)
     ok = error_stale_config(
         err, op->arena, ns, &received, NULL, sh->name,

@@ -99,8 +99,9 @@ bool reception_ids_matter(const struct collection *c); // whether equal `_id`s c
 void reception_ids_note(struct reception *r, const bson_value_t *id);
 // For each put that is applied here while the range is received.
 void reception_put_applied(struct reception *r, struct collection *c, const struct change *put);
-// At the adoption, with nothing in flight. err DuplicateKey.
-bool reception_ids_unique(struct operation *op, struct reception *r, struct collection *c, struct error *err);
+// At the adoption, with nothing in flight; orphans that are in the way are deleted by its write. err DuplicateKey.
+bool reception_ids_unique(struct operation *op, struct reception *r, struct write *w, struct collection *c,
+                          struct error *err);
 void reception_ids_free(struct reception *r);
 // One row of the staged file by a key of one of its indexes. 0 = there is none.
 int64_t reception_staged_rid(const struct reception *r, struct collection *c, const struct index *i, struct arena *a,

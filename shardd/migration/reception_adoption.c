@@ -48,9 +48,9 @@ static bool write_adoption(struct operation *op, struct reception *r, const stru
   const struct range_file *f = c ? collection_file(c, r->file) : NULL;
   if (!f || f->state != FILE_STAGED)
     return error_set(err, ERR_NamespaceNotFound, "The staged documents of a range of %s are gone", r->ns);
-  if (!reception_ids_unique(op, r, c, err)) return false;
-  r->documents = f->count;
   write_atomic(w);
+  if (!reception_ids_unique(op, r, w, c, err)) return false;
+  r->documents = f->count;
   records_add(w, c, l);
   change_adopt(write_changes(w), r->collection, r->file, bound_key(op->arena, r->min), bound_key(op->arena, r->max));
   return put_documents(op, r, w, err) && write_commit(op, w, err);

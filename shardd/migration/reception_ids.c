@@ -12,6 +12,8 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/store/reads/scan.h"
+#include "shardd/metadata/metadata.h"
+#include "shardd/ranges/range_deleter.h"
 
 enum { MAX_NOTED = 10000 }; // looked up while writes wait
 
@@ -65,20 +67,41 @@ void reception_put_applied(struct reception *r, struct collection *c, const stru
 
 struct check {
   struct reception *r;
+  struct write *w;
   struct collection *c;
   struct arena *a;
   struct error *err;
   bool unique;
 };
 
+// What stayed here of a document that left with its chunk, and has got another shard key since.
+static bool is_orphan(const struct check *x, const bson_t *doc) {
+  struct shard *sh = x->r->sh;
+  const struct ns_metadata *n = metadata_find_ns(sh->metadata, x->r->ns);
+  struct shard_point at;
+  struct error ignored;
+  return n && n->routing && n->routing->tracked && collection_point_of(x->c, x->a, doc, &at, &ignored) &&
+         !chunk_map_owned_by(n->routing->chunks, at, sh->name) &&
+         range_deleter_overlaps(sh->deleter, x->c->uuid, at.key, key_prefix_end(x->a, at.key), x->r->id);
+}
+
 static bool check_id(void *ctx, const void *key, size_t len, void *value) {
   struct check *x = ctx;
   bson_value_t id;
   uint32_t file;
   int64_t rid;
+  const bson_t *other;
+  arena_reset(x->a);
   doc_value(value, "_id", &id);
-  if (!store_find_id(x->c, x->a, &id, &file, &rid, NULL) || !reception_staged_rid_of_id(x->r, x->c, x->a, &id))
+  if (!store_find_id(x->c, x->a, &id, &file, &rid, &other) || !reception_staged_rid_of_id(x->r, x->c, x->a, &id))
     return true;
+  if (is_orphan(x, other)) {
+    struct change_list *l = write_changes(x->w);
+    l->of_move = true; // no event
+    change_delete(l, x->c, file, rid, &id);
+    l->of_move = false;
+    return true;
+  }
   x->unique = error_set(x->err, ERR_DuplicateKey,
                         "E11000 duplicate key error collection: %s index: _id_ dup key: %s; a document of the range "
                         "being received and one of another range of this shard have it",
@@ -86,12 +109,14 @@ static bool check_id(void *ctx, const void *key, size_t len, void *value) {
   return false;
 }
 
-bool reception_ids_unique(struct operation *op, struct reception *r, struct collection *c, struct error *err) {
+bool reception_ids_unique(struct operation *op, struct reception *r, struct write *w, struct collection *c,
+                          struct error *err) {
   if (!r->met_ids) return true;
   if (map_count(r->met_ids) > MAX_NOTED)
     return error_set(err, ERR_DuplicateKey, "More than %d documents of the range have _ids that others of %s have",
                      MAX_NOTED, r->ns);
-  struct check x = {.r = r, .c = c, .a = op->arena, .err = err, .unique = true};
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct check x = {.r = r, .w = w, .c = c, .a = a, .err = err, .unique = true};
   map_each(r->met_ids, check_id, &x);
   return x.unique;
 }

@@ -223,6 +223,33 @@ static void abort_interrupted(void **state) {
   bson_destroy(&reply);
 }
 
+// The code of the commit's writeConcernError; -1: none.
+static int64_t commit_on_three(int wtimeout) {
+  bson_t reply;
+  assert_true(raw_command(&router, "admin", &reply,
+                          "{'commitTransaction':1,'writeConcern':{'w':3,'wtimeout':%d}," SESSION "}", wtimeout,
+                          number));
+  int64_t code = reply_i64(&reply, "writeConcernError.code");
+  bson_destroy(&reply);
+  return code;
+}
+
+// Also on the shard that does not coordinate, and when the commit is repeated.
+static void concern_holds_on_each_shard(void **state) {
+  enum { CONCERN_FAILED = 64 };
+  for (int i = 0; i < 2; i++) {
+    struct set *s = &cluster.shards[i];
+    set_await_all(s);
+    struct process *away = set_secondary(s, 0);
+    set_pause(s, away, true);
+    change_both();
+    for (int again = 0; again < 2; again++) assert_int_equal(commit_on_three(50), CONCERN_FAILED);
+    set_pause(s, away, false);
+    assert_int_equal(commit_on_three(0), -1);
+    expect(++committed);
+  }
+}
+
 // An entry that is applied in several steps: each member has all of it, or nothing.
 static void large_transaction(void **state) {
   enum { DOCUMENTS = 200, BYTES = 16000 };
@@ -257,6 +284,7 @@ static void large_transaction(void **state) {
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
+      cmocka_unit_test(concern_holds_on_each_shard),
       cmocka_unit_test(coordinator_killed_before_its_decision),
       cmocka_unit_test(coordinator_killed_after_its_decision),
       cmocka_unit_test(participant_replaced),

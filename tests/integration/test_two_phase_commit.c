@@ -15,7 +15,7 @@
 #include "tests/integration/pending.h"
 #include "tests/integration/raw.h"
 
-enum { LOCK_TIMEOUT = 24, TIMED_OUT = 50, UNAVAILABLE = 246, NO_SUCH = 251, PREPARED = 267 };
+enum { LOCK_TIMEOUT = 24, TIMED_OUT = 50, NO_SUCH = 251, PREPARED = 267, MOVED = 272 };
 
 static struct cluster cluster;
 static struct raw shard[2];
@@ -279,7 +279,7 @@ static void test_moves(void **state) {
   must(router, "mv", "{'insert':'c','documents':[{'_id':0}]}");
   assert_int_equal(raw_code(&shard[0], "admin", "{'commitTransaction':1,%s}", of(a, false)), 0);
   must(router, "admin", "{'moveChunk':'mv.c','find':{'_id':1},'to':'sh2'}");
-  assert_int_equal(raw_code(&shard[1], "mv", "{'find':'c',%s}", of(b, false)), UNAVAILABLE);
+  assert_int_equal(raw_code(&shard[1], "mv", "{'find':'c',%s}", of(b, false)), MOVED);
   assert_int_equal(count_documents(router, "mv", "c", "{\"n\":1}"), 1);
   mongoc_client_destroy(router);
 }

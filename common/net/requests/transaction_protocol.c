@@ -7,7 +7,8 @@ bool transaction_is_undone(int32_t code) {
 
 static bool is_conflict(int32_t code) {
   return code == ERR_LockTimeout || code == ERR_PreparedTransactionInProgress || code == ERR_SnapshotTooOld ||
-         code == ERR_SnapshotUnavailable || code == ERR_StaleChunkHistory || error_is_stale(code);
+         code == ERR_SnapshotUnavailable || code == ERR_MigrationConflict || code == ERR_StaleChunkHistory ||
+         error_is_stale(code);
 }
 
 const char *transaction_error_label(const struct command *c, int32_t code) {

@@ -6,13 +6,37 @@
 #include "common/node/crud/own_documents.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
+#include "common/node/plans/ownership.h"
+#include "common/store/views/view.h"
 
 struct insert_statement {
   struct request *r;
   const bson_t *doc;
   const bson_t *answer;
   struct budget budget;
+  bool arrives; // by an update of its shard key, from another shard
 };
+
+// The document may have been here before, and have left with its chunk: what remained gives up its _id.
+static enum step remove_orphan(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
+  bson_value_t id;
+  uint32_t file;
+  int64_t rid;
+  const bson_t *old;
+  if (!document_id(doc, &id) || !view_find_id(b->access->view, c, b->scratch, &id, &file, &rid, &old) ||
+      access_owns(b->access, b->scratch, old))
+    return STEP_DONE;
+  enum step step = batch_lock_document(b, c, rid, err);
+  if (step == STEP_DONE) step = batch_may_act(b, err);
+  if (step != STEP_DONE) return step;
+  struct change_list *l = write_changes(b->w);
+  l->of_move = true; // no event
+  change_delete(l, c, file, rid, &id);
+  l->of_move = false;
+  batch_wrote(b, c, file, rid, NULL);
+  b->partly = false; // the statement may still be evaluated again
+  return STEP_DONE;
+}
 
 static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
                           struct error *err) {
@@ -31,18 +55,20 @@ static enum step evaluate_insert(struct batch *b, void *statement, struct error 
   enum step step = batch_collection(b, true, &c, err);
   if (step != STEP_DONE) return step;
   step = prepare_document(b, c, NULL, &(struct recipe){make_document, answer_of, s, &s->budget}, &p, err);
+  if (step == STEP_DONE && s->arrives) step = remove_orphan(b, c, p.after, err);
   return step == STEP_DONE ? insert_step(b, c, &p, err) : step;
 }
 
 // Both forms of the command: an array in the body, or a section of documents.
 static bool insert_all(struct batch *b, struct documents *docs, int32_t *n, struct error *err) {
   bson_t *answer = arena_bson(b->op->arena), doc, recorded;
-  if (b->transaction && b->r->has_shard_version && doc_doc(b->r->body, "recordedAs", &recorded))
+  bool arrives = b->transaction && b->r->has_shard_version && doc_doc(b->r->body, "recordedAs", &recorded);
+  if (arrives)
     bson_concat(answer, &recorded);
   else
     BSON_APPEND_INT32(answer, "n", 1);
   for (size_t i = 0; documents_next(docs, &doc); i++) {
-    struct insert_statement s = {.r = b->r, .doc = &doc, .answer = answer};
+    struct insert_statement s = {.r = b->r, .doc = &doc, .answer = answer, .arrives = arrives};
     const bson_t *before;
     switch (batch_run(b, i, docs->count, evaluate_insert, &s, &before, err)) {
     case OUTCOME_ANSWERED: (*n)++; break;

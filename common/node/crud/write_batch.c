@@ -177,6 +177,7 @@ enum step batch_may_act(struct batch *b, struct error *err) {
   // inside
   if (b->transaction && !node_still(b->n, b->access, true, err)) return STEP_AGAIN;
   if (!b->in_draft && !write_lock_namespace(b->w, b->ns, false)) return STEP_WAIT;
+  if (b->transaction && !b->in_draft) b->access->inside = true; // from now on a section waits for it
   if (!repl_in_office(b->n->repl)) {
     error_set(err, ERR_NotWritablePrimary, "not primary while writing to %s", b->ns);
     return STEP_FAILED;
@@ -324,7 +325,7 @@ enum step batch_collection(struct batch *b, bool create, struct collection **out
 // Errors that are not the statement's but the whole command's: not primary, killed, out of time, no space.
 static bool fails_command(const struct error *err) {
   if (err->code == ERR_WriteConflict || err->code == ERR_SnapshotTooOld || err->code == ERR_SnapshotUnavailable ||
-      err->code == ERR_TransactionTooLarge)
+      err->code == ERR_MigrationConflict || err->code == ERR_TransactionTooLarge)
     return true;
   return error_is_not_primary(err->code) || error_is_interruption(err->code) || error_is_network(err->code) ||
          err->code == ERR_MaxTimeMSExpired || err->code == ERR_OutOfDiskSpace || err->code == ERR_TransactionTooOld;

@@ -310,6 +310,7 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
 
 struct view *transaction_view(struct transaction *t, struct request *r, struct error *err) {
   if (!t->view) t->view = view_begin(t->arena, t->node->store, r->at_cluster_time, err);
+  if (t->view) view_of_transaction(t->view);
   return t->view;
 }
 

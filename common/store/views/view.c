@@ -47,6 +47,10 @@ struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct 
   return v;
 }
 
+void view_of_transaction(struct view *v) {
+  v->of_transaction = true;
+}
+
 uint64_t view_time(const struct view *v) {
   return v->time;
 }
@@ -62,7 +66,10 @@ bool view_lost(struct view *v, struct error *err) {
 bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err) {
   if (view_lost(v, err)) return false;
   uint64_t changed = (uint64_t)(uintptr_t)map_gets(v->store->names, ns);
-  if (c && core_of(c)->adopted > changed) changed = core_of(c)->adopted;
+  if (c && core_of(c)->adopted > v->time)
+    return error_set(err, v->of_transaction ? ERR_MigrationConflict : ERR_SnapshotUnavailable,
+                     "A chunk of %s has moved since timestamp: Timestamp(%u, %u)", ns, (unsigned)(v->time >> 32),
+                     (unsigned)v->time);
   if (changed <= v->time) return true;
   return error_set(err, ERR_SnapshotUnavailable,
                    "Unable to read from a snapshot due to pending collection catalog changes to collection '%s'; "

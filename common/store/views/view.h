@@ -15,13 +15,14 @@ struct view;
 // Everything that is applied up to `time`, and nothing later; 0: all that is applied now. err SnapshotTooOld. Lives in
 // `a`, with the versions that it needs.
 struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct error *err);
-void view_end(struct view *v); // also when its arena goes
+void view_end(struct view *v);            // also when its arena goes
+void view_of_transaction(struct view *v); // see view_covers()
 uint64_t view_time(const struct view *v);
 size_t view_bytes(const struct view *v); // of the documents that it keeps
 
 // Whether the view can say what `ns` was: asked by each statement that begins, and after each wait. c: the collection
 // of that name now, NULL = there is none. err SnapshotTooOld when the old versions are gone; SnapshotUnavailable when
-// they are elsewhere: a range arrived since, or another collection had the name.
+// they are elsewhere: a range arrived since (to a transaction: MigrationConflict), or another collection had the name.
 bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err);
 
 // --- reading; as scan.h, but that rows always come by order ---

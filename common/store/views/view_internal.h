@@ -38,6 +38,7 @@ struct view {
   struct arena *arena;
   struct store *store;
   uint64_t time;
+  bool of_transaction;
   bool of_now; // all that is applied later is left out, whatever its time
   struct history_reader reader;
   bool closed;

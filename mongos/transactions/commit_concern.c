@@ -1,0 +1,60 @@
+// Each shard gets the commit once more, with the concern. See commit_concern.h.
+#include "mongos/transactions/commit_concern.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+
+struct waiting {
+  struct request *r;
+  const bson_t *concern;
+  bool readers;
+  const bson_t *failure; // the first writeConcernError
+};
+
+static bool majority_suffices(const bson_t *concern) {
+  bson_iter_t w;
+  if (concern == NULL || !doc_get(concern, "w", &w)) return true;
+  return iter_is_number(&w) ? iter_i64(&w) <= 1 : strcmp(doc_str(concern, "w", ""), "majority") == 0;
+}
+
+// invariant: never with the shard's own code, which may tell a driver to run the transaction again.
+static const bson_t *not_known(struct arena *a, const char *shard, const struct error *why) {
+  bson_t *failure = arena_bson(a);
+  char name[24];
+  bson_append_int32(failure, "code", -1, ERR_WriteConcernFailed);
+  bson_append_utf8(failure, "codeName", -1, error_code_name(ERR_WriteConcernFailed, name), -1);
+  bson_append_utf8(failure, "errmsg", -1,
+                   arena_printf(a, "waiting for replication on %s failed :: caused by :: %s", shard, why->message), -1);
+  return failure;
+}
+
+static void wait_on_shard(struct operation *op, size_t i, void *ctx) {
+  struct waiting *w = ctx;
+  const struct transaction *t = w->r->transaction;
+  const struct participant *p = &t->participants[i];
+  if (!p->wrote && !w->readers) return;
+  bson_t *body = arena_bson(op->arena), failure;
+  bson_append_int32(body, "commitTransaction", -1, 1);
+  bson_append_int64(body, "statements", -1, p->wrote ? 0 : p->statements); // a late copy of a write is not committed
+  bson_append_document(body, "writeConcern", -1, w->concern);
+  transaction_append_id(t, body);
+  const bson_t *reply;
+  struct error err = {0};
+  bool ok = transaction_ask(op, router_of(w->r), p->shard, body, 0, &reply, &err);
+  if (w->failure != NULL || (!ok && !p->wrote)) return; // a new primary knows nothing of who only read
+  if (!ok)
+    w->failure = not_known(w->r->op->arena, p->shard, &err);
+  else if (doc_doc(reply, "writeConcernError", &failure))
+    w->failure = doc_copy(w->r->op->arena, &failure);
+}
+
+void commit_await_concern(struct request *r, bson_t *reply) {
+  const struct transaction *t = r->transaction;
+  const bson_t *concern = r->has_write_concern ? &r->write_concern : router_of(r)->defaults.write;
+  if (t->n == 0 || majority_suffices(concern)) return;
+  // The default may be replaced meanwhile.
+  struct waiting w = {.r = r, .concern = doc_copy(r->op->arena, concern), .readers = transaction_writers(t) == 0};
+  op_parallel(r->op, t->n, wait_on_shard, &w);
+  if (w.failure != NULL) bson_append_document(reply, "writeConcernError", -1, w.failure);
+}
