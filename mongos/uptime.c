@@ -70,8 +70,14 @@ static bool add_shard(struct operation *op, struct router *rt, const char *conne
   bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
   bson_append_utf8(body, "_configsvrAddShard", -1, connection_string, -1);
+  bson_append_bool(body, "unlessRemoved", -1, true);
   append_majority(body);
-  if (!config_call(op, rt, "admin", body, true, &reply, err)) return false;
+  if (!config_call(op, rt, "admin", body, true, &reply, err)) {
+    if (err->code != ERR_ShardNotFound) return false;
+    log_info("SHARDING", "A shard of --addShards was removed; only addShard brings it back", "host:s",
+             connection_string);
+    return true;
+  }
   log_info("SHARDING", "Added a shard", "shard:s host:s", doc_str(reply, "shardAdded", ""), connection_string);
   struct error ignored; // the next report of the uptime tries again
   (void)shard_registry_reload(op, rt->shards, &ignored);

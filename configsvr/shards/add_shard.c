@@ -22,6 +22,7 @@ enum { CALL_TIMEOUT_MS = 10000 };
 struct add {
   struct shard_candidate set; // what is to be added
   const char *name;           // asked for, NULL = the set's
+  bool unless_removed;        // a router asks at its start, not a person
   const char *id;             // result
   const char **databases;
   size_t n_databases;
@@ -101,6 +102,14 @@ static bool give_identity(struct operation *op, struct config_server *cs, const 
   return call(op, cs, x->set.primary, body, &reply, err) || error_prefix(err, "could not make %s a shard", x->set.text);
 }
 
+static bool was_removed(struct config_server *cs, struct arena *a, const struct add *x) {
+  const bson_t **rows;
+  size_t n = local_find(&cs->node, a, "config.removedShards", arena_bson(a), NULL, 0, &rows);
+  for (size_t i = 0; i < n; i++)
+    if (shard_candidate_overlaps(a, &x->set, doc_str(rows[i], "host", ""))) return true;
+  return false;
+}
+
 // The same shard under the same name: x->existing. Its hosts or set under another name: an error.
 static bool look_for_existing(struct config_server *cs, struct arena *a, struct add *x, struct error *err) {
   struct shard_type *shards;
@@ -116,7 +125,8 @@ static bool look_for_existing(struct config_server *cs, struct arena *a, struct 
     }
     x->existing = shards[i].name;
   }
-  return true;
+  return x->existing || !x->unless_removed || !was_removed(cs, a, x) ||
+         error_set(err, ERR_ShardNotFound, "'%s' was removed from the cluster", x->set.text);
 }
 
 static bool check_databases(struct commit *c, const struct add *x, struct error *err) {
@@ -182,7 +192,7 @@ static bool add(struct request *r, struct add *x, struct error *err) {
 }
 
 bool config_add_shard(struct request *r, bson_t *reply, struct error *err) {
-  struct add x = {.name = doc_str(r->body, "name", NULL)};
+  struct add x = {.name = doc_str(r->body, "name", NULL), .unless_removed = doc_bool(r->body, "unlessRemoved", false)};
   if (x.name && !*x.name) return error_set(err, ERR_BadValue, "shard name cannot be empty");
   if (!shard_candidate_parse(r->op->arena, r->coll, &x.set, err) || !add(r, &x, err)) return false;
   bson_append_utf8(reply, "shardAdded", -1, x.existing ? x.existing : x.id, -1);

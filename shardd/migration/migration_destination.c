@@ -274,6 +274,7 @@ void migration_destination_resume(struct operation *op, void *reception) {
 // migration when it is told "done", so that must not come from a member that has lost its role without knowing it, nor
 // while an adopted range still waits: what failed here may be adopted all the same, by an entry that was on its way.
 static bool release_unknown(struct operation *op, struct shard *sh, const uint8_t id[16], struct error *err) {
+  memcpy(sh->migrations->called_off, id, sizeof sh->migrations->called_off);
   if (!repl_barrier(op, sh->node.repl, err)) return false;
   if (!migration_is_adopted(op, sh, id)) return true; // settled, or nothing was adopted
   sh->migrations->left_over(sh);

@@ -50,11 +50,17 @@ static bool parse_start(const struct request *r, struct reception *x, struct err
   return true;
 }
 
+// The word of a donor that was interrupted may overtake its request to start, which would be in the next move's way.
+static bool is_wanted(const struct reception *x, struct error *err) {
+  return memcmp(x->id, x->sh->migrations->called_off, sizeof x->id) != 0 ||
+         error_set(err, ERR_Interrupted, "The donor has given up this migration");
+}
+
 static bool recv_chunk_start(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   if (!shard_wait_recovered(r->op, sh, err)) return false;
   struct reception *x = reception_new(sh);
-  if (!parse_start(r, x, err) || !migrations_may_start(sh->migrations, x->ns, err)) {
+  if (!parse_start(r, x, err) || !is_wanted(x, err) || !migrations_may_start(sh->migrations, x->ns, err)) {
     reception_unref(x);
     return false;
   }

@@ -56,8 +56,40 @@ static void router_without_a_shard(void **state) {
   cluster_stop(&c);
 }
 
+static void a_router_adds_no_removed_shard(void **state) {
+  struct cluster c;
+  cluster_start(&c, 2, 1, "");
+  mongoc_client_t *client = client_of(&c.routers[0]);
+  for (int i = 0; i < 2; i++) must(client, "admin", "{'removeShard':'sh2'}");
+  mongoc_client_destroy(client);
+  (void)process_end(&c.routers[0], SIGKILL);
+  process_start(&c.routers[0]);
+  client = client_of(&c.routers[0]);
+  assert_int_equal(count_documents(client, "config", "shards", "{}"), 1);
+  must(client, "admin", "{'addShard':'sh2/127.0.0.1:%d'}", c.shards[1].port);
+  mongoc_client_destroy(client);
+  cluster_stop(&c);
+}
+
+static void the_end_of_a_move_overtakes_its_start(void **state) {
+  static const char *const which = "'sessionId':'s','uuid':{'$uuid':'00112233-4455-4677-8899-aabbccddeeff'}";
+  struct cluster c;
+  cluster_start(&c, 1, 1, "");
+  mongoc_client_t *recipient = client_of(&c.shards[0]);
+  must(recipient, "admin", "{'_recvChunkReleaseCritSec':'d.c',%s,'decision':'aborted'}", which);
+  assert_int_equal(must_fail(recipient, "admin",
+                             "{'_recvChunkStart':'d.c',%s,'from':'sh1','fromShardName':'sh1',"
+                             "'min':{'k':0},'max':{'k':1},'shardKeyPattern':{'k':1}}",
+                             which),
+                   11601);
+  mongoc_client_destroy(recipient);
+  cluster_stop(&c);
+}
+
 int main(void) {
-  const struct CMUnitTest tests[] = {cmocka_unit_test(one_identity), cmocka_unit_test(router_without_a_shard)};
+  const struct CMUnitTest tests[] = {cmocka_unit_test(one_identity), cmocka_unit_test(router_without_a_shard),
+                                     cmocka_unit_test(a_router_adds_no_removed_shard),
+                                     cmocka_unit_test(the_end_of_a_move_overtakes_its_start)};
   mongoc_init();
   int failed = cmocka_run_group_tests(tests, NULL, NULL);
   mongoc_cleanup();
