@@ -14,7 +14,7 @@ struct failpoint {
 };
 
 // The steps at whose end a migration can be held, as MongoDB names them; those of merging range files, of movePrimary
-// and resharding, and of committing a transaction.
+// and resharding, of committing a transaction, and of changing indexes.
 static const char *const names[] = {
     "moveChunkHangAtStep1",          "moveChunkHangAtStep2",
     "moveChunkHangAtStep3",          "moveChunkHangAtStep4",
@@ -31,6 +31,7 @@ static const char *const names[] = {
     "reshardingPauseBeforeSwap",     "reshardingPauseBeforeCompletion",
     "hangBeforeSendingPrepare",      "hangBeforeWritingDecision",
     "hangBeforeSendingCommit",       "hangBeforeDeletingCoordinatorDoc",
+    "hangBeforeChangeOfDefinition",
 };
 
 enum { POINTS = sizeof names / sizeof *names };

@@ -16,6 +16,10 @@ bool drop_database_run(struct request *r, bson_t *reply, struct error *err);
 bool rename_collection_run(struct request *r, bson_t *reply, struct error *err);
 bool coll_mod_run(struct request *r, bson_t *reply, struct error *err);
 bool create_indexes_run(struct request *r, bson_t *reply, struct error *err);
+// The same without waiting for the builds: where there are any, it answers `builds`.
+bool declare_indexes_run(struct request *r, bson_t *reply, struct error *err);
+// Waits for such `builds`, if the command has any, and for its write concern.
+bool await_definition_run(struct request *r, bson_t *reply, struct error *err);
 bool drop_indexes_run(struct request *r, bson_t *reply, struct error *err);
 bool list_indexes_run(struct request *r, bson_t *reply, struct error *err);
 bool list_collections_run(struct request *r, bson_t *reply, struct error *err);

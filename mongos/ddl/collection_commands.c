@@ -36,7 +36,7 @@ static bool run_create(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"create", "writeConcern", "lsid", "txnNumber", NULL};
   if (!request_needs_collection(r, err)) return false;
   if (r->transaction != NULL) { // a statement like any other, with the versions that an insert would have
-    struct broadcast b = {.r = r, .body = forward_body(r, NULL), .create = true, .plain = true};
+    struct broadcast b = {.r = r, .body = forward_body(r, NULL), .create = true, .plain = true, .also_primary = true};
     return broadcast_run(&b, r->ns, reply, err);
   }
   bson_t *body = arena_bson(r->op->arena);
@@ -95,7 +95,8 @@ static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
 static bool run_coll_mod(struct request *r, bson_t *reply, struct error *err) {
   if (!request_needs_collection(r, err)) return false;
   bson_t index;
-  struct broadcast b = {.r = r, .body = forward_body(r, NULL), .plain = true};
+  struct broadcast b = {
+      .r = r, .body = forward_body(r, NULL), .plain = true, .led = !doc_bool(r->body, "dryRun", false)};
   // Every shard looks for duplicates before one of them makes the index unique.
   if (doc_doc(r->body, "index", &index) && doc_bool(&index, "unique", false) && !doc_bool(r->body, "dryRun", false)) {
     bson_t *look = forward_body(r, NULL), *ignored = arena_bson(r->op->arena);
@@ -112,7 +113,8 @@ static bool check_unsharded(struct broadcast *b, const struct placement *p, stru
 }
 
 static bool run_convert_to_capped(struct request *r, bson_t *reply, struct error *err) {
-  struct broadcast b = {.r = r, .body = forward_body(r, NULL), .plain = true, .check = check_unsharded};
+  struct broadcast b = {
+      .r = r, .body = forward_body(r, NULL), .plain = true, .also_primary = true, .check = check_unsharded};
   return request_needs_collection(r, err) && broadcast_run(&b, r->ns, reply, err);
 }
 

@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
+#include "proto/reply.h"
 
 void name_unsupported(const struct request *r, struct error *err) {
   if (err->code == ERR_CommandNotFound) {
@@ -140,6 +141,88 @@ static size_t with_primary(struct arena *a, const struct placement *p, struct ta
   return n + 1;
 }
 
+// What the shards have answered to the primary shard, as if they had been called from here.
+static size_t read_answers(struct arena *a, const bson_t *reply, struct shard_call **calls) {
+  bson_t answers, one;
+  bson_iter_t it;
+  size_t n = 0;
+  if (!doc_doc(reply, "answers", &answers)) return 0;
+  *calls = arena_zalloc(a, (bson_count_keys(&answers) + 1) * sizeof **calls);
+  for (bson_iter_init(&it, &answers); bson_iter_next(&it); n++) {
+    struct shard_call *call = &(*calls)[n];
+    call->target = target_unversioned(bson_iter_key(&it));
+    iter_doc(&one, &it);
+    call->reply = doc_copy(a, &one);
+    call->ok = reply_check(call->reply, a, &call->err);
+  }
+  return n;
+}
+
+struct awaited {
+  struct request *r;
+  struct shard_call *calls;
+};
+
+// Index builds and the write concern may take long: the client waits for them, not who has the database's lock.
+static void await_shard(struct operation *op, size_t i, void *ctx) {
+  const struct awaited *x = ctx;
+  struct request *r = x->r;
+  struct shard_call *call = &x->calls[i];
+  bson_t builds, *reply = arena_bson(r->op->arena);
+  bool building = doc_doc(call->reply, "builds", &builds);
+  if (!call->ok || !(building || r->has_write_concern)) return;
+  bson_copy_to_excluding_noinit(call->reply, reply, "builds", NULL);
+  call->body = arena_bson(r->op->arena);
+  BSON_APPEND_UTF8(call->body, "_shardsvrAwaitDefinition", r->coll);
+  if (building) BSON_APPEND_DOCUMENT(call->body, "builds", &builds);
+  if (r->has_write_concern) BSON_APPEND_DOCUMENT(call->body, "writeConcern", &r->write_concern);
+  shard_call_run(r, op, call, CALL_DDL);
+  if (call->ok) forward_reply(reply, call->reply);
+  // A shard that was removed since has handed its indexes on with its ranges.
+  call->ok = call->ok || stale_is(&call->err);
+  if (call->ok) call->reply = reply;
+}
+
+// shardd/ddl/ddl_definition.c. 0: err.
+static size_t call_through_primary(struct operation *op, const struct broadcast_job *j, const struct placement *p,
+                                   struct shard_call **calls, struct error *err) {
+  static const char *const not_recorded[] = {"writeConcern", "readConcern", "$readPreference",    "lsid",
+                                             "txnNumber",    "maxTimeMS",   "clientOperationKey", NULL};
+  struct request *r = j->b->r;
+  struct shard_call call = {.target = target_database(p), .body = arena_bson(op->arena)};
+  bson_t *command = arena_bson(op->arena);
+  bson_iter_t key;
+  forward_fields(command, j->body, not_recorded);
+  BSON_APPEND_UTF8(call.body, "_shardsvrChangeDefinition", r->coll);
+  BSON_APPEND_DOCUMENT(call.body, "command", command);
+  if (doc_get(j->body, "clientOperationKey", &key)) doc_append_iter(call.body, NULL, &key);
+  shard_call_run(r, op, &call, CALL_DDL);
+  if (!call.ok) {
+    *err = call.err;
+    return 0;
+  }
+  size_t n = read_answers(op->arena, call.reply, calls);
+  if (n > 0)
+    op_parallel(op, n, await_shard, &(struct awaited){r, *calls});
+  else
+    error_set(err, ERR_NamespaceNotFound, "ns not found %s", p->ns);
+  return n;
+}
+
+// How many were called. 0: err.
+static size_t call_shards(struct operation *op, const struct broadcast_job *j, const struct placement *p,
+                          struct shard_call **calls, struct error *err) {
+  const struct broadcast *b = j->b;
+  bool several = b->plain ? p->kind == PLACE_CHUNKS : placement_sharded(p);
+  if (b->led && several && b->r->transaction == NULL) return call_through_primary(op, j, p, calls, err);
+  struct target *targets;
+  size_t n = placement_all(op->arena, p, &targets);
+  if (b->also_primary) n = with_primary(op->arena, p, &targets, n);
+  *calls = shard_calls_new(op->arena, targets, n, j->body);
+  shard_calls_run(b->r, op, *calls, n, CALL_DDL);
+  return n;
+}
+
 // What the first shard answers that had something to change; of several shards whole numbers as they are in a router's
 // own replies.
 static void append_plain(const struct shard_call *calls, size_t n, bool sharded, bson_t *reply) {
@@ -164,11 +247,9 @@ static bool broadcast_attempt(struct operation *op, struct router *rt, const str
   struct broadcast *b = j->b;
   if (p->kind == PLACE_NOWHERE) return error_set(err, ERR_NamespaceNotFound, "ns not found %s", p->ns);
   if (b->check != NULL && !b->check(b, p, err)) return false;
-  struct target *targets;
-  size_t n = placement_all(op->arena, p, &targets);
-  if (b->plain) n = with_primary(op->arena, p, &targets, n);
-  struct shard_call *calls = shard_calls_new(op->arena, targets, n, j->body);
-  shard_calls_run(b->r, op, calls, n, CALL_DDL);
+  struct shard_call *calls = NULL;
+  size_t n = call_shards(op, j, p, &calls, err);
+  if (n == 0) return false;
   struct error first;
   bool ok = shard_calls_ok(rt, p, calls, n, &first);
   bool single = !placement_sharded(p) && b->flat_if_single;

@@ -15,9 +15,9 @@ struct broadcast {
   const bson_t *body;
   bool create;
   bool flat_if_single; // a collection that is not sharded: the shard's own fields first
-  // The answer is one shard's own fields, without `raw`; the database's primary shard, which lists the collections, is
-  // asked as well when it has no part.
-  bool plain;
+  bool plain;          // the answer is one shard's own fields, without `raw`
+  bool also_primary;   // the database's primary shard, which lists the collections, is asked also when it has no part
+  bool led;            // it changes indexes or options: where several shards are concerned, the primary shard leads
   // Checked before anything is sent; may be NULL.
   bool (*check)(struct broadcast *b, const struct placement *p, struct error *err);
 };

@@ -33,14 +33,18 @@ static bool check_unique(struct broadcast *b, const struct placement *p, struct 
 static bool run_create_indexes(struct request *r, bson_t *reply, struct error *err) {
   bson_t indexes;
   if (!request_needs_collection(r, err) || !request_required_doc(r, "indexes", &indexes, err)) return false;
-  struct broadcast b = {
-      .r = r, .body = forward_body(r, NULL), .create = true, .flat_if_single = true, .check = check_unique};
+  struct broadcast b = {.r = r,
+                        .body = forward_body(r, NULL),
+                        .create = true,
+                        .flat_if_single = true,
+                        .led = true,
+                        .check = check_unique};
   return broadcast_run(&b, r->ns, reply, err);
 }
 
 static bool run_drop_indexes(struct request *r, bson_t *reply, struct error *err) {
   if (!request_needs_collection(r, err)) return false;
-  struct broadcast b = {.r = r, .body = forward_body(r, NULL), .flat_if_single = true};
+  struct broadcast b = {.r = r, .body = forward_body(r, NULL), .flat_if_single = true, .led = true};
   return broadcast_run(&b, r->ns, reply, err);
 }
 

@@ -72,13 +72,18 @@ void ddl_append_key(bson_t *doc, const struct request *r) {
 }
 
 bool ddl_forget(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err) {
+  return ddl_forget_answering(op, sh, doc, NULL, err);
+}
+
+bool ddl_forget_answering(struct operation *op, struct shard *sh, const bson_t *doc, const bson_t *reply,
+                          struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
   bson_value_t id;
   uint8_t key[16];
   doc_value(doc, "_id", &id);
   write_atomic(w);
   return local_lock(op, &sh->node, w, DDL_NS, &id, err) && local_delete(&sh->node, w, DDL_NS, &id, err) &&
-         (!done_key(doc, key) || done_add(&sh->node, op->arena, w, key, NULL, err)) && write_commit(op, w, err);
+         (!done_key(doc, key) || done_add(&sh->node, op->arena, w, key, reply, err)) && write_commit(op, w, err);
 }
 
 struct carrying {
@@ -150,7 +155,7 @@ static bool finish_one(struct operation *op, struct shard *sh, const char *ns, c
 
 // invariant: what a recorded operation still does to a name happens before anybody gives that name to something else.
 // So a renaming concerns its target as well.
-static bool finish_earlier(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
+bool ddl_finish_earlier(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
   const bson_t **docs;
   size_t n = local_find(&sh->node, op->arena, DDL_NS, arena_bson(op->arena), NULL, 0, &docs);
   for (size_t i = 0; i < n; i++) {
@@ -168,7 +173,7 @@ bool ddl_enter(struct operation *op, struct shard *sh, const char *ns, struct er
   const char *db = namespace_database(op->arena, ns);
   if (!ddl_lock_database(op, sh->ddl_locks, db, err)) return false;
   if (migrations_hold(op, sh->migrations, ns, true, err)) {
-    if (finish_earlier(op, sh, ns, err)) return true;
+    if (ddl_finish_earlier(op, sh, ns, err)) return true;
     migrations_release(sh->migrations, ns);
   }
   ddl_unlock_database(sh->ddl_locks, db);
@@ -197,7 +202,7 @@ bool ddl_enter_both(struct operation *op, struct shard *sh, const char *a, const
   int order = order_of(a, b);
   const char *first = order > 0 ? b : a, *second = order > 0 ? a : b;
   if (!ddl_enter(op, sh, first, err)) return false;
-  if (order ? ddl_enter(op, sh, second, err) : finish_earlier(op, sh, second, err)) return true;
+  if (order ? ddl_enter(op, sh, second, err) : ddl_finish_earlier(op, sh, second, err)) return true;
   ddl_leave(sh, first);
   return false;
 }

@@ -12,6 +12,10 @@
 #include "shardd/metadata/metadata.h"
 
 #define DDL_NS "config.system.sharding_ddl_coordinators"
+#define DEFINITION_CHANGE "changeDefinition" // an operationType in it: of indexes or options
+
+// For who has the database's lock: completes what is left of earlier operations on `ns`.
+bool ddl_finish_earlier(struct operation *op, struct shard *sh, const char *ns, struct error *err);
 
 // The database's lock, after what is left of earlier operations on `ns` was completed. Migrations of ns are ended
 // (unless they are in their critical section: then they are waited for) and kept away. ns may be a database's name.
@@ -33,6 +37,8 @@ bson_t *ddl_document(struct arena *a, const char *ns, const char *type);
 bool ddl_remember(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err);
 // Ends it. The command whose clientOperationKey the document has is noted as done in the same entry.
 bool ddl_forget(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err);
+bool ddl_forget_answering(struct operation *op, struct shard *sh, const bson_t *doc, const bson_t *reply,
+                          struct error *err);
 // Tells readers of this shard's log what was done on all: "drop", "rename" (to), "dropDatabase" (without uuid). Before
 // anybody is let in again, so that it comes before what is done under the name from then on.
 // invariant: once, however often the step is repeated: the document says so in the same entry.
@@ -100,6 +106,8 @@ ddl_steps ddl_steps_of(const char *type); // ddl_kinds.c; NULL: a newer version'
 // ddl_create.c, ddl_drop.c...
 bool ddl_resume_create(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,
                        struct error *err);
+bool ddl_resume_definition(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                           struct error *refused, struct error *err);
 bool ddl_resume_drop(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,
                      struct error *err);
 bool ddl_resume_drop_database(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,

@@ -14,6 +14,7 @@ static const struct kind kinds[] = {
     {"createCollection", ddl_resume_create},    {"dropCollection", ddl_resume_drop},
     {"dropDatabase", ddl_resume_drop_database}, {"movePrimary", ddl_resume_move_primary},
     {"renameCollection", ddl_resume_rename},    {KEY_CHANGE, switch_resume},
+    {DEFINITION_CHANGE, ddl_resume_definition},
 };
 
 ddl_steps ddl_steps_of(const char *type) {

@@ -11,7 +11,7 @@ struct ddl_locks {
 
 struct ddl_locks *ddl_locks_new(void);
 void ddl_locks_free(struct ddl_locks *l); // NULL is allowed
-// The database's lock alone, for who changes nothing: moves go on.
+// The database's lock alone: moves go on.
 bool ddl_lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err);
 void ddl_unlock_database(struct ddl_locks *l, const char *db);
 

@@ -54,7 +54,7 @@ static size_t count_stale(const struct collection *c, const bson_t *specs) {
   return n;
 }
 
-static bool has_chunks(struct operation *op, struct shard *sh, const char *ns, bool *has, struct error *err) {
+bool local_collection_has_chunks(struct operation *op, struct shard *sh, const char *ns, bool *has, struct error *err) {
   struct routing *r;
   if (!metadata_load(op, sh->metadata, ns, &r, err)) return false;
   *has = r->tracked && chunk_map_shard_count(r->chunks, sh->name) > 0;
@@ -74,7 +74,7 @@ static bool drop_what_is_stale(struct operation *op, struct shard *sh, const str
   bool concerned;
   const struct collection *before = store_collection_by_uuid(sh->node.store, plan->uuid);
   if (!count_stale(before, plan->indexes) && !has_stale_options(before, plan)) return true;
-  if (!has_chunks(op, sh, plan->ns, &concerned, err)) return false;
+  if (!local_collection_has_chunks(op, sh, plan->ns, &concerned, err)) return false;
   if (concerned) return true;
   struct write *w = write_begin(op, sh->node.repl);
   if (!ddl_lock(&d, w, plan->ns, err)) return false;

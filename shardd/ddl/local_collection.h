@@ -19,6 +19,9 @@ bool collection_plan_parse(struct arena *a, const char *ns, const bson_t *doc, s
                            struct error *err);
 void collection_plan_append(bson_t *to, const struct collection *c);
 
+// As the config server has it now.
+bool local_collection_has_chunks(struct operation *op, struct shard *sh, const char *ns, bool *has, struct error *err);
+
 // Creates it, or adds what it lacks (shard key, indexes); where this shard has no chunk of it, other indexes go. err
 // NamespaceExists (48) when there is a collection of this name with another UUID; what creating an index says.
 bool local_collection_ensure(struct operation *op, struct shard *sh, const struct collection_plan *plan,

@@ -47,8 +47,35 @@ bool reception_learn_collection(struct operation *op, struct reception *r, struc
   return true;
 }
 
+// The name of one of the donor's indexes that is not here; NULL = none.
+static const char *missing_index(const struct reception *r, const struct collection *c) {
+  bson_iter_t it;
+  bson_t spec;
+  for (bson_iter_init(&it, r->plan->indexes); bson_iter_next(&it);) {
+    iter_doc(&spec, &it);
+    const char *name = doc_str(&spec, "name", "");
+    size_t i = 0;
+    while (i < c->n_indexes && strcmp(c->indexes[i]->name, name) != 0) i++;
+    if (i == c->n_indexes) return name;
+  }
+  return NULL;
+}
+
+// invariant: a move changes no index of a shard that has chunks: it may just have dropped what the donor still has.
+static bool compare_indexes(struct operation *op, const struct reception *r, const struct collection *c,
+                            struct error *err) {
+  const char *missing = missing_index(r, c);
+  if (!missing) return index_builds_await(op, &r->sh->node, r->collection, err);
+  return error_set(err, ERR_IndexNotFound,
+                   "aborting migration, shard is missing the index %s and has chunks of %s. Create or drop the index "
+                   "through a router",
+                   missing, r->ns);
+}
+
 bool reception_prepare_collection(struct operation *op, struct reception *r, struct error *err) {
+  bool owner;
+  if (!local_collection_has_chunks(op, r->sh, r->ns, &owner, err)) return false;
   const struct collection *c = store_collection(r->sh->node.store, r->ns);
   if (c && memcmp(c->uuid, r->collection, 16) != 0) return other_uuid(op, r, c, err);
-  return local_collection_ensure(op, r->sh, r->plan, err);
+  return c && owner ? compare_indexes(op, r, c, err) : local_collection_ensure(op, r->sh, r->plan, err);
 }

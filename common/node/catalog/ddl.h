@@ -15,6 +15,7 @@ struct ddl {
   struct access *access; // NULL: no version check
   const bson_t *command; // whose clientOperationKey is noted with the change (done.h); NULL: nobody sends it again
   bool quiet;            // a part of what is done on several shards: whoever leads that tells readers of the log of it
+  bson_t *builds;        // index builds are described in here instead of waited for; NULL: they are waited for
   uint64_t index;        // out: log position of the last change, for the write concern
 };
 
@@ -75,6 +76,9 @@ struct index_build;
 // Builds an index that is declared, or joins the build that runs.
 struct index_build *index_build_start(struct node *n, const struct collection *c, uint32_t index_id);
 bool index_build_wait(struct operation *op, struct index_build *b, struct error *err);
+// The same for those of ddl.builds, {<index id>: collection's UUID, ...}, also on a later primary. err: what has ended
+// one, also before this call.
+bool index_builds_follow(struct operation *op, struct node *n, const bson_t *builds, struct error *err);
 // Whether an index of the collection is declared and not ready yet.
 bool index_is_being_built(const struct collection *c);
 // Waits until none is, or the collection is gone. err: a build that does not get on.

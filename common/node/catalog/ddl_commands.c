@@ -159,7 +159,7 @@ static bool create_for_indexes(struct request *r, struct ddl *d, bool *created, 
   return true;
 }
 
-bool create_indexes_run(struct request *r, bson_t *reply, struct error *err) {
+static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, struct error *err) {
   const bson_t *specs;
   struct ddl d;
   bool created;
@@ -170,6 +170,7 @@ bool create_indexes_run(struct request *r, bson_t *reply, struct error *err) {
   if (!specs)
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'createIndexes.indexes' is missing but a required field");
   if (!ddl_begin(&d, r, r->ns, err) || !create_for_indexes(r, &d, &created, err)) return false;
+  d.builds = builds;
   bool ok = r->transaction ? ddl_create_indexes_in(&d, transaction_write(r->transaction), request_collection(r, r->ns),
                                                    specs, &done, err)
                            : ddl_create_indexes(&d, r->ns, specs, &done, err);
@@ -180,6 +181,25 @@ bool create_indexes_run(struct request *r, bson_t *reply, struct error *err) {
   BSON_APPEND_UTF8(reply, "commitQuorum", "votingMembers");
   if (done.all_existed) BSON_APPEND_UTF8(reply, "note", "all indexes already exist");
   if (d.index) node_write_concern(r, d.index, reply);
+  return true;
+}
+
+bool create_indexes_run(struct request *r, bson_t *reply, struct error *err) {
+  return create_indexes(r, NULL, reply, err);
+}
+
+bool declare_indexes_run(struct request *r, bson_t *reply, struct error *err) {
+  bson_t *builds = arena_bson(r->op->arena);
+  if (!create_indexes(r, builds, reply, err)) return false;
+  if (!bson_empty(builds)) BSON_APPEND_DOCUMENT(reply, "builds", builds);
+  return true;
+}
+
+bool await_definition_run(struct request *r, bson_t *reply, struct error *err) {
+  struct node *n = request_node(r);
+  bson_t builds;
+  if (doc_doc(r->body, "builds", &builds) && !index_builds_follow(r->op, n, &builds, err)) return false;
+  node_write_concern(r, store_applied(n->store), reply);
   return true;
 }
 

@@ -231,14 +231,14 @@ static bool declare(struct ddl *d, struct write *w, struct collection *c, struct
   return true;
 }
 
-static bool wait_for_builds(struct ddl *d, const char *ns, const struct wanted *want, struct error *err) {
+static bool build(struct ddl *d, const uint8_t uuid[16], const struct wanted *want, struct error *err) {
+  const struct collection *c = store_collection_by_uuid(d->node->store, uuid);
+  bson_t *builds = d->builds ? d->builds : arena_bson(d->op->arena);
   for (size_t i = 0; i < want->n_ids; i++) {
-    struct collection *c = store_collection(d->node->store, ns);
-    if (!c) return error_set(err, ERR_IndexBuildAborted, "Index build aborted: collection %s was dropped", ns);
-    struct index_build *b = index_build_start(d->node, c, want->ids[i]);
-    if (b && !index_build_wait(d->op, b, err)) return false;
+    doc_append_uuid(builds, arena_printf(d->op->arena, "%u", want->ids[i]), uuid);
+    if (c) (void)index_build_start(d->node, c, want->ids[i]); // all: none depends on somebody who waits
   }
-  return true;
+  return d->builds || index_builds_follow(d->op, d->node, builds, err);
 }
 
 // invariant: it does not wait for the namespace, which its own transaction may have. Where it fails the transaction
@@ -272,13 +272,15 @@ bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, stru
     write_abandon(w);
     return false;
   }
+  uint8_t uuid[16];
+  memcpy(uuid, c->uuid, sizeof uuid);
   if (out->all_existed) {
     write_abandon(w);
   } else {
     if (!ddl_commit(d, w, err)) return false;
     log_info("INDEX", "Indexes declared", "namespace:s count:d", ns, out->after - out->before);
   }
-  return wait_for_builds(d, ns, want, err);
+  return build(d, uuid, want, err);
 }
 
 // --- dropping ---

@@ -12,11 +12,13 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
+#include "common/node/catalog/done.h"
 #include "common/node/crud/write_batch.h"
 #include "common/node/internal.h"
 #include "common/query/index/index_form.h"
 #include "common/store/tables/build_progress.h"
 #include "common/store/reads/scan.h"
+#include "proto/reply.h"
 
 enum {
   SLICE_RIDS = 400,    // less than a millisecond of applying: no reader waits longer for it
@@ -121,8 +123,33 @@ static bool build_all(struct operation *op, struct index_build *b, struct error 
   return true;
 }
 
-// The last entry: ready, or gone.
-static bool conclude(struct operation *op, struct index_build *b, bool ready, struct error *err) {
+// Why a build was refused is kept like a command's answer (done.h), under this key.
+static void refusal_key(const struct build_key *of, uint8_t key[16]) {
+  memcpy(key, of->uuid, sizeof of->uuid);
+  for (size_t i = 0; i < sizeof of->id; i++) key[i] ^= (uint8_t)(of->id >> (8 * i));
+}
+
+static void note_refusal(struct arena *a, const struct index_build *b, struct write *w, const struct error *why) {
+  bson_t *reply = arena_bson(a);
+  struct error ignored; // who asks later hears that it was aborted
+  uint8_t key[16];
+  refusal_key(&b->key, key);
+  reply_error(reply, why);
+  (void)done_add(b->node, a, w, key, reply, &ignored);
+}
+
+static bool tell_why_gone(struct arena *a, const struct index_build *b, struct error *err) {
+  bson_t *asked = arena_bson(a), *reply = arena_bson(a);
+  uint8_t key[16];
+  refusal_key(&b->key, key);
+  doc_append_uuid(asked, "clientOperationKey", key);
+  if (done_before(b->node, a, asked, reply)) return reply_check(reply, a, err);
+  return error_set(err, ERR_IndexBuildAborted, "Index build aborted: the index or its collection was dropped");
+}
+
+// The last entry: ready (refusal NULL), or gone.
+static bool conclude(struct operation *op, struct index_build *b, const struct error *refusal, struct error *err) {
+  bool ready = !refusal;
   struct write *w = write_begin(op, b->node->repl);
   const struct index *i;
   struct collection *c = build_target(b, &i);
@@ -138,6 +165,7 @@ static bool conclude(struct operation *op, struct index_build *b, bool ready, st
     change_index_ready(write_changes(w), c->uuid, i->id);
   } else {
     change_unindex(write_changes(w), c->uuid, i->id, c->ns, i->name);
+    note_refusal(op->arena, b, w, refusal);
   }
   ddl_announce_indexes(op->arena, w, ready ? "createIndexes" : "abortIndexBuild", c, &i->spec, 1);
   if (!write_commit(op, w, err)) return false;
@@ -156,9 +184,9 @@ static void run_build(struct operation *op, void *arg) {
   struct error err = {0}, ignored;
   if (!build_all(op, b, &err)) {
     // Only what the documents say ends the build for good; a new primary goes on after anything else.
-    if (refused_by_documents(err.code)) conclude(op, b, false, &ignored);
+    if (refused_by_documents(err.code)) conclude(op, b, &err, &ignored);
   } else {
-    conclude(op, b, true, &err);
+    conclude(op, b, NULL, &err);
   }
   error_copy(&b->err, &err, b->arena);
   b->done = true;
@@ -200,6 +228,20 @@ bool index_build_wait(struct operation *op, struct index_build *b, struct error 
   }
   if (!b->waiters) free_build(b);
   return ok;
+}
+
+bool index_builds_follow(struct operation *op, struct node *n, const bson_t *builds, struct error *err) {
+  bson_iter_t it;
+  for (bson_iter_init(&it, builds); bson_iter_next(&it);) {
+    struct index_build wanted = {.node = n, .key.id = (uint32_t)strtoul(bson_iter_key(&it), NULL, 10)};
+    const struct index *i;
+    (void)doc_uuid(builds, bson_iter_key(&it), wanted.key.uuid);
+    const struct collection *c = build_target(&wanted, &i);
+    if (!c) return tell_why_gone(op->arena, &wanted, err);
+    struct index_build *b = index_build_start(n, c, i->id);
+    if (b && !index_build_wait(op, b, err)) return false;
+  }
+  return true;
 }
 
 static const struct index *first_unready(const struct collection *c) {

@@ -1,0 +1,211 @@
+// createIndexes, dropIndexes and collMod of a collection that several shards have, led by the database's primary shard:
+//   1 {coordinator document}, under the database's lock: every shard sees these commands in the same order
+//   2 each shard with chunks runs the command under its version; again while one of them says that a range has moved
+//   3 {document removed, the shards' answers noted for the router}
+// Indexes are only declared by then. The router waits for their builds, and nobody has the lock meanwhile.
+//
+// Invariant: after a round in which no version was stale, every owner has the change and keeps it. A move that began
+// before its donor's change is ended by that, and only a recipient without chunks takes on the donor's definition.
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/node/catalog/done.h"
+#include "common/node/commands.h"
+#include "proto/reply.h"
+#include "shardd/ddl/ddl_coordinator.h"
+#include "shardd/ddl/ddl_run.h"
+#include "shardd/failpoint.h"
+#include "shardd/metadata/version_check.h"
+#include "shardd/peer.h"
+
+enum { ROUNDS = 10 }; // at once; then after a pause
+
+static bool is_final(const struct error *err) {
+  return ddl_refused(err) && !error_is_stale(err->code) && err->code != ERR_ShardNotFound;
+}
+
+// --- every shard ---
+
+// A refusal is an answer, too, and noted as one: an attempt that was long on its way must not act after later commands.
+static bool change_here(struct request *r, bson_t *reply, struct error *err) {
+  struct request inner;
+  bson_t command, *refusal = arena_bson(r->op->arena);
+  if (!request_required_doc(r, "command", &command, err) ||
+      !failpoint_hang(r->op, shard_of(r), "hangBeforeChangeOfDefinition", err))
+    return false;
+  request_detached(&inner, r->op, r->daemon, r->command, r->db, &command);
+  if (doc_has(&command, "createIndexes") ? declare_indexes_run(&inner, reply, err)
+      : doc_has(&command, "collMod")     ? coll_mod_run(&inner, reply, err)
+                                         : drop_indexes_run(&inner, reply, err))
+    return true;
+  if (!is_final(err)) return false;
+  reply_error(refusal, err);
+  return BSON_APPEND_DOCUMENT(reply, "refusal", refusal);
+}
+
+static bool participant(struct request *r, bson_t *reply, struct error *err) {
+  return ddl_run(r, change_here, reply, err);
+}
+
+// --- step 2 ---
+
+struct answer {
+  const char *shard;
+  const bson_t *reply; // with `ok`
+};
+
+struct redefinition {
+  struct shard *sh;
+  const char *ns;
+  bson_t command;
+  uint8_t key[16];
+  struct answer *answers; // of all rounds, one a shard
+  size_t n, cap;
+
+  // Of the round.
+  struct routing *routing;
+  struct shard_list shards;
+  struct error error; // why another one is needed
+};
+
+// Options are also the primary shard's matter, which lists the collections.
+static bool find_shards(struct operation *op, struct redefinition *c, struct error *err) {
+  struct shard_list all;
+  if (!ddl_all_shards(op, c->sh, &all, err)) return false;
+  size_t chunks = 0;
+  c->shards = (struct shard_list){.names = all.names};
+  for (size_t i = 0; i < all.n; i++) {
+    size_t has = chunk_map_shard_count(c->routing->chunks, all.names[i]);
+    if (has || (doc_has(&c->command, "collMod") && !strcmp(all.names[i], c->sh->name)))
+      c->shards.names[c->shards.n++] = all.names[i];
+    chunks += has;
+  }
+  return chunks == chunk_map_count(c->routing->chunks) ||
+         error_set(err, ERR_StaleEpoch, "A shard of %s was removed meanwhile", c->ns);
+}
+
+// A shard does it once for each of its versions: with a range it may have got the definition of before again.
+static const bson_t *command_for(struct arena *a, const struct redefinition *c, const char *shard) {
+  struct chunk_version version = chunk_map_shard_version(c->routing->chunks, shard);
+  bson_t *cmd = arena_bson(a), *inner = arena_bson(a);
+  uint8_t key[16];
+  memcpy(key, c->key, sizeof key);
+  for (size_t i = 0; i < sizeof version.major; i++) key[i] ^= (uint8_t)(~version.major >> (8 * i));
+  bson_concat(inner, &c->command);
+  chunk_version_append(inner, "shardVersion", &version);
+  doc_append_uuid(inner, "clientOperationKey", key);
+  BSON_APPEND_INT32(cmd, "_shardsvrChangeDefinitionParticipant", 1);
+  BSON_APPEND_DOCUMENT(cmd, "command", inner);
+  doc_append_uuid(cmd, "clientOperationKey", key);
+  return cmd;
+}
+
+static bool went_well(const bson_t *reply) {
+  return doc_bool(reply, "ok", false);
+}
+
+// A shard's first success tells what was changed; later ones find it done, unless there is something to build again.
+static void note_answer(struct arena *a, struct redefinition *c, const char *shard, const bson_t *reply) {
+  size_t i = 0;
+  while (i < c->n && strcmp(c->answers[i].shard, shard) != 0) i++;
+  if (i < c->n && went_well(c->answers[i].reply) && !doc_has(reply, "builds")) return;
+  if (i == c->n) c->answers = arena_grow(a, c->answers, c->n++, &c->cap, sizeof *c->answers);
+  c->answers[i] = (struct answer){shard, doc_copy(a, reply)};
+}
+
+static void ask_one(struct operation *op, size_t i, void *change) {
+  struct redefinition *c = change;
+  struct arena *a = op->arena;
+  const char *shard = c->shards.names[i];
+  const bson_t *reply;
+  bson_t refusal, *failure = arena_bson(a);
+  struct error err = {0};
+  if (peer_call(op, c->sh, shard, namespace_database(a, c->ns), command_for(a, c, shard), PEER_TIMEOUT_MS, true, &reply,
+                &err)) {
+    if (doc_doc(reply, "refusal", &refusal)) reply = &refusal;
+  } else if (is_final(&err)) {
+    reply_error(failure, &err);
+    reply = failure;
+  } else {
+    error_set(&c->error, err.code, "Shard %s :: caused by :: %s", shard, err.message);
+    return;
+  }
+  // Without chunks it has the indexes of an earlier time, and no say.
+  if (chunk_map_shard_count(c->routing->chunks, shard)) note_answer(a, c, shard, reply);
+}
+
+static bool run_round(struct operation *op, struct redefinition *c, struct error *err) {
+  if (!metadata_load(op, c->sh->metadata, c->ns, &c->routing, err)) return false;
+  c->error.code = 0;
+  bool ok = !c->routing->tracked || find_shards(op, c, err);
+  if (ok && c->routing->tracked) op_parallel(op, c->shards.n, ask_one, c);
+  routing_unref(c->routing);
+  if (c->error.code) *err = c->error;
+  return ok && !c->error.code;
+}
+
+// --- the whole ---
+
+// An index is dropped when one shard had it: another one may have got its first range from there since.
+static const bson_t *reply_of(struct arena *a, const struct redefinition *c) {
+  bson_t *reply = arena_bson(a), answers;
+  bool dropped = false;
+  for (size_t i = 0; i < c->n; i++) dropped |= doc_has(c->answers[i].reply, "nIndexesWas");
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "answers", &answers);
+  for (size_t i = 0; i < c->n; i++)
+    if (!dropped || doc_i64(c->answers[i].reply, "code", 0) != ERR_IndexNotFound)
+      BSON_APPEND_DOCUMENT(&answers, c->answers[i].shard, c->answers[i].reply);
+  bson_append_document_end(reply, &answers);
+  return reply;
+}
+
+bool ddl_resume_definition(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
+                           struct error *refused, struct error *err) {
+  struct redefinition c = {.sh = sh, .ns = ns};
+  if (!doc_doc(doc, "command", &c.command) || !done_key(doc, c.key)) return true;
+  for (int round = 1; !run_round(op, &c, err); round++)
+    if (!error_is_stale(err->code) || round == ROUNDS) return false;
+  return ddl_forget_answering(op, sh, doc, reply_of(op->arena, &c), err);
+}
+
+static bool lead_entered(struct request *r, struct error *err) {
+  struct operation *op = r->op;
+  struct redefinition c = {.sh = shard_of(r), .ns = r->ns};
+  if (done_before(&c.sh->node, op->arena, r->body, arena_bson(op->arena))) return true;
+  if (!done_key(r->body, c.key)) return error_set(err, ERR_NoSuchKey, "Missing required field 'clientOperationKey'");
+  if (!request_required_doc(r, "command", &c.command, err) || !version_check_database(op, c.sh, r, r->db, err) ||
+      !metadata_load(op, c.sh->metadata, c.ns, &c.routing, err))
+    return false;
+  bool ok = c.routing->tracked ? find_shards(op, &c, err)
+                               : error_set(err, ERR_StaleEpoch, "%s is not tracked any more", c.ns);
+  routing_unref(c.routing);
+  bson_t *doc = ddl_document(op->arena, c.ns, DEFINITION_CHANGE);
+  BSON_APPEND_DOCUMENT(doc, "command", &c.command);
+  ddl_append_key(doc, r);
+  return ok && ddl_check_answers(op, c.sh, &c.shards, err) && ddl_remember(op, c.sh, doc, err) &&
+         ddl_carry_out(op, c.sh, c.ns, doc, ddl_resume_definition, err);
+}
+
+// Applications ask for the indexes that they have at every start: that ends no move.
+static bool lead(struct request *r, bson_t *reply, struct error *err) {
+  struct shard *sh = shard_of(r);
+  if (!ddl_lock_database(r->op, sh->ddl_locks, r->db, err)) return false;
+  bool ok = ddl_finish_earlier(r->op, sh, r->ns, err) && lead_entered(r, err);
+  if (ok) (void)done_before(&sh->node, r->op->arena, r->body, reply);
+  ddl_unlock_database(sh->ddl_locks, r->db);
+  return ok;
+}
+
+static bool change_definition(struct request *r, bson_t *reply, struct error *err) {
+  return shard_require_identity(shard_of(r), err) && request_needs_collection(r, err) && ddl_run(r, lead, reply, err);
+}
+
+const struct command shardd_definition_commands[] = {
+    {"_shardsvrChangeDefinition", NULL, CMD_WRITE | CMD_INTERNAL, change_definition,
+     "Changes indexes or options of a collection on all of its shards."},
+    {"_shardsvrChangeDefinitionParticipant", NULL, CMD_WRITE | CMD_INTERNAL, participant,
+     "Changes indexes or options of a collection here."},
+    {"_shardsvrAwaitDefinition", NULL, CMD_WRITE | CMD_INTERNAL, await_definition_run,
+     "Waits for the index builds and the write concern of such a change."},
+    {0},
+};
