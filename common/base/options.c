@@ -93,18 +93,39 @@ static const struct option *find_option(const struct option *table, const char *
   return NULL;
 }
 
+// How much of a word or a setting an error may repeat: no value, and nothing behind the name of a password.
+static int shown_length(const char *word) {
+  const char *password = strcasestr(word, "password");
+  size_t len = strcspn(word, "=:"), named = password ? (size_t)(password - word) + strlen("password") : len;
+  return (int)(named < len ? named : len);
+}
+
+// previous: the option before it, or NULL.
+static bool refuse_word(const char *word, const struct option *previous, struct error *err) {
+  if (previous && strcasestr(previous->name, "password"))
+    return error_set(err, ERR_BadValue, "what follows the value of --%s is no option; a value with spaces needs quotes",
+                     previous->name);
+  if (*word == '-')
+    return error_set(err, ERR_BadValue, "unknown option '%.*s'; --help lists the options", shown_length(word), word);
+  return error_set(err, ERR_BadValue, "unexpected word '%.*s'; options begin with --, --help lists them",
+                   shown_length(word), word);
+}
+
+// Taken for the value of the option before it, it would be shown as that.
+static bool is_password_option(const char *word) {
+  return !strncmp(word, "--", 2) && strcasestr(word, "password");
+}
+
 static bool parse_words(struct options *o, int argc, char **argv, struct error *err) {
+  const struct option *previous = NULL;
   for (int i = 1; i < argc; i++) {
     const char *word = argv[i];
     size_t dashes = strspn(word, "-");
     const char *name = word + dashes;
     size_t n = strcspn(name, "=");
     const struct option *opt = dashes == 1 || dashes == 2 ? find_option(o->table, name, n) : NULL;
-    if (!opt) {
-      return dashes
-                 ? error_set(err, ERR_BadValue, "unknown option '%s'; --help lists the options", word)
-                 : error_set(err, ERR_BadValue, "unexpected word '%s'; options begin with --, --help lists them", word);
-    }
+    if (!opt) return refuse_word(word, previous, err);
+    previous = opt;
     const char *given = name[n] == '=' ? name + n + 1 : NULL;
     if (opt->type == OPTION_FLAG) {
       if (given && strcmp(given, "true") != 0 && strcmp(given, "false") != 0) {
@@ -114,7 +135,8 @@ static bool parse_words(struct options *o, int argc, char **argv, struct error *
       continue;
     }
     if (!given) {
-      if (i + 1 >= argc) return error_set(err, ERR_BadValue, "--%s needs a value (%s)", opt->name, opt->argument);
+      if (i + 1 >= argc || is_password_option(argv[i + 1]))
+        return error_set(err, ERR_BadValue, "--%s needs a value (%s)", opt->name, opt->argument);
       given = argv[++i];
     }
     if (!set_value(o, opt, given, arena_printf(o->arena, "--%s", opt->name), err)) return false;
@@ -149,7 +171,7 @@ static bool read_scalar(struct yaml_reader *y, const char *path, const char *tex
     const struct option *flag = find_option(y->o->table, path, strlen(path));
     return flag && flag->yaml
                ? error_set(err, ERR_BadValue, "%s: '%s' is called '%s' in a file", y->file, path, flag->yaml)
-               : error_set(err, ERR_BadValue, "%s: unknown setting '%s'", y->file, path);
+               : error_set(err, ERR_BadValue, "%s: unknown setting '%.*s'", y->file, shown_length(path), path);
   }
   if (given_on_command_line(y, opt->name) && opt->type != OPTION_LIST) return true;
   if (opt->type == OPTION_FLAG) {

@@ -47,6 +47,8 @@ static bool parse_host(struct arena *a, const char *text, const char **out, stru
 
 bool shard_candidate_parse(struct arena *a, const char *text, struct shard_candidate *out, struct error *err) {
   out->text = text ? text : "";
+  if (strstr(out->text, "://")) // not repeated: it may have a password
+    return error_set(err, ERR_FailedToParse, "a shard is named as SET/HOST:PORT,HOST:PORT, not by a URI");
   const char *slash = strchr(out->text, '/'), *at = slash ? slash + 1 : out->text;
   out->given_set = slash ? arena_strndup(a, out->text, (size_t)(slash - out->text)) : NULL;
   out->hosts = arena_alloc(a, HOSTS_MAX * sizeof *out->hosts);

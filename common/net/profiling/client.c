@@ -2,6 +2,7 @@
 #include "common/net/profiling/client.h"
 
 #include "common/bson/doc.h"
+#include "common/net/profiling/secrets.h"
 
 enum { CLIENT_BYTES = 1024 }; // drivers keep below 512
 
@@ -24,19 +25,20 @@ static bool passed_on(const bson_iter_t *it, bson_t *view) {
   return len <= 2 * CLIENT_BYTES && doc_validate(data, len, NULL) && bson_init_static(view, data, len);
 }
 
-void client_show_field(bson_t *to, const bson_iter_t *field) {
+void client_show_field(bson_t *to, const bson_iter_t *field, bool carried) {
   bson_t client;
   if (passed_on(field, &client))
     BSON_APPEND_DOCUMENT(to, "$client", &client);
   else
-    doc_append_iter(to, NULL, field);
+    secrets_append_field(to, field, carried);
 }
 
 void client_show_command(bson_t *to, const char *name, const bson_t *command) {
+  bool carried = secrets_carried_by(command);
   bson_t shown;
   bson_iter_t it;
   BSON_APPEND_DOCUMENT_BEGIN(to, name, &shown);
-  for (bson_iter_init(&it, command); bson_iter_next(&it);) client_show_field(&shown, &it);
+  for (bson_iter_init(&it, command); bson_iter_next(&it);) client_show_field(&shown, &it, carried);
   bson_append_document_end(to, &shown);
 }
 

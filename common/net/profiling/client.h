@@ -10,8 +10,8 @@ void client_note(const struct request *r, const char *router);
 bool client_metadata(const struct request *r, bson_t *view); // false: not known
 const char *client_application(const struct request *r);     // the appName of its connection string; NULL = none
 void client_pass_on(const struct request *r, bson_t *body);  // to a command for a shard
-// Append a command, or one of its fields, for people to read: $client as a document.
+// Append a command, or one of its fields, for people to read: $client as a document, and no secrets (secrets.h).
 void client_show_command(bson_t *to, const char *name, const bson_t *command);
-void client_show_field(bson_t *to, const bson_iter_t *field);
+void client_show_field(bson_t *to, const bson_iter_t *field, bool carried);
 
 #endif

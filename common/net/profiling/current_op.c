@@ -11,6 +11,7 @@
 #include "common/net/loop/operation_internal.h"
 #include "common/net/profiling/client.h"
 #include "common/net/profiling/report.h"
+#include "common/net/profiling/secrets.h"
 #include "common/net/security/guard.h"
 #include "common/net/profiling/transaction_times.h"
 #include "common/query/match/match.h"
@@ -43,7 +44,7 @@ static void append_request(const struct request *r, bson_t *doc) {
   }
   bson_t command;
   BSON_APPEND_DOCUMENT_BEGIN(doc, "command", &command);
-  doc_append_iter(&command, NULL, &r->first);
+  secrets_append_field(&command, &r->first, r->command->flags & CMD_SECRET);
   BSON_APPEND_BOOL(&command, "$truncated", true);
   bson_append_document_end(doc, &command);
 }

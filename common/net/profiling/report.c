@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/profiling/client.h"
+#include "common/net/profiling/secrets.h"
 #include "common/net/security/guard.h"
 
 enum { MESSAGE_BYTES = 21 }; // of a reply's message, besides its document
@@ -31,6 +32,7 @@ void report_subject(const struct request *r, bson_t *out) {
   enum { NAME_BYTES = 255 };
   const char *coll = is(r, "getMore") ? doc_str(r->body, "collection", NULL) : r->coll;
   const char *application = client_application(r);
+  if (coll && strstr(coll, "://")) coll = NULL; // a URI, which may have a password
   char ns[2 * NAME_BYTES + 2];
   (void)snprintf(ns, sizeof ns, "%s.%s", r->db, coll && strlen(coll) <= NAME_BYTES ? coll : "$cmd");
   BSON_APPEND_UTF8(out, "op", kind_of(r));
@@ -41,17 +43,20 @@ void report_subject(const struct request *r, bson_t *out) {
   if (len) bson_append_utf8(out, "planSummary", -1, r->plans, (int)len);
 }
 
-static void append_sequence(const struct sequence *s, bson_t *out) {
-  bson_t array, doc;
+static void append_sequence(const struct sequence *s, bool carried, bson_t *out) {
+  bson_t holder = BSON_INITIALIZER, array, doc;
+  bson_iter_t it;
   size_t at = 0;
-  bson_append_array_begin(out, s->name, -1, &array);
+  bson_append_array_begin(&holder, s->name, -1, &array);
   for (uint32_t i = 0; sequence_next(s, &at, &doc); i++) {
     char text[16];
     const char *key;
     size_t len = bson_uint32_to_string(i, &key, text, sizeof text);
     bson_append_document(&array, key, (int)len, &doc);
   }
-  bson_append_array_end(out, &array);
+  bson_append_array_end(&holder, &array);
+  if (doc_get(&holder, s->name, &it)) secrets_append_field(out, &it, carried);
+  bson_destroy(&holder);
 }
 
 static void append_left_out(bson_t *truncated, const char *name, const char *type, size_t size) {
@@ -72,11 +77,12 @@ static void append_command(const struct request *r, bson_t *attr, bson_t *trunca
   bson_t command;
   bson_iter_t it;
   size_t size = 0;
+  bool carried = secrets_carried_by(r->body);
   BSON_APPEND_DOCUMENT_BEGIN(attr, "command", &command);
   for (bool more = bson_iter_init(&it, r->body); more && bson_iter_next(&it);) {
     if (size + field_size(&it) <= REPORT_COMMAND_BYTES) {
       size += field_size(&it);
-      client_show_field(&command, &it);
+      client_show_field(&command, &it, carried);
     } else {
       append_left_out(truncated, bson_iter_key(&it), BSON_ITER_HOLDS_ARRAY(&it) ? "array" : "object", field_size(&it));
     }
@@ -85,7 +91,7 @@ static void append_command(const struct request *r, bson_t *attr, bson_t *trunca
     const struct sequence *s = &r->message->sequences[i];
     if (size + s->len <= REPORT_COMMAND_BYTES) {
       size += s->len;
-      append_sequence(s, &command);
+      append_sequence(s, carried, &command);
     } else {
       append_left_out(truncated, s->name, "array", s->len);
     }
@@ -103,8 +109,8 @@ static bool append_statement(const struct request *r, bson_t *out) {
   if (!documents_next(&all, &statement) || statement.len + (r->comment ? r->comment->len : 0) > REPORT_COMMAND_BYTES)
     return false;
   BSON_APPEND_DOCUMENT_BEGIN(out, "command", &command);
-  bson_concat(&command, &statement);
-  if (r->comment) bson_concat(&command, r->comment);
+  secrets_append_fields(&command, &statement);
+  if (r->comment) secrets_append_fields(&command, r->comment);
   bson_append_document_end(out, &command);
   return true;
 }

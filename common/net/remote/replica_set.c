@@ -27,6 +27,8 @@ enum {
 bool replica_set_parse(struct arena *a, const char *connection_string, const char **name, const char ***hosts,
                        size_t *n, struct error *err) {
   const char *slash = strchr(connection_string, '/');
+  if (strstr(connection_string, "://")) // not repeated: it may have a password
+    return error_set(err, ERR_FailedToParse, "a URI is not of the form SET/HOST:PORT,HOST:PORT");
   if (!slash || slash == connection_string || !slash[1]) {
     return error_set(err, ERR_FailedToParse, "'%s' is not of the form SET/HOST:PORT,HOST:PORT", connection_string);
   }

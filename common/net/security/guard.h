@@ -18,7 +18,7 @@ const struct user_name *operation_user(const struct operation *op);
 // {user, db} as a field; the same as the only element of an array.
 void user_name_append(bson_t *doc, const char *field, const struct user_name *name);
 void user_name_append_list(bson_t *doc, const char *field, const struct user_name *name);
-// Sets r->sent, and takes passwords and proofs out of r->body: so nothing that shows commands can show them.
+// Sets r->sent, and takes passwords and proofs out of r->body: so no handler puts them into an error.
 void request_hide_secrets(struct request *r);
 
 #endif

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import { Long, Timestamp, UUID } from 'mongodb';
+import { Binary, Long, Timestamp, UUID } from 'mongodb';
 import { answers, recorded } from './answers.mjs';
 import { bin, client, endAll, file, logIn, start, until, wire } from './fixtures.mjs';
 
@@ -93,6 +93,20 @@ async function passwordsAndCertificates() {
   await root.db('$external').command({ createUser: carol, roles: [] });
   assert.equal(await who(showing('carol')), `${carol}@$external`);
   for (const c of [showing(), showing('elsewhere'), showing('elsewhere', { auth: { username: carol, password: undefined } })]) await assert.rejects(who(c), { code: 18 });
+}
+
+// The logs are searched at the end.
+async function misplacedSecretsAreNotShown() {
+  const user = { createUser: 'u', roles: [] }, hmacKey = new Binary(Buffer.from(secret.repeat(3)), 8);
+  for (const send of [await stranger(), await known('root'), await member(await primary(0))]) {
+    for (const command of [
+      { ...user, pasword: secret }, { ...user, pwd: [secret] }, { ...user, pwd: `${secret}\u0007` }, { createUser: { user: 'u', pwd: secret } }, { createUser: ['u', secret] },
+      { explain: { ...user, pwd: secret } }, { createRole: 'u', pwd: secret }, { ping: 1, saslContinue: 1, payload: secret }, { setParameter: 1, tlsClusterPassword: secret },
+      { update: 'dump', updates: [{ q: {}, u: { $set: { 'credentials.SCRAM-SHA-1.serverKey': secret } } }] }, { addShard: `mongodb://u:${secret}@127.0.0.1:${port}` },
+      aggregate(1, { $queryStats: { transformIdentifiers: { algorithm: 'hmac-sha-256', hmacKey } } }),
+      { ...aggregate(1, { $currentOp: { localOps: true } }), comment: { ...user, pwd: secret } },
+    ]) assert.ok(!JSON.stringify(await send('admin', command)).includes(secret), JSON.stringify(command));
+  }
 }
 
 async function nothingIsSmuggledPast() {
@@ -194,7 +208,7 @@ async function logsNameUsersAndNoSecrets() {
   const texts = ending => fs.readdirSync(file('cluster')).filter(name => name.endsWith(ending)).map(name => fs.readFileSync(file(`cluster/${name}`), 'utf8')).join('');
   const log = texts('.log');
   for (const line of [/Successfully authenticated.*"alice"/, /Failed to authenticate.*"a,b=c"/, /authorization failed.*"finder"/, /Slow query.*"pwd" ?: ?"xxx".*root@admin/]) assert.ok(line.test(log), String(line));
-  for (const text of [secret, key, "key's-secret", 'storedKey', btoa('c=biws')]) assert.ok(!(log + texts('.command')).includes(text), text);
+  for (const text of [secret, btoa(secret.repeat(3)), key, "key's-secret", 'storedKey', btoa('c=biws')]) assert.ok(!(log + texts('.command')).includes(text), text);
   assert.equal(texts('.out'), ''); // where sanitizers report
 }
 
@@ -206,7 +220,7 @@ export async function cluster() {
   admin = root.db('admin');
   const everythingIsLogged = async () => { for (const at of [port, await primary(0)]) await works((await member(at))('admin', { profile: 0, slowms: -1 })); };
   for (const step of [theFirstUserClosesTheDoor, answersAreMongoDBs, everyCommandIsGuarded, everythingIsLogged, passwordsAndCertificates, nothingIsSmuggledPast,
-    whatIsAnothersStaysTheirs, theClusterWorks, endAll, logsNameUsersAndNoSecrets]) {
+    misplacedSecretsAreNotShown, whatIsAnothersStaysTheirs, theClusterWorks, endAll, logsNameUsersAndNoSecrets]) {
     console.log(`  ${step.name}`);
     await step().catch(e => { console.error(e); process.exitCode = 1; });
   }
