@@ -9,6 +9,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/repl/full_disk.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
@@ -87,7 +88,7 @@ static bool note_change(void *changes, const struct change *c) {
 static bool is_held(const struct repl *r, const struct entry *e) {
   bool changes = false;
   bson_t doc;
-  if (!r->held || !e) return r->held;
+  if (!repl_holds_changes(r) || !e) return repl_holds_changes(r);
   if (e->type != ENTRY_COMMAND) return false;
   entry_doc(e, &doc);
   changes_each(&doc, note_change, &changes);
@@ -135,7 +136,7 @@ static void applier(struct operation *op, void *arg) {
       size_t n = raft_log_read(op, r->log, r->applied + 1, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES,
                                READ_BYTES, entries);
       for (size_t i = 0; i < n; i++) {
-        if (!r->held) apply_next(r, entries[i]); // a pause may have begun while they were read
+        if (!repl_holds_changes(r)) apply_next(r, entries[i]); // a pause may have begun while they were read
         entry_unref(entries[i]);
       }
     }
@@ -150,7 +151,7 @@ static void applier(struct operation *op, void *arg) {
 }
 
 static void apply_committed(struct repl *r) {
-  if (r->held) { // the applier may sleep
+  if (repl_holds_changes(r)) { // the applier may sleep
     raft_log_release(r->log, repl_confirmed(r));
     event_signal(&r->progressed);
   }
@@ -193,6 +194,7 @@ void drive_settle(struct repl *r) {
   if (!r->mid_entry) {
     elections_follow(r);
     roles_follow(r);
+    full_disk_notice(r);
     apply_committed(r);
   }
   set_timer(r);
@@ -212,7 +214,7 @@ void drive_durable(void *ctx, size_t votes, size_t appends, bool installed) {
 }
 
 void drive_receive(struct repl *r, const struct consensus_message *m) {
-  if (!r->consensus || r->stopping) return;
+  if (!r->consensus || r->stopping || full_disk_refuses(r, m)) return;
   notice_gap(r);
   if (m->kind == RAFT_MSG_TIMEOUT_NOW) r->elections.asked_for = m->term + 1;
   consensus_receive(r->consensus, drive_now(), m);

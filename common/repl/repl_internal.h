@@ -116,6 +116,7 @@ struct repl {
 
   // A pause (pause.h)
   bool paused, held; // writers wait; changes are not applied
+  bool full;         // its disk (full_disk.h): nor are they then
   struct event resumed;
 
   struct elections elections;
@@ -130,9 +131,13 @@ struct repl {
   struct proposals proposals;
 };
 
+static inline bool repl_holds_changes(const struct repl *r) {
+  return r->held || r->full;
+}
+
 // Up to where barriers have got through. In a pause they overtake changes, of which no client has been told yet.
 static inline uint64_t repl_confirmed(const struct repl *r) {
-  return r->held ? consensus_commit(r->consensus) : r->applied;
+  return repl_holds_changes(r) ? consensus_commit(r->consensus) : r->applied;
 }
 
 // --- repl.c ---

@@ -30,8 +30,8 @@ static bool frozen(const struct repl *r) {
 void standing_update(struct repl *r) {
   if (!r->consensus) return;
   double priority = r->config ? priority_of(r, r->self) : 1;
-  bool electable =
-           !frozen(r) && priority > 0 && !r->left_behind && !r->asking && !r->maintenance && (!r->paused || r->leading),
+  bool electable = !frozen(r) && priority > 0 && !r->left_behind && !r->asking && !r->maintenance &&
+                   (!(r->paused || r->full) || r->leading),
        changed = electable != r->electable;
   r->removed = priority < 0 || r->left_behind;
   r->electable = electable;
@@ -98,8 +98,8 @@ static void standing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep(op, CHECK_MS, NULL)) {
     standing_update(r);
-    if (consensus_caretaker(r->consensus))
-      standing_hand_over(r); // removed, priority 0 now, or elected for want of others
+    if (consensus_caretaker(r->consensus) || (r->full && r->leading))
+      standing_hand_over(r); // removed, priority 0 now, without room, or elected for want of others
     else if (!consensus_alone(r->consensus))
       consider_takeover(r);
     drive_settle(r);

@@ -10,16 +10,18 @@
 // member that refuses writes for want of space would otherwise keep that space itself, and refuse for ever.
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/store/files/room.h"
+#include "common/store/files/wal_vfs.h"
 #include "common/store/internal.h"
 
 enum {
   HISTORY_S = 60,  // how old the versions are that views can be asked for
   POOL_PASSES = 3, // of the pool over one WAL, while much comes in; writers are held back during the last one
   FREE_MS = 10,    // how old the free space may be that a write goes by: its reserve is more than comes in meanwhile
+  ROOM_MS = 100,   // how often a snapshot looks whether there is room again
   GIVE_BACK = 64 << 10,    // a smaller WAL's file is not worth it; there may be hundreds
   WORTH_WAITING = 1 << 20, // of all WALs
   GIVE_BACK_MS = 1000,     // how often, while the disk is nearly full
@@ -59,7 +61,7 @@ static void run_checkpoint(void *arg) {
   struct checkpoint_job *j = arg;
   sqlite3 *sql = NULL;
   if (j->new_names) file_sync_directory(j->path);
-  j->rc = sqlite3_open_v2(j->path, &sql, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
+  j->rc = sqlite3_open_v2(j->path, &sql, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, wal_vfs());
   if (j->rc == SQLITE_OK)
     j->rc = sqlite3_exec(sql, "PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0", NULL, NULL, NULL);
   if (j->rc == SQLITE_OK)
@@ -133,9 +135,11 @@ static size_t uncopied_bytes(const struct db *d) {
   return d->wal_bytes + (d->txn == DB_WRITE ? d->dirty_bytes : 0);
 }
 
-static uint64_t disk_free(const struct store *s) {
-  struct statvfs v;
-  return statvfs(s->dbpath, &v) == 0 ? (uint64_t)v.f_bavail * v.f_frsize : 0;
+// What the open transactions will add to the WALs.
+static uint64_t uncommitted_bytes(const struct store *s) {
+  uint64_t bytes = 0;
+  for (const struct db *d = s->all; d; d = d->next) bytes += d->dirty_bytes;
+  return bytes;
 }
 
 static void count_uncopied(struct store *s) {
@@ -143,10 +147,10 @@ static void count_uncopied(struct store *s) {
   for (const struct db *d = s->all; d; d = d->next) s->uncopied_bytes += uncopied_bytes(d);
 }
 
-// A checkpoint that finds the disk full ends the process, so one that may not fit is not begun: whoever fills the disk,
-// the member goes on as a reader.
+// A checkpoint that finds the disk full waits, and all upkeep with it, so one that may not fit is not begun: whoever
+// fills the disk, the member goes on as a reader.
 static bool fits(const struct store *s, const struct db *d) {
-  return uncopied_bytes(d) <= disk_free(s);
+  return uncopied_bytes(d) <= room_left(s->dbpath);
 }
 
 static bool needs_checkpoint(const struct store *s, const struct db *d) {
@@ -211,7 +215,7 @@ static void run_removals(struct operation *op, struct store *s) {
 
 void store_tick(struct operation *op, struct store *s) {
   struct error err = {0};
-  if (s->maintenance.held || !mutex_lock(op, &s->maintenance, &err)) return;
+  if (s->maintenance.held || !store_may_commit(s) || !mutex_lock(op, &s->maintenance, &err)) return;
   store_commit_due(s, clock_mono_ms());
   store_tune_caches(s);
   run_checkpoints(op, s);
@@ -226,6 +230,8 @@ void store_tick(struct operation *op, struct store *s) {
 
 uint64_t store_snapshot(struct operation *op, struct store *s) {
   struct error err = {0};
+  while (!store_may_commit(s))
+    if (!op_sleep(op, ROOM_MS, &err)) return 0;
   if (!mutex_lock(op, &s->maintenance, &err)) return 0;
   uint64_t index = s->applied;
   size_t n;
@@ -270,8 +276,16 @@ bool store_gives_back(const struct store *s, int64_t since_ms) {
 uint64_t store_free_bytes(struct store *s) {
   int64_t now = clock_mono_ms();
   if (now > s->free_ms + FREE_MS) {
-    s->free_bytes = disk_free(s);
+    s->free_bytes = room_left(s->dbpath);
     s->free_ms = now;
   }
   return s->free_bytes > s->uncopied_bytes ? s->free_bytes - s->uncopied_bytes : 0;
+}
+
+bool store_is_full(struct store *s) {
+  return store_free_bytes(s) < s->limits.scarce && s->free_bytes < uncommitted_bytes(s) + FULL_BYTES;
+}
+
+bool store_may_commit(struct store *s) {
+  return room_left(s->dbpath) >= uncommitted_bytes(s) + FULL_BYTES / 4;
 }

@@ -1,4 +1,5 @@
 // Opening and closing a member's data directory; its local state.
+#include "common/store/files/room.h"
 #include "common/store/store.h"
 
 #include <errno.h>
@@ -245,7 +246,7 @@ void store_close(struct store *s) {
   for (struct db *d = s->all; d; d = d->next) {
     if (d == &s->catalog) continue;
     if (d->sql && d != &s->internal) store_closed(s, d);
-    db_close(d, true);
+    db_close(d, d->wal_bytes + FULL_BYTES <= room_left(s->dbpath));
     d->unsynced = true; // a WAL stays where it was closed before, or where somebody outside has the file open
     sync_add_database(d, &j);
   }

@@ -58,12 +58,18 @@ static void ballast_add(const struct run *r, const char *name, size_t bytes) {
   static const char block[1 << 16];
   char path[300];
   (void)snprintf(path, sizeof path, "%s/%s", r->folder, name);
-  int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
   assert_true(fd >= 0);
   ssize_t n = 0;
   while (bytes && (n = write(fd, block, bytes < sizeof block ? bytes : sizeof block)) > 0) bytes -= (size_t)n;
   assert_true(n > 0 || errno == ENOSPC);
   (void)close(fd);
+}
+
+// All but what the writes need that are under way.
+static void ballast_most(const struct run *r) {
+  uint64_t left = disk_free(r);
+  if (left > 1 << 20) ballast_add(r, "most", left - (1 << 20));
 }
 
 static void ballast_remove(const struct run *r, const char *name) {
@@ -106,16 +112,12 @@ static void fill(struct run *r, mongoc_client_t *c) {
   assert_true(disk_free(r) > 0);
 }
 
-// No byte is left: the member lives on as a reader, or ends when it has something to write, whenever that is.
+// No byte is left: the member lives on as a reader, and can be ended.
 static void fill_to_the_last_byte(struct run *r, mongoc_client_t **c) {
   ballast_add(r, "all", SIZE_MAX);
   wait_ms(1500); // commits that are due
-  int code = count_documents(*c, r->db, "kept", "{}") < r->acknowledged ? -1 : insert_one(r, *c);
-  if (code >= 0) {
-    assert_int_equal(code, OUT_OF_DISK_SPACE);
-    (void)process_end(&r->member, SIGKILL);
-  }
-  for (int64_t end = now_ms() + 30000; process_runs(&r->member); wait_ms(20)) assert_true(now_ms() < end);
+  assert_true(process_runs(&r->member));
+  (void)process_end(&r->member, SIGTERM);
   ballast_remove(r, "all");
   restart(r, c);
 }
@@ -169,6 +171,27 @@ static void await_code(struct raw *c, int code, const char *db, const char *json
   for (int64_t end = now_ms() + 30000; raw_code(c, db, "%s", json) != code; wait_ms(50)) assert_true(now_ms() < end);
 }
 
+static void a_full_member_is_read_and_goes_on(void **state) {
+  static const char insert[] = "{'insert':'c','documents':[{}]}";
+  struct run r = {0};
+  if (!disk_make(&r)) skip();
+  member_start(&r.member, r.folder, "shardd", "rs", "");
+  struct raw c = raw_dial(&r.member);
+  assert_int_equal(raw_code(&c, "test", insert), 0);
+  ballast_most(&r);
+  await_code(&c, OUT_OF_DISK_SPACE, "admin", "{'fsync':1}");
+  ballast_add(&r, "all", SIZE_MAX);
+  assert_int_equal(raw_code(&c, "test", insert), OUT_OF_DISK_SPACE);
+  assert_int_equal(raw_code(&c, "test", "{'create':'other'}"), OUT_OF_DISK_SPACE);
+  assert_int_equal(raw_code(&c, "test", "{'find':'c','readConcern':{'level':'majority'}}"), 0);
+  ballast_remove(&r, "most");
+  await_code(&c, 0, "test", insert);
+  assert_int_equal(raw_count(&c, "test", "c", "{}"), 2);
+  raw_close(&c);
+  assert_int_equal(process_end(&r.member, SIGTERM), 0);
+  disk_remove(&r);
+}
+
 static void the_rest_of_a_cluster_goes_on(void **state) {
   static const char to_full[] = "{'insert':'c','documents':[{'k':1}]}",
                     move[] = "{'moveChunk':'test.c','find':{'k':-1},'to':'sh2'}";
@@ -198,7 +221,7 @@ static void the_rest_of_a_cluster_goes_on(void **state) {
   disk_remove(&r);
 }
 
-static void a_set_goes_on_without_its_secondary(void **state) {
+static void a_set_goes_on_without_a_member(void **state) {
   struct run r = {.db = "test"};
   struct set s;
   if (!disk_make(&r)) skip();
@@ -210,10 +233,20 @@ static void a_set_goes_on_without_its_secondary(void **state) {
   if (set_primary(&s) == full) (void)set_step_down_primary(&s);
   mongoc_client_t *c = set_client(&s);
   ballast_add(&r, "all", SIZE_MAX);
-  while (process_runs(full) && r.next < MAX_DOCS) assert_int_equal(insert_one(&r, c), 0);
-  assert_int_equal(insert_one(&r, c), 0);
+  while (r.next < 150) assert_int_equal(insert_one(&r, c), 0); // more than the files that it has can take
+  assert_true(process_runs(full));
   ballast_remove(&r, "all");
-  process_launch(full);
+  struct raw its = raw_dial(full);
+  await_code(&its, 0, "admin", "{'replSetStepUp':1}");
+  assert_int_equal(raw_count(&its, "test", "kept", "{}"), r.acknowledged);
+
+  ballast_most(&r); // now a primary's
+  for (int64_t end = now_ms() + 60000; set_primary(&s) == full; wait_ms(50)) {
+    assert_true(now_ms() < end);
+    ballast_most(&r);
+  }
+  ballast_remove(&r, "most");
+  raw_close(&its);
   set_await_all(&s);
   check_all(&r, c);
   mongoc_client_destroy(c);
@@ -260,8 +293,8 @@ int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(a_shards_disk_fills),           cmocka_unit_test(a_config_servers_disk_fills),
-      cmocka_unit_test(the_rest_of_a_cluster_goes_on), cmocka_unit_test(a_set_goes_on_without_its_secondary),
-      cmocka_unit_test(a_routers_log_has_no_room),
+      cmocka_unit_test(the_rest_of_a_cluster_goes_on), cmocka_unit_test(a_set_goes_on_without_a_member),
+      cmocka_unit_test(a_routers_log_has_no_room),     cmocka_unit_test(a_full_member_is_read_and_goes_on),
   };
   int failed = cmocka_run_group_tests(tests, NULL, NULL);
   mongoc_cleanup();

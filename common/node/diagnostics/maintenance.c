@@ -14,6 +14,14 @@
 #include "common/repl/metrics.h"
 #include "common/repl/pause.h"
 #include "common/store/files/freeze.h"
+#include "common/store/files/room.h"
+
+static bool has_room(struct node *n, struct error *err) {
+  return !store_is_full(n->store) || error_set(err, ERR_OutOfDiskSpace,
+                                               "the disk of %s is full: nothing is changed there until %d MiB are free "
+                                               "in the file system of its data directory",
+                                               n->host_port, FULL_BYTES >> 20);
+}
 
 // --- fsync ---
 
@@ -42,6 +50,7 @@ static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
   enum member_state state = repl_state(n->repl);
   if (state != MEMBER_PRIMARY && state != MEMBER_SECONDARY)
     return error_set(err, ERR_NotPrimaryOrSecondary, "this member is neither primary nor secondary");
+  if (!has_room(n, err)) return false;
   if (!doc_bool(r->body, "lock", false))
     return flush(r, err) && BSON_APPEND_INT32(reply, "numFiles", 1); // as MongoDB, of any number
   if (!lock(r, err)) return false;
@@ -62,6 +71,9 @@ static bool unlock_run(struct request *r, bson_t *reply, struct error *err) {
 }
 
 void maintenance_stop(struct node *n) {
+  if (n->store && store_is_full(n->store))
+    log_fatal("STORAGE", "The disk is full: ending at once. The next start brings the files up to date from the log",
+              NULL);
   if (n->own->fsync_locks) repl_resume(n->repl);
   n->own->fsync_locks = 0;
 }
@@ -76,7 +88,10 @@ static bool waits_for_unlock(const struct command *c) {
 bool maintenance_admit(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   default_max_time_apply(n->own->default_max_time_ms, r);
-  if (!n->own->fsync_locks || !waits_for_unlock(r->command)) return true;
+  if (!waits_for_unlock(r->command)) return true;
+  // A daemon's own steps wait for room instead: they are parts of something that has to be finished.
+  if (!(r->command->flags & CMD_INTERNAL) && repl_in_office(n->repl) && !has_room(n, err)) return false;
+  if (!n->own->fsync_locks) return true;
   return (!repl_in_office(n->repl) && strcmp(r->db, "local") != 0) || repl_await_resume(r->op, n->repl, err);
 }
 
@@ -110,6 +125,7 @@ static bool compact_run(struct request *r, bson_t *reply, struct error *err) {
   int64_t least_mb = doc_i64(r->body, "freeSpaceTargetMB", 0), unused = 0, freed = 0;
   bool dry = doc_bool(r->body, "dryRun", false);
   if (!request_needs_collection(r, err) || !views_refuse(n->store, r->ns, err)) return false;
+  if (!dry && !has_room(n, err)) return false;
   if (least_mb < 0) return field_below(err, "freeSpaceTargetMB", 0, least_mb);
   if (!dry && repl_in_office(n->repl) && !n->own->standalone && !doc_bool(r->body, "force", false))
     return error_set(err, ERR_IllegalOperation,

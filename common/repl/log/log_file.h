@@ -12,8 +12,8 @@
 // So the WAL is filled once when it is made, never truncated, kept over restarts, and begun again after each
 // checkpoint.
 //
-// Any error while writing ends the process with one line: what was promised as durable must be. A crash leaves whole
-// batches or none of them.
+// A write waits for room on a full disk. Any other error while writing ends the process with one line: what was
+// promised as durable must be. A crash leaves whole batches or none of them.
 #ifndef SHARDLET_REPL_LOG_FILE_H
 #define SHARDLET_REPL_LOG_FILE_H
 

@@ -11,6 +11,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/store/files/room.h"
 #include "common/store/files/wal_vfs.h"
 
 enum {
@@ -257,7 +258,7 @@ void db_commit(struct db *d) {
   d->dirty_bytes = 0;
   if (!wrote) return;
   d->unsynced = true;
-  if (db_wal_past(d, d->limits->wal) && !d->checkpointing) db_checkpoint(d);
+  if (db_wal_past(d, d->limits->wal) && !d->checkpointing && d->wal_bytes <= room_left(d->path)) db_checkpoint(d);
 }
 
 bool db_wal_past(const struct db *d, size_t limit) {

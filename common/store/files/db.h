@@ -5,8 +5,9 @@
 // stays open over many log entries: a read outside of one costs 4 us more (two locks and the WAL's index). Whoever is
 // going to read or write calls db_read() or db_write() first; store_tick() ends transactions.
 //
-// An error of SQLite ends the process: a full disk or an I/O error rolls back the whole open transaction, and with it
-// entries that were answered already. The log has them, and the next start applies them again.
+// An error of SQLite ends the process: an I/O error rolls back the whole open transaction, and with it
+// entries that were answered already. The log has them, and the next start applies them again. A full disk is none:
+// room.h.
 #ifndef SHARDLET_STORE_DB_H
 #define SHARDLET_STORE_DB_H
 

@@ -9,6 +9,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/store/files/room.h"
 #include "common/store/internal.h"
 
 enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 }; // forgotten files, three descriptors each
@@ -63,8 +64,12 @@ struct store_file *file_find(struct store *s, uint32_t id) {
 
 // --- opening ---
 
+static int try_mkdir(void *path) {
+  return mkdir(path, 0700);
+}
+
 bool make_directory(const char *path, struct error *err) {
-  if (mkdir(path, 0700) == 0 || errno == EEXIST) return true;
+  if (room_await(path, try_mkdir, (void *)path) == 0 || errno == EEXIST) return true;
   return error_set(err, ERR_InvalidPath, "%s: cannot create the directory: %s", path, strerror(errno));
 }
 

@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/store/files/room.h"
+
 enum { WAL_HEADER = 32, FRAME_HEADER = 24, MOST_PAGE = 4096 };
 
 struct wal_file {
@@ -129,6 +131,61 @@ static const sqlite3_io_methods methods = {
     .xDeviceCharacteristics = wal_device,
 };
 
+// --- waiting for room ---
+
+// Behind every file of the lower VFS, as its methods: its own, but for those that take room.
+struct patience {
+  sqlite3_io_methods methods; // must be first
+  const sqlite3_io_methods *own;
+  const char *path; // SQLite keeps it until the file is closed
+};
+
+static const struct patience *patience_of(const sqlite3_file *file) {
+  return (const struct patience *)file->pMethods;
+}
+
+struct writing {
+  sqlite3_file *file;
+  const void *data;
+  int n;
+  sqlite3_int64 at;
+};
+
+static int try_write(void *arg) {
+  const struct writing *w = arg;
+  return patience_of(w->file)->own->xWrite(w->file, w->data, w->n, w->at);
+}
+
+static int patient_write(sqlite3_file *file, const void *data, int n, sqlite3_int64 at) {
+  return room_await(patience_of(file)->path, try_write, &(struct writing){file, data, n, at});
+}
+
+struct mapping {
+  sqlite3_file *file;
+  int region, bytes, extend;
+  volatile void **out;
+};
+
+static int try_map(void *arg) {
+  const struct mapping *m = arg;
+  return patience_of(m->file)->own->xShmMap(m->file, m->region, m->bytes, m->extend, m->out);
+}
+
+static int patient_map(sqlite3_file *file, int region, int bytes, int extend, volatile void **out) {
+  return room_await(patience_of(file)->path, try_map, &(struct mapping){file, region, bytes, extend, out});
+}
+
+static int open_patient(sqlite3_vfs *lower, const char *path, sqlite3_file *file, int flags, int *out_flags) {
+  int rc = lower->xOpen(lower, path, file, flags, out_flags);
+  if (rc != SQLITE_OK) return rc;
+  struct patience *p = (struct patience *)((char *)file + lower->szOsFile);
+  *p = (struct patience){*file->pMethods, file->pMethods, path};
+  p->methods.xWrite = patient_write;
+  if (p->own->xShmMap) p->methods.xShmMap = patient_map;
+  file->pMethods = &p->methods;
+  return rc;
+}
+
 // --- the VFS ---
 
 struct wal_vfs {
@@ -136,14 +193,13 @@ struct wal_vfs {
   sqlite3_vfs *lower;
 };
 
-// All files but logs are the lower VFS's own, with its methods.
 static int open_file(sqlite3_vfs *vfs, const char *path, sqlite3_file *file, int flags, int *out_flags) {
   sqlite3_vfs *lower = ((struct wal_vfs *)vfs)->lower;
-  if (!(flags & SQLITE_OPEN_WAL)) return lower->xOpen(lower, path, file, flags, out_flags);
+  if (!(flags & SQLITE_OPEN_WAL)) return open_patient(lower, path, file, flags, out_flags);
   struct wal_file *w = wal_of(file);
   *w = (struct wal_file){.real = (sqlite3_file *)(w + 1)};
   w->real->pMethods = NULL;
-  int rc = lower->xOpen(lower, path, w->real, flags, out_flags);
+  int rc = open_patient(lower, path, w->real, flags, out_flags);
   if (w->real->pMethods) w->file.pMethods = &methods; // so that SQLite closes it
   return rc;
 }
@@ -160,7 +216,7 @@ const char *wal_vfs(void) {
   *v = (struct wal_vfs){.vfs = *lower, .lower = lower};
   v->vfs.zName = name;
   v->vfs.pNext = NULL;
-  v->vfs.szOsFile = (int)sizeof(struct wal_file) + lower->szOsFile;
+  v->vfs.szOsFile = (int)sizeof(struct wal_file) + lower->szOsFile + (int)sizeof(struct patience);
   v->vfs.xOpen = open_file;
   if (sqlite3_vfs_register(&v->vfs, 0) == SQLITE_OK) return name; // SQLite keeps it as long as the process lives
   free(v);
