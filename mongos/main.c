@@ -17,7 +17,7 @@
 #include "common/net/reading/spill_files.h"
 #include "mongos/analysis/analyze.h"
 #include "mongos/analysis/sampler.h"
-#include "common/net/requests/time_variable.h"
+#include "common/net/requests/system_variables.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/fail_command.h"
 #include "mongos/diagnostics/maintenance.h"
@@ -70,7 +70,7 @@ static void count_operation(struct router *rt, const char *command) {
 static bool admit(void *daemon, struct request *r, struct error *err) {
   struct router *rt = daemon;
   cluster_clock_read(&rt->clock, r->body);
-  time_variable_bind(r, &rt->clock);
+  system_variables_bind(r, &rt->clock);
   count_operation(rt, r->command->name);
   client_note(r, rt->host_port);
   default_max_time_apply(rt->default_max_time_ms, r);

@@ -15,8 +15,10 @@
 
 enum { CLOCK_SKEW_SECONDS = 60 };
 
-static void name_user(struct request *r, const char *user, const char *db) {
-  r->user = arena_memdup(r->op->arena, &(struct user_name){user, db}, sizeof *r->user);
+// A copy: the cache's user is gone at the next yield.
+static void note_roles(struct request *r, const bson_t *roles) {
+  struct arena *a = r->op->arena;
+  r->user = user_new(a, *r->user, arena_memdup(a, bson_get_data(roles), roles->len), roles->len);
 }
 
 // A client passes on the latest time that it has heard, and could make one up: that of a stranger is not believed, nor
@@ -71,13 +73,14 @@ static bool admit(struct request *r, struct error *err) {
   struct auth *a = auth_of(r);
   struct login *l = connection_login(r->conn);
   struct arena *arena = r->op->arena;
-  bson_t client;
   if (l) l->claim = NULL;
   if (l && l->member) {
-    if (doc_doc(r->body, "$audit", &client)) name_user(r, doc_str(&client, "user", ""), doc_str(&client, "db", ""));
+    r->user = user_passed_on(arena, r->body);
     return true;
   }
-  if (l && l->id) name_user(r, arena_strdup(arena, id_name(l->id)), namespace_database(arena, l->id));
+  if (l && l->id)
+    r->user = user_new(arena, (struct user_name){arena_strdup(arena, id_name(l->id)), namespace_database(arena, l->id)},
+                       NULL, 0);
   if (!a->security->access_control) return true;
   const struct rule *rule = rule_of(a->rules, r->command);
   struct check c = {.r = r, .body = r->body, .arena = arena, .hooks = &a->hooks, .rules = a->rules, .err = err};
@@ -85,6 +88,7 @@ static bool admit(struct request *r, struct error *err) {
   if (!login_user(r, &c.user, err)) return false;
   doubt_cluster_time(r, c.user != NULL);
   if (!l || !c.user) return admit_stranger(&c, rule);
+  note_roles(r, c.user->roles);
   claim_begin(&c);
   l->claim = c.claim;
   if (rule_check(&c, rule)) return true;

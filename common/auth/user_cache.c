@@ -50,12 +50,25 @@ void user_cache_invalidate(struct user_cache *c) {
   c->valid_from = c->questions + 1;
 }
 
+static const bson_t *roles_variable(struct arena *a, const bson_t *user) {
+  bson_t *all = arena_bson(a), roles, role;
+  bson_iter_t it;
+  for (bool any = doc_doc(user, "inheritedRoles", &roles) && bson_iter_init(&it, &roles); any && bson_iter_next(&it);) {
+    iter_doc(&role, &it);
+    const char *name = doc_str(&role, "role", ""), *db = doc_str(&role, "db", "");
+    BCON_APPEND(all, bson_iter_key(&it), "{", "_id", BCON_UTF8(arena_printf(a, "%s.%s", db, name)), "role",
+                BCON_UTF8(name), "db", BCON_UTF8(db), "}");
+  }
+  return all;
+}
+
 static void fill(struct entry *e, const char *id, const bson_t *doc) {
   if (doc && e->arena && doc_equal_bytes(doc, e->user.doc)) return;
   arena_free(e->arena);
   struct arena *a = e->arena = doc ? arena_new() : NULL;
   if (!doc) return;
   e->user = (struct user){.id = arena_strdup(a, id), .doc = doc_copy(a, doc), .privileges = privileges_new(a)};
+  e->user.roles = roles_variable(a, doc);
   bson_t privileges;
   if (doc_doc(doc, "inheritedPrivileges", &privileges)) (void)privileges_parse(e->user.privileges, &privileges, NULL);
   uint8_t *text = arena_zalloc(a, 16 + strlen(id)), digest[SHA256_DIGEST_LENGTH];

@@ -9,6 +9,7 @@ struct user {
   const char *id;
   uint8_t identity[16]; // another one for a user who is dropped and made again
   const bson_t *doc;    // see auth_hooks.find_user
+  const bson_t *roles;  // $$USER_ROLES
   struct privileges *privileges;
 };
 

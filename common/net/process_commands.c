@@ -1,6 +1,7 @@
 // What every daemon says about its process (process_commands.h).
 #include "common/net/process_commands.h"
 
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +14,7 @@
 #include "common/bson/doc.h"
 #include "common/net/server/connection.h"
 #include "common/net/daemon.h"
+#include "common/net/security/security.h"
 
 // --- the log ---
 
@@ -174,12 +176,35 @@ static bool log_rotate_run(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
+struct rotation {
+  struct tls *tls;
+  struct error *err;
+  bool ok;
+};
+
+static void rotate(void *arg) {
+  struct rotation *x = arg;
+  x->ok = tls_rotate(x->tls, x->err);
+  OPENSSL_thread_stop(); // the pool's threads outlive the library
+}
+
+static bool rotate_certificates_run(struct request *r, bson_t *reply, struct error *err) {
+  struct rotation x = {loop_security(r->op->loop)->tls, err};
+  if (!x.tls) return true; // as MongoDB
+  op_run_in_pool(r->op, rotate, &x);
+  if (x.ok)
+    log_info("NETWORK", "Certificate rotation completed successfully", "message:s", doc_str(r->body, "message", NULL));
+  return x.ok || error_prefix(err, "The certificates stay as they were");
+}
+
 const struct command process_commands[] = {
     {"ping", NULL, CMD_ANY_STATE | CMD_READ, ping_run, "answers"},
     {"buildInfo", "buildinfo", CMD_ANY_STATE | CMD_READ | CMD_OP_QUERY, build_info_run, "versions"},
     {"hostInfo", NULL, CMD_ANY_STATE | CMD_READ, host_info_run, "about the machine"},
     {"getLog", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, get_log_run, "recent lines of the log"},
     {"logRotate", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, log_rotate_run, "opens the log file again"},
+    {"rotateCertificates", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, rotate_certificates_run,
+     "reads the files of TLS again"},
     {"whatsmyuri", NULL, CMD_ANY_STATE | CMD_READ, whats_my_uri_run, "the client's address as seen from here"},
     {"shutdown", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, shutdown_run, "ends the process"},
     {0},

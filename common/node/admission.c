@@ -9,7 +9,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
-#include "common/net/requests/time_variable.h"
+#include "common/net/requests/system_variables.h"
 #include "common/net/requests/transaction_protocol.h"
 #include "common/node/transactions/transaction.h"
 
@@ -45,7 +45,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   struct node *n = daemon;
   unsigned flags = r->command->flags;
   cluster_clock_read(&n->clock, r->body);
-  time_variable_bind(r, &n->clock);
+  system_variables_bind(r, &n->clock);
   client_note(r, NULL);
   if (n->own->stopping && !(flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");

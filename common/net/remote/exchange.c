@@ -12,7 +12,7 @@ static bool send_command(struct remotes *r, struct channel *c, const struct remo
                          const struct user_name *user, bool *sent) {
   bson_t more = BSON_INITIALIZER;
   BSON_APPEND_UTF8(&more, "$db", cmd->db);
-  if (user) user_name_append(&more, "$audit", user);
+  if (user) user_pass_on(user, &more);
   if (r->outgoing) r->outgoing(r->gossip_ctx, &more);
   buf_clear(&r->out);
   message_write_joined(&r->out, ++c->last_id, 0, 0, cmd->body, &more, cmd->sequences, cmd->n_sequences);

@@ -103,6 +103,7 @@ static const struct known_fields commands[] = {
     {"usersInfo",
      "usersInfo showCredentials:b showCustomData:b showPrivileges:b showAuthenticationRestrictions:b filter:o"},
     {"rolesInfo", "rolesInfo showBuiltinRoles:b showPrivileges:b showAuthenticationRestrictions:b"},
+    {"rotateCertificates", "rotateCertificates message:s", NULL, NULL},
     {"fsync", "lock:b fsyncLockAcquisitionTimeoutMillis:n *", NULL, NULL},
     {"compact", "compact force:b dryRun:b freeSpaceTargetMB:n", NULL, NULL},
     {"dbHash", "dbHash dbhash collections:a", NULL, NULL},

@@ -13,6 +13,14 @@ struct guard {
   bool (*is_open)(const struct guard *g, const struct command *c); // to who has not logged in
 };
 
+// What request.user points to; in `a`. roles (NULL: not known): the bytes of the value of $$USER_ROLES. All is
+// borrowed.
+const struct user_name *user_new(struct arena *a, struct user_name name, const uint8_t *roles, uint32_t roles_len);
+bool user_roles(const struct user_name *user, bson_t *view); // false: not known, or user is NULL
+// From one daemon to the next, as the field $audit of a command. NULL: it has none.
+void user_pass_on(const struct user_name *user, bson_t *command);
+const struct user_name *user_passed_on(struct arena *a, const bson_t *command);
+
 // Whose command the operation runs, or a part of it; NULL: nobody's.
 const struct user_name *operation_user(const struct operation *op);
 // {user, db} as a field; the same as the only element of an array.

@@ -14,7 +14,7 @@ enum { CLUSTER_KEYS = 2 }; // an old one and a new one, while daemons are restar
 
 // Never changes, so all threads share it.
 struct security {
-  const struct tls *tls; // NULL = none
+  struct tls *tls; // NULL = none
   bool access_control;
   struct scram_keys keys[CLUSTER_KEYS];
   size_t n_keys; // 0: only without access control, or on a server that stands alone

@@ -4,6 +4,7 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,9 +12,16 @@
 
 enum { RECORD_BYTES = 16 * 1024 };
 
+struct contexts {
+  SSL_CTX *incoming, *outgoing;
+};
+
 struct tls {
   enum tls_mode mode;
-  SSL_CTX *incoming, *outgoing;
+  const struct options *options;
+  const char *password, *cluster_password; // copies: those among the options get overwritten
+  pthread_mutex_t *lock;                   // of `current`; a session keeps the context that it began with
+  struct contexts current;
   BIO_METHOD *buffers;
   bool any_host_name;
 };
@@ -62,10 +70,16 @@ static long control(BIO *bio, int what, long number, void *pointer) {
 
 // --- settings ---
 
+static const char own[] = "tlsCertificateKeyFile", own_password[] = "tlsCertificateKeyFilePassword";
+
+static void free_contexts(const struct contexts *c) {
+  SSL_CTX_free(c->incoming);
+  SSL_CTX_free(c->outgoing);
+}
+
 static void free_tls(void *arg) {
   struct tls *t = arg;
-  SSL_CTX_free(t->incoming);
-  SSL_CTX_free(t->outgoing);
+  free_contexts(&t->current);
   BIO_meth_free(t->buffers);
 }
 
@@ -73,11 +87,13 @@ static bool unusable(const struct options *o, const char *option, struct error *
   return error_set(err, ERR_BadValue, "--%s: cannot use %s: %s", option, options_string(o, option, ""), take_reason());
 }
 
-static bool load_identity(SSL_CTX *ctx, const struct options *o, const char *option, const char *password,
-                          struct error *err) {
+static bool load_identity(SSL_CTX *ctx, const struct tls *t, bool of_cluster, struct error *err) {
+  const struct options *o = t->options;
+  const char *option = of_cluster ? "tlsClusterFile" : own,
+             *password = of_cluster ? "tlsClusterPassword" : own_password;
   const char *path = options_string(o, option, "");
   // Without any, OpenSSL would ask at the terminal.
-  SSL_CTX_set_default_passwd_cb_userdata(ctx, (void *)options_string(o, password, ""));
+  SSL_CTX_set_default_passwd_cb_userdata(ctx, (void *)(of_cluster ? t->cluster_password : t->password));
   if (SSL_CTX_use_certificate_chain_file(ctx, path) != 1) return unusable(o, option, err);
   if (SSL_CTX_use_PrivateKey_file(ctx, path, SSL_FILETYPE_PEM) == 1 && SSL_CTX_check_private_key(ctx) == 1) return true;
   return error_set(err, ERR_BadValue,
@@ -128,9 +144,18 @@ static int client_verification(const struct options *o) {
   return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
 }
 
-bool tls_from_options(struct arena *a, const struct options *o, const struct tls **out, struct error *err) {
+// *c is the caller's to free, also after a failure.
+static bool load_contexts(const struct tls *t, struct contexts *c, struct error *err) {
+  const struct options *o = t->options;
+  *c = (struct contexts){SSL_CTX_new(TLS_server_method()), SSL_CTX_new(TLS_client_method())};
+  if (!c->incoming || !c->outgoing) return unusable(o, "tlsMode", err);
+  return configure(c->incoming, o, client_verification(o), err) && configure(c->outgoing, o, SSL_VERIFY_PEER, err) &&
+         load_identity(c->incoming, t, false, err) &&
+         load_identity(c->outgoing, t, options_has(o, "tlsClusterFile"), err);
+}
+
+bool tls_from_options(struct arena *a, const struct options *o, struct tls **out, struct error *err) {
   static const char *const modes[] = {"disabled", "allowTLS", "preferTLS", "requireTLS"};
-  static const char own[] = "tlsCertificateKeyFile", own_password[] = "tlsCertificateKeyFilePassword";
   const char *given = options_string(o, "tlsMode", modes[0]);
   struct tls *t = arena_zalloc(a, sizeof *t);
   while (t->mode < TLS_REQUIRED && strcmp(modes[t->mode], given) != 0) t->mode++;
@@ -140,21 +165,40 @@ bool tls_from_options(struct arena *a, const struct options *o, const struct tls
   if (t->mode == TLS_DISABLED) return true;
   if (!options_has(o, own))
     return error_set(err, ERR_BadValue, "--tlsMode %s needs --%s: a certificate and its key, as PEM", given, own);
-  t->incoming = SSL_CTX_new(TLS_server_method());
-  t->outgoing = SSL_CTX_new(TLS_client_method());
+  t->options = o;
+  t->password = arena_strdup(a, options_string(o, own_password, ""));
+  t->cluster_password = arena_strdup(a, options_string(o, "tlsClusterPassword", ""));
+  t->lock = arena_alloc(a, sizeof(pthread_mutex_t));
+  (void)pthread_mutex_init(t->lock, NULL);
   t->buffers = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "buffers");
   t->any_host_name = options_has(o, "tlsAllowInvalidHostnames");
   arena_on_free(a, free_tls, t);
-  if (!t->incoming || !t->outgoing || !t->buffers) return unusable(o, "tlsMode", err);
+  if (!t->buffers) return unusable(o, "tlsMode", err);
   BIO_meth_set_read_ex(t->buffers, read_input);
   BIO_meth_set_write_ex(t->buffers, write_output);
   BIO_meth_set_ctrl(t->buffers, control);
   *out = t;
-  if (!configure(t->incoming, o, client_verification(o), err) || !configure(t->outgoing, o, SSL_VERIFY_PEER, err) ||
-      !load_identity(t->incoming, o, own, own_password, err))
-    return false;
-  return options_has(o, "tlsClusterFile") ? load_identity(t->outgoing, o, "tlsClusterFile", "tlsClusterPassword", err)
-                                          : load_identity(t->outgoing, o, own, own_password, err);
+  return load_contexts(t, &t->current, err);
+}
+
+static bool is_in_date(const SSL_CTX *ctx, struct error *err) {
+  const X509 *c = SSL_CTX_get0_certificate(ctx);
+  return (X509_cmp_current_time(X509_get0_notBefore(c)) < 0 && X509_cmp_current_time(X509_get0_notAfter(c)) > 0) ||
+         error_set(err, ERR_BadValue, "the certificate has expired, or is not valid yet");
+}
+
+bool tls_rotate(struct tls *t, struct error *err) {
+  struct contexts other;
+  bool ok = load_contexts(t, &other, err) && is_in_date(other.incoming, err) && is_in_date(other.outgoing, err);
+  if (ok) {
+    (void)pthread_mutex_lock(t->lock);
+    struct contexts old = t->current;
+    t->current = other;
+    other = old;
+    (void)pthread_mutex_unlock(t->lock);
+  }
+  free_contexts(&other);
+  return ok;
 }
 
 enum tls_mode tls_mode(const struct tls *t) {
@@ -168,10 +212,12 @@ bool tls_begins(const uint8_t *data, size_t len) {
   return data[0] == SSL3_RT_HANDSHAKE && (len < 3 || (data[1] == TLS1_VERSION_MAJOR && data[2] != 0));
 }
 
-static struct tls_session *session_new(const struct tls *t, SSL_CTX *ctx) {
+static struct tls_session *session_new(const struct tls *t, bool incoming) {
   struct tls_session *s = object_new(sizeof *s);
   BIO *bio = BIO_new(t->buffers);
-  s->ssl = SSL_new(ctx);
+  (void)pthread_mutex_lock(t->lock);
+  s->ssl = SSL_new(incoming ? t->current.incoming : t->current.outgoing);
+  (void)pthread_mutex_unlock(t->lock);
   if (!bio || !s->ssl) log_fatal("NETWORK", "Out of memory for a TLS connection", NULL);
   BIO_set_data(bio, s);
   BIO_set_init(bio, 1);
@@ -180,13 +226,13 @@ static struct tls_session *session_new(const struct tls *t, SSL_CTX *ctx) {
 }
 
 struct tls_session *tls_accept(const struct tls *t) {
-  struct tls_session *s = session_new(t, t->incoming);
+  struct tls_session *s = session_new(t, true);
   SSL_set_accept_state(s->ssl);
   return s;
 }
 
 struct tls_session *tls_connect(const struct tls *t, const char *name) {
-  struct tls_session *s = session_new(t, t->outgoing);
+  struct tls_session *s = session_new(t, false);
   ASN1_OCTET_STRING *address = a2i_IPADDRESS(name);
   if (!address) SSL_set_tlsext_host_name(s->ssl, name);
   ASN1_OCTET_STRING_free(address);

@@ -11,7 +11,9 @@ enum tls_mode { TLS_DISABLED, TLS_ALLOWED, TLS_PREFERRED, TLS_REQUIRED };
 struct tls; // a process's certificates and settings; any thread may use it
 
 // From --tlsMode and its kin; lives in `a`. *out is NULL without TLS. err BadValue: the option, its file, and why.
-bool tls_from_options(struct arena *a, const struct options *o, const struct tls **out, struct error *err);
+bool tls_from_options(struct arena *a, const struct options *o, struct tls **out, struct error *err);
+// Reads the files of those options anew, for sessions from now on; blocks. After a failure all is as it was.
+bool tls_rotate(struct tls *t, struct error *err);
 enum tls_mode tls_mode(const struct tls *t); // t may be NULL
 
 // Whether a connection's first bytes (len > 0) begin a handshake.

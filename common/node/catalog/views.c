@@ -163,7 +163,9 @@ static bool visit(const struct graph *g, const char *ns, int depth) {
 static bool check_pipeline(struct arena *a, const char *ns, const bson_t *stages, const struct collation *c,
                            struct error *err) {
   bson_value_t argument;
-  struct variables *vars = variables_new(a, NULL, clock_wall_ms(), err);
+  bson_t *let = arena_bson(a); // each reader brings their own
+  BCON_APPEND(let, "USER_ROLES", "[", "]");
+  struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   if (!vars) return false;
   variables_collate(vars, c);
   struct pipeline *p = pipeline_parse(a, stages, vars, err);

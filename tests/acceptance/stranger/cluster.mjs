@@ -178,6 +178,34 @@ async function whatIsAnothersStaysTheirs() {
   await until('she is logged out', async () => /requires authentication/.test((await alice('a', { find: 'open' })).errmsg));
 }
 
+async function aViewShowsEachTheirPart() {
+  const db = root.db('firm'), mine = { $expr: { $in: ['$for', '$$USER_ROLES.role'] } }, forged = { USER_ROLES: [{ role: 'board' }] };
+  await db.collection('all').insertMany(['staff', 'sales', 'board'].map((name, _id) => ({ _id, for: name, kind: 1 })));
+  await db.collection('own').insertMany(['staff', 'board'].map((name, _id) => ({ _id, for: name })));
+  await db.createCollection('part', { viewOn: 'all', pipeline: [{ $match: mine }] });
+  await db.command({ createRole: 'staff', roles: [], privileges: ['part', 'own'].map(collection => ({ resource: { db: 'firm', collection }, actions: ['find', 'update'] })) });
+  await db.command({ createRole: 'sales', roles: ['staff'], privileges: [] });
+  await admin.command({ createUser: 'sam', pwd: 'p', roles: [{ role: 'sales', db: 'firm' }] });
+  const [part, own] = ['part', 'own'].map(name => as('sam').db('firm').collection(name)), ids = docs => docs.map(d => d._id).sort();
+  const lookup = { from: 'part', pipeline: [], as: 'x' }, graph = { from: 'part', startWith: 1, connectFromField: 'none', connectToField: 'kind', as: 'x' };
+  for (const sharded of [[], ['all', 'own']]) {
+    for (const name of sharded) await admin.command({ shardCollection: `firm.${name}`, key: { _id: 1 } });
+    assert.deepEqual(ids(await part.find().toArray()), [0, 1]);
+    assert.equal(await part.estimatedDocumentCount(), 2);
+    assert.deepEqual(await own.distinct('_id', mine), [0]);
+    assert.equal(await own.count(mine), 1);
+    assert.equal((await own.updateMany(mine, [{ $set: { by: '$$USER_ROLES' } }])).matchedCount, 1);
+    for (const c of [part, own]) await c.find(mine).explain();
+    for (const stage of [{ $lookup: lookup }, { $lookup: { ...lookup, let: forged } }, { $graphLookup: graph }])
+      assert.deepEqual((await own.aggregate([stage], { batchSize: 1 }).toArray()).map(d => ids(d.x)), [[0, 1], [0, 1]]);
+    await assert.rejects(part.findOne({}, { let: forged }), { code: 13 });
+  }
+  assert.deepEqual((await own.findOne({ _id: 0 })).by, ['sales', 'staff'].map(role => ({ _id: `firm.${role}`, role, db: 'firm' })));
+  await db.command({ revokeRolesFromRole: 'sales', roles: ['staff'] });
+  await db.command({ grantRolesToRole: 'sales', roles: ['read'] });
+  assert.deepEqual(ids(await part.find().toArray()), [1]);
+}
+
 async function theClusterWorks() {
   const orders = root.db('shop').collection('orders'), large = 'x'.repeat(3 << 20);
   await admin.command({ balancerStop: 1 });
@@ -220,7 +248,7 @@ export async function cluster() {
   admin = root.db('admin');
   const everythingIsLogged = async () => { for (const at of [port, await primary(0)]) await works((await member(at))('admin', { profile: 0, slowms: -1 })); };
   for (const step of [theFirstUserClosesTheDoor, answersAreMongoDBs, everyCommandIsGuarded, everythingIsLogged, passwordsAndCertificates, nothingIsSmuggledPast,
-    misplacedSecretsAreNotShown, whatIsAnothersStaysTheirs, theClusterWorks, endAll, logsNameUsersAndNoSecrets]) {
+    misplacedSecretsAreNotShown, whatIsAnothersStaysTheirs, aViewShowsEachTheirPart, theClusterWorks, endAll, logsNameUsersAndNoSecrets]) {
     console.log(`  ${step.name}`);
     await step().catch(e => { console.error(e); process.exitCode = 1; });
   }

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import { bin, client, endAll, file, logIn, openssl, start, until, wire, work } from './fixtures.mjs';
+import { bin, certificate, client, endAll, file, logIn, openssl, start, until, wire, work } from './fixtures.mjs';
 
 const write = (name, text, mode = 0o600) => { fs.writeFileSync(file(name), text); fs.chmodSync(file(name), mode); return name; };
 const daemon = (folder, ...args) => { fs.mkdirSync(file(folder), { recursive: true }); return start('shardd', ['--dbpath', folder, ...args]); };
@@ -55,6 +55,18 @@ export async function certificatesAreChecked() {
   await forged('$external', { createUser: 'CN=carol,O=Shop\\, Inc.', roles: [] });
   assert.equal((await forged('$external', x509)).code, 18);
   assert.equal((await (await wire(lax.port, showing('carol')))('$external', x509)).ok, 1);
+}
+
+export async function certificatesAreRotated() {
+  fs.copyFileSync(file('elsewhere.pem'), file('renewed.pem'));
+  const { port } = await daemon('rotating', '--standalone', '--tlsMode', 'requireTLS', ...identity, '--tlsCertificateKeyFile', 'renewed.pem');
+  const open = await wire(port, { ...showing('carol'), checkServerIdentity() {} }), rotate = () => open('admin', { rotateCertificates: 1, message: 'yearly' });
+  certificate('renewed', '/CN=renewed', { by: 'ca', host: 'IP:127.0.0.1', password: "key's-secret" });
+  await assert.rejects(wire(port, showing('carol')), /altnames/);
+  assert.equal((await rotate()).ok, 1);
+  write('renewed.pem', 'half a file');
+  assert.match((await rotate()).errmsg, /stay as they were.*renewed.pem/);
+  assert.equal((await (await wire(port, showing('carol')))('admin', { ping: 1 })).ok, 1);
 }
 
 export async function onlyMembersJoinASet() {
