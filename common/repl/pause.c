@@ -43,6 +43,7 @@ bool repl_pause(struct operation *op, struct repl *r, struct error *err) {
   if (r->state != MEMBER_PRIMARY && r->state != MEMBER_SECONDARY)
     return error_set(err, ERR_NotPrimaryOrSecondary, "this member is %s", member_state_name(r->state));
   r->paused = true;
+  r->paused_in_office = r->state == MEMBER_PRIMARY;
   standing_update(r);
   r->held = drain(op, r, err);
   if (!r->held || !store_freeze(op, r->store, err)) {
@@ -57,4 +58,8 @@ void repl_resume(struct repl *r) {
   raft_log_defer_checkpoints(r->log, false);
   store_thaw(r->store);
   end_pause(r);
+}
+
+bool repl_paused_in_office(const struct repl *r) {
+  return r->paused && r->paused_in_office;
 }

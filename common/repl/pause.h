@@ -16,5 +16,6 @@
 bool repl_pause(struct operation *op, struct repl *r, struct error *err);
 void repl_resume(struct repl *r);                                                // from any fiber; before repl_stop()
 bool repl_await_resume(struct operation *op, struct repl *r, struct error *err); // yields only if it is paused
+bool repl_paused_in_office(const struct repl *r);                                // it was primary when this pause began
 
 #endif

@@ -116,7 +116,8 @@ struct repl {
 
   // A pause (pause.h)
   bool paused, held; // writers wait; changes are not applied
-  bool full;         // its disk (full_disk.h): nor are they then
+  bool paused_in_office;
+  bool full; // its disk (full_disk.h): nor are they then
   struct event resumed;
 
   struct elections elections;

@@ -66,10 +66,10 @@ static const struct member *best_successor(const struct repl *r, uint64_t least,
   return best;
 }
 
-// A member of higher priority takes over once it has kept up for a while.
+// A member of higher priority takes over once it has kept up for a while. Not in a pause: writes would go on there.
 static void consider_takeover(struct repl *r) {
   uint64_t last = consensus_last(r->consensus), least = last > MAX_INFLIGHT ? last - MAX_INFLIGHT : 0;
-  const struct member *m = repl_is_primary(r) ? best_successor(r, least, priority_of(r, r->self)) : NULL;
+  const struct member *m = repl_is_primary(r) && !r->paused ? best_successor(r, least, priority_of(r, r->self)) : NULL;
   r->takeover_checks = m ? r->takeover_checks + 1 : 0;
   if (r->takeover_checks < TAKEOVER_CHECKS) return;
   r->takeover_checks = 0;

@@ -13,6 +13,26 @@
 
 // --- fsync, lockInfo: on the primary of every set ---
 
+// The lock of a primary that is none any more. A secondary that was locked as such keeps its own.
+static bool unlock_former_primary(struct operation *op, struct router *rt, const char *set, const bson_t **reply) {
+  enum { ANSWER_MS = 10000 };
+  bson_t *body = arena_bson(op->arena);
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ANSWER_MS};
+  struct error ignored;
+  const char *name, **hosts;
+  size_t n;
+  if (!replica_set_parse(op->arena, set, &name, &hosts, &n, &ignored)) return false;
+  BCON_APPEND(body, "fsyncUnlock", BCON_INT32(1), "$_ofPrimary", BCON_BOOL(true));
+  for (size_t i = 0; i < n; i++)
+    if (remote_call(op, rt->remotes, hosts[i], &cmd, reply, &ignored)) return true;
+  return false;
+}
+
+static bool found_no_lock(const bson_t *body, const struct error *err) {
+  return doc_has(body, "fsyncUnlock") &&
+         (err->code == ERR_IllegalOperation || err->code == ERR_FailedToSatisfyReadPreference);
+}
+
 // shard NULL: the config servers. Sent once, for locks are counted. Appends the answer to *raw.
 static bool ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, bson_t *raw,
                 struct error *err) {
@@ -20,7 +40,8 @@ static bool ask(struct operation *op, struct router *rt, const char *shard, cons
   const char *name = set ? arena_strdup(op->arena, replica_set_string(set)) : NULL;
   const bson_t *reply;
   bson_t part;
-  if (!set || !replica_set_call_primary(op, set, "admin", body, 0, false, &reply, err)) {
+  if (!set || !(replica_set_call_primary(op, set, "admin", body, 0, false, &reply, err) ||
+                (found_no_lock(body, err) && unlock_former_primary(op, rt, name, &reply)))) {
     call_error_for_client(err, shard);
     return false;
   }

@@ -62,7 +62,9 @@ static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
 
 static bool unlock_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
-  if (!n->own->fsync_locks) return error_set(err, ERR_IllegalOperation, "fsyncUnlock called when not locked");
+  bool anothers = doc_has(r->body, "$_ofPrimary") && !repl_paused_in_office(n->repl); // than the router's that asks
+  if (!n->own->fsync_locks || anothers)
+    return error_set(err, ERR_IllegalOperation, "fsyncUnlock called when not locked");
   if (--n->own->fsync_locks == 0) repl_resume(n->repl);
   log_info("STORAGE", "fsyncUnlock completed", "lockCount:l", n->own->fsync_locks);
   BSON_APPEND_UTF8(reply, "info", "fsyncUnlock completed");

@@ -61,6 +61,39 @@ test('a locked cluster is read, also behind a commit that waits', async () => {
   assert.equal(await c.countDocuments({ k: { $lt: 0 } }), 2);
 });
 
+test('a locked cluster is read in a session, while a new database and a split wait', async () => {
+  const session = router.startSession(), cfg = (await member('cfg')).db('admin');
+  await admin.command({ fsync: 1, lock: true });
+  const waiting = Promise.all([router.db('fresh').collection('c').insertOne({}), admin.command({ split: 'kept.c', middle: { k: 950 } }), admin.command({ addShardToZone: 'sh1', zone: 'z' })]);
+  try {
+    await until(async () => (await cfg.command({ currentOp: 1, 'command._configsvrAddShardToZone': 'sh1' })).inprog.length);
+    for (const level of ['local', 'majority', 'snapshot']) {
+      const options = { session, readConcern: { level }, maxTimeMS: 20000 };
+      await admin.command({ flushRouterConfig: 1 });
+      assert(await c.findOne({}, options));
+      assert(await router.db('config').collection('shards').findOne({}, options));
+    }
+  } finally {
+    await admin.command({ fsyncUnlock: 1 });
+    await waiting;
+  }
+});
+
+test('a router unlocks the primary that it has locked, also after an election', async () => {
+  const first = (await member('sh1')).db('admin'), own = (await member('cfg', 'secondary')).db('admin');
+  const locked = async db => (await db.command({ currentOp: 1 })).fsyncLock ?? false;
+  for (const db of [own, admin, admin]) await db.command({ fsync: 1, lock: true });
+  await first.command({ replSetStepDown: 20, secondaryCatchUpPeriodSecs: 20 });
+  await c.updateOne({ k: 900 }, { $set: { later: true } });
+  for (const still of [true, false]) {
+    await admin.command({ fsyncUnlock: 1 });
+    assert.equal(await locked(first), still);
+  }
+  await fails(admin.command({ fsyncUnlock: 1 }), 20);
+  await own.command({ fsyncUnlock: 1 });
+  await first.command({ replSetFreeze: 0 });
+});
+
 test('elections are counted', async () => {
   const its = (await member('sh1', 'secondary')).db('admin');
   const won = async () => (await its.command({ serverStatus: 1 })).electionMetrics.stepUpCmd.successful, before = await won();
