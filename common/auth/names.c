@@ -6,8 +6,6 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 
-enum { MOST_NAMES = 10000 };
-
 const char *id_name(const char *id) {
   return strchr(id, '.') + 1;
 }
@@ -45,7 +43,7 @@ static bool parse_one(struct names *s, const bson_iter_t *it, const char *kind, 
   if (!*name || !*db || strchr(db, '.'))
     return error_set(err, ERR_BadValue, "A %s is named by a string, or by {%s: NAME, db: DATABASE}", kind, kind);
   names_add(s, arena_printf(s->arena, "%s.%s", db, name));
-  return s->n <= MOST_NAMES || error_set(err, ERR_BadValue, "More than %d %ss are named", MOST_NAMES, kind);
+  return true;
 }
 
 bool names_parse(struct names *s, const bson_t *doc, const char *field, const char *kind, const char *db,
@@ -53,8 +51,11 @@ bool names_parse(struct names *s, const bson_t *doc, const char *field, const ch
   bson_iter_t it, one;
   if (!doc_get(doc, field, &it) || BSON_ITER_HOLDS_NULL(&it)) return true;
   if (!BSON_ITER_HOLDS_ARRAY(&it)) return parse_one(s, &it, kind, db, err);
-  for (bson_iter_recurse(&it, &one); bson_iter_next(&one);)
+  size_t n = 0;
+  for (bson_iter_recurse(&it, &one); bson_iter_next(&one);) {
+    if (++n > MOST_NAMES) return error_set(err, ERR_BadValue, "More than %d %ss are named", MOST_NAMES, kind);
     if (!parse_one(s, &one, kind, db, err)) return false;
+  }
   return true;
 }
 

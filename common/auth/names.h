@@ -6,7 +6,7 @@
 
 #define EXTERNAL_DB "$external" // of users who are known by a certificate
 
-enum { LONGEST_NAME = 4096, AUTH_SCHEMA_VERSION = 5 };
+enum { LONGEST_NAME = 4096, MOST_NAMES = 10000 /* in one list */, AUTH_SCHEMA_VERSION = 5 };
 
 const char *id_name(const char *id);
 bool id_is_of(const char *id, const char *db);

@@ -163,12 +163,12 @@ static bool parse_privilege(struct privileges *p, const bson_t *doc, struct erro
   return !bson_empty(&actions) || error_set(err, ERR_BadValue, "A privilege needs at least one action");
 }
 
-bool privileges_parse(struct privileges *p, const bson_t *array, struct error *err) {
+bool privileges_parse(struct operation *op, struct privileges *p, const bson_t *array, struct error *err) {
   bson_iter_t it;
   bson_t doc;
   for (bson_iter_init(&it, array); bson_iter_next(&it);) {
     iter_doc(&doc, &it);
-    if (!parse_privilege(p, &doc, err)) return false;
+    if (!parse_privilege(p, &doc, err) || (op && !op_yield_if_due(op, err))) return false;
   }
   return true;
 }
@@ -190,7 +190,7 @@ static void append_privilege(struct arena *a, const struct privilege *one, bson_
   bson_append_array_end(doc, &part);
 }
 
-void privileges_append(const struct privileges *p, bson_t *doc, const char *field) {
+void privileges_append(struct operation *op, const struct privileges *p, bson_t *doc, const char *field) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   bson_t array, one;
   BSON_APPEND_ARRAY_BEGIN(doc, field, &array);
@@ -199,6 +199,7 @@ void privileges_append(const struct privileges *p, bson_t *doc, const char *fiel
     bson_append_document_begin(&array, arena_printf(a, "%zu", n++), -1, &one);
     append_privilege(a, p->all[i], &one);
     bson_append_document_end(&array, &one);
+    if (op) (void)op_yield_if_due(op, NULL);
   }
   bson_append_array_end(doc, &array);
 }

@@ -6,7 +6,7 @@
 #ifndef SHARDLET_AUTH_PRIVILEGES_H
 #define SHARDLET_AUTH_PRIVILEGES_H
 
-#include "common/base/error.h"
+#include "common/net/loop/operation.h"
 
 #define RESOURCE_CLUSTER "cluster"
 #define RESOURCE_ANY "anyResource"
@@ -17,9 +17,10 @@ struct privileges;
 struct privileges *privileges_new(struct arena *a); // none yet; lives in `a`
 void privileges_grant(struct privileges *p, const char *resource, const char *actions);
 void privileges_revoke(struct privileges *p, const struct privileges *those);
-// Adds an array of {resource, actions}. err: BadValue, IDLFailedToParse, TypeMismatch.
-bool privileges_parse(struct privileges *p, const bson_t *array, struct error *err);
-void privileges_append(const struct privileges *p, bson_t *doc, const char *field); // in that form
+// Adds an array of {resource, actions}. err: BadValue, IDLFailedToParse, TypeMismatch. op NULL: no yield.
+bool privileges_parse(struct operation *op, struct privileges *p, const bson_t *array, struct error *err);
+// In that form; all of them, also if the operation ends meanwhile.
+void privileges_append(struct operation *op, const struct privileges *p, bson_t *doc, const char *field);
 
 // Whether all these actions may be done there. An action that has no name here is allowed to nobody.
 bool privileges_allow(const struct privileges *p, const char *resource, const char *actions);

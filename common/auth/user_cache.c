@@ -62,19 +62,19 @@ static const bson_t *roles_variable(struct arena *a, const bson_t *user) {
   return all;
 }
 
-static void fill(struct entry *e, const char *id, const bson_t *doc) {
-  if (doc && e->arena && doc_equal_bytes(doc, e->user.doc)) return;
-  arena_free(e->arena);
-  struct arena *a = e->arena = doc ? arena_new() : NULL;
-  if (!doc) return;
-  e->user = (struct user){.id = arena_strdup(a, id), .doc = doc_copy(a, doc), .privileges = privileges_new(a)};
-  e->user.roles = roles_variable(a, doc);
+// Incomplete if the operation ends meanwhile.
+static struct user read_user(struct operation *op, struct arena *a, const char *id, const bson_t *doc) {
+  struct user user = {.id = arena_strdup(a, id),
+                      .doc = doc_copy(a, doc),
+                      .roles = roles_variable(a, doc),
+                      .privileges = privileges_new(a)};
   bson_t privileges;
-  if (doc_doc(doc, "inheritedPrivileges", &privileges)) (void)privileges_parse(e->user.privileges, &privileges, NULL);
+  if (doc_doc(doc, "inheritedPrivileges", &privileges)) (void)privileges_parse(op, user.privileges, &privileges, NULL);
   uint8_t *text = arena_zalloc(a, 16 + strlen(id)), digest[SHA256_DIGEST_LENGTH];
   (void)doc_uuid(doc, "userId", text);
   memcpy(text + 16, id, strlen(id));
-  memcpy(e->user.identity, SHA256(text, 16 + strlen(id), digest), sizeof e->user.identity);
+  memcpy(user.identity, SHA256(text, 16 + strlen(id), digest), sizeof user.identity);
+  return user;
 }
 
 static bool ask(struct operation *op, struct user_cache *c, const char *id, struct error *err) {
@@ -83,9 +83,19 @@ static bool ask(struct operation *op, struct user_cache *c, const char *id, stru
   const bson_t *doc;
   if (!c->hooks->find_user(op, c->hooks->daemon, id, &doc, err)) return false;
   struct entry *e = map_gets(c->entries, id);
+  bool same = doc && e && e->arena && doc_equal_bytes(doc, e->user.doc);
+  struct arena *fresh __attribute__((cleanup(arena_cleanup))) = doc && !same ? arena_new() : NULL;
+  struct user user = fresh ? read_user(op, fresh, id, doc) : (struct user){0};
+  if (!op_check(op, err)) return false;
+  e = map_gets(c->entries, id);
   if (!e && doc) (void)map_puts(c->entries, id, e = object_new(sizeof *e));
   if (!e || e->question > question) return true; // answers may overtake each other
-  fill(e, id, doc);
+  if (!same) {
+    arena_free(e->arena);
+    e->arena = fresh;
+    e->user = user;
+    fresh = NULL;
+  }
   e->question = question;
   e->asked_ms = now;
   e->rests_until_ms = 0;
@@ -95,7 +105,7 @@ static bool ask(struct operation *op, struct user_cache *c, const char *id, stru
 static bool ask_again(struct operation *op, struct user_cache *c, struct entry *e, const char *id, struct error *err) {
   int64_t deadline_ms = op->deadline_ms;
   int32_t deadline_code = op->deadline_code;
-  op_deadline_in(op, PATIENCE_MS, ERR_ExceededTimeLimit);
+  if (c->hooks->routes) op_deadline_in(op, PATIENCE_MS, ERR_ExceededTimeLimit); // a member waits for nobody
   e->asking++;
   bool answered = ask(op, c, id, err);
   e->asking--;

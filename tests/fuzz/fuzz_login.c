@@ -65,7 +65,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
   const bson_t *doc = arena_bson_copy(a, data, size);
   struct sockaddr_storage address = {.ss_family = AF_INET};
   struct privileges *p = privileges_new(a);
-  if (privileges_parse(p, doc, NULL)) privileges_append(p, arena_bson(a), "privileges");
+  if (privileges_parse(NULL, p, doc, NULL)) privileges_append(NULL, p, arena_bson(a), "privileges");
   (void)restrictions_met(doc, &address, &address);
   (void)scram_payload(a, doc);
   judge(a, doc);

@@ -19,15 +19,23 @@ const bson_t *directory_find(struct node *n, struct arena *a, const char *ns, co
   return local_find_id(n, a, ns, &key, &doc) ? doc : NULL;
 }
 
-void directory_list(struct node *n, const char *ns, const char *db, struct names *out) {
-  bson_t *filter = arena_bson(out->arena), *sort = arena_bson(out->arena);
-  const bson_t **docs;
-  if (db) BSON_APPEND_UTF8(filter, "db", db);
-  BSON_APPEND_INT32(sort, "_id", 1);
-  size_t found = local_find(n, out->arena, ns, filter, sort, 0, &docs);
-  for (size_t i = 0; i < found; i++) {
-    const char *id = doc_str(docs[i], "_id", "");
-    if (strchr(id, '.') && directory_find(n, out->arena, ns, id)) names_add(out, id);
+void directory_list(struct operation *op, struct node *n, const char *ns, const char *db, struct names *out) {
+  enum { PAGE = 32 };
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  bson_value_t last = value_str("");
+  for (size_t found = PAGE; found == PAGE && op_yield_if_due(op, NULL); arena_reset(a)) {
+    bson_t *filter = arena_bson(a), *range = arena_bson(a), *sort = arena_bson(a);
+    const bson_t **docs;
+    doc_append_value(range, "$gt", &last);
+    BSON_APPEND_DOCUMENT(filter, "_id", range);
+    BSON_APPEND_INT32(sort, "_id", 1);
+    found = local_find(n, a, ns, filter, sort, PAGE, &docs);
+    for (size_t i = 0; i < found; i++) {
+      const char *id = doc_str(docs[i], "_id", "");
+      if (strchr(id, '.') && (!db || !strcmp(db, doc_str(docs[i], "db", ""))))
+        names_add(out, arena_strdup(out->arena, id));
+    }
+    if (found && doc_value(docs[found - 1], "_id", &last)) last = value_copy(out->arena, &last);
   }
 }
 
@@ -35,18 +43,18 @@ void directory_roles_of(const bson_t *doc, struct names *out) {
   (void)names_parse(out, doc, "roles", "role", "", NULL); // what is malformed gives nothing
 }
 
-struct inheritance directory_inherit(struct node *n, const struct names *roles) {
+struct inheritance directory_inherit(struct operation *op, struct node *n, const struct names *roles) {
   struct arena *a = roles->arena;
   struct inheritance all = {.roles.arena = a, .privileges = privileges_new(a), .restrictions = arena_bson(a)};
   for (size_t i = 0; i < roles->n; i++) names_add(&all.roles, roles->ids[i]);
-  for (size_t i = 0, lists = 0; i < all.roles.n; i++) { // which grows meanwhile
+  for (size_t i = 0, lists = 0; i < all.roles.n && op_yield_if_due(op, NULL); i++) { // which grows meanwhile
     const char *id = all.roles.ids[i];
     const bson_t *doc = builtin_role_exists(id) ? NULL : directory_find(n, a, ROLES_NS, id);
     bson_t list;
     builtin_role_grant(a, id, all.privileges);
     if (!doc) continue;
     directory_roles_of(doc, &all.roles);
-    if (doc_doc(doc, "privileges", &list)) (void)privileges_parse(all.privileges, &list, NULL);
+    if (doc_doc(doc, "privileges", &list)) (void)privileges_parse(op, all.privileges, &list, NULL);
     if (doc_doc(doc, "authenticationRestrictions", &list) && !bson_empty(&list))
       doc_append_array(all.restrictions, arena_printf(a, "%zu", lists++), &list);
   }
@@ -79,7 +87,7 @@ bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *f
   write_atomic(e.write);
   while (!write_lock_name(e.write, "users and roles"))
     if (!write_wait(r->op, e.write, err)) return false;
-  if (!change(&e) || !note_schema(&e)) {
+  if (!change(&e) || !op_check(r->op, err) || !note_schema(&e)) {
     write_abandon(e.write);
     return false;
   }
@@ -133,7 +141,10 @@ bool edit_take_roles(struct edit *e, const bson_t *holder, struct names *named) 
       return error_set(e->err, ERR_RoleNotFound, "Could not find role: %s@%s", id_name(id),
                        namespace_database(e->arena, id));
     names_add(&all, id);
+    if (!op_yield_if_due(e->r->op, e->err)) return false;
   }
+  if (all.n > MOST_NAMES && !edit_revokes(e))
+    return error_set(e->err, ERR_BadValue, "Nobody is given more than %d roles directly", MOST_NAMES);
   names_append_roles(&all, edit_revokes(e) ? named : NULL, e->fields, "roles");
   return true;
 }

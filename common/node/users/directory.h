@@ -13,10 +13,11 @@
 #define USERS_NS "admin.system.users"
 #define ROLES_NS "admin.system.roles"
 
-// --- reading: no yield ---
+// --- reading. What takes an operation gives a part only if that ends meanwhile: op_check() tells. ---
 
 const bson_t *directory_find(struct node *n, struct arena *a, const char *ns, const char *id); // NULL: none
-void directory_list(struct node *n, const char *ns, const char *db, struct names *out);        // db NULL: of all
+void directory_list(struct operation *op, struct node *n, const char *ns, const char *db,
+                    struct names *out);                        // db NULL: of all
 void directory_roles_of(const bson_t *doc, struct names *out); // those that a user or a role has been given
 
 struct inheritance {
@@ -25,7 +26,7 @@ struct inheritance {
   bson_t *restrictions; // an array of the roles' lists
 };
 // All that comes with these roles, themselves included; in their arena.
-struct inheritance directory_inherit(struct node *n, const struct names *roles);
+struct inheritance directory_inherit(struct operation *op, struct node *n, const struct names *roles);
 
 // --- changing ---
 
@@ -40,7 +41,8 @@ struct edit {
 };
 
 bool directory_check_name(const struct request *r, struct error *err); // directory_edit() does, too
-// Waits for its turn, runs `change`, which must not yield, and commits all or nothing. fields: to begin with, or NULL.
+// Waits for its turn, runs `change`, which may yield until it first puts or deletes, and commits all or nothing.
+// fields: to begin with, or NULL.
 bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *fields, bson_t *reply,
                     struct error *err);
 // Stores `old` (NULL: nothing) with e->fields in the place of its own, and empties them.

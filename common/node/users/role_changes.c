@@ -31,7 +31,7 @@ static bool take_roles(struct edit *e, const bson_t *holder) {
   struct names named;
   bool taken = edit_take_roles(e, holder, &named);
   if (edit_revokes(e)) return taken;
-  struct inheritance all = directory_inherit(e->node, &named);
+  struct inheritance all = directory_inherit(e->r->op, e->node, &named);
   if (names_have(&all.roles, e->r->ns))
     return error_set(e->err, ERR_InvalidRoleModification, "The role %s@%s would include itself", e->r->coll, e->r->db);
   for (size_t i = 0; i < named.n; i++)
@@ -44,12 +44,12 @@ static bool take_privileges(struct edit *e, const bson_t *holder) {
   bson_t given, had;
   if (!doc_doc(e->r->body, "privileges", &given)) return true;
   if (holder && bson_empty(&given)) return error_set(e->err, ERR_BadValue, "%s needs a privilege", e->r->name);
-  if (holder && doc_doc(holder, "privileges", &had) && !privileges_parse(all, &had, e->err)) return false;
-  if (!privileges_parse(edit_revokes(e) ? revoked : all, &given, e->err)) return false;
+  if (holder && doc_doc(holder, "privileges", &had) && !privileges_parse(e->r->op, all, &had, e->err)) return false;
+  if (!privileges_parse(e->r->op, edit_revokes(e) ? revoked : all, &given, e->err)) return false;
   privileges_revoke(all, revoked);
   for (size_t i = 0; privileges_resource(all, i); i++)
     if (!stays_within(e, privileges_resource(all, i))) return false;
-  privileges_append(all, e->fields, "privileges");
+  privileges_append(e->r->op, all, e->fields, "privileges");
   return true;
 }
 
@@ -105,18 +105,29 @@ bool change_privileges_run(struct request *r, bson_t *reply, struct error *err) 
 
 // --- dropping ---
 
+// Those that stay, and have one of the dropped roles.
+static struct names find_holders(struct edit *e, const char *ns, const struct names *dropped) {
+  struct names all = {.arena = e->arena}, holders = all;
+  struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
+  directory_list(e->r->op, e->node, ns, NULL, &all);
+  for (size_t i = 0; i < all.n && op_yield_if_due(e->r->op, NULL); i++, arena_reset(scratch)) {
+    if (!strcmp(ns, ROLES_NS) && names_have(dropped, all.ids[i])) continue;
+    const bson_t *doc = directory_find(e->node, scratch, ns, all.ids[i]);
+    struct names roles = {.arena = scratch};
+    if (doc) directory_roles_of(doc, &roles);
+    for (size_t k = 0; k < roles.n; k++)
+      if (names_have(dropped, roles.ids[k])) names_add(&holders, all.ids[i]);
+  }
+  return holders;
+}
+
 // Else a later role of the same name would be theirs.
-static bool take_from_holders(struct edit *e, const char *ns, const struct names *dropped) {
-  struct names holders = {.arena = e->arena};
-  directory_list(e->node, ns, NULL, &holders);
-  for (size_t i = 0; i < holders.n; i++) {
-    if (!strcmp(ns, ROLES_NS) && names_have(dropped, holders.ids[i])) continue;
-    const bson_t *holder = directory_find(e->node, e->arena, ns, holders.ids[i]);
+static bool take_from(struct edit *e, const char *ns, const struct names *holders, const struct names *dropped) {
+  for (size_t i = 0; i < holders->n; i++) {
+    const bson_t *holder = directory_find(e->node, e->arena, ns, holders->ids[i]);
     struct names roles = {.arena = e->arena};
-    size_t k = 0;
+    if (!holder) continue;
     directory_roles_of(holder, &roles);
-    while (k < roles.n && !names_have(dropped, roles.ids[k])) k++;
-    if (k == roles.n) continue;
     names_append_roles(&roles, dropped, e->fields, "roles");
     if (!edit_put(e, ns, holder)) return false;
   }
@@ -124,7 +135,8 @@ static bool take_from_holders(struct edit *e, const char *ns, const struct names
 }
 
 static bool drop_roles(struct edit *e, const struct names *ids) {
-  return take_from_holders(e, USERS_NS, ids) && take_from_holders(e, ROLES_NS, ids) && edit_delete(e, ROLES_NS, ids);
+  struct names users = find_holders(e, USERS_NS, ids), roles = find_holders(e, ROLES_NS, ids);
+  return take_from(e, USERS_NS, &users, ids) && take_from(e, ROLES_NS, &roles, ids) && edit_delete(e, ROLES_NS, ids);
 }
 
 static bool drop_role(struct edit *e) {
@@ -139,7 +151,7 @@ bool drop_role_run(struct request *r, bson_t *reply, struct error *err) {
 
 static bool drop_all_roles(struct edit *e) {
   struct names all = {.arena = e->arena};
-  directory_list(e->node, ROLES_NS, e->r->db, &all);
+  directory_list(e->r->op, e->node, ROLES_NS, e->r->db, &all);
   doc_append_num(e->reply, "n", (int64_t)all.n);
   return drop_roles(e, &all);
 }

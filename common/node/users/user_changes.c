@@ -146,7 +146,7 @@ bool drop_user_run(struct request *r, bson_t *reply, struct error *err) {
 
 static bool drop_all_users(struct edit *e) {
   struct names all = {.arena = e->arena};
-  directory_list(e->node, USERS_NS, e->r->db, &all);
+  directory_list(e->r->op, e->node, USERS_NS, e->r->db, &all);
   doc_append_num(e->reply, "n", (int64_t)all.n);
   return edit_delete(e, USERS_NS, &all);
 }

@@ -32,7 +32,8 @@ static void list_of(const bson_t *doc, const char *field, bson_t *view) {
 }
 
 // NULL: there is none.
-static const bson_t *describe_user(struct node *n, struct arena *a, const char *id, struct shown shown) {
+static const bson_t *describe_user(struct operation *op, struct node *n, struct arena *a, const char *id,
+                                   struct shown shown) {
   const bson_t *stored = directory_find(n, a, USERS_NS, id);
   if (!stored) return NULL;
   struct names roles = {.arena = a};
@@ -51,16 +52,17 @@ static const bson_t *describe_user(struct node *n, struct arena *a, const char *
     bson_append_utf8(mechanisms, arena_printf(a, "%zu", k++), -1, bson_iter_key(&it), -1);
   BSON_APPEND_ARRAY(out, "mechanisms", mechanisms);
   if (!shown.privileges && !shown.restrictions) return out;
-  struct inheritance all = directory_inherit(n, &roles);
+  struct inheritance all = directory_inherit(op, n, &roles);
   list_of(stored, "authenticationRestrictions", &list);
   if (shown.restrictions) doc_append_array(out, "authenticationRestrictions", &list);
   names_append_roles(&all.roles, NULL, out, "inheritedRoles");
-  privileges_append(all.privileges, out, "inheritedPrivileges");
+  privileges_append(op, all.privileges, out, "inheritedPrivileges");
   BSON_APPEND_ARRAY(out, "inheritedAuthenticationRestrictions", all.restrictions);
   return out;
 }
 
-static const bson_t *describe_role(struct node *n, struct arena *a, const char *id, struct shown shown) {
+static const bson_t *describe_role(struct operation *op, struct node *n, struct arena *a, const char *id,
+                                   struct shown shown) {
   bool builtin = builtin_role_exists(id);
   const bson_t *stored = builtin ? arena_bson(a) : directory_find(n, a, ROLES_NS, id);
   if (!stored) return NULL;
@@ -68,16 +70,16 @@ static const bson_t *describe_role(struct node *n, struct arena *a, const char *
   bson_t *out = arena_bson(a), *lists = arena_bson(a), list;
   names_add(&itself, id);
   directory_roles_of(stored, &roles);
-  struct inheritance all = directory_inherit(n, &itself);
+  struct inheritance all = directory_inherit(op, n, &itself);
   copy_field(stored, "_id", out);
   id_append(id, "role", out);
   BSON_APPEND_BOOL(out, "isBuiltin", builtin);
   names_append_roles(&roles, NULL, out, "roles");
   names_append_roles(&all.roles, &itself, out, "inheritedRoles");
   if (shown.privileges) {
-    if (builtin) privileges_append(all.privileges, out, "privileges");
+    if (builtin) privileges_append(op, all.privileges, out, "privileges");
     copy_field(stored, "privileges", out);
-    privileges_append(all.privileges, out, "inheritedPrivileges");
+    privileges_append(op, all.privileges, out, "inheritedPrivileges");
   }
   if (!shown.restrictions) return out;
   list_of(stored, "authenticationRestrictions", &list);
@@ -87,11 +89,29 @@ static const bson_t *describe_role(struct node *n, struct arena *a, const char *
   return out;
 }
 
+typedef const bson_t *describer(struct operation *op, struct node *n, struct arena *a, const char *id,
+                                struct shown shown);
+
+// Others run while many roles are read. Parts from before and after a change could add up to privileges that nobody
+// ever had: so it is done again until nothing was applied meanwhile, or the result stays the same.
+static bool describe_steadily(struct operation *op, struct node *n, struct arena *a, describer *describe,
+                              const char *id, struct shown shown, const bson_t **out, struct error *err) {
+  struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
+  *out = NULL;
+  for (bool steady = false; !steady; arena_reset(scratch)) {
+    uint64_t applied = repl_last_applied(n->repl).index;
+    const bson_t *doc = describe(op, n, scratch, id, shown);
+    if (!op_check(op, err)) return false;
+    steady = applied == repl_last_applied(n->repl).index || (doc && *out && doc_equal_bytes(doc, *out));
+    *out = doc ? doc_copy(a, doc) : NULL;
+  }
+  return true;
+}
+
 // --- the commands ---
 
-static bool append_all(struct request *r, const struct names *ids,
-                       const bson_t *(*describe)(struct node *n, struct arena *a, const char *id, struct shown shown),
-                       const char *field, bson_t *reply, struct error *err) {
+static bool append_all(struct request *r, const struct names *ids, describer *describe, const char *field,
+                       bson_t *reply, struct error *err) {
   struct arena *scratch = arena_child(r->op->arena);
   bson_t *array = arena_bson(r->op->arena), given;
   list_of(r->body, "filter", &given);
@@ -99,13 +119,15 @@ static bool append_all(struct request *r, const struct names *ids,
       match_parse_without_where(r->op->arena, &given, &(struct match_options){.budget = work_yielding(r->op)}, err);
   if (!filter) return false;
   for (size_t i = 0, n = 0; i < ids->n; i++) {
-    const bson_t *doc = describe(request_node(r), scratch, ids->ids[i], shown_by(r->body));
+    const bson_t *doc;
+    if (!describe_steadily(r->op, request_node(r), scratch, describe, ids->ids[i], shown_by(r->body), &doc, err))
+      return false;
     if (doc && match_doc(filter, doc)) bson_append_document(array, arena_printf(scratch, "%zu", n++), -1, doc);
     arena_reset(scratch);
     if (array->len > DOC_MAX_BYTES) return error_set(err, ERR_BSONObjectTooLarge, "Too many %s for one reply", field);
     if (!match_ok(filter, err) || !op_yield_if_due(r->op, err)) return false;
   }
-  return BSON_APPEND_ARRAY(reply, field, array);
+  return op_check(r->op, err) && BSON_APPEND_ARRAY(reply, field, array);
 }
 
 bool users_info_run(struct request *r, bson_t *reply, struct error *err) {
@@ -117,7 +139,7 @@ bool users_info_run(struct request *r, bson_t *reply, struct error *err) {
   if ((all || doc_has(r->body, "filter")) && (shown.privileges || shown.restrictions))
     return error_set(err, ERR_IllegalOperation, "Privileges and restrictions are shown only of users who are named");
   if (all)
-    directory_list(request_node(r), USERS_NS, everywhere ? NULL : r->db, &ids);
+    directory_list(r->op, request_node(r), USERS_NS, everywhere ? NULL : r->db, &ids);
   else if (!names_parse(&ids, r->body, r->name, "user", r->db, err))
     return false;
   return append_all(r, &ids, describe_user, "users", reply, err);
@@ -126,7 +148,7 @@ bool users_info_run(struct request *r, bson_t *reply, struct error *err) {
 bool roles_info_run(struct request *r, bson_t *reply, struct error *err) {
   struct names ids = {.arena = r->op->arena};
   if (iter_is_number(&r->first)) {
-    directory_list(request_node(r), ROLES_NS, r->db, &ids);
+    directory_list(r->op, request_node(r), ROLES_NS, r->db, &ids);
     if (doc_bool(r->body, "showBuiltinRoles", false)) builtin_roles_of(r->db, &ids);
   } else if (!names_parse(&ids, r->body, r->name, "role", r->db, err)) {
     return false;
@@ -145,8 +167,7 @@ const struct command node_user_commands[] = {
 
 static bool find_user(struct operation *op, void *daemon, const char *id, const bson_t **user, struct error *err) {
   struct shown all = {.credentials = true, .privileges = true, .restrictions = true};
-  *user = describe_user(daemon, op->arena, id, all);
-  return true;
+  return describe_steadily(op, daemon, op->arena, describe_user, id, all, user, err);
 }
 
 static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct error *err) {

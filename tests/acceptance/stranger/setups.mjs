@@ -39,6 +39,21 @@ export async function offUntilAskedFor() {
   assert.equal((await client(port, { auth }).db('a').collection('c').find({}, { batchSize: 1 }).toArray()).length, 3);
 }
 
+export async function manyRolesHoldNobodyUp() {
+  const { port } = await daemon('roles', '--standalone'), admin = client(port).db('admin'), many = 10100;
+  const below = i => Array.from({ length: 200 }, (_, k) => 200 * i + k + 1).filter(k => k < many).map(k => ({ role: `r${k}`, db: 'admin' }));
+  await admin.collection('temproles').insertMany(Array.from({ length: many }, (_, i) => (
+    { _id: `admin.r${i}`, role: `r${i}`, db: 'admin', roles: below(i), privileges: [{ resource: { db: 'a', collection: `c${i}` }, actions: ['find'] }] })));
+  await admin.command({ _mergeAuthzCollections: 1, tempUsersCollection: '', tempRolesCollection: 'admin.temproles', db: '' });
+  await admin.command({ ...root, roles: ['r0'] });
+  const privileges = async () => (await admin.command({ usersInfo: 'root', showPrivileges: true })).users[0].inheritedPrivileges.length;
+  assert.equal(await privileges(), many);
+  await until('another command runs meanwhile', async () => (await Promise.all([privileges(), admin.command({ currentOp: 1, 'command.usersInfo': 'root', numYields: { $gt: 0 } })]))[1].inprog.length);
+  await assert.rejects(admin.command({ dropRole: 'r1', maxTimeMS: 1 }), { code: 50 });
+  await Promise.all([admin.command({ dropRole: 'r1' }), admin.command({ dropRole: 'r2' }), assert.rejects(admin.command({ grantRolesToRole: `r${many - 1}`, roles: ['r0'] }), /include itself/)]);
+  assert.equal(await privileges(), many - 402);
+}
+
 export async function certificatesAreChecked() {
   write('index', '');
   const authority = ['ca', '-config', write('ca.cnf', '[own]\ndatabase=index\n'), '-name', 'own', '-md', 'sha256', '-cert', 'ca.crt', '-keyfile', 'ca.key'];
