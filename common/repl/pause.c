@@ -7,11 +7,13 @@
 #include "common/store/files/freeze.h"
 
 bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) {
-  while (r->paused) {
+  for (uint64_t term = r->leading; r->paused || (r->full && term);) {
     operation_waits_for_lock(op, true);
     bool woken = event_wait(op, &r->resumed, err);
     operation_waits_for_lock(op, false);
     if (!woken) return false;
+    if (term && r->leading != term)
+      return error_set(err, ERR_InterruptedDueToReplStateChange, "this member stepped down while its writes waited");
   }
   return true;
 }

@@ -5,8 +5,8 @@
 // something is applied and the store is frozen (store/files/freeze.h); the log's file is not written, and its WAL only
 // grows.
 //
-// Clients wait before they write (repl_await_resume()). What was past that point, and the daemon's own work, is
-// proposed and committed as ever, and waits to be applied.
+// Writers wait before they begin (repl_await_resume()). What was past that point is proposed and committed as ever, and
+// waits to be applied; and so do reads that ask for a later cluster time.
 #ifndef SHARDLET_REPL_PAUSE_H
 #define SHARDLET_REPL_PAUSE_H
 
@@ -14,8 +14,9 @@
 
 // One at a time: waits for the end of another. err NotPrimaryOrSecondary: its data is not complete.
 bool repl_pause(struct operation *op, struct repl *r, struct error *err);
-void repl_resume(struct repl *r);                                                // from any fiber; before repl_stop()
-bool repl_await_resume(struct operation *op, struct repl *r, struct error *err); // yields only if it is paused
-bool repl_paused_in_office(const struct repl *r);                                // it was primary when this pause began
+void repl_resume(struct repl *r); // from any fiber; before repl_stop()
+// Yields only in a pause, or on a primary whose disk is full. err InterruptedDueToReplStateChange: it is none any more.
+bool repl_await_resume(struct operation *op, struct repl *r, struct error *err);
+bool repl_paused_in_office(const struct repl *r); // it was primary when this pause began
 
 #endif

@@ -101,6 +101,7 @@ static void end_leading(struct repl *r) {
   r->proposals.term = 0;
   r->proposals.refusal = ERR_NotWritablePrimary;
   proposals_lose(&r->proposals, ERR_InterruptedDueToReplStateChange);
+  event_signal(&r->resumed); // who waits to write has to go elsewhere
   if (r->stepping_up) operation_kill(r->stepping_up, ERR_InterruptedDueToReplStateChange);
   set_idle_state(r);
 }

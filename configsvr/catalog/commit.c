@@ -2,6 +2,7 @@
 #include "configsvr/catalog/commit.h"
 
 #include "common/bson/doc.h"
+#include "common/repl/pause.h"
 #include "common/repl/writes/write.h"
 #include "common/sharding/changelog.h"
 #include "configsvr/catalog/setup.h"
@@ -37,7 +38,7 @@ static bool confirm(struct operation *op, struct config_server *cs, struct error
 
 static bool run(struct operation *op, struct config_server *cs, const char *const *namespaces, size_t n, commit_fn fn,
                 void *args, struct error *err) {
-  if (!setup_wait(op, cs, err)) return false;
+  if (!setup_wait(op, cs, err) || !repl_await_resume(op, cs->node.repl, err)) return false;
   struct commit c = {.cs = cs, .arena = op->arena, .write = write_begin(op, cs->node.repl)};
   for (;;) { // each turn waits for a holder's entry; the operation's deadline ends it
     bool again;

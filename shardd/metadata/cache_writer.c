@@ -9,6 +9,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/repl/pause.h"
 #include "shardd/background.h"
 #include "shardd/migration/migration_documents.h"
 
@@ -214,7 +215,7 @@ struct flush {
 static void flush_in_background(struct operation *op, void *arg) {
   struct flush *f = arg;
   struct error err = {0};
-  if (!cache_flush(op, f->sh, f->ns, &err))
+  if (!repl_await_resume(op, f->sh->node.repl, &err) || !cache_flush(op, f->sh, f->ns, &err))
     log_debug("SH_REFR", "The cache of a collection's placement was not written", "namespace:s error:e", f->ns, &err);
   free(f);
 }

@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/repl/pause.h"
 
 enum { SLICE_DOCUMENTS = 200 };  // about 3 ms of applying
 enum { NAMED_DOCUMENTS = 2000 }; // in one entry, of a file that is unlinked
@@ -61,6 +62,7 @@ static bool delete_slice(struct operation *op, struct shard *sh, const struct ra
                          const struct range *r, uint32_t file, struct slice_result *result, struct error *err) {
   char uuid[37];
   uuid_text(t->collection, uuid);
+  if (!repl_await_resume(op, sh->node.repl, err)) return false;
   struct write *w = write_begin(op, sh->node.repl);
   const char *slice = arena_printf(op->arena, "slice/%s", uuid);               // one pacer of a collection at a time
   while (!write_lock_name(w, slice) || !write_lock_namespace(w, t->ns, false)) // a wait for one frees the other
@@ -128,6 +130,7 @@ static bool name_some(struct operation *op, void *ctx, bool *more, struct error 
   }
   scan_save(x->scan);
   if (bson_empty(ids)) return true; // also of a file that cannot be read: it is to go all the same
+  if (!repl_await_resume(op, x->sh->node.repl, err)) return false;
   struct write *w = write_begin(op, x->sh->node.repl);
   write_of_move(w);
   change_orphans(write_changes(w), x->collection, ids);

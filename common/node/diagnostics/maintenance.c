@@ -11,6 +11,7 @@
 #include "common/node/diagnostics/db_hash.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
+#include "common/node/transactions/internal.h"
 #include "common/repl/metrics.h"
 #include "common/repl/pause.h"
 #include "common/store/files/freeze.h"
@@ -80,20 +81,27 @@ void maintenance_stop(struct node *n) {
   n->own->fsync_locks = 0;
 }
 
-// Of internal commands those that begin a move or a change of the catalog: they would keep readers out, too. A
-// transaction may end, since it may have only read.
+// Of internal commands those that begin a move or a change of the catalog: they would keep readers out, too.
 static bool waits_for_unlock(const struct command *c) {
   if (!(c->flags & CMD_WRITE) || c->flags & CMD_ENDS_TRANSACTION) return false;
   return c->flags & CMD_INTERNAL ? !strncmp(c->name, "_shardsvr", 9) : strcmp(c->name, "appendOplogNote") != 0;
 }
 
+// A transaction that has only read may end.
+static bool commits_changes(const struct node *n, const struct request *r) {
+  if (!(r->command->flags & CMD_ENDS_TRANSACTION) || !strcmp(r->name, "abortTransaction")) return false;
+  const struct transaction *t = r->has_lsid ? transaction_find(n, r->lsid) : NULL;
+  return t && transaction_wrote(t);
+}
+
 bool maintenance_admit(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   default_max_time_apply(n->own->default_max_time_ms, r);
+  if (repl_in_office(n->repl) && commits_changes(n, r)) return repl_await_resume(r->op, n->repl, err);
   if (!waits_for_unlock(r->command)) return true;
   // A daemon's own steps wait for room instead: they are parts of something that has to be finished.
   if (!(r->command->flags & CMD_INTERNAL) && repl_in_office(n->repl) && !has_room(n, err)) return false;
-  if (!n->own->fsync_locks) return true;
+  if (!n->own->fsync_locks && !store_is_full(n->store)) return true;
   return (!repl_in_office(n->repl) && strcmp(r->db, "local") != 0) || repl_await_resume(r->op, n->repl, err);
 }
 

@@ -402,6 +402,7 @@ bool write_wait(struct operation *op, struct write *w, struct error *err) {
 }
 
 bool write_await_namespace(struct operation *op, struct write *w, const char *ns, bool exclusive, struct error *err) {
+  if (!w->open && w->ps->term && !repl_await_resume(op, w->repl, err)) return false;
   while (!write_lock_namespace(w, ns, exclusive))
     if (!write_wait(op, w, err)) return false;
   return true;

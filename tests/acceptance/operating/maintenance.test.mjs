@@ -55,7 +55,7 @@ test('a locked cluster is read, also behind a commit that waits', async () => {
   const waiting = Promise.all([session.commitTransaction(), c.insertOne({ _id: -2, k: -2 })]);
   await until(async () => (await admin.command({ currentOp: 1, $or: [{ op: 'insert', waitingForLock: true }, { 'command.commitTransaction': 1 }] })).inprog.length === 2);
   await admin.command({ flushRouterConfig: 1 });
-  assert.equal(await c.countDocuments({ k: { $lt: 0 } }, { readConcern: { level: 'majority' } }), 0);
+  for (const level of ['majority', 'snapshot']) assert.equal(await c.countDocuments({ k: { $lt: 0 } }, { readConcern: { level }, maxTimeMS: 20000 }), 0);
   await admin.command({ fsyncUnlock: 1 });
   await waiting;
   assert.equal(await c.countDocuments({ k: { $lt: 0 } }), 2);
@@ -83,8 +83,11 @@ test('a router unlocks the primary that it has locked, also after an election', 
   const first = (await member('sh1')).db('admin'), own = (await member('cfg', 'secondary')).db('admin');
   const locked = async db => (await db.command({ currentOp: 1 })).fsyncLock ?? false;
   for (const db of [own, admin, admin]) await db.command({ fsync: 1, lock: true });
+  const waiting = c.updateOne({ k: 900 }, { $inc: { later: 1 } });
+  await until(async () => (await first.command({ currentOp: 1, op: 'update', waitingForLock: true })).inprog.length);
   await first.command({ replSetStepDown: 20, secondaryCatchUpPeriodSecs: 20 });
-  await c.updateOne({ k: 900 }, { $set: { later: true } });
+  await waiting;
+  has(await c.findOne({ k: 900 }), { later: 1 });
   for (const still of [true, false]) {
     await admin.command({ fsyncUnlock: 1 });
     assert.equal(await locked(first), still);
