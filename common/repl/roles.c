@@ -124,6 +124,7 @@ void roles_follow(struct repl *r) {
   if (leader != r->known_leader) {
     give_up_silent(r, r->known_leader);
     r->known_leader = leader;
+    if (!r->leading) r->elected_ms = clock_wall_ms();
     standing_founded(r);
     initial_sync_leader_changed(r);
     event_signal(&r->progressed);

@@ -163,6 +163,12 @@ static void append_progress(bson_t *doc, const struct optime *last, int64_t wall
   BSON_APPEND_DATE_TIME(doc, "lastWrittenWallTime", wall_ms);
 }
 
+// Of another member: when this one learned of it.
+static void append_election(const struct repl *r, bson_t *doc) {
+  doc_append_ts(doc, "electionTime", (uint64_t)(r->elected_ms / 1000) << 32 | 1);
+  BSON_APPEND_DATE_TIME(doc, "electionDate", r->elected_ms);
+}
+
 static void append_self(const struct repl *r, bson_t *doc) {
   BSON_APPEND_DOUBLE(doc, "health", 1);
   BSON_APPEND_INT32(doc, "state", (int32_t)r->state);
@@ -170,10 +176,7 @@ static void append_self(const struct repl *r, bson_t *doc) {
   BSON_APPEND_INT32(doc, "uptime", (int32_t)((clock_mono_ms() - r->started_ms) / 1000));
   append_progress(doc, &r->last, r->last_wall_ms, true);
   append_sync_source(r, r->state, r->self, doc);
-  if (r->state == MEMBER_PRIMARY) {
-    doc_append_ts(doc, "electionTime", (uint64_t)(r->elected_ms / 1000) << 32 | 1);
-    BSON_APPEND_DATE_TIME(doc, "electionDate", r->elected_ms);
-  }
+  if (r->state == MEMBER_PRIMARY) append_election(r, doc);
 }
 
 // Why a member counts as not reachable; "" when it does not.
@@ -205,6 +208,7 @@ static void append_other(const struct repl *r, uint64_t id, const char *host, bs
   BSON_APPEND_INT64(doc, "pingMs", 0);
   append_contact(doc, healthy, heard >= 0 ? now - heard : -1);
   append_sync_source(r, healthy ? told->state : MEMBER_DOWN, host, doc);
+  if (healthy && told->state == MEMBER_PRIMARY && id == r->known_leader) append_election(r, doc);
 }
 
 static uint64_t id_of(const struct repl *r, const char *host) {

@@ -48,6 +48,7 @@ static void count_effort(struct profile *p, const struct request *r) {
   to->docs += r->effort.docs;
   to->yields += r->effort.yields;
   to->sorted |= r->effort.sorted;
+  if (r->conn) p->sorted += r->effort.sorted;
   if (r->conn) to->returned += r->effort.returned;
 }
 
@@ -181,6 +182,7 @@ void profile_append_metrics(const struct profile *p, bson_t *metrics) {
   BCON_APPEND(metrics, "document", "{", "deleted", BCON_INT64(d->deleted), "inserted",
               BCON_INT64(d->inserted + d->upserted), "returned", BCON_INT64(p->effort.returned), "updated",
               BCON_INT64(d->modified), "}");
+  BCON_APPEND(metrics, "operation", "{", "scanAndOrder", BCON_INT64(p->sorted), "}");
   BCON_APPEND(metrics, "queryExecutor", "{", "scanned", BCON_INT64(p->effort.keys), "scannedObjects",
               BCON_INT64(p->effort.docs), "}");
 }

@@ -17,6 +17,7 @@ struct profile {
     int64_t ops, micros, running;
   } families[COMMAND_FAMILIES];
   int64_t failed; // commands
+  int64_t sorted; // commands, for want of an index
   int64_t since_us;
   bool routes;
   struct effort effort; // of all commands
