@@ -4,6 +4,7 @@
 // not permitted, the test says so and is skipped.
 #include <errno.h>
 #include <fcntl.h>
+#include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -155,6 +156,30 @@ static void a_config_servers_disk_fills(void **state) {
   a_disk_fills("configsvr", "config");
 }
 
+static void *make_room_soon(void *run) {
+  wait_ms(2000);
+  ballast_remove(run, "most");
+  return NULL;
+}
+
+// A start cannot put its writes off: the first one writes megabytes of its log, a later one the indexes of the WALs.
+static void a_write_waits_for_room(void **state) {
+  struct run r = {0};
+  pthread_t thread;
+  if (!disk_make(&r)) skip();
+  for (int start = 0; start < 2; start++) {
+    ballast_add(&r, "most", disk_free(&r) - (start ? 16 << 10 : 1 << 20));
+    assert_int_equal(pthread_create(&thread, NULL, make_room_soon, &r), 0);
+    if (start)
+      process_start(&r.member);
+    else
+      member_start(&r.member, r.folder, "shardd", "rs", "");
+    assert_int_equal(pthread_join(thread, NULL), 0);
+    assert_int_equal(process_end(&r.member, SIGTERM), 0);
+  }
+  disk_remove(&r);
+}
+
 // --- in a cluster ---
 
 // Starts the daemon anew with its data and its log on the small disk.
@@ -295,6 +320,7 @@ int main(void) {
       cmocka_unit_test(a_shards_disk_fills),           cmocka_unit_test(a_config_servers_disk_fills),
       cmocka_unit_test(the_rest_of_a_cluster_goes_on), cmocka_unit_test(a_set_goes_on_without_a_member),
       cmocka_unit_test(a_routers_log_has_no_room),     cmocka_unit_test(a_full_member_is_read_and_goes_on),
+      cmocka_unit_test(a_write_waits_for_room),
   };
   int failed = cmocka_run_group_tests(tests, NULL, NULL);
   mongoc_cleanup();

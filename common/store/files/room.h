@@ -1,6 +1,6 @@
 // A disk without room. Nothing ends for that, and nothing is lost:
 //
-// 1. A member that finds its store full takes no more changes (repl/full_disk.c).
+// 1. A member that finds its store full takes no more changes (repl/full_disk.h).
 // 2. The store keeps its transactions open while they may not fit. It can be read meanwhile.
 // 3. A write that meets the full disk all the same waits, with its thread, until it succeeds: SQLite would roll back
 //    what has been answered already. If that thread is the loop's, the member is silent for so long.
