@@ -166,7 +166,12 @@ static void errors_say_what_was_too_much(void **state) {
       {"for (var l = []; l.length < 9;) l.push(new Uint8Array(1e8))", 139, "Out of memory"},
       {"String(1).repeat(17e6)", 10334, "16 MB"},
       {"[1].map(x => arguments[0])", 139, "ECMAScript 5"},
-      {"function() { let x = 1; return x }", 139, "ECMAScript 5"},
+      {"function() { let [x] = [1]; return x }", 139, "destructuring is not supported"},
+      {"String.raw`a`", 139, "tagged template"},
+      {"let x = 1; eval(x)", 139, "beside let and const: eval"},
+      {"for (let i = 0; i < 2;) [1].map(x => i++)", 139, "both changes its variable"},
+      {"for (let i = 0; [1].some(x => x > i); i++);", 139, "head of a loop"},
+      {"for (let i of [1]) { function f() { return i } }", 139, "function declaration"},
       {"function() { return function() {} }", 139, "cannot be returned"},
   };
   for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {

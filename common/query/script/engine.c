@@ -13,6 +13,7 @@
 #include "common/bson/compare.h"
 #include "common/query/dates.h"
 #include "common/query/script/convert.h"
+#include "common/query/script/syntax/rewrite.h"
 #include "common/query/values.h"
 
 enum { HEAP_MB = 256 };
@@ -22,7 +23,6 @@ __asm__(".pushsection .rodata\nengine_library:\n"
         ".incbin \"common/query/script/library/standard.js\"\n"
         ".incbin \"common/query/script/library/helpers.js\"\n"
         ".incbin \"common/query/script/library/types.js\"\n"
-        ".incbin \"common/query/script/library/arrows.js\"\n"
         ".incbin \"common/query/script/library/calls.js\"\n"
         ".byte 0\n.popsection\n");
 extern const char engine_library[] __attribute__((visibility("hidden")));
@@ -116,9 +116,21 @@ static duk_ret_t native_sleep(duk_context *js) {
   return 0;
 }
 
+static duk_ret_t native_rewrite(duk_context *js) {
+  size_t len;
+  const char *source = duk_require_lstring(js, 0, &len);
+  struct buf plain = {0};
+  struct error err;
+  if (!script_rewrite(source, len, &plain, &err)) return duk_syntax_error(js, "%s", err.message);
+  duk_push_lstring(js, (const char *)plain.data, plain.len);
+  buf_free(&plain);
+  return 1;
+}
+
 static const duk_function_list_entry NATIVES[] = {
-    {"size", native_size, 1}, {"copy", native_copy, 1},    {"compare", native_compare, 2}, {"md5", native_md5, 1},
-    {"date", native_date, 1}, {"newId", native_new_id, 0}, {"sleep", native_sleep, 1},     {NULL},
+    {"size", native_size, 1},   {"copy", native_copy, 1},       {"compare", native_compare, 2},
+    {"md5", native_md5, 1},     {"date", native_date, 1},       {"newId", native_new_id, 0},
+    {"sleep", native_sleep, 1}, {"rewrite", native_rewrite, 1}, {NULL},
 };
 
 // --- calls ---

@@ -335,3 +335,60 @@ expression({$function: {body: 'function() { var f = s => /[/,]=>/.test(s) /* a =
 expression({$function: {body: 'function() { return [1].map(x => ) }', args: [], lang: 'js'}})
 //= error 139 JSInterpreterFailure
 //: PlanExecutor error during aggregation :: caused by :: SyntaxError: expected expression, got ')' :\n@:1:35\n
+
+// let, const, for...of and template strings
+expression({$function: {body: 'function() { let a = 1; const b = 2; { let a = 3, b = 4; a += b } return [a, b, {a, b: a}.a] }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: [Double(1), Double(2), Double(1)]}]
+expression({$function: {body: 'function() { { const gone = 1 } return typeof gone }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: 'undefined'}]
+expression({$function: {body: 'function() { let r = []; for (let i = 0; i < 2; i++) { let u; r.push(typeof u); u = 1 } return r }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: ['undefined', 'undefined']}]
+expression({$function: {body: 'function() { let f = []; for (let i = 0; i < 3; i++) { const d = i * 2; if (i == 1) continue; f.push(() => i + d) } return f.map(g => g()) }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: [Double(0), Double(6)]}]
+expression({$function: {body: 'function() { let f = []; for (const k in {a: 1, b: 2}) for (let x of [1, 2]) f.push(() => k + x++); return f.map(g => g() + g()) }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: ['a1a2', 'a2a3', 'b1b2', 'b2b3']}]
+expression({$function: {body: 'function() { let f = [], n = 0; do { let m = n; f.push({get v() { return m }}); m += 10 } while (++n < 2) return f.map(o => o.v) }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: [Double(10), Double(11)]}]
+expression({$function: {body: 'function() { let r = []; out: for (const a of [1, 2, 3]) for (const b of [1, 2]) { if (b > a) continue out; if (a > 2) break out; r.push((() => a * b)()) } return r }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: [Double(1), Double(2), Double(4)]}]
+expression({$function: {body: 'function() { let x, r = [], l = [1]; for (x of l) if (x < 3) l.push(x + 1); for (var c of "a😀") r.push(c.length); for (c of arguments) r.push(c); return [x, r] }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: [Double(3), [Double(1), Double(2), Double(7)]]}]
+expression({$function: {body: 'function() { for (const x of {length: 1}) return x }', args: [7], lang: 'js'}})
+//= error 139 JSInterpreterFailure
+//: PlanExecutor error during aggregation :: caused by :: TypeError: ({length:1}) is not iterable :\n@:1:32\n
+expression({$function: {body: 'function() { for (const x of null) return x }', args: [7], lang: 'js'}})
+//= error 139 JSInterpreterFailure
+//: PlanExecutor error during aggregation :: caused by :: TypeError: can't access property Symbol.iterator of null :\n@:1:31\n
+expression({$function: {body: 'function() { for (const x of [x]) return x }', args: [7], lang: 'js'}})
+//= error 139 JSInterpreterFailure
+//: PlanExecutor error during aggregation :: caused by :: ReferenceError: can't access lexical declaration 'x' before initialization :\n@:1:32\n
+expression({$function: {body: 'function() { const a = 1; a++; return a }', args: [7], lang: 'js'}})
+//= error 139 JSInterpreterFailure
+//: PlanExecutor error during aggregation :: caused by :: TypeError: invalid assignment to const 'a' :\n@:1:28\n
+expression({$function: {body: 'function() { let a; { var a } return 1 }', args: [7], lang: 'js'}})
+//= error 139 JSInterpreterFailure
+//: PlanExecutor error during aggregation :: caused by :: SyntaxError: redeclaration of let a :\n@:1:28\n
+expression({$function: {body: 'function() { var a = 1; { let b = a; let a = 2 } return a }', args: [7], lang: 'js'}})
+//= error 139 JSInterpreterFailure
+//: PlanExecutor error during aggregation :: caused by :: ReferenceError: can't access lexical declaration 'a' before initialization :\n@:1:36\n
+expression({$function: {body: 'function() { f(); let a = 1; function f() { return a } }', args: [7], lang: 'js'}})
+//= error 139 JSInterpreterFailure
+//: PlanExecutor error during aggregation :: caused by :: ReferenceError: can't access lexical declaration 'a' before initialization :\nf@:1:46\n@:1:15\n
+expression({$function: {body: 'function() { let n = 1; function f() { n++; n += 2; return n } const fac = k => k ? k * fac(k - 1) : 1; return fac(f()) }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: Double(24)}]
+expression({$function: {body: 'function() { let r = []; for (const k of [1, 2]) switch (k) { case 1: let a = 5; default: try { r.push(a) } catch (e) { r.push(e.name) } } return r }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: [Double(5), 'ReferenceError']}]
+expression({$function: {body: 'function() { const f = function() { return this.v === undefined }, C = function() { this.a = 1 }; function g() { return [f(), new C().a] } return g() }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: [true, Double(1)]}]
+expression({$function: {body: 'function() { let e = 1, f = 2; try { throw 3 } catch (e) { f += e } return [e, f, (function f(e) { return typeof f + e })(7)] }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: [Double(1), Double(5), 'function7']}]
+expression({$function: {body: 'function() { let a = 2; return [`"${a}" \\${a} $a \\` ${`<${{a}.a + 1}>`}${1, 2}`, ``, `a\nb\\\nc\\n\\u0041`, `${{valueOf: () => 1, toString: () => "s"}}${null}${[1, 2]}`] }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: ['"2" ${a} $a ` <3>2', '', 'a\nbc\nA', 'snull1,2']}]
+expression({$function: {body: 'function() { let a = 4, g = 2\nif (a) /a`/.test("")\nlet b = a /g/ g\na\n++b\nfunction f() { return b }\nlet c\nb = b + 1\nreturn [a, f(), "let a"] }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: [Double(4), Double(3), 'let a']}]
+expression({$function: {body: 'function() { var let = 1, of = [let]; for (of of of); return {let, of, const: 1} }', args: [7], lang: 'js'}})
+//= [{_id: 1, v: {let: Double(1), of: Double(1), const: Double(1)}}]
+count({$where: 'let n = 0; for (const x of this.d.l) n += x; return `${n}` == "1"'})
+//= {n: 1}
+count({$where: 'const i = this.d.i; i == 1'})
+//= {n: 1}

@@ -2,8 +2,9 @@
 (function (internal) {
   'use strict';
   var UNKNOWN_ERROR = 8, INTERPRETER_FAILURE = 139, CODE = Symbol('code');
-  var LANGUAGE = ' (scripts run on Duktape, which has the syntax of ECMAScript 5 and plain arrow functions: no let, classes, template ' +
-    'strings, for...of, destructuring, spread or ?.)';
+  var LANGUAGE = ' (scripts run on Duktape, which has the syntax of ECMAScript 5, with let, const, for...of, template strings ' +
+    'and arrow functions: no classes, destructuring, spread, default parameters, ?? or ?.)';
+  var NEWER = /\b(let|const|of)\b|=>|`/;
   var FUNCTION = /^(\s|\/\/.*\n|\/\*[\s\S]*?\*\/)*function\b/;
   var compiled = Object.create(null);
 
@@ -38,10 +39,6 @@
   function ofText(text) {
     if (!text.trim()) throw new Error('a script must not be empty');
     var bare = text.replace(/;\s*(\/\/[^\n'"]*\s*)?$/, ''), expression = parsed(returning(bare));
-    if (!expression && !parsed(text) && text.includes('=>')) {
-      var plain = internal.withoutArrows(text);
-      if (plain !== text) return ofText(plain);
-    }
     if (expression) return FUNCTION.test(bare) ? expression() : expression;
     if (/^\s*function\s*\(/.test(bare)) Function('(' + bare + '\n)'); // throws what is wrong in it, not that it has no name
     return ofStatements(parsed(bare) ? bare : text);
@@ -49,7 +46,7 @@
 
   internal.compile = function (text) {
     try {
-      return compiled[text] || (compiled[text] = ofText(text));
+      return compiled[text] || (compiled[text] = ofText(NEWER.test(text) ? internal.rewrite(text) : text));
     } catch (error) {
       if (error instanceof SyntaxError) error.message += LANGUAGE;
       throw error;

@@ -65,6 +65,22 @@
     of: function () { return Array.from(arguments); }
   });
 
+  // What for...of is rewritten to (syntax/rewrite.c). A list may grow meanwhile.
+  define(globalThis, {
+    $$$of: function (list) {
+      var kind = Object.prototype.toString.call(list), i = 0;
+      if (list && list[Symbol.iterator]) throw new TypeError('for...of over an iterator is not supported');
+      if (!/(Array|Arguments|String)]$/.test(kind)) throw new TypeError(kind + ' is not iterable');
+      if (kind === '[object String]') list = Array.from(String(list));
+      return {
+        next: function () {
+          this.value = list[i];
+          return i++ < list.length;
+        }
+      };
+    }
+  });
+
   define(Object, {
     values: function (o) { return Object.keys(o).map(function (name) { return o[name]; }); },
     entries: function (o) { return Object.keys(o).map(function (name) { return [name, o[name]]; }); },
