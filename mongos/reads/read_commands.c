@@ -45,7 +45,6 @@ static bool run_kill_cursors(struct request *r, bson_t *reply, struct error *err
   int64_t *missing = arena_alloc(r->op->arena, (n + 1) * sizeof *missing);
   bson_iter_t it;
   for (bool more = bson_iter_init(&it, &ids); more && bson_iter_next(&it);) {
-    if (!iter_is_number(&it)) return error_set(err, ERR_TypeMismatch, "killCursors: cursor ids must be numbers");
     int64_t id = iter_i64(&it);
     if (cursor_kill(router_of(r), id) == CURSOR_KILLED) {
       killed[n_killed++] = id;

@@ -189,7 +189,8 @@ static struct update *parse_update(struct arena *a, const struct filter_spec *f,
     return NULL;
   }
   doc_view(&u, update->value.v_doc.data, update->value.v_doc.data_len);
-  return update_parse(a, &u, is_array, array_filters, &o, err);
+  const struct match_options *all = update_options(a, f->options, is_array, &o, err);
+  return all != NULL ? update_parse(a, &u, is_array, array_filters, all, err) : NULL;
 }
 
 bool two_phase_update_check(struct arena *a, const struct filter_spec *f, const bson_t *holder, const char *field,

@@ -24,7 +24,8 @@ static const bson_t *statement_with(const struct two_phase *t, const bson_t *fil
   for (bool more = bson_iter_init(&it, &t->q.statement); more && bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     if (strcmp(name, "q") == 0 || strcmp(name, "upsert") == 0) continue;
-    if (update != NULL && (strcmp(name, "u") == 0 || strcmp(name, "arrayFilters") == 0)) continue;
+    if (update != NULL && (strcmp(name, "u") == 0 || strcmp(name, "c") == 0 || strcmp(name, "arrayFilters") == 0))
+      continue;
     doc_append_iter(to, NULL, &it);
   }
   if (update != NULL) bson_append_document(to, "u", -1, update);

@@ -27,7 +27,7 @@ static const char generic[] =
     "$db lsid $clusterTime txnNumber $readPreference readConcern writeConcern maxTimeMS comment shardVersion "
     "databaseVersion apiVersion apiStrict apiDeprecationErrors autocommit startTransaction clientOperationKey "
     "maxTimeMSOpOnly mayBypassWriteBlocking rawData $configTime $topologyTime $audit $client $queryOptions "
-    "$replData $oplogQueryData";
+    "$replData $oplogQueryData help";
 
 static const struct known_fields commands[] = {
     {"find",
@@ -291,6 +291,14 @@ static bool check_modify(const bson_t *body, struct error *err) {
   return !why || error_set(err, ERR_FailedToParse, "%s", why);
 }
 
+static bool check_cursor_ids(const bson_t *body, struct error *err) {
+  bson_t ids;
+  bson_iter_t it;
+  for (bool more = doc_doc(body, "cursors", &ids) && bson_iter_init(&it, &ids); more && bson_iter_next(&it);)
+    if (!BSON_ITER_HOLDS_INT64(&it)) return wrong_type("killCursors.cursors", &it, type_bit(BSON_TYPE_INT64), err);
+  return true;
+}
+
 // What MongoDB calls the command's document in messages.
 static const char *called(const struct known_fields *k) {
   if (!strcmp(k->command, "find")) return "FindCommandRequest";
@@ -299,6 +307,7 @@ static const char *called(const struct known_fields *k) {
 
 static bool check_body(const struct known_fields *k, const bson_t *body, struct error *err) {
   if (!check_document(called(k), k->fields, generic, body, err)) return false;
+  if (!strcmp(k->command, "killCursors")) return check_cursor_ids(body, err);
   return strcmp(k->command, "findAndModify") != 0 || check_modify(body, err);
 }
 

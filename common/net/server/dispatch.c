@@ -85,6 +85,15 @@ static bool check_flags(const struct request *r, struct error *err) {
   return true;
 }
 
+// {drop: "c", help: true} asks about the command, and does not give it.
+static bool answer_help(const struct request *r, const bson_iter_t *help, bson_t *reply, struct error *err) {
+  const struct command *c = r->command;
+  if (!BSON_ITER_HOLDS_BOOL(help) && !iter_is_number(help))
+    return error_set(err, ERR_TypeMismatch, "BSON field 'request.help' is the wrong type, expected a bool or a number");
+  return BSON_APPEND_UTF8(
+      reply, "help", arena_printf(r->op->arena, "help for: %s %s", c->name, c->help ? c->help : "no help defined"));
+}
+
 static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t *reply, struct error *err) {
   r->command = e->command;
   r->user = operation_user(r->op);
@@ -94,6 +103,8 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
   r->op->what = e->command->name;
   operation_runs(r->op, r);
   if (r->guard && !r->guard->admit(r, err)) return false;
+  bson_iter_t help;
+  if (doc_get(r->body, "help", &help) && bson_iter_as_bool(&help)) return answer_help(r, &help, reply, err);
   if (!check_flags(r, err) || !request_check_api(r, err) || !known_fields_check(e->fields, r, err)) return false;
   // A getMore's is no limit: so long it waits for more (cursor_time.h).
   if (r->max_time_ms && strcmp(e->command->name, "getMore") != 0)

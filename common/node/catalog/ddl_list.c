@@ -29,11 +29,11 @@ bool list_indexes_run(struct request *r, bson_t *reply, struct error *err) {
   }
   struct collection *c = store_collection(n->store, r->ns);
   if (!c && !views_refuse(n->store, r->ns, err)) return false;
-  if (!c) return error_set(err, ERR_NamespaceNotFound, "ns does not exist: %s", r->ns);
+  if (!c && !virtual_exists(n, r->ns)) return error_set(err, ERR_NamespaceNotFound, "ns does not exist: %s", r->ns);
   struct cursor *cursor = cursor_new(r, r->ns);
   bson_t *docs = arena_bson(cursor->arena);
   uint32_t listed = 0;
-  for (size_t i = 0; i < c->n_indexes; i++) {
+  for (size_t i = 0; c && i < c->n_indexes; i++) {
     if (c->indexes[i]->ready) append_element(docs, listed++, c->indexes[i]->spec);
   }
   cursor_from_array(cursor, docs);

@@ -234,6 +234,13 @@ int64_t virtual_count(const struct node *n, const char *ns) {
   return first && last >= first ? (int64_t)(last - first + 1) : 0;
 }
 
+bool virtual_exists(const struct node *n, const char *ns) {
+  const bson_t **docs;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  if (virtual_is_own(n, ns)) return own_documents_list(n, a, ns, &docs) > 0;
+  return virtual_is(ns) && (system_profile(n, ns) || virtual_count(n, ns));
+}
+
 void virtual_storage_stats(const struct node *n, const char *ns, int64_t scale, bson_t *out) {
   uint64_t bytes = 0, most = 0;
   int64_t count = virtual_count(n, ns);

@@ -23,6 +23,7 @@ void virtual_tail(struct virtual_scan *v);
 bool virtual_next(struct operation *op, struct virtual_scan *v, const bson_t **doc, struct error *err);
 bool virtual_at_end(const struct virtual_scan *v);
 
+bool virtual_exists(const struct node *n, const char *ns); // of either kind; none has indexes
 int64_t virtual_count(const struct node *n, const char *ns);
 void virtual_storage_stats(const struct node *n, const char *ns, int64_t scale, bson_t *out);
 // Calls fn for each collection as listCollections shows it, when there are any in this database.

@@ -16,7 +16,8 @@ bool update_modification_parse(struct request *r, struct arena *a, const bson_t 
   if (!optional_doc(a, spec, "arrayFilters", true, &filters, err)) return false;
   // Only a replacement has timestamps at its top.
   if (!pipeline) u = document_with_times(r, a, u);
-  s->update = update_parse(a, u, pipeline, filters, &s->query.options, err);
+  const struct match_options *o = update_options(a, spec, pipeline, &s->query.options, err);
+  s->update = o ? update_parse(a, u, pipeline, filters, o, err) : NULL;
   return s->update != NULL;
 }
 
@@ -34,9 +35,6 @@ bool update_statement_parse(struct request *r, struct arena *a, const bson_t *sp
   *s = (struct update_statement){.arena = a, .now_ms = clock_wall_ms()};
   s->multi = doc_bool(spec, "multi", false);
   s->upsert = doc_bool(spec, "upsert", false);
-  if (doc_has(spec, "c")) {
-    return error_set(err, ERR_CommandNotSupported, "update field 'c' is not supported: use the command's 'let'");
-  }
   const bson_t *sort;
   spec = query_inherit(a, r, r->ns, spec);
   if (!query_parse_statement(r->op, a, spec, r->body, &s->query, err) || !parse_update(r, a, spec, s, err) ||

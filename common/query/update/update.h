@@ -10,6 +10,10 @@ struct update;
 // array_filters: an array or NULL. err: FailedToParse "Unknown modifier: $foo...", ConflictingUpdateOperators (40)...
 struct update *update_parse(struct arena *a, const bson_t *u, bool is_array, const bson_t *array_filters,
                             const struct match_options *o, struct error *err);
+// The options for a statement's `u`: with its constants `c`, which hide variables of `let`. NULL: it has some, and no
+// pipeline.
+const struct match_options *update_options(struct arena *a, const bson_t *statement, bool is_array,
+                                           const struct match_options *o, struct error *err);
 bool update_is_replacement(const struct update *u);
 
 // Makes the new version of `doc`. position: of match_doc_position(), -1 none. now_ms: for $currentDate and $$NOW.

@@ -226,6 +226,22 @@ static bool starts_with_dollar(const bson_t *u) {
   return bson_iter_init(&it, u) && bson_iter_next(&it) && bson_iter_key(&it)[0] == '$';
 }
 
+const struct match_options *update_options(struct arena *a, const bson_t *statement, bool is_array,
+                                           const struct match_options *o, struct error *err) {
+  bson_t constants;
+  if (!statement || !doc_doc(statement, "c", &constants)) return o;
+  if (!is_array) {
+    (void)error_set(err, 51198, "Constant values may only be specified for pipeline updates");
+    return NULL;
+  }
+  struct match_options *with = arena_memdup(a, o, sizeof *o);
+  bson_t *all = arena_bson(a);
+  bson_concat(all, &constants);
+  if (o->let) bson_concat(all, o->let);
+  with->let = all;
+  return with;
+}
+
 struct update *update_parse(struct arena *a, const bson_t *u, bool is_array, const bson_t *array_filters,
                             const struct match_options *o, struct error *err) {
   struct update *out = arena_zalloc(a, sizeof *out);

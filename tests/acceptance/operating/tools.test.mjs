@@ -50,3 +50,16 @@ test('$collStats counts scans, and latencies by size', async () => {
   has(queryExecStats.collectionScans, { total: before + 2, nonTailable: before + 2 });
   assert.equal(reads.histogram.reduce((sum, bucket) => sum + bucket.count, 0), reads.ops);
 });
+
+test('commandHelp tells of a command and does not give it', async () => {
+  for (const client of [router, shard]) assert.match((await client.db('seen').command({ drop: 'c', help: true })).help, /^help for: drop /);
+  assert.ok(await c.findOne({ _id: 1 }));
+});
+
+test('every collection that is listed can be asked for its indexes', async () => {
+  await shard.db('profiled').createCollection('system.profile', { capped: true, size: 10000 });
+  for (const db of [shard.db('profiled'), shard.db('local')]) {
+    for (const listed of await db.collections()) await listed.indexes();
+  }
+  assert.deepEqual(await shard.db('profiled').collection('system.profile').indexes(), []);
+});

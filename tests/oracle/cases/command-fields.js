@@ -177,3 +177,11 @@ update({_id: 1}, {$set: {_id: [1]}})
 update({_id: 1}, [{$set: {_id: [1]}}])
 //= {nModified: 0, n: 0} error 53 at 0
 //: The '_id' value cannot be of type array
+run({killCursors: 'c', cursors: [1]})
+//= error 14 TypeMismatch
+//: BSON field 'killCursors.cursors.0' is the wrong type 'int', expected type 'long'
+run({count: 'c', query: {_id: 1}, help: false})
+//= {n: 1}
+run({count: 'c', help: 'x'})
+//= error 14 TypeMismatch
+//: BSON field 'request.help' is the wrong type 'string', expected types '[bool, int, long, decimal, double']

@@ -13,3 +13,21 @@ aggregate([{$match: {_id: 1}}, {$lookup: {from: 'c', as: 'j', pipeline: [{$limit
 expression({$let: {vars: {CLUSTER_TIME: 1}, in: 1}})
 //= error 9 FailedToParse
 //: Invalid $project :: caused by :: 'CLUSTER_TIME' starts with an invalid character for a user variable name
+
+// The constants of an update statement
+run({update: 'c', updates: [{q: {_id: 2}, u: [{$set: {v: '$$x', w: '$$y.z'}}], c: {x: '$_id', y: {z: [1]}}}]})
+//= {nModified: 1, n: 1} leaves {_id: 2, v: '$_id', w: [1]}
+run({update: 'c', updates: [{q: {}, u: [{$set: {v: '$$x'}}], c: {x: 1}, multi: true}]})
+//= {nModified: 5, n: 5} leaves {_id: 1, v: 1}, {_id: 2, v: 1}, {_id: 3, v: 1}, {_id: 4, v: 1}, {_id: 5, v: 1}
+run({update: 'c', updates: [{q: {k: 1}, u: [{$replaceWith: {_id: '$$x'}}], c: {x: 9}, upsert: true}]})
+//= {nModified: 0, n: 1, upserted: [{index: 0, _id: 9}]} leaves {_id: 9}
+run({update: 'c', updates: [{q: {k: 1}, u: [{$set: {v: '$$x'}}], c: {x: 9}}]})
+//= {nModified: 0, n: 0}
+run({update: 'c', updates: [{q: {_id: 2}, u: {$set: {v: 1}}, c: {x: 1}}]})
+//= {nModified: 0, n: 0} error 51198 at 0
+//: Constant values may only be specified for pipeline updates
+run({update: 'c', updates: [{q: {_id: 2}, u: {v: 1}, c: {}}]})
+//= {nModified: 0, n: 0} error 51198 at 0
+//: Constant values may only be specified for pipeline updates
+run({update: 'c', updates: [{q: {_id: 2}, u: [{$set: {v: ['$$x', '$$y']}}], c: {x: 1}}], let: {x: 2, y: 3}})
+//= {nModified: 1, n: 1} leaves {_id: 2, v: [1, 3]}
