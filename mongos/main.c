@@ -17,9 +17,9 @@
 #include "common/net/reading/spill_files.h"
 #include "mongos/analysis/analyze.h"
 #include "mongos/analysis/sampler.h"
+#include "common/net/requests/fail_command.h"
 #include "common/net/requests/system_variables.h"
 #include "mongos/cursors/router_cursor.h"
-#include "mongos/diagnostics/fail_command.h"
 #include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
@@ -79,7 +79,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   }
-  return fail_command_before(r, err) && transactions_enter(r, err);
+  return fail_command_before(rt->fail_command, r, err) && transactions_enter(r, err);
 }
 
 // Whether a driver may send the same write again: under its txnNumber every shard executes it once.
@@ -93,7 +93,7 @@ static bool retry_helps(const struct request *r, const bson_t *reply, const stru
 static void finish(void *daemon, struct request *r, bson_t *reply, const struct error *err) {
   struct router *rt = daemon;
   if (rt->watched_requests > 0) view_request_ends(rt->view, r, err);
-  if (err == NULL) fail_command_after(r, reply);
+  bool gone = err != NULL ? err->code == ERR_ClientDisconnect : !fail_command_after(rt->fail_command, r, reply);
   if (err == NULL) sampler_take(rt->sampler, r);
   transactions_leave(r, reply, err);
   if (retry_helps(r, reply, err)) {
@@ -102,7 +102,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
     bson_append_utf8(&labels, "0", 1, "RetryableWriteError", -1);
     bson_append_array_end(reply, &labels);
   }
-  if (err != NULL && err->code == ERR_ClientDisconnect) {
+  if (gone) {
     bson_reinit(reply); // there is nobody to answer
     return;
   }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/requests/fail_command.h"
 
 struct failpoint {
   const char *name;
@@ -31,7 +32,7 @@ static const char *const names[] = {
     "reshardingPauseBeforeSwap",     "reshardingPauseBeforeCompletion",
     "hangBeforeSendingPrepare",      "hangBeforeWritingDecision",
     "hangBeforeSendingCommit",       "hangBeforeDeletingCoordinatorDoc",
-    "hangBeforeChangeOfDefinition",
+    "hangAfterVersionCheckOfWrite",  "hangBeforeChangeOfDefinition",
 };
 
 enum { POINTS = sizeof names / sizeof *names };
@@ -93,7 +94,7 @@ static bool configure_fail_point(struct request *r, bson_t *reply, struct error 
   if (!sh->parameters.test_commands) return error_set(err, ERR_CommandNotFound, "no such command: '%s'", r->name);
   int64_t times = 0;
   struct failpoint *p = r->coll ? find(sh->failpoints, r->coll) : NULL;
-  if (!p) return error_set(err, ERR_BadValue, "fail point '%s' is not known", r->coll ? r->coll : "");
+  if (!p) return fail_command_configure(&sh->node.fail_command, r, reply, err);
   if (!read_mode(r, &times, err)) return false;
   doc_append_num(reply, "count", p->entered);
   p->times = times;
@@ -103,6 +104,6 @@ static bool configure_fail_point(struct request *r, bson_t *reply, struct error 
 
 const struct command shardd_test_commands[] = {
     {"configureFailPoint", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, configure_fail_point,
-     "Holds a migration or a commit at a step (tests only)."},
+     "Holds a migration or a commit at a step, or lets commands fail (tests only)."},
     {0},
 };

@@ -9,6 +9,7 @@
 
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/requests/fail_command.h"
 #include "common/net/requests/system_variables.h"
 #include "common/net/requests/transaction_protocol.h"
 #include "common/node/transactions/transaction.h"
@@ -55,7 +56,8 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (r->has_lsid && !logical_sessions_use(n->sessions, r->lsid, err)) return false;
   if (n->own->standalone && !strncmp(r->command->name, "replSet", 7))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
-  return maintenance_admit(r, err) && state_allows(n, r, err) && transaction_enter(r, err);
+  return fail_command_before(n->fail_command, r, err) && maintenance_admit(r, err) && state_allows(n, r, err) &&
+         transaction_enter(r, err);
 }
 
 // The code that decides about a label: the command's, else its write concern error's.
@@ -89,6 +91,10 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   struct node *n = daemon;
   if (err && err->code == ERR_StaleConfig && n->hooks.stale_config_seen) n->hooks.stale_config_seen(n->hooks.ctx);
   transaction_leave(r, reply, err);
+  if (err ? n->fail_command && err->code == ERR_ClientDisconnect : !fail_command_after(n->fail_command, r, reply)) {
+    bson_reinit(reply); // there is nobody to answer
+    return;
+  }
   append_labels(n, r, reply, err);
   if (err && (error_is_not_primary(err->code) || err->code == ERR_ShutdownInProgress) && r->conn) {
     // A client that knows this topology version already does not take the error for news.

@@ -12,6 +12,7 @@
 #include "common/net/profiling/profile.h"
 #include "common/net/profiling/query_stats.h"
 #include "common/net/reading/spill_files.h"
+#include "common/net/requests/fail_command.h"
 #include "common/node/crud/own_documents.h"
 #include "common/node/crud/validation.h"
 #include "common/node/diagnostics/maintenance.h"
@@ -232,6 +233,8 @@ void node_stop(struct operation *op, struct node *n) {
   maintenance_stop(n); // of an fsync that was just taking it
   node_end_background(op, n);
   cursors_free(n);
+  fail_command_free(n->fail_command);
+  n->fail_command = NULL;
   transactions_free(n->own->transactions);
   n->own->transactions = NULL;
   logical_sessions_free(n->sessions);

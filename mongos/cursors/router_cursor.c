@@ -274,11 +274,8 @@ static void end_cursor(void *daemon, int64_t id) {
 }
 
 void cursor_set_pipeline(struct router_cursor *c, const struct request *r, struct pipeline *p) {
-  const struct foreign_reads_options o = {.dispatcher = c->rt->dispatcher,
-                                          .op = &c->op,
-                                          .end_cursor = end_cursor,
-                                          .stopping = &c->rt->stopping,
-                                          .joins = true};
+  const struct foreign_reads_options o = {
+      .dispatcher = c->rt->dispatcher, .op = &c->op, .end_cursor = end_cursor, .stopping = &c->rt->stopping};
   c->pipeline = p;
   pipeline_set_spilling(p, spill_files_for(c->rt->spill_files, r->body));
   if (pipeline_reads_others(p)) pipeline_set_host(p, foreign_reads_new(c->arena, r, &o));

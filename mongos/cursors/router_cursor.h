@@ -49,6 +49,8 @@ bool cursor_reply_direct(struct request *r, const struct shard_call *call, const
 void cursor_discard(struct router_cursor *c);
 // Ends cursors that shards opened for calls of which others failed.
 void calls_kill_cursors(struct router *rt, const struct request *r, const struct shard_call *calls, size_t n);
+// Before they are sent: so that those are found, too, whose replies are not waited for.
+void calls_expect_cursors(struct shard_call *calls, size_t n);
 
 // getMore of a registered cursor.
 bool cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size, bson_t *reply,

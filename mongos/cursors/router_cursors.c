@@ -169,8 +169,15 @@ bool cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batc
   return ok;
 }
 
+void calls_expect_cursors(struct shard_call *calls, size_t n) {
+  int64_t key = (int64_t)(random_u64() >> 1);
+  for (size_t i = 0; i < n; i++) bson_append_int64(calls[i].body, "clientOperationKey", -1, key);
+}
+
 void calls_kill_cursors(struct router *rt, const struct request *r, const struct shard_call *calls, size_t n) {
   for (size_t i = 0; i < n; i++) {
+    if (calls[i].reply == NULL && calls[i].host != NULL) // given up, perhaps with its reply on the way
+      shard_cursor_kill_by_key(rt, calls[i].host, doc_i64(calls[i].body, "clientOperationKey", 0));
     if (!calls[i].ok) continue;
     bson_t cursor;
     int64_t id = reply_cursor_id(calls[i].reply);

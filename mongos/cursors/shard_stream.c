@@ -131,9 +131,8 @@ static void kill_run(struct operation *op, void *arg) {
   free(q);
 }
 
-void shard_cursor_kill(struct router *rt, const char *host, const char *db, const char *collection, int64_t id,
-                       const bson_t *lsid) {
-  if (id == 0 || rt->stopping) return;
+// Takes the body.
+static void send_kill(struct router *rt, const char *host, const char *db, bson_t *body) {
   struct kill_queue *q = map_gets(rt->cursor_kills, host);
   if (q == NULL) {
     q = object_new(sizeof *q);
@@ -142,10 +141,23 @@ void shard_cursor_kill(struct router *rt, const char *host, const char *db, cons
   }
   struct kill_job *j = object_new(sizeof *j);
   j->db = bson_strdup(db);
-  j->body = BCON_NEW("killCursors", BCON_UTF8(collection), "cursors", "[", BCON_INT64(id), "]");
-  if (lsid != NULL) bson_append_document(j->body, "lsid", -1, lsid);
+  j->body = body;
   DL_APPEND(q->jobs, j);
   if (q->workers == KILLS_AT_ONCE) return;
   q->workers++;
   operation_start(rt->loop, "kill shard cursor", kill_run, q);
+}
+
+void shard_cursor_kill(struct router *rt, const char *host, const char *db, const char *collection, int64_t id,
+                       const bson_t *lsid) {
+  if (id == 0 || rt->stopping) return;
+  bson_t *body = BCON_NEW("killCursors", BCON_UTF8(collection), "cursors", "[", BCON_INT64(id), "]");
+  if (lsid != NULL) bson_append_document(body, "lsid", -1, lsid);
+  send_kill(rt, host, db, body);
+}
+
+void shard_cursor_kill_by_key(struct router *rt, const char *host, int64_t key) {
+  if (key == 0 || rt->stopping) return;
+  send_kill(rt, host, "admin",
+            BCON_NEW("killCursors", "any", "cursors", "[", "]", "clientOperationKey", BCON_INT64(key)));
 }

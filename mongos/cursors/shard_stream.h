@@ -40,5 +40,7 @@ void stream_free(struct shard_stream *s); // what it holds; the shard's cursor s
 // Sends killCursors in a fiber of its own; failures do not matter, the shard's cursor ends by its timeout then.
 void shard_cursor_kill(struct router *rt, const char *host, const char *db, const char *collection, int64_t id,
                        const bson_t *lsid);
+// The same for one whose id did not arrive: by the clientOperationKey of the command that opened it.
+void shard_cursor_kill_by_key(struct router *rt, const char *host, int64_t key);
 
 #endif

@@ -66,6 +66,7 @@ static bool aggregate_many(struct aggregate_job *j, struct operation *op, struct
   struct request *r = j->r;
   struct router_cursor *c = cursor_new(rt, r, p->ns);
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, aggregate_for_shards(op->arena, r->body, &j->plan));
+  calls_expect_cursors(calls, n);
   shard_calls_run(r, op, calls, n, CALL_READ);
   bool ok = shard_calls_ok(rt, p, calls, n, err);
   if (!ok) calls_kill_cursors(rt, r, calls, n);

@@ -139,6 +139,7 @@ static bool find_many(struct find_job *j, struct operation *op, struct router *r
     return false;
   }
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, find_for_shards(op->arena, r->body, &j->window));
+  calls_expect_cursors(calls, n);
   shard_calls_run(r, op, calls, n, allows_partial(j) ? CALL_PARTIAL_READ : CALL_READ);
   if (allows_partial(j)) {
     size_t present = leave_out_absent(calls, n);

@@ -54,22 +54,23 @@ static struct own_session *take_session(struct router *rt) {
 }
 
 // {lsid, txnNumber} of the client's retryable write, or {}.
-static const bson_t *client_of(struct arena *a, const struct request *r) {
+static const bson_t *client_of(struct arena *a, const struct request *r, bool told) {
   bson_t *client = arena_bson(a);
   if (!r->has_txn_number) return client;
   doc_append_uuid(client, "lsid", r->lsid);
   bson_append_int64(client, "txnNumber", -1, r->txn_number);
+  if (told) bson_append_bool(client, "told", -1, true);
   return client;
 }
 
-struct own_transaction *own_transaction_begin(struct request *r) {
+struct own_transaction *own_transaction_begin(struct request *r, bool told) {
   struct own_transaction *o = zeroed(sizeof *o);
   *o = (struct own_transaction){.r = r, .session = take_session(router_of(r)), .t = {.arena = arena_new()}};
   bson_t lsid = BSON_INITIALIZER;
   doc_append_uuid(&lsid, "id", o->session->id);
   transaction_reset(&o->t, &lsid, ++o->session->number, TRANSACTION_OPEN, NULL);
   bson_destroy(&lsid);
-  o->t.for_client = client_of(o->t.arena, r);
+  o->t.for_client = client_of(o->t.arena, r, told);
   r->transaction = &o->t;
   return o;
 }

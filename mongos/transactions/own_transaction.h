@@ -13,7 +13,8 @@ void own_sessions_free(struct own_sessions *s); // NULL is allowed
 
 struct own_transaction;
 // From here to its end all that is sent for the request is a part of it. The request has no transaction yet.
-struct own_transaction *own_transaction_begin(struct request *r);
+// told: change events name the client's session, as they do where MongoDB, too, needs a transaction.
+struct own_transaction *own_transaction_begin(struct request *r, bool told);
 
 enum own_outcome {
   OWN_COMMITTED,

@@ -67,7 +67,9 @@ bool transaction_may_route(struct transaction *t, uint64_t placed_at, uint64_t a
 
 void transaction_join(struct transaction *t, const char *shard, bson_t *body) {
   transaction_append_id(t, body);
+  t->requests++;
   if (find(t, shard) != NULL) return;
+  t->contacted++;
   add(t, shard, false);
   bson_append_bool(body, "startTransaction", -1, true);
   if (t->read_concern != NULL) bson_append_document(body, "readConcern", -1, t->read_concern);

@@ -35,6 +35,7 @@ struct transaction {
   uint64_t placed_by; // the router's clock before it first read anything; 0: it need not care (transaction_may_route())
   struct participant *participants;
   size_t n, cap;
+  int64_t contacted, requests; // shards that joined and statements sent, which the router has not counted yet
   struct transaction_times times;
   const char *recovery_shard; // the first that wrote: it coordinates, and knows the outcome; NULL = none wrote
   struct mutex turn;          // one command at a time

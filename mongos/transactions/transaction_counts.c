@@ -17,9 +17,17 @@ enum commit_type transaction_commit_type(const struct transaction *t) {
   return writers == 0 ? COMMIT_READ_ONLY : writers == 1 ? COMMIT_SINGLE_WRITE_SHARD : COMMIT_TWO_PHASE;
 }
 
+void transaction_count_statements(struct transaction_counts *c, struct transaction *t) {
+  c->contacted += t->contacted;
+  c->requests += t->requests;
+  t->contacted = t->requests = 0;
+}
+
 void transaction_count_commit(struct transaction_counts *c, const struct transaction *t, enum commit_type type) {
   c->commits[type].initiated++;
   c->participants += (int64_t)t->n;
+  size_t writers = transaction_writers(t); // of whom one is asked
+  c->requests += (int64_t)(t->n - writers) + (writers > 0 || type == COMMIT_RECOVER);
 }
 
 void transaction_count_committed(struct transaction_counts *c, enum commit_type type, int64_t us) {
@@ -49,7 +57,9 @@ void transaction_counts_append(const struct transaction_counts *c, bson_t *out) 
   bson_append_document_begin(out, "abortCause", -1, &causes);
   if (c->abort_causes != NULL) map_each(c->abort_causes, append_cause, &causes);
   bson_append_document_end(out, &causes);
+  bson_append_int64(out, "totalContactedParticipants", -1, c->contacted);
   bson_append_int64(out, "totalParticipantsAtCommit", -1, c->participants);
+  bson_append_int64(out, "totalRequestsTargeted", -1, c->requests);
   bson_append_document_begin(out, "commitTypes", -1, &all);
   for (int i = 0; i < COMMIT_TYPES; i++) {
     bson_append_document_begin(&all, types[i], -1, &one);

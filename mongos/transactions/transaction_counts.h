@@ -16,7 +16,8 @@ enum commit_type { // MongoDB's names: noShards...
 
 struct transaction_counts {
   int64_t started, committed, aborted;
-  int64_t participants; // at the commits
+  int64_t contacted, requests; // shards that took part; statements, commits and aborts sent to them
+  int64_t participants;        // at the commits
   struct {
     int64_t initiated, successful, successful_us;
   } commits[COMMIT_TYPES];
@@ -25,6 +26,7 @@ struct transaction_counts {
 
 void transaction_counts_free(struct transaction_counts *c); // what it has
 enum commit_type transaction_commit_type(const struct transaction *t);
+void transaction_count_statements(struct transaction_counts *c, struct transaction *t); // since the last call
 void transaction_count_commit(struct transaction_counts *c, const struct transaction *t, enum commit_type type);
 void transaction_count_committed(struct transaction_counts *c, enum commit_type type, int64_t us);
 void transaction_count_aborted(struct transaction_counts *c, const char *cause);

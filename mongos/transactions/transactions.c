@@ -117,6 +117,7 @@ void transaction_set_state(struct router *rt, struct transaction *t, enum transa
   if (t->state == TRANSACTION_OPEN || t->state == TRANSACTION_COMMITTING) log_end(t, state);
   counts->committed += state == TRANSACTION_COMMITTED;
   counts->aborted += state == TRANSACTION_ABORTED;
+  if (state == TRANSACTION_ABORTED) counts->requests += (int64_t)t->n;
   if (cause != NULL) transaction_count_aborted(counts, cause);
   t->state = state;
 }
@@ -254,6 +255,7 @@ void transactions_leave(struct request *r, bson_t *reply, const struct error *er
   if (r->autocommit_given) append_label(r, reply, err);
   r->transaction = NULL;
   if (t == NULL || r->conn == NULL) return;
+  transaction_count_statements(&router_of(r)->transactions->counts, t);
   bool statement = !(r->command->flags & CMD_ENDS_TRANSACTION);
   if (statement && err == NULL) append_recovery_token(t, reply);
   if (statement && (err != NULL || says_failure(reply))) {

@@ -118,7 +118,7 @@ static void add_concern(struct arena *a, struct shard_call *call, const bson_t *
 static bool run_in_transaction(struct request *r, const struct shard_call *refused, const char *ns, int32_t stmt_id,
                                struct shard_call *out, struct error *err) {
   struct arena *a = r->op->arena;
-  struct own_transaction *t = own_transaction_begin(r);
+  struct own_transaction *t = own_transaction_begin(r, true);
   *out = (struct shard_call){.target = refused->target,
                              .body = body_again(a, refused->body),
                              .sequences = refused->sequences,

@@ -86,7 +86,7 @@ static bool run(struct execution *x, const struct batch_round *round, struct err
   struct arena *a = r->op->arena;
   struct shard_call *calls = arena_zalloc(a, round->n * sizeof *calls);
   struct sequence *sequences = arena_zalloc(a, round->n * sizeof *sequences);
-  struct own_transaction *t = own_transaction_begin(r);
+  struct own_transaction *t = own_transaction_begin(r, false);
   for (size_t i = 0; i < round->n; i++) write_child_call(x, &round->children[i], &sequences[i], &calls[i]);
   shard_calls_run(r, r->op, calls, round->n, CALL_WRITE);
   struct failure f = {0};

@@ -182,9 +182,21 @@ static void stale_config_seen(void *ctx) {
   sh->counters.stale_config_errors++;
 }
 
+// A test can hold a write that has been let in, as a long search for its document does.
+static bool enter_and_hang(struct operation *op, void *ctx, const struct request *r, const char *ns, bool write,
+                           struct access *out, struct error *err) {
+  struct shard *sh = ctx;
+  if (!enter(op, sh, r, ns, write, out, err)) return false;
+  if (!write || !out->versioned || !sh->parameters.test_commands ||
+      failpoint_hang(op, sh, "hangAfterVersionCheckOfWrite", err))
+    return true;
+  leave(sh, out);
+  return false;
+}
+
 void version_check_hooks(struct shard *sh, struct node_hooks *hooks) {
   hooks->ctx = sh;
-  hooks->enter = enter;
+  hooks->enter = enter_and_hang;
   hooks->still = still;
   hooks->leave = leave;
   hooks->may_create = may_create;

@@ -13,7 +13,7 @@
 #include "tests/integration/raw.h"
 
 enum { INVALID = 72, TOO_OLD = 225, NO_SUCH = 251, COMMITTED = 256, STARTED = 117, DUPLICATE = 11000 };
-enum { NOT_FOUND = 26, EXISTS = 48, CONFLICT = 112, UNSUPPORTED = 263 };
+enum { NOT_FOUND = 26, EXISTS = 48, CONFLICT = 112, UNSUPPORTED = 263, UNKNOWN_FIELD = 40415 };
 
 static struct cluster cluster;
 static struct raw a, b; // a connection to each router
@@ -234,10 +234,12 @@ static void test_idle_ones_are_shown(void **state) {
   assert_true(raw_command(&a, "admin", &reply, "{'serverStatus':1}"));
   assert_true(reply_i64(&reply, "transactions.commitTypes.twoPhaseCommit.successful") > 0);
   assert_int_equal(reply_i64(&reply, "transactions.currentOpen"), 0);
+  assert_int_equal(reply_i64(&reply, "transactions.totalContactedParticipants"), 2); // it is the router's first one
+  assert_int_equal(reply_i64(&reply, "transactions.totalRequestsTargeted"), 3);
   bson_destroy(&reply);
 }
 
-// Collections and indexes: what is refused is refused at once, and ends the transaction.
+// Collections, indexes and options: what is refused is refused at once, and ends the transaction.
 static void test_definitions(void **state) {
   static const struct {
     const char *before, *command;
@@ -253,6 +255,9 @@ static void test_definitions(void **state) {
       {"{'find':'j',%s}", "{'create':'v','viewOn':'j','pipeline':[],%s}", UNSUPPORTED},
       {"{'find':'plain',%s}", "{'distinct':'j','key':'k',%s}", UNSUPPORTED},
       {"{'find':'j',%s}", "{'distinct':'plain','key':'k',%s}", 0},
+      {"{'find':'j',%s}", "{'find':'j','unknown':1,%s}", UNKNOWN_FIELD},
+      {"{'find':'j',%s}", "{'find':'j','tailable':true,%s}", INVALID},
+      {"{'find':'j',%s}", "{'aggregate':'j','pipeline':[],'explain':true,%s}", UNSUPPORTED},
       {"{'create':'n3',%s}", "{'createIndexes':'n3','indexes':[{'key':{'x':1},'name':'x'}],%s}", 0},
       {"{'insert':'plain','documents':[{'x':1}],%s}",
        "{'createIndexes':'plain','indexes':[{'key':{'_id':1},'name':'_id_'}],%s}", 0},
@@ -391,6 +396,28 @@ static void test_bulk_write(void **state) {
   raw_close(&member);
 }
 
+static int64_t open_cursors(struct raw *shard) {
+  bson_t reply;
+  assert_true(raw_command(shard, "admin", &reply, "{'serverStatus':1}"));
+  int64_t n = reply_i64(&reply, "metrics.cursor.open.total");
+  bson_destroy(&reply);
+  return n;
+}
+
+// The router answers with the first shard's error, and never hears of the other one's cursor.
+static void test_an_error_leaves_no_cursor(void **state) {
+  struct raw slow = raw_dial(&cluster.shards[1]);
+  fill("l");
+  int64_t before = open_cursors(&slow);
+  process_signal(&cluster.shards[1], SIGSTOP);
+  int code = raw_code(&b, "db", "{'find':'l','batchSize':1,'filter':{'$expr':{'$sqrt':'$k'}}}");
+  process_signal(&cluster.shards[1], SIGCONT);
+  assert_int_not_equal(code, 0);
+  assert_int_equal(sum(&b, "l", ""), 40);
+  for (int64_t end = now_ms() + 30000; open_cursors(&slow) > before; wait_ms(10)) assert_true(now_ms() < end);
+  raw_close(&slow);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_idle_ones_are_shown),
@@ -401,6 +428,7 @@ int main(void) {
       cmocka_unit_test(test_a_failure_ends_it_everywhere),
       cmocka_unit_test(test_moved_chunks),
       cmocka_unit_test(test_snapshots),
+      cmocka_unit_test(test_an_error_leaves_no_cursor),
       cmocka_unit_test(test_definitions),
       cmocka_unit_test(test_on_the_config_server),
       cmocka_unit_test(test_bulk_write),

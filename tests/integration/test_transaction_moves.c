@@ -117,6 +117,32 @@ static void within_the_critical_section(void **state) {
   expect_conflict(MOVED);
 }
 
+// Its statement was let in before the section, and comes to its document when the recipient has the last changes.
+static void no_write_behind_the_critical_section(void **state) {
+  static const char let_in[] = "hangAfterVersionCheckOfWrite";
+  const struct process *donor = &cluster.shards[0];
+  struct pending move;
+  char text[400];
+  bson_t reply;
+  reset(true);
+  (void)snprintf(text, sizeof text, "{" INCREMENT "," FIRST "}", ++number);
+  for (char *at = text; *at; at++)
+    if (*at == '\'') *at = '"';
+  bson_t *statement = bson_new_from_json((const uint8_t *)text, -1, NULL);
+  int64_t before = point_set(donor, let_in, "alwaysOn");
+  raw_send(&a, "db", statement, 0);
+  bson_destroy(statement);
+  point_wait(donor, let_in, before);
+  pending_start_until(&move, &cluster.routers[1], MOVE, donor, "moveChunkHangAtStep5");
+  point_set(donor, let_in, "off");
+  assert_true(raw_receive(&a, MOVES_HANG_MS, &reply, NULL, NULL, NULL));
+  point_set(donor, "moveChunkHangAtStep5", "off");
+  assert_int_equal(pending_join(&move), 0);
+  assert_int_equal(reply_i64(&reply, "code"), LOCK_TIMEOUT);
+  bson_destroy(&reply);
+  assert_int_equal(raw_count(&a, "db", "c", "{'v':0}"), 1);
+}
+
 static void change_key(int from, int to) {
   bson_t reply;
   assert_true(raw_command(&a, "db", &reply,
@@ -146,13 +172,37 @@ static void a_document_comes_back_to_its_orphan(void **state) {
   raw_close(&shard);
 }
 
+// Those of a retryable write that moves a document name its session; the orphan that makes way is none.
+static void events_of_a_document_that_moves(void **state) {
+  bson_t reply;
+  reset(true);
+  MUST(&a, "admin", MOVE);
+  assert_true(raw_command(
+      &a, "db", &reply,
+      "{'aggregate':'c','cursor':{'batchSize':0},'pipeline':[{'$changeStream':{}},{'$project':{'txnNumber':1,"
+      "'step':{'$indexOfArray':[['delete','insert'],'$operationType']}}}]}"));
+  long long id = reply_i64(&reply, "cursor.id");
+  bson_destroy(&reply);
+  change_key(1, -1);
+  for (int64_t step = 0, end = now_ms() + MOVES_HANG_MS; step < 2; bson_destroy(&reply)) {
+    assert_true(now_ms() < end);
+    assert_true(raw_command(&a, "db", &reply, "{'getMore':{'$numberLong':'%lld'},'collection':'c','batchSize':1}", id));
+    if (reply_i64(&reply, "cursor.nextBatch.0.step") < 0) continue;
+    assert_int_equal(reply_i64(&reply, "cursor.nextBatch.0.step"), step++);
+    assert_int_equal(reply_i64(&reply, "cursor.nextBatch.0.txnNumber"), number);
+  }
+  MUST(&a, "db", "{'killCursors':'c','cursors':[{'$numberLong':'%lld'}]}", id);
+}
+
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(no_update_is_lost),
       cmocka_unit_test(another_collection_takes_the_name),
       cmocka_unit_test(within_the_critical_section),
+      cmocka_unit_test(no_write_behind_the_critical_section),
       cmocka_unit_test(a_document_comes_back_to_its_orphan),
+      cmocka_unit_test(events_of_a_document_that_moves),
   };
   int failed = cmocka_run_group_tests(tests, start, end);
   mongoc_cleanup();

@@ -333,10 +333,33 @@ static void test_restart(void **state) {
       SNAPSHOT_TOO_OLD);
 }
 
+// As of its time, with its own writes; also when that takes several batches.
+static void test_reads_views_and_other_collections(void **state) {
+  int s = ++sessions;
+  fill();
+  assert_int_equal(raw_code(&r, "db", "{'create':'v','viewOn':'c','pipeline':[{'$count':'n'}]}"), 0);
+  assert_string_equal(found("{'find':'v','readConcern':{'level':'snapshot'},%s}", of(s, 1, true)), "[ { \"n\" : 3 } ]");
+  assert_int_equal(raw_code(&r, "db", "{'insert':'c','documents':[{'x':8},{'x':9}]}"), 0);
+  assert_int_equal(raw_code(&r, "db", "{'insert':'c','documents':[{'x':4}],%s}", of(s, 1, false)), 0);
+  assert_string_equal(found("{'aggregate':'v','cursor':{},'pipeline':[{'$lookup':{'from':'c','as':'n','pipeline':["
+                            "{'$set':{'i':{'$range':[0,100]}}},{'$unwind':'$i'}]}},{'$set':{'n':{'$size':'$n'}}}],%s}",
+                            of(s, 1, false)),
+                      "[ { \"n\" : 400 } ]");
+  assert_int_equal(raw_code(&r, "admin", "{'commitTransaction':1,'statements':3,%s}", of(s, 1, false)), 0);
+  // A failure deep inside ends it, with the cursors on the way.
+  assert_int_not_equal(raw_code(&r, "db",
+                                "{'aggregate':'v','cursor':{},'readConcern':{'level':'local'},'pipeline':[{'$lookup':"
+                                "{'from':'c','as':'n','pipeline':[{'$set':{'i':{'$size':'$x'}}}]}}],%s}",
+                                of(s, 2, true)),
+                       0);
+  assert_int_equal(raw_code(&r, "admin", "{'commitTransaction':1,%s}", of(s, 2, false)), NO_SUCH);
+}
+
 int main(void) {
   mongoc_init();
   mongoc_log_set_handler(NULL, NULL); // it warns of each conflict
   const struct CMUnitTest tests[] = {
+      cmocka_unit_test(test_reads_views_and_other_collections),
       cmocka_unit_test(test_sees_its_own_writes),
       cmocka_unit_test(test_conflicts),
       cmocka_unit_test(test_abort),

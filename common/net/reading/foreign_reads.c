@@ -209,10 +209,11 @@ const struct pipeline_host *foreign_reads_new(struct arena *a, const struct requ
   bson_t *envelope = arena_bson(a);
   for (size_t i = 0; i < sizeof repeated / sizeof *repeated; i++) {
     bson_iter_t it;
+    if (r->autocommit_given && !strcmp(repeated[i], "readConcern")) continue; // of the first statement alone
     if (doc_get(r->body, repeated[i], &it)) doc_append_iter(envelope, NULL, &it);
   }
   append_collation(envelope, o->collated ? o->collated : r->body);
-  if (o->joins && r->autocommit_given) {
+  if (r->autocommit_given) {
     if (!doc_has(envelope, "lsid")) bson_append_document(envelope, "lsid", -1, &r->lsid_doc);
     bson_append_int64(envelope, "txnNumber", -1, r->txn_number);
     bson_append_bool(envelope, "autocommit", -1, false);

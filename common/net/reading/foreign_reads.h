@@ -14,7 +14,6 @@ struct foreign_reads_options {
   void (*end_cursor)(void *daemon, int64_t id); // never yields; called in a turn of the loop's own
   const bool *stopping;                         // the daemon ends, and its cursors with it
   const bson_t *collated; // the command or another document whose collation the pipeline has; NULL: the command
-  bool joins;             // they are statements of the command's transaction
 };
 
 // For the pipeline of the command r, whose session, read preference and read concern its reads share. Lives in `a`, as

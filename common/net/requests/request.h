@@ -18,5 +18,8 @@ bool request_check_concerns(const struct request *r, struct error *err);
 // Whether the command can be part of a transaction, as it says that it is, with these options (request_transaction.c).
 bool request_check_transaction(const struct request *r, struct error *err);
 bool request_take_read_concern(struct request *r, const bson_t *concern, struct error *err);
+// Whether a router finds a mistake in its fields as a part of its transaction, which that ends. As in MongoDB.
+bool request_is_parsed_in_transaction(const struct request *r);
+bool request_check_statement(const struct request *r, struct error *err); // options whose refusal ends a transaction
 
 #endif

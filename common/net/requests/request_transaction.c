@@ -37,6 +37,22 @@ static bool check_command(const struct request *r, struct error *err) {
                    "Cannot run killCursors as the first operation in a multi-document transaction.");
 }
 
+bool request_is_parsed_in_transaction(const struct request *r) {
+  static const char *const names[] = {"find", "findAndModify", "distinct", "createIndexes"};
+  for (size_t i = 0; r->autocommit_given && i < sizeof names / sizeof *names; i++)
+    if (!strcmp(r->command->name, names[i])) return true;
+  return false;
+}
+
+bool request_check_statement(const struct request *r, struct error *err) {
+  if (!r->autocommit_given) return true;
+  if (doc_bool(r->body, "tailable", false)) return invalid(err, "A tailable cursor cannot be opened in a transaction");
+  return !doc_bool(r->body, "explain", false) ||
+         error_set(err, ERR_OperationNotSupportedInTransaction,
+                   "Operation not permitted in transaction :: caused by :: Explain for the aggregate command cannot "
+                   "run with a transaction");
+}
+
 bool request_check_transaction(const struct request *r, struct error *err) {
   unsigned flags = r->command->flags;
   if (!r->autocommit_given) {
@@ -45,7 +61,6 @@ bool request_check_transaction(const struct request *r, struct error *err) {
   }
   if (flags & CMD_ENDS_TRANSACTION) return true;
   if (!check_command(r, err) || !check_place(r, err)) return false;
-  if (doc_bool(r->body, "tailable", false)) return invalid(err, "A tailable cursor cannot be opened in a transaction");
   if (r->has_write_concern) return invalid(err, "writeConcern is not allowed within a multi-statement transaction");
   if (r->has_read_concern && !r->starts_transaction) {
     return invalid(err, "Only the first command in a transaction may specify a readConcern");

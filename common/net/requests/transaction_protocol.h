@@ -15,7 +15,8 @@
 //
 // A router runs some writes that a client gave outside of a transaction in one of its own. Their statements carry
 //
-//   forClient: {lsid: UUID, txnNumber}       the records for retries are those of that session; {}: there are none
+//   forClient: {lsid: UUID, txnNumber}       the records for retries are those of that session; {}: there are none.
+//                                            With told: true in it, change events name that session
 //
 // In any transaction an update or findAndModify of one statement may carry
 //

@@ -105,11 +105,14 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
   if (r->guard && !r->guard->admit(r, err)) return false;
   bson_iter_t help;
   if (doc_get(r->body, "help", &help) && bson_iter_as_bool(&help)) return answer_help(r, &help, reply, err);
-  if (!check_flags(r, err) || !request_check_api(r, err) || !known_fields_check(e->fields, r, err)) return false;
+  bool inside = d->hooks.routes && request_is_parsed_in_transaction(r);
+  if (!check_flags(r, err) || !request_check_api(r, err) || (!inside && !known_fields_check(e->fields, r, err)))
+    return false;
   // A getMore's is no limit: so long it waits for more (cursor_time.h).
   if (r->max_time_ms && strcmp(e->command->name, "getMore") != 0)
     op_deadline_in(r->op, r->max_time_ms, ERR_MaxTimeMSExpired);
   if (d->hooks.admit && !d->hooks.admit(d->hooks.daemon, r, err)) return false;
+  if ((inside && !known_fields_check(e->fields, r, err)) || !request_check_statement(r, err)) return false;
   if (!e->command->run(r, reply, err)) return false;
   if (r->guard) r->guard->answered(r, reply);
   if (reply->len <= REPLY_MAX_BYTES) return true;

@@ -17,6 +17,7 @@
 #include "common/node/sessions/cursors.h"
 #include "common/node/streams/change_stream.h"
 #include "common/node/transactions/creations.h"
+#include "common/node/transactions/transaction.h"
 #include "common/query/index/index_form.h"
 #include "common/query/pipeline/demand.h"
 #include "common/query/projection.h"
@@ -196,11 +197,7 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
   if (!g->pipeline || !pipeline_optimize(g->pipeline, err)) return false;
   pipeline_set_spilling(g->pipeline, spill_files_for(request_node(r)->spill_files, command));
   if (pipeline_reads_others(g->pipeline)) {
-    if (r->transaction) {
-      return error_set(err, ERR_OperationNotSupportedInTransaction,
-                       "a transaction on a member that is asked directly cannot read another collection by $lookup, "
-                       "$graphLookup or $unionWith");
-    }
+    if (r->transaction && !transaction_view(r->transaction, r, err)) return false; // only this request names its time
     pipeline_set_host(g->pipeline, own_collections(r, a, command, g));
   }
   g->command = command;

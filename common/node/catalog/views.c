@@ -185,6 +185,14 @@ bool view_check(struct arena *a, struct store *s, const char *ns, const bson_t *
 
 // --- reading ---
 
+// A transaction's read concern is given once.
+static const bson_t *as_continued(const struct request *r) {
+  if (!r->starts_transaction) return r->body;
+  bson_t *body = arena_bson(r->op->arena);
+  bson_copy_to_excluding_noinit(r->body, body, "readConcern", "startTransaction", NULL);
+  return body;
+}
+
 // A router asks by itself what the view leads to.
 bool views_run(struct request *r, bson_t *reply, struct error *err,
                bool (*run)(struct request *r, bson_t *reply, struct error *err)) {
@@ -194,10 +202,7 @@ bool views_run(struct request *r, bson_t *reply, struct error *err,
   bson_t *answer = arena_bson(r->op->arena);
   if (run(r, reply, err)) return true;
   if (r->has_shard_version || r->has_database_version || !view_of_error(r->op->arena, err, &v)) return false;
-  if (r->autocommit_given)
-    return error_set(err, ERR_OperationNotSupportedInTransaction,
-                     "a transaction on a member that is asked directly cannot read the view %s", r->ns);
-  if (!view_command(r->op->arena, r->body, &v, &command, err) ||
+  if (!view_command(r->op->arena, as_continued(r), &v, &command, err) ||
       !dispatch_local(n->dispatcher, r->op, r->db, command, answer, err))
     return false;
   bson_reinit(reply);

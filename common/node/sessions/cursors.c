@@ -10,6 +10,7 @@
 #include "common/net/reading/cursor_memory.h"
 #include "common/net/requests/known_fields.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/net/profiling/report.h"
 #include "common/node/internal.h"
 
@@ -326,11 +327,33 @@ void cursor_end(struct node *n, int64_t id) {
   if (c) kill_cursor(n, c, ERR_CursorNotFound);
 }
 
+// A router that gave up waiting for a cursor's id knows it by the key of its command.
+static bool has_key_of(const bson_t *command, const struct request *kill) {
+  int64_t key = doc_i64(command, "clientOperationKey", 0);
+  return key && key == doc_i64(kill->body, "clientOperationKey", 0);
+}
+
+static bool opens_by_key(void *request, const struct operation *op) {
+  const struct request *other = operation_request(op);
+  return other && other != request && has_key_of(other->body, request);
+}
+
+static bool kill_by_key(void *request, const void *key, size_t len, void *value) {
+  const struct request *r = request;
+  struct cursor *c = value;
+  if (has_key_of(c->command, r)) kill_cursor(request_node(r), c, ERR_CursorNotFound);
+  return true;
+}
+
 bool cursor_kill_command(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   bson_iter_t it, id;
   if (!doc_get(r->body, "cursors", &it) || !BSON_ITER_HOLDS_ARRAY(&it)) {
     return error_set(err, ERR_BadValue, "Field 'cursors' must be an array of cursor ids");
+  }
+  if (doc_has(r->body, "clientOperationKey")) {
+    map_each(n->cursors->by_id, kill_by_key, r);
+    operations_kill(n->loop, ERR_Interrupted, opens_by_key, r);
   }
   bson_t *killed = arena_bson(r->op->arena), *missing = arena_bson(r->op->arena), *none = arena_bson(r->op->arena);
   uint32_t n_killed = 0, n_missing = 0;

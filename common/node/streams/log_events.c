@@ -275,8 +275,13 @@ static bool read_change(void *ctx, const struct change *c) {
 static bool find_transaction(void *ctx, const struct change *c) {
   struct reading *r = ctx;
   if (strcmp(c->kind, "session") != 0 || doc_i64(&c->raw, "s", 0) >= 0) return true;
-  bson_t answer;
-  if (!doc_doc(&c->raw, "r", &answer) || doc_bool(&answer, "own", false)) return false; // of a router
+  bson_t answer, client;
+  if (!doc_doc(&c->raw, "r", &answer)) return false;
+  if (doc_doc(&answer, "told", &client)) {
+    r->in_transaction = doc_uuid(&client, "lsid", r->lsid);
+    r->txn_number = doc_i64(&client, "txnNumber", 0);
+  }
+  if (doc_bool(&answer, "own", false)) return false; // of a router
   r->decided_by = doc_str(&answer, "decidedBy", NULL);
   r->in_transaction = doc_uuid(&c->raw, "l", r->lsid);
   r->txn_number = doc_i64(&c->raw, "t", 0);

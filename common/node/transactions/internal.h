@@ -40,6 +40,7 @@ struct transaction {
   int32_t statements;         // that were carried out
   // A router's own, for a client's write: it goes on at once, or is gone.
   bool for_client;
+  const bson_t *told;         // {lsid, txnNumber} of that client, for change events; NULL = they name none
   int64_t rested_ms;          // since when no command uses it
   struct creation *creations; // creations.h; in its arena
 };

@@ -37,6 +37,7 @@ static bool write_document(struct request *r, struct transaction *t, const char 
   BSON_APPEND_UTF8(doc, "coordinator", coordinator);
   doc_append_ts(doc, "time", cluster_clock_tick(&t->node->clock));
   if (t->for_client) BSON_APPEND_BOOL(doc, "forClient", true);
+  if (t->told) BSON_APPEND_DOCUMENT(doc, "told", t->told);
   write_save(t->write, doc);
   bool ok = local_put(t->node, w, PREPARED_NS, doc, err) && write_commit(r->op, w, err);
   *proposed = write_last_index(w) != 0;
@@ -131,6 +132,8 @@ static void restore_one(struct operation *op, struct node *n, const bson_t *doc)
   struct transaction *t = transaction_restore(n, lsid, doc_i64(&id, "txnNumber", 0));
   t->coordinator = arena_strdup(t->arena, doc_str(doc, "coordinator", ""));
   t->for_client = doc_bool(doc, "forClient", false);
+  bson_t told;
+  if (doc_doc(doc, "told", &told)) t->told = doc_copy(t->arena, &told);
   note_client_write(t);
   while (!write_restore(transaction_write(t), doc))
     if (!op_sleep(op, AWAIT_MS, NULL)) return;

@@ -188,7 +188,7 @@ static void open_anew(struct transaction *t, int64_t txn_number) {
   t->term = repl_term(t->node->repl);
   t->started_ms = loop_now_ms(t->node->loop);
   transaction_times_begin(&t->times);
-  t->read_concern = NULL;
+  t->read_concern = t->told = NULL;
   t->coordinator = NULL;
   t->failed = t->given_up = t->prepared = t->confirmed = t->for_client = false;
   t->statements = 0;
@@ -217,7 +217,9 @@ static struct transaction *begin(struct request *r, struct error *err) {
     return NULL;
   }
   open_anew(t, r->txn_number);
-  t->for_client = r->has_shard_version && doc_has(r->body, "forClient");
+  bson_t client;
+  t->for_client = r->has_shard_version && doc_doc(r->body, "forClient", &client);
+  if (t->for_client && doc_bool(&client, "told", false)) t->told = doc_copy(t->arena, &client);
   use(t, r);
   bson_t concern;
   if (doc_doc(r->body, "readConcern", &concern)) t->read_concern = doc_copy(t->arena, &concern);
@@ -275,10 +277,20 @@ static bool end_older_of_client(const struct request *r, struct error *err) {
   return end_older(&client, err);
 }
 
+// What a statement asks for in turn ($lookup, a view's pipeline) is a part of it, and has its turn.
+static bool enter_nested(struct request *r, struct error *err) {
+  struct transaction *t = transaction_find(request_node(r), r->lsid);
+  if (!t || t->txn_number != r->txn_number || t->state != TRANSACTION_OPEN || !t->user)
+    return not_open(r, t, newest_number(r, t), err);
+  r->transaction = t;
+  return true;
+}
+
 bool transaction_enter(struct request *r, struct error *err) {
   if (!r->has_txn_number || r->command->flags & CMD_ENDS_TRANSACTION) return true;
   if (!r->autocommit_given) return end_older(r, err);
   if (!repl_in_office(request_node(r)->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
+  if (!r->conn) return enter_nested(r, err);
   if (!end_older_of_client(r, err)) return false;
   struct transaction *t = r->starts_transaction ? begin(r, err) : transaction_take(r, err);
   if (t && t->state == TRANSACTION_PREPARED) {
@@ -294,6 +306,7 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
   struct transaction *t = r->transaction;
   if (!t) return;
   r->transaction = NULL;
+  if (!r->conn) return; // the statement that asked goes on
   // Config servers, which check no versions, get none from a router.
   if (!err && (r->has_shard_version || r->has_database_version || !t->node->hooks.enter))
     BSON_APPEND_BOOL(reply, "readOnly", !transaction_wrote(t));

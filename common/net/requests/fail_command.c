@@ -1,21 +1,23 @@
-// configureFailPoint: {configureFailPoint: "failCommand", mode, data: {failCommands, appName, errorCode, errorLabels,
-// closeConnection, blockConnection, blockTimeMS, writeConcernError}}. failGetMoreAfterCursorCheckout is the same for
-// the getMores of change streams, with the labels that their errors have.
-#include "mongos/diagnostics/fail_command.h"
+// Counting commands, and failing them. See fail_command.h.
+#include "common/net/requests/fail_command.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "common/net/profiling/client.h"
 #include "common/net/requests/transaction_protocol.h"
 #include "common/net/streams/output.h"
 
+#define BEFORE_COMMIT "failBeforeCommitExceptionCode"
+
 struct fail_command {
   int64_t skip, times; // matching commands that still pass; that still fail (INT64_MAX: all)
   int64_t entered;
   bool in_streams; // failGetMoreAfterCursorCheckout
+  bool in_writes;  // onPrimaryTransactionalWrite
   bson_t *data;
 };
 
@@ -25,9 +27,11 @@ void fail_command_free(struct fail_command *f) {
   free(f);
 }
 
-static bool names_command(const struct fail_command *f, const struct command *c) {
+static bool names_command(const struct fail_command *f, const struct request *r) {
+  const struct command *c = r->command;
   const bson_t *data = f->data;
   if (f->in_streams) return strcmp(c->name, "getMore") == 0;
+  if (f->in_writes) return c->flags & CMD_WRITE && r->has_txn_number && !r->autocommit_given;
   bson_t names;
   bson_iter_t it;
   for (bool more = doc_doc(data, "failCommands", &names) && bson_iter_init(&it, &names); more && bson_iter_next(&it);) {
@@ -44,8 +48,8 @@ static bool names_client(const bson_t *data, const struct request *r) {
 
 // Counts the command when it is one that is to fail.
 static bool strikes(struct fail_command *f, const struct request *r) {
-  if (f == NULL || r->command == NULL || f->times == 0) return false;
-  if (!names_command(f, r->command) || !names_client(f->data, r)) return false;
+  if (r->conn == NULL || r->command == NULL || f->times == 0) return false;
+  if (!names_command(f, r) || !names_client(f->data, r)) return false;
   if (f->skip > 0) {
     f->skip--;
     return false;
@@ -63,10 +67,11 @@ static bool undoes_commit(const struct request *r, int32_t code) {
          transaction_error_label(&statement, code) != NULL;
 }
 
-static bool fail(const struct request *r, const bson_t *data, struct error *err) {
+static bool fail(const struct request *r, const struct fail_command *f, int32_t code, struct error *err) {
+  const bson_t *data = f->data;
   bson_iter_t labels;
-  error_set(err, (int32_t)doc_i64(data, "errorCode", 0), "Failing command via 'failCommand' failpoint");
-  if (router_of(r)->fail_command->in_streams) return stream_label_error(err, r->op->arena);
+  error_set(err, code, "Failing command via 'failCommand' failpoint");
+  if (f->in_streams) return stream_label_error(err, r->op->arena);
   bool given = doc_get(data, "errorLabels", &labels);
   if (!given && !undoes_commit(r, err->code)) return false;
   bson_t *extra = arena_bson(r->op->arena), list;
@@ -80,27 +85,44 @@ static bool fail(const struct request *r, const bson_t *data, struct error *err)
   return error_extra(err, r->op->arena, extra);
 }
 
-bool fail_command_before(struct request *r, struct error *err) {
-  struct fail_command *f = router_of(r)->fail_command;
-  if (f == NULL || doc_has(f->data, "writeConcernError") || !strikes(f, r)) return true;
-  const bson_t *data = doc_copy(r->op->arena, f->data); // it may be set anew while this one waits
+static bool comes_after(const struct fail_command *f) {
+  return f->in_writes ? !doc_has(f->data, BEFORE_COMMIT) : doc_has(f->data, "writeConcernError");
+}
+
+bool fail_command_before(struct fail_command *f, struct request *r, struct error *err) {
+  if (f == NULL || comes_after(f) || !strikes(f, r)) return true;
+  struct fail_command kept = *f; // it may be set anew while this one waits
+  bson_t *data = kept.data = arena_bson(r->op->arena);
+  bson_concat(data, f->data);
   if (doc_bool(data, "blockConnection", false) && !op_sleep(r->op, doc_i64(data, "blockTimeMS", 0), err)) return false;
-  if (doc_bool(data, "closeConnection", false) && r->conn != NULL) {
+  if (doc_bool(data, "closeConnection", kept.in_writes)) {
     connection_close(r->conn);
     return error_set(err, ERR_ClientDisconnect,
                      "Failing command via 'failCommand' failpoint: the connection is closed");
   }
-  return !doc_has(data, "errorCode") || fail(r, data, err);
+  int32_t code = (int32_t)doc_i64(data, kept.in_writes ? BEFORE_COMMIT : "errorCode", 0);
+  return code == 0 || fail(r, &kept, code, err);
 }
 
-void fail_command_after(struct request *r, bson_t *reply) {
-  struct fail_command *f = router_of(r)->fail_command;
+// A repetition that is answered from the session's records writes nothing.
+static bool after_write(struct fail_command *f, struct request *r, const bson_t *reply) {
+  if (doc_has(reply, "retriedStmtIds") || doc_has(reply, "retriedStmtId") || !strikes(f, r) ||
+      !doc_bool(f->data, "closeConnection", true))
+    return true;
+  connection_close(r->conn);
+  return false;
+}
+
+bool fail_command_after(struct fail_command *f, struct request *r, bson_t *reply) {
   bson_t concern;
   bson_iter_t labels;
-  if (f == NULL || !doc_doc(f->data, "writeConcernError", &concern) || doc_has(reply, "writeConcernError")) return;
-  if (!strikes(f, r)) return;
+  if (f == NULL || !comes_after(f)) return true;
+  if (f->in_writes) return after_write(f, r, reply);
+  if (!doc_doc(f->data, "writeConcernError", &concern) || doc_has(reply, "writeConcernError") || !strikes(f, r))
+    return true;
   bson_append_document(reply, "writeConcernError", -1, &concern);
   if (doc_get(f->data, "errorLabels", &labels)) doc_append_iter(reply, "errorLabels", &labels);
+  return true;
 }
 
 // --- the command ---
@@ -120,9 +142,9 @@ static bool read_mode(const struct request *r, struct fail_command *f, struct er
 }
 
 static bool check_data(const bson_t *data, struct error *err) {
-  static const char *const known[] = {"failCommands",    "appName",           "errorCode",
-                                      "errorLabels",     "closeConnection",   "blockTimeMS",
-                                      "blockConnection", "writeConcernError", NULL};
+  static const char *const known[] = {"failCommands",    "appName",     "errorCode",       "errorLabels",
+                                      "closeConnection", "blockTimeMS", "blockConnection", "writeConcernError",
+                                      BEFORE_COMMIT,     NULL};
   bson_iter_t it;
   for (bool more = bson_iter_init(&it, data); more && bson_iter_next(&it);) {
     const char *const *name = known;
@@ -132,29 +154,20 @@ static bool check_data(const bson_t *data, struct error *err) {
   return true;
 }
 
-static bool configure_fail_point(struct request *r, bson_t *reply, struct error *err) {
-  struct router *rt = router_of(r);
-  if (!rt->test_commands) return error_set(err, ERR_CommandNotFound, "no such command: '%s'", r->name);
-  struct fail_command next = {.in_streams = r->coll != NULL && strcmp(r->coll, "failGetMoreAfterCursorCheckout") == 0};
-  if (r->coll == NULL || (!next.in_streams && strcmp(r->coll, "failCommand") != 0)) {
-    return error_set(err, ERR_BadValue, "fail point '%s' is not known", r->coll != NULL ? r->coll : "");
-  }
+bool fail_command_configure(struct fail_command **f, struct request *r, bson_t *reply, struct error *err) {
+  const char *name = r->coll != NULL ? r->coll : "";
+  struct fail_command next = {.in_streams = strcmp(name, "failGetMoreAfterCursorCheckout") == 0,
+                              .in_writes = strcmp(name, "onPrimaryTransactionalWrite") == 0};
+  if (!next.in_streams && !next.in_writes && strcmp(name, "failCommand") != 0)
+    return error_set(err, ERR_BadValue, "fail point '%s' is not known", name);
   bson_t data = BSON_INITIALIZER;
-  if (!read_mode(r, &next, err)) return false;
   (void)doc_doc(r->body, "data", &data);
-  if (!check_data(&data, err)) return false;
-  if (rt->fail_command != NULL) next.entered = rt->fail_command->entered;
-  fail_command_free(rt->fail_command);
-  rt->fail_command = calloc(1, sizeof next);
-  if (rt->fail_command == NULL) abort();
+  if (!read_mode(r, &next, err) || !check_data(&data, err)) return false;
+  if (*f != NULL) next.entered = (*f)->entered;
+  fail_command_free(*f);
+  *f = object_new(sizeof next);
   next.data = bson_copy(&data);
-  *rt->fail_command = next;
+  **f = next;
   doc_append_num(reply, "count", next.entered);
   return true;
 }
-
-const struct command router_test_commands[] = {
-    {"configureFailPoint", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, configure_fail_point,
-     "lets commands fail (tests only)"},
-    {NULL, NULL, 0, NULL, NULL},
-};
