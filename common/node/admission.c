@@ -79,6 +79,7 @@ static const char *label_of(const struct node *n, const struct request *r, int32
 
 static void append_labels(struct node *n, const struct request *r, bson_t *reply, const struct error *err) {
   if (!r->has_txn_number || doc_has(reply, "errorLabels")) return;
+  if (!err && r->autocommit_given && !(r->command->flags & CMD_ENDS_TRANSACTION)) return; // only its end has a concern
   const char *label = label_of(n, r, code_of_reply(reply, err));
   if (!label) return;
   bson_t labels;

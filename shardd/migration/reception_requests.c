@@ -148,7 +148,9 @@ static bool recv_chunk_commit(struct request *r, bson_t *reply, struct error *er
                      doc_str(r->body, "sessionId", ""));
   ask_commit(x, r);
   bool ok = true;
-  while (ok && !committed(x) && !x->ended) ok = event_wait(r->op, &x->changed, err);
+  // invariant: the donor, whose section holds, hears of a failure at once: clearing up here waits for transactions,
+  // which may wait for that section.
+  while (ok && !committed(x) && !x->ended && !x->error.code) ok = event_wait(r->op, &x->changed, err);
   if (ok && !committed(x))
     ok = error_set(err, ERR_CommandFailed, "The range could not be adopted: %s", error_text(&x->error, r->op->arena));
   if (ok) report(x, r->op->arena, reply);

@@ -143,6 +143,20 @@ static void no_write_behind_the_critical_section(void **state) {
   assert_int_equal(raw_count(&a, "db", "c", "{'v':0}"), 1);
 }
 
+// The recipient cannot take the range while a transaction has the collection there: the donor's writers go on.
+static void open_on_the_recipient(void **state) {
+  struct pending move;
+  reset(true);
+  MUST(&a, "admin", "{'moveChunk':'db.c','find':{'k':-1},'to':'sh2'}");
+  pending_start_until(&move, &cluster.routers[1], MOVE, &cluster.shards[0], "moveChunkHangAtStep4");
+  MUST(&a, "db", "{'insert':'c','documents':[{'k':-1}]," FIRST "}", ++number);
+  point_set(&cluster.shards[0], "moveChunkHangAtStep4", "off");
+  MUST(&b, "db", "{" INCREMENT ",'maxTimeMS':20000}");
+  MUST(&a, "admin", "{'commitTransaction':1," NEXT "}", number);
+  (void)pending_join(&move);
+  assert_int_equal(raw_count(&a, "db", "c", "{'$or':[{'v':1},{'k':-1}]}"), 2);
+}
+
 static void change_key(int from, int to) {
   bson_t reply;
   assert_true(raw_command(&a, "db", &reply,
@@ -201,6 +215,7 @@ int main(void) {
       cmocka_unit_test(another_collection_takes_the_name),
       cmocka_unit_test(within_the_critical_section),
       cmocka_unit_test(no_write_behind_the_critical_section),
+      cmocka_unit_test(open_on_the_recipient),
       cmocka_unit_test(a_document_comes_back_to_its_orphan),
       cmocka_unit_test(events_of_a_document_that_moves),
   };

@@ -9,7 +9,8 @@ enum { PATIENCE_MS = 5000 };
 
 void proposals_init(struct proposals *ps, struct cluster_clock *clock, uint64_t (*submit)(void *ctx, struct entry *e),
                     void *ctx) {
-  *ps = (struct proposals){.refusal = ERR_NotWritablePrimary, .clock = clock, .submit = submit, .ctx = ctx};
+  *ps = (struct proposals){
+      .refusal = ERR_NotWritablePrimary, .patience_ms = PATIENCE_MS, .clock = clock, .submit = submit, .ctx = ctx};
   ps->end = &ps->first;
   lock_table_init(&ps->locks);
 }

@@ -373,6 +373,7 @@ static void test_failing(void **state) {
 
 // Who wants a namespace alone ends the transactions that have it after a while; background work does not.
 static void patience(struct operation *op, struct world *w) {
+  assert_true(w->r->proposals.patience_ms > 1000);
   w->r->proposals.patience_ms = 10;
   for (int patient = 0; patient < 2; patient++) {
     struct write *held = write_begin_held(op->arena, w->r), *alone = write_begin(op, w->r);
