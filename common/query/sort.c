@@ -21,7 +21,7 @@ static bool parse_direction(struct arena *a, const bson_iter_t *at, bool *descen
             : value_equals_text(what, "geoNearDistance") ? META_DISTANCE
                                                          : -1;
     if (*kind < 0) return error_set(err, 31138, "Illegal $meta sort: %s", value_text(a, v));
-    *descending = *kind == META_SCORE;
+    *descending = true; // distances, too
     return !bson_iter_next(&meta) ||
            error_set(err, ERR_FailedToParse, "Cannot have additional keys in a $meta sort specification");
   }
@@ -207,8 +207,7 @@ static void expand(struct search *x, struct cursor *at, const bool *is_element) 
 }
 
 static bson_value_t metadata_of(const struct sort *s, const bson_t *doc, enum metadata_kind kind) {
-  bson_value_t v = s->metadata ? s->metadata->value[kind] : value_null();
-  if (!s->metadata && !doc_value(doc, METADATA_FIELD, &v)) return value_null();
+  bson_value_t v = s->metadata ? s->metadata->value[kind] : metadata_field(doc, kind);
   return value_is_missing(&v) ? value_null() : v;
 }
 

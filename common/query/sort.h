@@ -19,7 +19,7 @@ struct sort;
 struct sort *sort_parse(struct arena *a, const bson_t *spec, struct error *err);
 const bson_t *sort_pattern(const struct sort *s);
 // Where {$meta: ...} comes from; err Location40218: it is not there. Without this a router takes what shards wrote into
-// the documents (METADATA_FIELD).
+// the documents (metadata_write()).
 struct metadata;
 bool sort_describe_by(struct sort *s, struct metadata *m, struct error *err);
 bool sort_by_metadata(const struct sort *s);                  // whether it has such a field
@@ -40,6 +40,8 @@ int sort_key_values_compare(const struct sort *s, const bson_t *a, const bson_t 
 struct sorter;
 struct sorter *sorter_new(struct arena *a, const struct sort *s,
                           size_t limit); // limit 0 = all; keeps the first `limit`
+// Each document is kept with what *m says when it is added, and *m says that again when it is given.
+void sorter_keep_metadata(struct sorter *x, struct metadata *m);
 // Copies doc. err also: BadValue "cannot sort with keys that are parallel arrays", Location16746 for a path like "a.0"
 // that is an element and a field of another one.
 bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err);

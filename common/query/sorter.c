@@ -10,13 +10,14 @@
 #include "common/query/values.h"
 
 struct entry {
-  uint8_t *bytes; // malloc'd: the key, the document, and its text score as a double
-  size_t key_len, doc_len;
+  uint8_t *bytes; // malloc'd: the key, the document, and its metadata as another if they are kept
+  size_t key_len, value_len;
   uint64_t at; // order of arrival, so that equal keys keep it
 };
 
 struct sorter {
   const struct sort *sort;
+  struct metadata *metadata; // NULL: not kept
   size_t limit;
   struct entry *entries;
   size_t n, cap, next;
@@ -88,15 +89,16 @@ static void sift_up(struct sorter *x) {
 }
 
 static size_t entry_bytes(const struct entry *e) {
-  return e->key_len + e->doc_len + sizeof(double) + sizeof *e;
+  return e->key_len + e->value_len + sizeof *e;
 }
 
-static bool add_entry(struct sorter *x, struct key key, struct key doc, const void *score, struct error *err) {
-  struct entry e = {malloc(key.len + doc.len + sizeof(double)), key.len, doc.len, x->arrived++};
+static bool add_entry(struct sorter *x, struct key key, struct key doc, const bson_t *metadata, struct error *err) {
+  size_t value_len = doc.len + (metadata ? metadata->len : 0);
+  struct entry e = {malloc(key.len + value_len), key.len, value_len, x->arrived++};
   if (!e.bytes) return error_set(err, ERR_ExceededMemoryLimit, "no memory for sorting");
   if (key.len) memcpy(e.bytes, key.data, key.len);
   memcpy(e.bytes + key.len, doc.data, doc.len);
-  memcpy(e.bytes + key.len + doc.len, score, sizeof(double));
+  if (metadata) memcpy(e.bytes + key.len + doc.len, bson_get_data(metadata), metadata->len);
   x->bytes += entry_bytes(&e);
   x->entries = array_grow(x->entries, &x->cap, x->n + 1, sizeof *x->entries);
   x->entries[x->n++] = e;
@@ -108,8 +110,18 @@ static void release(struct entry *e) {
   e->bytes = NULL;
 }
 
-static struct metadata *scored(const struct sorter *x) {
-  return x->sort && x->sort->metadata && x->sort->metadata->asked[META_SCORE] ? x->sort->metadata : NULL;
+void sorter_keep_metadata(struct sorter *x, struct metadata *m) {
+  x->metadata = metadata_asked(m) ? m : NULL;
+}
+
+static bool add_document(struct sorter *x, struct key key, const bson_t *doc, struct error *err) {
+  struct key bytes = {bson_get_data(doc), doc->len};
+  if (!x->metadata) return add_entry(x, key, bytes, NULL, err);
+  bson_t metadata = BSON_INITIALIZER;
+  metadata_write(x->metadata, &metadata);
+  bool ok = add_entry(x, key, bytes, &metadata, err);
+  bson_destroy(&metadata);
+  return ok;
 }
 
 static bool make_key(struct sorter *x, const bson_t *doc, struct error *err) {
@@ -142,8 +154,7 @@ bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct e
     swap(last, &x->entries[--x->n]);
     sift_down(x);
   }
-  double score = scored(x) ? value_double(&scored(x)->value[META_SCORE]) : 0;
-  if (!add_entry(x, key, (struct key){bson_get_data(doc), doc->len}, &score, err)) return false;
+  if (!add_document(x, key, doc, err)) return false;
   if (x->limit) sift_up(x);
   return x->bytes <= x->spill->memory || spill_begin(x->spill, err);
 }
@@ -161,10 +172,16 @@ const bson_t *sorter_next(struct sorter *x) {
   if (x->next) release(&x->entries[x->next - 1]);
   if (x->next == x->n) return NULL;
   const struct entry *e = &x->entries[x->next++];
-  double score;
-  doc_view(&x->current, e->bytes + e->key_len, e->doc_len);
-  memcpy(&score, e->bytes + e->key_len + e->doc_len, sizeof score);
-  if (scored(x)) scored(x)->value[META_SCORE] = value_real(score);
+  const uint8_t *doc = e->bytes + e->key_len;
+  uint32_t len;
+  memcpy(&len, doc, sizeof len);
+  len = BSON_UINT32_FROM_LE(len);
+  doc_view(&x->current, doc, len);
+  if (x->metadata) {
+    bson_t metadata;
+    doc_view(&metadata, doc + len, e->value_len - len);
+    metadata_read(x->metadata, &metadata);
+  }
   return &x->current;
 }
 
@@ -183,7 +200,7 @@ static bool write_run(struct sorter *x, struct error *err) {
   if (!sort_entries(x, x->spill->budget, err)) return false;
   for (size_t i = 0; i < x->n; i++) {
     struct entry *e = &x->entries[i];
-    struct tape_record r = {{e->bytes, e->key_len}, {e->bytes + e->key_len, e->doc_len + sizeof(double)}};
+    struct tape_record r = {{e->bytes, e->key_len}, {e->bytes + e->key_len, e->value_len}};
     if (!runs_add(x->runs, r, err)) return false;
     release(e);
   }
@@ -202,8 +219,7 @@ static bool read_block(struct sorter *x, struct error *err) {
       x->state = MERGED;
       break;
     }
-    struct key doc = {r->value.data, r->value.len - sizeof(double)};
-    if (!add_entry(x, r->key, doc, doc.data + doc.len, err)) return false;
+    if (!add_entry(x, r->key, r->value, NULL, err)) return false;
   }
   return true;
 }

@@ -49,7 +49,7 @@ void pipeline_start(struct pipeline *p, struct doc_source source) {
 }
 
 struct metadata *pipeline_metadata(const struct pipeline *p) {
-  return p->vars->metadata;
+  return p->vars ? p->vars->metadata : NULL;
 }
 
 struct budget *pipeline_budget(const struct pipeline *p) {
@@ -81,9 +81,23 @@ static bool pull_from(struct pipeline *p, size_t end, const bson_t **doc, struct
   return true;
 }
 
-bool stage_pull(struct stage *s, const bson_t **doc, struct error *err) {
-  arena_reset(s->scratch);
+void stage_recall_metadata(const struct stage *s) {
+  memcpy(pipeline_metadata(s->pipeline)->value, s->pulled, sizeof s->pulled);
+}
+
+// The stages before find the metadata as they left them: an $unwind gives several documents with the same.
+static bool pull_described(struct stage *s, struct metadata *m, const bson_t **doc, struct error *err) {
+  stage_recall_metadata(s);
   if (!pull_from(s->pipeline, s->at, doc, err)) return false;
+  if (!*doc) metadata_forget(m);
+  memcpy(s->pulled, m->value, sizeof s->pulled);
+  return true;
+}
+
+bool stage_pull(struct stage *s, const bson_t **doc, struct error *err) {
+  struct metadata *m = pipeline_metadata(s->pipeline);
+  arena_reset(s->scratch);
+  if (!(metadata_asked(m) ? pull_described(s, m, doc, err) : pull_from(s->pipeline, s->at, doc, err))) return false;
   return !s->narrow || !*doc || transform_apply(s->narrow, s->scratch, *doc, doc, err);
 }
 
@@ -108,6 +122,7 @@ struct spill *stage_spill(struct stage *s, enum spill_kind kind) {
 struct sorter *stage_sorter(struct stage *s, struct arena *a, const struct sort *by, int64_t limit) {
   struct sorter *x = sorter_new(a, by, (uint64_t)limit < SIZE_MAX ? (size_t)limit : 0);
   sorter_spill_to(x, stage_spill(s, SPILL_SORT));
+  sorter_keep_metadata(x, pipeline_metadata(s->pipeline));
   return x;
 }
 

@@ -3,6 +3,7 @@
 #ifndef SHARDLET_QUERY_PIPELINE_INTERNAL_H
 #define SHARDLET_QUERY_PIPELINE_INTERNAL_H
 
+#include "common/query/metadata.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/values.h"
 
@@ -58,6 +59,7 @@ struct stage {
   const struct transform *narrow; // leaves what is needed of the documents that it pulls; NULL: all is
   struct spill spill;             // see stage_spill()
   struct stage_effort effort;
+  bson_value_t pulled[META_KINDS]; // the metadata of the document that it pulled last
 };
 
 struct pipeline {
@@ -92,7 +94,7 @@ extern const struct stage_type STAGES_GROUP_ENDS[];
 extern const struct stage_type STAGES_WINDOW[];
 extern const struct stage_type STAGES_FILL[];
 extern const struct stage_type STAGES_GEO_NEAR[];           // stage_geo_near.c
-extern const struct stage_type STAGES_SCORE[];              // stage_score.c
+extern const struct stage_type STAGES_METADATA[];           // stage_metadata.c
 extern const struct stage_type STAGES_EXTERNAL[];           // stages_external.c: initial stages, refused ones
 const struct stage_type *stage_type_find(const char *name); // stage_table.c, which lists these tables; NULL: none
 
@@ -112,6 +114,7 @@ struct arena *stage_arena(const struct stage *s); // another one, to be reset at
 
 // The next document of the stage before; empties the stage's scratch first.
 bool stage_pull(struct stage *s, const bson_t **doc, struct error *err);
+void stage_recall_metadata(const struct stage *s); // that document is the present one again
 
 // The stage's memory and disk.
 struct spill *stage_spill(struct stage *s, enum spill_kind kind);
@@ -135,6 +138,9 @@ struct facet {
   struct facet *next;
 };
 const struct facet *stage_facets_of(const struct stage *s); // NULL: no $facet, nor a half of one
+
+#define STAGE_CARRY_METADATA "$_internalCarryScore"
+#define STAGE_TAKE_METADATA "$_internalTakeScore"
 
 // The field in which $_internalSampleLots, a shard's half of $sample, tells what a document drew.
 #define SAMPLE_LOT "\x01lot"

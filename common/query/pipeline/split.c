@@ -18,7 +18,7 @@ struct half {
 
 struct halves {
   struct arena *arena;
-  bool scored; // text scores are asked for, which only a plain stream of documents carries
+  bool described; // metadata are asked for, which only a plain stream of documents carries
   struct half shards, merger;
   const bson_t *merge_sort;
   bool divided; // some stage needs the documents of all shards
@@ -72,7 +72,7 @@ static void narrow_shards(struct halves *h, struct stages rest) {
 
 static void keep_group_ends(struct halves *h, struct stages rest) {
   bool last;
-  if (h->scored || !rest.n || !stage_group_takes_ends(rest.at[0], &last)) return;
+  if (h->described || !rest.n || !stage_group_takes_ends(rest.at[0], &last)) return;
   struct dependencies d = {.arena = h->arena};
   bson_value_t id = stage_option(rest.at[0], "_id");
   depend_on_expression(&d, &id);
@@ -86,7 +86,7 @@ static void keep_group_ends(struct halves *h, struct stages rest) {
 
 // --- dividing a stage ---
 
-static struct halves split(struct arena *a, struct stages list, bool scored);
+static struct halves split(struct arena *a, struct stages list, bool described);
 
 static void divide_group(struct halves *h, const struct stage *s) {
   append(&h->shards, "$group", value_doc(stage_group_partial(h->arena, s)));
@@ -118,7 +118,7 @@ static struct stages facet_stages(struct arena *a, struct stage *sort, const str
 
 // Splits each facet. false: one needs all documents on the router, so the others may as well read them there.
 static bool divide_facet(struct halves *h, struct stage *sort, const struct stage *s) {
-  if (h->scored || !stage_is(s, "$facet")) return false;
+  if (h->described || !stage_is(s, "$facet")) return false;
   bson_t *shards = arena_bson(h->arena), *merger = arena_bson(h->arena);
   for (const struct facet *f = stage_facets_of(s); f; f = f->next) {
     struct halves part = split(h->arena, facet_stages(h->arena, sort, f->pipeline), false);
@@ -168,8 +168,9 @@ static size_t count_for_shards(struct stages list) {
   return n;
 }
 
-static struct halves split(struct arena *a, struct stages list, bool scored) {
-  struct halves h = {.arena = a, .scored = scored, .shards.stages = arena_bson(a), .merger.stages = arena_bson(a)};
+static struct halves split(struct arena *a, struct stages list, bool described) {
+  struct halves h = {
+      .arena = a, .described = described, .shards.stages = arena_bson(a), .merger.stages = arena_bson(a)};
   size_t n = count_for_shards(list);
   for (size_t i = 0; i < n; i++) append_stage(&h.shards, list.at[i]);
   h.divided = n < list.n;
@@ -184,10 +185,11 @@ static struct halves split(struct arena *a, struct stages list, bool scored) {
 }
 
 void pipeline_split(struct arena *a, const struct pipeline *p, struct pipeline_split *out) {
-  struct halves h = split(a, (struct stages){p->stages, p->n}, p->vars->metadata->asked[META_SCORE]);
-  if (h.scored && h.divided) {
-    if (!h.partial) append(&h.shards, "$_internalCarryScore", value_int32(1));
-    prepend(a, &h.merger, "$_internalTakeScore", value_int32(1));
+  int kinds = metadata_asked(p->vars->metadata);
+  struct halves h = split(a, (struct stages){p->stages, p->n}, kinds != 0);
+  if (h.described && h.divided) {
+    if (!h.partial) append(&h.shards, STAGE_CARRY_METADATA, value_int32(kinds));
+    prepend(a, &h.merger, STAGE_TAKE_METADATA, value_int32(kinds));
   }
   *out = (struct pipeline_split){h.shards.stages, h.merger.stages, h.merge_sort};
 }

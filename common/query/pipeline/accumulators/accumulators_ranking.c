@@ -6,6 +6,7 @@
 #include "common/query/pipeline/accumulators/quantiles.h"
 #include "common/query/pipeline/accumulators/ranking.h"
 #include "common/query/type_names.h"
+#include "common/query/variables.h"
 
 // --- what all of them have in common ---
 
@@ -187,8 +188,9 @@ static bool parse_sorted(struct accumulator_parser *p, const bson_value_t *arg, 
   bson_t pattern;
   doc_view(&pattern, by->value.v_doc.data, by->value.v_doc.data_len);
   out->sort = sort_parse(p->arena, &pattern, p->err);
-  if (out->sort) sort_collate(out->sort, out->collation);
-  return out->sort && (!several || parse_n(p, &args[2].v, out)) && parse_input(p, &args[0].v, out);
+  if (!out->sort || !sort_describe_by(out->sort, p->vars->metadata, p->err)) return false;
+  sort_collate(out->sort, out->collation);
+  return (!several || parse_n(p, &args[2].v, out)) && parse_input(p, &args[0].v, out);
 }
 
 static bool parse_several(struct accumulator_parser *p, const bson_value_t *arg, struct accumulator_call *out) {

@@ -130,7 +130,7 @@ struct asking {
 };
 
 struct local_doc {
-  const bson_t *doc;
+  const bson_t *doc, *metadata;
   struct probe *probe;
 };
 
@@ -248,7 +248,8 @@ static bool take_docs(struct join *j, struct error *err) {
     struct probe *p = probe_of(j, doc, err);
     if (!p) return false;
     j->docs = arena_grow(j->arena, j->docs, j->n_docs, &j->cap_docs, sizeof *j->docs);
-    j->docs[j->n_docs++] = (struct local_doc){doc, p};
+    j->docs[j->n_docs++] =
+        (struct local_doc){doc, metadata_written(pipeline_metadata(j->stage->pipeline), j->arena), p};
   }
   if (j->want < LARGEST_BATCH) j->want *= 2;
   return true;
@@ -329,6 +330,7 @@ bool join_next(struct join *j, const bson_t **doc, struct error *err) {
   }
   const struct local_doc *next = &j->docs[j->at++];
   *doc = next->doc;
+  metadata_read(pipeline_metadata(j->stage->pipeline), next->metadata);
   j->next_partner = 0;
   if (!j->apart) return true;
   end_read(j);

@@ -21,12 +21,13 @@ struct bucket_auto {
   // Running.
   struct sorter *sorted; // {k: what it is sorted by, i: how many came before it, d: the document}
   size_t n;
-  const bson_t *ahead;  // the next of them, NULL at the end
-  bson_value_t key;     // ... and its k
-  int64_t given;        // buckets
-  bson_value_t last;    // the boundary between the bucket before and the next, by granularity
-  struct arena *bucket; // of the one being made
-  struct sorter *taken; // its documents, in the order in which they came: so $push and $first are to see them
+  const bson_t *ahead;      // the next of them, NULL at the end
+  bson_value_t key;         // ... and its k
+  struct metadata metadata; // ... and its metadata
+  int64_t given;            // buckets
+  bson_value_t last;        // the boundary between the bucket before and the next, by granularity
+  struct arena *bucket;     // of the one being made
+  struct sorter *taken;     // its documents, in the order in which they came: so $push and $first are to see them
 };
 
 // --- parsing ---
@@ -147,6 +148,7 @@ static bool keep(struct stage *s, struct bucket_auto *b, const bson_t *doc, stru
 static bool look_ahead(struct stage *s, struct bucket_auto *b, struct error *err) {
   if (!stage_next_sorted(b->sorted, &b->ahead, err)) return false;
   if (b->ahead) doc_value(b->ahead, "k", &b->key);
+  b->metadata = *pipeline_metadata(s->pipeline);
   return budget_spend(pipeline_budget(s->pipeline), 4, err);
 }
 
@@ -165,6 +167,7 @@ static bool take_one(struct stage *s, struct bucket_auto *b, struct error *err) 
   uint64_t arrival = BSON_UINT64_TO_BE((uint64_t)doc_i64(b->ahead, "i", 0));
   bson_t doc;
   doc_doc(b->ahead, "d", &doc);
+  *pipeline_metadata(s->pipeline) = b->metadata;
   return sorter_add_by(b->taken, (struct key){(const uint8_t *)&arrival, sizeof arrival}, &doc, err) &&
          sorter_work(b->taken, err) && look_ahead(s, b, err);
 }
@@ -241,6 +244,7 @@ static bool next_bucket_auto(struct stage *s, const bson_t **doc, struct error *
   doc_append_value(&id, "max", &max);
   bson_append_document_end(out, &id);
   if (!fill(s, b, out, err)) return false;
+  metadata_forget(pipeline_metadata(s->pipeline));
   b->given++;
   *doc = out;
   return true;

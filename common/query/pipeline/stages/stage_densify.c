@@ -374,6 +374,7 @@ static bool generate(struct stage *s, struct densify *d, struct partition *p, co
                      MAX_GENERATED + 1, MAX_GENERATED);
   }
   doc_append_value(from, "v", &p->next);
+  metadata_forget(pipeline_metadata(s->pipeline));
   return transform_apply(p->make, s->scratch, from, doc, err) && advance(d, p, &p->next, s->scratch, err);
 }
 
@@ -403,6 +404,7 @@ static bool next_densify(struct stage *s, const bson_t **doc, struct error *err)
       int order = value_compare(&p->next, &d->value);
       if (order < 0 && below(&p->next, &d->upper)) return generate(s, d, p, doc, err);
       if (order == 0 && !advance(d, p, &d->value, s->scratch, err)) return false;
+      stage_recall_metadata(s);
       *doc = d->held;
       d->held = NULL;
       return true;

@@ -10,8 +10,9 @@
 struct facet_stage {
   struct facet *first;
   struct columns *kept;
-  struct column *docs; // all input documents; NULL: not read yet
-  size_t at;           // of the facet that reads them
+  struct column *docs;      // all input documents; NULL: not read yet
+  struct column *described; // their metadata; NULL: none is asked for
+  size_t at;                // of the facet that reads them
   const struct facet *reading;
   bool merging;
   bson_t current;
@@ -53,17 +54,23 @@ static bool keep_all(struct stage *s, struct facet_stage *f, struct error *err) 
   const bson_t *doc;
   f->kept = columns_new(s->pipeline->arena, stage_spill(s, SPILL_GROUP));
   f->docs = column_new(f->kept);
+  const struct metadata *m = pipeline_metadata(s->pipeline);
+  if (metadata_asked(m)) f->described = column_new(f->kept);
   for (;;) {
     if (!stage_pull(s, &doc, err)) return false;
     if (!doc) return true;
-    if (!column_add(f->docs, value_doc(doc))) return columns_ok(f->kept, err);
+    if (!column_add(f->docs, value_doc(doc)) ||
+        (f->described && !column_add(f->described, value_doc(metadata_written(m, s->scratch)))))
+      return columns_ok(f->kept, err);
   }
 }
 
 static bool next_kept(void *ctx, const bson_t **doc, struct error *err) {
   struct facet_stage *f = ctx;
   for (*doc = NULL; !*doc && f->at < column_length(f->docs); f->at++) {
-    bson_t tagged;
+    bson_t tagged, metadata;
+    if (f->described)
+      metadata_read(pipeline_metadata(f->reading->pipeline), column_doc(f->described, f->at, &metadata));
     column_doc(f->docs, f->at, f->merging ? &tagged : &f->current);
     if (!columns_ok(f->kept, err)) return false;
     if (!f->merging || doc_doc(&tagged, f->reading->number, &f->current)) *doc = &f->current;
@@ -109,6 +116,7 @@ static bool next_facet(struct stage *s, const bson_t **doc, struct error *err) {
   }
   if (out->len > DOC_MAX_BYTES)
     return error_set(err, ERR_BSONObjectTooLarge, "the result of $facet is larger than 16 MB");
+  if (f->described) metadata_forget(pipeline_metadata(s->pipeline));
   *doc = out;
   return true;
 }

@@ -235,7 +235,6 @@ static bool next_group(struct stage *s, const bson_t **doc, struct error *err) {
   if (!g->ahead && g->given == g->n) return true;
   struct group *group = g->ahead ? read_group(s, g, err) : g->groups[g->given++];
   if (group) *doc = finish_group(s, g, group, g->partial, err);
-  memset(s->pipeline->vars->metadata->value, 0, sizeof s->pipeline->vars->metadata->value); // it was of others
   return *doc != NULL;
 }
 

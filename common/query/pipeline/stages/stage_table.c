@@ -15,7 +15,7 @@ const struct stage_type *stage_type_find(const char *name) {
       STAGES_SIMPLE,   STAGES_GROUP,       STAGES_DERIVED,  STAGES_UNWIND,     STAGES_FACET,
       STAGES_SAMPLE,   STAGES_LOOKUP,      STAGES_GRAPH,    STAGES_UNION,      STAGES_WRITING,
       STAGES_REDACT,   STAGES_BUCKET_AUTO, STAGES_DENSIFY,  STAGES_WINDOW,     STAGES_FILL,
-      STAGES_GEO_NEAR, STAGES_SCORE,       STAGES_EXTERNAL, STAGES_GROUP_ENDS,
+      STAGES_GEO_NEAR, STAGES_METADATA,    STAGES_EXTERNAL, STAGES_GROUP_ENDS,
   };
   for (size_t i = 0; i < sizeof tables / sizeof(const struct stage_type *); i++) {
     const struct stage_type *t = find_in(tables[i], name);

@@ -59,6 +59,18 @@ static bool parse_union_with(struct stage_parser *p, struct stage *s, bool *adde
   return stage_check_sub_pipeline(p, "$unionWith", u->stages, NULL);
 }
 
+static const bson_t *stages_to_run(const struct stage *s, const struct union_with *u) {
+  struct arena *a = s->pipeline->arena;
+  int kinds = metadata_asked(pipeline_metadata(s->pipeline));
+  if (!kinds) return u->stages;
+  bson_t *stages = arena_bson(a), *carry = arena_bson(a);
+  BSON_APPEND_INT32(carry, STAGE_CARRY_METADATA, kinds);
+  bson_concat(stages, u->stages);
+  const char *index = arena_printf(a, "%u", bson_count_keys(stages));
+  BSON_APPEND_DOCUMENT(stages, index, carry);
+  return stages;
+}
+
 static bool next_union_with(struct stage *s, const bson_t **doc, struct error *err) {
   struct union_with *u = s->state;
   *doc = NULL;
@@ -68,10 +80,14 @@ static bool next_union_with(struct stage *s, const bson_t **doc, struct error *e
     if (*doc) return true;
     u->source_ended = true;
     const struct pipeline_host *host = stage_host(s);
-    if (!host->open(host->ctx, u->collection, u->stages, stage_let(s), &u->read, err)) return false;
+    if (!host->open(host->ctx, u->collection, stages_to_run(s, u), stage_let(s), &u->read, err)) return false;
   }
   if (!stage_host(s)->next(u->read, doc, err)) return false;
   u->ended = !*doc;
+  struct metadata *m = pipeline_metadata(s->pipeline);
+  if (u->ended || !metadata_asked(m)) return true;
+  arena_reset(s->scratch);
+  *doc = metadata_take(m, s->scratch, *doc);
   return true;
 }
 

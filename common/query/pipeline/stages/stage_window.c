@@ -27,7 +27,8 @@ struct window_stage {
   size_t at;
   struct arena *next_arena;
   const bson_t *next; // the first document of the next partition
-  bson_value_t key;   // of the partition; in next_arena, then in that of the rows
+  const bson_t *next_metadata;
+  bson_value_t key; // of the partition; in next_arena, then in that of the rows
   bool ended;
 };
 
@@ -136,7 +137,7 @@ static bool parse_computing(struct stage_parser *p, struct stage *s, bool *added
     bson_iter_t it;
     w->sort = arena_bson_view(p->arena, spec.sort.value.v_doc.data, spec.sort.value.v_doc.data_len);
     struct sort *sort = sort_parse(p->arena, w->sort, p->err);
-    if (!sort) return false;
+    if (!sort || !sort_describe_by(sort, pipeline_metadata(s->pipeline), p->err)) return false;
     sort_collate(sort, pipeline_collation(s->pipeline));
     w->rows.sort = sort;
     if (bson_count_keys(w->sort) == 1 && bson_iter_init(&it, w->sort) && bson_iter_next(&it)) {
@@ -202,6 +203,7 @@ static bool look_ahead(struct stage *s, struct window_stage *w, bson_value_t *ke
   if (!stage_pull(s, &doc, err)) return false;
   arena_reset(w->next_arena);
   w->next = doc ? doc_copy(w->next_arena, doc) : NULL;
+  w->next_metadata = metadata_written(pipeline_metadata(s->pipeline), w->next_arena);
   w->ended = !doc;
   *key = value_null();
   if (!doc || !w->by) return true;
@@ -218,11 +220,14 @@ static bool read_partition(struct stage *s, struct window_stage *w, struct error
   arena_reset(rows->arena);
   rows->columns = columns_new(rows->arena, stage_spill(s, SPILL_WINDOW));
   rows->docs = column_new(rows->columns);
+  rows->metadata = w->next_metadata ? column_new(rows->columns) : NULL;
   rows->n = w->at = 0;
   rows->budget = pipeline_budget(s->pipeline);
   if (w->next) key = value_copy(rows->arena, &w->key);
   while (w->next) {
-    if (!column_add(rows->docs, value_doc(w->next))) return columns_ok(rows->columns, err);
+    if (!column_add(rows->docs, value_doc(w->next)) ||
+        (w->next_metadata && !column_add(rows->metadata, value_doc(w->next_metadata))))
+      return columns_ok(rows->columns, err);
     rows->n++;
     if (!look_ahead(s, w, &next, err)) return false;
     w->key = next;
@@ -246,7 +251,7 @@ static bool next_window(struct stage *s, const bson_t **doc, struct error *err) 
   }
   arena_reset(s->scratch);
   size_t at = w->at++;
-  *doc = column_doc(w->rows.docs, at, arena_alloc(s->scratch, sizeof(bson_t)));
+  *doc = window_row(&w->rows, at, arena_alloc(s->scratch, sizeof(bson_t)));
   if (!w->n_outputs) return columns_ok(w->rows.columns, err);
   bson_t *with = arena_bson(s->scratch), results;
   bson_concat(with, *doc);

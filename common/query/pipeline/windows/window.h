@@ -12,7 +12,7 @@ struct window_rows {
   const struct stage *stage;
   struct arena *arena;
   struct columns *columns;
-  struct column *docs;
+  struct column *docs, *metadata; // the latter NULL: none is asked for
   size_t n;
   const struct sort *sort; // NULL: none
   const char *sort_path;   // of a sort by one field; NULL: none, or several
@@ -65,6 +65,8 @@ bool window_run_accumulator(const struct window_rows *rows, const struct window_
 // {documents: [-1, 0]} or {range: [-1, 0], unit: "day"}; missing: the whole partition.
 bool window_parse_bounds(struct window_parser *p, const bson_value_t *spec, struct window_bounds *out);
 
+// A row's document, as column_doc() gives it; $meta is that of this row from now on.
+const bson_t *window_row(const struct window_rows *rows, size_t i, bson_t *view);
 // What an expression gives for each row, `otherwise` where that is missing; NULL: it failed.
 struct column *window_evaluate(const struct window_rows *rows, const struct expression *e, bson_value_t otherwise,
                                struct error *err);

@@ -48,7 +48,7 @@ static bool begin(struct accumulator *a, const struct accumulator_call *call, st
 static bool take(const struct sliding *x, struct accumulator *a, size_t i) {
   bson_t doc;
   bson_value_t v = column_at(x->inputs, i);
-  if (x->call->sort) a->doc = column_doc(x->rows->docs, i, &doc);
+  if (x->call->sort) a->doc = window_row(x->rows, i, &doc);
   bool ok = columns_ok(x->rows->columns, x->err) && a->type->add(a, &v, x->err);
   a->doc = NULL;
   return ok && (a->bytes <= PIPELINE_STAGE_MAX_BYTES || stage_memory_exceeded(x->rows->stage, x->err));

@@ -115,6 +115,11 @@ bool window_parse_bounds(struct window_parser *p, const bson_value_t *spec, stru
 
 // --- running ---
 
+const bson_t *window_row(const struct window_rows *rows, size_t i, bson_t *view) {
+  if (rows->metadata) metadata_read(pipeline_metadata(rows->stage->pipeline), column_doc(rows->metadata, i, view));
+  return column_doc(rows->docs, i, view);
+}
+
 struct column *window_evaluate(const struct window_rows *rows, const struct expression *e, bson_value_t otherwise,
                                struct error *err) {
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -122,7 +127,7 @@ struct column *window_evaluate(const struct window_rows *rows, const struct expr
   for (size_t i = 0; i < rows->n; i++) {
     bson_t doc;
     bson_value_t v;
-    if (!expression_eval(e, scratch, column_doc(rows->docs, i, &doc), &v, err) ||
+    if (!expression_eval(e, scratch, window_row(rows, i, &doc), &v, err) ||
         !column_add(out, value_is_missing(&v) ? otherwise : v))
       return NULL;
     arena_reset(scratch);
@@ -135,7 +140,7 @@ struct column *window_sorted_by(const struct window_rows *rows, bson_value_t oth
   for (size_t i = 0; i < rows->n; i++) {
     bson_t doc;
     bson_value_t v;
-    if (!column_add(out, path_get(column_doc(rows->docs, i, &doc), rows->sort_path, &v) ? v : otherwise)) return NULL;
+    if (!column_add(out, path_get(window_row(rows, i, &doc), rows->sort_path, &v) ? v : otherwise)) return NULL;
   }
   return out;
 }

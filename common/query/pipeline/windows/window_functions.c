@@ -52,7 +52,7 @@ static bool run_ranks(const struct window_rows *rows, bool dense, struct column 
     struct buf *key = &keys[i % 2], *before = &keys[(i + 1) % 2];
     bson_t doc;
     buf_clear(key);
-    sort_key_append(rows->sort, column_doc(rows->docs, i, &doc), key);
+    sort_key_append(rows->sort, window_row(rows, i, &doc), key);
     bool tied = i && key->len == before->len && memcmp(key->data, before->data, key->len) == 0;
     if (!tied) rank = dense ? rank + 1 : (int64_t)i + 1;
     ok = column_add(out, value_number(rank));
@@ -115,7 +115,7 @@ static bool run_shift(const struct window_rows *rows, const struct window_field 
     bson_t doc;
     bson_value_t v = value_missing();
     if (from >= 0 && from < (int64_t)rows->n &&
-        !expression_eval(f->input, scratch, column_doc(rows->docs, (size_t)from, &doc), &v, err)) {
+        !expression_eval(f->input, scratch, window_row(rows, (size_t)from, &doc), &v, err)) {
       return false;
     }
     if (!column_add(out, value_is_missing(&v) ? f->fallback : v)) return false;
