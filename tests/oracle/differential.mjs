@@ -1,115 +1,114 @@
 // Runs random statements on shardlet and on a real MongoDB, and prints the smallest cases that differ, as case files have them.
-//
-//   SEED=1 SECONDS=60 node tests/oracle/differential.mjs      BIN: the folder with the daemons (build); ROUND: that one only
-//   ALL=1: also the differences that have a known reason (explained.mjs)
+// README.md tells its settings.
+import fs from 'node:fs';
 import path from 'node:path';
-import { answersAs, forms, parse } from './cases.mjs';
+import { answersAs, forms } from './cases.mjs';
 import { reasonOf } from './explained.mjs';
 import { Generator } from './generate.mjs';
-import { Lane } from './lane.mjs';
-import { prepare, realMongoDB, startShardlet } from './servers.mjs';
+import { databases } from './lane.mjs';
+import { codeOf, Pair, settings, written } from './pair.mjs';
+import { realMongoDB, startShardlet } from './servers.mjs';
 import { shrink } from './shrink.mjs';
-import { text } from './text.mjs';
 
-/** @typedef {{ documents: object[], indexes: object[], name: string, args: any[] }} Trial a statement with what it runs on */
-/** @typedef {import('./explained.mjs').Outcome} Outcome */
+/**
+ * @typedef {import('./pair.mjs').Trial} Trial @typedef {import('./pair.mjs').Outcome} Outcome
+ * @typedef {{ seed: number, round: number, statement?: number }} Place of a round, or of one of its statements
+ */
 
-const seed = Number(process.env.SEED ?? 1), seconds = Number(process.env.SECONDS ?? 60);
-const lanes = 2, roundsOfASeed = 1e6;
+const { SEED = '1', SECONDS = '60', BIN = 'build', SAVE, REPLAY, ALL, WHOLE } = process.env;
+const seeds = SEED.trim().split(/\s+/).map(Number), roundsOfASeed = 1e6, lanesOfAForm = 2;
+const still = forms.filter(form => form === answersAs(form));
+const tally = { statements: 0, different: 0, explained: /** @type {Map<string, number>} */ (new Map()) };
+let end = Infinity;
 
-/** @param {Pick<Trial, 'documents' | 'indexes'>} on @param {{ name: string, args: any[] }[]} statements */
-function source({ documents, indexes }, statements) {
-  return [`documents(${documents.map(text).join(', ')})`, ...indexes.map(key => `index(${text(key)})`),
-    ...statements.map(({ name, args }) => `${name}(${args.filter((a, i) => i === 0 || Object.keys(a).length || args[i + 1]).map(text).join(', ')})`)].join('\n');
+/** The rounds of all seeds in turn. A round's number tells its form. @param {string} form @returns {Iterable<Place>} */
+function* freshPlaces(form) {
+  for (let round = still.indexOf(form); ; round += still.length) for (const seed of seeds) yield { seed, round };
 }
 
-/** Both servers' answers to a block, in the cases' order. @param {Lane[]} pair @param {string} written @returns {Promise<Outcome[]>} */
-async function ask(pair, written) {
-  const [real, ours] = await Promise.all(pair.map(async lane => {
-    /** @type {import('./lane.mjs').Answer[]} */ const answers = [];
-    const block = parse('random', written)[0];
-    try {
-      await lane.run(block, (_, answer) => Boolean(answers.push(answer)));
-    } catch (error) {
-      if (lane.connection.error) throw Object.assign(error, { written });
-      return block.cases.map(() => ({ answer: `no documents or indexes: ${error.code}`, message: error.message }));
-    }
-    return answers;
-  }));
-  return real.map((answer, i) => ({ real: answer.answer, ours: ours[i].answer, message: [answer.message, ours[i].message].filter(Boolean).join('  |  ') }));
-}
-
-/** The kind of an answer: an error's code, or a result. @param {string} answer */
-const kind = answer => /error \d+/.exec(answer)?.[0] ?? 'result';
-/** @param {Trial} trial @param {Outcome} outcome */
-const explanation = (trial, outcome) => (process.env.ALL ? undefined : reasonOf({ ...outcome, statement: source(trial, [trial]) }));
-
-const real = await realMongoDB(), ours = await startShardlet(path.resolve(process.env.BIN ?? 'build'));
-/** @type {Lane[]} */ const open = [];
-/** Differences that were printed, by kind and operator. */ const seen = new Set();
-/** @type {Map<string, number>} */ const explained = new Map();
-const end = Date.now() + seconds * 1000;
-let round = Number(process.env.ROUND ?? 0), statements = 0, different = 0;
-
-/** @param {string} form @param {Lane[]} pair */
-async function work(form, pair) {
-  while (Date.now() < end) {
-    const number = round++, made = new Generator(seed * roundsOfASeed + number).round();
-    const outcomes = await ask(pair, source(made, made.statements));
-    statements += outcomes.length;
-    for (const [i, outcome] of outcomes.entries()) {
-      if (outcome.real === outcome.ours) continue;
-      const trial = { documents: made.documents, indexes: made.indexes, ...made.statements[i] }, reason = explanation(trial, outcome);
-      if (reason) {
-        explained.set(reason, (explained.get(reason) ?? 0) + 1);
-        continue;
-      }
-      different++;
-      const { name, args } = trial, operator = /\$\w+/.exec(text(args))?.[0] ?? '';
-      const sort = [name, operator, kind(outcome.real), kind(outcome.ours)].join(' ');
-      if (seen.has(sort) || Date.now() > end) continue;
-      seen.add(sort);
-      await report(form, pair, trial, outcome, number);
-    }
-    if (process.env.ROUND) return;
+/** The statements that a file names. @param {string} file @param {string} form @returns {Iterable<Place>} */
+function* savedPlaces(file, form) {
+  for (const found of fs.readFileSync(file, 'utf8').matchAll(/seed (\d+) round (\d+) statement (\d+)/g)) {
+    const [seed, round, statement] = found.slice(1).map(Number);
+    if (still[round % still.length] === form) yield { seed, round, statement };
   }
 }
 
-/** @param {string} form @param {Lane[]} pair @param {Trial} trial @param {Outcome} outcome @param {number} number */
-async function report(form, pair, trial, outcome, number) {
-  const still = async (/** @type {Partial<Trial>} */ less) => {
-    const [now] = await ask(pair, source({ ...trial, ...less }, [{ ...trial, ...less }]));
-    if (now.real === now.ours || explanation({ ...trial, ...less }, now) || kind(now.real) !== kind(outcome.real) || kind(now.ours) !== kind(outcome.ours)) return false;
+/** @param {Pair} pair @param {Trial} trial @param {Outcome} outcome @param {Place} place */
+function described({ form }, trial, { real, ours, realText, ourText }, { seed, round, statement }) {
+  const texts = [realText, ourText].filter(Boolean).map(text => `//: ${text}`);
+  return ['', ...settings(trial), `${form}: ${written(trial)}`, `//= ${real}`, `// shardlet: ${ours}`, ...texts, `// seed ${seed} round ${round} statement ${statement}`].join('\n');
+}
+
+/** The least of a trial that differs in the same way. @param {Pair} pair @param {Trial} trial @param {Outcome} outcome */
+async function smallest(pair, trial, outcome) {
+  const differs = async (/** @type {Trial} */ less) => {
+    if (Date.now() > end) return false;
+    const now = await pair.ask(less);
+    if (now.real === now.ours || codeOf(now.real) !== codeOf(outcome.real) || codeOf(now.ours) !== codeOf(outcome.ours)) return false;
     outcome = now;
     return true;
   };
-  for (const part of /** @type {('indexes' | 'documents' | 'args')[]} */ (['indexes', 'documents', 'args', 'documents'])) {
+  for (const part of /** @type {const} */ (['indexes', 'documents', 'args', 'documents'])) {
     const least = part === 'args' ? trial.args.length : 0;
-    trial = { ...trial, [part]: await shrink(trial[part], async less => less.length >= least && still({ [part]: less })) };
+    trial = { ...trial, [part]: await shrink(trial[part], async less => less.length >= least && differs({ ...trial, [part]: less })) };
   }
-  const lines = source(trial, [trial]).split('\n');
-  if (form !== 'unsharded') lines.push(`${form}: ${lines.pop()}`);
-  console.log(`\n${lines.join('\n')}\n//= ${outcome.real}\n// shardlet: ${outcome.ours}${outcome.message ? `\n//: ${outcome.message}` : ''}\n// SEED=${seed} ROUND=${number}`);
+  return { trial, outcome };
 }
 
+/** Counts a difference, and prints it unless it has a reason. @param {Pair} pair @param {Trial} trial @param {Outcome} outcome @param {Place} place */
+async function judge(pair, trial, outcome, place) {
+  const reason = ALL ? undefined : await reasonOf(pair, trial, outcome);
+  if (SAVE) fs.appendFileSync(SAVE, `${described(pair, trial, outcome, place)}: ${reason ?? 'no reason'}\n`);
+  if (reason) {
+    tally.explained.set(reason, (tally.explained.get(reason) ?? 0) + 1);
+    return;
+  }
+  tally.different++;
+  const least = WHOLE ? { trial, outcome } : await smallest(pair, trial, outcome);
+  console.log(described(pair, least.trial, least.outcome, place));
+}
+
+/** @param {Pair} pair @param {Iterable<Place>} places shared with the other pairs of its form */
+async function work(pair, places) {
+  for (const place of places) {
+    if (Date.now() > end) return;
+    const { statements, ...collection } = new Generator(place.seed * roundsOfASeed + place.round).round();
+    const numbers = place.statement === undefined ? [...statements.keys()] : [place.statement];
+    const outcomes = await pair.askAll(collection, numbers.map(n => statements[n]));
+    tally.statements += outcomes.length;
+    for (const [i, statement] of numbers.entries()) {
+      if (outcomes[i].real !== outcomes[i].ours) await judge(pair, { ...collection, ...statements[statement] }, outcomes[i], { ...place, statement });
+    }
+  }
+}
+
+/** @param {string[]} hosts @param {string} form @param {number} lane @param {Iterable<Place>} places */
+async function workOnPair(hosts, form, lane, places) {
+  let pair;
+  try {
+    pair = await Pair.open(hosts, form, `${databases}_random_${process.pid}_${form}_${lane}`);
+    await work(pair, places);
+  } catch (error) {
+    console.log(error.source ? `\n${error.source}\n// ${error.message}` : error);
+    process.exitCode = 1;
+    end = 0;
+  }
+  await pair?.close();
+}
+
+const real = await realMongoDB(), ours = await startShardlet(path.resolve(BIN)), begun = Date.now();
+if (!REPLAY) end = begun + Number(SECONDS) * 1000;
+process.once('SIGTERM', () => (end = 0));
 try {
-  const shards = [await prepare(real.host), await prepare(ours.host)];
-  const workers = forms.filter(form => form === answersAs(form)).flatMap(form => Array.from({ length: lanes }, async (_, i) => {
-    const pair = await Promise.all([real, ours].map((server, at) => Lane.open(server.host, form, `oracle_random_${seed}_${form}_${i}`, shards[at])));
-    open.push(...pair);
-    await work(form, pair);
-    await pair[0].connection.run(pair[0].db, { dropDatabase: 1 });
+  await Promise.all(still.flatMap(form => {
+    const places = REPLAY ? savedPlaces(REPLAY, form) : freshPlaces(form);
+    return Array.from({ length: lanesOfAForm }, (_, lane) => workOnPair([real.host, ours.host], form, lane, places));
   }));
-  await Promise.all(workers);
-} catch (error) {
-  if (!error.written) throw error;
-  console.log(`\n${error.written}\n// ${error.message}`);
-  process.exitCode = 1;
 } finally {
-  for (const lane of open) lane.close();
   ours.stop();
   real.stop();
 }
-console.log(`\nseed ${seed}: ${statements} statements in ${round} rounds, ${different} differ, ${seen.size} kinds`);
-for (const [reason, times] of explained) console.log(`and ${times} with a reason: ${reason}`);
-if (different) process.exitCode = 1;
+console.log(`\n${REPLAY ?? `seed ${seeds.join(', ')}`}: ${tally.statements} statements in ${Math.round((Date.now() - begun) / 1000)} s, ${tally.different} differ without a reason`);
+for (const [reason, times] of [...tally.explained].sort((a, b) => b[1] - a[1])) console.log(`${String(times).padStart(7)} explained: ${reason}`);
+if (tally.different) process.exitCode = 1;

@@ -1,30 +1,77 @@
 // Differences between the two servers' answers to a random statement that have a reason: those of deploy/differences.md.
-// They are counted by reason, and do not fail a run.
+// They are counted by reason, and do not fail a run. A reason either says exactly how the answers differ, or is shown by asking again.
+import { faultOf, isConfirmed, withoutParts, withoutSteps, withPartsMended } from './faults.mjs';
+import { codeOf, settings, written } from './pair.mjs';
+import { isPlain } from './shrink.mjs';
+import { text } from './text.mjs';
 
 /**
- * @typedef {{ real: string, ours: string, message: string }} Outcome
- * @typedef {Outcome & { statement: string }} Difference `statement`: its text, with the documents
+ * @typedef {import('./pair.mjs').Outcome} Outcome @typedef {import('./pair.mjs').Trial} Trial @typedef {import('./pair.mjs').Pair} Pair
+ * @typedef {Outcome & { pair: Pair, trial: Trial, statement: string, source: string }} Difference `source`: the statement with its documents
  */
 
-const failed = (/** @type {string} */ answer) => /error \d+|^no documents or indexes/.test(answer);
+const refusals = (/** @type {Outcome} */ { real, ours }) => [real, ours].filter(codeOf).length;
 
 /** Whether the answers are the same once `pattern` is rewritten in both. @param {Outcome} outcome @param {RegExp} pattern @param {(...found: string[]) => string} by */
 const sameBut = ({ real, ours }, pattern, by) => real.replace(pattern, by) === ours.replace(pattern, by);
 
-/** @type {Record<string, (difference: Difference) => boolean>} */
+/** Whether MongoDB gives shardlet's answer to what means the same. @param {Difference} d @param {Partial<Trial>} other */
+async function realAgreesOn({ pair, trial, ours }, other) {
+  const same = { ...trial, ...other };
+  return (await pair.askOne('real', same, [same]))[0].answer === ours;
+}
+
+/** Stages that MongoDB neither rearranges nor hands to its second engine. @param {object[]} stages */
+const asWritten = stages => stages.flatMap(stage => [{ $_internalInhibitOptimization: {} }, stage]);
+
+/** Whether a trial has the same answers, or a reason. @param {Pair} pair @param {Trial} trial */
+async function isFine(pair, trial) {
+  const outcome = await pair.ask(trial);
+  return outcome.real === outcome.ours || Boolean(await reasonOf(pair, trial, outcome));
+}
+
+/** Whether the difference goes with some values. @param {Difference} d @param {Record<string, any>} others what takes their places, by their texts */
+async function goesWith({ pair, trial, source }, others) {
+  /** @type {(value: any) => any} */
+  const swapped = value => others[text(value)] ?? (Array.isArray(value) ? value.map(swapped) :
+    isPlain(value) ? Object.fromEntries(Object.entries(value).map(([name, part]) => [name, swapped(part)])) : value);
+  return Object.keys(others).some(value => source.includes(value)) && isFine(pair, swapped(trial));
+}
+
+/** Whether each document by itself is treated alike, and shardlet's refusal is that of one of them. @param {Difference} d */
+async function isOrderOfDocuments({ pair, trial, ours }) {
+  let met = !codeOf(ours);
+  for (const document of trial.documents) {
+    const alone = { ...trial, indexes: [], documents: [document] }, outcome = await pair.ask(alone);
+    if (outcome.real !== outcome.ours && !await reasonOf(pair, alone, outcome)) return false;
+    met ||= codeOf(outcome.ours) === codeOf(ours);
+  }
+  return met;
+}
+
+/** The first that holds counts. @type {Record<string, (difference: Difference) => boolean | Promise<boolean>>} */
 const reasons = {
-  'both refuse it, for different faults or with different codes': ({ real, ours }) => failed(real) && failed(ours),
-  'MongoDB refuses a wrong constant although no document needs it': d => d.message.startsWith('Failed to optimize') && !failed(d.ours),
-  'a stage or an $expr fails on a document that the other server has filtered out before': d => failed(d.real) !== failed(d.ours) &&
-    /aggregate\(.*\}, \{\$|\$(and|or|nor): \[.*\$expr/.test(d.statement) && /[Ee]xecutor error/.test(d.message),
+  "MongoDB's two engines have two codes for the fault": d => codeOf(d.real) !== codeOf(d.ours) && faultOf(d.real) === faultOf(d.ours),
   'an update that leaves a document as it was is not counted': d => /\$(push|rename|replaceWith)|, \[\{/.test(d.statement) && sameBut(d, /nModified: \d+/g, () => ''),
-  'MongoDB makes a string of code in a group': d => d.statement.includes('$group') && sameBut(d, /Code\(('.*?')\)/g, (_, code) => code),
   'the last digits of a decimal power or logarithm': d => /\$(pow|log|log10|ln|exp)\b/.test(d.statement) &&
     sameBut(d, /NumberDecimal\('([^']*)'\)/g, (_, digits) => `decimal ${Number(digits)}`),
-  'the hash of a decimal with a fraction': d => d.statement.includes('$toHashedIndexKey') && /Decimal\('\d+\.\d/.test(d.statement) && !failed(d.real) && !failed(d.ours),
-  'MongoDB loses a second when it adds to a date before 1970': d => /\$date(Add|Subtract)/.test(d.statement) && d.statement.includes("'1969-") && !failed(d.real) && !failed(d.ours),
-  "MongoDB makes {'': MinKey} of a group's MinKey or MaxKey": d => /\{'': M(in|ax)Key/.test(d.real),
+  'the hash of a decimal with a fraction': d => d.statement.includes('$toHashedIndexKey') && goesWith(d, { "NumberDecimal('1.5')": 1.5, "NumberDecimal('0.10')": 0.1 }),
+  'MongoDB loses a second when it adds to a date before 1970': d => /\$date(Add|Subtract)/.test(d.statement) && !refusals(d) &&
+    goesWith(d, { "ISODate('1969-12-31T23:59:59.999Z')": new Date(-1000) }),
+  'MongoDB answers as shardlet does when its classic engine runs the stages as they are written': d => d.trial.name === 'aggregate' &&
+    realAgreesOn(d, { args: [asWritten(d.trial.args[0])] }),
+  'several documents are at fault, and which is met first is open': d => refusals(d) === 2 && d.trial.documents.length > 1 &&
+    (/[Ee]xecutor/.test(d.realText) || d.trial.name === 'updateMany') && isOrderOfDocuments(d),
+  "several faults: without the others MongoDB refuses shardlet's with the same code": d => refusals(d) === 2 && codeOf(d.real) !== codeOf(d.ours) &&
+    isConfirmed(d, 'ours', [withoutParts, withPartsMended]),
+  'one server never gets to a faulty stage or condition: without the others both refuse it alike': d => refusals(d) === 1 &&
+    isConfirmed(d, codeOf(d.real) ? 'real' : 'ours', [withoutSteps]),
+  'MongoDB answers as shardlet does when it has no index': d => d.trial.indexes.length > 0 && realAgreesOn(d, { indexes: [] }),
 };
 
-/** Why the answers differ; undefined: nobody knows. @param {Difference} difference */
-export const reasonOf = difference => Object.keys(reasons).find(reason => reasons[reason](difference));
+/** Why the answers differ; undefined: nobody knows. @param {Pair} pair @param {Trial} trial @param {Outcome} outcome @returns {Promise<string | undefined>} */
+export async function reasonOf(pair, trial, outcome) {
+  const statement = written(trial), difference = { ...outcome, pair, trial, statement, source: [...settings(trial), statement].join('\n') };
+  for (const [reason, holds] of Object.entries(reasons)) if (await holds(difference)) return reason;
+  return undefined;
+}

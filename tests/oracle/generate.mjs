@@ -80,7 +80,7 @@ export class Generator {
       return { _id: i + 1, ...Object.fromEntries(fields) };
     });
     const indexes = this.maybe(0.4) ? [this.index()] : [];
-    return { documents, indexes, statements: this.several(12, 12, () => this.statement()) };
+    return { documents, indexes, statements: this.several(100, 100, () => this.statement()) };
   }
 
   index() {

@@ -18,6 +18,10 @@ const passing = [117, 24];
 const batchSize = 10000;
 /** How often a write to many documents is tried on a moving collection: a move may stop it halfway, or it skips what moves. */
 const tries = 20;
+/** Answers count, not data: not waiting for the disk makes MongoDB ten times as quick. */
+export const writeConcern = { w: 1 };
+/** How the names of this run's databases begin. */
+export const databases = process.env.DATABASES ?? 'oracle';
 
 export class Lane {
   /** @param {string} host @param {string} form @param {string} db @param {string[]} shards the database's own first */
@@ -66,12 +70,12 @@ export class Lane {
   async run(block, answered) {
     await this.reset(block);
     // An earlier block may have dropped it: a hashed key does without.
-    if (this.form === 'hashed') await this.connection.run(this.db, { createIndexes: 'c', indexes: [{ key: { _id: 'hashed' }, name: '_id_hashed' }] });
+    if (this.form === 'hashed') await this.connection.run(this.db, { createIndexes: 'c', indexes: [{ key: { _id: 'hashed' }, name: '_id_hashed' }], writeConcern });
     this.initial = await this.contents();
     const made = [];
     try {
       for (const index of block.indexes) {
-        await this.connection.run(this.db, { createIndexes: 'c', indexes: [index] });
+        await this.connection.run(this.db, { createIndexes: 'c', indexes: [index], writeConcern });
         made.push(index.name);
       }
       if (block.validator) await this.connection.run(this.db, { collMod: 'c', validationLevel: 'strict', validationAction: 'error', ...block.validator });
@@ -81,7 +85,7 @@ export class Lane {
       }
     } finally {
       if (block.validator) await this.connection.run(this.db, { collMod: 'c', validator: {}, validationLevel: 'strict', validationAction: 'error' });
-      for (const index of made) await this.connection.run(this.db, { dropIndexes: 'c', index });
+      for (const index of made) await this.connection.run(this.db, { dropIndexes: 'c', index, writeConcern });
     }
   }
 
@@ -100,12 +104,16 @@ export class Lane {
   /** Puts the documents back, in their order. @param {Block} block */
   async reset(block) {
     for (const { name, documents } of [{ name: 'c', documents: block.documents }, ...block.others]) {
-      // One by one: what deletes many may skip a chunk that moves.
-      const present = await this.documents(await this.connection.send(this.db, { find: name, projection: { _id: 1 }, batchSize }), name);
-      const deletes = present.map(([bytes, at]) => ({ q: BSON.deserialize(bytes.subarray(at), { promoteValues: false, allowObjectSmallerThanBufferSize: true }), limit: 1 }));
-      if (deletes.length) await this.connection.run(this.db, { delete: name, deletes, ordered: false });
-      if (documents.length) await this.connection.run(this.db, { insert: name, documents, bypassDocumentValidation: true });
+      const deletes = this.form === 'moving' ? await this.deletesOfEach(name) : [{ q: {}, limit: 0 }];
+      if (deletes.length) await this.connection.run(this.db, { delete: name, deletes, ordered: false, writeConcern });
+      if (documents.length) await this.connection.run(this.db, { insert: name, documents, bypassDocumentValidation: true, writeConcern });
     }
+  }
+
+  /** What deletes many may skip a chunk that moves. @param {string} name */
+  async deletesOfEach(name) {
+    const present = await this.documents(await this.connection.send(this.db, { find: name, projection: { _id: 1 }, batchSize }), name);
+    return present.map(([bytes, at]) => ({ q: BSON.deserialize(bytes.subarray(at), { promoteValues: false, allowObjectSmallerThanBufferSize: true }), limit: 1 }));
   }
 
   async contents() {

@@ -6,8 +6,8 @@ import path from 'node:path';
 import { answersAs, forms, read, recordedForms, subjects, write } from './cases.mjs';
 import { agrees } from './cost.mjs';
 import { Known, line } from './known.mjs';
-import { Lane } from './lane.mjs';
-import { prepare, realMongoDB, startShardlet } from './servers.mjs';
+import { databases, Lane } from './lane.mjs';
+import { prepareForMoves, realMongoDB, shardNames, startShardlet } from './servers.mjs';
 import { Connection } from './wire.mjs';
 
 /** @typedef {import('./cases.mjs').Block} Block @typedef {import('./cases.mjs').Case} Case */
@@ -20,7 +20,8 @@ const lanes = 4, slice = 50; // databases of each form at once; cases that one t
  * @param {(its: Case, form: string, answer: import('./lane.mjs').Answer, last: boolean) => boolean} answered whether the answer counts
  */
 async function runAll(host, blocks, wanted, answered) {
-  const shards = await prepare(host);
+  if (wanted.includes('moving')) await prepareForMoves(host);
+  const shards = await shardNames(host);
   /** @type {Lane[]} */ const open = [];
   const parts = blocks.flatMap(block => Array.from({ length: Math.ceil(block.cases.length / slice) },
     (_, i) => ({ ...block, cases: block.cases.slice(i * slice, (i + 1) * slice) })));
@@ -29,7 +30,7 @@ async function runAll(host, blocks, wanted, answered) {
     const queue = parts.map(part => ({ ...part, cases: part.cases.filter(c => c.forms.includes(form) || (form === 'range' && recordedForms(c).includes('range') && !wanted.includes('moving'))) }))
       .filter(part => part.cases.length);
     return Array.from({ length: Math.min(lanes, queue.length) }, async (_, i) => {
-      const lane = await Lane.open(host, form, `oracle_${form}_${i}`, i % 2 ? [...shards].reverse() : shards);
+      const lane = await Lane.open(host, form, `${databases}_${form}_${i}`, i % 2 ? [...shards].reverse() : shards);
       open.push(lane);
       for (let part; (part = queue.shift());) await lane.run(part, (its, answer, last) => answered(its, form, answer, last));
     });

@@ -51,19 +51,10 @@ export async function startShardlet(bin, members = 1) {
 
 /**
  * The real server: REAL_MONGODB_URI names the router of a cluster with two shards, or REAL_MONGODB a program that starts one
- * (`start PORT FOLDER`, the router's port) and ends it (`stop FOLDER`).
+ * (`start PORT FOLDER`, the router's port) and ends it (`stop FOLDER`). Its settings are left as they are.
  * @returns {Promise<Cluster>}
  */
 export async function realMongoDB() {
-  const real = await reachRealMongoDB(), router = await Connection.open(real.host);
-  // Its answers count, not its data: not waiting for the disk makes it ten times as quick.
-  await router.run('admin', { setDefaultRWConcern: 1, defaultWriteConcern: { w: 1 } });
-  router.close();
-  return real;
-}
-
-/** @returns {Promise<Cluster>} */
-async function reachRealMongoDB() {
   if (process.env.REAL_MONGODB_URI) return { host: process.env.REAL_MONGODB_URI, stop() {} };
   const program = process.env.REAL_MONGODB;
   if (!program) throw new Error('REAL_MONGODB_URI or REAL_MONGODB has to name a real MongoDB; see tests/oracle/README.md');
@@ -78,20 +69,22 @@ async function reachRealMongoDB() {
   throw new Error(`${program} did not start a server`);
 }
 
-/**
- * The shards' names. Prepares the cluster: the balancer is off, and what has moved away is deleted at once, so that a chunk can
- * come back at once.
- * @param {string} host
- */
-export async function prepare(host) {
-  const router = await Connection.open(host);
-  await router.run('admin', { balancerStop: 1 });
-  const { shards } = await router.run('admin', { listShards: 1 });
-  router.close();
-  for (const shard of shards) {
-    const member = await Connection.open(shard.host.split('/')[1]);
-    await member.run('admin', { setParameter: 1, orphanCleanupDelaySecs: 0 });
-    member.close();
+/** @param {string} host @param {object} command */
+async function administer(host, command) {
+  const connection = await Connection.open(host);
+  try {
+    return await connection.run('admin', command);
+  } finally {
+    connection.close();
   }
-  return shards.map((/** @type {{ _id: string }} */ s) => s._id);
+}
+
+/** @param {string} host @returns {Promise<string[]>} */
+export const shardNames = async host => (await administer(host, { listShards: 1 })).shards.map((/** @type {{ _id: string }} */ s) => s._id);
+
+/** The balancer is off, and what has moved away is deleted at once, so that a chunk can come back at once. @param {string} host */
+export async function prepareForMoves(host) {
+  await administer(host, { balancerStop: 1 });
+  const { shards } = await administer(host, { listShards: 1 });
+  for (const shard of shards) await administer(shard.host.split('/')[1], { setParameter: 1, orphanCleanupDelaySecs: 0 });
 }

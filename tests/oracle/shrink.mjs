@@ -1,12 +1,15 @@
 // Makes what differs smaller: tries to leave out each part, or to put a part of it in its place, as long as `still` says that
 // what is left differs in the same way.
 
+/** A document, not a value of another type. @param {any} value */
+export const isPlain = value => Boolean(value) && Object.getPrototypeOf(value) === Object.prototype;
+
 /** Smaller forms of a value, the smallest first. @param {any} value @returns {Generator<any>} */
-function* smaller(value) {
+export function* smaller(value) {
   if (Array.isArray(value)) {
     for (let i = 0; i < value.length; i++) yield value.filter((_, at) => at !== i);
     for (let i = 0; i < value.length; i++) for (const part of smaller(value[i])) yield value.map((old, at) => (at === i ? part : old));
-  } else if (value && Object.getPrototypeOf(value) === Object.prototype) {
+  } else if (isPlain(value)) {
     const entries = Object.entries(value);
     for (const [name, part] of entries) if (name.startsWith('$') && part && typeof part === 'object') yield* Array.isArray(part) ? part : [];
     for (const [name] of entries) yield Object.fromEntries(entries.filter(([other]) => other !== name));

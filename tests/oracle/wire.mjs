@@ -4,7 +4,7 @@ import net from 'node:net';
 import { BSON } from 'mongodb';
 
 const OP_MSG = 2013, HEADER = 16, BODY = HEADER + 4 + 1; // flags, the kind of the only section
-const deadlineMs = 60000;
+const deadlineMs = Number(process.env.PATIENCE ?? 60) * 1000;
 
 export class Connection {
   /** @param {string} host HOST:PORT, or a URI whose first host is taken */
