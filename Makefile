@@ -221,7 +221,7 @@ oracle: all
 record:
 	@"$$(tests/node.sh)" tests/oracle/run.mjs record $(FILE)
 differential: all
-	@BIN=$(BUILD) SEED=$(or $(SEED),1) SECONDS=$(or $(SECONDS),60) "$$(tests/node.sh)" tests/oracle/differential.mjs
+	@BIN=$(BUILD) SEED="$(or $(SEED),1)" SECONDS=$(or $(SECONDS),60) "$$(tests/node.sh)" tests/oracle/differential.mjs
 
 # --- fuzz targets: tests/fuzz/fuzz_*.c; `make fuzz SECONDS=10` runs each for so long ---
 FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/fuzz_*.c))

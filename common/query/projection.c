@@ -114,12 +114,13 @@ static bool is_boolean_like(const bson_value_t *v) {
 }
 
 static bool compute(struct parser *p, struct projection_node *from, const char *path, const bson_value_t *v) {
-  struct projection_node *leaf = leaf_at(p, from, path);
+  struct expression *expr = expression_parse(p->arena, v, p->vars, p->err);
+  struct projection_node *leaf = expr ? leaf_at(p, from, path) : NULL;
   if (!leaf) return false;
   leaf->kind = NODE_COMPUTED;
-  leaf->expr = expression_parse(p->arena, v, p->vars, p->err);
+  leaf->expr = expr;
   p->out->simple = false;
-  return leaf->expr != NULL;
+  return true;
 }
 
 static bool add_computed(struct parser *p, struct projection_node *from, const char *path, const char *full,
@@ -128,7 +129,8 @@ static bool add_computed(struct parser *p, struct projection_node *from, const c
     if (p->decided && p->out->mode == PROJECT_EXCLUDE) {
       if (value_is_doc(v))
         return error_set(p->err, 31252, "Cannot use expression other than $meta in exclusion projection");
-      return error_set(p->err, 31310, "Cannot use an expression %s: %s in an exclusion projection", full,
+      return leaf_at(p, from, path) &&
+             error_set(p->err, 31310, "Cannot use an expression %s: %s in an exclusion projection", full,
                        value_text(p->arena, v));
     }
     if (!decide(p, PROJECT_INCLUDE, full)) return false;
@@ -162,6 +164,13 @@ static bool add_slice(struct parser *p, struct projection_node *from, const char
   leaf->limit = limit;
   p->out->simple = false;
   return true;
+}
+
+// A $slice whose path collides is tried as the expression, and refused for the first fault of that one's form.
+static bool refuse_slice(struct parser *p, struct projection_node *from, const char *path, const char *full,
+                         const bson_value_t *v) {
+  p->vars->fails_late = true;
+  return add_computed(p, from, path, full, v);
 }
 
 static bool add_elem_match(struct parser *p, struct projection_node *from, const char *path, const char *full,
@@ -257,7 +266,7 @@ static bool add_operator(struct parser *p, struct projection_node *from, const c
   }
   int64_t skip, limit;
   if (own && strcmp(name, "$slice") == 0 && read_slice(bson_iter_value(&it), &skip, &limit))
-    return add_slice(p, from, path, skip, limit);
+    return add_slice(p, from, path, skip, limit) || refuse_slice(p, from, path, full, v);
   if (own && strcmp(name, "$elemMatch") == 0) return add_elem_match(p, from, path, full, bson_iter_value(&it));
   if (p->out->mode != PROJECT_ADD && strcmp(name, "$elemMatch") == 0) {
     return error_set(p->err, ERR_InvalidPipelineOperator, "Cannot use $elemMatch in this context");
@@ -269,16 +278,15 @@ static bool add_operator(struct parser *p, struct projection_node *from, const c
 }
 
 static bool add_flag(struct parser *p, struct projection_node *from, const char *path, const char *full, bool include) {
-  if (strcmp(full, "_id") == 0) {
-    p->id_excluded = !include;
-    p->id_included = include;
-  } else if (!decide(p, include ? PROJECT_INCLUDE : PROJECT_EXCLUDE, full)) {
-    return false;
-  }
   struct projection_node *leaf = leaf_at(p, from, path);
   if (!leaf) return false;
   leaf->kind = include ? NODE_INCLUDE : NODE_EXCLUDE;
-  return true;
+  if (strcmp(full, "_id") == 0) {
+    p->id_excluded = !include;
+    p->id_included = include;
+    return true;
+  }
+  return decide(p, include ? PROJECT_INCLUDE : PROJECT_EXCLUDE, full);
 }
 
 static bool add_field(struct parser *p, struct projection_node *from, const char *path, const char *full,

@@ -26,8 +26,8 @@ static bool append_computed(struct application *x, const struct projection_node 
 
 // --- nested fields ---
 
-// *result: missing when nothing is left of the value. element: it is one of an array.
-static bool apply_value(struct application *x, const struct projection_node *n, const bson_value_t *v, bool element,
+// *result: missing when nothing is left of the value.
+static bool apply_value(struct application *x, const struct projection_node *n, const bson_value_t *v,
                         bson_value_t *result) {
   bson_t *out = arena_bson(x->scratch);
   if (value_is_doc(v)) {
@@ -37,8 +37,8 @@ static bool apply_value(struct application *x, const struct projection_node *n, 
   }
   if (!value_is_array(v)) {
     *result = x->p->mode == PROJECT_INCLUDE ? value_missing() : *v;
-    if (!n->adds || (x->p->mode != PROJECT_ADD && !element)) return true;
-    // A computed field below takes the scalar's place; of a field that is included it comes behind the others.
+    if (!n->adds) return true;
+    // A computed field below takes the scalar's place.
     bson_value_t none = value_doc(arena_bson(x->scratch));
     if (!apply_document(x, n, &none, out)) return false;
     *result = value_doc(out);
@@ -50,7 +50,7 @@ static bool apply_value(struct application *x, const struct projection_node *n, 
     bson_value_t kept;
     char text[16];
     const char *key;
-    if (!apply_value(x, n, bson_iter_value(&it), true, &kept)) return false;
+    if (!apply_value(x, n, bson_iter_value(&it), &kept)) return false;
     if (value_is_missing(&kept)) continue;
     bson_uint32_to_string(i++, &key, text, sizeof text);
     doc_append_value(out, key, &kept);
@@ -132,7 +132,7 @@ static bool apply_field(struct application *x, const struct projection_node *n, 
     return true;
   default: break;
   }
-  if (!apply_value(x, n, v, false, &result)) return false;
+  if (!apply_value(x, n, v, &result)) return false;
   *done = !value_is_missing(&result);
   if (*done) doc_append_value(out, n->name, &result);
   return true;
@@ -153,7 +153,7 @@ static bool append_rest(struct application *x, const struct projection_node *n, 
       if (doc_value(&view, child->name, &v)) append_elem_match(x, child, &v, out);
     } else {
       bson_value_t none = value_doc(arena_bson(x->scratch));
-      if (!apply_value(x, child, &none, false, &v)) return false;
+      if (!apply_value(x, child, &none, &v)) return false;
       doc_append_value(out, child->name, &v);
     }
   }

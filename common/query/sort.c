@@ -235,6 +235,16 @@ void sort_key_append(const struct sort *s, const bson_t *doc, struct buf *to) {
   for (size_t i = 0; i < s->n; i++) key_append_by(s->collation, to, &key[i], s->fields[i].descending);
 }
 
+void sort_element_key_append(const struct sort *s, const bson_value_t *element, struct buf *to) {
+  bson_t doc = BSON_INITIALIZER;
+  if (value_is_doc(element)) doc_view(&doc, element->value.v_doc.data, element->value.v_doc.data_len);
+  for (size_t i = 0; i < s->n; i++) {
+    bson_value_t v;
+    if (!path_get(&doc, s->fields[i].path, &v)) v = value_null();
+    key_append_by(s->collation, to, &v, s->fields[i].descending);
+  }
+}
+
 void sort_key_values(const struct sort *s, const bson_t *doc, bson_t *array) {
   bson_value_t key[SORT_MAX_FIELDS];
   sort_key_of(s, doc, key);

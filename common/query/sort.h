@@ -29,7 +29,9 @@ void sort_collate(struct sort *s, const struct collation *c); // how it compares
 // lead into one array, the key is the least that one element gives; paths into different arrays, which MongoDB refuses
 // to sort by (see sorter_add), each take their own least element.
 void sort_key_append(const struct sort *s, const bson_t *doc, struct buf *to);
-// The same key as values, in the form of `$sortKey` that shards send to routers: [v1, v2, ...].
+// The key of an array's element, for $sortArray and $push: an array in it is a value like any other.
+void sort_element_key_append(const struct sort *s, const bson_value_t *element, struct buf *to);
+// A document's key as values, in the form of `$sortKey` that shards send to routers: [v1, v2, ...].
 void sort_key_values(const struct sort *s, const bson_t *doc, bson_t *array);
 // ... and from such values again as bytes.
 void sort_key_append_values(const struct sort *s, const bson_t *array, struct buf *to);

@@ -46,6 +46,7 @@ async function smallest(pair, trial, outcome) {
     if (Date.now() > end) return false;
     const now = await pair.ask(less);
     if (now.real === now.ours || codeOf(now.real) !== codeOf(outcome.real) || codeOf(now.ours) !== codeOf(outcome.ours)) return false;
+    if (!ALL && await reasonOf(pair, less, now)) return false;
     outcome = now;
     return true;
   };

@@ -15,6 +15,34 @@ const refusals = (/** @type {Outcome} */ { real, ours }) => [real, ours].filter(
 /** Whether the answers are the same once `pattern` is rewritten in both. @param {Outcome} outcome @param {RegExp} pattern @param {(...found: string[]) => string} by */
 const sameBut = ({ real, ours }, pattern, by) => real.replace(pattern, by) === ours.replace(pattern, by);
 
+/** A list of documents in one order, and with `fields` the fields of each document, too. @param {string} answer @param {boolean} fields */
+function inOrder(answer, fields) {
+  /** The members of what is open. @type {string[][]} */ const open = [['']];
+  for (let [token] of answer.matchAll(/'(?:[^'\\]|\\.)*'|\([^)]*\)|, |./gs)) {
+    if (token === '}' || token === ']') {
+      const members = open.pop() ?? [];
+      token = `<${(open.length === 1 || (fields && token === '}') ? members.sort() : members).join()}${token}`;
+    }
+    const inner = open[open.length - 1];
+    if (token === '{' || token === '[') open.push(['']);
+    else if (token === ', ') inner.push('');
+    else inner[inner.length - 1] += token;
+  }
+  return open.join();
+}
+
+/** Without the types of small whole numbers, and without the sign of zero. @param {string} answer */
+const byValue = answer => answer.replace(/(?:Double|NumberLong|NumberDecimal)\('?(-?\d)'?\)/g, '$1').replace(/-0(?![.\d])/g, '0');
+
+/** Whether the documents have one number in two types. @param {object[]} documents */
+function haveTwins(documents) {
+  const values = [...new Set(documents.flatMap(d => Object.entries(d).filter(([name]) => name !== '_id').map(([, value]) => text(value))))];
+  return new Set(values.map(byValue)).size < values.length;
+}
+
+const asDouble = (/** @type {string} */ _, /** @type {string} */ digits) => `decimal ${Number(digits)}`;
+const decimals = /NumberDecimal\('([^']*)'\)/g;
+
 /** Whether MongoDB gives shardlet's answer to what means the same. @param {Difference} d @param {Partial<Trial>} other */
 async function realAgreesOn({ pair, trial, ours }, other) {
   const same = { ...trial, ...other };
@@ -52,14 +80,21 @@ async function isOrderOfDocuments({ pair, trial, ours }) {
 /** The first that holds counts. @type {Record<string, (difference: Difference) => boolean | Promise<boolean>>} */
 const reasons = {
   "MongoDB's two engines have two codes for the fault": d => codeOf(d.real) !== codeOf(d.ours) && faultOf(d.real) === faultOf(d.ours),
-  'an update that leaves a document as it was is not counted': d => /\$(push|rename|replaceWith)|, \[\{/.test(d.statement) && sameBut(d, /nModified: \d+/g, () => ''),
-  'the last digits of a decimal power or logarithm': d => /\$(pow|log|log10|ln|exp)\b/.test(d.statement) &&
-    sameBut(d, /NumberDecimal\('([^']*)'\)/g, (_, digits) => `decimal ${Number(digits)}`),
+  'an update that leaves a document as it was is not counted': d => (/\$(push|rename|replaceWith)|, \[\{/.test(d.statement) || /NaN.*\$(inc|mul)/s.test(d.source)) &&
+    sameBut(d, /nModified: \d+/g, () => ''),
+  'the last digits of a decimal power or logarithm': d => /\$(pow|log|log10|ln|exp)\b/.test(d.statement) && sameBut(d, decimals, asDouble),
+  'the last digits of a sum of decimals and doubles, by the order of adding': d => /\$(sum|avg)/.test(d.statement) && /[ [](0\.1\b|Double\(10{20}\))/.test(d.source) &&
+    [d.real, d.ours].some(answer => /Decimal\('-?[\d.]{30}/.test(answer)) && sameBut(d, decimals, asDouble),
+  'which of equal numbers stands for a group, or is its least or greatest, is open': d => d.statement.includes('$group') && haveTwins(d.trial.documents) &&
+    inOrder(byValue(d.real), false) === inOrder(byValue(d.ours), false),
   'the hash of a decimal with a fraction': d => d.statement.includes('$toHashedIndexKey') && goesWith(d, { "NumberDecimal('1.5')": 1.5, "NumberDecimal('0.10')": 0.1 }),
   'MongoDB loses a second when it adds to a date before 1970': d => /\$date(Add|Subtract)/.test(d.statement) && !refusals(d) &&
     goesWith(d, { "ISODate('1969-12-31T23:59:59.999Z')": new Date(-1000) }),
   'MongoDB answers as shardlet does when its classic engine runs the stages as they are written': d => d.trial.name === 'aggregate' &&
     realAgreesOn(d, { args: [asWritten(d.trial.args[0])] }),
+  'in MongoDB a field that one stage removes and a later one sets may get its old place back': d =>
+    /\{\$(project|unset|unwind|set|addFields|replaceRoot): .*(\{\$(set|addFields): |includeArrayIndex)/.test(d.statement) && d.trial.name === 'aggregate' &&
+    inOrder(d.real, false) !== inOrder(d.ours, false) && inOrder(d.real, true) === inOrder(d.ours, true),
   'several documents are at fault, and which is met first is open': d => refusals(d) === 2 && d.trial.documents.length > 1 &&
     (/[Ee]xecutor/.test(d.realText) || d.trial.name === 'updateMany') && isOrderOfDocuments(d),
   "several faults: without the others MongoDB refuses shardlet's with the same code": d => refusals(d) === 2 && codeOf(d.real) !== codeOf(d.ours) &&

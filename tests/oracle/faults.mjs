@@ -43,6 +43,7 @@ export const withoutSteps = ({ name, args }) => [
 /** Anything is left out. @type {Cut} */
 export const withoutParts = ({ name, args }) => [
   ...operatorsIn(args).map(operator => ({ name: 'expression', args: [operator] })),
+  ...(name.startsWith('update') ? [{ name: 'find', args: [args[0]] }] : []),
   ...[...smaller(args)].filter(less => less.length === args.length).map(less => ({ name, args: less })),
 ];
 

@@ -1,4 +1,4 @@
-// Expressions: what is not an operator (literals, field paths, variables, objects and arrays), and how operators and
+// Expressions: what is not an operator (field paths, variables, objects and arrays), and how operators and
 // their arguments are parsed and evaluated.
 #include "common/bson/elements.h"
 #include "common/query/expression/expression_internal.h"
@@ -86,28 +86,6 @@ void variables_describe_by(struct variables *vars, struct metadata *m) {
 
 void variables_collate(struct variables *vars, const struct collation *c) {
   vars->collation = c;
-}
-
-// --- literals ---
-
-static bool eval_constant(const struct expression *e, struct evaluation *v, bson_value_t *out) {
-  *out = e->constant;
-  return true;
-}
-
-struct expression *expr_constant(struct arena *a, bson_value_t v) {
-  struct expression *e = arena_zalloc(a, sizeof *e);
-  e->eval = eval_constant;
-  e->constant = v;
-  return e;
-}
-
-bool expr_is_constant(const struct expression *e) {
-  return e->eval == eval_constant;
-}
-
-bool expr_is_checked(const struct expr_parser *p, const struct expression *e) {
-  return e && expr_is_constant(e) && !p->vars->fails_late;
 }
 
 // --- field paths ---
@@ -302,8 +280,8 @@ static struct expression *parse_variable(struct expr_parser *p, const char *text
       return e;
     }
     if (e->constant.value_type == BSON_TYPE_UNDEFINED) e->constant = value_missing();
-    e->eval = e->n ? eval_constant_path : eval_constant;
-    return e;
+    e->eval = eval_constant_path;
+    return e->n ? e : expr_constant(p->arena, e->constant);
   }
   return parse_system_variable(p, name, e);
 }
@@ -333,25 +311,6 @@ static bool eval_array(const struct expression *e, struct evaluation *v, bson_va
   return expr_account(v, out);
 }
 
-// Evaluates what depends on nothing once and for all. One that fails is refused at once, as by MongoDB, wherever it
-// stands.
-static struct expression *fold(struct expr_parser *p, struct expression *e) {
-  if (e->op && e->op->volatile_value) return e;
-  for (size_t i = 0; i < e->n; i++) {
-    if (e->args[i] && !expr_is_constant(e->args[i])) return e;
-  }
-  static const uint8_t empty[] = {5, 0, 0, 0, 0};
-  struct evaluation v = {.scratch = p->arena,
-                         .doc = arena_bson_view(p->arena, empty, sizeof empty),
-                         .err = p->vars->fails_late ? NULL : p->err,
-                         .budget = &p->vars->folding,
-                         .collation = p->vars->collation};
-  v.slots = arena_alloc(p->arena, p->vars->n_slots * sizeof *v.slots);
-  bson_value_t result;
-  if (e->eval(e, &v, &result)) return expr_constant(p->arena, result);
-  return p->vars->folding.left > 0 && !p->vars->fails_late ? NULL : e;
-}
-
 static size_t count_fields(const bson_value_t *v) {
   bson_iter_t it;
   size_t n = 0;
@@ -368,7 +327,7 @@ static struct expression *parse_array(struct expr_parser *p, const bson_value_t 
     e->args[e->n] = expr_parse(p, bson_iter_value(&it));
     if (!e->args[e->n]) return NULL;
   }
-  return fold(p, e);
+  return expr_fold(p, e);
 }
 
 static struct expression *parse_object(struct expr_parser *p, const bson_value_t *spec) {
@@ -396,7 +355,7 @@ static struct expression *parse_object(struct expr_parser *p, const bson_value_t
     e->args[e->n] = expr_parse(p, bson_iter_value(&it));
     if (!e->args[e->n]) return NULL;
   }
-  return fold(p, e);
+  return expr_fold(p, e);
 }
 
 // --- operators ---
@@ -479,25 +438,6 @@ bool expr_parse_arguments(struct expr_parser *p, struct expression *e, const bso
   return true;
 }
 
-// MongoDB's order of evaluation, which shows in the rounding of sums and in which arguments can fail.
-static bool gather_constants(struct expr_parser *p, struct expression *e) {
-  struct expression *constants = arena_alloc(p->arena, sizeof *constants);
-  *constants = *e;
-  constants->args = arena_alloc(p->arena, e->n * sizeof(struct expression *));
-  constants->n = 0;
-  size_t others = 0;
-  for (size_t i = 0; i < e->n; i++) {
-    if (expr_is_constant(e->args[i]))
-      constants->args[constants->n++] = e->args[i];
-    else
-      e->args[others++] = e->args[i];
-  }
-  if (!others || !constants->n) return true;
-  e->n = others + 1;
-  e->args[others] = constants->n == 1 ? constants->args[0] : fold(p, constants);
-  return e->args[others] != NULL;
-}
-
 static struct expression *parse_operator(struct expr_parser *p, const char *name, const bson_value_t *spec) {
   const struct expr_operator *op = expr_operator_find(name);
   if (!op) {
@@ -507,10 +447,13 @@ static struct expression *parse_operator(struct expr_parser *p, const char *name
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   e->op = op;
   e->eval = op->eval ? op->eval : eval_call;
-  if (!(op->parse ? op->parse(p, e, spec) : expr_parse_arguments(p, e, spec))) return NULL;
-  if (op->commutative && !p->vars->fails_late && !gather_constants(p, e)) return NULL;
+  bool fails_late = p->vars->fails_late;
+  p->vars->fails_late |= op->fails == FAILS_LATE_WITHIN;
+  bool parsed = op->parse ? op->parse(p, e, spec) : expr_parse_arguments(p, e, spec);
+  p->vars->fails_late = fails_late;
+  if (!parsed || (op->commutative && !expr_gather_constants(p, e))) return NULL;
   if (op->check && !op->check(p, e)) return NULL;
-  return fold(p, e);
+  return expr_fold(p, e);
 }
 
 struct expression *expr_parse(struct expr_parser *p, const bson_value_t *spec) {

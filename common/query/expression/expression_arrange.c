@@ -122,16 +122,10 @@ static bool call_sort_array(const struct expr_call *c, bson_value_t *out) {
   size_t n;
   const bson_value_t *elements = array_elements(c->v->scratch, input, &n);
   struct sort_entry *entries = arena_zalloc(c->v->scratch, n * sizeof *entries);
-  static const uint8_t empty[] = {5, 0, 0, 0, 0};
   for (size_t i = 0; i < n; i++) {
     entries[i] =
         (struct sort_entry){.v = &elements[i], .at = i, .direction = (int)direction, .collation = c->v->collation};
-    bson_t doc;
-    if (value_is_doc(&elements[i]))
-      doc_view(&doc, elements[i].value.v_doc.data, elements[i].value.v_doc.data_len);
-    else
-      doc_view(&doc, empty, sizeof empty); // has no field, whatever it is
-    if (sort) sort_key_append(sort, &doc, &entries[i].key);
+    if (sort) sort_element_key_append(sort, &elements[i], &entries[i].key);
   }
   (void)expr_sort(c->v, entries, n, sizeof *entries, by_sort_key); // stopped: the list takes nothing, the call fails
   struct array_builder list;
@@ -188,9 +182,9 @@ static bool parse_sort_array(struct expr_parser *p, struct expression *e, const 
 }
 
 const struct expr_operator EXPR_ARRANGE[] = {
-    {"$zip", "inputs*34465 useLongestLength defaults", 0, 0, .call = call_zip, .parse = parse_zip,
+    {"$zip", "inputs*34465 useLongestLength defaults", 0, 0, .call = call_zip, .fails = FAILS_LATE, .parse = parse_zip,
      .no_such_field = 34464},
-    {"$sortArray", "input*2942502 sortBy*2942503", 0, 0, .call = call_sort_array, .parse = parse_sort_array,
-     .no_object = 2942500, .no_such_field = 2942501},
+    {"$sortArray", "input*2942502 sortBy*2942503", 0, 0, .call = call_sort_array, .fails = FAILS_LATE,
+     .parse = parse_sort_array, .no_object = 2942500, .no_such_field = 2942501},
     {NULL},
 };

@@ -95,7 +95,6 @@ static bool slice_number(const struct expr_call *c, size_t i, int64_t *out) {
 // [array, n]: the first n or, when negative, the last; [array, position, n].
 static bool call_slice(const struct expr_call *c, bson_value_t *out) {
   *out = value_null();
-  if (value_is_nullish(&c->args[0]) || value_is_nullish(&c->args[1])) return true;
   if (!value_is_array(&c->args[0])) {
     return error_set(c->v->err, 28724, "First argument to $slice must be an array, but is of type: %s",
                      name_of(&c->args[0]));
@@ -121,6 +120,18 @@ static bool call_slice(const struct expr_call *c, bson_value_t *out) {
   for (int64_t i = first; i < size && i - first < count; i++) array_add(&list, &elements[i]);
   *out = array_end(&list);
   return true;
+}
+
+// The first two arguments are evaluated in any case, the third only if they are not null.
+static bool eval_slice(const struct expression *e, struct evaluation *v, bson_value_t *out) {
+  bson_value_t args[3];
+  *out = value_null();
+  if (!expr_argument(e, 0, v, &args[0]) || !expr_argument(e, 1, v, &args[1])) return false;
+  if (value_is_nullish(&args[0]) || value_is_nullish(&args[1])) return true;
+  args[2] = value_missing();
+  if (e->n > 2 && !expr_argument(e, 2, v, &args[2])) return false;
+  struct expr_call c = {v, e, args, e->n};
+  return expr_spend(v, expr_work_on(args, e->n)) && call_slice(&c, out) && expr_account(v, out);
 }
 
 static bool call_concat_arrays(const struct expr_call *c, bson_value_t *out) {
@@ -171,9 +182,8 @@ static bool index_limit(const struct expr_call *c, size_t i, const char *what, i
 
 static bool check_index_of_array(struct expr_parser *p, struct expression *e) {
   const bson_value_t *array = &e->args[0]->constant;
-  bool all_constant = true;
-  for (size_t i = 1; i < e->n; i++) all_constant &= expr_is_constant(e->args[i]);
-  return all_constant || !expr_is_checked(p, e->args[0]) || value_is_nullish(array) || value_is_array(array) ||
+  return expr_all_checked(p, e) || !expr_is_checked(p, e->args[0]) || value_is_nullish(array) ||
+         value_is_array(array) ||
          error_set(p->err, 50809, "First operand of $indexOfArray must be an array. First argument is of type: %s",
                    name_of(array));
 }
@@ -263,9 +273,9 @@ const struct expr_operator EXPR_ARRAY[] = {
     {"$arrayElemAt", NULL, 2, 2, .call = call_array_elem_at},
     {"$first", NULL, 1, 1, .call = call_first},
     {"$last", NULL, 1, 1, .call = call_last},
-    {"$slice", NULL, 2, 3, .call = call_slice, .null_decides = 2},
-    {"$concatArrays", NULL, 0, EXPR_VARIADIC, .call = call_concat_arrays, .associative = true,
-     .null_decides = EXPR_VARIADIC},
+    {"$slice", NULL, 2, 3, .eval = eval_slice},
+    {"$concatArrays", NULL, 0, EXPR_VARIADIC, .call = call_concat_arrays, .check = expr_fold_neighbours,
+     .associative = true, .null_decides = EXPR_VARIADIC},
     {"$in", NULL, 2, 2, .call = call_in},
     {"$indexOfArray", NULL, 2, 4, .call = call_index_of_array, .null_decides = 1, .check = check_index_of_array},
     {"$range", NULL, 2, 3, .call = call_range},

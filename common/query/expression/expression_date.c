@@ -30,10 +30,13 @@ bool expr_check_zone(struct expr_parser *p, struct expression *e) {
   for (const char *c = e->op->fields; strncmp(c, "timezone", 8) != 0; c++) i += *c == ' ';
   const struct expression *name = e->args[i];
   struct date_zone zone;
-  bool folds = true; // then evaluating it tells whether the zone is needed
-  for (size_t k = 0; k < e->n; k++) folds &= !e->args[k] || expr_is_constant(e->args[k]);
-  return folds || !expr_is_checked(p, name) || !value_is_string(&name->constant) ||
-         date_zone_named(name->constant.value.v_utf8.str, &zone, p->err);
+  // Where all is constant, evaluating it tells whether the zone is needed.
+  if (expr_all_checked(p, e) || !expr_is_checked(p, name) || value_is_nullish(&name->constant)) return true;
+  if (value_is_string(&name->constant)) return date_zone_named(name->constant.value.v_utf8.str, &zone, p->err);
+  bool of_part = e->n == 2;
+  return error_set(p->err, of_part ? 40533 : 40517,
+                   "%s requires a string for the timezone argument, but was given a %s", e->op->name,
+                   type_name(name->constant.value_type));
 }
 
 bool expr_check_format(const struct expression *e, struct evaluation *v, const bson_value_t *format,

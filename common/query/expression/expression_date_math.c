@@ -42,34 +42,65 @@ static bool unit_of(const struct expr_call *c, size_t arg, enum unit *out) {
   return unit_named(c->v->err, c->e->op->name, &c->args[arg], out);
 }
 
-// Constant units and zones are looked at when the expression is parsed.
-static bool check_constants(struct expr_parser *p, struct expression *e) {
-  enum unit unit;
-  const struct expression *arg = e->args[strcmp(e->op->name, "$dateDiff") == 0 ? 2 : 1];
-  if (expr_is_checked(p, arg) && !value_is_nullish(&arg->constant) &&
-      !unit_named(p->err, e->op->name, &arg->constant, &unit)) {
-    return false;
-  }
-  return expr_check_zone(p, e);
-}
-
 static const char *const WEEKDAYS[] = {"sunday", "monday", "tuesday", "wednesday", "thursday", "friday", "saturday"};
 
-// The weekday that weeks begin on: Sunday unless given, in full or by its first three letters.
-static bool week_start(const struct expr_call *c, size_t arg, enum unit unit, int *out) {
-  const bson_value_t *v = &c->args[arg];
-  *out = 0;
-  if (!c->e->args[arg] || unit != UNIT_WEEK) return true;
-  for (int i = 0; value_is_string(v) && i < 7; i++) {
-    const char *s = v->value.v_utf8.str;
-    if (strcasecmp(s, WEEKDAYS[i]) == 0 || (strlen(s) == 3 && strncasecmp(s, WEEKDAYS[i], 3) == 0)) {
-      *out = i;
-      return true;
-    }
+enum { BIN_SIZE = 2, START_OF_WEEK = 4 }; // arguments
+
+// In full or by its first three letters.
+static bool weekday_named(struct error *err, const char *op, const bson_value_t *v, int *out) {
+  if (!value_is_string(v))
+    return error_set(err, 5439015, "%s requires 'startOfWeek' to be a string, but got %s", op,
+                     type_name(v->value_type));
+  const char *s = v->value.v_utf8.str;
+  for (*out = 0; *out < 7; ++*out) {
+    if (strcasecmp(s, WEEKDAYS[*out]) == 0 || (strlen(s) == 3 && strncasecmp(s, WEEKDAYS[*out], 3) == 0)) return true;
   }
-  return error_set(c->v->err, ERR_FailedToParse,
-                   "%s parameter 'startOfWeek' value cannot be recognized as a day of a week: %s", c->e->op->name,
-                   value_text(c->v->scratch, v));
+  return error_set(err, 5439016, "%s parameter 'startOfWeek' value cannot be recognized as a day of a week: %s", op, s);
+}
+
+// The weekday that weeks begin on: Sunday unless given.
+static bool week_start(const struct expr_call *c, enum unit unit, int *out) {
+  *out = 0;
+  return !c->e->args[START_OF_WEEK] || unit != UNIT_WEEK ||
+         weekday_named(c->v->err, c->e->op->name, &c->args[START_OF_WEEK], out);
+}
+
+static bool bin_size_of(struct error *err, struct arena *a, const bson_value_t *v, int64_t *out) {
+  if (!value_is_number(v) || !value_is_integral(v, out)) {
+    return error_set(err, 5439017,
+                     "$dateTrunc requires 'binSize' to be a 64-bit integer, but got value '%s' of type %s",
+                     value_text(a, v), type_name(v->value_type));
+  }
+  return *out > 0 || error_set(err, 5439018, "$dateTrunc requires 'binSize' to be greater than 0, but got value %lld",
+                               (long long)*out);
+}
+
+static size_t unit_argument(const struct expression *e) {
+  return strcmp(e->op->name, "$dateDiff") == 0 ? 2 : 1;
+}
+
+// An argument's value if it is to be looked at while parsing, else NULL.
+static const bson_value_t *to_check(const struct expr_parser *p, const struct expression *e, size_t i) {
+  return i < e->n && expr_is_checked(p, e->args[i]) ? &e->args[i]->constant : NULL;
+}
+
+// A constant option that is wrong is refused, and one that is null makes null, whatever the dates are.
+static bool check_constants(struct expr_parser *p, struct expression *e) {
+  if (expr_all_checked(p, e)) return true;
+  const char *op = e->op->name;
+  const bson_value_t *unit = to_check(p, e, unit_argument(e)), *start = to_check(p, e, START_OF_WEEK);
+  const bson_value_t *size = strcmp(op, "$dateTrunc") == 0 ? to_check(p, e, BIN_SIZE) : NULL;
+  enum unit u;
+  int weekday;
+  int64_t n;
+  bool null = unit && value_is_nullish(unit);
+  if (!null && unit && !unit_named(p->err, op, unit, &u)) return false;
+  null |= start && value_is_nullish(start);
+  if (!null && start && !weekday_named(p->err, op, start, &weekday)) return false;
+  if (!null && !expr_check_zone(p, e)) return false;
+  null |= size && value_is_nullish(size);
+  if (null) *e = *expr_constant(p->arena, value_null());
+  return null || !size || bin_size_of(p->err, p->arena, size, &n);
 }
 
 // An argument that must be a date; `what` is for the operator's name and the type found.
@@ -79,11 +110,12 @@ static bool date_of(const struct expr_call *c, size_t arg, int32_t code, const c
   return expr_date_of(&quiet, v, ms) || error_set(c->v->err, code, what, c->e->op->name, type_name(v->value_type));
 }
 
-// Any argument that is given (or required) and nullish makes null.
+// Any argument that is given (or required) and nullish makes null; startOfWeek only of weeks.
 static bool any_null(const struct expr_call *c, bson_value_t *out) {
   *out = value_null();
   for (size_t i = 0; i < c->n; i++) {
-    if (c->e->args[i] && value_is_nullish(&c->args[i])) return true;
+    if (c->e->args[i] && value_is_nullish(&c->args[i]))
+      return i != START_OF_WEEK || value_equals_text(&c->args[unit_argument(c->e)], "week");
   }
   return false;
 }
@@ -104,17 +136,30 @@ static bool add_months(int64_t ms, int64_t months, int64_t *out) {
   return true;
 }
 
+// Whether it is no longer than from the first date to the last.
+static bool is_amount(int64_t amount, enum unit unit) {
+  if (unit == UNIT_MS) return true;
+  int64_t years = (int64_t)(UINT64_MAX / MS_PER_DAY / 365);
+  int64_t most =
+      UNITS[unit].months ? years * 12 / UNITS[unit].months : (int64_t)(UINT64_MAX / (uint64_t)UNITS[unit].ms);
+  return amount >= -most && amount <= most;
+}
+
 static bool date_add(const struct expr_call *c, int sign, bson_value_t *out) {
   enum unit unit;
   int64_t ms, amount, result = 0;
   struct date_zone zone;
-  if (any_null(c, out)) return true;
+  if (any_null(c, out)) return value_is_nullish(&c->args[1]) || unit_of(c, 1, &unit);
   if (!unit_of(c, 1, &unit)) return false;
   if (!date_of(c, 0, 5166403, "%s requires startDate to be convertible to a date", &ms)) return false;
   if (!value_is_number(&c->args[2]) || !value_is_integral(&c->args[2], &amount)) {
     return error_set(c->v->err, 5166405, "%s expects integer amount of time units", c->e->op->name);
   }
   if (!expr_zone_of(c->v, &c->args[3], &zone)) return false;
+  if (!is_amount(amount, unit)) {
+    return error_set(c->v->err, 5976500, "invalid dateAdd 'amount' parameter value: %lld %s", (long long)amount,
+                     UNITS[unit].name);
+  }
   // Days and longer units keep the local time of day, shorter ones are lengths of time.
   bool by_calendar = unit <= UNIT_DAY;
   int64_t from = by_calendar ? date_to_local(&zone, ms) : ms;
@@ -165,7 +210,7 @@ static bool call_date_diff(const struct expr_call *c, bson_value_t *out) {
   if (any_null(c, out)) return true;
   if (!unit_of(c, 2, &unit) || !date_of(c, 0, 5166307, "%s requires 'startDate' to be a date, but got %s", &from) ||
       !date_of(c, 1, 5166307, "%s requires 'endDate' to be a date, but got %s", &to) ||
-      !expr_zone_of(c->v, &c->args[3], &zone) || !week_start(c, 4, unit, &first_weekday)) {
+      !expr_zone_of(c->v, &c->args[3], &zone) || !week_start(c, unit, &first_weekday)) {
     return false;
   }
   int64_t last = unit_number(date_to_local(&zone, to), unit, first_weekday), difference;
@@ -193,22 +238,17 @@ static bool trunc_months(int64_t ms, int64_t bin_months, int64_t *out) {
 
 static bool call_date_trunc(const struct expr_call *c, bson_value_t *out) {
   enum unit unit;
-  int64_t ms, size = 1, result, bin;
+  int64_t ms, size = 1, result = 0, bin;
   struct date_zone zone;
   int first_weekday;
   if (any_null(c, out)) return true;
-  if (!date_of(c, 0, 5439012, "%s requires 'date' to be a date, but got %s", &ms) || !unit_of(c, 1, &unit))
+  if ((c->e->args[BIN_SIZE] && !bin_size_of(c->v->err, c->v->scratch, &c->args[BIN_SIZE], &size)) ||
+      !unit_of(c, 1, &unit) || !week_start(c, unit, &first_weekday) || !expr_zone_of(c->v, &c->args[3], &zone) ||
+      !date_of(c, 0, 5439012, "%s requires 'date' to be a date, but got %s", &ms))
     return false;
-  if (c->e->args[2] && (!value_is_number(&c->args[2]) || !value_is_integral(&c->args[2], &size))) {
-    return error_set(c->v->err, 5439017,
-                     "$dateTrunc requires 'binSize' to be a 64-bit integer, but got value '%s' of type %s",
-                     value_text(c->v->scratch, &c->args[2]), type_name(c->args[2].value_type));
-  }
-  if (size <= 0) {
-    return error_set(c->v->err, 5439018, "$dateTrunc requires 'binSize' to be greater than 0, but got value %lld",
-                     (long long)size);
-  }
-  if (!expr_zone_of(c->v, &c->args[3], &zone) || !week_start(c, 4, unit, &first_weekday)) return false;
+  const int64_t largest_calendar_bin = 100000000000;
+  if (unit <= UNIT_DAY && size > largest_calendar_bin)
+    return error_set(c->v->err, 5439006, "dateTrunc unsupported binSize value");
   int64_t unit_size = UNITS[unit].months ? UNITS[unit].months : UNITS[unit].ms;
   bool ok = !__builtin_mul_overflow(size, unit_size, &bin);
   // Days and longer units are bins of local time; shorter ones are lengths of time since the reference's instant.
@@ -225,7 +265,7 @@ static bool call_date_trunc(const struct expr_call *c, bson_value_t *out) {
     // Down to the bin's start.
     result = date_shift(date_shift(since, into < 0 ? -bin - into : -into), reference);
   }
-  if (!ok) return error_set(c->v->err, 5439005, "$dateTrunc overflowed");
+  if (!ok) return error_set(c->v->err, by_calendar ? 5439005 : 5439002, "$dateTrunc overflowed");
   *out = value_date(by_calendar ? date_from_local(&zone, result) : result);
   return true;
 }

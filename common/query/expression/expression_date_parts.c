@@ -86,11 +86,8 @@ static bool part_of(struct evaluation *in, enum part which, const bson_value_t *
     return error_set(in->err, 40515, "'%s' must evaluate to an integer, found %s with value %s", name, name_of(v),
                      value_text(in->scratch, v));
   }
-  bool year = which == YEAR || which == ISO_YEAR, wide = which == SECOND || which == MILLISECOND;
-  if (year && (*out < 1 || *out > 9999)) {
-    return error_set(in->err, 40523, "'%s' must evaluate to an integer in the range 1 to 9999, found %lld", name,
-                     (long long)*out);
-  }
+  if (which == YEAR || which == ISO_YEAR) return true; // their range is looked at last
+  bool wide = which == SECOND || which == MILLISECOND;
   int64_t most = wide ? INT64_MAX / (2 * MS_PER_SECOND) : INT16_MAX;
   if (*out >= -most - 1 && *out <= most) return true;
   return error_set(in->err, 31034,
@@ -110,6 +107,12 @@ static bool eval_from_parts(const struct expression *e, struct evaluation *in, b
     if (!expr_argument(e, i, in, &given)) return false;
     if (value_is_nullish(&given)) return true;
     if (!(i == ZONE ? expr_zone_of(in, &given, &zone) : part_of(in, i, &given, &v[i]))) return false;
+  }
+  enum part year = e->args[ISO_YEAR] ? ISO_YEAR : YEAR;
+  if (v[year] < 1 || v[year] > 9999) {
+    return error_set(in->err, year == YEAR ? 40523 : 31095,
+                     "'%s' must evaluate to an integer in the range 1 to 9999, found %lld", PART_NAMES[year],
+                     (long long)v[year]);
   }
   int64_t days = e->args[ISO_YEAR] ? iso_days(v[ISO_YEAR], v[ISO_WEEK], v[ISO_WEEKDAY])
                                    : date_days(v[YEAR], (int)v[MONTH], 1) + v[DAY] - 1;

@@ -38,13 +38,14 @@ struct expression {
   const struct expr_operator *op; // of operators
   struct expression **args;       // named arguments that were not given are NULL
   size_t n;
-  bson_value_t constant;             // literals; objects: their spec
-  const char **names;                // objects: field names; paths: components
-  size_t slot;                       // variables; the first of those an operator binds
-  bool reads_slot;                   // it is a variable bound in the expression
-  const void *extra;                 // what an operator's parse function prepared
-  size_t n_slots;                    // of the whole, at the root
-  struct budget *budget;             // at the root
+  bson_value_t constant; // literals; objects: their spec
+  const char **names;    // objects: field names; paths: components
+  size_t slot;           // variables; the first of those an operator binds
+  bool reads_slot;       // it is a variable bound in the expression
+  bool late;             // a constant that MongoDB does not know for one: faults about it wait for a document
+  const void *extra;     // what an operator's parse function prepared
+  size_t n_slots;        // of the whole, at the root
+  struct budget *budget; // at the root
   const struct collation *collation; // at the root
 };
 
@@ -79,6 +80,8 @@ struct expr_operator {
   // Of so many first arguments a nullish one makes the result null: those behind it are not evaluated, and so cannot
   // fail.
   int null_decides;
+  // When wrong constants are refused: while parsing, or once a document needs the value; so also those deeper within.
+  enum { FAILS_AT_ONCE, FAILS_LATE, FAILS_LATE_WITHIN } fails;
 };
 
 const struct expr_operator *expr_operator_find(const char *name);
@@ -90,6 +93,10 @@ struct expression *expr_constant(struct arena *a, bson_value_t v);
 bool expr_is_constant(const struct expression *e);
 // Whether an argument is given, constant, and to be refused already now if it is wrong.
 bool expr_is_checked(const struct expr_parser *p, const struct expression *e);
+bool expr_all_checked(const struct expr_parser *p, const struct expression *e); // each of its arguments that is given
+struct expression *expr_fold(struct expr_parser *p, struct expression *e); // e, or its constant; NULL: it is refused
+bool expr_gather_constants(struct expr_parser *p, struct expression *e);   // into one, behind the other arguments
+bool expr_fold_neighbours(struct expr_parser *p, struct expression *e);    // constant arguments in a row into one
 // A variable bound from here on, until expr_unbind(); returns its slot.
 size_t expr_bind(struct expr_parser *p, const char *name);
 void expr_unbind(struct expr_parser *p, size_t n);

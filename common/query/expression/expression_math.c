@@ -140,6 +140,11 @@ static bool call_exp(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
+// Its logarithm is a double, whatever its type.
+static bool is_nan(const bson_value_t *v) {
+  return isnan(value_double(v));
+}
+
 static bool is_positive(const bson_value_t *v) {
   if (is_decimal(v)) {
     bson_decimal128_t d = v->value.v_decimal128;
@@ -156,7 +161,8 @@ static bool call_ln(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 28766, "$ln's argument must be a positive number, but is %s",
                      value_text(c->v->scratch, v));
   }
-  *out = is_decimal(v) ? value_decimal(decimal_ln(v->value.v_decimal128)) : value_real(log(value_double(v)));
+  *out =
+      is_decimal(v) && !is_nan(v) ? value_decimal(decimal_ln(v->value.v_decimal128)) : value_real(log(value_double(v)));
   return true;
 }
 
@@ -168,7 +174,8 @@ static bool call_log10(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 28761, "$log10's argument must be a positive number, but is %s",
                      value_text(c->v->scratch, v));
   }
-  *out = is_decimal(v) ? value_decimal(decimal_log10(v->value.v_decimal128)) : value_real(log10(value_double(v)));
+  *out = is_decimal(v) && !is_nan(v) ? value_decimal(decimal_log10(v->value.v_decimal128))
+                                     : value_real(log10(value_double(v)));
   return true;
 }
 
@@ -185,7 +192,7 @@ static bool call_log(const struct expr_call *c, bson_value_t *out) {
     return error_set(c->v->err, 28759, "$log's base must be a positive number not equal to 1, but is %s",
                      value_text(c->v->scratch, base));
   }
-  if (is_decimal(v) || is_decimal(base)) {
+  if ((is_decimal(v) || is_decimal(base)) && !is_nan(v) && !is_nan(base)) {
     *out = value_decimal(decimal_log(decimal_of(v), decimal_of(base)));
   } else {
     *out = value_real(log(value_double(v)) / log(value_double(base)));

@@ -50,12 +50,10 @@ static bool check_regex(struct expr_parser *p, struct expression *e) {
   bson_value_t none = value_missing();
   const char *pattern, *flags;
   size_t len;
-  if (!pattern_of(p->err, e->op->name, &regex->constant, options ? &options->constant : &none, &pattern, &len,
-                  &flags)) {
-    return false;
-  }
-  e->extra = compile(p->arena, e->op->name, pattern, len, flags, p->err);
-  return e->extra != NULL;
+  struct error *err = expr_is_checked(p, regex) ? p->err : NULL;
+  if (pattern_of(err, e->op->name, &regex->constant, options ? &options->constant : &none, &pattern, &len, &flags))
+    e->extra = compile(p->arena, e->op->name, pattern, len, flags, err);
+  return e->extra || !expr_is_checked(p, regex);
 }
 
 // The regex of a call, and its input. *none: one of them is nullish, so that there is no match.
@@ -66,7 +64,7 @@ static bool prepare(const struct expr_call *c, struct regex **regex, bool *none)
   if (!value_is_nullish(input) && !value_is_string(input)) {
     return error_set(c->v->err, 51104, "%s needs 'input' to be of type string", c->e->op->name);
   }
-  if (*none || *regex) return true;
+  if (value_is_nullish(re) || *regex) return true;
   const char *pattern, *flags;
   size_t len;
   if (!pattern_of(c->v->err, c->e->op->name, re, &c->args[ARG_OPTIONS], &pattern, &len, &flags)) return false;
@@ -232,15 +230,15 @@ static bool call_replace_all(const struct expr_call *c, bson_value_t *out) {
 }
 
 const struct expr_operator EXPR_TEXT_SEARCH[] = {
-    {"$regexMatch", "input*31022 regex*31023 options", 0, 0, .call = call_regex_match, .check = check_regex,
-     .no_object = 51103, .no_such_field = 31024},
-    {"$regexFind", "input*31022 regex*31023 options", 0, 0, .call = call_regex_find, .check = check_regex,
-     .no_object = 51103, .no_such_field = 31024},
-    {"$regexFindAll", "input*31022 regex*31023 options", 0, 0, .call = call_regex_find_all, .check = check_regex,
-     .no_object = 51103, .no_such_field = 31024},
-    {"$replaceOne", "input*51749 find*51748 replacement*51747", 0, 0, .call = call_replace_one, .no_object = 51751,
-     .no_such_field = 51750},
-    {"$replaceAll", "input*51749 find*51748 replacement*51747", 0, 0, .call = call_replace_all, .no_object = 51751,
-     .no_such_field = 51750},
+    {"$regexMatch", "input*31022 regex*31023 options", 0, 0, .call = call_regex_match, .fails = FAILS_LATE,
+     .check = check_regex, .no_object = 51103, .no_such_field = 31024},
+    {"$regexFind", "input*31022 regex*31023 options", 0, 0, .call = call_regex_find, .fails = FAILS_LATE,
+     .check = check_regex, .no_object = 51103, .no_such_field = 31024},
+    {"$regexFindAll", "input*31022 regex*31023 options", 0, 0, .call = call_regex_find_all, .fails = FAILS_LATE,
+     .check = check_regex, .no_object = 51103, .no_such_field = 31024},
+    {"$replaceOne", "input*51749 find*51748 replacement*51747", 0, 0, .call = call_replace_one, .fails = FAILS_LATE,
+     .no_object = 51751, .no_such_field = 51750},
+    {"$replaceAll", "input*51749 find*51748 replacement*51747", 0, 0, .call = call_replace_all, .fails = FAILS_LATE,
+     .no_object = 51751, .no_such_field = 51750},
     {NULL},
 };

@@ -141,17 +141,23 @@ static bool is_subset(struct evaluation *v, const struct set *a, const struct se
   return true;
 }
 
+static bool subset_takes(struct error *err, int code, const char *which, const bson_value_t *v) {
+  return value_is_array(v) ||
+         error_set(err, code, "both operands of $setIsSubset must be arrays. %s argument is of type: %s", which,
+                   name_of(v));
+}
+
+// With a constant set to look in (e->extra), MongoDB has an operator of its own with other codes.
+static bool check_set_is_subset(struct expr_parser *p, struct expression *e) {
+  if (expr_all_checked(p, e) || !expr_is_checked(p, e->args[1])) return true;
+  e->extra = e->args[1];
+  return subset_takes(p->err, 17311, "Second", &e->args[1]->constant);
+}
+
 static bool call_set_is_subset(const struct expr_call *c, bson_value_t *out) {
-  // With a constant set to look in, MongoDB has an operator of its own, which looks at that first, and has other codes.
-  static const int codes[2][2] = {{17046, 17042}, {17310, 17311}};
-  bool prepared = expr_is_constant(c->e->args[1]) && !expr_is_constant(c->e->args[0]);
-  for (size_t k = 0; k < 2; k++) {
-    size_t i = prepared ? 1 - k : k;
-    if (value_is_array(&c->args[i])) continue;
-    return error_set(c->v->err, codes[prepared][i],
-                     "both operands of $setIsSubset must be arrays. %s argument is of type: %s", i ? "Second" : "First",
-                     name_of(&c->args[i]));
-  }
+  if (!subset_takes(c->v->err, c->e->extra ? 17310 : 17046, "First", &c->args[0]) ||
+      !subset_takes(c->v->err, 17042, "Second", &c->args[1]))
+    return false;
   struct set a = set_of(c->v, &c->args[0]), b = set_of(c->v, &c->args[1]);
   *out = value_bool(is_subset(c->v, &a, &b));
   return true;
@@ -174,12 +180,11 @@ static bool check_set_equals(struct expr_parser *p, struct expression *e) {
 }
 
 static bool call_set_equals(const struct expr_call *c, bson_value_t *out) {
-  for (size_t i = 0; i < c->n; i++) {
-    if (!value_is_array(&c->args[i])) return not_all_arrays(c->v->err, 17044, i, &c->args[i]);
-  }
+  if (!value_is_array(&c->args[0])) return not_all_arrays(c->v->err, 17044, 0, &c->args[0]);
   struct set first = set_of(c->v, &c->args[0]);
   bool equal = true;
   for (size_t i = 1; i < c->n && equal; i++) {
+    if (!value_is_array(&c->args[i])) return not_all_arrays(c->v->err, 17044, i, &c->args[i]);
     struct set s = set_of(c->v, &c->args[i]);
     equal = s.n == first.n && is_subset(c->v, &s, &first);
   }
@@ -218,7 +223,7 @@ const struct expr_operator EXPR_SET[] = {
     {"$setIntersection", NULL, 0, EXPR_VARIADIC, .call = call_set_intersection, .null_decides = EXPR_VARIADIC,
      .commutative = true},
     {"$setDifference", NULL, 2, 2, .call = call_set_difference},
-    {"$setIsSubset", NULL, 2, 2, .call = call_set_is_subset},
+    {"$setIsSubset", NULL, 2, 2, .call = call_set_is_subset, .check = check_set_is_subset},
     {"$setEquals", NULL, 0, EXPR_VARIADIC, .call = call_set_equals, .check = check_set_equals},
     {"$allElementsTrue", NULL, 1, 1, .call = call_all_elements_true},
     {"$anyElementTrue", NULL, 1, 1, .call = call_any_element_true},

@@ -127,7 +127,10 @@ static bool call_str_len_cp(const struct expr_call *c, bson_value_t *out) {
 static bool call_strcasecmp(const struct expr_call *c, bson_value_t *out) {
   bson_value_t a, b;
   if (!coerce(c, &c->args[0], &a) || !coerce(c, &c->args[1], &b)) return false;
-  int order = strcasecmp(a.value.v_utf8.str, b.value.v_utf8.str);
+  const unsigned char *x = (const unsigned char *)a.value.v_utf8.str, *y = (const unsigned char *)b.value.v_utf8.str;
+  size_t i = 0, nx = a.value.v_utf8.len, ny = b.value.v_utf8.len;
+  while (i < nx && i < ny && toupper(x[i]) == toupper(y[i])) i++; // as capitals: '_' comes behind the letters
+  int order = i < nx && i < ny ? toupper(x[i]) - toupper(y[i]) : (i < nx) - (i < ny);
   *out = value_int32((order > 0) - (order < 0));
   return true;
 }
@@ -236,7 +239,8 @@ static bool index_of_string(const struct expr_call *c, bool characters, bson_val
   if (!index_argument(c, 2, "starting", 0, &from) || !index_argument(c, 3, "ending", most, &to)) return false;
   if (to > most) to = most;
   *out = value_int32(-1);
-  if (from > to) return true;
+  // By characters even an empty text is found only before one, or in an empty text.
+  if (from > to || (characters && from == to && len)) return true;
   if (characters) {
     from = (int64_t)offset_of_character(s, len, from);
     to = (int64_t)offset_of_character(s, len, to);
@@ -360,7 +364,8 @@ static bool call_rtrim(const struct expr_call *c, bson_value_t *out) {
 }
 
 const struct expr_operator EXPR_STRING[] = {
-    {"$concat", NULL, 0, EXPR_VARIADIC, .call = call_concat, .associative = true, .null_decides = EXPR_VARIADIC},
+    {"$concat", NULL, 0, EXPR_VARIADIC, .call = call_concat, .check = expr_fold_neighbours, .associative = true,
+     .null_decides = EXPR_VARIADIC},
     {"$toUpper", NULL, 1, 1, .call = call_to_upper},
     {"$toLower", NULL, 1, 1, .call = call_to_lower},
     {"$strLenBytes", NULL, 1, 1, .call = call_str_len_bytes},

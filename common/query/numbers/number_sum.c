@@ -38,11 +38,17 @@ void number_sum_add(struct number_sum *s, const bson_value_t *v) {
   }
 }
 
-double number_sum_double(const struct number_sum *s) {
+// With the integers among the doubles.
+static struct number_sum as_doubles(const struct number_sum *s) {
   struct number_sum all = *s;
   double high = (double)s->integers;
   add_double(&all, high);
   add_double(&all, (double)(s->integers - (__int128)high));
+  return all;
+}
+
+double number_sum_double(const struct number_sum *s) {
+  struct number_sum all = as_doubles(s);
   double sum = all.high + all.low;
   if (!isfinite(sum)) sum = all.plain;
   return s->has_decimal ? sum + decimal_to_double(s->decimals) : sum;
@@ -58,13 +64,10 @@ static bson_decimal128_t integers_as_decimal(__int128 n) {
 bson_decimal128_t number_sum_decimal(const struct number_sum *s) {
   bson_decimal128_t sum = integers_as_decimal(s->integers);
   if (s->plain != 0 || s->high != 0 || isnan(s->plain)) {
-    double doubles = s->high + s->low;
-    if (!isfinite(doubles)) {
-      sum = decimal_add(sum, decimal_from_double(s->plain));
-    } else {
-      sum = decimal_add(sum, decimal_from_double_exact(s->high));
-      sum = decimal_add(sum, decimal_from_double_exact(s->low));
-    }
+    struct number_sum all = as_doubles(s);
+    sum = isfinite(all.high + all.low)
+              ? decimal_add(decimal_from_double_exact(all.high), decimal_from_double_exact(all.low))
+              : decimal_from_double(all.plain);
   }
   return s->has_decimal ? decimal_add(sum, s->decimals) : sum;
 }

@@ -139,7 +139,10 @@ static bool apply_array(const struct update_node *n, struct update_run *r, const
       return refuse_positional(r);
     }
     bool name = child->step == STEP_FIELD && child->index < 0;
-    if (name && update_tree_minds(child, r)) return not_viable(child, n, r, old);
+    if (!name || !update_tree_minds(child, r)) continue;
+    if (child->leaf && child->leaf->op == &UPDATE_RENAME_TO)
+      return error_set(r->err, ERR_BadValue, "The destination field cannot be an array element, '%s'", child->path);
+    return not_viable(child, n, r, old);
   }
   bson_iter_t it;
   bson_value_t v;

@@ -158,17 +158,11 @@ static int compare_sorted(const void *a, const void *b) {
 }
 
 static bool sort_list(const struct update_leaf *l, struct update_run *r, struct list *list) {
-  static const uint8_t empty[] = {5, 0, 0, 0, 0};
   struct sorted *entries = arena_zalloc(list->arena, list->n * sizeof *entries);
   for (size_t i = 0; i < list->n; i++) {
-    bson_t doc;
     const bson_value_t *v = &list->values[i];
     entries[i] = (struct sorted){.v = *v, .at = i, .direction = l->sort_direction, .collation = l->collation};
-    if (value_is_doc(v))
-      doc_view(&doc, v->value.v_doc.data, v->value.v_doc.data_len);
-    else
-      doc_view(&doc, empty, sizeof empty); // what is no document has no field to sort by
-    if (l->sort) sort_key_append(l->sort, &doc, &entries[i].key);
+    if (l->sort) sort_element_key_append(l->sort, v, &entries[i].key);
   }
   bool ok = budget_sort(r->budget, entries, list->n, sizeof *entries, compare_sorted, r->err);
   for (size_t i = 0; i < list->n; i++) {

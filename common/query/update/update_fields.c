@@ -77,16 +77,25 @@ static bool combine(const struct update_leaf *l, struct update_run *r, const bso
   return true;
 }
 
+// A result of the same type and value leaves the old one: its sign of zero, its decimal places.
+static bool change_number(const struct update_leaf *l, struct update_run *r, const bson_value_t *old, bool multiply,
+                          bson_value_t *out) {
+  if (!value_is_number(old)) return not_numeric(l, r, old);
+  if (!combine(l, r, old, &l->value, multiply, out)) return false;
+  if (out->value_type == old->value_type && value_compare(out, old) == 0) *out = *old;
+  return true;
+}
+
 static bool apply_inc(const struct update_leaf *l, struct update_run *r, const bson_value_t *old, bson_value_t *out) {
   *out = l->value;
   if (value_is_missing(old)) return true;
-  return value_is_number(old) ? combine(l, r, old, &l->value, false, out) : not_numeric(l, r, old);
+  return change_number(l, r, old, false, out);
 }
 
 static bool apply_mul(const struct update_leaf *l, struct update_run *r, const bson_value_t *old, bson_value_t *out) {
   bson_value_t zero = value_int32(0);
   if (value_is_missing(old)) return combine(l, r, &zero, &l->value, true, out); // zero of the operand's type
-  return value_is_number(old) ? combine(l, r, old, &l->value, true, out) : not_numeric(l, r, old);
+  return change_number(l, r, old, true, out);
 }
 
 // --- $min, $max ---
@@ -258,7 +267,7 @@ static bool refuse_arrays(const struct update_leaf *l, struct update_run *r, con
 static bool apply_rename_from(const struct update_leaf *l, struct update_run *r, const bson_value_t *old,
                               bson_value_t *out) {
   *out = value_missing();
-  return !refuse_arrays(l, r, "source");
+  return value_is_missing(old) || !refuse_arrays(l, r, "source");
 }
 
 static bool apply_rename_to(const struct update_leaf *l, struct update_run *r, const bson_value_t *old,

@@ -22,11 +22,11 @@ bool accumulator_parse(struct arena *a, const char *op, const bson_value_t *arg,
     struct accumulator_parser p = {.arena = a, .vars = vars, .name = out->type->name, .err = err};
     return out->type->parse(&p, arg, out);
   }
+  if (value_is_array(arg)) return error_set(err, 40237, "The %s accumulator is a unary operator", op);
   if (strcmp(op, "$count") == 0 && !merging) {
     if (!is_empty(arg)) return error_set(err, ERR_TypeMismatch, "$count takes no arguments, i.e. $count:{}");
     arg = &one;
   }
-  if (value_is_array(arg)) return error_set(err, 40237, "The %s accumulator is a unary operator", op);
   out->input = expression_parse(a, arg, vars, err);
   return out->input != NULL;
 }

@@ -75,6 +75,23 @@ static void free_groups(void *arg) {
   buf_free(&g->key);
 }
 
+// A key of one field, {a: '$x'}, is null where that is missing, as '$x' by itself is; of several it is left out.
+static struct expression *parse_id(struct stage_parser *p, const bson_value_t *spec) {
+  bson_iter_t field, more;
+  bool one =
+      value_is_doc(spec) && value_iter(spec, &field) && bson_iter_next(&field) && bson_iter_key(&field)[0] != '$';
+  if (one) more = field;
+  if (!one || bson_iter_next(&more)) return expression_parse(p->arena, spec, p->vars, p->err);
+  bson_t *id = arena_bson(p->arena);
+  bson_t *either = arena_bson(p->arena), *call = arena_bson(p->arena);
+  doc_append_iter(either, "0", &field);
+  BSON_APPEND_NULL(either, "1");
+  BSON_APPEND_ARRAY(call, "$ifNull", either);
+  bson_append_document(id, bson_iter_key(&field), -1, call);
+  bson_value_t or_null = value_doc(id);
+  return expression_parse(p->arena, &or_null, p->vars, p->err);
+}
+
 static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
   struct group_stage *g = arena_zalloc(p->arena, sizeof *g);
   bson_iter_t it;
@@ -95,7 +112,7 @@ static bool parse_group(struct stage_parser *p, struct stage *s, bool *added) {
     }
     if (g->id) return error_set(p->err, 15948, "a group's _id may only be specified once");
     if (!g->merging && !check_id(p, bson_iter_value(&it))) return false;
-    g->id = expression_parse(p->arena, bson_iter_value(&it), p->vars, p->err);
+    g->id = parse_id(p, bson_iter_value(&it));
     if (!g->id) return false;
   }
   if (!g->id) return error_set(p->err, 15955, "a group specification must include an _id");

@@ -1,0 +1,89 @@
+// Constants, and folding what depends on nothing else into one. It shows in answers: by the rounding of sums, and by
+// which faults are refused although no document needs their value. So it is done where MongoDB does it.
+#include "common/query/expression/expression_internal.h"
+#include "common/query/variables.h"
+
+static bool eval_constant(const struct expression *e, struct evaluation *v, bson_value_t *out) {
+  *out = e->constant;
+  return true;
+}
+
+struct expression *expr_constant(struct arena *a, bson_value_t v) {
+  struct expression *e = arena_zalloc(a, sizeof *e);
+  e->eval = eval_constant;
+  e->constant = v;
+  return e;
+}
+
+bool expr_is_constant(const struct expression *e) {
+  return e->eval == eval_constant;
+}
+
+bool expr_is_checked(const struct expr_parser *p, const struct expression *e) {
+  return e && expr_is_constant(e) && !e->late && !p->vars->fails_late;
+}
+
+bool expr_all_checked(const struct expr_parser *p, const struct expression *e) {
+  for (size_t i = 0; i < e->n; i++) {
+    if (e->args[i] && !expr_is_checked(p, e->args[i])) return false;
+  }
+  return !p->vars->fails_late;
+}
+
+struct expression *expr_fold(struct expr_parser *p, struct expression *e) {
+  if (e->op && e->op->volatile_value) return e;
+  for (size_t i = 0; i < e->n; i++) {
+    if (e->args[i] && !expr_is_constant(e->args[i])) return e;
+  }
+  static const uint8_t empty[] = {5, 0, 0, 0, 0};
+  bool late = !expr_all_checked(p, e) || (e->op && e->op->fails != FAILS_AT_ONCE);
+  struct evaluation v = {.scratch = p->arena,
+                         .doc = arena_bson_view(p->arena, empty, sizeof empty),
+                         .err = late ? NULL : p->err,
+                         .budget = &p->vars->folding,
+                         .collation = p->vars->collation};
+  v.slots = arena_alloc(p->arena, p->vars->n_slots * sizeof *v.slots);
+  bson_value_t result;
+  if (!e->eval(e, &v, &result)) return p->vars->folding.left > 0 && !late ? NULL : e;
+  struct expression *folded = expr_constant(p->arena, result);
+  folded->late = late;
+  return folded;
+}
+
+// What e's operator makes of some of its arguments.
+static struct expression *fold_some(struct expr_parser *p, const struct expression *e, struct expression **args,
+                                    size_t n) {
+  if (n == 1) return args[0];
+  struct expression *part = arena_memdup(p->arena, e, sizeof *e);
+  part->args = arena_memdup(p->arena, args, n * sizeof(struct expression *));
+  part->n = n;
+  return expr_fold(p, part);
+}
+
+bool expr_gather_constants(struct expr_parser *p, struct expression *e) {
+  struct expression **constants = arena_alloc(p->arena, e->n * sizeof(struct expression *));
+  size_t n = 0, others = 0;
+  for (size_t i = 0; i < e->n; i++) {
+    if (expr_is_checked(p, e->args[i]))
+      constants[n++] = e->args[i];
+    else
+      e->args[others++] = e->args[i];
+  }
+  if (!others || !n) return true;
+  e->n = others + 1;
+  e->args[others] = fold_some(p, e, constants, n);
+  return e->args[others] != NULL;
+}
+
+bool expr_fold_neighbours(struct expr_parser *p, struct expression *e) {
+  if (expr_all_checked(p, e)) return true;
+  size_t kept = 0;
+  for (size_t from = 0, to; from < e->n; from = to) {
+    to = from + 1;
+    while (to < e->n && expr_is_checked(p, e->args[from]) && expr_is_checked(p, e->args[to])) to++;
+    e->args[kept] = fold_some(p, e, e->args + from, to - from);
+    if (!e->args[kept++]) return false;
+  }
+  e->n = kept;
+  return true;
+}
