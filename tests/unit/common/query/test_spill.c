@@ -103,6 +103,30 @@ static void little_memory(void **state) {
   }
 }
 
+// Each document comes with its `s` as its place and its `n` as its distance, and has to leave with them.
+static void metadata_go_to_disk_too(void **state) {
+  static const char *const holding[] = {
+      "{'$sort': {'g': -1}}",
+      "{'$sample': {'size': 400}}",
+      "{'$setWindowFields': {'output': {'w': {'$sum': 1}}}}",
+  };
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  bson_t *got = arena_bson(a);
+  for (size_t i = 0; i < sizeof holding / sizeof *holding; i++) {
+    struct fake_disk d = {.disk = {transfer, close_file}};
+    const char *stages = arena_printf(
+        a,
+        "{'$replaceWith': {'$setField': {'field': {'$literal': '$pt'}, 'input': '$$ROOT', 'value': '$s'}}}, "
+        "{'$replaceWith': {'$setField': {'field': {'$literal': '$dis'}, 'input': '$$ROOT', 'value': '$n'}}}, "
+        "{'$_internalTakeScore': 7}, %s, {'$sortByCount': "
+        "{'$eq': [['$s', '$n'], [{'$meta': 'geoNearPoint'}, {'$meta': 'geoNearDistance'}]]}}",
+        holding[i]);
+    assert_int_equal(run_within(1000, &d, stages, documents(a), got), 0);
+    assert_true(d.transfers > 0);
+    assert_same_doc(a, holding[i], got, json(a, "{'': {'_id': true, 'count': 400}}"));
+  }
+}
+
 static void a_failure_of_the_disk_is_never_lost(void **state) {
   enum { MEMORY = 8000, PLACES = 25 };
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -122,6 +146,7 @@ static void a_failure_of_the_disk_is_never_lost(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(little_memory),
+      cmocka_unit_test(metadata_go_to_disk_too),
       cmocka_unit_test(a_failure_of_the_disk_is_never_lost),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
