@@ -15,8 +15,8 @@ bool doc_get(const bson_t *doc, const char *name, bson_iter_t *it) {
 }
 
 bool doc_has(const bson_t *doc, const char *name) {
-  bson_iter_t it;
-  return doc_get(doc, name, &it);
+  bson_value_t v;
+  return doc_value(doc, name, &v);
 }
 
 bool iter_is_number(const bson_iter_t *it) {
@@ -122,8 +122,8 @@ bool value_truthy(const bson_value_t *v) {
 }
 
 int64_t doc_i64(const bson_t *doc, const char *name, int64_t otherwise) {
-  bson_iter_t it;
-  return doc_get(doc, name, &it) && iter_is_number(&it) ? iter_i64(&it) : otherwise;
+  bson_value_t v;
+  return doc_value(doc, name, &v) && value_is_number(&v) ? value_i64(&v) : otherwise;
 }
 
 double doc_double(const bson_t *doc, const char *name, double otherwise) {
@@ -137,14 +137,15 @@ bool doc_bool(const bson_t *doc, const char *name, bool otherwise) {
 }
 
 const char *doc_str(const bson_t *doc, const char *name, const char *otherwise) {
-  bson_iter_t it;
-  return doc_get(doc, name, &it) && BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, NULL) : otherwise;
+  bson_value_t v;
+  return doc_value(doc, name, &v) && v.value_type == BSON_TYPE_UTF8 ? v.value.v_utf8.str : otherwise;
 }
 
 bool doc_doc(const bson_t *doc, const char *name, bson_t *view) {
-  bson_iter_t it;
-  if (!doc_get(doc, name, &it) || !(BSON_ITER_HOLDS_DOCUMENT(&it) || BSON_ITER_HOLDS_ARRAY(&it))) return false;
-  iter_doc(view, &it);
+  bson_value_t v;
+  if (!doc_value(doc, name, &v) || (v.value_type != BSON_TYPE_DOCUMENT && v.value_type != BSON_TYPE_ARRAY))
+    return false;
+  doc_view(view, v.value.v_doc.data, v.value.v_doc.data_len);
   return true;
 }
 
@@ -174,9 +175,9 @@ uint64_t iter_timestamp(const bson_iter_t *it) {
 }
 
 bool doc_timestamp(const bson_t *doc, const char *name, uint64_t *ts) {
-  bson_iter_t it;
-  if (!doc_get(doc, name, &it) || !BSON_ITER_HOLDS_TIMESTAMP(&it)) return false;
-  *ts = iter_timestamp(&it);
+  bson_value_t v;
+  if (!doc_value(doc, name, &v) || v.value_type != BSON_TYPE_TIMESTAMP) return false;
+  *ts = (uint64_t)v.value.v_timestamp.timestamp << 32 | v.value.v_timestamp.increment;
   return true;
 }
 

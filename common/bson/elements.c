@@ -51,6 +51,12 @@ bool elements_value(const struct elements *e, bson_value_t *out) {
     memcpy(&bits, at, sizeof bits);
     out->value.v_int64 = (int64_t)le64toh(bits);
     return true;
+  case BSON_TYPE_TIMESTAMP:
+    memcpy(&bits, at, sizeof bits);
+    out->value.v_timestamp.timestamp = (uint32_t)(le64toh(bits) >> 32);
+    out->value.v_timestamp.increment = (uint32_t)le64toh(bits);
+    return true;
+  case BSON_TYPE_BOOL: out->value.v_bool = *at; return *at <= 1;
   case BSON_TYPE_OID: memcpy(&out->value.v_oid, at, sizeof out->value.v_oid); return true;
   case BSON_TYPE_UTF8:
     out->value.v_utf8.str = (char *)at + sizeof len;

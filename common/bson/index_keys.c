@@ -9,6 +9,7 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/bson/hash.h"
 #include "common/bson/path.h"
 
@@ -154,18 +155,17 @@ static bool plain_key(struct arena *a, const struct collation *c, const bson_t *
                       struct index_keys *out) {
   __attribute__((cleanup(buf_cleanup))) struct buf key = {0};
   bool any_present = false;
-  bson_iter_t it;
-  if (!bson_iter_init(&it, pattern)) return false;
-  for (size_t n = 0; bson_iter_next(&it); n++) {
-    bson_value_t v;
-    bool array, there = path_get_single(doc, bson_iter_key(&it), &v, &array);
+  struct elements e = elements_of(pattern);
+  bson_value_t v, kind;
+  for (size_t n = 0; elements_next(&e) && elements_value(&e, &kind); n++) {
+    bool array, there = path_get_single(doc, elements_name(&e), &v, &array);
     if ((!there && array) || n == KEY_MAX_FIELDS) return false;
     any_present = any_present || there;
     if (!there) v = value_null();
     out->traits.types[n] = key_type_bit(&v);
     if (c) v = collation_value(a, c, &v);
-    if (BSON_ITER_HOLDS_UTF8(&it)) v = value_int64(bson_hash64(&v, 0));
-    key_append(&key, &v, iter_is_number(&it) && iter_i64(&it) < 0);
+    if (kind.value_type == BSON_TYPE_UTF8) v = value_int64(bson_hash64(&v, 0));
+    key_append(&key, &v, value_is_number(&kind) && value_i64(&kind) < 0);
   }
   out->keys = arena_alloc(a, sizeof *out->keys);
   out->keys[0] = key_copy(a, &key);
@@ -296,11 +296,11 @@ static bool is_clear(const bson_iter_t *at, const char *path, struct error *err)
 }
 
 bool index_takes(const bson_t *pattern, const bson_t *doc, struct error *err) {
-  bson_iter_t it, at;
+  bson_iter_t at;
   bool hashed = false;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) hashed = hashed || BSON_ITER_HOLDS_UTF8(&it);
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
-    const char *path = bson_iter_key(&it);
+  for (struct elements e = elements_of(pattern); elements_next(&e);) hashed |= e.data[e.at] == BSON_TYPE_UTF8;
+  for (struct elements e = elements_of(pattern); elements_next(&e);) {
+    const char *path = elements_name(&e);
     size_t len = strcspn(path, ".");
     if (hashed && !is_free_of_arrays(doc, path, err)) return false;
     if (!hashed && path[len] && doc_get_n(doc, path, len, &at) && !is_clear(&at, path + len + 1, err)) return false;

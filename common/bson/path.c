@@ -148,16 +148,14 @@ bool path_extract_key(struct arena *a, const bson_t *doc, const bson_t *pattern,
 bool path_shard_point(struct arena *a, const bson_t *doc, const bson_t *pattern, struct shard_point *out,
                       struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf encoded = {0};
-  bson_iter_t it;
-  if (!bson_iter_init(&it, pattern)) return error_set(err, ERR_BadValue, "the key pattern is not a document");
-  while (bson_iter_next(&it)) {
+  for (struct elements e = elements_of(pattern); elements_next(&e);) {
     bson_value_t v;
     bool array;
-    if (!path_get_single(doc, bson_iter_key(&it), &v, &array)) {
+    if (!path_get_single(doc, elements_name(&e), &v, &array)) {
       if (array) return refuse_array(err);
       v = value_null();
     }
-    if (BSON_ITER_HOLDS_UTF8(&it)) v = value_int64(bson_hash64(&v, 0));
+    if (e.data[e.at] == BSON_TYPE_UTF8) v = value_int64(bson_hash64(&v, 0));
     key_append(&encoded, &v, false);
   }
   out->key = key_copy(a, &encoded);

@@ -43,8 +43,17 @@ struct walk {
 
 // A zero-terminated UTF-8 text that begins at *at; moves *at behind it. Names are short: a plain loop takes the least.
 static bool skip_cstring(const uint8_t *data, size_t end, size_t *at, struct error *err) {
+  static const uint64_t ONES = UINT64_MAX / 0xFF;
   uint8_t seen = 0;
   size_t zero = *at;
+  for (uint64_t word; zero + sizeof word <= end; zero += sizeof word) { // up to the first byte that is 0 or no ASCII
+    memcpy(&word, data + zero, sizeof word);
+    word = BSON_UINT64_FROM_LE(word);
+    uint64_t stops = (word | (word - ONES)) & ONES << 7;
+    if (!stops) continue;
+    zero += (size_t)__builtin_ctzll(stops) / 8;
+    break;
+  }
   for (; zero < end && data[zero]; zero++) seen |= data[zero];
   if (zero == end) return bad(err, "a name is not terminated");
   if (seen & 0x80 && !bson_utf8_validate((const char *)data + *at, zero - *at, false)) {

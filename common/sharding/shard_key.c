@@ -177,6 +177,7 @@ bool shard_key_equal_patterns(const bson_t *a, const bson_t *b) {
 }
 
 bool shard_key_leads(const struct shard_key *k, const bson_t *index_key) {
+  if (doc_equal_bytes(k->pattern, index_key)) return true; // as for most reads by the shard key
   bson_iter_t mine, its;
   bson_iter_init(&mine, k->pattern);
   bson_iter_init(&its, index_key);

@@ -25,6 +25,7 @@ static bool is_by_distance(const bson_t *body) {
   bson_t filter;
   if (!doc_doc(body, "filter", &filter)) return false;
   const uint8_t *data = bson_get_data(&filter);
+  if (!memchr(data, '$', filter.len)) return false;
   if (!memmem(data, filter.len, "$near", 5) && !memmem(data, filter.len, "$geoNear", 8)) return false;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   const struct match *m = match_parse(a, &filter, &(struct match_options){.names_only = true}, NULL);

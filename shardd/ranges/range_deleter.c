@@ -47,7 +47,7 @@ void range_deleter_free(struct range_deleter *d) {
 }
 
 void range_deleter_wake(struct range_deleter *d) {
-  event_signal(&d->changed);
+  if (map_count(d->tasks)) event_signal(&d->changed); // every request ends here
 }
 
 // --- the registry ---

@@ -319,6 +319,15 @@ static bool find_at_end(const void *ctx) {
   return !f->tailable && reading_at_end(&f->reading);
 }
 
+// Without printf(), which would be a measurable part of a point read.
+static const char *work_of(struct arena *a, const char *ns) {
+  static const char start[] = "Executor error during find command: ";
+  size_t len = strlen(ns);
+  char *text = arena_alloc(a, sizeof start + len);
+  memcpy(mempcpy(text, start, sizeof start - 1), ns, len + 1);
+  return text;
+}
+
 bool find_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   if (!request_needs_collection(r, err)) return false;
@@ -334,7 +343,7 @@ bool find_run(struct request *r, bson_t *reply, struct error *err) {
   c->ctx = f;
   c->tailable = f->tailable;
   c->awaits = doc_bool(r->body, "awaitData", false);
-  c->work = arena_printf(c->arena, "Executor error during find command: %s", r->ns);
+  c->work = work_of(c->arena, r->ns);
   uint8_t uuid[16];
   c->at_cluster_time = node_snapshot_time(r, f->reading.access);
   bool there = f->reading.collection != NULL;

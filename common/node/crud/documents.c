@@ -49,7 +49,8 @@ static bool is_zero_timestamp(const bson_iter_t *it) {
 const bson_t *document_with_times(struct request *r, struct arena *a, const bson_t *doc) {
   bson_iter_t it;
   bool any = false;
-  for (bson_iter_init(&it, doc); !any && bson_iter_next(&it);) any = is_zero_timestamp(&it);
+  for (struct elements e = elements_of(doc); !any && elements_next(&e);)
+    any = e.data[e.at] == BSON_TYPE_TIMESTAMP && elements_iter(&e, &it) && is_zero_timestamp(&it);
   if (!any || doc_bool(r->body, "bypassEmptyTsReplacement", false)) return doc;
   bson_t *out = arena_bson(a);
   for (bson_iter_init(&it, doc); bson_iter_next(&it);) {
@@ -65,11 +66,11 @@ const bson_t *document_with_times(struct request *r, struct arena *a, const bson
 // Where the _id is, and whether it can be one.
 static bool inspect(const bson_t *doc, bool *has_id, bool *id_first, struct error *err) {
   bson_iter_t it;
-  bson_iter_init(&it, doc);
+  struct elements e = elements_of(doc);
   *has_id = *id_first = false;
-  for (bool first = true; bson_iter_next(&it); first = false) {
-    const char *name = bson_iter_key(&it);
-    if (name[0] != '_' || strcmp(name, "_id")) continue;
+  for (bool first = true; elements_next(&e); first = false) {
+    const char *name = elements_name(&e);
+    if (name[0] != '_' || strcmp(name, "_id") || !elements_iter(&e, &it)) continue;
     if (*has_id) return error_set(err, ERR_BadValue, "can't have multiple _id fields in one document");
     if (!id_can_be(&it, err)) return false;
     *has_id = true;

@@ -187,12 +187,12 @@ static bool follow_wal(struct store_file *f, struct error *err) {
 
 static bool open_range(struct store_file *f, bool applying) {
   struct db *d = f->table.db;
-  struct error err = {0};
   if (d->sql) {
     if (!f->forgotten) store_used(f->store, d);
     return true;
   }
   if (f->forgotten || (!applying && !f->table.exists)) return false;
+  struct error err = {0};
   if (!open_db(f->store, d, !f->table.exists, NULL, &err) || (f->table.exists && !follow_wal(f, &err)))
     return cannot_open(f->store, d, applying, &err);
   store_opened(f->store, d);

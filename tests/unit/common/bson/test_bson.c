@@ -206,6 +206,7 @@ static void finding_fields(void **state) {
       (const uint8_t *)"{\"\":1,\"a\":\"text\",\"ab\":{\"a\":7},\"list\":[1,2],\"d\":1.5,\"t\":true,\"n\":null,\"l\":{"
                        "\"$numberLong\":\"5\"},"
                        "\"bin\":{\"$binary\":{\"base64\":\"AQID\",\"subType\":\"00\"}},\"min\":{\"$minKey\":1},"
+                       "\"ts\":{\"$timestamp\":{\"t\":7,\"i\":9}},\"at\":{\"$date\":{\"$numberLong\":\"-5\"}},"
                        "\"re\":{\"$regularExpression\":{\"pattern\":\"a\",\"options\":\"i\"}},\"last\":{\"$"
                        "numberDecimal\":\"1\"},\"a\":2}",
       -1, &why);
