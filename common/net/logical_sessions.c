@@ -73,21 +73,26 @@ struct listing {
   uint32_t n;
 };
 
-static bool append_session(void *ctx, const void *key, size_t len, void *value) {
+void session_append_id(bson_t *to, const char *field, const uint8_t lsid[16]) {
   // Of the user that nobody is: SHA-256 of "".
   static const uint8_t nobody[] = {0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9a, 0xfb, 0xf4,
                                    0xc8, 0x99, 0x6f, 0xb9, 0x24, 0x27, 0xae, 0x41, 0xe4, 0x64, 0x9b,
                                    0x93, 0x4c, 0xa4, 0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55};
+  bson_t id;
+  BSON_APPEND_DOCUMENT_BEGIN(to, field, &id);
+  doc_append_uuid(&id, "id", lsid);
+  BSON_APPEND_BINARY(&id, "uid", BSON_SUBTYPE_BINARY, nobody, sizeof nobody);
+  bson_append_document_end(to, &id);
+}
+
+static bool append_session(void *ctx, const void *key, size_t len, void *value) {
   struct listing *l = ctx;
   char text[16];
   const char *at;
-  bson_t doc, id;
+  bson_t doc;
   size_t at_len = bson_uint32_to_string(l->n++, &at, text, sizeof text);
   bson_append_document_begin(l->array, at, (int)at_len, &doc);
-  BSON_APPEND_DOCUMENT_BEGIN(&doc, "_id", &id);
-  doc_append_uuid(&id, "id", key);
-  BSON_APPEND_BINARY(&id, "uid", BSON_SUBTYPE_BINARY, nobody, sizeof nobody);
-  bson_append_document_end(&doc, &id);
+  session_append_id(&doc, "_id", key);
   BSON_APPEND_DATE_TIME(&doc, "lastUse", clock_wall_ms() - (int64_t)((uintptr_t)now() - (uintptr_t)value));
   bson_append_document_end(l->array, &doc);
   return true;

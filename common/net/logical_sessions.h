@@ -24,6 +24,7 @@ void logical_sessions_expire(struct logical_sessions *s);                       
 bool session_ids_of(const struct request *r, session_id **ids, size_t *n, struct error *err);
 // Ends what runs in the session (NULL: in any) with Interrupted, but for the request that asks for it.
 void session_operations_kill(const struct request *r, const uint8_t lsid[16]);
+void session_append_id(bson_t *to, const char *field, const uint8_t lsid[16]); // field: {id, uid}
 // Appends startSession's reply.
 void session_append_new(bson_t *reply);
 

@@ -36,6 +36,7 @@ static void on_append(void *ctx, uint64_t first, struct entry *const *entries, s
   bson_t doc; // whoever leads next gives out later times than any entry in its log
   entry_doc(entries[n - 1], &doc);
   cluster_clock_advance(r->clock, entry_ts(&doc));
+  if (!r->leading) event_signal(&r->progressed); // repl_await_news()
 }
 
 static void on_install(void *ctx, const struct snapshot_mark *mark, struct entry *snapshot) {

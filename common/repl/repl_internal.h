@@ -68,6 +68,7 @@ struct repl {
   uint64_t replay_target;  // serve nothing before this is applied; 0 = reached
   bool applier_runs;       // a fiber goes on where the fast path stopped
   bool mid_entry;          // which breathes in the middle of one: nobody may read or write the store
+  uint64_t asked_for;      // the time of the last entry whose commit a secondary has asked about, for who awaits news
   uint64_t news;           // how often somebody was to look again, though nothing was applied
   struct event progressed; // something was applied, or a role changed
 

@@ -157,9 +157,8 @@ static void append_document_key(bson_t *change, const bson_t *shard_key, const b
   bson_value_t v;
   BSON_APPEND_DOCUMENT_BEGIN(change, "key", &key);
   for (bool more = bson_iter_init(&it, shard_key); more && bson_iter_next(&it);)
-    if (strcmp(bson_iter_key(&it), "_id") != 0 && path_get(doc, bson_iter_key(&it), &v))
-      doc_append_value(&key, bson_iter_key(&it), &v);
-  if (doc_value(doc, "_id", &v)) doc_append_value(&key, "_id", &v);
+    if (path_get(doc, bson_iter_key(&it), &v)) doc_append_value(&key, bson_iter_key(&it), &v);
+  if (!doc_has(shard_key, "_id") && doc_value(doc, "_id", &v)) doc_append_value(&key, "_id", &v);
   bson_append_document_end(change, &key);
 }
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/path.h"
 
 bool change_names_find(struct change_names *n, struct store *s, struct arena *a, const struct change *c) {
   const char *ns = doc_str(&c->raw, "ns", NULL);
@@ -19,6 +20,21 @@ bool change_names_find(struct change_names *n, struct store *s, struct arena *a,
   doc_view(&n->shard_key, bson_get_data(key), key->len);
   n->keyed = true;
   return true;
+}
+
+void change_names_append_key(const struct change_names *n, const struct change *c, const char *field, bson_t *to) {
+  bson_t key;
+  bson_iter_t it;
+  bson_value_t v;
+  if (doc_doc(&c->raw, "key", &key)) {
+    BSON_APPEND_DOCUMENT(to, field, &key);
+    return;
+  }
+  BSON_APPEND_DOCUMENT_BEGIN(to, field, &key);
+  for (bool more = n->keyed && bson_iter_init(&it, &n->shard_key); more && bson_iter_next(&it);)
+    if (path_get(&c->doc, bson_iter_key(&it), &v)) doc_append_value(&key, bson_iter_key(&it), &v);
+  if (!doc_has(&key, "_id")) doc_append_value(&key, "_id", &c->id);
+  bson_append_document_end(to, &key);
 }
 
 struct telling {

@@ -9,6 +9,7 @@
 #include "mongos/reads/read_commands.h"
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/forward.h"
+#include "mongos/streams/stream_request.h"
 #include "mongos/writes/write_commands.h"
 
 enum explained {
@@ -221,6 +222,10 @@ bool run_explain(struct request *r, bson_t *reply, struct error *err) {
   if (!which(bson_iter_key(&first), &j.kind)) {
     return error_set(err, ERR_CommandNotFound, "Explain failed due to unknown command: %s", bson_iter_key(&first));
   }
+  bson_t stages;
+  bson_value_t stream;
+  if (j.kind == EXPLAIN_AGGREGATE && doc_doc(&j.inner, "pipeline", &stages) && stream_stage_of(&stages, &stream))
+    return stream_request_explain(r, &j.inner, &stages, reply, err);
   if (j.kind == EXPLAIN_AGGREGATE && iter_is_number(&first)) return explain_own_pipeline(&j, err);
   if (!BSON_ITER_HOLDS_UTF8(&first)) {
     return error_set(err, ERR_InvalidNamespace, "explain of '%s' requires a collection name", bson_iter_key(&first));

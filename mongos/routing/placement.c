@@ -35,7 +35,7 @@ bool placement_get_database(struct operation *op, struct router *rt, const char 
     return true;
   }
   if (strcmp(db, "local") == 0) {
-    return error_set(err, ERR_InvalidNamespace,
+    return error_set(err, ERR_IllegalOperation,
                      "every member has a database 'local' of its own: connect to that member directly");
   }
   struct database_type found;

@@ -10,6 +10,7 @@
 #include "mongos/routing/placement.h"
 #include "mongos/streams/present.h"
 #include "mongos/streams/removed_shards.h"
+#include "mongos/streams/stream_request.h"
 
 enum {
   REACH_TIMEOUT_MS = 5000,
@@ -19,8 +20,6 @@ enum {
   PAUSE_MS = 100,    // before it is tried again
   BEHIND_S = 10,     // what an idle shard's time may be behind: its log is to reach back to where a stream goes on
 };
-
-enum { NO_MIGRATION_EVENTS = 31123 }; // error code
 
 static const char config_source[] = "config";
 
@@ -446,9 +445,7 @@ static bool open_all(struct operation *op, struct change_stream *s, struct error
 static bool set_up(struct change_stream *s, struct request *r, const bson_t *stages, struct error *err) {
   struct router *rt = router_of(r);
   const struct event_source source = {.next = next_event, .reached = reached, .ctx = s};
-  if (!stream_spec_parse(r, s->arena, stages, &s->spec, err)) return false;
-  if (s->spec.migrations)
-    return error_set(err, NO_MIGRATION_EVENTS, "Change streams from mongos may not show migration events");
+  if (!stream_request_parse(r, s->arena, stages, &s->spec, err)) return false;
   if (!s->spec.starts) s->spec.start = place_before(present_time(r) + 1);
   s->last = s->spec.start;
   s->output = stream_output_new(r, s->arena, rt->dispatcher, &s->spec, stages, &source, err);

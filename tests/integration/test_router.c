@@ -416,7 +416,7 @@ static void new_members_are_in_the_catalog(void **state) {
 static void what_is_not_there_is_refused_by_name(void **state) {
   assert_int_equal(must_fail(a, "admin", "{'abortMoveCollection':'shop.c'}"), 115);
   assert_int_equal(must_fail(a, "shop", "{'aggregate':'c','cursor':{},'pipeline':[{'$nosuch':1}]}"), 40324);
-  assert_int_equal(must_fail(a, "local", "{'find':'startup_log'}"), 73);
+  assert_int_equal(must_fail(a, "local", "{'find':'startup_log'}"), 20);
   assert_int_equal(must_fail(a, "shop", "{'listShards':1}"), 13);
   assert_int_equal(must_fail(a, "admin", "{'moveChunk':'shop.c','find':{'k':1},'to':'nosuch'}"), 70);
   assert_int_equal(must_fail(a, "admin", "{'nosuch':1}"), 59);

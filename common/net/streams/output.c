@@ -6,7 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
-#include "common/net/loop/operation_internal.h"
+#include "common/net/streams/images.h"
 #include "common/net/streams/split.h"
 #include "common/net/loop/work.h"
 #include "common/query/pipeline/pipeline.h"
@@ -15,7 +15,7 @@
 struct stream_output {
   struct arena *arena;
   struct arena *row; // of the event at hand
-  struct dispatcher *dispatcher;
+  struct event_images *images;
   const struct stream_spec *spec;
   struct event_source source;
   struct pipeline *pipeline; // NULL: events go out as they are
@@ -24,8 +24,10 @@ struct stream_output {
   const bson_t *last;  // the event that ends the stream, in `arena`; NULL: none has come
   struct arena *split; // of the parts of an event that is too large; NULL: there was none
   const bson_t **parts;
-  uint32_t n_parts, at; // the next one
-  bool dry;             // the source had nothing more when it was asked last
+  uint32_t n_parts, at;              // the next one
+  struct buf slices;                 // of an event that has not come whole yet
+  struct stream_place before_slices; // where the source was then
+  bool dry;                          // the source had nothing more when it was asked last
   bool ended;
 };
 
@@ -33,69 +35,8 @@ static void free_arena(void *a) {
   arena_free(a);
 }
 
-// --- the document as it is now ---
-
-struct find_call {
-  struct stream_output *o;
-  const char *db;
-  const bson_t *body;
-  bson_t *reply;
-  struct error *err;
-  bool ok;
-};
-
-// In a fiber of its own, as a command of its own.
-static void run_find(struct operation *op, size_t i, void *ctx) {
-  struct find_call *c = ctx;
-  struct error err = {0};
-  c->ok = dispatch_local(c->o->dispatcher, op, c->db, c->body, c->reply, &err);
-  if (!c->ok) error_copy(c->err, &err, c->o->row);
-}
-
-static bool look_up(struct stream_output *o, const bson_t *event, const bson_t **doc, struct error *err) {
-  bson_t ns, key, cursor, batch, concern;
-  bson_iter_t it;
-  uint64_t ts;
-  *doc = NULL;
-  if (!doc_doc(event, "ns", &ns) || !doc_doc(event, "documentKey", &key) || !doc_timestamp(event, "clusterTime", &ts))
-    return true;
-  bson_t *body = arena_bson(o->row), *reply = arena_bson(o->row);
-  BSON_APPEND_UTF8(body, "find", doc_str(&ns, "coll", ""));
-  BSON_APPEND_DOCUMENT(body, "filter", &key);
-  BSON_APPEND_INT32(body, "limit", 1);
-  BSON_APPEND_BOOL(body, "singleBatch", true);
-  BSON_APPEND_DOCUMENT_BEGIN(body, "readConcern", &concern);
-  BSON_APPEND_UTF8(&concern, "level", "majority");
-  doc_append_ts(&concern, "afterClusterTime", ts);
-  bson_append_document_end(body, &concern);
-  struct find_call call = {.o = o, .db = doc_str(&ns, "db", ""), .body = body, .reply = reply, .err = err};
-  op_apart(o->op, 1, run_find, &call);
-  if (!call.ok) return false;
-  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
-  if (bson_iter_init(&it, &batch) && bson_iter_next(&it)) {
-    bson_t found;
-    iter_doc(&found, &it);
-    *doc = doc_copy(o->row, &found);
-  }
-  return true;
-}
-
-// fullDocument stands before ns.
-static bool with_document(struct stream_output *o, const bson_t **event, struct error *err) {
-  const bson_t *doc;
-  if (o->spec->after != IMAGES_LOOKUP || strcmp(doc_str(*event, "operationType", ""), "update") != 0) return true;
-  if (!look_up(o, *event, &doc, err)) return false;
-  bson_t *out = arena_bson(o->row);
-  bson_iter_t it;
-  for (bson_iter_init(&it, *event); bson_iter_next(&it);) {
-    if (strcmp(bson_iter_key(&it), "ns") == 0 && doc)
-      BSON_APPEND_DOCUMENT(out, "fullDocument", doc);
-    else if (strcmp(bson_iter_key(&it), "ns") == 0)
-      BSON_APPEND_NULL(out, "fullDocument");
-    doc_append_iter(out, NULL, &it);
-  }
-  *event = out;
-  return true;
+static void free_slices(void *slices) {
+  buf_free(slices);
 }
 
 // --- the end ---
@@ -116,17 +57,29 @@ static const bson_t *invalidation_of(struct stream_output *o, const bson_t *even
 
 // --- the stream of events, as the client's stages see it ---
 
+// NULL: more of it is to come.
+static const bson_t *whole_event(struct stream_output *o, const bson_t *doc) {
+  if (!doc_has(doc, STREAM_SLICE)) return doc;
+  if (!o->slices.len) o->before_slices = o->source.reached(o->source.ctx);
+  return event_join(o->row, &o->slices, doc);
+}
+
 // The source's next one that the client has not had; NULL also when what it had ends the stream.
 static bool pull(struct stream_output *o, const bson_t **doc, struct error *err) {
-  for (bool again = true; again && !o->last;) {
-    if (!o->source.next(o->op, o->source.ctx, doc, err)) return false;
+  while (!*doc && !o->last) {
+    arena_reset(o->row);
+    if (!op_yield_if_due(o->op, err) || !o->source.next(o->op, o->source.ctx, doc, err)) return false;
     o->dry = !*doc;
     if (o->dry) return true;
+    *doc = whole_event(o, *doc);
+    if (!*doc) continue;
     if (stream_spec_ends(o->spec, *doc)) o->last = invalidation_of(o, *doc);
-    again = doc_bool(*doc, STREAM_AGAIN, false);
-    if (again) *doc = NULL;
+    if (doc_bool(*doc, STREAM_AGAIN, false))
+      *doc = NULL;
+    else if (!event_images_add(o->op, o->images, o->row, doc, err))
+      return false;
   }
-  return !*doc || with_document(o, doc, err);
+  return true;
 }
 
 static bool next_event(void *ctx, const bson_t **doc, struct error *err) {
@@ -134,8 +87,7 @@ static bool next_event(void *ctx, const bson_t **doc, struct error *err) {
   bson_t id;
   *doc = NULL;
   if (o->ended) return true;
-  arena_reset(o->row);
-  if (!o->last && !pull(o, doc, err)) return false;
+  if (!pull(o, doc, err)) return false;
   if (!*doc && !o->last) return true;
   if (!*doc) {
     *doc = o->last;
@@ -145,7 +97,8 @@ static bool next_event(void *ctx, const bson_t **doc, struct error *err) {
   return true;
 }
 
-static bool parse_stages(struct stream_output *o, const struct request *r, const bson_t *stages, struct error *err) {
+static bool parse_stages(struct stream_output *o, const struct request *r, struct dispatcher *d, const bson_t *stages,
+                         struct error *err) {
   bson_t let_doc;
   const bson_t *let = doc_doc(r->body, "let", &let_doc) ? doc_copy(o->arena, &let_doc) : NULL;
   const struct collation *collation;
@@ -156,16 +109,19 @@ static bool parse_stages(struct stream_output *o, const struct request *r, const
   o->pipeline = pipeline_parse(o->arena, doc_copy(o->arena, stages), vars, err);
   if (!o->pipeline) return false;
   pipeline_start(o->pipeline, (struct doc_source){.next = next_event, .ctx = o});
-  return true;
+  const struct match_options options = {.let = let, .collation = collation, .budget = pipeline_budget(o->pipeline)};
+  o->images = event_images_new(r, o->arena, d, o->spec, stages, &options, err);
+  return o->images != NULL;
 }
 
 struct stream_output *stream_output_new(struct request *r, struct arena *a, struct dispatcher *d,
                                         const struct stream_spec *spec, const bson_t *stages,
                                         const struct event_source *source, struct error *err) {
   struct stream_output *o = arena_zalloc(a, sizeof *o);
-  *o = (struct stream_output){.arena = a, .row = arena_new(), .dispatcher = d, .spec = spec, .source = *source};
+  *o = (struct stream_output){.arena = a, .row = arena_new(), .spec = spec, .source = *source};
   arena_on_free(a, free_arena, o->row);
-  return parse_stages(o, r, stages, err) ? o : NULL;
+  arena_on_free(a, free_slices, &o->slices);
+  return parse_stages(o, r, d, stages, err) ? o : NULL;
 }
 
 static bool keeps_token(const struct stream_output *o, const bson_t *doc, struct error *err) {
@@ -223,7 +179,7 @@ void stream_output_describe(struct stream_output *o, const bson_t *batch, bson_t
   bson_iter_t it;
   bson_t doc, id;
   const bson_t *token = NULL;
-  struct stream_place reached = o->source.reached(o->source.ctx);
+  struct stream_place reached = o->slices.len ? o->before_slices : o->source.reached(o->source.ctx);
   if (!o->dry || o->ended) {
     for (bool more = bson_iter_init(&it, batch); more && bson_iter_next(&it);) iter_doc(&doc, &it);
     if (!bson_empty(batch) && doc_doc(&doc, "_id", &id)) token = &id;

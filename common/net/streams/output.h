@@ -1,7 +1,7 @@
 // The last part of a change stream, the same on a member and on a router: events in their order become what the client
 // asked for.
 //
-//   source -> the document as it is now (updateLookup) -> the event that ends the stream -> the client's stages
+//   source -> images (images.h) -> the event that ends the stream -> the client's stages
 #ifndef SHARDLET_NET_STREAM_OUTPUT_H
 #define SHARDLET_NET_STREAM_OUTPUT_H
 

@@ -90,12 +90,14 @@ static bool parse(struct arena *a, const char *text, struct stream_place *out) {
 }
 
 bool place_of_token(struct arena *a, const bson_t *token, struct stream_place *out, struct error *err) {
-  enum { NO_DATA = 40647, EMPTY = 40649 };
+  enum { NO_DATA = 40647, BAD_BITS = 40648, EMPTY = 40649 };
   bson_iter_t it;
   if (!doc_get(token, "_data", &it) || !BSON_ITER_HOLDS_UTF8(&it))
     return error_set(err, NO_DATA, "Bad resume token: _data of missing or of wrong type. Expected string, got %s",
                      doc_text(a, token));
   const char *text = bson_iter_utf8(&it, NULL);
+  if (doc_get(token, "_typeBits", &it) && !BSON_ITER_HOLDS_BINARY(&it))
+    return error_set(err, BAD_BITS, "Bad resume token: _typeBits of wrong type %s", doc_text(a, token));
   if (!text[0]) return error_set(err, EMPTY, "invalid empty resume token");
   if (strspn(text, "0123456789abcdefABCDEF") != strlen(text) || strlen(text) % 2)
     return error_set(err, ERR_FailedToParse, "resume token string was not a valid hex string");

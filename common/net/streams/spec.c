@@ -37,8 +37,10 @@ static const struct field fields[] = {
     {"showMigrationEvents", BSON_TYPE_BOOL},
     {"showSystemEvents", BSON_TYPE_BOOL},
     {"showRawUpdateDescription", BSON_TYPE_BOOL},
+    {"matchCollectionUUIDForUpdateLookup", BSON_TYPE_BOOL},
+    {"allowToRunOnConfigDB", BSON_TYPE_BOOL},
+    {"allowToRunOnSystemNS", BSON_TYPE_BOOL},
     {"$_shard", BSON_TYPE_UTF8},
-    {"$_splits", BSON_TYPE_BOOL},
 };
 
 static bool check_field(const bson_iter_t *it, struct error *err) {
@@ -46,7 +48,7 @@ static bool check_field(const bson_iter_t *it, struct error *err) {
   size_t i = 0, n = sizeof fields / sizeof *fields;
   while (i < n && strcmp(fields[i].name, name) != 0) i++;
   if (i == n) return error_set(err, ERR_IDLUnknownField, "BSON field '%s.%s' is an unknown field.", STAGE, name);
-  if (bson_iter_type(it) != fields[i].type)
+  if (bson_iter_type(it) != fields[i].type && (!BSON_ITER_HOLDS_NULL(it) || fields[i].type == BSON_TYPE_BOOL))
     return error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' is the wrong type '%s', expected type '%s'", STAGE,
                      name, type_name(bson_iter_type(it)), type_name(fields[i].type));
   return true;
@@ -102,11 +104,14 @@ static bool watched_by(const struct request *r, struct arena *a, const bson_t *d
                      "collection name; found %s.%s",
                      STAGE, r->db, r->coll ? r->coll : "$cmd.aggregate");
   }
-  bool own = s->shard && strcmp(r->db, "config") == 0; // a router follows the list of shards
-  if (!own && (strcmp(r->db, "admin") == 0 || strcmp(r->db, "config") == 0 || strcmp(r->db, "local") == 0))
+  bool config = s->shard || doc_bool(doc, "allowToRunOnConfigDB", false); // a router follows the list of shards
+  if (strcmp(r->db, "admin") == 0 || (strcmp(r->db, "config") == 0 && !config) || strcmp(r->db, "local") == 0)
     return error_set(err, ERR_InvalidNamespace, "%s may not be opened on the internal %s database", STAGE, r->db);
-  if (r->coll && strncmp(r->coll, "system.", 7) == 0)
+  if (r->coll && strncmp(r->coll, "system.", 7) == 0 && !doc_bool(doc, "allowToRunOnSystemNS", false))
     return error_set(err, ERR_InvalidNamespace, "%s may not be opened on the internal %s collection", STAGE, r->ns);
+  if (r->coll && strcmp(r->coll, "system.views") == 0)
+    return error_set(err, ERR_CommandNotSupported,
+                     "%s on system.views is not supported: watch the database with showExpandedEvents", STAGE);
   s->db = arena_strdup(a, r->db);
   s->collection = r->coll ? arena_strdup(a, r->coll) : NULL;
   return !r->coll || namespace_valid(r->ns, err);
@@ -123,7 +128,8 @@ static bool is_told_of_system(const char *name) {
 
 bool stream_spec_watches(const struct stream_spec *s, const char *ns) {
   const char *dot = strchr(ns, '.');
-  if (!dot || (!strncmp(dot, ".system.", 8) && !(s->system && is_told_of_system(dot + 8)))) return false;
+  if (!dot || (!s->collection && !strncmp(dot, ".system.", 8) && !(s->system && is_told_of_system(dot + 8))))
+    return false;
   if (!s->db) return !is_internal(ns);
   size_t len = (size_t)(dot - ns);
   if (strlen(s->db) != len || strncmp(s->db, ns, len) != 0) return false;
@@ -132,7 +138,21 @@ bool stream_spec_watches(const struct stream_spec *s, const char *ns) {
 
 // --- the stages behind it ---
 
-static bool check_stage(const char *name, bool last, struct error *err) {
+// A $fill by a method is a window over all documents.
+static bool fills_by_method(const bson_iter_t *stage) {
+  bson_t spec, output, field;
+  bson_iter_t it;
+  if (strcmp(bson_iter_key(stage), "$fill") != 0) return false;
+  iter_doc(&spec, stage);
+  for (bool more = doc_doc(&spec, "output", &output) && bson_iter_init(&it, &output); more && bson_iter_next(&it);) {
+    iter_doc(&field, &it);
+    if (doc_has(&field, "method")) return true;
+  }
+  return false;
+}
+
+static bool check_stage(const bson_iter_t *stage, bool last, struct error *err) {
+  const char *name = bson_iter_key(stage);
   static const char *const allowed[] = {"$match",       "$project",     "$addFields", "$set", "$unset",
                                         "$replaceRoot", "$replaceWith", "$redact",    "$fill"};
   enum { ONLY_FIRST = 40602, SPLIT_IS_LAST = 7182802 };
@@ -141,7 +161,7 @@ static bool check_stage(const char *name, bool last, struct error *err) {
   if (strcmp(name, SPLIT) == 0)
     return last || error_set(err, SPLIT_IS_LAST, "%s must be the last stage in the pipeline", name);
   for (size_t i = 0; i < sizeof allowed / sizeof *allowed; i++)
-    if (strcmp(name, allowed[i]) == 0) return true;
+    if (strcmp(name, allowed[i]) == 0 && !fills_by_method(stage)) return true;
   return !pipeline_knows_stage(name) ||
          error_set(err, ERR_IllegalOperation, "%s is not permitted in a %s pipeline", name, STAGE);
 }
@@ -151,7 +171,7 @@ static bool check_stages(const bson_t *stages, bool *splits, struct error *err) 
   size_t left = bson_count_keys(stages);
   for (bool more = bson_iter_init(&it, stages) && bson_iter_next(&it); more && bson_iter_next(&it); left--) {
     bool named = BSON_ITER_HOLDS_DOCUMENT(&it) && bson_iter_recurse(&it, &stage) && bson_iter_next(&stage);
-    if (named && !check_stage(bson_iter_key(&stage), left == 2, err)) return false;
+    if (named && !check_stage(&stage, left == 2, err)) return false;
     *splits = named && strcmp(bson_iter_key(&stage), SPLIT) == 0;
   }
   return true;
@@ -160,6 +180,9 @@ static bool check_stages(const bson_t *stages, bool *splits, struct error *err) 
 // --- all of it ---
 
 static bool check_request(const struct request *r, struct error *err) {
+  bson_t hint;
+  if (doc_doc(r->body, "hint", &hint) && doc_i64(&hint, "$natural", 1) < 0)
+    return error_set(err, ERR_InvalidOptions, "%s cannot read the log backwards", STAGE);
   if (r->transaction)
     return error_set(err, ERR_OperationNotSupportedInTransaction,
                      "Stage not supported inside of a multi-document transaction: %s", STAGE);
@@ -180,19 +203,30 @@ bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages,
                      value_text(a, &argument));
   bson_t view;
   doc_view(&view, argument.value.v_doc.data, argument.value.v_doc.data_len);
-  const bson_t *doc = doc_copy(a, &view);
-  for (bson_iter_init(&it, doc); bson_iter_next(&it);)
+  bson_t *doc = arena_bson(a);
+  for (bson_iter_init(&it, &view); bson_iter_next(&it);) {
     if (!check_field(&it, err)) return false;
+    if (!BSON_ITER_HOLDS_NULL(&it)) doc_append_iter(doc, NULL, &it);
+  }
   const char *shard = doc_str(doc, "$_shard", NULL);
   out->shard = shard;
   out->expanded = doc_bool(doc, "showExpandedEvents", false);
   out->system = doc_bool(doc, "showSystemEvents", false);
   out->migrations = doc_bool(doc, "showMigrationEvents", false);
   out->raw_updates = doc_bool(doc, "showRawUpdateDescription", false);
-  out->splits = doc_bool(doc, "$_splits", false);
+  out->same_collection = doc_bool(doc, "matchCollectionUUIDForUpdateLookup", false);
   return images_of(doc, "fullDocument", "default", "updateLookup", &out->after, err) &&
          images_of(doc, "fullDocumentBeforeChange", "off", NULL, &out->before, err) && start_of(a, doc, out, err) &&
          watched_by(r, a, doc, out, err) && check_request(r, err) && check_stages(stages, &out->splits, err);
+}
+
+struct request *stream_explained(const struct request *r, const bson_t *command) {
+  struct request *alone = arena_alloc(r->op->arena, sizeof *alone);
+  *alone = *r;
+  alone->body = command;
+  alone->coll = doc_str(command, "aggregate", NULL);
+  alone->ns = alone->coll ? arena_printf(r->op->arena, "%s.%s", r->db, alone->coll) : NULL;
+  return alone;
 }
 
 static const char *images_name(enum stream_images i, const char *off) {
@@ -211,7 +245,7 @@ void stream_spec_for_shard(const struct stream_spec *s, struct arena *a, const c
   if (s->expanded) BSON_APPEND_BOOL(out, "showExpandedEvents", true);
   if (s->system) BSON_APPEND_BOOL(out, "showSystemEvents", true);
   if (s->raw_updates) BSON_APPEND_BOOL(out, "showRawUpdateDescription", true);
-  if (s->splits) BSON_APPEND_BOOL(out, "$_splits", true);
+  if (s->same_collection) BSON_APPEND_BOOL(out, "matchCollectionUUIDForUpdateLookup", true);
   BSON_APPEND_UTF8(out, "$_shard", shard);
 }
 
@@ -219,5 +253,5 @@ bool stream_spec_ends(const struct stream_spec *s, const bson_t *event) {
   const char *type = doc_str(event, "operationType", "");
   if (!s->db) return false;
   if (!s->collection) return strcmp(type, "dropDatabase") == 0;
-  return strcmp(type, "drop") == 0 || strcmp(type, "rename") == 0 || strcmp(type, "dropDatabase") == 0;
+  return strcmp(type, "drop") == 0 || strcmp(type, "rename") == 0;
 }

@@ -19,6 +19,7 @@ struct stream_spec {
   bool system;               // showSystemEvents
   bool migrations;           // showMigrationEvents
   bool raw_updates;          // showRawUpdateDescription
+  bool same_collection;      // matchCollectionUUIDForUpdateLookup
   bool splits;               // $changeStreamSplitLargeEvent stands at the end
   bool starts;               // at a given place
   bool time_given;           // ... which startAtOperationTime names
@@ -30,6 +31,8 @@ struct stream_spec {
 bool stream_stage_of(const bson_t *stages, bson_value_t *argument);
 bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages, struct stream_spec *out,
                        struct error *err);
+// The request of an explained aggregate command, as if that had come alone.
+struct request *stream_explained(const struct request *r, const bson_t *command);
 // The spec as an argument for one shard, with another start.
 void stream_spec_for_shard(const struct stream_spec *s, struct arena *a, const char *shard,
                            const struct stream_place *start, bson_t *out);

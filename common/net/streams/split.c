@@ -79,3 +79,31 @@ bool event_split(struct arena *a, const bson_t *event, const bson_t ***fragments
   }
   return true;
 }
+
+// --- between a shard and a router ---
+
+const bson_t *event_slice(struct arena *a, const bson_t *event, struct stream_place at, uint32_t i) {
+  enum { SLICE_BYTES = DOC_MAX_BYTES / 2 };
+  uint32_t from = i * SLICE_BYTES;
+  if (from >= event->len) return NULL;
+  bool last = event->len - from <= SLICE_BYTES;
+  bson_t *out = arena_bson(a);
+  at.fragment = last ? UINT32_MAX : i + 1;
+  BSON_APPEND_DOCUMENT(out, "_id", place_token(a, &at));
+  BSON_APPEND_BOOL(out, "first", i == 0);
+  BSON_APPEND_BINARY(out, STREAM_SLICE, BSON_SUBTYPE_BINARY, bson_get_data(event) + from,
+                     last ? event->len - from : SLICE_BYTES);
+  return out;
+}
+
+const bson_t *event_join(struct arena *a, struct buf *bytes, const bson_t *slice) {
+  bson_value_t v;
+  bson_t whole;
+  if (!doc_value(slice, STREAM_SLICE, &v) || v.value_type != BSON_TYPE_BINARY) return NULL;
+  if (doc_bool(slice, "first", false)) bytes->len = 0;
+  buf_add(bytes, v.value.v_binary.data, v.value.v_binary.data_len);
+  if (!bson_init_static(&whole, bytes->data, bytes->len)) return NULL; // it begins with its length
+  const bson_t *event = doc_copy(a, &whole);
+  buf_free(bytes);
+  return event;
+}

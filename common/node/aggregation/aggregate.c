@@ -227,8 +227,7 @@ const char *aggregate_namespace(const struct request *r, const bson_iter_t *firs
     return namespace_valid(ns, err) ? ns : NULL;
   }
   if (iter_is_number(first) && iter_i64(first) == 1) return arena_printf(a, "%s.$cmd.aggregate", r->db);
-  error_set(err, ERR_FailedToParse,
-            "Invalid command format: the 'aggregate' field must specify a collection name or 1");
+  error_set(err, ERR_BadValue, "Invalid command format: the 'aggregate' field must specify a collection name or 1");
   return NULL;
 }
 

@@ -241,28 +241,44 @@ static const bson_t *changed_spec(struct arena *a, const struct index *i, const 
   return bson_empty(reply) ? NULL : made;
 }
 
+static void append_as_long(bson_t *to, const bson_t *from, const char *field) {
+  if (doc_has(from, field)) BSON_APPEND_INT64(to, field, doc_i64(from, field, 0));
+}
+
+// The index by its name, with what is asked of it; returns what it had instead.
+static const bson_t *describe_index(struct arena *a, const struct index *i, const bson_t *asked, bson_t *to) {
+  bson_t index, *before = arena_bson(a);
+  BSON_APPEND_DOCUMENT_BEGIN(to, "index", &index);
+  BSON_APPEND_UTF8(&index, "name", i->name);
+  append_as_long(&index, asked, "expireAfterSeconds");
+  bson_copy_to_excluding_noinit(asked, &index, "name", "keyPattern", "expireAfterSeconds", NULL);
+  bson_append_document_end(to, &index);
+  if (doc_has(asked, "expireAfterSeconds")) append_as_long(before, i->spec, "expireAfterSeconds");
+  if (doc_has(asked, "hidden")) BSON_APPEND_BOOL(before, "hidden", i->hidden);
+  if (doc_has(asked, "prepareUnique")) BSON_APPEND_BOOL(before, "prepareUnique", i->prepare_unique);
+  return before;
+}
+
 // For change streams: what the command asks for, and what there was.
 static void announce(struct ddl *d, struct write *w, const struct collection *c, const struct index *i,
                      const bson_t *command) {
-  static const char *const fields[] = {"index", "validator", "validationLevel", "validationAction",
+  static const char *const fields[] = {"validator", "validationLevel", "validationAction", "expireAfterSeconds",
                                        "changeStreamPreAndPostImages"};
   bson_t part, inner, *about = arena_bson(d->op->arena);
   bson_iter_t it;
   BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &part);
+  const bson_t *had = i && doc_doc(command, "index", &inner) ? describe_index(d->op->arena, i, &inner, &part) : NULL;
   for (size_t k = 0; k < sizeof fields / sizeof *fields; k++)
     if (doc_get(command, fields[k], &it)) doc_append_iter(&part, NULL, &it);
+  append_as_long(&part, command, "cappedSize");
+  append_as_long(&part, command, "cappedMax");
   bson_append_document_end(about, &part);
   BSON_APPEND_DOCUMENT_BEGIN(about, "stateBeforeChange", &part);
   BSON_APPEND_DOCUMENT_BEGIN(&part, "collectionOptions", &inner);
   doc_append_uuid(&inner, "uuid", c->uuid);
   bson_concat(&inner, c->options);
   bson_append_document_end(&part, &inner);
-  if (i) {
-    BSON_APPEND_DOCUMENT_BEGIN(&part, "indexOptions", &inner);
-    if (doc_get(i->spec, "expireAfterSeconds", &it)) doc_append_iter(&inner, NULL, &it);
-    BSON_APPEND_BOOL(&inner, "hidden", i->hidden);
-    bson_append_document_end(&part, &inner);
-  }
+  if (had && !bson_empty(had)) BSON_APPEND_DOCUMENT(&part, "indexOptions", had);
   bson_append_document_end(about, &part);
   change_announce(write_changes(w), "modify", c->uuid, c->ns, about);
 }

@@ -169,6 +169,9 @@ static bool check_pipeline(struct arena *a, const char *ns, const bson_t *stages
   if (!vars) return false;
   variables_collate(vars, c);
   struct pipeline *p = pipeline_parse(a, stages, vars, err);
+  const char *first = p ? pipeline_initial_stage(p, &argument) : NULL;
+  if (first && !strcmp(first, "$changeStream"))
+    return error_set(err, ERR_OptionNotSupportedOnView, "$changeStream cannot be used in a view definition");
   const char *writes = p ? pipeline_writing_stage(p, &argument) : NULL;
   if (!writes) return p != NULL;
   return error_set(err, ERR_OptionNotSupportedOnView,

@@ -25,8 +25,12 @@ struct virtual_scan {
   const bson_t **docs;
   size_t n, at, bytes;
   bool backward;
-  uint64_t next, last; // log indexes still to be read: next..last
-  size_t width;        // of the next window backwards: small at first, for who wants the newest only
+  uint64_t next, last;   // log indexes still to be read: next..last
+  size_t width;          // of the next window backwards: small at first, for who wants the newest only
+  uint64_t since;        // the filter wants no entry before this time, which is still to be looked for; 0 = none
+  struct sorter *sorter; // for another order than the log's; NULL: none is asked for
+  struct spill spill;
+  bool sorted;
   bool done;
   bool tails;
   struct profile_scan *profile; // fills the window instead of the log; NULL: it is another collection
@@ -95,15 +99,45 @@ static bool open_own(struct virtual_scan *v, struct arena *a, const char *ns, st
 
 // --- scanning ---
 
-static int direction(const struct query *q, struct error *err) {
+// 0: neither forwards nor backwards.
+static int direction(const struct query *q) {
   bson_iter_t it;
   if (!q->sort) return q->natural < 0 ? -1 : 1;
   if (bson_iter_init(&it, q->sort_spec) && bson_iter_next(&it) && !strcmp(bson_iter_key(&it), "ts")) {
     int way = iter_i64(&it) < 0 ? -1 : 1;
     if (!bson_iter_next(&it)) return way;
   }
-  error_set(err, ERR_CommandNotSupported, "a sort of local.oplog.rs other than by $natural or ts is not supported");
   return 0;
+}
+
+static uint64_t earliest_time(const bson_t *filter) {
+  bson_t part, each;
+  bson_iter_t it;
+  uint64_t ts = 0;
+  if (doc_timestamp(filter, "ts", &ts) ||
+      (doc_doc(filter, "ts", &part) && (doc_timestamp(&part, "$gte", &ts) || doc_timestamp(&part, "$gt", &ts))))
+    return ts;
+  for (bool more = doc_doc(filter, "$and", &part) && bson_iter_init(&it, &part); more && bson_iter_next(&it);) {
+    iter_doc(&each, &it);
+    ts = earliest_time(&each);
+    if (ts) return ts;
+  }
+  return 0;
+}
+
+static bool open_log(struct virtual_scan *v, struct arena *a, struct error *err) {
+  const struct query *q = v->query;
+  if (q->hint_name || q->hint_key)
+    return error_set(err, ERR_BadValue, "hint provided does not correspond to an existing index");
+  v->backward = direction(q) < 0;
+  v->width = 1;
+  v->since = q->filter ? earliest_time(q->filter) : 0;
+  repl_log_bounds(v->node->repl, &v->next, &v->last);
+  if (direction(q)) return true;
+  v->spill = spill_of(&q->spilling, SPILL_SORT, "Sort", q->options.budget);
+  v->sorter = sorter_new(a, q->sort, q->skip ? 0 : (size_t)q->limit);
+  sorter_spill_to(v->sorter, &v->spill);
+  return true;
 }
 
 struct virtual_scan *virtual_open(struct arena *a, struct node *n, const char *ns, const struct query *q,
@@ -127,16 +161,12 @@ struct virtual_scan *virtual_open(struct arena *a, struct node *n, const char *n
     v->docs[v->n++] = startup_document(n, a);
     return v;
   }
-  int way = direction(q, err);
-  if (!way) return NULL;
-  v->backward = way < 0;
-  v->width = 1;
-  repl_log_bounds(n->repl, &v->next, &v->last);
-  return v;
+  return open_log(v, a, err) ? v : NULL;
 }
 
-void virtual_tail(struct virtual_scan *v) {
-  v->tails = !v->backward;
+bool virtual_tail(struct virtual_scan *v, struct error *err) {
+  v->tails = !v->query->sort && v->query->natural >= 0;
+  return v->tails || error_set(err, ERR_BadValue, "cannot use tailable option with a sort other than {$natural: 1}");
 }
 
 struct filling {
@@ -181,6 +211,9 @@ static bool fill(struct operation *op, struct virtual_scan *v, struct error *err
     return true;
   }
   if (v->window) arena_reset(v->window);
+  // Where the log does not reach back so far, all of it is read.
+  if (v->since && !repl_find_time(op, v->node->repl, v->since, &v->next, err) && !op_check(op, err)) return false;
+  v->since = 0;
   while (!v->n && v->next <= v->last) {
     repl_log_bounds(v->node->repl, &first, &last);
     // Backwards, what was cut away meanwhile is simply not there any more.
@@ -194,7 +227,7 @@ static bool fill(struct operation *op, struct virtual_scan *v, struct error *err
   return true;
 }
 
-bool virtual_next(struct operation *op, struct virtual_scan *v, const bson_t **doc, struct error *err) {
+static bool next_matching(struct operation *op, struct virtual_scan *v, const bson_t **doc, struct error *err) {
   uint64_t first;
   if (v->tails) repl_log_bounds(v->node->repl, &first, &v->last);
   v->done = v->done && !v->tails;
@@ -216,8 +249,22 @@ bool virtual_next(struct operation *op, struct virtual_scan *v, const bson_t **d
   return true;
 }
 
+bool virtual_next(struct operation *op, struct virtual_scan *v, const bson_t **doc, struct error *err) {
+  if (!v->sorter) return next_matching(op, v, doc, err);
+  work_yields(op, v->query->options.budget, NULL, NULL);
+  while (!v->sorted) {
+    if (!next_matching(op, v, doc, err) || !sorter_work(v->sorter, err)) return false;
+    if (!(*doc ? sorter_add(v->sorter, *doc, err) : sorter_finish(v->sorter, v->query->options.budget, err)))
+      return false;
+    v->sorted = !*doc;
+  }
+  if (!sorter_work(v->sorter, err)) return false;
+  *doc = sorter_next(v->sorter);
+  return true;
+}
+
 bool virtual_at_end(const struct virtual_scan *v) {
-  return !v->tails && (v->done || (!v->profile && v->at == v->n && v->next > v->last));
+  return !v->tails && !v->sorter && (v->done || (!v->profile && v->at == v->n && v->next > v->last));
 }
 
 // --- about them ---

@@ -1,9 +1,9 @@
 // Collections of the database `local` that are made when they are read: oplog.rs over the log that the member keeps
 // anyway, startup_log with one document about this start, and the member's own documents (crud/own_documents.h).
 //
-// oplog.rs is read in the order of the log, forwards or (sort {$natural: -1} or {ts: -1}) backwards. It reaches as far
-// back as the log is kept, and ends with what was applied when the read began. A scan that the log's cutting overtakes
-// fails with CappedPositionLost.
+// oplog.rs is read forwards or (sort {$natural: -1} or {ts: -1}) backwards, from a filter's least ts on. It reaches as
+// far back as the log is kept, and ends with what was applied when the read began. A scan that the log's cutting
+// overtakes fails with CappedPositionLost.
 #ifndef SHARDLET_NODE_VIRTUAL_H
 #define SHARDLET_NODE_VIRTUAL_H
 
@@ -14,11 +14,11 @@ struct virtual_scan;
 
 bool virtual_is(const char *ns); // one of the first two, or a database's system.views or system.profile
 bool virtual_is_own(const struct node *n, const char *ns); // what is in there are the member's own documents
-// Lives in `a`; q must live as long. err CommandNotSupported: a sort in another order.
+// Lives in `a`; q must live as long.
 struct virtual_scan *virtual_open(struct arena *a, struct node *n, const char *ns, const struct query *q,
                                   struct error *err);
-// From now on the end is never the last: the next call goes on with what was applied since. Forwards only.
-void virtual_tail(struct virtual_scan *v);
+// From now on the end is never the last: the next call goes on with what was applied since. err: it has a sort.
+bool virtual_tail(struct virtual_scan *v, struct error *err);
 // The next document that matches, valid until the next call; NULL at the end.
 bool virtual_next(struct operation *op, struct virtual_scan *v, const bson_t **doc, struct error *err);
 bool virtual_at_end(const struct virtual_scan *v);

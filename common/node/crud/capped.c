@@ -182,8 +182,10 @@ static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *e
   append_limits(options, size, false, 0);
   bson_copy_to_excluding_noinit(c->options, options, "capped", "size", "max", NULL);
   change_options(write_changes(w), c->uuid, options);
-  for (size_t i = 1; i < c->n_indexes; i++)
+  for (size_t i = 1; i < c->n_indexes; i++) {
     change_unindex(write_changes(w), c->uuid, c->indexes[i]->id, c->ns, c->indexes[i]->name);
+    ddl_announce_indexes(d->op->arena, w, "dropIndexes", c, &c->indexes[i]->spec, 1);
+  }
   return ddl_commit(d, w, err) && trim_all(d, ns, err);
 }
 

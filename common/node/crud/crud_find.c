@@ -147,10 +147,7 @@ static bool follow_order(struct find *f, const char *ns) {
 static bool open_tail(struct find *f, const char *ns, struct error *err) {
   const struct collection *c = f->reading.collection;
   struct collection_stats stats = {0};
-  if (f->reading.virtual) {
-    virtual_tail(f->reading.virtual);
-    return true;
-  }
+  if (f->reading.virtual) return virtual_tail(f->reading.virtual, err);
   if (c && !doc_bool(c->options, "capped", false))
     return error_set(
         err, ERR_BadValue,

@@ -223,8 +223,9 @@ static bool declare(struct ddl *d, struct write *w, struct collection *c, struct
     if (empty) change_index_ready(write_changes(w), c->uuid, id);
     if (!empty) want->ids[want->n_ids++] = id;
   }
-  if (added)
-    ddl_announce_indexes(d->op->arena, w, empty ? "createIndexes" : "startIndexBuild", c, there + c->n_indexes, added);
+  for (size_t i = 0; empty && i < added; i++)
+    ddl_announce_indexes(d->op->arena, w, "createIndexes", c, there + c->n_indexes + i, 1);
+  if (added && !empty) ddl_announce_indexes(d->op->arena, w, "startIndexBuild", c, there + c->n_indexes, added);
   out->before = count_indexes(c);
   out->after = out->before + (int32_t)added;
   out->all_existed = added == 0;

@@ -8,6 +8,7 @@
 #include "common/net/profiling/query_stats.h"
 #include "common/net/reading/spill_files.h"
 #include "common/net/loop/work.h"
+#include "common/net/streams/spec.h"
 #include "common/node/crud/crud.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/update_step.h"
@@ -15,6 +16,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/explain_trial.h"
 #include "common/node/plans/reading.h"
+#include "common/node/streams/change_stream.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/projection.h"
 
@@ -334,6 +336,10 @@ static void append_stages(struct explaining *x, const bson_t *rest) {
 
 static bool explain_aggregate(struct explaining *x, struct error *err) {
   struct aggregation *g;
+  bson_t stages;
+  bson_value_t stream;
+  if (doc_doc(x->command, "pipeline", &stages) && stream_stage_of(&stages, &stream))
+    return change_stream_explain(x->r, x->ns, &stages, x->execute, x->reply, err);
   if (!aggregation_open(x->r, x->arena, x->command, x->ns, &g, err)) return false;
   struct pipeline *p = aggregation_pipeline(g);
   int64_t returned = 0;

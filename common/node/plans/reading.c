@@ -32,13 +32,13 @@ bool reading_open(struct request *r, struct arena *a, const char *ns, struct rea
     return false;
   // No yield from the version check to the opened executor: what it saw is what is read.
   out->collection = request_collection(r, ns);
+  if (out->query.sort) out->query.spilling = spill_files_for(n->spill_files, r->body);
   if (!out->collection && (virtual_is(ns) || virtual_is_own(n, ns)))
     return (out->virtual = virtual_open(a, n, out->ns, &out->query, err)) != NULL;
   if (!out->collection && !views_redirect(a, n->store, ns, err)) return false;
   if (!out->collection) return !out->access->view || view_covers(out->access->view, out->ns, NULL, err);
   int64_t from = out->query.explained ? clock_mono_us() : 0;
   if (!plan_choose(a, out->collection, &out->query, out->access, &out->plan, err)) return false;
-  if (out->query.sort) out->query.spilling = spill_files_for(n->spill_files, r->body);
   out->executor = executor_open(a, n, out->collection, &out->query, &out->plan, out->access, err);
   if (!out->executor || (out->plan.n_rivals && !choose(r->op, out->executor, err))) return false;
   if (from) out->planning_us = clock_mono_us() - from;

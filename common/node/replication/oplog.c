@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/logical_sessions.h"
 #include "common/node/catalog/done.h"
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
@@ -25,7 +26,7 @@ struct conversion {
   struct change_names names;
   const char *other; // kind of the last change that is not shown as an operation; NULL = none
   bool of_move;      // the entry has changes of a move
-  bool has_session;
+  bool has_session, in_transaction;
   uint8_t lsid[16];
   int64_t txn_number;
 };
@@ -42,13 +43,6 @@ static bson_t *begin(struct conversion *x, const char *op, const char *ns, const
   x->last = o;
   x->n++;
   return o->doc;
-}
-
-static void append_id(bson_t *to, const char *name, const bson_value_t *id) {
-  bson_t doc;
-  BSON_APPEND_DOCUMENT_BEGIN(to, name, &doc);
-  doc_append_value(&doc, "_id", id);
-  bson_append_document_end(to, &doc);
 }
 
 void oplog_append_difference(struct arena *a, const bson_t *outline, const bson_t *after, const char *field,
@@ -70,15 +64,11 @@ static void add_put(struct conversion *x, const struct change *change) {
     oplog_append_difference(x->arena, &outline, &change->doc, "o", doc);
   else
     BSON_APPEND_DOCUMENT(doc, "o", &change->doc);
-  append_id(doc, "o2", &change->id);
+  change_names_append_key(&x->names, change, "o2", doc);
 }
 
 static void add_delete(struct conversion *x, const struct change *change) {
-  bson_t key, *doc = begin(x, "d", x->names.ns, change->uuid);
-  if (doc_doc(&change->raw, "key", &key))
-    BSON_APPEND_DOCUMENT(doc, "o", &key);
-  else
-    append_id(doc, "o", &change->id);
+  change_names_append_key(&x->names, change, "o", begin(x, "d", x->names.ns, change->uuid));
 }
 
 // Begins what a command did to the collection `ns`: {op: "c", ns: "db.$cmd", o: {command: its value, ...}}.
@@ -96,35 +86,100 @@ static const char *name_in(const char *ns) {
   return dot ? dot + 1 : ns;
 }
 
+// definition NULL: the view is gone.
+static void add_view(struct conversion *x, const char *op, const char *ns, const bson_t *definition) {
+  bson_t *doc = begin(x, op, arena_printf(x->arena, "%.*ssystem.views", (int)(name_in(ns) - ns), ns), NULL), o;
+  BSON_APPEND_DOCUMENT_BEGIN(doc, "o", &o);
+  BSON_APPEND_UTF8(&o, "_id", ns);
+  if (definition) bson_concat(&o, definition);
+  bson_append_document_end(doc, &o);
+  if (definition) BCON_APPEND(doc, "o2", "{", "_id", BCON_UTF8(ns), "}");
+}
+
+void oplog_append_creation(const struct change *create, bson_t *to) {
+  bson_t options, index, collation;
+  if (!doc_doc(&create->raw, "o", &options)) bson_init(&options);
+  bson_concat(to, &options);
+  if (!create->file || doc_has(&options, "clusteredIndex")) return;
+  BSON_APPEND_DOCUMENT_BEGIN(to, "idIndex", &index);
+  BCON_APPEND(&index, "v", BCON_INT32(2), "key", "{", "_id", BCON_INT32(1), "}", "name", "_id_");
+  if (doc_doc(&options, "collation", &collation)) BSON_APPEND_DOCUMENT(&index, "collation", &collation);
+  bson_append_document_end(to, &index);
+}
+
 static void add_create(struct conversion *x, const struct change *change) {
   const char *ns = doc_str(&change->raw, "ns", "");
-  bson_t o, options, index, key, *doc = begin_command(x, change, ns, "create", name_in(ns), &o);
-  if (doc_doc(&change->raw, "o", &options)) bson_concat(&o, &options);
-  BSON_APPEND_DOCUMENT_BEGIN(&o, "idIndex", &index);
-  BSON_APPEND_INT32(&index, "v", 2);
-  BSON_APPEND_DOCUMENT_BEGIN(&index, "key", &key);
-  BSON_APPEND_INT32(&key, "_id", 1);
-  bson_append_document_end(&index, &key);
-  BSON_APPEND_UTF8(&index, "name", "_id_");
-  bson_append_document_end(&o, &index);
+  bson_t o;
+  if (!change->file && doc_doc(&change->raw, "o", &o)) {
+    add_view(x, "i", ns, &o);
+    return;
+  }
+  bson_t *doc = begin_command(x, change, ns, "create", name_in(ns), &o);
+  oplog_append_creation(change, &o);
   bson_append_document_end(doc, &o);
 }
 
-static void add_index(struct conversion *x, const struct collection *c, const struct change *change) {
-  bson_t o, spec, *doc = begin_command(x, change, c->ns, "createIndexes", c->name, &o);
-  if (doc_doc(&change->raw, "x", &spec)) bson_concat(&o, &spec);
+static void add_indexes(struct conversion *x, const struct change *change, const char *command, const char *ns,
+                        const bson_t *description) {
+  bool drops = !strcmp(command, "dropIndexes");
+  bson_t list, spec, o;
+  bson_iter_t it;
+  for (bool more = doc_doc(description, "indexes", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
+    bson_t *doc = begin_command(x, change, ns, command, name_in(ns), &o);
+    iter_doc(&spec, &it);
+    if (drops)
+      BSON_APPEND_UTF8(&o, "index", doc_str(&spec, "name", ""));
+    else
+      bson_concat(&o, &spec);
+    bson_append_document_end(doc, &o);
+    if (drops) BSON_APPEND_DOCUMENT(doc, "o2", &spec);
+  }
+}
+
+static void add_coll_mod(struct conversion *x, const struct change *change, const char *ns, const bson_t *description,
+                         const bson_t *before) {
+  bson_t o, *doc = begin_command(x, change, ns, "collMod", name_in(ns), &o);
+  bson_iter_t it;
+  bson_concat(&o, description);
+  bson_append_document_end(doc, &o);
+  BSON_APPEND_DOCUMENT_BEGIN(doc, "o2", &o);
+  for (bson_iter_init(&it, before); bson_iter_next(&it);)
+    doc_append_iter(&o, arena_printf(x->arena, "%s_old", bson_iter_key(&it)), &it);
   bson_append_document_end(doc, &o);
 }
 
-static void add_unindex(struct conversion *x, const struct change *change) {
+// Of sharding, and of the building of indexes.
+static void add_note(struct conversion *x, const struct change *change, const char *what, const char *ns,
+                     const bson_t *description) {
+  bson_t o2, *doc = begin(x, "n", ns, change->uuid);
+  BCON_APPEND(doc, "o", "{", "msg", "{", what, BCON_UTF8(ns), "}", "}");
+  BSON_APPEND_DOCUMENT_BEGIN(doc, "o2", &o2);
+  BSON_APPEND_UTF8(&o2, what, ns);
+  bson_concat(&o2, description);
+  bson_append_document_end(doc, &o2);
+}
+
+// See change_announce().
+static void add_announced(struct conversion *x, const struct change *change, const char *what) {
   const char *ns = doc_str(&change->raw, "from", "");
-  bson_t o, *doc = begin_command(x, change, ns, "dropIndexes", name_in(ns), &o);
-  BSON_APPEND_UTF8(&o, "index", doc_str(&change->raw, "name", ""));
-  bson_append_document_end(doc, &o);
+  bson_t about, description, before;
+  if (!doc_doc(&change->raw, "w", &about) || !doc_doc(&about, "operationDescription", &description)) return;
+  if (!strcmp(what, "createIndexes") || !strcmp(what, "dropIndexes"))
+    add_indexes(x, change, what, ns, &description);
+  else if (strcmp(what, "modify") != 0)
+    add_note(x, change, what, ns, &description);
+  else if (doc_doc(&about, "stateBeforeChange", &before))
+    add_coll_mod(x, change, ns, &description, &before);
+  else
+    add_view(x, "u", ns, &description);
 }
 
 static void add_drop(struct conversion *x, const struct change *change) {
   const char *ns = doc_str(&change->raw, "from", "");
+  if (doc_bool(&change->raw, "view", false)) {
+    add_view(x, "d", ns, NULL);
+    return;
+  }
   bson_t o, *doc = begin_command(x, change, ns, "drop", name_in(ns), &o);
   bson_append_document_end(doc, &o);
 }
@@ -151,6 +206,7 @@ static void add_session(struct conversion *x, const struct change *change) {
   x->has_session = doc_uuid(&change->raw, "l", x->lsid);
   x->txn_number = doc_i64(&change->raw, "t", 0);
   int32_t statement = (int32_t)doc_i64(&change->raw, "s", 0);
+  x->in_transaction |= statement < 0;
   if (!x->last || statement < 0) return; // a transaction's record is of all of them
   x->last->retryable = true;
   x->last->stmt_id = statement;
@@ -171,14 +227,12 @@ static bool add_change(void *ctx, const struct change *change) {
     add_drop(x, change);
   else if (!strcmp(kind, "rename"))
     add_rename(x, change);
-  else if (!strcmp(kind, "unindex"))
-    add_unindex(x, change);
   else if (!strcmp(kind, "dropDatabase"))
     add_drop_database(x, doc_str(&change->raw, "from", ""));
   else if (write && change_names_find(&x->names, x->store, x->arena, change)) {
     if (!doc_bool(&change->raw, "q", false)) (put ? add_put : add_delete)(x, change);
-  } else if (c && !strcmp(change->kind, "index"))
-    add_index(x, c, change);
+  } else if (kind != change->kind)
+    add_announced(x, change, kind);
   else
     x->other = arena_strdup(x->arena, change->kind);
   bool of_move = doc_bool(&change->raw, "m", false);
@@ -194,7 +248,8 @@ static const char *message_of(const char *kind) {
                   {"d", "a deletion in a collection that was dropped since"},
                   {"options", "options of a collection changed"},
                   {"shardkey", "a collection got a shard key"},
-                  {"index", "an index of a collection that was dropped since"},
+                  {"index", "an index is begun"},
+                  {"unindex", "an index was given up"},
                   {"build", "a part of an index was built"},
                   {"ready", "an index is ready"},
                   {"respec", "options of an index changed"},
@@ -211,6 +266,11 @@ static const char *message_of(const char *kind) {
   return "the record of a write that changed nothing";
 }
 
+static void append_operation(const struct operation_doc *d, bson_t *to) {
+  bson_concat(to, d->doc);
+  if (d->retryable) BSON_APPEND_INT32(to, "stmtId", d->stmt_id);
+}
+
 static void append_apply_ops(const struct conversion *x, bson_t *out) {
   bson_t o, list, one;
   uint32_t i = 0;
@@ -223,8 +283,7 @@ static void append_apply_ops(const struct conversion *x, bson_t *out) {
     const char *key;
     bson_uint32_to_string(i++, &key, text, sizeof text);
     BSON_APPEND_DOCUMENT_BEGIN(&list, key, &one);
-    bson_concat(&one, d->doc);
-    if (d->retryable) BSON_APPEND_INT32(&one, "stmtId", d->stmt_id);
+    append_operation(d, &one);
     bson_append_document_end(&list, &one);
   }
   bson_append_array_end(&o, &list);
@@ -242,13 +301,22 @@ static void append_nothing(const struct conversion *x, bson_t *out) {
   if (x->of_move) BSON_APPEND_BOOL(out, "fromMigrate", true);
 }
 
-static void append_session(const struct conversion *x, bson_t *out) {
-  bson_t lsid;
-  BSON_APPEND_DOCUMENT_BEGIN(out, "lsid", &lsid);
-  doc_append_uuid(&lsid, "id", x->lsid);
-  bson_append_document_end(out, &lsid);
-  BSON_APPEND_INT64(out, "txnNumber", x->txn_number);
-  if (x->n == 1 && x->last->retryable) BSON_APPEND_INT32(out, "stmtId", x->last->stmt_id);
+static bool is_of_daemons(const struct operation_doc *d) {
+  return !strncmp(doc_str(d->doc, "ns", ""), "config.", 7);
+}
+
+// What the daemons note beside users' operations would hide a single one in applyOps.
+static void leave_notes_out(struct conversion *x) {
+  const struct operation_doc *users = x->first;
+  while (users && is_of_daemons(users)) users = users->next;
+  for (struct operation_doc **d = &x->first; users && *d;) {
+    if (is_of_daemons(*d)) {
+      *d = (*d)->next;
+      x->n--;
+    } else {
+      d = &(*d)->next;
+    }
+  }
 }
 
 const bson_t *oplog_document(struct arena *a, struct store *s, int64_t term, const bson_t *entry) {
@@ -256,18 +324,27 @@ const bson_t *oplog_document(struct arena *a, struct store *s, int64_t term, con
   x.end = &x.first;
   changes_each_told(entry, add_change, &x);
   bson_t *out = arena_bson(a);
-  if (x.has_session) append_session(&x, out);
-  if (x.n == 1)
-    bson_concat(out, x.first->doc);
-  else if (x.n)
-    append_apply_ops(&x, out);
-  else
+  leave_notes_out(&x);
+  if (x.has_session) {
+    session_append_id(out, "lsid", x.lsid);
+    BSON_APPEND_INT64(out, "txnNumber", x.txn_number);
+  }
+  if (!x.first) {
     append_nothing(&x, out);
+  } else if (x.n > 1 || x.in_transaction) {
+    append_apply_ops(&x, out);
+  } else {
+    append_operation(x.first, out);
+  }
   doc_append_ts(out, "ts", entry_ts(entry));
   BSON_APPEND_INT64(out, "t", term);
   BSON_APPEND_INT64(out, "v", VERSION);
   bson_iter_t wall;
   if (doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall))
     BSON_APPEND_DATE_TIME(out, "wall", bson_iter_date_time(&wall));
+  if (!x.has_session) return out;
+  // No entry continues another one: a transaction is a single entry.
+  BCON_APPEND(out, "prevOpTime", "{", "ts", BCON_TIMESTAMP(0, 0), "t", BCON_INT64(-1), "}");
+  if (x.n > 1 && !x.in_transaction) BSON_APPEND_INT32(out, "multiOpType", 1);
   return out;
 }

@@ -1,6 +1,7 @@
 // Cursors of change streams on a member. See change_stream.h.
 #include "common/node/streams/change_stream.h"
 
+#include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/net/streams/output.h"
@@ -18,10 +19,13 @@ struct change_stream {
   uint64_t wanted;              // a router waits until the log was read up to this time; 0 = it does not
 };
 
+static bool next_event(struct operation *op, struct change_stream *s, const bson_t **doc, struct error *err) {
+  return s->output ? stream_output_next(op, s->output, doc, err) : log_stream_next(op, s->log, doc, err);
+}
+
 static bool next_document(struct operation *op, void *ctx, const bson_t **doc, struct error *err) {
   struct change_stream *s = ctx;
-  bool ok = s->output ? stream_output_next(op, s->output, doc, err) : log_stream_next(op, s->log, doc, err);
-  if (!ok) return stream_label_error(err, op->arena);
+  if (!next_event(op, s, doc, err)) return stream_label_error(err, op->arena);
   s->dry = !*doc;
   if (s->output && stream_output_ended(s->output)) s->cursor->tailable = false;
   return true;
@@ -51,21 +55,24 @@ static bool tells(void *ctx) {
   return true;
 }
 
-bool change_stream_run(struct request *r, const char *ns, const bson_t *stages, bson_t *reply, struct error *err) {
+static bool set_up(struct change_stream *s, struct request *r, struct arena *a, const char *ns, const bson_t *stages,
+                   struct error *err) {
   struct node *n = request_node(r);
+  if (!views_refuse(n->store, ns, err) || !stream_spec_parse(r, a, stages, &s->spec, err)) return false;
+  s->log = log_stream_new(a, n, &s->spec);
+  if (s->spec.shard) return true;
+  const struct event_source source = {.next = log_stream_next, .reached = log_stream_reached, .ctx = s->log};
+  s->output = stream_output_new(r, a, n->dispatcher, &s->spec, stages, &source, err);
+  return s->output != NULL;
+}
+
+bool change_stream_run(struct request *r, const char *ns, const bson_t *stages, bson_t *reply, struct error *err) {
   int64_t batch_size;
   if (!cursor_batch_size(r->body, true, &batch_size, err) || !node_read_concern(r, err)) return false;
-  if (!views_refuse(n->store, ns, err)) return false;
   struct cursor *c = cursor_new(r, ns);
   struct change_stream *s = arena_zalloc(c->arena, sizeof *s);
   s->cursor = c;
-  if (!stream_spec_parse(r, c->arena, stages, &s->spec, err)) return false;
-  s->log = log_stream_new(c->arena, n, &s->spec);
-  if (!s->spec.shard) {
-    const struct event_source source = {.next = log_stream_next, .reached = log_stream_reached, .ctx = s->log};
-    s->output = stream_output_new(r, c->arena, n->dispatcher, &s->spec, stages, &source, err);
-    if (!s->output) return false;
-  }
+  if (!set_up(s, r, c->arena, ns, stages, err)) return false;
   c->next = next_document;
   c->at_end = is_ended;
   c->describe = describe;
@@ -74,6 +81,35 @@ bool change_stream_run(struct request *r, const char *ns, const bson_t *stages, 
   c->ctx = s;
   c->work = "PlanExecutor error during aggregation";
   return cursor_reply(r, c, batch_size, false, reply, err);
+}
+
+// --- explain ---
+
+static bool append_execution(struct operation *op, struct change_stream *s, bson_t *to, struct error *err) {
+  int64_t begun = clock_mono_ms(), n = 0;
+  for (const bson_t *doc;; n++) {
+    if (!op_yield_if_due(op, err) || !next_event(op, s, &doc, err)) return false;
+    if (!doc) break;
+  }
+  BCON_APPEND(to, "executionStats", "{", "executionSuccess", BCON_BOOL(true), "nReturned", BCON_INT64(n),
+              "executionTimeMillis", BCON_INT64(clock_mono_ms() - begun), "}");
+  return true;
+}
+
+bool change_stream_explain(struct request *r, const char *ns, const bson_t *stages, bool execute, bson_t *reply,
+                           struct error *err) {
+  struct arena *a = r->op->arena;
+  struct change_stream *s = arena_zalloc(a, sizeof *s);
+  bson_t *cursor = arena_bson(a), *list = arena_bson(a);
+  bson_iter_t it;
+  BCON_APPEND(cursor, "queryPlanner", "{", "namespace", "local.oplog.rs", "winningPlan", "{", "stage", "COLLSCAN",
+              "direction", "forward", "}", "rejectedPlans", "[", "]", "}");
+  if (!set_up(s, stream_explained(r, r->body), a, ns, stages, err)) return false;
+  if (execute && !append_execution(r->op, s, cursor, err)) return false;
+  BCON_APPEND(list, "0", "{", "$cursor", BCON_DOCUMENT(cursor), "}");
+  bson_iter_init(&it, stages);
+  for (int i = 1; bson_iter_next(&it); i++) doc_append_iter(list, arena_printf(a, "%d", i), &it);
+  return BSON_APPEND_ARRAY(reply, "stages", list);
 }
 
 // --- what a router asks for when another shard has an event of that time ---

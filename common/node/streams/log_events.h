@@ -18,8 +18,7 @@ struct log_events {
 
 // The place of the entry's first change. *late: entries before it may have later places (late_commits.h).
 struct stream_place log_events_place(struct arena *a, const struct stream_spec *s, const bson_t *entry, bool *late);
-// Adds what the entry says that comes after the stream's start and is watched. err: an image that is required and was
-// not kept.
-bool log_events_add(struct log_events *x, const bson_t *entry, struct error *err);
+// Adds what the entry says that comes after the stream's start and is watched.
+void log_events_add(struct log_events *x, const bson_t *entry);
 
 #endif

@@ -47,7 +47,8 @@ static bool has_room(const struct filling *f) {
 static bool add_entry(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
   struct filling *f = ctx;
   f->bytes += entry->len;
-  return f->ok = log_events_add(&f->s->events, entry, f->err);
+  log_events_add(&f->s->events, entry);
+  return true;
 }
 
 // false: there is no room for more.

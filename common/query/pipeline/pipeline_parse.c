@@ -10,7 +10,7 @@ static bool check_place(struct stage_parser *p, const struct stage_type *type) {
   if (p->inside_facet && (reads || type->writes || type->placement == PLACE_FACET)) {
     return error_set(p->err, 40600, "%s is not allowed to be used within a $facet stage", type->name);
   }
-  if (p->inside && type->writes) {
+  if (p->inside && (type->writes || strcmp(type->name, "$changeStream") == 0)) {
     int32_t code = strcmp(p->inside, "$unionWith") == 0 ? 31441 : 51047;
     return error_set(p->err, code, "%s is not allowed within a %s's sub-pipeline", type->name, p->inside);
   }

@@ -78,6 +78,7 @@ static bool outline_appended(struct outline_level *l, const struct update_leaf *
   struct element_bytes was = element_bytes(before), is = element_bytes(after);
   bool adds = strcmp(leaf->op->name, "$push") == 0 || strcmp(leaf->op->name, "$addToSet") == 0;
   if (!adds || leaf->sort || leaf->sort_direction || is.len < was.len) return false;
+  if (was.len == 5 && strcmp(leaf->op->name, "$push") == 0) return false; // an empty array counts as a whole
   if (memcmp(was.data + 4, is.data + 4, was.len - 5) != 0) return false;
   bson_iter_t x, y, rest;
   if (!bson_iter_recurse(before, &x) || !bson_iter_recurse(after, &y)) return false;

@@ -65,8 +65,20 @@ uint64_t waits_propose_noop(struct repl *r) {
   return index;
 }
 
+// Of the last entry in the log, if that comes after the index; else 0.
+static uint64_t last_time_after(const struct repl *r, uint64_t index) {
+  const struct entry *e;
+  bson_t doc;
+  for (uint64_t i = raft_log_last(r->log); i > index && (e = raft_log_get(r->log, i)); i--) {
+    if (e->type != ENTRY_COMMAND) continue;
+    entry_doc(e, &doc);
+    return entry_ts(&doc);
+  }
+  return 0;
+}
+
 // A secondary's primary may be idle and never get to a time that another set gave out: it is told of it.
-static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts) {
+static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts, int64_t timeout_ms) {
   const char *primary = status_primary(r);
   if (!primary || !r->remotes) return;
   bson_t body = BSON_INITIALIZER, data;
@@ -75,7 +87,7 @@ static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts) {
   BSON_APPEND_DOCUMENT_BEGIN(&body, "data", &data);
   BSON_APPEND_UTF8(&data, "reason", "a read waits for this time");
   bson_append_document_end(&body, &data);
-  struct remote_command cmd = {.db = "admin", .body = &body, .timeout_ms = ASK_TIMEOUT_MS};
+  struct remote_command cmd = {.db = "admin", .body = &body, .timeout_ms = timeout_ms};
   const bson_t *reply;
   struct error err;
   const char *host = arena_strdup(op->arena, primary);
@@ -90,12 +102,12 @@ bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct
   bool proposed = false;
   while (r->last.ts < ts) {
     bool primary = repl_is_primary(r), timed_out = false;
-    if (primary && !proposed) {
+    if (primary && !proposed && last_time_after(r, r->applied) < ts) {
       cluster_clock_advance(r->clock, ts);
       proposed = waits_propose_noop(r) != 0;
     }
     if (!primary && loop_now_ms(op->loop) >= ask_at) {
-      ask_for_time(op, r, ts);
+      ask_for_time(op, r, ts, ASK_TIMEOUT_MS);
       ask_at = loop_now_ms(op->loop) + ASK_AGAIN_MS;
       if (!op_check(op, err)) return false;
       continue;
@@ -109,20 +121,36 @@ bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct
 
 bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
   if (!repl_is_primary(r)) return not_primary(r, err);
-  if (r->last.ts < ts) return repl_wait_applied(op, r, ts, err);
+  if (!repl_wait_applied(op, r, ts, err)) return false;
+  // A barrier that is under way may have left before the commit.
+  for (uint64_t earlier = r->barrier_index;
+       repl_is_primary(r) && r->barrier_index == earlier && repl_confirmed(r) < earlier;)
+    if (!event_wait(op, &r->progressed, err)) return false;
   waits_tell_committed(r); // the member that asks has the entry
   return true;
 }
 
+// A secondary hears of a commit with the next entry, else only with the next heartbeat. 0: nothing is to be asked.
+static uint64_t time_to_ask_for(const struct repl *r) {
+  uint64_t ts = r->consensus && !r->leading ? last_time_after(r, consensus_commit(r->consensus)) : 0;
+  return ts > r->asked_for ? ts : 0;
+}
+
 bool repl_await_news(struct operation *op, struct repl *r, uint64_t index, int64_t until_ms, struct error *err) {
   uint64_t news = r->news;
+  bool quiet = false;
   err->code = 0;
   while (r->last.index <= index && r->news == news) {
     if (r->stopping) return not_primary(r, err);
     int64_t left = until_ms - loop_now_ms(op->loop);
-    bool timed_out;
+    uint64_t ts = time_to_ask_for(r);
     if (left <= 0) return false;
-    if (!event_wait_for(op, &r->progressed, left, &timed_out, err)) return false;
+    if (ts && quiet) {
+      r->asked_for = ts;
+      ask_for_time(op, r, ts, ASK_AGAIN_MS);
+    } else if (!event_wait_for(op, &r->progressed, ts ? REPLICATION_MS : left, &quiet, err) && !quiet) {
+      return false;
+    }
   }
   return true;
 }

@@ -1,0 +1,16 @@
+// Change streams and local.oplog.rs say what MongoDB's say. record.mjs asks that.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { test } from 'node:test';
+import { start } from '../operating/cluster.mjs';
+import * as scenes from './scenes.mjs';
+import { play } from './stage.mjs';
+
+const { router, member } = await start();
+const clients = { router, cfg: await member('cfg'), sh1: await member('sh1'), sh2: await member('sh2') };
+
+for (const [name, scene] of Object.entries(scenes))
+  test(name, async () => {
+    const recorded = fs.readFileSync(`${import.meta.dirname}/answers/${name}.txt`, 'utf8').trimEnd().split('\n');
+    assert.deepEqual(await play(clients, name, scene), recorded);
+  });
