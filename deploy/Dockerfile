@@ -26,5 +26,5 @@ EXPOSE 27017 27018 27019
 # Of the whole cluster; a container with one daemon says for itself how it is.
 HEALTHCHECK --interval=5s --timeout=10s --start-period=60s \
   CMD ["sh", "-c", "[ \"$(cat /proc/1/comm)\" != shardlet ] || shardlet status --data /data"]
-CMD ["sh", "-c", "exec shardlet up --bind 0.0.0.0 --data /data --shards ${SHARDS:-2} --members ${MEMBERS:-1} \
+CMD ["sh", "-c", "exec shardlet up --bind 0.0.0.0 --liveViewForwarded --data /data --shards ${SHARDS:-2} --members ${MEMBERS:-1} \
   $(env | grep -qE '^MONGO_INITDB_ROOT_[A-Z_]+=.' && echo --auth)"]

@@ -103,7 +103,7 @@ services:
     container_name: ${CLUSTER:-shardlet}-mongos1
     hostname: ${CLUSTER:-shardlet}-mongos1
     command: &mongos >-
-      mongos --port 27017 --bind_ip_all
+      mongos --port 27017 --bind_ip_all --liveViewForwarded
       --configdb cfg/${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
       --addShards "sh1/${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017;sh2/${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017"
     ports: ["127.0.0.1:${PORT:-27017}:27017"]

@@ -35,6 +35,7 @@ static const struct option own_options[] = {
      .yaml = "sharding.configDB",
      .argument = "SET/HOSTS",
      .help = "config servers: cfg/host:port,host:port (required)"},
+    {.name = "liveViewForwarded", .type = OPTION_FLAG, .help = "the live view also through a forwarded port"},
     {.name = "addShards",
      .type = OPTION_STRING,
      .argument = "LIST",
@@ -243,7 +244,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->dispatcher = dispatcher_new(command_tables, &hooks);
   profile_configure(dispatcher_profile(rt->dispatcher), o, &rt->query_stats_rate);
   if (!listen_to_clients(rt, o, err)) return false;
-  rt->view = view_new(rt);
+  rt->view = view_new(rt, options_has(o, "liveViewForwarded"));
   uptime_start(rt);
   return true;
 }

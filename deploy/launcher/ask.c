@@ -173,7 +173,9 @@ int ask_action(struct arena *a, const struct options *o, const char *action, con
 static bool end_launcher(struct arena *a, const char *folder) {
   long pid = folder_launcher(a, folder);
   const char *name = pid ? file_text(a, arena_printf(a, "/proc/%ld/comm", pid)) : NULL;
-  if (!name || (strcmp(name, "shardlet") != 0 && strncmp(name, "local-cluster", 13) != 0)) return false;
+  if (!name) return false;
+  // Without the lock the number is of a launcher that was killed, or the folder is a copy.
+  if (!(!strcmp(name, "shardlet") && folder_in_use(folder)) && strncmp(name, "local-cluster", 13) != 0) return false;
   (void)kill((pid_t)pid, SIGCONT);
   if (kill((pid_t)pid, SIGTERM) != 0) return false;
   for (int waited = 0; waited < DOWN_MS; waited += POLL_MS) {
@@ -184,18 +186,28 @@ static bool end_launcher(struct arena *a, const char *folder) {
   return false;
 }
 
+static int say_down(const struct options *o, bool ended, const char *text) {
+  bson_t *answer = BCON_NEW("ok", BCON_BOOL(true), "ended", BCON_BOOL(ended), "text", BCON_UTF8(text));
+  char *json = bson_as_relaxed_extended_json(answer, NULL);
+  (void)printf("%s\n", options_has(o, "json") ? json : text);
+  bson_free(json);
+  bson_destroy(answer);
+  return 0;
+}
+
 int ask_down(struct arena *a, const struct options *o) {
   struct error err;
   const char *data = options_string(o, "data", NULL);
+  // A second `down` must not go on to some other cluster of this machine.
+  if (!data && !options_has(o, "port") && access(DEFAULT_FOLDER, F_OK) == 0) data = DEFAULT_FOLDER;
   const char *folder = data ? data : running_cluster(a, o, &err);
-  if (!folder) return refuse(&err);
+  if (!folder) return err.code == ERR_NonExistentPath ? say_down(o, false, "No cluster runs here.") : refuse(&err);
   bool ended = end_launcher(a, folder);
   if (folder_in_use(folder)) {
     (void)error_set(&err, ERR_OperationFailed, "the cluster on %s (pid %ld) does not end", folder,
                     folder_launcher(a, folder));
     return refuse(&err);
   }
-  int left = daemons_end(a, folder);
-  (void)printf(ended || left ? "The cluster on %s has ended.\n" : "No cluster runs on %s.\n", folder);
-  return 0;
+  ended |= daemons_end(a, folder) > 0;
+  return say_down(o, ended, arena_printf(a, ended ? "The cluster on %s has ended." : "No cluster runs on %s.", folder));
 }

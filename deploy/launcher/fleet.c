@@ -93,6 +93,7 @@ void fleet_plan(struct fleet *f) {
   struct member *router = add_member(f, "mongos", routers, "mongos", s->port);
   f->config = arena_printf(f->arena, "cfg/%s", hosts_from(f, s->port + 1));
   add_arguments(router, (const char *const[]){"--configdb", f->config, "--addShards", shards});
+  if (s->view_forwarded) add_arguments(router, (const char *const[]){"--liveViewForwarded", NULL, NULL, NULL});
   for (struct member *m = f->members; s->access.config_file && m <= router; m++) {
     add_arguments(m, (const char *const[]){"--config", s->access.config_file, NULL, NULL});
     // A shard never gets a user of its own here: it would stay open to this machine for ever.
@@ -208,6 +209,7 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
 
 void fleet_end(struct operation *op, struct fleet *f) {
   struct member *router = f->members + f->n - 1;
+  for (struct member *m = f->members; m < router; m++) ask_to_end(m, SIGCONT); // the router may wait for a paused one
   if (!f->settings.temporary) end_members(op, f, router, router + 1);
   end_members(op, f, f->members, f->members + f->n);
 }

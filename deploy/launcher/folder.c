@@ -102,12 +102,26 @@ bool folder_shape(struct arena *a, const char *path, int *port, int *members, in
   return text && sscanf(text, "PORT=%d MEMBERS=%d SHARDS=%d", port, members, shards) == 3;
 }
 
+// A pid file may be left by one that was killed, or be a copy: the process of that number is then somebody else's.
+static bool writes_pid_to(struct arena *a, long pid, const char *file) {
+  FILE *words = fopen(arena_printf(a, "/proc/%ld/cmdline", pid), "re");
+  if (!words) return false;
+  char *word = NULL;
+  size_t cap = 0;
+  struct stat its, ours;
+  bool named = false;
+  while (!named && getdelim(&word, &cap, 0, words) > 0) named = !strcmp(word, "--pidfilepath");
+  named = named && getdelim(&word, &cap, 0, words) > 0 &&
+          stat(word[0] == '/' ? word : arena_printf(a, "/proc/%ld/cwd/%s", pid, word), &its) == 0;
+  free(word);
+  (void)fclose(words);
+  return named && stat(file, &ours) == 0 && its.st_dev == ours.st_dev && its.st_ino == ours.st_ino;
+}
+
 pid_t daemon_pid(struct arena *a, const char *folder, const char *name) {
-  const char *text = file_text(a, arena_printf(a, "%s/%s.pid", folder, name));
+  const char *file = arena_printf(a, "%s/%s.pid", folder, name), *text = file_text(a, file);
   long pid = text ? strtol(text, NULL, 10) : 0;
-  const char *program = pid > 0 ? file_text(a, arena_printf(a, "/proc/%ld/comm", pid)) : NULL;
-  bool ours = program && (!strcmp(program, "mongos") || !strcmp(program, "configsvr") || !strcmp(program, "shardd"));
-  return ours ? (pid_t)pid : 0;
+  return pid > 0 && writes_pid_to(a, pid, file) ? (pid_t)pid : 0;
 }
 
 // --- daemons without a launcher ---
@@ -136,11 +150,10 @@ int daemons_end(struct arena *a, const char *folder) {
     (void)kill(found[i], SIGTERM);
   }
   for (int waited = 0; left && waited < END_MS; waited += POLL_MS) {
-    pid_t still[MAX_FOUND];
     (void)usleep(POLL_MS * 1000);
-    left = find_daemons(a, folder, still);
+    left = find_daemons(a, folder, found);
   }
-  for (int i = 0; left && i < n; i++) (void)kill(found[i], SIGKILL);
+  for (int i = 0; i < left; i++) (void)kill(found[i], SIGKILL);
   return n;
 }
 

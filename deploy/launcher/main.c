@@ -58,6 +58,13 @@ static int ask_command(const char *command, int argc, char **argv) {
     (void)fputs(usage, stdout);
     return 0;
   }
+  if (what && !strcmp(command, "down")) {
+    (void)fprintf(
+        stderr,
+        "shardlet down ends a whole cluster, which --data DIR or --port N names; for a part of it: shardlet kill %s\n",
+        what);
+    return 2;
+  }
   if (!strcmp(command, "status")) return ask_status(a, o, what);
   if (!strcmp(command, "down")) return ask_down(a, o);
   if (!strcmp(command, "logs")) return ask_logs(a, o, what);

@@ -25,6 +25,7 @@ const struct option up_options[] = {
      .help = "of the router (27017); the others follow. 0: free ones",
      .max = 65000},
     {.name = "bind", .type = OPTION_STRING, .argument = "LIST", .help = "the router's addresses (127.0.0.1)"},
+    {.name = "liveViewForwarded", .type = OPTION_FLAG, .help = "the live view also through a forwarded port"},
     {.name = "data", .type = OPTION_STRING, .argument = "DIR", .help = "data, logs, pid files (shardlet-data)"},
     {.name = "temporary", .type = OPTION_FLAG, .help = "in a new folder that is removed at the end"},
     {.name = "detach", .type = OPTION_FLAG, .help = "go to the background when it is up"},
@@ -145,6 +146,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .detach = options_has(o, "detach"),
                          .json = options_has(o, "json"),
                          .demo = options_has(o, "demo"),
+                         .view_forwarded = options_has(o, "liveViewForwarded"),
                          .lock = -1};
   if (s->temporary && options_has(o, "data"))
     return error_set(err, ERR_BadValue, "--temporary makes a folder of its own: leave --data away, or --temporary");

@@ -52,7 +52,7 @@ struct web_hooks {
   bool (*act)(struct view *v, const bson_t *order, struct error *err); // as view_act()
   void (*actions)(struct view *v, struct buf *to);                     // as view_actions()
 };
-struct web *web_new(struct view *v, struct web_hooks hooks);
+struct web *web_new(struct view *v, bool forwarded, struct web_hooks hooks);
 void web_free(struct web *w); // its memory goes with the loop's next turns
 void web_accept(void *web, int socket);
 void web_news(struct web *w); // the journal has more; cheap, may be called often

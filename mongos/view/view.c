@@ -13,14 +13,14 @@ static void page_opens(struct view *v) {
   start_watching(v);
 }
 
-struct view *view_new(struct router *rt) {
+struct view *view_new(struct router *rt, bool forwarded) {
   struct view *v = object_new(sizeof *v);
   v->rt = rt;
   v->journal = journal_new();
   v->samples = samples_new(v);
   v->maps = map_watch_new(v);
   v->writer = writer_new(v);
-  v->web = web_new(v, (struct web_hooks){page_opens, view_act, view_actions});
+  v->web = web_new(v, forwarded, (struct web_hooks){page_opens, view_act, view_actions});
   server_on_http(rt->server, web_accept, v->web);
   return v;
 }

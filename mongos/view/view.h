@@ -10,8 +10,8 @@
 struct view;
 
 // Shows itself to browsers that come to the router's port (rt->server).
-struct view *view_new(struct router *rt);
-void view_free(struct view *v); // NULL is allowed; none of its operations runs any more
+struct view *view_new(struct router *rt, bool forwarded); // forwarded: not only for connections over loopback
+void view_free(struct view *v);                           // NULL is allowed; none of its operations runs any more
 
 // What the router tells of a command while rt->watched: it begins, calls shards, ends. None of these waits.
 void view_request_begins(struct view *v, const struct request *r);

@@ -3,7 +3,7 @@
 //
 // Who may look: a browser on this machine, with a page of this server. Each check closes another way in:
 // - the router asks nobody for a password or for TLS;
-// - both ends of the connection are loopback addresses;
+// - both ends of the connection are loopback addresses, unless the port is said to be forwarded;
 // - Host names this machine: another site's name that resolves to 127.0.0.1 does not get in;
 // - Origin, where there is one, is this server; and all that tells or does something wants the token that stands in the
 //   page, where no other origin can read it.
@@ -31,7 +31,7 @@ struct web {
   uv_poll_t poll;
   uv_timer_t timer, gathering;
   int handles; // that are not closed yet
-  bool closing;
+  bool closing, forwarded;
   struct page *pages;
   char token[33];
 };
@@ -123,9 +123,9 @@ static const char *objection(const struct web *w, struct MHD_Connection *c) {
   const struct security *s = loop_security(w->view->rt->loop);
   if (s->access_control || tls_mode(s->tls) == TLS_REQUIRED)
     return "The live view knows neither users nor TLS, so it is closed on a router that asks for them.\n";
-  if (!info || !stays_on_machine(info->connect_fd))
+  if (!w->forwarded && (!info || !stays_on_machine(info->connect_fd)))
     return "This is a router of a sharded cluster: connect a MongoDB client. Its live view is for browsers on its own "
-           "machine.\n";
+           "machine; through a forwarded port, as a container's, only if it is started with --liveViewForwarded.\n";
   if (!names_this_machine(host)) return "The live view answers by the names 127.0.0.1, localhost and [::1] only.\n";
   if (origin && (strncmp(origin, "http://", 7) != 0 || strcmp(origin + 7, host) != 0))
     return "The live view is not for pages of other origins.\n";
@@ -332,9 +332,10 @@ static bool start_daemon(struct web *w) {
   return uv_poll_start(&w->poll, UV_READABLE, on_ready) == 0;
 }
 
-struct web *web_new(struct view *v, struct web_hooks hooks) {
+struct web *web_new(struct view *v, bool forwarded, struct web_hooks hooks) {
   struct web *w = object_new(sizeof *w);
   w->view = v;
+  w->forwarded = forwarded;
   w->hooks = hooks;
   uint64_t secret[2];
   random_bytes(secret, sizeof secret);

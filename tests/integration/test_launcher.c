@@ -163,6 +163,25 @@ static void a_folder_keeps_its_shape(void **state) {
   folder_remove(folder);
 }
 
+static void down_ends_what_is_meant(void **state) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  struct running r;
+  char copy[256];
+  int code;
+  up(a, &r, "--shards 1");
+  folder_make(copy);
+  (void)shardlet(a, &code, "--version; cp %s/*.pid %s", r.data, copy);
+  assert_non_null(strstr(shardlet(a, &code, "down --data %s", copy), "No cluster runs"));
+  folder_remove(copy);
+  assert_non_null(strstr(shardlet(a, &code, "down sh1 --data %s", r.data), "shardlet kill sh1"));
+  for (size_t i = 0; i < r.n; i++) assert_int_equal(kill((pid_t)r.pids[i], SIGSTOP), 0);
+  assert_int_equal(kill((pid_t)r.launcher, SIGSTOP), 0);
+  assert_non_null(strstr(shardlet(a, &code, "down --json --data %s", r.data), "\"ended\" : true"));
+  assert_all_gone(&r);
+  assert_non_null(strstr(shardlet(a, &code, "down --json --data %s", r.data), "\"ended\" : false"));
+  assert_int_equal(code, 0);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(failures_are_told),
@@ -170,6 +189,7 @@ int main(void) {
       cmocka_unit_test(it_ends_with_another_process),
       cmocka_unit_test(the_demo_loses_nothing),
       cmocka_unit_test(a_folder_keeps_its_shape),
+      cmocka_unit_test(down_ends_what_is_meant),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

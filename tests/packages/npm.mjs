@@ -54,11 +54,11 @@ Cluster.start({ shards: 1 }).then(async cluster => console.log(JSON.stringify((a
 const runs = pid => fs.existsSync(`/proc/${pid}`);
 
 try {
-  const archive = run('npm', ['pack', '--silent'], path.join(root, 'deploy/npm')).trim();
+  const archive = run('npm', ['pack', '--silent'], path.join(root, 'deploy')).trim();
   const own = path.join(project, 'node_modules/shardlet');
   fs.mkdirSync(own, { recursive: true });
-  run('tar', ['-xzf', path.join(root, 'deploy/npm', archive), '-C', own, '--strip-components=1'], project);
-  fs.rmSync(path.join(root, 'deploy/npm', archive));
+  run('tar', ['-xzf', path.join(root, 'deploy', archive), '-C', own, '--strip-components=1'], project);
+  fs.rmSync(path.join(root, 'deploy', archive));
   for (const name of ['mongodb', 'bson', 'mongodb-connection-string-url', '@mongodb-js', 'whatwg-url', 'tr46', 'punycode',
     'webidl-conversions', 'sparse-bitfield', 'memory-pager']) {
     const there = path.join(root, 'tests/node_modules', name);
