@@ -21,9 +21,9 @@ free_ports() { # the first of eight neighbouring ports that nobody listens on, b
   done
 }
 
-routers=()
+daemons=()
 end() {
-  for router in "${routers[@]}"; do { kill "$router" && wait "$router"; } 2>/dev/null || true; done
+  for daemon in "${daemons[@]}"; do { kill "$daemon" && wait "$daemon"; } 2>/dev/null || true; done
   DATA=$work/data BIN=$bin deploy/local-cluster.sh stop >/dev/null || true
   rm -rf "$work"
 }
@@ -41,18 +41,28 @@ grep -q 'cluster is up' "$work/cluster.out" || { cat "$work/cluster.out" >&2 && 
 for at in $((port + 6)) $((port + 7)); do
   "$bin/mongos" --port $at --configdb "cfg/127.0.0.1:$((port + 1))" --setParameter enableTestCommands=true \
     >"$work/router-$at.out" 2>&1 &
-  routers+=($!)
+  daemons+=($!)
   for ((i = 0; i < 300; i++)); do
     grep -qs Listening "$work/router-$at.out" && break
     sleep 0.1
   done
 done
 
+# Some are for a replica set only.
+mkdir "$work/member"
+"$bin/shardd" --port $((port + 5)) --dbpath "$work/member" --replSet rs --initiate "127.0.0.1:$((port + 5))" \
+  --setParameter enableTestCommands=true >"$work/member.out" 2>&1 &
+daemons+=($!)
+
 # The runner finds its modules beside itself, and its own folder may be read-only, which the copy must not be.
 cp -r "$runner"/{run.mjs,lib,data,package.json,driver-deviations.json} "$work/"
 chmod -R u+w "$work"
 ln -s "$PWD/tests/node_modules" "$work/node_modules"
-"$(tests/node.sh)" "$work/run.mjs" --uri "mongodb://127.0.0.1:$((port + 6)),127.0.0.1:$((port + 7))" --suite "$suites" \
-  --known tests/acceptance/conformance-known.txt --timeout-ms 60000 >"$work/report" || { cat "$work/report" && exit 1; }
-grep '^suite' "$work/report"
-tail -n 1 "$work/report"
+run() { # URI SUITES
+  "$(tests/node.sh)" "$work/run.mjs" --uri "$1" --suite "$2" \
+    --known tests/acceptance/conformance-known.txt --timeout-ms 60000 >"$work/report" || { cat "$work/report" && exit 1; }
+  grep '^deployment\|^suite' "$work/report"
+  tail -n 1 "$work/report"
+}
+run "mongodb://127.0.0.1:$((port + 6)),127.0.0.1:$((port + 7))" "$suites"
+run "mongodb://127.0.0.1:$((port + 5))/?replicaSet=rs" retryable-writes,transactions-convenient-api
