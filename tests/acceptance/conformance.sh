@@ -9,7 +9,7 @@ runner=$(realpath "$1")
 bin=$(realpath "$2")
 work=$(mktemp -d "${TMPDIR:-/tmp}/shardlet-conformance.XXXXXX")
 suites=change-streams,crud,collection-management,command-logging-and-monitoring,gridfs,read-write-concern,retryable-reads,retryable-writes
-suites+=,transactions,transactions-convenient-api,unified-test-format,versioned-api
+suites+=,transactions-convenient-api,unified-test-format,versioned-api
 
 free_ports() { # the first of eight neighbouring ports that nobody listens on, below those that clients get
   local port i
@@ -64,5 +64,8 @@ run() { # URI SUITES
   grep '^deployment\|^suite' "$work/report"
   tail -n 1 "$work/report"
 }
-run "mongodb://127.0.0.1:$((port + 6)),127.0.0.1:$((port + 7))" "$suites"
+routers=mongodb://127.0.0.1:$((port + 6)),127.0.0.1:$((port + 7))
+run "$routers" "$suites"
+# A monitor that streams asks again after 50 ms. If a test's fail point meets that, the driver labels no error any more.
+run "$routers/?serverMonitoringMode=poll" transactions
 run "mongodb://127.0.0.1:$((port + 5))/?replicaSet=rs" retryable-writes,transactions-convenient-api
