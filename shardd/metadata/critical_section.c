@@ -4,10 +4,12 @@
 #include <string.h>
 
 enum {
-  NEWCOMER_MS = 25,       // of a transaction before it is turned away: clients begin again at once
-  BRIEF_MS = 1000,        // of a transaction
-  WAIT_UNKNOWN_MS = 5000, // for a migration whose commit's outcome is unknown
-  WAIT_MS = 30000,        // for any section: the router asks again, which a client does not notice
+  SMALL_WRITE_BYTES = 4096,
+  SMALL_WRITE_SPARED_MS = 50, // of a brake
+  NEWCOMER_MS = 25,           // of a transaction before it is turned away: clients begin again at once
+  BRIEF_MS = 1000,            // of a transaction
+  WAIT_UNKNOWN_MS = 5000,     // for a migration whose commit's outcome is unknown
+  WAIT_MS = 30000,            // for any section: the router asks again, which a client does not notice
 };
 
 static bool owned_by(const struct critical_section *s, const char *owner) {
@@ -124,9 +126,17 @@ bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool writ
   return ok;
 }
 
-bool section_approach(struct operation *op, struct ns_metadata *n, bool newcomer, struct error *err) {
-  int64_t ms = newcomer && n->section.closed ? NEWCOMER_MS : n->section.brake_ms;
-  if (ms && !op_sleep(op, ms, err)) return false;
+// Those who bring much are slowed first.
+static int64_t brake_for(const struct request *r, const struct critical_section *s) {
+  size_t bytes = r->body->len;
+  for (size_t i = 0; r->message && i < r->message->n_sequences; i++) bytes += r->message->sequences[i].len;
+  return bytes > SMALL_WRITE_BYTES ? s->brake_ms : s->brake_ms - SMALL_WRITE_SPARED_MS;
+}
+
+bool section_approach(const struct request *r, struct operation *op, struct ns_metadata *n, bool newcomer,
+                      struct error *err) {
+  int64_t ms = newcomer && n->section.closed ? NEWCOMER_MS : brake_for(r, &n->section);
+  if (ms > 0 && !op_sleep(op, ms, err)) return false;
   return !newcomer || !n->section.closed ||
          error_set(err, ERR_SnapshotUnavailable, "The shard key of %s is about to change; please retry the transaction",
                    n->ns);

@@ -36,7 +36,8 @@ bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool writ
 // For a write that meets a namespace which is braked or closed; n is pinned. newcomer: it is of a transaction that has
 // not written there on this shard. That one must not wait long, for it may be waited for on another shard: err
 // SnapshotUnavailable, with which its client begins again.
-bool section_approach(struct operation *op, struct ns_metadata *n, bool newcomer, struct error *err);
+bool section_approach(const struct request *r, struct operation *op, struct ns_metadata *n, bool newcomer,
+                      struct error *err);
 
 // {_id: ns, reason: {owner, text}, blockReads}
 const bson_t *section_document(struct arena *a, const char *ns, const char *owner, const char *reason, bool reads);

@@ -108,7 +108,7 @@ static bool enter(struct operation *op, void *ctx, const struct request *r, cons
   bool refreshed = false, decided = false, ok = true;
   int attempts = 0;
   if (write && (n->section.brake_ms || n->section.closed))
-    ok = section_approach(op, n, r->transaction && !out->inside, err);
+    ok = section_approach(r, op, n, r->transaction && !out->inside, err);
   // invariant: the database is as the request has it in the step that lets it in (look() may wait, and decides nothing
   // then): one that is being dropped gets no new collection
   while (ok && !decided && attempts++ < CHECK_ATTEMPTS)

@@ -8,7 +8,7 @@
 #include "shardd/reshard/walk.h"
 
 enum {
-  ROUND_MS = 250,
+  SAMPLE_MS = 250,
   SAMPLE_REPLY_BYTES = 1 << 20,
   SAMPLE_KEY_BYTES = 800, // longer keys become no bounds: all chunks have to fit into one command
 };
@@ -66,7 +66,7 @@ static bool goes_on(struct donor *d) {
 bool donor_sample(struct operation *op, struct donor *d, const struct shard_key *key, double share, bson_t *reply,
                   struct error *err) {
   struct bson_array keys = {.bson = arena_bson(op->arena)};
-  d->until_ms = clock_mono_ms() + ROUND_MS;
+  d->until_ms = clock_mono_ms() + SAMPLE_MS;
   while (!d->sample.over && keys.bytes < SAMPLE_REPLY_BYTES && goes_on(d)) {
     const bson_t *doc, *its;
     if (!walk_next(op, &d->sample, share, d->scratch, &doc, err)) return false;
@@ -166,14 +166,17 @@ static bool is_sound(const struct donor *d, struct error *err) {
                    "The name, indexes or options of %s changed while it was copied", d->clone.routing->ns);
 }
 
-bool donor_send(struct operation *op, struct donor *d, enum donor_round round, bson_t *reply, struct error *err) {
+bool donor_send(struct operation *op, struct donor *d, enum donor_round round, int64_t ms, bson_t *reply,
+                struct error *err) {
   if (!d->outbox || (round != ROUND_SOME && !d->records_read))
     return error_set(err, ERR_IllegalOperation, "The resharding has not come to this step");
   d->round = round;
-  d->until_ms = round == ROUND_SOME ? clock_mono_ms() + ROUND_MS : INT64_MAX;
+  d->until_ms = clock_mono_ms() + ms;
   // The first one may only have finished the capture's batch of the round before.
   if (!send_next(op, d, err) || (round != ROUND_SOME && !send_next(op, d, err)) || !is_sound(d, err)) return false;
   int64_t left = (int64_t)capture_count(d->capture);
+  if (round == ROUND_REST && !goes_on(d) && (left || capture_has_records(d->capture)))
+    BSON_APPEND_INT32(reply, "busy", 1);
   BSON_APPEND_INT32(reply, "cloning", !d->records_read);
   BSON_APPEND_INT64(reply, "left", left);
   BSON_APPEND_INT64(reply, "leftBytes", d->documents ? left * (d->bytes / d->documents) : 0);

@@ -22,11 +22,12 @@ bool donor_sample(struct operation *op, struct donor *d, const struct shard_key 
 bool donor_prepare(struct donor *d, const bson_t *plan, struct error *err); // as for outbox_new()
 
 enum donor_round {
-  ROUND_SOME, // works for a fraction of a second
-  ROUND_REST, // writes are blocked: all that is left
+  ROUND_SOME, // as much as the time allows
+  ROUND_REST, // writes are blocked: all that is left; answers `busy` where the time does not allow that
   ROUND_LAST, // every donor has sent its rest: what recipients have refused so far
 };
 // Answers {cloning, left, leftBytes, documents, bytes, changes}: what is still to be sent, and what was.
-bool donor_send(struct operation *op, struct donor *d, enum donor_round round, bson_t *reply, struct error *err);
+bool donor_send(struct operation *op, struct donor *d, enum donor_round round, int64_t ms, bson_t *reply,
+                struct error *err);
 
 #endif

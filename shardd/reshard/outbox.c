@@ -8,7 +8,8 @@
 #include "common/bson/array.h"
 #include "shardd/peer.h"
 
-enum { BATCH_BYTES = 512 * 1024 }; // for all recipients together
+// For all recipients together. A client's write stands in a recipient's log behind a batch of every donor.
+enum { BATCH_BYTES = 512 * 1024, BATCH_DOCUMENTS = 400 };
 
 enum list { DELETED, DOCUMENTS, RECORDS, LISTS };
 
@@ -24,7 +25,7 @@ struct outbox {
   bson_t *head; // of every batch
   struct chunk_map *map;
   struct parcel *parcels;
-  size_t n, cap, bytes;
+  size_t n, cap, bytes, documents;
 };
 
 // --- from the plan ---
@@ -85,12 +86,13 @@ struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *cap
 // --- filling ---
 
 bool outbox_is_full(const struct outbox *o, size_t bytes) {
-  return o->bytes && o->bytes + bytes > BATCH_BYTES;
+  return o->documents >= BATCH_DOCUMENTS || (o->bytes && o->bytes + bytes > BATCH_BYTES);
 }
 
 static void add(struct outbox *o, size_t parcel, enum list list, const bson_t *doc) {
   bson_array_add(&o->parcels[parcel].lists[list], doc);
   o->bytes += doc->len;
+  o->documents += list == DOCUMENTS || parcel == 0; // the others go to all
 }
 
 static const bson_t *id_document(struct arena *a, const bson_value_t *id) {
@@ -174,6 +176,6 @@ static bool send_all(struct operation *op, void *ctx, bool *more, struct error *
 
 bool outbox_send(struct operation *op, struct outbox *o, bool last, struct error *err) {
   if (!o->bytes) return true;
-  o->bytes = 0;
+  o->bytes = o->documents = 0;
   return op_in_batches(op, send_all, &(struct sending){.o = o, .last = last}, err); // for an arena of its own
 }

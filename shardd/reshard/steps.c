@@ -16,11 +16,16 @@
 #include "shardd/reshard/recipient.h"
 #include "shardd/reshard/swap.h"
 
-enum { LOOK_MS = 2 }; // for the end of transactions
+enum { LOOK_MS = 2 }; // for the end of transactions and multi-updates
 
 // The step is to be tried again later.
 static bool answer_busy(bson_t *reply) {
   return BSON_APPEND_INT32(reply, "busy", 1);
+}
+
+// How long the step may take.
+static int64_t millis_of(const struct request *r) {
+  return (int32_t)doc_i64(r->body, "millis", INT32_MAX);
 }
 
 static struct collection *collection_of(const struct part *p) {
@@ -129,30 +134,42 @@ static bool prepare(struct request *r, struct part *p, bson_t *reply, struct err
 
 static bool copy(struct request *r, struct part *p, bson_t *reply, struct error *err) {
   p->metadata->section.brake_ms = (uint16_t)doc_i64(r->body, "brakeMillis", 0);
-  return !p->donor || donor_send(r->op, p->donor, ROUND_SOME, reply, err);
+  return !p->donor || donor_send(r->op, p->donor, ROUND_SOME, millis_of(r), reply, err);
 }
 
 // --- towards the critical section ---
 
-static bool await_long_writes(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  part_hold_long_writes(p);
-  if (!long_writes_await(r->op, p->sh, p->ns, err)) return false;
-  return !long_writes_since(p->sh, p->ns, INT64_MAX) || answer_busy(reply);
+// What has been at work for so long will hardly end in a moment: nobody is kept waiting for it.
+static bool look(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  int64_t then = loop_now_ms(r->op->loop) - millis_of(r);
+  return !(long_writes_since(p->sh, p->ns, then) || transactions_have_namespace(&p->sh->node, p->ns, then)) ||
+         answer_busy(reply);
 }
 
-static bool await_transactions(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  int64_t since = loop_now_ms(r->op->loop);
-  p->metadata->section.closed = true;
-  event_signal(&p->metadata->section.changed);
-  while (transactions_have_namespace(&p->sh->node, p->ns)) {
-    if (loop_now_ms(r->op->loop) - since >= doc_i64(r->body, "millis", 0)) return answer_busy(reply);
+static bool await_those_at_work(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  int64_t until = loop_now_ms(r->op->loop) + millis_of(r);
+  while (long_writes_since(p->sh, p->ns, INT64_MAX) ||
+         (p->metadata->section.closed && transactions_have_namespace(&p->sh->node, p->ns, INT64_MAX))) {
+    if (loop_now_ms(r->op->loop) >= until) return answer_busy(reply);
     if (!op_sleep(r->op, LOOK_MS, err)) return false;
   }
   return true;
 }
 
+static bool await_long_writes(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  part_hold_long_writes(p);
+  return await_those_at_work(r, p, reply, err);
+}
+
+static bool await_transactions(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  p->metadata->section.closed = true;
+  event_signal(&p->metadata->section.changed);
+  return await_those_at_work(r, p, reply, err);
+}
+
 struct blocking {
   struct part *p;
+  int64_t ms;
   bson_t *reply;
   struct error error; // the first one
 };
@@ -162,7 +179,7 @@ static void record_or_send(struct operation *op, size_t i, void *ctx) {
   struct blocking *b = ctx;
   const struct part *p = b->p;
   struct error err = {0};
-  bool ok = i ? donor_send(op, p->donor, ROUND_REST, b->reply, &err)
+  bool ok = i ? donor_send(op, p->donor, ROUND_REST, b->ms, b->reply, &err)
               : op_check(op, &err) && local_put_now(op, &p->sh->node, SECTIONS_NS,
                                                     section_document(op->arena, p->ns, p->owner, p->owner, true), &err);
   if (!ok && !b->error.code) b->error = err;
@@ -170,7 +187,7 @@ static void record_or_send(struct operation *op, size_t i, void *ctx) {
 
 // invariant: who answers this, and is not busy, serves nobody until it is told the outcome, whoever is primary.
 static bool block(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  struct blocking b = {.p = p, .reply = reply};
+  struct blocking b = {.p = p, .ms = millis_of(r), .reply = reply};
   part_let_writes_in(p); // as far as the section, which is there before they run
   if (!section_enter(r->op, p->sh, p->ns, p->owner, p->owner, false, err))
     return err->code == ERR_LockTimeout && answer_busy(reply);
@@ -184,7 +201,7 @@ static bool block(struct request *r, struct part *p, bson_t *reply, struct error
 }
 
 static bool send_refused(struct request *r, struct part *p, bson_t *reply, struct error *err) {
-  return !p->donor || donor_send(r->op, p->donor, ROUND_LAST, reply, err);
+  return !p->donor || donor_send(r->op, p->donor, ROUND_LAST, millis_of(r), reply, err);
 }
 
 static bool reopen(struct request *r, struct part *p, bson_t *reply, struct error *err) {
@@ -206,6 +223,7 @@ static step_fn step_named(const char *name) {
       {"sample", sample},
       {"prepare", prepare},
       {"copy", copy},
+      {"look", look},
       {"awaitLongWrites", await_long_writes},
       {"awaitTransactions", await_transactions},
       {"block", block},

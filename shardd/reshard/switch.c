@@ -13,12 +13,16 @@
 enum {
   REST_DOCUMENTS = 200, // so much is sent in a few milliseconds
   REST_BYTES = 512 * 1024,
-  FREE_STALLS = 2, // rounds that leave no less than the one before
-  BRAKE_MS = 15,   // what each further one adds to the time that a write waits
-  STALLS_TO_BLOCK = 30,
-  CLOSED_FIRST_MS = 80, // transactions are waited for so long, twice as long the next time
-  CLOSED_MOST_MS = 2560,
-  OPEN_TIMES = 3,              // between two tries new ones may begin, so many times as long
+  ROUND_MS = 250,
+  FREE_STALLS = 2,   // rounds that leave no less than the one before
+  BRAKE_STEP_MS = 4, // what each further one adds to the time that a write waits, besides an eighth
+  BRAKE_MOST_MS = 400,
+  CLOSED_FIRST_MS = 25, // how long new transactions and multi-updates wait for those at work
+  CLOSED_MOST_MS = 20000,
+  CLOSED_GROWS_AFTER_MS = 2000,
+  BLOCKED_FIRST_MS = 20, // how long all writes wait for the last changes
+  OPEN_TIMES = 3,        // between two tries all go on, so many times as long as they have waited
+  LOOK_MS = 50,
   PATIENCE_MS = 3 * 60 * 1000, // longer than a transaction lives
 };
 
@@ -78,15 +82,23 @@ bool switch_resume(struct operation *op, struct shard *sh, const char *ns, const
 
 struct chase {
   struct lead *l;
-  int64_t left; // after the last round
-  int64_t stalls;
+  int64_t until_ms; // by clock_mono_ms()
+  int64_t left;     // after the last round
+  int64_t stalls, brake_ms;
+  bool near; // as near as it gets
 };
+
+static void note_stall(struct chase *c) {
+  if (++c->stalls > FREE_STALLS) c->brake_ms = BSON_MIN(c->brake_ms + BRAKE_STEP_MS + c->brake_ms / 8, BRAKE_MOST_MS);
+}
 
 static bool copy_round(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct chase *c = ctx;
   struct lead *l = c->l;
   bson_t *fields = arena_bson(op->arena);
-  if (c->stalls > FREE_STALLS) BSON_APPEND_INT64(fields, "brakeMillis", (c->stalls - FREE_STALLS) * BRAKE_MS);
+  int64_t ms = c->until_ms - clock_mono_ms();
+  BSON_APPEND_INT64(fields, "millis", BSON_MIN(ms, ROUND_MS));
+  BSON_APPEND_INT64(fields, "brakeMillis", c->brake_ms);
   if (!lead_step(op, l, "copy", fields, err)) return false;
   l->progress.documents = lead_sum(l, "documents");
   l->progress.bytes = lead_sum(l, "bytes");
@@ -95,52 +107,67 @@ static bool copy_round(struct operation *op, void *ctx, bool *more, struct error
   lead_report(op, l, cloning ? "cloning" : "applying");
   if (cloning) return true;
   int64_t left = lead_sum(l, "left");
-  c->stalls += left >= c->left;
+  if (left >= c->left) note_stall(c);
   c->left = left;
-  *more =
-      !l->hurried && c->stalls < STALLS_TO_BLOCK && (left > REST_DOCUMENTS || lead_sum(l, "leftBytes") > REST_BYTES);
+  c->near =
+      l->hurried || c->brake_ms == BRAKE_MOST_MS || (left <= REST_DOCUMENTS && lead_sum(l, "leftBytes") <= REST_BYTES);
+  *more = !c->near && clock_mono_ms() < c->until_ms;
   return true;
 }
 
-static bool catch_up(struct operation *op, struct chase *c, struct error *err) {
+static bool catch_up(struct operation *op, struct chase *c, int64_t until_ms, struct error *err) {
+  c->until_ms = until_ms;
   c->left = INT64_MAX;
-  return !c->l->copies || op_in_batches(op, copy_round, c, err);
+  c->near = !c->l->copies;
+  return c->near || op_in_batches(op, copy_round, c, err);
 }
 
 // --- one try ---
 
+// Writes wait for a limited time, then the try is given up. The limits grow only where many tries do not help.
 struct switching {
   struct lead *l;
   const bson_t *commit, *outcome;
   struct chase chase;
-  int64_t closed_ms, waited_ms;
-  int64_t blocked_since_ms; // by clock_mono_ms()
-  bool busy;                // a long write or a transaction is in the way
+  int64_t closed_ms, blocked_ms;          // the limits
+  int64_t first_try_ms, blocked_since_ms; // by clock_mono_ms()
+  int32_t tries;
+  bool busy; // a long write, a transaction or too large a rest is in the way
 };
 
-static bool step_unless_busy(struct operation *op, struct switching *s, const char *step, const bson_t *fields,
+static bool step_unless_busy(struct operation *op, struct switching *s, const char *step, int64_t ms,
                              struct error *err) {
+  bson_t *fields = arena_bson(op->arena);
   if (s->busy) return true;
+  BSON_APPEND_INT64(fields, "millis", ms);
   if (!lead_step(op, s->l, step, fields, err)) return false;
   s->busy = lead_sum(s->l, "busy") > 0;
   return true;
 }
 
 // What takes long ends first, while other writes go on.
-static bool block_all(struct operation *op, struct switching *s, struct error *err) {
-  struct lead *l = s->l;
-  bson_t *patience = arena_bson(op->arena);
-  BSON_APPEND_INT64(patience, "millis", s->closed_ms);
-  if (!step_unless_busy(op, s, "awaitLongWrites", NULL, err) ||
-      !step_unless_busy(op, s, "awaitTransactions", patience, err))
+static bool close_all(struct operation *op, struct switching *s, struct error *err) {
+  int64_t until = clock_mono_ms() + s->closed_ms;
+  if (!step_unless_busy(op, s, "awaitLongWrites", s->closed_ms, err) ||
+      !step_unless_busy(op, s, "awaitTransactions", until - clock_mono_ms(), err))
     return false;
   if (s->busy) return true;
-  if (s->chase.stalls >= STALLS_TO_BLOCK) s->chase.stalls /= 2; // without multi-updates it may get nearer after all
-  if (!catch_up(op, &s->chase, err)) return false;
+  if (!catch_up(op, &s->chase, until, err)) return false;
+  s->busy = !s->chase.near;
+  return true;
+}
+
+static bool block_all(struct operation *op, struct switching *s, struct error *err) {
+  struct lead *l = s->l;
+  if (!close_all(op, s, err)) return false;
+  if (s->busy) return true;
   lead_report(op, l, "blocking-writes");
   s->blocked_since_ms = clock_mono_ms();
-  return step_unless_busy(op, s, "block", NULL, err) &&
-         (!lead_sum(l, "left") || step_unless_busy(op, s, "sendRefused", NULL, err));
+  if (!step_unless_busy(op, s, "block", l->hurried ? PATIENCE_MS : s->blocked_ms, err)) return false;
+  if (!s->busy) return !lead_sum(l, "left") || lead_step(op, l, "sendRefused", NULL, err);
+  if (s->blocked_ms < PATIENCE_MS)
+    s->blocked_ms += s->chase.brake_ms == BRAKE_MOST_MS ? s->blocked_ms : s->blocked_ms / 8;
+  return true;
 }
 
 static bool decide(struct operation *op, const struct switching *s, const bson_t *undecided, struct error *err) {
@@ -186,20 +213,25 @@ static bool switch_entered(struct operation *op, struct switching *s, struct err
   }
   if (s->busy) return ddl_forget(op, l->sh, doc, err);
   if (!ddl_carry_out(op, l->sh, ns, doc, switch_resume, err)) return false;
-  log_info("RESHARD", "The shard key has changed", "namespace:s command:s switchMillis:l", ns, l->command,
-           clock_mono_ms() - s->blocked_since_ms);
+  log_info("RESHARD", "The shard key has changed", "namespace:s command:s tries:d brakeMillis:l switchMillis:l", ns,
+           l->command, s->tries, s->chase.brake_ms, clock_mono_ms() - s->blocked_since_ms);
   return true;
 }
 
-static bool stay_open(struct operation *op, struct switching *s, struct error *err) {
-  if (s->waited_ms > PATIENCE_MS)
+static bool stay_open(struct operation *op, struct switching *s, int64_t ms, struct error *err) {
+  if (s->tries == 1) {
+    s->first_try_ms = clock_mono_ms();
+    log_info("RESHARD", "A change of the shard key waits for a moment without long writes or transactions",
+             "namespace:s", s->l->r->ns);
+  }
+  int64_t waited = clock_mono_ms() - s->first_try_ms;
+  if (waited > PATIENCE_MS)
     return error_set(err, ERR_LockTimeout, "%s is never without a long transaction or multi-update", s->l->r->ns);
-  log_info("RESHARD", "A change of the shard key waits for a transaction or a multi-update", "namespace:s",
-           s->l->r->ns);
-  for (int64_t ms = 0; ms < s->closed_ms * OPEN_TIMES; ms += CLOSED_FIRST_MS)
-    if (!lead_goes_on(s->l, err) || !op_sleep(op, CLOSED_FIRST_MS, err)) return false;
-  s->waited_ms += s->closed_ms * (OPEN_TIMES + 1);
-  if (s->closed_ms < CLOSED_MOST_MS) s->closed_ms *= 2;
+  // invariant: slower than one that stays open gets older, so that `look` finds that one every time
+  if (waited > CLOSED_GROWS_AFTER_MS)
+    s->closed_ms = BSON_MIN(CLOSED_FIRST_MS + (waited - CLOSED_GROWS_AFTER_MS) / 4, CLOSED_MOST_MS);
+  for (; ms > 0; ms -= LOOK_MS)
+    if (!lead_goes_on(s->l, err) || !op_sleep(op, LOOK_MS, err)) return false;
   return true;
 }
 
@@ -208,19 +240,31 @@ static bool try_to_switch(struct operation *op, void *ctx, bool *more, struct er
   struct shard *sh = s->l->sh;
   const char *ns = s->l->r->ns;
   s->busy = false;
-  s->chase.stalls = 0;
-  if (!catch_up(op, &s->chase, err) || !failpoint_hang(op, sh, "reshardingPauseBeforeBlockingWrites", err) ||
-      !ddl_enter(op, sh, ns, err))
+  s->tries++;
+  if (!catch_up(op, &s->chase, INT64_MAX, err) || !failpoint_hang(op, sh, "reshardingPauseBeforeBlockingWrites", err) ||
+      !step_unless_busy(op, s, "look", 2 * s->closed_ms, err))
     return false;
+  if (s->busy) {
+    s->chase.brake_ms -= s->chase.brake_ms / 4; // it may be for long
+    return stay_open(op, s, LOOK_MS, err);
+  }
+  if (!ddl_enter(op, sh, ns, err)) return false;
+  int64_t began = clock_mono_ms();
   bool ok = switch_entered(op, s, err);
   ddl_release(sh, ns);
   if (op->killed && repl_in_office(sh->node.repl)) ddl_resume_soon(sh); // killOp: what is recorded cannot stay
   *more = s->busy;
-  return ok && (!s->busy || stay_open(op, s, err));
+  int64_t took = clock_mono_ms() - began;
+  return ok && (!s->busy || stay_open(op, s, OPEN_TIMES * BSON_MIN(took, s->closed_ms), err));
 }
 
 bool switch_over(struct operation *op, struct lead *l, const bson_t *commit, const bson_t *outcome, struct error *err) {
-  struct switching s = {.l = l, .commit = commit, .outcome = outcome, .chase = {.l = l}, .closed_ms = CLOSED_FIRST_MS};
+  struct switching s = {.l = l,
+                        .commit = commit,
+                        .outcome = outcome,
+                        .chase = {.l = l},
+                        .closed_ms = CLOSED_FIRST_MS,
+                        .blocked_ms = BLOCKED_FIRST_MS};
   if (commit->len + outcome->len > DOC_MAX_BYTES / 4 * 3) // both are recorded, and must be readable by a find
     return error_set(err, ERR_BSONObjectTooLarge, "The bounds of the new chunks and zones are too large together");
   return op_in_batches(op, try_to_switch, &s, err);

@@ -339,6 +339,25 @@ static void transactions_are_waited_for(void **state) {
   assert_int_equal(count("{'n':1}"), 2);
 }
 
+// One stays open, and others begin and end: none of them is turned away.
+static void an_old_transaction_holds_up_no_other(void **state) {
+  static const char session[] = "'autocommit':false,'lsid':{'id':{'$uuid':'77777777-7777-4777-8777-777777777777'}}";
+  struct pending p;
+  work("{'insert':'c','documents':[{'k':1}],'startTransaction':true,'autocommit':false," NUMBER "}", ++number);
+  hold(&p, BY_G, COPIED);
+  wait_ms(100); // it is old then
+  (void)point_set(leader, COPIED, "off");
+  for (int i = 1; i <= 30; i++) {
+    work("{'insert':'c','documents':[{'k':2}],'startTransaction':true,%s,'txnNumber':{'$numberLong':'%d'}}", session,
+         i);
+    wait_ms(10);
+  }
+  assert_int_equal(raw_code(&other, "admin", "{'abortTransaction':1,%s,'txnNumber':{'$numberLong':'30'}}", session), 0);
+  (void)commit(NULL);
+  assert_int_equal(pending_join(&p), 0);
+  assert_int_equal(count("{}"), N + 1);
+}
+
 static void too_late_to_abort(void **state) {
   struct pending p;
   hold(&p, "{'unshardCollection':'test.c'}", "reshardingPauseBeforeCommit");
@@ -401,6 +420,7 @@ int main(void) {
       cmocka_unit_test_setup(retryable_writes_after_a_failure, fill),
       cmocka_unit_test_setup(a_cursor_reads_on, fill),
       cmocka_unit_test_setup(transactions_are_waited_for, fill),
+      cmocka_unit_test_setup(an_old_transaction_holds_up_no_other, fill),
       cmocka_unit_test_setup(too_late_to_abort, fill),
       cmocka_unit_test(a_multi_update_across_the_switch),
       cmocka_unit_test(hashed_zones_are_split_ahead),

@@ -338,17 +338,19 @@ bool transaction_has_namespace(const struct transaction *t, const char *ns) {
 
 struct holder_search {
   const char *ns;
+  int64_t by_ms;
   bool found;
 };
 
 static bool find_holder(void *ctx, const void *key, size_t len, void *value) {
   struct holder_search *s = ctx;
-  s->found = transaction_has_namespace(value, s->ns);
+  const struct transaction *t = value;
+  s->found = t->started_ms <= s->by_ms && transaction_has_namespace(t, s->ns);
   return !s->found;
 }
 
-bool transactions_have_namespace(const struct node *n, const char *ns) {
-  struct holder_search s = {.ns = ns};
+bool transactions_have_namespace(const struct node *n, const char *ns, int64_t by_ms) {
+  struct holder_search s = {.ns = ns, .by_ms = by_ms};
   map_each(n->own->transactions->by_lsid, find_holder, &s);
   return s.found;
 }

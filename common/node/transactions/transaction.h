@@ -32,7 +32,8 @@ struct view *transaction_view(struct transaction *t, struct request *r, struct e
 struct write *transaction_write(struct transaction *t);
 // Whether it has the namespace's lock, and so keeps it from moving, being dropped...
 bool transaction_has_namespace(const struct transaction *t, const char *ns);
-bool transactions_have_namespace(const struct node *n, const char *ns); // any of them, open or prepared
+// Any of them, open or prepared, that began by then (loop time).
+bool transactions_have_namespace(const struct node *n, const char *ns, int64_t by_ms);
 // Whether another change fits. err TransactionTooLarge.
 bool transaction_has_room(const struct transaction *t, struct error *err);
 // A statement's error that is in the reply of a command which succeeds (writeErrors) ends the transaction, too.
