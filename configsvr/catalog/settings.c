@@ -75,28 +75,29 @@ static bool fits(const bson_iter_t *it, enum kind kind, const char **why) {
   }
 }
 
-static bool validate_field(const char *id, const bson_iter_t *it, bool *known_id, struct error *err) {
+static bool validate_field(const char *id, const bson_iter_t *it, struct error *err) {
   const char *name = bson_iter_key(it);
-  *known_id = false;
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
     if (strcmp(fields[i].id, id) != 0) continue;
-    *known_id = true;
     if (strcmp(fields[i].field, name) != 0) continue;
     const char *why = "";
     return fits(it, fields[i].kind, &why) || invalid(id, name, why, err);
   }
-  return invalid(id, name, *known_id ? "is not a known field" : "belongs to no known setting", err);
+  bool closed = !strcmp(id, "balancer") || !strcmp(id, "chunksize");
+  return !closed || invalid(id, name, "is not a known field", err);
 }
 
 bool settings_validate(const bson_t *doc, struct error *err) {
   const char *id = doc_str(doc, "_id", NULL);
   if (!id) return invalid("?", "_id", "must be a string", err);
   bool known = false;
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) known |= !strcmp(fields[i].id, id);
+  if (!known) return invalid(id, "_id", "is no known setting", err);
   bson_iter_t it;
   bson_iter_init(&it, doc);
   while (bson_iter_next(&it)) {
     if (strcmp(bson_iter_key(&it), "_id") == 0) continue;
-    if (!validate_field(id, &it, &known, err)) return false;
+    if (!validate_field(id, &it, err)) return false;
   }
   return true;
 }
@@ -123,7 +124,7 @@ bool settings_read(const bson_t *const *docs, size_t n, struct balancer_settings
   for (size_t i = 0; i < n; i++) {
     const char *id = doc_str(docs[i], "_id", "");
     if (strcmp(id, "chunksize") == 0) {
-      double mb = doc_double(docs[i], "value", 0);
+      double mb = doc_double(docs[i], "value", DEFAULT_CHUNK_MB);
       if (!(mb >= 1 && mb <= MAX_CHUNK_MB))
         return error_set(err, ERR_BadValue, "The chunk size %g MB is not within 1 and 1024", mb);
       out->chunk_bytes = (int64_t)(mb * 1024 * 1024);

@@ -84,6 +84,7 @@ bool sharded_placement(struct operation *op, struct router *rt, const char *ns, 
   routing_cache_invalidate(rt->cache, ns, NULL, NULL);
   if (!placement_get(op, rt, ns, false, out, err)) return false;
   if (placement_sharded(out)) return true;
+  if (out->kind == PLACE_NOWHERE) return error_set(err, ERR_NamespaceNotFound, "database %s not found", out->db);
   return error_set(err, ERR_NamespaceNotSharded, "Expected collection %s to be sharded", ns);
 }
 

@@ -17,6 +17,7 @@ struct split_job {
   struct chunk_choice choice;
   bool has_middle;
   bson_t middle;
+  const bson_t *at; // the same, with its fields in the shard key's order
   bson_t *reply;
 };
 
@@ -32,6 +33,32 @@ static const char *wrong_arguments(const struct split_job *j) {
   return NULL;
 }
 
+static bool check_value(const bson_iter_t *it, bool hashed, struct error *err) {
+  bson_iter_t inner;
+  bool is_operator = BSON_ITER_HOLDS_DOCUMENT(it) && bson_iter_recurse(it, &inner) && bson_iter_next(&inner) &&
+                     *bson_iter_key(&inner) == '$' && strcmp(bson_iter_key(&inner), "$ref") != 0;
+  if (hashed && !BSON_ITER_HOLDS_INT64(it) && !BSON_ITER_HOLDS_MINKEY(it) && !BSON_ITER_HOLDS_MAXKEY(it))
+    return error_set(err, ERR_CannotSplit, "split failed: the hashed field %s takes a NumberLong only",
+                     bson_iter_key(it));
+  return !(is_operator || BSON_ITER_HOLDS_REGEX(it)) ||
+         error_set(err, ERR_BadValue, "split failed: shard key element %s is not valid for storage", bson_iter_key(it));
+}
+
+// What is wrong with the values has a code; what is wrong with the fields is left to choose().
+static bool read_point(struct split_job *j, struct arena *a, const struct shard_key *k, struct error *err) {
+  bson_t *ordered = arena_bson(a);
+  bson_iter_t it;
+  if (!j->has_middle) return !j->choice.has_find || match_parse(a, &j->choice.find, &(struct match_options){0}, err);
+  j->at = &j->middle;
+  for (size_t i = 0; i < k->n; i++) {
+    if (!doc_get(&j->middle, k->paths[i], &it)) return true;
+    if (!check_value(&it, k->hashed == (int)i, err)) return false;
+    doc_append_iter(ordered, NULL, &it);
+  }
+  if (bson_count_keys(&j->middle) == k->n) j->at = ordered;
+  return true;
+}
+
 // The chunk, or a complaint.
 static const char *choose(const struct split_job *j, struct arena *a, const struct placement *p,
                           struct chosen_chunk *out) {
@@ -40,12 +67,13 @@ static const char *choose(const struct split_job *j, struct arena *a, const stru
     return found == LOOKUP_FOUND ? NULL : lookup_text(a, p, found, &j->choice);
   }
   const struct shard_key *k = placement_key(p);
-  const char *text = doc_text(a, &j->middle);
-  if (!shard_key_is_bound(k, &j->middle)) {
+  const char *text = doc_text(a, j->at);
+  if (!shard_key_is_bound(k, j->at)) {
     return arena_printf(a, "new split key %s is not valid for shard key pattern %s", text, doc_text(a, k->pattern));
   }
-  chunk_of_key(a, p, &j->middle, out);
-  if (key_compare(bound_key(a, &j->middle), bound_key(a, out->min)) != 0) return NULL;
+  chunk_of_key(a, p, j->at, out);
+  if (key_compare(bound_key(a, j->at), bound_key(a, out->min)) != 0 && !bound_is_all(j->at, BSON_TYPE_MAXKEY))
+    return NULL;
   return arena_printf(a, "new split key %s is a boundary key of existing chunk [%s,%s)", text, doc_text(a, out->min),
                       doc_text(a, out->max));
 }
@@ -97,11 +125,12 @@ static bool split_attempt(struct operation *op, struct router *rt, const struct 
   struct split_job *j = ctx;
   struct chosen_chunk c;
   const char *complaint = wrong_arguments(j);
+  if (complaint == NULL && !read_point(j, op->arena, placement_key(p), err)) return false;
   if (complaint == NULL) complaint = choose(j, op->arena, p, &c);
   if (complaint != NULL) return reply_errmsg_only(j->reply, complaint);
   bson_t at;
   if (!j->has_middle && !median(j, op, p, &c, &at, err)) return false;
-  if (!split_chunk(j, op, p, &c, j->has_middle ? &j->middle : &at, err)) return false;
+  if (!split_chunk(j, op, p, &c, j->has_middle ? j->at : &at, err)) return false;
   routing_cache_invalidate(rt->cache, j->ns, NULL, NULL);
   return true;
 }

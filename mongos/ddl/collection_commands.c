@@ -167,7 +167,6 @@ const struct command router_collection_commands[] = {
     {"listCollections", NULL, CMD_READ, run_list_collections, "a database's collections"},
     {"moveCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_move_collection,
      "moves an unsharded collection to another shard"},
-    {"abortMoveCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
     {"convertToCapped", NULL, CMD_WRITE, run_convert_to_capped, "limits a collection to its newest documents"},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -182,11 +182,25 @@ static bool run_db_stats(struct request *r, bson_t *reply, struct error *err) {
 
 // --- dataSize and validate ---
 
+static bool check_range(const struct request *r, const struct shard_key *k, struct error *err) {
+  bson_t given;
+  if (!doc_doc(r->body, "keyPattern", &given) || bson_empty(&given)) return true;
+  if (!shard_key_equal_patterns(&given, k->pattern))
+    return error_set(err, ERR_BadValue, "keyPattern must be empty or must be an object that equals the shard key");
+  for (int i = 0; i < 2; i++) {
+    const char *end = i ? "max" : "min";
+    if (doc_doc(r->body, end, &given) && !bson_empty(&given) && !shard_key_is_bound(k, &given))
+      return error_set(err, ERR_BadValue, "%s value %s does not have shard key", end, doc_text(r->op->arena, &given));
+  }
+  return true;
+}
+
 static bool data_size_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,
                               struct error *err) {
   struct stats_job *j = ctx;
   struct shard_call *calls = NULL;
   size_t n = 0;
+  if (placement_sharded(p) && !check_range(j->r, placement_key(p), err)) return false;
   if (p->kind != PLACE_NOWHERE && !ask_all(j, op, rt, p, &calls, &n, err)) return false;
   bson_append_int64(j->reply, "size", -1, sum_of(calls, n, "size"));
   bson_append_int64(j->reply, "numObjects", -1, sum_of(calls, n, "numObjects"));

@@ -14,6 +14,7 @@
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/metadata/version_check.h"
+#include "shardd/migration/migrations.h"
 #include "shardd/peer.h"
 
 enum {
@@ -31,6 +32,8 @@ struct move {
   bool tracked;                    // false: the config server does not know it
   struct chunk_version generation; // when it is tracked
   int64_t away_since_ms;           // loop time; 0 = all answered when asked last
+  bool aborted;                    // by abortMoveCollection
+  struct move *next;
 };
 
 static const bson_t *id_key(struct arena *a, bson_type_t type) {
@@ -149,9 +152,10 @@ static bool move_step(struct operation *op, void *move, bool *more, struct error
   if (!find_owner(op, m, err)) return false;
   *more = strcmp(m->from, m->to) != 0; // it may be there by an attempt whose answer was lost
   if (!*more) return true;
+  if (m->aborted) return error_set(err, ERR_ReshardCollectionAborted, "moveCollection of %s was aborted", m->ns);
   if (!m->tracked && track(op, m, err)) return true;
   *more = !m->tracked || !ask_owner(op, m, err);
-  return !*more || (is_worth_waiting(op, m, err) && op_sleep(op, RETRY_MS, err));
+  return !*more || m->aborted || (is_worth_waiting(op, m, err) && op_sleep(op, RETRY_MS, err));
 }
 
 bool collection_move(struct operation *op, struct request *r, const char *ns, const char *to, struct error *err) {
@@ -176,9 +180,14 @@ static bool check_target(struct operation *op, struct shard *sh, const char *to,
 
 static bool move_collection_run(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
-  const char *to = doc_str(r->body, "toShard", "");
-  return version_check_database(r->op, sh, r, namespace_database(r->op->arena, r->coll), err) &&
-         check_target(r->op, sh, to, err) && collection_move(r->op, r, r->coll, to, err);
+  struct move *m = arena_alloc(r->op->arena, sizeof *m), **at = &sh->migrations->ordered;
+  *m = (struct move){.r = r, .sh = sh, .ns = r->coll, .to = doc_str(r->body, "toShard", ""), .next = *at};
+  *at = m;
+  bool ok = version_check_database(r->op, sh, r, namespace_database(r->op->arena, r->coll), err) &&
+            check_target(r->op, sh, m->to, err) && op_in_batches(r->op, move_step, m, err);
+  while (*at != m) at = &(*at)->next;
+  *at = m->next;
+  return ok;
 }
 
 static bool move_collection(struct request *r, bson_t *reply, struct error *err) {
@@ -188,8 +197,59 @@ static bool move_collection(struct request *r, bson_t *reply, struct error *err)
          ddl_run(r, move_collection_run, reply, err);
 }
 
+// --- abortMoveCollection ---
+
+// On the donor. One in its critical section is waited for.
+static bool interrupt_move(struct request *r, bson_t *reply, struct error *err) {
+  struct migrations *all = shard_of(r)->migrations;
+  if (!request_needs_collection(r, err) || !migrations_hold(r->op, all, r->ns, true, err)) return false;
+  migrations_release(all, r->ns);
+  return true;
+}
+
+static bool is_aborting(const struct shard *sh, const char *ns) {
+  const struct move *m = sh->migrations->ordered;
+  while (m && !(m->aborted && !strcmp(m->ns, ns))) m = m->next;
+  return m != NULL;
+}
+
+static bool none_to_abort(struct request *r, struct error *err) {
+  struct routing *routing;
+  if (!metadata_load(r->op, shard_of(r)->metadata, r->ns, &routing, err)) return false;
+  error_set(err, routing->tracked ? ERR_NoSuchReshardCollection : ERR_NamespaceNotFound,
+            "No moveCollection of %s is in progress", r->ns);
+  routing_unref(routing);
+  return false;
+}
+
+static bool abort_move(struct request *r, bson_t *reply, struct error *err) {
+  struct move x = {.sh = shard_of(r), .ns = r->ns};
+  bson_t *cmd = arena_bson(r->op->arena);
+  if (!shard_require_identity(x.sh, err) || !request_needs_collection(r, err) ||
+      !version_check_database(r->op, x.sh, r, r->db, err))
+    return false;
+  for (struct move *m = x.sh->migrations->ordered; m; m = m->next) {
+    if (strcmp(m->ns, x.ns) != 0) continue;
+    m->aborted = true;
+    x.to = arena_strdup(r->op->arena, m->to);
+  }
+  if (!x.to) return none_to_abort(r, err);
+  BSON_APPEND_UTF8(cmd, "_shardsvrInterruptMove", r->coll);
+  while (is_aborting(x.sh, x.ns)) // again, for the order to move may still have been on its way
+    if (!find_owner(r->op, &x, err) || !peer_call(r->op, x.sh, x.from, r->db, cmd, PEER_TIMEOUT_MS, true, NULL, err) ||
+        !op_sleep(r->op, RETRY_MS, err))
+      return false;
+  return find_owner(r->op, &x, err) &&
+         (strcmp(x.from, x.to) != 0 ||
+          error_set(err, ERR_ReshardCollectionCommitted, "%s has come to shard %s already", x.ns, x.to));
+}
+
 const struct command shardd_move_collection_commands[] = {
     {"_shardsvrMoveCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, move_collection,
      "Moves an unsharded collection to another shard."},
+    {"_shardsvrAbortMoveCollection", NULL, CMD_WRITE | CMD_INTERNAL, abort_move,
+     "Ends a moveCollection that is not decided."},
+    {"_shardsvrInterruptMove", NULL, CMD_WRITE | CMD_INTERNAL, interrupt_move,
+     "Ends this shard's migration of a collection."},
     {0},
 };

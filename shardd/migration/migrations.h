@@ -14,6 +14,7 @@ struct migrations {
   struct reception *reception;         // the running one, or one restored at step-up that waits for its donor's word
   struct reception *last_reception;    // the one that ended last: its donor may still ask how; NULL = none
   uint8_t called_off[16];              // the last migration whose donor's word came while it did not run here
+  struct move *ordered;                // the commands moveCollection that are led here (ddl/move_collection.c)
   struct map *holds;                   // ns -> how many splits, merges and DDL operations keep migrations away
   bool recovering, recover_again;      // migration_recovery.c
   void (*left_over)(struct shard *sh); // told by a reception that leaves something to be recovered

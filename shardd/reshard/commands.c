@@ -114,6 +114,13 @@ static bool hurry(struct request *r, bson_t *reply, struct error *err) {
   return l != NULL;
 }
 
+// The janitor does it unasked.
+static bool clean_up(struct request *r, bson_t *reply, struct error *err) {
+  if (!running(r, "reshardCollection", err)) return err->code == ERR_NoSuchReshardCollection;
+  return error_set(err, ERR_ReshardCollectionInProgress, "%s is being resharded: abortReshardCollection ends that",
+                   r->ns);
+}
+
 static bool is_led(struct request *r, bson_t *reply, struct error *err) {
   uint8_t id[16];
   if (!doc_uuid(r->body, r->name, id)) return error_set(err, ERR_BadValue, "%s needs a UUID", r->name);
@@ -134,6 +141,7 @@ const struct command shardd_reshard_commands[] = {
     {"_shardsvrAbortUnshardCollection", NULL, INTERNAL, abort_unshard, "Ends an unsharding that is not decided."},
     {"_shardsvrCommitReshardCollection", NULL, INTERNAL, hurry,
      "Lets a resharding block writes without catching up first."},
+    {"_shardsvrCleanupReshardCollection", NULL, INTERNAL, clean_up, "Tells whether a resharding is over."},
     {"_shardsvrReshardIsLed", NULL, INTERNAL | CMD_ADMIN_ONLY, is_led,
      "Tells whether a change of a shard key goes on."},
     {0},

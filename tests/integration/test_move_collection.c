@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "tests/integration/moves.h"
+#include "tests/integration/pending.h"
 
 enum { WRITERS = 4 };
 
@@ -139,9 +140,24 @@ static void as_it_was(void **state) {
   assert_int_equal(count_documents(router, "test", "c", "{}"), 4);
 }
 
+static void aborted(void **state) {
+  static const char point[] = "moveChunkHangAtStep4", order[] = "{'moveCollection':'test.stays','toShard':'sh1'}";
+  struct pending p;
+  must(router, "test", "{'insert':'stays','documents':[{}]}");
+  must(router, admin, "{'moveCollection':'test.stays','toShard':'sh2'}");
+  pending_start_until(&p, &cluster.routers[0], order, &cluster.shards[1], point);
+  must(router, admin, "{'abortMoveCollection':'test.stays'}");
+  assert_int_equal(pending_join(&p), 341);
+  (void)point_set(&cluster.shards[1], point, "off");
+  assert_int_equal(must_fail(router, admin, "{'abortMoveCollection':'test.stays'}"), 339);
+  must(router, admin, "%s", order);
+  assert_int_equal(count_documents(router, "test", "stays", "{}"), 1);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(as_it_was),
+      cmocka_unit_test(aborted),
       cmocka_unit_test(writes_go_on),
       cmocka_unit_test(killed_on_the_way),
   };

@@ -130,7 +130,7 @@ static void move(struct round *r, mongoc_client_t *c) {
 }
 
 static void split(struct round *r, mongoc_client_t *c) {
-  (void)run(r, c, "admin", "{'split':'%s.s','middle':{'k':10}}", r->db);
+  (void)run(r, c, "admin", "{'split':'%s.s','middle':{'k':{'$numberLong':'10'}}}", r->db);
 }
 
 static void merge(struct round *r, mongoc_client_t *c) {

@@ -414,7 +414,7 @@ static void new_members_are_in_the_catalog(void **state) {
 }
 
 static void what_is_not_there_is_refused_by_name(void **state) {
-  assert_int_equal(must_fail(a, "admin", "{'abortMoveCollection':'shop.c'}"), 115);
+  assert_int_equal(must_fail(a, "admin", "{'changePrimary':'shop','to':'sh1'}"), 115);
   assert_int_equal(must_fail(a, "shop", "{'aggregate':'c','cursor':{},'pipeline':[{'$nosuch':1}]}"), 40324);
   assert_int_equal(must_fail(a, "local", "{'find':'startup_log'}"), 20);
   assert_int_equal(must_fail(a, "shop", "{'listShards':1}"), 13);

@@ -1,4 +1,4 @@
-// collStats, dbStats, dataSize, validate.
+// collStats, dbStats, validate.
 #include "common/node/diagnostics/stats.h"
 
 #include <string.h>
@@ -142,57 +142,6 @@ bool db_stats_run(struct request *r, bson_t *reply, struct error *err) {
   BSON_APPEND_DOUBLE(reply, "totalSize", (double)(t.storage + t.index_bytes) / by);
   doc_append_num(reply, "scaleFactor", scale);
   append_file_system(n, scale, reply);
-  return true;
-}
-
-// --- dataSize ---
-
-// {dataSize: ns, keyPattern?, min?, max?, estimate?}: the documents in a range of an index.
-static bool range_filter(struct arena *a, const bson_t *body, const bson_t **filter, struct error *err) {
-  const bson_t *min, *max;
-  bson_t *out = arena_bson(a);
-  bson_iter_t it;
-  if (!optional_doc(a, body, "min", false, &min, err) || !optional_doc(a, body, "max", false, &max, err)) return false;
-  *filter = out;
-  if (!min && !max) return true;
-  if (!min || !max) return error_set(err, ERR_BadValue, "min and max must be given together");
-  if (bson_count_keys(min) != 1 || bson_count_keys(max) != 1) {
-    return error_set(err, ERR_CommandNotSupported, "dataSize over a compound key range is not supported");
-  }
-  bson_t bounds;
-  bson_iter_init(&it, min);
-  bson_iter_next(&it);
-  BSON_APPEND_DOCUMENT_BEGIN(out, bson_iter_key(&it), &bounds);
-  doc_append_iter(&bounds, "$gte", &it);
-  bson_iter_init(&it, max);
-  bson_iter_next(&it);
-  doc_append_iter(&bounds, "$lt", &it);
-  bson_append_document_end(out, &bounds);
-  return true;
-}
-
-bool data_size_run(struct request *r, bson_t *reply, struct error *err) {
-  bson_iter_t first = r->first;
-  const char *ns = BSON_ITER_HOLDS_UTF8(&first) ? bson_iter_utf8(&first, NULL) : NULL;
-  struct reading x = {0};
-  const bson_t *filter;
-  if (!ns) return error_set(err, ERR_TypeMismatch, "Field 'dataSize' must be a namespace");
-  if (!namespace_valid(ns, err) || !views_refuse(request_node(r)->store, ns, err) ||
-      !range_filter(r->op->arena, r->body, &filter, err) || !query_of_filter(r->op->arena, filter, &x.query, err) ||
-      !reading_open(r, r->op->arena, ns, &x, err)) {
-    return false;
-  }
-  int64_t bytes = 0, objects = 0;
-  for (;;) {
-    const bson_t *doc;
-    if (!reading_next(r->op, &x, &doc, err)) return false;
-    if (!doc) break;
-    bytes += doc->len;
-    objects++;
-  }
-  BSON_APPEND_BOOL(reply, "estimate", false);
-  BSON_APPEND_INT64(reply, "size", bytes);
-  BSON_APPEND_INT64(reply, "numObjects", objects);
   return true;
 }
 

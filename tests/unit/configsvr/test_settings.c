@@ -41,6 +41,9 @@ static void validator(void **state) {
       {"{\"_id\": \"autosplit\", \"enabled\": true}", true},
       {"{\"_id\": \"automerge\", \"enabled\": \"yes\"}", false},
       {"{\"_id\": \"nosuch\", \"x\": 1}", false},
+      {"{\"_id\": \"nosuch\"}", false},
+      {"{\"_id\": \"chunksize\"}", true},
+      {"{\"_id\": \"automerge\", \"note\": 1}", true},
       {"{\"_id\": 5}", false},
   };
   struct arena *a = arena_new();
