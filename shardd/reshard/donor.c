@@ -103,7 +103,14 @@ static bool send_clone(struct operation *op, struct donor *d, struct error *err)
   return true;
 }
 
+// Its session has gone on: it is not kept here either.
+static bool is_outdated(const struct donor *d, const bson_t *record) {
+  uint8_t lsid[16];
+  return doc_uuid(record, "l", lsid) && doc_i64(record, "t", 0) < store_session_txn_number(d->store, lsid);
+}
+
 static bool send_record(struct operation *op, struct donor *d, const bson_t *record, struct error *err) {
+  if (is_outdated(d, record)) return op_yield_if_due(op, err);
   if (!make_room(op, d, record->len, err)) return false;
   outbox_record(d->outbox, d->scratch, record);
   return op_yield_if_due(op, err);

@@ -9,7 +9,7 @@
 #include "shardd/peer.h"
 
 // For all recipients together. A client's write stands in a recipient's log behind a batch of every donor.
-enum { BATCH_BYTES = 512 * 1024, BATCH_DOCUMENTS = 400 };
+enum { BATCH_BYTES = 512 * 1024, BATCH_DOCUMENTS = 1000 };
 
 enum list { DELETED, DOCUMENTS, RECORDS, LISTS };
 
@@ -92,7 +92,6 @@ bool outbox_is_full(const struct outbox *o, size_t bytes) {
 static void add(struct outbox *o, size_t parcel, enum list list, const bson_t *doc) {
   bson_array_add(&o->parcels[parcel].lists[list], doc);
   o->bytes += doc->len;
-  o->documents += list == DOCUMENTS || parcel == 0; // the others go to all
 }
 
 static const bson_t *id_document(struct arena *a, const bson_value_t *id) {
@@ -109,6 +108,7 @@ bool outbox_document(struct outbox *o, struct arena *scratch, const bson_t *doc,
   if (!path_shard_point(scratch, doc, chunk_map_key(o->map)->pattern, &at, err))
     return error_prefix(err, "The document with _id %s cannot have the new shard key", value_text(scratch, &id));
   chunk_map_find(o->map, at, &owner);
+  o->documents++;
   const bson_t *gone = changed ? id_document(scratch, &id) : NULL;
   for (size_t i = 0; i < o->n; i++) {
     if (!strcmp(o->parcels[i].shard, owner.shard))
@@ -121,6 +121,7 @@ bool outbox_document(struct outbox *o, struct arena *scratch, const bson_t *doc,
 
 void outbox_deletion(struct outbox *o, struct arena *scratch, const bson_value_t *id) {
   const bson_t *gone = id_document(scratch, id);
+  o->documents++;
   for (size_t i = 0; i < o->n; i++) add(o, i, DELETED, gone);
 }
 

@@ -14,9 +14,11 @@ enum {
   REST_DOCUMENTS = 200, // so much is sent in a few milliseconds
   REST_BYTES = 512 * 1024,
   ROUND_MS = 250,
-  FREE_STALLS = 2,   // rounds that leave no less than the one before
-  BRAKE_STEP_MS = 4, // what each further one adds to the time that a write waits, besides an eighth
+  FREE_STALLS = 2,    // rounds that leave no less than the one before
+  BRAKE_STEP_MS = 4,  // what each further one adds to the time that a write waits, besides an eighth
+  BRAKE_MILD_MS = 16, // so far also for rounds in which half as much comes as goes
   BRAKE_MOST_MS = 400,
+  HOPELESS_STALLS = 40,
   CLOSED_FIRST_MS = 25, // how long new transactions and multi-updates wait for those at work
   CLOSED_MOST_MS = 20000,
   CLOSED_GROWS_AFTER_MS = 2000,
@@ -85,7 +87,8 @@ struct chase {
   int64_t until_ms; // by clock_mono_ms()
   int64_t left;     // after the last round
   int64_t stalls, brake_ms;
-  bool near; // as near as it gets
+  bool hopeless; // no brake helps
+  bool near;     // as near as it gets
 };
 
 static void note_stall(struct chase *c) {
@@ -96,7 +99,7 @@ static bool copy_round(struct operation *op, void *ctx, bool *more, struct error
   struct chase *c = ctx;
   struct lead *l = c->l;
   bson_t *fields = arena_bson(op->arena);
-  int64_t ms = c->until_ms - clock_mono_ms();
+  int64_t ms = c->until_ms - clock_mono_ms(), sent_before = l->progress.changes;
   BSON_APPEND_INT64(fields, "millis", BSON_MIN(ms, ROUND_MS));
   BSON_APPEND_INT64(fields, "brakeMillis", c->brake_ms);
   if (!lead_step(op, l, "copy", fields, err)) return false;
@@ -107,10 +110,11 @@ static bool copy_round(struct operation *op, void *ctx, bool *more, struct error
   lead_report(op, l, cloning ? "cloning" : "applying");
   if (cloning) return true;
   int64_t left = lead_sum(l, "left");
-  if (left >= c->left) note_stall(c);
+  bool stalled = left >= c->left, slow = c->left - left < (l->progress.changes - sent_before) / 2;
+  if (stalled || (slow && c->brake_ms < BRAKE_MILD_MS)) note_stall(c);
   c->left = left;
-  c->near =
-      l->hurried || c->brake_ms == BRAKE_MOST_MS || (left <= REST_DOCUMENTS && lead_sum(l, "leftBytes") <= REST_BYTES);
+  c->hopeless |= stalled && c->stalls > HOPELESS_STALLS && c->brake_ms == BRAKE_MOST_MS;
+  c->near = l->hurried || c->hopeless || (left <= REST_DOCUMENTS && lead_sum(l, "leftBytes") <= REST_BYTES);
   *more = !c->near && clock_mono_ms() < c->until_ms;
   return true;
 }
@@ -165,8 +169,7 @@ static bool block_all(struct operation *op, struct switching *s, struct error *e
   s->blocked_since_ms = clock_mono_ms();
   if (!step_unless_busy(op, s, "block", l->hurried ? PATIENCE_MS : s->blocked_ms, err)) return false;
   if (!s->busy) return !lead_sum(l, "left") || lead_step(op, l, "sendRefused", NULL, err);
-  if (s->blocked_ms < PATIENCE_MS)
-    s->blocked_ms += s->chase.brake_ms == BRAKE_MOST_MS ? s->blocked_ms : s->blocked_ms / 8;
+  if (s->blocked_ms < PATIENCE_MS) s->blocked_ms += s->chase.hopeless ? s->blocked_ms : s->blocked_ms / 8;
   return true;
 }
 
@@ -245,6 +248,7 @@ static bool try_to_switch(struct operation *op, void *ctx, bool *more, struct er
       !step_unless_busy(op, s, "look", 2 * s->closed_ms, err))
     return false;
   if (s->busy) {
+    s->chase.hopeless = false;
     s->chase.brake_ms -= s->chase.brake_ms / 4; // it may be for long
     return stay_open(op, s, LOOK_MS, err);
   }
