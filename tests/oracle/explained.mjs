@@ -90,6 +90,10 @@ const reasons = {
   'the hash of a decimal with a fraction': d => d.statement.includes('$toHashedIndexKey') && goesWith(d, { "NumberDecimal('1.5')": 1.5, "NumberDecimal('0.10')": 0.1 }),
   'MongoDB loses a second when it adds to a date before 1970': d => /\$date(Add|Subtract)/.test(d.statement) && !refusals(d) &&
     goesWith(d, { "ISODate('1969-12-31T23:59:59.999Z')": new Date(-1000) }),
+  'MongoDB finds an empty text between the bytes of a character': d => d.statement.includes('$replaceAll') && (d.source.includes("''") || d.real.includes('\ufffd')) &&
+    goesWith(d, { "'é'": 'e', "'ß∂'": 'sd' }),
+  "MongoDB's slot-based engine makes {'': MinKey} of a group's MinKey or MaxKey, and a string of code": d => d.statement.includes('$group') &&
+    (/\{'': M(in|ax)Key/.test(d.real) || d.ours.split('Code(').length > d.real.split('Code(').length) && goesWith(d, { 'MinKey()': false, 'MaxKey()': true, "Code('f')": 'f' }),
   'MongoDB answers as shardlet does when its classic engine runs the stages as they are written': d => d.trial.name === 'aggregate' &&
     realAgreesOn(d, { args: [asWritten(d.trial.args[0])] }),
   'in MongoDB a field that one stage removes and a later one sets may get its old place back': d =>

@@ -182,8 +182,9 @@ static bool index_limit(const struct expr_call *c, size_t i, const char *what, i
 
 static bool check_index_of_array(struct expr_parser *p, struct expression *e) {
   const bson_value_t *array = &e->args[0]->constant;
-  return expr_all_checked(p, e) || !expr_is_checked(p, e->args[0]) || value_is_nullish(array) ||
-         value_is_array(array) ||
+  if (expr_all_checked(p, e) || !expr_is_checked(p, e->args[0])) return true;
+  if (value_is_nullish(array)) *e = *expr_constant(p->arena, value_null());
+  return value_is_nullish(array) || value_is_array(array) ||
          error_set(p->err, 50809, "First operand of $indexOfArray must be an array. First argument is of type: %s",
                    name_of(array));
 }

@@ -134,6 +134,14 @@ static bool parse_cond(struct expr_parser *p, struct expression *e, const bson_v
   return true;
 }
 
+// A constant that a constant chooses stands for the whole.
+static bool check_cond(struct expr_parser *p, struct expression *e) {
+  if (!expr_is_checked(p, e->args[0])) return true;
+  const struct expression *chosen = e->args[expr_truthy(&e->args[0]->constant) ? 1 : 2];
+  if (expr_is_checked(p, chosen)) *e = *chosen;
+  return true;
+}
+
 static bool eval_if_null(const struct expression *e, struct evaluation *v, bson_value_t *out) {
   for (size_t i = 0; i < e->n; i++) {
     if (!expr_argument(e, i, v, out)) return false;
@@ -143,7 +151,10 @@ static bool eval_if_null(const struct expression *e, struct evaluation *v, bson_
 }
 
 static bool check_if_null(struct expr_parser *p, struct expression *e) {
-  return e->n >= 2 || error_set(p->err, 1257300, "$ifNull needs at least two arguments, had: %zu", e->n);
+  if (e->n < 2) return error_set(p->err, 1257300, "$ifNull needs at least two arguments, had: %zu", e->n);
+  const struct expression *first = e->args[0];
+  if (expr_is_checked(p, first) && !value_is_nullish(&first->constant)) *e = *first;
+  return true;
 }
 
 // Arguments: case, then, case, then..., default (NULL when there is none).
@@ -212,7 +223,7 @@ static bool parse_switch(struct expr_parser *p, struct expression *e, const bson
 }
 
 const struct expr_operator EXPR_CONDITIONAL[] = {
-    {"$cond", NULL, 3, 3, .eval = eval_cond, .parse = parse_cond},
+    {"$cond", NULL, 3, 3, .eval = eval_cond, .parse = parse_cond, .check = check_cond},
     {"$ifNull", NULL, 0, EXPR_VARIADIC, .eval = eval_if_null, .check = check_if_null},
     {"$switch", NULL, 1, 1, .eval = eval_switch, .parse = parse_switch},
     {NULL},

@@ -60,7 +60,31 @@ static struct expression *fold_some(struct expr_parser *p, const struct expressi
   return expr_fold(p, part);
 }
 
+// A single argument may be a list of them ($sum). Long lists stay where they are: each level would copy them again.
+static bool is_spliced(const struct expression *e, const struct expression *arg) {
+  enum { FEW = 16 };
+  return arg->op == e->op && e->n > 1 && arg->n > 1 && arg->n <= FEW;
+}
+
+// op(op(a, b), c) becomes op(a, b, c).
+static void flatten(struct expr_parser *p, struct expression *e) {
+  size_t n = 0;
+  for (size_t i = 0; i < e->n; i++) n += is_spliced(e, e->args[i]) ? e->args[i]->n : 1;
+  if (n == e->n || p->vars->fails_late) return;
+  struct expression **all = arena_alloc(p->arena, n * sizeof(struct expression *)), **to = all;
+  for (size_t i = 0; i < e->n; i++) {
+    struct expression *arg = e->args[i];
+    if (!is_spliced(e, arg))
+      *to++ = arg;
+    else
+      for (size_t k = 0; k < arg->n; k++) *to++ = arg->args[k];
+  }
+  e->args = all;
+  e->n = n;
+}
+
 bool expr_gather_constants(struct expr_parser *p, struct expression *e) {
+  flatten(p, e);
   struct expression **constants = arena_alloc(p->arena, e->n * sizeof(struct expression *));
   size_t n = 0, others = 0;
   for (size_t i = 0; i < e->n; i++) {
@@ -77,6 +101,7 @@ bool expr_gather_constants(struct expr_parser *p, struct expression *e) {
 
 bool expr_fold_neighbours(struct expr_parser *p, struct expression *e) {
   if (expr_all_checked(p, e)) return true;
+  flatten(p, e);
   size_t kept = 0;
   for (size_t from = 0, to; from < e->n; from = to) {
     to = from + 1;

@@ -54,13 +54,6 @@ bool expr_check_format(const struct expression *e, struct evaluation *v, const b
   return true;
 }
 
-const char *expr_date_text(struct arena *a, int64_t ms) {
-  struct date_parts p;
-  date_split(ms, &p);
-  return arena_printf(a, "%04lld-%02d-%02dT%02d:%02d:%02d.%03dZ", (long long)p.year, p.month, p.day, p.hour, p.minute,
-                      p.second, p.millisecond);
-}
-
 // --- parts: {$year: date} or {$year: {date: .., timezone: ..}} ---
 
 static bool parse_part(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
@@ -250,6 +243,10 @@ static bool format_date(struct evaluation *v, const char *format, int64_t ms, in
   }
   *out = value_strn(arena_strndup(v->scratch, buf_str(&text), text.len), text.len);
   return true;
+}
+
+bool expr_date_text(struct evaluation *v, int64_t ms, bson_value_t *out) {
+  return format_date(v, "%Y-%m-%dT%H:%M:%S.%LZ", ms, 0, out);
 }
 
 // Arguments: date, format, timezone, onNull. A format or a zone that is given and null makes null.

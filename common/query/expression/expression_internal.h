@@ -123,7 +123,7 @@ bool expr_coerce_to_long(struct evaluation *v, const bson_value_t *from, int64_t
 bool expr_is_int32(const bson_value_t *v, int64_t *out); // a number of any type, whole and within 32 bits
 bool expr_truthy(const bson_value_t *v);                 // null, undefined, missing, false and 0 are not
 
-const char *expr_date_text(struct arena *a, int64_t ms); // 2024-01-31T12:34:56.789Z
+bool expr_date_text(struct evaluation *v, int64_t ms, bson_value_t *out); // 2024-01-31T12:34:56.789Z
 
 // --- documents under construction: a name that is set again keeps its place ---
 struct object_builder {

@@ -106,12 +106,13 @@ static bool parse_get_field(struct expr_parser *p, struct expression *e, const b
   return e->args[0] && e->args[1];
 }
 
-enum { FIELD, VALUE, SET_INPUT, N_SET }; // the order in which they are missed
+enum { FIELD, SET_INPUT, VALUE, N_SET };
 
 // $setField, $unsetField: field, input and, to set, value.
 static bool parse_set_field(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
-  static const char *const names[N_SET] = {"field", "value", "input"};
-  static const int32_t codes[N_SET] = {4161102, 4161103, 4161109};
+  static const char *const names[N_SET] = {"field", "input", "value"};
+  static const int32_t codes[N_SET] = {4161102, 4161109, 4161103};
+  static const size_t missed_first[N_SET] = {FIELD, VALUE, SET_INPUT};
   const char *name = e->op->name;
   bool set = strcmp(name, "$setField") == 0;
   bson_value_t given[N_SET] = {value_missing(), value_missing(), value_missing()};
@@ -125,11 +126,12 @@ static bool parse_set_field(struct expr_parser *p, struct expression *e, const b
   }
   e->n = N_SET;
   e->args = arena_zalloc(p->arena, e->n * sizeof(struct expression *));
-  for (size_t i = 0; i < N_SET; i++) {
+  for (size_t k = 0; k < N_SET; k++) {
+    size_t i = missed_first[k];
     if (!value_is_missing(&given[i]) || (i == VALUE && !set)) continue;
     return error_set(p->err, codes[i], "%s requires '%s' to be specified", name, names[i]);
   }
-  for (size_t i = VALUE; i < N_SET; i++) {
+  for (size_t i = SET_INPUT; i < N_SET; i++) {
     if (!value_is_missing(&given[i]) && !(e->args[i] = expr_parse(p, &given[i]))) return false;
   }
   return literal_name(p, e, &given[FIELD], &e->args[FIELD]);
@@ -295,8 +297,10 @@ const struct expr_operator EXPR_OBJECT[] = {
     {"$mergeObjects", NULL, 0, EXPR_VARIADIC, .call = call_merge_objects, .associative = true},
     {"$getField", "field*3041702 input*3041703", 0, 0, .call = call_get_field, .fails = FAILS_LATE_WITHIN,
      .parse = parse_get_field, .no_such_field = 3041701},
-    {"$setField", NULL, 1, 1, .call = call_set_field, .fails = FAILS_LATE_WITHIN, .parse = parse_set_field},
-    {"$unsetField", NULL, 1, 1, .call = call_set_field, .fails = FAILS_LATE_WITHIN, .parse = parse_set_field},
+    {"$setField", NULL, 1, 1, .call = call_set_field, .null_decides = 2, .fails = FAILS_LATE_WITHIN,
+     .parse = parse_set_field},
+    {"$unsetField", NULL, 1, 1, .call = call_set_field, .null_decides = 2, .fails = FAILS_LATE_WITHIN,
+     .parse = parse_set_field},
     {"$objectToArray", NULL, 1, 1, .call = call_object_to_array},
     {"$arrayToObject", NULL, 1, 1, .call = call_array_to_object},
     {"$bsonSize", NULL, 1, 1, .call = call_bson_size},

@@ -59,7 +59,7 @@ static bool coerce(const struct expr_call *c, const bson_value_t *v, bson_value_
     bson_decimal128_to_string(&v->value.v_decimal128, text);
     *out = value_str(arena_strdup(c->v->scratch, text));
     return true;
-  case BSON_TYPE_DATE_TIME: *out = value_str(expr_date_text(c->v->scratch, v->value.v_datetime)); return true;
+  case BSON_TYPE_DATE_TIME: return expr_date_text(c->v, v->value.v_datetime, out);
   case BSON_TYPE_TIMESTAMP: *out = value_str(timestamp_text(c->v->scratch, v)); return true;
   default: return error_set(c->v->err, 16007, "can't convert from BSON type %s to String", name_of(v));
   }

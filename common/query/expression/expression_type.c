@@ -163,7 +163,7 @@ static bool to_string(struct evaluation *v, const bson_value_t *from, const stru
   case BSON_TYPE_DOUBLE: *out = value_str(double_text(v->scratch, from->value.v_double)); return true;
   case BSON_TYPE_DECIMAL128: bson_decimal128_to_string(&from->value.v_decimal128, text); break;
   case BSON_TYPE_OID: bson_oid_to_string(&from->value.v_oid, text); break;
-  case BSON_TYPE_DATE_TIME: *out = value_str(expr_date_text(v->scratch, from->value.v_datetime)); return true;
+  case BSON_TYPE_DATE_TIME: return expr_date_text(v, from->value.v_datetime, out);
   case BSON_TYPE_BINARY: return binary_to_text(v, from, to->format, out);
   default: (void)snprintf(text, sizeof text, "%lld", (long long)value_i64(from));
   }

@@ -561,3 +561,302 @@ aggregate([{$project: {'a.q': '$i', 'a.x': 1}}])
 //= [{_id: 1, a: [{q: 1}, {q: 1}]}]
 find({}, {projection: {i: 1, 'a.q': {$slice: 1}, 'o.q': {$slice: 1}, 's.q': {$slice: 1}}})
 //= [{_id: 1, i: 1, a: [], o: {}}]
+
+documents({_id: 1, one: Double(1), s: 'abc', a: [1, 2]})
+on('unsharded')
+expression({$toDate: '-1.5'})
+//= error 241 ConversionFailure
+//: Failed to optimize pipeline :: caused by :: Error parsing date string '-1.5'; 3: Unexpected character '5'
+expression({$toDate: ' x '})
+//= error 241 ConversionFailure
+//: Failed to optimize pipeline :: caused by :: an incomplete date/time string has been found, with elements missing: " x "
+expression({$toDate: ''})
+//= error 241 ConversionFailure
+//: Failed to optimize pipeline :: caused by :: Error parsing date string ''; 0: Empty string '\u0000'
+expression({$dateFromString: {dateString: '2024-01-02', format: '%Y-%m-%d', timezone: 'Z'}})
+//= error 40485 Location40485
+//: Failed to optimize pipeline :: caused by :: unrecognized time zone identifier: "Z"
+expression({$dateFromString: {dateString: '2024-02-29T12:30:00Z', timezone: 'UTC'}})
+//= [{_id: 1, v: ISODate('2024-02-29T12:30:00.000Z')}]
+expression({$dateFromString: {dateString: '2024-02-29T12:30:00Z', timezone: 'GMT'}})
+//= error 241 ConversionFailure
+//: Failed to optimize pipeline :: caused by :: you cannot pass in a date/time string with time zone information ('Z') together with a timezone argument
+expression({$dateFromString: {dateString: '', format: '%z %Z %%', onError: 1}})
+//= [{_id: 1, v: 1}]
+expression({$dateToString: {date: {$dateFromParts: {year: 1, month: -20}}}})
+//= error 18537 Location18537
+//: Failed to optimize pipeline :: caused by :: Could not convert date to string: date component was outside the supported range of 0-9999: -1
+expression({$toString: {$dateFromParts: {year: 1, month: -20}}})
+//= error 18537 Location18537
+//: Failed to optimize pipeline :: caused by :: Could not convert date to string: date component was outside the supported range of 0-9999: -1
+expression({$toString: {$toDate: NumberLong('9007199254740993')}})
+//= error 18537 Location18537
+//: Failed to optimize pipeline :: caused by :: Could not convert date to string: date component was outside the supported range of 0-9999: 287396
+expression({$toUpper: {$toDate: NumberLong('9007199254740993')}})
+//= error 18537 Location18537
+//: Failed to optimize pipeline :: caused by :: failed while coercing date to string :: caused by :: Could not convert date to string: date component was outside the supported range of 0-9999: 287396
+expression({$dateToString: {date: {$toDate: NumberLong('9007199254740993')}, format: '%G'}})
+//= error 18537 Location18537
+//: Failed to optimize pipeline :: caused by :: Could not convert date to string: date component was outside the supported range of 0-9999: 287396
+expression({$year: {$toDate: NumberLong('9007199254740993')}})
+//= [{_id: 1, v: 287396}]
+expression({$toUpper: {$multiply: [0, Infinity]}})
+//= [{_id: 1, v: '-NAN'}]
+expression({$toUpper: 2147483647.5})
+//= [{_id: 1, v: '2.14748E+09'}]
+expression({$toLong: Timestamp(1, 2)})
+//= error 241 ConversionFailure
+//: Failed to optimize pipeline :: caused by :: Unsupported conversion from timestamp to long in $convert with no onError value
+expression({$toDecimal: -0})
+//= [{_id: 1, v: NumberDecimal('-0')}]
+expression({$toDecimal: 1e20})
+//= [{_id: 1, v: NumberDecimal('1.00000000000000E+20')}]
+expression({$toDouble: ' 1'})
+//= error 241 ConversionFailure
+//: Failed to optimize pipeline :: caused by :: Failed to parse number ' 1' in $convert with no onError value: Leading whitespace
+expression({$toHashedIndexKey: NaN})
+//= [{_id: 1, v: NumberLong('4854801880128277513')}]
+expression({$toHashedIndexKey: 1e20})
+//= [{_id: 1, v: NumberLong('921523596458303250')}]
+expression({$toHashedIndexKey: [1]})
+//= [{_id: 1, v: NumberLong('2057342063119257436')}]
+expression({$toHashedIndexKey: '$z'})
+//= [{_id: 1, v: NumberLong('2338878944348059895')}]
+expression({$toHashedIndexKey: [[1, 2.5]]})
+//= [{_id: 1, v: NumberLong('4032121272948575281')}]
+expression({$ceil: {$toDecimal: 1e20}})
+//= [{_id: 1, v: NumberDecimal('100000000000000000000')}]
+expression({$ceil: NumberDecimal('Infinity')})
+//= [{_id: 1, v: NumberDecimal('NaN')}]
+expression({$floor: NumberDecimal('1E+40')})
+//= [{_id: 1, v: NumberDecimal('NaN')}]
+expression({$round: [1e20, 20]})
+//= [{_id: 1, v: Double(100000000000000000000)}]
+expression({$round: [NumberDecimal('1.5'), 50]})
+//= [{_id: 1, v: NumberDecimal('1.500000000000000000000000000000000')}]
+expression({$round: [-1.5, -1]})
+//= [{_id: 1, v: -0}]
+expression({$trunc: [NumberDecimal('0.10'), -2]})
+//= [{_id: 1, v: NumberDecimal('0E+2')}]
+expression({$round: [2147483647, -1]})
+//= [{_id: 1, v: NumberLong(2147483650)}]
+expression({$sqrt: NumberDecimal('0.10')})
+//= [{_id: 1, v: NumberDecimal('0.3162277660168379331998893544432719')}]
+expression({$pow: [NumberDecimal('1.5'), Double(2)]})
+//= [{_id: 1, v: NumberDecimal('2.250000000000000000000000000000000')}]
+expression({$pow: [-1.5, NumberDecimal('2')]})
+//= [{_id: 1, v: NumberDecimal('2.250000000000000000000000000000000')}]
+expression({$pow: [NaN, NumberDecimal('0')]})
+//= [{_id: 1, v: NumberDecimal('1.000000000000000000000000000000000')}]
+expression({$pow: [2147483647, 2]})
+//= [{_id: 1, v: NumberLong('4611686014132420609')}]
+expression({$pow: [-2, 63]})
+//= [{_id: 1, v: NumberLong('-9223372036854775808')}]
+expression({$pow: [0, NumberLong('9007199254740993')]})
+//= [{_id: 1, v: NumberLong(0)}]
+expression({$pow: [NumberDecimal('2'), 2147483647]})
+//= [{_id: 1, v: NumberDecimal('Infinity')}]
+expression({$log: [Infinity, NumberDecimal('2')]})
+//= [{_id: 1, v: NumberDecimal('Infinity')}]
+expression({$log: [NumberDecimal('2'), Infinity]})
+//= [{_id: 1, v: NumberDecimal('0E-6176')}]
+expression({$divide: [NumberDecimal('2'), Infinity]})
+//= [{_id: 1, v: NumberDecimal('0E-6176')}]
+expression({$divide: [-0, NumberDecimal('0.10')]})
+//= [{_id: 1, v: NumberDecimal('-0E+2')}]
+expression({$mod: [1e20, NumberDecimal('0.10')]})
+//= [{_id: 1, v: NumberDecimal('0.00')}]
+expression({$multiply: [-0, NumberDecimal('0.10')]})
+//= [{_id: 1, v: NumberDecimal('-0.00')}]
+expression({$add: [-0, NumberDecimal('0.10')]})
+//= [{_id: 1, v: NumberDecimal('0.10')}]
+expression({$sum: [-0]})
+//= [{_id: 1, v: Double(0)}]
+expression({$sum: [Double(1), -1, NumberDecimal('2')]})
+//= [{_id: 1, v: NumberDecimal('2')}]
+expression({$sum: [1e20, NumberDecimal('2')]})
+//= [{_id: 1, v: NumberDecimal('100000000000000000002')}]
+expression({$sum: [NumberLong('9007199254740993'), Double(1)]})
+//= [{_id: 1, v: Double(9007199254740994)}]
+expression({$avg: [1e20, NumberDecimal('2')]})
+//= [{_id: 1, v: NumberDecimal('50000000000000000001')}]
+expression({$avg: [Infinity, NumberDecimal('2')]})
+//= [{_id: 1, v: NumberDecimal('Infinity')}]
+expression({$stdDevPop: [Infinity, Infinity]})
+//= [{_id: 1, v: NaN}]
+expression({$stdDevSamp: [1, Infinity]})
+//= [{_id: 1, v: NaN}]
+expression({$min: [1, '$one', NumberLong(1)]})
+//= [{_id: 1, v: Double(1)}]
+expression({$max: [NumberLong(1), {$max: ['$one', 0]}]})
+//= [{_id: 1, v: Double(1)}]
+expression({$setUnion: [{$setUnion: ['$z', 1]}, [1]]})
+//= error 17043 Location17043
+//: Failed to optimize pipeline :: caused by :: All operands of $setUnion must be arrays. One argument is of type: int
+expression({$bitAnd: [{$bitAnd: ['$z', 'a']}, 1]})
+//= error 14 TypeMismatch
+//: Failed to optimize pipeline :: caused by :: $bitAnd only supports int and long operands.
+expression({$concat: [{$concat: ['$z', 'a']}, 1]})
+//= error 16702 Location16702
+//: Failed to optimize pipeline :: caused by :: $concat only supports strings, not int
+expression({$ifNull: [null, '$z']})
+//= [{_id: 1}]
+expression({$size: {$ifNull: [1, '$z']}})
+//= error 17124 Location17124
+//: Failed to optimize pipeline :: caused by :: The argument to $size must be an array, but was of type: int
+expression({$arrayElemAt: ['$a', -0]})
+//= [{_id: 1, v: 1}]
+expression({$range: [0, 2147483647]})
+//= error 146 ExceededMemoryLimit
+//: Failed to optimize pipeline :: caused by :: $range would use too much memory (34359738392 bytes) and cannot spill to disk. Memory limit: 104857600 bytes
+expression({$range: [2147483647, 0, -2]})
+//= error 146 ExceededMemoryLimit
+//: Failed to optimize pipeline :: caused by :: $range would use too much memory (17179869208 bytes) and cannot spill to disk. Memory limit: 104857600 bytes
+expression({$range: [0, 5, 2147483647]})
+//= [{_id: 1, v: [0]}]
+expression({$substrBytes: ['abc', NaN, 1]})
+//= error 31109 Location31109
+//: Failed to optimize pipeline :: caused by :: Can't coerce out of range value nan to long
+expression({$substrBytes: ['abc', -0.5, 1e20]})
+//= error 31109 Location31109
+//: Failed to optimize pipeline :: caused by :: Can't coerce out of range value 1e+20 to long
+expression({$substrBytes: ['abc', 1, NumberLong('9007199254740993')]})
+//= [{_id: 1, v: 'bc'}]
+expression({$replaceAll: {input: 'ab', find: '', replacement: '-'}})
+//= [{_id: 1, v: '-a-b-'}]
+expression({$replaceAll: {input: 'é', find: '', replacement: '-'}})
+//= [{_id: 1, v: '-�-�-'}]
+expression({$regexFindAll: {input: 'aé', regex: /é?/}})
+//= [{_id: 1, v: [{match: '', idx: 0, captures: []}, {match: 'é', idx: 1, captures: []}]}]
+expression({$arrayToObject: [[['a', 1], {k: 'a', v: 1}]]})
+//= error 40396 Location40396
+//: Failed to optimize pipeline :: caused by :: $arrayToObject requires a consistent input format. Elements mustall be arrays or all be objects. Array was detected, now found: object
+expression({$arrayToObject: [[{x: 2, y: 1}]]})
+//= error 40393 Location40393
+//: Failed to optimize pipeline :: caused by :: $arrayToObject requires an object with keys 'k' and 'v'. Missing either or both keys from: {x: 2, y: 1}
+expression({$arrayToObject: [[[1, 2], [3]]]})
+//= error 40395 Location40395
+//: Failed to optimize pipeline :: caused by :: $arrayToObject requires an array of key-value pairs, where the key must be of type string. Found key type: int
+expression({$filter: {input: '$a', cond: 1, limit: 2.5}})
+//= error 327391 Location327391
+//: PlanExecutor error during aggregation :: caused by :: $filter: limit must be represented as a 32-bit integral value: 2.5
+expression({$filter: {input: '$a', cond: 1, limit: 'a'}})
+//= error 327391 Location327391
+//: PlanExecutor error during aggregation :: caused by :: $filter: limit must be represented as a 32-bit integral value: "a"
+expression({$filter: {input: '$a', cond: 1, limit: NumberDecimal('1.5')}})
+//= error 327391 Location327391
+//: PlanExecutor error during aggregation :: caused by :: $filter: limit must be represented as a 32-bit integral value: 1.5
+expression({$filter: {input: '$a', cond: 1, limit: NumberLong('9007199254740993')}})
+//= error 327391 Location327391
+//: PlanExecutor error during aggregation :: caused by :: $filter: limit must be represented as a 32-bit integral value: 9007199254740993
+expression({$filter: {input: '$a', cond: 1, limit: NaN}})
+//= error 327391 Location327391
+//: PlanExecutor error during aggregation :: caused by :: $filter: limit must be represented as a 32-bit integral value: nan
+expression({$setField: {field: 'x', input: '$z', value: {$abs: '$s'}}})
+//= [{_id: 1, v: null}]
+expression({$dateToParts: {date: '$z', iso8601: 1}})
+//= error 40521 Location40521
+//: PlanExecutor error during aggregation :: caused by :: iso8601 must evaluate to a bool, found int
+expression({$year: [[1]]})
+//= error 16006 Location16006
+//: Failed to optimize pipeline :: caused by :: can't convert from BSON type array to Date
+expression({$year: {}})
+//= error 40539 Location40539
+//: Invalid $project :: caused by :: missing 'date' argument to $year, provided: $year: {}
+expression({$bsonSize: {$setField: {field: 'x', input: {x: 1}, value: '$z'}}})
+//= [{_id: 1, v: 5}]
+expression({$binarySize: Code('f')})
+//= error 51276 Location51276
+//: Failed to optimize pipeline :: caused by :: $binarySize requires a string or BinData argument, found: javascript
+expression({$cmp: [Code('f'), /a/]})
+//= [{_id: 1, v: 1}]
+expression({$cmp: [Timestamp(1, 1), ISODate('2024-01-01')]})
+//= [{_id: 1, v: 1}]
+expression({$eq: [0.1, NumberDecimal('0.10')]})
+//= [{_id: 1, v: false}]
+find({_id: 9, $expr: {$size: {$ifNull: [1, '$z']}}})
+//= error 17124 Location17124
+//: Failed to optimize expression :: caused by :: Failed to optimize expression :: caused by :: The argument to $size must be an array, but was of type: int
+find({_id: 9, $expr: {$size: {$cond: [true, 1, '$z']}}})
+//= error 17124 Location17124
+//: Failed to optimize expression :: caused by :: Failed to optimize expression :: caused by :: The argument to $size must be an array, but was of type: int
+find({_id: 9, $expr: {$size: {$let: {vars: {}, in: 1}}}})
+//= error 17124 Location17124
+//: Failed to optimize expression :: caused by :: Failed to optimize expression :: caused by :: The argument to $size must be an array, but was of type: int
+find({_id: 9, $expr: {$size: {$indexOfArray: [null, '$z']}}})
+//= error 17124 Location17124
+//: Failed to optimize expression :: caused by :: Failed to optimize expression :: caused by :: The argument to $size must be an array, but was of type: null
+
+documents({_id: 1, a: [], o: {x: [1, 2]}}, {_id: 2, a: [[1, 2], [3]], o: {x: 1}}, {_id: 3, a: [null, 1]}, {_id: 4, a: [{x: 1}, {x: 2, y: 1}]}, {_id: 5, a: MinKey()}, {_id: 6})
+find({}, {sort: {a: -1, _id: 1}})
+//= [{_id: 2, a: [[1, 2], [3]], o: {x: 1}}, {_id: 4, a: [{x: 1}, {x: 2, y: 1}]}, {_id: 3, a: [null, 1]}, {_id: 6}, {_id: 1, a: [], o: {x: [1, 2]}}, {_id: 5, a: MinKey()}]
+find({}, {sort: {'a.x': 1, _id: -1}})
+//= [{_id: 6}, {_id: 5, a: MinKey()}, {_id: 3, a: [null, 1]}, {_id: 2, a: [[1, 2], [3]], o: {x: 1}}, {_id: 1, a: [], o: {x: [1, 2]}}, {_id: 4, a: [{x: 1}, {x: 2, y: 1}]}]
+find({}, {sort: {'a.0': -1, _id: 1}})
+//= [{_id: 2, a: [[1, 2], [3]], o: {x: 1}}, {_id: 4, a: [{x: 1}, {x: 2, y: 1}]}, {_id: 1, a: [], o: {x: [1, 2]}}, {_id: 3, a: [null, 1]}, {_id: 5, a: MinKey()}, {_id: 6}]
+find({}, {sort: {'a.0': 1, a: -1, _id: 1}})
+//= [{_id: 3, a: [null, 1]}, {_id: 6}, {_id: 1, a: [], o: {x: [1, 2]}}, {_id: 5, a: MinKey()}, {_id: 4, a: [{x: 1}, {x: 2, y: 1}]}, {_id: 2, a: [[1, 2], [3]], o: {x: 1}}]
+find({}, {sort: {'a.x': -1, a: 1, _id: 1}})
+//= [{_id: 4, a: [{x: 1}, {x: 2, y: 1}]}, {_id: 5, a: MinKey()}, {_id: 1, a: [], o: {x: [1, 2]}}, {_id: 3, a: [null, 1]}, {_id: 6}, {_id: 2, a: [[1, 2], [3]], o: {x: 1}}]
+find({}, {sort: {'a.0': 1, 'a.x': -1, _id: 1}})
+//= [{_id: 1, a: [], o: {x: [1, 2]}}, {_id: 3, a: [null, 1]}, {_id: 5, a: MinKey()}, {_id: 6}, {_id: 4, a: [{x: 1}, {x: 2, y: 1}]}, {_id: 2, a: [[1, 2], [3]], o: {x: 1}}]
+find({}, {sort: {a: 1, 'o.x': 1, _id: 1}})
+//= error 2 BadValue
+//: Encountered non-retryable error during query :: caused by :: Executor error during find command: DB.c :: caused by :: cannot sort with keys that are parallel arrays
+find({}, {sort: {'a.0': 1, 'o.x': 1, _id: 1}})
+//= error 2 BadValue
+//: Encountered non-retryable error during query :: caused by :: Executor error during find command: DB.c :: caused by :: cannot sort with keys that are parallel arrays
+aggregate([{$set: {q: 1}}, {$sort: {'a.0': -1, _id: 1}}])
+//= [{_id: 2, a: [[1, 2], [3]], o: {x: 1}, q: 1}, {_id: 4, a: [{x: 1}, {x: 2, y: 1}], q: 1}, {_id: 1, a: [], o: {x: [1, 2]}, q: 1}, {_id: 3, a: [null, 1], q: 1}, {_id: 5, a: MinKey(), q: 1}, {_id: 6, q: 1}]
+aggregate([{$set: {q: 1}}, {$sort: {a: 1, _id: -1}}])
+//= [{_id: 5, a: MinKey(), q: 1}, {_id: 1, a: [], o: {x: [1, 2]}, q: 1}, {_id: 6, q: 1}, {_id: 3, a: [null, 1], q: 1}, {_id: 4, a: [{x: 1}, {x: 2, y: 1}], q: 1}, {_id: 2, a: [[1, 2], [3]], o: {x: 1}, q: 1}]
+aggregate([{$set: {q: 1}}, {$sort: {a: 1, 'o.x': 1, _id: 1}}])
+//= error 2 BadValue
+//: PlanExecutor error during aggregation :: caused by :: cannot sort with keys that are parallel arrays
+aggregate([{$facet: {q: [{$sort: {a: 1, _id: -1}}]}}])
+//= [{q: [{_id: 5, a: MinKey()}, {_id: 1, a: [], o: {x: [1, 2]}}, {_id: 6}, {_id: 3, a: [null, 1]}, {_id: 4, a: [{x: 1}, {x: 2, y: 1}]}, {_id: 2, a: [[1, 2], [3]], o: {x: 1}}]}]
+update({_id: 1}, {$set: {_id: [1]}})
+//= {nModified: 0, n: 0} error 66 at 0
+//: Performing an update on the path '_id' would modify the immutable field '_id'
+update({_id: 1}, {$unset: {_id: ''}})
+//= {nModified: 0, n: 0} error 66 at 0
+//: Performing an update on the path '_id' would modify the immutable field '_id'
+update({_id: 1}, {$inc: {_id: 1}})
+//= {nModified: 0, n: 0} error 66 at 0
+//: Performing an update on the path '_id' would modify the immutable field '_id'
+update({_id: 7}, {$set: {_id: [1]}}, {upsert: true})
+//= {nModified: 0, n: 0} error 66 at 0
+//: Performing an update on the path '_id' would modify the immutable field '_id'
+update({_id: 7}, {$push: {_id: 1}}, {upsert: true})
+//= {nModified: 0, n: 0} error 2 at 0
+//: The field '_id' must be an array but is of type int in document {_id: 7}
+update({_id: 7}, {$inc: {_id: 1}}, {upsert: true})
+//= {nModified: 0, n: 0} error 66 at 0
+//: Performing an update on the path '_id' would modify the immutable field '_id'
+update({_id: 7}, {$unset: {_id: ''}}, {upsert: true})
+//= {nModified: 0, n: 0} error 66 at 0
+//: Performing an update on the path '_id' would modify the immutable field '_id'
+updateMany({_id: {$in: []}}, {$inc: {a: 'x'}})
+//= {nModified: 0, n: 0} error 14 at 0
+//: Cannot increment with non-numeric argument: {a: "x"}
+updateMany({_id: {$gt: 3, $lte: 1}}, {q: 1})
+//= unsharded: {nModified: 0, n: 0} error 9 at 0
+//= range, hashed: {nModified: 0, n: 0} error 72 at 0
+//: multi update is not supported for replacement-style update
+updateMany({a: {$ne: 7}, _id: 3}, {$set: {'a.$': 0}})
+//= {nModified: 0, n: 0} error 2 at 0
+//: The positional operator did not find the match needed from the query.
+updateMany({a: {$size: 2}, _id: 3}, {$set: {'a.$': 0}})
+//= {nModified: 0, n: 0} error 2 at 0
+//: The positional operator did not find the match needed from the query.
+updateMany({a: {$all: [1, null]}}, {$set: {'a.$': 0}})
+//= {nModified: 1, n: 1} leaves {_id: 3, a: [0, 1]}
+updateMany({'o.x': 2}, {$set: {'a.$': 0}})
+//= {nModified: 1, n: 1} leaves {_id: 1, a: [null, 0], o: {x: [1, 2]}}
+updateMany({'a.0': null, _id: 3}, {$set: {'a.$': 0}})
+//= {nModified: 0, n: 0} error 2 at 0
+//: The positional operator did not find the match needed from the query.
+remove({_id: [1]})
+//= {n: 0}
+find({_id: /a/})
+//= []
