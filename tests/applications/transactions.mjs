@@ -115,5 +115,9 @@ test('transactional of MikroORM', limit, () => bank('mikro', async db => {
     await sleep(Math.random() * 50);
     return transfer(t, last);
   });
-  await carryOut(db, transfer).finally(() => orm.close());
+  // Of two that create the ledger, one gets a write conflict at its commit, and MikroORM hides a commit's error behind one
+  // of its own. So the others wait for the first.
+  let first;
+  const afterFirst = (t, last) => t === regretted ? transfer(t, last) : first?.then(() => transfer(t, last)) ?? (first = transfer(t, last));
+  await carryOut(db, afterFirst).finally(() => orm.close());
 }));
