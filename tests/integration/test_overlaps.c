@@ -100,6 +100,12 @@ static bool is_in_the_way(int64_t code) {
   return false;
 }
 
+// StaleConfig passes for other commands. To mergeChunks it is also the last word, as in MongoDB: a chunk of the range
+// has moved away, or the bounds are not those of chunks any more.
+static bool is_foreign_range(const char *text, int64_t code) {
+  return code == 13388 && strstr(text, "'mergeChunks'") != NULL;
+}
+
 static bool run(struct round *r, mongoc_client_t *c, const char *db, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 static bool run(struct round *r, mongoc_client_t *c, const char *db, const char *fmt, ...) {
@@ -112,8 +118,9 @@ static bool run(struct round *r, mongoc_client_t *c, const char *db, const char 
     bson_t reply;
     bool ok = command(c, db, &reply, "%s", text);
     int64_t code = ok ? 0 : code_of(&reply);
-    bool again = !ok && is_in_the_way(code) && now_ms() < end;
-    if (!ok && !again && !is_refusal(code)) {
+    bool refused = is_refusal(code) || is_foreign_range(text, code);
+    bool again = !ok && !refused && is_in_the_way(code) && now_ms() < end;
+    if (!ok && !again && !refused) {
       char *said = bson_as_relaxed_extended_json(&reply, NULL);
       complain(r, "%s: %s", text, said);
       bson_free(said);
@@ -417,13 +424,21 @@ static void *take_pairs(void *ignored) {
   return NULL;
 }
 
+// Each failure is told once, by the test that met it.
+static void assert_no_complaint(void) {
+  char said[sizeof result];
+  memcpy(said, result, sizeof said);
+  *result = 0;
+  if (*said) fail_msg("%s", said);
+}
+
 static void all_pairs(void) {
   enum { AT_ONCE = 4 };
   pthread_t threads[AT_ONCE];
   atomic_store(&next_pair, 0);
   for (int i = 0; i < AT_ONCE; i++) assert_int_equal(pthread_create(&threads[i], NULL, take_pairs, NULL), 0);
   for (int i = 0; i < AT_ONCE; i++) (void)pthread_join(threads[i], NULL);
-  if (*result) fail_msg("%s", result);
+  assert_no_complaint();
 }
 
 static void pairs(void **state) {
@@ -513,7 +528,7 @@ static void beside_all(const char *name, void (*event)(void)) {
   for (int i = 0; i < N_OPERATIONS; i++) (void)pthread_join(n[i].thread, NULL);
   (void)pthread_barrier_destroy(&ready);
   (void)pthread_barrier_destroy(&over);
-  if (*result) fail_msg("%s", result);
+  assert_no_complaint();
 }
 
 static void beside_a_restart(void **state) {
