@@ -26,6 +26,7 @@ struct write_command {
 struct write_error {
   size_t index;
   struct error error;
+  bson_t *causes; // an array, where shards have refused the statement for several reasons; else NULL
 };
 
 struct write_concern_error {

@@ -24,6 +24,39 @@ static void free_map(void *map) {
   map_free(map, NULL);
 }
 
+static void append_cause(bson_t *causes, size_t index, const struct error *err) {
+  reply_append_write_error(causes, bson_count_keys(causes), (int32_t)index, err);
+}
+
+static bool has_cause(const struct write_error *known, int32_t code) {
+  bson_iter_t it;
+  bson_t cause;
+  if (known->causes == NULL) return known->error.code == code;
+  for (bool more = bson_iter_init(&it, known->causes); more && bson_iter_next(&it);) {
+    iter_doc(&cause, &it);
+    if (doc_i64(&cause, "code", 0) == code) return true;
+  }
+  return false;
+}
+
+// Shards that refuse a statement for the same reason give one error; several reasons are listed in `errInfo.causedBy`.
+static void add_cause(struct arena *a, struct write_error *known, const struct error *err) {
+  if (has_cause(known, err->code)) return;
+  struct error before = known->error;
+  const char *heading = known->causes == NULL ? "multiple errors for op : " : "";
+  if (known->causes == NULL) {
+    known->causes = arena_bson(a);
+    append_cause(known->causes, known->index, &before);
+  }
+  append_cause(known->causes, known->index, err);
+  bson_t *extra = arena_bson(a), info;
+  BSON_APPEND_DOCUMENT_BEGIN(extra, "errInfo", &info);
+  BSON_APPEND_ARRAY(&info, "causedBy", known->causes);
+  bson_append_document_end(extra, &info);
+  error_set(&known->error, ERR_MultipleErrorsOccurred, "%s%s :: and :: %s", heading, before.message, err->message);
+  known->error.extra = extra;
+}
+
 void write_result_error(struct write_result *x, size_t index, const struct error *err) {
   if (x->error_places == NULL) {
     x->error_places = map_new();
@@ -31,16 +64,11 @@ void write_result_error(struct write_result *x, size_t index, const struct error
   }
   uintptr_t place = (uintptr_t)map_get(x->error_places, &index, sizeof index); // 0 = none, else 1 + number
   if (place > 0) {
-    struct error *known = &x->errors[place - 1].error;
-    if (known->code == err->code) return; // shards that refuse it for the same reason
-    struct error first = *known;
-    if (first.code == err->code) return;
-    error_set(known, ERR_MultipleErrorsOccurred, "multiple errors for op : %.400s :: and :: %.400s", first.message,
-              err->message);
+    add_cause(x->arena, &x->errors[place - 1], err);
     return;
   }
   x->errors = arena_grow(x->arena, x->errors, x->n_errors, &x->cap_errors, sizeof *x->errors);
-  x->errors[x->n_errors].index = index;
+  x->errors[x->n_errors] = (struct write_error){.index = index};
   error_copy(&x->errors[x->n_errors++].error, err, x->arena);
   map_put(x->error_places, &index, sizeof index, (void *)(uintptr_t)x->n_errors);
 }

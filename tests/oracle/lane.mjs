@@ -202,9 +202,10 @@ function failure(reply, has) {
   return { answer: `error ${get(reply, has, 'code')} ${unquoted(get(reply, has, 'codeName'))}${details(reply, has)}`, message: unquoted(get(reply, has, 'errmsg')) };
 }
 
-/** Why a validator refuses a document. @param {Buffer} reply @param {import('./text.mjs').Field[]} has */
+/** Why a validator refuses a document, or the codes that shards gave, which come in any order. @param {Buffer} reply @param {import('./text.mjs').Field[]} has */
 function details(reply, has) {
   const info = get(reply, has, 'errInfo');
+  if (info.startsWith('{causedBy: ')) return ` because of ${[...info.matchAll(/\{index: \d+, code: (\d+)/g)].map(found => found[1]).sort().join(', ')}`;
   return info && ` because ${info}`;
 }
 

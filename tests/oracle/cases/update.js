@@ -265,3 +265,10 @@ updateMany({}, {$set: {'a.0': 1}, $unset: {a: 1}})
 updateMany({}, {$pop: {a: 0}})
 //= {nModified: 0, n: 0} error 9 at 0
 //: $pop expects 1 or -1, found: 0
+
+// Two shards refuse a statement, each for a reason of its own.
+documents({_id: 1, x: true}, {_id: 2, a: 2})
+on('range')
+updateMany({}, {$mul: {x: -1}, $push: {a: 1}})
+//= {nModified: 0, n: 0} error 65 at 0 because of 14, 2
+//:  :: and :: The field 'a' must be an array but is of type int in document {_id: 2}Cannot apply $mul to a value of non-numeric type. {_id: 1} has the field 'x' of non-numeric type bool
