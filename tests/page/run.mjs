@@ -38,7 +38,8 @@ let cluster = await startCluster(3, 3), other;
 fs.rmSync(pictures, { recursive: true, force: true });
 const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox', '--disable-gpu'] });
 const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
-const wrong = [];
+const wrong = [], unanswered = [];
+page.on('requestfailed', r => unanswered.push(`${r.url()}: ${r.failure().errorText}`));
 page.on('pageerror', e => wrong.push(e.stack));
 page.on('console', m => { if (m.type() === 'error' && !m.text().includes('net::ERR_')) wrong.push(m.text()); });
 
@@ -215,7 +216,7 @@ for (const [name, step] of Object.entries(steps)) {
     console.log(`ok   ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);
   } catch (error) {
     failed = true;
-    console.log(`FAIL ${name}: ${error.message}\nThe page said:\n${(await page.evaluate(() => globalThis.said?.slice(-25) ?? [])).join('\n')}\n${wrong.join('\n')}`);
+    console.log(`FAIL ${name}: ${error.message}\nThe page said:\n${(await page.evaluate(() => globalThis.said?.slice(-25) ?? [])).join('\n')}\n${[...wrong, ...unanswered.slice(-5)].join('\n')}`);
     await snap('failed');
     break;
   }
