@@ -111,19 +111,21 @@ static bool is_ambiguous(const bson_value_t *array, const char *name, size_t len
 }
 
 // Walks through documents until the path's end, a dead end (null), or an array that is to be looked through. A numeric
-// component indexes into an array.
-static void walk(struct cursor *c, bool *ambiguous) {
+// component indexes into an array: returns the first such one, or NULL.
+static const uint8_t *walk(struct cursor *c, bool *ambiguous) {
+  const uint8_t *indexed = NULL;
   while (c->rest) {
     size_t len = strcspn(c->rest, ".");
     bson_iter_t it;
     bool array = value_is_array(&c->value), digits = strspn(c->rest, "0123456789") == len;
-    if (array && !digits) return;
+    if (array && !digits) return indexed;
     if (!array && !value_is_doc(&c->value)) {
       arrive(c, value_null());
-      return;
+      return indexed;
     }
     bool found = value_iter(&c->value, &it) && bson_iter_find_w_len(&it, c->rest, (int)len);
-    if (!found && array) return;
+    if (!found && array) return indexed;
+    if (array && !indexed) indexed = c->value.value.v_doc.data;
     if (array) *ambiguous |= is_ambiguous(&c->value, c->rest, len);
     c->value = found ? *bson_iter_value(&it) : value_null();
     c->rest = found && c->rest[len] ? c->rest + len + 1 : NULL;
@@ -131,6 +133,7 @@ static void walk(struct cursor *c, bool *ambiguous) {
   }
   if (c->picked && value_is_array(&c->value) && c->value.value.v_doc.data_len == EMPTY_DOCUMENT)
     c->value.value_type = BSON_TYPE_UNDEFINED; // an empty array sorts below null
+  return indexed;
 }
 
 static int compare_keys(const struct sort *s, const bson_value_t *a, const bson_value_t *b) {
@@ -160,15 +163,27 @@ static bool stands_at_array(const struct cursor *c) {
   return value_is_array(&c->value) && (c->rest ? *c->rest != 0 : !c->picked);
 }
 
+// Walks on with every path. Each meets one array first, or none: to enter it, or to take one element of it.
+static enum sort_key_fault walk_all(const struct sort *s, struct cursor *at, const bool *is_element) {
+  const uint8_t *first = NULL;
+  bool ambiguous = false, parallel = false;
+  for (size_t i = 0; i < s->n; i++) {
+    const uint8_t *met = walk(&at[i], &ambiguous);
+    if (!met && stands_at_array(&at[i]) && (at[i].rest || !is_element[i])) met = at[i].value.value.v_doc.data;
+    if (!first) first = met;
+    parallel |= met && met != first;
+  }
+  return ambiguous ? SORT_KEY_AMBIGUOUS : parallel ? SORT_KEY_PARALLEL : SORT_KEY_FINE;
+}
+
 // Tries every element of the array that the paths lead into; all that lead into the same one move together. An array
 // within it is not looked through when a path ends there, so `depth` counts how often arrays were entered.
 static void expand(struct search *x, struct cursor *at, const bool *is_element) {
   const uint8_t *array = NULL;
   bson_value_t entered = value_missing();
+  enum sort_key_fault fault = walk_all(x->sort, at, is_element);
+  if (fault != SORT_KEY_FINE) x->fault = fault;
   for (size_t i = 0; i < x->sort->n; i++) {
-    bool ambiguous = false;
-    walk(&at[i], &ambiguous);
-    if (ambiguous) x->fault = SORT_KEY_AMBIGUOUS;
     if (!stands_at_array(&at[i]) || (is_element[i] && !at[i].rest)) continue;
     if (!array)
       entered = at[i].value;
@@ -213,17 +228,18 @@ static bson_value_t metadata_of(const struct sort *s, const bson_t *doc, enum me
 
 enum sort_key_fault sort_key_of(const struct sort *s, const bson_t *doc, bson_value_t *key) {
   struct cursor at[SORT_MAX_FIELDS];
-  bool arrays = false, ambiguous = false, is_element[SORT_MAX_FIELDS] = {false};
+  bool arrays = false, is_element[SORT_MAX_FIELDS] = {false};
   for (size_t i = 0; i < s->n; i++) {
     int meta = s->fields[i].meta;
     at[i] = (struct cursor){.rest = meta < 0 ? s->fields[i].path : NULL, .value = value_doc(doc)};
     if (meta >= 0) at[i].value = metadata_of(s, doc, (enum metadata_kind)meta);
-    walk(&at[i], &ambiguous);
+  }
+  enum sort_key_fault fault = walk_all(s, at, is_element);
+  for (size_t i = 0; i < s->n; i++) {
     key[i] = at[i].value;
     arrays |= value_is_array(&at[i].value);
   }
-  if (ambiguous) return SORT_KEY_AMBIGUOUS;
-  if (!arrays) return SORT_KEY_FINE;
+  if (fault != SORT_KEY_FINE || !arrays) return fault;
   struct search x = {.sort = s, .best = key};
   expand(&x, at, is_element);
   return x.fault;

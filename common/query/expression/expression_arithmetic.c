@@ -41,10 +41,11 @@ static bool date_overflow(const struct expr_call *c) {
 struct running {
   bson_value_t total; // int64, double, Decimal128, or for $add a date
   bool wide;          // an int64 took part
+  double product;     // $multiply: of all as doubles, which is the one that goes on when the integer cannot
 };
 
 static struct running running_from(int64_t n) {
-  return (struct running){value_int64(n), false};
+  return (struct running){value_int64(n), false, 1};
 }
 
 static void step(struct running *r, const bson_value_t *v, bool product) {
@@ -52,6 +53,7 @@ static void step(struct running *r, const bson_value_t *v, bool product) {
   int wt = number_width(t->value_type), wv = number_width(v->value_type), width = wt > wv ? wt : wv;
   int64_t n = 0;
   r->wide |= v->value_type == BSON_TYPE_INT64;
+  if (product && width < 3) r->product *= value_double(v);
   if (width == 3) {
     bson_decimal128_t a = decimal_of(t), b = decimal_of(v);
     r->total = value_decimal(product ? decimal_multiply(a, b) : decimal_add(a, b));
@@ -59,8 +61,7 @@ static void step(struct running *r, const bson_value_t *v, bool product) {
                                     : __builtin_add_overflow(value_i64(t), value_i64(v), &n))) {
     r->total = value_int64(n);
   } else {
-    double a = value_double(t), b = value_double(v);
-    r->total = value_real(product ? a * b : a + b);
+    r->total = value_real(product ? r->product : value_double(t) + value_double(v));
   }
 }
 

@@ -139,3 +139,14 @@ expression({$round: [NumberDecimal('0'), 2]})
 //= [{_id: 1, v: NumberDecimal('0.00')}]
 expression({$floor: NumberDecimal('1E+5')})
 //= [{_id: 1, v: NumberDecimal('100000')}]
+
+// A product that outgrows a long is that of the factors as doubles.
+documents({_id: 1, n: NumberLong('9007199254740993'), z: 0, m: -3})
+expression({$multiply: [5, '$n', '$n']})
+//= [{_id: 1, v: Double(4.056481920730334e+32)}]
+expression({$multiply: [5, '$n', 1.5]})
+//= [{_id: 1, v: Double(67553994410557440)}]
+expression({$multiply: ['$z', '$m', 1.5]})
+//= [{_id: 1, v: -0}]
+expression({$add: [5, '$n', '$n', 1.5]})
+//= [{_id: 1, v: Double(18014398509481990)}]

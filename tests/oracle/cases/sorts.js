@@ -259,3 +259,25 @@ find({}, {sort: {'s.$id': 1}})
 //= [{_id: 1, a: 1, r: [{$ref: 'x', $id: 7}, {$ref: 'x', $id: 8}], s: {$ref: 'x', $id: 7, $db: 'd'}}]
 run({distinct: 'c', key: 's.$id', query: {}})
 //= [7]
+
+// An array counts as one of two parallel ones also where a path takes only one element of it.
+documents({_id: 1, a: [{}, 5], o: [], p: [3], q: 1})
+aggregate([{$sort: {'a.0': 1, o: 1}}])
+//= error 2 BadValue
+//: PlanExecutor error during aggregation :: caused by :: cannot sort with keys that are parallel arrays
+find({}, {sort: {'a.0': 1, p: 1}})
+//= error 2 BadValue
+//: Encountered non-retryable error during query :: caused by :: Executor error during find command: DB.c :: caused by :: cannot sort with keys that are parallel arrays
+find({}, {sort: {p: 1, 'a.1': -1}})
+//= error 2 BadValue
+//: Encountered non-retryable error during query :: caused by :: Executor error during find command: DB.c :: caused by :: cannot sort with keys that are parallel arrays
+find({}, {sort: {'a.0': 1, 'p.0': 1}})
+//= error 2 BadValue
+//: Encountered non-retryable error during query :: caused by :: Executor error during find command: DB.c :: caused by :: cannot sort with keys that are parallel arrays
+find({}, {sort: {'a.0': 1, 'a.1': 1}})
+//= [{_id: 1, a: [{}, 5], o: [], p: [3], q: 1}]
+find({}, {sort: {'a.0': 1, 'a.x': 1, q: 1}})
+//= [{_id: 1, a: [{}, 5], o: [], p: [3], q: 1}]
+run({createIndexes: 'c', indexes: [{key: {'a.0': 1, p: 1}, name: 'i'}]})
+//= error 171 CannotIndexParallelArrays
+//: Index build failed: 9dfd6b7f-4916-4ebb-8764-3e17b840bab3: Collection DB.c ( a73f9e75-f7b2-42cb-8f9f-180989f8f8db ) :: caused by :: collection scan stopped. totalRecords: 0; durationMillis: 98ms; phase: collection scan; collectionScanPosition: (None); readSource: kMajorityCommitted :: caused by :: cannot index parallel arrays [p] [a]
