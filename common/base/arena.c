@@ -126,30 +126,28 @@ void arena_cleanup(struct arena **a) {
   *a = NULL;
 }
 
-// Where the next `need` bytes with this alignment would begin in b.
-static size_t aligned_start(const struct block *b, size_t alignment) {
-  return (b->used + alignment - 1) & ~(alignment - 1);
+// Not inlined: what fits its block, which is nearly everything, then saves no registers.
+__attribute__((noinline)) static void *alloc_in_new_block(struct arena *a, size_t need) {
+  struct block *b = a->blocks, *fresh = block_new(need > BLOCK_BYTES / 4 ? need : BLOCK_BYTES);
+  a->bytes += fresh->size;
+  if (need > BLOCK_BYTES / 4 && b->next) {
+    // A block of its own goes behind the current one, which still has room for small things.
+    fresh->next = b->next;
+    b->next = fresh;
+  } else {
+    fresh->next = b;
+    a->blocks = fresh;
+  }
+  fresh->used = need;
+  return fresh->data;
 }
 
 void *arena_alloc(struct arena *a, size_t size) {
   size_t alignment = size >= BSON_ALIGNMENT ? BSON_ALIGNMENT : ALIGNMENT;
   size_t need = size ? size : 1;
   struct block *b = a->blocks;
-  size_t start = aligned_start(b, alignment);
-  if (start > b->size || b->size - start < need) {
-    struct block *fresh = block_new(need > BLOCK_BYTES / 4 ? need : BLOCK_BYTES);
-    a->bytes += fresh->size;
-    if (need > BLOCK_BYTES / 4 && b->next) {
-      // A block of its own goes behind the current one, which still has room for small things.
-      fresh->next = b->next;
-      b->next = fresh;
-    } else {
-      fresh->next = b;
-      a->blocks = fresh;
-    }
-    b = fresh;
-    start = 0;
-  }
+  size_t start = (b->used + alignment - 1) & ~(alignment - 1);
+  if (start > b->size || b->size - start < need) return alloc_in_new_block(a, need);
   b->used = start + need;
   return b->data + start;
 }

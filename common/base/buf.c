@@ -15,32 +15,39 @@ static void *checked_realloc(void *old, size_t size) {
   return p;
 }
 
+// Not inlined, so that the check before it is.
+__attribute__((noinline)) static void grow(struct buf *b, size_t n) {
+  size_t cap = b->cap ? b->cap : 64;
+  while (cap < b->len + n + 1) cap *= 2;
+  b->data = checked_realloc(b->data, cap);
+  b->cap = cap;
+}
+
 uint8_t *buf_reserve(struct buf *b, size_t n) {
-  if (b->cap - b->len < n + 1 || !b->data) {
-    size_t cap = b->cap ? b->cap : 64;
-    while (cap < b->len + n + 1) cap *= 2;
-    b->data = checked_realloc(b->data, cap);
-    b->cap = cap;
-  }
+  if (b->cap - b->len < n + 1 || !b->data) grow(b, n);
   return b->data + b->len;
 }
 
-void buf_add(struct buf *b, const void *src, size_t n) {
+static inline void add(struct buf *b, const void *src, size_t n) {
   uint8_t *to = buf_reserve(b, n);
   if (n) memcpy(to, src, n);
   b->len += n;
   b->data[b->len] = 0;
 }
 
+void buf_add(struct buf *b, const void *src, size_t n) {
+  add(b, src, n);
+}
+
 void buf_add_u32le(struct buf *b, uint32_t v) {
   uint8_t bytes[4] = {(uint8_t)v, (uint8_t)(v >> 8), (uint8_t)(v >> 16), (uint8_t)(v >> 24)};
-  buf_add(b, bytes, sizeof bytes);
+  add(b, bytes, sizeof bytes);
 }
 
 void buf_add_u64be(struct buf *b, uint64_t v) {
   uint8_t bytes[8];
   for (int i = 0; i < 8; i++) bytes[i] = (uint8_t)(v >> (56 - 8 * i));
-  buf_add(b, bytes, sizeof bytes);
+  add(b, bytes, sizeof bytes);
 }
 
 void buf_printf(struct buf *b, const char *fmt, ...) {
