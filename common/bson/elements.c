@@ -76,6 +76,17 @@ bool doc_value(const bson_t *doc, const char *name, bson_value_t *out) {
   return elements_find(&e, name, strlen(name)) && elements_value(&e, out);
 }
 
+void elements_pick(const bson_t *doc, const char *const *names, size_t n, bson_value_t *out) {
+  for (size_t i = 0; i < n; i++) out[i].value_type = BSON_TYPE_EOD;
+  for (struct elements e = elements_of(doc); elements_next(&e);) {
+    const char *name = elements_name(&e);
+    for (size_t i = 0; i < n; i++) {
+      if (*name != *names[i] || out[i].value_type != BSON_TYPE_EOD || strcmp(name, names[i]) != 0) continue;
+      if (!elements_value(&e, &out[i])) out[i].value_type = BSON_TYPE_EOD;
+    }
+  }
+}
+
 // Their bytes are gathered and appended at once, which is cheaper than appending each.
 void elements_append(bson_t *to, const bson_t *from, bool (*leaves_out)(const char *name, const void *ctx),
                      const void *ctx) {

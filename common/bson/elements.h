@@ -95,6 +95,9 @@ __attribute__((always_inline)) static inline bool elements_find(struct elements 
 // The present element's value, as libbson's iterator gives it. false: it is damaged.
 bool elements_value(const struct elements *e, bson_value_t *out);
 
+// doc_value() of n names in one walk, for options, of which most are missing. Those are of BSON_TYPE_EOD.
+void elements_pick(const bson_t *doc, const char *const *names, size_t n, bson_value_t *out);
+
 // Appends the fields of `from`, but for some.
 void elements_append(bson_t *to, const bson_t *from, bool (*leaves_out)(const char *name, const void *ctx),
                      const void *ctx);

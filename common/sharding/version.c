@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 
 // IGNORED: an epoch of zero seconds followed by ones, and the highest timestamp.
 static const uint8_t ignored_epoch[12] = {0, 0, 0, 0, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff};
@@ -54,26 +55,25 @@ uint64_t chunk_version_lastmod(const struct chunk_version *v) {
 }
 
 bool chunk_version_parse(const bson_t *doc, struct chunk_version *out, struct error *err) {
-  bson_iter_t it;
-  uint64_t lastmod = 0;
+  enum { EPOCH, TIME, LASTMOD, FIELDS };
+  static const char *const names[FIELDS] = {"e", "t", "v"};
+  bson_value_t given[FIELDS];
   *out = (struct chunk_version){0};
-  static const char *const names[] = {"e", "t", "v"};
-  for (size_t i = 0; i < 3; i++) {
-    if (!doc_get(doc, names[i], &it)) {
+  elements_pick(doc, names, FIELDS, given);
+  for (size_t i = 0; i < FIELDS; i++) {
+    if (given[i].value_type == BSON_TYPE_EOD) {
       return error_set(err, ERR_NoSuchKey, "A version needs the field '%s': {e: ObjectId, t: Timestamp, v: Timestamp}",
                        names[i]);
     }
-    if (bson_iter_type(&it) != (i == 0 ? BSON_TYPE_OID : BSON_TYPE_TIMESTAMP)) {
+    if (given[i].value_type != (i == EPOCH ? BSON_TYPE_OID : BSON_TYPE_TIMESTAMP)) {
       return error_set(err, ERR_BadValue, "The version's field '%s' must be %s", names[i],
-                       i == 0 ? "an ObjectId" : "a Timestamp");
+                       i == EPOCH ? "an ObjectId" : "a Timestamp");
     }
-    if (i == 0)
-      out->epoch = *bson_iter_oid(&it);
-    else
-      *(i == 1 ? &out->timestamp : &lastmod) = iter_timestamp(&it);
   }
-  out->major = (uint32_t)(lastmod >> 32);
-  out->minor = (uint32_t)lastmod;
+  out->epoch = given[EPOCH].value.v_oid;
+  out->timestamp = (uint64_t)given[TIME].value.v_timestamp.timestamp << 32 | given[TIME].value.v_timestamp.increment;
+  out->major = given[LASTMOD].value.v_timestamp.timestamp;
+  out->minor = given[LASTMOD].value.v_timestamp.increment;
   return true;
 }
 

@@ -8,6 +8,7 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/net/requests/known_fields.h"
 #include "common/query/match/match.h"
 #include "common/query/sort.h"
@@ -15,15 +16,21 @@
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
 
-static bool not_negative(const bson_t *body, const char *field, int64_t *out, struct error *err) {
-  *out = doc_i64(body, field, 0);
+static bool not_negative(const bson_value_t *v, const char *field, int64_t *out, struct error *err) {
+  *out = value_is_number(v) ? value_i64(v) : 0;
   return *out >= 0 || field_below(err, field, 0, *out);
 }
 
+static bool has_fields(const bson_value_t *v, bson_t *view) {
+  if (v->value_type != BSON_TYPE_DOCUMENT && v->value_type != BSON_TYPE_ARRAY) return false;
+  doc_view(view, v->value.v_doc.data, v->value.v_doc.data_len);
+  return !bson_empty(view);
+}
+
 // A filter with $near says the order, too. Most have no such word, and are not parsed here.
-static bool is_by_distance(const bson_t *body) {
+static bool is_by_distance(const bson_value_t *given) {
   bson_t filter;
-  if (!doc_doc(body, "filter", &filter)) return false;
+  if (!has_fields(given, &filter)) return false;
   const uint8_t *data = bson_get_data(&filter);
   if (!memchr(data, '$', filter.len)) return false;
   if (!memmem(data, filter.len, "$near", 5) && !memmem(data, filter.len, "$geoNear", 8)) return false;
@@ -33,12 +40,18 @@ static bool is_by_distance(const bson_t *body) {
 }
 
 bool find_window_parse(const bson_t *body, struct find_window *out, struct error *err) {
+  enum { SKIP, LIMIT, SORT, PROJECTION, FILTER, FIELDS };
+  static const char *const names[FIELDS] = {"skip", "limit", "sort", "projection", "filter"};
+  bson_value_t given[FIELDS];
+  elements_pick(body, names, FIELDS, given);
   *out = (struct find_window){0};
-  if (!not_negative(body, "skip", &out->skip, err) || !not_negative(body, "limit", &out->limit, err)) return false;
-  out->has_sort = doc_doc(body, "sort", &out->sort) && !bson_empty(&out->sort) && !doc_has(&out->sort, "$natural");
-  out->has_projection = doc_doc(body, "projection", &out->projection) && !bson_empty(&out->projection);
+  if (!not_negative(&given[SKIP], names[SKIP], &out->skip, err) ||
+      !not_negative(&given[LIMIT], names[LIMIT], &out->limit, err))
+    return false;
+  out->has_sort = has_fields(&given[SORT], &out->sort) && !doc_has(&out->sort, "$natural");
+  out->has_projection = has_fields(&given[PROJECTION], &out->projection);
   out->by_score = out->has_sort && memmem(bson_get_data(&out->sort), out->sort.len, "$meta", 5);
-  out->by_distance = !out->has_sort && is_by_distance(body);
+  out->by_distance = !out->has_sort && is_by_distance(&given[FILTER]);
   return true;
 }
 

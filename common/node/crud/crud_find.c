@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/bson/hash.h"
 #include "common/bson/path.h"
 #include "common/net/loop/work.h"
@@ -29,6 +30,7 @@ struct find {
   bool done;
   bool rested;   // since the last document
   bool tailable; // never done: there may be more later
+  bool awaits, single_batch;
 };
 
 struct reading *find_reading(struct find *f) {
@@ -66,14 +68,25 @@ void find_shape(const struct find *f, struct tree_shape *shape) {
   shape->projection_simple = projection_is_simple(f->projection_spec);
 }
 
-static bool check_options(const bson_t *command, const char *ns, bool *tailable, struct error *err) {
-  *tailable = doc_bool(command, "tailable", false);
-  if (!*tailable && doc_bool(command, "awaitData", false))
+static void read_flags(const bson_t *command, struct find *f) {
+  enum { TAILABLE, AWAITS, SINGLE_BATCH, RETURN_KEY, RECORD_ID, FLAGS };
+  static const char *const names[FLAGS] = {"tailable", "awaitData", "singleBatch", "returnKey", "showRecordId"};
+  bson_value_t given[FLAGS];
+  elements_pick(command, names, FLAGS, given);
+  f->tailable = value_truthy(&given[TAILABLE]);
+  f->awaits = value_truthy(&given[AWAITS]);
+  f->single_batch = value_truthy(&given[SINGLE_BATCH]);
+  f->return_key = value_truthy(&given[RETURN_KEY]);
+  f->record_id = value_truthy(&given[RECORD_ID]) && !f->return_key;
+}
+
+static bool check_options(const bson_t *command, const char *ns, const struct find *f, struct error *err) {
+  if (!f->tailable && f->awaits)
     return error_set(err, ERR_FailedToParse, "Cannot set 'awaitData' without also setting 'tailable'");
   bson_t sort;
-  if (*tailable && doc_bool(command, "singleBatch", false))
+  if (f->tailable && f->single_batch)
     return error_set(err, ERR_BadValue, "cannot use tailable option with the 'singleBatch' option");
-  return !*tailable || virtual_is(ns) || !doc_doc(command, "sort", &sort) || bson_empty(&sort) ||
+  return !f->tailable || virtual_is(ns) || !doc_doc(command, "sort", &sort) || bson_empty(&sort) ||
          doc_i64(&sort, "$natural", 0) > 0 ||
          error_set(err, ERR_BadValue, "cannot use tailable option with a sort other than {$natural: 1}");
 }
@@ -129,7 +142,7 @@ static bool parse_projection(struct arena *a, const bson_t *command, struct find
   if (bson_empty(spec)) return true;
   f->projection_spec = spec;
   f->projection = projection_parse(a, spec, true, q->match, &q->options, err);
-  if (f->projection && !doc_bool(command, "returnKey", false)) f->reading.query.needs = listed_paths(a, f);
+  if (f->projection && !f->return_key) f->reading.query.needs = listed_paths(a, f);
   return f->projection != NULL;
 }
 
@@ -164,15 +177,14 @@ bool find_open(struct request *r, struct arena *a, const bson_t *command, const 
                struct error *err) {
   struct find *f = *out = arena_zalloc(a, sizeof *f);
   command = query_inherit(a, r, ns, command);
-  if (!check_options(command, ns, &f->tailable, err) ||
-      !query_parse(r->op, a, command, "filter", &f->reading.query, err) ||
+  read_flags(command, f);
+  if (!check_options(command, ns, f, err) || !query_parse(r->op, a, command, "filter", &f->reading.query, err) ||
       !query_parse_ends(a, command, &f->reading.query, err) || !follow_order(f, ns) ||
       !parse_projection(a, command, f, err) || !reading_open(r, a, ns, &f->reading, err)) {
     return false;
   }
   if (f->tailable && !open_tail(f, ns, err)) return false;
-  f->return_key = doc_bool(command, "returnKey", false);
-  f->record_id = doc_bool(command, "showRecordId", false) && !f->return_key && f->reading.executor;
+  if (!f->reading.executor) f->record_id = false;
   if (f->record_id) executor_name_rows(f->reading.executor);
   if (!f->scratch && (f->return_key || f->record_id)) f->scratch = arena_child(a);
   const struct query *q = &f->reading.query;
@@ -339,13 +351,13 @@ bool find_run(struct request *r, bson_t *reply, struct error *err) {
   c->save = find_save;
   c->ctx = f;
   c->tailable = f->tailable;
-  c->awaits = doc_bool(r->body, "awaitData", false);
+  c->awaits = f->awaits;
   c->work = work_of(c->arena, r->ns);
   uint8_t uuid[16];
   c->at_cluster_time = node_snapshot_time(r, f->reading.access);
   bool there = f->reading.collection != NULL;
   if (there) memcpy(uuid, f->reading.collection->uuid, sizeof uuid);
-  if (!cursor_reply(r, c, batch_size, doc_bool(r->body, "singleBatch", false), reply, err)) return false;
+  if (!cursor_reply(r, c, batch_size, f->single_batch, reply, err)) return false;
   if (there) usage_count(n, uuid, USAGE_READ, clock_mono_us() - from);
   return true;
 }

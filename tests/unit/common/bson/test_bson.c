@@ -13,6 +13,7 @@
 #include "common/base/arena.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/bson/hash.h"
 #include "common/bson/index_keys.h"
 #include "common/bson/path.h"
@@ -228,6 +229,12 @@ static void finding_fields(void **state) {
   }
   assert_false(doc_get(doc, "lis", &ours) || doc_get(doc, "lists", &ours) || doc_get(doc, "zz", &ours));
   assert_true(doc_get_n(doc, "ab.a", 2, &ours));
+  static const char *const names[] = {"last", "lis", "a"};
+  bson_value_t picked[3];
+  elements_pick(doc, names, 3, picked);
+  assert_int_equal(picked[0].value_type, BSON_TYPE_DECIMAL128);
+  assert_int_equal(picked[1].value_type, BSON_TYPE_EOD);
+  assert_int_equal(picked[2].value_type, BSON_TYPE_UTF8); // the first of that name
   srand(7);
   for (int round = 0; round < 20000; round++) {
     uint8_t *bytes = malloc(doc->len); // of its own size: the sanitizer sees a read past its end
@@ -237,6 +244,7 @@ static void finding_fields(void **state) {
     assert_true(bson_init_static(&damaged, bytes, doc->len));
     (void)doc_get(&damaged, "last", &ours);
     (void)doc_value(&damaged, "a", &v);
+    elements_pick(&damaged, names, 3, picked);
     (void)path_get_single(&damaged, "ab.a", &v, &array);
     free(bytes);
   }
