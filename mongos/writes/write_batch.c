@@ -128,10 +128,10 @@ bool batch_next(struct batch *b, struct arena *a, batch_target_fn target, batch_
   *round = (struct batch_round){0};
   (void)batch_first(b);
   bool any = false;
+  struct error err = {0};
   for (size_t op = b->first_ready; op < b->n; op++) {
     if (b->ops[op].state != WRITE_READY) continue;
     struct batch_targeting t = {0};
-    struct error err = {0};
     if (!target(ctx, op, &t, &err)) {
       if (b->ordered && round->n > 0) return true; // what comes before it is sent first
       any = true;

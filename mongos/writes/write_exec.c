@@ -147,6 +147,7 @@ static bool run_round(struct execution *x, bool *done, struct error *err) {
     placement_count(rt, family_of(x->w->kind), &p, round.n);
     ok = run_children(x, &round, err);
   }
+  *done = *done || x->batch->settled == x->batch->n;
   if (ok && x->renew) routing_cache_invalidate(rt->cache, x->w->ns, p.routing, NULL);
   x->renew = false;
   x->p = NULL;
