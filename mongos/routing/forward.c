@@ -53,15 +53,14 @@ bson_t *forward_renamed(const struct request *r, const char *name, const bson_va
 
 void forward_reply(bson_t *to, const bson_t *reply) {
   bson_iter_t it;
-  if (!bson_iter_init(&it, reply)) return;
-  while (bson_iter_next(&it)) {
-    const char *name = bson_iter_key(&it);
+  for (struct elements e = elements_of(reply); elements_next(&e);) {
+    const char *name = elements_name(&e);
     if (name[0] == '$' || strcmp(name, "ok") == 0 || strcmp(name, "operationTime") == 0 ||
         strcmp(name, "electionId") == 0 || strcmp(name, "opTime") == 0 || strcmp(name, "readOnly") == 0 ||
         strcmp(name, "moved") == 0) {
       continue;
     }
-    doc_append_iter(to, NULL, &it);
+    if (elements_iter(&e, &it)) doc_append_iter(to, name, &it);
   }
 }
 

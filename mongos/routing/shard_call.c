@@ -91,7 +91,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   struct arena *keep = r->op->arena;
   call->ok = false;
   call->reply = NULL;
-  struct error err = {0};
+  struct error err;
+  err.code = 0; // and not its kilobyte of text, with every call
   if (r->transaction != NULL && !transaction_allows(r, call)) return;
   struct replica_set *set = set_of(op, rt, call->target.shard, &err);
   if (set == NULL) {

@@ -159,7 +159,8 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
                       struct error *err) {
   bool may_have_run;
   struct remote_command sent = *cmd;
-  struct error unknown = {0}; // what ended an attempt that may have been carried out
+  struct error unknown; // what ended an attempt that may have been carried out
+  unknown.code = 0;     // and not its kilobyte of text, with every call
   int64_t patience_ends = loop_now_ms(op->loop) + HANDOVER_MS, pause = HANDOVER_PAUSE_MS;
   sent.movable = idempotent && mode != READ_PRIMARY;
   if (!sent.may_have_run) sent.may_have_run = &may_have_run;

@@ -19,11 +19,21 @@ static bool evaluates(const struct command *c) {
   return false;
 }
 
+// `text` begins with "$$", which few commands have at all; memmem() would first make a table for its search.
+static bool contains(const uint8_t *data, size_t len, const char *text) {
+  const uint8_t *end = data + len, *at = data;
+  while (end - at > 1 && (at = memchr(at, '$', (size_t)(end - at - 1)))) {
+    if (at[1] == '$') return memmem(at, (size_t)(end - at), text, strlen(text));
+    at++;
+  }
+  return false;
+}
+
 // By its bytes: where they are only data, a variable more does no harm.
 static bool mentions(const struct request *r, const char *text) {
-  bool found = memmem(bson_get_data(r->body), r->body->len, text, strlen(text));
+  bool found = contains(bson_get_data(r->body), r->body->len, text);
   for (size_t i = 0; !found && i < r->message->n_sequences; i++)
-    found = memmem(r->message->sequences[i].data, r->message->sequences[i].len, text, strlen(text));
+    found = contains(r->message->sequences[i].data, r->message->sequences[i].len, text);
   return found;
 }
 
