@@ -86,7 +86,7 @@ bool raw_run(struct raw *r, const char *db, const bson_t *command, bson_t *reply
   return raw_receive(r, CALL_MS, reply, NULL, NULL, NULL) && reply_i64(reply, "ok") == 1;
 }
 
-static bool run_text(struct raw *r, const char *db, bson_t *reply, const char *fmt, va_list ap) {
+static bson_t *parse_text(const char *fmt, va_list ap) {
   char *text = NULL;
   bson_error_t why;
   assert_true(vasprintf(&text, fmt, ap) >= 0);
@@ -94,10 +94,24 @@ static bool run_text(struct raw *r, const char *db, bson_t *reply, const char *f
     if (*at == '\'') *at = '"';
   bson_t *doc = bson_new_from_json((const uint8_t *)text, -1, &why);
   if (!doc) fail_msg("%s: %s", text, why.message);
+  free(text);
+  return doc;
+}
+
+static bool run_text(struct raw *r, const char *db, bson_t *reply, const char *fmt, va_list ap) {
+  bson_t *doc = parse_text(fmt, ap);
   bool ok = raw_run(r, db, doc, reply);
   bson_destroy(doc);
-  free(text);
   return ok;
+}
+
+void raw_start(struct raw *r, const char *db, const char *fmt, ...) {
+  va_list ap;
+  va_start(ap, fmt);
+  bson_t *doc = parse_text(fmt, ap);
+  va_end(ap);
+  raw_send(r, db, doc, 0);
+  bson_destroy(doc);
 }
 
 bool raw_command(struct raw *r, const char *db, bson_t *reply, const char *fmt, ...) {

@@ -19,6 +19,8 @@ int raw_code(struct raw *r, const char *db, const char *fmt, ...)
 int64_t raw_count(struct raw *r, const char *db, const char *coll, const char *filter); // of documents, by reading them
 bool raw_run(struct raw *r, const char *db, const bson_t *command, bson_t *reply);
 void raw_send(struct raw *r, const char *db, const bson_t *command, uint32_t flags);
+// Sends a command as raw_command() does, and leaves its reply to raw_receive().
+void raw_start(struct raw *r, const char *db, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
 // false: nothing within `ms`, or the connection has ended.
 bool raw_receive(struct raw *r, int ms, bson_t *reply, uint32_t *flags, int32_t *id, int32_t *response_to);
 

@@ -122,16 +122,10 @@ static void no_write_behind_the_critical_section(void **state) {
   static const char let_in[] = "hangAfterVersionCheckOfWrite";
   const struct process *donor = &cluster.shards[0];
   struct pending move;
-  char text[400];
   bson_t reply;
   reset(true);
-  (void)snprintf(text, sizeof text, "{" INCREMENT "," FIRST "}", ++number);
-  for (char *at = text; *at; at++)
-    if (*at == '\'') *at = '"';
-  bson_t *statement = bson_new_from_json((const uint8_t *)text, -1, NULL);
   int64_t before = point_set(donor, let_in, "alwaysOn");
-  raw_send(&a, "db", statement, 0);
-  bson_destroy(statement);
+  raw_start(&a, "db", "{" INCREMENT "," FIRST "}", ++number);
   point_wait(donor, let_in, before);
   pending_start_until(&move, &cluster.routers[1], MOVE, donor, "moveChunkHangAtStep5");
   point_set(donor, let_in, "off");

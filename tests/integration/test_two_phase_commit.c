@@ -12,10 +12,11 @@
 
 #include <cmocka.h>
 
+#include "common/bson/doc.h"
 #include "tests/integration/pending.h"
 #include "tests/integration/raw.h"
 
-enum { LOCK_TIMEOUT = 24, TIMED_OUT = 50, NO_SUCH = 251, PREPARED = 267, MOVED = 272 };
+enum { LOCK_TIMEOUT = 24, TIMED_OUT = 50, TOO_OLD = 225, NO_SUCH = 251, PREPARED = 267, MOVED = 272 };
 
 static struct cluster cluster;
 static struct raw shard[2];
@@ -188,6 +189,46 @@ static void test_session_goes_on(void **state) {
   assert_int_equal(value_on(1, ""), 5);
 }
 
+static void await_comment(struct raw *on, const char *comment) {
+  for (int64_t end = now_ms() + 30000, found = -1; found < 0; wait_ms(5)) {
+    bson_t reply;
+    assert_true(now_ms() < end);
+    assert_true(raw_command(on, "admin", &reply, "{'currentOp':1,'command.comment':'%s'}", comment));
+    found = reply_i64(&reply, "inprog.0.opid");
+    bson_destroy(&reply);
+  }
+}
+
+// A snapshot's first statement waits for what is prepared, and its client goes on without it. If it began then, nobody
+// could end it, and it would keep its locks.
+static void test_overtaken_while_it_begins(void **state) {
+  struct raw late = raw_dial(&cluster.shards[1]);
+  bson_t reply;
+  uint64_t time;
+  reset();
+  int s = begin(), overtaken = ++sessions;
+  assert_true(
+      raw_command(&shard[1], "admin", &reply, "{'prepareTransaction':1,'coordinator':'none',%s}", of(s, false)));
+  assert_true(doc_timestamp(&reply, "prepareTimestamp", &time));
+  bson_destroy(&reply);
+  raw_start(&late, "db",
+            "{'update':'bank','updates':[{'q':{'_id':2},'u':{'n':1},'upsert':true}],'comment':'late','readConcern':"
+            "{'level':'snapshot','atClusterTime':{'$timestamp':{'t':%u,'i':%u}}},%s}",
+            (unsigned)(time >> 32), (unsigned)time, of(overtaken, true));
+  await_comment(&shard[1], "late");
+  assert_int_equal(raw_code(&shard[1], "db",
+                            "{'insert':'bank','documents':[{'_id':3}],'txnNumber':{'$numberLong':'2'},"
+                            "'lsid':{'id':{'$binary':{'base64':'AAAAAAAAAAAAAAAAB%04dA==','subType':'04'}}}}",
+                            overtaken),
+                   0);
+  for (int i = 0; i < 2; i++)
+    assert_int_equal(raw_code(&shard[i], "admin", "{'abortTransaction':1,'decided':true,%s}", of(s, false)), 0);
+  assert_true(raw_receive(&late, 30000, &reply, NULL, NULL, NULL));
+  assert_int_equal(reply_i64(&reply, "code"), TOO_OLD);
+  bson_destroy(&reply);
+  raw_close(&late);
+}
+
 // Others may have to ask it what became of a transaction, also when it has no data any more.
 static void test_coordinator_stays(void **state) {
   mongoc_client_t *router = client_of(&cluster.routers[0]);
@@ -287,15 +328,11 @@ static void test_moves(void **state) {
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_commits_on_both),
-      cmocka_unit_test(test_aborts_on_both),
-      cmocka_unit_test(test_prepared_and_killed),
-      cmocka_unit_test(test_moves),
-      cmocka_unit_test(test_coordinator_lost),
-      cmocka_unit_test(test_old_while_committed),
-      cmocka_unit_test(test_session_goes_on),
-      cmocka_unit_test(test_prepared_creation),
-      cmocka_unit_test(test_prepared_beside_half_a_range),
+      cmocka_unit_test(test_commits_on_both),     cmocka_unit_test(test_aborts_on_both),
+      cmocka_unit_test(test_prepared_and_killed), cmocka_unit_test(test_moves),
+      cmocka_unit_test(test_coordinator_lost),    cmocka_unit_test(test_old_while_committed),
+      cmocka_unit_test(test_session_goes_on),     cmocka_unit_test(test_overtaken_while_it_begins),
+      cmocka_unit_test(test_prepared_creation),   cmocka_unit_test(test_prepared_beside_half_a_range),
       cmocka_unit_test(test_coordinator_stays), // the last: sh1 is gone then
   };
   int failed = cmocka_run_group_tests(tests, start_cluster, end_cluster);

@@ -202,6 +202,16 @@ static bool await_decision(struct request *r, struct transaction **t, struct err
   return !*t || (*t)->state != TRANSACTION_PREPARED;
 }
 
+// Others ran while it waited for its time: the session may have gone on, and the office may be lost.
+static bool may_still_begin(const struct request *r, struct error *err) {
+  const struct node *n = request_node(r);
+  const struct transaction *t = transaction_find(n, r->lsid);
+  if (!repl_in_office(n->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
+  if (!may_begin(r, t, newest_number(r, t), err)) return false;
+  return !t || (!t->user && !t->arena) ||
+         error_set(err, ERR_ConflictingOperationInProgress, "The session has begun another transaction meanwhile");
+}
+
 static struct transaction *begin(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   struct transaction *t;
@@ -211,11 +221,8 @@ static struct transaction *begin(struct request *r, struct error *err) {
   // invariant: what was committed at a snapshot's time is in it (prepared.h). Later ones get a later time.
   if (!node_await_times(r, err)) return NULL;
   if (r->at_cluster_time && !prepared_await(r->op, n, NULL, r->at_cluster_time, err)) return NULL;
+  if (!may_still_begin(r, err)) return NULL;
   t = find_or_make(n, r->lsid);
-  if (t->user || t->arena) { // others ran
-    error_set(err, ERR_ConflictingOperationInProgress, "The session has begun another transaction meanwhile");
-    return NULL;
-  }
   open_anew(t, r->txn_number);
   bson_t client;
   t->for_client = r->has_shard_version && doc_doc(r->body, "forClient", &client);
