@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/utsname.h>
 #include <unistd.h>
+#include <uv.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
@@ -114,27 +115,55 @@ static bool build_info_run(struct request *r, bson_t *reply, struct error *err) 
   return true;
 }
 
-static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
-  struct utsname u = {0};
-  (void)uname(&u);
-  int64_t pages = sysconf(_SC_PHYS_PAGES), page = sysconf(_SC_PAGESIZE);
+// The value in the first line of a system's file that begins with `key`, without what stands around it; "" = none.
+static const char *system_fact(struct arena *a, const char *path, const char *key) {
+  FILE *f = fopen(path, "re");
+  char line[256];
+  bool found = false;
+  while (f && !found && fgets(line, sizeof line, f)) found = !strncmp(line, key, strlen(key));
+  if (f) (void)fclose(f);
+  if (!found) return "";
+  char *value = line + strlen(key);
+  value += strspn(value, " \t:\"");
+  value[strcspn(value, "\"\n")] = 0;
+  return bson_utf8_validate(value, strlen(value), false) ? arena_strdup(a, value) : "";
+}
+
+static void append_system(const struct utsname *u, bson_t *reply) {
+  uint64_t memory = uv_get_total_memory(), limit = uv_get_constrained_memory();
   bson_t child;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "system", &child);
   BSON_APPEND_DATE_TIME(&child, "currentTime", clock_wall_ms());
-  BSON_APPEND_UTF8(&child, "hostname", u.nodename);
+  BSON_APPEND_UTF8(&child, "hostname", u->nodename);
   BSON_APPEND_INT32(&child, "cpuAddrSize", 64);
-  BSON_APPEND_INT64(&child, "memSizeMB", pages * page / (1024 * 1024));
+  BSON_APPEND_INT64(&child, "memSizeMB", (int64_t)(memory >> 20));
+  BSON_APPEND_INT64(&child, "memLimitMB", (int64_t)((limit && limit < memory ? limit : memory) >> 20));
   BSON_APPEND_INT32(&child, "numCores", (int32_t)sysconf(_SC_NPROCESSORS_ONLN));
-  BSON_APPEND_UTF8(&child, "cpuArch", u.machine);
+  BSON_APPEND_INT32(&child, "numCoresAvailableToProcess", (int32_t)uv_available_parallelism());
+  BSON_APPEND_UTF8(&child, "cpuArch", u->machine);
   BSON_APPEND_BOOL(&child, "numaEnabled", false);
   bson_append_document_end(reply, &child);
+}
+
+static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
+  struct arena *a = r->op->arena;
+  struct utsname u = {0};
+  (void)uname(&u);
+  append_system(&u, reply);
+  bson_t child;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "os", &child);
   BSON_APPEND_UTF8(&child, "type", u.sysname);
-  BSON_APPEND_UTF8(&child, "name", u.version);
-  BSON_APPEND_UTF8(&child, "version", u.release);
+  BSON_APPEND_UTF8(&child, "name", system_fact(a, "/etc/os-release", "NAME="));
+  BSON_APPEND_UTF8(&child, "version", system_fact(a, "/etc/os-release", "VERSION_ID="));
   bson_append_document_end(reply, &child);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "extra", &child);
-  BSON_APPEND_INT64(&child, "pageSize", page);
+  BSON_APPEND_UTF8(&child, "versionString", arena_printf(a, "%s version %s %s", u.sysname, u.release, u.version));
+  BSON_APPEND_UTF8(&child, "kernelVersion", u.release);
+  BSON_APPEND_UTF8(&child, "cpuString", system_fact(a, "/proc/cpuinfo", "model name"));
+  BSON_APPEND_UTF8(&child, "cpuFrequencyMHz", system_fact(a, "/proc/cpuinfo", "cpu MHz"));
+  BSON_APPEND_INT64(&child, "pageSize", sysconf(_SC_PAGESIZE));
+  BSON_APPEND_INT64(&child, "numPages", sysconf(_SC_PHYS_PAGES));
+  BSON_APPEND_INT64(&child, "maxOpenFiles", sysconf(_SC_OPEN_MAX));
   bson_append_document_end(reply, &child);
   return true;
 }

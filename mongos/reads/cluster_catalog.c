@@ -7,9 +7,9 @@
 
 struct catalog_listing {
   struct request *r;
-  bool shards, balancing; // wanted
-  int64_t chunk_mb;       // where a collection has no size of its own
-  const char *primary;    // of the database that is being listed
+  bool shards, tracked, balancing; // wanted
+  int64_t chunk_mb;                // where a collection has no size of its own
+  const char *primary;             // of the database that is being listed
   bson_t *rows;
   uint32_t n;
 };
@@ -19,6 +19,7 @@ static bool read_options(const bson_t *options, struct catalog_listing *l, struc
   for (bool more = bson_iter_init(&it, options); more && bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
     bool *wanted = !strcmp(name, "shards")                   ? &l->shards
+                   : !strcmp(name, "tracked")                ? &l->tracked
                    : !strcmp(name, "balancingConfiguration") ? &l->balancing
                                                              : NULL;
     if (wanted == NULL)
@@ -93,6 +94,7 @@ static bool append_collection(struct catalog_listing *l, const char *db, const b
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
     if (doc_get(listed, fields[i], &it)) doc_append_iter(row, NULL, &it);
   BSON_APPEND_BOOL(row, "sharded", sharded);
+  if (l->tracked) BSON_APPEND_BOOL(row, "tracked", tracked != NULL);
   if (sharded && doc_doc(tracked, "key", &key)) BSON_APPEND_DOCUMENT(row, "shardKey", &key);
   if (l->shards && !append_shards(l, tracked, row, err)) return false;
   if (l->balancing && sharded) append_balancing(l, tracked, row);

@@ -286,10 +286,11 @@ static void the_catalog_is_listed(void **state) {
   for (size_t i = 0; i < 2; i++) {
     must_answer(
         c, asked[i], &reply,
-        "{'aggregate':1,'cursor':{},'pipeline':[{'$listClusterCatalog':{'shards':true,"
+        "{'aggregate':1,'cursor':{},'pipeline':[{'$listClusterCatalog':{'shards':true,'tracked':true,"
         "'balancingConfiguration':true}},{'$match':{'db':'ops'}},{'$sort':{'ns':1}},{'$project':{'plain':{'$eq':["
         "'$ns','ops.plain']},'shards':{'$size':'$shards'},'chunkSize':1,'key':{'$eq':['$shardKey',{'_id':"
-        "'hashed'}]},'sharded':1}},{'$match':{'$or':[{'plain':true,'sharded':false,'shards':1},{'sharded':true,"
+        "'hashed'}]},'sharded':1,'tracked':1}},"
+        "{'$match':{'$or':[{'plain':true,'sharded':false,'tracked':false,'shards':1},{'sharded':true,'tracked':true,"
         "'shards':2,'key':true,'chunkSize':128}]}},{'$count':'n'}]}");
     assert_int_equal(reply_i64(&reply, "cursor.firstBatch.0.n"), 2);
     bson_destroy(&reply);

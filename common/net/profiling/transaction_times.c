@@ -2,10 +2,12 @@
 #include "common/net/profiling/transaction_times.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/profiling/client.h"
 #include "common/net/server/server.h"
 
 void transaction_times_begin(struct transaction_times *t) {
@@ -15,6 +17,9 @@ void transaction_times_begin(struct transaction_times *t) {
 void transaction_times_use(struct transaction_times *t, const struct request *r) {
   t->since_us = clock_mono_us();
   if (!r->conn) return;
+  const char *application = t->connection ? NULL : client_application(r); // the first statement's
+  if (application && strlen(application) < sizeof t->application)
+    (void)snprintf(t->application, sizeof t->application, "%s", application);
   t->connection = connection_id(r->conn);
   (void)snprintf(t->client, sizeof t->client, "%s", connection_remote(r->conn));
 }
@@ -71,6 +76,7 @@ void transaction_append_idle(bson_t *array, uint32_t *n, const char *host, const
   BSON_APPEND_UTF8(&doc, "desc", "inactive transaction");
   BSON_APPEND_UTF8(&doc, "client", t->client);
   doc_append_num(&doc, "connectionId", (int64_t)t->connection);
+  if (t->application[0]) BSON_APPEND_UTF8(&doc, "appName", t->application);
   BSON_APPEND_DOCUMENT(&doc, "lsid", lsid);
   BSON_APPEND_DOCUMENT(&doc, "transaction", transaction);
   BSON_APPEND_BOOL(&doc, "waitingForLock", false);

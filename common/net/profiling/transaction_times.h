@@ -13,6 +13,7 @@ struct transaction_times {
   int64_t since_us;    // a command uses it since then; 0 = idle
   uint64_t connection; // of the last command; 0 = none
   char client[64];
+  char application[129]; // its appName, which has 128 bytes at most; empty = none
 };
 
 void transaction_times_begin(struct transaction_times *t);

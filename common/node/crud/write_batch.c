@@ -447,6 +447,7 @@ void batch_reply(struct batch *b, bson_t *reply) {
   uint64_t index = write_last_index(b->w);
   if (!b->transaction) node_write_concern(b->r, index ? index : repl_last_applied(b->n->repl).index, reply);
   if (b->n_retried) BSON_APPEND_ARRAY(reply, "retriedStmtIds", b->retried);
+  if (b->n_retried) transactions_count_retry(b->n, b->n_retried);
   struct collection *c = store_collection(b->n->store, b->ns);
   if (c) usage_count(b->n, c->uuid, USAGE_WRITE, clock_mono_us() - b->started_us);
 }

@@ -51,6 +51,7 @@ struct transactions {
   struct map *client_writes; // session -> not NULL: prepared ones of routers, for clients' writes, and some that were
   int64_t started, committed, aborted;
   int64_t prepared, prepared_committed, prepared_aborted;
+  int64_t retried_commands, retried_statements; // of retryable writes, which MongoDB counts here
 };
 
 struct transaction *transaction_find(const struct node *n, const uint8_t lsid[16]); // the session's last one, or NULL

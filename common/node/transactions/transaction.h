@@ -39,6 +39,9 @@ bool transaction_has_room(const struct transaction *t, struct error *err);
 // A statement's error that is in the reply of a command which succeeds (writeErrors) ends the transaction, too.
 void transaction_fail(struct transaction *t);
 
+// A retryable write has answered so many of its statements from their records.
+void transactions_count_retry(struct node *n, uint32_t statements);
+
 void transactions_tick(struct node *n);                                     // ends those whose time is over
 void transactions_kill_session(struct node *n, const uint8_t lsid[16]);     // NULL: of all sessions
 void transactions_status(const struct node *n, bson_t *out);                // `transactions` of serverStatus

@@ -84,10 +84,17 @@ static bool count_one(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
+void transactions_count_retry(struct node *n, uint32_t statements) {
+  n->own->transactions->retried_commands++;
+  n->own->transactions->retried_statements += statements;
+}
+
 void transactions_status(const struct node *n, bson_t *out) {
   const struct transactions *all = n->own->transactions;
   struct counts open = {0};
   map_each(all->by_lsid, count_one, &open);
+  BSON_APPEND_INT64(out, "retriedCommandsCount", all->retried_commands);
+  BSON_APPEND_INT64(out, "retriedStatementsCount", all->retried_statements);
   BSON_APPEND_INT64(out, "currentActive", open.active);
   BSON_APPEND_INT64(out, "currentInactive", open.inactive);
   BSON_APPEND_INT64(out, "currentOpen", open.active + open.inactive);

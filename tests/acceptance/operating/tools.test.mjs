@@ -19,7 +19,7 @@ test('of every daemon', async () => {
     await answers(client, { getCmdLineOpts: '1' }, ['parsed/net/port', `parsed/sharding/${client === router ? 'configDB' : 'clusterRole'}`]);
     await answers(client, { getParameter: 1, featureCompatibilityVersion: 1 }, ['featureCompatibilityVersion/version']);
     await answers(client, { connectionStatus: 1, showPrivileges: true }, ['authInfo/authenticatedUserPrivileges']);
-    await answers(client, { hostInfo: 1 }, ['system/numCores']);
+    await answers(client, { hostInfo: 1 }, ['system/numCores', 'system/memLimitMB', 'extra/kernelVersion', 'extra/cpuFrequencyMHz', 'extra/maxOpenFiles']);
     await answers(client, { currentOp: true, active: true, microsecs_running: { $gte: 0 } }, ['inprog/0/opid']);
     for (const { name } of (await client.db('admin').command({ listDatabases: 1, nameOnly: true })).databases) {
       const db = client.db(name);
@@ -50,6 +50,18 @@ test('$collStats counts scans, and latencies by size', async () => {
   has(queryExecStats.collectionScans, { total: before + 2, nonTailable: before + 2 });
   assert.equal(reads.histogram.reduce((sum, bucket) => sum + bucket.count, 0), reads.ops);
 });
+
+test('an idle transaction is found by its application', () => router.withSession(session => session.withTransaction(async () => {
+  await c.updateOne({ _id: 1 }, { $set: { held: true } }, { session });
+  for (const localOps of [false, true])
+    assert.equal((await admin.aggregate([{ $currentOp: { localOps } }, { $match: { type: 'idleSession', appName: 'shop' } }]).toArray()).length, 1);
+})));
+
+test('writes that were sent again are counted', () => shard.withSession(async session => {
+  const insert = { insert: 'twice', documents: [{ _id: 1 }, { _id: 2 }], txnNumber: 1n };
+  for (let i = 0; i < 2; i++) await shard.db('seen').command(insert, { session });
+  has((await shard.db('admin').command({ serverStatus: 1 })).transactions, { retriedCommandsCount: 1, retriedStatementsCount: 2 });
+}));
 
 test('commandHelp tells of a command and does not give it', async () => {
   for (const client of [router, shard]) assert.match((await client.db('seen').command({ drop: 'c', help: true })).help, /^help for: drop /);
