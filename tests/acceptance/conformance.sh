@@ -2,7 +2,7 @@
 # The drivers' cross-language test data against a local cluster: tests/acceptance/conformance.sh RUNNER BIN
 #
 # RUNNER: the folder with run.mjs and data/. BIN: the daemons. Failures that are listed in conformance-known.txt beside this
-# script are features that are refused by name; any other failure, and a listed test that passes, fails the run.
+# script have their reasons there; any other failure, and a listed test that passes, fails the run.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 runner=$(realpath "$1")
@@ -48,18 +48,19 @@ for at in $((port + 6)) $((port + 7)); do
   done
 done
 
-# Some are for a replica set only.
+# Some are for a replica set only, and some for a client that logs in.
 mkdir "$work/member"
+(umask 077 && head -c 30 /dev/urandom | base64 >"$work/key")
 "$bin/shardd" --port $((port + 5)) --dbpath "$work/member" --replSet rs --initiate "127.0.0.1:$((port + 5))" \
-  --setParameter enableTestCommands=true >"$work/member.out" 2>&1 &
+  --keyFile "$work/key" --setParameter enableTestCommands=true >"$work/member.out" 2>&1 &
 daemons+=($!)
 
 # The runner finds its modules beside itself, and its own folder may be read-only, which the copy must not be.
 cp -r "$runner"/{run.mjs,lib,data,package.json,driver-deviations.json} "$work/"
 chmod -R u+w "$work"
 ln -s "$PWD/tests/node_modules" "$work/node_modules"
-run() { # URI SUITES
-  "$(tests/node.sh)" "$work/run.mjs" --uri "$1" --suite "$2" \
+run() { # URI SUITES [OPTION...]
+  "$(tests/node.sh)" "$work/run.mjs" --uri "$1" --suite "${@:2}" \
     --known tests/acceptance/conformance-known.txt --timeout-ms 60000 >"$work/report" || { cat "$work/report" && exit 1; }
   grep '^deployment\|^suite' "$work/report"
   tail -n 1 "$work/report"
@@ -68,4 +69,10 @@ routers=mongodb://127.0.0.1:$((port + 6)),127.0.0.1:$((port + 7))
 run "$routers" "$suites"
 # A monitor that streams asks again after 50 ms. If a test's fail point meets that, the driver labels no error any more.
 run "$routers/?serverMonitoringMode=poll" transactions
-run "mongodb://127.0.0.1:$((port + 5))/?replicaSet=rs" retryable-writes,transactions-convenient-api
+
+member="127.0.0.1:$((port + 5))/?replicaSet=rs"
+NODE_PATH=tests/node_modules "$(tests/node.sh)" -e "const client = new (require('mongodb').MongoClient)('mongodb://$member');
+  client.db('admin').command({ createUser: 'root', pwd: 'secret', roles: ['root'] }).finally(() => client.close());"
+run "mongodb://root:secret@$member" change-streams,retryable-writes,transactions-convenient-api
+run "mongodb://root:secret@$member" retryable-reads --file handshakeError.json
+run "mongodb://root:secret@$member" transactions --file '*-repl.json'
