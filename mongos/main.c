@@ -76,7 +76,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   client_note(r, rt->host_port);
   default_max_time_apply(rt->default_max_time_ms, r);
   if (rt->watched) view_request_begins(rt->view, r);
-  if (r->has_lsid && !logical_sessions_use(rt->sessions, r->lsid, err)) return false;
+  if (r->has_lsid && !logical_sessions_use(rt->sessions, r, r->lsid, err)) return false;
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   }
@@ -224,6 +224,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->spill_files = spill_files_new(rt->arena, rt->loop, NULL, &rt->parameters);
   rt->ordered_together = true;
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);
+  rt->sessions = logical_sessions_new(&rt->parameters);
   rt->auth = router_auth_new(rt);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
   rt->remotes = remotes_new(rt->loop, "mongos");
@@ -235,7 +236,6 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   routing_cache_follow(rt->cache, rt->shards);
   if (!wait_for_config_servers(op, rt, err)) return false;
   if (!add_shards(op, rt, shards, err)) return false;
-  rt->sessions = logical_sessions_new();
   rt->sampler = sampler_new(rt);
   rt->cursors = router_cursors_new(rt);
   rt->transactions = transactions_new(rt);

@@ -79,7 +79,7 @@ static inline struct router *router_of(const struct request *r) {
   return r->daemon;
 }
 
-// Starts the fiber that keeps this router's row in config.mongos.
+// Starts the fibers that keep this router's row in config.mongos, and the records of its sessions.
 void uptime_start(struct router *rt);
 // Makes sure that these replica sets (a list that ends with NULL) are shards; waits for those that are not ready.
 bool add_shards(struct operation *op, struct router *rt, const char *const *connection_strings, struct error *err);

@@ -21,7 +21,10 @@ static bool run_end_sessions(struct request *r, bson_t *reply, struct error *err
   session_id *ids;
   size_t n;
   if (!session_ids_of(r, &ids, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) forget(router_of(r), ids[i]);
+  for (size_t i = 0; i < n; i++) {
+    forget(router_of(r), ids[i]);
+    logical_sessions_remove_record(router_of(r)->sessions, ids[i]);
+  }
   return true;
 }
 
@@ -30,7 +33,7 @@ static bool run_refresh_sessions(struct request *r, bson_t *reply, struct error 
   size_t n;
   if (!session_ids_of(r, &ids, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {
-    if (!logical_sessions_use(router_of(r)->sessions, ids[i], err)) return false;
+    if (!logical_sessions_use(router_of(r)->sessions, r, ids[i], err)) return false;
   }
   return true;
 }

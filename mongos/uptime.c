@@ -1,10 +1,11 @@
-// What a router tells and asks the config servers on its own: its row in config.mongos, defaults and shards that others
-// have changed, and the shards of --addShards.
+// What a router tells and asks the config servers on its own: its row in config.mongos, its sessions, defaults and
+// shards that others have changed, and the shards of --addShards.
 #include <string.h>
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/logical_sessions.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/shard_call.h"
@@ -60,7 +61,18 @@ static void uptime_run(struct operation *op, void *arg) {
   } while (op_sleep(op, UPTIME_PERIOD_MS, &err));
 }
 
+static bool call_for_sessions(struct operation *op, void *ctx, const bson_t *command, const bson_t **reply,
+                              struct error *err) {
+  return config_call(op, ctx, "config", command, true, reply, err);
+}
+
+static void record_sessions(struct operation *op, void *arg) {
+  struct router *rt = arg;
+  logical_sessions_keep_records(op, rt->sessions, call_for_sessions, rt);
+}
+
 void uptime_start(struct router *rt) {
+  operation_start(rt->loop, "LogicalSessionCacheRefresh", record_sessions, rt);
   operation_start(rt->loop, "uptime", uptime_run, rt);
 }
 

@@ -53,7 +53,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   }
   if (!has_own_counter(r->command->name)) n->own->ops.command++;
   rw_defaults_apply(n, r);
-  if (r->has_lsid && !logical_sessions_use(n->sessions, r->lsid, err)) return false;
+  if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
   if (n->own->standalone && !strncmp(r->command->name, "replSet", 7))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
   return fail_command_before(n->fail_command, r, err) && maintenance_admit(r, err) && state_allows(n, r, err) &&

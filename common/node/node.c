@@ -7,6 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
 #include "common/net/process_commands.h"
 #include "common/net/profiling/profile.h"
@@ -33,6 +34,7 @@ enum {
   SHUTDOWN_GRACE_MS = 5000, // for replies on their way out
   MAX_SIZE_KB = 16 << 20,   // of storeCacheSizeKB and logSizeKB
   OPLOG_MB = 256,
+  RECORDS_TIMEOUT_MS = 60000,
 };
 
 static const struct command *const node_tables[] = {
@@ -55,6 +57,25 @@ static void tick(struct operation *op, void *arg) {
     if (i % DEFAULTS_TICKS == 0) rw_defaults_load(n);
     if (i % DEFAULTS_TICKS == 0) maintenance_tick(n);
   }
+}
+
+// On the set's primary, which may be another member.
+static bool call_for_sessions(struct operation *op, void *ctx, const bson_t *command, const bson_t **reply,
+                              struct error *err) {
+  struct node *n = ctx;
+  bson_t *answer = arena_bson(op->arena), *hello = arena_bson(op->arena);
+  *reply = answer;
+  if (repl_in_office(n->repl)) return dispatch_local(n->dispatcher, op, "config", command, answer, err);
+  repl_hello(n->repl, hello);
+  const char *primary = doc_str(hello, "primary", NULL);
+  struct remote_command call = {.db = "config", .body = command, .timeout_ms = RECORDS_TIMEOUT_MS};
+  return primary ? remote_call(op, n->remotes, primary, &call, reply, err)
+                 : error_set(err, ERR_NotWritablePrimary, "no primary is known");
+}
+
+static void record_sessions(struct operation *op, void *arg) {
+  struct node *n = arg;
+  logical_sessions_keep_records(op, n->sessions, call_for_sessions, n);
 }
 
 // --- hooks of the layers below ---
@@ -176,7 +197,7 @@ static void make_private(struct node *n, const struct node_options *o) {
   topology_init(&n->own->topology);
   n->started_ms = clock_mono_ms();
   n->cursors = cursors_new(&n->parameters);
-  n->sessions = logical_sessions_new();
+  n->sessions = logical_sessions_new(&n->parameters);
 }
 
 // A standalone is the only member of a set that nobody hears of. Clients may write to it as soon as it listens.
@@ -215,6 +236,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   n->server = server_listen(l, &listen, on_request, n->dispatcher, err);
   if (!n->server) return false;
   node_background(n, "timer", tick, n);
+  node_background(n, "LogicalSessionCacheRefresh", record_sessions, n);
   ttl_monitor_start(n->own->ttl);
   size_t members;
   const char *const *hosts = node_initiate_hosts(n->own->arena, o->options, &members);

@@ -103,6 +103,7 @@ static bool rows_of(struct request *r, const bson_t *stages, const char *stage, 
     return query_stats_list(dispatcher_profile(router_of(r)->dispatcher)->queries, r, argument, array, err) &&
            rows_of_array(r->op->arena, array, out);
   }
+  if (strcmp(stage, "$listSessions") == 0) return sessions_only_there(err);
   if (strcmp(stage, "$listLocalSessions") == 0) {
     bson_t *array = arena_bson(r->op->arena);
     logical_sessions_append(router_of(r)->sessions, array);

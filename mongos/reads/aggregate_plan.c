@@ -4,6 +4,7 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/net/logical_sessions.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/forward.h"
 
@@ -55,6 +56,9 @@ bool aggregate_plan(struct arena *a, const bson_t *stages, const bson_t *let, co
   out->writes = pipeline_writes(p);
   out->initial = pipeline_initial_stage(p, &out->initial_argument);
   if (out->initial != NULL) {
+    if (strcmp(out->initial, "$listSessions") == 0) return sessions_only_there(err);
+    if (strcmp(out->initial, "$listLocalSessions") == 0)
+      return error_set(err, ERR_InvalidNamespace, "%s must be run against a database: {aggregate: 1}", out->initial);
     if (!produced_by_shards(out->initial)) return refuse(out->initial, "what it gives is not in the collection", err);
     out->filter = arena_bson(a);
     out->split.shards = first_only(a, stages);

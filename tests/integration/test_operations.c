@@ -15,7 +15,14 @@
 #include "tests/integration/harness.h"
 #include "tests/integration/raw.h"
 
-enum { BAD_VALUE = 2, CURSOR_NOT_FOUND = 43, MAX_TIME_EXPIRED = 50, INTERRUPTED = 11601, DOCUMENTS = 2000 };
+enum {
+  BAD_VALUE = 2,
+  CURSOR_NOT_FOUND = 43,
+  MAX_TIME_EXPIRED = 50,
+  INVALID_NAMESPACE = 73,
+  INTERRUPTED = 11601,
+  DOCUMENTS = 2000
+};
 
 // A filter that takes about a millisecond a document, and one that takes a hundred.
 #define SLOW SLOW_BY("3000")
@@ -301,13 +308,59 @@ static void the_catalog_is_listed(void **state) {
   mongoc_client_destroy(c);
 }
 
+// How many recorded sessions the stage lists of the one that SESSION("55") names.
+static int64_t listed(struct raw *c, const char *options) {
+  bson_t reply;
+  assert_true(raw_command(c, "config", &reply,
+                          "{'aggregate':'system.sessions','cursor':{},'pipeline':[{'$listSessions':%s},{'$match':{"
+                          "'_id.id':{'$uuid':'00000000-0000-4000-8000-000000000055'},'lastUse':{'$exists':true}}},"
+                          "{'$count':'n'}]}",
+                          options));
+  int64_t n = reply_i64(&reply, "cursor.firstBatch.0.n");
+  bson_destroy(&reply);
+  return n < 0 ? 0 : n;
+}
+
+static void await_listed(struct raw *c, int64_t n) {
+  for (int i = 0; i < 3000 && listed(c, "{}") != n; i++) wait_ms(10);
+  assert_int_equal(listed(c, "{'allUsers':true}"), n);
+}
+
+// By a router on the config servers, by a member in its own set.
+static void sessions_are_recorded(void **state) {
+  struct process *daemons[] = {&cluster.routers[1], &cluster.shards[1]};
+  for (size_t i = 0; i < 2; i++) {
+    struct process *p = daemons[i];
+    size_t len = strlen(p->arguments);
+    assert_int_equal(process_end(p, SIGTERM), 0);
+    (void)snprintf(p->arguments + len, sizeof p->arguments - len, " --setParameter logicalSessionRefreshMillis=20");
+    process_start(p);
+    struct raw conn = raw_dial(p), *c = &conn;
+    assert_int_equal(listed(c, "{}"), 0);
+    assert_int_equal(raw_code(c, "ops", "{'find':'none'," SESSION("55") "}"), 0);
+    await_listed(c, 1);
+    assert_int_equal(listed(c, "{'users':[{'user':'ann','db':'ops'}]}"), 0);
+    assert_int_equal(listed(c, "{'users':[{'user':'ann','db':'ops'},{'user':'','db':''}]}"), 1);
+    bson_t reply;
+    assert_true(raw_command(c, "config", &reply, "{'listIndexes':'system.sessions'}"));
+    assert_int_equal(reply_i64(&reply, "cursor.firstBatch.1.expireAfterSeconds"), 1800);
+    bson_destroy(&reply);
+    assert_int_equal(raw_code(c, "admin", "{'endSessions':[{'id':{'$uuid':'00000000-0000-4000-8000-000000000055'}}]}"),
+                     0);
+    await_listed(c, 0);
+    assert_int_equal(raw_code(c, "config", "{'aggregate':'shards','cursor':{},'pipeline':[{'$listSessions':{}}]}"),
+                     INVALID_NAMESPACE);
+    raw_close(c);
+  }
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(killed_sessions_end_what_runs),   cmocka_unit_test(a_cursor_has_one_time),
       cmocka_unit_test(cursors_live_with_their_session), cmocka_unit_test(an_error_waits_for_nobody),
       cmocka_unit_test(slow_commands_are_logged),        cmocka_unit_test(monitoring_is_answered),
       cmocka_unit_test(the_catalog_is_listed),           cmocka_unit_test(top_counts_by_collection),
-      cmocka_unit_test(partial_results_of_a_new_router),
+      cmocka_unit_test(partial_results_of_a_new_router), cmocka_unit_test(sessions_are_recorded),
   };
   return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -90,11 +90,21 @@ static bool check_operations(struct check *c, const struct step *s) {
   return ((own && here) || need(c, RESOURCE_CLUSTER, "inprog")) && (!own || narrow(c, own_operations_filter(c)));
 }
 
+static bool names_other_users(const struct check *c, const bson_t *spec) {
+  bson_t users, named;
+  bson_iter_t it;
+  for (bool more = doc_doc(spec, "users", &users) && bson_iter_init(&it, &users); more && bson_iter_next(&it);) {
+    iter_doc(&named, &it);
+    if (strcmp(doc_str(&named, "user", ""), c->r->user->user) != 0 ||
+        strcmp(doc_str(&named, "db", ""), c->r->user->db) != 0)
+      return true;
+  }
+  return false;
+}
+
 static bool check_listed_sessions(struct check *c, const struct step *s) {
-  if (doc_has(&s->spec, "users"))
-    return error_set(c->err, ERR_CommandNotSupported, "'users' of %s is not supported: allUsers is", s->name);
-  if (s->leads && !doc_bool(&s->spec, "allUsers", false)) return narrow(c, own_sessions_filter(c, "_id.id"));
-  return need(c, RESOURCE_CLUSTER, "listSessions");
+  bool own = s->leads && !doc_bool(&s->spec, "allUsers", false) && !names_other_users(c, &s->spec);
+  return own ? narrow(c, own_sessions_filter(c, "_id.id")) : need(c, RESOURCE_CLUSTER, "listSessions");
 }
 
 static const struct stage_rule {

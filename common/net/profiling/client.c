@@ -56,6 +56,13 @@ const char *client_application(const struct request *r) {
   return doc_str(&application, "name", NULL);
 }
 
+bool client_is_daemon(const struct request *r) {
+  const bson_t *client = r->conn ? connection_client(r->conn) : NULL;
+  bson_t driver;
+  return !r->conn ||
+         (client && doc_doc(client, "driver", &driver) && !strcmp(doc_str(&driver, "name", ""), "shardlet"));
+}
+
 // As bytes, which a shard validates only when somebody asks for them.
 void client_pass_on(const struct request *r, bson_t *body) {
   const bson_t *client = r->conn ? connection_client(r->conn) : NULL;

@@ -9,6 +9,7 @@
 void client_note(const struct request *r, const char *router);
 bool client_metadata(const struct request *r, bson_t *view); // false: not known
 const char *client_application(const struct request *r);     // the appName of its connection string; NULL = none
+bool client_is_daemon(const struct request *r);              // another one of the cluster, or this one itself
 void client_pass_on(const struct request *r, bson_t *body);  // to a command for a shard
 // Append a command, or one of its fields, for people to read: $client as a document, and no secrets (secrets.h).
 void client_show_command(bson_t *to, const char *name, const bson_t *command);

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/net/logical_sessions.h"
 #include "common/net/reading/foreign_reads.h"
 #include "common/net/reading/spill_files.h"
 #include "common/net/streams/spec.h"
@@ -208,7 +209,9 @@ static bool parse_aggregation(struct request *r, struct arena *a, const bson_t *
 static bool open_source(struct request *r, struct arena *a, const char *ns, struct aggregation *g, struct error *err) {
   bson_value_t argument;
   const char *stage = pipeline_initial_stage(g->pipeline, &argument);
-  if (stage) return open_initial(r, a, ns, stage, &argument, g->vars, g, err);
+  bool of_records = stage && !strcmp(stage, "$listSessions"); // which it filters
+  if (of_records && strcmp(ns, "config." SESSIONS_COLLECTION) != 0) return sessions_only_there(err);
+  if (stage && !of_records) return open_initial(r, a, ns, stage, &argument, g->vars, g, err);
   if (strstr(ns, ".$cmd.aggregate")) {
     return error_set(err, ERR_InvalidNamespace, "{aggregate: 1} is not valid here: a collection is required");
   }

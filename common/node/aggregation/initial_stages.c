@@ -153,10 +153,6 @@ static bool query_stats(struct stage_request *s, struct error *err) {
   return query_stats_list(dispatcher_profile(request_node(s->r)->dispatcher)->queries, s->r, s->value, s->docs, err);
 }
 
-static bool no_documents(struct stage_request *s, struct error *err) {
-  return true; // sessions are made by clients and kept nowhere but in their write records
-}
-
 static bool local_sessions(struct stage_request *s, struct error *err) {
   if (!needs_database(s, "$listLocalSessions", err)) return false;
   logical_sessions_append(request_node(s->r)->sessions, s->docs);
@@ -195,9 +191,13 @@ struct initial_stage {
 };
 
 static const struct initial_stage stages[] = {
-    {"$collStats", coll_stats},   {"$indexStats", index_stats},          {"$currentOp", current_op},
-    {"$queryStats", query_stats}, {"$listSessions", no_documents},       {"$listLocalSessions", local_sessions},
-    {"$documents", documents},    {"$planCacheStats", plan_cache_stats},
+    {"$collStats", coll_stats},
+    {"$indexStats", index_stats},
+    {"$currentOp", current_op},
+    {"$queryStats", query_stats},
+    {"$listLocalSessions", local_sessions},
+    {"$documents", documents},
+    {"$planCacheStats", plan_cache_stats},
 };
 
 bool initial_stage_documents(struct request *r, struct arena *a, const char *ns, const char *stage,

@@ -61,7 +61,10 @@ static bool end_sessions_run(struct request *r, bson_t *reply, struct error *err
   session_id *ids;
   size_t n;
   if (!session_ids_of(r, &ids, &n, err)) return false;
-  for (size_t i = 0; i < n; i++) forget_session(request_node(r), ids[i]);
+  for (size_t i = 0; i < n; i++) {
+    forget_session(request_node(r), ids[i]);
+    logical_sessions_remove_record(request_node(r)->sessions, ids[i]);
+  }
   return true;
 }
 
@@ -87,7 +90,7 @@ static bool refresh_sessions_run(struct request *r, bson_t *reply, struct error 
   size_t n;
   if (!session_ids_of(r, &ids, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {
-    if (!logical_sessions_use(request_node(r)->sessions, ids[i], err)) return false;
+    if (!logical_sessions_use(request_node(r)->sessions, r, ids[i], err)) return false;
   }
   return true;
 }

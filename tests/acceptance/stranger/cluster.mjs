@@ -152,6 +152,12 @@ async function whatIsAnothersStaysTheirs() {
   const sessions = async send => (await works(send('a', aggregate(1, { $listLocalSessions: {} })))).cursor.firstBatch.map(s => ({ id: s._id.id }));
   const shown = await sessions(alice);
   assert.equal(shown.length, 1);
+  const named = { users: [{ user: 'alice', db: 'admin' }] };
+  for (const [db, list] of [['a', spec => aggregate(1, { $listLocalSessions: spec })], ['config', spec => aggregate('system.sessions', { $listSessions: spec })]]) {
+    for (const spec of [{}, named]) await works(alice(db, list(spec)));
+    for (const spec of [{ allUsers: true }, named]) await fails(bob(db, list(spec)));
+  }
+  assert.deepEqual((await admin.aggregate([{ $listLocalSessions: named }]).toArray()).map(s => s.user), [{ name: 'alice@admin' }]);
   for (const guess of [lsid, ...shown]) {
     await fails(bob('a', { find: 'open', ...transaction, lsid: guess }), 251);
     for (const name of ['killSessions', 'endSessions']) await works(bob('admin', { [name]: [guess] }));

@@ -1,7 +1,8 @@
 // Stages whose work is the caller's: those that produce documents themselves ($collStats...), for which the caller's
-// source stands; $documents; and the stages that are refused by name.
+// source stands; $documents; the lists of sessions; and the stages that are refused by name.
 #include <string.h>
 
+#include "common/query/match/match.h"
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/type_names.h"
 
@@ -52,6 +53,67 @@ static bool next_documents(struct stage *s, const bson_t **doc, struct error *er
   const bson_value_t *v = &d->list[d->next++];
   *doc = arena_bson_view(s->scratch, v->value.v_doc.data, v->value.v_doc.data_len);
   return true;
+}
+
+// --- $listSessions, $listLocalSessions: of the caller's documents, those of the users that are named ---
+
+static bool has_type(struct stage_parser *p, const char *path, const bson_iter_t *it, bson_type_t type) {
+  return bson_iter_type(it) == type ||
+         error_set(p->err, ERR_TypeMismatch, "BSON field '%s.%s' is the wrong type '%s', expected type '%s'", path,
+                   bson_iter_key(it), type_name(bson_iter_type(it)), type_name(type));
+}
+
+static bool unknown_field(struct stage_parser *p, const char *path, const bson_iter_t *it) {
+  return error_set(p->err, ERR_IDLUnknownField, "BSON field '%s.%s' is an unknown field.", path, bson_iter_key(it));
+}
+
+// "user@db" of {user, db}, as the sessions have it; null for the two empty names, which stand for nobody.
+static bool add_user(struct stage_parser *p, const char *path, const bson_iter_t *element, bson_t *names) {
+  const char *user = NULL, *db = NULL;
+  bson_iter_t it;
+  if (!has_type(p, path, element, BSON_TYPE_DOCUMENT)) return false;
+  for (bool more = bson_iter_recurse(element, &it); more && bson_iter_next(&it);) {
+    bool is_user = strcmp(bson_iter_key(&it), "user") == 0;
+    if (!is_user && strcmp(bson_iter_key(&it), "db") != 0) return unknown_field(p, path, &it);
+    if (!has_type(p, path, &it, BSON_TYPE_UTF8)) return false;
+    *(is_user ? &user : &db) = bson_iter_utf8(&it, NULL);
+  }
+  if (!user || !db)
+    return error_set(p->err, ERR_IDLFailedToParse, "BSON field '%s.%s' is missing but a required field", path,
+                     user ? "db" : "user");
+  if (!*user && !*db) return BSON_APPEND_NULL(names, bson_iter_key(element));
+  return BSON_APPEND_UTF8(names, bson_iter_key(element), arena_printf(p->arena, "%s@%s", user, db));
+}
+
+// That a user sees only their own without `allUsers` is seen to where users are known (common/auth).
+static bool parse_sessions(struct stage_parser *p, struct stage *s, bool *added) {
+  const char *name = s->type->name;
+  bson_t *names = arena_bson(p->arena), *filter = arena_bson(p->arena);
+  bson_iter_t it, user;
+  bool all = false;
+  if (!value_is_doc(&s->spec))
+    return error_set(p->err, ERR_TypeMismatch, "%s options must be specified in an object, but found: %s", name,
+                     type_name(s->spec.value_type));
+  for (value_iter(&s->spec, &it); bson_iter_next(&it);) {
+    bool is_all = strcmp(bson_iter_key(&it), "allUsers") == 0;
+    if (!is_all && strcmp(bson_iter_key(&it), "users") != 0) return unknown_field(p, name, &it);
+    if (BSON_ITER_HOLDS_NULL(&it)) continue;
+    if (!has_type(p, name, &it, is_all ? BSON_TYPE_BOOL : BSON_TYPE_ARRAY)) return false;
+    if (is_all) all = bson_iter_bool(&it);
+    for (bool more = !is_all && bson_iter_recurse(&it, &user); more && bson_iter_next(&user);)
+      if (!add_user(p, arena_printf(p->arena, "%s.users", name), &user, names)) return false;
+  }
+  if (bson_empty(names)) return true;
+  if (all) return error_set(p->err, ERR_UnsupportedFormat, "%s takes either allUsers or users, not both", name);
+  BCON_APPEND(filter, "user.name", "{", "$in", BCON_ARRAY(names), "}");
+  s->state = match_parse(p->arena, filter, &(struct match_options){0}, p->err);
+  return s->state != NULL;
+}
+
+static bool next_session(struct stage *s, const bson_t **doc, struct error *err) {
+  while (stage_pull(s, doc, err))
+    if (!*doc || !s->state || match_doc(s->state, *doc)) return true;
+  return false;
 }
 
 // --- $collStats, $indexStats: only their arguments are looked at here ---
@@ -115,8 +177,8 @@ const struct stage_type STAGES_EXTERNAL[] = {
     {"$currentOp", .initial = true, .on_router = true},
     {"$shardedDataDistribution", .initial = true, .on_router = true},
     {"$listClusterCatalog", .initial = true, .on_router = true},
-    {"$listLocalSessions", .initial = true, .on_router = true},
-    {"$listSessions", .initial = true},
+    {"$listLocalSessions", parse_sessions, next_session, .initial = true, .on_router = true},
+    {"$listSessions", parse_sessions, next_session, .initial = true},
     {"$collStats", parse_coll_stats, .initial = true},
     {"$indexStats", parse_index_stats, .initial = true},
     {"$planCacheStats", parse_plan_cache_stats, .initial = true},
