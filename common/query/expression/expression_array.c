@@ -3,7 +3,7 @@
 #include "common/query/expression/expression_families.h"
 #include "common/query/type_names.h"
 
-enum { RANGE_MAX_BYTES = DOC_MAX_BYTES }; // of what $range may make: no larger array can be stored or returned
+enum { RANGE_MAX_ELEMENTS = (100 * 1024 * 1024 - 40) / 16 }; // as many as MongoDB fits into 100 MiB
 
 static const char *name_of(const bson_value_t *v) {
   return type_name(v->value_type);
@@ -232,21 +232,15 @@ static bool call_range(const struct expr_call *c, bson_value_t *out) {
   if (!range_number(c, 0, &from) || !range_number(c, 1, &to)) return false;
   if (c->n == 3 && !range_number(c, 2, &step)) return false;
   if (step == 0) return error_set(c->v->err, 34449, "$range requires a non-zero step value");
-  enum { LEAST_BYTES = 7 }; // of an element: type, a name of one digit and its end, the number
-  int64_t count = (to - from) / step;
-  if (count > RANGE_MAX_BYTES / LEAST_BYTES) {
-    return error_set(c->v->err, ERR_ExceededMemoryLimit, "$range would use too much memory, more than %d bytes",
-                     RANGE_MAX_BYTES);
+  if ((to - from) / step > RANGE_MAX_ELEMENTS) {
+    return error_set(c->v->err, ERR_ExceededMemoryLimit, "$range would use too much memory: more than %d elements",
+                     RANGE_MAX_ELEMENTS);
   }
   struct array_builder list;
   array_begin(&list, c->v);
   for (; step > 0 ? from < to : from > to; from += step) {
     bson_value_t v = value_int32((int32_t)from);
     array_add(&list, &v);
-    if (list.doc->len > RANGE_MAX_BYTES) {
-      return error_set(c->v->err, ERR_ExceededMemoryLimit, "$range would use too much memory, more than %d bytes",
-                       RANGE_MAX_BYTES);
-    }
   }
   *out = array_end(&list);
   return true;

@@ -112,6 +112,11 @@ expression({$range: [0, 1000000000]})
 //: Failed to optimize pipeline :: caused by :: $range would use too much memory (16000000040 bytes) and cannot spill to disk. Memory limit: 104857600 bytes
 expression({$size: {$range: [0, 300000]}})
 //= [{_id: 1, v: 300000}]
+expression({$size: {$range: [0, 1500000]}})
+//= [{_id: 1, v: 1500000}]
+expression({$size: {$range: [0, 6553598]}})
+//= error 146 ExceededMemoryLimit
+//: Failed to optimize pipeline :: caused by :: $range would use too much memory (104857608 bytes) and cannot spill to disk. Memory limit: 104857600 bytes
 expression({$range: [0, 10, 0]})
 //= error 34449 Location34449
 //: Failed to optimize pipeline :: caused by :: $range requires a non-zero step value
