@@ -197,6 +197,12 @@ bool shard_key_keeps_unique(const struct shard_key *k, const bson_t *index_key) 
   return true;
 }
 
+bool shard_key_allows_unique(const struct shard_key *k, const bson_t *index_key) {
+  bson_iter_t it;
+  bool by_id = bson_iter_init(&it, index_key) && bson_iter_next(&it) && strcmp(bson_iter_key(&it), "_id") == 0;
+  return by_id || shard_key_keeps_unique(k, index_key);
+}
+
 bool shard_key_check_updated(const bson_t *pattern, const bson_t *doc, struct error *err) {
   bson_iter_t it;
   for (bool more = bson_iter_init(&it, pattern); more && bson_iter_next(&it);) {

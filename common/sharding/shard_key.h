@@ -40,6 +40,8 @@ bool shard_key_leads(const struct shard_key *k, const bson_t *index_key);
 // Whether documents that are equal in these fields lie on the same shard, so that a unique index over them can be kept:
 // names count, not directions or hashes.
 bool shard_key_keeps_unique(const struct shard_key *k, const bson_t *index_key);
+// Whether the collection may have such a unique index: also one that begins with _id, which is as unique as _id is.
+bool shard_key_allows_unique(const struct shard_key *k, const bson_t *index_key);
 
 // A key or a bound as memcmp-able bytes (all shard key fields ascend).
 struct key bound_key(struct arena *a, const bson_t *bound);

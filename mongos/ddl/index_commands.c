@@ -6,10 +6,6 @@
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/forward.h"
 
-static bool is_id_index(const bson_t *key) {
-  return bson_count_keys(key) == 1 && doc_has(key, "_id");
-}
-
 // Uniqueness can be kept over several shards only when equal keys are on the same one.
 static bool check_unique(struct broadcast *b, const struct placement *p, struct error *err) {
   bson_t indexes;
@@ -21,7 +17,7 @@ static bool check_unique(struct broadcast *b, const struct placement *p, struct 
     iter_doc(&spec, &it);
     if (!doc_doc(&spec, "key", &key)) continue; // the shard says what is wrong with it
     bool unique = doc_bool(&spec, "unique", false) || doc_bool(&spec, "prepareUnique", false);
-    if (!unique || is_id_index(&key) || shard_key_keeps_unique(k, &key)) continue;
+    if (!unique || shard_key_allows_unique(k, &key)) continue;
     struct arena *a = b->r->op->arena;
     return error_set(err, ERR_CannotCreateIndex,
                      "cannot create index with 'unique' or 'prepareUnique' option over %s with shard key pattern %s",

@@ -100,12 +100,12 @@ static bool check_options(const struct shard_collection *x, const struct collect
   return true;
 }
 
-// Uniqueness can only be kept within a shard: every unique index must begin with the shard key.
+// Uniqueness can only be kept within a shard: every unique index must begin with the shard key, or _id.
 static bool check_unique_indexes(struct arena *a, const struct shard_collection *x, const struct collection *c,
                                  struct error *err) {
   for (size_t i = 1; x->enforce_uniqueness_check && i < c->n_indexes; i++) {
     const struct index *index = c->indexes[i];
-    if (!index->unique || (!index->form->collation && shard_key_keeps_unique(&x->key, index->key))) continue;
+    if (!index->unique || (!index->form->collation && shard_key_allows_unique(&x->key, index->key))) continue;
     return error_set(
         err, ERR_InvalidOptions,
         "can't shard collection '%s' with unique index on %s and proposed shard key %s. Uniqueness can't be "

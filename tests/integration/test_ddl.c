@@ -140,6 +140,10 @@ static void unique_keys(void **state) {
   assert_int_equal(
       must_fail(a, "shop", "{'createIndexes':'unique','indexes':[{'key':{'x':1},'name':'x','unique':true}]}"), 67);
   must(a, "shop", "{'createIndexes':'unique','indexes':[{'key':{'k':1,'x':1},'name':'kx','unique':true}]}");
+  // So can one that begins with _id, whether it is made before the collection is sharded or after.
+  must(a, "shop", "{'createIndexes':'by_id','indexes':[{'key':{'_id':1,'x':1},'name':'x','unique':true}]}");
+  must(a, "admin", "{'shardCollection':'shop.by_id','key':{'k':'hashed'}}");
+  must(a, "shop", "{'createIndexes':'by_id','indexes':[{'key':{'_id':-1,'y':1},'name':'y','unique':true}]}");
 }
 
 static void split_moved_merged(void **state) {

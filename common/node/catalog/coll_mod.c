@@ -101,7 +101,7 @@ static bool check_prepare(struct ddl *d, const struct collection *c, const struc
   struct arena *a = d->op->arena;
   if (!d->access || !d->access->filtered) return true;
   if (!shard_key_parse(a, c->shard_key, &key, err)) return false;
-  return shard_key_keeps_unique(&key, i->key) ||
+  return shard_key_allows_unique(&key, i->key) ||
          error_set(err, ERR_InvalidOptions,
                    "cannot set 'prepareUnique' for index %s with shard key pattern %s and collation {}",
                    doc_text(a, i->key), doc_text(a, c->shard_key));

@@ -124,8 +124,8 @@ static bool find_existing(struct arena *a, const bson_t *const *there, size_t n,
                                     doc_str(there[same], "name", ""));
 }
 
-// A unique index over a sharded collection can be kept only where the shard key leads it. One that is not sharded may
-// have a key, too: by which it was moved. Without a version check it is a copy of what another shard has.
+// A unique index over a sharded collection can be kept only where the shard key or _id leads it. One that is not
+// sharded may have a key, too: by which it was moved. Without a version check it is a copy of what another shard has.
 static bool check_unique(const struct ddl *d, const struct collection *c, const bson_t *spec, struct error *err) {
   struct arena *a = d->op->arena;
   bool unique = doc_bool(spec, "unique", false) || doc_bool(spec, "prepareUnique", false);
@@ -135,7 +135,7 @@ static bool check_unique(const struct ddl *d, const struct collection *c, const 
   const bson_t *index_key = key_of(a, spec);
   bson_t collation;
   bool simple = !doc_doc(spec, "collation", &collation);
-  if (simple && shard_key_keeps_unique(&key, index_key)) return true;
+  if (simple && shard_key_allows_unique(&key, index_key)) return true;
   return error_set(err, ERR_CannotCreateIndex,
                    "cannot create index with 'unique' or 'prepareUnique' option over %s with shard key pattern %s%s%s",
                    doc_text(a, index_key), doc_text(a, c->shard_key), simple ? "" : " and collation ",
