@@ -47,8 +47,11 @@ static bool run_list_commands(struct request *r, bson_t *reply, struct error *er
   return true;
 }
 
+// Without a code, as MongoDB: shells and tools know a router by `info`.
 static bool run_repl_set_status(struct request *r, bson_t *reply, struct error *err) {
-  return error_set(err, ERR_CommandNotSupported, "%s is not supported through mongos", r->name);
+  BCON_APPEND(reply, "info", "mongos", "ok", BCON_DOUBLE(0), "errmsg",
+              "replSetGetStatus is not supported through mongos");
+  return true;
 }
 
 enum { ASK = CMD_ANY_STATE | CMD_READ, ASK_FIRST = CMD_ANY_STATE | CMD_READ | CMD_OP_QUERY };

@@ -5,6 +5,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/profiling/current_op.h"
 #include "common/net/profiling/profile.h"
 #include "common/net/profiling/query_stats.h"
 #include "common/net/loop/work.h"
@@ -79,10 +80,8 @@ static bool rows_of(struct request *r, const bson_t *stages, const char *stage, 
   if (strcmp(stage, "$documents") == 0) return documents_rows(r->op, r->op->arena, argument, let, out, err);
   if (strcmp(stage, "$shardedDataDistribution") == 0) return distribution_rows(r, argument, out, err);
   if (strcmp(stage, "$currentOp") == 0) {
-    if (!admin_only(r, "$currentOp", ERR_InvalidNamespace, err)) return false;
-    if (argument->value_type != BSON_TYPE_DOCUMENT) {
-      return error_set(err, ERR_FailedToParse, "$currentOp options must be specified in an object");
-    }
+    if (!admin_only(r, "$currentOp", ERR_InvalidNamespace, err) || !current_op_check_options(argument, err))
+      return false;
     bson_t *array = arena_bson(r->op->arena), options;
     doc_view(&options, argument->value.v_doc.data, argument->value.v_doc.data_len);
     return current_operations(r, &options, array, err) && rows_of_array(r->op->arena, array, out);

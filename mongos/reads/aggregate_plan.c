@@ -19,10 +19,6 @@ struct pipeline *aggregate_parse(struct arena *a, const bson_t *stages, const bs
   return p != NULL && pipeline_optimize(p, err) ? p : NULL;
 }
 
-static bool refuse(const char *stage, const char *why, struct error *err) {
-  return error_set(err, ERR_CommandNotSupported, "%s is not supported by this router: %s", stage, why);
-}
-
 static bool produced_by_shards(const char *stage) {
   return strcmp(stage, "$collStats") == 0 || strcmp(stage, "$indexStats") == 0 || strcmp(stage, "$planCacheStats") == 0;
 }
@@ -57,9 +53,8 @@ bool aggregate_plan(struct arena *a, const bson_t *stages, const bson_t *let, co
   out->initial = pipeline_initial_stage(p, &out->initial_argument);
   if (out->initial != NULL) {
     if (strcmp(out->initial, "$listSessions") == 0) return sessions_only_there(err);
-    if (strcmp(out->initial, "$listLocalSessions") == 0)
+    if (!produced_by_shards(out->initial))
       return error_set(err, ERR_InvalidNamespace, "%s must be run against a database: {aggregate: 1}", out->initial);
-    if (!produced_by_shards(out->initial)) return refuse(out->initial, "what it gives is not in the collection", err);
     out->filter = arena_bson(a);
     out->split.shards = first_only(a, stages);
     out->split.merger = without_first(a, stages);

@@ -94,8 +94,16 @@ static void stages(void **state) {
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
     char text[200];
     (void)snprintf(text, sizeof text, "{'aggregate':'c','pipeline':[{'%s':{}}],'cursor':{}}", names[i]);
-    refused(router, &(struct refusal){"shop", text, 115, names[i]});
+    refused(router, &(struct refusal){"shop", text, 31082, names[i]});
   }
+  static const struct refusal table[] = {
+      {"admin", "{'aggregate':1,'pipeline':[{'$querySettings':{}}],'cursor':{}}", 115, "$querySettings"},
+      {"admin", "{'aggregate':1,'pipeline':[{'$currentOp':{'targetAllNodes':true}}],'cursor':{}}", 115,
+       "targetAllNodes"},
+      {"admin", "{'aggregate':1,'pipeline':[{'$currentOp':{'idle':true}}],'cursor':{}}", 40415, "idle"},
+      {"admin", "{'aggregate':1,'pipeline':[{'$currentOp':{'localOps':1}}],'cursor':{}}", 14, "localOps"},
+  };
+  all_refused(router, table, sizeof table / sizeof *table);
 }
 
 static void filters_and_expressions(void **state) {
@@ -113,6 +121,8 @@ static void a_missing_geo_index_is_told_by_its_field(void **state) {
 static void indexes_and_collections(void **state) {
   static const struct refusal table[] = {
       {"shop", "{'create':'x','timeseries':{'timeField':'t'}}", 115, "timeseries"},
+      {"shop", "{'create':'x','storageEngine':{'wiredTiger':{}}}", 115, "storageEngine"},
+      {"shop", "{'createIndexes':'c','indexes':[{'key':{'b':1},'name':'b','bits':3}]}", 67, "bits"},
   };
   all_refused(router, table, sizeof table / sizeof *table);
 }

@@ -262,6 +262,15 @@ static void monitoring_is_answered(void **state) {
   }
 }
 
+static void a_router_has_no_set(void **state) {
+  struct raw c = raw_dial(&cluster.routers[0]);
+  bson_t reply;
+  assert_false(raw_command(&c, "admin", &reply, "{'replSetGetStatus':1}"));
+  assert_string_equal(doc_str(&reply, "info", ""), "mongos");
+  bson_destroy(&reply);
+  raw_close(&c);
+}
+
 // On a shard: routers have no collections.
 static void top_counts_by_collection(void **state) {
   mongoc_client_t *router = client_of(&cluster.routers[0]), *shard = client_of(&cluster.shards[0]);
@@ -360,7 +369,8 @@ int main(void) {
       cmocka_unit_test(cursors_live_with_their_session), cmocka_unit_test(an_error_waits_for_nobody),
       cmocka_unit_test(slow_commands_are_logged),        cmocka_unit_test(monitoring_is_answered),
       cmocka_unit_test(the_catalog_is_listed),           cmocka_unit_test(top_counts_by_collection),
-      cmocka_unit_test(partial_results_of_a_new_router), cmocka_unit_test(sessions_are_recorded),
+      cmocka_unit_test(partial_results_of_a_new_router), cmocka_unit_test(a_router_has_no_set),
+      cmocka_unit_test(sessions_are_recorded),
   };
   return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -8,7 +8,7 @@ import { startShardlet } from './servers.mjs';
 import { Connection } from './wire.mjs';
 
 const page = path.resolve(import.meta.dirname, '../../deploy/features.md'), noReason = 'REASON NEEDED';
-const refusal = (/** @type {any} */ error) => error.code === 115 || /are not supported$/.test(error.message);
+const refusal = (/** @type {any} */ error) => [115, 31082].includes(error.code) || /are not supported$/.test(error.message);
 const stage = (/** @type {object} */ one) => ({ aggregate: 'c', pipeline: [one], cursor: {} });
 const value = (/** @type {unknown} */ v) => stage({ $set: { v } });
 

@@ -13,6 +13,8 @@
 #include "common/net/profiling/report.h"
 #include "common/net/profiling/secrets.h"
 #include "common/net/security/guard.h"
+#include "common/query/type_names.h"
+#include "common/query/values.h"
 #include "common/net/profiling/transaction_times.h"
 #include "common/query/match/match.h"
 
@@ -134,4 +136,27 @@ void current_op_kill(struct request *r, int64_t id, bson_t *reply) {
   struct operation *op = operation_find(r->op->loop, (uint64_t)id);
   if (op && (operation_request(op) || op->about)) operation_kill(op, ERR_Interrupted);
   BSON_APPEND_UTF8(reply, "info", "attempting to kill op");
+}
+
+bool current_op_check_options(const bson_value_t *options, struct error *err) {
+  static const char *const known[] = {"allUsers", "idleConnections", "idleCursors", "idleSessions",
+                                      "localOps", "truncateOps",     "backtrace",   "targetAllNodes"};
+  bson_iter_t it;
+  if (!value_is_doc(options))
+    return error_set(err, ERR_TypeMismatch, "$currentOp options must be specified in an object, but found: %s",
+                     type_name(options->value_type));
+  for (value_iter(options, &it); bson_iter_next(&it);) {
+    const char *name = bson_iter_key(&it);
+    size_t i = 0;
+    while (i < sizeof known / sizeof *known && strcmp(known[i], name) != 0) i++;
+    if (i == sizeof known / sizeof *known)
+      return error_set(err, ERR_IDLUnknownField, "BSON field '$currentOp.%s' is an unknown field.", name);
+    if (!BSON_ITER_HOLDS_BOOL(&it))
+      return error_set(err, ERR_TypeMismatch, "'%s' of $currentOp must be a boolean, but found: %s", name,
+                       type_name(bson_iter_type(&it)));
+    if (!strcmp(name, "targetAllNodes") && bson_iter_bool(&it))
+      return error_set(err, ERR_CommandNotSupported,
+                       "'targetAllNodes' of $currentOp is not supported: ask each member");
+  }
+  return true;
 }

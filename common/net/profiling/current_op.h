@@ -10,6 +10,9 @@
 void current_op_append(struct loop *l, const char *host, bool internal,
                        void (*transaction)(const struct request *r, bson_t *doc), bson_t *array, uint32_t *n);
 
+// Whether the stage $currentOp can be given this.
+bool current_op_check_options(const bson_value_t *options, struct error *err);
+
 // The currentOp command's reply: those of the documents that match what else stands in its body.
 bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, struct error *err);
 

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/net/logical_sessions.h"
+#include "common/net/profiling/current_op.h"
 #include "common/net/profiling/profile.h"
 #include "common/net/profiling/query_stats.h"
 #include "common/node/catalog/virtual.h"
@@ -142,6 +143,7 @@ static bool current_op(struct stage_request *s, struct error *err) {
     return error_set(err, ERR_InvalidNamespace,
                      "$currentOp must be run against the 'admin' database with {aggregate: 1}");
   }
+  if (!current_op_check_options(s->value, err)) return false;
   struct current_ops_wanted wanted = {.internal = doc_bool(s->argument, "idleConnections", false),
                                       .idle_cursors = doc_bool(s->argument, "idleCursors", false),
                                       .idle_sessions = doc_bool(s->argument, "idleSessions", true)};

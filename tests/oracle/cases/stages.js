@@ -96,6 +96,44 @@ aggregate([{$currentOp: {foo: 1}}])
 run({aggregate: 1, pipeline: [{$currentOp: {foo: 1}}], cursor: {}})
 //= error 73 InvalidNamespace
 //: $currentOp must be run against the 'admin' database with {aggregate: 1}
+unsharded: aggregate([{$listSessions: {}}])
+//= error 73 InvalidNamespace
+//: $listSessions may only be run against config.system.sessions
+unsharded: aggregate([{$listLocalSessions: {}}])
+//= error 73 InvalidNamespace
+//: $listLocalSessions must be run against the database with {aggregate: 1}, not a collection
+unsharded: run({aggregate: 1, pipeline: [{$listSessions: {}}], cursor: {}})
+//= error 73 InvalidNamespace
+//: $listSessions may only be run against config.system.sessions
+unsharded: run({aggregate: 1, pipeline: [{$listLocalSessions: {users: [{user: 'ann', db: 'shop'}]}}], cursor: {}})
+//= []
+unsharded: run({aggregate: 1, pipeline: [{$listLocalSessions: {users: [{user: 'ann', db: 'shop'}], allUsers: true}}], cursor: {}})
+//= error 12 UnsupportedFormat
+//: $listLocalSessions may not specify {allUsers:true} and {users:[...]} at the same time
+unsharded: run({aggregate: 1, pipeline: [{$listLocalSessions: {users: [{user: 'ann'}]}}], cursor: {}})
+//= error 40414 IDLFailedToParse
+//: BSON field '$listLocalSessions.users.db' is missing but a required field
+unsharded: run({aggregate: 1, pipeline: [{$listLocalSessions: {users: [{user: 'ann', db: 1}]}}], cursor: {}})
+//= error 14 TypeMismatch
+//: BSON field '$listLocalSessions.users.db' is the wrong type 'int', expected type 'string'
+unsharded: run({aggregate: 1, pipeline: [{$listLocalSessions: {users: ['ann']}}], cursor: {}})
+//= error 14 TypeMismatch
+//: BSON field '$listLocalSessions.users.0' is the wrong type 'string', expected type 'object'
+unsharded: run({aggregate: 1, pipeline: [{$listLocalSessions: {allUsers: 1}}], cursor: {}})
+//= error 14 TypeMismatch
+//: BSON field '$listLocalSessions.allUsers' is the wrong type 'int', expected type 'bool'
+unsharded: run({aggregate: 1, pipeline: [{$listLocalSessions: {all: true}}], cursor: {}})
+//= error 40415 IDLUnknownField
+//: BSON field '$listLocalSessions.all' is an unknown field.
+unsharded: run({aggregate: 1, pipeline: [{$listLocalSessions: 1}], cursor: {}})
+//= error 14 TypeMismatch
+//: $listLocalSessions options must be specified in an object, but found: int
+unsharded: aggregate([{$listSearchIndexes: {}}])
+//= error 31082 SearchNotEnabled
+//: Using Atlas Search Database Commands and the $listSearchIndexes aggregation stage requires additional configuration. Please connect to Atlas or an AtlasCLI local deployment to enable. For more information on how to connect, see https://dochub.mongodb.org/core/atlas-cli-deploy-local-reqs.
+unsharded: aggregate([{$search: {text: {query: 'a', path: 's'}}}])
+//= error 31082 SearchNotEnabled
+//: Using $search and $vectorSearch aggregation stages requires additional configuration. Please connect to Atlas or an AtlasCLI local deployment to enable.For more information on how to connect, see https://dochub.mongodb.org/core/atlas-cli-deploy-local-reqs.
 find({s: /^(a+)+$/})
 //= []
 aggregate([{$project: {v: {$regexMatch: {input: '$s', regex: /^a/}}}}])

@@ -172,6 +172,11 @@ static bool parse_plan_cache_stats(struct stage_parser *p, struct stage *s, bool
   return true;
 }
 
+// With the code of a MongoDB that has no search server, by which programs find that out.
+static bool refuse_search(struct stage_parser *p, struct stage *s, bool *added) {
+  return error_set(p->err, ERR_SearchNotEnabled, "%s is not supported: it needs MongoDB Atlas", s->type->name);
+}
+
 const struct stage_type STAGES_EXTERNAL[] = {
     {"$documents", parse_documents, next_documents, .placement = PLACE_MERGER, .initial = true, .on_router = true},
     {"$currentOp", .initial = true, .on_router = true},
@@ -185,16 +190,16 @@ const struct stage_type STAGES_EXTERNAL[] = {
     {"$changeStream", .initial = true, .on_router = true},
     {"$changeStreamSplitLargeEvent", parse_split, .placement = PLACE_MERGER}, // whoever gives the events out does it
     {"$listSampledQueries", .initial = true, .on_router = true},
-    {"$listSearchIndexes", .refused = true},
+    {"$listSearchIndexes", refuse_search},
     {"$queryStats", .initial = true, .on_router = true},
     {"$querySettings", .refused = true},
     {"$listCachedAndActiveUsers", .refused = true},
     {"$listCatalog", .refused = true},
     {"$operationMetrics", .refused = true},
     {"$rankFusion", .refused = true},
-    {"$searchBeta", .refused = true},
-    {"$search", .refused = true},
-    {"$searchMeta", .refused = true},
-    {"$vectorSearch", .refused = true},
+    {"$searchBeta", refuse_search},
+    {"$search", refuse_search},
+    {"$searchMeta", refuse_search},
+    {"$vectorSearch", refuse_search},
     {NULL},
 };

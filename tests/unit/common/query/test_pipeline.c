@@ -132,7 +132,7 @@ static void errors(void **state) {
       {"[{}]", 40323, "exactly one field"},
       {"[{'$match': {}, '$limit': 1}]", 40323, "exactly one field"},
       {"[5]", ERR_TypeMismatch, "must be an object"},
-      {"[{'$search': {}}]", ERR_CommandNotSupported, "$search is not supported"},
+      {"[{'$search': {}}]", ERR_SearchNotEnabled, "$search is not supported"},
       {"[{'$limit': 0}]", 15958, "the limit must be positive"},
       {"[{'$limit': 'x'}]", 5107201, "Expected a number in: $limit"},
       {"[{'$skip': -1}]", 5107200, "Expected a non-negative number"},
