@@ -112,7 +112,7 @@ $(call program,$(1)): $(call objects,$(1)) $(LINK)
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon_rule,$(d))))
 
-# --- unit tests: tests/unit/<layer>/test_*.c, for example tests/unit/common/bson/test_key.c ---
+# --- unit tests: tests/unit/<layer>/test_*.c, for example tests/unit/common/bson/test_bson.c ---
 UNIT_SOURCES := $(sort $(shell find tests/unit -name 'test_*.c' 2>/dev/null))
 UNIT_TESTS := $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(UNIT_SOURCES))
 # What a folder's unit tests share: its other files.

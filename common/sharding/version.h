@@ -1,5 +1,5 @@
-// Versions of collections, shards and databases (reference: MongoDB's chunk_version.h, shard_version.h,
-// database_version.h).
+// Versions of collections, shards and databases, in the forms that MongoDB sends. Which event raises which of them:
+// configsvr/README.md.
 //
 // A chunk version is {epoch, timestamp, major|minor}: moves raise major, splits and merges minor. A collection's
 // version is the highest of its chunks, a shard's the highest of the chunks it has (0|0 when it has none).

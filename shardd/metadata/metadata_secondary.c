@@ -1,7 +1,6 @@
 // A secondary's metadata: asks the primary to write what is true now, waits until that is applied here, reads it.
 //
-// A primary that does not answer leaves the secondary without: it refuses versioned reads (seeds: the article on
-// secondary reads).
+// A primary that does not answer leaves the secondary without: it refuses versioned reads.
 #include "shardd/metadata/metadata_secondary.h"
 
 #include <string.h>

@@ -1,5 +1,5 @@
 // The balancer on a whole cluster: draining, zones, jumbo chunks, its switches, the classic policy. (The data-size
-// policy's figures are the sharding article's, which the acceptance scenario replays.)
+// policy's figures are in tests/unit/configsvr/test_policy.c.)
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>

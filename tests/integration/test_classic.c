@@ -12,7 +12,7 @@
 
 #include "tests/integration/harness.h"
 
-enum { PATIENCE_MS = 60000, ORDER_BYTES = 1000, ORDERS_OF_MB = 8 }; // a megabyte of the article is so many orders
+enum { PATIENCE_MS = 60000, ORDER_BYTES = 1000, ORDERS_OF_MB = 8 }; // a megabyte there is so many orders here
 
 static struct cluster cluster;
 static mongoc_client_t *router, *other, *config; // `other`: a second router, which does what `router` is not to hear of

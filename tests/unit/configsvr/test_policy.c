@@ -103,7 +103,7 @@ static void end(struct world *w) {
   arena_free(w->a);
 }
 
-// The article: 80000 documents, 22.2 MB, 1 MB chunks, ten moves of 1050063 bytes or a little less.
+// As MongoDB does it: 80000 documents, 22.2 MB, 1 MB chunks, ten moves of 1050063 bytes or a little less.
 static void ten_moves_and_then_balanced(void **state) {
   int64_t from = 22200000, to = 0;
   int moves = 0;

@@ -99,7 +99,7 @@ static void hash_oracles(void **state) {
     v = value_int32(i);
     negative += bson_hash64(&v, 0) < 0;
   }
-  assert_int_equal(negative, 10140); // the article's halves: 10140 and 9860
+  assert_int_equal(negative, 10140); // MongoDB's halves: 10140 and 9860
   arena_free(a);
 }
 

@@ -90,7 +90,7 @@ static void hashed_key_has_one_chunk_per_shard(void **state) {
   set_up(&s, "{\"userId\": \"hashed\", \"b\": 1}", true);
   assert_true(initial_chunks(s.a, &s.spec, &c, &n, NULL));
   assert_int_equal(n, 2);
-  assert_string_equal(c[0].shard, "sh2"); // the negative half, as the article shows
+  assert_string_equal(c[0].shard, "sh2"); // the negative half, as in MongoDB
   assert_string_equal(c[1].shard, "sh1");
   bson_iter_t it;
   assert_true(doc_get(c[0].max, "userId", &it) && BSON_ITER_HOLDS_INT64(&it) && bson_iter_int64(&it) == 0);
