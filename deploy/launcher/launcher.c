@@ -294,7 +294,10 @@ int launcher_run(int argc, char **argv) {
     return 0;
   }
   if (options_has(o, "detach")) l.ready_fd = detach();
-  if (!log_open("/dev/null", true, &err) || !prepare(&l, o, &err)) return refuse(&err);
+  if (!log_open("/dev/null", true, &err) || !prepare(&l, o, &err)) {
+    if (f->settings.temporary && f->settings.data) folder_remove(f->settings.data);
+    return refuse(&err);
+  }
   f->loop = loop_new();
   loop_secure(f->loop, f->settings.access.security);
   f->remotes = remotes_new(f->loop, "shardlet");

@@ -111,6 +111,17 @@ static void a_killed_launcher_takes_all_with_it(void **state) {
   folder_remove(r.data);
 }
 
+static void a_refused_start_leaves_no_folder(void **state) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  char below[] = "/tmp/shardlet-refused-XXXXXX";
+  int code;
+  assert_non_null(mkdtemp(below));
+  (void)shardlet(a, &code, "--version; TMPDIR=%s %s/shardlet up --temporary --port 0 --keyFile %s/none", below,
+                 getenv("BIN"), below);
+  assert_int_not_equal(code, 0);
+  assert_int_equal(rmdir(below), 0);
+}
+
 static void it_ends_with_another_process(void **state) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct running r;
@@ -186,6 +197,7 @@ int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(failures_are_told),
       cmocka_unit_test(a_killed_launcher_takes_all_with_it),
+      cmocka_unit_test(a_refused_start_leaves_no_folder),
       cmocka_unit_test(it_ends_with_another_process),
       cmocka_unit_test(the_demo_loses_nothing),
       cmocka_unit_test(a_folder_keeps_its_shape),
