@@ -6,6 +6,8 @@
 #   make install       PREFIX=/usr/local: the program `shardlet`, which does the same from any folder
 #   make package       the same as a Debian package
 #   make test          install what is needed, build, run all tests
+#   make unit          only the unit tests (unit-common/bson: of one layer);  make integration: those with real daemons
+#   make fuzz          SECONDS=10: each parser of what comes from outside, under libFuzzer
 #   make chaos         SECONDS=60 SEED=1: clients check a cluster while it is killed, stopped and cut apart
 #   make oracle        replay MongoDB's recorded answers (FILE=update-arrays: one subject);  make record: record new ones
 #   make features      rewrite deploy/features.md, the tables of operators, stages and commands
@@ -13,9 +15,10 @@
 #   make administrator SECONDS=60 SEED=1: collections are moved, dropped, renamed at random, and nothing may be lost
 #   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and moves under faults, in one process
 #   make bench         measure speed and footprint against this machine's own limits
-#   make               build/mongos, build/configsvr, build/shardd, build/shardlet
+#   make               build/mongos, build/configsvr, build/shardd, build/shardlet, build/mongod
+#   make deps          only install the Debian packages for building;  make test-deps: those for testing, too
 #   make BUILD=DIR     the same into another folder;  SAN=1: with ASan and UBSan; TSAN=1: with TSan; CC=clang: with clang
-#   make lint          clang-format, clang-tidy, ESLint, tsc;  make format: formats
+#   make lint          clang-format, clang-tidy, the layers, ESLint, tsc, shellcheck;  make format: formats
 #   make clean         removes build/
 #
 # Layers, lowest first; each is a static library that may use those before it. Unit tests of a layer link it and those below.
