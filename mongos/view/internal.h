@@ -7,7 +7,7 @@
 #include "mongos/view/view.h"
 
 enum {
-  VIEW_WATCHERS = 6,
+  VIEW_WATCHERS = 7,
   VIEW_TICK_MS = 250,           // rates, and looks at the map
   VIEW_KEYFRAME_MS = 60 * 1000, // everything is told again, for pages that open later
   VIEW_COLLECTIONS = 4,         // that are watched at once
@@ -78,6 +78,7 @@ struct routing *map_watch_truth(const struct view *v, const char *ns); // NULL: 
 void watch_members(struct operation *op, struct view *v);
 void watch_routers(struct operation *op, struct view *v);
 void watch_sizes(struct operation *op, struct view *v);
+void watch_totals(struct operation *op, struct view *v);
 
 // --- writer.c: numbered orders, and whether all that were acknowledged are there ---
 #define VIEW_DB "live_view"

@@ -42,8 +42,9 @@ void view_free(struct view *v) {
 static const struct {
   const char *what;
   void (*fn)(struct operation *op, struct view *v);
-} kinds[VIEW_WATCHERS] = {{"viewRequests", samples_tick}, {"viewMap", watch_map},     {"viewMembers", watch_members},
-                          {"viewRouters", watch_routers}, {"viewSizes", watch_sizes}, {"viewLauncher", watch_launcher}};
+} kinds[VIEW_WATCHERS] = {{"viewRequests", samples_tick},  {"viewMap", watch_map},     {"viewMembers", watch_members},
+                          {"viewRouters", watch_routers},  {"viewSizes", watch_sizes}, {"viewTotals", watch_totals},
+                          {"viewLauncher", watch_launcher}};
 
 struct watcher {
   struct view *view;

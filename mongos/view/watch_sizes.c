@@ -176,9 +176,21 @@ void watch_sizes(struct operation *op, struct view *v) {
     struct routing *r = v->chosen[0] ? map_watch_truth(v, v->chosen[0]) : NULL;
     if (!r || !r->tracked) continue;
     (void)routing_ref(r);
-    size_t shards = tell_totals(op, v, r);
-    bool more = tell_sizes(op, v, r) && rest_for(op, v, (int64_t)shards * LEAST_REST_MS);
+    bool more = tell_sizes(op, v, r);
     routing_unref(r);
     if (!more) return;
   } while (view_pause(op, v, ROUND_MS));
+}
+
+// A watcher of its own: a round of the ranges can take minutes, and an old copy is to be seen when its range has moved.
+void watch_totals(struct operation *op, struct view *v) {
+  size_t shards;
+  do {
+    struct routing *r = v->chosen[0] ? map_watch_truth(v, v->chosen[0]) : NULL;
+    shards = 0;
+    if (!r || !r->tracked) continue;
+    (void)routing_ref(r);
+    shards = tell_totals(op, v, r);
+    routing_unref(r);
+  } while (rest_for(op, v, ROUND_MS + (int64_t)shards * LEAST_REST_MS));
 }
