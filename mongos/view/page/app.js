@@ -229,6 +229,7 @@ function actOn(action, member) {
 function killPrimary() {
   const moment = history.moment(Infinity), shard = shardsOf(moment)[0], primary = primaryOf(moment, shard);
   if (!primary) return notice(`${shard} has no primary now.`);
+  if (ns === 'live_view.hashed') choose('live_view.orders', true); // where the writer is again, whose writes will wait
   if (moment.hello?.actions?.length) return actOn('kill', primary.name);
   return notice(`No launcher can be asked. ${howTo(primary)}`);
 }
