@@ -46,6 +46,17 @@ page.on('console', m => { if (m.type() === 'error' && !m.text().includes('net::E
 const press = name => page.getByRole('button', { name, exact: true }).click({ timeout: patience });
 const says = (selector, text) => page.waitForFunction(([where, what]) => document.querySelector(where)?.textContent.includes(what), [selector, text], { timeout: patience });
 const happened = text => says('#news', text);
+/** Seconds after its sentence at which a moment is worth its picture. */
+const unfolded = { move: 1.5, 'increasing-key': 3, 'hashed-key': 3, failover: 1 };
+
+/** Moves the held time by the time line's arrow, a quarter second each. It does not go into the future. */
+async function goOn(seconds) {
+  await page.waitForTimeout(seconds * 1000);
+  await page.locator('#line').evaluate((line, presses) => {
+    for (let i = 0; i < presses; i++) line.dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowRight', bubbles: true }));
+  }, seconds * 4);
+}
+
 /** Waits for a sentence. With a picture the page's time is held in that very moment, and goes on from there. */
 async function sees(text, picture, where = '#what') {
   await page.waitForFunction(([place, what, hold]) => {
@@ -54,6 +65,7 @@ async function sees(text, picture, where = '#what') {
     return there;
   }, [where, text, !!picture], { timeout: patience });
   if (!picture) return;
+  if (unfolded[picture]) await goOn(unfolded[picture]);
   await snap(picture);
   await page.locator('#pause').click();
 }
@@ -70,8 +82,20 @@ async function order(member, action) {
   await page.getByRole('menuitem', { name: action }).click({ timeout: patience });
 }
 
-async function open() {
-  await page.goto(`http://127.0.0.1:${cluster.port}/`);
+/** Chromium gives up what it is loading whenever an address of the machine changes, as when a container starts. */
+async function load(port) {
+  let interrupted;
+  const note = request => { interrupted ||= request.failure().errorText === 'net::ERR_NETWORK_CHANGED'; };
+  page.on('requestfailed', note);
+  do {
+    interrupted = false;
+    await page.goto(`http://127.0.0.1:${port}/`).catch(error => { if (!interrupted) throw error; });
+  } while (interrupted);
+  page.off('requestfailed', note);
+}
+
+async function open(port = cluster.port) {
+  await load(port);
   await page.evaluate(() => { // every sentence, for a failure's report
     globalThis.said = [];
     const text = id => document.getElementById(id).textContent;
@@ -116,6 +140,7 @@ const steps = {
   'a primary is killed': async () => {
     await tries('Kill a primary', 'sh1 has no primary', 'failover');
     await happened('elected after');
+    assert.equal(await page.locator('#collection').inputValue(), 'live_view.orders');
   },
   'the time goes back': async () => {
     await Promise.all([sees('sh1 has no primary'), page.locator('#news button', { hasText: 'elected after' }).click()]);
@@ -201,7 +226,7 @@ const steps = {
     await sees('The config servers are gone', 'config-gone');
   },
   'a router that has no map to show': async () => {
-    await page.goto(`http://127.0.0.1:${other.options.hosts[0].port}/`);
+    await open(other.options.hosts[0].port);
     await sees('The router finds no config server', 'router-only');
   },
   'the page had no error': async () => assert.deepEqual(wrong, []),
