@@ -27,7 +27,10 @@ struct raft_log {
   struct log_file *file;
   struct raft_log_events events;
 
-  uint64_t first, last, durable;
+  uint64_t first, last;
+  // invariant: up to here the disk has the log's entries. Behind it it may still have some that were replaced, so those
+  // of the log stay in memory, and none is read from the disk.
+  uint64_t durable;
   struct entry **ring; // entries base..last, at index modulo cap (a power of two)
   size_t cap;
   uint64_t base;
@@ -211,6 +214,15 @@ static void kick(struct raft_log *log) {
   (void)uv_queue_work(loop_uv(log->loop), &log->work, run_job, job_done); // fails only without a job
 }
 
+// What these will replace on the disk is not the log's any more.
+static void note_replacements(struct raft_log *log, struct log_op *const *unwritten, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    const struct log_op *o = unwritten[i];
+    if (o->kind == LOG_PUT_ENTRIES && o->first <= log->durable) log->durable = o->first - 1;
+    if (o->kind == LOG_PUT_SNAPSHOT && o->mark.index < log->durable) log->durable = o->mark.index;
+  }
+}
+
 static void finish_batch(struct raft_log *log, struct log_op **batch, size_t n) {
   size_t votes = 0, appends = 0;
   bool installed = false;
@@ -223,6 +235,8 @@ static void finish_batch(struct raft_log *log, struct log_op **batch, size_t n) 
     if (o->kind == LOG_PUT_SNAPSHOT) log->durable = o->mark.index;
     if (o->kind == LOG_PUT_MARK && o->first > log->cut_below) log->cut_below = o->first;
   }
+  note_replacements(log, log->batch, log->n_batch);
+  note_replacements(log, log->queue, log->n_queue);
   if (votes || appends || installed) log->events.durable(log->events.ctx, votes, appends, installed);
   for (size_t i = 0; i < n; i++) {
     if (batch[i]->done) batch[i]->done(batch[i]->ctx);
@@ -251,6 +265,7 @@ static void put(struct raft_log *log, const struct log_op *o) {
   *copy = *o;
   log->queue = array_grow(log->queue, &log->cap_queue, log->n_queue + 1, sizeof(struct log_op *));
   log->queue[log->n_queue++] = copy;
+  note_replacements(log, &copy, 1);
   kick(log);
 }
 
@@ -372,6 +387,8 @@ static void read_entries(void *arg) {
 
 size_t raft_log_read(struct operation *op, struct raft_log *log, uint64_t from, size_t max, size_t max_bytes,
                      struct entry **out) {
+  if (from > log->durable) return 0;
+  if (max > log->durable - from + 1) max = (size_t)(log->durable - from + 1);
   struct read_job j = {.file = log->file, .from = from, .max = max, .max_bytes = max_bytes, .out = out};
   op_run_in_pool(op, read_entries, &j);
   return j.n;

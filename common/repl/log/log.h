@@ -46,9 +46,10 @@ void raft_log_cork(struct raft_log *log, bool corked);
 uint64_t raft_log_first(const struct raft_log *log);
 uint64_t raft_log_oldest(const struct raft_log *log); // that can be read: at most the first
 uint64_t raft_log_last(const struct raft_log *log);
-uint64_t raft_log_durable(const struct raft_log *log); // last index that is on disk, now that the last batch has ended
+uint64_t raft_log_durable(const struct raft_log *log); // the last index up to which the disk has what the log has
 struct entry *raft_log_get(const struct raft_log *log, uint64_t index); // borrowed; NULL = not in memory (any more)
-// In the pool: reads what is not in memory. As log_file_read().
+// In the pool: reads what is not in memory. As log_file_read(), but never beyond raft_log_durable(). Entries that are
+// not committed may be replaced while they are read.
 size_t raft_log_read(struct operation *op, struct raft_log *log, uint64_t from, size_t max, size_t max_bytes,
                      struct entry **out);
 // Entries up to `applied` are kept in memory only as a cache from now on.

@@ -562,16 +562,66 @@ static void test_damaged_state(void **state) {
   }
 }
 
+static void ignore_vote(void *ctx, uint64_t term, uint64_t voted_for) {}
+
+static void note_acknowledged(void *last, const struct consensus_message *m) {
+  if (m->kind == RAFT_MSG_APPEND_RESULT && !m->rejected) *(uint64_t *)last = m->last;
+}
+
+// A leader of the past has entries 2 to 5, of which the next one has only 2 and 3, and others behind them. Its message
+// ends before those, as when the transport cuts or empties it.
+static void test_tail_of_an_earlier_term(void **state) {
+  struct members m = {0};
+  members_add(&m, 1, "a:1", ROLE_VOTER);
+  members_add(&m, 2, "b:2", ROLE_VOTER);
+  members_add(&m, 3, "c:3", ROLE_VOTER);
+  struct entry *first = members_encode(&m), *third = entry_new(ENTRY_COMMAND, 2, "x", 1);
+  const struct log_head own = {2, ENTRY_COMMAND, NULL}, heads[] = {{1, ENTRY_CHANGE, first}, own, own, own, own};
+  const struct consensus_options o = {
+      .id = 1, .address = "a:1", .election_timeout_ms = 100, .heartbeat_ms = 20, .max_inflight = 8};
+  for (uint32_t n = 0; n <= 1; n++) {
+    uint64_t acknowledged = 0;
+    struct consensus *c = consensus_new(
+        &o, &(struct consensus_output){.ctx = &acknowledged, .vote = ignore_vote, .send = note_acknowledged});
+    assert_true(consensus_start(c, 1, &(struct consensus_state){.term = 2, .first = 1, .heads = heads, .n = 5}, NULL));
+    consensus_receive(c, 2,
+                      &(struct consensus_message){.kind = RAFT_MSG_APPEND,
+                                                  .peer = 2,
+                                                  .address = "b:2",
+                                                  .term = 3,
+                                                  .index = 3 - n,
+                                                  .index_term = 2,
+                                                  .commit = 9,
+                                                  .entries = &third,
+                                                  .n_entries = n});
+    assert_int_equal(acknowledged, 3);
+    assert_int_equal(consensus_commit(c), 3);
+    consensus_free(c);
+  }
+  entry_unref(third);
+  entry_unref(first);
+  members_free(&m);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_idle_promotion), cmocka_unit_test(test_standing_still),
-      cmocka_unit_test(test_trail),          cmocka_unit_test(test_message_damage),
-      cmocka_unit_test(test_damaged_state),  cmocka_unit_test(test_one),
-      cmocka_unit_test(test_three),          cmocka_unit_test(test_three_snapshots_transfers),
-      cmocka_unit_test(test_changes),        cmocka_unit_test(test_growing),
-      cmocka_unit_test(test_copies),         cmocka_unit_test(test_five_slow_disks),
-      cmocka_unit_test(test_ineligible),     cmocka_unit_test(test_caretaker),
-      cmocka_unit_test(test_forced),         cmocka_unit_test(test_hand_over),
+      cmocka_unit_test(test_tail_of_an_earlier_term),
+      cmocka_unit_test(test_idle_promotion),
+      cmocka_unit_test(test_standing_still),
+      cmocka_unit_test(test_trail),
+      cmocka_unit_test(test_message_damage),
+      cmocka_unit_test(test_damaged_state),
+      cmocka_unit_test(test_one),
+      cmocka_unit_test(test_three),
+      cmocka_unit_test(test_three_snapshots_transfers),
+      cmocka_unit_test(test_changes),
+      cmocka_unit_test(test_growing),
+      cmocka_unit_test(test_copies),
+      cmocka_unit_test(test_five_slow_disks),
+      cmocka_unit_test(test_ineligible),
+      cmocka_unit_test(test_caretaker),
+      cmocka_unit_test(test_forced),
+      cmocka_unit_test(test_hand_over),
       cmocka_unit_test(test_shrinking),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);

@@ -160,6 +160,60 @@ static void restart(struct operation *op) {
   remove_dir(f.dir);
 }
 
+// As an applier reads: from memory, else from the disk.
+static void check_as_applied(struct operation *op, struct fixture *f, uint64_t last, uint64_t first_of_term_4) {
+  struct entry *entries[64];
+  for (uint64_t i = 1; i <= last;) {
+    size_t n = 1;
+    entries[0] = raft_log_get(f->log, i);
+    if (entries[0])
+      (void)entry_ref(entries[0]);
+    else
+      n = raft_log_read(op, f->log, i, last - i < 64 ? last - i + 1 : 64, 1 << 20, entries);
+    assert_true(n > 0);
+    for (size_t k = 0; k < n; k++, i++) {
+      check_entry(entries[k], i < first_of_term_4 ? 3 : 4, i);
+      entry_unref(entries[k]);
+    }
+  }
+}
+
+// Entries that are replaced stay on the disk until their successors are written, and nobody may get them meanwhile.
+static void replaced_entries(struct operation *op) {
+  enum { OLD = 30, FIRST_NEW = 21, NEW = 3000 }; // more new ones than the cache keeps
+  struct fixture f = {0};
+  struct log_found found;
+  make_dir(&f);
+  open_log(op, &f, &found);
+  log_found_free(&found);
+  for (uint64_t i = 1; i <= OLD; i++) put(&f, 3, i);
+  raft_log_close(op, f.log);
+
+  open_log(op, &f, &found);
+  log_found_free(&found);
+  put(&f, 3, OLD + 1); // on its way to the disk when it is replaced
+  raft_log_cork(f.log, true);
+  for (uint64_t i = FIRST_NEW; i <= NEW; i++) put(&f, 4, i);
+  raft_log_release(f.log, NEW);
+  check_as_applied(op, &f, NEW, FIRST_NEW);
+  wait_appends(op, &f, 1);
+  assert_int_equal(raft_log_durable(f.log), FIRST_NEW - 1);
+  raft_log_release(f.log, NEW);
+  check_as_applied(op, &f, NEW, FIRST_NEW);
+  raft_log_cork(f.log, false);
+  raft_log_sync(op, f.log);
+  assert_int_equal(raft_log_durable(f.log), NEW);
+  raft_log_release(f.log, NEW);
+  assert_null(raft_log_get(f.log, FIRST_NEW));
+  check_as_applied(op, &f, NEW, FIRST_NEW);
+  raft_log_close(op, f.log);
+  remove_dir(f.dir);
+}
+
+static void test_replaced_entries(void **state) {
+  in_fiber(replaced_entries);
+}
+
 static struct entry *some_members(void) {
   struct members m = {0};
   members_add(&m, 5, "here:1", ROLE_VOTER);
@@ -482,9 +536,15 @@ static void test_newer_format(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_killed), // forks: before this process has a thread pool
-      cmocka_unit_test(test_restart),       cmocka_unit_test(test_snapshots),    cmocka_unit_test(test_old_entries),
-      cmocka_unit_test(test_large_entries), cmocka_unit_test(test_marks),        cmocka_unit_test(test_damaged_end),
-      cmocka_unit_test(test_refused),       cmocka_unit_test(test_newer_format),
+      cmocka_unit_test(test_restart),
+      cmocka_unit_test(test_snapshots),
+      cmocka_unit_test(test_old_entries),
+      cmocka_unit_test(test_large_entries),
+      cmocka_unit_test(test_marks),
+      cmocka_unit_test(test_damaged_end),
+      cmocka_unit_test(test_refused),
+      cmocka_unit_test(test_newer_format),
+      cmocka_unit_test(test_replaced_entries),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
