@@ -397,6 +397,22 @@ bool fleet_start(struct fleet *f, const struct fleet_plan *plan, const char *fol
   return ok;
 }
 
+// A member that finds its files at odds with the log says so and goes on; no client need have noticed.
+static void check_log(struct fleet *f, const struct process *p) {
+  static const char *const signs[] = {"cannot be applied and is left out", "is not what the files were"};
+  char path[400], *line = NULL;
+  size_t cap = 0;
+  (void)snprintf(path, sizeof path, "%s/%s.log", p->folder, p->name);
+  FILE *log = fopen(path, "re");
+  if (!log) return;
+  bool found = false;
+  while (!found && getline(&line, &cap, log) > 0)
+    for (size_t i = 0; i < sizeof signs / sizeof *signs; i++) found = found || strstr(line, signs[i]);
+  if (found) report_violation(f->report, "%s logged %.300s", p->name, line);
+  free(line);
+  (void)fclose(log);
+}
+
 void fleet_end(struct fleet *f) {
   for (int i = f->n - 1; i >= 0; i--) {
     struct member_daemon *d = &f->daemons[i];
@@ -409,6 +425,7 @@ void fleet_end(struct fleet *f) {
     char path[400];
     disk_path(d, "", path);
     if (d->small_disk) (void)umount2(path, MNT_DETACH);
+    check_log(f, &d->process);
   }
   proxies_stop(f->proxies);
 }
