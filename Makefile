@@ -37,7 +37,7 @@ PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libssl lib
 CFLAGS ?= -O2 $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g)
 # gcc: texts that are cut to fit are meant to be. clang 19: a constant of an enum is exact as a double.
 NO_WARNINGS := $(if $(findstring clang,$(CC)),-Wno-enum-float-conversion,-Wno-format-truncation)
-CFLAGS_ALL := -std=gnu17 -Wall -Wextra -Wshadow -Wconversion -Werror -Wno-unused-parameter -Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer \
+CFLAGS_ALL := -std=gnu17 -Wall -Wextra -Wshadow -Wconversion -Werror -Wno-unused-parameter -Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer -fno-plt \
 	-D_GNU_SOURCE -I. $(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') $(CFLAGS)
 # S2's headers use libraries that it is linked with, whose names differ between releases.
 S2_LIBS := -Wl,--copy-dt-needed-entries -ls2 -Wl,--no-copy-dt-needed-entries -lstdc++

@@ -30,10 +30,11 @@ const char *error_code_name(int32_t code, char buf[24]);
 
 // Fills *err and returns false, so that callers write `return error_set(err, ERR_BadValue, "...", ...)`.
 // err may be NULL when a caller does not care. extra is reset to NULL.
-bool error_set(struct error *err, int32_t code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
+// Cold: the compiler puts every way to an error aside, so that a request that succeeds touches less code.
+bool error_set(struct error *err, int32_t code, const char *fmt, ...) __attribute__((cold, format(printf, 3, 4)));
 
 // Puts "context :: caused by :: " before the message, as MongoDB does. Returns false.
-bool error_prefix(struct error *err, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+bool error_prefix(struct error *err, const char *fmt, ...) __attribute__((cold, format(printf, 2, 3)));
 
 // Attaches a copy of `extra`, allocated from `a`, which must live as long as the error is looked at. Returns false.
 bool error_extra(struct error *err, struct arena *a, const bson_t *extra);
