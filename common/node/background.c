@@ -1,6 +1,5 @@
 // The fibers that do a member's own work, from their start until the member stops.
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/node/node.h"
 #include "common/node/internal.h"
@@ -10,8 +9,6 @@ struct background {
   void (*fn)(struct operation *op, void *arg);
   void *arg;
 };
-
-static const char background_prefix[] = "node: ";
 
 static void run_background(struct operation *op, void *arg) {
   struct background b = *(struct background *)arg;
@@ -25,11 +22,11 @@ void node_background(struct node *n, const char *what, void (*fn)(struct operati
   struct background *b = malloc(sizeof *b);
   *b = (struct background){.node = n, .fn = fn, .arg = arg};
   n->own->fibers++;
-  operation_start(n->loop, arena_printf(n->own->arena, "%s%s", background_prefix, what), run_background, b);
+  operation_start(n->loop, arena_printf(n->own->arena, "node: %s", what), run_background, b)->background = true;
 }
 
 static bool is_background(void *ctx, const struct operation *op) {
-  return op->what && !strncmp(op->what, background_prefix, sizeof background_prefix - 1);
+  return op->background;
 }
 
 void node_end_background(struct operation *op, struct node *n) {

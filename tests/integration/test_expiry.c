@@ -1,5 +1,6 @@
 // TTL indexes over two shards: what expires is deleted, and nothing else; also while its range moves.
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -17,6 +18,7 @@ static mongoc_client_t *router;
 
 #define LONG_AGO "{'$date':'2001-01-01T00:00:00Z'}"
 #define IN_FUTURE "{'$date':'2101-01-01T00:00:00Z'}"
+#define HOLDER "'lsid':{'id':{'$binary':{'base64':'AAECAwQFBgcICQoLDA0ODw==','subType':'04'}}}"
 
 static int start(void **state) {
   cluster_start(&cluster, 2, 1,
@@ -127,12 +129,46 @@ static void while_its_range_moves(void **state) {
   wait_for_count(router, "moving", 30); // the index has come along with its option
 }
 
+// Until the monitor's delete waits for a transaction that has written its document; returns its opid.
+static int64_t hold_up_monitor(mongoc_client_t *shard, int number) {
+  monitor(0, false);
+  must(shard, "own", "{'insert':'held','documents':[{'_id':%d,'at':" LONG_AGO "}]}", number);
+  must(shard, "own",
+       "{'update':'held','updates':[{'q':{'_id':%d},'u':{'$set':{'n':1}}}]," HOLDER
+       ",'txnNumber':{'$numberLong':'%d'},'startTransaction':true,'autocommit':false}",
+       number, number);
+  monitor(0, true);
+  for (int64_t end = now_ms() + EXPIRY_MS;; wait_ms(50)) {
+    bson_t reply;
+    must_answer(shard, "admin", &reply, "{'currentOp':1,'command.delete':'held'}");
+    int64_t opid = reply_i64(&reply, "inprog.0.opid");
+    bson_destroy(&reply);
+    if (opid >= 0) return opid;
+    if (now_ms() > end) fail_msg("the monitor does not delete");
+  }
+}
+
+// In the middle of a command it is still the member's own work.
+static void only_the_members_end_ends_the_monitor(void **state) {
+  mongoc_client_t *shard = client_of(&cluster.shards[0]);
+  must(shard, "own", "{'createIndexes':'held','indexes':[{'key':{'at':1},'name':'at','expireAfterSeconds':0}]}");
+  must(shard, "admin", "{'killOp':1,'op':%lld}", (long long)hold_up_monitor(shard, 1));
+  must(shard, "admin", "{'abortTransaction':1," HOLDER ",'txnNumber':{'$numberLong':'1'},'autocommit':false}");
+  wait_for_pass(0);
+  assert_int_equal(count_documents(shard, "own", "held", "{}"), 0);
+  (void)hold_up_monitor(shard, 2);
+  assert_int_equal(process_end(&cluster.shards[0], SIGTERM), 0);
+  process_start(&cluster.shards[0]);
+  mongoc_client_destroy(shard);
+}
+
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(only_what_has_expired),
       cmocka_unit_test(of_clustered_collections),
       cmocka_unit_test(while_its_range_moves),
+      cmocka_unit_test(only_the_members_end_ends_the_monitor),
   };
   int failed = cmocka_run_group_tests(tests, start, stop);
   mongoc_cleanup();

@@ -30,6 +30,9 @@ struct operation {
   // Of a job that users see and may end: its fields for currentOp, which live as long as it or are taken back. NULL for
   // internal work, which is no operation of theirs.
   const bson_t *about;
+  // A member's own work, which its end has to end. Unlike `what` this stays while it gives a command, and that command
+  // is none of users' either.
+  bool background;
   void *next, *prev; // internal: the loop's list of operations
 };
 

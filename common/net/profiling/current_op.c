@@ -134,7 +134,7 @@ bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, str
 
 void current_op_kill(struct request *r, int64_t id, bson_t *reply) {
   struct operation *op = operation_find(r->op->loop, (uint64_t)id);
-  if (op && (operation_request(op) || op->about)) operation_kill(op, ERR_Interrupted);
+  if (op && (op->about || (operation_request(op) && !op->background))) operation_kill(op, ERR_Interrupted);
   BSON_APPEND_UTF8(reply, "info", "attempting to kill op");
 }
 

@@ -8,6 +8,7 @@
 
 #include "common/base/log.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/transaction.h"
 
 typedef void (*lone_node_test)(struct operation *op, struct node *n);
 
@@ -34,6 +35,7 @@ static void lone_node_start(struct operation *op, struct lone_node *l) {
   n->program = "shardd";
   n->own = calloc(1, sizeof *n->own);
   n->own->usage = map_new();
+  n->own->transactions = transactions_new(n);
   local_role_changed(n);
   n->store = store_open(&(struct store_options){.dbpath = l->dir, .role = n->program}, &err);
   assert_non_null(n->store);
@@ -53,6 +55,9 @@ static void lone_node_start(struct operation *op, struct lone_node *l) {
 static void lone_node_stop(struct operation *op, struct lone_node *l) {
   struct node *n = l->node;
   char command[96];
+  transactions_free(n->own->transactions);
+  n->own->transactions = NULL;
+  parameters_free(&n->parameters);
   repl_stop(op, n->repl);
   store_close(n->store);
   local_free(n);
