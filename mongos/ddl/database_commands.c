@@ -161,11 +161,11 @@ static bool run_list_databases(struct request *r, bson_t *reply, struct error *e
   bson_append_int32(body, "listDatabases", -1, 1);
   struct shard_call *calls = shard_calls_new(a, targets, n + 1, body);
   for (size_t i = 0; i <= n; i++) calls[i].db = "admin";
-  shard_calls_run(r, r->op, calls, n + 1, CALL_READ);
+  n = shard_calls_survey(r, calls, n + 1);
   struct placement none = {.kind = PLACE_NOWHERE, .ns = "admin", .db = "admin"};
-  if (!shard_calls_ok(rt, &none, calls, n + 1, err)) return false;
+  if (!shard_calls_ok(rt, &none, calls, n, err)) return false;
   struct database_list list = {0};
-  for (size_t i = 0; i <= n; i++) add_databases(a, &list, &calls[i]);
+  for (size_t i = 0; i < n; i++) add_databases(a, &list, &calls[i]);
   if (list.n > 0) qsort(list.items, list.n, sizeof *list.items, compare_names);
   reply_databases(&list, filter, doc_bool(r->body, "nameOnly", false), reply);
   free(list.items);

@@ -75,7 +75,7 @@ bool current_operations(struct request *r, const bson_t *options, bson_t *array,
   for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
   struct shard_call *calls = shard_calls_new(a, targets, n, question(a, options));
   for (size_t i = 0; i < n; i++) calls[i].db = "admin";
-  shard_calls_run(r, r->op, calls, n, CALL_READ);
+  n = shard_calls_survey(r, calls, n);
   struct placement none = {.kind = PLACE_NOWHERE, .ns = "admin", .db = "admin"};
   if (!shard_calls_ok(rt, &none, calls, n, err)) return false;
   for (size_t i = 0; i < n; i++) append_rows(a, &calls[i], array, &rows);

@@ -173,7 +173,7 @@ static bool run_db_stats(struct request *r, bson_t *reply, struct error *err) {
   struct target *targets = arena_alloc(r->op->arena, (n + 1) * sizeof *targets);
   for (size_t i = 0; i < n; i++) targets[i] = target_unversioned(shards[i].name);
   struct shard_call *calls = shard_calls_new(r->op->arena, targets, n, forward_body(r, scaled));
-  shard_calls_run(r, r->op, calls, n, CALL_READ);
+  n = shard_calls_survey(r, calls, n);
   struct placement none = {.kind = PLACE_NOWHERE, .ns = r->db, .db = r->db};
   if (!shard_calls_ok(rt, &none, calls, n, err)) return false;
   reply_db_stats(r, calls, n, scale, reply);

@@ -158,6 +158,14 @@ void shard_calls_run(struct request *r, struct operation *op, struct shard_call 
   op_parallel(op, n, run_branch, &p);
 }
 
+size_t shard_calls_survey(struct request *r, struct shard_call *calls, size_t n) {
+  size_t kept = 0;
+  shard_calls_run(r, r->op, calls, n, CALL_READ);
+  for (size_t i = 0; i < n; i++)
+    if (calls[i].ok || calls[i].err.code != ERR_StaleEpoch) calls[kept++] = calls[i]; // see set_of()
+  return kept;
+}
+
 struct shard_call *shard_calls_new(struct arena *a, const struct target *targets, size_t n, const bson_t *body) {
   struct shard_call *calls = arena_zalloc(a, (n > 0 ? n : 1) * sizeof *calls);
   for (size_t i = 0; i < n; i++) {

@@ -29,6 +29,9 @@ struct shard_call {
 // One call in this fiber; as many in parallel. Each call's outcome stands in it.
 void shard_call_run(struct request *r, struct operation *op, struct shard_call *call, enum call_kind kind);
 void shard_calls_run(struct request *r, struct operation *op, struct shard_call *calls, size_t n, enum call_kind kind);
+// The same for a read that asks every shard, without a version. One that was removed since they were listed has nothing
+// to say: its call is taken out. Returns how many are left.
+size_t shard_calls_survey(struct request *r, struct shard_call *calls, size_t n);
 
 // Calls with the same body, one for each target: copies the body for each.
 struct shard_call *shard_calls_new(struct arena *a, const struct target *targets, size_t n, const bson_t *body);
