@@ -278,6 +278,7 @@ find({}, {sort: {'a.0': 1, 'a.1': 1}})
 //= [{_id: 1, a: [{}, 5], o: [], p: [3], q: 1}]
 find({}, {sort: {'a.0': 1, 'a.x': 1, q: 1}})
 //= [{_id: 1, a: [{}, 5], o: [], p: [3], q: 1}]
-run({createIndexes: 'c', indexes: [{key: {'a.0': 1, p: 1}, name: 'i'}]})
-//= error 171 CannotIndexParallelArrays
-//: Index build failed: 9dfd6b7f-4916-4ebb-8764-3e17b840bab3: Collection DB.c ( a73f9e75-f7b2-42cb-8f9f-180989f8f8db ) :: caused by :: collection scan stopped. totalRecords: 0; durationMillis: 98ms; phase: collection scan; collectionScanPosition: (None); readSource: kMajorityCommitted :: caused by :: cannot index parallel arrays [p] [a]
+on('unsharded')
+all(run({createIndexes: 'c', indexes: [{key: {'a.0': 1, p: 1}, name: 'i'}]}), run({dropIndexes: 'c', index: 'i'}))
+//= error 171 CannotIndexParallelArrays; error 27 IndexNotFound
+//: Index build failed: b1702d39-60f1-443b-8141-6bc4fddecffb: Collection DB.c ( 78c263d7-392b-40b9-bf28-3cd78438ccb0 ) :: caused by :: collection scan stopped. totalRecords: 0; durationMillis: 5ms; phase: collection scan; collectionScanPosition: (None); readSource: kMajorityCommitted :: caused by :: cannot index parallel arrays [p] [a]; index not found with name [i]
