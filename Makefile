@@ -14,7 +14,7 @@
 #   make differential  SEED=1 SECONDS=60: random statements on shardlet and on a real MongoDB
 #   make administrator SECONDS=60 SEED=1: collections are moved, dropped, renamed at random, and nothing may be lost
 #   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and moves under faults, in one process
-#   make bench         measure speed and footprint against this machine's own limits
+#   make bench         measure speed and footprint against this machine's own limits;  AGAINST=DIR: beside other daemons
 #   make               build/mongos, build/configsvr, build/shardd, build/shardlet, build/mongod
 #   make deps          only install the Debian packages for building;  make test-deps: those for testing, too
 #   make BUILD=DIR     the same into another folder;  SAN=1: with ASan and UBSan; TSAN=1: with TSan; CC=clang: with clang
@@ -240,9 +240,9 @@ fuzz: test-deps
 	@set -e; for f in build-fuzz/fuzz/fuzz_*; do case $$f in *.*) continue;; esac; mkdir -p build-fuzz/corpus/$$(basename $$f); \
 	  $$f -max_total_time=$(or $(SECONDS),10) -timeout=10 -rss_limit_mb=1500 -malloc_limit_mb=400 -print_final_stats=0 build-fuzz/corpus/$$(basename $$f) 2>&1 | tail -n 1; done
 
-# --- benchmarks: tests/bench/ is one program, started by run.sh ---
-BENCH_OBJECTS := $(patsubst %,$(BUILD)/obj/tests/bench/%.o,bench client limits_net limits_disk)
-$(BUILD)/bench/bench: $(BENCH_OBJECTS) $(LINK)
+# --- benchmarks: tests/bench/ has two programs, started by run.sh ---
+BENCH_OBJECTS := $(patsubst %,$(BUILD)/obj/tests/bench/%.o,work client limits_net limits_disk)
+$(BUILD)/bench/bench $(BUILD)/bench/versus: $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(BENCH_OBJECTS) $(LINK)
 	@mkdir -p $(@D)
 	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL)
 

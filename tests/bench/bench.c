@@ -10,16 +10,8 @@
 
 #include "common/bson/doc.h"
 #include "common/sharding/chunk_map.h"
-#include "tests/bench/client.h"
 #include "tests/bench/limits.h"
-
-struct bench {
-  int router, shard1;
-  const char *folder;
-  struct client client;
-  struct arena *arena;
-  int missed;
-};
+#include "tests/bench/work.h"
 
 static void row(struct bench *b, const char *what, double ours, double limit, const char *unit, double ratio,
                 double bound, bool at_least) {
@@ -36,100 +28,33 @@ static void note(const char *what, double ours, double limit, const char *unit) 
   (void)fflush(stdout);
 }
 
-static const char *document_json(struct arena *a, const char *key, int value) {
-  return arena_printf(a, "{\"%s\":%d,\"status\":\"paid\",\"amount\":%d,\"pad\":\"%0200d\"}", key, value, value % 997,
-                      0);
-}
-
-// Batches of a thousand documents of 277 bytes; returns the seconds spent in the inserts.
-static double insert_batches(struct bench *b, const char *coll, int from, int to, bool ordered) {
-  double spent = 0;
-  for (int start = from; start < to; start += 1000) {
-    arena_reset(b->arena);
-    bson_t *command = arena_bson(b->arena), documents;
-    BSON_APPEND_UTF8(command, "insert", coll);
-    BSON_APPEND_BOOL(command, "ordered", ordered);
-    BSON_APPEND_ARRAY_BEGIN(command, "documents", &documents);
-    for (int i = start; i < start + 1000 && i < to; i++) {
-      char index[16];
-      bson_oid_t oid;
-      bson_oid_init(&oid, NULL);
-      (void)snprintf(index, sizeof index, "%d", i - start);
-      bson_t doc;
-      BSON_APPEND_DOCUMENT_BEGIN(&documents, index, &doc);
-      BSON_APPEND_OID(&doc, "_id", &oid);
-      BSON_APPEND_INT32(&doc, "k", i);
-      BSON_APPEND_UTF8(&doc, "status", "paid");
-      BSON_APPEND_INT32(&doc, "amount", i % 997);
-      BSON_APPEND_UTF8(&doc, "pad", arena_printf(b->arena, "%0*d", 207, 0));
-      bson_append_document_end(&documents, &doc);
-    }
-    bson_append_array_end(command, &documents);
-    double begun = now_us();
-    (void)client_call(&b->client, b->arena, "bench", command, false);
-    spent += (now_us() - begun) / 1e6;
-  }
-  return spent;
-}
-
-static double insert_many(struct bench *b, const char *coll, int from, int to) {
-  return insert_batches(b, coll, from, to, false);
-}
-
 static void point_reads(struct bench *b) {
   enum { ROUNDS = 5000 };
-  bson_t *find = arena_bson(b->arena), filter;
-  BSON_APPEND_UTF8(find, "find", "points");
-  BSON_APPEND_DOCUMENT_BEGIN(find, "filter", &filter);
-  BSON_APPEND_INT32(&filter, "k", 4711);
-  bson_append_document_end(find, &filter);
-  struct buf message = {0};
-  client_message(&message, "bench", find);
-  double *times = calloc(ROUNDS, sizeof *times);
-  for (int i = 0; i < ROUNDS; i++) {
-    double start = now_us();
-    write_all(b->client.fd, message.data, message.len);
-    read_message(b->client.fd, &b->client.in);
-    times[i] = now_us() - start;
-  }
+  const struct buf message = b->find;
+  double ours = point_read_us(b, ROUNDS);
   size_t reply = b->client.in.len;
-  double ours = median(times, ROUNDS), ping = 2 * limit_ping_pong_us(message.len, reply, ROUNDS);
+  double ping = 2 * limit_ping_pong_us(message.len, reply, ROUNDS);
   row(b, "point read, one client (us; two ping-pongs)", ours, ping, "us", ours / ping, 1.5, false);
   note("  beside a bare relay and echo (us)", ours, limit_chain_us(message.len, reply, ROUNDS, NULL), "us");
   double rate = load_per_s(b->router, message.data, message.len, 64, 3);
   double echo = limit_two_hop_per_s(message.len, reply, 64, 3);
   row(b, "point reads, 64 clients (per s; two-hop echo)", rate, echo, "/s", rate / echo, 0.40, true);
-  free(times);
-  buf_free(&message);
 }
 
 static void single_inserts(struct bench *b) {
   enum { ROUNDS = 1000 };
-  double *times = calloc(ROUNDS, sizeof *times);
-  for (int i = 0; i < ROUNDS; i++) {
-    arena_reset(b->arena);
-    const char *doc = document_json(b->arena, "k", 1000000 + i);
-    bson_error_t why;
-    bson_t *command = bson_new_from_json(
-        (const uint8_t *)arena_printf(b->arena, "{\"insert\":\"points\",\"documents\":[%s]}", doc), -1, &why);
-    double start = now_us();
-    (void)client_call(&b->client, b->arena, "bench", command, false);
-    times[i] = now_us() - start;
-    bson_destroy(command);
-  }
+  double ours = single_insert_us(b, ROUNDS);
   size_t request = b->client.out.len, reply = b->client.in.len;
-  double ours = median(times, ROUNDS);
   double sync = limit_fdatasync_us(b->folder, ROUNDS), ping = 2 * limit_ping_pong_us(request, reply, ROUNDS);
   row(b, "durable insert, one client (us; fdatasync + ping-pongs)", ours, sync + ping, "us", ours / (sync + ping), 2,
       false);
   note("  beside a bare relay and an echo that syncs (us)", ours, limit_chain_us(request, reply, ROUNDS, b->folder),
        "us");
-  free(times);
 }
 
 static void bulk_inserts(struct bench *b) {
   enum { ROWS = 100000 };
-  (void)client_json(&b->client, b->arena, "admin", "{\"shardCollection\":\"bench.bulk\",\"key\":{\"k\":\"hashed\"}}");
+  shard_hashed(b, "bulk");
   (void)insert_many(b, "bulk", 0, 5000); // warm
   double ours = ROWS / insert_many(b, "bulk", 5000, 5000 + ROWS), limit = limit_sqlite_rows_per_s(b->folder, ROWS);
   row(b, "insertMany of 1000 unordered, 2 shards (docs/s; SQLite)", ours, limit, "/s", ours / limit, 0.60, true);
@@ -139,7 +64,7 @@ static void bulk_inserts(struct bench *b) {
 static void ordered_inserts(struct bench *b) {
   enum { ROWS = 1000, TURNS = 31 };
   double ordered[TURNS], unordered[TURNS];
-  (void)client_json(&b->client, b->arena, "admin", "{\"shardCollection\":\"bench.turns\",\"key\":{\"k\":\"hashed\"}}");
+  shard_hashed(b, "turns");
   (void)insert_many(b, "turns", 0, 5 * ROWS); // warm
   for (int i = 0; i < TURNS; i++) {
     int from = (5 + 2 * i) * ROWS;
@@ -150,16 +75,10 @@ static void ordered_inserts(struct bench *b) {
   row(b, "insertMany of 1000 ordered, 2 shards (ms; unordered)", ours, limit, "ms", ours / limit, 2.5, false);
 }
 
-// The median of some runs of a command, in ms. undo: a command that follows each, or NULL.
-static double command_ms(struct bench *b, const char *command, const char *undo) {
+static double median_ms(struct bench *b, double (*once)(struct bench *b)) {
   enum { RUNS = 5 };
   double times[RUNS];
-  for (int i = 0; i < RUNS; i++) {
-    double start = now_us();
-    (void)client_json(&b->client, b->arena, "bench", "%s", command);
-    times[i] = (now_us() - start) / 1e3;
-    if (undo) (void)client_json(&b->client, b->arena, "bench", "%s", undo);
-  }
+  for (int i = 0; i < RUNS; i++) times[i] = once(b);
   return median(times, RUNS);
 }
 
@@ -167,48 +86,11 @@ static double command_ms(struct bench *b, const char *command, const char *undo)
 static void scans(struct bench *b) {
   enum { ROWS = 100000 };
   double scan, index;
-  (void)client_json(&b->client, b->arena, "admin", "{\"shardCollection\":\"bench.all\",\"key\":{\"k\":\"hashed\"}}");
-  (void)insert_many(b, "all", 0, ROWS);
-  (void)client_json(&b->client, b->arena, "bench",
-                    "{\"update\":\"all\",\"updates\":[{\"q\":{},\"u\":{\"$set\":{\"tags\":[1,2,3]}},\"multi\":true}]}");
+  fill_for_scans(b, ROWS);
   limit_sqlite_scan_s(b->folder, ROWS, &scan, &index);
-  double ms = command_ms(b, "{\"count\":\"all\",\"query\":{\"status\":\"paid\"}}", NULL);
-  note("scan of 100,000, hashed key (ms; SQLite reads them)", ms, scan * 1e3, "ms");
-  ms = command_ms(b,
-                  "{\"aggregate\":\"all\",\"cursor\":{},\"pipeline\":[{\"$unwind\":\"$tags\"},"
-                  "{\"$group\":{\"_id\":\"$tags\",\"n\":{\"$sum\":\"$amount\"}}}]}",
-                  NULL);
-  note("$unwind and $group of them (ms; SQLite reads them)", ms, scan * 1e3, "ms");
-  ms = command_ms(b, "{\"createIndexes\":\"all\",\"indexes\":[{\"key\":{\"amount\":1},\"name\":\"built\"}]}",
-                  "{\"dropIndexes\":\"all\",\"index\":\"built\"}");
-  note("index build over them (ms; SQLite's CREATE INDEX)", ms, index * 1e3, "ms");
-}
-
-static double critical_section_ms(struct bench *b) {
-  struct client shard;
-  client_open(&shard, b->shard1);
-  const bson_t *status = client_json(&shard, b->arena, "admin", "{\"serverStatus\":1}");
-  bson_t sharding;
-  double ms =
-      doc_doc(status, "shardingStatistics", &sharding) ? doc_double(&sharding, "totalCriticalSectionTimeMillis", 0) : 0;
-  client_close(&shard);
-  return ms;
-}
-
-// One move, of a collection of its own; *blocked: the length of the critical section.
-static double move_once(struct bench *b, const char *coll, int rows, double *blocked) {
-  (void)client_json(&b->client, b->arena, "admin", "{\"shardCollection\":\"bench.%s\",\"key\":{\"k\":1}}", coll);
-  (void)insert_many(b, coll, 0, rows + 1000);
-  (void)client_json(&b->client, b->arena, "admin", "{\"split\":\"bench.%s\",\"middle\":{\"k\":%d}}", coll, rows);
-  *blocked = critical_section_ms(b);
-  double start = now_us();
-  (void)client_json(&b->client, b->arena, "admin",
-                    "{\"moveRange\":\"bench.%s\",\"min\":{\"k\":{\"$minKey\":1}},\"max\":{\"k\":%d},\"toShard\":"
-                    "\"sh2\",\"forceJumbo\":true}",
-                    coll, rows);
-  double ms = (now_us() - start) / 1e3;
-  *blocked = critical_section_ms(b) - *blocked;
-  return ms;
+  note("scan of 100,000, hashed key (ms; SQLite reads them)", median_ms(b, scan_ms), scan * 1e3, "ms");
+  note("$unwind and $group of them (ms; SQLite reads them)", median_ms(b, unwind_ms), scan * 1e3, "ms");
+  note("index build over them (ms; SQLite's CREATE INDEX)", median_ms(b, index_build_ms), index * 1e3, "ms");
 }
 
 // Medians of some moves, each with its limit right after it.
@@ -305,11 +187,11 @@ static void routing_table(struct bench *b) {
 }
 
 static void move_small(struct bench *b) {
-  moves(b, "small", 3784, 9, "1 MB");
+  moves(b, "small", ROWS_1_MB, 9, "1 MB");
 }
 
 static void move_large(struct bench *b) {
-  moves(b, "large", 484000, 3, "128 MB");
+  moves(b, "large", ROWS_128_MB, 3, "128 MB");
 }
 
 // --- change streams ---
@@ -385,28 +267,17 @@ static const struct {
     {"streams", streams},
 };
 
-static bool chosen(const char *name, char *const *names, int n) {
-  for (int i = 0; i < n; i++)
-    if (!strcmp(names[i], name)) return true;
-  return n == 0;
-}
-
 int main(int argc, char **argv) {
   if (argc < 6) give_up("usage: bench ROUTER_PORT SHARD1_PORT FOLDER STARTUP_MS RSS_KB [ROWS...]");
-  struct bench b = {.router = atoi(argv[1]), .shard1 = atoi(argv[2]), .folder = argv[3], .arena = arena_new()};
+  struct bench b = {.router = atoi(argv[1]), .shard1 = atoi(argv[2]), .folder = argv[3]};
   double startup = atof(argv[4]), rss = atof(argv[5]) / 1024;
-  client_open(&b.client, b.router);
   printf("| what | ours | limit | ratio | wanted | met |\n| --- | --- | --- | --- | --- | --- |\n");
   row(&b, "idle cluster of four processes: up (ms)", startup, 1000, "ms", startup / 1000, 1, false);
   row(&b, "idle cluster: resident memory together (MB)", rss, 60, "MB", rss / 60, 1, false);
-  (void)client_json(&b.client, b.arena, "admin", "{\"balancerStop\":1}");
-  (void)client_json(&b.client, b.arena, "admin", "{\"enableSharding\":\"bench\",\"primaryShard\":\"sh1\"}");
-  (void)client_json(&b.client, b.arena, "admin", "{\"shardCollection\":\"bench.points\",\"key\":{\"k\":1}}");
-  (void)insert_many(&b, "points", 0, 10000);
+  bench_open(&b);
   for (size_t i = 0; i < sizeof groups / sizeof *groups; i++)
     if (chosen(groups[i].name, argv + 6, argc - 6)) groups[i].measure(&b);
-  client_close(&b.client);
-  arena_free(b.arena);
+  bench_close(&b);
   printf("\n%d rows miss their bound\n", b.missed);
   return 0;
 }

@@ -1,30 +1,54 @@
 #!/usr/bin/env bash
 # `make bench`: starts a cluster of its own, measures, ends it. BIN: where the daemons are (build). ROWS: which rows, for
-# example ROWS="reads inserts"; the names are in bench.c.
+# example ROWS="reads inserts"; the names are in bench.c. AGAINST: folders with other daemons, for example of a release:
+# they run beside these, and the table compares all with the first of them.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 bin=${BIN:-build}
-make --no-print-directory -s BUILD="$bin" "$bin/bench/bench"
+make --no-print-directory -s BUILD="$bin" "$bin/bench/bench" "$bin/bench/versus"
+read -ra rows <<<"${ROWS:-}"
+read -ra others <<<"${AGAINST:-}"
 
 folder=$(mktemp -d)
-port=$((20000 + RANDOM % 6000))
+ports=()
 cleanup() {
-  DATA="$folder/data" deploy/local-cluster.sh stop >/dev/null || true
+  for port in "${ports[@]}"; do DATA="$folder/$port" deploy/local-cluster.sh stop >/dev/null || true; done
   rm -rf "$folder"
 }
 trap cleanup EXIT
 
-begun=$(date +%s%N)
-BIN=$bin PORT=$port DATA=$folder/data deploy/local-cluster.sh start >"$folder/cluster.out" 2>&1 &
-for ((i = 0; i < 2000; i++)); do
-  grep -q 'The cluster is up' "$folder/cluster.out" && break
-  sleep 0.01
+# start DAEMONS: a cluster on the next ports. Sets port, and startup in ms.
+port=$((20000 + RANDOM % 6000))
+start() {
+  port=$((port + 10))
+  ports+=("$port")
+  local begun out=$folder/$port.out
+  begun=$(date +%s%N)
+  BIN=$1 PORT=$port DATA=$folder/$port deploy/local-cluster.sh start >"$out" 2>&1 &
+  for ((i = 0; i < 2000; i++)); do
+    grep -qs 'The cluster is up' "$out" && break
+    sleep 0.01
+  done
+  grep -q 'The cluster is up' "$out" || { cat "$out"; exit 1; }
+  startup=$((($(date +%s%N) - begun) / 1000000))
+}
+
+# resident PORT: kB of that cluster's daemons together.
+resident() {
+  for name in mongos cfg sh1 sh2; do cat "/proc/$(cat "$folder/$1/$name.pid")/status"; done | awk '/^VmRSS/ { kb += $2 } END { print kb }'
+}
+
+if ((${#others[@]} == 0)); then
+  start "$bin"
+  sleep 3 # idle
+  "$bin/bench/bench" "$port" $((port + 2)) "$folder" "$startup" "$(resident "$port")" "${rows[@]}"
+  exit
+fi
+
+for daemons in "${others[@]}" "$bin"; do
+  start "$daemons"
+  sleep 3
+  echo "$daemons: up in $startup ms, $(($(resident "$port") / 1024)) MB resident"
 done
-grep -q 'The cluster is up' "$folder/cluster.out" || { cat "$folder/cluster.out"; exit 1; }
-startup=$((($(date +%s%N) - begun) / 1000000))
-sleep 3 # idle
-rss=0
-for name in mongos cfg sh1 sh2; do
-  rss=$((rss + $(awk '/^VmRSS/ { print $2 }' "/proc/$(cat "$folder/data/$name.pid")/status")))
-done
-"$bin/bench/bench" "$port" $((port + 2)) "$folder" "$startup" "$rss" ${ROWS:-}
+echo "Times in this order; after each but the first, its ratio to the first: the median, and the middle half of the turns."
+"$bin/bench/versus" "$(IFS=,; echo "${ports[*]}")" "${rows[@]}"
