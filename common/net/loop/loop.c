@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/net/server/cut.h"
 
@@ -12,6 +13,7 @@ enum {
   IDLE_STACKS = 16, // kept for ever; more are kept while they are in use now and then
   TRIM_MS = 1000,
   RUNS_PER_TURN = 2000, // fibers that wake each other must not keep the network waiting
+  WRITERS_WAIT_US = 250, // for short work; then no more of it begins before they have written
 };
 
 static void list_add(struct fiber_list *list, struct fiber *f) {
@@ -113,6 +115,7 @@ static void fiber_end(struct loop *l, struct fiber *f) {
 
 static void fiber_run(struct loop *l, struct fiber *f) {
   l->current = f;
+  f->long_work = false;
   log_set_context(f->name);
   stack_enter(&l->context, &f->stack);
   l->current = NULL;
@@ -148,7 +151,20 @@ void fiber_ready(struct fiber *f) {
 
 void fiber_yield(struct loop *l) {
   struct fiber *f = l->current;
+  f->long_work = true;
   list_add(&l->yielded, f);
+  stack_leave(&f->stack);
+}
+
+static bool short_work_is_next(const struct loop *l) {
+  return l->ready.first && !l->ready.first->long_work;
+}
+
+void fiber_join_writers(struct loop *l) {
+  if (!short_work_is_next(l) && !l->writers.first) return;
+  struct fiber *f = l->current;
+  if (!l->writers.first) l->writers_due_us = clock_mono_us() + WRITERS_WAIT_US;
+  list_add(&l->writers, f);
   stack_leave(&f->stack);
 }
 
@@ -214,10 +230,15 @@ static bool run_alone(struct loop *l) {
   return !l->alone;
 }
 
+static struct fiber *take_next(struct loop *l) {
+  bool write = l->writers.first && (!short_work_is_next(l) || clock_mono_us() >= l->writers_due_us);
+  return list_take(write ? &l->writers : &l->ready);
+}
+
 // Runs what is ready, then what was deferred, until there is nothing of either (or long enough).
 static void run_ready(struct loop *l) {
   for (int i = 0; i < RUNS_PER_TURN && run_alone(l); i++) {
-    struct fiber *f = list_take(&l->ready);
+    struct fiber *f = take_next(l);
     if (f)
       fiber_run(l, f);
     else if (!task_run_first(&l->deferred))
@@ -235,7 +256,7 @@ void loop_run(struct loop *l) {
   while (!l->stopping || l->n_fibers) {
     run_ready(l);
     if (l->stopping && !l->n_fibers) break;
-    bool busy = l->alone || l->ready.first || l->yielded.first || l->deferred.first;
+    bool busy = l->alone || l->ready.first || l->writers.first || l->yielded.first || l->deferred.first;
     (void)uv_run(&l->uv, busy ? UV_RUN_NOWAIT : UV_RUN_ONCE);
     wake_yielded(l);
   }

@@ -15,6 +15,7 @@ struct fiber {
   void (*fn)(void *arg);
   void *arg;
   bool parked, token; // token: fiber_ready() came while it was not parked
+  bool long_work;     // it is ready because it has yielded
   struct fiber *next; // in one of the loop's lists
   char name[24];
 };
@@ -40,8 +41,10 @@ struct loop {
   struct fiber *current;
   struct fiber *alone;       // breathes: nobody else runs before it does
   struct fiber_list ready;   // run in this turn
+  struct fiber_list writers; // run when no short work is ready: fiber_join_writers()
   struct fiber_list yielded; // run after the next look at the network
   struct fiber_list idle;    // ended fibers, kept with their stacks for the next ones
+  int64_t writers_due_us;
   size_t n_fibers, n_idle;
   size_t least_idle; // since the last trim: so many were not needed
   bool stopping;
@@ -75,6 +78,11 @@ struct loop {
 
 // The running fiber goes behind everything that is ready, and behind a look at the network.
 void fiber_yield(struct loop *l);
+
+// Before a write to a socket: the running fiber lets the short work go first that is ready. The writes of many requests
+// then follow each other: their reader is woken once, and the kernel's code and ours do not take turns in the caches.
+// It waits neither for the network nor for who has yielded, and not at all when it is alone.
+void fiber_join_writers(struct loop *l);
 
 // Runs fn(arg) in loop_free(), newest first, when all handles have ended: for memory that is used until then.
 void loop_at_free(struct loop *l, void (*fn)(void *arg), void *arg);

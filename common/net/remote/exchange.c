@@ -1,6 +1,7 @@
 // One command on one channel, and the two by which a daemon logs in on a new one.
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/loop_internal.h"
 #include "common/net/remote/remote_internal.h"
 #include "common/net/security/guard.h"
 #include "common/net/security/security.h"
@@ -44,6 +45,7 @@ bool exchange(struct operation *op, struct remotes *r, struct channel *c, const 
   struct buf bytes = {0};
   const struct user_name *user = c->logged_in ? operation_user(op) : NULL;
   c->movable = cmd->movable;
+  fiber_join_writers(op->loop);
   if (!send_command(r, c, cmd, user, sent)) return error_set(err, c->fail_code, "%s", c->fail_text);
   if (!channel_receive(op, c, until_ms, &bytes, err)) return false;
   return read_reply(op->arena, bytes, c->last_id, reply, err);

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/net/loop/loop_internal.h"
 #include "common/net/security/security.h"
 #include "proto/reply.h"
 
@@ -252,6 +253,7 @@ static void answer(struct connection *c, struct operation *op) {
   bson_t reply = BSON_INITIALIZER;
   s->handler(s->ctx, op, c, &m, &reply);
   if (c->expects_reply && !bson_empty(&reply)) {
+    fiber_join_writers(s->loop);
     send_message(c, m.request_id, m.opcode, 0, m.compressor != COMPRESSOR_NONE, &reply);
   }
   bson_destroy(&reply);
