@@ -12,7 +12,7 @@
 enum {
   IDLE_STACKS = 16, // kept for ever; more are kept while they are in use now and then
   TRIM_MS = 1000,
-  RUNS_PER_TURN = 2000, // fibers that wake each other must not keep the network waiting
+  RUNS_PER_TURN = 2000,  // fibers that wake each other must not keep the network waiting
   WRITERS_WAIT_US = 250, // for short work; then no more of it begins before they have written
 };
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "common/base/clock.h"
+#include "common/net/loop/loop_internal.h"
 #include "net_test.h"
 
 struct trail {
@@ -48,6 +49,59 @@ static void order(struct operation *op, void *arg) {
 
 static void test_order(void **state) {
   in_loop(order, NULL);
+}
+
+static void write_in_company(void *arg) {
+  struct trail *t = arg;
+  add(t, '<');
+  fiber_join_writers(t->loop);
+  add(t, '>');
+}
+
+static void work_a_millisecond(void *arg) {
+  for (int64_t until = clock_mono_us() + 1000; clock_mono_us() < until;) continue;
+  add(arg, 'm');
+}
+
+static void writers(struct operation *op, void *arg) {
+  struct trail t = {.loop = op->loop};
+  struct error err;
+  write_in_company(&t); // alone
+  (void)fiber_start(op->loop, "w", write_in_company, &t);
+  (void)fiber_start(op->loop, "a", say_a, &t);
+  EXPECT(op_yield(op, &err));
+  // Who was put aside by the system for that long writes at once.
+  EXPECT(!strcmp(t.text, "<><a>") || !strcmp(t.text, "<><>a"));
+
+  t = (struct trail){.loop = op->loop};
+  (void)fiber_start(op->loop, "w", write_in_company, &t);
+  for (int i = 0; i < 3; i++) (void)fiber_start(op->loop, "m", work_a_millisecond, &t);
+  EXPECT(op_yield(op, &err));
+  EXPECT(!strcmp(t.text, "<m>mm") || !strcmp(t.text, "<>mmm"));
+}
+
+static void test_writers_wait_a_moment_at_most(void **state) {
+  in_loop(writers, NULL);
+}
+
+static void yield_and_say(void *arg) {
+  struct trail *t = arg;
+  fiber_yield(t->loop);
+  add(t, 'y');
+}
+
+static void long_work_and_writers(struct operation *op, void *arg) {
+  struct trail t = {.loop = op->loop};
+  struct error err;
+  (void)fiber_start(op->loop, "y", yield_and_say, &t);
+  EXPECT(op_yield(op, &err)); // this one goes on first, the other is ready then
+  write_in_company(&t);
+  EXPECT(op_yield(op, &err));
+  EXPECT(!strcmp(t.text, "<>y"));
+}
+
+static void test_writers_go_before_long_work(void **state) {
+  in_loop(long_work_and_writers, NULL);
 }
 
 static void token(struct operation *op, void *arg) {
@@ -154,8 +208,13 @@ static void test_switch_cost(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_order), cmocka_unit_test(test_token),       cmocka_unit_test(test_many_stacks),
-      cmocka_unit_test(test_post),  cmocka_unit_test(test_switch_cost),
+      cmocka_unit_test(test_order),
+      cmocka_unit_test(test_token),
+      cmocka_unit_test(test_many_stacks),
+      cmocka_unit_test(test_post),
+      cmocka_unit_test(test_switch_cost),
+      cmocka_unit_test(test_writers_wait_a_moment_at_most),
+      cmocka_unit_test(test_writers_go_before_long_work),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
