@@ -90,7 +90,7 @@ static bool set_up(struct log_file *f) {
   int keep = 1;
   if (!run(f->write,
            "PRAGMA page_size=4096; PRAGMA journal_mode=WAL; PRAGMA synchronous=FULL; PRAGMA wal_autocheckpoint=0;"
-           "PRAGMA journal_size_limit=-1; PRAGMA secure_delete=OFF; PRAGMA cache_size=-64"))
+           "PRAGMA journal_size_limit=-1; PRAGMA secure_delete=OFF; PRAGMA cache_size=-2048"))
     return false;
   (void)sqlite3_file_control(f->write, "main", SQLITE_FCNTL_PERSIST_WAL, &keep);
   (void)sqlite3_wal_hook(f->write, on_wal, f);
@@ -105,14 +105,16 @@ static bool set_up(struct log_file *f) {
       "INSERT OR IGNORE INTO state VALUES (1, 0, 0, 0, 0, NULL, 0)");
 }
 
-// A file that is extended has to have its new size synced as well, which doubles the time of a commit.
+// A file that is extended has to have its new size synced as well, which doubles the time of a commit. Zeros are no
+// frames: SQLite reads no further than to them. The commit that follows syncs them.
 static bool fill_wal(struct log_file *f) {
-  sqlite3_stmt *s = NULL;
-  bool ok = run(f->write, "DROP TABLE IF EXISTS filler; CREATE TABLE filler(x)") &&
-            sqlite3_prepare_v2(f->write, "INSERT INTO filler VALUES (zeroblob(?1))", -1, &s, NULL) == SQLITE_OK &&
-            sqlite3_bind_int(s, 1, WAL_BYTES) == SQLITE_OK && sqlite3_step(s) == SQLITE_DONE;
-  (void)sqlite3_finalize(s);
-  return ok && run(f->write, "DROP TABLE filler; PRAGMA user_version=1; PRAGMA wal_checkpoint(PASSIVE)");
+  static const char zeros[PAGE_BYTES];
+  sqlite3_file *wal = NULL;
+  sqlite3_int64 at = 0;
+  bool ok = sqlite3_file_control(f->write, "main", SQLITE_FCNTL_JOURNAL_POINTER, &wal) == SQLITE_OK && wal &&
+            wal->pMethods && wal->pMethods->xFileSize(wal, &at) == SQLITE_OK;
+  for (; ok && at < WAL_BYTES; at += PAGE_BYTES) ok = wal->pMethods->xWrite(wal, zeros, PAGE_BYTES, at) == SQLITE_OK;
+  return ok && run(f->write, "PRAGMA user_version=1; PRAGMA wal_checkpoint(PASSIVE)");
 }
 
 static bool prepare(struct log_file *f) {
@@ -138,8 +140,7 @@ static bool open_both(struct log_file *f, struct error *err) {
   if (version > FORMAT)
     return error_set(err, ERR_UnsupportedFormat, "%s was written by a newer version (format %lld, this one reads %d)",
                      f->path, (long long)version, FORMAT);
-  // The cache gets its size only afterwards: the filler's pages would stay in it.
-  if (version < 0 || !set_up(f) || (version == 0 && !fill_wal(f)) || !run(f->write, "PRAGMA cache_size=-2048") ||
+  if (version < 0 || !set_up(f) || (version == 0 && !fill_wal(f)) ||
       !open_connection(&f->read, f->path, SQLITE_OPEN_READWRITE) || !prepare(f))
     return refuse(f, ERR_UnsupportedFormat, "the replication log cannot be used:", err);
   return true;
