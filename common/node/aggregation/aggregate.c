@@ -33,6 +33,7 @@ struct aggregation {
   bool own_source;      // the first stage makes its own documents
   bson_iter_t made;     // over them
   struct arena *row;    // the present one of them
+  const bson_t *blank;  // stands for every document where no stage looks into them; NULL = one does
 };
 
 struct reading *aggregation_reading(struct aggregation *g) {
@@ -46,9 +47,13 @@ struct pipeline *aggregation_pipeline(struct aggregation *g) {
 static bool next_read(void *ctx, const bson_t **doc, struct error *err) {
   struct aggregation *g = ctx;
   if (!reading_next(g->op, &g->reading, doc, err)) return false;
+  if (!*doc) return true;
+  if (g->blank) {
+    *doc = g->blank;
+    return true;
+  }
   // A stage that takes long lets others run: it gets a copy, for the document may stand in an active scan.
   arena_reset(g->row);
-  if (!*doc) return true;
   *doc = doc_copy(g->row, *doc);
   match_tell(g->reading.query.match, g->row, *doc, g->reading.query.options.metadata);
   return true;
@@ -168,6 +173,7 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   }
   struct pipeline_demand demand = pipeline_demand(a, g->pipeline);
   q->needs = demand.paths;
+  if (q->needs && bson_empty(q->needs) && !metadata_asked(q->options.metadata)) g->blank = q->needs;
   q->distinct = demand.first_of;
   q->limit = limit ? limit : demand.limit;
   if (!reading_open(r, a, ns, &g->reading, err)) return false;

@@ -179,10 +179,14 @@ bool stage_group_key(struct stage *s, const struct expression *by, const bson_t 
   return true;
 }
 
-static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
+static struct group *group_for(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
   bson_value_t id;
-  if (!stage_group_key(s, g->id, doc, &id, &g->key, err)) return false;
-  struct group *group = group_of(s, g, &id, err);
+  if (g->n && expression_is_constant(g->id, &id)) return g->groups[0]; // counts and totals need no key
+  return stage_group_key(s, g->id, doc, &id, &g->key, err) ? group_of(s, g, &id, err) : NULL;
+}
+
+static bool accumulate(struct stage *s, struct group_stage *g, const bson_t *doc, struct error *err) {
+  struct group *group = group_for(s, g, doc, err);
   if (!group) return false;
   for (size_t i = 0; i < g->n_fields; i++) {
     struct accumulator *a = &group->accumulators[i];
