@@ -5,7 +5,7 @@
 // Prints operations a second, the median of ROUNDS, a column a cluster. The databases called `beside` are dropped.
 import { MongoClient } from 'mongodb';
 
-const ROUNDS = 3, CLIENTS = 16, ORDERS = 100000, pad = 'x'.repeat(200);
+const ROUNDS = 7, CLIENTS = 16, ORDERS = 100000, pad = 'x'.repeat(200);
 
 /** @param {number} n @param {(i: number) => Promise<unknown>} one how many at once, over all clients */
 async function times(n, one) {

@@ -48,13 +48,15 @@ async function measure(name, kinds) {
   await admin.command({ reshardCollection: ns, key: { customer: 1 } });
   const seconds = (performance.now() - began) / 1000;
   await sleep(AFTER_MS);
+  const during = slowest, after = slowest = {};
+  await sleep(seconds * 1000);
   stop = true;
   await working;
   const { log } = await leader.db('admin').command({ getLog: 'global' });
   const { switchMillis, tries, brakeMillis } = JSON.parse(log.findLast(line => line.includes('switchMillis'))).attr;
   console.log(`${name}: ${next} documents in ${seconds.toFixed(1)} s, pause ${switchMillis} ms (try ${tries}, brake ${brakeMillis} ms)`);
-  for (const kind of kinds) console.log(`  slowest ${kind}: ${slowest[kind]} ms (before: ${before[kind]} ms)`);
-  if (kinds.some(kind => slowest[kind] > WANTED_MS)) process.exitCode = 1;
+  for (const kind of kinds) console.log(`  slowest ${kind}: ${during[kind]} ms (before: ${before[kind]} ms, after: ${after[kind]} ms)`);
+  if (kinds.some(kind => during[kind] > WANTED_MS)) process.exitCode = 1;
 }
 
 await measure('single', ['insertOne', 'updateOne']);

@@ -11,11 +11,11 @@ read -ra others <<<"${AGAINST:-}"
 
 folder=$(mktemp -d)
 ports=()
-cleanup() {
-  for port in "${ports[@]}"; do DATA="$folder/$port" deploy/local-cluster.sh stop >/dev/null || true; done
-  rm -rf "$folder"
+stop_all() {
+  for one in "${ports[@]}"; do DATA="$folder/$one" deploy/local-cluster.sh stop >/dev/null || true; done
+  ports=()
 }
-trap cleanup EXIT
+trap 'stop_all; rm -rf "$folder"' EXIT
 
 # start DAEMONS: a cluster on the next ports. Sets port, and startup in ms.
 port=$((20000 + RANDOM % 6000))
@@ -45,10 +45,18 @@ if ((${#others[@]} == 0)); then
   exit
 fi
 
+for ((turn = 0; turn < 9; turn++)); do
+  for daemons in "${others[@]}" "$bin"; do
+    start "$daemons"
+    echo "$startup $daemons" >>"$folder/startups"
+    stop_all
+  done
+done
 for daemons in "${others[@]}" "$bin"; do
   start "$daemons"
   sleep 3
-  echo "$daemons: up in $startup ms, $(($(resident "$port") / 1024)) MB resident"
+  median=$(sort -n "$folder/startups" | awk -v of="$daemons" '$2 == of && ++n == 5 { print $1 }')
+  echo "$daemons: up in $median ms, $(($(resident "$port") / 1024)) MB resident"
 done
 echo "Times in this order; after each but the first, its ratio to the first: the median, and the middle half of the turns."
 "$bin/bench/versus" "$(IFS=,; echo "${ports[*]}")" "${rows[@]}"

@@ -11,10 +11,10 @@
 #include "tests/bench/limits.h"
 #include "tests/bench/work.h"
 
-enum { MOST_CLUSTERS = 6, MOST_TURNS = 101, BATCH = 1000 };
+enum { MOST_CLUSTERS = 6, MOST_TURNS = 601, BATCH = 1000 };
 
 static double read_alone(struct bench *b, int turn) {
-  return point_read_us(b, 100);
+  return point_read_us(b, 30);
 }
 
 static double read_among_many(struct bench *b, int turn) {
@@ -22,7 +22,7 @@ static double read_among_many(struct bench *b, int turn) {
 }
 
 static double insert_alone(struct bench *b, int turn) {
-  return single_insert_us(b, 40);
+  return single_insert_us(b, 10);
 }
 
 static double insert_bulk(struct bench *b, int turn) {
