@@ -20,6 +20,8 @@ bool node_await_times(struct request *r, struct error *err) {
 
 bool node_read_concern(struct request *r, struct error *err) {
   struct node *n = request_node(r);
+  if (r->time_is_guess && repl_last_applied(n->repl).ts > r->at_cluster_time)
+    return error_set(err, ERR_SnapshotUnavailable, "There are writes after the time that was chosen for the snapshot");
   if (!node_await_times(r, err)) return false;
   if (r->transaction) return true; // its end makes sure that this was the primary
   switch (r->read_level) {

@@ -144,9 +144,10 @@ static void run_branch(struct operation *op, size_t i, void *ctx) {
   struct parallel_calls *p = ctx;
   const struct shard_call *call = &p->calls[i];
   shard_call_run(p->r, op, &p->calls[i], p->kind);
-  // The error is the answer, however long the others would take. One of a stale placement is not: all is asked again,
-  // and what the others say of it is learnt.
-  if (p->kind == CALL_READ && !call->ok && !stale_is(&call->err)) op_end_siblings(op);
+  // The error is the answer, however long the others would take. One of a stale placement or a guessed time is not:
+  // all is asked again, and what the others say of it is learnt.
+  if (p->kind != CALL_READ || call->ok || stale_is(&call->err)) return;
+  if (call->err.code != ERR_SnapshotUnavailable || !p->r->time_is_guess) op_end_siblings(op);
 }
 
 void shard_calls_run(struct request *r, struct operation *op, struct shard_call *calls, size_t n, enum call_kind kind) {

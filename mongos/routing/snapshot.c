@@ -9,8 +9,8 @@
 #include "mongos/routing/placement.h"
 
 // What this router has heard of is in it, and what others have acknowledged in this second: entries carry the second of
-// the wall clock and a number within it. Only where such a time was read shortly before are clocks ahead of that; who
-// has to see more than that names it by afterClusterTime, as drivers' sessions do.
+// the wall clock and a number within it. Only where such a time was read shortly before are clocks ahead of that. A
+// transaction that has to see more names it by afterClusterTime, as drivers' sessions do; a read is told by the shard.
 uint64_t snapshot_time(struct router *rt, const struct request *r) {
   uint64_t now = (uint64_t)(clock_wall_ms() / 1000) << 32 | UINT32_MAX;
   if (rt->clock.time > now) now = rt->clock.time;
@@ -20,13 +20,14 @@ uint64_t snapshot_time(struct router *rt, const struct request *r) {
 }
 
 // The request's body with that time in its readConcern.
-static const bson_t *body_at(struct arena *a, const bson_t *body, uint64_t time) {
+static const bson_t *body_at(struct arena *a, const bson_t *body, uint64_t time, bool guess) {
   static const char *const concern_field[] = {"readConcern", NULL};
   bson_t *out = arena_bson(a), concern;
   forward_fields(out, body, concern_field);
   bson_append_document_begin(out, "readConcern", -1, &concern);
   bson_append_utf8(&concern, "level", -1, "snapshot", -1);
   doc_append_ts(&concern, "atClusterTime", time);
+  if (guess) BSON_APPEND_BOOL(&concern, "$_guess", true);
   bson_append_document_end(out, &concern);
   return out;
 }
@@ -62,7 +63,9 @@ bool snapshot_read(struct request *r, bool (*run)(struct request *r, bson_t *rep
   bool chosen = r->at_cluster_time == 0;
   for (int n = 0;; n++) {
     uint64_t time = chosen ? snapshot_time(router_of(r), r) : r->at_cluster_time;
-    r->body = body_at(a, body, time);
+    // The refusal brings the shard's clock. Once is enough: what is later than that was written during this read.
+    r->time_is_guess = chosen && n == 0;
+    r->body = body_at(a, body, time, r->time_is_guess);
     if (run(r, reply, err)) {
       say_time(a, reply, time);
       return true;

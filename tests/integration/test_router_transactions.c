@@ -204,6 +204,16 @@ static void test_snapshots(void **state) {
   assert_int_equal(raw_code(&a, "db", "{'count':'g',%s}", at), INVALID);
 }
 
+// A snapshot puts the shards' clocks ahead of the wall, and this client tells one router nothing of the other.
+static void test_a_snapshot_has_what_another_router_wrote(void **state) {
+  fill("w");
+  for (int i = 1; i <= 20; i++) {
+    assert_int_equal(
+        raw_code(&a, "db", "{'update':'w','updates':[{'q':{'k':%d},'u':{'$inc':{'v':1}}}]}", i % 2 ? 1 : -1), 0);
+    assert_int_equal(sum(&b, "w", "'readConcern':{'level':'snapshot'}"), 40 + i);
+  }
+}
+
 // What $currentOp with these options says of idle transactions with this txnNumber: how many rows.
 static int64_t idle_rows(const char *options, int number, const char *more) {
   bson_t reply;
@@ -428,6 +438,7 @@ int main(void) {
       cmocka_unit_test(test_a_failure_ends_it_everywhere),
       cmocka_unit_test(test_moved_chunks),
       cmocka_unit_test(test_snapshots),
+      cmocka_unit_test(test_a_snapshot_has_what_another_router_wrote),
       cmocka_unit_test(test_an_error_leaves_no_cursor),
       cmocka_unit_test(test_definitions),
       cmocka_unit_test(test_on_the_config_server),

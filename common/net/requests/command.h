@@ -73,9 +73,10 @@ struct request {
   enum read_level read_level;
   bool has_read_level;                          // it was given, not the default
   uint64_t after_cluster_time, at_cluster_time; // 0 = none
-  int64_t max_time_ms;                          // 0 = none
-  const bson_t *comment;                        // {comment: <any value>}; NULL = none
-  struct transaction *transaction;              // the daemon's own, set by its admit hook; NULL outside of one
+  bool time_is_guess;              // a router takes at_cluster_time for the present: who has a later write refuses it
+  int64_t max_time_ms;             // 0 = none
+  const bson_t *comment;           // {comment: <any value>}; NULL = none
+  struct transaction *transaction; // the daemon's own, set by its admit hook; NULL outside of one
 
   bool waited;             // a handler's to set: it slept until there was something to say, and is not slow for that
   uint64_t operation_time; // a handler's to set: what the daemon's finish hook answers as operationTime; 0 = unknown

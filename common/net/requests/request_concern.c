@@ -69,6 +69,8 @@ bool request_take_read_concern(struct request *r, const bson_t *concern, struct 
       if (!take_time(&it, "readConcern.afterClusterTime", &r->after_cluster_time, err)) return false;
     } else if (!strcmp(name, "atClusterTime")) {
       if (!take_time(&it, "readConcern.atClusterTime", &r->at_cluster_time, err)) return false;
+    } else if (!strcmp(name, "$_guess")) {
+      r->time_is_guess = r->conn && bson_iter_as_bool(&it); // not for what a command reads on its way, by $lookup
     } else if (!strcmp(name, "afterOpTime")) {
       return error_set(err, ERR_InvalidOptions, "readConcern.afterOpTime is not supported: use afterClusterTime");
     } else if (strcmp(name, "provenance") != 0) {
