@@ -43,6 +43,9 @@ CFLAGS_ALL := -std=gnu17 -Wall -Wextra -Wshadow -Wconversion -Werror -Wno-unused
 S2_LIBS := -Wl,--copy-dt-needed-entries -ls2 -Wl,--no-copy-dt-needed-entries -lstdc++
 # raft goes into the programs: Debian 12 has it in its backports only, which who installs them need not know.
 LDLIBS_ALL := $(patsubst -lraft,-l:libraft.a,$(shell pkg-config --libs $(PACKAGES) 2>/dev/null)) $(S2_LIBS) -lstemmer -lsnappy -lmpfr -lgmp -lm -lpthread
+# So do libbson and SQLite, which a request calls hundreds of times: through the dynamic linker's tables a point read takes
+# 3 % longer. (Tests share libbson with the C driver.)
+PROGRAM_LIBS := $(patsubst -lbson-1.0,-l:libbson-static-1.0.a,$(patsubst -lsqlite3,-l:libsqlite3.a,$(LDLIBS_ALL)))
 # Libraries that a package brings along lie beside the programs (deploy/npm/prepack.sh). The old tag: theirs, too, are there.
 PROGRAM_FLAGS := -Wl,--disable-new-dtags,-rpath,'$$ORIGIN/../lib:$$ORIGIN/../lib/shardlet/lib'
 CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=gnu++17 -DNDEBUG,$(CFLAGS_ALL)))
@@ -111,7 +114,7 @@ define daemon_rule
 $(call program,$(1)): $(call objects,$(1)) $(LINK)
 	@mkdir -p $$(@D)
 	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) $(subst $$,$$$$,$(PROGRAM_FLAGS)) -o $$@ $(call objects,$(1)) $(LINK) $(LDLIBS_ALL) $(LIBS_$(1))
+	@$(CC) $(LDFLAGS) $(subst $$,$$$$,$(PROGRAM_FLAGS)) -o $$@ $(call objects,$(1)) $(LINK) $(PROGRAM_LIBS) $(LIBS_$(1))
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon_rule,$(d))))
 

@@ -12,6 +12,9 @@ make --no-print-directory -s install BUILD="$build" DESTDIR="$folder" PREFIX=/us
 programs=("$folder"/usr/bin/shardlet "$folder"/usr/lib/shardlet/bin/{mongos,configsvr,shardd})
 strip "${programs[@]}"
 install -D -m 644 LICENSE "$folder/usr/share/doc/shardlet/copyright"
+for linked_in in libraft libbson libsqlite3; do
+  install -m 644 "/usr/share/doc/$linked_in-dev/copyright" "$folder/usr/share/doc/shardlet/$linked_in.copyright"
+done
 
 depends=$(deploy/libraries.sh "${programs[@]}" | cut -d' ' -f2 | sort -u | paste -sd, | sed 's/,/, /g')
 

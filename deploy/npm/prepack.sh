@@ -13,5 +13,7 @@ mkdir -p dist/lib/shardlet/lib
   cp -L "$library" dist/lib/shardlet/lib/
   cp "/usr/share/doc/$package/copyright" "dist/lib/shardlet/lib/$package.copyright"
 done
-cp /usr/share/doc/libraft-dev/copyright dist/lib/shardlet/lib/libraft.copyright
+for linked_in in libraft libbson libsqlite3; do
+  cp "/usr/share/doc/$linked_in-dev/copyright" "dist/lib/shardlet/lib/$linked_in.copyright"
+done
 cp ../../LICENSE dist/
