@@ -175,6 +175,7 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   q->needs = demand.paths;
   if (q->needs && bson_empty(q->needs) && !metadata_asked(q->options.metadata)) g->blank = q->needs;
   q->distinct = demand.first_of;
+  q->sample = pipeline_leading_sample(g->pipeline);
   q->limit = limit ? limit : demand.limit;
   if (!reading_open(r, a, ns, &g->reading, err)) return false;
   if (g->reading.executor && q->sort) executor_limit(g->reading.executor, limit);

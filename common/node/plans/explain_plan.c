@@ -11,6 +11,7 @@
 static const char *const names[] = {
     [STAGE_EOF] = "EOF",
     [STAGE_COLLSCAN] = "COLLSCAN",
+    [STAGE_DRAWN] = "MULTI_ITERATOR",
     [STAGE_IXSCAN] = "IXSCAN",
     [STAGE_EXPRESS] = "EXPRESS_IXSCAN",
     [STAGE_FAST_COUNT] = "RECORD_STORE_FAST_COUNT",
@@ -66,7 +67,7 @@ static void push_access(struct plan_tree *t, const struct plan *p, bool covered)
   bool filter_stage = p->ownership == OWNERSHIP_ON_DOC || p->ownership == OWNERSHIP_ON_KEY;
   if (!p->index_name && !p->n_branches) {
     if (filter_stage) push(t, STAGE_SHARDING_FILTER);
-    push(t, STAGE_COLLSCAN);
+    push(t, p->drawn ? STAGE_DRAWN : STAGE_COLLSCAN);
     return;
   }
   if (p->by_distance) push(t, is_sphere(p) ? STAGE_NEAR_SPHERE : STAGE_NEAR_PLANE);
@@ -171,6 +172,7 @@ static int64_t rows_of(const struct plan_tree *t, enum stage_kind kind) {
   case STAGE_DISTINCT_SCAN:
   case STAGE_COUNT_SCAN:
   case STAGE_IXSCAN: return c->scanned_rows;
+  case STAGE_DRAWN:
   case STAGE_COLLSCAN: return c->matched + c->filtered;
   case STAGE_FETCH:
     return t->plan && t->plan->keys.picks ? c->sorted_rows : on_key ? c->matched : c->matched + c->filtered;
@@ -316,6 +318,9 @@ static void append_specific(struct arena *a, const struct plan_tree *t, enum sta
     BSON_APPEND_DOCUMENT(out, "keyPattern", t->plan->index_key);
     BSON_APPEND_UTF8(out, "indexName", t->plan->index_name);
     BSON_APPEND_INT32(out, "indexVersion", 2);
+    break;
+  case STAGE_DRAWN:
+    if (c) doc_append_num(out, "docsExamined", c->docs);
     break;
   case STAGE_FETCH:
     if (!c) break;

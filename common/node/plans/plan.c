@@ -21,7 +21,8 @@ size_t plan_field(const struct plan *p, const char *path) {
 
 void plan_note(struct request *r, const struct plan *p) {
   for (size_t i = 0; !p->index_name && i < p->n_branches; i++) plan_note(r, &p->branches[i]);
-  if (p->index_name || !p->n_branches) request_note_plan(r, p->empty ? "EOF" : p->index_name ? p->summary : "COLLSCAN");
+  if (!p->index_name && p->n_branches) return;
+  request_note_plan(r, p->empty ? "EOF" : p->index_name ? p->summary : p->drawn ? "MULTI_ITERATOR" : "COLLSCAN");
 }
 
 bool plan_scan(const struct collection *c, const struct plan *p, struct scan_spec *out, struct error *err) {

@@ -29,6 +29,7 @@ struct key_use {
 
 struct plan {
   bool empty;             // the filter contradicts itself: nothing is read
+  bool drawn;             // a scan of all documents that begins with random ones, and mostly ends there (draws.h)
   const char *index_name; // NULL: a scan of all documents
   uint32_t index_id;
   const bson_t *index_key;

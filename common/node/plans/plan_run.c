@@ -5,6 +5,7 @@
 #include "common/bson/path.h"
 #include "common/net/loop/work.h"
 #include "common/node/plans/plan_keys.h"
+#include "common/query/pipeline/pipeline.h"
 #include "common/sharding/chunk_map.h"
 #include "common/store/views/view.h"
 
@@ -17,6 +18,7 @@ static bool is_id_lookup(const struct plan *p) {
 bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan *p, struct error *err) {
   *r = (struct plan_run){.x = x, .plan = p, .indexed = p->index_name || p->n_branches, .done = p->empty};
   if (p->empty || is_id_lookup(p)) return true;
+  if (p->drawn) r->draws = draws_new(x->arena, x->collection);
   r->rows = plan_rows_open(x->arena, x->collection, x->view, p, x->query->sort_spec, err);
   return r->rows != NULL;
 }
@@ -60,6 +62,15 @@ void plan_run_again(struct plan_run *r, const struct exec_row *row) {
   r->counters.docs++;
 }
 
+static void give_lot(struct plan_run *r, const struct exec_row *row) {
+  struct sample_lots *lots = r->x->query->sample;
+  lots->drawn = true;
+  lots->lot = draws_lot(r->draws);
+  if (draws_given_up(r->draws)) return;
+  (void)id_set_add(&r->given, row->rid);
+  r->done = r->counters.matched >= lots->size;
+}
+
 static enum exec_status accept_match(struct plan_run *r, const struct exec_row *row, bool owned) {
   if (!owned && !access_owns(r->x->access, r->x->scratch, row->doc)) {
     r->counters.filtered++;
@@ -68,6 +79,7 @@ static enum exec_status accept_match(struct plan_run *r, const struct exec_row *
   // invariant: a document has one record id on a shard, wherever its file is merged to
   if (r->plan->n_branches) (void)id_set_add(&r->given, row->rid);
   r->counters.matched++;
+  if (r->draws) give_lot(r, row);
   return EXEC_ROW;
 }
 
@@ -96,6 +108,15 @@ static enum exec_status lookup_id(struct plan_run *r, const struct operation *op
                 : store_find_id(x->collection, x->scratch, id, &row->file, &row->rid, &row->doc)))
     return EXEC_END;
   r->counters.keys = r->counters.scanned_rows = r->counters.docs = 1;
+  return accept_document(r, op, row, false, err);
+}
+
+static enum exec_status accept_drawn(struct plan_run *r, const struct operation *op, struct exec_row *row,
+                                     struct error *err) {
+  if (id_set_has(&r->given, row->rid)) return EXEC_END;
+  row->doc = document_again(r->x->scratch, r->x->collection, NULL, &row->file, row->rid);
+  if (!row->doc) return EXEC_END;
+  r->counters.docs++;
   return accept_document(r, op, row, false, err);
 }
 
@@ -154,7 +175,7 @@ static enum exec_status accept_row(struct plan_run *r, const struct operation *o
     return EXEC_END;
   }
   r->counters.scanned_rows++;
-  if (r->plan->n_branches && id_set_has(&r->given, at->at.rid)) {
+  if ((r->plan->n_branches || r->draws) && id_set_has(&r->given, at->at.rid)) {
     r->counters.doubles++;
     return EXEC_END;
   }
@@ -187,6 +208,7 @@ enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, s
   if (r->held) return accept_held(r, op, row, err);
   if (r->done) return EXEC_END;
   if (!r->rows) return lookup_id(r, op, row, err);
+  if (r->draws && draws_next(r->draws, &row->file, &row->rid)) return accept_drawn(r, op, row, err);
   if (r->leaps) plan_rows_skip(r->rows, r->x->scratch, (struct key){r->value.data, r->value.len});
   r->leaps = false;
   bool owned = owns_all(r);

@@ -3,6 +3,7 @@
 #define SHARDLET_NODE_PLAN_RUN_H
 
 #include "common/base/id_set.h"
+#include "common/node/plans/draws.h"
 #include "common/node/plans/judge.h"
 #include "common/node/plans/ownership.h"
 #include "common/node/plans/plan_rows.h"
@@ -48,7 +49,8 @@ struct plan_run {
   bool done;
   bool held; // the next step reads this row again, to judge it
   struct exec_row held_row;
-  struct id_set given; // by the branches
+  struct draws *draws; // of a plan that is drawn
+  struct id_set given; // by the branches, or by the draws
   struct buf value;    // the leading fields of the last key whose value was given; empty = none
   bool leaps;          // ... the next step goes behind them
   struct exec_counters counters;

@@ -9,12 +9,14 @@
 #include "common/node/catalog/clustered.h"
 #include "common/node/internal.h"
 #include "common/node/plans/candidate.h"
+#include "common/node/plans/draws.h"
 #include "common/node/plans/plan_keys.h"
 #include "common/node/plans/plan_order.h"
 #include "common/query/geo/near.h"
 #include "common/query/index/index_form.h"
 #include "common/query/index/wildcard.h"
 #include "common/query/match/intervals.h"
+#include "common/query/pipeline/pipeline.h"
 #include "common/query/text/text.h"
 #include "common/sharding/chunk_map.h"
 #include "common/sharding/shard_key.h"
@@ -230,11 +232,19 @@ static bool plan_alternatives(const struct planning *g, bool sorted, struct plan
   return true;
 }
 
+// A view has other documents than the files.
+static bool may_draw(const struct planning *g) {
+  const struct query *q = g->query;
+  return q->sample && match_always_true(q->match) && !q->sort && !q->natural && !(g->access && g->access->view) &&
+         draws_are_worth(g->collection, q->sample->size);
+}
+
 static void plan_everything(const struct planning *g, struct plan *out) {
   const struct query *q = g->query;
   *out =
       (struct plan){.backward = q->natural < 0, .by_order = q->natural, .covers_filter = match_always_true(q->match)};
-  if (!clustered_is(g->collection)) return;
+  out->drawn = may_draw(g);
+  if (out->drawn || !clustered_is(g->collection)) return;
   const struct index *by_id = g->collection->indexes[0];
   out->index_name = arena_strdup(g->arena, by_id->name);
   out->index_key = doc_copy(g->arena, by_id->key);

@@ -8,6 +8,8 @@
 #include "common/query/sort.h"
 #include "common/store/store.h"
 
+struct sample_lots; // common/query/pipeline/pipeline.h
+
 struct query {
   const bson_t *filter; // {} = everything
   struct match *match;
@@ -22,11 +24,12 @@ struct query {
   int64_t skip, limit;                 // limit 0 = none
   const bson_t *min, *max;             // find's: only keys of the hinted index from min up to max; NULL = no such end
   // What is asked of the documents, where that is little:
-  const bson_t *needs;  // only the paths that are this one's names; {}: how many there are. NULL = everything
-  const char *distinct; // the first one for each value of this path will do; NULL = all of them
-  bool by_elements;     // ... an array counting as its elements
-  bool explained;       // its time is measured
-  bool as_write;        // it is explained for a write, which reads each document that it sorts
+  const bson_t *needs;        // only the paths that are this one's names; {}: how many there are. NULL = everything
+  const char *distinct;       // the first one for each value of this path will do; NULL = all of them
+  bool by_elements;           // ... an array counting as its elements
+  struct sample_lots *sample; // a random choice of them will do; NULL = no
+  bool explained;             // its time is measured
+  bool as_write;              // it is explained for a write, which reads each document that it sorts
 };
 
 struct request; // common/net/requests/command.h

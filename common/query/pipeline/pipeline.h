@@ -66,6 +66,15 @@ bool pipeline_leading_sort(const struct pipeline *p, const bson_t **sort, int64_
 // ... when it did. Returns a $project's specification of the fields that it has to keep; NULL: all.
 const bson_t *pipeline_drop_leading_sort(struct pipeline *p);
 
+// Of a $sample, which gives the documents with the least lots. A source that draws them itself may leave the others
+// out.
+struct sample_lots {
+  int64_t size;
+  bool drawn;   // by the source, which says ...
+  uint64_t lot; // ... that of the document that it gave last
+};
+struct sample_lots *pipeline_leading_sample(const struct pipeline *p); // NULL: another stage is the first
+
 // Splits for a sharded collection: `shards` runs on every shard, `merger` on the router
 // over the shards' results. merge_sort: the pattern by which the shards' streams are to be merged first, or NULL. Both
 // are arrays of stages, made from the parsed form. A pipeline that needs no merging has an empty merger.

@@ -123,3 +123,41 @@ test('a write without the shard key is explained as a search, and a write on one
   }
   assert.equal(await c.countDocuments({ b: null }), 200);
 });
+
+const sample = (c, size, options) => ids(c.aggregate([{ $sample: { size } }], options));
+const examined = async (c, size) => Object.values((await c.aggregate([{ $sample: { size } }]).explain('executionStats')).shards)
+  .map(shard => shard.stages[0].$cursor.executionStats);
+
+// Each tenth of the documents is chosen as often as the others, within six standard deviations.
+async function assertEven(c, all, size) {
+  const rounds = 300, tenths = range(10).map(() => 0), places = new Map(all.map((id, i) => [id, i])), mean = rounds * size / 10;
+  for (let i = 0; i < rounds; i++) {
+    const chosen = await sample(c, size);
+    assert.equal(new Set(chosen.filter(id => places.has(id))).size, size);
+    for (const id of chosen) tenths[Math.floor(places.get(id) * 10 / all.length)]++;
+  }
+  assert.ok(tenths.every(n => Math.abs(n - mean) < 6 * Math.sqrt(mean)), `${tenths}`);
+}
+
+test('a small $sample reads what it gives, and favours no shard, no neighbour of a gap and no orphan', async () => {
+  const all = range(3000).map(i => i - 500), c = await sharded('drawn', all.map(_id => ({ _id })));
+  for (const stats of await examined(c, 5)) {
+    has(stats, { totalDocsExamined: 5 });
+    assert.equal(stages(stats.executionStages).at(-1).stage, 'MULTI_ITERATOR');
+  }
+  await assertEven(c, all, 10); // 600 on one shard, 2,400 on the other
+  await assertEven(c, all, 40); // which the first one reads all for
+  await c.deleteMany({ _id: { $gte: 500, $lt: 1500 } });
+  await sh1.db('drawn').collection('c').insertMany(range(300).map(i => ({ _id: 5000 + i })));
+  await assertEven(c, all.filter(id => id < 500 || id >= 1500), 10);
+  assert.equal((await sample(c, 5, { readConcern: { level: 'snapshot' } })).length, 5);
+  assert.deepEqual(await sample(c, 0), []);
+});
+
+test('a $sample that finds too little by drawing reads the rest, and is as even', async () => {
+  const all = range(20000).map(i => i - 10000), c = await sharded('sparse', all.map(_id => ({ _id })));
+  const kept = id => id < -9900 || id >= 0 && id < 100 || id >= 9000;
+  await c.deleteMany({ _id: { $in: all.filter(id => !kept(id)) } });
+  assert.deepEqual((await examined(c, 8)).map(stats => stats.totalDocsExamined).sort((x, y) => x - y), [8, 200]);
+  await assertEven(c, all.filter(kept), 8);
+});

@@ -1,9 +1,11 @@
 // $sample: a random choice of documents. Each draws a lot, and those with the least are given, in that order.
+#include <endian.h>
+
 #include "common/base/clock.h"
 #include "common/query/pipeline/pipeline_internal.h"
 
 struct sample {
-  int64_t size;
+  struct sample_lots lots;
   struct sorter *by_lot;
 };
 
@@ -19,18 +21,18 @@ static bool parse_sample(struct stage_parser *p, struct stage *s, bool *added) {
       return error_set(p->err, 28748, "unrecognized option to $sample: %s", bson_iter_key(&it));
     }
     if (!value_is_number(v)) return error_set(p->err, 28746, "size argument to $sample must be a number");
-    x->size = value_i64(v);
-    if (x->size < 0) return error_set(p->err, 28747, "size argument to $sample must not be negative");
+    x->lots.size = value_i64(v);
+    if (x->lots.size < 0) return error_set(p->err, 28747, "size argument to $sample must not be negative");
   }
   return given || error_set(p->err, 28749, "$sample stage must specify a size");
 }
 
 static bool collect(struct stage *s, struct sample *x, struct error *err) {
-  x->by_lot = stage_sorter(s, s->pipeline->arena, NULL, x->size);
-  for (const bson_t *doc; x->size;) {
+  x->by_lot = stage_sorter(s, s->pipeline->arena, NULL, x->lots.size);
+  for (const bson_t *doc; x->lots.size;) {
     if (!stage_pull(s, &doc, err)) return false;
     if (!doc) break;
-    uint64_t lot = random_u64();
+    uint64_t lot = htobe64(x->lots.drawn ? x->lots.lot : random_u64());
     if (!sorter_add_by(x->by_lot, (struct key){(const uint8_t *)&lot, sizeof lot}, doc, err) ||
         !sorter_work(x->by_lot, err))
       return false;
@@ -55,6 +57,11 @@ static bool next_with_lot(struct stage *s, const bson_t **doc, struct error *err
   bson_concat(out, *doc);
   *doc = out;
   return true;
+}
+
+struct sample_lots *pipeline_leading_sample(const struct pipeline *p) {
+  if (p->first == p->n || p->stages[p->first]->type->parse != parse_sample) return NULL;
+  return &((struct sample *)p->stages[p->first]->state)->lots;
 }
 
 const struct stage_type STAGES_SAMPLE[] = {
