@@ -1,8 +1,10 @@
-// How long writes wait while a collection is resharded, under several loads. Ends with 1 when one took more than 100 ms.
+// How long writes wait while a collection is resharded, under several loads. Ends with 1 when the pause is longer than
+// 100 ms, or when the slowest write took so much longer than the slowest one without a resharding.
 //
 //   node tests/bench/reshard.mjs [DOCUMENTS [MEMBERS]]        BIN: the folder with the daemons (build)
 //
-// The pause is the switch as its leader logs it. Beside each slowest write stands the slowest one of the time before.
+// The pause is the switch as its leader logs it. Beside each slowest write stand those of a second before, and of as
+// long a time afterwards: a load that fills the machine has slow writes by itself, the more the larger the collection is.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { startCluster } from '../cluster.mjs';
@@ -56,7 +58,7 @@ async function measure(name, kinds) {
   const { switchMillis, tries, brakeMillis } = JSON.parse(log.findLast(line => line.includes('switchMillis'))).attr;
   console.log(`${name}: ${next} documents in ${seconds.toFixed(1)} s, pause ${switchMillis} ms (try ${tries}, brake ${brakeMillis} ms)`);
   for (const kind of kinds) console.log(`  slowest ${kind}: ${during[kind]} ms (before: ${before[kind]} ms, after: ${after[kind]} ms)`);
-  if (kinds.some(kind => during[kind] > WANTED_MS)) process.exitCode = 1;
+  if (switchMillis > WANTED_MS || kinds.some(kind => during[kind] - Math.max(before[kind], after[kind]) > WANTED_MS)) process.exitCode = 1;
 }
 
 await measure('single', ['insertOne', 'updateOne']);
