@@ -80,8 +80,8 @@ async function isOrderOfDocuments({ pair, trial, ours }) {
 /** The first that holds counts. @type {Record<string, (difference: Difference) => boolean | Promise<boolean>>} */
 const reasons = {
   "MongoDB's two engines have two codes for the fault": d => codeOf(d.real) !== codeOf(d.ours) && faultOf(d.real) === faultOf(d.ours),
-  'an update that leaves a document as it was is not counted': d => (/\$(push|rename|replaceWith)|, \[\{/.test(d.statement) || /NaN.*\$(inc|mul)/s.test(d.source)) &&
-    sameBut(d, /nModified: \d+/g, () => ''),
+  'an update that leaves a document as it was is not counted': d => (/\$(push|rename|replaceWith)|, \[\{/.test(d.statement) || /NaN.*\$(inc|mul)/s.test(d.source) ||
+    /\[.*null.*\$unset: \{.*\.[\d$]/s.test(d.source)) && sameBut(d, /nModified: \d+/g, () => ''),
   'the last digits of a decimal power or logarithm': d => /\$(pow|log|log10|ln|exp)\b/.test(d.statement) && sameBut(d, decimals, asDouble),
   'the last digits of a sum of decimals and doubles, by the order of adding': d => /\$(sum|avg)/.test(d.statement) && /[ [](0\.1\b|Double\(10{20}\))/.test(d.source) &&
     [d.real, d.ours].some(answer => /Decimal\('-?[\d.]{30}/.test(answer)) && sameBut(d, decimals, asDouble),
