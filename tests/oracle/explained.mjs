@@ -77,6 +77,17 @@ async function isOrderOfDocuments({ pair, trial, ours }) {
   return met;
 }
 
+/** Documents with different faults are met in any order, so that one that differs alike by itself will do. @param {Difference} d */
+async function isPassedOver(d) {
+  const side = codeOf(d.real) ? 'real' : 'ours', { documents } = d.trial;
+  if (await isConfirmed(d, side, [withoutSteps])) return true;
+  for (const document of documents.length > 1 ? documents : []) {
+    const trial = { ...d.trial, documents: [document] }, alone = await d.pair.ask(trial);
+    if (refusals(alone) === 1 && alone[side] === d[side] && await isConfirmed({ ...d, ...alone, trial }, side, [withoutSteps])) return true;
+  }
+  return false;
+}
+
 /** The first that holds counts. @type {Record<string, (difference: Difference) => boolean | Promise<boolean>>} */
 const reasons = {
   "MongoDB's two engines have two codes for the fault": d => codeOf(d.real) !== codeOf(d.ours) && faultOf(d.real) === faultOf(d.ours),
@@ -103,8 +114,7 @@ const reasons = {
     (/[Ee]xecutor/.test(d.realText) || d.trial.name === 'updateMany') && isOrderOfDocuments(d),
   "several faults: without the others MongoDB refuses shardlet's with the same code": d => refusals(d) === 2 && codeOf(d.real) !== codeOf(d.ours) &&
     isConfirmed(d, 'ours', [withoutParts, withPartsMended]),
-  'one server never gets to a faulty stage or condition: without the others both refuse it alike': d => refusals(d) === 1 &&
-    isConfirmed(d, codeOf(d.real) ? 'real' : 'ours', [withoutSteps]),
+  'one server never gets to a faulty stage or condition: without the others both refuse it alike': d => refusals(d) === 1 && isPassedOver(d),
   'MongoDB answers as shardlet does when it has no index': d => d.trial.indexes.length > 0 && realAgreesOn(d, { indexes: [] }),
 };
 
