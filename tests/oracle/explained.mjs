@@ -66,13 +66,16 @@ async function goesWith({ pair, trial, source }, others) {
   return Object.keys(others).some(value => source.includes(value)) && isFine(pair, swapped(trial));
 }
 
+/** The codes of the shards' errors, where these differ. @param {string} answer */
+const causesOf = answer => /because of ([\d, ]+)/.exec(answer)?.[1].split(', ') ?? [];
+
 /** Whether each document by itself is treated alike, and shardlet's refusal is that of one of them. @param {Difference} d */
 async function isOrderOfDocuments({ pair, trial, ours }) {
   let met = !codeOf(ours);
   for (const document of trial.documents) {
     const alone = { ...trial, indexes: [], documents: [document] }, outcome = await pair.ask(alone);
     if (outcome.real !== outcome.ours && !await reasonOf(pair, alone, outcome)) return false;
-    met ||= codeOf(outcome.ours) === codeOf(ours);
+    met ||= [codeOf(ours), ...causesOf(ours)].includes(codeOf(outcome.ours));
   }
   return met;
 }

@@ -153,7 +153,8 @@ bson_decimal128_t decimal_log(bson_decimal128_t x, bson_decimal128_t y) {
   decimal_clear(&d);
   decimal_unpack(&d, rounded);
   decimal_strip_zeros(&d, 0);
-  return decimal_pack(&d, false);
+  // A short one is exact; a long one ends in a zero by chance, and keeps it.
+  return decimal_length(d.coefficient) <= DECIMAL_DIGITS / 2 ? decimal_pack(&d, false) : rounded;
 }
 
 // exp of a fixed-point number; consumes it.

@@ -11,12 +11,31 @@ int number_width(bson_type_t type) {
   return type == BSON_TYPE_INT32 ? 0 : type == BSON_TYPE_INT64 ? 1 : type == BSON_TYPE_DOUBLE ? 2 : 3;
 }
 
-// Knuth's two-sum: what `high + v` loses goes to low.
+// Knuth's two-sum: returns what the addition loses.
+static double add_to(double *to, double v) {
+  double before = *to;
+  *to += v;
+  double part = *to - before;
+  return (before - (*to - part)) + (v - part);
+}
+
 static void add_double(struct number_sum *s, double v) {
-  double sum = s->high + v, part = sum - s->high;
-  s->low += (s->high - (sum - part)) + (v - part);
-  s->high = sum;
+  s->low += add_to(&s->high, v);
   s->plain += v;
+}
+
+static void add_in_order(struct number_sum *s, double v) {
+  double with_owed = v + s->owed;
+  s->owed -= with_owed - v;
+  s->owed += add_to(&s->running, with_owed);
+}
+
+// In two parts, each of which a double holds exactly.
+static void add_long(struct number_sum *s, int64_t n) {
+  int64_t low = n % ((int64_t)1 << 32);
+  s->integers += n;
+  add_in_order(s, (double)low);
+  add_in_order(s, (double)(n - low));
 }
 
 static void add_decimal(struct number_sum *s, bson_decimal128_t d) {
@@ -31,9 +50,15 @@ static void widen(struct number_sum *s, bson_type_t type) {
 void number_sum_add(struct number_sum *s, const bson_value_t *v) {
   widen(s, v->value_type);
   switch (v->value_type) {
-  case BSON_TYPE_INT32: s->integers += v->value.v_int32; break;
-  case BSON_TYPE_INT64: s->integers += v->value.v_int64; break;
-  case BSON_TYPE_DOUBLE: add_double(s, v->value.v_double); break;
+  case BSON_TYPE_INT32:
+    s->integers += v->value.v_int32;
+    add_in_order(s, v->value.v_int32);
+    break;
+  case BSON_TYPE_INT64: add_long(s, v->value.v_int64); break;
+  case BSON_TYPE_DOUBLE:
+    add_double(s, v->value.v_double);
+    add_in_order(s, v->value.v_double);
+    break;
   default: add_decimal(s, v->value.v_decimal128); break;
   }
 }
@@ -49,7 +74,7 @@ static struct number_sum as_doubles(const struct number_sum *s) {
 
 double number_sum_double(const struct number_sum *s) {
   struct number_sum all = as_doubles(s);
-  double sum = all.high + all.low;
+  double sum = s->joined ? all.high + all.low : s->running;
   if (!isfinite(sum)) sum = all.plain;
   return s->has_decimal ? sum + decimal_to_double(s->decimals) : sum;
 }
@@ -111,6 +136,7 @@ bool number_sum_merge(struct number_sum *s, const bson_value_t *saved) {
   bson_t doc;
   bson_value_t decimals;
   bson_iter_t it;
+  s->joined = true;
   if (value_is_number(saved)) number_sum_add(s, saved);
   if (!value_is_array(saved)) return value_is_number(saved);
   doc_view(&doc, saved->value.v_doc.data, saved->value.v_doc.data_len);

@@ -1,7 +1,7 @@
-// Sums of numbers of mixed types, as $add, $sum and $avg make them: integers exactly, doubles with their rounding
-// errors carried along (so that a sum over several shards does not depend on how documents are spread), decimals as
-// decimals. The result has the widest type that was added; an int32 sum that does not fit becomes an int64, that a
-// double.
+// Sums of numbers of mixed types, as $sum and $avg make them: integers exactly, doubles with their rounding errors
+// carried along, decimals as decimals. A sum of doubles in one place has MongoDB's last bit, which depends on their
+// order; one that is joined from parts is rounded once, and does not depend on how documents are spread. The result has
+// the widest type that was added; an int32 sum that does not fit becomes an int64, that a double.
 #ifndef SHARDLET_QUERY_NUMBER_SUM_H
 #define SHARDLET_QUERY_NUMBER_SUM_H
 
@@ -13,8 +13,10 @@
 struct number_sum {   // all zero: the sum of nothing, int32 0
   bson_type_t widest; // BSON_TYPE_EOD while nothing was added
   __int128 integers;
-  double high, low; // of doubles: high + low, low holds what rounding cut off high
-  double plain;     // the ordinary sum, for infinities and NaN
+  double high, low;     // of doubles: high + low, low holds what rounding cut off high
+  double plain;         // the ordinary sum, for infinities and NaN
+  double running, owed; // of integers and doubles in their order, and what goes into it with the next one
+  bool joined;          // from parts, which have no order
   bool has_decimal;
   bson_decimal128_t decimals;
 };

@@ -236,6 +236,18 @@ expression({$stdDevPop: [NaN, 1]})
 //= [{_id: 1, v: NaN}]
 expression({$stdDevPop: [NumberDecimal('0.10'), NumberLong('9007199254740993')]})
 //= [{_id: 1, v: Double(4503599627370496)}]
+expression({$avg: [0.1, -1.5, 2]})
+//= [{_id: 1, v: 0.20000000000000004}]
+expression({$sum: [0.1, -1.5, 2]})
+//= [{_id: 1, v: 0.6000000000000001}]
+expression({$sum: [0.1, -1.5, NumberLong(2)]})
+//= [{_id: 1, v: 0.6}]
+expression({$sum: [19.99, -7.13, 4, 0.07, 61.3]})
+//= [{_id: 1, v: 78.22999999999999}]
+expression({$log: [NumberDecimal('0.10'), 2]})
+//= [{_id: 1, v: NumberDecimal('-3.321928094887362347870319429489390')}]
+expression({$log: [NumberDecimal('1024'), 2]})
+//= [{_id: 1, v: NumberDecimal('10')}]
 expression({$avg: [NumberLong('9007199254740993'), 1]})
 //= [{_id: 1, v: Double(4503599627370497)}]
 expression({$avg: [NumberDecimal('0.10'), 0.1, NumberLong('9007199254740993')]})
