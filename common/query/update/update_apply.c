@@ -44,10 +44,21 @@ static bool may_begin(const struct update_node *child, const struct update_run *
       child->name, child->path);
 }
 
+// Of several faults MongoDB tells that of the first child, wherever its field stands in the document.
+struct first_fault {
+  size_t place;              // of that child; later ones need not be applied
+  const struct error *error; // NULL: there is none so far, or nobody asks for it
+};
+
+static void note_fault(struct first_fault *f, const struct update_node *child, struct update_run *r) {
+  *f = (struct first_fault){child->place, r->err ? arena_memdup(r->arena, r->err, sizeof *r->err) : NULL};
+}
+
 static bool apply_fields(const struct update_node *n, struct update_run *r, const bson_value_t *old, bson_t *out) {
   bson_iter_t it;
   bson_value_t v, missing = value_missing();
   bool *there = arena_zalloc(r->arena, n->n);
+  struct first_fault fault = {.place = n->n};
   if (!value_is_missing(old)) {
     for (value_iter(old, &it); bson_iter_next(&it);) {
       const bson_value_t *field = bson_iter_value(&it);
@@ -57,17 +68,21 @@ static bool apply_fields(const struct update_node *n, struct update_run *r, cons
         continue;
       }
       there[child->place] = true;
-      if (!apply_node(child, r, field, &v)) return false;
-      if (!value_is_missing(&v)) doc_append_value(out, bson_iter_key(&it), &v);
+      if (child->place > fault.place) continue;
+      if (!apply_node(child, r, field, &v))
+        note_fault(&fault, child, r);
+      else if (!value_is_missing(&v))
+        doc_append_value(out, bson_iter_key(&it), &v);
     }
   }
-  for (size_t i = 0; i < n->n; i++) {
+  for (size_t i = 0; i < fault.place; i++) {
     if (there[i]) continue;
     if (n->path[0] == 0 && !may_begin(n->children[i], r)) return false;
     if (!apply_node(n->children[i], r, &missing, &v)) return false;
     if (!value_is_missing(&v)) doc_append_value(out, field_name(n->children[i], r), &v);
   }
-  return true;
+  if (fault.error) *r->err = *fault.error;
+  return fault.place == n->n;
 }
 
 static bool refuse_positional(const struct update_run *r) {

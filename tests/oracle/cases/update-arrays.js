@@ -126,3 +126,18 @@ updateMany({a: {$type: 'array'}}, {$push: {a: 0}})
 //= {nModified: 4, n: 4} leaves {_id: 1, a: [1, 2, 3, 2, 0]}, {_id: 2, a: [0], n: 1}, {_id: 3, a: [{k: 1, v: 5}, {k: 2, v: 6}, {k: 3, v: 7}, 0]}, {_id: 5, a: [[1, 2], [3], 0]}
 update({_id: 9, a: [1]}, {$push: {a: 2}}, {upsert: true})
 //= {nModified: 0, n: 1, upserted: [{index: 0, _id: 9}]} leaves {_id: 9, a: [1, 2]}
+
+// Of two faults that of the first path is told
+documents({_id: 1, o: 4, i: {}, a: [1]})
+update({}, {$max: {'o.x': 1}, $unset: {'b.$[e]': ''}}, {arrayFilters: [{e: 1}]})
+//= {nModified: 0, n: 0} error 2 at 0
+//: The path 'b' must exist in the document in order to apply array updates.
+update({}, {$bit: {i: {and: 3}}, $mul: {'a.$[].x': 4}})
+//= {nModified: 0, n: 0} error 28 at 0
+//: Cannot create field 'x' in element {0: 1}
+update({}, {$inc: {'o.x': 1, i: 1}})
+//= {nModified: 0, n: 0} error 14 at 0
+//: Cannot apply $inc to a value of non-numeric type. {_id: 1} has the field 'i' of non-numeric type object
+update({}, {$set: {'o.x': 1, a: 2}, $unset: {'z.$[]': ''}})
+//= {nModified: 0, n: 0} error 28 at 0
+//: Cannot create field 'x' in element {o: 4}
