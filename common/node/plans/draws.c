@@ -26,9 +26,9 @@ struct draws {
 };
 
 static int64_t documents_of(const struct collection *c) {
-  int64_t n = 0;
-  for (size_t i = 0; i < c->n_files; i++) n += c->files[i]->state == FILE_ACTIVE ? c->files[i]->count : 0;
-  return n;
+  struct collection_stats stats;
+  collection_stats(c, &stats);
+  return stats.count;
 }
 
 bool draws_are_worth(const struct collection *c, int64_t size) {
