@@ -107,14 +107,16 @@ static bool set_up(struct log_file *f) {
 
 // A file that is extended has to have its new size synced as well, which doubles the time of a commit. Zeros are no
 // frames: SQLite reads no further than to them. The commit that follows syncs them.
-static bool fill_wal(struct log_file *f) {
+// *failure: that of writing them, of which the connection knows nothing.
+static bool fill_wal(struct log_file *f, int *failure) {
   static const char zeros[PAGE_BYTES];
   sqlite3_file *wal = NULL;
   sqlite3_int64 at = 0;
-  bool ok = sqlite3_file_control(f->write, "main", SQLITE_FCNTL_JOURNAL_POINTER, &wal) == SQLITE_OK && wal &&
-            wal->pMethods && wal->pMethods->xFileSize(wal, &at) == SQLITE_OK;
-  for (; ok && at < WAL_BYTES; at += PAGE_BYTES) ok = wal->pMethods->xWrite(wal, zeros, PAGE_BYTES, at) == SQLITE_OK;
-  return ok && run(f->write, "PRAGMA user_version=1; PRAGMA wal_checkpoint(PASSIVE)");
+  int rc = sqlite3_file_control(f->write, "main", SQLITE_FCNTL_JOURNAL_POINTER, &wal);
+  if (rc == SQLITE_OK) rc = wal && wal->pMethods ? wal->pMethods->xFileSize(wal, &at) : SQLITE_CANTOPEN;
+  for (; rc == SQLITE_OK && at < WAL_BYTES; at += PAGE_BYTES) rc = wal->pMethods->xWrite(wal, zeros, PAGE_BYTES, at);
+  *failure = rc;
+  return rc == SQLITE_OK && run(f->write, "PRAGMA user_version=1; PRAGMA wal_checkpoint(PASSIVE)");
 }
 
 static bool prepare(struct log_file *f) {
@@ -126,8 +128,9 @@ static bool prepare(struct log_file *f) {
                             -1, SQLITE_PREPARE_PERSISTENT, &f->select, NULL) == SQLITE_OK;
 }
 
-static bool refuse(struct log_file *f, int32_t code, const char *what, struct error *err) {
-  const char *reason = f->write ? sqlite3_errmsg(f->write) : "out of memory";
+// failure: SQLITE_OK = the connection tells it.
+static bool refuse(struct log_file *f, int failure, int32_t code, const char *what, struct error *err) {
+  const char *reason = failure ? sqlite3_errstr(failure) : f->write ? sqlite3_errmsg(f->write) : "out of memory";
   int system = f->write ? sqlite3_system_errno(f->write) : 0;
   return error_set(err, code, "%s %s: %s%s%s (as uid %d)", what, f->path, reason, system ? ": " : "",
                    system ? strerror(system) : "", (int)getuid());
@@ -135,14 +138,15 @@ static bool refuse(struct log_file *f, int32_t code, const char *what, struct er
 
 static bool open_both(struct log_file *f, struct error *err) {
   if (!open_connection(&f->write, f->path, SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE))
-    return refuse(f, ERR_OperationFailed, "cannot open the replication log", err);
+    return refuse(f, SQLITE_OK, ERR_OperationFailed, "cannot open the replication log", err);
   int64_t version = single_number(f->write, "PRAGMA user_version");
   if (version > FORMAT)
     return error_set(err, ERR_UnsupportedFormat, "%s was written by a newer version (format %lld, this one reads %d)",
                      f->path, (long long)version, FORMAT);
-  if (version < 0 || !set_up(f) || (version == 0 && !fill_wal(f)) ||
+  int failure = SQLITE_OK;
+  if (version < 0 || !set_up(f) || (version == 0 && !fill_wal(f, &failure)) ||
       !open_connection(&f->read, f->path, SQLITE_OPEN_READWRITE) || !prepare(f))
-    return refuse(f, ERR_UnsupportedFormat, "the replication log cannot be used:", err);
+    return refuse(f, failure, ERR_UnsupportedFormat, "the replication log cannot be used:", err);
   return true;
 }
 
