@@ -283,6 +283,15 @@ static bool check_query(const struct query *q, struct error *err) {
          error_set(err, ERR_BadValue, "geoNear and text expressions are not allowed with $natural");
 }
 
+// {_id: value} finds one document at most, which MongoDB does not sort: so it is not refused for its sort key either.
+static bool is_lookup_by_id(const struct query *q, const struct plan *p) {
+  bson_iter_t it, first;
+  if (!p->index_name || p->index_id || !p->all_points || q->skip || q->hint_name || q->hint_key) return false;
+  if (bson_count_keys(q->filter) != 1 || !doc_get(q->filter, "_id", &it) || BSON_ITER_HOLDS_REGEX(&it)) return false;
+  return !BSON_ITER_HOLDS_DOCUMENT(&it) || !bson_iter_recurse(&it, &first) || !bson_iter_next(&first) ||
+         bson_iter_key(&first)[0] != '$';
+}
+
 bool plan_choose(struct arena *a, const struct collection *c, const struct query *q, const struct access *x,
                  struct plan *out, struct error *err) {
   enum { MOST_BYTES = 256 << 10 }; // of a filter for which several plans are made, while others wait
@@ -306,7 +315,7 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
   if (ends && r.n && !plan_ends(a, q, r.list->index->form, plans, err)) return false;
   for (struct plan *p = plans; p < plans + n; p++) {
     p->by_order |= q->natural != 0;
-    p->needs_sort = q->sort && !p->gives_sort;
+    p->needs_sort = q->sort && !p->gives_sort && !is_lookup_by_id(q, p);
     p->near = near;
     p->by_distance = near && !q->sort;
     p->ownership = place_ownership(&g, p);

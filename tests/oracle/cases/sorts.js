@@ -278,6 +278,20 @@ find({}, {sort: {'a.0': 1, 'a.1': 1}})
 //= [{_id: 1, a: [{}, 5], o: [], p: [3], q: 1}]
 find({}, {sort: {'a.0': 1, 'a.x': 1, q: 1}})
 //= [{_id: 1, a: [{}, 5], o: [], p: [3], q: 1}]
+find({_id: 1}, {sort: {a: 1, p: 1}})
+//= [{_id: 1, a: [{}, 5], o: [], p: [3], q: 1}]
+find({_id: 1}, {sort: {a: 1, p: 1}, limit: 2, projection: {q: 1}})
+//= [{_id: 1, q: 1}]
+find({_id: 1}, {sort: {q: -1}, projection: {k: {$meta: 'sortKey'}, _id: 1, q: 1}})
+//= [{_id: 1, q: 1, k: [1]}]
+find({_id: 1}, {sort: {a: 1, p: 1}, skip: 1})
+//= error 2 BadValue
+//: Encountered non-retryable error during query :: caused by :: Executor error during find command: DB.c :: caused by :: cannot sort with keys that are parallel arrays
+find({_id: {$eq: 1}}, {sort: {a: 1, p: 1}})
+//= error 2 BadValue
+//: Encountered non-retryable error during query :: caused by :: Executor error during find command: DB.c :: caused by :: cannot sort with keys that are parallel arrays
+aggregate([{$match: {_id: 1}}, {$sort: {a: 1, p: 1}}])
+//= [{_id: 1, a: [{}, 5], o: [], p: [3], q: 1}]
 on('unsharded')
 all(run({createIndexes: 'c', indexes: [{key: {'a.0': 1, p: 1}, name: 'i'}]}), run({dropIndexes: 'c', index: 'i'}))
 //= error 171 CannotIndexParallelArrays; error 27 IndexNotFound
