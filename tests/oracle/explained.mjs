@@ -52,6 +52,13 @@ async function realAgreesOn({ pair, trial, ours }, other) {
 /** Stages that MongoDB neither rearranges nor hands to its second engine. @param {object[]} stages */
 const asWritten = stages => stages.flatMap(stage => [{ $_internalInhibitOptimization: {} }, stage]);
 
+/** With the fraction cut off each decimal that is hashed. @param {any} value @returns {any} */
+function hashingWholeDecimals(value) {
+  if (!isPlain(value)) return Array.isArray(value) ? value.map(hashingWholeDecimals) : value;
+  const whole = (/** @type {any} */ v) => ({ $let: { vars: { h: v }, in: { $cond: [{ $eq: [{ $type: '$$h' }, 'decimal'] }, { $trunc: '$$h' }, '$$h'] } } });
+  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, name === '$toHashedIndexKey' ? whole(part) : hashingWholeDecimals(part)]));
+}
+
 /** Whether a trial has the same answers, or a reason. @param {Pair} pair @param {Trial} trial */
 async function isFine(pair, trial) {
   const outcome = await pair.ask(trial);
@@ -101,7 +108,8 @@ const reasons = {
     [d.real, d.ours].some(answer => /Decimal\('-?[\d.]{30}/.test(answer)) && sameBut(d, decimals, asDouble),
   'which of equal numbers stands for a group, or is its least or greatest, is open': d => d.statement.includes('$group') && haveTwins(d.trial.documents) &&
     inOrder(byValue(d.real), false) === inOrder(byValue(d.ours), false),
-  'the hash of a decimal with a fraction': d => d.statement.includes('$toHashedIndexKey') && goesWith(d, { "NumberDecimal('1.5')": 1.5, "NumberDecimal('0.10')": 0.1 }),
+  'the hash of a decimal with a fraction': async d => d.statement.includes('$toHashedIndexKey') &&
+    (await realAgreesOn(d, { args: hashingWholeDecimals(d.trial.args) }) || goesWith(d, { "NumberDecimal('1.5')": 1.5, "NumberDecimal('0.10')": 0.1 })),
   'MongoDB loses a second when it adds to a date before 1970': d => /\$date(Add|Subtract)/.test(d.statement) && !refusals(d) &&
     goesWith(d, { "ISODate('1969-12-31T23:59:59.999Z')": new Date(-1000) }),
   'MongoDB finds an empty text between the bytes of a character': d => d.statement.includes('$replaceAll') && (d.source.includes("''") || d.real.includes('\ufffd')) &&

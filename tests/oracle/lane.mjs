@@ -181,7 +181,8 @@ const isWritingPipeline = command => stages(command).some(stage => stage === '$o
 /** @param {Record<string, any>} command */
 const writesMany = ({ updates = [], deletes = [] }) => updates.some?.((/** @type {any} */ u) => u.multi) || deletes.some?.((/** @type {any} */ d) => d.limit === 0);
 
-const keepOrder = new Set(['$match', '$limit', '$skip', '$project', '$set', '$addFields', '$unset', '$unwind', '$replaceRoot', '$replaceWith', '$lookup', '$redact']);
+const keepOrder = new Set(['$match', '$limit', '$skip', '$project', '$set', '$addFields', '$unset', '$unwind', '$replaceRoot', '$replaceWith', '$lookup', '$redact',
+  '$_internalInhibitOptimization']);
 const makeOrder = new Set(['$sort', '$sortByCount', '$bucket', '$bucketAuto', '$documents', '$setWindowFields', '$fill', '$densify']);
 
 /** Whether the command tells the order of what it gives. @param {Record<string, any>} command */
