@@ -52,11 +52,23 @@ async function realAgreesOn({ pair, trial, ours }, other) {
 /** Stages that MongoDB neither rearranges nor hands to its second engine. @param {object[]} stages */
 const asWritten = stages => stages.flatMap(stage => [{ $_internalInhibitOptimization: {} }, stage]);
 
-/** With the fraction cut off each decimal that is hashed. @param {any} value @returns {any} */
-function hashingWholeDecimals(value) {
-  if (!isPlain(value)) return Array.isArray(value) ? value.map(hashingWholeDecimals) : value;
-  const whole = (/** @type {any} */ v) => ({ $let: { vars: { h: v }, in: { $cond: [{ $eq: [{ $type: '$$h' }, 'decimal'] }, { $trunc: '$$h' }, '$$h'] } } });
-  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, name === '$toHashedIndexKey' ? whole(part) : hashingWholeDecimals(part)]));
+/** With each of some operators rewritten. @param {any} value @param {RegExp} names @param {(name: string, operand: any) => any} by @returns {any} */
+function rewritten(value, names, by) {
+  if (!isPlain(value)) return Array.isArray(value) ? value.map(part => rewritten(part, names, by)) : value;
+  const fields = Object.entries(value).map(([name, part]) => [name, rewritten(part, names, by)]);
+  return fields.length === 1 && names.test(fields[0][0]) ? by(fields[0][0], fields[0][1]) : Object.fromEntries(fields);
+}
+
+/** An expression's value; if that is a decimal, `$$d`, then another one's. @param {any} expression @param {object} instead */
+const ifDecimal = (expression, instead) => ({ $let: { vars: { d: expression }, in: { $cond: [{ $eq: [{ $type: '$$d' }, 'decimal'] }, instead, '$$d'] } } });
+const powers = /\$(pow|log|log10|ln|exp)\b/;
+const hashingWholeDecimals = (/** @type {any[]} */ args) => rewritten(args, /^\$toHashedIndexKey$/, (name, operand) => ({ [name]: ifDecimal(operand, { $trunc: '$$d' }) }));
+const withShortPowers = (/** @type {any[]} */ args) => rewritten(args, powers, (name, operand) => ifDecimal({ [name]: operand }, { $toDecimal: { $toDouble: '$$d' } }));
+
+/** Whether both give the same result for a trial. @param {Pair} pair @param {Trial} trial */
+async function isSame(pair, trial) {
+  const outcome = await pair.ask(trial);
+  return outcome.real === outcome.ours && !refusals(outcome);
 }
 
 /** Whether a trial has the same answers, or a reason. @param {Pair} pair @param {Trial} trial */
@@ -103,7 +115,8 @@ const reasons = {
   "MongoDB's two engines have two codes for the fault": d => codeOf(d.real) !== codeOf(d.ours) && faultOf(d.real) === faultOf(d.ours),
   'an update that leaves a document as it was is not counted': d => (/\$(push|rename|replaceWith)|, \[\{/.test(d.statement) || /NaN.*\$(inc|mul)/s.test(d.source) ||
     /\[.*null.*\$unset: \{.*\.[\d$]/s.test(d.source)) && sameBut(d, /nModified: \d+/g, () => ''),
-  'the last digits of a decimal power or logarithm': d => /\$(pow|log|log10|ln|exp)\b/.test(d.statement) && sameBut(d, decimals, asDouble),
+  'the last digits of a decimal power or logarithm': d => powers.test(d.statement) && (sameBut(d, decimals, asDouble) ||
+    (d.source.includes('Decimal') && !refusals(d) && isSame(d.pair, { ...d.trial, args: withShortPowers(d.trial.args) }))),
   'the last digits of a sum of decimals and doubles, by the order of adding': d => /\$(sum|avg)/.test(d.statement) && /[ [](0\.1\b|Double\(10{20}\))/.test(d.source) &&
     [d.real, d.ours].some(answer => /Decimal\('-?[\d.]{30}/.test(answer)) && sameBut(d, decimals, asDouble),
   'which of equal numbers stands for a group, or is its least or greatest, is open': d => d.statement.includes('$group') && haveTwins(d.trial.documents) &&
