@@ -14,7 +14,7 @@ bool decimal_is_negative(bson_decimal128_t d);
 
 bson_decimal128_t decimal_from_i64(int64_t n);
 bson_decimal128_t decimal_from_double(double d);       // to 15 digits, as MongoDB converts doubles
-bson_decimal128_t decimal_from_double_exact(double d); // to 34 digits, without zeros at the end
+bson_decimal128_t decimal_from_double_exact(double d); // to 34 digits; fewer if they hold all of it
 // Rounds what has more than 34 digits. false: it is no number, or too large.
 bool decimal_from_text(const char *text, bson_decimal128_t *out);
 bson_decimal128_t decimal_of(const bson_value_t *v); // any number

@@ -58,11 +58,20 @@ bson_decimal128_t decimal_from_double(double v) {
   return from_double(v, v == 0 ? 1 : DBL_DIG);
 }
 
+// Whether a finite double has no more digits than a decimal holds.
+static bool fits_decimal(double v) {
+  enum { MOST_DIGITS = 767 }; // of any double
+  char text[MOST_DIGITS + 16];
+  (void)snprintf(text, sizeof text, "%.*e", MOST_DIGITS - 1, fabs(v));
+  return strspn(text + 1 + DECIMAL_DIGITS, "0") == MOST_DIGITS - DECIMAL_DIGITS;
+}
+
 bson_decimal128_t decimal_from_double_exact(double v) {
   bson_decimal128_t all = from_double(v, DECIMAL_DIGITS);
   if (!isfinite(v)) return all;
   struct decimal d __attribute__((cleanup(decimal_clear)));
   decimal_unpack(&d, all);
+  if (!mpz_divisible_ui_p(d.coefficient, 10) || !fits_decimal(v)) return all;
   decimal_strip_zeros(&d, 0);
   return decimal_pack(&d, false);
 }

@@ -90,9 +90,9 @@ bson_decimal128_t number_sum_decimal(const struct number_sum *s) {
   bson_decimal128_t sum = integers_as_decimal(s->integers);
   if (s->plain != 0 || s->high != 0 || isnan(s->plain)) {
     struct number_sum all = as_doubles(s);
-    sum = isfinite(all.high + all.low)
-              ? decimal_add(decimal_from_double_exact(all.high), decimal_from_double_exact(all.low))
-              : decimal_from_double(all.plain);
+    double high = s->joined ? all.high : s->running, low = s->joined ? all.low : s->owed;
+    sum = isfinite(high + low) ? decimal_add(decimal_from_double_exact(high), decimal_from_double_exact(low))
+                               : decimal_from_double(all.plain);
   }
   return s->has_decimal ? decimal_add(sum, s->decimals) : sum;
 }

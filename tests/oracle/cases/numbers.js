@@ -155,3 +155,11 @@ expression({$multiply: ['$z', '$m', 1.5]})
 //= [{_id: 1, v: -0}]
 expression({$add: [5, '$n', '$n', 1.5]})
 //= [{_id: 1, v: Double(18014398509481990)}]
+
+documents({_id: 1})
+expression({$sum: [NumberDecimal('0.10'), 1.0606601717798212]})
+//= [{_id: 1, v: NumberDecimal('1.160660171779821192572512700280640')}]
+expression({$sum: [NumberDecimal('0.10'), 1.25]})
+//= [{_id: 1, v: NumberDecimal('1.35')}]
+expression({$sum: [NumberLong('9007199254740993'), 9.852787805757942e-15, NumberDecimal('0.10')]})
+//= [{_id: 1, v: NumberDecimal('9007199254740993.100000000000009881')}]
