@@ -265,7 +265,9 @@ static bool call_date_trunc(const struct expr_call *c, bson_value_t *out) {
     // Down to the bin's start.
     result = date_shift(date_shift(since, into < 0 ? -bin - into : -into), reference);
   }
-  if (!ok) return error_set(c->v->err, by_calendar ? 5439005 : 5439002, "$dateTrunc overflowed");
+  if (!ok && !by_calendar) return error_set(c->v->err, 5439002, "$dateTrunc overflowed");
+  // MongoDB goes back to the bin's start by $dateAdd, and has its codes.
+  if (!ok) return error_set(c->v->err, is_amount(size, unit) ? 5166406 : 5976500, "$dateTrunc overflowed");
   *out = value_date(by_calendar ? date_from_local(&zone, result) : result);
   return true;
 }

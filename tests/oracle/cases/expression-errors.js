@@ -161,3 +161,14 @@ aggregate([{$match: {_id: 99}}, {$project: {v: {$regexMatch: {input: '$x', regex
 //: Failed to optimize pipeline :: caused by :: Invalid Regex in $regexMatch: missing closing parenthesis
 aggregate([{$match: {_id: 99}}, {$project: {v: {$convert: {input: '$x', to: 'thing'}}}}])
 //= []
+
+documents({_id: 1})
+expression({$dateTrunc: {date: ISODate('1969-12-31'), unit: 'quarter', binSize: 1700000000}})
+//= error 5166406 Location5166406
+//: Failed to optimize pipeline :: caused by :: dateAdd overflowed
+expression({$dateTrunc: {date: ISODate('1969-12-31'), unit: 'year', binSize: 1700000000}})
+//= error 5976500 Location5976500
+//: Failed to optimize pipeline :: caused by :: invalid dateAdd 'amount' parameter value: -1700000000 year
+expression({$dateTrunc: {date: ISODate('1969-12-31'), unit: 'week', binSize: NumberLong('90071992547')}})
+//= error 5976500 Location5976500
+//: Failed to optimize pipeline :: caused by :: invalid dateAdd 'amount' parameter value: -90071992547 week
