@@ -62,7 +62,12 @@ function rewritten(value, names, by) {
 /** An expression's value; if that is a decimal, `$$d`, then another one's. @param {any} expression @param {object} instead */
 const ifDecimal = (expression, instead) => ({ $let: { vars: { d: expression }, in: { $cond: [{ $eq: [{ $type: '$$d' }, 'decimal'] }, instead, '$$d'] } } });
 const powers = /\$(pow|log|log10|ln|exp)\b/;
-const hashingWholeDecimals = (/** @type {any[]} */ args) => rewritten(args, /^\$toHashedIndexKey$/, (name, operand) => ({ [name]: ifDecimal(operand, { $trunc: '$$d' }) }));
+const whole = (/** @type {any} */ operand) => ifDecimal(operand, { $trunc: '$$d' });
+const hashingWholeDecimals = (/** @type {any[]} */ args) => rewritten(args, /^\$toHashedIndexKey$/, (name, operand) => ({ [name]: Array.isArray(operand) ? operand.map(whole) : whole(operand) }));
+const sparingLargeDecimals = (/** @type {any[]} */ args) => rewritten(args, /^\$(ceil|floor)$/, (name, operand) => ({ $let: { vars: { r: [operand].flat()[0] },
+  in: { $cond: [{ $and: [{ $eq: [{ $type: '$$r' }, 'decimal'] }, { $gte: [{ $abs: '$$r' }, 1e34] }] }, '$$r', { [name]: '$$r' }] } } }));
+const withoutTenToZero = (/** @type {any[]} */ args) => rewritten(args, /^\$pow$/, (name, [base, exponent]) =>
+  ({ [name]: [{ $cond: [{ $and: [{ $eq: [base, 10] }, { $eq: [exponent, 0] }] }, { $subtract: [base, 7] }, base] }, exponent] }));
 const withShortPowers = (/** @type {any[]} */ args) => rewritten(args, powers, (name, operand) => ifDecimal({ [name]: operand }, { $toDecimal: { $toDouble: '$$d' } }));
 
 /** Whether both give the same result for a trial. @param {Pair} pair @param {Trial} trial */
@@ -123,6 +128,12 @@ const reasons = {
     inOrder(byValue(d.real), false) === inOrder(byValue(d.ours), false),
   'the hash of a decimal with a fraction': async d => d.statement.includes('$toHashedIndexKey') &&
     (await realAgreesOn(d, { args: hashingWholeDecimals(d.trial.args) }) || goesWith(d, { "NumberDecimal('1.5')": 1.5, "NumberDecimal('0.10')": 0.1 })),
+  'MongoDB makes NaN of a decimal beyond 34 digits that it rounds up or down': d => /\$(ceil|floor)/.test(d.statement) && d.source.includes('Decimal') &&
+    realAgreesOn(d, { args: sparingLargeDecimals(d.trial.args) }),
+  'in MongoDB a decimal ten to the power of zero is zero': d => d.statement.includes('$pow: [') && d.source.includes('Decimal') &&
+    realAgreesOn(d, { args: withoutTenToZero(d.trial.args) }),
+  'the order of more than 16 equal elements after $sortArray is open': d => /\$sortArray: \{input: \{\$regexFindAll.*sortBy: \{/.test(d.statement) &&
+    d.ours.includes('idx: 16,') && sameBut(d, /idx: \d+/g, () => ''),
   'MongoDB loses a second when it adds to a date before 1970': d => /\$date(Add|Subtract)/.test(d.statement) && !refusals(d) &&
     goesWith(d, { "ISODate('1969-12-31T23:59:59.999Z')": new Date(-1000) }),
   'MongoDB finds an empty text between the bytes of a character': d => d.statement.includes('$replaceAll') && (d.source.includes("''") || d.real.includes('\ufffd')) &&
