@@ -256,9 +256,10 @@ static bool call_bit_not(const struct expr_call *c, bson_value_t *out) {
 }
 
 const struct expr_operator EXPR_ARITHMETIC[] = {
-    {"$add", NULL, 0, EXPR_VARIADIC, .call = call_add, .null_decides = EXPR_VARIADIC},
+    {"$add", NULL, 0, EXPR_VARIADIC, .call = call_add, .check = expr_fold_leading, .null_decides = EXPR_VARIADIC},
     {"$subtract", NULL, 2, 2, .call = call_subtract},
-    {"$multiply", NULL, 0, EXPR_VARIADIC, .call = call_multiply, .null_decides = EXPR_VARIADIC},
+    {"$multiply", NULL, 0, EXPR_VARIADIC, .call = call_multiply, .check = expr_fold_leading,
+     .null_decides = EXPR_VARIADIC},
     {"$divide", NULL, 2, 2, .call = call_divide},
     {"$mod", NULL, 2, 2, .call = call_mod},
     {"$abs", NULL, 1, 1, .call = call_abs},

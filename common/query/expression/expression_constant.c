@@ -112,3 +112,13 @@ bool expr_fold_neighbours(struct expr_parser *p, struct expression *e) {
   e->n = kept;
   return true;
 }
+
+bool expr_fold_leading(struct expr_parser *p, struct expression *e) {
+  size_t n = 0;
+  while (n < e->n && expr_is_checked(p, e->args[n])) n++;
+  if (n < 2 || n == e->n) return true;
+  e->args[n - 1] = fold_some(p, e, e->args, n);
+  e->args += n - 1;
+  e->n -= n - 1;
+  return e->args[0] != NULL;
+}

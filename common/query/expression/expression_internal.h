@@ -97,6 +97,7 @@ bool expr_all_checked(const struct expr_parser *p, const struct expression *e); 
 struct expression *expr_fold(struct expr_parser *p, struct expression *e); // e, or its constant; NULL: it is refused
 bool expr_gather_constants(struct expr_parser *p, struct expression *e);   // into one, behind the other arguments
 bool expr_fold_neighbours(struct expr_parser *p, struct expression *e);    // constant arguments in a row into one
+bool expr_fold_leading(struct expr_parser *p, struct expression *e);       // ... only those that it begins with
 // A variable bound from here on, until expr_unbind(); returns its slot.
 size_t expr_bind(struct expr_parser *p, const char *name);
 void expr_unbind(struct expr_parser *p, size_t n);

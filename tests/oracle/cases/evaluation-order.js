@@ -85,3 +85,15 @@ update({_id: 1}, [{$set: {q: {$cond: ['$zero', {$divide: [1, 0]}, 1]}}}])
 update({_id: 1}, {$inc: {'a.$[]': 1}, $set: {'a.5': 0}})
 //= {nModified: 0, n: 0} error 40 at 0
 //: Updating the path 'a.5' would create a conflict at 'a'
+
+documents({_id: 1, n: 3})
+expression({$or: [1, {$add: [4, [], '$n']}]})
+//= error 14 TypeMismatch
+//: Failed to optimize pipeline :: caused by :: $add only supports numeric or date types, not array
+expression({$or: [1, {$add: [4, '$n', []]}]})
+//= [{_id: 1, v: true}]
+expression({$or: [1, {$multiply: [4, 'a', '$n']}]})
+//= error 14 TypeMismatch
+//: Failed to optimize pipeline :: caused by :: $multiply only supports numeric types, not string
+expression({$add: [1, 2.5, '$n', 4]})
+//= [{_id: 1, v: 10.5}]
