@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building (and, with --tests, testing) needs. Does nothing when all are there.
-# Works as root, or through sudo. On Debian 12 libraft comes from the backports of the machine's own Debian mirror.
+# Works as root, or through sudo. Two libraries come from another suite of the machine's own Debian mirror: on Debian 12
+# libraft from the backports, on Debian 13, which has none, S2 (with its Abseil) from Debian 12.
 set -euo pipefail
 
 build=(gcc g++ make pkg-config libbson-dev libuv1-dev libsqlite3-dev libraft-dev libpcre2-dev libssl-dev zlib1g-dev
@@ -37,9 +38,8 @@ apt() {
   exit 1
 }
 
-# The mirror that serves this machine's Debian, in either of the two forms of sources.
-backports_line() {
-  . /etc/os-release
+# source_line SUITE: that suite on the mirror that serves this machine's Debian, in either of the two forms of sources.
+source_line() {
   local line uri
   for file in /etc/apt/sources.list.d/*.sources; do
     [[ -e "$file" ]] || continue
@@ -49,23 +49,38 @@ backports_line() {
           if ($i ~ /^URIs:/) { split($i, w, /[ \t]+/); uri = w[2] }
           if ($i ~ "^Suites:.*[ \t]" suite "([ \t]|$)") ours = 1 }
         if (ours && uri != "") { print uri; exit } }' "$file")
-    [[ -n "$uri" ]] && { echo "deb $uri $VERSION_CODENAME-backports main"; return; }
+    [[ -n "$uri" ]] && { echo "deb $uri $1 main"; return; }
   done
   line=$(grep -hsE "^deb .* $VERSION_CODENAME (.* )?main" /etc/apt/sources.list /etc/apt/sources.list.d/*.list | head -n 1 || true)
-  [[ -n "$line" ]] && sed -E "s/ $VERSION_CODENAME .*/ $VERSION_CODENAME-backports main/" <<<"$line"
+  [[ -n "$line" ]] && sed -E "s/ $VERSION_CODENAME .*/ $1 main/" <<<"$line"
 }
 
+# add_source SUITE NAME WHY: pinned, so that nothing comes from it that the machine's own Debian has, unless it is asked for.
+add_source() {
+  local line
+  line=$(source_line "$1" || true)
+  [[ -n "$line" ]] || { echo "$3, and no Debian source was found to take it from $1." >&2; exit 1; }
+  echo "$3: adding $1 as /etc/apt/sources.list.d/shardlet-$2.list"
+  printf 'Package: *\nPin: release n=%s\nPin-Priority: 100\n' "$1" | "${as_root[@]}" tee "/etc/apt/preferences.d/shardlet-$2" >/dev/null
+  echo "$line" | "${as_root[@]}" tee "/etc/apt/sources.list.d/shardlet-$2.list" >/dev/null
+  apt update
+}
+
+# candidate PACKAGE: the version that would be installed; 0 = there is none.
+candidate() {
+  LC_ALL=C apt-cache policy "$1" | awk '/Candidate:/ && $2 != "(none)" { v = $2 } END { print v ? v : 0 }'
+}
+
+. /etc/os-release
 echo "Installing Debian packages: ${missing[*]:-libraft-dev} ..."
 apt update
-if [[ $raft_ok == no ]]; then
-  candidate=$(apt-cache policy libraft-dev | awk '/Candidate:/ { print $2 }')
-  if [[ -z "$candidate" || "$candidate" == "(none)" ]] || dpkg --compare-versions "$candidate" lt 0.22; then
-    source_line=$(backports_line || true)
-    [[ -n "$source_line" ]] || { echo "libraft 0.22 is needed, and no Debian source was found to take its backports from." >&2; exit 1; }
-    echo "$source_line" | "${as_root[@]}" tee /etc/apt/sources.list.d/shardlet-backports.list >/dev/null
-    apt update
-    . /etc/os-release
-    apt install -t "$VERSION_CODENAME-backports" libraft-dev
-  fi
+if [[ $raft_ok == no ]] && dpkg --compare-versions "$(candidate libraft-dev)" lt 0.22; then
+  add_source "$VERSION_CODENAME-backports" backports "libraft 0.22 is needed"
+  apt install -t "$VERSION_CODENAME-backports" libraft-dev
+fi
+# S2's headers need those of the Abseil that it was built with.
+if [[ " ${missing[*]} " == *" libs2-dev "* && $VERSION_CODENAME == trixie ]]; then
+  add_source bookworm s2 "The S2 library is needed"
+  apt install --no-install-recommends libs2-dev/bookworm libabsl-dev/bookworm
 fi
 apt install --no-install-recommends "${wanted[@]}"
