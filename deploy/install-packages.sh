@@ -78,9 +78,10 @@ if [[ $raft_ok == no ]] && dpkg --compare-versions "$(candidate libraft-dev)" lt
   add_source "$VERSION_CODENAME-backports" backports "libraft 0.22 is needed"
   apt install -t "$VERSION_CODENAME-backports" libraft-dev
 fi
-# S2's headers need those of the Abseil that it was built with.
 if [[ " ${missing[*]} " == *" libs2-dev "* && $VERSION_CODENAME == trixie ]]; then
   add_source bookworm s2 "The S2 library is needed"
-  apt install --no-install-recommends libs2-dev/bookworm libabsl-dev/bookworm
+  # S2's headers need those of the Abseil that it was built with, also after an upgrade.
+  printf '\nPackage: libabsl-dev\nPin: release n=bookworm\nPin-Priority: 990\n' | "${as_root[@]}" tee -a /etc/apt/preferences.d/shardlet-s2 >/dev/null
+  apt install --no-install-recommends libs2-dev libabsl-dev/bookworm
 fi
 apt install --no-install-recommends "${wanted[@]}"
