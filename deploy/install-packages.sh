@@ -10,7 +10,9 @@ build=(gcc g++ make pkg-config libbson-dev libuv1-dev libsqlite3-dev libraft-dev
 tests=(libcmocka-dev libmongoc-dev clang clang-format clang-tidy shellcheck libclang-rt-dev sqlite3 nodejs chromium openssl
   python3-pymongo)
 
+. /etc/os-release
 wanted=("${build[@]}")
+[[ ${VERSION_CODENAME:-} == trixie ]] && wanted+=(tzdata-legacy) # zones such as US/Pacific and CET
 [[ "${1:-}" == --tests ]] && wanted+=("${tests[@]}")
 
 missing=()
@@ -71,7 +73,6 @@ candidate() {
   LC_ALL=C apt-cache policy "$1" | awk '/Candidate:/ && $2 != "(none)" { v = $2 } END { print v ? v : 0 }'
 }
 
-. /etc/os-release
 echo "Installing Debian packages: ${missing[*]:-libraft-dev} ..."
 apt update
 if [[ $raft_ok == no ]] && dpkg --compare-versions "$(candidate libraft-dev)" lt 0.22; then

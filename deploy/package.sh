@@ -26,6 +26,7 @@ Architecture: $architecture
 Maintainer: The shardlet developers <shardlet@localhost>
 Installed-Size: $(du -sk "$folder/usr" | cut -f1)
 Depends: $depends, tzdata
+Recommends: tzdata-legacy
 Section: database
 Priority: optional
 Description: MongoDB-compatible sharded cluster for one machine
