@@ -18,12 +18,6 @@ expression({$dateToString: {date: '$t', timezone: 'Etc/UTC'}})
 //= [{_id: 1, v: '2024-07-01T12:34:56.789'}, {_id: 2, v: '2024-01-01T23:30:00.000'}, {_id: 3, v: '1880-01-01T00:00:00.000'}, {_id: 4, v: '2050-08-15T22:30:00.000'}, {_id: 5, v: '1945-06-01T12:00:00.000'}]
 expression({$dateToString: {date: '$t', timezone: 'Zulu'}})
 //= [{_id: 1, v: '2024-07-01T12:34:56.789'}, {_id: 2, v: '2024-01-01T23:30:00.000'}, {_id: 3, v: '1880-01-01T00:00:00.000'}, {_id: 4, v: '2050-08-15T22:30:00.000'}, {_id: 5, v: '1945-06-01T12:00:00.000'}]
-expression({$dateToString: {date: '$t', timezone: 'EST', format: '%H %z'}})
-//= [{_id: 1, v: '07 -0500'}, {_id: 2, v: '18 -0500'}, {_id: 3, v: '19 -0500'}, {_id: 4, v: '17 -0500'}, {_id: 5, v: '07 -0500'}]
-expression({$dateToString: {date: '$t', timezone: 'CET', format: '%H %z'}})
-//= [{_id: 1, v: '14 +0200'}, {_id: 2, v: '00 +0100'}, {_id: 3, v: '01 +0100'}, {_id: 4, v: '00 +0200'}, {_id: 5, v: '14 +0200'}]
-expression({$dateToString: {date: '$t', timezone: 'EST5EDT', format: '%H %z'}})
-//= [{_id: 1, v: '08 -0400'}, {_id: 2, v: '18 -0500'}, {_id: 3, v: '19 -0500'}, {_id: 4, v: '18 -0400'}, {_id: 5, v: '08 -0400'}]
 expression({$dateToString: {date: '$t', timezone: 'US/Pacific', format: '%H %z'}})
 //= [{_id: 1, v: '05 -0700'}, {_id: 2, v: '15 -0800'}, {_id: 3, v: '16 -0752'}, {_id: 4, v: '15 -0700'}, {_id: 5, v: '05 -0700'}]
 expression({$dateToString: {date: '$t', timezone: 'Etc/GMT+5', format: '%H %z'}})
@@ -165,3 +159,12 @@ expression(['day', 'hour', 'minute'].map(unit =>
 
 aggregate([{$group: {_id: {$dateToString: {date: '$t', timezone: 'Asia/Tokyo', format: '%Y-%m-%d'}}, n: {$sum: 1}}}, {$sort: {_id: 1}}])
 //= [{_id: '1880-01-01', n: 1}, {_id: '1945-06-01', n: 1}, {_id: '2024-01-02', n: 1}, {_id: '2024-07-01', n: 1}, {_id: '2050-08-16', n: 1}]
+
+// What these zones were before 1970 depends on the version of the zone database.
+documents({_id: 1, t: ISODate('2024-07-01T12:34:56.789Z')}, {_id: 2, t: ISODate('2024-01-01T23:30:00Z')}, {_id: 4, t: ISODate('2050-08-15T22:30:00Z')})
+expression({$dateToString: {date: '$t', timezone: 'EST', format: '%H %z'}})
+//= [{_id: 1, v: '07 -0500'}, {_id: 2, v: '18 -0500'}, {_id: 4, v: '17 -0500'}]
+expression({$dateToString: {date: '$t', timezone: 'CET', format: '%H %z'}})
+//= [{_id: 1, v: '14 +0200'}, {_id: 2, v: '00 +0100'}, {_id: 4, v: '00 +0200'}]
+expression({$dateToString: {date: '$t', timezone: 'EST5EDT', format: '%H %z'}})
+//= [{_id: 1, v: '08 -0400'}, {_id: 2, v: '18 -0500'}, {_id: 4, v: '18 -0400'}]
