@@ -127,11 +127,11 @@ const reasons = {
   'which of equal numbers stands for a group, or is its least or greatest, is open': d => d.statement.includes('$group') && haveTwins(d.trial.documents) &&
     inOrder(byValue(d.real), false) === inOrder(byValue(d.ours), false),
   'the hash of a decimal with a fraction': async d => d.statement.includes('$toHashedIndexKey') &&
-    (await realAgreesOn(d, { args: hashingWholeDecimals(d.trial.args) }) || goesWith(d, { "NumberDecimal('1.5')": 1.5, "NumberDecimal('0.10')": 0.1 })),
+    ((refusals(d) < 2 && await realAgreesOn(d, { args: hashingWholeDecimals(d.trial.args) })) || goesWith(d, { "NumberDecimal('1.5')": 1.5, "NumberDecimal('0.10')": 0.1 })),
   'MongoDB makes NaN of a decimal beyond 34 digits that it rounds up or down': d => /\$(ceil|floor)/.test(d.statement) && d.source.includes('Decimal') &&
-    realAgreesOn(d, { args: sparingLargeDecimals(d.trial.args) }),
+    refusals(d) < 2 && realAgreesOn(d, { args: sparingLargeDecimals(d.trial.args) }),
   'in MongoDB a decimal ten to the power of zero is zero': d => d.statement.includes('$pow: [') && d.source.includes('Decimal') &&
-    realAgreesOn(d, { args: withoutTenToZero(d.trial.args) }),
+    refusals(d) < 2 && realAgreesOn(d, { args: withoutTenToZero(d.trial.args) }),
   'the order of more than 16 equal elements after $sortArray is open': d => /\$sortArray: \{input: \{\$regexFindAll.*sortBy: \{/.test(d.statement) &&
     d.ours.includes('idx: 16,') && sameBut(d, /idx: \d+/g, () => ''),
   'MongoDB loses a second when it adds to a date before 1970': d => /\$date(Add|Subtract)/.test(d.statement) && !refusals(d) &&
