@@ -27,7 +27,7 @@ BUILD ?= build
 ifeq ($(origin CC),default)
 CC := gcc
 endif
-LAYERS := common/base common/geo common/bson common/query proto common/net common/auth common/store common/repl common/sharding common/node
+LAYERS := common/base common/geo common/bson common/query proto common/net common/service common/auth common/sharding common/store common/repl common/node
 DAEMONS := mongos configsvr shardd deploy/launcher
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(1))
@@ -84,8 +84,8 @@ $(BUILD)/mongod: deploy/mongodb/mongod
 # Libraries of one daemon alone.
 LIBS_mongos := -lmicrohttpd
 # The live view's page is taken into the router, by the assembler: a compiler's cache knows nothing of it.
-$(BUILD)/obj/mongos/view/files.o: $(wildcard mongos/view/page/*)
-$(BUILD)/obj/mongos/view/files.o: export CCACHE_DISABLE := 1
+$(BUILD)/obj/mongos/live_view/files.o: $(wildcard mongos/live_view/page/*)
+$(BUILD)/obj/mongos/live_view/files.o: export CCACHE_DISABLE := 1
 # So is the library of scripts.
 $(BUILD)/obj/common/query/script/engine.o: $(wildcard common/query/script/library/*)
 $(BUILD)/obj/common/query/script/engine.o: export CCACHE_DISABLE := 1
@@ -110,11 +110,17 @@ $(call library,$(1)): $(call objects,$(1))
 endef
 $(foreach l,$(LAYERS),$(eval $(call layer_rule,$(l))))
 
+# The libraries of a layer and of all layers below it, in link order.
+upto = $(if $(filter $(1),$(firstword $(2))),$(firstword $(2)),$(firstword $(2)) $(call upto,$(1),$(wordlist 2,$(words $(2)),$(2))))
+link_upto = $(foreach l,$(call reverse,$(call upto,$(1),$(LAYERS))),$(call library,$(l)))
+# The router and the launcher store nothing, so they are linked without store, repl and node.
+daemon_link = $(if $(filter mongos deploy/launcher,$(1)),$(call link_upto,common/sharding),$(LINK))
+
 define daemon_rule
-$(call program,$(1)): $(call objects,$(1)) $(LINK)
+$(call program,$(1)): $(call objects,$(1)) $(call daemon_link,$(1))
 	@mkdir -p $$(@D)
 	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) $(subst $$,$$$$,$(PROGRAM_FLAGS)) -o $$@ $(call objects,$(1)) $(LINK) $(PROGRAM_LIBS) $(LIBS_$(1))
+	@$(CC) $(LDFLAGS) $(subst $$,$$$$,$(PROGRAM_FLAGS)) -o $$@ $(call objects,$(1)) $(call daemon_link,$(1)) $(PROGRAM_LIBS) $(LIBS_$(1))
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon_rule,$(d))))
 
@@ -124,9 +130,8 @@ UNIT_TESTS := $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(UNIT_SOURCES))
 # What a folder's unit tests share: its other files.
 unit_support = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out tests/unit/$(1)/test_%,$(wildcard tests/unit/$(1)/*.c)))
 # The libraries a unit test links: its layer and those below, or all with its daemon's objects but main.
-upto = $(if $(filter $(1),$(firstword $(2))),$(firstword $(2)),$(firstword $(2)) $(call upto,$(1),$(wordlist 2,$(words $(2)),$(2))))
 unit_layer = $(patsubst tests/unit/%/,%,$(dir $(1)))
-unit_link = $(if $(filter $(call unit_layer,$(1)),$(LAYERS)),$(foreach l,$(call reverse,$(call upto,$(call unit_layer,$(1)),$(LAYERS))),$(call library,$(l))),$(filter-out %/main.o,$(call objects,$(call unit_layer,$(1)))) $(LINK))
+unit_link = $(if $(filter $(call unit_layer,$(1)),$(LAYERS)),$(call link_upto,$(call unit_layer,$(1))),$(filter-out %/main.o,$(call objects,$(call unit_layer,$(1)))) $(LINK))
 
 define unit_rule
 $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(call unit_support,$(call unit_layer,$(1))) $(call unit_link,$(1))
@@ -233,7 +238,7 @@ differential: all
 FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/fuzz_*.c))
 FUZZ_PROGRAMS := $(patsubst tests/fuzz/%.c,$(BUILD)/fuzz/%,$(FUZZ_SOURCES))
 # Nothing above the log is fuzzed, so nothing above it is built.
-$(BUILD)/fuzz/%: $(BUILD)/obj/tests/fuzz/%.o $(foreach l,$(call reverse,$(call upto,common/repl,$(LAYERS))),$(call library,$(l)))
+$(BUILD)/fuzz/%: $(BUILD)/obj/tests/fuzz/%.o $(call link_upto,common/repl)
 	@mkdir -p $(@D)
 	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL)
 .PHONY: fuzz fuzz-programs

@@ -3,7 +3,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/daemon.h"
+#include "common/service/daemon.h"
 #include "common/store/change.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/settings.h"

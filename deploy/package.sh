@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 build=${BUILD:-build}
 folder=$(realpath -m "$build/package")
-version=$(sed -n 's/^const char shardlet_own_version\[\] = "\(.*\)";$/\1/p' common/net/daemon.c)
+version=$(sed -n 's/^const char shardlet_own_version\[\] = "\(.*\)";$/\1/p' common/base/version.c)
 architecture=$(dpkg --print-architecture)
 
 rm -rf "$folder"

@@ -8,24 +8,24 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/parameters/cluster_parameters.h"
-#include "common/net/logical_sessions.h"
-#include "common/net/process_commands.h"
-#include "common/net/profiling/profile.h"
-#include "common/net/profiling/client.h"
-#include "common/net/profiling/query_stats.h"
-#include "common/net/reading/spill_files.h"
+#include "common/service/parameters/cluster_parameters.h"
+#include "common/service/logical_sessions.h"
+#include "common/service/process_commands.h"
+#include "common/service/profiling/profile.h"
+#include "common/service/profiling/client.h"
+#include "common/service/profiling/query_stats.h"
+#include "common/service/aggregation/spill_files.h"
 #include "mongos/analysis/analyze.h"
 #include "mongos/analysis/sampler.h"
-#include "common/net/requests/fail_command.h"
-#include "common/net/requests/system_variables.h"
+#include "common/service/requests/fail_command.h"
+#include "common/service/requests/system_variables.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/transactions/own_transaction.h"
 #include "mongos/users.h"
-#include "mongos/view/view.h"
+#include "mongos/live_view/live_view.h"
 
 enum { DEFAULT_PORT = 27017, DEFAULT_CONNECTIONS = 65536, STOP_GRACE_MS = 3000, STOP_POLL_MS = 5 };
 
@@ -186,7 +186,7 @@ static void tear_down(struct operation *op, struct router *rt) {
   end_operations(op, rt); // the monitors' fibers
   view_free(rt->view);
   router_cursors_free(rt->cursors);
-  transactions_free(rt->transactions);
+  router_transactions_free(rt->transactions);
   own_sessions_free(rt->own_sessions);
   fail_command_free(rt->fail_command);
   logical_sessions_free(rt->sessions);
@@ -238,7 +238,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   if (!add_shards(op, rt, shards, err)) return false;
   rt->sampler = sampler_new(rt);
   rt->cursors = router_cursors_new(rt);
-  rt->transactions = transactions_new(rt);
+  rt->transactions = router_transactions_new(rt);
   struct dispatch_hooks hooks = {
       .daemon = rt, .admit = admit, .finish = finish, .guard = auth_guard(rt->auth), .routes = true};
   rt->dispatcher = dispatcher_new(command_tables, &hooks);

@@ -6,14 +6,14 @@
 #define SHARDLET_MONGOS_ROUTER_H
 
 #include "common/net/cluster_time.h"
-#include "common/net/requests/command.h"
-#include "common/net/reading/cursor_memory.h"
-#include "common/net/parameters/parameters.h"
-#include "common/net/daemon.h"
+#include "common/service/requests/command.h"
+#include "common/service/cursors/cursor_memory.h"
+#include "common/service/parameters/parameters.h"
+#include "common/service/daemon.h"
 #include "common/net/remote/remote.h"
 #include "common/net/remote/replica_set.h"
 #include "common/net/server/server.h"
-#include "common/net/server/topology.h"
+#include "common/service/topology.h"
 #include "common/sharding/catalog_client.h"
 
 struct routing_cache;

@@ -36,7 +36,7 @@ static void take(struct router *rt, const bson_t *doc) {
   bson_append_utf8(rt->defaults.write, "provenance", -1, "customDefault", -1);
 }
 
-void rw_defaults_load(struct operation *op, struct router *rt) {
+void router_rw_defaults_load(struct operation *op, struct router *rt) {
   const bson_t *reply;
   struct error err = {0};
   bson_t cursor, batch, doc = BSON_INITIALIZER;
@@ -56,7 +56,7 @@ static bool reads_documents(const char *command) {
   return false;
 }
 
-void rw_defaults_append(const struct request *r, enum call_kind kind, bson_t *body) {
+void router_rw_defaults_append(const struct request *r, enum call_kind kind, bson_t *body) {
   const struct router *rt = router_of(r);
   if (kind == CALL_WRITE && rt->defaults.write && !r->has_write_concern && !doc_has(body, "writeConcern"))
     bson_append_document(body, "writeConcern", -1, rt->defaults.write);
@@ -76,7 +76,7 @@ static bool forward(struct request *r, bson_t *reply, struct error *err) {
 
 bool run_set_rw_defaults(struct request *r, bson_t *reply, struct error *err) {
   if (!forward(r, reply, err)) return false;
-  rw_defaults_load(r->op, router_of(r));
+  router_rw_defaults_load(r->op, router_of(r));
   return true;
 }
 

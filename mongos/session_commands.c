@@ -1,6 +1,6 @@
 // Sessions: what they have on this router ends here, what they have on the shards there.
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
+#include "common/service/logical_sessions.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/transactions/transactions.h"
 

@@ -5,7 +5,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
+#include "common/service/logical_sessions.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/shard_call.h"
@@ -52,7 +52,7 @@ static void uptime_run(struct operation *op, void *arg) {
     if (!config_call(op, rt, "config", uptime_command(rt, op->arena), true, &reply, &err)) {
       log_info("SHARDING", "Failed to report this router's uptime", "error:e", &err);
     }
-    rw_defaults_load(op, rt);
+    router_rw_defaults_load(op, rt);
     cluster_parameters_load(op, rt);
     sampler_tick(op, rt->sampler);
     // What goes to all shards goes to those that were added through other routers, too.

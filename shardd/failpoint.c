@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/requests/fail_command.h"
+#include "common/service/requests/fail_command.h"
 
 struct failpoint {
   const char *name;

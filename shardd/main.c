@@ -8,7 +8,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/daemon.h"
+#include "common/service/daemon.h"
 #include "common/store/change.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"

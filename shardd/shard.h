@@ -64,7 +64,7 @@ struct shard {
   struct migrations *migrations;
   struct ddl_locks *ddl_locks;
   struct ddl_jobs *ddl_jobs;
-  struct lead *leads;  // reshard/lead.h
+  struct lead *leads;  // reshard/coordinator.h
   struct parts *parts; // reshard/part.h
   struct failpoints *failpoints;
   struct change_log *change_log;

@@ -15,5 +15,5 @@ export default [
   },
   { files: ['common/query/script/library/*.js'], languageOptions: { ecmaVersion: 5, sourceType: 'script', globals: globals.es2020 } },
   { files: ['**/*.cjs'], languageOptions: { sourceType: 'commonjs' } },
-  { files: ['mongos/view/page/*.js', 'tests/page/*.mjs'], languageOptions: { globals: globals.browser } },
+  { files: ['mongos/live_view/page/*.js', 'tests/page/*.mjs'], languageOptions: { globals: globals.browser } },
 ];

@@ -50,7 +50,7 @@ tests/applications/run.sh
 step "a change stream under moves and failovers"
 BIN=build "$node" tests/acceptance/watch.mjs
 step "a stranger gets nothing"
-BIN=build-san "$node" tests/acceptance/stranger/run.mjs
+BIN=build-san "$node" tests/acceptance/auth/run.mjs
 
 step "clients that take much"
 BIN=build "$node" tests/acceptance/limits.mjs

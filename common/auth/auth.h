@@ -6,8 +6,8 @@
 #ifndef SHARDLET_AUTH_AUTH_H
 #define SHARDLET_AUTH_AUTH_H
 
-#include "common/net/parameters/parameters.h"
-#include "common/net/security/guard.h"
+#include "common/service/parameters/parameters.h"
+#include "common/service/requests/guard.h"
 
 struct auth;
 

@@ -1,6 +1,6 @@
 // What the dispatcher asks before a command runs (member state) and adds to every reply ($clusterTime,
 // operationTime, errorLabels).
-#include "common/net/profiling/client.h"
+#include "common/service/profiling/client.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
@@ -8,10 +8,10 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
-#include "common/net/requests/fail_command.h"
-#include "common/net/requests/system_variables.h"
-#include "common/net/requests/transaction_protocol.h"
+#include "common/service/logical_sessions.h"
+#include "common/service/requests/fail_command.h"
+#include "common/service/requests/system_variables.h"
+#include "common/service/requests/transaction_protocol.h"
 #include "common/node/transactions/transaction.h"
 
 // A member that is neither primary nor secondary (starting, recovering, removed) serves no data. A primary that stood

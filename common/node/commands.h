@@ -2,7 +2,7 @@
 #ifndef SHARDLET_NODE_COMMANDS_H
 #define SHARDLET_NODE_COMMANDS_H
 
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 #include "common/store/store.h"
 
 // --- ddl ---

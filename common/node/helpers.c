@@ -3,7 +3,7 @@
 
 #include "common/base/arena_held.h"
 #include "common/bson/doc.h"
-#include "common/net/requests/known_fields.h"
+#include "common/service/requests/known_fields.h"
 
 const bson_t *iter_child(struct arena *a, const bson_iter_t *it) {
   const uint8_t *data = NULL;

@@ -3,10 +3,10 @@
 #define SHARDLET_NODE_INTERNAL_H
 
 #include "common/base/map.h"
-#include "common/net/server/topology.h"
+#include "common/service/topology.h"
 #include "common/node/node.h"
 #include "common/node/rw_defaults.h"
-#include "common/store/views/view.h"
+#include "common/store/mvcc/view.h"
 
 struct opcounters {
   int64_t insert, query, update, remove, getmore, command;
@@ -28,7 +28,7 @@ struct node_private {
   struct transactions *transactions; // transactions/transaction.h
   struct ttl_monitor *ttl;           // indexes/ttl.h
   struct validators *validators;     // crud/validation.h
-  struct own_documents *documents;   // crud/own_documents.h
+  struct own_documents *documents;   // crud/local_database.h
   struct event fiber_ended;
   size_t fibers;                       // of the node's own background work
   const struct initiation *initiation; // of --initiate; NULL = without it

@@ -4,14 +4,14 @@
 #define SHARDLET_NODE_NODE_H
 
 #include "common/base/map.h"
-#include "common/net/requests/command.h"
-#include "common/net/parameters/parameters.h"
+#include "common/service/requests/command.h"
+#include "common/service/parameters/parameters.h"
 #include "common/net/remote/remote.h"
 #include "common/repl/repl.h"
 #include "common/repl/writes/write.h"
 #include "common/store/reads/scan.h"
 
-struct view; // common/store/views/view.h
+struct view; // common/store/mvcc/view.h
 
 // What a command may see and do in a collection: the outcome of the version check. Held from the check to the command's
 // (or cursor's) end. On a configsvr, or without a shardVersion, nothing is filtered.

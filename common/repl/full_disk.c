@@ -3,7 +3,7 @@
 
 #include "common/base/log.h"
 #include "common/repl/repl_internal.h"
-#include "common/store/files/room.h"
+#include "common/store/files/disk_space.h"
 
 // Some entries are taken: a set whose members share the disk keeps its primary so.
 enum { BACKLOG_BYTES = 1 << 20 };

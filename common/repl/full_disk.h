@@ -1,4 +1,4 @@
-// A member whose disk is full (store/files/room.h). As in a pause (pause.h) it serves reads, votes, and applies nothing
+// A member whose disk is full (store/files/disk_space.h). As in a pause (pause.h) it serves reads, votes, and applies nothing
 // that changes data. It does not stand for election; as a primary it hands over if somebody can take over.
 #ifndef SHARDLET_REPL_FULL_DISK_H
 #define SHARDLET_REPL_FULL_DISK_H

@@ -2,7 +2,7 @@
 #include "common/repl/pause.h"
 
 #include "common/base/clock.h"
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 #include "common/repl/repl_internal.h"
 #include "common/store/files/freeze.h"
 

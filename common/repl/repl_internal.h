@@ -3,12 +3,12 @@
 //   repl.c       start and stop          drive.c    consensus and log: events in, updates out; applying
 //   roles.c      who leads, stepping up  config.c, config_given.c   the configuration document and its rules
 //   initiate.c   a new set               status.c   hello and replSetGetStatus
-//   waits.c      barriers, times         pacing.c   snapshots, cutting the log; reading the log
+//   waits.c      barriers, times         compaction.c   snapshots, cutting the log; reading the log
 //   write.c, proposal.c, locks.c         the primary's side of writing
-//   standing.c   priority, freeze, step down     reconfig.c, membership.c  adding and removing members
+//   elections.c   priority, freeze, step down     reconfig.c, membership.c  adding and removing members
 //   transport.c  raft's messages between members    write_concern.c  what members have what was written
 //   initial_sync.c, copy_source.c  a member that copies another one's data
-//   survivors.c  a set that lost its majority      removal.c  learning that it goes on without this member
+//   force_reconfig.c  a set that lost its majority      removal.c  learning that it goes on without this member
 #ifndef SHARDLET_REPL_REPL_INTERNAL_H
 #define SHARDLET_REPL_REPL_INTERNAL_H
 
@@ -87,7 +87,7 @@ struct repl {
 
   bool initiating, reconfiguring;
 
-  // The set went on by force once (survivors.c): its id before that.
+  // The set went on by force once (force_reconfig.c): its id before that.
   bson_oid_t former;
   bool has_former;
   bool left_behind; // it does so without this member
@@ -99,7 +99,7 @@ struct repl {
   int64_t add_at;           // not before
   uint64_t told_absent;     // config_index of the configuration whose absent members the log has named
 
-  // Standing for election (standing.c)
+  // Standing for election (elections.c)
   int64_t frozen_until; // loop_now_ms(); replSetFreeze, replSetStepDown
   bool electable;       // as consensus was told last
   int takeover_checks;
@@ -110,10 +110,10 @@ struct repl {
   uint64_t ticked;  // drive_now() of the last event
 
   uint64_t election_ms; // electionTimeoutMillis
-  bool founder;         // of a new set that has had no leader yet: stands first (standing.c)
+  bool founder;         // of a new set that has had no leader yet: stands first (elections.c)
 
   uint64_t readers_bytes; // repl_options
-  uint64_t kept_bytes;    // of the log for members that are behind (pacing.c); 0 = what is usual
+  uint64_t kept_bytes;    // of the log for members that are behind (compaction.c); 0 = what is usual
 
   // A pause (pause.h)
   bool paused, held; // writers wait; changes are not applied
@@ -189,7 +189,7 @@ bool membership_in_force(const struct repl *r);
 // --- removal.c ---
 void removal_start(struct repl *r);
 
-// --- survivors.c ---
+// --- force_reconfig.c ---
 // Of replSetReconfig with force, on a member that is not primary. given: as it came; config: complete, changed here.
 // *is_primary: nothing was done, this member is primary now.
 bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, bson_t *config, bool *is_primary,
@@ -214,14 +214,14 @@ uint64_t waits_propose_noop(struct repl *r); // an entry with a time of its own;
 // --- status.c ---
 const char *status_primary(const struct repl *r); // the primary's address; NULL = unknown now
 
-// --- standing.c ---
+// --- elections.c ---
 void standing_hand_over(struct repl *r); // to whoever is best and has caught up, if there is one
 void standing_start(struct repl *r);
 void standing_founded(
     struct repl *r); // there is a leader, or it takes too long: the election timeout is the configured one
 void standing_update(struct repl *r); // the configuration or the time may say something else now
 
-// --- pacing.c ---
+// --- compaction.c ---
 void pacing_start(struct repl *r);
 bool pacing_snapshot(struct operation *op, struct repl *r); // now; false: nothing new, or not possible
 struct log_position { // the last document at or before an index, which optime.index is

@@ -11,7 +11,7 @@
 #include "common/base/map.h"
 #include "common/net/loop/operation.h"
 #include "common/store/change.h"
-#include "common/store/views/history.h"
+#include "common/store/mvcc/history.h"
 #include "common/store/tables/ids.h"
 #include "common/store/reads/scan.h"
 #include "common/store/store.h"

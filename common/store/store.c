@@ -1,5 +1,5 @@
 // Opening and closing a member's data directory; its local state.
-#include "common/store/files/room.h"
+#include "common/store/files/disk_space.h"
 #include "common/store/store.h"
 
 #include <errno.h>

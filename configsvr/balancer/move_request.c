@@ -2,7 +2,8 @@
 #include "configsvr/balancer/move_request.h"
 
 #include "common/bson/doc.h"
-#include "common/net/requests/command.h"
+#include "common/net/remote/remote.h"
+#include "common/service/requests/command.h"
 
 const bson_t *move_request_command(struct arena *a, const struct move_request *m) {
   bson_t *body = arena_bson(a);

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/net/daemon.h"
+#include "common/service/daemon.h"
 #include "deploy/launcher/ask.h"
 #include "deploy/launcher/launcher.h"
 

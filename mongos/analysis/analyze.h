@@ -2,7 +2,7 @@
 #ifndef SHARDLET_MONGOS_ANALYSIS_ANALYZE_H
 #define SHARDLET_MONGOS_ANALYSIS_ANALYZE_H
 
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 
 extern const struct command router_analysis_commands[]; // analyzeShardKey configureQueryAnalyzer
 

@@ -7,14 +7,14 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/reading/foreign_reads.h"
-#include "common/net/reading/spill_files.h"
+#include "common/service/aggregation/foreign_reads.h"
+#include "common/service/aggregation/spill_files.h"
 #include "common/net/loop/work.h"
 #include "mongos/transactions/transaction.h"
 
 // --- making one ---
 
-struct router_cursor *cursor_new(struct router *rt, const struct request *r, const char *ns) {
+struct router_cursor *router_cursor_new(struct router *rt, const struct request *r, const char *ns) {
   struct arena *a = arena_new();
   struct router_cursor *c = arena_zalloc(a, sizeof *c);
   c->rt = rt;
@@ -426,8 +426,8 @@ bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool fir
   return ok;
 }
 
-bool cursor_reply(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size, bool single,
-                  bson_t *reply, struct error *err) {
+bool router_cursor_reply(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size, bool single,
+                         bson_t *reply, struct error *err) {
   bool more;
   bool ok = cursor_append_batch(op, c, first, batch_size, single, reply, &more, err);
   if (!ok && err->extra != NULL) error_extra(err, op->arena, err->extra);

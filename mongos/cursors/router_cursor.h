@@ -17,7 +17,7 @@ struct router_cursor;
 enum { BATCH_MAX_BYTES = 16 * 1024 * 1024 - 16 * 1024, FIRST_BATCH_DOCUMENTS = 101 };
 
 // A new cursor with memory of its own. ns: as replies are to name it.
-struct router_cursor *cursor_new(struct router *rt, const struct request *r, const char *ns);
+struct router_cursor *router_cursor_new(struct router *rt, const struct request *r, const char *ns);
 struct arena *cursor_arena(struct router_cursor *c); // for the sort and pipeline given below
 // Takes a shard's cursor from its reply {cursor: {firstBatch, id, ns}}. shard NULL = the config servers. err: the reply
 // has no cursor.
@@ -40,8 +40,8 @@ void cursor_set_tap(struct router_cursor *c,
 
 // Appends cursor: {firstBatch | nextBatch, id, ns}. batch_size: documents at most, < 0 = not given. single: the cursor
 // ends with this batch. The cursor is registered (and gets an id) when there is more, else freed; freed on failure too.
-bool cursor_reply(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size, bool single,
-                  bson_t *reply, struct error *err);
+bool router_cursor_reply(struct operation *op, struct router_cursor *c, bool first, int64_t batch_size, bool single,
+                         bson_t *reply, struct error *err);
 // Appends a shard's whole reply; when its cursor goes on, a direct cursor is registered and its id put in.
 bool cursor_reply_direct(struct request *r, const struct shard_call *call, const char *ns, bool no_timeout,
                          bson_t *reply, struct error *err);
@@ -53,13 +53,13 @@ void calls_kill_cursors(struct router *rt, const struct request *r, const struct
 void calls_expect_cursors(struct shard_call *calls, size_t n);
 
 // getMore of a registered cursor.
-bool cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size, bson_t *reply,
-                     struct error *err);
+bool router_cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size, bson_t *reply,
+                            struct error *err);
 
 // For access control: see auth_hooks in common/auth/auth.h.
 const bson_t **cursor_claim(void *router, int64_t id, struct arena **memory);
 // The cursor that a reply names, if it goes on, belongs to another namespace from now on: of a view.
-void cursor_rename(struct router *rt, const bson_t *reply, const char *ns);
+void router_cursor_rename(struct router *rt, const bson_t *reply, const char *ns);
 
 enum cursor_kill { CURSOR_KILLED, CURSOR_NOT_FOUND };
 enum cursor_kill cursor_kill(struct router *rt, int64_t id);

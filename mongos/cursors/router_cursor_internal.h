@@ -2,7 +2,7 @@
 #ifndef SHARDLET_MONGOS_ROUTER_CURSOR_INTERNAL_H
 #define SHARDLET_MONGOS_ROUTER_CURSOR_INTERNAL_H
 
-#include "common/net/reading/cursor_time.h"
+#include "common/service/cursors/cursor_time.h"
 #include "common/query/merge.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/cursors/shard_stream.h"

@@ -5,7 +5,7 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
+#include "common/service/logical_sessions.h"
 #include "mongos/cursors/router_cursor_internal.h"
 #include "mongos/routing/forward.h"
 #include "mongos/transactions/transaction.h"
@@ -51,7 +51,7 @@ bool cursor_reply_direct(struct request *r, const struct shard_call *call, const
   forward_reply(reply, call->reply);
   int64_t id = reply_cursor_id(call->reply);
   if (id == 0) return true;
-  struct router_cursor *c = cursor_new(router_of(r), r, ns);
+  struct router_cursor *c = router_cursor_new(router_of(r), r, ns);
   bson_t cursor;
   doc_doc(call->reply, "cursor", &cursor);
   // Only where the shard's cursor is matters, not the batch that passes through.
@@ -73,7 +73,7 @@ bool cursor_reply_direct(struct request *r, const struct shard_call *call, const
   return true;
 }
 
-void cursor_rename(struct router *rt, const bson_t *reply, const char *ns) {
+void router_cursor_rename(struct router *rt, const bson_t *reply, const char *ns) {
   int64_t id = reply_cursor_id(reply);
   struct router_cursor *c = id ? map_get(rt->cursors->by_id, &id, sizeof id) : NULL;
   if (c != NULL) c->ns = arena_strdup(c->arena, ns);
@@ -132,8 +132,8 @@ static bool check_transaction(const struct request *r, const struct router_curso
                    id, c->txn_number, number);
 }
 
-bool cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size, bson_t *reply,
-                     struct error *err) {
+bool router_cursor_get_more(struct request *r, int64_t id, const char *ns, int64_t batch_size, bson_t *reply,
+                            struct error *err) {
   struct router *rt = router_of(r);
   struct router_cursor *c = map_get(rt->cursors->by_id, &id, sizeof id);
   if (c == NULL) return error_set(err, ERR_CursorNotFound, "cursor id %" PRId64 " not found", id);

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/profiling/profiler.h"
+#include "common/service/profiling/profiler.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/reads/read_find.h"

@@ -1,5 +1,5 @@
 // currentOp, killOp and $currentOp: what the shards do, under the numbers "shard:opid", and with localOps this router.
-#include "common/net/profiling/current_op.h"
+#include "common/service/profiling/current_op.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -63,9 +63,9 @@ bool current_operations(struct request *r, const bson_t *options, bson_t *array,
   struct arena *a = r->op->arena;
   uint32_t rows = 0;
   if (doc_bool(options, "localOps", false)) {
-    current_op_append(r->op->loop, rt->host_port, doc_bool(options, "idleConnections", false), transaction_describe,
-                      array, &rows);
-    if (doc_bool(options, "idleSessions", true)) transactions_append_idle(rt->transactions, array, &rows);
+    current_op_append(r->op->loop, rt->host_port, doc_bool(options, "idleConnections", false),
+                      router_transaction_describe, array, &rows);
+    if (doc_bool(options, "idleSessions", true)) router_transactions_append_idle(rt->transactions, array, &rows);
     return true;
   }
   struct shard_type *shards;

@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/process_commands.h"
-#include "common/net/profiling/profile.h"
+#include "common/service/process_commands.h"
+#include "common/service/profiling/profile.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/diagnostics/hello.h"
 #include "mongos/reads/aggregate.h"

@@ -6,7 +6,7 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/parameters/cluster_parameters.h"
+#include "common/service/parameters/cluster_parameters.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/forward.h"
@@ -193,10 +193,10 @@ static bool run_check(struct request *r, bson_t *reply, struct error *err) {
   if (r->coll && !request_needs_collection(r, err)) return false;
   if (strcmp(r->db, "admin") != 0 ? !check_database(r, r->db, &f, err) : !check_cluster(r, &f, err)) return false;
   struct router_cursor *c =
-      cursor_new(router_of(r), r, r->ns ? r->ns : arena_printf(r->op->arena, "%s.$cmd.aggregate", r->db));
+      router_cursor_new(router_of(r), r, r->ns ? r->ns : arena_printf(r->op->arena, "%s.$cmd.aggregate", r->db));
   cursor_add_documents(c, f.docs, f.n);
   int64_t batch_size = doc_doc(r->body, "cursor", &options) ? doc_i64(&options, "batchSize", -1) : -1;
-  return cursor_reply(r->op, c, true, batch_size, false, reply, err);
+  return router_cursor_reply(r->op, c, true, batch_size, false, reply, err);
 }
 
 // --- cluster parameters ---

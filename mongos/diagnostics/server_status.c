@@ -6,8 +6,8 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/process_commands.h"
-#include "common/net/profiling/profile.h"
+#include "common/service/process_commands.h"
+#include "common/service/profiling/profile.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/routing_cache.h"
@@ -89,7 +89,7 @@ static void append_sharding(struct router *rt, bson_t *reply) {
 static void append_transactions(struct router *rt, bson_t *reply) {
   bson_t doc;
   bson_append_document_begin(reply, "transactions", -1, &doc);
-  transactions_status(rt->transactions, &doc);
+  router_transactions_status(rt->transactions, &doc);
   bson_append_document_end(reply, &doc);
 }
 

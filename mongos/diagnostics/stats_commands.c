@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/requests/known_fields.h"
+#include "common/service/requests/known_fields.h"
 #include "mongos/diagnostics/server_status.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"

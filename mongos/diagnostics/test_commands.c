@@ -1,5 +1,5 @@
 // What a router has with --setParameter enableTestCommands=1 only.
-#include "common/net/requests/fail_command.h"
+#include "common/service/requests/fail_command.h"
 #include "mongos/router.h"
 
 static bool configure_fail_point(struct request *r, bson_t *reply, struct error *err) {

@@ -5,7 +5,7 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
-#include "common/net/streams/spec.h"
+#include "common/service/streams/spec.h"
 #include "mongos/reads/read_commands.h"
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/body.h"
@@ -64,7 +64,7 @@ static bool set_up_merger(struct aggregate_job *j, const bson_t *body, struct ro
 static bool aggregate_many(struct aggregate_job *j, struct operation *op, struct router *rt, const struct placement *p,
                            const struct target *targets, size_t n, struct error *err) {
   struct request *r = j->r;
-  struct router_cursor *c = cursor_new(rt, r, p->ns);
+  struct router_cursor *c = router_cursor_new(rt, r, p->ns);
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, aggregate_for_shards(op->arena, r->body, &j->plan));
   calls_expect_cursors(calls, n);
   shard_calls_run(r, op, calls, n, CALL_READ);
@@ -78,7 +78,7 @@ static bool aggregate_many(struct aggregate_job *j, struct operation *op, struct
     cursor_discard(c);
     return false;
   }
-  return cursor_reply(op, c, true, j->batch_size, false, j->reply, err);
+  return router_cursor_reply(op, c, true, j->batch_size, false, j->reply, err);
 }
 
 static bool aggregate_one(struct aggregate_job *j, struct operation *op, struct router *rt, const struct placement *p,

@@ -4,10 +4,10 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
-#include "common/net/profiling/current_op.h"
-#include "common/net/profiling/profile.h"
-#include "common/net/profiling/query_stats.h"
+#include "common/service/logical_sessions.h"
+#include "common/service/profiling/current_op.h"
+#include "common/service/profiling/profile.h"
+#include "common/service/profiling/query_stats.h"
 #include "common/net/loop/work.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/reads/aggregate.h"
@@ -118,7 +118,7 @@ bool run_aggregate_database(struct request *r, const bson_t *stages, bson_t *rep
   struct pipeline *given = aggregate_parse(r->op->arena, stages, has_let ? &let_view : NULL, r->body, err);
   if (given == NULL) return false;
   if (pipeline_writes(given) != NULL) return run_writing_pipeline(r, pipeline_writes(given), reply, err);
-  struct router_cursor *c = cursor_new(router_of(r), r, ns);
+  struct router_cursor *c = router_cursor_new(router_of(r), r, ns);
   struct arena *a = cursor_arena(c); // the pipeline may go on in later batches
   const bson_t *kept = doc_copy(a, stages);
   const bson_t *let = has_let ? doc_copy(a, &let_view) : NULL;
@@ -134,5 +134,5 @@ bool run_aggregate_database(struct request *r, const bson_t *stages, bson_t *rep
   cursor_add_documents(c, rows.docs, rows.n);
   cursor_set_pipeline(c, r, p);
   int64_t batch_size = doc_doc(r->body, "cursor", &cursor_options) ? doc_i64(&cursor_options, "batchSize", -1) : -1;
-  return cursor_reply(r->op, c, true, batch_size, false, reply, err);
+  return router_cursor_reply(r->op, c, true, batch_size, false, reply, err);
 }

@@ -4,7 +4,7 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
+#include "common/service/logical_sessions.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/forward.h"
 

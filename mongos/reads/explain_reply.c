@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/profiling/query_stats.h"
-#include "common/net/reading/spill_files.h"
+#include "common/service/profiling/query_stats.h"
+#include "common/service/aggregation/spill_files.h"
 #include "mongos/reads/explain.h"
 #include "mongos/routing/routing_cache.h"
 

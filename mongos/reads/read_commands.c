@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/requests/known_fields.h"
-#include "common/net/scripts/map_reduce.h"
+#include "common/service/requests/known_fields.h"
+#include "common/service/aggregation/map_reduce.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/reads/views.h"
 #include "mongos/routing/snapshot.h"
@@ -22,7 +22,7 @@ static bool run_get_more(struct request *r, bson_t *reply, struct error *err) {
   }
   if (batch_size == 0) batch_size = -1; // in a getMore: no preference
   const char *ns = arena_printf(r->op->arena, "%s.%s", r->db, collection);
-  return cursor_get_more(r, iter_i64(&r->first), ns, batch_size, reply, err);
+  return router_cursor_get_more(r, iter_i64(&r->first), ns, batch_size, reply, err);
 }
 
 static void append_ids(bson_t *reply, const char *name, const int64_t *ids, size_t n) {

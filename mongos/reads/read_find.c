@@ -9,7 +9,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
-#include "common/net/requests/known_fields.h"
+#include "common/service/requests/known_fields.h"
 #include "common/query/match/match.h"
 #include "common/query/sort.h"
 #include "mongos/cursors/router_cursor.h"
@@ -147,7 +147,7 @@ static size_t leave_out_absent(struct shard_call *calls, size_t n) {
 static bool find_many(struct find_job *j, struct operation *op, struct router *rt, const struct placement *p,
                       const struct target *targets, size_t n, struct error *err) {
   struct request *r = j->r;
-  struct router_cursor *c = cursor_new(rt, r, p->ns);
+  struct router_cursor *c = router_cursor_new(rt, r, p->ns);
   if (!set_up_merge(j, p, c, err)) {
     cursor_discard(c);
     return false;
@@ -169,7 +169,7 @@ static bool find_many(struct find_job *j, struct operation *op, struct router *r
     return false;
   }
   int64_t batch_size = doc_i64(r->body, "batchSize", -1);
-  return cursor_reply(op, c, true, batch_size, doc_bool(r->body, "singleBatch", false), j->reply, err);
+  return router_cursor_reply(op, c, true, batch_size, doc_bool(r->body, "singleBatch", false), j->reply, err);
 }
 
 static bool find_attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx,

@@ -51,6 +51,6 @@ bool views_read(struct request *r, bool (*run)(struct request *r, bson_t *reply,
     return true;
   }
   view_reply(r->body, r->ns, answer, reply);
-  cursor_rename(router_of(r), answer, r->ns);
+  router_cursor_rename(router_of(r), answer, r->ns);
   return true;
 }

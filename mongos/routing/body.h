@@ -2,7 +2,7 @@
 #ifndef SHARDLET_MONGOS_BODY_H
 #define SHARDLET_MONGOS_BODY_H
 
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 
 // *out is a view of a field's document, empty when the field is missing or null. err: TypeMismatch.
 bool body_document(const struct request *r, const char *field, bson_t *out, struct error *err);

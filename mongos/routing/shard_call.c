@@ -4,11 +4,11 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/profiling/client.h"
+#include "common/service/profiling/client.h"
 #include "mongos/routing/forward.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/transactions/transaction.h"
-#include "mongos/view/view.h"
+#include "mongos/live_view/live_view.h"
 #include "proto/reply.h"
 
 static const char *shard_name(const char *shard) {
@@ -105,7 +105,7 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   if (r->transaction != NULL) {
     transaction_join(r->transaction, call->target.shard, call->body);
   } else {
-    rw_defaults_append(r, kind, call->body);
+    router_rw_defaults_append(r, kind, call->body);
   }
   append_preference(r, kind, call->body);
   if (kind != CALL_DDL) client_pass_on(r, call->body);

@@ -5,10 +5,10 @@
 
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
-#include "common/net/streams/output.h"
+#include "common/service/streams/output.h"
 #include "mongos/cursors/router_cursor_internal.h"
 #include "mongos/routing/placement.h"
-#include "mongos/streams/present.h"
+#include "mongos/streams/start_time.h"
 #include "mongos/streams/removed_shards.h"
 #include "mongos/streams/stream_request.h"
 
@@ -462,7 +462,7 @@ bool run_change_stream(struct request *r, const bson_t *stages, bson_t *reply, s
     return error_set(err, ERR_FailedToParse,
                      "The 'cursor' option is required, except for aggregate with the explain argument");
   const char *ns = r->ns != NULL ? r->ns : arena_printf(r->op->arena, "%s.$cmd.aggregate", r->db);
-  struct router_cursor *c = cursor_new(router_of(r), r, ns);
+  struct router_cursor *c = router_cursor_new(router_of(r), r, ns);
   struct change_stream *s = arena_zalloc(cursor_arena(c), sizeof *s);
   s->cursor = c;
   s->arena = cursor_arena(c);
@@ -479,5 +479,5 @@ bool run_change_stream(struct request *r, const bson_t *stages, bson_t *reply, s
     cursor_discard(c);
     return false;
   }
-  return cursor_reply(r->op, c, true, doc_i64(&options, "batchSize", -1), false, reply, err);
+  return router_cursor_reply(r->op, c, true, doc_i64(&options, "batchSize", -1), false, reply, err);
 }

@@ -12,7 +12,7 @@
 #ifndef SHARDLET_MONGOS_CHANGE_STREAM_H
 #define SHARDLET_MONGOS_CHANGE_STREAM_H
 
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 
 bool run_change_stream(struct request *r, const bson_t *stages, bson_t *reply, struct error *err);
 

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_MONGOS_STREAM_REQUEST_H
 #define SHARDLET_MONGOS_STREAM_REQUEST_H
 
-#include "common/net/streams/spec.h"
+#include "common/service/streams/spec.h"
 
 // As stream_spec_parse(), but refuses what only members give.
 bool stream_request_parse(struct request *r, struct arena *a, const bson_t *stages, struct stream_spec *out,

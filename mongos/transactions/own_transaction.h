@@ -1,7 +1,7 @@
 // Transactions that a router begins by itself, for a client's write that has to take effect on several shards at once
 // or not at all, though the client gave it outside of a transaction.
 //
-// The shards keep the records for retries for the client's session (common/net/requests/transaction_protocol.h), in the
+// The shards keep the records for retries for the client's session (common/service/requests/transaction_protocol.h), in the
 // entries that commit: whoever repeats the write gets its answer, or waits until it is decided.
 #ifndef SHARDLET_MONGOS_OWN_TRANSACTION_H
 #define SHARDLET_MONGOS_OWN_TRANSACTION_H

@@ -4,8 +4,8 @@
 #ifndef SHARDLET_MONGOS_TRANSACTION_H
 #define SHARDLET_MONGOS_TRANSACTION_H
 
-#include "common/net/requests/transaction_protocol.h"
-#include "common/net/profiling/transaction_times.h"
+#include "common/service/requests/transaction_protocol.h"
+#include "common/service/profiling/transaction_times.h"
 
 enum transaction_state {
   TRANSACTION_UNKNOWN,    // this router has seen nothing of it but its end

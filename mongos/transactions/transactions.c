@@ -8,7 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
+#include "common/service/logical_sessions.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/placement.h"
 #include "mongos/routing/snapshot.h"
@@ -23,7 +23,7 @@ struct transactions {
   struct transaction_counts counts;
 };
 
-struct transactions *transactions_new(struct router *rt) {
+struct transactions *router_transactions_new(struct router *rt) {
   struct transactions *all = calloc(1, sizeof *all);
   if (all == NULL) abort();
   *all = (struct transactions){.rt = rt, .by_session = map_new(), .sweep_at = SWEEP_FROM};
@@ -36,7 +36,7 @@ static void free_one(void *transaction) {
   free(t);
 }
 
-void transactions_free(struct transactions *all) {
+void router_transactions_free(struct transactions *all) {
   if (all == NULL) return;
   map_free(all->by_session, free_one);
   transaction_counts_free(&all->counts);
@@ -292,7 +292,7 @@ static void describe(const struct transaction *t, bson_t *doc) {
   bson_append_int32(doc, "numNonReadOnlyParticipants", -1, (int32_t)writers);
 }
 
-void transaction_describe(const struct request *r, bson_t *doc) {
+void router_transaction_describe(const struct request *r, bson_t *doc) {
   bson_t transaction;
   if (r->transaction == NULL) return;
   bson_append_document_begin(doc, "transaction", -1, &transaction);
@@ -317,7 +317,7 @@ static bool append_idle(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-void transactions_append_idle(const struct transactions *all, bson_t *array, uint32_t *n) {
+void router_transactions_append_idle(const struct transactions *all, bson_t *array, uint32_t *n) {
   map_each(all->by_session, append_idle, &(struct listing){all->rt->host_port, array, n});
 }
 
@@ -330,7 +330,7 @@ static bool count_open(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-void transactions_status(const struct transactions *all, bson_t *out) {
+void router_transactions_status(const struct transactions *all, bson_t *out) {
   int64_t open[2] = {0}; // resting, at work
   map_each(all->by_session, count_open, open);
   bson_append_int64(out, "currentOpen", -1, open[0] + open[1]);

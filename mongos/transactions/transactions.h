@@ -10,8 +10,8 @@
 #include "mongos/transactions/transaction.h"
 
 struct transactions;
-struct transactions *transactions_new(struct router *rt);
-void transactions_free(struct transactions *all); // NULL is allowed
+struct transactions *router_transactions_new(struct router *rt);
+void router_transactions_free(struct transactions *all); // NULL is allowed
 
 // Finds or begins the transaction that the request names, waits for its turn, and takes the transaction's fields off
 // the request's body: what is sent on gets its own. err: it cannot go on like that; it stays as it was.
@@ -20,9 +20,9 @@ bool transactions_enter(struct request *r, struct error *err);
 void transactions_leave(struct request *r, bson_t *reply, const struct error *err);
 // The session (NULL: all of them) has ended, and what it had open with it.
 void transactions_forget(struct transactions *all, const uint8_t lsid[16]);
-void transactions_status(const struct transactions *all, bson_t *out);                     // serverStatus.transactions
-void transactions_append_idle(const struct transactions *all, bson_t *array, uint32_t *n); // rows of $currentOp
-void transaction_describe(const struct request *r, bson_t *doc); // of an operation in one: `transaction`
+void router_transactions_status(const struct transactions *all, bson_t *out); // serverStatus.transactions
+void router_transactions_append_idle(const struct transactions *all, bson_t *array, uint32_t *n); // rows of $currentOp
+void router_transaction_describe(const struct request *r, bson_t *doc); // of an operation in one: `transaction`
 
 // Committed or aborted, and counted. cause: of an abort, the error's codeName or "abort"; else NULL.
 void transaction_set_state(struct router *rt, struct transaction *t, enum transaction_state state, const char *cause);

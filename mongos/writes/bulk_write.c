@@ -1,4 +1,4 @@
-// bulkWrite through a router: each of its batches is routed as any other (common/net/requests/bulk_write.h).
+// bulkWrite through a router: each of its batches is routed as any other (common/service/requests/bulk_write.h).
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -69,9 +69,9 @@ bool run_bulk_write(struct request *r, bson_t *reply, struct error *err) {
   write_result_init(&late, r->op->arena);
   for (size_t at = 0, n; (n = bulk_batch_length(&b, at)) > 0; at += n)
     if (!run_batch(&b, at, n, &late, err)) return false;
-  struct router_cursor *c = cursor_new(router_of(r), r, "admin.$cmd.bulkWrite");
+  struct router_cursor *c = router_cursor_new(router_of(r), r, "admin.$cmd.bulkWrite");
   cursor_add_documents(c, b.rows, b.n_rows);
-  if (!cursor_reply(r->op, c, true, bulk_first_batch(&b), false, reply, err)) return false;
+  if (!router_cursor_reply(r->op, c, true, bulk_first_batch(&b), false, reply, err)) return false;
   bulk_append_counts(&b, reply);
   write_result_append_concern_error(&late, reply);
   return true;

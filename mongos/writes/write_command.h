@@ -2,7 +2,7 @@
 #ifndef SHARDLET_MONGOS_WRITE_COMMAND_H
 #define SHARDLET_MONGOS_WRITE_COMMAND_H
 
-#include "common/net/requests/bulk_write.h"
+#include "common/service/requests/bulk_write.h"
 #include "mongos/routing/placement.h"
 #include "mongos/writes/write_batch.h"
 

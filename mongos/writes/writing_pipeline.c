@@ -2,7 +2,7 @@
 #include "mongos/writes/writing_pipeline.h"
 
 #include "common/bson/doc.h"
-#include "common/net/writing/writer.h"
+#include "common/service/aggregation/writer.h"
 #include "common/sharding/shard_key.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/placement.h"

@@ -1,4 +1,4 @@
-// $merge and $out on a router (common/net/writing/writer.h): it gives the commands to itself.
+// $merge and $out on a router (common/service/aggregation/writer.h): it gives the commands to itself.
 #ifndef SHARDLET_MONGOS_WRITING_PIPELINE_H
 #define SHARDLET_MONGOS_WRITING_PIPELINE_H
 

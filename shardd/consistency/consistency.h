@@ -6,7 +6,7 @@
 #ifndef SHARDLET_SHARDD_CONSISTENCY_CONSISTENCY_H
 #define SHARDLET_SHARDD_CONSISTENCY_CONSISTENCY_H
 
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 
 extern const struct command shardd_consistency_commands[];
 

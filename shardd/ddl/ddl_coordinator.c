@@ -7,7 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/node/catalog/done.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/metadata/critical_section.h"

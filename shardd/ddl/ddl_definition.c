@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/node/catalog/done.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "common/node/commands.h"
 #include "proto/reply.h"
 #include "shardd/ddl/ddl_coordinator.h"

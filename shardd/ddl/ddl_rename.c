@@ -14,7 +14,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/node/catalog/done.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"

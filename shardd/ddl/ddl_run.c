@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/requests/known_fields.h"
-#include "common/node/catalog/done.h"
+#include "common/service/requests/known_fields.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
 #include "shardd/ddl/ddl_locks.h"
 

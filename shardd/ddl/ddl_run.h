@@ -2,7 +2,7 @@
 // its maxTimeMS, killOp and its disconnecting end its waiting, nothing else. Only when this member ceases to be primary
 // the operation ends; what it has recorded is then the next primary's.
 //
-// Who sends the same command again joins the one that runs, or gets its answer (common/node/catalog/done.h).
+// Who sends the same command again joins the one that runs, or gets its answer (common/node/catalog/ddl_retries.h).
 #ifndef SHARDLET_SHARDD_DDL_RUN_H
 #define SHARDLET_SHARDD_DDL_RUN_H
 

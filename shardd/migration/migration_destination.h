@@ -48,7 +48,7 @@ struct reception { // counted references: the running operation's, and one of ea
   const struct collection_plan *plan; // in the operation's arena
   uint8_t collection[16];
   uint32_t file;             // the staged file; 0 = not made yet
-  struct map *met_ids;       // reception_ids.c; NULL = none
+  struct map *met_ids;       // recipient_ids.c; NULL = none
   const bson_t *first_batch; // of the clone, fetched while the file was staged; in the operation's arena
   int64_t documents;         // in it, when it was adopted
   int64_t cloned, cloned_bytes, catchup, steady;
@@ -76,7 +76,7 @@ bool migration_release(struct operation *op, struct shard *sh, const char *ns, c
 
 // --- parts ---
 
-// reception_collection.c: asks the donor what the collection is like (r->plan, r->collection), then creates it here so,
+// recipient_collection.c: asks the donor what the collection is like (r->plan, r->collection), then creates it here so,
 // or checks that it is the same.
 bool reception_learn_collection(struct operation *op, struct reception *r, struct error *err);
 bool reception_prepare_collection(struct operation *op, struct reception *r, struct error *err);
@@ -84,7 +84,7 @@ bool reception_prepare_collection(struct operation *op, struct reception *r, str
 struct collection *reception_collection(const struct reception *r, struct error *err);
 bool reception_collection_gone(const struct reception *r, struct error *err); // says so; returns false
 
-// reception_transfer.c
+// recipient_transfer.c
 bool reception_stage(struct operation *op, struct reception *r,
                      struct error *err); // {staged file, pending range deletion}
 bool reception_clone(struct operation *op, struct reception *r, struct error *err);
@@ -93,7 +93,7 @@ bool reception_mods(struct operation *op, struct reception *r, int64_t *fetched,
 // The same before writes wait: with new records of retryable writes.
 bool reception_follow(struct operation *op, struct reception *r, int64_t *fetched, struct error *err);
 
-// reception_ids.c
+// recipient_ids.c
 bool reception_ids_matter(const struct collection *c); // whether equal `_id`s can be in different ranges
 // A document of the range, about to be staged, has the `_id` of one in another range here.
 void reception_ids_note(struct reception *r, const bson_value_t *id);
@@ -109,7 +109,7 @@ int64_t reception_staged_rid(const struct reception *r, struct collection *c, co
 int64_t reception_staged_rid_of_id(const struct reception *r, struct collection *c, struct arena *a,
                                    const bson_value_t *id);
 
-// reception_records.c: what the donor has of records of retryable writes now is written here.
+// recipient_records.c: what the donor has of records of retryable writes now is written here.
 bool reception_records(struct operation *op, struct reception *r, struct error *err);
 struct record_list {
   const bson_t **docs;
@@ -120,7 +120,7 @@ void records_cleanup(struct record_list *l);
 bool records_collect(struct operation *op, struct reception *r, struct record_list *l, struct error *err);
 void records_add(struct write *w, const struct collection *c, const struct record_list *l);
 
-// reception_adoption.c: the rest of the changes, session records, and the entry by which the range becomes this
+// recipient_adoption.c: the rest of the changes, session records, and the entry by which the range becomes this
 // shard's, all while the donor's section holds. Then this shard's own section holds until the donor's word.
 bool reception_adopt(struct operation *op, struct reception *r, struct error *err);
 // What the donor's word means for the log: {recipient document and section removed, range deletion removed or ready}.
@@ -132,7 +132,7 @@ bool reception_unstage(struct operation *op, struct shard *sh, const char *ns, c
 // Whether a range that this migration brought waits here for its donor's word.
 bool migration_is_adopted(struct operation *op, struct shard *sh, const uint8_t id[16]);
 
-// reception_word.c: for who waits in vain for the donor's word. Sets r->decision where nobody will say it any more.
+// recipient_decision.c: for who waits in vain for the donor's word. Sets r->decision where nobody will say it any more.
 void reception_seek_word(struct operation *op, struct reception *r);
 
 #endif

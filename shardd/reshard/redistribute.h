@@ -2,7 +2,7 @@
 #ifndef SHARDLET_SHARDD_RESHARD_REDISTRIBUTE_H
 #define SHARDLET_SHARDD_RESHARD_REDISTRIBUTE_H
 
-#include "shardd/reshard/lead.h"
+#include "shardd/reshard/coordinator.h"
 
 bool reshard_attempt(struct operation *op, struct lead *l, struct error *err);
 bool unshard_attempt(struct operation *op, struct lead *l, struct error *err);

@@ -8,7 +8,7 @@
 #ifndef SHARDLET_SHARDD_RESHARD_SWITCH_H
 #define SHARDLET_SHARDD_RESHARD_SWITCH_H
 
-#include "shardd/reshard/lead.h"
+#include "shardd/reshard/coordinator.h"
 
 // Lets the copy catch up, if there is one, blocks all shards, and carries it out. commit: the config server's command;
 // outcome: what the shards do then (swap.h).

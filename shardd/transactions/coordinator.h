@@ -1,4 +1,4 @@
-// Transactions that wrote on several shards: one of them coordinates (common/net/requests/transaction_protocol.h).
+// Transactions that wrote on several shards: one of them coordinates (common/service/requests/transaction_protocol.h).
 //
 //   1. the others prepare (common/node/transactions/prepared.h)
 //   2. this shard's own entry is the decision: its changes, the session's record, and

@@ -8,7 +8,7 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/requests/request.h"
+#include "common/service/requests/request.h"
 #include "common/net/security/scram.h"
 
 static void converse(struct arena *a, char *lines) {

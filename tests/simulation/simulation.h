@@ -5,6 +5,7 @@
 #ifndef SHARDLET_SIMULATION_H
 #define SHARDLET_SIMULATION_H
 
+#include "common/service/requests/command.h"
 #include "common/sharding/catalog_client.h"
 
 #define SIM_DB "sim"

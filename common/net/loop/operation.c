@@ -6,7 +6,6 @@
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"
-#include "common/net/requests/command.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/timers.h"
 
@@ -21,7 +20,7 @@ struct operation_block {
   struct operation op;
   struct start start;
   int64_t started_us;
-  struct request *request;
+  struct running_command command;
   char what[];
 };
 
@@ -68,16 +67,20 @@ int64_t operation_started_us(const struct operation *op) {
 }
 
 struct request *operation_request(const struct operation *op) {
-  return ((const struct operation_block *)op)->request;
+  return ((const struct operation_block *)op)->command.request;
 }
 
-void operation_runs(struct operation *op, struct request *r) {
-  ((struct operation_block *)op)->request = r;
+struct running_command operation_command(const struct operation *op) {
+  return ((const struct operation_block *)op)->command;
+}
+
+void operation_runs(struct operation *op, struct running_command command) {
+  ((struct operation_block *)op)->command = command;
 }
 
 struct effort *operation_effort(const struct operation *op) {
   while (op && !operation_request(op)) op = op->parent;
-  return op ? &operation_request(op)->effort : NULL;
+  return op ? operation_command(op).effort : NULL;
 }
 
 void operation_waits_for_lock(const struct operation *op, bool waits) {

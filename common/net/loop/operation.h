@@ -36,6 +36,19 @@ struct operation {
   void *next, *prev; // internal: the loop's list of operations
 };
 
+// What a command took so far.
+struct effort {
+  int64_t keys, docs; // examined
+  int64_t returned;   // by the cursors of a member
+  int64_t yields;
+  bool sorted;         // in memory, for want of an index
+  bool waits_for_lock; // just now
+};
+
+// The effort of the command that the operation runs, or is a branch of, to add to. NULL: it runs none.
+struct effort *operation_effort(const struct operation *op);
+void operation_waits_for_lock(const struct operation *op, bool waits); // for currentOp
+
 // Starts a fiber with a fresh operation and arena; both are freed when fn returns. Deadline: none. `what` is copied. A
 // job that goes on for ever calls arena_reset(op->arena) between its rounds: the operation itself is not in there.
 struct operation *operation_start(struct loop *l, const char *what, void (*fn)(struct operation *op, void *arg),

@@ -1,4 +1,4 @@
-// How common/net makes operations by hand, and waits that nothing cuts short. Internal to common/net.
+// How common/net makes operations by hand, and waits that nothing cuts short. Internal to net and service.
 #ifndef SHARDLET_NET_OPERATION_INTERNAL_H
 #define SHARDLET_NET_OPERATION_INTERNAL_H
 
@@ -13,7 +13,15 @@ void operation_has_thread(struct operation *op); // it got the thread just now: 
 struct request;
 int64_t operation_started_us(const struct operation *op);
 struct request *operation_request(const struct operation *op);
-void operation_runs(struct operation *op, struct request *r);
+
+// The command that an operation runs. The request is opaque in this layer, so the other fields point into it.
+struct running_command {
+  struct request *request; // NULL if the operation runs no command
+  struct effort *effort;
+  const struct user_name *const *user;
+};
+struct running_command operation_command(const struct operation *op);
+void operation_runs(struct operation *op, struct running_command command);
 
 // event_wait() that neither a kill nor a deadline ends: for ends that must not be left half done.
 void event_await(struct operation *op, struct event *e);

@@ -1,6 +1,5 @@
 // Waiting: on time, on events, on the thread pool, on parallel branches.
 #include "common/base/clock.h"
-#include "common/net/requests/command.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/timers.h"
 

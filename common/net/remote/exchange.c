@@ -3,7 +3,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/remote/remote_internal.h"
-#include "common/net/security/guard.h"
+#include "common/net/security/user.h"
 #include "common/net/security/security.h"
 #include "proto/reply.h"
 

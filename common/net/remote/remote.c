@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/net/daemon.h"
+#include "common/base/version.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/remote/pool.h"
 #include "common/net/remote/remote_internal.h"
@@ -148,4 +148,13 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
   }
   if (r->incoming) r->incoming(r->gossip_ctx, *reply);
   return reply_check(*reply, op->arena, err);
+}
+
+void append_majority(bson_t *body) {
+  enum { WTIMEOUT_MS = 60000 };
+  bson_t concern;
+  BSON_APPEND_DOCUMENT_BEGIN(body, "writeConcern", &concern);
+  BSON_APPEND_UTF8(&concern, "w", "majority");
+  BSON_APPEND_INT32(&concern, "wtimeout", WTIMEOUT_MS);
+  bson_append_document_end(body, &concern);
 }

@@ -55,4 +55,7 @@ void stream_send(struct stream *s, const void *data, size_t len);
 size_t stream_backlog(const struct stream *s);
 void stream_close(struct stream *s);
 
+// Appends writeConcern: {w: "majority", wtimeout: 60000}, for commands between daemons.
+void append_majority(bson_t *body);
+
 #endif

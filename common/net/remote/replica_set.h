@@ -3,7 +3,7 @@
 #define SHARDLET_NET_REPLICA_SET_H
 
 #include "common/base/map.h"
-#include "common/net/requests/command.h"
+#include "common/net/remote/read_preference.h"
 #include "common/net/remote/remote.h"
 
 struct replica_set;

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_NODE_INITIAL_STAGES_H
 #define SHARDLET_NODE_INITIAL_STAGES_H
 
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 #include "common/query/expression/expression.h"
 
 // Appends the stage's documents to the array `docs`. ns: "db.coll" or "db.$cmd.aggregate". May yield.

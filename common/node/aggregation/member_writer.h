@@ -1,9 +1,9 @@
-// $merge and $out on a member that is asked directly (common/net/writing/writer.h). A secondary reads its own data and
+// $merge and $out on a member that is asked directly (common/service/aggregation/writer.h). A secondary reads its own data and
 // sends the writes to its primary.
 #ifndef SHARDLET_NODE_MEMBER_WRITER_H
 #define SHARDLET_NODE_MEMBER_WRITER_H
 
-#include "common/net/writing/writer.h"
+#include "common/service/aggregation/writer.h"
 
 extern const struct pipeline_writer MEMBER_WRITER;
 

@@ -8,7 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/clustered.h"
 #include "common/node/catalog/ddl.h"
-#include "common/node/catalog/done.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/images.h"
 #include "common/node/catalog/views.h"
 #include "common/node/commands.h"

@@ -6,9 +6,9 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/profiling/profile.h"
-#include "common/net/profiling/profiler.h"
-#include "common/node/catalog/done.h"
+#include "common/service/profiling/profile.h"
+#include "common/service/profiling/profiler.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
 

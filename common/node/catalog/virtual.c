@@ -5,10 +5,10 @@
 #include <unistd.h>
 
 #include "common/bson/doc.h"
-#include "common/net/daemon.h"
+#include "common/service/daemon.h"
 #include "common/net/loop/work.h"
 #include "common/node/catalog/views.h"
-#include "common/node/crud/own_documents.h"
+#include "common/node/crud/local_database.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
 #include "common/node/replication/oplog.h"

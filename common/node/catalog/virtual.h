@@ -1,5 +1,5 @@
 // Collections of the database `local` that are made when they are read: oplog.rs over the log that the member keeps
-// anyway, startup_log with one document about this start, and the member's own documents (crud/own_documents.h).
+// anyway, startup_log with one document about this start, and the member's own documents (crud/local_database.h).
 //
 // oplog.rs is read forwards or (sort {$natural: -1} or {ts: -1}) backwards, from a filter's least ts on. It reaches as
 // far back as the log is kept, and ends with what was applied when the read began. A scan that the log's cutting

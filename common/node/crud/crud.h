@@ -2,7 +2,7 @@
 #ifndef SHARDLET_NODE_CRUD_H
 #define SHARDLET_NODE_CRUD_H
 
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 
 bool find_run(struct request *r, bson_t *reply, struct error *err);
 bool insert_run(struct request *r, bson_t *reply, struct error *err);

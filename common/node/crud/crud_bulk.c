@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/requests/bulk_write.h"
-#include "common/net/requests/known_fields.h"
-#include "common/net/requests/request.h"
+#include "common/service/requests/bulk_write.h"
+#include "common/service/requests/known_fields.h"
+#include "common/service/requests/request.h"
 #include "common/node/crud/crud.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"

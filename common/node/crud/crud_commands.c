@@ -1,5 +1,5 @@
 // The table of the CRUD commands.
-#include "common/net/scripts/map_reduce.h"
+#include "common/service/aggregation/map_reduce.h"
 #include "common/node/catalog/views.h"
 #include "common/bson/doc.h"
 #include "common/node/crud/crud.h"

@@ -4,7 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "common/node/crud/delete_step.h"
-#include "common/node/crud/own_documents.h"
+#include "common/node/crud/local_database.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
 

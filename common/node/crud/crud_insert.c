@@ -3,11 +3,11 @@
 #include "common/node/crud/crud.h"
 
 #include "common/bson/doc.h"
-#include "common/node/crud/own_documents.h"
+#include "common/node/crud/local_database.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
-#include "common/store/views/view.h"
+#include "common/store/mvcc/view.h"
 
 struct insert_statement {
   struct request *r;

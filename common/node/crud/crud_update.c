@@ -3,7 +3,7 @@
 #include "common/node/crud/crud.h"
 
 #include "common/bson/doc.h"
-#include "common/node/crud/own_documents.h"
+#include "common/node/crud/local_database.h"
 #include "common/node/crud/update_step.h"
 #include "common/node/internal.h"
 

@@ -17,7 +17,7 @@ struct modify {
   struct projection *projection; // NULL: whole documents
 };
 
-// What does not go together was refused before (net/requests/known_fields.h).
+// What does not go together was refused before (service/requests/known_fields.h).
 static void read_shape(const bson_t *body, struct modify *m) {
   m->remove = doc_bool(body, "remove", false);
   m->return_new = doc_bool(body, "new", false);

@@ -57,7 +57,7 @@ struct batch {
   struct transaction *transaction; // that the command is a statement of, or NULL
   bool in_draft;                   // the collection is one that it creates: the name is not locked
   // Whose retries are answered from records: `r`, or a copy of it with the session of the client for which a router has
-  // begun the transaction (common/net/requests/transaction_protocol.h).
+  // begun the transaction (common/service/requests/transaction_protocol.h).
   const struct request *client;
   bool for_client;       // the transaction is such a one
   bool takes_moved;      // the router inserts a document that belongs to another shard now

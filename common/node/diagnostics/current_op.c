@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/profiling/current_op.h"
+#include "common/service/profiling/current_op.h"
 #include "common/node/commands.h"
-#include "common/net/profiling/client.h"
+#include "common/service/profiling/client.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/transaction.h"

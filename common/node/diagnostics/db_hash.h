@@ -3,7 +3,7 @@
 #ifndef SHARDLET_NODE_DIAGNOSTICS_DB_HASH_H
 #define SHARDLET_NODE_DIAGNOSTICS_DB_HASH_H
 
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 
 bool db_hash_run(struct request *r, bson_t *reply, struct error *err);
 

@@ -5,8 +5,8 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/parameters/cluster_parameters.h"
-#include "common/net/requests/known_fields.h"
+#include "common/service/parameters/cluster_parameters.h"
+#include "common/service/requests/known_fields.h"
 #include "common/node/catalog/views.h"
 #include "common/node/diagnostics/db_hash.h"
 #include "common/node/internal.h"
@@ -15,7 +15,7 @@
 #include "common/repl/metrics.h"
 #include "common/repl/pause.h"
 #include "common/store/files/freeze.h"
-#include "common/store/files/room.h"
+#include "common/store/files/disk_space.h"
 
 static bool has_room(struct node *n, struct error *err) {
   return !store_is_full(n->store) || error_set(err, ERR_OutOfDiskSpace,

@@ -5,9 +5,9 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/net/daemon.h"
-#include "common/net/process_commands.h"
-#include "common/net/profiling/profile.h"
+#include "common/service/daemon.h"
+#include "common/service/process_commands.h"
+#include "common/service/profiling/profile.h"
 #include "common/node/commands.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"

@@ -5,7 +5,7 @@
 #include <sys/statvfs.h>
 
 #include "common/bson/doc.h"
-#include "common/net/requests/known_fields.h"
+#include "common/service/requests/known_fields.h"
 #include "common/node/commands.h"
 #include "common/node/catalog/views.h"
 #include "common/node/crud/capped.h"

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/requests/known_fields.h"
-#include "common/net/profiling/profile.h"
+#include "common/service/requests/known_fields.h"
+#include "common/service/profiling/profile.h"
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 

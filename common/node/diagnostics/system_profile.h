@@ -1,8 +1,8 @@
-// system.profile as a collection: the profiler's documents (net/profiling/profiler.h). Every member has its own.
+// system.profile as a collection: the profiler's documents (service/profiling/profiler.h). Every member has its own.
 #ifndef SHARDLET_NODE_DIAGNOSTICS_SYSTEM_PROFILE_H
 #define SHARDLET_NODE_DIAGNOSTICS_SYSTEM_PROFILE_H
 
-#include "common/net/profiling/profiler.h"
+#include "common/service/profiling/profiler.h"
 #include "common/node/node.h"
 #include "common/node/plans/query.h"
 

@@ -12,7 +12,7 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
-#include "common/node/catalog/done.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "common/node/crud/write_batch.h"
 #include "common/node/internal.h"
 #include "common/query/index/index_form.h"
@@ -123,7 +123,7 @@ static bool build_all(struct operation *op, struct index_build *b, struct error 
   return true;
 }
 
-// Why a build was refused is kept like a command's answer (done.h), under this key.
+// Why a build was refused is kept like a command's answer (ddl_retries.h), under this key.
 static void refusal_key(const struct build_key *of, uint8_t key[16]) {
   memcpy(key, of->uuid, sizeof of->uuid);
   for (size_t i = 0; i < sizeof of->id; i++) key[i] ^= (uint8_t)(of->id >> (8 * i));

@@ -11,7 +11,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/query/index/index_form.h"
-#include "common/store/views/view.h"
+#include "common/store/mvcc/view.h"
 
 bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
                    struct error *err) {

@@ -11,7 +11,7 @@
 #include "common/query/index/index_form.h"
 #include "common/query/index/wildcard.h"
 #include "common/query/match/intervals.h"
-#include "common/store/views/view.h"
+#include "common/store/mvcc/view.h"
 
 static bool field_is_points(const struct field_bounds *f) {
   for (size_t i = 0; i < f->n; i++) {

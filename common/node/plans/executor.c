@@ -5,7 +5,7 @@
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/near_rows.h"
-#include "common/node/plans/picks.h"
+#include "common/node/plans/top_k.h"
 #include "common/node/plans/trial.h"
 #include "common/query/projection.h"
 

@@ -5,10 +5,10 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
-#include "common/net/profiling/query_stats.h"
-#include "common/net/reading/spill_files.h"
+#include "common/service/profiling/query_stats.h"
+#include "common/service/aggregation/spill_files.h"
 #include "common/net/loop/work.h"
-#include "common/net/streams/spec.h"
+#include "common/service/streams/spec.h"
 #include "common/node/crud/crud.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/update_step.h"
@@ -398,7 +398,7 @@ static void append_tail(struct explaining *x) {
   bson_append_document_end(x->reply, &doc);
 }
 
-// Another word than these and queryPlanner was refused before (net/requests/known_fields.h).
+// Another word than these and queryPlanner was refused before (service/requests/known_fields.h).
 static void set_verbosity(struct explaining *x, const char *verbosity) {
   x->all_plans = !strcmp(verbosity, "allPlansExecution");
   x->execute = x->all_plans || !strcmp(verbosity, "executionStats");

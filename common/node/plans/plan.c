@@ -2,7 +2,7 @@
 
 #include <string.h>
 
-#include "common/query/match/sieve.h"
+#include "common/query/match/bounds_checker.h"
 
 void plan_set_ranges(struct arena *a, struct plan *p) {
   const struct index_bounds *b = &p->bounds;

@@ -21,15 +21,15 @@ enum ownership_filter {
 struct key_use {
   struct match_part filter; // judged by the key before the document is read
   bool alone;               // the keys say all that is asked: documents are read only where a value is unclear
-  bool picks;               // they say which rows a sort with a limit gives: only those documents are read (picks.h)
+  bool picks;               // they say which rows a sort with a limit gives: only those documents are read (top_k.h)
   uint32_t fields;          // the values that are needed for either
   bool shard_points;        // the keys begin with these, which say whose the document is
   size_t value_fields;      // rows whose keys are the same in so many fields give the same value; one will do. 0 = all
 };
 
 struct plan {
-  bool empty;             // the filter contradicts itself: nothing is read
-  bool drawn;             // a scan of all documents that begins with random ones, and mostly ends there (draws.h)
+  bool empty; // the filter contradicts itself: nothing is read
+  bool drawn; // a scan of all documents that begins with random ones, and mostly ends there (random_sample.h)
   const char *index_name; // NULL: a scan of all documents
   uint32_t index_id;
   const bson_t *index_key;

@@ -2,7 +2,7 @@
 
 #include "common/node/plans/plan_order.h"
 #include "common/store/reads/scan_tail.h"
-#include "common/store/views/view.h"
+#include "common/store/mvcc/view.h"
 
 // The row that a merged branch will give next. It waits over yields, so that all of it is a copy.
 struct head {

@@ -7,7 +7,7 @@
 #include "common/node/plans/plan_keys.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/sharding/chunk_map.h"
-#include "common/store/views/view.h"
+#include "common/store/mvcc/view.h"
 
 // A query for one _id needs no scan: the store finds it directly.
 static bool is_id_lookup(const struct plan *p) {

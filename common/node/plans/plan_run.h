@@ -3,8 +3,8 @@
 #define SHARDLET_NODE_PLAN_RUN_H
 
 #include "common/base/id_set.h"
-#include "common/node/plans/draws.h"
-#include "common/node/plans/judge.h"
+#include "common/node/plans/random_sample.h"
+#include "common/node/plans/deferred_match.h"
 #include "common/node/plans/ownership.h"
 #include "common/node/plans/plan_rows.h"
 

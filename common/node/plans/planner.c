@@ -9,7 +9,7 @@
 #include "common/node/catalog/clustered.h"
 #include "common/node/internal.h"
 #include "common/node/plans/candidate.h"
-#include "common/node/plans/draws.h"
+#include "common/node/plans/random_sample.h"
 #include "common/node/plans/plan_keys.h"
 #include "common/node/plans/plan_order.h"
 #include "common/query/geo/near.h"

@@ -32,7 +32,7 @@ struct query {
   bool as_write;              // it is explained for a write, which reads each document that it sorts
 };
 
-struct request; // common/net/requests/command.h
+struct request; // common/service/requests/command.h
 
 // The command or statement with the default collation of the collection that it names, where it says none itself; in
 // `a` if that is another one.

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "common/base/clock.h"
-#include "common/net/reading/spill_files.h"
-#include "common/node/crud/own_documents.h"
+#include "common/service/aggregation/spill_files.h"
+#include "common/node/crud/local_database.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"

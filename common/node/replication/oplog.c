@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
-#include "common/node/catalog/done.h"
+#include "common/service/logical_sessions.h"
+#include "common/node/catalog/ddl_retries.h"
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
 

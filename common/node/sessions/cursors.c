@@ -7,11 +7,11 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/reading/cursor_memory.h"
-#include "common/net/requests/known_fields.h"
-#include "common/net/logical_sessions.h"
+#include "common/service/cursors/cursor_memory.h"
+#include "common/service/requests/known_fields.h"
+#include "common/service/logical_sessions.h"
 #include "common/net/loop/operation_internal.h"
-#include "common/net/profiling/report.h"
+#include "common/service/profiling/report.h"
 #include "common/node/internal.h"
 
 struct cursors {

@@ -10,7 +10,7 @@
 #ifndef SHARDLET_NODE_CURSORS_H
 #define SHARDLET_NODE_CURSORS_H
 
-#include "common/net/reading/cursor_time.h"
+#include "common/service/cursors/cursor_time.h"
 #include "common/node/node.h"
 
 struct cursor {

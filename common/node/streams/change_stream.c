@@ -4,7 +4,7 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
-#include "common/net/streams/output.h"
+#include "common/service/streams/output.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"

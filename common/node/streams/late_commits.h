@@ -6,7 +6,7 @@
 #ifndef SHARDLET_NODE_LATE_COMMITS_H
 #define SHARDLET_NODE_LATE_COMMITS_H
 
-#include "common/net/streams/spec.h"
+#include "common/service/streams/spec.h"
 #include "common/node/node.h"
 
 struct late_commits;

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
-#include "common/net/streams/images.h"
-#include "common/net/streams/output.h"
-#include "common/net/streams/split.h"
+#include "common/service/logical_sessions.h"
+#include "common/service/streams/images.h"
+#include "common/service/streams/output.h"
+#include "common/service/streams/split.h"
 #include "common/node/replication/oplog.h"
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"

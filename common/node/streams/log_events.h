@@ -5,7 +5,7 @@
 #ifndef SHARDLET_NODE_LOG_EVENTS_H
 #define SHARDLET_NODE_LOG_EVENTS_H
 
-#include "common/net/streams/spec.h"
+#include "common/service/streams/spec.h"
 #include "common/store/store.h"
 
 struct log_events {

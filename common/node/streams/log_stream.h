@@ -5,7 +5,7 @@
 #ifndef SHARDLET_NODE_LOG_STREAM_H
 #define SHARDLET_NODE_LOG_STREAM_H
 
-#include "common/net/streams/spec.h"
+#include "common/service/streams/spec.h"
 #include "common/node/node.h"
 
 struct log_stream;

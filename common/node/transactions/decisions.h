@@ -1,6 +1,6 @@
 // What a member may do when a message about ending a transaction comes, from what it knows of it: pure functions, so
 // that tests/unit/common/node/test_commit_protocol.c runs the very decisions of the daemons under every order of
-// messages, crashes and takeovers. common/net/requests/transaction_protocol.h has the messages.
+// messages, crashes and takeovers. common/service/requests/transaction_protocol.h has the messages.
 #ifndef SHARDLET_NODE_TRANSACTION_DECISIONS_H
 #define SHARDLET_NODE_TRANSACTION_DECISIONS_H
 

@@ -2,8 +2,8 @@
 #ifndef SHARDLET_NODE_TRANSACTIONS_INTERNAL_H
 #define SHARDLET_NODE_TRANSACTIONS_INTERNAL_H
 
-#include "common/net/requests/transaction_protocol.h"
-#include "common/net/profiling/transaction_times.h"
+#include "common/service/requests/transaction_protocol.h"
+#include "common/service/profiling/transaction_times.h"
 #include "common/node/transactions/decisions.h"
 #include "common/node/transactions/transaction.h"
 

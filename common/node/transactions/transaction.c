@@ -5,7 +5,7 @@
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/logical_sessions.h"
+#include "common/service/logical_sessions.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/internal.h"

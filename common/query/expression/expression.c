@@ -25,7 +25,7 @@ static bool leave_unfolded(struct budget *b, struct error *err) {
   return false;
 }
 
-// The daemons put the cluster's time and the user's roles there: common/net/requests/system_variables.h.
+// The daemons put the cluster's time and the user's roles there: common/service/requests/system_variables.h.
 static bool check_let_name(struct expr_parser *p, const char *name) {
   return !strcmp(name, "CLUSTER_TIME") || !strcmp(name, "USER_ROLES") || expr_check_variable_name(p, name);
 }

@@ -31,7 +31,7 @@ struct index_bounds {
   size_t n_constrained; // leading fields whose intervals are less than [MinKey, MaxKey]
   bool all_points;      // every field is fixed to one value (a point lookup)
   bool covers_filter; // no residual filter is needed when the index is not multikey and bounds_ranges() joined nothing
-  bool exact;         // a document matches if it has a key with each field in its intervals (sieve.h)
+  bool exact;         // a document matches if it has a key with each field in its intervals (bounds_checker.h)
   size_t conflicts;   // conditions that were not intersected with an earlier one, because of arrays
 };
 

@@ -5,7 +5,7 @@
 #include <raft.h>
 
 #include "common/repl/consensus/consensus.h"
-#include "common/repl/log/trail.h"
+#include "common/repl/log/term_index.h"
 
 struct pending_write { // given to the log, not reported back yet
   uint64_t first;

@@ -17,7 +17,7 @@
 // when the copy was complete.
 //
 // Why disk stays bounded: a leader keeps entries for a member from the snapshot on until it has caught up, up to a part
-// of the free space (pacing.c); a copy that takes longer than that much of writing begins anew. Nothing is spooled on
+// of the free space (compaction.c); a copy that takes longer than that much of writing begins anew. Nothing is spooled on
 // the member. An image of one file at a time lies beside the leader's data while it is sent.
 //
 // Whenever the leader changes, the source refuses, or anything is lost, the copy begins anew, if the next leader still

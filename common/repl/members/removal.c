@@ -1,5 +1,5 @@
 // Learning that the set goes on without this member. Raft sends nothing to a member that was removed; one that was away
-// then would serve what it has for ever. And members that were given up by force (survivors.c) may be a majority of
+// then would serve what it has for ever. And members that were given up by force (force_reconfig.c) may be a majority of
 // what they know: they must not go on as if nothing had happened.
 //
 // So a member asks all others once before it stands for election, and those that are silent now and again.

@@ -9,7 +9,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/array.h"
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 
 enum { FIRST_SLOTS = 64 };
 

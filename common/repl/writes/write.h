@@ -25,7 +25,7 @@ struct write *write_begin(struct operation *op, struct repl *r);
 
 // A write that lives in `a`, over many commands. Nothing of it is proposed before write_release(), by none of the
 // functions below; then all of it in one entry, or nothing. Later statements have the locks of earlier ones, whose
-// changes they see by other means (store/views/view.h). A lock that somebody else has is an error: WriteConflict from
+// changes they see by other means (store/mvcc/view.h). A lock that somebody else has is an error: WriteConflict from
 // write_wait(); only for a namespace it waits, for a second (LockTimeout).
 struct write *write_begin_held(struct arena *a, struct repl *r);
 void write_release(struct write *w); // it is like any other from here on: write_commit()

@@ -11,7 +11,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "common/store/files/room.h"
+#include "common/store/files/disk_space.h"
 #include "common/store/files/wal_vfs.h"
 
 enum {

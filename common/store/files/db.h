@@ -7,7 +7,7 @@
 //
 // An error of SQLite ends the process: an I/O error rolls back the whole open transaction, and with it
 // entries that were answered already. The log has them, and the next start applies them again. A full disk is none:
-// room.h.
+// disk_space.h.
 #ifndef SHARDLET_STORE_DB_H
 #define SHARDLET_STORE_DB_H
 

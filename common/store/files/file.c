@@ -9,7 +9,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "common/store/files/room.h"
+#include "common/store/files/disk_space.h"
 #include "common/store/internal.h"
 
 enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 }; // forgotten files, three descriptors each

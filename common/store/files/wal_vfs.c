@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/store/files/room.h"
+#include "common/store/files/disk_space.h"
 
 enum { WAL_HEADER = 32, FRAME_HEADER = 24, MOST_PAGE = 4096 };
 

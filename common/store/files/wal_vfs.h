@@ -1,4 +1,4 @@
-// A SQLite VFS that writes a frame of a write-ahead log with one system call, and waits for room (room.h).
+// A SQLite VFS that writes a frame of a write-ahead log with one system call, and waits for room (disk_space.h).
 //
 // SQLite writes each frame as a header of 24 bytes and a page, two pwrite() that follow each other; with a random index
 // a document is a page or more, so that these calls are a good part of a shard's time in an insertMany. Here the header

@@ -14,7 +14,7 @@
 #include "common/store/store.h"
 
 struct scan;
-struct sieve;      // common/query/match/sieve.h
+struct sieve;      // common/query/match/bounds_checker.h
 struct key_traits; // common/bson/key_fields.h
 
 struct scan_spec {

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "common/query/match/sieve.h"
+#include "common/query/match/bounds_checker.h"
 
 // --- statements ---
 

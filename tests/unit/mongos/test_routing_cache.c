@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "common/bson/doc.h"
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 #include "common/net/remote/replica_set.h"
 #include "tests/unit/common/net/net_test.h"
 

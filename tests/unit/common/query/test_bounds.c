@@ -5,7 +5,7 @@
 #include "common/bson/key.h"
 #include "common/bson/collation.h"
 #include "common/query/index/wildcard.h"
-#include "common/query/match/sieve.h"
+#include "common/query/match/bounds_checker.h"
 
 static void texts(void **state) {
   static const struct {

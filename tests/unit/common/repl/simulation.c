@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/repl/log/trail.h"
+#include "common/repl/log/term_index.h"
 
 // --- randomness ---
 

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "common/repl/log/trail.h"
+#include "common/repl/log/term_index.h"
 #include "tests/unit/common/repl/simulation.h"
 
 // --- what is done to a set ---

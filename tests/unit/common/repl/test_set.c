@@ -19,7 +19,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/net/requests/command.h"
+#include "common/service/requests/command.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
 #include "common/store/reads/scan.h"

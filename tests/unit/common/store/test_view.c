@@ -1,7 +1,7 @@
 // Views against a copy of what was there at their time, while others write, files are merged, and their owners write.
 #include "tests/unit/common/store/fixture.h"
 
-#include "common/store/views/view.h"
+#include "common/store/mvcc/view.h"
 
 enum { DOCS = 3000, RECENT = 120, ROUNDS = 150, X = 20 };
 

@@ -1,0 +1,223 @@
+// Reading other collections by commands of the daemon's own. See foreign_reads.h.
+#include "common/service/aggregation/foreign_reads.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/buf.h"
+#include "common/bson/doc.h"
+#include "common/net/loop/operation_internal.h"
+
+struct foreign_reads {
+  struct pipeline_host host;
+  struct foreign_reads_options o;
+  struct loop *loop;
+  void *daemon;
+  const char *db;
+  const bson_t *envelope; // the fields that every command of it repeats
+};
+
+struct foreign_read {
+  struct foreign_reads *all;
+  struct arena *arena; // this struct is in it: a bson_t asks for more alignment than malloc() gives
+  char *collection;    // as the reply names it
+  int64_t id;          // the cursor, 0 = there is no more than the batch
+  struct buf batch;    // the bytes of the reply's array
+  bson_iter_t at;
+  bson_t doc; // view into batch
+};
+
+// --- one command ---
+
+struct call {
+  struct foreign_read *read;
+  const bson_t *body;
+  struct arena *errors;
+  bool ok;
+  struct error err;
+};
+
+static bool take_batch(struct foreign_read *f, const bson_t *reply, struct error *err) {
+  bson_t cursor, batch;
+  if (!doc_doc(reply, "cursor", &cursor) ||
+      (!doc_doc(&cursor, "firstBatch", &batch) && !doc_doc(&cursor, "nextBatch", &batch))) {
+    return error_set(err, ERR_CommandResultSchemaViolation, "the reply to an aggregate has no cursor");
+  }
+  f->id = doc_i64(&cursor, "id", 0);
+  const char *ns = doc_str(&cursor, "ns", ""), *dot = strchr(ns, '.');
+  if (!f->collection) f->collection = strdup(dot ? dot + 1 : ns);
+  buf_clear(&f->batch);
+  buf_add(&f->batch, bson_get_data(&batch), batch.len);
+  return true;
+}
+
+// In a fiber of its own, for a pipeline may read by pipelines that read in turn; with memory of its own, for there may
+// be many.
+static void run_call(struct operation *op, size_t i, void *ctx) {
+  struct call *c = ctx;
+  const struct foreign_reads *all = c->read->all;
+  struct arena *outer = op->arena;
+  struct error err;
+  bson_t reply = BSON_INITIALIZER;
+  op->arena = arena_new();
+  c->ok = dispatch_local(all->o.dispatcher, op, all->db, c->body, &reply, &err) && take_batch(c->read, &reply, &err);
+  if (!c->ok) error_copy(&c->err, &err, c->errors);
+  bson_destroy(&reply);
+  arena_free(op->arena);
+  op->arena = outer;
+}
+
+static bool call(struct foreign_read *f, const bson_t *body, struct error *err) {
+  struct operation *op = *f->all->o.op;
+  struct call c = {.read = f, .body = body, .errors = op->arena};
+  if (f->all->o.waits) f->all->o.waits(f->all->o.ctx);
+  op_apart(op, 1, run_call, &c);
+  if (!c.ok) {
+    *err = c.err;
+    return false;
+  }
+  bson_t array;
+  doc_view(&array, f->batch.data, f->batch.len);
+  return bson_iter_init(&f->at, &array) && op_check(op, err);
+}
+
+// --- the host ---
+
+static void free_read(struct foreign_read *f) {
+  buf_free(&f->batch);
+  free(f->collection);
+  arena_free(f->arena);
+}
+
+struct ending {
+  void (*end_cursor)(void *daemon, int64_t id);
+  const bool *stopping;
+  void *daemon;
+  int64_t id;
+};
+
+static void end_cursor(void *arg) {
+  struct ending *e = arg;
+  if (!*e->stopping) e->end_cursor(e->daemon, e->id);
+  free(e);
+}
+
+// The cursor is ended in a turn of its own: this may be called while the daemon goes through its cursors.
+static void end_read(struct foreign_read *f) {
+  const struct foreign_reads *all = f->all;
+  if (f->id && !*all->o.stopping) {
+    struct ending *e = object_new(sizeof *e);
+    *e = (struct ending){all->o.end_cursor, all->o.stopping, all->daemon, f->id};
+    loop_defer(all->loop, end_cursor, e);
+  }
+  free_read(f);
+}
+
+// Values as expressions that give them.
+static void append_let(bson_t *body, const bson_t *values) {
+  bson_t let, literal;
+  bson_iter_t it;
+  bson_append_document_begin(body, "let", -1, &let);
+  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+    if (BSON_ITER_HOLDS_UNDEFINED(&it)) { // a missing value: see let_evaluate()
+      bson_append_utf8(&let, bson_iter_key(&it), -1, "$$REMOVE", -1);
+      continue;
+    }
+    bson_append_document_begin(&let, bson_iter_key(&it), -1, &literal);
+    doc_append_iter(&literal, "$literal", &it);
+    bson_append_document_end(&let, &literal);
+  }
+  bson_append_document_end(body, &let);
+}
+
+bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, struct foreign_read **out,
+                          struct error *err) {
+  struct arena *a = arena_new();
+  struct foreign_read *f = arena_zalloc(a, sizeof *f);
+  f->arena = a;
+  f->all = host->ctx;
+  *out = call(f, body, err) ? f : NULL;
+  if (!*out) end_read(f);
+  return *out != NULL;
+}
+
+static bool open_read(void *ctx, const char *collection, const bson_t *stages, const bson_t *let,
+                      struct foreign_read **out, struct error *err) {
+  struct foreign_reads *all = ctx;
+  struct arena *a = arena_new();
+  bson_t *body = arena_bson(a), nothing = BSON_INITIALIZER;
+  if (collection)
+    bson_append_utf8(body, "aggregate", -1, collection, -1);
+  else
+    bson_append_int32(body, "aggregate", -1, 1);
+  doc_append_array(body, "pipeline", stages);
+  bson_append_document(body, "cursor", -1, &nothing);
+  if (let && !bson_empty(let)) append_let(body, let);
+  bson_concat(body, all->envelope);
+  bool ok = foreign_read_command(&all->host, body, out, err);
+  arena_free(a);
+  return ok;
+}
+
+static void append_session(bson_t *to, const bson_t *envelope) {
+  static const char *const fields[] = {"lsid", "txnNumber", "autocommit"};
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+    bson_iter_t it;
+    if (doc_get(envelope, fields[i], &it)) doc_append_iter(to, NULL, &it);
+  }
+}
+
+static bool next_read(struct foreign_read *f, const bson_t **doc, struct error *err) {
+  *doc = NULL;
+  while (!bson_iter_next(&f->at)) {
+    if (!f->id) return true;
+    struct arena *a = arena_new();
+    bson_t *body = arena_bson(a);
+    bson_append_int64(body, "getMore", -1, f->id);
+    bson_append_utf8(body, "collection", -1, f->collection, -1);
+    append_session(body, f->all->envelope);
+    bool ok = call(f, body, err);
+    arena_free(a);
+    if (!ok) return false;
+  }
+  iter_doc(&f->doc, &f->at);
+  *doc = &f->doc;
+  return true;
+}
+
+// Always one, for other collections may have defaults of their own.
+static void append_collation(bson_t *to, const bson_t *holder) {
+  bson_t collation;
+  if (doc_doc(holder, "collation", &collation) && !bson_empty(&collation)) {
+    BSON_APPEND_DOCUMENT(to, "collation", &collation);
+    return;
+  }
+  BSON_APPEND_DOCUMENT_BEGIN(to, "collation", &collation);
+  BSON_APPEND_UTF8(&collation, "locale", "simple");
+  bson_append_document_end(to, &collation);
+}
+
+const struct pipeline_host *foreign_reads_new(struct arena *a, const struct request *r,
+                                              const struct foreign_reads_options *o) {
+  static const char *const repeated[] = {"lsid", "$readPreference", "readConcern", "allowDiskUse"};
+  struct foreign_reads *all = arena_zalloc(a, sizeof *all);
+  all->host = (struct pipeline_host){all, open_read, next_read, end_read};
+  all->o = *o;
+  all->loop = r->op->loop;
+  all->daemon = r->daemon;
+  all->db = arena_strdup(a, r->db);
+  bson_t *envelope = arena_bson(a);
+  for (size_t i = 0; i < sizeof repeated / sizeof *repeated; i++) {
+    bson_iter_t it;
+    if (r->autocommit_given && !strcmp(repeated[i], "readConcern")) continue; // of the first statement alone
+    if (doc_get(r->body, repeated[i], &it)) doc_append_iter(envelope, NULL, &it);
+  }
+  append_collation(envelope, o->collated ? o->collated : r->body);
+  if (r->autocommit_given) {
+    if (!doc_has(envelope, "lsid")) bson_append_document(envelope, "lsid", -1, &r->lsid_doc);
+    bson_append_int64(envelope, "txnNumber", -1, r->txn_number);
+    bson_append_bool(envelope, "autocommit", -1, false);
+  }
+  all->envelope = envelope;
+  return &all->host;
+}

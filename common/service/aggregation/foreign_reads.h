@@ -1,0 +1,28 @@
+// What a pipeline reads of other collections ($lookup...): aggregate commands that the daemon gives itself, so that
+// they are routed, checked and tried again as any client's.
+#ifndef SHARDLET_SERVICE_FOREIGN_READS_H
+#define SHARDLET_SERVICE_FOREIGN_READS_H
+
+#include "common/service/requests/command.h"
+#include "common/query/pipeline/pipeline.h"
+
+struct foreign_reads_options {
+  struct dispatcher *dispatcher;
+  struct operation *const *op; // of the command that uses the pipeline at the time
+  void (*waits)(void *ctx);    // before others get the thread; NULL = nobody has to know
+  void *ctx;
+  void (*end_cursor)(void *daemon, int64_t id); // never yields; called in a turn of the loop's own
+  const bool *stopping;                         // the daemon ends, and its cursors with it
+  const bson_t *collated; // the command or another document whose collation the pipeline has; NULL: the command
+};
+
+// For the pipeline of the command r, whose session, read preference and read concern its reads share. Lives in `a`, as
+// the pipeline does.
+const struct pipeline_host *foreign_reads_new(struct arena *a, const struct request *r,
+                                              const struct foreign_reads_options *o);
+
+// The results of an aggregate command as it is given, by the same means: for `host`'s next() and end().
+bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, struct foreign_read **out,
+                          struct error *err);
+
+#endif

@@ -1,0 +1,76 @@
+// See output.h.
+#include "common/service/aggregation/output.h"
+
+#include "common/bson/doc.h"
+
+enum { BATCH_DOCUMENTS = 1000, BATCH_BYTES = 8 * 1024 * 1024 };
+
+bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n, struct error *err) {
+  struct arena *a = o->r->op->arena;
+  size_t cap = 0;
+  *docs = NULL;
+  *n = 0;
+  for (size_t bytes = 0; *n < BATCH_DOCUMENTS && bytes < BATCH_BYTES;) {
+    const bson_t *doc;
+    if (!o->host->next(o->read, &doc, err)) return false;
+    if (doc == NULL) return true;
+    bytes += doc->len;
+    *docs = arena_grow(a, *docs, *n, &cap, sizeof(const bson_t *));
+    (*docs)[(*n)++] = arena_bson_copy(a, bson_get_data(doc), doc->len);
+  }
+  return true;
+}
+
+bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err) {
+  bson_iter_t it;
+  if (doc_get(o->r->body, "lsid", &it)) doc_append_iter(body, NULL, &it);
+  return o->by->command(o->r->op, o->r->daemon, db, body, reply, err);
+}
+
+bool output_change(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err) {
+  bson_t concern;
+  uint64_t time;
+  if (doc_doc(o->r->body, "writeConcern", &concern)) BSON_APPEND_DOCUMENT(body, "writeConcern", &concern);
+  if (!output_command(o, db, body, reply, err)) return false;
+  if (doc_timestamp(*reply, "operationTime", &time) && time > o->r->operation_time) o->r->operation_time = time;
+  if (doc_doc(*reply, "writeConcernError", &concern) && bson_empty(o->concern_error)) {
+    bson_concat(o->concern_error, &concern);
+  }
+  return true;
+}
+
+bool output_write(struct pipeline_output *o, bson_t *body, const bson_t **reply, struct error *err) {
+  bson_iter_t it;
+  bson_t errors;
+  if (doc_get(o->r->body, "bypassDocumentValidation", &it)) doc_append_iter(body, NULL, &it);
+  if (!output_change(o, o->db, body, reply, err)) return false;
+  if (!doc_doc(*reply, "writeErrors", &errors) || !bson_iter_init(&it, &errors) || !bson_iter_next(&it)) return true;
+  bson_t first;
+  iter_doc(&first, &it);
+  return error_set(err, (int32_t)doc_i64(&first, "code", ERR_UnknownError), "%s", doc_str(&first, "errmsg", ""));
+}
+
+bool output_insert(struct pipeline_output *o, const char *collection, const bson_t *const *docs, size_t n,
+                   struct error *err) {
+  bson_t *body = arena_bson(o->r->op->arena), list;
+  bson_append_utf8(body, "insert", -1, collection, -1);
+  bson_append_array_begin(body, "documents", -1, &list);
+  for (size_t i = 0; i < n; i++) {
+    char text[16];
+    const char *key;
+    size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+    bson_append_document(&list, key, (int)len, docs[i]);
+  }
+  bson_append_array_end(body, &list);
+  bson_append_bool(body, "ordered", -1, false);
+  const bson_t *reply;
+  return output_write(o, body, &reply, err);
+}
+
+bool output_list(struct pipeline_output *o, const char *db, bson_t *body, bson_t *array, struct error *err) {
+  const bson_t *reply;
+  bson_t cursor;
+  if (!output_command(o, db, body, &reply, err)) return false;
+  return (doc_doc(reply, "cursor", &cursor) && doc_doc(&cursor, "firstBatch", array)) ||
+         error_set(err, ERR_CommandResultSchemaViolation, "a reply has no cursor");
+}

@@ -1,0 +1,36 @@
+// What $merge and $out share: reading what is to be written, and the commands that write it.
+#ifndef SHARDLET_SERVICE_OUTPUT_H
+#define SHARDLET_SERVICE_OUTPUT_H
+
+#include "common/service/aggregation/writer.h"
+
+// The documents that are to be written, and where.
+struct pipeline_output {
+  struct request *r;
+  const struct writing_stage *w;
+  const struct pipeline_writer *by;
+  const char *db, *collection, *ns; // of the target
+  const struct pipeline_host *host;
+  struct foreign_read *read;
+  bson_t *concern_error; // the first writeConcernError of a write, empty = none
+};
+
+// merge.c, out.c
+bool output_merge(struct pipeline_output *o, struct error *err);
+bool output_replace(struct pipeline_output *o, struct error *err);
+
+// Gives the next documents, copied into op->arena: as many as go into one command; *n is 0 at the end.
+bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n, struct error *err);
+// A command in the request's session. *reply is in op->arena.
+bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err);
+// The same with the request's write concern.
+bool output_change(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err);
+// The same for a write of documents: its first write error is the failure.
+bool output_write(struct pipeline_output *o, bson_t *body, const bson_t **reply, struct error *err);
+// {insert: collection, documents: docs}
+bool output_insert(struct pipeline_output *o, const char *collection, const bson_t *const *docs, size_t n,
+                   struct error *err);
+// The documents of a cursor that has them all in its first batch (listIndexes...), as an array.
+bool output_list(struct pipeline_output *o, const char *db, bson_t *body, bson_t *array, struct error *err);
+
+#endif

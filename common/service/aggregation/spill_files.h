@@ -1,0 +1,20 @@
+// A daemon's temporary files for sorts, groups and windows (query/spill/spill.h), and the parameters about them.
+//
+// The files have no names, so they vanish with their cursor or with the process, however it ends. They are made,
+// written, read and closed in the thread pool.
+#ifndef SHARDLET_SERVICE_SPILL_FILES_H
+#define SHARDLET_SERVICE_SPILL_FILES_H
+
+#include "common/service/parameters/parameters.h"
+#include "common/query/spill/spill.h"
+
+struct spill_files;
+
+// Lives in `a`, which outlives every query. directory NULL: $TMPDIR, else /var/tmp.
+struct spill_files *spill_files_new(struct arena *a, struct loop *l, const char *directory, struct parameters *p);
+// What a command may do, by its allowDiskUse.
+struct spill_options spill_files_for(const struct spill_files *f, const bson_t *command);
+// The limits of memory, for explain's serverParameters.
+void spill_files_describe(const struct spill_files *f, bson_t *out);
+
+#endif

@@ -1,0 +1,41 @@
+// See writer.h.
+#include "common/service/aggregation/writer.h"
+
+#include "common/bson/doc.h"
+#include "common/service/aggregation/output.h"
+
+// The client's command without its last stage.
+static const bson_t *reading_part(const struct request *r) {
+  bson_t *body = arena_bson(r->op->arena), stages, list;
+  bson_copy_to_excluding_noinit(r->body, body, "pipeline", "cursor", "writeConcern", "bypassDocumentValidation",
+                                "txnNumber", "$db", "$clusterTime", NULL);
+  (void)doc_doc(r->body, "pipeline", &stages);
+  bson_append_array_begin(body, "pipeline", -1, &list);
+  bson_iter_t it;
+  uint32_t left = bson_count_keys(&stages);
+  for (bson_iter_init(&it, &stages); left > 1 && bson_iter_next(&it); left--) doc_append_iter(&list, NULL, &it);
+  bson_append_array_end(body, &list);
+  BCON_APPEND(body, "cursor", "{", "}");
+  return body;
+}
+
+bool pipeline_write(struct request *r, const struct writing_stage *w, const struct pipeline_writer *by,
+                    const struct pipeline_host *reads, bson_t *reply, struct error *err) {
+  struct arena *a = r->op->arena;
+  if (r->autocommit_given) {
+    return error_set(err, ERR_OperationNotSupportedInTransaction, "%s cannot be used in a transaction",
+                     w->replaces ? "$out" : "$merge");
+  }
+  struct pipeline_output o = {
+      .r = r, .w = w, .by = by, .host = reads, .db = w->db != NULL ? w->db : r->db, .collection = w->collection};
+  o.ns = arena_printf(a, "%s.%s", o.db, o.collection);
+  o.concern_error = arena_bson(a);
+  if (!namespace_valid(o.ns, err) || !foreign_read_command(reads, reading_part(r), &o.read, err)) return false;
+  bool ok = w->replaces ? output_replace(&o, err) : output_merge(&o, err);
+  reads->end(o.read);
+  if (!ok) return false;
+  const char *ns = r->ns != NULL ? r->ns : arena_printf(a, "%s.$cmd.aggregate", r->db);
+  BCON_APPEND(reply, "cursor", "{", "firstBatch", "[", "]", "id", BCON_INT64(0), "ns", BCON_UTF8(ns), "}");
+  if (!bson_empty(o.concern_error)) bson_append_document(reply, "writeConcernError", -1, o.concern_error);
+  return true;
+}

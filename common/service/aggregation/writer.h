@@ -1,0 +1,24 @@
+// Pipelines that end with $merge or $out: what comes out of the stages before it is written by ordinary commands.
+#ifndef SHARDLET_SERVICE_WRITER_H
+#define SHARDLET_SERVICE_WRITER_H
+
+#include "common/service/aggregation/foreign_reads.h"
+#include "common/query/pipeline/writing.h"
+
+// What differs between a router and a member.
+struct pipeline_writer {
+  // Runs a command where collections can be written. *reply is in op->arena.
+  bool (*command)(struct operation *op, void *daemon, const char *db, const bson_t *body, const bson_t **reply,
+                  struct error *err);
+  // The pattern of a collection's shard key, in the request's arena; NULL: it is not sharded. May yield.
+  bool (*shard_key)(struct request *r, const char *ns, const bson_t **pattern, struct error *err);
+  void (*background)(void *daemon, const char *what, void (*fn)(struct operation *op, void *arg), void *arg);
+  int32_t not_unique; // the code for an `on` without its index
+};
+
+// Runs the request's pipeline, of which w is the last stage, and appends an empty cursor. `by` lives for ever; `reads`
+// is of foreign_reads_new().
+bool pipeline_write(struct request *r, const struct writing_stage *w, const struct pipeline_writer *by,
+                    const struct pipeline_host *reads, bson_t *reply, struct error *err);
+
+#endif

@@ -1,0 +1,28 @@
+// The account of what idle cursors hold.
+#include "common/service/cursors/cursor_memory.h"
+
+enum { MIB = 1024 * 1024, LITTLE_BYTES = 512 * 1024, LEAST_DEFAULT_MB = 256, SHARE_OF_MACHINE = 4 };
+
+void cursor_memory_init(struct cursor_memory *m, struct parameters *p) {
+  uint64_t machine = uv_get_total_memory(), container = uv_get_constrained_memory();
+  if (container && container < machine) machine = container;
+  m->limit_mb = BSON_MAX(LEAST_DEFAULT_MB, (int64_t)(machine / SHARE_OF_MACHINE / MIB));
+  parameters_add_int(p, "idleCursorMemoryLimitMB", &m->limit_mb, 1, INT32_MAX, true);
+}
+
+bool cursor_memory_book(struct cursor_memory *m, size_t *booked, size_t bytes, struct error *err) {
+  size_t others = m->bytes - *booked;
+  if (bytes > *booked + LITTLE_BYTES && others + bytes > (size_t)m->limit_mb * MIB)
+    return error_set(
+        err, ERR_ExceededMemoryLimit,
+        "This cursor would keep %zu KB until its next batch, and other open cursors keep %zu KB: more than "
+        "idleCursorMemoryLimitMB (%lld). Close the cursors that are not read any more, or raise the parameter",
+        bytes / 1024, others / 1024, (long long)m->limit_mb);
+  m->bytes = others + bytes;
+  *booked = bytes;
+  return true;
+}
+
+void cursor_memory_release(struct cursor_memory *m, size_t booked) {
+  m->bytes -= booked;
+}

@@ -1,0 +1,145 @@
+// See cluster_parameters.h.
+#include "common/service/parameters/cluster_parameters.h"
+
+#include <string.h>
+
+#include "common/bson/array.h"
+#include "common/bson/doc.h"
+#include "common/bson/path.h"
+#include "common/service/requests/known_fields.h"
+
+static bool unknown_field(const bson_iter_t *it, struct error *err) {
+  return error_set(err, ERR_IDLUnknownField, "BSON field 'ClusterServerParameter.%s' is an unknown field.",
+                   bson_iter_key(it));
+}
+
+// Each checks a value that is given and appends it in full; of an empty one, the default.
+
+static bool take_max_time(const bson_t *given, bson_t *out, struct error *err) {
+  bson_iter_t it;
+  for (bool more = bson_iter_init(&it, given); more && bson_iter_next(&it);) {
+    if (strcmp(bson_iter_key(&it), "readOperations") != 0) return unknown_field(&it, err);
+    if (!iter_is_number(&it)) return error_set(err, ERR_TypeMismatch, "'readOperations' must be a number");
+    if (iter_i64(&it) < 0) return field_below(err, "readOperations", 0, iter_i64(&it));
+    if (iter_i64(&it) > INT32_MAX) return error_set(err, ERR_BadValue, "'readOperations' must be a 32-bit number");
+  }
+  return BSON_APPEND_INT64(out, "readOperations", default_max_time_of(given));
+}
+
+static bool take_change_streams(const bson_t *given, bson_t *out, struct error *err) {
+  bson_iter_t it;
+  bson_t images;
+  for (bool more = bson_iter_init(&it, given); more && bson_iter_next(&it);) {
+    if (strcmp(bson_iter_key(&it), "preAndPostImages") != 0) return unknown_field(&it, err);
+    iter_doc(&images, &it);
+    if (doc_i64(&images, "expireAfterSeconds", 0) > 0)
+      return error_set(err, ERR_CommandNotSupported,
+                       "a time for expireAfterSeconds is not supported: pre- and post-images are part of the log, and "
+                       "go with it (replSetResizeOplog)");
+    if (bson_count_keys(&images) != 1 || strcmp(doc_str(&images, "expireAfterSeconds", ""), "off") != 0)
+      return error_set(err, ERR_BadValue, "preAndPostImages must be {expireAfterSeconds: 'off'}");
+  }
+  BCON_APPEND(out, "preAndPostImages", "{", "expireAfterSeconds", "off", "}");
+  return true;
+}
+
+static const struct cluster_parameter {
+  const char *name;
+  bool (*take)(const bson_t *given, bson_t *out, struct error *err);
+} parameters[] = {{"changeStreamOptions", take_change_streams}, {DEFAULT_MAX_TIME, take_max_time}, {0}};
+
+static const struct cluster_parameter *find(const char *name, struct error *err) {
+  for (const struct cluster_parameter *p = parameters; p->name; p++)
+    if (!strcmp(name, p->name)) return p;
+  error_set(err, ERR_NoSuchKey, "Unknown server parameter: %s", name);
+  return NULL;
+}
+
+static const bson_t *document_of(struct arena *a, const struct cluster_parameter *p, uint64_t time, const bson_t *given,
+                                 struct error *err) {
+  bson_t *doc = arena_bson(a);
+  BSON_APPEND_UTF8(doc, "_id", p->name);
+  doc_append_ts(doc, "clusterParameterTime", time);
+  return p->take(given, doc, err) ? doc : NULL;
+}
+
+// name NULL: it was given as something else than a string.
+static bool append_parameter(struct dispatcher *d, struct operation *op, const char *name, struct bson_array *list,
+                             struct error *err) {
+  if (!name) return error_set(err, ERR_TypeMismatch, "getClusterParameter takes a string or an array of them");
+  const struct cluster_parameter *p = find(name, err);
+  bson_t *body = arena_bson(op->arena), *reply = arena_bson(op->arena);
+  bson_value_t stored;
+  BCON_APPEND(body, "find", CLUSTER_PARAMETERS, "filter", "{", "_id", BCON_UTF8(name), "}", "$readPreference", "{",
+              "mode", "primaryPreferred", "}");
+  if (!p || !dispatch_local(d, op, "config", body, reply, err)) return false;
+  if (path_get(reply, "cursor.firstBatch.0", &stored))
+    bson_array_add(list, arena_bson_view(op->arena, stored.value.v_doc.data, stored.value.v_doc.data_len));
+  else
+    bson_array_add(list, document_of(op->arena, p, 0, arena_bson(op->arena), err));
+  return true;
+}
+
+bool cluster_parameters_get(struct dispatcher *d, struct request *r, bson_t *reply, struct error *err) {
+  enum { MOST_NAMES = 100 };
+  struct bson_array list = {.bson = arena_bson(r->op->arena)};
+  bson_iter_t it;
+  bool ok = true;
+  if (BSON_ITER_HOLDS_ARRAY(&r->first) && bson_iter_recurse(&r->first, &it)) {
+    while (ok && list.n <= MOST_NAMES && bson_iter_next(&it))
+      ok = append_parameter(d, r->op, bson_iter_utf8(&it, NULL), &list, err);
+  } else if (r->coll && !strcmp(r->coll, "*")) {
+    for (const struct cluster_parameter *p = parameters; ok && p->name; p++)
+      ok = append_parameter(d, r->op, p->name, &list, err);
+  } else {
+    ok = append_parameter(d, r->op, r->coll, &list, err);
+  }
+  if (ok && (!list.n || list.n > MOST_NAMES))
+    return error_set(err, ERR_BadValue, "getClusterParameter takes 1 to %d names", MOST_NAMES);
+  return ok && BSON_APPEND_ARRAY(reply, "clusterParameters", list.bson);
+}
+
+bool cluster_parameter_set(struct dispatcher *d, struct request *r, uint64_t time, struct error *err) {
+  bson_t *body = arena_bson(r->op->arena), named, given;
+  bson_iter_t it;
+  iter_doc(&named, &r->first);
+  const struct cluster_parameter *p =
+      find(bson_iter_init(&it, &named) && bson_iter_next(&it) ? bson_iter_key(&it) : "", err);
+  if (!p) return false;
+  if (!BSON_ITER_HOLDS_DOCUMENT(&it)) return error_set(err, ERR_BadValue, "Cluster parameter value must be an object");
+  if (bson_count_keys(&named) > 1)
+    return error_set(err, ERR_InvalidOptions, "setClusterParameter sets one parameter at a time");
+  iter_doc(&given, &it);
+  const bson_t *doc = document_of(r->op->arena, p, time, &given, err);
+  if (!doc) return false;
+  BCON_APPEND(body, "findAndModify", CLUSTER_PARAMETERS, "query", "{", "_id", p->name, "}", "update",
+              BCON_DOCUMENT(doc), "upsert", BCON_BOOL(true));
+  return dispatch_local(d, r->op, "config", body, arena_bson(r->op->arena), err);
+}
+
+// --- defaultMaxTimeMS ---
+
+int64_t default_max_time_of(const bson_t *stored) {
+  int64_t ms = stored ? doc_i64(stored, "readOperations", 0) : 0;
+  return ms > 0 && ms <= INT32_MAX ? ms : 0;
+}
+
+static bool only_reads(const struct request *r) {
+  const char *name = r->command->name;
+  bson_t stages, stage;
+  bson_iter_t it;
+  if (strcmp(name, "aggregate") != 0)
+    return !strcmp(name, "find") || !strcmp(name, "count") || !strcmp(name, "distinct") || !strcmp(name, "dbHash");
+  for (bool more = doc_doc(r->body, "pipeline", &stages) && bson_iter_init(&it, &stages);
+       more && bson_iter_next(&it);) {
+    iter_doc(&stage, &it);
+    if (doc_has(&stage, "$out") || doc_has(&stage, "$merge")) return false;
+  }
+  return true;
+}
+
+void default_max_time_apply(int64_t ms, struct request *r) {
+  if (!ms || !r->conn || !only_reads(r) || doc_has(r->body, "maxTimeMS")) return;
+  r->max_time_ms = ms;
+  op_deadline_in(r->op, ms, ERR_MaxTimeMSExpired);
+}

@@ -1,0 +1,14 @@
+// The parameters logLevel and logComponentVerbosity (db.setLogLevel(), db.getLogComponents()).
+#ifndef SHARDLET_SERVICE_LOG_PARAMETERS_H
+#define SHARDLET_SERVICE_LOG_PARAMETERS_H
+
+#include <bson/bson.h>
+
+#include "common/base/error.h"
+
+bool log_parameter_is(const char *name);
+void log_parameter_append(bson_t *to, const char *field, const char *name); // its value, as `field`
+// err TypeMismatch, BadValue: a component that there is not here.
+bool log_parameter_set(const char *name, const bson_value_t *v, struct error *err);
+
+#endif

@@ -1,0 +1,177 @@
+// The settings of a process (parameters.h).
+#include "common/service/parameters/parameters.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/base/map.h"
+#include "common/bson/doc.h"
+#include "common/service/requests/known_fields.h"
+#include "common/service/parameters/log_parameters.h"
+
+struct parameter {
+  int64_t *number; // one of the two
+  bool *flag;
+  int64_t min, max;
+  bool settable;
+};
+
+static void add(struct parameters *all, const char *name, const struct parameter *p) {
+  if (!all->by_name) all->by_name = map_new();
+  struct parameter *own = object_new(sizeof *own);
+  *own = *p;
+  free(map_puts(all->by_name, name, own));
+}
+
+void parameters_add_int(struct parameters *p, const char *name, int64_t *value, int64_t min, int64_t max,
+                        bool settable) {
+  add(p, name, &(struct parameter){.number = value, .min = min, .max = max, .settable = settable});
+}
+
+void parameters_add_bool(struct parameters *p, const char *name, bool *value, bool settable) {
+  add(p, name, &(struct parameter){.flag = value, .settable = settable});
+}
+
+void parameters_add_cursor_timeout(struct parameters *p, int64_t *value) {
+  *value = 10 * 60 * 1000;
+  parameters_add_int(p, "cursorTimeoutMillis", value, 1, INT64_MAX, true);
+}
+
+void parameters_free(struct parameters *p) {
+  map_free(p->by_name, free);
+  p->by_name = NULL;
+}
+
+static struct parameter *find(const struct parameters *p, const char *name) {
+  return p->by_name ? map_gets(p->by_name, name) : NULL;
+}
+
+static void append_value(bson_t *to, const char *name, const struct parameter *p) {
+  if (p->flag) {
+    BSON_APPEND_BOOL(to, name, *p->flag);
+  } else {
+    doc_append_num(to, name, *p->number);
+  }
+}
+
+static bool set_value(const char *name, struct parameter *p, const bson_value_t *v, struct error *err) {
+  if (p->flag) {
+    if (v->value_type != BSON_TYPE_BOOL && !value_is_number(v)) {
+      return error_set(err, ERR_BadValue, "Invalid value for parameter %s: it is true or false", name);
+    }
+    *p->flag = value_truthy(v);
+    return true;
+  }
+  int64_t number;
+  if (!value_is_number(v) || !value_is_integral(v, &number)) {
+    return error_set(err, ERR_BadValue, "Invalid value for parameter %s: it is a whole number", name);
+  }
+  if (number < p->min || number > p->max) {
+    return error_set(err, ERR_BadValue, "Invalid value for parameter %s: %lld is not within %lld to %lld", name,
+                     (long long)number, (long long)p->min, (long long)p->max);
+  }
+  *p->number = number;
+  return true;
+}
+
+static bool set_text(struct parameters *all, const char *assignment, struct error *err) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const char *equals = strchr(assignment, '=');
+  if (!equals) return error_set(err, ERR_BadValue, "--setParameter %s: expected name=value", assignment);
+  const char *name = arena_strndup(a, assignment, (size_t)(equals - assignment));
+  struct parameter *p = find(all, name);
+  if (!p && !log_parameter_is(name))
+    return error_set(err, ERR_BadValue, "--setParameter %s: there is no such parameter", name);
+  char *end;
+  errno = 0;
+  long long number = strtoll(equals + 1, &end, 10);
+  bson_value_t v = value_int64(number);
+  if (!strcmp(equals + 1, "true") || !strcmp(equals + 1, "false")) {
+    v = value_bool(equals[1] == 't');
+  } else if (end == equals + 1 || *end || errno) {
+    return error_set(err, ERR_BadValue, "--setParameter %s: '%s' is not a number, true or false", name, equals + 1);
+  }
+  return p ? set_value(name, p, &v, err) : log_parameter_set(name, &v, err);
+}
+
+bool parameters_from_options(struct parameters *p, const struct options *o, struct error *err) {
+  size_t n;
+  const char *const *list = options_list(o, "setParameter", &n);
+  for (size_t i = 0; i < n; i++)
+    if (!set_text(p, list[i], err)) return false;
+  return true;
+}
+
+// --- the commands ---
+
+static void append_feature_version(bson_t *to) {
+  bson_t version;
+  BSON_APPEND_DOCUMENT_BEGIN(to, "featureCompatibilityVersion", &version);
+  BSON_APPEND_UTF8(&version, "version", "8.0");
+  bson_append_document_end(to, &version);
+}
+
+static bool append_one(void *ctx, const void *key, size_t len, void *value) {
+  char name[128];
+  if (len >= sizeof name) return true;
+  memcpy(name, key, len);
+  name[len] = '\0';
+  append_value(ctx, name, value);
+  return true;
+}
+
+bool parameters_get(const struct parameters *p, const struct request *r, bson_t *reply, struct error *err) {
+  bson_iter_t it = r->first;
+  bson_t details;
+  bool all = BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), "*");
+  if (doc_doc(r->body, r->name, &details)) all = doc_bool(&details, "allParameters", false);
+  if (all) {
+    append_feature_version(reply);
+    log_parameter_append(reply, "logLevel", "logLevel");
+    log_parameter_append(reply, "logComponentVerbosity", "logComponentVerbosity");
+    if (p->by_name) map_each(p->by_name, append_one, reply);
+    return true;
+  }
+  size_t found = 0;
+  while (bson_iter_next(&it)) {
+    const char *name = bson_iter_key(&it);
+    const struct parameter *one = find(p, name);
+    if (one) {
+      append_value(reply, name, one);
+    } else if (log_parameter_is(name)) {
+      log_parameter_append(reply, name, name);
+    } else if (!strcmp(name, "featureCompatibilityVersion")) {
+      append_feature_version(reply);
+    } else {
+      continue;
+    }
+    found++;
+  }
+  return found || error_set(err, ERR_InvalidOptions, "no option found to get");
+}
+
+bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply, struct error *err) {
+  bson_iter_t it = r->first;
+  size_t found = 0;
+  while (bson_iter_next(&it)) {
+    const char *name = bson_iter_key(&it);
+    if (known_field_is_generic(name)) continue;
+    struct parameter *one = find(p, name);
+    if (log_parameter_is(name)) {
+      if (!found++) log_parameter_append(reply, "was", name);
+      if (!log_parameter_set(name, bson_iter_value(&it), err)) return false;
+      log_info("CONTROL", "Parameter set", "name:s", name);
+      continue;
+    }
+    if (!one)
+      return error_set(err, ERR_InvalidOptions,
+                       "attempted to set unrecognized parameter [%s], use help:true to see options", name);
+    if (!one->settable) return error_set(err, ERR_IllegalOperation, "not allowed to change [%s] at runtime", name);
+    if (!found++) append_value(reply, "was", one);
+    if (!set_value(name, one, bson_iter_value(&it), err)) return false;
+    log_info("CONTROL", "Parameter set", "name:s", name);
+  }
+  return found || error_set(err, ERR_InvalidOptions, "no option found to set, use help:true to see options ");
+}

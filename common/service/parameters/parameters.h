@@ -1,0 +1,28 @@
+// The named settings of a process: getParameter, setParameter and --setParameter.
+#ifndef SHARDLET_SERVICE_PARAMETERS_H
+#define SHARDLET_SERVICE_PARAMETERS_H
+
+#include "common/base/options.h"
+#include "common/service/requests/command.h"
+
+struct parameters { // all zero: none yet
+  struct map *by_name;
+};
+
+// Declares one, before the process listens; what the value is at that moment is the default. It stays where it is, and
+// is changed by the functions below. settable false: only at start.
+void parameters_add_int(struct parameters *p, const char *name, int64_t *value, int64_t min, int64_t max,
+                        bool settable);
+void parameters_add_bool(struct parameters *p, const char *name, bool *value, bool settable);
+// cursorTimeoutMillis, which every daemon has: ten minutes, as MongoDB's.
+void parameters_add_cursor_timeout(struct parameters *p, int64_t *value);
+void parameters_free(struct parameters *p);
+
+// Every --setParameter name=value of the command line. err BadValue: names it and what is wrong with it.
+bool parameters_from_options(struct parameters *p, const struct options *o, struct error *err);
+
+// The commands.
+bool parameters_get(const struct parameters *p, const struct request *r, bson_t *reply, struct error *err);
+bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply, struct error *err);
+
+#endif

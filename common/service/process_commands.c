@@ -1,0 +1,240 @@
+// What every daemon says about its process (process_commands.h).
+#include "common/service/process_commands.h"
+
+#include <openssl/crypto.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/utsname.h>
+#include <unistd.h>
+#include <uv.h>
+
+#include "common/base/clock.h"
+#include "common/base/log.h"
+#include "common/base/log_recent.h"
+#include "common/bson/doc.h"
+#include "common/net/server/connection.h"
+#include "common/service/daemon.h"
+#include "common/net/security/security.h"
+
+// --- the log ---
+
+struct lines {
+  bson_t *array;
+  uint32_t n;
+};
+
+static void append_line(void *ctx, const char *line, size_t len) {
+  struct lines *l = ctx;
+  char text[16];
+  const char *key;
+  size_t key_len = bson_uint32_to_string(l->n++, &key, text, sizeof text);
+  if (bson_utf8_validate(line, len, false)) bson_append_utf8(l->array, key, (int)key_len, line, (int)len);
+}
+
+static void append_names(bson_t *reply) {
+  bson_t array;
+  BSON_APPEND_ARRAY_BEGIN(reply, "names", &array);
+  BSON_APPEND_UTF8(&array, "0", "global");
+  BSON_APPEND_UTF8(&array, "1", "startupWarnings");
+  bson_append_array_end(reply, &array);
+}
+
+static bool get_log_run(struct request *r, bson_t *reply, struct error *err) {
+  const char *name;
+  if (!request_required_str(r, r->name, &name, err)) return false;
+  if (!strcmp(name, "*")) {
+    append_names(reply);
+    return true;
+  }
+  bool global = !strcmp(name, "global");
+  if (!global && strcmp(name, "startupWarnings") != 0)
+    return error_set(err, ERR_OperationFailed, "no RamLog named: %s", name);
+  bson_t array = BSON_INITIALIZER;
+  struct lines l = {.array = &array};
+  int64_t written = global ? log_recent(append_line, &l) : 0;
+  BSON_APPEND_INT32(reply, "totalLinesWritten", (int32_t)(written < INT32_MAX ? written : INT32_MAX));
+  BSON_APPEND_ARRAY(reply, "log", &array);
+  bson_destroy(&array);
+  return true;
+}
+
+void network_status_append(const struct server *s, bson_t *reply) {
+  struct server_traffic t = server_traffic(s);
+  bson_t doc;
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "network", &doc);
+  BSON_APPEND_INT64(&doc, "bytesIn", t.bytes_in);
+  BSON_APPEND_INT64(&doc, "bytesOut", t.bytes_out);
+  BSON_APPEND_INT64(&doc, "physicalBytesIn", t.bytes_in);
+  BSON_APPEND_INT64(&doc, "physicalBytesOut", t.bytes_out);
+  BSON_APPEND_INT64(&doc, "numSlowDNSOperations", 0);
+  BSON_APPEND_INT64(&doc, "numSlowSSLOperations", 0);
+  BSON_APPEND_INT64(&doc, "numRequests", t.requests);
+  buffers_status(&s->buffers, &doc);
+  bson_append_document_end(reply, &doc);
+}
+
+// --- the process ---
+
+static bool ping_run(struct request *r, bson_t *reply, struct error *err) {
+  return true;
+}
+
+// [8, 0, 32, 0] of "8.0.32".
+static void append_version_array(bson_t *reply) {
+  int parts[3] = {0};
+  (void)sscanf(shardlet_version, "%d.%d.%d", &parts[0], &parts[1], &parts[2]);
+  bson_t array;
+  BSON_APPEND_ARRAY_BEGIN(reply, "versionArray", &array);
+  BSON_APPEND_INT32(&array, "0", parts[0]);
+  BSON_APPEND_INT32(&array, "1", parts[1]);
+  BSON_APPEND_INT32(&array, "2", parts[2]);
+  BSON_APPEND_INT32(&array, "3", 0);
+  bson_append_array_end(reply, &array);
+}
+
+static bool build_info_run(struct request *r, bson_t *reply, struct error *err) {
+  bson_t child, *modules = arena_bson(r->op->arena);
+  BSON_APPEND_UTF8(reply, "version", shardlet_version);
+  BSON_APPEND_UTF8(reply, "gitVersion", shardlet_own_version);
+  BSON_APPEND_ARRAY(reply, "modules", modules);
+  BSON_APPEND_UTF8(reply, "allocator", "system");
+  BSON_APPEND_UTF8(reply, "javascriptEngine", "duktape");
+  BSON_APPEND_UTF8(reply, "sysInfo", "deprecated");
+  append_version_array(reply);
+  BSON_APPEND_INT32(reply, "bits", 64);
+  BSON_APPEND_BOOL(reply, "debug", false);
+  BSON_APPEND_INT32(reply, "maxBsonObjectSize", DOC_MAX_BYTES);
+  BSON_APPEND_ARRAY_BEGIN(reply, "storageEngines", &child);
+  BSON_APPEND_UTF8(&child, "0", "sqlite");
+  bson_append_array_end(reply, &child);
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "shardlet", &child);
+  BSON_APPEND_UTF8(&child, "name", "shardlet");
+  BSON_APPEND_UTF8(&child, "version", shardlet_own_version);
+  bson_append_document_end(reply, &child);
+  return true;
+}
+
+// The value in the first line of a system's file that begins with `key`, without what stands around it; "" = none.
+static const char *system_fact(struct arena *a, const char *path, const char *key) {
+  FILE *f = fopen(path, "re");
+  char line[256];
+  bool found = false;
+  while (f && !found && fgets(line, sizeof line, f)) found = !strncmp(line, key, strlen(key));
+  if (f) (void)fclose(f);
+  if (!found) return "";
+  char *value = line + strlen(key);
+  value += strspn(value, " \t:\"");
+  value[strcspn(value, "\"\n")] = 0;
+  return bson_utf8_validate(value, strlen(value), false) ? arena_strdup(a, value) : "";
+}
+
+static void append_system(const struct utsname *u, bson_t *reply) {
+  uint64_t memory = uv_get_total_memory(), limit = uv_get_constrained_memory();
+  bson_t child;
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "system", &child);
+  BSON_APPEND_DATE_TIME(&child, "currentTime", clock_wall_ms());
+  BSON_APPEND_UTF8(&child, "hostname", u->nodename);
+  BSON_APPEND_INT32(&child, "cpuAddrSize", 64);
+  BSON_APPEND_INT64(&child, "memSizeMB", (int64_t)(memory >> 20));
+  BSON_APPEND_INT64(&child, "memLimitMB", (int64_t)((limit && limit < memory ? limit : memory) >> 20));
+  BSON_APPEND_INT32(&child, "numCores", (int32_t)sysconf(_SC_NPROCESSORS_ONLN));
+  BSON_APPEND_INT32(&child, "numCoresAvailableToProcess", (int32_t)uv_available_parallelism());
+  BSON_APPEND_UTF8(&child, "cpuArch", u->machine);
+  BSON_APPEND_BOOL(&child, "numaEnabled", false);
+  bson_append_document_end(reply, &child);
+}
+
+static bool host_info_run(struct request *r, bson_t *reply, struct error *err) {
+  struct arena *a = r->op->arena;
+  struct utsname u = {0};
+  (void)uname(&u);
+  append_system(&u, reply);
+  bson_t child;
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "os", &child);
+  BSON_APPEND_UTF8(&child, "type", u.sysname);
+  BSON_APPEND_UTF8(&child, "name", system_fact(a, "/etc/os-release", "NAME="));
+  BSON_APPEND_UTF8(&child, "version", system_fact(a, "/etc/os-release", "VERSION_ID="));
+  bson_append_document_end(reply, &child);
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "extra", &child);
+  BSON_APPEND_UTF8(&child, "versionString", arena_printf(a, "%s version %s %s", u.sysname, u.release, u.version));
+  BSON_APPEND_UTF8(&child, "kernelVersion", u.release);
+  BSON_APPEND_UTF8(&child, "cpuString", system_fact(a, "/proc/cpuinfo", "model name"));
+  BSON_APPEND_UTF8(&child, "cpuFrequencyMHz", system_fact(a, "/proc/cpuinfo", "cpu MHz"));
+  BSON_APPEND_INT64(&child, "pageSize", sysconf(_SC_PAGESIZE));
+  BSON_APPEND_INT64(&child, "numPages", sysconf(_SC_PHYS_PAGES));
+  BSON_APPEND_INT64(&child, "maxOpenFiles", sysconf(_SC_OPEN_MAX));
+  bson_append_document_end(reply, &child);
+  return true;
+}
+
+static bool whats_my_uri_run(struct request *r, bson_t *reply, struct error *err) {
+  BSON_APPEND_UTF8(reply, "you", r->conn ? connection_remote(r->conn) : "");
+  return true;
+}
+
+// argv as the system has it: words with a zero byte after each.
+void command_line_append(const struct options *o, const char *role, bson_t *reply) {
+  FILE *f = fopen("/proc/self/cmdline", "re");
+  char *word = NULL;
+  size_t cap = 0;
+  bson_t argv, parsed;
+  BSON_APPEND_ARRAY_BEGIN(reply, "argv", &argv);
+  for (uint32_t n = 0; f && getdelim(&word, &cap, 0, f) > 0; n++) {
+    char text[16];
+    const char *key;
+    size_t len = bson_uint32_to_string(n, &key, text, sizeof text);
+    if (bson_utf8_validate(word, strlen(word), false)) bson_append_utf8(&argv, key, (int)len, word, -1);
+  }
+  bson_append_array_end(reply, &argv);
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "parsed", &parsed);
+  options_describe(o, &parsed);
+  if (role && !doc_has(&parsed, "sharding")) BCON_APPEND(&parsed, "sharding", "{", "clusterRole", role, "}");
+  bson_append_document_end(reply, &parsed);
+  free(word);
+  if (f) (void)fclose(f);
+}
+
+static bool shutdown_run(struct request *r, bson_t *reply, struct error *err) {
+  daemon_shutdown(r->op->loop);
+  return true;
+}
+
+static bool log_rotate_run(struct request *r, bson_t *reply, struct error *err) {
+  log_reopen();
+  return true;
+}
+
+struct rotation {
+  struct tls *tls;
+  struct error *err;
+  bool ok;
+};
+
+static void rotate(void *arg) {
+  struct rotation *x = arg;
+  x->ok = tls_rotate(x->tls, x->err);
+  OPENSSL_thread_stop(); // the pool's threads outlive the library
+}
+
+static bool rotate_certificates_run(struct request *r, bson_t *reply, struct error *err) {
+  struct rotation x = {loop_security(r->op->loop)->tls, err};
+  if (!x.tls) return true; // as MongoDB
+  op_run_in_pool(r->op, rotate, &x);
+  if (x.ok)
+    log_info("NETWORK", "Certificate rotation completed successfully", "message:s", doc_str(r->body, "message", NULL));
+  return x.ok || error_prefix(err, "The certificates stay as they were");
+}
+
+const struct command process_commands[] = {
+    {"ping", NULL, CMD_ANY_STATE | CMD_READ, ping_run, "answers"},
+    {"buildInfo", "buildinfo", CMD_ANY_STATE | CMD_READ | CMD_OP_QUERY, build_info_run, "versions"},
+    {"hostInfo", NULL, CMD_ANY_STATE | CMD_READ, host_info_run, "about the machine"},
+    {"getLog", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, get_log_run, "recent lines of the log"},
+    {"logRotate", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, log_rotate_run, "opens the log file again"},
+    {"rotateCertificates", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, rotate_certificates_run,
+     "reads the files of TLS again"},
+    {"whatsmyuri", NULL, CMD_ANY_STATE | CMD_READ, whats_my_uri_run, "the client's address as seen from here"},
+    {"shutdown", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, shutdown_run, "ends the process"},
+    {0},
+};

@@ -1,0 +1,18 @@
+// Who has sent a command: what drivers say of themselves in their first hello. A router passes it on as $client, so
+// that a shard's log, profiler and currentOp name the application, too.
+#ifndef SHARDLET_SERVICE_CLIENT_H
+#define SHARDLET_SERVICE_CLIENT_H
+
+#include "common/service/requests/command.h"
+
+// Keeps it, if this is such a hello. router: this process's host:port if it is one, else NULL.
+void client_note(const struct request *r, const char *router);
+bool client_metadata(const struct request *r, bson_t *view); // false: not known
+const char *client_application(const struct request *r);     // the appName of its connection string; NULL = none
+bool client_is_daemon(const struct request *r);              // another one of the cluster, or this one itself
+void client_pass_on(const struct request *r, bson_t *body);  // to a command for a shard
+// Append a command, or one of its fields, for people to read: $client as a document, and no secrets (secrets.h).
+void client_show_command(bson_t *to, const char *name, const bson_t *command);
+void client_show_field(bson_t *to, const bson_iter_t *field, bool carried);
+
+#endif

@@ -1,0 +1,162 @@
+// Describing operations. See current_op.h.
+#include "common/service/profiling/current_op.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "common/net/loop/work.h"
+#include "common/service/requests/known_fields.h"
+#include "common/net/loop/operation_internal.h"
+#include "common/service/profiling/client.h"
+#include "common/service/profiling/report.h"
+#include "common/service/profiling/secrets.h"
+#include "common/service/requests/guard.h"
+#include "common/query/type_names.h"
+#include "common/query/values.h"
+#include "common/service/profiling/transaction_times.h"
+#include "common/query/match/match.h"
+
+// Longer commands are shown by their first field only.
+enum { COMMAND_BYTES = 64 * 1024 };
+
+struct listing {
+  const char *host;
+  bool internal;
+  void (*transaction)(const struct request *r, bson_t *doc);
+  bson_t *array;
+  uint32_t *n;
+};
+
+static void append_request(const struct request *r, bson_t *doc) {
+  bson_t client;
+  report_subject(r, doc);
+  if (client_metadata(r, &client)) BSON_APPEND_DOCUMENT(doc, "clientMetadata", &client);
+  doc_append_num(doc, "numYields", r->effort.yields);
+  if (r->originating) {
+    bson_t cursor;
+    BSON_APPEND_DOCUMENT_BEGIN(doc, "cursor", &cursor);
+    client_show_command(&cursor, "originatingCommand", r->originating);
+    bson_append_document_end(doc, &cursor);
+  }
+  if (r->body->len <= COMMAND_BYTES) {
+    client_show_command(doc, "command", r->body);
+    return;
+  }
+  bson_t command;
+  BSON_APPEND_DOCUMENT_BEGIN(doc, "command", &command);
+  secrets_append_field(&command, &r->first, r->command->flags & CMD_SECRET);
+  BSON_APPEND_BOOL(&command, "$truncated", true);
+  bson_append_document_end(doc, &command);
+}
+
+static bool append_operation(void *ctx, struct operation *op) {
+  struct listing *l = ctx;
+  const struct request *r = operation_request(op);
+  if (op->parent || (!r && !op->about && !l->internal)) return true; // a branch is part of its parent
+  char text[16];
+  const char *key;
+  bson_t doc;
+  size_t len = bson_uint32_to_string((*l->n)++, &key, text, sizeof text);
+  int64_t us = clock_mono_us() - operation_started_us(op);
+  bson_append_document_begin(l->array, key, (int)len, &doc);
+  BSON_APPEND_UTF8(&doc, "type", "op");
+  BSON_APPEND_UTF8(&doc, "host", l->host);
+  if (r && r->conn) {
+    char desc[32];
+    (void)snprintf(desc, sizeof desc, "conn%llu", (unsigned long long)connection_id(r->conn));
+    BSON_APPEND_UTF8(&doc, "desc", desc);
+    doc_append_num(&doc, "connectionId", (int64_t)connection_id(r->conn));
+    BSON_APPEND_UTF8(&doc, "client", connection_remote(r->conn));
+  } else {
+    BSON_APPEND_UTF8(&doc, "desc", op->what);
+  }
+  BSON_APPEND_BOOL(&doc, "active", true);
+  transaction_append_wall_time(&doc, "currentOpTime", clock_wall_ms());
+  doc_append_num(&doc, "opid", (int64_t)op->id);
+  if (r && r->user) user_name_append_list(&doc, "effectiveUsers", r->user);
+  if (r && r->has_lsid) BSON_APPEND_DOCUMENT(&doc, "lsid", &r->lsid_doc);
+  BSON_APPEND_INT64(&doc, "secs_running", us / 1000000);
+  BSON_APPEND_INT64(&doc, "microsecs_running", us);
+  if (r) {
+    append_request(r, &doc);
+    l->transaction(r, &doc);
+  } else if (op->about) {
+    bson_concat(&doc, op->about);
+  } else {
+    BSON_APPEND_UTF8(&doc, "op", "none");
+  }
+  BSON_APPEND_BOOL(&doc, "waitingForLock", r && r->effort.waits_for_lock);
+  if (op->killed) BSON_APPEND_BOOL(&doc, "killPending", true);
+  bson_append_document_end(l->array, &doc);
+  return true;
+}
+
+void current_op_append(struct loop *l, const char *host, bool internal,
+                       void (*transaction)(const struct request *r, bson_t *doc), bson_t *array, uint32_t *n) {
+  operations_each(l, append_operation, &(struct listing){host, internal, transaction, array, n});
+}
+
+// {currentOp: 1, secs_running: {$gt: 3}}: fields that are no options are a filter.
+static const struct match *filter_of(struct request *r, struct error *err) {
+  bson_t *filter = arena_bson(r->op->arena);
+  bson_iter_t it;
+  bson_iter_init(&it, r->body);
+  (void)bson_iter_next(&it); // the command's name
+  while (bson_iter_next(&it)) {
+    const char *name = bson_iter_key(&it);
+    if (known_field_is_generic(name) || !strcmp(name, "$all") || !strcmp(name, "$ownOps")) continue;
+    doc_append_iter(filter, NULL, &it);
+  }
+  return match_parse_without_where(r->op->arena, filter, &(struct match_options){.budget = work_yielding(r->op)}, err);
+}
+
+bool current_op_reply(struct request *r, const bson_t *array, bson_t *reply, struct error *err) {
+  const struct match *filter = filter_of(r, err);
+  if (!filter) return false;
+  bson_t list, doc;
+  bson_iter_t it;
+  uint32_t n = 0;
+  BSON_APPEND_ARRAY_BEGIN(reply, "inprog", &list);
+  bson_iter_init(&it, array);
+  while (bson_iter_next(&it)) {
+    char text[16];
+    const char *key;
+    iter_doc(&doc, &it);
+    if (!match_doc(filter, &doc)) continue;
+    size_t len = bson_uint32_to_string(n++, &key, text, sizeof text);
+    bson_append_document(&list, key, (int)len, &doc);
+  }
+  bson_append_array_end(reply, &list);
+  return match_ok(filter, err);
+}
+
+void current_op_kill(struct request *r, int64_t id, bson_t *reply) {
+  struct operation *op = operation_find(r->op->loop, (uint64_t)id);
+  if (op && (op->about || (operation_request(op) && !op->background))) operation_kill(op, ERR_Interrupted);
+  BSON_APPEND_UTF8(reply, "info", "attempting to kill op");
+}
+
+bool current_op_check_options(const bson_value_t *options, struct error *err) {
+  static const char *const known[] = {"allUsers", "idleConnections", "idleCursors", "idleSessions",
+                                      "localOps", "truncateOps",     "backtrace",   "targetAllNodes"};
+  bson_iter_t it;
+  if (!value_is_doc(options))
+    return error_set(err, ERR_TypeMismatch, "$currentOp options must be specified in an object, but found: %s",
+                     type_name(options->value_type));
+  for (value_iter(options, &it); bson_iter_next(&it);) {
+    const char *name = bson_iter_key(&it);
+    size_t i = 0;
+    while (i < sizeof known / sizeof *known && strcmp(known[i], name) != 0) i++;
+    if (i == sizeof known / sizeof *known)
+      return error_set(err, ERR_IDLUnknownField, "BSON field '$currentOp.%s' is an unknown field.", name);
+    if (!BSON_ITER_HOLDS_BOOL(&it))
+      return error_set(err, ERR_TypeMismatch, "'%s' of $currentOp must be a boolean, but found: %s", name,
+                       type_name(bson_iter_type(&it)));
+    if (!strcmp(name, "targetAllNodes") && bson_iter_bool(&it))
+      return error_set(err, ERR_CommandNotSupported,
+                       "'targetAllNodes' of $currentOp is not supported: ask each member");
+  }
+  return true;
+}

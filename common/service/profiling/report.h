@@ -1,0 +1,24 @@
+// What is said of one command that has ended: a document of system.profile, a "Slow query" line of the log.
+#ifndef SHARDLET_SERVICE_REPORT_H
+#define SHARDLET_SERVICE_REPORT_H
+
+#include "common/service/requests/command.h"
+
+enum { REPORT_COMMAND_BYTES = 10 * 1024 }; // fields of a command that do not fit are left out
+
+struct outcome { // of writes, in documents
+  int64_t inserted, matched, modified, upserted, deleted;
+};
+void outcome_add(struct outcome *to, const struct request *r, const bson_t *reply);
+// The documents in a reply's batch, and its cursor's id. false: it has no cursor.
+bool report_batch(const bson_t *reply, int64_t *documents, int64_t *id);
+
+// op, ns, appName and planSummary: also of a command that runs still.
+void report_subject(const struct request *r, bson_t *out);
+// All of it, as system.profile has it. err NULL: it went well.
+void report_command(const struct request *r, int64_t micros, const bson_t *reply, const struct error *err, bson_t *out);
+void report_log(const struct request *r, const bson_t *report);
+// Refuses a filter on a field that no report has.
+bool report_check_filter(const bson_t *filter, struct error *err);
+
+#endif

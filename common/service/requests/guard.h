@@ -1,0 +1,18 @@
+// The interface through which dispatch calls access control. common/auth implements it.
+#ifndef SHARDLET_SERVICE_GUARD_H
+#define SHARDLET_SERVICE_GUARD_H
+
+#include "common/service/requests/command.h"
+
+// Sees every command that comes over a connection. Those that a daemon gives itself are part of one that was let in.
+struct guard {
+  // Before anything else looks at the command. Sets r->user, and may replace r->body. May yield. err: Unauthorized.
+  bool (*admit)(struct request *r, struct error *err);
+  void (*answered)(struct request *r, bson_t *reply);              // it went well; may add to the reply
+  bool (*is_open)(const struct guard *g, const struct command *c); // to who has not logged in
+};
+
+// Sets r->sent, and takes passwords and proofs out of r->body: so no handler puts them into an error.
+void request_hide_secrets(struct request *r);
+
+#endif

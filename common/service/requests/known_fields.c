@@ -1,0 +1,408 @@
+// Which fields each command takes, and of which types: of MongoDB 8.0's those that are supported here, and those that
+// handlers refuse by name with the reason.
+#include "common/service/requests/known_fields.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/buf.h"
+#include "common/bson/doc.h"
+#include "common/bson/elements.h"
+#include "common/query/pipeline/pipeline.h"
+#include "common/query/type_names.h"
+
+// Fields are words with a space between: "name", "name:types" or "name:types!" for one that must be there. Types are
+// letters: o object, a array, s string, n number, b bool or number (as MongoDB takes them), B bool, l int64, c
+// {batchSize}. A null counts as absent, unless x stands among them. What has no type here is checked by its handler.
+struct known_fields {
+  const char *command;
+  const char *fields;           // besides the generic ones; "*": others too
+  const char *statements;       // the list whose documents are checked too, or NULL
+  const char *statement_fields; // what those take
+};
+
+// Any command may carry these.
+static const char generic[] =
+    "$db lsid $clusterTime txnNumber $readPreference readConcern writeConcern maxTimeMS comment shardVersion "
+    "databaseVersion apiVersion apiStrict apiDeprecationErrors autocommit startTransaction clientOperationKey "
+    "maxTimeMSOpOnly mayBypassWriteBlocking rawData $configTime $topologyTime $audit $client $queryOptions "
+    "$replData $oplogQueryData help";
+
+static const struct known_fields commands[] = {
+    {"find",
+     "find filter:ox projection:ox sort:ox hint skip:n limit:n batchSize:n singleBatch:Bx allowDiskUse:Bx min:o "
+     "max:o returnKey:b showRecordId:b tailable:b awaitData:b oplogReplay:b collation:ox noCursorTimeout:Bx let:o "
+     "allowPartialResults:b term",
+     NULL, NULL},
+    {"aggregate",
+     "aggregate pipeline:a! explain:B allowDiskUse:b cursor:c bypassDocumentValidation:b collation:o hint let:o "
+     "needsMerge fromMongos fromRouter",
+     NULL, NULL},
+    {"count", "count query:o limit:n skip:n hint fields:o collation:o queryOptions", NULL, NULL},
+    {"distinct", "distinct key:s! query:o hint collation:o", NULL, NULL},
+    {"mapReduce",
+     "mapReduce mapreduce map! reduce! out! finalize query:o sort:o limit:n scope collation:o jsMode:b verbose:b "
+     "bypassDocumentValidation:b",
+     NULL, NULL},
+    {"insert", "insert documents ordered:b bypassDocumentValidation:b stmtId stmtIds:a bypassEmptyTsReplacement:b",
+     NULL, NULL},
+    {"update",
+     "update updates ordered:b bypassDocumentValidation:b stmtId stmtIds:a let:o bypassEmptyTsReplacement:b "
+     "allowShardKeyUpdatesWithoutFullShardKeyInQuery:b",
+     "updates", "q:o! u! c:o arrayFilters:a multi:B upsert:B collation:o hint sort:o sampleId"},
+    {"delete", "delete deletes ordered:b bypassDocumentValidation:b stmtId stmtIds:a let:o", "deletes",
+     "q:o! limit:n! collation:o hint sampleId"},
+    {"findAndModify",
+     "findAndModify findandmodify query:o fields:o sort:o hint collation:o arrayFilters:a remove:b update upsert:b "
+     "new:b bypassDocumentValidation:b bypassEmptyTsReplacement:b stmtId let:o sampleId "
+     "allowShardKeyUpdatesWithoutFullShardKeyInQuery:b",
+     NULL, NULL},
+    {"bulkWrite",
+     "bulkWrite ops nsInfo ordered:b bypassDocumentValidation:b let:o errorsOnly:b stmtId stmtIds:a cursor:c "
+     "bypassEmptyTsReplacement:b",
+     "nsInfo", "ns:s!"},
+    {"getMore", "getMore:l collection:s! batchSize:n term lastKnownCommittedOpTime", NULL, NULL},
+    {"killCursors", "killCursors cursors:a!", NULL, NULL},
+    {"explain", "explain:o! verbosity:s", NULL, NULL},
+    {"create",
+     "create capped:b size:n max:n autoIndexId idIndex:o validator:o validationLevel:s validationAction:s "
+     "indexOptionDefaults viewOn:s pipeline:a collation:o changeStreamPreAndPostImages:o timeseries:o clusteredIndex "
+     "expireAfterSeconds encryptedFields temp flags recordIdsReplicated storageEngine:o",
+     NULL, NULL},
+    {"createIndexes", "createIndexes indexes:a! v ignoreUnknownIndexOptions:b commitQuorum:sn", NULL, NULL},
+    {"dropIndexes", "dropIndexes deleteIndexes index:soa", NULL, NULL},
+    {"listIndexes", "listIndexes cursor:c includeBuildUUIDs:b includeIndexBuildInfo:b", NULL, NULL},
+    {"collMod",
+     "collMod index:o validator:o validationLevel:s validationAction:s viewOn:s pipeline:a cappedSize cappedMax "
+     "timeseries changeStreamPreAndPostImages expireAfterSeconds dryRun:b",
+     NULL, NULL},
+    {"drop", "drop", NULL, NULL},
+    {"dropDatabase", "dropDatabase", NULL, NULL},
+    {"listCollections", "listCollections cursor:c filter:o nameOnly:b authorizedCollections:b", NULL, NULL},
+    {"listDatabases", "listDatabases filter:o nameOnly:b authorizedDatabases:b", NULL, NULL},
+    {"renameCollection", "renameCollection to:s! dropTarget:b encryptedFields", NULL, NULL},
+    {"collStats", "scale:n verbose:b *", NULL, NULL},
+    {"dbStats", "scale:n freeStorage:n *", NULL, NULL},
+    {"createUser",
+     "createUser:s! pwd roles:a! customData:o mechanisms:a digestPassword:b authenticationRestrictions:a"},
+    {"updateUser", "updateUser:s! pwd roles:a customData:o mechanisms:a digestPassword:b authenticationRestrictions:a"},
+    {"createRole", "createRole:s! privileges:a! roles:a! authenticationRestrictions:a"},
+    {"updateRole", "updateRole:s! privileges:a roles:a authenticationRestrictions:a"},
+    {"grantRolesToUser", "grantRolesToUser:s! roles:a!"},
+    {"revokeRolesFromUser", "revokeRolesFromUser:s! roles:a!"},
+    {"grantRolesToRole", "grantRolesToRole:s! roles:a!"},
+    {"revokeRolesFromRole", "revokeRolesFromRole:s! roles:a!"},
+    {"grantPrivilegesToRole", "grantPrivilegesToRole:s! privileges:a!"},
+    {"revokePrivilegesFromRole", "revokePrivilegesFromRole:s! privileges:a!"},
+    {"dropUser", "dropUser:s!"},
+    {"dropRole", "dropRole:s!"},
+    {"dropAllUsersFromDatabase", "dropAllUsersFromDatabase"},
+    {"dropAllRolesFromDatabase", "dropAllRolesFromDatabase"},
+    {"_mergeAuthzCollections", "_mergeAuthzCollections tempUsersCollection:s tempRolesCollection:s db:s! drop:b"},
+    {"usersInfo",
+     "usersInfo showCredentials:b showCustomData:b showPrivileges:b showAuthenticationRestrictions:b filter:o"},
+    {"rolesInfo", "rolesInfo showBuiltinRoles:b showPrivileges:b showAuthenticationRestrictions:b"},
+    {"rotateCertificates", "rotateCertificates message:s", NULL, NULL},
+    {"fsync", "lock:b fsyncLockAcquisitionTimeoutMillis:n *", NULL, NULL},
+    {"compact", "compact force:b dryRun:b freeSpaceTargetMB:n", NULL, NULL},
+    {"dbHash", "dbHash dbhash collections:a", NULL, NULL},
+    {"setClusterParameter", "setClusterParameter:o!", NULL, NULL},
+    {"setFeatureCompatibilityVersion", "setFeatureCompatibilityVersion:s! confirm:b", NULL, NULL},
+    {"checkMetadataConsistency", "checkMetadataConsistency checkIndexes:b cursor:c", NULL, NULL},
+    {"analyzeShardKey",
+     "analyzeShardKey:s! key:o! keyCharacteristics:B readWriteDistribution:B sampleRate:n sampleSize:n *", NULL, NULL},
+    {"configureQueryAnalyzer", "configureQueryAnalyzer:s! mode:s! samplesPerSecond:n *", NULL, NULL},
+    // The sharding commands are not strict, as in MongoDB.
+    {"addShard", "addShard:s name:s *", NULL, NULL},
+    {"removeShard", "removeShard:s *", NULL, NULL},
+    {"enableSharding", "enableSharding:s primaryShard:s *", NULL, NULL},
+    {"shardCollection",
+     "shardCollection:s key:o! unique:b presplitHashedZones:b numInitialChunks:n collation:o implicitlyCreateIndex:b "
+     "enforceUniquenessCheck:b *",
+     NULL, NULL},
+    {"reshardCollection",
+     "reshardCollection:s key:o! unique:b collation:o zones:a numInitialChunks:n shardDistribution:a "
+     "forceRedistribution:b reshardingUUID collectionUUID",
+     NULL, NULL},
+    {"unshardCollection", "unshardCollection:s toShard:s", NULL, NULL},
+    {"refineCollectionShardKey", "refineCollectionShardKey:s key:o! enforceUniquenessCheck:b collectionUUID", NULL,
+     NULL},
+    {"split", "split:s find:o bounds:a middle:o *", NULL, NULL},
+    {"mergeChunks", "mergeChunks:s *", NULL, NULL},
+    {"moveChunk",
+     "moveChunk:s find:o bounds:a to:s! forceJumbo:b waitForDelete:b _waitForDelete:b secondaryThrottle:bo "
+     "_secondaryThrottle:bo *",
+     NULL, NULL},
+    {"clearJumboFlag", "clearJumboFlag:s find:o bounds:a *", NULL, NULL},
+    {"configureCollectionBalancing",
+     "configureCollectionBalancing:s chunkSize:n defragmentCollection:b enableAutoMerger:b enableBalancing:b *", NULL,
+     NULL},
+    {"setAllowMigrations", "setAllowMigrations:s allowMigrations:b! *", NULL, NULL},
+    {"balancerCollectionStatus", "balancerCollectionStatus:s *", NULL, NULL},
+    {"flushRouterConfig", "flushRouterConfig:sb *", NULL, NULL},
+    {"getShardVersion", "getShardVersion:s fullMetadata:b *", NULL, NULL},
+    {"addShardToZone", "addShardToZone:s zone:s! *", NULL, NULL},
+    {"removeShardFromZone", "removeShardFromZone:s zone:s! *", NULL, NULL},
+    {"updateZoneKeyRange", "updateZoneKeyRange:s min:o! max:o! *", NULL, NULL},
+    {"moveRange",
+     "moveRange min:o max:o toShard:s! waitForDelete:b secondaryThrottle:b forceJumbo:b _waitForDelete:b "
+     "_secondaryThrottle:b",
+     NULL, NULL},
+    {"moveCollection", "moveCollection toShard:s!", NULL, NULL},
+};
+
+const struct known_fields *known_fields_of(const char *command) {
+  for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
+    if (!strcmp(commands[i].command, command)) return &commands[i];
+  }
+  return NULL;
+}
+
+// The word of `name` in a list: NULL when it is not there. `*len`: of the whole word.
+static const char *find_word(const char *words, const char *name, size_t *len) {
+  size_t n = strcspn(name, ":! ");
+  if (!n || name[n]) return NULL;
+  for (const char *at = words; (at = strstr(at, name)); at += n) {
+    if ((at > words && at[-1] != ' ') || !strchr(":! ", at[n])) continue; // within another word; at[n] may be the end
+    *len = strcspn(at, " ");
+    return at;
+  }
+  return NULL;
+}
+
+bool known_field_is_generic(const char *field) {
+  size_t len;
+  return find_word(generic, field, &len) != NULL;
+}
+
+static uint32_t types_of(char letter) {
+  switch (letter) {
+  case 'o':
+  case 'c': return type_bit(BSON_TYPE_DOCUMENT);
+  case 'a': return type_bit(BSON_TYPE_ARRAY);
+  case 's': return type_bit(BSON_TYPE_UTF8);
+  case 'l': return type_bit(BSON_TYPE_INT64);
+  case 'x': return 0;
+  case 'n': return type_bits_number();
+  case 'b': return type_bits_number() | type_bit(BSON_TYPE_BOOL);
+  default: return type_bit(BSON_TYPE_BOOL);
+  }
+}
+
+// As MongoDB lists them.
+static const bson_type_t listed[] = {BSON_TYPE_BOOL,  BSON_TYPE_UTF8,  BSON_TYPE_DOCUMENT,   BSON_TYPE_ARRAY,
+                                     BSON_TYPE_INT64, BSON_TYPE_INT32, BSON_TYPE_DECIMAL128, BSON_TYPE_DOUBLE};
+
+static bool wrong_type(const char *where, const bson_iter_t *it, uint32_t types, struct error *err) {
+  struct buf names = {0};
+  bool several = (types & (types - 1)) != 0;
+  for (size_t i = 0; i < sizeof listed / sizeof *listed; i++) {
+    if (types & type_bit(listed[i])) buf_printf(&names, "%s%s", names.len ? ", " : "", type_name(listed[i]));
+  }
+  bool told = error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' is the wrong type '%s', expected type%s '%s%s%s'",
+                        where, bson_iter_key(it), type_name(bson_iter_type(it)), several ? "s" : "", several ? "[" : "",
+                        buf_str(&names), several ? "]" : "");
+  buf_free(&names);
+  return told;
+}
+
+bool field_below(struct error *err, const char *field, int64_t least, int64_t actual) {
+  return error_set(err, ERR_BadValue, "BSON field '%s' value must be >= %" PRId64 ", actual value '%" PRId64 "'", field,
+                   least, actual);
+}
+
+// The options of a cursor.
+static bool check_cursor(const bson_iter_t *at, struct error *err) {
+  bson_t options;
+  bson_iter_t it;
+  iter_doc(&options, at);
+  for (bool more = bson_iter_init(&it, &options); more && bson_iter_next(&it);) {
+    if (strcmp(bson_iter_key(&it), "batchSize") != 0) {
+      return error_set(err, ERR_IDLUnknownField, "BSON field 'cursor.%s' is an unknown field.", bson_iter_key(&it));
+    }
+    if (!(type_bit(bson_iter_type(&it)) & type_bits_number())) {
+      return wrong_type("cursor", &it, type_bits_number(), err);
+    }
+    if (iter_i64(&it) >= 0) continue;
+    return field_below(err, "cursor.batchSize", 0, iter_i64(&it));
+  }
+  return true;
+}
+
+// Whether the value of a field is of a type that its word allows.
+static bool check_type(const char *where, const char *word, size_t len, const bson_iter_t *it, struct error *err) {
+  const char *colon = memchr(word, ':', len);
+  bson_type_t type = bson_iter_type(it);
+  if (!colon) return true;
+  uint32_t types = 0;
+  bool null = type == BSON_TYPE_NULL || type == BSON_TYPE_UNDEFINED;
+  if (null && !memchr(colon, 'x', len - (size_t)(colon - word))) return true;
+  for (const char *at = colon + 1; at < word + len && *at != '!'; at++) types |= types_of(*at);
+  if (!(types & type_bit(type))) return wrong_type(where, it, types, err);
+  return colon[1] != 'c' || check_cursor(it, err);
+}
+
+static bool check_required(const char *where, const char *words, const bson_t *doc, struct error *err) {
+  for (const char *mark = words; (mark = strchr(mark, '!')); mark++) {
+    const char *word = mark;
+    while (word > words && word[-1] != ' ') word--;
+    bson_iter_t it;
+    size_t name = strcspn(word, ":!");
+    if (doc_get_n(doc, word, name, &it) && !BSON_ITER_HOLDS_NULL(&it)) continue;
+    return error_set(err, ERR_IDLFailedToParse, "BSON field '%s.%.*s' is missing but a required field", where,
+                     (int)name, word);
+  }
+  return true;
+}
+
+static bool check_field(const char *where, const char *words, const char *more, const bson_iter_t *it,
+                        struct error *err) {
+  size_t len;
+  const char *word = find_word(words, bson_iter_key(it), &len);
+  if (word) return check_type(where, word, len, it, err);
+  if (find_word(more, bson_iter_key(it), &len) || find_word(words, "*", &len)) return true;
+  return error_set(err, ERR_IDLUnknownField, "BSON field '%s.%s' is an unknown field.", where, bson_iter_key(it));
+}
+
+// `where`: the name of the document in messages; `more`: words of further fields, whose types do not matter here.
+static bool check_document(const char *where, const char *words, const char *more, const bson_t *doc,
+                           struct error *err) {
+  bson_iter_t it;
+  for (struct elements e = elements_of(doc); elements_next(&e);) {
+    // Drivers send these with every command, and no command has them for its own.
+    const char *name = elements_name(&e);
+    if (more == generic && *name == '$' && (!strcmp(name, "$db") || !strcmp(name, "$clusterTime"))) continue;
+    if (elements_iter(&e, &it) && !check_field(where, words, more, &it, err)) return false;
+  }
+  return check_required(where, words, doc, err);
+}
+
+// What of findAndModify does not go together.
+static bool check_modify(const bson_t *body, struct error *err) {
+  bool removes = doc_bool(body, "remove", false), updates = doc_has(body, "update");
+  const char *why = NULL;
+  if (removes && updates) why = "Cannot specify both an update and remove=true";
+  if (!removes && !updates) why = "Either an update or remove=true must be specified";
+  if (removes && doc_bool(body, "upsert", false)) why = "Cannot specify both upsert=true and remove=true";
+  if (removes && doc_bool(body, "new", false)) {
+    why = "Cannot specify both new=true and remove=true; 'remove' always returns the deleted document";
+  }
+  return !why || error_set(err, ERR_FailedToParse, "%s", why);
+}
+
+static bool check_cursor_ids(const bson_t *body, struct error *err) {
+  bson_t ids;
+  bson_iter_t it;
+  for (bool more = doc_doc(body, "cursors", &ids) && bson_iter_init(&it, &ids); more && bson_iter_next(&it);)
+    if (!BSON_ITER_HOLDS_INT64(&it)) return wrong_type("killCursors.cursors", &it, type_bit(BSON_TYPE_INT64), err);
+  return true;
+}
+
+// What MongoDB calls the command's document in messages.
+static const char *called(const struct known_fields *k) {
+  if (!strcmp(k->command, "find")) return "FindCommandRequest";
+  return strcmp(k->command, "distinct") != 0 ? k->command : "distinctCommandRequest";
+}
+
+static bool check_body(const struct known_fields *k, const bson_t *body, struct error *err) {
+  if (!check_document(called(k), k->fields, generic, body, err)) return false;
+  if (!strcmp(k->command, "killCursors")) return check_cursor_ids(body, err);
+  return strcmp(k->command, "findAndModify") != 0 || check_modify(body, err);
+}
+
+// The form of an update's pipeline; what its stages say is judged with the statement.
+static bool check_pipeline(const bson_t *stages, struct error *err) {
+  bson_iter_t it, stage;
+  for (bson_iter_init(&it, stages); bson_iter_next(&it);) {
+    if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {
+      return error_set(err, ERR_TypeMismatch, "Each element of the 'pipeline' array must be an object");
+    }
+    bool one = bson_iter_recurse(&it, &stage) && bson_iter_next(&stage);
+    const char *name = one ? bson_iter_key(&stage) : "";
+    if (one && !pipeline_knows_stage(name)) {
+      return error_set(err, 40324, "Unrecognized pipeline stage name: '%s'", name);
+    }
+    if (one && !bson_iter_next(&stage)) continue;
+    return error_set(err, 40323, "A pipeline stage specification object must contain exactly one field.");
+  }
+  return true;
+}
+
+static bool check_array_filters(const bson_t *filters, struct error *err) {
+  bson_iter_t it;
+  for (bson_iter_init(&it, filters); bson_iter_next(&it);) {
+    if (!BSON_ITER_HOLDS_DOCUMENT(&it))
+      return wrong_type("update.updates.arrayFilters", &it, type_bit(BSON_TYPE_DOCUMENT), err);
+  }
+  return true;
+}
+
+// Values that make the whole command fail, not only their statement.
+static bool check_values(const struct known_fields *k, const bson_t *doc, struct error *err) {
+  bson_iter_t it;
+  if (!strcmp(k->command, "delete") && doc_get(doc, "limit", &it) && iter_i64(&it) != 0 && iter_i64(&it) != 1) {
+    return error_set(err, ERR_FailedToParse, "The limit field in delete objects must be 0 or 1. Got %lld",
+                     (long long)iter_i64(&it));
+  }
+  if (!strcmp(k->command, "update") && doc_get(doc, "u", &it) && !BSON_ITER_HOLDS_DOCUMENT(&it) &&
+      !BSON_ITER_HOLDS_ARRAY(&it)) {
+    return error_set(err, ERR_FailedToParse, "Update argument must be either an object or an array");
+  }
+  bson_t list;
+  if (strcmp(k->command, "update") != 0) return true;
+  if (doc_get(doc, "u", &it) && BSON_ITER_HOLDS_ARRAY(&it)) {
+    iter_doc(&list, &it);
+    if (!check_pipeline(&list, err)) return false;
+  }
+  if (!doc_get(doc, "arrayFilters", &it) || !BSON_ITER_HOLDS_ARRAY(&it)) return true;
+  iter_doc(&list, &it);
+  return check_array_filters(&list, err);
+}
+
+static bool check_statement(const struct known_fields *k, const bson_t *doc, struct error *err) {
+  char where[64];
+  (void)stpcpy(stpcpy(stpcpy(where, k->command), "."), k->statements); // both are of the table above
+  return check_document(where, k->statement_fields, "", doc, err) && check_values(k, doc, err);
+}
+
+static bool check_statements(const struct known_fields *k, const struct request *r, struct error *err) {
+  struct documents docs;
+  bson_t doc;
+  struct error missing; // that there is such a list is for the handler to say
+  if (!request_documents(r, k->statements, &docs, &missing)) return true;
+  while (documents_next(&docs, &doc)) {
+    if (!check_statement(k, &doc, err)) return false;
+  }
+  return true;
+}
+
+// explain: its verbosity, and the command inside, which is held to its own fields.
+static bool check_explained(const struct request *r, struct error *err) {
+  bson_t inner, list, doc;
+  bson_iter_t it;
+  const char *verbosity = doc_str(r->body, "verbosity", "queryPlanner");
+  if (strcmp(verbosity, "queryPlanner") != 0 && strcmp(verbosity, "executionStats") != 0 &&
+      strcmp(verbosity, "allPlansExecution") != 0) {
+    return error_set(err, ERR_BadValue, "Enumeration value '%s' for field 'explain.verbosity' is not a valid value.",
+                     verbosity);
+  }
+  if (!doc_doc(r->body, "explain", &inner) || !bson_iter_init(&it, &inner) || !bson_iter_next(&it)) return true;
+  const struct known_fields *k = known_fields_of(bson_iter_key(&it));
+  if (!k) return true;
+  if (!check_body(k, &inner, err)) return false;
+  bool more = k->statements && doc_doc(&inner, k->statements, &list) && bson_iter_init(&it, &list);
+  while (more && bson_iter_next(&it)) {
+    if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue; // for the handler to refuse
+    iter_doc(&doc, &it);
+    if (!check_statement(k, &doc, err)) return false;
+  }
+  return true;
+}
+
+bool known_fields_check(const struct known_fields *k, const struct request *r, struct error *err) {
+  if (!k || r->has_shard_version || r->has_database_version) return true;
+  if (!check_body(k, r->body, err)) return false;
+  if (k->statements && !check_statements(k, r, err)) return false;
+  return strcmp(k->command, "explain") != 0 || check_explained(r, err);
+}

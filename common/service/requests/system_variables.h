@@ -1,0 +1,14 @@
+// $$CLUSTER_TIME and $$USER_ROLES. A daemon writes them into the `let` of a command that mentions them, with which they
+// go wherever variables do. A read of a view is such a command, once the view is resolved.
+//
+// The time is that of the daemon that the client has asked. The roles are written anew by each, whatever `let` says:
+// views hide documents by them.
+#ifndef SHARDLET_SERVICE_SYSTEM_VARIABLES_H
+#define SHARDLET_SERVICE_SYSTEM_VARIABLES_H
+
+#include "common/net/cluster_time.h"
+#include "common/service/requests/command.h"
+
+void system_variables_bind(struct request *r, const struct cluster_clock *clock); // may replace r->body
+
+#endif

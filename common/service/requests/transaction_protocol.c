@@ -1,0 +1,22 @@
+// Transactions as clients, routers and members speak of them.
+#include "common/service/requests/transaction_protocol.h"
+
+bool transaction_is_undone(int32_t code) {
+  return code == ERR_NoSuchTransaction || code == ERR_WriteConflict;
+}
+
+static bool is_conflict(int32_t code) {
+  return code == ERR_LockTimeout || code == ERR_PreparedTransactionInProgress || code == ERR_SnapshotTooOld ||
+         code == ERR_SnapshotUnavailable || code == ERR_MigrationConflict || code == ERR_StaleChunkHistory ||
+         error_is_stale(code);
+}
+
+const char *transaction_error_label(const struct command *c, int32_t code) {
+  static const char transient[] = "TransientTransactionError";
+  bool ends = c->flags & CMD_ENDS_TRANSACTION;
+  if (transaction_is_undone(code)) return transient;
+  // invariant: after a commit "transient" is said only of what surely was not committed, and will not be.
+  if (is_conflict(code)) return ends ? "RetryableWriteError" : transient;
+  if (!error_is_retriable(code) && code != ERR_FailedToSatisfyReadPreference) return NULL;
+  return ends ? "RetryableWriteError" : transient;
+}

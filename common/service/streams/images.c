@@ -1,0 +1,138 @@
+// Looking documents up, and missing their images. See images.h.
+#include "common/service/streams/images.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/net/loop/operation_internal.h"
+#include "common/query/pipeline/dependencies.h"
+
+struct event_images {
+  struct dispatcher *dispatcher;
+  const struct stream_spec *spec;
+  const bson_t *read_preference; // NULL: none
+  struct match *wanted;          // what the leading $match stages ask of an event's other fields
+};
+
+// --- which events are wanted ---
+
+static bool needs_images(const struct stream_spec *s, struct arena *a, bson_iter_t *condition) {
+  struct dependencies d = {.arena = a};
+  depend_on_condition(&d, bson_iter_key(condition), bson_iter_value(condition));
+  for (size_t i = 0; i < d.n; i++)
+    if ((s->after != IMAGES_OFF && path_begins(d.paths[i], "fullDocument")) ||
+        (s->before != IMAGES_OFF && path_begins(d.paths[i], "fullDocumentBeforeChange")))
+      return true;
+  return d.whole || d.unsteady;
+}
+
+static void add_conditions(const struct stream_spec *s, struct arena *a, const bson_iter_t *filter, bson_t *out) {
+  bson_iter_t it, each;
+  for (bool more = bson_iter_recurse(filter, &it); more && bson_iter_next(&it);) {
+    if (!needs_images(s, a, &it))
+      doc_append_iter(out, NULL, &it);
+    else if (strcmp(bson_iter_key(&it), "$and") == 0 && bson_iter_recurse(&it, &each))
+      while (bson_iter_next(&each)) add_conditions(s, a, &each, out);
+  }
+}
+
+struct event_images *event_images_new(const struct request *r, struct arena *a, struct dispatcher *d,
+                                      const struct stream_spec *spec, const bson_t *stages,
+                                      const struct match_options *o, struct error *err) {
+  struct event_images *x = arena_alloc(a, sizeof *x);
+  bson_t preference, *filter = arena_bson(a);
+  bson_iter_t it, stage;
+  bool more = bson_iter_init(&it, stages) && bson_iter_next(&it);
+  while (more && bson_iter_next(&it) && bson_iter_recurse(&it, &stage) && bson_iter_find(&stage, "$match"))
+    add_conditions(spec, r->op->arena, &stage, filter);
+  *x = (struct event_images){.dispatcher = d, .spec = spec, .wanted = match_parse(a, filter, o, err)};
+  if (doc_doc(r->body, "$readPreference", &preference)) x->read_preference = doc_copy(a, &preference);
+  return x->wanted ? x : NULL;
+}
+
+// --- the document as it is now ---
+
+struct lookup {
+  const struct event_images *x;
+  struct arena *arena;
+  const char *db, *collection;
+  bson_t *body, *reply;
+  struct error *err;
+  bool ok;
+};
+
+// In a fiber of its own, as a command of its own.
+static void run_command(struct operation *op, size_t i, void *ctx) {
+  struct lookup *l = ctx;
+  struct error err = {0};
+  l->ok = dispatch_local(l->x->dispatcher, op, l->db, l->body, l->reply, &err);
+  if (!l->ok) error_copy(l->err, &err, l->arena);
+}
+
+// NULL: the command finds nothing, or fails.
+static const bson_t *first_result(struct operation *op, struct lookup *l) {
+  bson_iter_t it, found;
+  l->reply = arena_bson(l->arena);
+  if (l->x->read_preference) BSON_APPEND_DOCUMENT(l->body, "$readPreference", l->x->read_preference);
+  op_apart(op, 1, run_command, l);
+  if (!l->ok || !bson_iter_init(&it, l->reply) || !bson_iter_find_descendant(&it, "cursor.firstBatch.0", &found))
+    return NULL;
+  bson_t doc;
+  iter_doc(&doc, &found);
+  return doc_copy(l->arena, &doc);
+}
+
+static bool has_uuid(struct operation *op, struct lookup *l, const uint8_t uuid[16]) {
+  l->body = arena_bson(l->arena);
+  BCON_APPEND(l->body, "listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(l->collection), "info.uuid",
+              BCON_BIN(BSON_SUBTYPE_UUID, uuid, 16), "}");
+  return first_result(op, l) != NULL;
+}
+
+static const bson_t *look_up(struct operation *op, struct lookup *l, const bson_t *event) {
+  bson_t ns, key, concern;
+  uint64_t ts;
+  uint8_t uuid[16];
+  if (!doc_doc(event, "ns", &ns) || !doc_doc(event, "documentKey", &key) || !doc_timestamp(event, "clusterTime", &ts))
+    return NULL;
+  l->db = doc_str(&ns, "db", "");
+  l->collection = doc_str(&ns, "coll", "");
+  l->body = arena_bson(l->arena);
+  BCON_APPEND(l->body, "find", BCON_UTF8(l->collection), "filter", BCON_DOCUMENT(&key), "limit", BCON_INT32(1),
+              "singleBatch", BCON_BOOL(true));
+  BSON_APPEND_DOCUMENT_BEGIN(l->body, "readConcern", &concern);
+  BSON_APPEND_UTF8(&concern, "level", "majority");
+  doc_append_ts(&concern, "afterClusterTime", ts);
+  bson_append_document_end(l->body, &concern);
+  const bson_t *doc = first_result(op, l);
+  return doc && (!doc_uuid(event, STREAM_UUID, uuid) || has_uuid(op, l, uuid)) ? doc : NULL;
+}
+
+// fullDocument stands before ns.
+static const bson_t *with_document(struct arena *a, const bson_t *event, const bson_t *doc) {
+  bson_t *out = arena_bson(a);
+  bson_iter_t it;
+  for (bson_iter_init(&it, event); bson_iter_next(&it);) {
+    if (strcmp(bson_iter_key(&it), "ns") == 0 && doc)
+      BSON_APPEND_DOCUMENT(out, "fullDocument", doc);
+    else if (strcmp(bson_iter_key(&it), "ns") == 0)
+      BSON_APPEND_NULL(out, "fullDocument");
+    if (strcmp(bson_iter_key(&it), STREAM_UUID) != 0) doc_append_iter(out, NULL, &it);
+  }
+  return out;
+}
+
+bool event_images_add(struct operation *op, const struct event_images *x, struct arena *a, const bson_t **event,
+                      struct error *err) {
+  const char *lacks = doc_str(*event, STREAM_LACKS, NULL);
+  if (!lacks && (x->spec->after != IMAGES_LOOKUP || strcmp(doc_str(*event, "operationType", ""), "update") != 0))
+    return true;
+  if (!match_doc(x->wanted, *event)) {
+    *event = NULL;
+    return match_ok(x->wanted, err);
+  }
+  if (lacks) return error_set(err, ERR_NoMatchingDocument, "%s", lacks);
+  struct lookup l = {.x = x, .arena = a, .err = err, .ok = true};
+  *event = with_document(a, *event, look_up(op, &l, *event));
+  return l.ok;
+}

@@ -1,0 +1,37 @@
+// See disk_space.h.
+#include "common/store/files/disk_space.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <sys/statvfs.h>
+#include <unistd.h>
+
+#include "common/base/log.h"
+
+enum { AGAIN_US = 100000 };
+
+uint64_t room_left(const char *path) {
+  struct statvfs v;
+  return statvfs(path, &v) == 0 ? (uint64_t)v.f_bavail * v.f_frsize : UINT64_MAX;
+}
+
+static bool finds_no_room(int (*attempt)(void *arg), void *arg, int *result) {
+  errno = 0;
+  *result = attempt(arg);
+  return *result && (errno == ENOSPC || errno == EDQUOT);
+}
+
+int room_await(const char *path, int (*attempt)(void *arg), void *arg) {
+  static const int endings[] = {SIGTERM, SIGINT};
+  int result;
+  if (!finds_no_room(attempt, arg, &result)) return result;
+  struct sigaction at_once = {.sa_handler = SIG_DFL}, before[2];
+  bool silent = gettid() == getpid(); // the loop hears no signal either
+  log_error("STORAGE", "The disk is full: a write waits until there is room", "path:s answersMeanwhile:o", path,
+            !silent);
+  for (size_t i = 0; silent && i < 2; i++) (void)sigaction(endings[i], &at_once, &before[i]);
+  while (finds_no_room(attempt, arg, &result)) (void)usleep(AGAIN_US);
+  for (size_t i = 0; silent && i < 2; i++) (void)sigaction(endings[i], &before[i], NULL);
+  log_info("STORAGE", "The write that waited for room has ended", "path:s", path);
+  return result;
+}

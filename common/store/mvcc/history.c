@@ -1,0 +1,134 @@
+// A list of segments that records are added to; the oldest segment goes, and its memory becomes the newest.
+#include "common/store/mvcc/history.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/buf.h"
+
+enum { SEGMENT = 1 << 20, USUAL_BYTES = 32 << 20, MOST_BYTES = 128 << 20 };
+
+struct history_segment {
+  size_t used, cap;
+  uint64_t last_ts; // the highest of its records
+  _Alignas(8) uint8_t data[];
+};
+
+static size_t record_size(const struct old_version *o) {
+  return sizeof *o + ((o->len + 7U) & ~7U);
+}
+
+void history_free(struct history *h) {
+  for (size_t i = 0; i < h->n; i++) free(h->list[i]);
+  free(h->list);
+  for (struct history_reader *r = h->readers; r; r = r->next) r->lost = true;
+  h->list = NULL;
+  h->n = h->cap = h->bytes = 0;
+}
+
+void history_begin(struct history *h, uint64_t since) {
+  uint64_t next = h->first + h->n;
+  history_free(h);
+  h->first = next;
+  h->since = since;
+  h->on = true;
+}
+
+static bool is_needed(const struct history *h) { // the oldest segment
+  for (const struct history_reader *r = h->readers; r; r = r->next)
+    if (!r->lost && r->from.segment <= h->first) return true;
+  return false;
+}
+
+static struct history_segment *take_oldest(struct history *h) {
+  struct history_segment *s = h->list[0];
+  for (struct history_reader *r = h->readers; r; r = r->next) r->lost = r->lost || r->from.segment <= h->first;
+  if (s->last_ts > h->since) h->since = s->last_ts;
+  memmove(h->list, h->list + 1, --h->n * sizeof(struct history_segment *));
+  h->first++;
+  h->bytes -= s->cap;
+  return s;
+}
+
+static struct history_segment *add_segment(struct history *h, size_t need) {
+  size_t cap = need > SEGMENT ? need : SEGMENT;
+  struct history_segment *s = NULL;
+  while (h->n && h->bytes + cap > (is_needed(h) ? MOST_BYTES : USUAL_BYTES)) {
+    free(s);
+    s = take_oldest(h);
+  }
+  if (s && s->cap < need) {
+    free(s);
+    s = NULL;
+  }
+  if (!s) {
+    s = malloc(sizeof *s + cap);
+    if (!s) abort();
+    s->cap = cap;
+  }
+  s->used = 0;
+  s->last_ts = 0;
+  h->bytes += s->cap;
+  h->list = array_grow(h->list, &h->cap, h->n + 1, sizeof(struct history_segment *));
+  h->list[h->n++] = s;
+  return s;
+}
+
+void history_add(struct history *h, uint64_t ts, uint32_t collection, int64_t rid, const bson_t *old) {
+  struct old_version o = {.ts = ts, .rid = rid, .collection = collection, .len = old ? old->len : 0};
+  size_t size = record_size(&o);
+  struct history_segment *s = h->n ? h->list[h->n - 1] : NULL;
+  if (!s || s->cap - s->used < size) s = add_segment(h, size);
+  memcpy(s->data + s->used, &o, sizeof o);
+  if (old) memcpy(s->data + s->used + sizeof o, bson_get_data(old), old->len);
+  s->used += size;
+  if (ts > s->last_ts) s->last_ts = ts;
+}
+
+void history_trim(struct history *h, uint64_t ts) {
+  while (h->n && h->list[0]->last_ts < ts && !is_needed(h)) free(take_oldest(h));
+}
+
+static struct history_place end_of(const struct history *h) {
+  if (!h->n) return (struct history_place){.segment = h->first};
+  return (struct history_place){.segment = h->first + h->n - 1, .at = h->list[h->n - 1]->used};
+}
+
+bool history_open(struct history *h, uint64_t ts, struct history_reader *r) {
+  if (!h->on || (ts && ts < h->since)) return false;
+  *r = (struct history_reader){.from = end_of(h)};
+  // Times only grow from segment to segment, but for those of transactions that were prepared: all newer ones count.
+  for (size_t i = 0; ts && i < h->n; i++) {
+    if (h->list[i]->last_ts <= ts) continue;
+    r->from = (struct history_place){.segment = h->first + i};
+    break;
+  }
+  r->next = h->readers;
+  if (r->next) r->next->prev = r;
+  h->readers = r;
+  return true;
+}
+
+void history_close(struct history *h, struct history_reader *r) {
+  if (h->readers != r && !r->prev) return;
+  if (r->next) r->next->prev = r->prev;
+  if (r->prev)
+    r->prev->next = r->next;
+  else
+    h->readers = r->next;
+  r->next = r->prev = NULL;
+}
+
+const struct old_version *history_next(const struct history *h, struct history_place *at) {
+  while (at->segment < h->first + h->n) {
+    const struct history_segment *s = h->list[at->segment - h->first];
+    if (at->at < s->used) {
+      const struct old_version *o = (const struct old_version *)(s->data + at->at);
+      at->at += record_size(o);
+      return o;
+    }
+    if (at->segment + 1 == h->first + h->n) break; // more may be added to it
+    *at = (struct history_place){.segment = at->segment + 1};
+  }
+  return NULL;
+}

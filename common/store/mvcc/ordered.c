@@ -1,0 +1,73 @@
+#include "common/store/mvcc/ordered.h"
+
+enum { LEVELS = 16 };
+
+struct node {
+  struct ordered_row row;
+  struct node *next[]; // as many as its height
+};
+
+struct ordered {
+  struct arena *arena;
+  uint64_t random;
+  struct node *first[LEVELS];
+};
+
+struct ordered *ordered_new(struct arena *a) {
+  struct ordered *o = arena_zalloc(a, sizeof *o);
+  o->arena = a;
+  o->random = UINT64_C(0x9E3779B97F4A7C15);
+  return o;
+}
+
+static int height_of_next(struct ordered *o) { // one in four has another level
+  o->random ^= o->random << 13;
+  o->random ^= o->random >> 7;
+  o->random ^= o->random << 17;
+  int height = 1;
+  for (uint64_t bits = o->random >> 20; height < LEVELS && !(bits & 3); bits >>= 2) height++;
+  return height;
+}
+
+static int compare(const struct ordered_row *row, struct key key, int64_t rid) {
+  int order = key_compare(row->key, key);
+  return order ? order : (row->rid > rid) - (row->rid < rid);
+}
+
+// links[i]: where level i goes on at the place. Returns the last node before it, NULL = none.
+static const struct node *descend(const struct ordered *o, struct key key, int64_t rid, struct node *const **links) {
+  const struct node *before = NULL;
+  for (int level = LEVELS - 1; level >= 0; level--) {
+    struct node *const *link = before ? &before->next[level] : &o->first[level];
+    while (*link && compare(&(*link)->row, key, rid) < 0) {
+      before = *link;
+      link = &before->next[level];
+    }
+    links[level] = link;
+  }
+  return before;
+}
+
+void ordered_put(struct ordered *o, struct key key, int64_t rid, const void *value) {
+  struct node *const *links[LEVELS];
+  (void)descend(o, key, rid, links);
+  struct node *there = *links[0];
+  if (there && compare(&there->row, key, rid) == 0) {
+    there->row.value = value;
+    return;
+  }
+  int height = height_of_next(o);
+  struct node *n = arena_alloc(o->arena, sizeof *n + (size_t)height * sizeof(struct node *));
+  n->row = (struct ordered_row){key, rid, value};
+  for (int level = 0; level < height; level++) {
+    n->next[level] = *links[level];
+    *(struct node **)links[level] = n;
+  }
+}
+
+const struct ordered_row *ordered_find(const struct ordered *o, struct key key, int64_t rid, bool backward) {
+  struct node *const *links[LEVELS];
+  const struct node *before = descend(o, key, rid, links), *at = *links[0];
+  if (!backward || (at && compare(&at->row, key, rid) == 0)) return at ? &at->row : NULL;
+  return before ? &before->row : NULL;
+}

@@ -1,0 +1,230 @@
+// A view's versions. Of several records of a document the first one after the view's time has what it was then.
+#include "common/store/mvcc/view.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/store/mvcc/view_internal.h"
+
+// --- the view ---
+
+void view_end(struct view *v) {
+  if (v->closed) return;
+  v->closed = true;
+  history_close(&v->store->history, &v->reader);
+}
+
+static bool free_part(void *ctx, const void *key, size_t len, void *value) {
+  map_free(((struct view_collection *)value)->by_rid, NULL);
+  return true;
+}
+
+static void free_view(void *arg) {
+  struct view *v = arg;
+  view_end(v);
+  map_each(v->collections, free_part, NULL);
+  map_free(v->collections, NULL);
+}
+
+static bool too_old(struct error *err) {
+  return error_set(err, ERR_SnapshotTooOld, "Read timestamp is older than the oldest available timestamp.");
+}
+
+struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct error *err) {
+  struct view *v = arena_zalloc(a, sizeof *v);
+  v->arena = a;
+  v->store = s;
+  v->time = time ? time : s->last_ts;
+  v->of_now = !time;
+  // A store whose files had nothing at start has no end of its replay.
+  if (!s->history.on) history_begin(&s->history, s->last_ts);
+  if (!history_open(&s->history, time, &v->reader)) {
+    too_old(err);
+    return NULL;
+  }
+  v->collections = map_new();
+  arena_on_free(a, free_view, v);
+  return v;
+}
+
+void view_of_transaction(struct view *v) {
+  v->of_transaction = true;
+}
+
+uint64_t view_time(const struct view *v) {
+  return v->time;
+}
+
+size_t view_bytes(const struct view *v) {
+  return v->bytes;
+}
+
+bool view_lost(struct view *v, struct error *err) {
+  return v->reader.lost && !too_old(err);
+}
+
+bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err) {
+  if (view_lost(v, err)) return false;
+  uint64_t changed = (uint64_t)(uintptr_t)map_gets(v->store->names, ns);
+  if (c && core_of(c)->adopted > v->time)
+    return error_set(err, v->of_transaction ? ERR_MigrationConflict : ERR_SnapshotUnavailable,
+                     "A chunk of %s has moved since timestamp: Timestamp(%u, %u)", ns, (unsigned)(v->time >> 32),
+                     (unsigned)v->time);
+  if (changed <= v->time) return true;
+  return error_set(err, ERR_SnapshotUnavailable,
+                   "Unable to read from a snapshot due to pending collection catalog changes to collection '%s'; "
+                   "please retry the operation.",
+                   ns);
+}
+
+// --- versions ---
+
+static struct version *add_version(struct view *v, struct view_collection *p, int64_t rid, const bson_t *doc) {
+  struct version *x = arena_alloc(v->arena, sizeof *x);
+  *x = (struct version){.doc = doc, .rid = rid};
+  (void)map_put(p->by_rid, &rid, sizeof rid, x);
+  p->versions = arena_grow(v->arena, p->versions, p->n, &p->cap, sizeof(struct version *));
+  p->versions[p->n++] = x;
+  v->bytes += sizeof *x + (doc ? doc->len : 0);
+  return x;
+}
+
+static void catch_up(struct view *v, struct view_collection *p) {
+  const struct old_version *o;
+  while ((o = history_next(&v->store->history, &p->seen))) {
+    if (o->collection != p->number || (!v->of_now && o->ts <= v->time) || map_get(p->by_rid, &o->rid, sizeof o->rid))
+      continue;
+    add_version(v, p, o->rid, o->len ? arena_bson_copy(v->arena, old_version_bytes(o), o->len) : NULL);
+  }
+}
+
+struct view_collection *view_part(struct view *v, const struct collection *c) {
+  uint32_t number = core_of(c)->number;
+  if (!core_has_history(core_of(c)) || v->reader.lost) return NULL;
+  struct view_collection *p = map_get(v->collections, &number, sizeof number);
+  if (!p) {
+    p = arena_zalloc(v->arena, sizeof *p);
+    *p = (struct view_collection){.number = number, .seen = v->reader.from, .by_rid = map_new()};
+    (void)map_put(v->collections, &number, sizeof number, p);
+  }
+  catch_up(v, p);
+  return p;
+}
+
+void view_put(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
+  struct view_collection *p = view_part(v, c);
+  if (!p) return;
+  const bson_t *kept = doc ? arena_bson_copy(v->arena, bson_get_data(doc), doc->len) : NULL;
+  struct version *x = add_version(v, p, rid, kept);
+  x->file = file;
+  x->own = true;
+}
+
+bool view_changed(struct view *v, struct collection *c, int64_t rid) {
+  const struct version *x = version_of(view_part(v, c), rid);
+  return x && !x->own;
+}
+
+bool view_wrote(struct view *v, const struct collection *c, int64_t rid) {
+  const struct version *x = version_of(view_part(v, c), rid);
+  return x && x->own;
+}
+
+// --- their rows in an index ---
+
+static struct view_index *new_index(struct view *v, struct view_collection *p, const struct index *i) {
+  struct view_index *x = arena_zalloc(v->arena, sizeof *x);
+  x->next = p->indexes;
+  p->indexes = x;
+  x->rows = ordered_new(v->arena);
+  x->by_rid = !i;
+  if (!i) return x;
+  x->id = i->id;
+  (void)index_form_read(v->arena, doc_copy(v->arena, i->spec), &x->form, NULL);
+  return x;
+}
+
+static void add_rows(struct view *v, struct view_index *x, const struct version *version) {
+  if (!version->doc) return;
+  if (x->by_rid) {
+    ordered_put(x->rows, (struct key){0}, version->rid, version);
+    return;
+  }
+  struct index_keys keys;
+  struct error err = {0};
+  if (!index_form_keys(v->arena, &x->form, version->doc, &keys, &err)) {
+    x->failed = err.code;
+    return;
+  }
+  x->multikey = x->multikey || keys.multikey;
+  key_traits_add(&x->traits, &keys.traits);
+  for (size_t k = 0; k < keys.n; k++) ordered_put(x->rows, keys.keys[k], version->rid, version);
+}
+
+struct view_index *view_rows(struct view *v, struct view_collection *p, const struct index *i) {
+  struct view_index *x = p->indexes;
+  while (x && (x->by_rid != !i || (i && x->id != i->id))) x = x->next;
+  if (!x) x = new_index(v, p, i);
+  while (x->done < p->n) add_rows(v, x, p->versions[x->done++]);
+  return x;
+}
+
+bool view_multikey(struct view *v, const struct collection *c, const struct index *i) {
+  struct view_collection *p = i->multikey ? NULL : view_part(v, c);
+  return i->multikey || (p && p->n && view_rows(v, p, i)->multikey);
+}
+
+void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to) {
+  struct view_collection *p = view_part(v, c);
+  if (p && p->n) key_traits_add(to, &view_rows(v, p, i)->traits);
+}
+
+// --- single documents ---
+
+static const struct version *version_with(struct view *v, struct view_collection *p, const struct index *i,
+                                          struct key key) {
+  if (!p || !p->n) return NULL;
+  const struct ordered *rows = view_rows(v, p, i)->rows;
+  const struct ordered_row *row = ordered_find(rows, key, INT64_MIN, false);
+  while (row && key_compare(row->key, key) == 0) {
+    if (version_of(p, row->rid) == row->value) return row->value;
+    row = ordered_find(rows, key, row->rid + 1, false);
+  }
+  return NULL;
+}
+
+bool view_find_id(struct view *v, struct collection *c, struct arena *a, const bson_value_t *id, uint32_t *file,
+                  int64_t *rid, const bson_t **doc) {
+  __attribute__((cleanup(buf_cleanup))) struct buf encoded = {0};
+  struct view_collection *p = view_part(v, c);
+  if (p && p->n) {
+    key_append_by(c->indexes[0]->form->collation, &encoded, id, false);
+    const struct version *x = version_with(v, p, c->indexes[0], (struct key){encoded.data, encoded.len});
+    if (x) {
+      if (file) *file = x->file;
+      if (rid) *rid = x->rid;
+      if (doc) *doc = x->doc;
+      return true;
+    }
+  }
+  int64_t at;
+  if (!store_find_id(c, a, id, file, &at, doc) || version_of(p, at)) return false;
+  if (rid) *rid = at;
+  return true;
+}
+
+bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t file, int64_t rid,
+                   const bson_t **doc) {
+  const struct version *x = version_of(view_part(v, c), rid);
+  if (!x) return store_find_rid(c, a, file, rid, doc);
+  if (doc) *doc = x->doc;
+  return x->doc != NULL;
+}
+
+bool view_find_unique(struct view *v, struct collection *c, const struct index *i, struct key key, int64_t *rid) {
+  struct view_collection *p = view_part(v, c);
+  const struct version *x = version_with(v, p, i, key);
+  uint32_t file;
+  if (x) *rid = x->rid;
+  return x || (store_find_unique(c, i, key, &file, rid) && !version_of(p, *rid));
+}

@@ -1,0 +1,377 @@
+// What there is to try. Each demonstration is ordinary commands on the real cluster, in collections of its own with
+// ranges of 1 MB; the page tells what it sees of them as it would of anybody's.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "mongos/routing/routing_cache.h"
+#include "mongos/live_view/internal.h"
+#include "mongos/live_view/json.h"
+
+enum {
+  ORDERS = 20000,
+  BATCH = 1000,
+  CUSTOMERS = 600,
+  RANGE = 100, // customers, at first
+  RANGES = 6,
+  NOTE_BYTES = 60,
+  FILLING = 5000, // orders with which a range is past its size
+  CLIMB_MS = 8000,
+  SEEN_MS = 600, // until the page has been told what changed
+};
+
+struct demo {
+  struct view *view;
+  const struct demonstration *what;
+};
+
+// --- commands ---
+
+#define RUN(db, ...) demo_command(op, v, db, NULL, err, __VA_ARGS__)
+
+// --- the collection ---
+
+static bool insert_orders(struct operation *op, struct view *v, int64_t first, int n, int customer, int bytes,
+                          struct error *err) {
+  static const char *const states[] = {"open", "paid", "sent"};
+  bson_t *body = arena_bson(op->arena), documents;
+  char *note = arena_alloc(op->arena, (size_t)bytes + 1);
+  memset(note, '-', (size_t)bytes);
+  note[bytes] = 0;
+  BSON_APPEND_UTF8(body, "insert", "orders");
+  BSON_APPEND_ARRAY_BEGIN(body, "documents", &documents);
+  for (int i = 0; i < n; i++) {
+    bson_t order;
+    char text[16];
+    const char *key;
+    size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+    bson_append_document_begin(&documents, key, (int)len, &order);
+    BSON_APPEND_INT64(&order, "_id", first + i);
+    BSON_APPEND_INT32(&order, "customerId", customer >= 0 ? customer : (int32_t)(random_u64() % CUSTOMERS));
+    BSON_APPEND_UTF8(&order, "status", states[random_u64() % 3]);
+    BSON_APPEND_DATE_TIME(&order, "orderDate", clock_wall_ms() - (int64_t)(random_u64() % 5000000000));
+    BSON_APPEND_INT32(&order, "total", (int32_t)(random_u64() % 500));
+    BSON_APPEND_UTF8(&order, "note", note);
+    bson_append_document_end(&documents, &order);
+  }
+  bson_append_array_end(body, &documents);
+  BSON_APPEND_BOOL(body, "ordered", false);
+  return dispatch_local(v->rt->dispatcher, op, VIEW_DB, body, arena_bson(op->arena), err);
+}
+
+// Zones say where the first ranges go, and are taken away afterwards.
+static bool zone_ranges(struct operation *op, struct view *v, const struct shard_type *shards, size_t n, bool there,
+                        struct error *err) {
+  for (size_t i = 0; i < n && there; i++)
+    if (!RUN("admin", "{'addShardToZone':'%s','zone':'live view %s'}", shards[i].name, shards[i].name)) return false;
+  for (int i = 0; i < RANGES; i++) {
+    const char *min = i ? arena_printf(op->arena, "%d", i * RANGE) : "{'$minKey':1}";
+    const char *max = i < RANGES - 1 ? arena_printf(op->arena, "%d", (i + 1) * RANGE) : "{'$maxKey':1}";
+    const char *zone = arena_printf(op->arena, "'live view %s'", shards[(size_t)i * n / RANGES].name);
+    if (!RUN("admin",
+             "{'updateZoneKeyRange':'" VIEW_ORDERS "','min':{'customerId':%s},'max':{'customerId':%s},'zone':%s}", min,
+             max, there ? zone : "null"))
+      return false;
+  }
+  for (size_t i = 0; i < n && !there; i++)
+    if (!RUN("admin", "{'removeShardFromZone':'%s','zone':'live view %s'}", shards[i].name, shards[i].name))
+      return false;
+  return true;
+}
+
+// Asked of the config servers: this router's own map stays as it is.
+static bool exists(struct operation *op, struct view *v, const char *ns) {
+  struct routing *r;
+  struct error err;
+  bool incremental;
+  if (!catalog_load_routing(op, v->rt->config, ns, NULL, &r, &incremental, &err)) return false;
+  bool there = r->tracked;
+  routing_unref(r);
+  return there;
+}
+
+// Pages turn to that collection.
+static void show(struct view *v, const char *ns) {
+  view_choose(v, ns);
+  struct buf *to = journal_event(v->journal, "show");
+  buf_printf(to, ",\"ns\":");
+  json_text(to, ns);
+  journal_end(v->journal);
+  web_news(v->web);
+}
+
+static bool make_orders(struct operation *op, struct view *v, struct error *err) {
+  struct shard_type *shards;
+  size_t n;
+  if (!shard_registry_all(op, v->rt->shards, true, &shards, &n, err)) return false;
+  bool ok = zone_ranges(op, v, shards, n, true, err) &&
+            RUN("admin", "{'shardCollection':'" VIEW_ORDERS "','key':{'customerId':1}}") &&
+            RUN("admin", "{'configureCollectionBalancing':'" VIEW_ORDERS
+                         "','chunkSize':1,'enableBalancing':false,'enableAutoMerger':false}");
+  struct error ignored;
+  ok = zone_ranges(op, v, shards, n, false, ok ? err : &ignored) && ok;
+  int64_t first = clock_wall_ms() << 20;
+  for (int i = 0; ok && i < ORDERS; i += BATCH) ok = insert_orders(op, v, first + i, BATCH, -1, NOTE_BYTES, err);
+  return ok;
+}
+
+static bool have_orders(struct operation *op, struct view *v, struct error *err) {
+  if (!exists(op, v, VIEW_ORDERS) && !make_orders(op, v, err)) return false;
+  show(v, VIEW_ORDERS);
+  return true;
+}
+
+// --- ranges ---
+
+struct owned {
+  const char *shard;
+  const bson_t *min, *max;
+  double low; // the smallest customer of it that has a number
+};
+
+struct owned_list {
+  struct arena *arena;
+  const struct routing *routing;
+  struct owned *ranges;
+  size_t n;
+};
+
+static double first_number(const bson_t *bound, double otherwise) {
+  bson_iter_t it;
+  return bson_iter_init(&it, bound) && bson_iter_next(&it) && iter_is_number(&it) ? bson_iter_as_double(&it)
+                                                                                  : otherwise;
+}
+
+static bool take_range(void *ctx, const struct chunk *c) {
+  struct owned_list *l = ctx;
+  struct owned *o = &l->ranges[l->n++];
+  o->shard = arena_strdup(l->arena, c->shard);
+  chunk_docs(l->routing->chunks, l->arena, c, &o->min, &o->max);
+  o->low = first_number(o->min, 0);
+  return true;
+}
+
+// As the config servers have them now.
+static bool read_ranges(struct operation *op, struct view *v, struct owned_list *out, struct error *err) {
+  struct routing *r;
+  bool incremental;
+  if (!catalog_load_routing(op, v->rt->config, VIEW_ORDERS, NULL, &r, &incremental, err)) return false;
+  *out = (struct owned_list){.arena = op->arena, .routing = r};
+  out->ranges = arena_alloc(op->arena, (r->tracked ? chunk_map_count(r->chunks) : 0) * sizeof *out->ranges);
+  if (r->tracked) chunk_map_all(r->chunks, take_range, out);
+  routing_unref(r);
+  return out->n > 0 || error_set(err, ERR_NamespaceNotSharded, VIEW_ORDERS " has gone");
+}
+
+static size_t count_of(const struct owned_list *l, const char *shard) {
+  size_t n = 0;
+  for (size_t i = 0; i < l->n; i++) n += !strcmp(l->ranges[i].shard, shard);
+  return n;
+}
+
+// Whether a shard still has an old copy of the range: it takes none of it before that is deleted.
+static bool has_old_copy(struct operation *op, struct view *v, const char *shard, const struct owned *range) {
+  struct error err;
+  const bson_t *reply;
+  bson_t *body = arena_bson(op->arena), filter, cursor, batch;
+  struct replica_set *set = shard_registry_get(op, v->rt->shards, shard, &err);
+  BSON_APPEND_UTF8(body, "find", "rangeDeletions");
+  BSON_APPEND_DOCUMENT_BEGIN(body, "filter", &filter);
+  BSON_APPEND_UTF8(&filter, "nss", VIEW_ORDERS);
+  bson_append_document_end(body, &filter);
+  BSON_APPEND_BOOL(body, "singleBatch", true);
+  if (!set || !replica_set_call_primary(op, set, "config", body, 0, true, &reply, &err)) return true;
+  bson_iter_t it;
+  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch) || !bson_iter_init(&it, &batch))
+    return true;
+  while (bson_iter_next(&it)) {
+    bson_t task, old, min, max;
+    iter_doc(&task, &it);
+    if (!doc_doc(&task, "range", &old) || !doc_doc(&old, "min", &min) || !doc_doc(&old, "max", &max)) return true;
+    if (key_compare(bound_key(op->arena, &min), bound_key(op->arena, range->max)) < 0 &&
+        key_compare(bound_key(op->arena, range->min), bound_key(op->arena, &max)) < 0)
+      return true;
+  }
+  return false;
+}
+
+// What leaves the shards most even, from the end of the key space on. Not the last range, which an increasing key
+// fills.
+static bool choose_move(struct operation *op, struct view *v, const struct owned_list *l, const struct owned **range,
+                        const char **to, struct error *err) {
+  struct shard_type *shards;
+  size_t n;
+  int64_t best = INT64_MAX;
+  if (!shard_registry_all(op, v->rt->shards, false, &shards, &n, err)) return false;
+  if (n < 2) return error_set(err, ERR_IllegalOperation, "There is one shard only: nothing can be moved");
+  for (size_t i = l->n; i > 0; i--) {
+    const struct owned *r = &l->ranges[i - 1];
+    for (size_t s = 0; s < n; s++) {
+      int64_t uneven = (int64_t)count_of(l, shards[s].name) - (int64_t)count_of(l, r->shard) + (i == l->n ? 1000 : 0);
+      if (!strcmp(shards[s].name, r->shard) || uneven >= best || has_old_copy(op, v, shards[s].name, r)) continue;
+      best = uneven;
+      *range = r;
+      *to = shards[s].name;
+    }
+  }
+  return best < INT64_MAX ||
+         error_set(err, ERR_IllegalOperation,
+                   "Every shard still has old copies of what it could get: they go after 15 minutes");
+}
+
+// By the config servers, as the balancer does it: this router is not told.
+static bool move(struct operation *op, struct view *v, const struct owned *range, const char *to, struct error *err) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
+  BSON_APPEND_UTF8(body, "_configsvrMoveRange", VIEW_ORDERS);
+  BSON_APPEND_UTF8(body, "toShard", to);
+  BSON_APPEND_DOCUMENT(body, "min", range->min);
+  BSON_APPEND_DOCUMENT(body, "max", range->max);
+  BSON_APPEND_BOOL(body, "waitForDelete", false);
+  BSON_APPEND_INT32(body, "forceJumbo", 0);
+  append_majority(body);
+  return config_call(op, v->rt, "admin", body, false, &reply, err);
+}
+
+// --- the demonstrations ---
+
+static bool find_by_key(struct operation *op, struct view *v, struct error *err) {
+  return RUN(VIEW_DB,
+             "{'find':'orders','filter':{'customerId':470},'limit':20,'singleBatch':true,'comment':'live view: key'}");
+}
+
+static bool find_range(struct operation *op, struct view *v, struct error *err) {
+  return RUN(VIEW_DB, "{'find':'orders','filter':{'customerId':{'$gte':150,'$lt':350}},'limit':20,'singleBatch':true,"
+                      "'comment':'live view: range'}");
+}
+
+static bool find_without_key(struct operation *op, struct view *v, struct error *err) {
+  return RUN(VIEW_DB,
+             "{'find':'orders','filter':{'status':'open'},'sort':{'orderDate':-1},'limit':3,'singleBatch':true,"
+             "'comment':'live view: all'}");
+}
+
+// With balancerClassicPolicy the shard has cut the range by itself by then; else nobody does before it is moved.
+static bool fill(struct operation *op, struct view *v, struct error *err) {
+  enum { STEP = 80 };
+  struct owned_list l;
+  if (!read_ranges(op, v, &l, err)) return false;
+  size_t before = l.n;
+  int customer = (int)l.ranges[l.n - 1].low + STEP;
+  int64_t first = clock_wall_ms() << 20;
+  for (int i = 0; i < FILLING; i += BATCH)
+    if (!insert_orders(op, v, first + i, BATCH, customer, NOTE_BYTES, err) || !op_sleep(op, VIEW_TICK_MS, err))
+      return false;
+  if (!op_sleep(op, 4L * SEEN_MS, err) || !read_ranges(op, v, &l, err)) return false;
+  return l.n > before || RUN("admin", "{'split':'" VIEW_ORDERS "','middle':{'customerId':%d}}", customer);
+}
+
+static bool move_one(struct operation *op, struct view *v, struct error *err) {
+  struct owned_list l;
+  const struct owned *range;
+  const char *to;
+  return read_ranges(op, v, &l, err) && choose_move(op, v, &l, &range, &to, err) && move(op, v, range, to, err);
+}
+
+// A range that this router believes elsewhere; NULL: it knows them all.
+static const struct owned *misplaced(struct view *v, const struct owned_list *l) {
+  struct routing *r = routing_cache_peek(v->rt->cache, VIEW_ORDERS);
+  if (!r || !r->tracked) return NULL;
+  for (size_t i = 0; i < l->n; i++) {
+    struct chunk c;
+    chunk_map_find(r->chunks, bound_point(l->arena, l->ranges[i].min), &c);
+    if (strcmp(c.shard, l->ranges[i].shard) != 0) return &l->ranges[i];
+  }
+  return NULL;
+}
+
+// Moves a range and keeps the writer off both shards: its next order there would find out first.
+static bool make_old_map(struct operation *op, struct view *v, const struct owned_list *l, struct error *err) {
+  enum { LOOK_MS = 20 };
+  const struct owned *range;
+  const char *to;
+  if (!choose_move(op, v, l, &range, &to, err)) return false;
+  writer_avoid(v->writer, range->shard, to);
+  do {
+    if (!op_sleep(op, LOOK_MS, err)) return false;
+  } while (writer_touches(v->writer));
+  return move(op, v, range, to, err) && op_sleep(op, 2L * SEEN_MS, err);
+}
+
+static bool use_old_map(struct operation *op, struct view *v, struct error *err) {
+  enum { INSIDE = 20, TRIES = 3 }; // a customer of the range; somebody else's request may be faster
+  struct owned_list l;
+  const struct owned *range = NULL;
+  for (int i = 0; i < TRIES && !range; i++) {
+    if (!read_ranges(op, v, &l, err)) return false;
+    if (!misplaced(v, &l) && (!make_old_map(op, v, &l, err) || !read_ranges(op, v, &l, err))) return false;
+    range = misplaced(v, &l);
+  }
+  if (!range) return error_set(err, ERR_IllegalOperation, "Somebody else was faster: the router's map is new already");
+  return RUN(VIEW_DB,
+             "{'find':'orders','filter':{'customerId':%d},'limit':20,'singleBatch':true,'comment':'live view: old'}",
+             (int)range->low + INSIDE);
+}
+
+static bool increasing_key(struct operation *op, struct view *v, struct error *err) {
+  writer_climb(v->writer, CLIMB_MS, false);
+  return op_sleep(op, CLIMB_MS, err);
+}
+
+static bool hashed_key(struct operation *op, struct view *v, struct error *err) {
+  if (!exists(op, v, VIEW_HASHED) &&
+      !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'},'numInitialChunks':6}"))
+    return false;
+  show(v, VIEW_HASHED);
+  writer_climb(v->writer, CLIMB_MS, true);
+  return op_sleep(op, CLIMB_MS, err);
+}
+
+static bool load_sample(struct operation *op, struct view *v, struct error *err) {
+  return true; // have_orders() did it
+}
+
+static const struct demonstration {
+  const char *name;
+  bool (*run)(struct operation *op, struct view *v, struct error *err);
+} demonstrations[] = {
+    {"sample", load_sample}, {"key", find_by_key}, {"range", find_range}, {"all", find_without_key},
+    {"fill", fill},          {"move", move_one},   {"old", use_old_map},  {"increasing", increasing_key},
+    {"hashed", hashed_key},
+};
+
+static void tell(struct view *v, const char *name, const char *state, const char *error) {
+  struct buf *to = journal_event(v->journal, "demo");
+  buf_printf(to, ",\"name\":\"%s\",\"state\":\"%s\",\"error\":", name, state);
+  json_text(to, error);
+  journal_end(v->journal);
+  web_news(v->web);
+}
+
+static void run_demo(struct operation *op, void *arg) {
+  struct view *v = ((struct demo *)arg)->view;
+  const struct demonstration *d = ((struct demo *)arg)->what;
+  struct error err = {0};
+  free(arg);
+  tell(v, d->name, "begins", NULL);
+  bool ok = have_orders(op, v, &err) && d->run(op, v, &err);
+  writer_avoid(v->writer, NULL, NULL);
+  if (!ok) log_warn("CONTROL", "A demonstration failed", "name:s error:e", d->name, &err);
+  tell(v, d->name, ok ? "ended" : "failed", ok ? NULL : err.message);
+  v->demonstrates = false;
+}
+
+bool demo_start(struct view *v, const char *name, struct error *err) {
+  if (v->demonstrates) return error_set(err, ERR_ConflictingOperationInProgress, "One thing at a time");
+  for (size_t i = 0; i < sizeof demonstrations / sizeof *demonstrations; i++) {
+    if (strcmp(demonstrations[i].name, name) != 0) continue;
+    struct demo *d = object_new(sizeof *d);
+    *d = (struct demo){v, &demonstrations[i]};
+    v->demonstrates = true;
+    (void)operation_start(v->rt->loop, "viewDemo", run_demo, d);
+    return true;
+  }
+  return error_set(err, ERR_BadValue, "There is no such demonstration: %s", name);
+}

@@ -1,0 +1,45 @@
+// The page's files, taken into the program when it is built.
+#include <string.h>
+
+#include "mongos/live_view/internal.h"
+
+#define FILE_OF(name, path)                                                                                            \
+  __asm__(".section .rodata\n" #name "_data: .incbin \"mongos/live_view/page/" path "\"\n" #name                       \
+          "_end: .byte 0\n.text\n");                                                                                   \
+  extern const char name##_data[] __attribute__((visibility("hidden")));                                               \
+  extern const char name##_end[] __attribute__((visibility("hidden")));
+
+FILE_OF(index, "index.html")
+FILE_OF(style, "style.css")
+FILE_OF(app, "app.js")
+FILE_OF(state, "state.js")
+FILE_OF(stream, "stream.js")
+FILE_OF(map, "map.js")
+FILE_OF(strips, "strips.js")
+FILE_OF(traffic, "traffic.js")
+FILE_OF(words, "words.js")
+FILE_OF(timeline, "timeline.js")
+FILE_OF(members, "members.js")
+
+#define SCRIPT(name)                                                                                                   \
+  { "/" #name ".js", "text/javascript; charset=utf-8", name##_data, name##_end }
+
+static const struct view_file files[] = {
+    {"/", "text/html; charset=utf-8", index_data, index_end},
+    {"/style.css", "text/css; charset=utf-8", style_data, style_end},
+    SCRIPT(app),
+    SCRIPT(state),
+    SCRIPT(stream),
+    SCRIPT(map),
+    SCRIPT(strips),
+    SCRIPT(traffic),
+    SCRIPT(words),
+    SCRIPT(timeline),
+    SCRIPT(members),
+};
+
+const struct view_file *view_file_at(const char *path) {
+  for (size_t i = 0; i < sizeof files / sizeof *files; i++)
+    if (!strcmp(files[i].path, path)) return &files[i];
+  return NULL;
+}

@@ -1,0 +1,116 @@
+// What the files of the live view share.
+#ifndef SHARDLET_MONGOS_LIVE_VIEW_INTERNAL_H
+#define SHARDLET_MONGOS_LIVE_VIEW_INTERNAL_H
+
+#include "common/base/map.h"
+#include "mongos/live_view/journal.h"
+#include "mongos/live_view/live_view.h"
+
+enum {
+  VIEW_WATCHERS = 7,
+  VIEW_TICK_MS = 250,           // rates, and looks at the map
+  VIEW_KEYFRAME_MS = 60 * 1000, // everything is told again, for pages that open later
+  VIEW_COLLECTIONS = 4,         // that are watched at once
+  VIEW_LINGER_MS = 5000,        // watching goes on that long without a page: it may be loading anew
+};
+
+struct web;
+struct samples;
+struct map_watch;
+struct writer;
+
+struct view {
+  struct router *rt;
+  struct journal *journal;
+  struct web *web;
+  struct samples *samples;
+  struct map_watch *maps;
+  struct writer *writer;
+  bool demonstrates;              // one demonstration at a time
+  size_t pages;                   // that listen to the stream
+  int64_t left_ms;                // when the last one went (loop time)
+  size_t watchers;                // operations that run because somebody looks
+  bool runs[VIEW_WATCHERS];       // which of them
+  uint64_t keyframe;              // grows when everything is to be told again
+  int64_t keyframe_ms;            // when it last did
+  char *chosen[VIEW_COLLECTIONS]; // what pages look at, newest first
+};
+
+// --- audience.c ---
+// Whether anybody looks, or did a moment ago. A watcher ends when not.
+bool view_watched(const struct view *v);
+void view_page_closes(struct view *v);
+void view_choose(struct view *v, const char *ns);
+// Ends a round of a watcher: forgets its memory, waits. false: the watcher ends.
+bool view_pause(struct operation *op, struct view *v, int64_t ms);
+// For the calls of one round; restored by view_pause().
+void view_deadline(struct operation *op, int64_t ms);
+
+// --- web.c: HTTP ---
+struct web_hooks {
+  void (*page_opens)(struct view *v);
+  bool (*act)(struct view *v, const bson_t *order, struct error *err); // as view_act()
+  void (*actions)(struct view *v, struct buf *to);                     // as view_actions()
+};
+struct web *web_new(struct view *v, bool forwarded, struct web_hooks hooks);
+void web_free(struct web *w); // its memory goes with the loop's next turns
+void web_accept(void *web, int socket);
+void web_news(struct web *w); // the journal has more; cheap, may be called often
+
+// --- files.c: the page itself, as it was at build time ---
+struct view_file {
+  const char *path, *type;
+  const char *data, *end;
+};
+const struct view_file *view_file_at(const char *path); // NULL: none
+
+// --- samples.c: the router's requests ---
+struct samples *samples_new(struct view *v);
+void samples_free(struct samples *s);
+void samples_tick(struct operation *op, struct view *v); // a watcher
+
+// --- watch_map.c, watch_members.c, watch_routers.c, watch_sizes.c ---
+struct map_watch *map_watch_new(struct view *v);
+void map_watch_free(struct map_watch *m);
+void map_watch_renew(struct map_watch *m); // the journal is empty: the last changes are to be told again
+void watch_map(struct operation *op, struct view *v);
+struct routing *map_watch_truth(const struct view *v, const char *ns); // NULL: not known; not referenced
+void watch_members(struct operation *op, struct view *v);
+void watch_routers(struct operation *op, struct view *v);
+void watch_sizes(struct operation *op, struct view *v);
+void watch_totals(struct operation *op, struct view *v);
+
+// --- writer.c: numbered orders, and whether all that were acknowledged are there ---
+#define VIEW_DB "live_view"
+#define VIEW_ORDERS VIEW_DB ".orders"
+#define VIEW_HASHED VIEW_DB ".hashed"
+struct writer *writer_new(struct view *v);
+void writer_free(struct writer *w);
+void writer_switch(struct writer *w, bool on);
+// For so long all loops write ever higher customer numbers, to VIEW_HASHED if `hashed`; a writer that is off works
+// meanwhile.
+void writer_climb(struct writer *w, int64_t ms, bool hashed);
+// Keeps away from two shards, so that they tell nobody how old the router's map is; NULL, NULL: from none.
+void writer_avoid(struct writer *w, const char *one, const char *other);
+bool writer_touches(const struct writer *w); // something that began before is still on its way to them
+
+// --- demos.c: what there is to try, on the real cluster, in collections of its own ---
+bool demo_start(struct view *v, const char *name, struct error *err);
+
+// --- command.c ---
+// Runs a command as a client would; fmt is JSON with printf's placeholders, single quotes standing for double ones.
+bool demo_command(struct operation *op, struct view *v, const char *db, const bson_t **reply, struct error *err,
+                  const char *fmt, ...) __attribute__((format(printf, 6, 7)));
+
+// --- launcher.c: who started this cluster, when it can be asked ---
+bool launcher_there(void);
+void launcher_order(struct view *v, const char *what, const char *member); // its answer becomes an event
+void watch_launcher(struct operation *op, struct view *v);
+
+// --- actions.c: what a page may ask for ---
+// err: why not. What comes of it is told by events.
+bool view_act(struct view *v, const bson_t *order, struct error *err);
+// Appends what can be done to members, as JSON: ["kill",...].
+void view_actions(struct view *v, struct buf *to);
+
+#endif

@@ -1,0 +1,25 @@
+// What happened lately, as events in order: pages read it from any place on. The last ten minutes, 16 MB at most.
+#ifndef SHARDLET_MONGOS_LIVE_VIEW_JOURNAL_H
+#define SHARDLET_MONGOS_LIVE_VIEW_JOURNAL_H
+
+#include <stdbool.h>
+
+#include "common/base/buf.h"
+
+struct journal;
+
+struct journal *journal_new(void);
+void journal_free(struct journal *j);
+void journal_clear(struct journal *j); // forgets the events; numbers go on
+
+// Begins an event of a type: `{"type":"...","at":milliseconds since 1970`. The caller appends `,"name":value` and gives
+// it to journal_end(), which closes the brace. One at a time; between the two nobody may wait.
+struct buf *journal_event(struct journal *j, const char *type);
+void journal_end(struct journal *j);
+
+uint64_t journal_first(const struct journal *j); // the oldest event's number
+uint64_t journal_next(const struct journal *j);  // the number of the one that comes next
+// An event as a message of an event stream (text/event-stream); NULL: gone, or not there yet.
+const struct buf *journal_at(const struct journal *j, uint64_t number);
+
+#endif

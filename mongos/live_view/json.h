@@ -1,0 +1,15 @@
+// Events are text: pieces of JSON.
+#ifndef SHARDLET_MONGOS_LIVE_VIEW_JSON_H
+#define SHARDLET_MONGOS_LIVE_VIEW_JSON_H
+
+#include "common/base/buf.h"
+#include "common/bson/key.h"
+
+void json_text(struct buf *to, const char *text); // quoted; NULL: null
+// A key, or a bound, of the shard key's space: ["its encoding in hex, which sorts as the keys do", "as people read it",
+// its number if it begins with one].
+void json_key(struct buf *to, struct arena *a, const bson_t *key);
+void json_place(struct buf *to, struct arena *a, struct key encoded, const bson_value_t *first);
+void json_doc(struct buf *to, const bson_t *doc); // relaxed extended JSON
+
+#endif

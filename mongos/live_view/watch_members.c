@@ -1,0 +1,172 @@
+// How every member of every replica set is: each is asked by a fiber of its own, so that a silent one holds up nobody.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "mongos/live_view/internal.h"
+#include "mongos/live_view/json.h"
+
+enum {
+  LIST_MS = 1000, // how often the sets are looked through for new members
+  ASK_MS = 400,   // and each member is asked; with many members they share MOST_A_SECOND
+  MOST_A_SECOND = 50,
+  SILENT_MS = 2000,
+};
+
+struct member_watch {
+  struct view *view;
+  struct member_list *list;
+  char *set, *name, *host; // name: "sh1-2", the second of its set
+  bool wanted;
+  struct buf told;
+  uint64_t keyframe;
+  struct member_watch *next;
+};
+
+struct member_list {
+  struct member_watch *first;
+  size_t n;
+  struct error last;
+};
+
+// What it says of itself, or what its silence says.
+static const char *role_of(const bson_t *status, bool silent) {
+  static const char *const roles[] = {"starting", "primary", "secondary", "recovering"};
+  if (status) {
+    int64_t state = doc_i64(status, "myState", 0);
+    return state >= 0 && state < 4 ? roles[state] : "other";
+  }
+  return silent ? "silent" : "gone";
+}
+
+static int64_t last_write_of(const bson_t *status) {
+  bson_t members, member;
+  bson_iter_t it, date;
+  if (!doc_doc(status, "members", &members) || !bson_iter_init(&it, &members)) return 0;
+  while (bson_iter_next(&it)) {
+    iter_doc(&member, &it);
+    if (doc_bool(&member, "self", false) && doc_get(&member, "optimeDate", &date) && BSON_ITER_HOLDS_DATE_TIME(&date))
+      return bson_iter_date_time(&date);
+  }
+  return 0;
+}
+
+static void tell(struct member_watch *m, const bson_t *status, bool silent) {
+  struct buf text = {0};
+  struct view *v = m->view;
+  buf_printf(&text, ",\"set\":");
+  json_text(&text, m->set);
+  buf_printf(&text, ",\"name\":");
+  json_text(&text, m->name);
+  buf_printf(&text, ",\"host\":");
+  json_text(&text, m->host);
+  buf_printf(&text, ",\"role\":\"%s\"", role_of(status, silent));
+  if (status) buf_printf(&text, ",\"term\":%lld", (long long)doc_i64(status, "term", 0));
+  size_t lasting = text.len; // what follows changes all the time
+  if (status) buf_printf(&text, ",\"written\":%lld", (long long)last_write_of(status));
+  bool same = m->told.len == lasting && !memcmp(m->told.data, text.data, lasting) && m->keyframe == v->keyframe;
+  if (!same) {
+    buf_add(journal_event(v->journal, "member"), text.data, text.len);
+    journal_end(v->journal);
+    web_news(v->web);
+  }
+  text.len = lasting;
+  buf_free(&m->told);
+  m->told = text;
+  m->keyframe = v->keyframe;
+}
+
+static int64_t pause_of(const struct member_list *l) {
+  int64_t fair = (int64_t)l->n * 1000 / MOST_A_SECOND;
+  return fair > ASK_MS ? fair : ASK_MS;
+}
+
+static void ask(struct operation *op, void *arg) {
+  struct member_watch *m = arg;
+  struct view *v = m->view;
+  do {
+    struct error err = {0};
+    const bson_t *reply = NULL;
+    bson_t *body = arena_bson(op->arena);
+    BSON_APPEND_INT32(body, "replSetGetStatus", 1);
+    struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = SILENT_MS, .probe = true};
+    bool ok = remote_call(op, v->rt->remotes, m->host, &cmd, &reply, &err);
+    bool silent = !ok && err.code == ERR_NetworkTimeout;
+    if (!ok &&
+        !silent) { // The set's monitor ends calls to a silent member, too. One that is gone refuses the next at once.
+      int64_t began = loop_now_ms(op->loop);
+      ok = remote_call(op, v->rt->remotes, m->host, &cmd, &reply, &err);
+      silent = loop_now_ms(op->loop) - began > SILENT_MS / 2;
+    }
+    if (!op->killed && m->wanted) tell(m, ok ? reply : NULL, silent);
+  } while (m->wanted && view_pause(op, v, pause_of(m->list)));
+  m->wanted = false;
+  v->watchers--;
+  m->list = NULL; // watch_members() frees it
+}
+
+static void want(struct member_list *l, struct view *v, const char *set, const char *name, const char *host) {
+  struct member_watch *m = l->first;
+  while (m && (strcmp(m->host, host) != 0 || strcmp(m->set, set) != 0 || !m->list)) m = m->next;
+  if (!m) {
+    m = object_new(sizeof *m);
+    *m = (struct member_watch){.view = v, .list = l, .next = l->first};
+    m->set = bson_strdup(set);
+    m->name = bson_strdup(name);
+    m->host = bson_strdup(host);
+    l->first = m;
+    l->n++;
+    v->watchers++;
+    (void)operation_start(v->rt->loop, "viewMember", ask, m);
+  }
+  m->wanted = true;
+}
+
+static void want_set(struct operation *op, struct member_list *l, struct view *v, const char *name,
+                     const char *connection) {
+  const char *set, **hosts;
+  size_t n;
+  struct error err;
+  if (!replica_set_parse(op->arena, connection, &set, &hosts, &n, &err)) return;
+  for (size_t i = 0; i < n; i++)
+    want(l, v, name, n == 1 ? set : arena_printf(op->arena, "%s-%zu", set, i + 1), hosts[i]);
+}
+
+static void drop_ended(struct member_list *l) {
+  for (struct member_watch **at = &l->first; *at;) {
+    struct member_watch *m = *at;
+    if (m->list) {
+      at = &m->next;
+      continue;
+    }
+    *at = m->next;
+    l->n--;
+    free(m->set);
+    free(m->name);
+    free(m->host);
+    buf_free(&m->told);
+    free(m);
+  }
+}
+
+void watch_members(struct operation *op, struct view *v) {
+  struct member_list l = {0};
+  do {
+    struct shard_type *shards;
+    size_t n;
+    struct error err;
+    for (struct member_watch *m = l.first; m; m = m->next) m->wanted = false;
+    view_deadline(op, SILENT_MS);
+    want_set(op, &l, v, "config", replica_set_string(v->rt->config));
+    if (shard_registry_all(op, v->rt->shards, false, &shards, &n, &err))
+      for (size_t i = 0; i < n; i++) want_set(op, &l, v, shards[i].name, shards[i].host);
+    drop_ended(&l);
+  } while (view_pause(op, v, LIST_MS));
+  for (struct member_watch *m = l.first; m; m = m->next) m->wanted = false;
+  while (l.first) { // they look at the list until they end, also when this operation was killed
+    struct error err;
+    drop_ended(&l);
+    op->killed = 0;
+    if (l.first) (void)op_sleep(op, 10, &err);
+  }
+}

@@ -1,0 +1,51 @@
+// Asking the shards for the time. See start_time.h.
+#include "mongos/streams/start_time.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/net/loop/operation_internal.h"
+#include "common/sharding/catalog_client.h"
+
+enum { ANSWER_MS = 2000 };
+
+struct asking {
+  struct router *rt;
+  struct shard_type *shards;
+  const char *ns; // NULL: more than a collection is watched
+  bool written;   // ... through this router, right now
+  uint64_t time;
+};
+
+static bool look_for_write(void *ctx, struct operation *op) {
+  struct asking *x = ctx;
+  const struct request *r = operation_request(op);
+  x->written |=
+      r != NULL && r->command != NULL && r->command->flags & CMD_WRITE && r->ns != NULL && !strcmp(r->ns, x->ns);
+  return !x->written;
+}
+
+// A reply's operationTime is that of the last entry that was applied.
+static void ping(struct operation *op, size_t i, void *ctx) {
+  struct asking *x = ctx;
+  const bson_t *reply;
+  uint64_t applied;
+  struct error ignored;
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "ping", 1);
+  op_deadline_in(op, ANSWER_MS, ERR_MaxTimeMSExpired); // this branch's own
+  struct replica_set *set = shard_registry_at(x->rt->shards, x->shards[i].host, &ignored);
+  if (set == NULL || !replica_set_call_primary(op, set, "admin", body, 0, true, &reply, &ignored)) return;
+  if (doc_timestamp(reply, "operationTime", &applied) && applied > x->time) x->time = applied;
+}
+
+uint64_t present_time(struct request *r) {
+  struct asking x = {.rt = router_of(r), .ns = r->ns, .time = router_of(r)->clock.time};
+  struct error ignored; // opening the stream will meet it again
+  size_t n;
+  if (r->after_cluster_time > x.time) x.time = r->after_cluster_time;
+  if (x.ns != NULL) operations_each(x.rt->loop, look_for_write, &x);
+  if (!x.written && shard_registry_all(r->op, x.rt->shards, false, &x.shards, &n, &ignored) && n > 0)
+    op_apart(r->op, n, ping, &x);
+  return x.time;
+}
