@@ -50,7 +50,7 @@ PROGRAM_LIBS := $(patsubst -lbson-1.0,-l:libbson-static-1.0.a,$(patsubst -lsqlit
 PROGRAM_FLAGS := -Wl,--disable-new-dtags,-rpath,'$$ORIGIN/../lib:$$ORIGIN/../lib/shardlet/lib'
 CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=gnu++17 -DNDEBUG,$(CFLAGS_ALL)))
 ifeq ($(SAN),1)
-CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined
+CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined -DSLOW_INVARIANTS=1
 LDFLAGS += -fsanitize=address,undefined
 endif
 ifeq ($(TSAN),1)
@@ -124,135 +124,7 @@ $(call program,$(1)): $(call objects,$(1)) $(call daemon_link,$(1))
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon_rule,$(d))))
 
-# --- unit tests: tests/unit/<layer>/test_*.c, for example tests/unit/common/bson/test_bson.c ---
-UNIT_SOURCES := $(sort $(shell find tests/unit -name 'test_*.c' 2>/dev/null))
-UNIT_TESTS := $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(UNIT_SOURCES))
-# What a folder's unit tests share: its other files.
-unit_support = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out tests/unit/$(1)/test_%,$(wildcard tests/unit/$(1)/*.c)))
-# The libraries a unit test links: its layer and those below, or all with its daemon's objects but main.
-unit_layer = $(patsubst tests/unit/%/,%,$(dir $(1)))
-unit_link = $(if $(filter $(call unit_layer,$(1)),$(LAYERS)),$(call link_upto,$(call unit_layer,$(1))),$(filter-out %/main.o,$(call objects,$(call unit_layer,$(1)))) $(LINK))
-
-define unit_rule
-$(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(call unit_support,$(call unit_layer,$(1))) $(call unit_link,$(1))
-	@mkdir -p $$(@D)
-	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) -o $$@ $$^ $(LDLIBS_ALL) $(LIBS_$(call unit_layer,$(1))) -lcmocka
-endef
-$(foreach t,$(UNIT_SOURCES),$(eval $(call unit_rule,$(t))))
-
-# A test program's run, told with its seconds; `make -j2 -Otarget unit` runs two at once and prints each whole.
-run_test = @echo "== $<"; begun=$$(date +%s); BIN=$(BUILD) $< && echo "== $< took $$(($$(date +%s) - begun)) s"
-.PHONY: unit $(UNIT_TESTS:%=%.run)
-$(UNIT_TESTS:%=%.run): %.run: %
-	$(run_test)
-# The long ones begin first, so that none of them is waited for alone.
-UNIT_LONG := $(patsubst %,$(BUILD)/unit/common/%,repl/test_power_cut store/test_crash repl/test_set repl/test_consensus)
-unit: $(addsuffix .run,$(UNIT_LONG) $(filter-out $(UNIT_LONG),$(UNIT_TESTS)))
-
-# make unit-common/bson: one layer's tests.
-define unit_layer_rule
-.PHONY: unit-$(1)
-unit-$(1): $(addsuffix .run,$(filter $(BUILD)/unit/$(1)/%,$(UNIT_TESTS)))
-endef
-$(foreach l,$(LAYERS) $(DAEMONS),$(eval $(call unit_layer_rule,$(l))))
-
-# --- integration tests: tests/integration/test_*.c drive real daemons with libmongoc ---
-INTEGRATION_SOURCES := $(sort $(wildcard tests/integration/test_*.c))
-INTEGRATION_SUPPORT := $(filter-out $(INTEGRATION_SOURCES),$(sort $(wildcard tests/integration/*.c))) \
-	tests/chaos/proxy.c tests/chaos/proxy_source.c
-INTEGRATION_TESTS := $(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(INTEGRATION_SOURCES))
-$(BUILD)/obj/tests/integration/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
-
-define integration_rule
-$(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(patsubst %.c,$(BUILD)/obj/%.o,$(INTEGRATION_SUPPORT)) $(LINK)
-	@mkdir -p $$(@D)
-	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) -o $$@ $$^ $(LDLIBS_ALL) $(shell pkg-config --libs libmongoc-1.0 2>/dev/null) -lcmocka
-endef
-$(foreach t,$(INTEGRATION_SOURCES),$(eval $(call integration_rule,$(t))))
-
-# The longest first, as above.
-INTEGRATION_LONG := $(patsubst %,$(BUILD)/integration/test_%,overlaps initial_sync sets transaction_failover range_files kill read_preference migration)
-.PHONY: integration $(INTEGRATION_TESTS:%=%.run)
-$(INTEGRATION_TESTS:%=%.run): %.run: % all
-	$(run_test)
-integration: $(addsuffix .run,$(INTEGRATION_LONG) $(filter-out $(INTEGRATION_LONG),$(INTEGRATION_TESTS)))
-
-# --- chaos: workloads, faults and checkers; see tests/chaos/README.md ---
-CHAOS_SOURCES := $(sort $(wildcard tests/chaos/*.c))
-CHAOS_CHECKS := $(filter tests/chaos/test_%,$(CHAOS_SOURCES))
-CHAOS_OFFICE := tests/chaos/admin_documents.c tests/chaos/admin_commands.c
-CHAOS_MAINS := tests/chaos/chaos.c tests/chaos/administrator.c $(CHAOS_OFFICE)
-CHAOS_PARTS := $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out $(CHAOS_CHECKS) $(CHAOS_MAINS),$(CHAOS_SOURCES)) tests/integration/harness.c)
-CHAOS_TESTS := $(patsubst tests/chaos/%.c,$(BUILD)/chaos/%,$(CHAOS_CHECKS))
-$(BUILD)/obj/tests/chaos/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
-$(BUILD)/chaos/administrator: $(patsubst %.c,$(BUILD)/obj/%.o,$(CHAOS_OFFICE))
-$(BUILD)/chaos/%: $(BUILD)/obj/tests/chaos/%.o $(CHAOS_PARTS) $(LINK)
-	@mkdir -p $(@D)
-	@echo "  LD  $@"
-	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL) $(shell pkg-config --libs libmongoc-1.0 2>/dev/null) -lcmocka
-.SECONDARY: $(CHAOS_PARTS) $(patsubst %.c,$(BUILD)/obj/%.o,$(CHAOS_CHECKS) $(CHAOS_MAINS))
-.PHONY: chaos unit-chaos
-.PHONY: $(CHAOS_TESTS:%=%.run)
-$(CHAOS_TESTS:%=%.run): %.run: %
-	$(run_test)
-unit-chaos: $(CHAOS_TESTS:%=%.run)
-unit: unit-chaos
-chaos: all $(BUILD)/chaos/chaos
-	@BIN=$(BUILD) $(BUILD)/chaos/chaos --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
-.PHONY: administrator
-administrator: all $(BUILD)/chaos/administrator
-	@BIN=$(BUILD) $(BUILD)/chaos/administrator --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
-
-# --- simulation: see tests/simulation/README.md ---
-# A daemon and its models become one object. What a model defines comes first, and so takes the real function's place.
-simulation_objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(wildcard tests/simulation/$(1).c))
-define simulated_rule
-$(BUILD)/simulation/$(1).o: $(call simulation_objects,$(1)_*) $(filter-out %/main.o,$(call objects,$(1)))
-	@mkdir -p $$(@D)
-	@$(LD) -r -z muldefs -o $$@ $$^
-	@objcopy --wildcard --keep-global-symbol='sim_*' $$@
-endef
-SIMULATED := mongos configsvr shardd
-$(foreach d,$(SIMULATED),$(eval $(call simulated_rule,$(d))))
-$(BUILD)/simulation/simulate: $(patsubst %,$(BUILD)/obj/tests/%.o,simulation/simulate simulation/world chaos/rng) $(SIMULATED:%=$(BUILD)/simulation/%.o) $(LINK)
-	@echo "  LD  $@"
-	@$(CC) $(LDFLAGS) -Wl,-z,muldefs -o $@ $^ $(LDLIBS_ALL) $(LIBS_mongos)
-.PHONY: simulate
-simulate: $(BUILD)/simulation/simulate
-	@$< --seed $(or $(SEED),1) --shards $(or $(SHARDS),1000) --chunks $(or $(CHUNKS),1000000) $(if $(LOG),--log $(LOG))
-
-# --- recorded answers of the real server: see tests/oracle/README.md ---
-.PHONY: oracle record differential features
-features: all
-	@BIN=$(BUILD) "$$(tests/node.sh)" tests/oracle/features.mjs write
-oracle: all
-	@BIN=$(BUILD) "$$(tests/node.sh)" tests/oracle/run.mjs replay $(FILE)
-record:
-	@"$$(tests/node.sh)" tests/oracle/run.mjs record $(FILE)
-differential: all
-	@BIN=$(BUILD) SEED="$(or $(SEED),1)" SECONDS=$(or $(SECONDS),60) "$$(tests/node.sh)" tests/oracle/differential.mjs
-
-# --- fuzz targets: tests/fuzz/fuzz_*.c; `make fuzz SECONDS=10` runs each for so long ---
-FUZZ_SOURCES := $(sort $(wildcard tests/fuzz/fuzz_*.c))
-FUZZ_PROGRAMS := $(patsubst tests/fuzz/%.c,$(BUILD)/fuzz/%,$(FUZZ_SOURCES))
-# Nothing above the log is fuzzed, so nothing above it is built.
-$(BUILD)/fuzz/%: $(BUILD)/obj/tests/fuzz/%.o $(call link_upto,common/repl)
-	@mkdir -p $(@D)
-	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL)
-.PHONY: fuzz fuzz-programs
-fuzz-programs: $(FUZZ_PROGRAMS)
-fuzz: test-deps
-	@$(MAKE) --no-print-directory -s -j$(shell nproc) CC=clang FUZZ=1 BUILD=build-fuzz fuzz-programs
-	@set -e; for f in build-fuzz/fuzz/fuzz_*; do case $$f in *.*) continue;; esac; mkdir -p build-fuzz/corpus/$$(basename $$f); \
-	  $$f -max_total_time=$(or $(SECONDS),10) -timeout=10 -rss_limit_mb=1500 -malloc_limit_mb=400 -print_final_stats=0 build-fuzz/corpus/$$(basename $$f) 2>&1 | tail -n 1; done
-
-# --- benchmarks: tests/bench/ has two programs, started by run.sh ---
-BENCH_OBJECTS := $(patsubst %,$(BUILD)/obj/tests/bench/%.o,work client limits_net limits_disk)
-$(BUILD)/bench/bench $(BUILD)/bench/versus: $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(BENCH_OBJECTS) $(LINK)
-	@mkdir -p $(@D)
-	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL)
+include tests/tests.mk
 
 # --- what people call ---
 # The list at the top of this file.

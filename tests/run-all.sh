@@ -43,7 +43,7 @@ step "the npm package, in a project of its own"
 "$node" tests/packages/npm.mjs
 
 step "what an operator sees and does"
-for file in tests/acceptance/{operating,streams}/*.test.mjs; do BIN=build-san "$node" --test-reporter=spec "$file"; done
+for file in tests/acceptance/*/*.test.mjs; do BIN=build-san "$node" --test-reporter=spec "$file"; done
 
 step "transactions of drivers and object mappers"
 tests/applications/run.sh
