@@ -92,6 +92,7 @@ static const struct option shared_options[] = {
      .yaml = "setParameter",
      .argument = "NAME=VALUE",
      .help = "set a server parameter; may be repeated"},
+    {.name = "checkParameters", .type = OPTION_FLAG}, // for the launcher; see parameters_from_options()
     {.name = "version", .type = OPTION_FLAG, .help = "print the version and end"},
     {.name = "help", .letter = 'h', .type = OPTION_FLAG, .help = "print this and end"},
     {0},

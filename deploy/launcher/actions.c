@@ -212,9 +212,7 @@ static bool run_action(struct operation *op, struct fleet *f, const struct actio
 void status_append(struct operation *op, struct fleet *f, bson_t *answer) {
   const char **states = arena_zalloc(op->arena, f->n * sizeof *states);
   fleet_look(op, f, states);
-  bson_append_utf8(
-      answer, "uri", -1,
-      arena_printf(op->arena, "mongodb://127.0.0.1:%d/%s", f->settings.port, f->settings.access.uri_options), -1);
+  bson_append_utf8(answer, "uri", -1, f->uri, -1);
   bson_append_int32(answer, "port", -1, f->settings.port);
   bson_append_utf8(answer, "data", -1, f->settings.data, -1);
   bson_append_int64(answer, "pid", -1, getpid());

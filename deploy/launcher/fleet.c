@@ -28,6 +28,12 @@ bool is_router(const struct member *m) {
   return !strcmp(m->set->name, "mongos");
 }
 
+struct member *fleet_router(struct fleet *f) {
+  struct member *m = f->members;
+  while (!is_router(m)) m++;
+  return m;
+}
+
 static const char *hosts_from(const struct fleet *f, int port) {
   const char *hosts = "";
   for (int i = 0; i < f->settings.members; i++) {
@@ -36,10 +42,27 @@ static const char *hosts_from(const struct fleet *f, int port) {
   return hosts;
 }
 
+static void add_arguments(struct member *m, const char *const more[4]) {
+  const char **end = (const char **)m->argv;
+  while (*end) end++;
+  for (size_t i = 0; i < 4 && more[i]; i++) *end++ = more[i];
+}
+
+// Adds the security settings and the server parameters to a daemon's command line.
+static void add_settings(const struct settings *s, struct member *m, const char *program) {
+  for (const char *const *p = server_parameters_of(&s->parameters, program); *p; p++)
+    add_arguments(m, (const char *const[]){"--setParameter", *p, NULL, NULL});
+  if (!s->access.config_file) return;
+  add_arguments(m, (const char *const[]){"--config", s->access.config_file, NULL, NULL});
+  // A shard never gets a user of its own here, so its localhost exception would never end.
+  if (!is_router(m) || s->access.root_name)
+    add_arguments(m, (const char *const[]){"--setParameter", "enableLocalhostAuthBypass=false", NULL, NULL});
+}
+
 static struct member *add_member(struct fleet *f, const char *program, struct set *set, const char *name, int port) {
   struct arena *a = f->arena;
   struct member *m = &f->members[f->n++];
-  const char **argv = arena_zalloc(a, MAX_ARGUMENTS * sizeof *argv);
+  const char **argv = arena_zalloc(a, (MAX_ARGUMENTS + 2 * f->settings.parameters.n) * sizeof *argv);
   const char *data = f->settings.data;
   *m = (struct member){.name = name, .set = set, .port = port, .argv = argv, .how = -1};
   m->host = arena_printf(a, "127.0.0.1:%d", port);
@@ -54,13 +77,8 @@ static struct member *add_member(struct fleet *f, const char *program, struct se
                                 "--pidfilepath",
                                 arena_printf(a, "%s/%s.pid", data, name)};
   memcpy(argv, shared, sizeof shared);
+  add_settings(&f->settings, m, program);
   return m;
-}
-
-static void add_arguments(struct member *m, const char *const more[4]) {
-  const char **end = (const char **)m->argv;
-  while (*end) end++;
-  for (size_t i = 0; i < 4 && more[i]; i++) *end++ = more[i];
 }
 
 static void add_set(struct fleet *f, const char *program, const char *name_of_set, int port) {
@@ -73,6 +91,23 @@ static void add_set(struct fleet *f, const char *program, const char *name_of_se
                                            arena_printf(f->arena, "%s/%s", f->settings.data, name)});
     add_arguments(m, (const char *const[]){"--initiate", hosts_from(f, port), NULL, NULL});
   }
+}
+
+// Only the first router adds the shards. The ports of further routers count downwards, so that the port of a shard does
+// not depend on the number of routers.
+static void add_routers(struct fleet *f, const char *shards) {
+  const struct settings *s = &f->settings;
+  struct set *set = &f->sets[f->n_sets++];
+  const char *hosts = "";
+  *set = (struct set){.fleet = f, .name = "mongos"};
+  for (int i = 0; i < s->routers; i++) {
+    const char *name = s->routers == 1 ? set->name : arena_printf(f->arena, "%s-%d", set->name, i + 1);
+    struct member *m = add_member(f, "mongos", set, name, s->port - i);
+    add_arguments(m, (const char *const[]){"--configdb", f->config, i ? NULL : "--addShards", shards});
+    if (s->view_forwarded) add_arguments(m, (const char *const[]){"--liveViewForwarded", NULL, NULL, NULL});
+    hosts = arena_printf(f->arena, "%s%s%s", hosts, i ? "," : "", m->host);
+  }
+  f->uri = arena_printf(f->arena, "mongodb://%s/%s", hosts, s->access.uri_options);
 }
 
 void fleet_plan(struct fleet *f) {
@@ -88,18 +123,8 @@ void fleet_plan(struct fleet *f) {
     add_set(f, "shardd", set, port);
     shards = arena_printf(f->arena, "%s%s%s/%s", shards, i > 1 ? ";" : "", set, hosts_from(f, port));
   }
-  struct set *routers = &f->sets[f->n_sets++];
-  *routers = (struct set){.fleet = f, .name = "mongos"};
-  struct member *router = add_member(f, "mongos", routers, "mongos", s->port);
   f->config = arena_printf(f->arena, "cfg/%s", hosts_from(f, s->port + 1));
-  add_arguments(router, (const char *const[]){"--configdb", f->config, "--addShards", shards});
-  if (s->view_forwarded) add_arguments(router, (const char *const[]){"--liveViewForwarded", NULL, NULL, NULL});
-  for (struct member *m = f->members; s->access.config_file && m <= router; m++) {
-    add_arguments(m, (const char *const[]){"--config", s->access.config_file, NULL, NULL});
-    // A shard never gets a user of its own here: it would stay open to this machine for ever.
-    if (m != router || s->access.root_name)
-      add_arguments(m, (const char *const[]){"--setParameter", "enableLocalhostAuthBypass=false", NULL, NULL});
-  }
+  add_routers(f, shards);
 }
 
 // --- starting ---
@@ -208,8 +233,8 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
 }
 
 void fleet_end(struct operation *op, struct fleet *f) {
-  struct member *router = f->members + f->n - 1;
+  struct member *router = fleet_router(f);
   for (struct member *m = f->members; m < router; m++) ask_to_end(m, SIGCONT); // the router may wait for a paused one
-  if (!f->settings.temporary) end_members(op, f, router, router + 1);
+  if (!f->settings.temporary) end_members(op, f, router, router + f->settings.routers);
   end_members(op, f, f->members, f->members + f->n);
 }

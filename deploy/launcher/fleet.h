@@ -38,7 +38,8 @@ struct fleet {
   struct settings settings;
   struct remotes *remotes;
   const char *config;     // "cfg/host,host"
-  struct member *members; // the config servers, shard after shard, the router
+  const char *uri;        // the connection string, which names every router
+  struct member *members; // the config servers, shard after shard, the routers
   size_t n;
   struct event ended; // a daemon has
   struct set *sets;   // the same order
@@ -57,6 +58,7 @@ void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *
 void fleet_end(struct operation *op, struct fleet *f);
 
 struct member *fleet_next(struct fleet *f, struct member *m, const struct set *set); // m NULL: its first
+struct member *fleet_router(struct fleet *f);                                        // returns the first router
 bool is_router(const struct member *m);
 bool member_paused(const struct member *m); // stopped by a signal, also by hand
 

@@ -145,9 +145,11 @@ static void describe_member(const struct fleet *f, const struct member *m) {
 static void describe(const struct fleet *f) {
   const struct settings *s = &f->settings;
   const char *kept = s->temporary ? "end everything, and remove its data" : "end everything; the data stays";
-  (void)printf("\nThe cluster is up:  mongodb://127.0.0.1:%d/%s\n\n", s->port, s->access.uri_options);
-  describe_member(f, f->members + f->n - 1);
-  for (size_t i = 0; i + 1 < f->n; i++) describe_member(f, &f->members[i]);
+  (void)printf("\nThe cluster is up:  %s\n\n", f->uri);
+  for (size_t i = 0; i < f->n; i++)
+    if (is_router(&f->members[i])) describe_member(f, &f->members[i]);
+  for (size_t i = 0; i < f->n; i++)
+    if (!is_router(&f->members[i])) describe_member(f, &f->members[i]);
   bool guarded = s->access.security->access_control, viewed = !guarded && !*s->access.uri_options;
   char connect[64], look[64], down[512];
   (void)snprintf(connect, sizeof connect, "mongosh mongodb://127.0.0.1:%d/%s%s", s->port, s->access.uri_options,
@@ -217,9 +219,11 @@ static bool create_root(struct operation *op, struct fleet *f, struct error *err
 
 // All at once: the router listens only after it has found the config servers and added the shards.
 static bool start_all(struct operation *op, struct fleet *f, struct error *err) {
-  for (size_t i = 0; i < f->n; i++) {
-    if (is_router(&f->members[i]) && !create_root(op, f, err)) return false;
-    if (!member_start(f, &f->members[i], err)) return false;
+  const struct member *first_router = fleet_router(f);
+  for (struct member *m = f->members; m < f->members + f->n; m++) {
+    if (m == first_router && !create_root(op, f, err)) return false;
+    if (m == first_router + 1 && !await_member(op, f, first_router, err)) return false;
+    if (!member_start(f, m, err)) return false;
   }
   for (size_t i = 0; i < f->n; i++) {
     if (!await_member(op, f, &f->members[i], err)) return false;

@@ -56,9 +56,9 @@ bool ports_take(int port, int n, struct error *err) {
   int taken = take(port, n);
   return !taken ||
          error_set(err, ERR_SocketException,
-                   "port %d is taken: choose others with --port N (a cluster of this size uses N to N+%d), or let "
-                   "--port 0 find free ones",
-                   taken, n - 1);
+                   "port %d is taken: this cluster needs the ports %d to %d. Choose another range with --port N, or "
+                   "use --port 0 to find a free one",
+                   taken, port, port + n - 1);
 }
 
 int ports_find(int n) {

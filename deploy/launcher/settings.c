@@ -19,6 +19,16 @@ const struct option up_options[] = {
      .help = "of each replica set, 1 to 7 (1)",
      .min = 1,
      .max = MAX_MEMBERS},
+    {.name = "routers",
+     .type = OPTION_INT,
+     .argument = "N",
+     .help = "number of routers (1)",
+     .min = 1,
+     .max = MAX_ROUTERS},
+    {.name = "setParameter",
+     .type = OPTION_LIST,
+     .argument = "NAME=VALUE",
+     .help = "set a parameter on the daemons that have it"},
     {.name = "port",
      .type = OPTION_INT,
      .argument = "N",
@@ -44,7 +54,7 @@ const struct option up_options[] = {
 };
 
 int settings_ports(const struct settings *s) {
-  return (s->shards + 1) * s->members + 1;
+  return (s->shards + 1) * s->members + s->routers;
 }
 
 static bool has_daemons(const char *folder) {
@@ -119,9 +129,13 @@ bool settings_keep_shape(const struct settings *s, struct error *err) {
 }
 
 static bool take_ports(struct settings *s, struct error *err) {
-  if (s->port) return ports_take(s->port, settings_ports(s), err);
-  s->port = ports_find(settings_ports(s));
-  return s->port || error_set(err, ERR_SocketException, "no %d neighbouring ports are free", settings_ports(s));
+  int below = s->routers - 1;
+  if (s->port && s->port <= below)
+    return error_set(err, ERR_BadValue, "--port %d is too low: further routers use the ports below it", s->port);
+  if (s->port) return ports_take(s->port - below, settings_ports(s), err);
+  int lowest = ports_find(settings_ports(s));
+  s->port = lowest + below;
+  return lowest || error_set(err, ERR_SocketException, "no %d neighbouring ports are free", settings_ports(s));
 }
 
 // How the user would type it. A temporary folder has a long name, and its cluster a port.
@@ -141,6 +155,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .port = (int)options_int(o, "port", DEFAULT_PORT),
                          .shards = (int)options_int(o, "shards", 2),
                          .members = (int)options_int(o, "members", 1),
+                         .routers = (int)options_int(o, "routers", 1),
                          .with = options_int(o, "with", 0),
                          .temporary = options_has(o, "temporary"),
                          .detach = options_has(o, "detach"),
@@ -154,6 +169,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
   if (!s->programs)
     return error_set(err, ERR_NonExistentPath, "mongos, configsvr and shardd are not in %s: build them first (make)",
                      options_string(o, "programs", "the folder of this program"));
+  if (!server_parameters_read(a, o, s->programs, &s->parameters, err)) return false;
   set_hints(a, o, s);
   if (!make_folder(a, s, err) || !take_folder(a, s, err) || !check_shape(a, o, s, err) || !take_ports(s, err))
     return false;

@@ -3,9 +3,10 @@
 #define SHARDLET_LAUNCHER_SETTINGS_H
 
 #include "deploy/launcher/access.h"
+#include "deploy/launcher/server_parameters.h"
 
 #define DEFAULT_FOLDER "shardlet-data"
-enum { DEFAULT_PORT = 27017, MAX_SHARDS = 99, MAX_MEMBERS = 7 };
+enum { DEFAULT_PORT = 27017, MAX_SHARDS = 99, MAX_MEMBERS = 7, MAX_ROUTERS = 16 };
 
 struct settings {
   const char *data;      // absolute; the process works in there
@@ -15,7 +16,9 @@ struct settings {
   const char *down_hint; // how this cluster is ended and its members are revived, as its user would type it
   const char *revive_hint;
   struct access_settings access;
-  int port, shards, members;
+  struct server_parameters parameters;
+  int port; // of the first router. The replica sets use the ports above it, and further routers the ports below it.
+  int shards, members, routers;
   long with;      // the process that the cluster ends with; 0 = none
   bool temporary; // the folder goes with the cluster
   bool first;     // the folder keeps no cluster yet
@@ -27,7 +30,7 @@ extern const struct option up_options[];
 
 // Checks everything, makes the folder, takes it and the ports. err says what to do.
 bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err);
-// How many ports the cluster takes, from the router's on.
+// Returns the number of daemons, each of which uses one port.
 int settings_ports(const struct settings *s);
 // Writes down what the folder is bound to. Forgotten again when the first start has failed.
 bool settings_keep_shape(const struct settings *s, struct error *err);

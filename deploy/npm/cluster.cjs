@@ -20,9 +20,11 @@ function program() {
 }
 
 /** @param {Options} options */
-function commandLine({ shards = 2, members = 1, port = 0, bind, data }) {
+function commandLine({ shards = 2, members = 1, routers = 1, port = 0, bind, data, setParameter = {} }) {
   const words = ['up', '--json', '--with', process.pid, '--shards', shards, '--members', members, '--port', port];
   words.push(...(data === undefined ? ['--temporary'] : ['--data', data]));
+  words.push('--routers', routers);
+  for (const [name, value] of Object.entries(setParameter)) words.push('--setParameter', `${name}=${value}`);
   if (bind !== undefined) words.push('--bind', bind);
   return words.map(String);
 }

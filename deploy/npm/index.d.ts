@@ -5,6 +5,10 @@ export interface Options {
   shards?: number;
   /** Of the config server's replica set and of each shard's, 1 to 7 (1) */
   members?: number;
+  /** The number of routers, 1 to 16. The default is 1. */
+  routers?: number;
+  /** Server parameters. Each parameter is passed to the daemons that have it. */
+  setParameter?: Record<string, number | boolean>;
   /** Of the router; the daemons take the ports after it. 0 finds free ones (0) */
   port?: number;
   /** Where the router listens (127.0.0.1) */

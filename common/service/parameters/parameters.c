@@ -2,8 +2,10 @@
 #include "common/service/parameters/parameters.h"
 
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/log.h"
 #include "common/base/map.h"
@@ -96,9 +98,23 @@ static bool set_text(struct parameters *all, const char *assignment, struct erro
   return p ? set_value(name, p, &v, err) : log_parameter_set(name, &v, err);
 }
 
+// Prints the assignments whose parameters this process has, and exits. Returns only if a value is invalid.
+static bool print_accepted(struct parameters *p, const char *const *assignments, struct error *err) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  for (; *assignments; assignments++) {
+    const char *name = arena_strndup(a, *assignments, strcspn(*assignments, "="));
+    if (!find(p, name) && !log_parameter_is(name)) continue;
+    if (!set_text(p, *assignments, err)) return false;
+    (void)puts(*assignments);
+  }
+  (void)fflush(stdout);
+  _exit(0);
+}
+
 bool parameters_from_options(struct parameters *p, const struct options *o, struct error *err) {
   size_t n;
   const char *const *list = options_list(o, "setParameter", &n);
+  if (options_has(o, "checkParameters")) return print_accepted(p, list, err);
   for (size_t i = 0; i < n; i++)
     if (!set_text(p, list[i], err)) return false;
   return true;

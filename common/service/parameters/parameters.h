@@ -19,6 +19,7 @@ void parameters_add_cursor_timeout(struct parameters *p, int64_t *value);
 void parameters_free(struct parameters *p);
 
 // Every --setParameter name=value of the command line. err BadValue: names it and what is wrong with it.
+// With --checkParameters, prints the assignments whose parameters this process has and exits with 0.
 bool parameters_from_options(struct parameters *p, const struct options *o, struct error *err);
 
 // The commands.
