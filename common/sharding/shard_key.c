@@ -130,6 +130,19 @@ bool shard_key_of_filter(const struct shard_key *k, struct arena *a, const struc
   return true;
 }
 
+bool shard_key_filter_has_strings(const struct shard_key *k, const struct match *m) {
+  for (size_t i = 0; i < k->n; i++) {
+    bson_value_t v;
+    if (filter_value(m, k->paths[i], &v) && value_may_collate(&v)) return true;
+  }
+  return false;
+}
+
+bool value_may_collate(const bson_value_t *v) {
+  return v->value_type == BSON_TYPE_UTF8 || v->value_type == BSON_TYPE_SYMBOL || v->value_type == BSON_TYPE_DOCUMENT ||
+         v->value_type == BSON_TYPE_ARRAY;
+}
+
 bool shard_key_is_bound(const struct shard_key *k, const bson_t *bound) {
   bson_iter_t it;
   bson_iter_init(&it, bound);

@@ -25,6 +25,11 @@ bool shard_key_of_document(const struct shard_key *k, struct arena *a, const bso
 bool shard_key_check_updated(const bson_t *pattern, const bson_t *doc, struct error *err);
 // The key that a filter fixes by equality on every field. false: it does not (no error).
 bool shard_key_of_filter(const struct shard_key *k, struct arena *a, const struct match *m, const bson_t **out);
+// Returns whether the filter fixes a field of the key to a value that a collation can affect. The values are examined
+// before they are hashed.
+bool shard_key_filter_has_strings(const struct shard_key *k, const struct match *m);
+// Returns whether the value is a string or can contain one.
+bool value_may_collate(const bson_value_t *v);
 // Whether `bound` has exactly the pattern's fields in order, with values a bound can have.
 bool shard_key_is_bound(const struct shard_key *k, const bson_t *bound);
 // A prefix of the key, completed with MinKey (or MaxKey).

@@ -24,26 +24,12 @@ static int by_name(const void *a, const void *b) {
   return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-static bool depends_on_collation(const bson_value_t *v) {
-  return v->value_type == BSON_TYPE_UTF8 || v->value_type == BSON_TYPE_SYMBOL || v->value_type == BSON_TYPE_DOCUMENT ||
-         v->value_type == BSON_TYPE_ARRAY;
-}
-
-static bool key_depends_on_collation(const bson_t *key) {
-  bson_iter_t it;
-  bson_iter_init(&it, key);
-  while (bson_iter_next(&it)) {
-    if (depends_on_collation(bson_iter_value(&it))) return true;
-  }
-  return false;
-}
-
 static const bson_value_t min_key = {.value_type = BSON_TYPE_MINKEY}, max_key = {.value_type = BSON_TYPE_MAXKEY};
 
 // Strings compare otherwise under a collation than in the routing table: such a field says nothing.
 static void widen(struct arena *a, struct field_bounds *f) {
   for (size_t i = 0; i < f->n; i++) {
-    if (!depends_on_collation(&f->intervals[i].low) && !depends_on_collation(&f->intervals[i].high)) continue;
+    if (!value_may_collate(&f->intervals[i].low) && !value_may_collate(&f->intervals[i].high)) continue;
     f->intervals = arena_alloc(a, sizeof *f->intervals);
     f->intervals[0] = (struct interval){min_key, max_key, true, true};
     f->n = 1;
@@ -105,7 +91,7 @@ bool target_filter(struct arena *a, const struct chunk_map *m, const struct matc
                    struct targets *out, struct error *err) {
   const struct shard_key *key = chunk_map_key(m);
   const bson_t *fixed;
-  if (shard_key_of_filter(key, a, filter, &fixed) && (simple_collation || !key_depends_on_collation(fixed)))
+  if (shard_key_of_filter(key, a, filter, &fixed) && (simple_collation || !shard_key_filter_has_strings(key, filter)))
     return target_one(a, m, fixed, true, out);
   struct collector t = {.arena = a, .owners = chunk_map_no_owners(m, a)};
   struct index_bounds bounds;

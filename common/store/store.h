@@ -28,6 +28,7 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 #include "common/bson/key.h"
+#include "common/query/collection_kind.h"
 
 struct store;
 struct change_list;
@@ -125,12 +126,15 @@ struct interval_entry { // [min, max) of the shard key's encoding -> where new d
 struct collection { // immutable for readers between two applies; referenced across yields
   uint8_t uuid[16];
   const char *ns, *db, *name;
-  const bson_t *options;   // create's options, {} = none
-  const bson_t *shard_key; // {} = not sharded
-  bool internal;           // a config, admin or local collection: its tables are in internal.sqlite, exactly one "file"
-  bool dropped;            // look here after every yield
-  uint64_t generation;     // changes with every catalog change of this collection (index, file, interval)
-  struct index **indexes;  // [0] is _id
+  enum collection_kind kind;              // see catalog/description.h
+  const struct collection_traits *traits; // of the kind
+  const bson_t *collation_spec;           // the default collation; NULL = simple
+  const bson_t *options;                  // create's options, {} = none
+  const bson_t *shard_key;                // {} = not sharded
+  bool internal;          // a config, admin or local collection: its tables are in internal.sqlite, exactly one "file"
+  bool dropped;           // look here after every yield
+  uint64_t generation;    // changes with every catalog change of this collection (index, file, interval)
+  struct index **indexes; // [0] is _id
   size_t n_indexes;
   struct range_file **files;
   size_t n_files;

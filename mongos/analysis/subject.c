@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/query/collection_kind.h"
 #include "mongos/routing/placement.h"
 
 const bson_t *own_command(struct operation *op, struct router *rt, const char *db, bson_t *body, struct error *err) {
@@ -31,7 +32,8 @@ bool subject_find(struct operation *op, struct router *rt, const char *ns, struc
                   BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(out->coll), "}"), err);
   if (!reply) return false;
   out->options = part_at(a, reply, "cursor.firstBatch.0.options");
-  if (doc_has(out->options, "viewOn")) return error_set(err, ERR_CommandNotSupportedOnView, "%s is a view", ns);
+  if (collection_kind_of(out->options) == COLLECTION_VIEW)
+    return error_set(err, ERR_CommandNotSupportedOnView, "%s is a view", ns);
   return doc_uuid(part_at(a, reply, "cursor.firstBatch.0.info"), "uuid", out->uuid) ||
          error_set(err, ERR_NamespaceNotFound, "The namespace %s does not exist", ns);
 }

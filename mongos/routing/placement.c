@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/net/loop/work.h"
@@ -77,12 +78,13 @@ static bool is_simple(const bson_t *collation) {
   return strcmp(doc_str(collation, "locale", "simple"), "simple") == 0;
 }
 
-// Whether the filter compares strings byte by byte, as the shard key does.
-static bool simple_collation(const struct placement *p, const bson_t *body) {
-  bson_t collation;
-  if (body != NULL && doc_doc(body, "collation", &collation) && !bson_empty(&collation)) return is_simple(&collation);
-  if (p->kind != PLACE_CHUNKS || p->routing->collection.default_collation == NULL) return true;
-  return is_simple(p->routing->collection.default_collation);
+// Returns the collation that applies to a statement, or NULL if strings compare byte by byte, as in the shard key.
+static const bson_t *effective_collation(struct arena *a, const struct placement *p, const bson_t *body) {
+  bson_t own;
+  if (body != NULL && doc_doc(body, "collation", &own) && !bson_empty(&own))
+    return is_simple(&own) ? NULL : doc_copy(a, &own);
+  const bson_t *inherited = p->routing->collection.default_collation;
+  return inherited == NULL || is_simple(inherited) ? NULL : inherited;
 }
 
 // --- targets ---
@@ -136,7 +138,8 @@ bool placement_targets(struct arena *a, const struct placement *p, const struct 
     *n = placement_all(a, p, out);
     return true;
   }
-  bool simple = simple_collation(p, f->options);
+  const bson_t *collation = effective_collation(a, p, f->options);
+  bool simple = collation == NULL;
   struct chunk chunk;
   if (plain_key(a, p, f->filter, simple, &chunk)) {
     *exact = true;
@@ -146,6 +149,7 @@ bool placement_targets(struct arena *a, const struct placement *p, const struct 
   struct budget budget = {0}; // the filter does not outlive this function
   struct match_options o = {.budget = &budget};
   if (!body_let(a, f->command, &o.let, err)) return false;
+  if (!simple && !collation_parse(a, collation, &o.collation, err)) return false;
   work_yields(f->op, &budget, NULL, NULL); // the routing table is held, the filter is the command's
   const struct match *match = match_parse(a, f->filter, &o, err);
   if (match == NULL) return false;

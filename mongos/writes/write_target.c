@@ -96,9 +96,14 @@ bool write_query_parse(enum write_kind kind, const struct write_statement *s, st
 }
 
 // {_id: value, ...}: no shard can have more than one such document.
-static bool names_one_id(const bson_t *filter) {
+static bool names_one_id(const struct write_query *q) {
   bson_value_t id;
-  if (!doc_value(filter, "_id", &id)) return false;
+  bson_t collation;
+  if (!doc_value(&q->filter, "_id", &id)) return false;
+  // Under the statement's own collation, different _ids on different shards can match.
+  if (value_may_collate(&id) && doc_doc(&q->statement, "collation", &collation) &&
+      strcmp(doc_str(&collation, "locale", "simple"), "simple") != 0)
+    return false;
   if (id.value_type == BSON_TYPE_REGEX || id.value_type == BSON_TYPE_ARRAY) return false;
   if (id.value_type != BSON_TYPE_DOCUMENT) return true;
   bson_t doc;
@@ -118,7 +123,7 @@ static bool target_query(struct write_targeter *t, const struct write_query *q, 
                      "Failed to target upsert by query :: could not extract exact shard key");
   }
   if (exact || (out->n == 1 && !q->upsert)) return true;
-  if (!q->upsert && names_one_id(&q->filter)) {
+  if (!q->upsert && names_one_id(q)) {
     out->only_one = true;
     return true;
   }

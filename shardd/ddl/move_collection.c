@@ -57,7 +57,7 @@ static bool tell_config(struct operation *op, const struct move *m, const struct
   doc_append_uuid(cmd, "uuid", c->uuid);
   BSON_APPEND_DOCUMENT(cmd, "key", id_key(a, BSON_TYPE_INT32));
   BSON_APPEND_BOOL(cmd, "unsplittable", true);
-  if (doc_doc(c->options, "collation", &version)) BSON_APPEND_DOCUMENT(cmd, "defaultCollation", &version);
+  if (c->collation_spec) BSON_APPEND_DOCUMENT(cmd, "defaultCollation", c->collation_spec);
   BSON_APPEND_ARRAY_BEGIN(cmd, "chunks", &chunks);
   BSON_APPEND_DOCUMENT_BEGIN(&chunks, "0", &chunk);
   BSON_APPEND_DOCUMENT(&chunk, "min", id_key(a, BSON_TYPE_MINKEY));
@@ -112,7 +112,7 @@ static bool find_owner_in(struct operation *op, struct move *m, const struct rou
   const struct collection *c = store_collection(m->sh->node.store, m->ns);
   m->from = m->sh->name;
   m->tracked = r->tracked;
-  if (r->tracked ? !r->collection.unsplittable : !c || doc_has(c->options, "viewOn"))
+  if (r->tracked ? !r->collection.unsplittable : !c)
     return error_set(err, ERR_NamespaceNotFound, "MoveCollection can only be called on an unsharded collection.");
   if (!r->tracked) return true;
   struct chunk only;

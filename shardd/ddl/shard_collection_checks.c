@@ -6,6 +6,7 @@
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/query/index/index_form.h"
+#include "common/store/catalog/description.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/ranges/shard_index.h"
@@ -78,23 +79,21 @@ bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, str
 // Shard keys compare strings byte by byte: that has to be said of a collection that does not.
 static bool check_collation(struct arena *a, const struct shard_collection *x, const struct collection *c,
                             struct error *err) {
-  bson_t own;
-  if (!doc_doc(c->options, "collation", &own)) return true;
+  if (!c->collation_spec) return true;
   if (!x->simple_collation)
     return error_set(
         err, ERR_BadValue,
         "If no collation was specified, the collection collation must be {locale: 'simple'}, but found: %s",
-        doc_text(a, &own));
+        doc_text(a, c->collation_spec));
   if (!shard_key_leads(&x->key, c->indexes[0]->key)) return true;
   return error_set(err, ERR_BadValue,
                    "The _id index must have the same collation as the collection. Index collation: { locale: "
                    "\"simple\" }, collection collation: %s",
-                   doc_text(a, &own));
+                   doc_text(a, c->collation_spec));
 }
 
 static bool check_options(const struct shard_collection *x, const struct collection *c, struct error *err) {
-  if (doc_bool(c->options, "capped", false))
-    return error_set(err, ERR_InvalidOptions, "can't shard a capped collection");
+  if (!collection_allows(c, FEATURE_SHARDING, err)) return false;
   if (x->has_expected_uuid && memcmp(x->expected_uuid, c->uuid, 16) != 0)
     return error_set(err, ERR_CollectionUUIDMismatch, "Collection UUID does not match that specified");
   return true;
@@ -120,13 +119,15 @@ bool shard_collection_check_key(struct arena *a, const struct shard_collection *
   return check_collation(a, x, c, err) && check_unique_indexes(a, x, c, err);
 }
 
-static bool check_uniqueness_of(const struct shard_collection *x, const struct index *i, struct error *err) {
-  bool is_id = i->id == 0; // unique by nature
-  if (!x->unique || i->unique || is_id) return true;
-  return error_set(
-      err, ERR_InvalidOptions,
-      "can't shard collection '%s' with the unique option: the index %s that serves the shard key is not unique", x->ns,
-      i->name);
+// A unique index with further fields does not make the shard key unique.
+static bool key_is_unique(const struct shard_collection *x, const struct collection *c) {
+  for (size_t n = 0; n < c->n_indexes; n++) {
+    const struct index *i = c->indexes[n];
+    if (i->unique && i->ready && !i->sparse && !i->partial_filter && !i->form->collation &&
+        shard_key_equal_patterns(i->key, x->key.pattern))
+      return true;
+  }
+  return false;
 }
 
 static bool make_index(struct operation *op, struct shard *sh, struct shard_collection *x, struct error *err) {
@@ -142,8 +143,14 @@ static bool check_index(struct operation *op, struct shard *sh, struct shard_col
                         struct error *err) {
   struct buf why __attribute__((cleanup(buf_cleanup))) = {0};
   const struct index *i = shard_index_find(c, &x->key, &why);
-  if (i) return check_uniqueness_of(x, i, err);
-  if (x->empty) return make_index(op, sh, x, err);
+  if (i && (!x->unique || key_is_unique(x, c))) return true;
+  bool exact = i && bson_count_keys(i->key) == x->key.n;
+  if (x->empty && !exact) return make_index(op, sh, x, err);
+  if (i && !x->enforce_uniqueness_check && i->unique) return true;
+  if (i)
+    return error_set(err, ERR_InvalidOptions,
+                     "can't shard collection '%s' with the unique option: the index %s that serves the shard key %s",
+                     x->ns, i->name, i->unique ? "has further fields" : "is not unique");
   return error_set(err, ERR_InvalidOptions,
                    "Please create an index that starts with the proposed shard key before sharding the collection. %s",
                    buf_str(&why));
@@ -151,9 +158,7 @@ static bool check_index(struct operation *op, struct shard *sh, struct shard_col
 
 bool shard_collection_prepare(struct operation *op, struct shard *sh, struct shard_collection *x, struct error *err) {
   struct collection *c = store_collection(sh->node.store, x->ns);
-  if (store_view(sh->node.store, x->ns))
-    return error_set(err, ERR_CommandNotSupportedOnView,
-                     "Cannot shard collection '%s' because a view already exists with the same namespace", x->ns);
+  if (!namespace_allows(sh->node.store, x->ns, FEATURE_SHARDING, err)) return false;
   if (!c) {
     struct ddl d = {.op = op, .node = &sh->node};
     if (x->has_expected_uuid)

@@ -6,6 +6,7 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/store/catalog/description.h"
 #include "shardd/migration/rid_set.h"
 
 enum { RECORD_OVERHEAD = 96 }; // of the map and the allocator, for the memory limit
@@ -68,7 +69,9 @@ void capture_free(struct capture *c) {
 
 void capture_note(struct capture *c, const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  key_append(&key, id, false);
+  const struct collection *coll = store_collection_by_uuid(c->store, c->collection);
+  if (!coll) return; // the drop aborts the migration
+  collection_id_key(coll, &key, id);
   if (map_get(c->changed, key.data, key.len) || map_get(c->batch, key.data, key.len)) return;
   bson_t *doc = bson_new();
   doc_append_value(doc, "_id", id);

@@ -94,9 +94,8 @@ bool reception_mods(struct operation *op, struct reception *r, int64_t *fetched,
 bool reception_follow(struct operation *op, struct reception *r, int64_t *fetched, struct error *err);
 
 // recipient_ids.c
-bool reception_ids_matter(const struct collection *c); // whether equal `_id`s can be in different ranges
 // A document of the range, about to be staged, has the `_id` of one in another range here.
-void reception_ids_note(struct reception *r, const bson_value_t *id);
+void reception_ids_note(struct reception *r, const struct collection *c, const bson_value_t *id);
 // For each put that is applied here while the range is received.
 void reception_put_applied(struct reception *r, struct collection *c, const struct change *put);
 // At the adoption, with nothing in flight; orphans that are in the way are deleted by its write. err DuplicateKey.

@@ -181,11 +181,6 @@ static bool start_recipient(struct operation *op, struct donation *d, struct err
   return peer_call(op, sh, d->request.to, "admin", cmd, PEER_TIMEOUT_MS, false, NULL, err);
 }
 
-// A capped collection, which moves as a whole, keeps its order.
-static bool in_order(const struct collection *c) {
-  return doc_bool(c->options, "capped", false);
-}
-
 static bool start_clone(struct operation *op, struct donation *d, struct error *err) {
   name_migration(d);
   donation_log(op, d, "moveChunk.start");
@@ -202,8 +197,8 @@ static bool start_clone(struct operation *op, struct donation *d, struct error *
     return error_set(err, ERR_ConflictingOperationInProgress, "An index of %s is being built", d->request.ns);
   d->clone_began_ms = loop_now_ms(op->loop);
   d->cloner = cloner_new(
-      d->sh,
-      &(struct cloner_spec){.collection = c, .index = in_order(c) ? NULL : i, .min = d->doc.min, .max = d->doc.max});
+      d->sh, &(struct cloner_spec){
+                 .collection = c, .index = c->traits->capped ? NULL : i, .min = d->doc.min, .max = d->doc.max});
   return start_recipient(op, d, err);
 }
 

@@ -5,6 +5,7 @@
 // another range finds the staged one when it is applied. Neither is refused then: the donor may have deleted its
 // document meanwhile (one whose shard key is changed goes from one range to another like that). Such an `_id` is noted,
 // and looked at again by the adoption, when writes wait on both sides.
+#include "common/store/catalog/description.h"
 #include "shardd/migration/migration_destination.h"
 
 #include <string.h>
@@ -25,18 +26,14 @@ void reception_ids_free(struct reception *r) {
   if (r->met_ids) map_free(r->met_ids, free_id);
 }
 
-void reception_ids_note(struct reception *r, const bson_value_t *id) {
+void reception_ids_note(struct reception *r, const struct collection *c, const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   if (!r->met_ids) r->met_ids = map_new();
-  key_append(&key, id, false);
+  collection_id_key(c, &key, id);
   if (map_count(r->met_ids) > MAX_NOTED || map_get(r->met_ids, key.data, key.len)) return;
   bson_t *doc = bson_new();
   doc_append_value(doc, "_id", id);
   map_put(r->met_ids, key.data, key.len, doc);
-}
-
-bool reception_ids_matter(const struct collection *c) {
-  return c->indexes[0]->in_ids_file; // else equal `_id`s have equal shard keys, and are in one range
 }
 
 int64_t reception_staged_rid(const struct reception *r, struct collection *c, const struct index *i, struct arena *a,
@@ -54,15 +51,15 @@ int64_t reception_staged_rid(const struct reception *r, struct collection *c, co
 int64_t reception_staged_rid_of_id(const struct reception *r, struct collection *c, struct arena *a,
                                    const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  key_append(&key, id, false);
+  collection_id_key(c, &key, id);
   return reception_staged_rid(r, c, c->indexes[0], a, key_copy(a, &key));
 }
 
 void reception_put_applied(struct reception *r, struct collection *c, const struct change *put) {
   if (!r->file || put->file == r->file || r->state >= RECEPTION_IN_SECTION) return;
-  if (memcmp(put->uuid, r->collection, 16) != 0 || !reception_ids_matter(c)) return;
+  if (memcmp(put->uuid, r->collection, 16) != 0 || collection_id_fixes_range(c)) return;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  if (reception_staged_rid_of_id(r, c, a, &put->id)) reception_ids_note(r, &put->id);
+  if (reception_staged_rid_of_id(r, c, a, &put->id)) reception_ids_note(r, c, &put->id);
 }
 
 struct check {

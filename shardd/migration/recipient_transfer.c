@@ -6,6 +6,7 @@
 // - every document was cloned, or changed after the clone had passed its place, and changes are fetched as they are
 //   when sent;
 // - a change is applied by `_id`, replacing what is there: the order of changes of different documents does not matter.
+#include "common/store/catalog/description.h"
 #include "shardd/migration/migration_destination.h"
 
 #include <string.h>
@@ -168,10 +169,10 @@ enum put { PUT_DONE, PUT_AGAIN, PUT_FAILED };
 // A document that the staged file does not have yet: what it needs to know of others with its `_id` (recipient_ids.c).
 static bool meet_others(struct writer *x, const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  if (!reception_ids_matter(x->c)) return true;
-  key_append(&key, id, false);
+  if (collection_id_fixes_range(x->c)) return true;
+  collection_id_key(x->c, &key, id);
   if (!write_lock_unique(x->w, x->c, 0, (struct key){key.data, key.len})) return false;
-  if (store_find_id(x->c, x->scratch, id, NULL, NULL, NULL)) reception_ids_note(x->r, id);
+  if (store_find_id(x->c, x->scratch, id, NULL, NULL, NULL)) reception_ids_note(x->r, x->c, id);
   return true;
 }
 

@@ -4,6 +4,7 @@
 #include "common/bson/doc.h"
 #include "common/node/crud/write_batch.h"
 #include "common/query/index/index_form.h"
+#include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
 #include "shardd/migration/migration_destination.h"
 
@@ -37,7 +38,7 @@ static enum step find_present(struct receiving *x, struct collection *c, const b
     error_set(err, ERR_NoSuchKey, "A document of the batch has no _id");
     return STEP_FAILED;
   }
-  key_append_by(c->indexes[0]->form->collation, &key, &p->id, false);
+  collection_id_key(c, &key, &p->id);
   p->key = key_copy(x->scratch, &key);
   if (!write_lock_unique(x->w, c, 0, p->key)) return STEP_WAIT;
   if (!store_find_unique(c, c->indexes[0], p->key, &p->file, &p->rid)) return STEP_DONE;

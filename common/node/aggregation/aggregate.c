@@ -266,9 +266,9 @@ bool aggregate_run(struct request *r, bson_t *reply, struct error *err) {
   struct collection *there = g->own_source ? NULL : g->reading.collection;
   uint8_t uuid[16];
   if (there) memcpy(uuid, there->uuid, sizeof uuid);
-  bson_t collation; // for a router, which may have to go on with the pipeline
-  if (there && r->has_shard_version && doc_doc(there->options, "collation", &collation))
-    BSON_APPEND_DOCUMENT(reply, "$defaultCollation", &collation);
+  // A router may have to continue the pipeline.
+  if (there && r->has_shard_version && there->collation_spec)
+    BSON_APPEND_DOCUMENT(reply, "$defaultCollation", there->collation_spec);
   if (!cursor_reply(r, c, batch_size, false, reply, err)) return false;
   if (there) usage_count(n, uuid, USAGE_READ, clock_mono_us() - from);
   return true;

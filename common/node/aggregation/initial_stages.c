@@ -14,6 +14,7 @@
 #include "common/node/diagnostics/stats.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
+#include "common/store/catalog/description.h"
 
 struct stage_request {
   struct request *r;
@@ -95,7 +96,7 @@ static bool coll_stats(struct stage_request *s, struct error *err) {
   struct node *n = request_node(s->r);
   struct access *access;
   if (!needs_collection(s, "$collStats", err) || !node_enter(s->r, s->arena, s->ns, false, &access, err)) return false;
-  if (!views_refuse(n->store, s->ns, err)) return false;
+  if (!namespace_allows(n->store, s->ns, FEATURE_STORAGE, err)) return false;
   const struct collection *c = store_collection(n->store, s->ns);
   bson_t *doc = arena_bson(s->arena);
   BSON_APPEND_UTF8(doc, "ns", s->ns);

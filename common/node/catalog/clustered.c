@@ -5,10 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/node/indexes/ttl.h"
-
-bool clustered_is(const struct collection *c) {
-  return !bson_empty(c->options) && doc_has(c->options, "clusteredIndex");
-}
+#include "common/store/catalog/description.h"
 
 static bool check_fields(const bson_t *spec, struct error *err) {
   static const char *const known[] = {"v", "key", "name", "unique"}, *const needed[] = {"key", "unique"};
@@ -96,9 +93,7 @@ bool clustered_modify(struct arena *a, const struct collection *c, const bson_t 
   bson_value_t v;
   int32_t seconds = -1;
   if (!doc_value(command, "expireAfterSeconds", &v)) return true;
-  if (!clustered_is(c))
-    return error_set(err, ERR_InvalidOptions,
-                     "'expireAfterSeconds' option is only supported on collections clustered by _id");
+  if (!collection_allows(c, FEATURE_COLLECTION_EXPIRY, err)) return false;
   if (strcmp(doc_str(command, "expireAfterSeconds", ""), "off") != 0 && !ttl_seconds(&v, false, &seconds, err))
     return false;
   *options = with_expiry(a, *options, NULL, seconds);

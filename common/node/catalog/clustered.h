@@ -4,8 +4,6 @@
 
 #include "common/node/node.h"
 
-bool clustered_is(const struct collection *c);
-
 // `clusteredIndex` and `expireAfterSeconds` of a create command.
 bool clustered_check(const bson_t *command, struct error *err);
 void clustered_append(struct arena *a, const bson_t *command, bson_t *options);

@@ -116,7 +116,7 @@ static bool is_hashed(const bson_t *key) {
 
 static bool check_index(struct ddl *d, const struct collection *c, const struct index *i, const struct index_change *m,
                         struct error *err) {
-  if (i->id == 0 && m->hidden.given && clustered_is(c))
+  if (i->id == 0 && m->hidden.given && c->traits->clustered)
     return error_set(err, 6011800, "The 'hidden' option is not supported for a clusteredIndex");
   if (i->id == 0 && m->has_expiry)
     return error_set(err, ERR_InvalidOptions, "the _id field does not support TTL indexes");
@@ -312,7 +312,7 @@ struct coll_mod {
 
 static bool check_capped(const struct collection *c, const bson_t *command, struct error *err) {
   bool sized = doc_has(command, "cappedSize");
-  if ((sized || doc_has(command, "cappedMax")) && !doc_bool(c->options, "capped", false))
+  if ((sized || doc_has(command, "cappedMax")) && !c->traits->capped)
     return error_set(err, ERR_InvalidOptions, "Collection must be capped.");
   int64_t size = doc_i64(command, "cappedSize", 1);
   return size >= 1 || error_set(err, ERR_BadValue, "BSON field 'cappedSize' value must be >= 1, actual value '%lld'",

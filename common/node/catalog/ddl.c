@@ -11,6 +11,7 @@
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
+#include "common/store/catalog/description.h"
 
 bool ddl_begin(struct ddl *d, struct request *r, const char *ns, struct error *err) {
   *d = (struct ddl){.op = r->op, .node = request_node(r), .command = r->body};
@@ -106,7 +107,7 @@ bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error 
     write_abandon(w);
     return same || error_set(err, ERR_NamespaceExists, "Collection %s already exists.", spec->ns);
   }
-  bool is_view = spec->options && doc_has(spec->options, "viewOn");
+  bool is_view = spec->options && !collection_kind_traits(collection_kind_of(spec->options))->stored;
   uint8_t uuid[16];
   uuid_new(uuid);
   change_create(write_changes(w), spec->uuid ? spec->uuid : uuid, spec->ns, spec->options ? spec->options : none,
@@ -194,7 +195,8 @@ bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_targe
     if (!write_wait(d->op, w, err)) return false;
   }
   struct collection *source = store_collection(d->node->store, from), *target = store_collection(d->node->store, to);
-  if (!ddl_may_act(d, err) || !views_refuse(d->node->store, from, err) || !views_refuse(d->node->store, to, err) ||
+  if (!ddl_may_act(d, err) || !namespace_allows(d->node->store, from, FEATURE_RENAME, err) ||
+      !namespace_allows(d->node->store, to, FEATURE_RENAME, err) ||
       !check_rename(source, target, from, to, drop_target, err)) {
     write_abandon(w);
     return false;

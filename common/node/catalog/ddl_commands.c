@@ -14,6 +14,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
+#include "common/store/catalog/description.h"
 
 // --- create ---
 
@@ -145,7 +146,7 @@ static bool asks_for_clustered(const bson_t *body) {
 static bool create_for_indexes(struct request *r, struct ddl *d, bool *created, struct error *err) {
   struct node *n = request_node(r);
   *created = false;
-  if (!views_refuse(n->store, r->ns, err)) return false;
+  if (!namespace_allows(n->store, r->ns, FEATURE_INDEXES, err)) return false;
   if (request_collection(r, r->ns)) return true;
   if (asks_for_clustered(r->body))
     return error_set(err, 6100900, "Cannot implicitly create a new collection with createIndex 'clustered' option");
@@ -222,7 +223,7 @@ bool drop_indexes_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'dropIndexes.index' is missing but a required field");
   }
   bson_value_t which = *bson_iter_value(&it);
-  if (!ddl_begin(&d, r, r->ns, err) || !views_refuse(d.node->store, r->ns, err) ||
+  if (!ddl_begin(&d, r, r->ns, err) || !namespace_allows(d.node->store, r->ns, FEATURE_INDEXES, err) ||
       !ddl_drop_indexes(&d, r->ns, &which, &n_was, err))
     return false;
   BSON_APPEND_INT32(reply, "nIndexesWas", n_was);

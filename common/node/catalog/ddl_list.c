@@ -4,10 +4,10 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
-#include "common/node/catalog/views.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/internal.h"
+#include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
 #include "common/node/sessions/cursors.h"
 #include "common/query/match/match.h"
@@ -28,7 +28,7 @@ bool list_indexes_run(struct request *r, bson_t *reply, struct error *err) {
     return false;
   }
   struct collection *c = store_collection(n->store, r->ns);
-  if (!c && !views_refuse(n->store, r->ns, err)) return false;
+  if (!namespace_allows(n->store, r->ns, FEATURE_INDEXES, err)) return false;
   if (!c && !virtual_exists(n, r->ns)) return error_set(err, ERR_NamespaceNotFound, "ns does not exist: %s", r->ns);
   struct cursor *cursor = cursor_new(r, r->ns);
   bson_t *docs = arena_bson(cursor->arena);
@@ -53,8 +53,8 @@ struct collections {
 static void describe(const struct collections *l, const struct collection *c, bson_t *doc) {
   bson_t info;
   BSON_APPEND_UTF8(doc, "name", c->name);
-  bool is_view = !c->n_indexes;
-  BSON_APPEND_UTF8(doc, "type", is_view ? "view" : "collection");
+  bool is_view = !c->traits->stored;
+  BSON_APPEND_UTF8(doc, "type", c->traits->type);
   if (l->name_only) return;
   BSON_APPEND_DOCUMENT(doc, "options", c->options);
   BSON_APPEND_DOCUMENT_BEGIN(doc, "info", &info);

@@ -60,11 +60,6 @@ bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resol
   return true;
 }
 
-bool views_refuse(struct store *s, const char *ns, struct error *err) {
-  return !store_view(s, ns) ||
-         error_set(err, ERR_CommandNotSupportedOnView, "Namespace %s is a view, not a collection", ns);
-}
-
 bool views_redirect(struct arena *a, struct store *s, const char *ns, struct error *err) {
   struct resolved_view v;
   return !store_view(s, ns) || (view_resolve(a, s, ns, &v, err) && view_error(err, a, ns, &v));

@@ -8,9 +8,7 @@
 
 // What a view stands for. err ViewDepthLimitExceeded.
 bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resolved_view *out, struct error *err);
-// true: `ns` is no view. err CommandNotSupportedOnView.
-bool views_refuse(struct store *s, const char *ns, struct error *err);
-// The same for what reads: err says what the view stands for (view_error()).
+// Returns true if `ns` is not a view. Otherwise sets the error that tells a reader how the view resolves (view_error()).
 bool views_redirect(struct arena *a, struct store *s, const char *ns, struct error *err);
 
 // Whether `ns` can have these options, which have viewOn: its pipeline, and what it leads to. err GraphContainsCycle,

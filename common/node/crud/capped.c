@@ -5,13 +5,13 @@
 
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
-#include "common/node/catalog/views.h"
 #include "common/node/internal.h"
+#include "common/store/catalog/description.h"
 
 // --- options ---
 
 bool capped_limits(const struct collection *c, struct capped_limits *out) {
-  if (bson_empty(c->options) || !doc_bool(c->options, "capped", false)) return false;
+  if (!c->traits->capped) return false;
   int64_t max = doc_i64(c->options, "max", 0);
   *out = (struct capped_limits){doc_i64(c->options, "size", INT64_MAX), max > 0 ? max : INT64_MAX};
   return true;
@@ -98,12 +98,6 @@ enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *
   struct capped_limits most;
   struct capped_room *room = b->capped;
   if (!capped_limits(c, &most)) return STEP_DONE;
-  if (b->transaction) {
-    error_set(err, ERR_OperationNotSupportedInTransaction,
-              "Collection '%s' is a capped collection. Writes in transactions are not allowed on capped collections.",
-              c->ns);
-    return STEP_FAILED;
-  }
   // invariant: one command at a time adds documents. The lock is had, as a session's, by all entries of a write.
   if (!write_lock_session(b->w, c->uuid)) return STEP_WAIT;
   if (!room) room = b->capped = arena_zalloc(b->op->arena, sizeof *room);
@@ -192,7 +186,8 @@ static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *e
 bool convert_to_capped_run(struct request *r, bson_t *reply, struct error *err) {
   struct ddl d;
   int64_t size = doc_i64(r->body, "size", 0);
-  if (!request_needs_collection(r, err) || !ddl_begin(&d, r, r->ns, err) || !views_refuse(d.node->store, r->ns, err))
+  if (!request_needs_collection(r, err) || !ddl_begin(&d, r, r->ns, err) ||
+      !namespace_allows(d.node->store, r->ns, FEATURE_CONVERT_TO_CAPPED, err))
     return false;
   if (size < 1) return error_set(err, ERR_InvalidOptions, "Capped collection size must be greater than zero");
   if (!convert(&d, r->ns, size, err)) return false;

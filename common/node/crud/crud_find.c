@@ -17,6 +17,7 @@
 #include "common/node/sessions/cursors.h"
 #include "common/query/geo/near.h"
 #include "common/query/projection.h"
+#include "common/store/catalog/description.h"
 
 struct find {
   struct reading reading;
@@ -157,16 +158,11 @@ static bool follow_order(struct find *f, const char *ns) {
 }
 
 // As MongoDB's, a cursor ends at once that begins with nothing.
-static bool open_tail(struct find *f, const char *ns, struct error *err) {
+static bool open_tail(struct find *f, struct error *err) {
   const struct collection *c = f->reading.collection;
   struct collection_stats stats = {0};
   if (f->reading.virtual) return virtual_tail(f->reading.virtual, err);
-  if (c && !doc_bool(c->options, "capped", false))
-    return error_set(
-        err, ERR_BadValue,
-        "error processing query: ns=%s planner returned error :: caused by :: tailable cursor requested on "
-        "non capped collection",
-        ns);
+  if (c && !collection_allows(c, FEATURE_TAILABLE_CURSORS, err)) return false;
   if (c && !f->reading.plan.empty) usage_count_index(f->reading.node, c->uuid, USAGE_TAILS);
   if (c) collection_stats(c, &stats);
   f->tailable = stats.count > 0;
@@ -183,7 +179,7 @@ bool find_open(struct request *r, struct arena *a, const bson_t *command, const 
       !parse_projection(a, command, f, err) || !reading_open(r, a, ns, &f->reading, err)) {
     return false;
   }
-  if (f->tailable && !open_tail(f, ns, err)) return false;
+  if (f->tailable && !open_tail(f, err)) return false;
   if (!f->reading.executor) f->record_id = false;
   if (f->record_id) executor_name_rows(f->reading.executor);
   if (!f->scratch && (f->return_key || f->record_id)) f->scratch = arena_child(a);

@@ -10,6 +10,7 @@
 #include "common/node/plans/executor.h"
 #include "common/sharding/chunk_map.h"
 #include "common/sharding/version.h"
+#include "common/store/catalog/description.h"
 
 bool document_is_owned(struct batch *b, const struct collection *c, const bson_t *doc, struct shard_point at,
                        struct error *err) {
@@ -37,6 +38,7 @@ enum step insert_step(struct batch *b, struct collection *c, const struct prepar
   if (step == STEP_DONE) step = batch_may_act(b, err);
   if (step != STEP_DONE) return step;
   if (!document_is_valid(b, p, err)) return STEP_FAILED;
+  if (b->transaction && !collection_allows(c, FEATURE_TRANSACTION_WRITES, err)) return STEP_FAILED;
   step = capped_make_room(b, c, doc, err);
   if (step != STEP_DONE) return step;
   int64_t rid = collection_next_rid(c);

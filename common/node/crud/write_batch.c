@@ -1,8 +1,6 @@
 // Evaluates the statements of a write command. See write_batch.h for what must hold.
 #include "common/node/crud/write_batch.h"
 
-#include "common/node/catalog/views.h"
-
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -13,6 +11,7 @@
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/transaction.h"
 #include "common/sharding/version.h"
+#include "common/store/catalog/description.h"
 #include "common/store/catalog/draft.h"
 #include "proto/reply.h"
 
@@ -314,7 +313,7 @@ enum step batch_collection(struct batch *b, bool create, struct collection **out
   *out = request_collection(b->r, b->ns);
   b->in_draft = b->transaction && *out && collection_is_draft(*out);
   if (b->transaction && !view_covers(b->access->view, b->ns, *out, err)) return STEP_FAILED;
-  if (!*out && !views_refuse(b->n->store, b->ns, err)) return STEP_FAILED;
+  if (!*out && !namespace_allows(b->n->store, b->ns, FEATURE_WRITES, err)) return STEP_FAILED;
   if (*out || !create) return STEP_DONE;
   enum step step = create_implicitly(b, err);
   return step == STEP_DONE ? STEP_WAIT : step; // others ran: it is looked for again

@@ -1,11 +1,11 @@
 // {dataSize: ns, keyPattern?, min?, max?, maxSize?, maxObjects?}: the documents in a range of an index.
 #include "common/bson/doc.h"
-#include "common/node/catalog/views.h"
 #include "common/node/commands.h"
 #include "common/node/internal.h"
 #include "common/node/plans/reading.h"
 #include "common/query/index/index_form.h"
 #include "common/sharding/shard_key.h"
+#include "common/store/catalog/description.h"
 
 struct range {
   const bson_t *pattern, *min, *max; // min NULL: everything
@@ -83,7 +83,7 @@ bool data_size_run(struct request *r, bson_t *reply, struct error *err) {
   struct reading x = {0};
   bool empty = false, enough = false;
   if (!ns) return error_set(err, ERR_TypeMismatch, "Field 'dataSize' must be a namespace");
-  if (!namespace_valid(ns, err) || !views_refuse(request_node(r)->store, ns, err) ||
+  if (!namespace_valid(ns, err) || !namespace_allows(request_node(r)->store, ns, FEATURE_STORAGE, err) ||
       !open_range(r, ns, &x, &empty, err))
     return false;
   while (!empty && !enough) {

@@ -66,9 +66,9 @@ static bool add_name(struct hashed *h, const char *name) {
 
 static bool add_collection(void *ctx, struct collection *c) {
   struct hashed *h = ctx;
-  if (strcmp(c->db, h->r->db) != 0 || doc_has(c->options, "viewOn") || !add_name(h, c->name)) return true;
+  if (strcmp(c->db, h->r->db) != 0 || !c->traits->stored || !add_name(h, c->name)) return true;
   doc_append_uuid(h->uuids, c->name, c->uuid);
-  if (doc_bool(c->options, "capped", false))
+  if (c->traits->capped)
     bson_append_utf8(h->capped, arena_printf(h->r->op->arena, "%u", h->n_capped++), -1, c->name, -1);
   return true;
 }

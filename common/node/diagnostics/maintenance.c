@@ -7,13 +7,13 @@
 #include "common/bson/doc.h"
 #include "common/service/parameters/cluster_parameters.h"
 #include "common/service/requests/known_fields.h"
-#include "common/node/catalog/views.h"
 #include "common/node/diagnostics/db_hash.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
 #include "common/node/transactions/internal.h"
 #include "common/repl/metrics.h"
 #include "common/repl/pause.h"
+#include "common/store/catalog/description.h"
 #include "common/store/files/freeze.h"
 #include "common/store/files/disk_space.h"
 
@@ -134,7 +134,7 @@ static bool compact_run(struct request *r, bson_t *reply, struct error *err) {
   struct node *n = request_node(r);
   int64_t least_mb = doc_i64(r->body, "freeSpaceTargetMB", 0), unused = 0, freed = 0;
   bool dry = doc_bool(r->body, "dryRun", false);
-  if (!request_needs_collection(r, err) || !views_refuse(n->store, r->ns, err)) return false;
+  if (!request_needs_collection(r, err) || !namespace_allows(n->store, r->ns, FEATURE_STORAGE, err)) return false;
   if (!dry && !has_room(n, err)) return false;
   if (least_mb < 0) return field_below(err, "freeSpaceTargetMB", 0, least_mb);
   if (!dry && repl_in_office(n->repl) && !n->own->standalone && !doc_bool(r->body, "force", false))

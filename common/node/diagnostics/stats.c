@@ -7,11 +7,11 @@
 #include "common/bson/doc.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/commands.h"
-#include "common/node/catalog/views.h"
 #include "common/node/crud/capped.h"
 #include "common/node/internal.h"
 #include "common/query/index/wildcard.h"
 #include "common/node/plans/reading.h"
+#include "common/store/catalog/description.h"
 
 bool stats_scale(const bson_t *doc, int64_t *scale, struct error *err) {
   bson_iter_t it;
@@ -80,7 +80,7 @@ bool coll_stats_run(struct request *r, bson_t *reply, struct error *err) {
       !node_enter(r, r->op->arena, r->ns, false, &access, err)) {
     return false;
   }
-  if (!views_refuse(n->store, r->ns, err)) return false;
+  if (!namespace_allows(n->store, r->ns, FEATURE_STORAGE, err)) return false;
   BSON_APPEND_UTF8(reply, "ns", r->ns);
   if (virtual_is(r->ns))
     virtual_storage_stats(n, r->ns, scale, reply);

@@ -4,7 +4,6 @@
 #include "common/base/log.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
-#include "common/node/catalog/clustered.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/internal.h"
 #include "common/node/plans/planner.h"
@@ -155,7 +154,7 @@ static bool check_id_collation(struct arena *a, const struct collection *c, cons
 
 // That of a clustered collection is none that it has besides its documents.
 static int32_t count_indexes(const struct collection *c) {
-  return (int32_t)c->n_indexes - clustered_is(c);
+  return (int32_t)c->n_indexes - c->traits->clustered;
 }
 
 static bool is_empty(const struct collection *c) {
@@ -316,7 +315,7 @@ static bool drop_one(struct drops *d, const bson_value_t *which, struct error *e
                      value_text(d->arena, which), doc_text(d->arena, x->spec), doc_text(d->arena, beside->spec));
   }
   for (size_t i = 0; i < c->n_indexes; i++) d->gone[i] |= c->indexes[i] == x;
-  if (x->id == 0 && clustered_is(c)) return error_set(err, 5979800, "It is illegal to drop the clusteredIndex");
+  if (x->id == 0 && c->traits->clustered) return error_set(err, 5979800, "It is illegal to drop the clusteredIndex");
   return by_name || x->id != 0 || error_set(err, ERR_InvalidOptions, "cannot drop _id index");
 }
 

@@ -11,6 +11,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/query/index/index_form.h"
+#include "common/store/catalog/description.h"
 #include "common/store/mvcc/view.h"
 
 bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
@@ -146,7 +147,7 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
   bson_value_t id;
   if (before || !after || !document_id(after, &id)) return STEP_DONE;
   struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
-  key_append_by(c->indexes[0]->form->collation, &encoded, &id, false);
+  collection_id_key(c, &encoded, &id);
   struct key key = {encoded.data, encoded.len};
   if (!write_lock_unique(b->w, c, 0, key)) return STEP_WAIT;
   bool taken;

@@ -12,13 +12,13 @@
 #include "common/node/crud/crud.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/update_step.h"
-#include "common/node/catalog/views.h"
 #include "common/node/internal.h"
 #include "common/node/plans/explain_trial.h"
 #include "common/node/plans/reading.h"
 #include "common/node/streams/change_stream.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/projection.h"
+#include "common/store/catalog/description.h"
 
 struct explaining {
   struct request *r;
@@ -210,7 +210,8 @@ static bool open_write(struct explaining *x, const struct query *q, enum stage_k
   x->reading->query = *q;
   x->reading->query.limit = !multi;
   x->reading->query.as_write = true;
-  if (!views_refuse(request_node(x->r)->store, x->ns, err) || !reading_open(x->r, x->arena, x->ns, x->reading, err))
+  if (!namespace_allows(request_node(x->r)->store, x->ns, FEATURE_STORAGE, err) ||
+      !reading_open(x->r, x->arena, x->ns, x->reading, err))
     return false;
   if (x->reading->executor) executor_limit(x->reading->executor, !multi);
   struct tree_shape shape = {.root = root, .sharded = is_sharded(x->reading)};

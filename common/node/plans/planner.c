@@ -6,7 +6,6 @@
 #include "common/bson/collation.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
-#include "common/node/catalog/clustered.h"
 #include "common/node/internal.h"
 #include "common/node/plans/candidate.h"
 #include "common/node/plans/random_sample.h"
@@ -244,7 +243,7 @@ static void plan_everything(const struct planning *g, struct plan *out) {
   *out =
       (struct plan){.backward = q->natural < 0, .by_order = q->natural, .covers_filter = match_always_true(q->match)};
   out->drawn = may_draw(g);
-  if (out->drawn || !clustered_is(g->collection)) return;
+  if (out->drawn || !g->collection->traits->clustered) return;
   const struct index *by_id = g->collection->indexes[0];
   out->index_name = arena_strdup(g->arena, by_id->name);
   out->index_key = doc_copy(g->arena, by_id->key);

@@ -95,12 +95,11 @@ const bson_t *query_inherit(struct arena *a, const struct request *r, const char
 
 const bson_t *query_inherit_from(struct arena *a, const struct collection *c, const bson_t *spec) {
   bson_t own;
-  bson_iter_t it;
-  if (!c || bson_empty(c->options) || !doc_get(c->options, "collation", &it)) return spec;
+  if (!c || !c->collation_spec) return spec;
   if (doc_has(spec, "collation") && (!doc_doc(spec, "collation", &own) || !bson_empty(&own))) return spec;
   bson_t *out = arena_bson(a);
   bson_copy_to_excluding_noinit(spec, out, "collation", NULL);
-  doc_append_iter(out, NULL, &it);
+  BSON_APPEND_DOCUMENT(out, "collation", c->collation_spec);
   return out;
 }
 

@@ -5,10 +5,10 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/service/streams/output.h"
-#include "common/node/catalog/views.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/streams/log_stream.h"
+#include "common/store/catalog/description.h"
 
 struct change_stream {
   struct cursor *cursor;
@@ -58,7 +58,8 @@ static bool tells(void *ctx) {
 static bool set_up(struct change_stream *s, struct request *r, struct arena *a, const char *ns, const bson_t *stages,
                    struct error *err) {
   struct node *n = request_node(r);
-  if (!views_refuse(n->store, ns, err) || !stream_spec_parse(r, a, stages, &s->spec, err)) return false;
+  if (!namespace_allows(n->store, ns, FEATURE_CHANGE_STREAMS, err) || !stream_spec_parse(r, a, stages, &s->spec, err))
+    return false;
   s->log = log_stream_new(a, n, &s->spec);
   if (s->spec.shard) return true;
   const struct event_source source = {.next = log_stream_next, .reached = log_stream_reached, .ctx = s->log};

@@ -26,9 +26,7 @@ struct collection *request_collection(const struct request *r, const char *ns) {
 
 static bool may_add(const struct request *r, const char *ns, const bson_t *options, struct error *err) {
   size_t n = 0;
-  if (doc_has(options, "viewOn"))
-    return error_set(err, ERR_OperationNotSupportedInTransaction,
-                     "Cannot create a view in a multi-document transaction.");
+  if (!collection_kind_allows(collection_kind_of(options), FEATURE_TRANSACTION_CREATE, ns, err)) return false;
   if (request_collection(r, ns) || store_view(request_node(r)->store, ns))
     return error_set(err, ERR_NamespaceExists, "Collection %s already exists.", ns);
   for (const struct creation *c = r->transaction->creations; c; c = c->next) n++;

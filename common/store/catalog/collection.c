@@ -233,6 +233,9 @@ void core_show(struct collection_core *c) {
   shown->db = arena_strndup(a, c->ns, db);
   shown->name = shown->ns + db + (c->ns[db] == '.');
   shown->options = arena_bson_copy(a, bson_get_data(c->options), c->options->len);
+  shown->kind = collection_kind_of(shown->options);
+  shown->traits = collection_kind_traits(shown->kind);
+  shown->collation_spec = view_of(a, shown->options, "collation");
   shown->shard_key = arena_bson_copy(a, bson_get_data(c->shard_key), c->shard_key->len);
   shown->internal = c->internal;
   shown->generation = ++c->store->generation;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/store/catalog/description.h"
 #include "common/store/mvcc/view_internal.h"
 
 // --- the view ---
@@ -198,7 +199,7 @@ bool view_find_id(struct view *v, struct collection *c, struct arena *a, const b
   __attribute__((cleanup(buf_cleanup))) struct buf encoded = {0};
   struct view_collection *p = view_part(v, c);
   if (p && p->n) {
-    key_append_by(c->indexes[0]->form->collation, &encoded, id, false);
+    collection_id_key(c, &encoded, id);
     const struct version *x = version_with(v, p, c->indexes[0], (struct key){encoded.data, encoded.len});
     if (x) {
       if (file) *file = x->file;

@@ -3,6 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
+#include "common/store/catalog/description.h"
 #include "common/store/internal.h"
 
 static bool fetch(struct store_file *f, struct arena *a, int64_t rid, const bson_t **doc) {
@@ -71,13 +72,13 @@ static bool find_id_key(struct collection_core *c, const bson_value_t *id, struc
 bool store_find_id(struct collection *c, struct arena *a, const bson_value_t *id, uint32_t *file, int64_t *rid,
                    const bson_t **doc) {
   __attribute__((cleanup(buf_cleanup))) struct buf encoded = {0};
-  const struct collation *collation = c->indexes[0]->form->collation;
-  key_append_by(collation, &encoded, id, false);
+  collection_id_key(c, &encoded, id);
   struct collection_core *core = core_of(c);
   uint32_t in;
   int64_t at;
   // Under a collation an equal _id may be in another file than this one's place.
-  if (!find_id_key(core, collation ? NULL : id, (struct key){encoded.data, encoded.len}, &in, &at)) return false;
+  if (!find_id_key(core, collection_collation(c) ? NULL : id, (struct key){encoded.data, encoded.len}, &in, &at))
+    return false;
   if (file) *file = in;
   if (rid) *rid = at;
   if (!doc) return true;
