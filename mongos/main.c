@@ -63,16 +63,20 @@ static void gossip_outgoing(void *ctx, bson_t *body) {
 }
 
 // The statements of insert, update and delete are counted when they are parsed (write_command.c).
-static void count_operation(struct router *rt, const char *command) {
-  if (!strcmp(command, "insert") || !strcmp(command, "update") || !strcmp(command, "delete")) return;
-  rt->ops[!strcmp(command, "find") ? OPS_QUERY : !strcmp(command, "getMore") ? OPS_GETMORE : OPS_COMMAND]++;
+static void count_operation(struct router *rt, const struct command *command) {
+  switch (command_counter(command)) {
+  case COUNTER_QUERY: rt->ops[OPS_QUERY]++; break;
+  case COUNTER_GETMORE: rt->ops[OPS_GETMORE]++; break;
+  case COUNTER_COMMAND: rt->ops[OPS_COMMAND]++; break;
+  default: break;
+  }
 }
 
 static bool admit(void *daemon, struct request *r, struct error *err) {
   struct router *rt = daemon;
   cluster_clock_read(&rt->clock, r->body);
   system_variables_bind(r, &rt->clock);
-  count_operation(rt, r->command->name);
+  count_operation(rt, r->command);
   client_note(r, rt->host_port);
   default_max_time_apply(rt->default_max_time_ms, r);
   if (rt->watched) view_request_begins(rt->view, r);

@@ -48,20 +48,12 @@ void router_rw_defaults_load(struct operation *op, struct router *rt) {
   take(rt, &doc);
 }
 
-// Only these take a read concern; other reads ask about a collection rather than read it.
-static bool reads_documents(const char *command) {
-  static const char *const names[] = {"find", "aggregate", "count", "distinct"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-    if (!strcmp(command, names[i])) return true;
-  return false;
-}
-
 void router_rw_defaults_append(const struct request *r, enum call_kind kind, bson_t *body) {
   const struct router *rt = router_of(r);
   if (kind == CALL_WRITE && rt->defaults.write && !r->has_write_concern && !doc_has(body, "writeConcern"))
     bson_append_document(body, "writeConcern", -1, rt->defaults.write);
   bool read = kind == CALL_READ || kind == CALL_PARTIAL_READ;
-  if (read && rt->defaults.read && !r->has_read_concern && reads_documents(r->command->name) &&
+  if (read && rt->defaults.read && !r->has_read_concern && command_is(r->command, TRAIT_QUERIES) &&
       !doc_has(body, "readConcern"))
     bson_append_document(body, "readConcern", -1, rt->defaults.read);
 }

@@ -34,14 +34,6 @@ static bool state_allows(struct node *n, const struct request *r, struct error *
                    state == MEMBER_RECOVERING ? "node is recovering" : "node is not in primary or recovering state");
 }
 
-static bool has_own_counter(const char *command) {
-  static const char *const names[] = {"insert", "find", "update", "delete", "getMore"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    if (!strcmp(command, names[i])) return true;
-  }
-  return false;
-}
-
 bool node_admit(void *daemon, struct request *r, struct error *err) {
   struct node *n = daemon;
   unsigned flags = r->command->flags;
@@ -51,7 +43,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (n->own->stopping && !(flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
   }
-  if (!has_own_counter(r->command->name)) n->own->ops.command++;
+  if (command_counter(r->command) == COUNTER_COMMAND) n->own->ops.command++;
   rw_defaults_apply(n, r);
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
   if (n->own->standalone && !strncmp(r->command->name, "replSet", 7))

@@ -246,12 +246,9 @@ static void tell(struct view *v, const struct running *x, int64_t us, const stru
 
 // Reads and writes of documents. What they do on the way to a collection (a refresh, an index) is their own business.
 static bool is_shown(const struct request *r) {
-  static const char *const names[] = {"find",  "insert",        "update",    "delete",
-                                      "count", "findAndModify", "aggregate", "distinct"};
-  if (!r->command || !r->body) return false;
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-    if (!strcmp(r->command->name, names[i])) return true;
-  return false;
+  // The statements of a bulkWrite can name several collections, and a sample has only one.
+  return r->command && r->body && command_is(r->command, TRAIT_QUERIES | TRAIT_WRITES_DOCUMENTS) &&
+         !(r->command->flags & CMD_ADMIN_ONLY);
 }
 
 static bool is_special(const struct running *x, int64_t us, const struct error *err) {

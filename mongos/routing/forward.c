@@ -20,6 +20,8 @@ static bool in_list(const char *const *list, const char *name) {
 // Fields of the envelope that are renewed on every hop.
 static bool belongs_to_hop(const char *name) {
   if (name[0] == '$') return strcmp(name, "$readPreference") != 0;
+  if (name[0] == 'a')
+    return !strcmp(name, "apiVersion") || !strcmp(name, "apiStrict") || !strcmp(name, "apiDeprecationErrors");
   return strcmp(name, "shardVersion") == 0 || strcmp(name, "databaseVersion") == 0;
 }
 

@@ -15,7 +15,7 @@ enum scope {
 };
 
 struct rule {
-  const char *commands; // with spaces between
+  const char *command;
   enum scope scope;
   const char *actions;           // on that resource; NULL: the one that is named as the command; "": none
   bool (*more)(struct check *c); // what depends on its other fields; may be NULL

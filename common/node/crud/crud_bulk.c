@@ -54,7 +54,7 @@ static bool run_batch(struct operation *op, void *ctx, bool *more, struct error 
   part.body = batch_body(op->arena, b, p->at, n, part.coll);
   (void)doc_get(part.body, part.name, &part.first);
   part.has_write_concern = false; // once, at the end
-  bool ok = request_check_transaction(&part, err) && known_fields_check(known_fields_of(part.name), &part, err) &&
+  bool ok = request_check_transaction(&part, err) && known_fields_check(command_definition_of(part.name), &part, err) &&
             run[first->kind](&part, reply, err);
   if (!ok && ends_command(b->r, err)) return false;
   if (ok)

@@ -125,11 +125,9 @@ int64_t default_max_time_of(const bson_t *stored) {
 }
 
 static bool only_reads(const struct request *r) {
-  const char *name = r->command->name;
   bson_t stages, stage;
   bson_iter_t it;
-  if (strcmp(name, "aggregate") != 0)
-    return !strcmp(name, "find") || !strcmp(name, "count") || !strcmp(name, "distinct") || !strcmp(name, "dbHash");
+  if (!command_is(r->command, TRAIT_DEFAULT_TIME_LIMIT)) return false;
   for (bool more = doc_doc(r->body, "pipeline", &stages) && bson_iter_init(&it, &stages);
        more && bson_iter_next(&it);) {
     iter_doc(&stage, &it);

@@ -28,13 +28,8 @@ void profile_free(struct profile *p) {
 }
 
 static enum command_family family_of(const struct command *c) {
-  static const char *const reads[] = {"find", "getMore", "aggregate", "count", "distinct"};
-  static const char *const writes[] = {"insert", "update", "delete", "findAndModify", "bulkWrite"};
-  for (size_t i = 0; i < sizeof reads / sizeof *reads; i++) {
-    if (!strcmp(c->name, reads[i])) return FAMILY_READ;
-    if (!strcmp(c->name, writes[i])) return FAMILY_WRITE;
-  }
-  return FAMILY_COMMAND;
+  if (command_is(c, TRAIT_QUERIES) || command_counter(c) == COUNTER_GETMORE) return FAMILY_READ;
+  return command_is(c, TRAIT_WRITES_DOCUMENTS) ? FAMILY_WRITE : FAMILY_COMMAND;
 }
 
 void profile_begin(struct profile *p, const struct command *c) {

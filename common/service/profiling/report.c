@@ -21,11 +21,10 @@ static bool is(const struct request *r, const char *command) {
 
 // MongoDB's names for the kinds of commands.
 static const char *kind_of(const struct request *r) {
-  static const char *const kinds[][2] = {
-      {"find", "query"}, {"getMore", "getmore"}, {"insert", "insert"}, {"update", "update"}, {"delete", "remove"}};
-  for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
-    if (is(r, kinds[i][0])) return kinds[i][1];
-  return "command";
+  static const char *const kinds[] = {
+      [COUNTER_COMMAND] = "command", [COUNTER_QUERY] = "query",   [COUNTER_GETMORE] = "getmore",
+      [COUNTER_INSERT] = "insert",   [COUNTER_UPDATE] = "update", [COUNTER_DELETE] = "remove"};
+  return kinds[command_counter(r->command)];
 }
 
 void report_subject(const struct request *r, bson_t *out) {

@@ -46,17 +46,10 @@ static bool forget_dropped(void *ctx, const void *key, size_t len, void *value) 
 }
 
 static enum use use_of(const struct request *r) {
-  static const struct {
-    const char *command;
-    enum use use;
-  } uses[] = {{"find", USE_QUERIES},
-              {"getMore", USE_GETMORE},
-              {"insert", USE_INSERT},
-              {"update", USE_UPDATE},
-              {"delete", USE_REMOVE}};
-  for (size_t i = 0; i < sizeof uses / sizeof *uses; i++)
-    if (!strcmp(r->command->name, uses[i].command)) return uses[i].use;
-  return USE_COMMANDS;
+  static const enum use uses[] = {
+      [COUNTER_COMMAND] = USE_COMMANDS, [COUNTER_QUERY] = USE_QUERIES, [COUNTER_GETMORE] = USE_GETMORE,
+      [COUNTER_INSERT] = USE_INSERT,    [COUNTER_UPDATE] = USE_UPDATE, [COUNTER_DELETE] = USE_REMOVE};
+  return uses[command_counter(r->command)];
 }
 
 void top_count(struct top *t, const struct request *r, int64_t micros) {

@@ -1,7 +1,8 @@
-// A command is a declared thing: one line in a daemon's table, one function.
+// Commands and their dispatch.
 //
-// Dispatch (parsing of the envelope, the checks that flags ask for, metrics, the reply's ok/error form, gossip) is the
-// same in all three daemons and lives here.
+// A command consists of its definition in commands.def, which all daemons share, and a handler that each daemon
+// registers in a table of struct command. The dispatcher parses the request, makes the checks that the definition and
+// the flags require, calls the handler, and completes the reply.
 #ifndef SHARDLET_SERVICE_COMMAND_H
 #define SHARDLET_SERVICE_COMMAND_H
 
@@ -9,6 +10,7 @@
 #include "common/net/remote/read_preference.h"
 #include "common/net/security/user.h"
 #include "common/net/server/server.h"
+#include "common/service/requests/definition.h"
 #include "proto/message.h"
 
 enum command_flags {
@@ -87,7 +89,18 @@ struct command {
   // with a form of its own (errmsg without code) appends that itself and returns true.
   bool (*run)(struct request *r, bson_t *reply, struct error *err);
   const char *help; // one line
+  // Handler tables leave this NULL. The dispatcher sets it in its own copy, to which request.command points.
+  const struct command_definition *definition;
 };
+
+// Returns true if the command has at least one of the traits.
+static inline bool command_is(const struct command *c, unsigned traits) {
+  return c->definition && (c->definition->traits & traits) != 0;
+}
+
+static inline enum command_counter command_counter(const struct command *c) {
+  return c->definition ? c->definition->counter : COUNTER_COMMAND;
+}
 
 struct command_metrics {
   int64_t total, failed;

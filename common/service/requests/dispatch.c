@@ -18,8 +18,7 @@ enum {
 };
 
 struct entry {
-  const struct command *command;
-  const struct known_fields *fields; // NULL = any
+  struct command command;
   struct command_metrics metrics;
 };
 
@@ -35,8 +34,8 @@ struct dispatcher {
 static void add_command(struct dispatcher *d, const struct command *c) {
   if (map_gets(d->by_name, c->name)) return; // an earlier table replaces this one
   struct entry *e = &d->entries[d->n_entries++];
-  e->command = c;
-  e->fields = known_fields_of(c->name);
+  e->command = *c;
+  e->command.definition = command_definition_of(c->name);
   (void)map_puts(d->by_name, c->name, e);
   if (c->alias && !map_gets(d->by_name, c->alias)) (void)map_puts(d->by_name, c->alias, e);
 }
@@ -95,29 +94,30 @@ static bool answer_help(const struct request *r, const bson_iter_t *help, bson_t
 }
 
 static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t *reply, struct error *err) {
-  r->command = e->command;
+  r->command = &e->command;
   r->user = operation_user(r->op);
   r->guard = r->conn ? d->hooks.guard : NULL;
   request_hide_secrets(r);
   profile_begin(&d->profile, r->command);
-  r->op->what = e->command->name;
+  r->op->what = e->command.name;
   operation_runs(r->op, (struct running_command){r, &r->effort, &r->user});
   if (r->guard && !r->guard->admit(r, err)) return false;
   bson_iter_t help;
   if (doc_get(r->body, "help", &help) && bson_iter_as_bool(&help)) return answer_help(r, &help, reply, err);
   bool inside = d->hooks.routes && request_is_parsed_in_transaction(r);
-  if (!check_flags(r, err) || !request_check_api(r, err) || (!inside && !known_fields_check(e->fields, r, err)))
+  if (!check_flags(r, err) || !request_check_api(r, err) ||
+      (!inside && !known_fields_check(e->command.definition, r, err)))
     return false;
   // A getMore's is no limit: so long it waits for more (cursor_time.h).
-  if (r->max_time_ms && strcmp(e->command->name, "getMore") != 0)
+  if (r->max_time_ms && command_counter(r->command) != COUNTER_GETMORE)
     op_deadline_in(r->op, r->max_time_ms, ERR_MaxTimeMSExpired);
   if (d->hooks.admit && !d->hooks.admit(d->hooks.daemon, r, err)) return false;
-  if ((inside && !known_fields_check(e->fields, r, err)) || !request_check_statement(r, err)) return false;
-  if (!e->command->run(r, reply, err)) return false;
+  if ((inside && !known_fields_check(e->command.definition, r, err)) || !request_check_statement(r, err)) return false;
+  if (!e->command.run(r, reply, err)) return false;
   if (r->guard) r->guard->answered(r, reply);
   if (reply->len <= REPLY_MAX_BYTES) return true;
   return error_set(err, ERR_BSONObjectTooLarge, "The reply of %s has %u bytes, more than the limit of %d",
-                   e->command->name, reply->len, REPLY_MAX_BYTES);
+                   e->command.name, reply->len, REPLY_MAX_BYTES);
 }
 
 static bool unknown_command(const struct dispatcher *d, const struct request *r, struct error *err) {
@@ -139,7 +139,7 @@ static bool parse_and_run(struct dispatcher *d, struct request *r, const struct 
     return unknown_command(d, r, err);
   }
   bool ok = run(d, r, e, reply, err);
-  if (!(e->command->flags & CMD_NO_METRICS)) {
+  if (!(e->command.flags & CMD_NO_METRICS)) {
     e->metrics.total++;
     e->metrics.failed += !ok;
   }
@@ -246,7 +246,7 @@ void dispatcher_metrics(const struct dispatcher *d, bson_t *out) {
   for (size_t i = 0; i < d->n_entries; i++) {
     const struct entry *e = &d->entries[i];
     bson_t one;
-    BSON_APPEND_DOCUMENT_BEGIN(out, e->command->name, &one);
+    BSON_APPEND_DOCUMENT_BEGIN(out, e->command.name, &one);
     BSON_APPEND_INT64(&one, "failed", e->metrics.failed);
     BSON_APPEND_INT64(&one, "total", e->metrics.total);
     bson_append_document_end(out, &one);
@@ -257,7 +257,7 @@ void dispatcher_list(const struct dispatcher *d, bson_t *out) {
   bson_t commands, one;
   BSON_APPEND_DOCUMENT_BEGIN(out, "commands", &commands);
   for (size_t i = 0; i < d->n_entries; i++) {
-    const struct command *c = d->entries[i].command;
+    const struct command *c = &d->entries[i].command;
     if (c->flags & CMD_INTERNAL) continue;
     BSON_APPEND_DOCUMENT_BEGIN(&commands, c->name, &one);
     BSON_APPEND_UTF8(&one, "help", c->help ? c->help : "");

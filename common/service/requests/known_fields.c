@@ -1,5 +1,4 @@
-// Which fields each command takes, and of which types: of MongoDB 8.0's those that are supported here, and those that
-// handlers refuse by name with the reason.
+// Checks the fields of a request against the definition of its command.
 #include "common/service/requests/known_fields.h"
 
 #include <inttypes.h>
@@ -12,152 +11,12 @@
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/type_names.h"
 
-// Fields are words with a space between: "name", "name:types" or "name:types!" for one that must be there. Types are
-// letters: o object, a array, s string, n number, b bool or number (as MongoDB takes them), B bool, l int64, c
-// {batchSize}. A null counts as absent, unless x stands among them. What has no type here is checked by its handler.
-struct known_fields {
-  const char *command;
-  const char *fields;           // besides the generic ones; "*": others too
-  const char *statements;       // the list whose documents are checked too, or NULL
-  const char *statement_fields; // what those take
-};
-
 // Any command may carry these.
 static const char generic[] =
     "$db lsid $clusterTime txnNumber $readPreference readConcern writeConcern maxTimeMS comment shardVersion "
     "databaseVersion apiVersion apiStrict apiDeprecationErrors autocommit startTransaction clientOperationKey "
     "maxTimeMSOpOnly mayBypassWriteBlocking rawData $configTime $topologyTime $audit $client $queryOptions "
     "$replData $oplogQueryData help";
-
-static const struct known_fields commands[] = {
-    {"find",
-     "find filter:ox projection:ox sort:ox hint skip:n limit:n batchSize:n singleBatch:Bx allowDiskUse:Bx min:o "
-     "max:o returnKey:b showRecordId:b tailable:b awaitData:b oplogReplay:b collation:ox noCursorTimeout:Bx let:o "
-     "allowPartialResults:b term",
-     NULL, NULL},
-    {"aggregate",
-     "aggregate pipeline:a! explain:B allowDiskUse:b cursor:c bypassDocumentValidation:b collation:o hint let:o "
-     "needsMerge fromMongos fromRouter",
-     NULL, NULL},
-    {"count", "count query:o limit:n skip:n hint fields:o collation:o queryOptions", NULL, NULL},
-    {"distinct", "distinct key:s! query:o hint collation:o", NULL, NULL},
-    {"mapReduce",
-     "mapReduce mapreduce map! reduce! out! finalize query:o sort:o limit:n scope collation:o jsMode:b verbose:b "
-     "bypassDocumentValidation:b",
-     NULL, NULL},
-    {"insert", "insert documents ordered:b bypassDocumentValidation:b stmtId stmtIds:a bypassEmptyTsReplacement:b",
-     NULL, NULL},
-    {"update",
-     "update updates ordered:b bypassDocumentValidation:b stmtId stmtIds:a let:o bypassEmptyTsReplacement:b "
-     "allowShardKeyUpdatesWithoutFullShardKeyInQuery:b",
-     "updates", "q:o! u! c:o arrayFilters:a multi:B upsert:B collation:o hint sort:o sampleId"},
-    {"delete", "delete deletes ordered:b bypassDocumentValidation:b stmtId stmtIds:a let:o", "deletes",
-     "q:o! limit:n! collation:o hint sampleId"},
-    {"findAndModify",
-     "findAndModify findandmodify query:o fields:o sort:o hint collation:o arrayFilters:a remove:b update upsert:b "
-     "new:b bypassDocumentValidation:b bypassEmptyTsReplacement:b stmtId let:o sampleId "
-     "allowShardKeyUpdatesWithoutFullShardKeyInQuery:b",
-     NULL, NULL},
-    {"bulkWrite",
-     "bulkWrite ops nsInfo ordered:b bypassDocumentValidation:b let:o errorsOnly:b stmtId stmtIds:a cursor:c "
-     "bypassEmptyTsReplacement:b",
-     "nsInfo", "ns:s!"},
-    {"getMore", "getMore:l collection:s! batchSize:n term lastKnownCommittedOpTime", NULL, NULL},
-    {"killCursors", "killCursors cursors:a!", NULL, NULL},
-    {"explain", "explain:o! verbosity:s", NULL, NULL},
-    {"create",
-     "create capped:b size:n max:n autoIndexId idIndex:o validator:o validationLevel:s validationAction:s "
-     "indexOptionDefaults viewOn:s pipeline:a collation:o changeStreamPreAndPostImages:o timeseries:o clusteredIndex "
-     "expireAfterSeconds encryptedFields temp flags recordIdsReplicated storageEngine:o",
-     NULL, NULL},
-    {"createIndexes", "createIndexes indexes:a! v ignoreUnknownIndexOptions:b commitQuorum:sn", NULL, NULL},
-    {"dropIndexes", "dropIndexes deleteIndexes index:soa", NULL, NULL},
-    {"listIndexes", "listIndexes cursor:c includeBuildUUIDs:b includeIndexBuildInfo:b", NULL, NULL},
-    {"collMod",
-     "collMod index:o validator:o validationLevel:s validationAction:s viewOn:s pipeline:a cappedSize cappedMax "
-     "timeseries changeStreamPreAndPostImages expireAfterSeconds dryRun:b",
-     NULL, NULL},
-    {"drop", "drop", NULL, NULL},
-    {"dropDatabase", "dropDatabase", NULL, NULL},
-    {"listCollections", "listCollections cursor:c filter:o nameOnly:b authorizedCollections:b", NULL, NULL},
-    {"listDatabases", "listDatabases filter:o nameOnly:b authorizedDatabases:b", NULL, NULL},
-    {"renameCollection", "renameCollection to:s! dropTarget:b encryptedFields", NULL, NULL},
-    {"collStats", "scale:n verbose:b *", NULL, NULL},
-    {"dbStats", "scale:n freeStorage:n *", NULL, NULL},
-    {"createUser",
-     "createUser:s! pwd roles:a! customData:o mechanisms:a digestPassword:b authenticationRestrictions:a"},
-    {"updateUser", "updateUser:s! pwd roles:a customData:o mechanisms:a digestPassword:b authenticationRestrictions:a"},
-    {"createRole", "createRole:s! privileges:a! roles:a! authenticationRestrictions:a"},
-    {"updateRole", "updateRole:s! privileges:a roles:a authenticationRestrictions:a"},
-    {"grantRolesToUser", "grantRolesToUser:s! roles:a!"},
-    {"revokeRolesFromUser", "revokeRolesFromUser:s! roles:a!"},
-    {"grantRolesToRole", "grantRolesToRole:s! roles:a!"},
-    {"revokeRolesFromRole", "revokeRolesFromRole:s! roles:a!"},
-    {"grantPrivilegesToRole", "grantPrivilegesToRole:s! privileges:a!"},
-    {"revokePrivilegesFromRole", "revokePrivilegesFromRole:s! privileges:a!"},
-    {"dropUser", "dropUser:s!"},
-    {"dropRole", "dropRole:s!"},
-    {"dropAllUsersFromDatabase", "dropAllUsersFromDatabase"},
-    {"dropAllRolesFromDatabase", "dropAllRolesFromDatabase"},
-    {"_mergeAuthzCollections", "_mergeAuthzCollections tempUsersCollection:s tempRolesCollection:s db:s! drop:b"},
-    {"usersInfo",
-     "usersInfo showCredentials:b showCustomData:b showPrivileges:b showAuthenticationRestrictions:b filter:o"},
-    {"rolesInfo", "rolesInfo showBuiltinRoles:b showPrivileges:b showAuthenticationRestrictions:b"},
-    {"rotateCertificates", "rotateCertificates message:s", NULL, NULL},
-    {"fsync", "lock:b fsyncLockAcquisitionTimeoutMillis:n *", NULL, NULL},
-    {"compact", "compact force:b dryRun:b freeSpaceTargetMB:n", NULL, NULL},
-    {"dbHash", "dbHash dbhash collections:a", NULL, NULL},
-    {"setClusterParameter", "setClusterParameter:o!", NULL, NULL},
-    {"setFeatureCompatibilityVersion", "setFeatureCompatibilityVersion:s! confirm:b", NULL, NULL},
-    {"checkMetadataConsistency", "checkMetadataConsistency checkIndexes:b cursor:c", NULL, NULL},
-    {"analyzeShardKey",
-     "analyzeShardKey:s! key:o! keyCharacteristics:B readWriteDistribution:B sampleRate:n sampleSize:n *", NULL, NULL},
-    {"configureQueryAnalyzer", "configureQueryAnalyzer:s! mode:s! samplesPerSecond:n *", NULL, NULL},
-    // The sharding commands are not strict, as in MongoDB.
-    {"addShard", "addShard:s name:s *", NULL, NULL},
-    {"removeShard", "removeShard:s *", NULL, NULL},
-    {"enableSharding", "enableSharding:s primaryShard:s *", NULL, NULL},
-    {"shardCollection",
-     "shardCollection:s key:o! unique:b presplitHashedZones:b numInitialChunks:n collation:o implicitlyCreateIndex:b "
-     "enforceUniquenessCheck:b *",
-     NULL, NULL},
-    {"reshardCollection",
-     "reshardCollection:s key:o! unique:b collation:o zones:a numInitialChunks:n shardDistribution:a "
-     "forceRedistribution:b reshardingUUID collectionUUID",
-     NULL, NULL},
-    {"unshardCollection", "unshardCollection:s toShard:s", NULL, NULL},
-    {"refineCollectionShardKey", "refineCollectionShardKey:s key:o! enforceUniquenessCheck:b collectionUUID", NULL,
-     NULL},
-    {"split", "split:s find:o bounds:a middle:o *", NULL, NULL},
-    {"mergeChunks", "mergeChunks:s *", NULL, NULL},
-    {"moveChunk",
-     "moveChunk:s find:o bounds:a to:s! forceJumbo:b waitForDelete:b _waitForDelete:b secondaryThrottle:bo "
-     "_secondaryThrottle:bo *",
-     NULL, NULL},
-    {"clearJumboFlag", "clearJumboFlag:s find:o bounds:a *", NULL, NULL},
-    {"configureCollectionBalancing",
-     "configureCollectionBalancing:s chunkSize:n defragmentCollection:b enableAutoMerger:b enableBalancing:b *", NULL,
-     NULL},
-    {"setAllowMigrations", "setAllowMigrations:s allowMigrations:b! *", NULL, NULL},
-    {"balancerCollectionStatus", "balancerCollectionStatus:s *", NULL, NULL},
-    {"flushRouterConfig", "flushRouterConfig:sb *", NULL, NULL},
-    {"getShardVersion", "getShardVersion:s fullMetadata:b *", NULL, NULL},
-    {"addShardToZone", "addShardToZone:s zone:s! *", NULL, NULL},
-    {"removeShardFromZone", "removeShardFromZone:s zone:s! *", NULL, NULL},
-    {"updateZoneKeyRange", "updateZoneKeyRange:s min:o! max:o! *", NULL, NULL},
-    {"moveRange",
-     "moveRange min:o max:o toShard:s! waitForDelete:b secondaryThrottle:b forceJumbo:b _waitForDelete:b "
-     "_secondaryThrottle:b",
-     NULL, NULL},
-    {"moveCollection", "moveCollection toShard:s!", NULL, NULL},
-};
-
-const struct known_fields *known_fields_of(const char *command) {
-  for (size_t i = 0; i < sizeof commands / sizeof *commands; i++) {
-    if (!strcmp(commands[i].command, command)) return &commands[i];
-  }
-  return NULL;
-}
 
 // The word of `name` in a list: NULL when it is not there. `*len`: of the whole word.
 static const char *find_word(const char *words, const char *name, size_t *len) {
@@ -171,9 +30,13 @@ static const char *find_word(const char *words, const char *name, size_t *len) {
   return NULL;
 }
 
-bool known_field_is_generic(const char *field) {
+bool known_fields_contain(const char *fields, const char *name) {
   size_t len;
-  return find_word(generic, field, &len) != NULL;
+  return find_word(fields, name, &len) != NULL;
+}
+
+bool known_field_is_generic(const char *field) {
+  return known_fields_contain(generic, field);
 }
 
 static uint32_t types_of(char letter) {
@@ -300,15 +163,15 @@ static bool check_cursor_ids(const bson_t *body, struct error *err) {
 }
 
 // What MongoDB calls the command's document in messages.
-static const char *called(const struct known_fields *k) {
-  if (!strcmp(k->command, "find")) return "FindCommandRequest";
-  return strcmp(k->command, "distinct") != 0 ? k->command : "distinctCommandRequest";
+static const char *called(const struct command_definition *k) {
+  if (!strcmp(k->name, "find")) return "FindCommandRequest";
+  return strcmp(k->name, "distinct") != 0 ? k->name : "distinctCommandRequest";
 }
 
-static bool check_body(const struct known_fields *k, const bson_t *body, struct error *err) {
+static bool check_body(const struct command_definition *k, const bson_t *body, struct error *err) {
   if (!check_document(called(k), k->fields, generic, body, err)) return false;
-  if (!strcmp(k->command, "killCursors")) return check_cursor_ids(body, err);
-  return strcmp(k->command, "findAndModify") != 0 || check_modify(body, err);
+  if (!strcmp(k->name, "killCursors")) return check_cursor_ids(body, err);
+  return strcmp(k->name, "findAndModify") != 0 || check_modify(body, err);
 }
 
 // The form of an update's pipeline; what its stages say is judged with the statement.
@@ -339,18 +202,18 @@ static bool check_array_filters(const bson_t *filters, struct error *err) {
 }
 
 // Values that make the whole command fail, not only their statement.
-static bool check_values(const struct known_fields *k, const bson_t *doc, struct error *err) {
+static bool check_values(const struct command_definition *k, const bson_t *doc, struct error *err) {
   bson_iter_t it;
-  if (!strcmp(k->command, "delete") && doc_get(doc, "limit", &it) && iter_i64(&it) != 0 && iter_i64(&it) != 1) {
+  if (!strcmp(k->name, "delete") && doc_get(doc, "limit", &it) && iter_i64(&it) != 0 && iter_i64(&it) != 1) {
     return error_set(err, ERR_FailedToParse, "The limit field in delete objects must be 0 or 1. Got %lld",
                      (long long)iter_i64(&it));
   }
-  if (!strcmp(k->command, "update") && doc_get(doc, "u", &it) && !BSON_ITER_HOLDS_DOCUMENT(&it) &&
+  if (!strcmp(k->name, "update") && doc_get(doc, "u", &it) && !BSON_ITER_HOLDS_DOCUMENT(&it) &&
       !BSON_ITER_HOLDS_ARRAY(&it)) {
     return error_set(err, ERR_FailedToParse, "Update argument must be either an object or an array");
   }
   bson_t list;
-  if (strcmp(k->command, "update") != 0) return true;
+  if (strcmp(k->name, "update") != 0) return true;
   if (doc_get(doc, "u", &it) && BSON_ITER_HOLDS_ARRAY(&it)) {
     iter_doc(&list, &it);
     if (!check_pipeline(&list, err)) return false;
@@ -360,13 +223,13 @@ static bool check_values(const struct known_fields *k, const bson_t *doc, struct
   return check_array_filters(&list, err);
 }
 
-static bool check_statement(const struct known_fields *k, const bson_t *doc, struct error *err) {
+static bool check_statement(const struct command_definition *k, const bson_t *doc, struct error *err) {
   char where[64];
-  (void)stpcpy(stpcpy(stpcpy(where, k->command), "."), k->statements); // both are of the table above
+  (void)stpcpy(stpcpy(stpcpy(where, k->name), "."), k->statements); // both come from commands.def
   return check_document(where, k->statement_fields, "", doc, err) && check_values(k, doc, err);
 }
 
-static bool check_statements(const struct known_fields *k, const struct request *r, struct error *err) {
+static bool check_statements(const struct command_definition *k, const struct request *r, struct error *err) {
   struct documents docs;
   bson_t doc;
   struct error missing; // that there is such a list is for the handler to say
@@ -388,8 +251,8 @@ static bool check_explained(const struct request *r, struct error *err) {
                      verbosity);
   }
   if (!doc_doc(r->body, "explain", &inner) || !bson_iter_init(&it, &inner) || !bson_iter_next(&it)) return true;
-  const struct known_fields *k = known_fields_of(bson_iter_key(&it));
-  if (!k) return true;
+  const struct command_definition *k = command_definition_of(bson_iter_key(&it));
+  if (!k->fields) return true;
   if (!check_body(k, &inner, err)) return false;
   bool more = k->statements && doc_doc(&inner, k->statements, &list) && bson_iter_init(&it, &list);
   while (more && bson_iter_next(&it)) {
@@ -400,9 +263,9 @@ static bool check_explained(const struct request *r, struct error *err) {
   return true;
 }
 
-bool known_fields_check(const struct known_fields *k, const struct request *r, struct error *err) {
-  if (!k || r->has_shard_version || r->has_database_version) return true;
+bool known_fields_check(const struct command_definition *k, const struct request *r, struct error *err) {
+  if (!k->fields || r->has_shard_version || r->has_database_version) return true;
   if (!check_body(k, r->body, err)) return false;
   if (k->statements && !check_statements(k, r, err)) return false;
-  return strcmp(k->command, "explain") != 0 || check_explained(r, err);
+  return strcmp(k->name, "explain") != 0 || check_explained(r, err);
 }

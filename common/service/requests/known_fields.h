@@ -6,18 +6,16 @@
 
 #include "common/service/requests/command.h"
 
-struct known_fields;
-
-// What the command with this name takes; NULL: any field (administrative and internal commands).
-const struct known_fields *known_fields_of(const char *command);
-
 bool known_field_is_generic(const char *field); // any command may carry it
 
 // Checks the body and, where the command has statements (updates, deletes), each of them. IDLUnknownField names a
 // field that is not known, TypeMismatch one of a wrong type, IDLFailedToParse one that is missing (the lists of
 // statements are left to the handlers, since they may come beside the body). What a router or another member sends with
 // a version was checked where it came in and is not checked again.
-bool known_fields_check(const struct known_fields *k, const struct request *r, struct error *err);
+bool known_fields_check(const struct command_definition *k, const struct request *r, struct error *err);
+
+// Returns true if a list of fields (see struct command_definition) contains the name.
+bool known_fields_contain(const char *fields, const char *name);
 
 // Says that a field's value is less than the least that it may be. Returns false.
 bool field_below(struct error *err, const char *field, int64_t least, int64_t actual);

@@ -79,30 +79,14 @@ bool request_take_read_concern(struct request *r, const bson_t *concern, struct 
   return check_times(r, err);
 }
 
-// Commands that a txnNumber outside of a transaction may be given to.
-static bool is_retryable(const char *command) {
-  static const char *const names[] = {"insert", "update", "delete", "findAndModify", "bulkWrite"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    if (!strcmp(command, names[i])) return true;
-  }
-  return false;
-}
-
-// An aggregation can have a stage that writes, and explain may be about a write.
 static bool only_reads(const struct command *c) {
-  return c->flags & CMD_READ && !(c->flags & CMD_WRITE) && strcmp(c->name, "aggregate") != 0 &&
-         strcmp(c->name, "mapReduce") != 0 && strcmp(c->name, "explain") != 0;
-}
-
-static bool reads_snapshots(const char *command) {
-  return !strcmp(command, "find") || !strcmp(command, "getMore") || !strcmp(command, "aggregate") ||
-         !strcmp(command, "distinct");
+  return c->flags & CMD_READ && !(c->flags & CMD_WRITE) && !command_is(c, TRAIT_MAY_WRITE);
 }
 
 bool request_check_concerns(const struct request *r, struct error *err) {
   static const char *const levels[] = {"local", "available", "majority", "linearizable", "snapshot"};
   if (r->command->flags & CMD_INTERNAL) return true;
-  if (r->has_txn_number && !r->autocommit_given && !is_retryable(r->command->name)) {
+  if (r->has_txn_number && !r->autocommit_given && !command_is(r->command, TRAIT_WRITES_DOCUMENTS)) {
     return error_set(err, NOT_A_RETRYABLE_WRITE_COMMAND,
                      "txnNumber may only be provided for multi-document transactions and retryable write commands. "
                      "autocommit:false was not provided, and %s is not a retryable write command.",
@@ -111,7 +95,8 @@ bool request_check_concerns(const struct request *r, struct error *err) {
   if (r->has_write_concern && only_reads(r->command))
     return error_set(err, ERR_InvalidOptions, "Command %s does not support writeConcern", r->command->name);
   if (r->autocommit_given || r->read_level == LEVEL_LOCAL) return true;
-  if (r->read_level == LEVEL_SNAPSHOT && !(r->command->flags & CMD_WRITE) && !reads_snapshots(r->command->name))
+  if (r->read_level == LEVEL_SNAPSHOT && !(r->command->flags & CMD_WRITE) &&
+      !command_is(r->command, TRAIT_SNAPSHOT_READS))
     return error_set(
         err, ERR_InvalidOptions,
         "Command %s does not support { readConcern: { level: \"snapshot\" } } :: caused by :: read concern "

@@ -38,10 +38,7 @@ static bool check_command(const struct request *r, struct error *err) {
 }
 
 bool request_is_parsed_in_transaction(const struct request *r) {
-  static const char *const names[] = {"find", "findAndModify", "distinct", "createIndexes"};
-  for (size_t i = 0; r->autocommit_given && i < sizeof names / sizeof *names; i++)
-    if (!strcmp(r->command->name, names[i])) return true;
-  return false;
+  return r->autocommit_given && command_is(r->command, TRAIT_LATE_FIELD_CHECK);
 }
 
 bool request_check_statement(const struct request *r, struct error *err) {

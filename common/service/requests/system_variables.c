@@ -10,15 +10,6 @@
 #define TIME "CLUSTER_TIME"
 #define ROLES "USER_ROLES"
 
-static bool evaluates(const struct command *c) {
-  static const char *const names[] = {"find",      "update", "aggregate", "delete", "findAndModify",
-                                      "bulkWrite", "count",  "distinct",  "explain"};
-  for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-    if (!strcmp(c->name, names[i])) return true;
-  }
-  return false;
-}
-
 // `text` begins with "$$", which few commands have at all; memmem() would first make a table for its search.
 static bool contains(const uint8_t *data, size_t len, const char *text) {
   const uint8_t *end = data + len, *at = data;
@@ -58,7 +49,7 @@ static const bson_t *bound(const struct request *r, const bson_t *command, const
 }
 
 void system_variables_bind(struct request *r, const struct cluster_clock *clock) {
-  if (!evaluates(r->command)) return;
+  if (!command_is(r->command, TRAIT_EXPRESSIONS)) return;
   const uint64_t *time = mentions(r, "$$" TIME) ? &clock->time : NULL;
   bool roles = mentions(r, "$$" ROLES);
   bson_t explained;

@@ -54,7 +54,7 @@ async function everyCommandIsGuarded() {
       if (!listed[name]) await fails(reply);
       else if (/for the members/.test(reply.errmsg)) withoutRule.push(name);
     }
-    assert.deepEqual(withoutRule, [], `${withoutRule}: a command needs a line in common/auth/rules/rules.c`);
+    assert.deepEqual(withoutRule, [], `${withoutRule}: a command needs a line in common/service/requests/commands.def`);
     await fails(send('admin', { ping: 1, pad: 'x'.repeat(65475) }, 40e6)); // just the first 64 KB of a large message
     assert.match((await (await wire(at))('admin', { ping: 1 })).errmsg, /TLS only/);
   }
