@@ -33,11 +33,19 @@ DAEMONS := mongos configsvr shardd deploy/launcher
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(1))
 PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1 duktape
 
-# Sanitizers name lines, no variables: a quarter less to compile.
-CFLAGS ?= -O2 $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g)
-# gcc: texts that are cut to fit are meant to be. clang 19: a constant of an enum is exact as a double.
+# Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
+# discarded with (void); the builds without them still check the project's own warn_unused_result functions.
+HARDENING := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wno-unused-result -Wformat-security -fstack-protector-strong -fstack-clash-protection
+# Sanitizers report lines but no variables, and -g1 saves a quarter of the compile time.
+CFLAGS ?= -O2 $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g $(HARDENING))
+LDFLAGS += -Wl,-z,relro,-z,now
+# A newer compiler may have new warnings, so warnings are errors by default only with the compilers that CI uses.
+WERROR ?= $(if $(filter $(if $(findstring clang,$(CC)),14.%,12),$(shell $(CC) -dumpversion 2>/dev/null)),1,0)
+# gcc: truncating a text to fit its buffer is intended. clang 19: an enum constant is exact as a double.
 NO_WARNINGS := $(if $(findstring clang,$(CC)),-Wno-enum-float-conversion,-Wno-format-truncation)
-CFLAGS_ALL := -std=gnu17 -Wall -Wextra -Wshadow -Wconversion -Werror -Wno-unused-parameter -Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer -fno-plt \
+# -ffp-contract=off: a fused multiply-add, which arm64 has, rounds differently from MongoDB.
+CFLAGS_ALL := -std=gnu17 -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werror) -Wno-unused-parameter \
+	-Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer -fno-plt -ffp-contract=off \
 	-D_GNU_SOURCE -I. $(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') $(CFLAGS)
 # S2's headers use libraries that it is linked with, whose names differ between releases.
 S2_LIBS := -Wl,--copy-dt-needed-entries -ls2 -Wl,--no-copy-dt-needed-entries -lstdc++
