@@ -8,7 +8,9 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/net/loop/atomic.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
@@ -36,7 +38,7 @@ static void on_append(void *ctx, uint64_t first, struct entry *const *entries, s
   bson_t doc; // whoever leads next gives out later times than any entry in its log
   entry_doc(entries[n - 1], &doc);
   cluster_clock_advance(r->clock, entry_ts(&doc));
-  if (!r->leading) event_signal(&r->progressed); // repl_await_news()
+  if (!r->role.leading) event_signal(&r->progressed); // repl_await_news()
 }
 
 static void on_install(void *ctx, const struct snapshot_mark *mark, struct entry *snapshot) {
@@ -63,9 +65,9 @@ static bool is_long(const struct entry *e) {
 // election. invariant: no fiber sees a part of it, and roles stay as they are.
 static void breathe(void *ctx) {
   struct repl *r = ctx;
-  r->mid_entry = true;
+  r->apply.mid_entry = true;
   fiber_breathe(r->loop);
-  r->mid_entry = false;
+  r->apply.mid_entry = false;
 }
 
 static void apply_document(struct repl *r, uint64_t index, const struct entry *e) {
@@ -73,10 +75,10 @@ static void apply_document(struct repl *r, uint64_t index, const struct entry *e
   entry_doc(e, &doc);
   store_apply_long(r->store, index, &doc, is_long(e) ? breathe : NULL, r);
   config_applied(r, &doc);
-  r->last = (struct optime){.ts = entry_ts(&doc), .term = (int64_t)e->term, .index = index};
+  r->apply.last = (struct optime){.ts = entry_ts(&doc), .term = (int64_t)e->term, .index = index};
   bson_iter_t it;
-  if (bson_iter_init_find(&it, &doc, "wall")) r->last_wall_ms = bson_iter_date_time(&it);
-  cluster_clock_advance(r->clock, r->last.ts);
+  if (bson_iter_init_find(&it, &doc, "wall")) r->apply.last_wall_ms = bson_iter_date_time(&it);
+  cluster_clock_advance(r->clock, r->apply.last.ts);
   if (r->hooks.applied) r->hooks.applied(r->hooks.ctx, index, &doc);
 }
 
@@ -97,20 +99,24 @@ static bool is_held(const struct repl *r, const struct entry *e) {
 }
 
 static void apply_next(struct repl *r, struct entry *e) {
-  uint64_t index = r->applied + 1;
+  ATOMIC_SECTION();
+  uint64_t index = r->apply.index + 1;
+  INVARIANT(index <= consensus_commit(r->consensus));
+  INVARIANT_SLOW(e->term == consensus_term_of(r->consensus, index));
   if (e->type == ENTRY_COMMAND) apply_document(r, index, e);
-  r->applied = index;
+  r->apply.index = index;
   consensus_applied(r->consensus, drive_now(), index, e);
 }
 
 // Tells everybody about what was applied since the last time. Locks are freed before anyone runs.
 static void announce(struct repl *r) {
-  proposals_applied(&r->proposals, r->applied);
+  ATOMIC_SECTION();
+  proposals_applied(&r->proposals, r->apply.index);
   initial_sync_applied(r);
   raft_log_release(r->log, repl_confirmed(r));
   roles_applied(r);
   event_signal(&r->progressed);
-  if (!r->leading) transport_tell(r->transport, r->known_leader);
+  if (!r->role.leading) transport_tell(r->transport, r->role.known_leader);
 }
 
 // Applies what could not be done at once. Reads from the log what is not in memory any more.
@@ -118,23 +124,23 @@ static void applier(struct operation *op, void *arg) {
   struct repl *r = arg;
   struct entry **entries = arena_alloc(op->arena, READ_ENTRIES * sizeof(struct entry *));
   struct error err;
-  while (r->applied < consensus_commit(r->consensus) && op_check(op, &err)) {
+  while (r->apply.index < consensus_commit(r->consensus) && op_check(op, &err)) {
     if (store_holds(r->store)) {
       announce(r);
       if (!op_sleep(op, HELD_MS, &err)) break;
       continue;
     }
-    struct entry *e = raft_log_get(r->log, r->applied + 1);
+    struct entry *e = raft_log_get(r->log, r->apply.index + 1);
     if (is_held(r, e)) {
       announce(r);
-      if (!event_wait(op, &r->resumed, &err)) break;
+      if (!event_wait(op, &r->pause.resumed, &err)) break;
     } else if (e) {
       (void)entry_ref(e);
       apply_next(r, e);
       entry_unref(e);
     } else {
-      uint64_t left = consensus_commit(r->consensus) - r->applied;
-      size_t n = raft_log_read(op, r->log, r->applied + 1, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES,
+      uint64_t left = consensus_commit(r->consensus) - r->apply.index;
+      size_t n = raft_log_read(op, r->log, r->apply.index + 1, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES,
                                READ_BYTES, entries);
       for (size_t i = 0; i < n; i++) {
         if (!repl_holds_changes(r)) apply_next(r, entries[i]); // a pause may have begun while they were read
@@ -147,8 +153,8 @@ static void applier(struct operation *op, void *arg) {
     if (behind ? !op_sleep(op, BEHIND_MS, &err) : !op_yield(op, &err)) break;
   }
   announce(r);
-  r->applier_runs = false;
-  if (!r->stopping) drive_settle(r);
+  r->apply.fiber_runs = false;
+  if (!r->shutdown.stopping) drive_settle(r);
 }
 
 static void apply_committed(struct repl *r) {
@@ -156,15 +162,15 @@ static void apply_committed(struct repl *r) {
     raft_log_release(r->log, repl_confirmed(r));
     event_signal(&r->progressed);
   }
-  if (r->applier_runs || initial_sync_holds_apply(r) || r->applied >= consensus_commit(r->consensus)) return;
+  if (r->apply.fiber_runs || initial_sync_holds_apply(r) || r->apply.index >= consensus_commit(r->consensus)) return;
   int64_t start = clock_mono_us();
-  bool all = r->stopping || !store_holds(r->store);
-  while (all && r->applied < consensus_commit(r->consensus)) {
-    struct entry *e = raft_log_get(r->log, r->applied + 1);
+  bool all = r->shutdown.stopping || !store_holds(r->store);
+  while (all && r->apply.index < consensus_commit(r->consensus)) {
+    struct entry *e = raft_log_get(r->log, r->apply.index + 1);
     all = e && !is_long(e) && !is_held(r, e) && clock_mono_us() - start < SLICE_US;
     if (all) apply_next(r, e);
   }
-  if (!all) r->applier_runs = repl_job(r, "applier", applier, r) != NULL;
+  if (!all) r->apply.fiber_runs = repl_job(r, "applier", applier, r) != NULL;
   announce(r);
 }
 
@@ -172,14 +178,14 @@ static void apply_committed(struct repl *r) {
 
 // A leader has something to do at least once a heartbeat. Half of raft's timeout without is suspicious.
 static void notice_gap(struct repl *r) {
-  uint64_t now = drive_now(), gap = r->ticked ? now - r->ticked : 0;
-  r->ticked = now;
-  if (gap > r->election_ms / 4) roles_stood_still(r, gap);
+  uint64_t now = drive_now(), gap = r->role.ticked ? now - r->role.ticked : 0;
+  r->role.ticked = now;
+  if (gap > r->election.timeout_ms / 4) roles_stood_still(r, gap);
 }
 
 static void on_timer(uv_timer_t *timer) {
   struct repl *r = timer->data;
-  if (r->stopping || !r->consensus) return;
+  if (r->shutdown.stopping || !r->consensus) return;
   notice_gap(r);
   if (drive_now() >= consensus_timer(r->consensus)) consensus_timeout(r->consensus, drive_now());
   drive_settle(r);
@@ -191,12 +197,14 @@ static void set_timer(struct repl *r) {
 }
 
 void drive_settle(struct repl *r) {
-  if (!r->consensus || r->stopping) return;
-  if (!r->mid_entry) {
+  if (!r->consensus || r->shutdown.stopping) return;
+  if (!r->apply.mid_entry) {
+    ATOMIC_SECTION();
     elections_follow(r);
     roles_follow(r);
     full_disk_notice(r);
     apply_committed(r);
+    repl_check_state(r);
   }
   set_timer(r);
 }
@@ -208,16 +216,16 @@ void drive_durable(void *ctx, size_t votes, size_t appends, bool installed) {
   if (votes) transport_release(r->transport, votes);
   if (appends) consensus_persisted(r->consensus, drive_now(), appends);
   if (installed) initial_sync_durable(r);
-  if (!r->stopping)
+  if (!r->shutdown.stopping)
     drive_settle(r);
   else
     apply_committed(r);
 }
 
 void drive_receive(struct repl *r, const struct consensus_message *m) {
-  if (!r->consensus || r->stopping || full_disk_refuses(r, m)) return;
+  if (!r->consensus || r->shutdown.stopping || full_disk_refuses(r, m)) return;
   notice_gap(r);
-  if (m->kind == RAFT_MSG_TIMEOUT_NOW) r->elections.asked_for = m->term + 1;
+  if (m->kind == RAFT_MSG_TIMEOUT_NOW) r->election.metrics.asked_for = m->term + 1;
   consensus_receive(r->consensus, drive_now(), m);
   drive_settle(r);
 }

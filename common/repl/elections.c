@@ -24,17 +24,17 @@ static double priority_of(const struct repl *r, const char *host) {
 }
 
 static bool frozen(const struct repl *r) {
-  return loop_now_ms(r->loop) < r->frozen_until;
+  return loop_now_ms(r->loop) < r->election.frozen_until;
 }
 
 void standing_update(struct repl *r) {
   if (!r->consensus) return;
   double priority = r->config ? priority_of(r, r->self) : 1;
-  bool electable = !frozen(r) && priority > 0 && !r->left_behind && !r->asking && !r->maintenance &&
-                   (!(r->paused || r->full) || r->leading),
-       changed = electable != r->electable;
-  r->removed = priority < 0 || r->left_behind;
-  r->electable = electable;
+  bool electable = !frozen(r) && priority > 0 && !r->forced.left_behind && !r->forced.asking &&
+                   !r->election.maintenance && (!(r->pause.requested || r->pause.disk_full) || r->role.leading),
+       changed = electable != r->election.electable;
+  r->members.removed = priority < 0 || r->forced.left_behind;
+  r->election.electable = electable;
   consensus_set_eligible(r->consensus, electable);
   if (changed) transport_tell(r->transport, 0);
 }
@@ -43,7 +43,7 @@ void standing_update(struct repl *r) {
 static bool would_take_over(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
   int64_t silent = loop_now_ms(r->loop) - transport_heard(r->transport, id);
-  return told && told->electable && told->state == MEMBER_SECONDARY && silent < (int64_t)r->election_ms / 2;
+  return told && told->electable && told->state == MEMBER_SECONDARY && silent < (int64_t)r->election.timeout_ms / 2;
 }
 
 // The voter to hand over to: of the highest priority among those that would take over and have at least `least` of the
@@ -53,7 +53,7 @@ static const struct member *best_successor(const struct repl *r, uint64_t least,
   const struct member *best = NULL;
   double best_priority = above;
   for (size_t i = 0; i < m->n; i++) {
-    const struct member *c = &m->list[(r->handovers + i) % m->n];
+    const struct member *c = &m->list[(r->election.handovers + i) % m->n];
     if (c->id == r->id || c->role != ROLE_VOTER || consensus_match(r->consensus, c->id) < least ||
         !would_take_over(r, c->id))
       continue;
@@ -69,19 +69,20 @@ static const struct member *best_successor(const struct repl *r, uint64_t least,
 // A member of higher priority takes over once it has kept up for a while. Not in a pause: writes would go on there.
 static void consider_takeover(struct repl *r) {
   uint64_t last = consensus_last(r->consensus), least = last > MAX_INFLIGHT ? last - MAX_INFLIGHT : 0;
-  const struct member *m = repl_is_primary(r) && !r->paused ? best_successor(r, least, priority_of(r, r->self)) : NULL;
-  r->takeover_checks = m ? r->takeover_checks + 1 : 0;
-  if (r->takeover_checks < TAKEOVER_CHECKS) return;
-  r->takeover_checks = 0;
+  const struct member *m =
+      repl_is_primary(r) && !r->pause.requested ? best_successor(r, least, priority_of(r, r->self)) : NULL;
+  r->election.takeover_checks = m ? r->election.takeover_checks + 1 : 0;
+  if (r->election.takeover_checks < TAKEOVER_CHECKS) return;
+  r->election.takeover_checks = 0;
   log_info("REPL", "Handing over to a member of higher priority", "to:s", m->address);
   (void)consensus_transfer(r->consensus, drive_now(), m->id);
   drive_settle(r);
 }
 
 void standing_hand_over(struct repl *r) {
-  const struct member *m = consensus_transferring(r->consensus) ? NULL : best_successor(r, r->applied, 0);
+  const struct member *m = consensus_transferring(r->consensus) ? NULL : best_successor(r, r->apply.index, 0);
   if (!m) return;
-  r->handovers++;
+  r->election.handovers++;
   (void)consensus_transfer(r->consensus, drive_now(), m->id);
   drive_settle(r);
 }
@@ -89,22 +90,22 @@ void standing_hand_over(struct repl *r) {
 // Who founds a set is expected to be its first primary, as in MongoDB. So it stands as soon as the others can vote,
 // while they give it the configured time.
 void standing_founded(struct repl *r) {
-  if (!r->founder) return;
-  r->founder = false;
-  consensus_set_election_timeout(r->consensus, (uint32_t)r->election_ms / 2);
+  if (!r->election.founder) return;
+  r->election.founder = false;
+  consensus_set_election_timeout(r->consensus, (uint32_t)r->election.timeout_ms / 2);
 }
 
 static void standing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep(op, CHECK_MS, NULL)) {
     standing_update(r);
-    if (consensus_caretaker(r->consensus) || (r->full && r->leading))
+    if (consensus_caretaker(r->consensus) || (r->pause.disk_full && r->role.leading))
       standing_hand_over(r); // removed, priority 0 now, without room, or elected for want of others
     else if (!consensus_alone(r->consensus))
       consider_takeover(r);
     drive_settle(r);
   }
-  if (!r->stopping) standing_start(r); // somebody killed the operation
+  if (!r->shutdown.stopping) standing_start(r); // somebody killed the operation
 }
 
 void standing_start(struct repl *r) {
@@ -114,9 +115,9 @@ void standing_start(struct repl *r) {
 
 bool repl_freeze(struct repl *r, int64_t seconds, struct error *err) {
   if (!r->consensus) return error_set(err, ERR_NotYetInitialized, "no replset config has been received");
-  if (r->state == MEMBER_PRIMARY || r->leading)
+  if (r->role.state == MEMBER_PRIMARY || r->role.leading)
     return error_set(err, ERR_NotSecondary, "Cannot freeze node when primary or running for election, state: Primary");
-  r->frozen_until = seconds > 0 ? loop_now_ms(r->loop) + seconds * 1000 : 0;
+  r->election.frozen_until = seconds > 0 ? loop_now_ms(r->loop) + seconds * 1000 : 0;
   standing_update(r);
   drive_settle(r);
   return true;
@@ -125,10 +126,10 @@ bool repl_freeze(struct repl *r, int64_t seconds, struct error *err) {
 // --- maintenance ---
 
 bool repl_maintenance(struct repl *r, bool begin, struct error *err) {
-  if (r->state == MEMBER_PRIMARY || r->leading)
+  if (r->role.state == MEMBER_PRIMARY || r->role.leading)
     return error_set(err, ERR_NotSecondary, "primaries can't modify maintenance mode");
-  if (!begin && !r->maintenance) return error_set(err, ERR_OperationFailed, "already out of maintenance mode");
-  r->maintenance += begin ? 1 : -1;
+  if (!begin && !r->election.maintenance) return error_set(err, ERR_OperationFailed, "already out of maintenance mode");
+  r->election.maintenance += begin ? 1 : -1;
   standing_update(r);
   drive_settle(r);
   return true;
@@ -152,16 +153,16 @@ static void ask_for_office(struct operation *op, struct repl *r) {
   struct error err;
   BSON_APPEND_INT32(body, "_raftHandOver", 1);
   BSON_APPEND_INT64(body, "id", (int64_t)r->id);
-  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = (int64_t)r->election_ms};
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = (int64_t)r->election.timeout_ms};
   if (!remote_call(op, r->remotes, arena_strdup(op->arena, primary), &cmd, &reply, &err))
     log_info("REPL", "The primary does not hand over", "error:e", &err);
 }
 
 bool repl_step_up(struct operation *op, struct repl *r, struct error *err) {
-  int64_t end = loop_now_ms(op->loop) + 2 * (int64_t)r->election_ms;
+  int64_t end = loop_now_ms(op->loop) + 2 * (int64_t)r->election.timeout_ms;
   bool timed_out = false;
-  if (!repl_is_primary(r) && r->electable && r->state == MEMBER_SECONDARY) ask_for_office(op, r);
-  while (!repl_is_primary(r) && r->electable && loop_now_ms(op->loop) < end)
+  if (!repl_is_primary(r) && r->election.electable && r->role.state == MEMBER_SECONDARY) ask_for_office(op, r);
+  while (!repl_is_primary(r) && r->election.electable && loop_now_ms(op->loop) < end)
     if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) && !timed_out) return false;
   return repl_is_primary(r) || error_set(err, ERR_CommandFailed, "Election failed.");
 }
@@ -170,7 +171,7 @@ bool repl_step_up(struct operation *op, struct repl *r, struct error *err) {
 
 static bool hand_over(struct operation *op, struct repl *r, uint64_t term, int64_t within_ms, struct error *err) {
   int64_t end = loop_now_ms(op->loop) + within_ms;
-  while (r->leading == term && loop_now_ms(op->loop) < end) {
+  while (r->role.leading == term && loop_now_ms(op->loop) < end) {
     standing_hand_over(r);
     bool timed_out = false;
     if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) && !timed_out) return false;
@@ -181,15 +182,15 @@ static bool hand_over(struct operation *op, struct repl *r, uint64_t term, int64
 bool repl_step_down(struct operation *op, struct repl *r, int64_t seconds, int64_t catch_up_seconds, bool force,
                     struct error *err) {
   if (!repl_is_primary(r)) return error_set(err, ERR_NotWritablePrimary, "not primary so can't step down");
-  uint64_t term = r->leading;
+  uint64_t term = r->role.leading;
   bool alone = consensus_alone(r->consensus);
   if (!alone && !hand_over(op, r, term, catch_up_seconds * 1000, err)) return false;
-  if (r->leading == term && !force)
+  if (r->role.leading == term && !force)
     return error_set(
         err, ERR_ExceededTimeLimit,
         "No electable secondaries caught up. Please use the replSetStepDown command with the argument {force: true} to "
         "force node to step down.");
-  r->frozen_until = loop_now_ms(op->loop) + seconds * 1000;
+  r->election.frozen_until = loop_now_ms(op->loop) + seconds * 1000;
   standing_update(r);
   drive_settle(r);
   return true;

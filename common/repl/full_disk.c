@@ -10,24 +10,25 @@ enum { BACKLOG_BYTES = 1 << 20 };
 
 // Who is on the way to serving goes on with what room there is, or nothing could be read.
 static bool serves(const struct repl *r) {
-  return r->state == MEMBER_PRIMARY || (r->state == MEMBER_SECONDARY && !r->leading && !consensus_alone(r->consensus));
+  return r->role.state == MEMBER_PRIMARY ||
+         (r->role.state == MEMBER_SECONDARY && !r->role.leading && !consensus_alone(r->consensus));
 }
 
 void full_disk_notice(struct repl *r) {
   bool full = serves(r) && store_is_full(r->store);
-  if (full == r->full) return;
-  r->full = full;
+  if (full == r->pause.disk_full) return;
+  r->pause.disk_full = full;
   if (full) {
     log_error("STORAGE", "The disk is full: this member serves reads, and takes no changes until there is room",
               "leastFreeBytes:d", FULL_BYTES);
   } else {
     log_info("STORAGE", "This member takes changes again", NULL);
-    event_signal(&r->resumed);
+    event_signal(&r->pause.resumed);
   }
 }
 
 bool full_disk_refuses(const struct repl *r, const struct consensus_message *m) {
-  if (!r->full) return false;
+  if (!r->pause.disk_full) return false;
   return m->kind == RAFT_MSG_SNAPSHOT || m->kind == RAFT_MSG_TIMEOUT_NOW ||
-         (m->kind == RAFT_MSG_APPEND && m->n_entries && raft_log_bytes_after(r->log, r->applied) > BACKLOG_BYTES);
+         (m->kind == RAFT_MSG_APPEND && m->n_entries && raft_log_bytes_after(r->log, r->apply.index) > BACKLOG_BYTES);
 }

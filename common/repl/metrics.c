@@ -4,7 +4,7 @@
 #include "common/repl/repl_internal.h"
 
 void elections_follow(struct repl *r) {
-  struct elections *e = &r->elections;
+  struct elections *e = &r->election.metrics;
   uint64_t term = consensus_term(r->consensus);
   enum consensus_role role = consensus_role(r->consensus);
   bool leads = role == CONSENSUS_LEADER;
@@ -21,7 +21,7 @@ void elections_follow(struct repl *r) {
 }
 
 void repl_append_elections(const struct repl *r, bson_t *reply) {
-  const struct elections *e = &r->elections;
+  const struct elections *e = &r->election.metrics;
   bson_t doc;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "electionMetrics", &doc);
   BCON_APPEND(&doc, "stepUpCmd", "{", "called", BCON_INT64(e->handed_over.called), "successful",

@@ -7,12 +7,12 @@
 #include "common/store/files/freeze.h"
 
 bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) {
-  for (uint64_t term = r->leading; r->paused || (r->full && term);) {
+  for (uint64_t term = r->role.leading; r->pause.requested || (r->pause.disk_full && term);) {
     operation_waits_for_lock(op, true);
-    bool woken = event_wait(op, &r->resumed, err);
+    bool woken = event_wait(op, &r->pause.resumed, err);
     operation_waits_for_lock(op, false);
     if (!woken) return false;
-    if (term && r->leading != term)
+    if (term && r->role.leading != term)
       return error_set(err, ERR_InterruptedDueToReplStateChange, "this member stepped down while its writes waited");
   }
   return true;
@@ -20,7 +20,7 @@ bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) 
 
 // Writes that are on their way are answered first.
 static bool drain(struct operation *op, struct repl *r, struct error *err) {
-  for (uint64_t last = consensus_last(r->consensus); r->leading && r->applied < last;)
+  for (uint64_t last = consensus_last(r->consensus); r->role.leading && r->apply.index < last;)
     if (!event_wait(op, &r->progressed, err)) return false;
   return true;
 }
@@ -35,20 +35,20 @@ static void keep_log(struct operation *op, struct repl *r) {
 }
 
 static void end_pause(struct repl *r) {
-  r->paused = r->held = false;
+  r->pause.requested = r->pause.held = false;
   standing_update(r);
-  event_signal(&r->resumed);
+  event_signal(&r->pause.resumed);
 }
 
 bool repl_pause(struct operation *op, struct repl *r, struct error *err) {
   if (!repl_await_resume(op, r, err)) return false;
-  if (r->state != MEMBER_PRIMARY && r->state != MEMBER_SECONDARY)
-    return error_set(err, ERR_NotPrimaryOrSecondary, "this member is %s", member_state_name(r->state));
-  r->paused = true;
-  r->paused_in_office = r->state == MEMBER_PRIMARY;
+  if (r->role.state != MEMBER_PRIMARY && r->role.state != MEMBER_SECONDARY)
+    return error_set(err, ERR_NotPrimaryOrSecondary, "this member is %s", member_state_name(r->role.state));
+  r->pause.requested = true;
+  r->pause.as_primary = r->role.state == MEMBER_PRIMARY;
   standing_update(r);
-  r->held = drain(op, r, err);
-  if (!r->held || !store_freeze(op, r->store, err)) {
+  r->pause.held = drain(op, r, err);
+  if (!r->pause.held || !store_freeze(op, r->store, err)) {
     end_pause(r);
     return false;
   }
@@ -63,5 +63,5 @@ void repl_resume(struct repl *r) {
 }
 
 bool repl_paused_in_office(const struct repl *r) {
-  return r->paused && r->paused_in_office;
+  return r->pause.requested && r->pause.as_primary;
 }

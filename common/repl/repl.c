@@ -79,15 +79,15 @@ static struct repl *repl_new(struct loop *l, const struct repl_options *o, const
   *r = (struct repl){.loop = l, .store = o->store, .remotes = o->remotes, .clock = o->clock};
   if (h) r->hooks = *h;
   r->set_name = copy(o->set_name);
-  r->role = copy(o->role);
-  r->log_bytes = o->log_bytes ? o->log_bytes : DEFAULT_LOG_BYTES;
-  r->readers_bytes = o->readers_bytes;
+  r->program = copy(o->role);
+  r->retention.log_bytes = o->log_bytes ? o->log_bytes : DEFAULT_LOG_BYTES;
+  r->retention.readers_bytes = o->readers_bytes;
   r->self = copy(o->self);
   r->dbpath = copy(o->dbpath);
   r->started_ms = clock_mono_ms();
-  r->state_since_ms = clock_wall_ms();
-  r->state = MEMBER_STARTUP;
-  r->replay_target = store_replay_target(o->store);
+  r->role.state_since_ms = clock_wall_ms();
+  r->role.state = MEMBER_STARTUP;
+  r->apply.replay_target = store_replay_target(o->store);
   proposals_init(&r->proposals, o->clock, drive_propose, r);
   (void)uv_timer_init(loop_uv(l), &r->timer);
   r->timer.data = r;
@@ -119,10 +119,10 @@ static void take_identity(struct repl *r, const struct opening *o) {
 static void take_position(struct repl *r, const struct opening *o) {
   bson_iter_t it;
   if (!o->position || (uint64_t)doc_i64(o->position, "index", 0) != o->found.state.snapshot.index) return;
-  r->last = (struct optime){.term = doc_i64(o->position, "term", 0), .index = o->found.state.snapshot.index};
-  (void)doc_timestamp(o->position, "ts", &r->last.ts);
-  if (bson_iter_init_find(&it, o->position, "wall")) r->last_wall_ms = bson_iter_date_time(&it);
-  cluster_clock_advance(r->clock, r->last.ts);
+  r->apply.last = (struct optime){.term = doc_i64(o->position, "term", 0), .index = o->found.state.snapshot.index};
+  (void)doc_timestamp(o->position, "ts", &r->apply.last.ts);
+  if (bson_iter_init_find(&it, o->position, "wall")) r->apply.last_wall_ms = bson_iter_date_time(&it);
+  cluster_clock_advance(r->clock, r->apply.last.ts);
 }
 
 // A configuration that was noted is the newer one until it is applied.
@@ -133,9 +133,9 @@ static void take_config(struct repl *r, const bson_t *applied, const struct open
     bson_destroy(r->config);
     r->config = bson_copy(applied);
   }
-  r->has_former = o->former && doc_oid(o->former, "id", &r->former);
-  r->left_behind = o->left_behind && doc_oid(o->left_behind, "id", &id) && config_set_id(r->config, &own) &&
-                   bson_oid_equal(&id, &own);
+  r->forced.has_former = o->former && doc_oid(o->former, "id", &r->forced.former);
+  r->forced.left_behind = o->left_behind && doc_oid(o->left_behind, "id", &id) && config_set_id(r->config, &own) &&
+                          bson_oid_equal(&id, &own);
 }
 
 // The clock goes on from the log's last document, whether that is applied already or not.
@@ -148,7 +148,7 @@ static void continue_clock(struct operation *op, struct repl *r) {
 // who waits for a time that was reached before must not wait for the next entry.
 static void recall_last_applied(struct operation *op, struct repl *r) {
   struct log_position last;
-  if (pacing_last_document(op, r, r->applied, &last)) r->last = last.optime;
+  if (pacing_last_document(op, r, r->apply.index, &last)) r->apply.last = last.optime;
 }
 
 // Not before the caller has its struct repl: what follows calls the hooks.
@@ -164,17 +164,18 @@ bool repl_join(struct operation *op, struct repl *r, const struct consensus_stat
     raft_log_vote(r->log, s.term, s.voted_for);
     raft_log_sync(op, r->log);
   }
-  r->election_ms = (uint64_t)config_election_timeout(r->config);
+  r->election.timeout_ms = (uint64_t)config_election_timeout(r->config);
   struct consensus_options o = {.id = r->id,
                                 .address = r->self,
-                                .election_timeout_ms = r->founder ? FOUNDER_ELECTION_MS : (uint32_t)r->election_ms / 2,
+                                .election_timeout_ms =
+                                    r->election.founder ? FOUNDER_ELECTION_MS : (uint32_t)r->election.timeout_ms / 2,
                                 .heartbeat_ms = HEARTBEAT_MS,
                                 .snapshot_timeout_ms = SNAPSHOT_TIMEOUT_MS,
                                 .max_inflight = MAX_INFLIGHT,
                                 .seed = (uint32_t)random_u64()};
   struct consensus_output output = drive_output(r);
   struct consensus *c = consensus_new(&o, &output);
-  r->applied = s.snapshot.index;
+  r->apply.index = s.snapshot.index;
   recall_last_applied(op, r);
   r->consensus = c;
   if (!consensus_start(c, drive_now(), &s, err)) {
@@ -182,7 +183,7 @@ bool repl_join(struct operation *op, struct repl *r, const struct consensus_stat
     consensus_free(c);
     return false;
   }
-  r->asking = r->remotes && !r->founder && config_members(r->config) > 1;
+  r->forced.asking = r->remotes && !r->election.founder && config_members(r->config) > 1;
   roles_set_state(r, MEMBER_STARTUP2);
   pacing_start(r);
   standing_start(r);
@@ -208,7 +209,7 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
   take_identity(r, &opening);
   r->sync = initial_sync_new(opening.generation ? (uint64_t)doc_i64(opening.generation, "n", 0) : 0,
                              opening.identity && doc_bool(opening.identity, "joining", false));
-  r->kept_bytes = opening.log_size ? (uint64_t)doc_i64(opening.log_size, "bytes", 0) : 0;
+  r->retention.kept_bytes = opening.log_size ? (uint64_t)doc_i64(opening.log_size, "bytes", 0) : 0;
   bool member = r->id != 0, ok = true;
   if (member) {
     take_config(r, config_load(r, op->arena), &opening);
@@ -217,7 +218,7 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
     ok = repl_join(op, r, &opening.found.state, err);
   } else {
     store_replay_done(r->store);
-    r->replay_target = 0;
+    r->apply.replay_target = 0;
   }
   opening_free(&opening);
   if (ok) return r;
@@ -236,13 +237,13 @@ static void wait_for_proposals(struct operation *op, struct repl *r) {
 
 static void timer_closed(uv_handle_t *handle) {
   struct repl *r = handle->data;
-  fiber_ready(r->closer);
-  r->timer_closed = true;
+  fiber_ready(r->shutdown.closer);
+  r->shutdown.timer_closed = true;
 }
 
 static void close_timer(struct operation *op, struct repl *r) {
   uv_close((uv_handle_t *)&r->timer, timer_closed);
-  while (!r->timer_closed) fiber_park(op->loop);
+  while (!r->shutdown.timer_closed) fiber_park(op->loop);
 }
 
 static void repl_free(struct repl *r) {
@@ -253,7 +254,7 @@ static void repl_free(struct repl *r) {
   proposals_free(&r->proposals);
   bson_destroy(r->config);
   free(r->set_name);
-  free(r->role);
+  free(r->program);
   free(r->self);
   free(r->dbpath);
   free(r);
@@ -263,7 +264,7 @@ static void repl_free(struct repl *r) {
 static void hand_over(struct operation *op, struct repl *r) {
   int64_t end = loop_now_ms(op->loop) + HAND_OVER_MS;
   bool timed_out = false;
-  while (r->leading && !consensus_alone(r->consensus) && loop_now_ms(op->loop) < end) {
+  while (r->role.leading && !consensus_alone(r->consensus) && loop_now_ms(op->loop) < end) {
     standing_hand_over(r);
     if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, NULL) && !timed_out) return;
   }
@@ -274,11 +275,11 @@ void repl_stop(struct operation *op, struct repl *r) {
   r->proposals.refusal = ERR_ShutdownInProgress;
   wait_for_proposals(op, r);
   hand_over(op, r);
-  r->stopping = true;
+  r->shutdown.stopping = true;
   event_signal(&r->progressed);
   (void)uv_timer_stop(&r->timer);
   repl_end_jobs(op, r);
-  if (r->consensus && !r->replay_target) (void)pacing_snapshot(op, r);
+  if (r->consensus && !r->apply.replay_target) (void)pacing_snapshot(op, r);
   proposals_lose(&r->proposals, ERR_ShutdownInProgress);
   raft_log_close(op, r->log);
   close_timer(op, r);

@@ -1,14 +1,14 @@
-// What the files of a member share.
+// The state and the functions that the files of common/repl share.
 //
-//   repl.c       start and stop          drive.c    consensus and log: events in, updates out; applying
-//   roles.c      who leads, stepping up  config.c, config_given.c   the configuration document and its rules
-//   initiate.c   a new set               status.c   hello and replSetGetStatus
-//   waits.c      barriers, times         compaction.c   snapshots, cutting the log; reading the log
-//   write.c, proposal.c, locks.c         the primary's side of writing
-//   elections.c   priority, freeze, step down     reconfig.c, membership.c  adding and removing members
-//   transport.c  raft's messages between members    write_concern.c  what members have what was written
-//   initial_sync.c, copy_source.c  a member that copies another one's data
-//   force_reconfig.c  a set that lost its majority      removal.c  learning that it goes on without this member
+//   repl.c           start and stop
+//   drive.c          passes events to consensus, carries out its updates and applies committed entries
+//   roles.c          transitions between follower and primary
+//   elections.c      priorities, freezing, step-down and leadership transfer
+//   status.c         hello and replSetGetStatus
+//   consensus/       the Raft algorithm and its messages
+//   log/             the Raft log and its compaction
+//   members/         the configuration, membership changes, initial sync and forced reconfiguration
+//   writes/          the primary's locks, proposals, barriers and write concerns
 #ifndef SHARDLET_REPL_REPL_INTERNAL_H
 #define SHARDLET_REPL_REPL_INTERNAL_H
 
@@ -39,113 +39,163 @@ struct copy_source;
 #define FORMER_NOTE "former"          // {id}: see struct repl
 #define LEFT_BEHIND_NOTE "leftBehind" // {id}: of the set that goes on without this member
 
+// The application of committed entries to the store (drive.c).
+struct repl_apply {
+  uint64_t index;     // of the last entry that is in the store
+  struct optime last; // of the last applied entry that is a document
+  int64_t last_wall_ms;
+  uint64_t replay_target; // the member serves nothing until this index is applied; 0 once it is
+  bool fiber_runs;        // the applier fiber is applying entries that the fast path left
+  bool mid_entry;         // the applier is inside a large entry, so nothing may read or write the store
+  uint64_t asked_for;     // time of the last entry whose commit this secondary requested for a waiting reader
+  uint64_t news;          // counts the wake-ups of readers that no applied entry caused
+};
+
+// The member's replication state and its Raft leadership (roles.c).
+struct repl_role {
+  enum member_state state;
+  uint64_t leading;                   // the term in which this member is the Raft leader, or 0
+  uint64_t first_of_term;             // index of the leader's first entry in that term, or 0 until it is proposed
+  struct operation *stepping_up;      // the fiber that runs step-up recovery, or NULL
+  bool unconfirmed;                   // the process stalled, and no barrier has confirmed its leadership since
+  uint64_t known_leader;              // Raft id, or 0
+  int64_t state_since_ms, elected_ms; // wall clock
+  int64_t led_ms;                     // loop_now_ms() of the last message from a leader
+  uint64_t ticked;                    // drive_now() of the last event, which detects stalls
+};
+
+// Eligibility for elections (elections.c).
+struct repl_election {
+  uint64_t timeout_ms;  // electionTimeoutMillis
+  bool founder;         // this member initiated a set that has had no leader yet, so it stands first
+  bool electable;       // the value last passed to consensus_set_eligible()
+  int64_t frozen_until; // loop_now_ms(); set by replSetFreeze and replSetStepDown
+  int maintenance;      // nesting depth of replSetMaintenance
+  int takeover_checks;  // consecutive checks at which a member of higher priority was caught up
+  size_t handovers;     // leadership transfers so far, which rotates the choice of successor
+  struct elections metrics;
+};
+
+// Changes of the configuration and of Raft's member list (members/).
+struct repl_members {
+  uint64_t config_index; // of the configuration's entry, if this process applied it
+  bool initiating;       // replSetInitiate is running
+  bool reconfiguring;    // replSetReconfig is running
+  bool removed;          // the configuration does not name this member, or a forced reconfiguration excluded it
+  struct event due;      // wakes the membership fiber before its next regular step
+  bool adding;           // a fiber is contacting the members that must be added
+  int64_t add_at;        // loop_now_ms() before which they are not contacted again
+  uint64_t told_absent;  // config_index for which the server log has named the unreachable members
+};
+
+// Forced reconfiguration after the loss of a majority (force_reconfig.c, removal.c).
+struct repl_forced {
+  bson_oid_t former; // the set's id before the last forced reconfiguration
+  bool has_former;
+  bool left_behind; // the set continues without this member
+  bool asking;      // the member is finding out whether it was left behind, and does not stand until it knows
+};
+
+// The size of the Raft log (compaction.c).
+struct repl_retention {
+  uint64_t log_bytes;     // see struct repl_options
+  uint64_t readers_bytes; // see struct repl_options
+  uint64_t kept_bytes;    // kept for lagging members; 0 selects the default
+};
+
+// Conditions that suspend writes (pause.h, full_disk.h).
+struct repl_pause {
+  bool requested;  // new writers wait
+  bool held;       // earlier writes have drained, and changes are no longer applied
+  bool as_primary; // the member was primary when the pause began
+  bool disk_full;  // changes are not applied either
+  struct event resumed;
+};
+
+// Empty entries that confirm leadership for reads (waits.c).
+struct repl_barriers {
+  uint64_t begun, finished; // counts
+  uint64_t index;           // of the last barrier proposed in this term
+};
+
+// The member's own fibers (jobs.c).
+struct repl_jobs {
+  struct operation *list[MAX_JOBS];
+  size_t n;
+};
+
+// The progress of repl_stop().
+struct repl_shutdown {
+  bool stopping, timer_closed;
+  struct fiber *closer; // waits for the jobs and the timer to finish
+};
+
+// A member of a replica set. It is always in one of these states, which repl_check_state() asserts:
+//
+//   state                 consensus   role.leading   role.state               proposals.term
+//   in no set             NULL        0              STARTUP                  0
+//   follower, candidate   set         0              any but PRIMARY          0
+//   elected               set         the term       any but PRIMARY          0
+//   stepping up           set         the term       any but PRIMARY          the term
+//   primary               set         the term       PRIMARY                  the term
+//
+// An elected member starts stepping up when it has applied its first entry of the term and finished its replay. It
+// becomes primary when hooks.stepping_up returns. A member that loses leadership becomes a follower from any state,
+// and all its proposals fail. repl_stop() clears proposals.term first, whatever the state is. Only a leader has
+// unapplied proposals. A pause and a full disk are independent of these states.
 struct repl {
+  // These services belong to the caller of repl_start().
   struct loop *loop;
   struct store *store;
   struct remotes *remotes;
   struct cluster_clock *clock;
   struct repl_hooks hooks;
-  char *set_name, *role, *dbpath;
-  char *self;        // host:port: as the configuration names this member, before that as it was told at start
-  uint64_t instance; // random, made with the data directory
-  uint64_t id;       // raft's, 0 = in no set
-  int64_t started_ms;
-  uint64_t log_bytes; // repl_options
 
+  // The member's identity.
+  char *set_name, *program, *dbpath;
+  char *self;        // host:port from the configuration, or from the options until there is a configuration
+  uint64_t instance; // random, created with the data directory
+  uint64_t id;       // Raft id, or 0 if the member is in no set
+  int64_t started_ms;
+  bson_t *config; // the applied configuration, or the requested one until it is applied; NULL if there is none
+
+  // The member's components.
   struct raft_log *log;
-  struct consensus *consensus; // NULL = in no set
+  struct consensus *consensus; // NULL if the member is in no set
   struct transport *transport;
   struct initial_sync *sync;
   struct copy_source *copies;
-  uv_timer_t timer;
-  bool timer_closed, stopping;
-  struct fiber *closer; // of repl_stop(), which waits for jobs and the timer to end
-
-  // Applying (drive.c)
-  uint64_t applied;   // last index of the log that is in the store
-  struct optime last; // of the last applied entry that is a document
-  int64_t last_wall_ms;
-  uint64_t replay_target;  // serve nothing before this is applied; 0 = reached
-  bool applier_runs;       // a fiber goes on where the fast path stopped
-  bool mid_entry;          // which breathes in the middle of one: nobody may read or write the store
-  uint64_t asked_for;      // the time of the last entry whose commit a secondary has asked about, for who awaits news
-  uint64_t news;           // how often somebody was to look again, though nothing was applied
-  struct event progressed; // something was applied, or a role changed
-
-  // Roles (roles.c)
-  enum member_state state;
-  uint64_t leading;                   // the term in which this member leads, 0 = does not
-  uint64_t first_of_term;             // index of its own first entry there, 0 = not proposed yet
-  struct operation *stepping_up;      // the fiber that is at it, NULL = none
-  int64_t state_since_ms, elected_ms; // wall clock
-  uint64_t known_leader;
-  int64_t led_ms; // loop_now_ms() when a leader was heard last
-
-  // Configuration (config.c)
-  bson_t *config;        // as applied; before that as asked for. NULL = none
-  uint64_t config_index; // of its entry, if this process has applied that
-
-  bool initiating, reconfiguring;
-
-  // The set went on by force once (force_reconfig.c): its id before that.
-  bson_oid_t former;
-  bool has_former;
-  bool left_behind; // it does so without this member
-  bool asking;      // whether it does: until that is known this member does not stand (removal.c)
-
-  // Bringing raft's members to the configuration's (membership.c)
-  struct event members_due; // there is something to do, before the next regular step
-  bool adding;              // a fiber asks members that are to be added
-  int64_t add_at;           // not before
-  uint64_t told_absent;     // config_index of the configuration whose absent members the log has named
-
-  // Standing for election (elections.c)
-  int64_t frozen_until; // loop_now_ms(); replSetFreeze, replSetStepDown
-  bool electable;       // as consensus was told last
-  int takeover_checks;
-  size_t handovers; // so far
-  int maintenance;  // replSetMaintenance: begun and not ended
-  bool removed;     // the configuration does not name this member, or it is left behind
-  bool doubtful;    // it stood still and may have been replaced: not primary before a barrier is applied
-  uint64_t ticked;  // drive_now() of the last event
-
-  uint64_t election_ms; // electionTimeoutMillis
-  bool founder;         // of a new set that has had no leader yet: stands first (elections.c)
-
-  uint64_t readers_bytes; // repl_options
-  uint64_t kept_bytes;    // of the log for members that are behind (compaction.c); 0 = what is usual
-
-  // A pause (pause.h)
-  bool paused, held; // writers wait; changes are not applied
-  bool paused_in_office;
-  bool full; // its disk (full_disk.h): nor are they then
-  struct event resumed;
-
-  struct elections elections;
-
-  // Barriers (waits.c)
-  uint64_t barriers_begun, barriers_finished, barrier_index;
-
-  // Jobs: fibers of this member's own
-  struct operation *jobs[MAX_JOBS];
-  size_t n_jobs;
-
   struct proposals proposals;
+  uv_timer_t timer;
+  struct event progressed; // an entry was applied, or a role changed
+
+  struct repl_apply apply;
+  struct repl_role role;
+  struct repl_election election;
+  struct repl_members members;
+  struct repl_forced forced;
+  struct repl_retention retention;
+  struct repl_pause pause;
+  struct repl_barriers barriers;
+  struct repl_jobs jobs;
+  struct repl_shutdown shutdown;
 };
 
 static inline bool repl_holds_changes(const struct repl *r) {
-  return r->held || r->full;
+  return r->pause.held || r->pause.disk_full;
 }
 
 // Up to where barriers have got through. In a pause they overtake changes, of which no client has been told yet.
 static inline uint64_t repl_confirmed(const struct repl *r) {
-  return repl_holds_changes(r) ? consensus_commit(r->consensus) : r->applied;
+  return repl_holds_changes(r) ? consensus_commit(r->consensus) : r->apply.index;
 }
 
-// --- repl.c ---
+// --- jobs.c ---
 // Starts a fiber that repl_stop() kills and waits for. NULL: too many, or stopping.
 struct operation *repl_job(struct repl *r, const char *what, void (*fn)(struct operation *op, void *arg), void *arg);
 void repl_end_jobs(struct operation *op, struct repl *r); // interrupts them and waits
+
+// --- repl.c ---
 // Begins to take part: the log holds a set's entries.
 bool repl_join(struct operation *op, struct repl *r, const struct consensus_state *state, struct error *err);
 
@@ -165,6 +215,8 @@ void roles_set_state(struct repl *r, enum member_state s);
 
 // --- state.c ---
 const char *member_state_name(enum member_state s);
+// Aborts unless the member is in one of the states listed at struct repl.
+void repl_check_state(const struct repl *r);
 
 // --- identity.c ---
 struct identity { // who answers at an address

@@ -1,4 +1,5 @@
 // Which role a member has now, for those who ask. roles.c changes it.
+#include "common/base/invariant.h"
 #include "common/repl/repl_internal.h"
 
 const char *member_state_name(enum member_state s) {
@@ -15,16 +16,28 @@ const char *member_state_name(enum member_state s) {
   return "UNKNOWN";
 }
 
+void repl_check_state(const struct repl *r) {
+  const struct repl_role *role = &r->role;
+  INVARIANT(r->consensus || (!role->leading && role->state == MEMBER_STARTUP));
+  INVARIANT(role->leading || (role->state != MEMBER_PRIMARY && !role->first_of_term && !r->proposals.first));
+  INVARIANT(!r->proposals.term || r->proposals.term == role->leading);
+  bool serves_writes = role->state == MEMBER_PRIMARY || r->proposals.term;
+  INVARIANT(!serves_writes || (role->first_of_term && r->apply.index >= role->first_of_term));
+  INVARIANT(!serves_writes || !r->apply.replay_target);
+  INVARIANT(!r->pause.held || r->pause.requested);
+  INVARIANT(r->barriers.finished <= r->barriers.begun);
+}
+
 enum member_state repl_state(const struct repl *r) {
-  return r->state == MEMBER_PRIMARY && r->doubtful ? MEMBER_SECONDARY : r->state;
+  return r->role.state == MEMBER_PRIMARY && r->role.unconfirmed ? MEMBER_SECONDARY : r->role.state;
 }
 
 bool repl_in_office(const struct repl *r) {
-  return r->state == MEMBER_PRIMARY && !r->stopping;
+  return r->role.state == MEMBER_PRIMARY && !r->shutdown.stopping;
 }
 
 bool repl_is_primary(const struct repl *r) {
-  return repl_in_office(r) && !r->doubtful;
+  return repl_in_office(r) && !r->role.unconfirmed;
 }
 
 int64_t repl_term(const struct repl *r) {
@@ -33,7 +46,7 @@ int64_t repl_term(const struct repl *r) {
 
 bool repl_wait_primary(struct operation *op, struct repl *r, struct error *err) {
   while (!repl_is_primary(r)) {
-    if (r->stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
+    if (r->shutdown.stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
     if (!event_wait(op, &r->progressed, err)) return false;
   }
   return true;

@@ -26,8 +26,8 @@ static const char *host_of(const struct repl *r, uint64_t id) {
 }
 
 const char *status_primary(const struct repl *r) {
-  if (r->state == MEMBER_PRIMARY) return repl_is_primary(r) ? r->self : NULL;
-  return r->known_leader == r->id ? NULL : host_of(r, r->known_leader); // it may be stepping up still
+  if (r->role.state == MEMBER_PRIMARY) return repl_is_primary(r) ? r->self : NULL;
+  return r->role.known_leader == r->id ? NULL : host_of(r, r->role.known_leader); // it may be stepping up still
 }
 
 static void append_primary(const struct repl *r, bson_t *reply) {
@@ -80,16 +80,16 @@ static void election_id(uint64_t term, bson_oid_t *oid) {
 static void append_last_write(const struct repl *r, bson_t *reply) {
   bson_t sub;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "lastWrite", &sub);
-  append_optime(&sub, "opTime", &r->last);
-  BSON_APPEND_DATE_TIME(&sub, "lastWriteDate", r->last_wall_ms);
-  append_optime(&sub, "majorityOpTime", &r->last); // what is applied is committed by a majority
-  BSON_APPEND_DATE_TIME(&sub, "majorityWriteDate", r->last_wall_ms);
+  append_optime(&sub, "opTime", &r->apply.last);
+  BSON_APPEND_DATE_TIME(&sub, "lastWriteDate", r->apply.last_wall_ms);
+  append_optime(&sub, "majorityOpTime", &r->apply.last); // what is applied is committed by a majority
+  BSON_APPEND_DATE_TIME(&sub, "majorityWriteDate", r->apply.last_wall_ms);
   bson_append_document_end(reply, &sub);
 }
 
 void repl_hello(const struct repl *r, bson_t *reply) {
   bool primary = repl_is_primary(r);
-  if (!r->config || r->left_behind) {
+  if (!r->config || r->forced.left_behind) {
     BSON_APPEND_BOOL(reply, "isWritablePrimary", false);
     BSON_APPEND_BOOL(reply, "ismaster", false);
     BSON_APPEND_BOOL(reply, "secondary", false);
@@ -103,13 +103,13 @@ void repl_hello(const struct repl *r, bson_t *reply) {
   BSON_APPEND_INT32(reply, "setVersion", (int32_t)doc_i64(r->config, "version", 1));
   BSON_APPEND_BOOL(reply, "isWritablePrimary", primary);
   BSON_APPEND_BOOL(reply, "ismaster", primary);
-  BSON_APPEND_BOOL(reply, "secondary", r->state == MEMBER_SECONDARY);
+  BSON_APPEND_BOOL(reply, "secondary", r->role.state == MEMBER_SECONDARY);
   append_primary(r, reply);
   append_own_traits(r, reply);
   BSON_APPEND_UTF8(reply, "me", r->self);
   if (primary) {
     bson_oid_t id;
-    election_id(r->leading, &id);
+    election_id(r->role.leading, &id);
     BSON_APPEND_OID(reply, "electionId", &id);
   }
   append_last_write(r, reply);
@@ -120,15 +120,15 @@ void repl_hello(const struct repl *r, bson_t *reply) {
 static void append_optimes(const struct repl *r, bson_t *reply) {
   bson_t sub;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "optimes", &sub);
-  append_optime(&sub, "lastCommittedOpTime", &r->last);
-  BSON_APPEND_DATE_TIME(&sub, "lastCommittedWallTime", r->last_wall_ms);
-  append_optime(&sub, "readConcernMajorityOpTime", &r->last);
-  append_optime(&sub, "appliedOpTime", &r->last);
-  append_optime(&sub, "durableOpTime", &r->last);
-  append_optime(&sub, "writtenOpTime", &r->last);
-  BSON_APPEND_DATE_TIME(&sub, "lastAppliedWallTime", r->last_wall_ms);
-  BSON_APPEND_DATE_TIME(&sub, "lastDurableWallTime", r->last_wall_ms);
-  BSON_APPEND_DATE_TIME(&sub, "lastWrittenWallTime", r->last_wall_ms);
+  append_optime(&sub, "lastCommittedOpTime", &r->apply.last);
+  BSON_APPEND_DATE_TIME(&sub, "lastCommittedWallTime", r->apply.last_wall_ms);
+  append_optime(&sub, "readConcernMajorityOpTime", &r->apply.last);
+  append_optime(&sub, "appliedOpTime", &r->apply.last);
+  append_optime(&sub, "durableOpTime", &r->apply.last);
+  append_optime(&sub, "writtenOpTime", &r->apply.last);
+  BSON_APPEND_DATE_TIME(&sub, "lastAppliedWallTime", r->apply.last_wall_ms);
+  BSON_APPEND_DATE_TIME(&sub, "lastDurableWallTime", r->apply.last_wall_ms);
+  BSON_APPEND_DATE_TIME(&sub, "lastWrittenWallTime", r->apply.last_wall_ms);
   bson_append_document_end(reply, &sub);
 }
 
@@ -142,7 +142,7 @@ static int32_t config_id(const struct repl *r, const char *host) {
 
 // Whoever is not primary gets its entries from the one that is.
 static void append_sync_source(const struct repl *r, enum member_state state, const char *host, bson_t *doc) {
-  const char *leader = host_of(r, r->known_leader);
+  const char *leader = host_of(r, r->role.known_leader);
   bool follows = state == MEMBER_SECONDARY || state == MEMBER_RECOVERING || state == MEMBER_STARTUP2;
   if (!follows || !leader || !strcmp(leader, host)) leader = "";
   BSON_APPEND_UTF8(doc, "syncSourceHost", leader);
@@ -165,18 +165,18 @@ static void append_progress(bson_t *doc, const struct optime *last, int64_t wall
 
 // Of another member: when this one learned of it.
 static void append_election(const struct repl *r, bson_t *doc) {
-  doc_append_ts(doc, "electionTime", (uint64_t)(r->elected_ms / 1000) << 32 | 1);
-  BSON_APPEND_DATE_TIME(doc, "electionDate", r->elected_ms);
+  doc_append_ts(doc, "electionTime", (uint64_t)(r->role.elected_ms / 1000) << 32 | 1);
+  BSON_APPEND_DATE_TIME(doc, "electionDate", r->role.elected_ms);
 }
 
 static void append_self(const struct repl *r, bson_t *doc) {
   BSON_APPEND_DOUBLE(doc, "health", 1);
-  BSON_APPEND_INT32(doc, "state", (int32_t)r->state);
-  BSON_APPEND_UTF8(doc, "stateStr", member_state_name(r->state));
+  BSON_APPEND_INT32(doc, "state", (int32_t)r->role.state);
+  BSON_APPEND_UTF8(doc, "stateStr", member_state_name(r->role.state));
   BSON_APPEND_INT32(doc, "uptime", (int32_t)((clock_mono_ms() - r->started_ms) / 1000));
-  append_progress(doc, &r->last, r->last_wall_ms, true);
-  append_sync_source(r, r->state, r->self, doc);
-  if (r->state == MEMBER_PRIMARY) append_election(r, doc);
+  append_progress(doc, &r->apply.last, r->apply.last_wall_ms, true);
+  append_sync_source(r, r->role.state, r->self, doc);
+  if (r->role.state == MEMBER_PRIMARY) append_election(r, doc);
 }
 
 // Why a member counts as not reachable; "" when it does not.
@@ -193,7 +193,8 @@ static void append_contact(bson_t *doc, bool healthy, int64_t silent_ms) {
 static void append_other(const struct repl *r, uint64_t id, const char *host, bson_t *doc) {
   static const struct report nothing = {.state = MEMBER_DOWN};
   int64_t heard = transport_heard(r->transport, id), now = loop_now_ms(r->loop);
-  int64_t patience = (int64_t)r->election_ms < LEAST_HEALTHY_MS ? LEAST_HEALTHY_MS : (int64_t)r->election_ms;
+  int64_t patience =
+      (int64_t)r->election.timeout_ms < LEAST_HEALTHY_MS ? LEAST_HEALTHY_MS : (int64_t)r->election.timeout_ms;
   const struct report *told = transport_report(r->transport, id);
   bool healthy = heard >= 0 && told && now - heard < patience;
   if (!told) told = &nothing;
@@ -208,7 +209,7 @@ static void append_other(const struct repl *r, uint64_t id, const char *host, bs
   BSON_APPEND_INT64(doc, "pingMs", 0);
   append_contact(doc, healthy, heard >= 0 ? now - heard : -1);
   append_sync_source(r, healthy ? told->state : MEMBER_DOWN, host, doc);
-  if (healthy && told->state == MEMBER_PRIMARY && id == r->known_leader) append_election(r, doc);
+  if (healthy && told->state == MEMBER_PRIMARY && id == r->role.known_leader) append_election(r, doc);
 }
 
 static uint64_t id_of(const struct repl *r, const char *host) {
@@ -238,7 +239,7 @@ static void append_members(const struct repl *r, bson_t *reply) {
     BSON_APPEND_INT32(&doc, "configVersion", (int32_t)doc_i64(r->config, "version", 1));
     BSON_APPEND_INT32(&doc, "configTerm", (int32_t)doc_i64(r->config, "term", 1));
     if (self) {
-      if (r->maintenance) BSON_APPEND_INT32(&doc, "maintenanceMode", r->maintenance);
+      if (r->election.maintenance) BSON_APPEND_INT32(&doc, "maintenanceMode", r->election.maintenance);
       BSON_APPEND_BOOL(&doc, "self", true);
       BSON_APPEND_UTF8(&doc, "lastHeartbeatMessage", "");
     }
@@ -252,9 +253,9 @@ void repl_status(const struct repl *r, bson_t *reply) {
   int32_t voters = (int32_t)members_voters(consensus_members(r->consensus)), majority = voters / 2 + 1;
   BSON_APPEND_UTF8(reply, "set", r->set_name);
   BSON_APPEND_DATE_TIME(reply, "date", clock_wall_ms());
-  BSON_APPEND_INT32(reply, "myState", (int32_t)r->state);
+  BSON_APPEND_INT32(reply, "myState", (int32_t)r->role.state);
   BSON_APPEND_INT64(reply, "term", repl_term(r));
-  const char *leader = r->state == MEMBER_PRIMARY ? NULL : host_of(r, r->known_leader);
+  const char *leader = r->role.state == MEMBER_PRIMARY ? NULL : host_of(r, r->role.known_leader);
   BSON_APPEND_UTF8(reply, "syncSourceHost", leader ? leader : "");
   BSON_APPEND_INT32(reply, "syncSourceId", leader ? config_id(r, leader) : -1);
   BSON_APPEND_INT64(reply, "heartbeatIntervalMillis", config_heartbeat_interval(r->config));

@@ -3,6 +3,9 @@
 
 #include <string.h>
 
+#include "common/base/invariant.h"
+#include "common/net/loop/atomic.h"
+
 enum {
   SMALL_WRITE_BYTES = 4096,
   SMALL_WRITE_SPARED_MS = 50, // of a brake
@@ -17,6 +20,7 @@ static bool owned_by(const struct critical_section *s, const char *owner) {
 }
 
 static void raise_section(struct critical_section *s, const char *owner, const char *reason, bool reads) {
+  INVARIANT(!s->owner);
   s->owner = strdup(owner);
   s->reason = strdup(reason);
   s->reads = reads;
@@ -33,6 +37,20 @@ static bool drain(struct operation *op, struct shard *sh, const char *ns, bool m
   return true;
 }
 
+// Raises the section, or extends it if `owner` holds it already. Returns true in the second case: the earlier call still
+// counts if this one is interrupted.
+static bool claim(struct critical_section *s, const char *owner, const char *reason, bool reads) {
+  ATOMIC_SECTION();
+  INVARIANT(!s->owner || owned_by(s, owner));
+  bool held = s->owner;
+  s->entered++;
+  if (held)
+    s->reads |= reads;
+  else
+    raise_section(s, owner, reason, reads);
+  return held;
+}
+
 bool section_enter(struct operation *op, struct shard *sh, const char *ns, const char *owner, const char *reason,
                    bool reads, struct error *err) {
   struct ns_metadata *n = metadata_ns(sh->metadata, ns);
@@ -40,12 +58,7 @@ bool section_enter(struct operation *op, struct shard *sh, const char *ns, const
   bool ok = true;
   while (ok && n->section.owner && !owned_by(&n->section, owner)) ok = event_wait(op, &n->section.changed, err);
   if (ok) {
-    n->section.entered++;
-    bool held = n->section.owner; // by an earlier call, which still counts when this one is interrupted
-    if (held)
-      n->section.reads |= reads;
-    else
-      raise_section(&n->section, owner, reason, reads); // invariant: the flag before the drain
+    bool held = claim(&n->section, owner, reason, reads); // invariant: the flag before the drain
     ok = drain(op, sh, ns, !reads, err);
     if (!ok && !held) section_leave(sh, ns, owner);
   }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/net/loop/atomic.h"
 #include "shardd/failpoint.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/long_writes.h"
@@ -85,6 +86,7 @@ static bool look(struct operation *op, struct shard *sh, const struct request *r
     *refreshed = true;
     return metadata_refresh(op, sh->metadata, n->ns, err);
   }
+  ATOMIC_SECTION(); // the comparison above holds until the access is registered
   *decided = true;
   if (!fits)
     return error_stale_config(err, op->arena, n->ns, received, &n->version, sh->name,

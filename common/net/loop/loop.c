@@ -7,6 +7,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/net/loop/atomic.h"
 #include "common/net/server/cut.h"
 
 enum {
@@ -115,6 +116,7 @@ static void fiber_end(struct loop *l, struct fiber *f) {
 
 static void fiber_run(struct loop *l, struct fiber *f) {
   l->current = f;
+  l->steps++;
   f->long_work = false;
   log_set_context(f->name);
   stack_enter(&l->context, &f->stack);
@@ -131,6 +133,7 @@ size_t loop_fibers(const struct loop *l) {
 }
 
 void fiber_park(struct loop *l) {
+  atomic_section_forbid();
   struct fiber *f = l->current;
   if (f->token) {
     f->token = false;
@@ -150,6 +153,7 @@ void fiber_ready(struct fiber *f) {
 }
 
 void fiber_yield(struct loop *l) {
+  atomic_section_forbid();
   struct fiber *f = l->current;
   f->long_work = true;
   list_add(&l->yielded, f);
@@ -161,6 +165,7 @@ static bool short_work_is_next(const struct loop *l) {
 }
 
 void fiber_join_writers(struct loop *l) {
+  atomic_section_forbid();
   if (!short_work_is_next(l) && !l->writers.first) return;
   struct fiber *f = l->current;
   if (!l->writers.first) l->writers_due_us = clock_mono_us() + WRITERS_WAIT_US;

@@ -1,12 +1,18 @@
-// One event loop and its fibers: the thread that touches data.
+// The event loop and its fibers. One thread runs the loop, and only that thread touches a daemon's data.
 //
-// A fiber is a stack of its own (ucontext), so that code which waits reads top to bottom. No fiber runs inside a
-// library's callback: callbacks mark fibers ready, the scheduler runs them. Everything here belongs to one thread, but
-// for loop_post().
+// A fiber has its own stack, so code that waits reads from top to bottom. A fiber never runs inside a library's
+// callback: the callback marks it ready, and the scheduler resumes it. Only loop_post() may be called from other threads.
 //
-// THE RULE OF YIELDING: a function that may yield takes a `struct operation *`; a function that takes none never
-// yields. (An operation's arena, for code that must not yield, is passed as the arena.) Over a yield the world can
-// change: what was checked before is checked again in the uninterrupted step that acts on it.
+// The yield rule. A fiber runs without interruption until it yields, and any state can change while it is suspended. So
+// a condition that was checked before a yield must be checked again in the step that acts on it.
+//
+// A function may yield if it can reach a `struct operation`. Most such functions take the operation or a
+// `struct request`. Others take an object that holds one, such as a write batch, a scan, a pipeline stage, a work budget
+// or a callback's context. Assume that all of these yield unless their contract says otherwise. A function that can reach
+// no operation never yields; pass the operation's arena to such a function if it needs memory. Callbacks of libuv and
+// of loop_post() and loop_defer() run outside fibers and must not yield.
+//
+// The compiler does not enforce the rule. Mark code that depends on not yielding with ATOMIC_SECTION() (atomic.h).
 #ifndef SHARDLET_NET_LOOP_H
 #define SHARDLET_NET_LOOP_H
 

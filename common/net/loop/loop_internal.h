@@ -45,6 +45,7 @@ struct loop {
   struct fiber_list yielded; // run after the next look at the network
   struct fiber_list idle;    // ended fibers, kept with their stacks for the next ones
   int64_t writers_due_us;
+  uint64_t steps; // how often a fiber was resumed
   size_t n_fibers, n_idle;
   size_t least_idle; // since the last trim: so many were not needed
   bool stopping;

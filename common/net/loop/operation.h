@@ -1,7 +1,7 @@
 // An operation: what a fiber works on, with its memory, its deadline and its cancellation.
 //
-// Every command has one; internal work (migration, refresh, range deleter) makes its own. Taking a `struct operation *`
-// is how a function says that it may yield (see loop.h).
+// Every command has one; internal work (migration, refresh, range deleter) makes its own. A function that can reach an
+// operation may yield (see loop.h).
 #ifndef SHARDLET_NET_OPERATION_H
 #define SHARDLET_NET_OPERATION_H
 

@@ -1,5 +1,7 @@
 // Waiting: on time, on events, on the thread pool, on parallel branches.
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
+#include "common/net/loop/atomic.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/timers.h"
 
@@ -52,6 +54,7 @@ bool op_yield_due(const struct operation *op) {
 }
 
 bool op_yield_if_due(struct operation *op, struct error *err) {
+  if (SLOW_INVARIANTS) atomic_section_forbid(); // tests must not depend on whether the slice happens to be over
   return op_yield_due(op) ? op_yield(op, err) : op_check(op, err);
 }
 

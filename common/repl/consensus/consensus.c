@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/repl/consensus/consensus_internal.h"
 
@@ -60,6 +61,8 @@ static void take_entries(struct consensus *c, const struct raft_update *u) {
   }
   raft_free(u->entries.batch[0].batch);
 
+  INVARIANT(first > c->commit && first > c->applied); // a committed entry is never replaced
+  INVARIANT(first <= c->trail.last + 1);
   trail_truncate(&c->trail, first);
   for (size_t i = 0; i < n; i++) trail_append(&c->trail, entries[i]->term);
   for (size_t i = 0; i < c->n_writes; i++)
@@ -287,6 +290,7 @@ void consensus_timeout(struct consensus *c, uint64_t now) {
 
 void consensus_persisted(struct consensus *c, uint64_t now, size_t writes) {
   consensus_set_now(c, now);
+  INVARIANT(writes <= c->n_writes);
   uint64_t report = 0;
   for (size_t i = 0; i < writes; i++)
     if (c->writes[i].report >= c->writes[i].first && c->writes[i].report > report) report = c->writes[i].report;
@@ -316,6 +320,7 @@ void consensus_installed(struct consensus *c, uint64_t now) {
 
 void consensus_applied(struct consensus *c, uint64_t now, uint64_t index, struct entry *e) {
   consensus_set_now(c, now);
+  INVARIANT(index == c->applied + 1 && index <= c->commit);
   c->applied = index;
   if (e->type != ENTRY_CHANGE) return;
   configurations_add(c, index, e);

@@ -130,7 +130,7 @@ static void on_close(void *ctx) {
 
 static void open_stream(struct peer *p) {
   struct repl *r = p->t->r;
-  if (p->out || !r->remotes || r->stopping || loop_now_ms(r->loop) < p->retry_at) return;
+  if (p->out || !r->remotes || r->shutdown.stopping || loop_now_ms(r->loop) < p->retry_at) return;
   p->retry_at = loop_now_ms(r->loop) + RETRY_MS;
   bson_t hello = BSON_INITIALIZER;
   BSON_APPEND_INT32(&hello, "_raftStream", 1);
@@ -280,11 +280,11 @@ static void tell_one(struct peer *p) {
   buf_add_u32le(&bytes, REPORT_BYTES);
   buf_add_byte(&bytes, REPORT_KIND);
   buf_add_byte(&bytes, (uint8_t)repl_state(r));
-  buf_add_byte(&bytes, r->electable);
-  put_u64(&bytes, r->applied);
+  buf_add_byte(&bytes, r->election.electable);
+  put_u64(&bytes, r->apply.index);
   put_u64(&bytes, last.ts);
   put_u64(&bytes, (uint64_t)last.term);
-  put_u64(&bytes, (uint64_t)r->last_wall_ms);
+  put_u64(&bytes, (uint64_t)r->apply.last_wall_ms);
   peer_send(p, &bytes);
   buf_free(&bytes);
 }
@@ -365,8 +365,8 @@ static bool take_message(struct incoming *in, struct peer *p, const uint8_t *dat
   m.peer = in->id;
   m.address = in->host;
   send_window_heard(&p->window, &m);
-  if (m.kind == RAFT_MSG_APPEND || m.kind == RAFT_MSG_SNAPSHOT) r->led_ms = loop_now_ms(r->loop);
-  if (ok && m.kind == RAFT_MSG_SNAPSHOT && m.index > r->applied) {
+  if (m.kind == RAFT_MSG_APPEND || m.kind == RAFT_MSG_SNAPSHOT) r->role.led_ms = loop_now_ms(r->loop);
+  if (ok && m.kind == RAFT_MSG_SNAPSHOT && m.index > r->apply.index) {
     initial_sync_wanted(r, &m); // consensus hears of it when the data is there
   } else if (ok) {
     initial_sync_heard(r, &m);

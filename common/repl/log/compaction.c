@@ -20,20 +20,21 @@ enum {
 // A snapshot is taken after so much (repl_options.log_bytes): what is not in one is applied again after a crash, 32 MiB
 // in about a second. As much is kept behind it, and read back at every start, at 3 us an entry; by a member alone less.
 static uint64_t tail_bytes(const struct repl *r) {
-  return r->consensus && consensus_alone(r->consensus) ? r->log_bytes / 4 : r->log_bytes;
+  return r->consensus && consensus_alone(r->consensus) ? r->retention.log_bytes / 4 : r->retention.log_bytes;
 }
 
 // Four times as much is kept at most for members that are behind, or what replSetResizeOplog says. For one that copies
 // all data as much as the disk has room for: it has to come to its end however long it takes. A member that falls back
 // further begins an initial sync (anew).
 static uint64_t behind_bytes(const struct repl *r) {
-  return r->kept_bytes ? r->kept_bytes : r->log_bytes * 4;
+  return r->retention.kept_bytes ? r->retention.kept_bytes : r->retention.log_bytes * 4;
 }
 
 // ... and for readers of local.oplog.rs and change streams, that may go on where they were. Not on a disk that is
 // nearly full.
 static uint64_t readers_bytes(const struct repl *r) {
-  uint64_t bytes = r->kept_bytes ? r->kept_bytes : r->readers_bytes, room = store_free_bytes(r->store) / 4;
+  uint64_t bytes = r->retention.kept_bytes ? r->retention.kept_bytes : r->retention.readers_bytes,
+           room = store_free_bytes(r->store) / 4;
   return bytes < room ? bytes : room;
 }
 
@@ -66,8 +67,8 @@ bool pacing_last_document(struct operation *op, struct repl *r, uint64_t index, 
 }
 
 void pacing_position(struct operation *op, struct repl *r, uint64_t index, struct log_position *out) {
-  *out = (struct log_position){.optime = r->last, .wall_ms = r->last_wall_ms};
-  if (r->last.index > index && !pacing_last_document(op, r, index, out)) *out = (struct log_position){0};
+  *out = (struct log_position){.optime = r->apply.last, .wall_ms = r->apply.last_wall_ms};
+  if (r->apply.last.index > index && !pacing_last_document(op, r, index, out)) *out = (struct log_position){0};
   out->optime.index = index;
 }
 
@@ -87,7 +88,7 @@ void pacing_note_position(struct repl *r, const struct log_position *p) {
 // others, too: it may lead next. It hears what they have applied only, which may be a little more.
 static uint64_t progress_of(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
-  uint64_t match = r->leading ? consensus_match(r->consensus, id) : 0;
+  uint64_t match = r->role.leading ? consensus_match(r->consensus, id) : 0;
   if (match || !told) return match;
   return told->applied > UNWRITTEN ? told->applied - UNWRITTEN : told->applied;
 }
@@ -116,7 +117,7 @@ static uint64_t kept_from(struct repl *r) {
   for (size_t i = 0; i < m->n; i++) {
     uint64_t id = m->list[i].id, last = progress_of(r, id);
     // Only the leader knows where a copy that is under way will go on: the others cut nothing meanwhile.
-    bool copying = is_copying(r, id) && (!r->leading || (last && last >= first));
+    bool copying = is_copying(r, id) && (!r->role.leading || (last && last >= first));
     if (id == r->id || (!copying && last && last < first)) continue; // too far behind already
     uint64_t most = copying ? room : behind_bytes(r);
     uint64_t kept = kept_for(r, last, most < room ? most : room);
@@ -129,7 +130,7 @@ static uint64_t kept_from(struct repl *r) {
 bool pacing_snapshot(struct operation *op, struct repl *r) {
   uint64_t index = store_snapshot(op, r->store);
   if (!index) return false;
-  if (index > r->applied) index = r->applied;
+  if (index > r->apply.index) index = r->apply.index;
   struct log_position position;
   pacing_position(op, r, index, &position);
   pacing_note_position(r, &position);
@@ -146,9 +147,9 @@ static void pacing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep(op, CHECK_MS, NULL)) {
     uint64_t since = raft_log_bytes_after(r->log, consensus_last_snapshot(r->consensus)->index);
-    if (since > r->log_bytes && !r->replay_target) (void)pacing_snapshot(op, r);
+    if (since > r->retention.log_bytes && !r->apply.replay_target) (void)pacing_snapshot(op, r);
   }
-  if (!r->stopping) pacing_start(r); // somebody killed the operation
+  if (!r->shutdown.stopping) pacing_start(r); // somebody killed the operation
 }
 
 void pacing_start(struct repl *r) {
@@ -157,14 +158,14 @@ void pacing_start(struct repl *r) {
 
 void repl_log_bounds(const struct repl *r, uint64_t *first, uint64_t *last) {
   *first = raft_log_oldest(r->log);
-  *last = r->applied;
+  *last = r->apply.index;
 }
 
 void repl_log_bytes(const struct repl *r, uint64_t *bytes, uint64_t *most) {
   uint64_t first = raft_log_first(r->log);
   *bytes = raft_log_bytes_after(r->log, first ? first - 1 : 0);
-  *most = r->kept_bytes ? r->kept_bytes : r->readers_bytes;
-  if (!*most) *most = r->log_bytes + tail_bytes(r);
+  *most = r->retention.kept_bytes ? r->retention.kept_bytes : r->retention.readers_bytes;
+  if (!*most) *most = r->retention.log_bytes + tail_bytes(r);
 }
 
 bool repl_resize_log(struct operation *op, struct repl *r, uint64_t bytes, struct error *err) {
@@ -173,7 +174,7 @@ bool repl_resize_log(struct operation *op, struct repl *r, uint64_t bytes, struc
   raft_log_note(r->log, LOG_SIZE_NOTE, &note, NULL, NULL);
   bson_destroy(&note);
   raft_log_sync(op, r->log);
-  r->kept_bytes = bytes;
+  r->retention.kept_bytes = bytes;
   return op_check(op, err);
 }
 
@@ -204,7 +205,7 @@ static bool time_from(struct operation *op, struct repl *r, uint64_t from, uint6
 }
 
 bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t *index, struct error *err) {
-  uint64_t first = raft_log_oldest(r->log), low = first, high = r->applied + 1, at, found;
+  uint64_t first = raft_log_oldest(r->log), low = first, high = r->apply.index + 1, at, found;
   while (low < high) {
     uint64_t middle = low + (high - low) / 2;
     if (time_from(op, r, middle, high, &at, &found) && found < ts)
@@ -214,8 +215,8 @@ bool repl_find_time(struct operation *op, struct repl *r, uint64_t ts, uint64_t 
   }
   *index = low;
   // What was cut is older than the first entry that is left.
-  if (low > first || first <= 1 || ts > r->last.ts ||
-      (time_from(op, r, first, r->applied + 1, &at, &found) && found <= ts))
+  if (low > first || first <= 1 || ts > r->apply.last.ts ||
+      (time_from(op, r, first, r->apply.index + 1, &at, &found) && found <= ts))
     return op_check(op, err);
   return error_set(err, ERR_ChangeStreamHistoryLost, "the log does not reach back to that time any more");
 }
@@ -242,13 +243,14 @@ bool repl_read_log(struct operation *op, struct repl *r, uint64_t from,
     return error_set(err, ERR_OperationFailed, "the log does not reach back to entry %llu any more",
                      (unsigned long long)from);
   bool more = true;
-  for (uint64_t at = from; more && at <= r->applied;) {
+  for (uint64_t at = from; more && at <= r->apply.index;) {
     struct entry *e = raft_log_get(r->log, at);
     size_t n = 1;
     if (e)
       entries[0] = entry_ref(e);
     else
-      n = raft_log_read(op, r->log, at, r->applied - at < READ_ENTRIES ? (size_t)(r->applied - at) + 1 : READ_ENTRIES,
+      n = raft_log_read(op, r->log, at,
+                        r->apply.index - at < READ_ENTRIES ? (size_t)(r->apply.index - at) + 1 : READ_ENTRIES,
                         READ_BYTES, entries);
     if (!n)
       return error_set(err, ERR_OperationFailed, "the log was cut while it was read, at entry %llu",

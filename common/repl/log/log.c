@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 
 enum {
@@ -260,12 +261,21 @@ static void job_done(uv_work_t *work, int status) {
   kick(log);
 }
 
+static size_t ring_size(const struct raft_log *log) {
+  size_t bytes = 0;
+  for (uint64_t i = log->base; i <= log->last; i++) bytes += log->ring[slot(log, i)]->len;
+  return bytes;
+}
+
 static void put(struct raft_log *log, const struct log_op *o) {
+  INVARIANT(log->base <= log->last + 1 && log->last + 1 - log->base <= log->cap);
+  INVARIANT_SLOW(o->kind != LOG_PUT_MARK || ring_size(log) == log->ring_bytes);
   struct log_op *copy = object_new(sizeof *copy);
   *copy = *o;
   log->queue = array_grow(log->queue, &log->cap_queue, log->n_queue + 1, sizeof(struct log_op *));
   log->queue[log->n_queue++] = copy;
   note_replacements(log, &copy, 1);
+  INVARIANT(log->durable <= log->last);
   kick(log);
 }
 
@@ -274,6 +284,7 @@ void raft_log_vote(struct raft_log *log, uint64_t term, uint64_t voted_for) {
 }
 
 void raft_log_append(struct raft_log *log, uint64_t first, struct entry *const *entries, size_t n) {
+  INVARIANT(n > 0 && first >= log->first && first <= log->last + 1);
   struct log_op o = {.kind = LOG_PUT_ENTRIES, .first = first, .replaces = first <= log->last, .n = n};
   size_t cap = 0;
   o.entries = array_grow(NULL, &cap, n, sizeof(struct entry *));
@@ -305,6 +316,7 @@ void raft_log_install(struct raft_log *log, const struct snapshot_mark *mark, co
 }
 
 void raft_log_mark(struct raft_log *log, const struct snapshot_mark *mark, uint64_t first) {
+  INVARIANT(first <= mark->index + 1 && mark->index <= log->last);
   while (log->base < first && log->base <= log->last) ring_drop_first(log);
   if (first > log->first) {
     log->first = first;

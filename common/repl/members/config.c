@@ -30,9 +30,9 @@ const bson_t *config_load(struct repl *r, struct arena *a) {
 static void take_over(struct repl *r, const bson_t *config) {
   bson_destroy(r->config);
   r->config = bson_copy(config);
-  r->election_ms = (uint64_t)config_election_timeout(config);
+  r->election.timeout_ms = (uint64_t)config_election_timeout(config);
   if (!r->consensus) return;
-  consensus_set_election_timeout(r->consensus, (uint32_t)r->election_ms / 2);
+  consensus_set_election_timeout(r->consensus, (uint32_t)r->election.timeout_ms / 2);
   standing_update(r);
 }
 
@@ -54,7 +54,7 @@ void config_replace(struct repl *r, const bson_t *config) {
 static bool look_at_change(void *ctx, const struct change *c) {
   struct repl *r = ctx;
   if (memcmp(c->uuid, config_uuid, sizeof config_uuid) != 0 || strcmp(c->kind, "p") != 0) return true;
-  r->config_index = r->applied + 1;
+  r->members.config_index = r->apply.index + 1;
   if (!r->config || !is_newer(r->config, &c->doc)) take_over(r, &c->doc);
   return true;
 }

@@ -291,7 +291,7 @@ static bool check_top(const struct repl *r, const bson_t *given, struct error *e
   if (strcmp(name, r->set_name) != 0)
     return invalid(err, "Attempting to initiate a replica set with name %s, but command line reports %s; rejecting",
                    name, r->set_name);
-  bool is_config = !strcmp(r->role, "configsvr");
+  bool is_config = !strcmp(r->program, "configsvr");
   bool wants_config = doc_bool(given, "configsvr", is_config && !r->config); // a first one need not say it
   if (wants_config && !is_config)
     return invalid(err, "Nodes being used for config servers must be started with the --configsvr flag");
@@ -319,7 +319,7 @@ bool config_normalize(const struct repl *r, struct arena *a, const bson_t *given
   BSON_APPEND_UTF8(out, "_id", r->set_name);
   BSON_APPEND_INT32(out, "version", (int32_t)doc_i64(given, "version", 1));
   BSON_APPEND_INT32(out, "term", (int32_t)term);
-  if (!strcmp(r->role, "configsvr")) BSON_APPEND_BOOL(out, "configsvr", true);
+  if (!strcmp(r->program, "configsvr")) BSON_APPEND_BOOL(out, "configsvr", true);
   if (!append_members(a, given, out, err)) return false;
   BSON_APPEND_INT64(out, "protocolVersion", 1);
   BSON_APPEND_BOOL(out, "writeConcernMajorityJournalDefault", true);

@@ -123,7 +123,7 @@ static struct copy_session *session_new(struct repl *r, uint64_t member) {
 }
 
 static bool not_leader(const struct repl *r, struct error *err) {
-  return r->leading ? false : !error_set(err, ERR_NotWritablePrimary, "not primary: copy from another member");
+  return r->role.leading ? false : !error_set(err, ERR_NotWritablePrimary, "not primary: copy from another member");
 }
 
 static struct copy_session *session_of(struct repl *r, const bson_t *body, struct error *err) {
@@ -177,17 +177,17 @@ bool repl_copy_begin(struct operation *op, struct repl *r, const bson_t *body, b
   if (strcmp(set, r->set_name) != 0)
     return error_set(err, ERR_InvalidReplicaSetConfig, "this is a member of %s, not %s", r->set_name, set);
   if (not_leader(r, err)) return false;
-  uint64_t term = r->leading;
+  uint64_t term = r->role.leading;
   (void)pacing_snapshot(op, r); // a fresh one; false also when nothing is new
-  if (r->leading != term) return error_set(err, ERR_NotWritablePrimary, "not primary any more");
+  if (r->role.leading != term) return error_set(err, ERR_NotWritablePrimary, "not primary any more");
   const struct snapshot_mark *mark = consensus_last_snapshot(r->consensus);
   struct log_position last = {0};
-  for (uint64_t index = 0; index != mark->index && r->leading == term;) {
+  for (uint64_t index = 0; index != mark->index && r->role.leading == term;) {
     index = mark->index;
     pacing_position(op, r, index, &last);
   }
   // From here to the session without a wait: the log is not cut in between.
-  if (r->leading != term) return error_set(err, ERR_NotWritablePrimary, "not primary any more");
+  if (r->role.leading != term) return error_set(err, ERR_NotWritablePrimary, "not primary any more");
   if (!mark->index) return error_set(err, ERR_OperationFailed, "there is no snapshot to begin with yet");
   // The call to copy may have crossed the member's word that an earlier copy is complete.
   uint64_t match = consensus_match(r->consensus, member);
@@ -249,6 +249,6 @@ bool repl_copy_end(struct operation *op, struct repl *r, const bson_t *body, bso
   struct copy_session *s = session_of(r, body, err);
   if (!s) return false;
   close_image(s);
-  BSON_APPEND_INT64(reply, "applied", (int64_t)r->applied);
+  BSON_APPEND_INT64(reply, "applied", (int64_t)r->apply.index);
   return true;
 }

@@ -63,7 +63,7 @@ void survivors_describe(const struct repl *r, bson_t *reply) {
   append_position(reply, "last", last, consensus_term_of(c, last));
   append_position(reply, "commit", commit, consensus_term_of(c, commit));
   BSON_APPEND_INT64(reply, "term", (int64_t)consensus_term(c));
-  if (r->has_former) BSON_APPEND_OID(reply, "formerId", &r->former);
+  if (r->forced.has_former) BSON_APPEND_OID(reply, "formerId", &r->forced.former);
 }
 
 static bool told_id(const bson_t *told, const char *name, bson_oid_t *out) {
@@ -82,7 +82,8 @@ static bool is_part(const struct repl *r, const struct position *commit) {
 bool survivors_may_join(const struct repl *r, const bson_t *told) {
   bson_oid_t id;
   struct position commit = take_position(told, "commit");
-  return r->has_former && told_id(told, "replicaSetId", &id) && bson_oid_equal(&id, &r->former) && is_part(r, &commit);
+  return r->forced.has_former && told_id(told, "replicaSetId", &id) && bson_oid_equal(&id, &r->forced.former) &&
+         is_part(r, &commit);
 }
 
 bool survivors_left_behind(const struct repl *r, const bson_t *told) {
@@ -132,8 +133,8 @@ static bool pass_on(struct operation *op, struct repl *r, const char *host, cons
 }
 
 static bool is_led(const struct repl *r) {
-  int64_t since = r->led_ms > r->started_ms ? r->led_ms : r->started_ms;
-  return consensus_leader(r->consensus) || loop_now_ms(r->loop) - since < 2 * (int64_t)r->election_ms;
+  int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
+  return consensus_leader(r->consensus) || loop_now_ms(r->loop) - since < 2 * (int64_t)r->election.timeout_ms;
 }
 
 enum outcome { NOBODY_LEADS, SELF_LEADS, DONE, FAILED };
@@ -205,7 +206,7 @@ static bool go_on(struct operation *op, struct repl *r, bson_t *config, const st
   }
   term += FORCED_TERMS;
   mark_forced(r, config, term);
-  r->has_former = config_set_id(r->config, &r->former);
+  r->forced.has_former = config_set_id(r->config, &r->forced.former);
   raft_log_cork(r->log, true);
   bool ok = consensus_force(r->consensus, drive_now(), term, &members, err);
   if (ok) survivors_adopt(r, config);
@@ -222,10 +223,10 @@ static bool go_on(struct operation *op, struct repl *r, bson_t *config, const st
 
 void survivors_adopt(struct repl *r, const bson_t *config) {
   bson_t former = BSON_INITIALIZER;
-  if (r->has_former) BSON_APPEND_OID(&former, "id", &r->former);
+  if (r->forced.has_former) BSON_APPEND_OID(&former, "id", &r->forced.former);
   raft_log_note(r->log, FORMER_NOTE, &former, NULL, NULL);
   bson_destroy(&former);
-  r->left_behind = false;
+  r->forced.left_behind = false;
   config_replace(r, config);
   transport_reset(r->transport);
 }
@@ -265,7 +266,7 @@ void survivors_tell(struct operation *op, struct repl *r, const char *host, uint
   BSON_APPEND_UTF8(body, "self", host);
   BSON_APPEND_INT64(body, "id", (int64_t)id);
   BSON_APPEND_DOCUMENT(body, "config", r->config);
-  BSON_APPEND_OID(body, "formerId", &r->former);
+  BSON_APPEND_OID(body, "formerId", &r->forced.former);
   append_position(body, "commit", commit.index, commit.term);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ASK_MS};
   if (!remote_call(op, r->remotes, host, &cmd, &reply, &err))
@@ -280,7 +281,7 @@ bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, 
   if (consensus_commit(r->consensus) != commit.index)
     return error_set(err, ERR_ConflictingOperationInProgress, "this member has gone on meanwhile");
   log_warn("REPL", "The set goes on by force; this member follows", "config:b", config);
-  r->has_former = config_set_id(r->config, &r->former);
+  r->forced.has_former = config_set_id(r->config, &r->forced.former);
   survivors_adopt(r, config);
   raft_log_sync(op, r->log);
   drive_settle(r);

@@ -10,8 +10,8 @@ enum { ASK_MS = 5000 };
 void repl_identity(const struct repl *r, bson_t *reply) {
   BSON_APPEND_INT64(reply, "instance", (int64_t)r->instance);
   BSON_APPEND_UTF8(reply, "set", r->set_name);
-  BSON_APPEND_UTF8(reply, "role", r->role);
-  BSON_APPEND_BOOL(reply, "initiated", r->consensus || r->initiating);
+  BSON_APPEND_UTF8(reply, "role", r->program);
+  BSON_APPEND_BOOL(reply, "initiated", r->consensus || r->members.initiating);
   if (!r->consensus) return;
   bson_oid_t set;
   BSON_APPEND_UTF8(reply, "host", r->self);
@@ -56,9 +56,9 @@ bool identity_ask(struct operation *op, struct repl *r, const char *host, struct
     return error_set(err, ERR_InvalidReplicaSetConfig, "%s was started for the replica set \"%s\", not \"%s\"", host,
                      set, r->set_name);
   const char *role = doc_str(reply, "role", "");
-  if (strcmp(role, r->role) != 0)
+  if (strcmp(role, r->program) != 0)
     return error_set(err, ERR_InvalidReplicaSetConfig, "%s is a %s, this member a %s: a set has one kind of daemon",
-                     host, role, r->role);
+                     host, role, r->program);
   if (!survivors_may_join(r, reply) && !identity_same_set(r, reply, host, err)) return false;
   const char *known = doc_str(reply, "host", host); // raft's id of a member is made of its name
   return !r->config || !strcmp(known, host) ||

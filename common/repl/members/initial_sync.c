@@ -312,7 +312,7 @@ static bool copy_all(struct operation *op, struct repl *r, struct error *err) {
 static bool install(struct operation *op, struct repl *r, struct error *err) {
   struct initial_sync *s = r->sync;
   for (int64_t begun = loop_now_ms(op->loop);
-       r->applier_runs || (!consensus_leader(r->consensus) && loop_now_ms(op->loop) - begun < PATIENCE_MS);)
+       r->apply.fiber_runs || (!consensus_leader(r->consensus) && loop_now_ms(op->loop) - begun < PATIENCE_MS);)
     if (!op_sleep(op, 1, err)) return false;
   if (consensus_leader(r->consensus) != s->source)
     return error_set(err, ERR_OperationFailed, "the leader is another one by now");
@@ -354,13 +354,13 @@ static bool exchange(struct operation *op, struct repl *r) {
     if (!event_wait(op, &r->progressed, &err)) return false;
   if (!store_switch(op, r->store, s->generation + 1, &err)) return false;
   s->generation++;
-  r->applied = s->mark.index;
-  r->last = s->last.optime;
-  r->last_wall_ms = s->last.wall_ms;
-  cluster_clock_advance(r->clock, r->last.ts);
+  r->apply.index = s->mark.index;
+  r->apply.last = s->last.optime;
+  r->apply.last_wall_ms = s->last.wall_ms;
+  cluster_clock_advance(r->clock, r->apply.last.ts);
   pacing_note_position(r, &s->last);
-  r->replay_target = store_replay_target(r->store);
-  if (!r->replay_target) r->replay_target = r->applied;
+  r->apply.replay_target = store_replay_target(r->store);
+  if (!r->apply.replay_target) r->apply.replay_target = r->apply.index;
   config_reload(r, op->arena);
   s->joining = true;
   s->behind = false;
@@ -368,7 +368,7 @@ static bool exchange(struct operation *op, struct repl *r) {
   if (r->hooks.replaced) r->hooks.replaced(r->hooks.ctx);
   consensus_installed(r->consensus, drive_now());
   log_info("REPL", "Initial sync: the copy is complete, entries follow", "snapshot:l replayTo:l bytes:l millis:l",
-           (int64_t)r->applied, (int64_t)r->replay_target, s->copied, clock_mono_ms() - s->begun_ms);
+           (int64_t)r->apply.index, (int64_t)r->apply.replay_target, s->copied, clock_mono_ms() - s->begun_ms);
   drive_settle(r);
   struct pool_job j = {.r = r};
   op_run_in_pool(op, run_keep, &j);
@@ -404,26 +404,26 @@ static void sync_fiber(struct operation *op, void *arg) {
   if (s->phase == COPYING && !attempt(op, r, &err)) attempt_failed(r, &err);
   bool again = s->phase != IDLE && !exchange(op, r); // killed
   s->op = NULL;
-  if (again && !r->stopping) {
+  if (again && !r->shutdown.stopping) {
     start_fiber(r);
     return;
   }
   if (s->phase == IDLE) forget_attempt(s);
-  if (!r->stopping) drive_settle(r);
+  if (!r->shutdown.stopping) drive_settle(r);
 }
 
 void initial_sync_wanted(struct repl *r, const struct consensus_message *m) {
   struct initial_sync *s = r->sync;
-  if (r->stopping || !r->consensus || !r->remotes || m->term < consensus_term(r->consensus)) return;
-  if (m->index <= r->applied || s->op) return;
+  if (r->shutdown.stopping || !r->consensus || !r->remotes || m->term < consensus_term(r->consensus)) return;
+  if (m->index <= r->apply.index || s->op) return;
   if (!s->behind) {
     s->begun_ms = clock_mono_ms();
     s->begun_wall = clock_wall_ms();
     log_warn("REPL", "This member is further behind than its set's log reaches back: it copies the data",
-             "from:s applied:l snapshot:l", m->address, (int64_t)r->applied, (int64_t)m->index);
+             "from:s applied:l snapshot:l", m->address, (int64_t)r->apply.index, (int64_t)m->index);
   }
   s->behind = true;
-  s->behind_at = r->applied;
+  s->behind_at = r->apply.index;
   if (loop_now_ms(r->loop) < s->retry_at) return;
   free(s->host);
   s->host = strdup(m->address);
@@ -462,11 +462,12 @@ void initial_sync_heard(struct repl *r, const struct consensus_message *m) {
 
 void initial_sync_applied(struct repl *r) {
   struct initial_sync *s = r->sync;
-  if (s->behind && s->phase == IDLE && r->applied > s->behind_at) s->behind = false;
-  if (!s->joining || !s->join_target || r->applied < s->join_target || r->replay_target || s->phase != IDLE) return;
+  if (s->behind && s->phase == IDLE && r->apply.index > s->behind_at) s->behind = false;
+  if (!s->joining || !s->join_target || r->apply.index < s->join_target || r->apply.replay_target || s->phase != IDLE)
+    return;
   s->joining = false;
   identity_note(r, false);
-  log_info("REPL", "This member has all of its set's data", "applied:l", (int64_t)r->applied);
+  log_info("REPL", "This member has all of its set's data", "applied:l", (int64_t)r->apply.index);
 }
 
 bool initial_sync_under_way(const struct repl *r) {

@@ -16,7 +16,7 @@ static void default_config(const struct repl *r, bson_t *out) {
   bson_t members, m;
   BSON_APPEND_UTF8(out, "_id", r->set_name);
   BSON_APPEND_INT32(out, "version", 1);
-  if (!strcmp(r->role, "configsvr")) BSON_APPEND_BOOL(out, "configsvr", true);
+  if (!strcmp(r->program, "configsvr")) BSON_APPEND_BOOL(out, "configsvr", true);
   BSON_APPEND_ARRAY_BEGIN(out, "members", &members);
   BSON_APPEND_DOCUMENT_BEGIN(&members, "0", &m);
   BSON_APPEND_INT32(&m, "_id", 0);
@@ -78,8 +78,8 @@ static bool found_set(struct operation *op, struct repl *r, const bson_t *config
   bool ok = ask_all(op, r, config, &members, &self, err);
   if (ok) {
     struct entry *first = members_encode(&members);
-    r->founder = true;
-    ok = r->founder = begin_set(op, r, self, config, first, err);
+    r->election.founder = true;
+    ok = r->election.founder = begin_set(op, r, self, config, first, err);
     entry_unref(first);
   }
   members_free(&members);
@@ -87,7 +87,7 @@ static bool found_set(struct operation *op, struct repl *r, const bson_t *config
 }
 
 bool repl_initiate(struct operation *op, struct repl *r, const bson_t *given, struct error *err) {
-  if (r->consensus || r->initiating) return error_set(err, ERR_AlreadyInitialized, "already initialized");
+  if (r->consensus || r->members.initiating) return error_set(err, ERR_AlreadyInitialized, "already initialized");
   bson_t own = BSON_INITIALIZER, *config = arena_bson(op->arena);
   bson_oid_t id;
   if (config_set_id(given, &id))
@@ -101,9 +101,9 @@ bool repl_initiate(struct operation *op, struct repl *r, const bson_t *given, st
     return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
                      "Configuration used to initiate a replica set must  have version 1, but found %lld",
                      (long long)doc_i64(config, "version", 1));
-  r->initiating = true; // asking others yields
+  r->members.initiating = true; // asking others yields
   ok = found_set(op, r, config, err);
-  r->initiating = false;
+  r->members.initiating = false;
   if (ok) log_info("REPL", "New replica set initiated", "config:b", config);
   return ok;
 }
@@ -125,7 +125,8 @@ bool repl_bootstrap(struct operation *op, struct repl *r, const bson_t *body, st
     return error_set(err, ERR_NodeNotFound, "another member was expected at %s", self);
   if (r->consensus && r->id != id) return error_set(err, ERR_AlreadyInitialized, "already initialized");
   if (r->consensus) return survivors_follow(op, r, body, &config, err);
-  if (r->initiating) return error_set(err, ERR_ConflictingOperationInProgress, "this member is being initiated");
+  if (r->members.initiating)
+    return error_set(err, ERR_ConflictingOperationInProgress, "this member is being initiated");
   if (founding && (first.value_type != BSON_TYPE_BINARY ||
                    !members_decode(first.value.v_binary.data, first.value.v_binary.data_len, &members)))
     return error_set(err, ERR_BadValue, "_raftBootstrap: the members cannot be read");
@@ -134,9 +135,9 @@ bool repl_bootstrap(struct operation *op, struct repl *r, const bson_t *body, st
     members_free(&members);
     e = entry_new(ENTRY_CHANGE, 1, first.value.v_binary.data, first.value.v_binary.data_len);
   }
-  r->initiating = true;
+  r->members.initiating = true;
   bool ok = begin_set(op, r, self, &config, e, err);
-  r->initiating = false;
+  r->members.initiating = false;
   entry_unref(e);
   if (ok) log_info("REPL", "Joined a replica set", "set:s self:s", set, self);
   return ok;

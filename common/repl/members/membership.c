@@ -59,10 +59,10 @@ static void tell_silent(struct operation *op, struct repl *r) {
   for (size_t i = 0; i < m->n; i++) {
     uint64_t id = m->list[i].id;
     bool unheard = transport_heard(r->transport, id) < 0;
-    if (id == r->id || !(unheard || (r->has_former && is_silent(r, id, SILENT_MS)))) continue;
+    if (id == r->id || !(unheard || (r->forced.has_former && is_silent(r, id, SILENT_MS)))) continue;
     const char *host = arena_strdup(op->arena, m->list[i].address);
     struct error err;
-    if (r->has_former && r->leading) survivors_tell(op, r, host, id);
+    if (r->forced.has_former && r->role.leading) survivors_tell(op, r, host, id);
     if (unheard && !tell(op, r, host, id, &err))
       log_debug("REPL", "A member does not answer yet", "host:s error:e", host, &err);
     m = consensus_members(r->consensus); // may be others now: whom this round misses is told in the next
@@ -100,15 +100,15 @@ static void change_one(struct repl *r, uint64_t id, bool remove, enum member_rol
 static void add_one(struct operation *op, struct repl *r, const char *host) {
   struct identity who;
   struct error err;
-  uint64_t term = r->leading, configuration = r->config_index;
+  uint64_t term = r->role.leading, configuration = r->members.config_index;
   if (!identity_ask(op, r, host, &who, &err)) {
-    if (r->told_absent != configuration)
+    if (r->members.told_absent != configuration)
       log_warn("REPL", "A member that is to be added does not answer; it is added when it does", "host:s error:e", host,
                &err);
     return;
   }
   struct config_member m;
-  if (r->leading != term || !consensus_can_change(r->consensus) || !config_has(r, host, &m)) return;
+  if (r->role.leading != term || !consensus_can_change(r->consensus) || !config_has(r, host, &m)) return;
   const struct members *now = consensus_members(r->consensus);
   if (members_by_host(now, host)) return;
   struct members next = {0};
@@ -122,7 +122,7 @@ static void add_one(struct operation *op, struct repl *r, const char *host) {
 // not wait for one that does not answer.
 static void add_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
-  uint64_t configuration = r->config_index;
+  uint64_t configuration = r->members.config_index;
   struct config_walk walk = {0};
   struct config_member c;
   const char **hosts = arena_alloc(op->arena, (config_members(r->config) + 1) * sizeof *hosts);
@@ -130,9 +130,9 @@ static void add_fiber(struct operation *op, void *arg) {
   while (config_next_member(r->config, &walk, &c))
     if (!members_by_host(consensus_members(r->consensus), c.host)) hosts[n++] = arena_strdup(op->arena, c.host);
   for (size_t i = 0; i < n && repl_is_primary(r) && op_check(op, NULL); i++) add_one(op, r, hosts[i]);
-  r->told_absent = configuration;
-  r->add_at = loop_now_ms(r->loop) + ADD_MS;
-  r->adding = false;
+  r->members.told_absent = configuration;
+  r->members.add_at = loop_now_ms(r->loop) + ADD_MS;
+  r->members.adding = false;
 }
 
 // --- members whose data directory was emptied ---
@@ -142,7 +142,7 @@ static void add_fiber(struct operation *op, void *arg) {
 static void remove_emptied(struct operation *op, struct repl *r) {
   const struct members *m = consensus_members(r->consensus);
   int64_t now = loop_now_ms(r->loop);
-  uint64_t term = r->leading;
+  uint64_t term = r->role.leading;
   for (size_t i = 0; i < m->n; i++) {
     uint64_t id = m->list[i].id;
     int64_t heard = transport_heard(r->transport, id);
@@ -152,7 +152,7 @@ static void remove_emptied(struct operation *op, struct repl *r) {
     struct error err;
     bool emptied = identity_ask(op, r, host, &who, &err) && raft_digest(host, who.instance) != id;
     m = consensus_members(r->consensus); // asking took time
-    if (r->leading != term || !consensus_can_change(r->consensus)) return;
+    if (r->role.leading != term || !consensus_can_change(r->consensus)) return;
     if (!emptied || i >= m->n || m->list[i].id != id) continue;
     log_warn("REPL", "A member has come back without its data: it is replaced by a new one", "host:s", host);
     change_one(r, id, true, ROLE_STANDBY);
@@ -171,7 +171,7 @@ static bool is_ready(const struct repl *r, uint64_t id) {
 // its vote is needed for a majority, this member would not lead any more.
 static bool knows_configuration(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
-  return is_silent(r, id, (int64_t)r->election_ms / 4) || !told || told->applied >= r->config_index;
+  return is_silent(r, id, (int64_t)r->election.timeout_ms / 4) || !told || told->applied >= r->members.config_index;
 }
 
 // --- steps ---
@@ -203,9 +203,10 @@ static bool step(struct repl *r) {
       (void)consensus_catch_up(r->consensus, drive_now(), x->id);
     return true;
   }
-  if (absent && !r->adding && (loop_now_ms(r->loop) >= r->add_at || r->told_absent != r->config_index))
-    r->adding = repl_job(r, "replAdd", add_fiber, r) != NULL;
-  return r->adding;
+  if (absent && !r->members.adding &&
+      (loop_now_ms(r->loop) >= r->members.add_at || r->members.told_absent != r->members.config_index))
+    r->members.adding = repl_job(r, "replAdd", add_fiber, r) != NULL;
+  return r->members.adding;
 }
 
 bool membership_in_force(const struct repl *r) {
@@ -224,9 +225,9 @@ bool membership_in_force(const struct repl *r) {
 
 static void membership_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
-  if (r->founder && r->remotes) tell_silent(op, r);
+  if (r->election.founder && r->remotes) tell_silent(op, r);
   bool timed_out;
-  for (size_t steps = 1; event_wait_for(op, &r->members_due, STEP_MS, &timed_out, NULL) || timed_out;
+  for (size_t steps = 1; event_wait_for(op, &r->members.due, STEP_MS, &timed_out, NULL) || timed_out;
        steps += timed_out) {
     arena_reset(op->arena);
     if (steps > FOUNDING_STEPS) standing_founded(r);
@@ -238,7 +239,7 @@ static void membership_fiber(struct operation *op, void *arg) {
     if (may && !step(r) && several) remove_emptied(op, r);
     drive_settle(r);
   }
-  if (!r->stopping) membership_start(r); // somebody killed the operation
+  if (!r->shutdown.stopping) membership_start(r); // somebody killed the operation
 }
 
 void membership_start(struct repl *r) {

@@ -47,11 +47,11 @@ static bool ask_new(struct operation *op, struct repl *r, const bson_t *config, 
 static bool await_force(struct operation *op, struct repl *r, uint64_t term, struct error *err) {
   while (!membership_in_force(r)) {
     bool timed_out = false;
-    if (r->leading != term)
+    if (r->role.leading != term)
       return error_set(err, ERR_InterruptedDueToReplStateChange,
                        "the new configuration is written, but this member is not primary any more: the next one "
                        "brings it into force");
-    event_signal(&r->members_due);
+    event_signal(&r->members.due);
     if (!event_wait_for(op, &r->progressed, LOOK_MS, &timed_out, err) && !timed_out) return false;
   }
   return true;
@@ -82,7 +82,7 @@ static bool check_version(const struct repl *r, const bson_t *config, struct err
 // A configuration that was read before the set went on by force may come back changed.
 static void renew_id(const struct repl *r, bson_t *config) {
   bson_oid_t given, own;
-  if (r->has_former && config_set_id(config, &given) && bson_oid_equal(&given, &r->former) &&
+  if (r->forced.has_former && config_set_id(config, &given) && bson_oid_equal(&given, &r->forced.former) &&
       config_set_id(r->config, &own))
     config_put_set_id(config, &own);
 }
@@ -106,7 +106,7 @@ static bool reconfigure(struct operation *op, struct repl *r, const bson_t *give
   if (!(force ? names_self(r, config, err) : config_elects(r, config, r->self, err))) return false;
   bool is_primary = repl_is_primary(r);
   if (!is_primary && !survivors_force(op, r, given, config, &is_primary, err)) return false;
-  uint64_t term = r->leading; // 0: another member has done it
+  uint64_t term = r->role.leading; // 0: another member has done it
   if (is_primary && !ask_new(op, r, config, err)) return error_prefix(err, "a new member cannot be added");
   return (!is_primary || config_write(op, r, config, err)) && (!term || await_force(op, r, term, err));
 }
@@ -117,17 +117,17 @@ bool repl_reconfig(struct operation *op, struct repl *r, const bson_t *given, bo
     return error_set(err, ERR_NotWritablePrimary,
                      "New config is rejected :: caused by :: replSetReconfig should only be run on a writable PRIMARY. "
                      "Current state %s;",
-                     member_state_name(r->state));
-  if (r->reconfiguring)
+                     member_state_name(r->role.state));
+  if (r->members.reconfiguring)
     return error_set(err, ERR_ConfigurationInProgress,
                      "Cannot run replSetReconfig because the node is currently updating its configuration");
-  r->reconfiguring = true;
+  r->members.reconfiguring = true;
   bool ok = reconfigure(op, r, given, force, err);
   // By force, on a primary that has just lost its majority: it did not know yet.
-  if (!ok && force && error_is_not_primary(err->code) && !r->stopping && op_check(op, NULL)) {
+  if (!ok && force && error_is_not_primary(err->code) && !r->shutdown.stopping && op_check(op, NULL)) {
     *err = (struct error){0};
     ok = reconfigure(op, r, given, true, err);
   }
-  r->reconfiguring = false;
+  r->members.reconfiguring = false;
   return ok;
 }

@@ -29,8 +29,8 @@ static bool ask(struct operation *op, struct repl *r, const char *host, const ch
 static void note_left_behind(struct repl *r, const char *host) {
   bson_t note = BSON_INITIALIZER;
   bson_oid_t id;
-  if (r->left_behind || !config_set_id(r->config, &id)) return;
-  r->left_behind = true;
+  if (r->forced.left_behind || !config_set_id(r->config, &id)) return;
+  r->forced.left_behind = true;
   BSON_APPEND_OID(&note, "id", &id);
   raft_log_note(r->log, LEFT_BEHIND_NOTE, &note, NULL, NULL);
   bson_destroy(&note);
@@ -85,27 +85,27 @@ static bool is_silent(const struct repl *r, const char *host) {
 
 // Raft has sent nothing to this member for long: there is no leader, it is cut off, or it is in the set no more.
 static bool is_left_alone(const struct repl *r) {
-  int64_t since = r->led_ms > r->started_ms ? r->led_ms : r->started_ms;
-  return !r->leading && loop_now_ms(r->loop) - since >= FORGOTTEN_MS;
+  int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
+  return !r->role.leading && loop_now_ms(r->loop) - since >= FORGOTTEN_MS;
 }
 
 static void removal_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
-  if (r->asking) {
+  if (r->forced.asking) {
     struct others o = others_of(op, r);
     if (o.n) op_parallel(op, o.n, look_first, &o);
-    r->asking = false;
+    r->forced.asking = false;
     standing_update(r);
     drive_settle(r);
   }
   for (size_t turn = 0; op_sleep(op, LOOK_MS, NULL); turn++) {
     arena_reset(op->arena);
-    if (r->removed) continue;
+    if (r->members.removed) continue;
     struct others o = others_of(op, r);
     const char *host = o.n ? o.hosts[turn % o.n] : NULL;
     if (host && (is_left_alone(r) || is_silent(r, host))) look(op, r, host, ASK_MS);
   }
-  if (!r->stopping) removal_start(r); // somebody killed the operation
+  if (!r->shutdown.stopping) removal_start(r); // somebody killed the operation
 }
 
 void removal_start(struct repl *r) {

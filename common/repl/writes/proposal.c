@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 
 enum { PATIENCE_MS = 5000 };
@@ -41,6 +42,7 @@ bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, 
     lock_release_all(&ps->locks, &p->owner);
     return false;
   }
+  INVARIANT(!ps->first || ps->first->index < index);
   p->state = PROPOSAL_SENT;
   p->index = index;
   p->ts = ts;
@@ -55,6 +57,7 @@ bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, 
 // Takes the first proposal out of the queue: its locks are free, and its writer is marked to run.
 static void finish_first(struct proposals *ps, enum proposal_state state, int32_t code) {
   struct proposal *p = ps->first;
+  INVARIANT(p->state == PROPOSAL_SENT && ps->bytes >= p->bytes);
   ps->first = p->next;
   if (!ps->first) ps->end = &ps->first;
   p->next = NULL;

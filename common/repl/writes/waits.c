@@ -11,7 +11,7 @@ enum {
 };
 
 static bool not_primary(const struct repl *r, struct error *err) {
-  if (r->stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
+  if (r->shutdown.stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
   return error_set(err, ERR_NotWritablePrimary, "not primary");
 }
 
@@ -23,34 +23,34 @@ uint64_t waits_propose_barrier(struct repl *r) {
 }
 
 static bool begin_barrier(struct repl *r) {
-  r->barrier_index = waits_propose_barrier(r);
-  if (r->barrier_index) r->barriers_begun++;
-  return r->barrier_index != 0;
+  r->barriers.index = waits_propose_barrier(r);
+  if (r->barriers.index) r->barriers.begun++;
+  return r->barriers.index != 0;
 }
 
 static void finish_barrier(struct repl *r) {
-  if (!r->barrier_index || repl_confirmed(r) < r->barrier_index) return;
-  r->barrier_index = 0;
-  r->barriers_finished = r->barriers_begun;
+  if (!r->barriers.index || repl_confirmed(r) < r->barriers.index) return;
+  r->barriers.index = 0;
+  r->barriers.finished = r->barriers.begun;
 }
 
 // One barrier at a time is under way; whoever comes meanwhile waits for the next one, together.
 bool repl_barrier(struct operation *op, struct repl *r, struct error *err) {
   if (!repl_in_office(r)) return not_primary(r, err);
   if (consensus_alone(r->consensus)) return op_check(op, err); // the only voter cannot have been replaced
-  uint64_t term = r->leading, wanted = r->barriers_begun + 1;
+  uint64_t term = r->role.leading, wanted = r->barriers.begun + 1;
   for (;;) {
-    if (r->leading != term || !repl_in_office(r)) return not_primary(r, err);
+    if (r->role.leading != term || !repl_in_office(r)) return not_primary(r, err);
     finish_barrier(r);
-    if (r->barriers_finished >= wanted) return true;
-    if (!r->barrier_index && !begin_barrier(r)) return not_primary(r, err);
+    if (r->barriers.finished >= wanted) return true;
+    if (!r->barriers.index && !begin_barrier(r)) return not_primary(r, err);
     if (!event_wait(op, &r->progressed, err)) return false;
   }
 }
 
 void waits_tell_committed(struct repl *r) {
   finish_barrier(r);
-  if (!r->barrier_index && repl_is_primary(r) && !consensus_alone(r->consensus)) (void)begin_barrier(r);
+  if (!r->barriers.index && repl_is_primary(r) && !consensus_alone(r->consensus)) (void)begin_barrier(r);
 }
 
 uint64_t waits_propose_noop(struct repl *r) {
@@ -91,7 +91,7 @@ static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts, int6
   const bson_t *reply;
   struct error err;
   const char *host = arena_strdup(op->arena, primary);
-  if (!remote_call(op, r->remotes, host, &cmd, &reply, &err) && r->last.ts < ts)
+  if (!remote_call(op, r->remotes, host, &cmd, &reply, &err) && r->apply.last.ts < ts)
     log_debug("REPL", "The primary did not take a time over", "host:s error:e", host, &err);
   bson_destroy(&body);
 }
@@ -100,9 +100,9 @@ bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct
   if (!r->consensus) return not_primary(r, err);
   int64_t ask_at = loop_now_ms(op->loop) + REPLICATION_MS;
   bool proposed = false;
-  while (r->last.ts < ts) {
+  while (r->apply.last.ts < ts) {
     bool primary = repl_is_primary(r), timed_out = false;
-    if (primary && !proposed && last_time_after(r, r->applied) < ts) {
+    if (primary && !proposed && last_time_after(r, r->apply.index) < ts) {
       cluster_clock_advance(r->clock, ts);
       proposed = waits_propose_noop(r) != 0;
     }
@@ -112,7 +112,7 @@ bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct
       if (!op_check(op, err)) return false;
       continue;
     }
-    if (r->stopping) return not_primary(r, err);
+    if (r->shutdown.stopping) return not_primary(r, err);
     int64_t wait = primary ? ASK_AGAIN_MS : ask_at - loop_now_ms(op->loop);
     if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return false;
   }
@@ -123,8 +123,8 @@ bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct e
   if (!repl_is_primary(r)) return not_primary(r, err);
   if (!repl_wait_applied(op, r, ts, err)) return false;
   // A barrier that is under way may have left before the commit.
-  for (uint64_t earlier = r->barrier_index;
-       repl_is_primary(r) && r->barrier_index == earlier && repl_confirmed(r) < earlier;)
+  for (uint64_t earlier = r->barriers.index;
+       repl_is_primary(r) && r->barriers.index == earlier && repl_confirmed(r) < earlier;)
     if (!event_wait(op, &r->progressed, err)) return false;
   waits_tell_committed(r); // the member that asks has the entry
   return true;
@@ -132,21 +132,21 @@ bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct e
 
 // A secondary hears of a commit with the next entry, else only with the next heartbeat. 0: nothing is to be asked.
 static uint64_t time_to_ask_for(const struct repl *r) {
-  uint64_t ts = r->consensus && !r->leading ? last_time_after(r, consensus_commit(r->consensus)) : 0;
-  return ts > r->asked_for ? ts : 0;
+  uint64_t ts = r->consensus && !r->role.leading ? last_time_after(r, consensus_commit(r->consensus)) : 0;
+  return ts > r->apply.asked_for ? ts : 0;
 }
 
 bool repl_await_news(struct operation *op, struct repl *r, uint64_t index, int64_t until_ms, struct error *err) {
-  uint64_t news = r->news;
+  uint64_t news = r->apply.news;
   bool quiet = false;
   err->code = 0;
-  while (r->last.index <= index && r->news == news) {
-    if (r->stopping) return not_primary(r, err);
+  while (r->apply.last.index <= index && r->apply.news == news) {
+    if (r->shutdown.stopping) return not_primary(r, err);
     int64_t left = until_ms - loop_now_ms(op->loop);
     uint64_t ts = time_to_ask_for(r);
     if (left <= 0) return false;
     if (ts && quiet) {
-      r->asked_for = ts;
+      r->apply.asked_for = ts;
       ask_for_time(op, r, ts, ASK_AGAIN_MS);
     } else if (!event_wait_for(op, &r->progressed, ts ? REPLICATION_MS : left, &quiet, err) && !quiet) {
       return false;
@@ -156,10 +156,10 @@ bool repl_await_news(struct operation *op, struct repl *r, uint64_t index, int64
 }
 
 void repl_tell_news(struct repl *r) {
-  r->news++;
+  r->apply.news++;
   event_signal(&r->progressed);
 }
 
 struct optime repl_last_applied(const struct repl *r) {
-  return r->last;
+  return r->apply.last;
 }

@@ -9,7 +9,9 @@
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/atomic.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
 
@@ -30,6 +32,7 @@ struct write {
   struct proposal *open;  // NULL = nothing locked or changed since the last one
   uint64_t term, entry;   // of the open proposal; entry: write_entry()
   uint64_t unread;        // store_unread() when it was opened
+  uint64_t checked_in;    // loop_step() of the first write_checked() for the open proposal, or 0
   struct proposal **sent; // waited for by the next commit
   size_t n_sent, cap_sent;
   bool atomic, held, yields, patient;
@@ -52,6 +55,7 @@ static void drop_refused(struct write *w) {
 static void drop_open(struct write *w) {
   if (w->open) proposal_unref(w->ps, w->open);
   w->open = NULL;
+  w->checked_in = 0;
   changes_clear(&w->list);
 }
 
@@ -173,6 +177,8 @@ static void fail_open(struct write *w, int32_t code) {
 
 // Sends the open proposal, which has changes.
 static void send_open(struct write *w) {
+  ATOMIC_SECTION();
+  INVARIANT_SLOW(!w->checked_in || w->checked_in == loop_step(w->repl->loop));
   struct proposals *ps = w->ps;
   if (!ps->term || ps->term != w->term) {
     fail_open(w, ps->term ? ERR_NotWritablePrimary : ps->refusal);
@@ -274,6 +280,10 @@ bool write_restore(struct write *w, const bson_t *saved) {
 
 void write_at(struct write *w, uint64_t time) {
   w->list.at = time;
+}
+
+void write_checked(struct write *w) {
+  if (!w->held && !w->checked_in) w->checked_in = loop_step(w->repl->loop);
 }
 
 void write_atomic(struct write *w) {

@@ -66,6 +66,9 @@ void write_is_patient(struct write *w);
 // to the commit is one entry.
 struct change_list *write_changes(struct write *w);
 void write_atomic(struct write *w);
+// Records that the caller has checked a condition, such as the shard version, that must still hold when the changes are
+// proposed. Builds with SLOW_INVARIANTS abort if the fiber yields in between. Has no effect on a transaction's write.
+void write_checked(struct write *w);
 void write_of_move(struct write *w);        // all that it changes is marked fromMigrate in local.oplog.rs
 bool write_is_empty(const struct write *w); // nothing unproposed
 

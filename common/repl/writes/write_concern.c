@@ -19,7 +19,7 @@ struct wanted {
 // Whether this member has what is at `index`; index 0: as if every member had everything.
 static bool member_has(const struct repl *r, const char *host, uint64_t index) {
   if (!index) return true;
-  if (!strcmp(host, r->self)) return r->applied >= index;
+  if (!strcmp(host, r->self)) return r->apply.index >= index;
   const struct members *m = consensus_members(r->consensus);
   for (size_t i = 0; i < m->n; i++) {
     if (strcmp(m->list[i].address, host) != 0) continue;
@@ -115,8 +115,8 @@ static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const
     }
     if (end != OPERATION_NO_DEADLINE && end - now < wait) wait = end - now;
     if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return false;
-    if (r->stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
-    if (!r->leading)
+    if (r->shutdown.stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
+    if (!r->role.leading)
       return error_set(err, ERR_PrimarySteppedDown, "Primary stepped down while waiting for replication");
   }
   return true;

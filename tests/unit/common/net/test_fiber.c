@@ -1,7 +1,12 @@
 // Fibers and the loop: order, tokens, posting from threads, many stacks.
+#include <signal.h>
 #include <stdlib.h>
+#include <sys/resource.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/net/loop/atomic.h"
 #include "common/net/loop/loop_internal.h"
 #include "net_test.h"
 
@@ -206,12 +211,47 @@ static void test_switch_cost(void **state) {
   in_loop(switching, NULL);
 }
 
+static void sleep_after_section(struct operation *op, void *arg) {
+  uint64_t step = loop_step(op->loop);
+  {
+    ATOMIC_SECTION();
+    fiber_breathe(op->loop);
+  }
+  EXPECT(op_sleep(op, 1, NULL));
+  EXPECT(loop_step(op->loop) != step);
+}
+
+static void nested_section(void) {
+  ATOMIC_SECTION();
+}
+
+static void sleep_in_section(struct operation *op, void *arg) {
+  ATOMIC_SECTION();
+  nested_section();
+  (void)op_sleep(op, 1, NULL);
+}
+
+static void test_yield_in_atomic_section_aborts(void **state) {
+  in_loop(sleep_after_section, NULL);
+  pid_t child = fork();
+  if (!child) {
+    (void)signal(SIGABRT, SIG_DFL);
+    (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
+    in_loop(sleep_in_section, NULL);
+    _exit(0);
+  }
+  int status;
+  assert_int_equal(waitpid(child, &status, 0), child);
+  assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_order),
       cmocka_unit_test(test_token),
       cmocka_unit_test(test_many_stacks),
       cmocka_unit_test(test_post),
+      cmocka_unit_test(test_yield_in_atomic_section_aborts),
       cmocka_unit_test(test_switch_cost),
       cmocka_unit_test(test_writers_wait_a_moment_at_most),
       cmocka_unit_test(test_writers_go_before_long_work),
