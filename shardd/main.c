@@ -15,6 +15,7 @@
 #include "shardd/consistency/consistency.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
+#include "shardd/ddl/move_primary.h"
 #include "shardd/failpoint.h"
 #include "shardd/identity.h"
 #include "shardd/metadata/cache_writer.h"
@@ -197,11 +198,13 @@ static struct shard *shard_new(struct loop *l) {
   struct shard *sh = memset(aligned_alloc(128, size), 0, size);
   sh->loop = l;
   sh->recovered_term = -1;
-  sh->metadata = metadata_new(sh, cache_flush_soon);
+  static const struct metadata_hooks hooks = {migration_decide_all_of, move_primary_settle, cache_flush_soon};
+  sh->metadata = metadata_new(sh, &hooks);
   sh->deleter = range_deleter_new(sh);
   sh->migrations = migrations_new(sh, migration_recover_soon);
   sh->parts = parts_new();
   sh->ddl_locks = ddl_locks_new();
+  sh->ddl_kinds = ddl_kinds;
   sh->ddl_jobs = ddl_jobs_new();
   sh->failpoints = failpoints_new();
   sh->change_log = change_log_new(sh);

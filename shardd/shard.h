@@ -64,8 +64,9 @@ struct shard {
   struct migrations *migrations;
   struct ddl_locks *ddl_locks;
   struct ddl_jobs *ddl_jobs;
-  struct lead *leads;  // reshard/coordinator.h
-  struct parts *parts; // reshard/part.h
+  const struct ddl_kind *ddl_kinds; // ddl/ddl_coordinator.h
+  struct lead *leads;               // reshard/coordinator.h
+  struct parts *parts;              // reshard/part.h
   struct failpoints *failpoints;
   struct change_log *change_log;
   struct file_merger *file_merger;

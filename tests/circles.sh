@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# No two files of a folder call each other: what both need belongs to one of them, or to a third. Reads the objects of a
-# build (default: build).
+# Checks the calls between files, using the objects of a build (default: build). Two files of one folder must not call
+# each other, and the files of shardd must not form a cycle of any length. To break a cycle, move the shared code into a
+# lower file, or pass the upward call in as a hook.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 sources=$(find common proto mongos configsvr shardd deploy/launcher -name '*.c')
@@ -20,3 +21,12 @@ nm --portability --print-file-name ${sources//.c/.o} | awk '
     }
     exit wrong
   }'
+
+# tsort fails and lists the files if the graph has a cycle. References to data count as calls.
+shardd=$(grep '^shardd/' <<<"$sources")
+# shellcheck disable=SC2086
+nm --portability --print-file-name ${shardd//.c/.o} | awk '
+  { file = $1; sub(/\.o:$/, ".c", file) }
+  $3 ~ /^[TDRB]$/ { home[$2] = file }
+  $3 == "U" { user[++n] = file; name[n] = $2 }
+  END { for (i = 1; i <= n; i++) if (name[i] in home) print user[i], home[name[i]] }' | tsort >/dev/null

@@ -121,8 +121,8 @@ static bool resume_one(struct operation *op, struct shard *sh, const bson_t *doc
   struct error refused = {0}; // nobody waits for it
   if (!doc_doc(doc, "_id", &id)) return true;
   const char *ns = doc_str(&id, "namespace", ""), *type = doc_str(&id, "operationType", "");
-  ddl_steps steps = ddl_steps_of(type);
-  if (steps) return steps(op, sh, ns, doc, &refused, err);
+  for (const struct ddl_kind *kind = sh->ddl_kinds; kind->type; kind++)
+    if (!strcmp(kind->type, type)) return kind->resume(op, sh, ns, doc, &refused, err);
   log_warn("SHARDING", "A DDL operation of an unknown type is left alone", "type:s namespace:s", type, ns);
   return true;
 }

@@ -101,7 +101,13 @@ bool ddl_block(struct operation *op, struct shard *sh, const struct shard_list *
 // "dropCollection/<uuid>": who holds a section.
 const char *ddl_owner(struct arena *a, const char *type, const uint8_t uuid[16]);
 
-ddl_steps ddl_steps_of(const char *type); // ddl_kinds.c; NULL: a newer version's
+// A kind of recorded operation. The coordinator reads the table through `struct shard`, because every kind depends on
+// the coordinator.
+struct ddl_kind {
+  const char *type; // operationType in its document
+  ddl_steps resume;
+};
+extern const struct ddl_kind ddl_kinds[]; // ends with a NULL type
 
 // ddl_create.c, ddl_drop.c...
 bool ddl_resume_create(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, struct error *refused,

@@ -6,9 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
-#include "shardd/ddl/move_primary.h"
 #include "shardd/metadata/metadata_secondary.h"
-#include "shardd/migration/migration_recovery.h"
 
 enum {
   IDLE_NAMESPACES = 20000, // entries without users or sections kept before the idle ones are dropped
@@ -21,13 +19,13 @@ struct metadata {
   struct map *namespaces; // ns -> struct ns_metadata
   struct map *databases;  // db -> struct db_metadata
   uint64_t last_seq;
-  void (*refreshed)(struct shard *sh, const char *ns);
+  struct metadata_hooks hooks;
 };
 
-struct metadata *metadata_new(struct shard *sh, void (*refreshed)(struct shard *sh, const char *ns)) {
+struct metadata *metadata_new(struct shard *sh, const struct metadata_hooks *hooks) {
   struct metadata *m = calloc(1, sizeof *m);
   m->sh = sh;
-  m->refreshed = refreshed;
+  m->hooks = *hooks;
   m->namespaces = map_new();
   m->databases = map_new();
   return m;
@@ -220,7 +218,7 @@ static const char *version_or_unsharded(struct arena *a, const struct routing *r
 static bool load_from_config(struct operation *op, struct metadata *m, struct ns_metadata *n, struct routing **out,
                              struct error *err) {
   struct shard *sh = m->sh;
-  if (!migration_decide_all_of(op, sh, n->ns, err)) return false;
+  if (!m->hooks.settle_collection(op, sh, n->ns, err)) return false;
   struct routing *known = n->base ? routing_ref(n->base) : NULL;
   bool incremental = false, was_incremental = known != NULL;
   int64_t begun = clock_mono_us();
@@ -282,7 +280,7 @@ static bool refresh_ns(struct operation *op, struct metadata *m, struct ns_metad
     bool ok = load_routing(op, m, n, &r, err);
     if (refresh_end(&n->refresh, ok)) {
       install(m, n, r);
-      if (repl_is_primary(m->sh->node.repl)) m->refreshed(m->sh, n->ns);
+      if (repl_is_primary(m->sh->node.repl)) m->hooks.refreshed(m->sh, n->ns);
     } else {
       routing_unref(r);
     }
@@ -339,7 +337,8 @@ static bool read_database(struct operation *op, struct shard *sh, const char *na
     if (secondary_load_database(op, sh, name, out, exists, err)) return true;
     if (!secondary_has_successor(op, until, err)) return false;
   }
-  return move_primary_settle(op, sh, name, err) && catalog_load_database(op, sh->config, name, out, exists, err);
+  return sh->metadata->hooks.settle_database(op, sh, name, err) &&
+         catalog_load_database(op, sh->config, name, out, exists, err);
 }
 
 static bool load_database(struct operation *op, struct metadata *m, struct db_metadata *d, struct error *err) {

@@ -60,8 +60,18 @@ struct db_metadata {
   size_t pins;
 };
 
-// refreshed: told on a primary when a routing table was loaded; it does not yield.
-struct metadata *metadata_new(struct shard *sh, void (*refreshed)(struct shard *sh, const char *ns));
+// The calls from a primary's refresh up to the migration and DDL code, which itself depends on this module.
+struct metadata_hooks {
+  // Resolve the migrations of a namespace, or the movePrimary of a database, whose outcome is unknown. They run before
+  // the config server is read, and may yield. An error fails the refresh.
+  bool (*settle_collection)(struct operation *op, struct shard *sh, const char *ns, struct error *err);
+  bool (*settle_database)(struct operation *op, struct shard *sh, const char *db, struct error *err);
+  // Reports that a routing table was loaded. Does not yield.
+  void (*refreshed)(struct shard *sh, const char *ns);
+};
+
+// Copies `hooks`.
+struct metadata *metadata_new(struct shard *sh, const struct metadata_hooks *hooks);
 void metadata_free(struct metadata *m);       // NULL is allowed
 void metadata_forget_all(struct metadata *m); // at step-up and step-down: all unknown, critical sections left
 

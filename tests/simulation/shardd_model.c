@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "shardd/ddl/move_primary.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/version_check.h"
@@ -192,7 +193,8 @@ struct sim_node *sim_shard_start(int shard) {
   sh->name = m->node.name;
   sh->node.daemon = m;
   sh->config = replica_set_watch(sim.loop, m->node.remotes, SIM_CONFIG, NULL);
-  sh->metadata = metadata_new(sh, cache_flush_soon);
+  static const struct metadata_hooks hooks = {migration_decide_all_of, move_primary_settle, cache_flush_soon};
+  sh->metadata = metadata_new(sh, &hooks);
   version_check_hooks(sh, &sh->node.hooks);
   return &m->node;
 }
