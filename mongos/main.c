@@ -17,7 +17,8 @@
 #include "common/service/aggregation/spill_files.h"
 #include "mongos/analysis/analyze.h"
 #include "mongos/analysis/sampler.h"
-#include "common/service/requests/fail_command.h"
+#include "common/service/faults/fail_command.h"
+#include "common/service/faults/faults.h"
 #include "common/service/requests/system_variables.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/maintenance.h"
@@ -44,12 +45,31 @@ static const struct option own_options[] = {
 };
 
 static const struct command *const command_tables[] = {
-    router_read_commands,        router_write_commands,       router_database_commands, router_collection_commands,
-    router_shard_key_commands,   router_index_commands,       router_stats_commands,    router_chunk_commands,
-    router_balancer_commands,    router_zone_commands,        router_shard_commands,    router_cache_commands,
-    router_diagnostic_commands,  router_operation_commands,   router_user_commands,     login_commands,
-    router_maintenance_commands, router_analysis_commands,    process_commands,         monitor_commands,
-    router_session_commands,     router_transaction_commands, router_test_commands,     NULL,
+    router_read_commands,
+    router_write_commands,
+    router_database_commands,
+    router_collection_commands,
+    router_shard_key_commands,
+    router_index_commands,
+    router_stats_commands,
+    router_chunk_commands,
+    router_balancer_commands,
+    router_zone_commands,
+    router_shard_commands,
+    router_cache_commands,
+    router_diagnostic_commands,
+    router_operation_commands,
+    router_user_commands,
+    login_commands,
+    router_maintenance_commands,
+    router_analysis_commands,
+    process_commands,
+    monitor_commands,
+    router_session_commands,
+    router_transaction_commands,
+    fail_point_commands,
+    fault_commands,
+    NULL,
 };
 
 // --- gossip and the end of every reply ---
@@ -84,7 +104,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   }
-  return fail_command_before(rt->fail_command, r, err) && transactions_enter(r, err);
+  return fail_command_before(r, err) && transactions_enter(r, err);
 }
 
 // Whether a driver may send the same write again: under its txnNumber every shard executes it once.
@@ -98,7 +118,7 @@ static bool retry_helps(const struct request *r, const bson_t *reply, const stru
 static void finish(void *daemon, struct request *r, bson_t *reply, const struct error *err) {
   struct router *rt = daemon;
   if (rt->watched_requests > 0) view_request_ends(rt->view, r, err);
-  bool gone = err != NULL ? err->code == ERR_ClientDisconnect : !fail_command_after(rt->fail_command, r, reply);
+  bool gone = err != NULL ? err->code == ERR_ClientDisconnect : !fail_command_after(r, reply);
   if (err == NULL) sampler_take(rt->sampler, r);
   transactions_leave(r, reply, err);
   if (retry_helps(r, reply, err)) {
@@ -192,7 +212,7 @@ static void tear_down(struct operation *op, struct router *rt) {
   router_cursors_free(rt->cursors);
   router_transactions_free(rt->transactions);
   own_sessions_free(rt->own_sessions);
-  fail_command_free(rt->fail_command);
+  fail_points_free();
   logical_sessions_free(rt->sessions);
   routing_cache_free(rt->cache);
   rw_defaults_free(rt);
@@ -224,7 +244,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   cursor_memory_init(&rt->cursor_memory, &rt->parameters);
   parameters_add_cursor_timeout(&rt->parameters, &rt->cursor_timeout_ms);
   query_stats_add_parameter(&rt->parameters, &rt->query_stats_rate);
-  parameters_add_bool(&rt->parameters, "enableTestCommands", &rt->test_commands, false);
+  fail_points_init(&rt->parameters, ON_ROUTER);
   rt->spill_files = spill_files_new(rt->arena, rt->loop, NULL, &rt->parameters);
   rt->ordered_together = true;
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);

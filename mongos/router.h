@@ -19,7 +19,6 @@
 struct routing_cache;
 struct router_cursors;
 struct transactions;
-struct fail_command;
 struct own_sessions;
 struct view;
 
@@ -64,12 +63,10 @@ struct router {
   struct sampler *sampler;     // analysis/sampler.h
   struct arena *arena;         // lives as long as the router
   bool stopping;
-  bool ordered_together;             // parameter orderedWritesTogether (writes/write_ordered.h)
-  bool test_commands;                // parameter enableTestCommands
-  struct fail_command *fail_command; // fail_command.h
-  struct view *view;                 // view/view.h
-  bool watched;                      // somebody has the live view open
-  size_t watched_requests;           // running ones that began under it
+  bool ordered_together;   // parameter orderedWritesTogether (writes/write_ordered.h)
+  struct view *view;       // view/view.h
+  bool watched;            // somebody has the live view open
+  size_t watched_requests; // running ones that began under it
   int64_t ops[OPCOUNTERS];
   int64_t targeted[TARGETED_FAMILIES][TARGETED_WIDTHS];
 };
@@ -101,6 +98,5 @@ extern const struct command router_diagnostic_commands[];  // hello ping buildIn
 extern const struct command router_operation_commands[];   // currentOp killOp
 extern const struct command router_session_commands[];     // endSessions killSessions ...
 extern const struct command router_transaction_commands[]; // commitTransaction abortTransaction
-extern const struct command router_test_commands[];        // configureFailPoint
 
 #endif

@@ -16,7 +16,6 @@
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/move_primary.h"
-#include "shardd/failpoint.h"
 #include "shardd/identity.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/critical_section.h"
@@ -37,25 +36,15 @@
 enum { TAKE_OVER_RETRY_MS = 500 };
 
 static const struct command *const tables[] = {
-    shardd_create_commands,
-    shardd_drop_commands,
-    shardd_rename_commands,
-    shardd_participant_commands,
-    shardd_admin_commands,
-    shardd_consistency_commands,
-    shardd_donor_commands,
-    shardd_recipient_commands,
-    shardd_split_commands,
-    shardd_merge_commands,
-    shardd_test_commands,
-    shardd_move_collection_commands,
-    shardd_move_primary_commands,
-    shardd_reshard_commands,
-    shardd_reshard_part_commands,
-    shardd_balancing_commands,
-    shardd_transaction_commands,
-    shardd_definition_commands,
-    NULL,
+    shardd_create_commands,          shardd_drop_commands,
+    shardd_rename_commands,          shardd_participant_commands,
+    shardd_admin_commands,           shardd_consistency_commands,
+    shardd_donor_commands,           shardd_recipient_commands,
+    shardd_split_commands,           shardd_merge_commands,
+    shardd_move_collection_commands, shardd_move_primary_commands,
+    shardd_reshard_commands,         shardd_reshard_part_commands,
+    shardd_balancing_commands,       shardd_transaction_commands,
+    shardd_definition_commands,      NULL,
 };
 
 // --- roles ---
@@ -190,7 +179,6 @@ static void add_parameters(struct shard *sh) {
   parameters_add_int(all, "maxCatchUpPercentageBeforeBlockingWrites", &p->max_catch_up_percentage, 0, 100, true);
   parameters_add_int(all, "rangeFileMergeTargetMB", &p->range_file_merge_target_mb, 1, 1024, true);
   parameters_add_int(all, "rangeFileMergeIntervalSecs", &p->range_file_merge_interval_secs, 0, 86400, true);
-  parameters_add_bool(all, "enableTestCommands", &p->test_commands, false);
 }
 
 static struct shard *shard_new(struct loop *l) {
@@ -206,7 +194,6 @@ static struct shard *shard_new(struct loop *l) {
   sh->ddl_locks = ddl_locks_new();
   sh->ddl_kinds = ddl_kinds;
   sh->ddl_jobs = ddl_jobs_new();
-  sh->failpoints = failpoints_new();
   sh->change_log = change_log_new(sh);
   sh->file_merger = file_merger_new(sh);
   sh->auto_split = auto_split_new(sh);
@@ -250,7 +237,6 @@ static void stop(struct operation *op, void *state) {
   parts_free(sh->parts);
   ddl_locks_free(sh->ddl_locks);
   ddl_jobs_free(sh->ddl_jobs);
-  failpoints_free(sh->failpoints);
   change_log_free(sh->change_log);
   file_merger_free(sh->file_merger);
   auto_split_free(sh->auto_split);

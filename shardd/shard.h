@@ -14,7 +14,6 @@ struct range_deleter;
 struct migrations;
 struct ddl_jobs;
 struct ddl_locks;
-struct failpoints;
 struct change_log;
 struct file_merger;
 
@@ -41,7 +40,6 @@ struct shard_parameters {
   int64_t range_deleter_batch_size, range_deleter_batch_delay_ms;
   int64_t max_catch_up_percentage;
   int64_t range_file_merge_target_mb, range_file_merge_interval_secs; // our own; interval 0: never
-  bool test_commands;
 };
 
 struct shard {
@@ -67,7 +65,6 @@ struct shard {
   const struct ddl_kind *ddl_kinds; // ddl/ddl_coordinator.h
   struct lead *leads;               // reshard/coordinator.h
   struct parts *parts;              // reshard/part.h
-  struct failpoints *failpoints;
   struct change_log *change_log;
   struct file_merger *file_merger;
   struct auto_split *auto_split;
@@ -104,6 +101,5 @@ extern const struct command shardd_move_primary_commands[];
 extern const struct command shardd_reshard_commands[];
 extern const struct command shardd_reshard_part_commands[];
 extern const struct command shardd_balancing_commands[];
-extern const struct command shardd_test_commands[];
 
 #endif

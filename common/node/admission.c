@@ -9,7 +9,7 @@
 
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
-#include "common/service/requests/fail_command.h"
+#include "common/service/faults/fail_command.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/requests/transaction_protocol.h"
 #include "common/node/transactions/transaction.h"
@@ -48,7 +48,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
   if (n->own->standalone && !strncmp(r->command->name, "replSet", 7))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
-  return fail_command_before(n->fail_command, r, err) && maintenance_admit(r, err) && state_allows(n, r, err) &&
+  return fail_command_before(r, err) && maintenance_admit(r, err) && state_allows(n, r, err) &&
          transaction_enter(r, err);
 }
 
@@ -84,7 +84,7 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   struct node *n = daemon;
   if (err && err->code == ERR_StaleConfig && n->hooks.stale_config_seen) n->hooks.stale_config_seen(n->hooks.ctx);
   transaction_leave(r, reply, err);
-  if (err ? n->fail_command && err->code == ERR_ClientDisconnect : !fail_command_after(n->fail_command, r, reply)) {
+  if (err ? test_commands_enabled() && err->code == ERR_ClientDisconnect : !fail_command_after(r, reply)) {
     bson_reinit(reply); // there is nobody to answer
     return;
   }

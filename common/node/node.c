@@ -13,7 +13,8 @@
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/query_stats.h"
 #include "common/service/aggregation/spill_files.h"
-#include "common/service/requests/fail_command.h"
+#include "common/service/faults/fail_points.h"
+#include "common/service/faults/faults.h"
 #include "common/node/crud/local_database.h"
 #include "common/node/crud/validation.h"
 #include "common/node/diagnostics/maintenance.h"
@@ -38,10 +39,10 @@ enum {
 };
 
 static const struct command *const node_tables[] = {
-    node_crud_commands,       node_user_commands,        login_commands,     node_ddl_commands,
-    node_stats_commands,      node_diagnostic_commands,  node_repl_commands, node_sync_commands,
-    node_stream_commands,     node_transaction_commands, process_commands,   monitor_commands,
-    node_maintenance_commands};
+    node_crud_commands,        node_user_commands,        login_commands,     node_ddl_commands,
+    node_stats_commands,       node_diagnostic_commands,  node_repl_commands, node_sync_commands,
+    node_stream_commands,      node_transaction_commands, process_commands,   monitor_commands,
+    node_maintenance_commands, fail_point_commands,       fault_commands};
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
@@ -218,6 +219,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   make_private(n, o);
   if (!node_options_check(n->program, o->options, err)) return false;
   parameters_add_cursor_timeout(&n->parameters, &n->cursor_timeout_ms);
+  fail_points_init(&n->parameters, !strcmp(o->program, "configsvr") ? ON_CONFIG : ON_SHARD);
   query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);
   n->spill_files = spill_files_new(n->own->arena, l, options_string(o->options, "dbpath", NULL), &n->parameters);
   n->own->ttl = ttl_monitor_new(n);
@@ -255,8 +257,7 @@ void node_stop(struct operation *op, struct node *n) {
   maintenance_stop(n); // of an fsync that was just taking it
   node_end_background(op, n);
   cursors_free(n);
-  fail_command_free(n->fail_command);
-  n->fail_command = NULL;
+  fail_points_free();
   transactions_free(n->own->transactions);
   n->own->transactions = NULL;
   logical_sessions_free(n->sessions);

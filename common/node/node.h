@@ -73,7 +73,6 @@ struct node {
   struct auth *auth;
   struct cursors *cursors;
   struct spill_files *spill_files;
-  struct fail_command *fail_command; // set by a daemon that has test commands
   struct logical_sessions *sessions;
   struct parameters parameters; // a daemon adds its own before node_start()
   struct node_private *own;

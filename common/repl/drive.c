@@ -15,8 +15,17 @@
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
+#include "common/service/faults/faults.h"
 
-enum { SLICE_US = 2000, READ_ENTRIES = 256, READ_BYTES = 1 << 20, BEHIND_MS = 5, HELD_MS = 1, LONG_BYTES = 1 << 20 };
+enum {
+  SLICE_US = 2000,
+  READ_ENTRIES = 256,
+  READ_BYTES = 1 << 20,
+  BEHIND_MS = 5,
+  HELD_MS = 1,
+  LAG_POLL_MS = 10,
+  LONG_BYTES = 1 << 20
+};
 
 uint64_t drive_now(void) {
   return (uint64_t)clock_mono_ms();
@@ -98,6 +107,16 @@ static bool is_held(const struct repl *r, const struct entry *e) {
   return changes;
 }
 
+// Returns whether an injected lag (faults.h) keeps this secondary from applying the entry yet.
+static bool is_deferred(const struct repl *r, const struct entry *e) {
+  bson_t doc;
+  bson_iter_t wall;
+  if (!faults_lag_is_set() || !e || e->type != ENTRY_COMMAND || r->shutdown.stopping) return false;
+  if (consensus_role(r->consensus) == CONSENSUS_LEADER) return false;
+  entry_doc(e, &doc);
+  return faults_lag_defers(bson_iter_init_find(&wall, &doc, "wall") ? bson_iter_date_time(&wall) : 0);
+}
+
 static void apply_next(struct repl *r, struct entry *e) {
   ATOMIC_SECTION();
   uint64_t index = r->apply.index + 1;
@@ -134,6 +153,9 @@ static void applier(struct operation *op, void *arg) {
     if (is_held(r, e)) {
       announce(r);
       if (!event_wait(op, &r->pause.resumed, &err)) break;
+    } else if (is_deferred(r, e)) {
+      announce(r);
+      if (!op_sleep(op, LAG_POLL_MS, &err)) break;
     } else if (e) {
       (void)entry_ref(e);
       apply_next(r, e);
@@ -142,10 +164,13 @@ static void applier(struct operation *op, void *arg) {
       uint64_t left = consensus_commit(r->consensus) - r->apply.index;
       size_t n = raft_log_read(op, r->log, r->apply.index + 1, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES,
                                READ_BYTES, entries);
+      bool deferred = false;
       for (size_t i = 0; i < n; i++) {
-        if (!repl_holds_changes(r)) apply_next(r, entries[i]); // a pause may have begun while they were read
+        deferred = deferred || is_deferred(r, entries[i]);
+        if (!repl_holds_changes(r) && !deferred) apply_next(r, entries[i]); // a pause may have begun during the read
         entry_unref(entries[i]);
       }
+      if (deferred && !op_sleep(op, LAG_POLL_MS, &err)) break;
     }
     bool behind = store_behind(r->store);
     if (!behind && !op_yield_due(op)) continue;
@@ -167,7 +192,7 @@ static void apply_committed(struct repl *r) {
   bool all = r->shutdown.stopping || !store_holds(r->store);
   while (all && r->apply.index < consensus_commit(r->consensus)) {
     struct entry *e = raft_log_get(r->log, r->apply.index + 1);
-    all = e && !is_long(e) && !is_held(r, e) && clock_mono_us() - start < SLICE_US;
+    all = e && !is_long(e) && !is_held(r, e) && !is_deferred(r, e) && clock_mono_us() - start < SLICE_US;
     if (all) apply_next(r, e);
   }
   if (!all) r->apply.fiber_runs = repl_job(r, "applier", applier, r) != NULL;

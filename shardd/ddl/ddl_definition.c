@@ -11,10 +11,10 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/commands.h"
+#include "common/service/faults/fail_points.h"
 #include "proto/reply.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
-#include "shardd/failpoint.h"
 #include "shardd/metadata/version_check.h"
 #include "shardd/peer.h"
 
@@ -31,7 +31,7 @@ static bool change_here(struct request *r, bson_t *reply, struct error *err) {
   struct request inner;
   bson_t command, *refusal = arena_bson(r->op->arena);
   if (!request_required_doc(r, "command", &command, err) ||
-      !failpoint_hang(r->op, shard_of(r), "hangBeforeChangeOfDefinition", err))
+      !fail_point_pause(r->op, FAIL_hangBeforeChangeOfDefinition, err))
     return false;
   request_detached(&inner, r->op, r->daemon, r->command, r->db, &command);
   if (doc_has(&command, "createIndexes") ? declare_indexes_run(&inner, reply, err)

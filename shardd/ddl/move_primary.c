@@ -19,11 +19,11 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/successor.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/ddl/move_collection.h"
-#include "shardd/failpoint.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/version_check.h"
 #include "shardd/peer.h"
@@ -163,7 +163,7 @@ bool move_primary_settle(struct operation *op, struct shard *sh, const char *db,
 static void log_step(const struct move_primary *m, const char *what, const struct error *e);
 
 static bool go_forward(struct operation *op, const struct move_primary *m, const bson_t *doc, struct error *err) {
-  if (!ddl_remember(op, m->sh, doc, err) || !failpoint_hang(op, m->sh, "hangBeforeMovePrimaryCommit", err) ||
+  if (!ddl_remember(op, m->sh, doc, err) || !fail_point_pause(op, FAIL_hangBeforeMovePrimaryCommit, err) ||
       !ddl_carry_out(op, m->sh, m->db, doc, ddl_resume_move_primary, err))
     return false;
   log_step(m, "movePrimary.commit", NULL);

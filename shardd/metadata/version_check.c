@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "common/net/loop/atomic.h"
-#include "shardd/failpoint.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/long_writes.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/ranges/range_deleter.h"
 
 // Every attempt ends a wait (section, refresh); this many in a row do not happen by chance.
@@ -103,8 +103,7 @@ static bool enter(struct operation *op, void *ctx, const struct request *r, cons
   if (!r->has_shard_version) return version_check_database(op, sh, r, r->db, err);
   struct chunk_version received;
   if (!chunk_version_parse(&r->shard_version, &received, err)) return false;
-  if (write && sh->parameters.test_commands && !failpoint_hang(op, sh, "hangBeforeVersionCheckOfWrite", err))
-    return false;
+  if (write && test_commands_enabled() && !fail_point_pause(op, FAIL_hangBeforeVersionCheckOfWrite, err)) return false;
   struct ns_metadata *n = metadata_ns(sh->metadata, ns);
   metadata_pin(n);
   bool refreshed = false, decided = false, ok = true;
@@ -189,8 +188,8 @@ static bool enter_and_hang(struct operation *op, void *ctx, const struct request
                            struct access *out, struct error *err) {
   struct shard *sh = ctx;
   if (!enter(op, sh, r, ns, write, out, err)) return false;
-  if (!write || !out->versioned || !sh->parameters.test_commands ||
-      failpoint_hang(op, sh, "hangAfterVersionCheckOfWrite", err))
+  if (!write || !out->versioned || !test_commands_enabled() ||
+      fail_point_pause(op, FAIL_hangAfterVersionCheckOfWrite, err))
     return true;
   leave(sh, out);
   return false;

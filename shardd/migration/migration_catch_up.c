@@ -60,6 +60,7 @@ void donation_show(struct operation *op, const struct donation *d) {
   bson_t *about = migration_about(op, "moveRange", d->request.ns, min, max, d->sh->name, d->request.to, d->steps + 1,
                                   MOVE_STEPS),
          progress;
+  BSON_APPEND_UTF8(about, "desc", "MoveChunk");
   BSON_APPEND_UTF8(about, "activity", activities[d->steps]);
   BSON_APPEND_UTF8(about, "migrationId", d->id_text);
   BSON_APPEND_DOCUMENT_BEGIN(about, "progress", &progress);

@@ -3,6 +3,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/peer.h"
 
@@ -21,7 +22,10 @@ bool commit_tell(struct operation *op, struct donation *d, const bson_t **reply,
   chunk_version_append(cmd, "fromShardCollectionVersion", &d->collection_version);
   append_majority(cmd);
   d->commit_begun = true;
-  return config_call(op, d->sh, cmd, reply, err);
+  if (!config_call(op, d->sh, cmd, reply, err)) return false;
+  if (!fail_point_fires(FAIL_migrationCommitNetworkError)) return true;
+  *reply = NULL;
+  return error_set(err, ERR_HostUnreachable, "The fail point migrationCommitNetworkError discarded the reply");
 }
 
 // Until the outcome is known nobody may read or write the collection here. Ends without it only with this member's

@@ -21,9 +21,9 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"
-#include "shardd/failpoint.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/ranges/range_deleter.h"
@@ -163,6 +163,7 @@ static void show(struct operation *op, const struct reception *r, int step) {
                                                         "waiting for the donor's decision"};
   bson_t *about =
       migration_about(op, "receiveRange", r->ns, r->min, r->max, r->from_shard, r->sh->name, step, RECEIVE_STEPS);
+  BSON_APPEND_UTF8(about, "desc", "migrateThread");
   BSON_APPEND_UTF8(about, "activity", activities[step - 1]);
   BSON_APPEND_UTF8(about, "migrationId", r->id_text);
   op->about = about;
@@ -178,7 +179,8 @@ static bool receive(struct operation *op, struct reception *r, struct error *err
     if (!steps[i](op, r, err)) return false;
     r->step_ms[i] = (int32_t)(loop_now_ms(op->loop) - began);
     r->steps = i + 1;
-    if (!failpoint_hang(op, r->sh, arena_printf(op->arena, "migrateThreadHangAtStep%d", i + 1), err)) return false;
+    if (i + 1 == RECEIVE_STEPS) break; // the last step has no fail point
+    if (!fail_point_pause(op, (enum fail_point)(FAIL_migrateThreadHangAtStep1 + i), err)) return false;
   }
   return true;
 }

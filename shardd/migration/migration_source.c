@@ -34,10 +34,10 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/local_collection.h"
-#include "shardd/failpoint.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/long_writes.h"
 #include "shardd/metadata/metadata.h"
@@ -292,7 +292,7 @@ struct ending {
 static void end_section(struct operation *op, struct ending *e) {
   struct donation *d = e->d;
   e->written = decision_write(op, d->sh, &d->doc, d->orphans, &e->error);
-  e->passed = !e->written || failpoint_hang(op, d->sh, "hangBeforeLeavingCriticalSection", &e->error);
+  e->passed = !e->written || fail_point_pause(op, FAIL_hangBeforeLeavingCriticalSection, &e->error);
   if (!e->passed) return;
   d->sh->counters.critical_section_commit_ms += loop_now_ms(op->loop) - e->began;
   leave_section(op, d);
@@ -369,7 +369,7 @@ static bool run_steps(struct operation *op, struct donation *d, struct error *er
     if (!steps[i](op, d, err)) return false;
     d->step_ms[i] = (int32_t)(loop_now_ms(op->loop) - d->step_began_ms);
     d->steps = i + 1;
-    if (!failpoint_hang(op, d->sh, arena_printf(op->arena, "moveChunkHangAtStep%d", i + 1), err)) return false;
+    if (!fail_point_pause(op, (enum fail_point)(FAIL_moveChunkHangAtStep1 + i), err)) return false;
   }
   return true;
 }

@@ -7,7 +7,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/store/reads/scan.h"
-#include "shardd/failpoint.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/migration/migrations.h"
 #include "shardd/ranges/range_deleter.h"
 
@@ -287,7 +287,7 @@ static bool switch_step(struct operation *op, void *ctx, bool *more, struct erro
 // --- the whole ---
 
 static bool steps(struct operation *op, struct file_merge *m, struct error *err) {
-  if (!op_in_batches(op, copy_step, m, err) || !failpoint_hang(op, m->sh, "hangRangeFileMergeAfterCopy", err))
+  if (!op_in_batches(op, copy_step, m, err) || !fail_point_pause(op, FAIL_hangRangeFileMergeAfterCopy, err))
     return false;
   for (int n = 0; !m->done && n < MAX_SWITCHES; n++)
     if (!op_in_batches(op, catch_up_step, m, err) || !op_in_batches(op, switch_step, m, err)) return false;
@@ -310,7 +310,7 @@ static bool unstage(struct operation *op, struct file_merge *m, struct error *er
 bool file_merge_run(struct operation *op, struct file_merge *m, struct error *err) {
   m->changes = file_changes_new(m->collection, m->run.files, m->run.n);
   m->few = REST_DOCUMENTS / 2;
-  bool ok = stage(op, m, err) && failpoint_hang(op, m->sh, "hangRangeFileMergeBeforeCopy", err) && steps(op, m, err);
+  bool ok = stage(op, m, err) && fail_point_pause(op, FAIL_hangRangeFileMergeBeforeCopy, err) && steps(op, m, err);
   if (m->scan) scan_close(m->scan);
   file_changes_free(m->changes);
   m->changes = NULL;

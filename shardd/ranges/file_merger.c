@@ -6,7 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "shardd/failpoint.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/ranges/file_merge.h"
 
 enum {
@@ -154,7 +154,7 @@ void file_merger_run(struct operation *op, void *merger) {
   while (op_sleep(op, more ? SOON_MS : LOOK_MS, &err)) {
     int64_t wait = interval_ms(g); // 0: switched off
     if (!wait || (!more && loop_now_ms(op->loop) - last < wait)) continue;
-    if (!failpoint_hang(op, g->sh, "suspendRangeFileMerge", &err)) return;
+    if (!fail_point_pause(op, FAIL_suspendRangeFileMerge, &err)) return;
     more = merge_best(op, g);
     last = loop_now_ms(op->loop);
     arena_reset(op->arena);

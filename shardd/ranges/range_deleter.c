@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/store/catalog/successor.h"
 #include "common/bson/doc.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/ranges/range_deletion_work.h"
 #include "shardd/ranges/range_ownership.h"
@@ -251,7 +252,8 @@ static bool work_on(struct operation *op, struct range_deleter *d, const struct 
   struct range_deletion_doc doc;
   bool owned;
   range_deleter_task(d, op->arena, t->doc.id, &doc);
-  if (!range_is_owned(op, d->sh, &doc, &owned, err)) return false;
+  if (!fail_point_pause(op, FAIL_suspendRangeDeletion, err) || !range_is_owned(op, d->sh, &doc, &owned, err))
+    return false;
   if (!owned) return range_deletion_work(op, d->sh, &doc, err);
   log_warn("RANGEDEL", "A range deletion is given up: the range belongs to this shard", "namespace:s range:s", doc.ns,
            range_text(op->arena, doc.min, doc.max));

@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/repl/pause.h"
+#include "common/service/faults/fail_points.h"
 
 enum { SLICE_DOCUMENTS = 200 };  // about 3 ms of applying
 enum { NAMED_DOCUMENTS = 2000 }; // in one entry, of a file that is unlinked
@@ -204,6 +205,7 @@ bool range_deletion_work(struct operation *op, struct shard *sh, struct range_de
   log_info("RANGEDEL", "Beginning deletion of any documents in orphan range", "namespace:s range:s", t->ns, range);
   t->processing = true;
   if (!local_put_now(op, &sh->node, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, t), err)) return false;
+  if (!fail_point_pause(op, FAIL_hangBeforeDoingDeletion, err)) return false;
   // Others ran. The files of now stay until the end: files that overlap the range of a task are not merged.
   c = store_collection_by_uuid(sh->node.store, t->collection);
   if (c) collection_ref(c);
@@ -211,5 +213,5 @@ bool range_deletion_work(struct operation *op, struct shard *sh, struct range_de
   if (ok && (!c || c->dropped)) ok = finish(op, sh, t, NULL, 0, err);
   if (c) collection_unref(c);
   if (ok) log_info("RANGEDEL", "Completed deletion of documents in orphan range", "namespace:s range:s", t->ns, range);
-  return ok;
+  return ok && fail_point_pause(op, FAIL_hangAfterDoingDeletion, err);
 }

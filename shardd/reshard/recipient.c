@@ -6,6 +6,7 @@
 #include "common/query/index/index_form.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/migration/migration_destination.h"
 
 enum { MOST_DONORS = 100000 };
@@ -132,6 +133,7 @@ static bool take_list(struct receiving *x, const bson_t *batch, const char *name
 }
 
 bool recipient_receive(struct request *r, bson_t *reply, struct error *err) {
+  if (!fail_point_pause(r->op, FAIL_reshardingPauseRecipientDuringCloning, err)) return false;
   struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct node *n = &shard_of(r)->node;
   struct receiving x = {.op = r->op,

@@ -6,8 +6,8 @@
 #include "common/bson/doc.h"
 #include "common/sharding/distribution.h"
 #include "common/bson/array.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/ddl/local_collection.h"
-#include "shardd/failpoint.h"
 #include "shardd/reshard/switch.h"
 
 struct layout {
@@ -117,7 +117,7 @@ static bool carry_out(struct operation *op, struct lead *l, const struct layout 
   if (lead_sum(l, "receives") != bson_count_keys(recipients))
     return error_set(err, ERR_ConflictingOperationInProgress, "A shard was removed meanwhile");
   lead_report(op, l, "cloning");
-  return failpoint_hang(op, l->sh, "reshardingPauseBeforeCloning", err) &&
+  return fail_point_pause(op, FAIL_reshardingPauseCoordinatorBeforeCloning, err) &&
          switch_over(op, l, commit_of(a, l, x, chunks), outcome_of(a, l, x), err);
 }
 

@@ -5,7 +5,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/successor.h"
-#include "shardd/failpoint.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/metadata/version_check.h"
 #include "shardd/peer.h"
 #include "shardd/reshard/part.h"
@@ -69,14 +69,14 @@ bool switch_resume(struct operation *op, struct shard *sh, const char *ns, const
     error_set(refused, ERR_ConflictingOperationInProgress, "The change of %s was undone", ns);
     return undo(op, sh, ns, doc, err);
   }
-  if (!failpoint_hang(op, sh, "reshardingPauseBeforeCommit", err)) return false;
+  if (!fail_point_pause(op, FAIL_reshardingPauseBeforeCommit, err)) return false;
   if (!config_call(op, sh, &commit, NULL, err)) {
     if (!err->extra || !doc_bool(err->extra, "refused", false)) return false;
     error_set(refused, err->code, "%s", err->message);
     return undo(op, sh, ns, doc, err);
   }
-  return failpoint_hang(op, sh, "reshardingPauseBeforeSwap", err) && finish_on_all(op, sh, ns, doc, &outcome, err) &&
-         failpoint_hang(op, sh, "reshardingPauseBeforeCompletion", err) &&
+  return fail_point_pause(op, FAIL_reshardingPauseBeforeSwap, err) && finish_on_all(op, sh, ns, doc, &outcome, err) &&
+         fail_point_pause(op, FAIL_reshardingPauseCoordinatorBeforeCompletion, err) &&
          delete_old_chunks(op, sh, ns, &decided, err) && ddl_forget(op, sh, doc, err);
 }
 
@@ -176,7 +176,8 @@ static bool block_all(struct operation *op, struct switching *s, struct error *e
 static bool decide(struct operation *op, const struct switching *s, const bson_t *undecided, struct error *err) {
   struct lead *l = s->l;
   bson_t *doc = arena_bson(op->arena), decided;
-  if (!failpoint_hang(op, l->sh, "reshardingPauseBeforeDecision", err) || !lead_goes_on(l, err)) return false;
+  if (!fail_point_pause(op, FAIL_reshardingPauseCoordinatorBeforeDecisionPersisted, err) || !lead_goes_on(l, err))
+    return false;
   l->decided = true;
   lead_report(op, l, "committing");
   op->about = NULL; // killOp would answer that it was not done
@@ -244,7 +245,8 @@ static bool try_to_switch(struct operation *op, void *ctx, bool *more, struct er
   const char *ns = s->l->r->ns;
   s->busy = false;
   s->tries++;
-  if (!catch_up(op, &s->chase, INT64_MAX, err) || !failpoint_hang(op, sh, "reshardingPauseBeforeBlockingWrites", err) ||
+  if (!catch_up(op, &s->chase, INT64_MAX, err) ||
+      !fail_point_pause(op, FAIL_reshardingPauseCoordinatorBeforeBlockingWrites, err) ||
       !step_unless_busy(op, s, "look", 2 * s->closed_ms, err))
     return false;
   if (s->busy) {

@@ -6,8 +6,8 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/transactions/prepared.h"
+#include "common/service/faults/fail_points.h"
 #include "shardd/background.h"
-#include "shardd/failpoint.h"
 #include "shardd/peer.h"
 
 enum {
@@ -149,20 +149,22 @@ static bool outcome(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool prepare_all(struct request *r, struct coordination *c, struct error *err) {
-  if (!failpoint_hang(r->op, c->sh, "hangBeforeSendingPrepare", err)) return false;
+  if (!fail_point_pause(r->op, FAIL_hangBeforeWritingParticipantList, err) ||
+      !fail_point_pause(r->op, FAIL_hangBeforeSendingPrepare, err))
+    return false;
   op_parallel(r->op, c->n, prepare_one, c);
   const struct member *refused = failed_one(c);
   if (refused)
     return error_set(err, ERR_NoSuchTransaction, "Transaction %lld was aborted: shard %s could not prepare it: %s",
                      (long long)c->txn_number, refused->shard, refused->why);
-  return failpoint_hang(r->op, c->sh, "hangBeforeWritingDecision", err);
+  return fail_point_pause(r->op, FAIL_hangBeforeWritingDecision, err);
 }
 
 static void tell_all(struct operation *op, struct coordination *c) {
   struct error ignored;
-  if (c->commit && !failpoint_hang(op, c->sh, "hangBeforeSendingCommit", &ignored)) return;
+  if (c->commit && !fail_point_pause(op, FAIL_hangBeforeSendingCommit, &ignored)) return;
   op_parallel(op, c->n, tell_one, c);
-  if (c->commit && failpoint_hang(op, c->sh, "hangBeforeDeletingCoordinatorDoc", &ignored)) forget(op, c);
+  if (c->commit && fail_point_pause(op, FAIL_hangBeforeDeletingCoordinatorDoc, &ignored)) forget(op, c);
 }
 
 // What the coordinator answers to who asks for the outcome. false: it is not known yet.

@@ -69,7 +69,7 @@ static bool append_operation(void *ctx, struct operation *op) {
     BSON_APPEND_UTF8(&doc, "desc", desc);
     doc_append_num(&doc, "connectionId", (int64_t)connection_id(r->conn));
     BSON_APPEND_UTF8(&doc, "client", connection_remote(r->conn));
-  } else {
+  } else if (r || !op->about || !doc_has(op->about, "desc")) {
     BSON_APPEND_UTF8(&doc, "desc", op->what);
   }
   BSON_APPEND_BOOL(&doc, "active", true);

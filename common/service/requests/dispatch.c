@@ -11,6 +11,7 @@
 #include "common/service/profiling/profile.h"
 #include "common/service/requests/request.h"
 #include "common/service/requests/guard.h"
+#include "common/service/faults/faults.h"
 #include "proto/reply.h"
 
 enum {
@@ -221,10 +222,12 @@ void dispatch(struct dispatcher *d, struct operation *op, struct connection *con
   struct request r = {.op = op, .daemon = d->hooks.daemon, .conn = conn};
   struct error err;
   serve(d, &r, m, NULL, reply, &err);
-  if (m->opcode == OP_MSG && m->flags & MSG_MORE_TO_COME)
+  if (m->opcode == OP_MSG && m->flags & MSG_MORE_TO_COME) {
     bson_reinit(reply);
-  else if (!err.code && wants_stream(&r, m, conn))
-    stream(d, op, conn, m, reply);
+    return;
+  }
+  faults_delay_reply(&r);
+  if (!err.code && wants_stream(&r, m, conn)) stream(d, op, conn, m, reply);
 }
 
 bool dispatch_local(struct dispatcher *d, struct operation *op, const char *db, const bson_t *body, bson_t *reply,

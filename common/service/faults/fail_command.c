@@ -1,0 +1,131 @@
+#include "common/service/faults/fail_command.h"
+
+#include <string.h>
+
+#include "common/base/strict.h"
+#include "common/bson/doc.h"
+#include "common/service/profiling/client.h"
+#include "common/service/requests/transaction_protocol.h"
+#include "common/service/streams/output.h"
+
+#define BEFORE_COMMIT "failBeforeCommitExceptionCode"
+
+static const enum fail_point points[] = {FAIL_failCommand, FAIL_failGetMoreAfterCursorCheckout,
+                                         FAIL_onPrimaryTransactionalWrite};
+enum { POINTS = sizeof points / sizeof *points };
+
+static bool names_command(enum fail_point point, const bson_t *data, const struct request *r) {
+  const struct command *c = r->command;
+  if (point == FAIL_failGetMoreAfterCursorCheckout) return strcmp(c->name, "getMore") == 0;
+  if (point == FAIL_onPrimaryTransactionalWrite)
+    return c->flags & CMD_WRITE && r->has_txn_number && !r->autocommit_given;
+  bson_t names;
+  bson_iter_t it;
+  for (bool more = doc_doc(data, "failCommands", &names) && bson_iter_init(&it, &names); more && bson_iter_next(&it);) {
+    const char *name = BSON_ITER_HOLDS_UTF8(&it) ? bson_iter_utf8(&it, NULL) : "";
+    if (strcmp(name, c->name) == 0 || (c->alias != NULL && strcmp(name, c->alias) == 0)) return true;
+  }
+  return false;
+}
+
+// MongoDB's failCommand spares the commands of other daemons by default. shardlet does so only in strict mode.
+static bool names_client(enum fail_point point, const bson_t *data, const struct request *r) {
+  const char *name = doc_str(data, "appName", NULL), *own = client_application(r);
+  bool internal = doc_bool(data, "failInternalCommands", point != FAIL_failCommand || !strict_mode());
+  return (internal || !client_is_daemon(r)) && (name == NULL || (own != NULL && strcmp(name, own) == 0));
+}
+
+static bool names_namespace(const bson_t *data, const struct request *r) {
+  const char *wanted = doc_str(data, "namespace", NULL);
+  if (wanted == NULL) return true;
+  const char *coll = r->coll ? r->coll : doc_str(r->body, "collection", NULL); // getMore names it in this field
+  // Commands such as shardCollection take a whole namespace in place of a collection's name.
+  if (coll != NULL && strcmp(r->db, "admin") == 0 && strcmp(wanted, coll) == 0) return true;
+  return strcmp(wanted, coll ? arena_printf(r->op->arena, "%s.%s", r->db, coll) : r->db) == 0;
+}
+
+// Counts the command if it matches the fail point's data, and returns whether it must fail.
+static bool strikes(enum fail_point point, const bson_t *data, const struct request *r) {
+  return r->conn != NULL && r->command != NULL && names_command(point, data, r) && names_client(point, data, r) &&
+         names_namespace(data, r) && fail_point_fires(point);
+}
+
+// A conflict that is said to end a commit: nothing was committed, so all of the transaction may be tried again. Of a
+// real one that is not sure (transaction_error_label()).
+static bool undoes_commit(const struct request *r, int32_t code) {
+  static const struct command statement = {.flags = CMD_TRANSACTION};
+  return r->command->flags & CMD_ENDS_TRANSACTION && !error_is_retriable(code) &&
+         transaction_error_label(&statement, code) != NULL;
+}
+
+static bool fail(const struct request *r, enum fail_point point, const bson_t *data, int32_t code, struct error *err) {
+  bson_iter_t labels;
+  error_set(err, code, "Failing command via 'failCommand' failpoint");
+  if (point == FAIL_failGetMoreAfterCursorCheckout) return stream_label_error(err, r->op->arena);
+  bool given = doc_get(data, "errorLabels", &labels);
+  if (!given && !undoes_commit(r, err->code)) return false;
+  bson_t *extra = arena_bson(r->op->arena), list;
+  if (given) {
+    doc_append_iter(extra, "errorLabels", &labels);
+  } else {
+    bson_append_array_begin(extra, "errorLabels", -1, &list);
+    bson_append_utf8(&list, "0", 1, "TransientTransactionError", -1);
+    bson_append_array_end(extra, &list);
+  }
+  return error_extra(err, r->op->arena, extra);
+}
+
+static bool comes_after(enum fail_point point, const bson_t *data) {
+  return point == FAIL_onPrimaryTransactionalWrite ? !doc_has(data, BEFORE_COMMIT) : doc_has(data, "writeConcernError");
+}
+
+static bool apply_before(enum fail_point point, struct request *r, struct error *err) {
+  const bson_t *data = fail_point_data(point);
+  if (data == NULL || comes_after(point, data) || !strikes(point, data, r)) return true;
+  bool write = point == FAIL_onPrimaryTransactionalWrite;
+  data = doc_copy(r->op->arena, data); // the fail point may be reconfigured while the command is blocked
+  if (doc_bool(data, "blockConnection", false) && !op_sleep(r->op, doc_i64(data, "blockTimeMS", 0), err)) return false;
+  if (doc_bool(data, "closeConnection", write)) {
+    connection_close(r->conn);
+    return error_set(err, ERR_ClientDisconnect,
+                     "Failing command via 'failCommand' failpoint: the connection is closed");
+  }
+  int32_t code = (int32_t)doc_i64(data, write ? BEFORE_COMMIT : "errorCode", 0);
+  return code == 0 || fail(r, point, data, code, err);
+}
+
+bool fail_command_before(struct request *r, struct error *err) {
+  if (!test_commands_enabled()) return true;
+  for (size_t i = 0; i < POINTS; i++)
+    if (!apply_before(points[i], r, err)) return false;
+  return true;
+}
+
+// A retry that is answered from the session's records writes nothing, so it does not count.
+static bool after_write(const bson_t *data, struct request *r, const bson_t *reply) {
+  if (doc_has(reply, "retriedStmtIds") || doc_has(reply, "retriedStmtId") ||
+      !strikes(FAIL_onPrimaryTransactionalWrite, data, r) || !doc_bool(data, "closeConnection", true))
+    return true;
+  connection_close(r->conn);
+  return false;
+}
+
+static bool apply_after(enum fail_point point, struct request *r, bson_t *reply) {
+  const bson_t *data = fail_point_data(point);
+  bson_t concern;
+  bson_iter_t labels;
+  if (data == NULL || !comes_after(point, data)) return true;
+  if (point == FAIL_onPrimaryTransactionalWrite) return after_write(data, r, reply);
+  if (!doc_doc(data, "writeConcernError", &concern) || doc_has(reply, "writeConcernError") || !strikes(point, data, r))
+    return true;
+  bson_append_document(reply, "writeConcernError", -1, &concern);
+  if (doc_get(data, "errorLabels", &labels)) doc_append_iter(reply, "errorLabels", &labels);
+  return true;
+}
+
+bool fail_command_after(struct request *r, bson_t *reply) {
+  if (!test_commands_enabled()) return true;
+  for (size_t i = 0; i < POINTS; i++)
+    if (!apply_after(points[i], r, reply)) return false;
+  return true;
+}

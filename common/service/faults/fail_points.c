@@ -1,0 +1,200 @@
+#include "common/service/faults/fail_points.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/service/faults/holds.h"
+
+enum { ERR_FailPointSetFailed = 266 };
+
+struct definition {
+  const char *name, *alias;
+  unsigned roles;
+  const char *group, *description;
+};
+
+#define DEFINITION(name, alias, roles, group, description) {#name, alias, roles, group, description},
+static const struct definition definitions[FAIL_POINTS] = {FAIL_POINT_TABLE(DEFINITION)};
+
+struct mode {
+  int64_t skip;  // passes that have no effect yet
+  int64_t times; // passes that still take effect; INT64_MAX means all
+};
+
+static struct state {
+  struct mode mode;
+  int64_t entered;
+  bson_t *data;
+  struct event configured, counted;
+} states[FAIL_POINTS];
+
+static bool enabled;
+static enum fail_point_role own_role;
+
+void fail_points_init(struct parameters *p, enum fail_point_role role) {
+  own_role = role;
+  parameters_add_bool(p, "enableTestCommands", &enabled, false);
+}
+
+void fail_points_free(void) {
+  for (size_t i = 0; i < FAIL_POINTS; i++) {
+    bson_destroy(states[i].data);
+    states[i].data = NULL;
+    states[i].mode = (struct mode){0};
+  }
+}
+
+bool test_commands_enabled(void) {
+  return enabled;
+}
+
+const bson_t *fail_point_data(enum fail_point point) {
+  return states[point].mode.times ? states[point].data : NULL;
+}
+
+bool fail_point_fires(enum fail_point point) {
+  struct state *s = &states[point];
+  if (s->mode.times == 0) return false;
+  if (s->mode.skip > 0) {
+    s->mode.skip--;
+    return false;
+  }
+  if (s->mode.times != INT64_MAX) s->mode.times--;
+  s->entered++;
+  event_signal(&s->counted);
+  return true;
+}
+
+bool fail_point_pause(struct operation *op, enum fail_point point, struct error *err) {
+  struct state *s = &states[point];
+  if (!hold_pause(op, point, err)) return false;
+  // An operation that used up {times: n} also waits until the fail point is turned off.
+  for (bool on = fail_point_fires(point); on; on = s->mode.times != 0)
+    if (!event_wait(op, &s->configured, err)) return false;
+  return true;
+}
+
+// --- the commands ---
+
+static bool check_enabled(const struct request *r, struct error *err) {
+  return enabled || error_set(err, ERR_CommandNotFound,
+                              "no such command: '%s'. It requires --setParameter enableTestCommands=1", r->name);
+}
+
+static bool find_point(const struct request *r, enum fail_point *point, struct error *err) {
+  if (!check_enabled(r, err)) return false;
+  if (!r->coll) return error_set(err, ERR_TypeMismatch, "%s takes the name of a fail point", r->name);
+  for (*point = 0; *point < FAIL_POINTS; ++*point) {
+    const struct definition *d = &definitions[*point];
+    if (strcmp(d->name, r->coll) != 0 && (!d->alias || strcmp(d->alias, r->coll) != 0)) continue;
+    return d->roles & own_role ||
+           error_set(err, ERR_FailPointSetFailed, "%s has no effect on a %s. Set it on a member of a shard", r->coll,
+                     own_role == ON_ROUTER ? "router" : "config server");
+  }
+  return error_set(err, ERR_FailPointSetFailed, "%s not found", r->coll);
+}
+
+static bool read_mode(const struct request *r, struct mode *m, struct error *err) {
+  bson_t mode;
+  const char *text = doc_str(r->body, "mode", "");
+  *m = (struct mode){.times = !strcmp(text, "alwaysOn") ? INT64_MAX : 0};
+  if (m->times != 0 || !strcmp(text, "off")) return true;
+  if (doc_doc(r->body, "mode", &mode)) {
+    m->skip = doc_i64(&mode, "skip", -1);
+    m->times = m->skip > 0 ? INT64_MAX : doc_i64(&mode, "times", m->skip == 0 ? INT64_MAX : -1);
+    if (m->times >= 0) return true;
+  }
+  return error_set(err, ERR_BadValue, "mode must be 'off', 'alwaysOn', {times: n} or {skip: n}");
+}
+
+// Rejects the fields that fail_command.c does not implement. The other fail points ignore their data.
+static bool check_data(enum fail_point point, const bson_t *data, struct error *err) {
+  static const char *const known[] = {"failCommands",
+                                      "appName",
+                                      "errorCode",
+                                      "errorLabels",
+                                      "closeConnection",
+                                      "blockTimeMS",
+                                      "blockConnection",
+                                      "writeConcernError",
+                                      "namespace",
+                                      "failInternalCommands",
+                                      "failBeforeCommitExceptionCode",
+                                      NULL};
+  bson_iter_t it;
+  if (point != FAIL_failCommand && point != FAIL_failGetMoreAfterCursorCheckout &&
+      point != FAIL_onPrimaryTransactionalWrite)
+    return true;
+  for (bool more = bson_iter_init(&it, data); more && bson_iter_next(&it);) {
+    const char *const *name = known;
+    while (*name != NULL && strcmp(*name, bson_iter_key(&it)) != 0) name++;
+    if (*name == NULL) return error_set(err, ERR_BadValue, "failCommand: data.%s is not supported", bson_iter_key(&it));
+  }
+  return true;
+}
+
+static bool configure(struct request *r, bson_t *reply, struct error *err) {
+  enum fail_point point = 0;
+  struct mode mode;
+  bson_t data = BSON_INITIALIZER;
+  (void)doc_doc(r->body, "data", &data);
+  if (!find_point(r, &point, err) || !read_mode(r, &mode, err) || !check_data(point, &data, err)) return false;
+  struct state *s = &states[point];
+  s->mode = mode;
+  bson_destroy(s->data);
+  s->data = bson_copy(&data);
+  doc_append_num(reply, "count", s->entered);
+  event_signal(&s->configured);
+  return true;
+}
+
+static bool check_number(const struct request *r, const char *field, struct error *err) {
+  bson_iter_t it;
+  if (!doc_get(r->body, field, &it))
+    return error_set(err, ERR_IDLFailedToParse, "BSON field '%s.%s' is missing but a required field", r->name, field);
+  return iter_is_number(&it) || error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' must be a number", r->name, field);
+}
+
+static bool wait_until_entered(struct request *r, bson_t *reply, struct error *err) {
+  enum fail_point point = 0;
+  if (!find_point(r, &point, err) || !check_number(r, "timesEntered", err) || !check_number(r, "maxTimeMS", err))
+    return false;
+  r->waited = true;
+  while (states[point].entered < doc_i64(r->body, "timesEntered", 0))
+    if (!event_wait(r->op, &states[point].counted, err)) return false;
+  return true;
+}
+
+static void describe(const struct definition *d, const struct state *s, bson_t *out) {
+  BSON_APPEND_UTF8(out, "name", d->name);
+  if (d->alias) BSON_APPEND_UTF8(out, "alias", d->alias);
+  BSON_APPEND_BOOL(out, "router", d->roles & ON_ROUTER);
+  BSON_APPEND_BOOL(out, "configServer", d->roles & ON_CONFIG);
+  BSON_APPEND_BOOL(out, "shard", d->roles & ON_SHARD);
+  BSON_APPEND_UTF8(out, "group", d->group);
+  BSON_APPEND_UTF8(out, "description", d->description);
+  BSON_APPEND_BOOL(out, "on", s->mode.times != 0);
+  doc_append_num(out, "count", s->entered);
+}
+
+static bool list(struct request *r, bson_t *reply, struct error *err) {
+  bson_t all, one;
+  if (!check_enabled(r, err)) return false;
+  BSON_APPEND_ARRAY_BEGIN(reply, "failPoints", &all);
+  for (size_t i = 0; i < FAIL_POINTS; i++) {
+    BSON_APPEND_DOCUMENT_BEGIN(&all, arena_printf(r->op->arena, "%zu", i), &one);
+    describe(&definitions[i], &states[i], &one);
+    bson_append_document_end(&all, &one);
+  }
+  return bson_append_array_end(reply, &all);
+}
+
+const struct command fail_point_commands[] = {
+    {"configureFailPoint", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, configure,
+     "Turns a fail point on or off (tests only)."},
+    {"waitForFailPoint", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, wait_until_entered,
+     "Waits until a fail point has been entered a number of times (tests only)."},
+    {"listFailPoints", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, list,
+     "Lists the fail points and their state (tests only)."},
+    {0},
+};

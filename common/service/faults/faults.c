@@ -1,0 +1,105 @@
+#include "common/service/faults/faults.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "common/service/faults/holds.h"
+#include "common/service/profiling/client.h"
+
+enum { STALL_MAX_MS = 1000 };
+
+static int64_t delay_ms, lag_ms;
+static struct event delay_changed;
+
+bool faults_check_allowed(const struct request *r, struct error *err) {
+  return test_commands_enabled() || getenv("SHARDLET_CONTROL") ||
+         error_set(err, ERR_CommandNotFound,
+                   "no such command: '%s'. Faults require --setParameter enableTestCommands=1 on every daemon",
+                   r->name);
+}
+
+bool faults_read_millis(const struct request *r, const char *field, int64_t *ms, struct error *err) {
+  bson_iter_t it;
+  double value = doc_get(r->body, field, &it) && iter_is_number(&it) ? bson_iter_as_double(&it) : -1;
+  if (!(value >= 0 && value <= FAULT_MAX_MS))
+    return error_set(err, ERR_BadValue, "'%s' must be a number of milliseconds from 0 to %d", field, FAULT_MAX_MS);
+  *ms = iter_i64(&it);
+  return true;
+}
+
+// --- delayed replies ---
+
+void faults_set_delay(int64_t ms) {
+  delay_ms = ms;
+  event_signal(&delay_changed);
+}
+
+// A long delay must not keep the launcher or a router from ending it, so their handshakes and the fault commands are
+// answered at once. Monitors therefore see a daemon that is slow but alive.
+static bool is_exempt(const struct request *r) {
+  const char *name = r->command->name, *application = client_application(r);
+  if (!strncmp(name + (*name == '_'), "shardlet", strlen("shardlet"))) return true;
+  return client_is_daemon(r) &&
+         (r->command->flags & (CMD_OP_QUERY | CMD_SECRET) || (application && !strcmp(application, "shardlet")));
+}
+
+void faults_delay_reply(const struct request *r) {
+  if (!delay_ms || !r->command || is_exempt(r)) return;
+  struct operation *op = r->op;
+  int64_t since = clock_mono_ms(), deadline = op->deadline_ms, left;
+  bool timed_out = false;
+  op->deadline_ms = OPERATION_NO_DEADLINE; // the command has finished, so its maxTimeMS no longer applies
+  while ((left = since + delay_ms - clock_mono_ms()) > 0)
+    if (!event_wait_for(op, &delay_changed, left, &timed_out, NULL) && op->killed) break;
+  op->deadline_ms = deadline;
+}
+
+static bool delay_command(struct request *r, bson_t *reply, struct error *err) {
+  int64_t ms = 0;
+  if (!faults_check_allowed(r, err) || !faults_read_millis(r, r->name, &ms, err)) return false;
+  faults_set_delay(ms);
+  return true;
+}
+
+// --- replication lag ---
+
+bool faults_lag_is_set(void) {
+  return lag_ms || fail_point_data(FAIL_stopReplProducer);
+}
+
+bool faults_lag_defers(int64_t wall_ms) {
+  return fail_point_fires(FAIL_stopReplProducer) || (lag_ms && clock_wall_ms() < wall_ms + lag_ms);
+}
+
+static bool lag_command(struct request *r, bson_t *reply, struct error *err) {
+  return faults_check_allowed(r, err) && faults_read_millis(r, r->name, &lag_ms, err);
+}
+
+// --- stalls ---
+
+// Blocks the event loop, as SIGSTOP or a long pause of the machine does. The process always resumes by itself.
+static bool stall_command(struct request *r, bson_t *reply, struct error *err) {
+  int64_t ms = 0;
+  if (!faults_check_allowed(r, err) || !faults_read_millis(r, r->name, &ms, err)) return false;
+  uv_sleep((unsigned)BSON_MIN(ms, STALL_MAX_MS));
+  r->waited = true;
+  return true;
+}
+
+static bool hold_command(struct request *r, bson_t *reply, struct error *err) {
+  return faults_check_allowed(r, err) && hold_run(r, reply, err);
+}
+
+const struct command fault_commands[] = {
+    {"_shardletDelay", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, delay_command,
+     "Delays the replies of this process."},
+    {"_shardletLag", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, lag_command,
+     "Makes this member apply its log late while it is a secondary."},
+    {"_shardletStall", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, stall_command,
+     "Stops this process for a moment."},
+    {"_shardletHold", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, hold_command,
+     "Sets, advances, releases or reports the hold of this process."},
+    {0},
+};
