@@ -15,6 +15,11 @@ struct access_settings {
 // From security_options and the environment. Writes the daemons' settings into the data folder, and for --auth a key.
 // A folder that has had access control keeps it.
 bool access_read(struct arena *a, struct options *o, const char *folder, struct access_settings *s, struct error *err);
+// Reads MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD, or the files that their _FILE variants name. Sets
+// both results to NULL if the variables are not set.
+bool access_root_credentials(struct arena *a, const char **name, const char **password, struct error *err);
+// Returns whether the cluster in this data directory has access control.
+bool access_is_controlled(struct arena *a, const char *folder);
 // Makes the user root_name on the config servers ("cfg/host,host"), unless they have users already.
 bool access_create_root(struct operation *op, struct remotes *r, const char *config, const struct access_settings *s,
                         struct error *err);

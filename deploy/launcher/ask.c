@@ -2,7 +2,7 @@
 
 #include <dirent.h>
 #include <errno.h>
-#include <limits.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,18 +14,9 @@
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "deploy/launcher/folder.h"
-#include "deploy/launcher/settings.h"
+#include "deploy/launcher/text.h"
 
 enum { DOWN_MS = 120000, POLL_MS = 20, MAX_RUNNING = 256 };
-
-const struct option ask_options[] = {
-    {.name = "data", .type = OPTION_STRING, .argument = "DIR", .help = "the cluster that runs on this folder"},
-    {.name = "port", .type = OPTION_INT, .argument = "N", .help = "the one with its router on this port", .max = 65535},
-    {.name = "json", .type = OPTION_FLAG, .help = "the answer as a JSON object"},
-    {.name = "follow", .letter = 'f', .type = OPTION_FLAG, .help = "logs: go on with what is added"},
-    {.name = "help", .letter = 'h', .type = OPTION_FLAG},
-    {.name = NULL},
-};
 
 // --- which cluster ---
 
@@ -34,7 +25,7 @@ static bool has_port(struct arena *a, const char *folder, long port) {
   return !port || (folder_shape(a, folder, &its_port, &members, &shards) && its_port == port);
 }
 
-// Launchers work in their data folders, so that the system knows where clusters run.
+// A launcher works in its data directory, so /proc shows where the clusters run.
 static size_t find_running(struct arena *a, long port, const char *found[MAX_RUNNING]) {
   DIR *processes = opendir("/proc");
   size_t n = 0;
@@ -49,75 +40,98 @@ static size_t find_running(struct arena *a, long port, const char *found[MAX_RUN
 }
 
 const char *running_cluster(struct arena *a, const struct options *o, struct error *err) {
-  const char *data = options_string(o, "data", NULL), *found[MAX_RUNNING];
+  const char *data = options_string(o, "data", NULL), *of_test = getenv(CLUSTER_VARIABLE), *found[MAX_RUNNING];
+  if (!data && !options_has(o, "port") && of_test && *of_test) data = of_test;
   if (data) {
     if (folder_in_use(data)) return data;
-    (void)error_set(err, ERR_NonExistentPath, "No cluster runs on %s.", data);
+    (void)error_set(err, ERR_NonExistentPath, "No cluster runs in %s.", data);
     return NULL;
   }
   if (!options_has(o, "port") && folder_in_use(DEFAULT_FOLDER)) return DEFAULT_FOLDER;
   size_t n = find_running(a, options_int(o, "port", 0), found);
   if (n == 1) return found[0];
   if (!n) {
-    (void)error_set(err, ERR_NonExistentPath, "No cluster runs here: start one with 'shardlet up'.");
+    (void)error_set(err, ERR_NonExistentPath, "No cluster runs here. Start one with 'shardlet up'.");
     return NULL;
   }
   const char *list = "";
   for (size_t i = 0; i < n; i++) list = arena_printf(a, "%s\n  --data %s", list, found[i]);
-  (void)error_set(err, ERR_BadValue, "%zu clusters run here: say which one is meant%s", n, list);
+  (void)error_set(err, ERR_BadValue, "%zu clusters are running. Select one with:%s", n, list);
   return NULL;
 }
 
-// --- a question and its answer ---
+// --- a request and its reply ---
 
-static int refuse(const struct error *err) {
-  (void)fprintf(stderr, "%s\n", err->message);
-  return 1;
-}
-
+// The path of a socket is limited to about 100 bytes, so the directory is named by its descriptor.
 static int open_control(const char *folder) {
-  struct sockaddr_un at = {.sun_family = AF_UNIX, .sun_path = "control.sock"};
-  char here[PATH_MAX];
-  if (!getcwd(here, sizeof here) || chdir(folder) != 0) return -1; // a socket's whole path may be too long
+  struct sockaddr_un at = {.sun_family = AF_UNIX};
+  int directory = open(folder, O_PATH | O_DIRECTORY | O_CLOEXEC);
+  if (directory < 0) return -1;
+  (void)snprintf(at.sun_path, sizeof at.sun_path, "/proc/self/fd/%d/control.sock", directory);
   int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   bool ok = fd >= 0 && connect(fd, (struct sockaddr *)&at, sizeof at) == 0;
-  (void)!chdir(here);
+  (void)close(directory);
   if (ok || fd < 0) return fd;
   (void)close(fd);
   return -1;
 }
 
-static bool send_question(int fd, const bson_t *question) {
-  char *json = bson_as_relaxed_extended_json(question, NULL);
-  bool ok = dprintf(fd, "%s\n", json) > 0;
+static bool send_request(int fd, const bson_t *request) {
+  char *json = bson_as_relaxed_extended_json(request, NULL);
+  bool ok = json && dprintf(fd, "%s\n", json) > 0;
   bson_free(json);
   return ok;
 }
 
 static const char *receive_line(struct arena *a, int fd) {
   __attribute__((cleanup(buf_cleanup))) struct buf line = {0};
-  char c;
-  while (read(fd, &c, 1) == 1) {
-    if (c == '\n') return arena_strdup(a, buf_str(&line));
-    buf_add_byte(&line, (uint8_t)c);
+  char chunk[8192];
+  errno = ECONNRESET; // if the launcher closes the connection
+  for (ssize_t n; (n = read(fd, chunk, sizeof chunk)) > 0;) {
+    const char *end = memchr(chunk, '\n', (size_t)n);
+    buf_add(&line, chunk, end ? (size_t)(end - chunk) : (size_t)n);
+    if (end) return arena_strdup(a, buf_str(&line));
   }
   return NULL;
 }
 
-// The answer's line; *answer is what it says. NULL: err.
-static const char *ask(struct arena *a, const char *folder, const bson_t *question, bson_t *answer, struct error *err) {
-  bson_error_t bad;
+const char *launcher_request(struct arena *a, const char *folder, const bson_t *request, const bson_t **reply,
+                             struct error *err) {
   int fd = open_control(folder);
-  const char *line = fd >= 0 && send_question(fd, question) ? receive_line(a, fd) : NULL;
+  const char *line = fd >= 0 && send_request(fd, request) ? receive_line(a, fd) : NULL;
+  const char *cause = line ? "the reply is not JSON" : strerror(errno);
   if (fd >= 0) (void)close(fd);
-  if (!line || !bson_init_from_json(answer, line, -1, &bad)) {
-    (void)error_set(err, ERR_HostUnreachable, "The cluster on %s does not answer (%s).", folder, strerror(errno));
+  bson_t *parsed = line ? bson_new_from_json((const uint8_t *)line, -1, NULL) : NULL;
+  if (!parsed) {
+    (void)error_set(err, ERR_HostUnreachable, "The cluster in %s does not respond (%s).", folder, cause);
     return NULL;
   }
-  if (doc_bool(answer, "ok", false)) return line;
-  (void)error_set(err, ERR_OperationFailed, "%s", doc_str(answer, "text", "refused"));
-  bson_destroy(answer);
+  *reply = doc_copy(a, parsed);
+  bson_destroy(parsed);
+  if (doc_bool(*reply, "ok", false)) return line;
+  (void)error_set(err, ERR_OperationFailed, "%s", doc_str(*reply, "text", "The request failed."));
   return NULL;
+}
+
+// Exits with 1 even if the selection is ambiguous, which is not a mistake in the command line.
+static int fail(const struct error *err) {
+  (void)print_error(err);
+  return 1;
+}
+
+static const char *request_selected(const struct command_line *line, const bson_t *request, const bson_t **reply,
+                                    struct error *err) {
+  const char *folder = running_cluster(line->arena, line->options, err);
+  return folder ? launcher_request(line->arena, folder, request, reply, err) : NULL;
+}
+
+int launcher_request_print(const struct command_line *line, const bson_t *request) {
+  struct error err;
+  const bson_t *reply;
+  const char *json = request_selected(line, request, &reply, &err);
+  if (!json) return fail(&err);
+  (void)printf("%s\n", options_has(line->options, "json") ? json : doc_str(reply, "text", ""));
+  return 0;
 }
 
 // --- the commands ---
@@ -136,37 +150,27 @@ static void print_status(const bson_t *answer) {
   }
 }
 
-int ask_status(struct arena *a, const struct options *o, const char *what) {
+int ask_status(const char *name, struct command_line *line) {
   struct error err;
-  bson_t question = BSON_INITIALIZER, answer;
-  bson_append_utf8(&question, "do", -1, "status", -1);
-  const char *folder = running_cluster(a, o, &err);
-  const char *line = folder ? ask(a, folder, &question, &answer, &err) : NULL;
-  bson_destroy(&question);
-  if (!line) return refuse(&err);
-  if (options_has(o, "json"))
-    (void)printf("%s\n", line);
+  const bson_t *reply;
+  bson_t *request = arena_bson(line->arena);
+  BSON_APPEND_UTF8(request, "do", name);
+  const char *json = request_selected(line, request, &reply, &err);
+  if (!json) return fail(&err);
+  if (options_has(line->options, "json"))
+    (void)printf("%s\n", json);
   else
-    print_status(&answer);
-  bool up = doc_bool(&answer, "up", false);
-  bson_destroy(&answer);
-  return up ? 0 : 1; // while it starts it is none yet
+    print_status(reply);
+  return doc_bool(reply, "up", false) ? 0 : 1; // a health check must fail while the cluster starts
 }
 
-int ask_action(struct arena *a, const struct options *o, const char *action, const char *what) {
-  struct error err;
-  bson_t question = BSON_INITIALIZER, answer;
-  bson_append_utf8(&question, "do", -1, action, -1);
-  if (what) bson_append_utf8(&question, "what", -1, what, -1);
-  // Who revives wants to go on; whoever takes something away wants to know what became of it.
-  bson_append_bool(&question, "wait", -1, strcmp(action, "revive") != 0);
-  const char *folder = running_cluster(a, o, &err);
-  const char *line = folder ? ask(a, folder, &question, &answer, &err) : NULL;
-  bson_destroy(&question);
-  if (!line) return refuse(&err);
-  (void)printf("%s\n", options_has(o, "json") ? line : doc_str(&answer, "text", ""));
-  bson_destroy(&answer);
-  return 0;
+int ask_action(const char *name, struct command_line *line) {
+  bson_t *request = arena_bson(line->arena);
+  BSON_APPEND_UTF8(request, "do", name);
+  if (line->n_words) BSON_APPEND_UTF8(request, "what", line->words[0]);
+  // After a fault, the user wants to know the new primary. After a restart, there is no reason to wait.
+  BSON_APPEND_BOOL(request, "wait", strcmp(name, "revive") != 0);
+  return launcher_request_print(line, request);
 }
 
 // Signals reach a launcher in whatever state it is, also that of an earlier version, which was a script.
@@ -195,19 +199,32 @@ static int say_down(const struct options *o, bool ended, const char *text) {
   return 0;
 }
 
-int ask_down(struct arena *a, const struct options *o) {
+// A repeated `down` must not stop some other cluster on this machine, so it keeps to the directory that it first chose.
+static const char *folder_to_stop(const struct options *o) {
+  const char *data = options_string(o, "data", NULL), *of_test = getenv(CLUSTER_VARIABLE);
+  if (data || options_has(o, "port")) return data;
+  if (of_test && *of_test) return of_test;
+  return access(DEFAULT_FOLDER, F_OK) == 0 ? DEFAULT_FOLDER : NULL;
+}
+
+int ask_down(const char *name, struct command_line *line) {
+  struct arena *a = line->arena;
+  const struct options *o = line->options;
   struct error err;
-  const char *data = options_string(o, "data", NULL);
-  // A second `down` must not go on to some other cluster of this machine.
-  if (!data && !options_has(o, "port") && access(DEFAULT_FOLDER, F_OK) == 0) data = DEFAULT_FOLDER;
-  const char *folder = data ? data : running_cluster(a, o, &err);
-  if (!folder) return err.code == ERR_NonExistentPath ? say_down(o, false, "No cluster runs here.") : refuse(&err);
+  if (line->n_words) {
+    (void)error_set(&err, ERR_BadValue,
+                    "shardlet down stops a whole cluster. To stop a part of it, use: shardlet kill %s", line->words[0]);
+    return print_error(&err);
+  }
+  const char *data = folder_to_stop(o), *folder = data ? data : running_cluster(a, o, &err);
+  if (!folder) return err.code == ERR_NonExistentPath ? say_down(o, false, "No cluster runs here.") : fail(&err);
   bool ended = end_launcher(a, folder);
   if (folder_in_use(folder)) {
-    (void)error_set(&err, ERR_OperationFailed, "the cluster on %s (pid %ld) does not end", folder,
+    (void)error_set(&err, ERR_OperationFailed, "The cluster in %s (pid %ld) did not stop.", folder,
                     folder_launcher(a, folder));
-    return refuse(&err);
+    return fail(&err);
   }
   ended |= daemons_end(a, folder) > 0;
-  return say_down(o, ended, arena_printf(a, ended ? "The cluster on %s has ended." : "No cluster runs on %s.", folder));
+  return say_down(o, ended,
+                  arena_printf(a, ended ? "The cluster in %s has stopped." : "No cluster runs in %s.", folder));
 }

@@ -7,6 +7,7 @@
 
 #include "common/bson/doc.h"
 #include "deploy/launcher/actions.h"
+#include "deploy/launcher/testing/router_requests.h"
 
 enum { MAX_LINE = 64 * 1024, READ_BYTES = 4096 };
 
@@ -56,6 +57,8 @@ static void answer(struct operation *op, struct client *c, const char *line) {
     c->watches = true;
   else if (ok && !strcmp(doc_str(request, "do", ""), "down"))
     ends = true;
+  else if (ok && router_command_for(op->arena, request))
+    ok = router_request_run(op, c->fleet, request, &fields, &err);
   else if (ok)
     ok = action_run(op, c->fleet, request, &fields, &err);
   bson_append_bool(&reply, "ok", -1, ok);

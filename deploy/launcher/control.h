@@ -13,6 +13,8 @@
 // line of its own:
 // {"at": ms since 1970, "event": "leads", "name": "sh1-2", "set": "sh1", "text": "sh1-2 leads after 1.8 s"}
 //
+// "report", "reset", "expire" and "label" (with "name") run the router's testing commands; see testing/router_requests.h.
+//
 // Daemons work in the data folder and have SHARDLET_CONTROL=control.sock in their environment: a router that finds it
 // there can offer these actions. Who may write to the socket is up to the folder: the user who started the cluster.
 #ifndef SHARDLET_LAUNCHER_CONTROL_H

@@ -18,8 +18,8 @@ struct writer {
   struct event done;
 };
 
-static const char *router(const struct fleet *f) {
-  return f->members[f->n - 1].host;
+static const char *router(struct fleet *f) {
+  return fleet_router(f)->host;
 }
 
 static bool run(struct operation *op, struct fleet *f, const char *db, const char *json, const bson_t **reply,
@@ -96,8 +96,8 @@ static bool play(struct operation *op, struct fleet *f, struct writer *w, struct
   int64_t found;
   if (!run(op, f, "admin", "{\"shardCollection\": \"demo.ticks\", \"key\": {\"_id\": \"hashed\"}}", &reply, err))
     return false;
-  (void)printf("demo.ticks is sharded by a hash of its _id: half of the documents go to sh1, half to sh2.\n"
-               "A client inserts one document after the other. Now the primary of sh1 is killed ...\n\n");
+  (void)printf("demo.ticks is sharded by a hash of _id, so sh1 and sh2 each receive half of the documents.\n"
+               "A client now inserts documents one at a time, and the primary of sh1 is killed.\n\n");
   (void)fflush(stdout);
   (void)operation_start(f->loop, "writer", write_on, w);
   if (!op_sleep(op, WRITE_FIRST_MS, err) ||
@@ -107,10 +107,11 @@ static bool play(struct operation *op, struct fleet *f, struct writer *w, struct
   w->stop = true;
   while (!w->ended && event_wait(op, &w->done, err)) continue;
   if (!count(op, f, &found, err)) return false;
-  (void)printf("\n%lld inserts were acknowledged, %lld are there. One of them waited %.1f s for the new primary; the "
-               "client saw no error.\n\nThe cluster goes on: try 'shardlet status' and 'shardlet help' in another "
-               "terminal. Ctrl-C ends it.\n",
-               (long long)w->acknowledged, (long long)found, (double)w->longest_ms / 1000);
+  (void)printf(
+      "\n%lld inserts were acknowledged, %lld are there. One insert waited %.1f s for the new primary. The "
+      "client saw no error.\n\nThe cluster keeps running. Try 'shardlet status' and 'shardlet help' in another "
+      "terminal. Press Ctrl-C to stop it.\n",
+      (long long)w->acknowledged, (long long)found, (double)w->longest_ms / 1000);
   (void)fflush(stdout);
   return true;
 }
@@ -121,7 +122,7 @@ static void demo(struct operation *op, void *arg) {
   struct writer *w = arena_zalloc(f->arena, sizeof *w);
   w->fleet = f;
   uuid_new(w->session);
-  if (!play(op, f, w, &err) && !f->stopping) (void)fprintf(stderr, "The demo ended early: %s\n", err.message);
+  if (!play(op, f, w, &err) && !f->stopping) (void)fprintf(stderr, "The demo failed: %s\n", err.message);
   w->stop = true;
 }
 

@@ -7,21 +7,26 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/bson/doc.h"
 #include "deploy/launcher/actions.h"
 #include "deploy/launcher/control.h"
 #include "deploy/launcher/demo.h"
 #include "deploy/launcher/events.h"
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/leaders.h"
+#include "deploy/launcher/testing/publish.h"
+#include "deploy/launcher/testing/router_requests.h"
+#include "deploy/launcher/text.h"
 
 enum { START_MS = 60000, LOOK_AGAIN_MS = 5, N_SIGNALS = 4 };
 
 struct launcher {
   struct fleet fleet;
   uv_signal_t signals[N_SIGNALS];
-  uv_poll_t with; // the process that the cluster ends with
-  int with_fd;    // -1 = none
-  int ready_fd;   // of --detach: the parent waits for a byte; -1
+  uv_poll_t with;                       // the process that the cluster ends with
+  int with_fd;                          // -1 = none
+  int ready_fd;                         // of --detach: the parent waits for a byte; -1
+  const struct report_settings *report; // NULL if no report is wanted when the cluster stops
   bool failed;
 };
 
@@ -45,21 +50,35 @@ static void say_end(const struct fleet *f) {
   const struct settings *s = &f->settings;
   if (s->json) return;
   if (s->temporary)
-    (void)printf("Everything has ended, and its data is gone.\n");
+    (void)printf("The cluster has stopped, and its data was deleted.\n");
   else if (s->first && !f->up)
-    (void)printf("Everything has ended. The cluster never came up: %s/ keeps its logs only.\n", s->shown);
+    (void)printf("The cluster did not start. Only its logs are kept in %s/.\n", s->shown);
   else
-    (void)printf("Everything has ended. The data is kept in %s/.\n", s->shown);
+    (void)printf("The cluster has stopped. Its data is kept in %s/.\n", s->shown);
 }
 
 static bool is_other(void *ctx, const struct operation *op) {
   return op != ctx;
 }
 
+static void publish_final_report(struct operation *op, struct launcher *l) {
+  struct error err = {0};
+  const bson_t *report;
+  enum report_printing printing = l->fleet.settings.json ? PRINT_NOTHING : PRINT_TEXT;
+  if (router_final_report(op, &l->fleet, &report, &err)) {
+    l->failed |= publish_report(op->arena, report, l->report, printing) != 0;
+    return;
+  }
+  (void)fputs("Cannot get the report. ", stderr);
+  (void)print_error(&err);
+  l->failed = true;
+}
+
 static void end(struct operation *op, void *arg) {
   struct launcher *l = arg;
   struct fleet *f = &l->fleet;
   struct error ignored;
+  if (f->up && l->report) publish_final_report(op, l);
   if (!f->settings.json) (void)printf("Stopping the cluster ...\n");
   fleet_end(op, f);
   (void)daemons_end(op->arena, "."); // those that somebody has started by hand
@@ -88,12 +107,12 @@ static void on_end(struct fleet *f, struct member *m) {
   if (f->stopping || !f->up) return;
   const char *revive = f->settings.revive_hint;
   if (WIFSIGNALED(m->how) && WTERMSIG(m->how) == SIGKILL)
-    event_say(f, "killed", m, "%s (pid %ld) was killed; '%s' starts it again", m->name, (long)m->pid, revive);
+    event_say(f, "killed", m, "%s (pid %ld) was killed. '%s' restarts it.", m->name, (long)m->pid, revive);
   else if (WIFSIGNALED(m->how))
-    event_say(f, "ended", m, "%s (pid %ld) ended by signal %d; see %s/%s.log; '%s' starts it again", m->name,
+    event_say(f, "ended", m, "%s (pid %ld) was terminated by signal %d. See %s/%s.log. '%s' restarts it.", m->name,
               (long)m->pid, WTERMSIG(m->how), f->settings.shown, m->name, revive);
   else
-    event_say(f, "ended", m, "%s (pid %ld) has ended with exit code %d; see %s/%s.log; '%s' starts it again", m->name,
+    event_say(f, "ended", m, "%s (pid %ld) exited with code %d. See %s/%s.log. '%s' restarts it.", m->name,
               (long)m->pid, WEXITSTATUS(m->how), f->settings.shown, m->name, revive);
   set_unsettle(f, m->set, clock_mono_us());
 }
@@ -144,7 +163,7 @@ static void describe_member(const struct fleet *f, const struct member *m) {
 
 static void describe(const struct fleet *f) {
   const struct settings *s = &f->settings;
-  const char *kept = s->temporary ? "end everything, and remove its data" : "end everything; the data stays";
+  const char *kept = s->temporary ? "Stop the cluster and delete its data." : "Stop the cluster and keep its data.";
   (void)printf("\nThe cluster is up:  %s\n\n", f->uri);
   for (size_t i = 0; i < f->n; i++)
     if (is_router(&f->members[i])) describe_member(f, &f->members[i]);
@@ -157,10 +176,10 @@ static void describe(const struct fleet *f) {
   (void)snprintf(down, sizeof down, s->detach ? "%s" : "Ctrl-C here, or '%s'", s->down_hint);
   (void)snprintf(look, sizeof look, "http://127.0.0.1:%d/", s->port);
   const char *const hints[][2] = {
-      {connect, "connect"},
-      {look, "see it work, in a browser"},
+      {connect, "Connect with the shell."},
+      {look, "Open the live view in a browser."},
       {down, kept},
-      {s->revive_hint, "start again what was killed"},
+      {s->revive_hint, "Restart daemons that have exited."},
   };
   const size_t n = sizeof hints / sizeof *hints;
   int width = 0;
@@ -169,8 +188,23 @@ static void describe(const struct fleet *f) {
   for (size_t i = 0; i < n; i++)
     if (viewed || hints[i][0] != look) (void)printf("  %-*s   %s\n", width, hints[i][0], hints[i][1]);
   if (guarded && !s->access.root_name)
-    (void)printf("\nWhile it has no user, whoever connects from this machine can make the first one:\n"
+    (void)printf("\nIf the cluster has no user yet, a client on this machine can create the first one:\n"
                  "  db.getSiblingDB('admin').createUser({user: 'NAME', pwd: passwordPrompt(), roles: ['root']})\n");
+  (void)printf("\n");
+}
+
+static void describe_testing(struct arena *a, const bson_t *in_force) {
+  bson_t list;
+  const char *parts = doc_bool(in_force, "shardAll", false) ? ", --shardAll" : "";
+  if (doc_doc(in_force, "shardKeys", &list) && !bson_empty(&list))
+    parts = arena_printf(a, "%s, %s", parts, text_count(a, bson_count_keys(&list), "shard key rule"));
+  if (doc_bool(in_force, "strict", false)) parts = arena_printf(a, "%s, --strict", parts);
+  if (doc_doc(in_force, "reject", &list) && !bson_empty(&list)) parts = arena_printf(a, "%s, --reject", parts);
+  if (doc_doc(in_force, "chaos", &list) && !bson_empty(&list))
+    parts = arena_printf(a, "%s, --chaos with --seed %lld", parts, (long long)doc_i64(in_force, "seed", 0));
+  if (*parts) (void)printf("Sharding tests: %s.\n", parts + 2);
+  if (doc_bool(in_force, "record", false))
+    (void)printf("Operations are recorded. 'shardlet report' prints the report.\n");
   (void)printf("\n");
 }
 
@@ -199,11 +233,11 @@ static bool await_member(struct operation *op, struct fleet *f, const struct mem
   while (!member_answers(op, f, m)) {
     if (!m->pid) {
       const char *said = file_text(op->arena, arena_printf(op->arena, "%s.out", m->name));
-      return error_set(err, ERR_OperationFailed, "%s\n%s did not start; see %s/%s.log", said ? said : "", m->name,
+      return error_set(err, ERR_OperationFailed, "%s\n%s did not start. See %s/%s.log.", said ? said : "", m->name,
                        f->settings.shown, m->name);
     }
     if (loop_now_ms(op->loop) > until)
-      return error_set(err, ERR_OperationFailed, "%s does not answer after %d s; see %s/%s.log", m->name,
+      return error_set(err, ERR_OperationFailed, "%s did not respond within %d seconds. See %s/%s.log.", m->name,
                        START_MS / 1000, f->settings.shown, m->name);
     if (!op_sleep(op, LOOK_AGAIN_MS, err)) return false;
   }
@@ -236,7 +270,8 @@ static void start(struct operation *op, void *arg) {
   struct fleet *f = &l->fleet;
   struct error err = {0};
   if (f->stopping) return;
-  if (start_all(op, f, &err)) {
+  const bson_t *in_force;
+  if (start_all(op, f, &err) && router_configure(op, f, &in_force, &err)) {
     if (f->stopping) return;
     f->up = true;
     const char **states = arena_zalloc(op->arena, f->n * sizeof *states);
@@ -245,6 +280,7 @@ static void start(struct operation *op, void *arg) {
       describe_as_json(op, f);
     else
       describe(f);
+    if (in_force && !f->settings.json) describe_testing(op->arena, in_force);
     (void)fflush(stdout);
     if (f->settings.demo) demo_start(f);
     leave_terminal(l);
@@ -258,7 +294,8 @@ static void start(struct operation *op, void *arg) {
 static bool prepare(struct launcher *l, struct options *o, struct error *err) {
   struct fleet *f = &l->fleet;
   if (!settings_read(f->arena, o, &f->settings, err)) return false;
-  if (chdir(f->settings.data) != 0) return error_set(err, ERR_InvalidPath, "cannot enter %s", f->settings.shown);
+  if (chdir(f->settings.data) != 0)
+    return error_set(err, ERR_InvalidPath, "Cannot enter the directory %s.", f->settings.shown);
   return settings_keep_shape(&f->settings, err);
 }
 
@@ -280,28 +317,15 @@ static int detach(void) {
   _exit(child > 0 && waitpid(child, &how, 0) == child && WIFEXITED(how) ? WEXITSTATUS(how) : 1);
 }
 
-static int refuse(const struct error *err) {
-  (void)fprintf(stderr, "%s\n", err->message);
-  return err->code == ERR_BadValue ? 2 : 1;
-}
-
-int launcher_run(int argc, char **argv) {
-  struct launcher l = {.with_fd = -1, .ready_fd = -1};
-  __attribute__((cleanup(arena_cleanup))) struct arena *a = l.fleet.arena = arena_new();
+int launcher_run(struct arena *a, const struct launch *launch) {
+  struct launcher l = {.fleet.arena = a, .with_fd = -1, .ready_fd = launch->ready_fd, .report = launch->report};
   struct fleet *f = &l.fleet;
   struct error err = {0};
-  const struct option *table = options_join(a, up_options, security_options);
-  struct options *o = options_parse(a, table, argc, argv, &err);
-  if (!o) return refuse(&err);
-  if (options_has(o, "help")) {
-    (void)fputs(options_help(a, "shardlet up", "starts a cluster on this machine", table), stdout);
-    return 0;
-  }
-  if (options_has(o, "detach")) l.ready_fd = detach();
-  if (!log_open("/dev/null", true, &err) || !prepare(&l, o, &err)) {
+  if (!log_open("/dev/null", true, &err) || !prepare(&l, launch->options, &err)) {
     if (f->settings.temporary && f->settings.data) folder_remove(f->settings.data);
-    return refuse(&err);
+    return print_error(&err);
   }
+  f->settings.configure = launch->configure;
   f->loop = loop_new();
   loop_secure(f->loop, f->settings.access.security);
   f->remotes = remotes_new(f->loop, "shardlet");
@@ -315,4 +339,24 @@ int launcher_run(int argc, char **argv) {
   loop_free(f->loop);
   if (!f->settings.temporary) (void)unlink("cluster.pid");
   return l.failed;
+}
+
+int launcher_up(const char *name, struct command_line *line) {
+  struct report_settings report;
+  struct launch launch = {.options = line->options, .ready_fd = -1};
+  struct error err = {0};
+  if (!report_settings_read(line, &report, &err) || !publish_check(line->arena, &report, &err) ||
+      !configure_command_read(line, &launch.configure, &err))
+    return print_error(&err);
+  if (report.wanted) launch.report = &report;
+  if (options_has(line->options, "detach")) launch.ready_fd = detach();
+  return launcher_run(line->arena, &launch);
+}
+
+int launcher_demo(const char *name, struct command_line *line) {
+  options_set(line->options, "temporary", "true");
+  options_set(line->options, "port", "0");
+  options_set(line->options, "members", "3");
+  options_set(line->options, "demo", "true");
+  return launcher_run(line->arena, &(struct launch){.options = line->options, .ready_fd = -1});
 }

@@ -11,6 +11,7 @@
 #include "common/bson/doc.h"
 #include "deploy/launcher/ask.h"
 #include "deploy/launcher/folder.h"
+#include "deploy/launcher/text.h"
 
 enum { TAIL_BYTES = 64 * 1024, POLL_MS = 100, MAX_FILES = 1024, MAX_LINE = 64 * 1024 };
 
@@ -88,9 +89,10 @@ static int by_time(const void *a, const void *b) {
 }
 
 static void print_lines(struct lines *l) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   if (l->n) qsort(l->all, l->n, sizeof *l->all, by_time);
   for (size_t i = 0; i < l->n; i++) {
-    (void)puts(l->all[i].text);
+    (void)puts(text_plain(a, l->all[i].text));
     bson_free(l->all[i].text);
   }
   l->n = 0;
@@ -122,18 +124,21 @@ static size_t open_files(struct arena *a, const char *path, const char *what, st
   return n;
 }
 
-int ask_logs(struct arena *a, const struct options *o, const char *what) {
+int ask_logs(const char *name, struct command_line *line) {
+  struct arena *a = line->arena;
+  const struct options *o = line->options;
+  const char *what = line->words[0];
   struct error err;
   const char *data = options_string(o, "data", NULL), *folder = data ? data : running_cluster(a, o, &err);
   if (!folder) {
-    (void)fprintf(stderr, "%s\n", err.message);
+    (void)print_error(&err);
     return 1;
   }
   struct file *files = arena_zalloc(a, MAX_FILES * sizeof *files);
   struct lines lines = {0};
   size_t n = open_files(a, folder, what, files);
   if (!n) {
-    (void)fprintf(stderr, "%s has no log of %s\n", folder, what ? what : "a daemon");
+    (void)fprintf(stderr, "%s has no log of %s.\n", text_plain(a, folder), what ? text_plain(a, what) : "any daemon");
     return 1;
   }
   do {

@@ -1,91 +1,124 @@
-// shardlet: a sharded cluster on this machine, with one command.
+// The program `shardlet`: its table of commands, and --help.
 #include <stdio.h>
 #include <string.h>
 
-#include "common/service/daemon.h"
+#include "common/base/version.h"
 #include "deploy/launcher/ask.h"
+#include "deploy/launcher/help.h"
 #include "deploy/launcher/launcher.h"
+#include "deploy/launcher/testing/commands.h"
+#include "deploy/launcher/text.h"
 
-static const char usage[] =
-    "shardlet: a MongoDB-compatible sharded cluster on this machine\n"
-    "\n"
-    "  shardlet up            start one, and stay until Ctrl-C; its options: shardlet up --help\n"
-    "  shardlet status        who runs, who leads, where\n"
-    "  shardlet kill WHAT     end a daemon at once, as a crash does\n"
-    "  shardlet pause WHAT    stop it in silence;  continue [WHAT]\n"
-    "  shardlet cut WHAT      take it off the network;  join [WHAT]\n"
-    "  shardlet revive [WHAT] start again what has ended\n"
-    "  shardlet logs [WHAT]   what the daemons say, in order; -f goes on\n"
-    "  shardlet down          end the cluster\n"
-    "  shardlet demo          see a primary killed under writes, and nothing lost\n"
-    "\n"
-    "WHAT: sh1-primary, sh1-secondary, a daemon (sh1-2, mongos) or a whole set (sh1, cfg). Where several clusters "
-    "run,\n"
-    "--data DIR or --port N says which one is meant; --json answers with a JSON object.\n";
+static const struct option_group *const up_groups[] = {&up_group,    &config_group, &help_group,     &cluster_group,
+                                                       &rules_group, &report_group, &security_group, NULL};
+static const struct option_group *const test_groups[] = {&test_group,  &config_group, &help_group,     &cluster_group,
+                                                         &rules_group, &report_group, &security_group, NULL};
+static const struct option_group *const report_groups[] = {&selection_group, &router_group, &fetch_group, &config_group,
+                                                           &help_group,      &report_group, NULL};
+static const struct option_group *const router_groups[] = {&selection_group, &router_group, &help_group, NULL};
+static const struct option_group *const logs_groups[] = {&selection_group, &logs_group, &help_group, NULL};
+static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
+static const struct option_group *const demo_groups[] = {&help_group, NULL};
 
-static bool is_action(const char *command) {
-  static const char *const actions[] = {"kill", "pause", "continue", "cut", "join", "revive"};
-  for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
-    if (!strcmp(command, actions[i])) return true;
+struct launcher_command {
+  const char *name, *arguments, *description;
+  const struct option_group *const *groups;
+  size_t max_words; // the number of arguments that are not options
+  int (*run)(const char *name, struct command_line *line);
+  const char *section; // the heading in --help before this command, or NULL
+};
+
+static const struct launcher_command commands[] = {
+    {"up", "", "Start a cluster and run it until Ctrl-C.", up_groups, 0, launcher_up, "Run a cluster"},
+    {"status", "", "Show each daemon's state, address and process id.", cluster_groups, 1, ask_status},
+    {"logs", "[TARGET]", "Print the daemons' logs in time order. Use -f to follow them.", logs_groups, 1, ask_logs},
+    {"down", "", "Stop the cluster.", cluster_groups, 1, ask_down},
+    {"demo", "", "Kill a primary during writes, and verify that no write is lost.", demo_groups, 0, launcher_demo},
+
+    {"test", "-- COMMAND",
+     "Run a test suite on a temporary sharded cluster, and report its sharding problems. The connection string is in "
+     "MONGODB_URI, MONGO_URL and MONGO_URI.",
+     test_groups, SIZE_MAX, command_test, "Test an application"},
+    {"report", "", "Print the sharding report of a running cluster.", report_groups, 0, command_report},
+    {"label", "[NAME]", "Attach NAME to the findings from now on. Without NAME, remove the label.", router_groups, 1,
+     command_between_tests},
+    {"reset", "", "Delete all documents. Keep collections, indexes, shard keys and users.", router_groups, 0,
+     command_between_tests},
+    {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests},
+
+    {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", cluster_groups, 1, ask_action, "Inject faults"},
+    {"revive", "[TARGET]", "Restart daemons that have exited.", cluster_groups, 1, ask_action},
+    {"pause", "TARGET", "Freeze a daemon. Its connections stay open, but it does not respond.", cluster_groups, 1,
+     ask_action},
+    {"continue", "[TARGET]", "Resume paused daemons.", cluster_groups, 1, ask_action},
+    {"cut", "TARGET", "Disconnect a daemon from the network.", cluster_groups, 1, ask_action},
+    {"join", "[TARGET]", "Reconnect disconnected daemons.", cluster_groups, 1, ask_action},
+    {0},
+};
+
+static const char target_help[] =
+    "\nTARGET is a daemon (sh1-2, mongos), a replica set (sh1, cfg) or a role (sh1-primary, sh1-secondary).\n";
+
+static void print_commands(struct arena *a, FILE *to) {
+  __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
+  buf_printf(&out, "shardlet runs a MongoDB-compatible sharded cluster on this machine.\n");
+  for (const struct launcher_command *c = commands; c->name; c++) {
+    if (c->section) buf_printf(&out, "\n%s:\n", c->section);
+    help_add_entry(&out, arena_printf(a, "shardlet %s %s", c->name, c->arguments), c->description);
   }
-  return false;
+  buf_printf(&out, "%sIf several clusters are running, select one with --data DIR or --port N.\n", target_help);
+  buf_printf(&out, "Use 'shardlet COMMAND --help' to list the options of a command.\n");
+  (void)fputs(buf_str(&out), to);
 }
 
-// Takes the word that is no option, wherever it stands. argv[0] is the command.
-static const char *take_word(int *argc, char **argv) {
-  for (int i = 1; i < *argc; i++) {
-    if (argv[i][0] != '-') {
-      const char *word = argv[i];
-      memmove(argv + i, argv + i + 1, (size_t)(*argc - i) * sizeof *argv); // with the NULL behind them
-      --*argc;
-      return word;
-    }
-    if (!strcmp(argv[i], "--data") || !strcmp(argv[i], "--port")) i++;
-  }
-  return NULL;
+static void print_help(struct arena *a, const struct launcher_command *c) {
+  __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
+  if (!strncmp(c->arguments, "--", 2))
+    buf_printf(&out, "Usage: shardlet %s [options] %s\n\n", c->name, c->arguments);
+  else
+    buf_printf(&out, "Usage: shardlet %s %s%s[options]\n\n", c->name, c->arguments, *c->arguments ? " " : "");
+  text_add_wrapped(&out, c->description, 0, HELP_WIDTH);
+  if (strstr(c->arguments, "TARGET")) buf_printf(&out, "%s", target_help);
+  if (c->groups != demo_groups) help_add_options(a, &out, c->groups);
+  (void)fputs(buf_str(&out), stdout);
 }
 
-static int ask_command(const char *command, int argc, char **argv) {
-  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  struct error err;
-  const char *what = take_word(&argc, argv);
-  const struct options *o = options_parse(a, ask_options, argc, argv, &err);
-  if (!o) {
-    (void)fprintf(stderr, "shardlet %s: %s\n", command, err.message);
-    return 2;
-  }
-  if (options_has(o, "help")) {
-    (void)fputs(usage, stdout);
+static int run_command(struct arena *a, const struct launcher_command *c, int argc, char **argv) {
+  struct command_line line;
+  struct error err = {0};
+  if (!command_line_read(a, c->groups, argc, argv, &line, &err)) return print_error(&err);
+  if (options_has(line.options, "help")) {
+    print_help(a, c);
     return 0;
   }
-  if (what && !strcmp(command, "down")) {
-    (void)fprintf(
-        stderr,
-        "shardlet down ends a whole cluster, which --data DIR or --port N names; for a part of it: shardlet kill %s\n",
-        what);
-    return 2;
-  }
-  if (!strcmp(command, "status")) return ask_status(a, o, what);
-  if (!strcmp(command, "down")) return ask_down(a, o);
-  if (!strcmp(command, "logs")) return ask_logs(a, o, what);
-  return ask_action(a, o, command, what);
+  if (line.n_words <= c->max_words) return c->run(c->name, &line);
+  const char *extra = line.words[c->max_words];
+  int shown = (int)strcspn(extra, "=:"); // the rest may be a password
+  (void)error_set(&err, ERR_BadValue, "shardlet %s: unexpected argument '%.*s%s'. See 'shardlet %s --help'.", c->name,
+                  shown, extra, extra[shown] ? "..." : "", c->name);
+  return print_error(&err);
+}
+
+static const struct launcher_command *find_command(const char *name) {
+  const struct launcher_command *c = commands;
+  while (c->name && strcmp(c->name, name) != 0) c++;
+  return c->name ? c : NULL;
 }
 
 int main(int argc, char **argv) {
-  const char *command = argc > 1 ? argv[1] : "help";
-  if (!strcmp(command, "up")) return launcher_run(argc - 1, argv + 1);
-  if (!strcmp(command, "demo")) {
-    char *words[] = {argv[0], "--temporary", "--port", "0", "--members", "3", "--demo", NULL};
-    return launcher_run(sizeof words / sizeof *words - 1, words);
-  }
-  if (is_action(command) || !strcmp(command, "status") || !strcmp(command, "down") || !strcmp(command, "logs"))
-    return ask_command(command, argc - 1, argv + 1);
-  if (!strcmp(command, "--version")) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const char *name = argc > 1 ? argv[1] : "help";
+  const struct launcher_command *c = find_command(name);
+  if (c) return run_command(a, c, argc - 1, argv + 1);
+  if (!strcmp(name, "--version")) {
     (void)printf("shardlet %s, compatible with MongoDB %s\n", shardlet_own_version, shardlet_version);
     return 0;
   }
-  bool asked = !strcmp(command, "help") || !strcmp(command, "--help") || !strcmp(command, "-h");
-  if (!asked) (void)fprintf(stderr, "shardlet: there is no command '%s'\n\n", command);
-  (void)fputs(usage, asked ? stdout : stderr);
+  bool asked = !strcmp(name, "help") || !strcmp(name, "--help") || !strcmp(name, "-h");
+  if (!asked) (void)fprintf(stderr, "shardlet: unknown command '%s'.\n\n", text_plain(a, name));
+  if (asked && argc > 2 && (c = find_command(argv[2])))
+    print_help(a, c);
+  else
+    print_commands(a, asked ? stdout : stderr);
   return asked ? 0 : 2;
 }

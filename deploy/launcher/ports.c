@@ -56,8 +56,8 @@ bool ports_take(int port, int n, struct error *err) {
   int taken = take(port, n);
   return !taken ||
          error_set(err, ERR_SocketException,
-                   "port %d is taken: this cluster needs the ports %d to %d. Choose another range with --port N, or "
-                   "use --port 0 to find a free one",
+                   "Port %d is in use. This cluster needs the ports %d to %d. Choose another range with --port N, or "
+                   "use --port 0 to find a free one.",
                    taken, port, port + n - 1);
 }
 

@@ -66,7 +66,8 @@ bool server_parameters_read(struct arena *a, const struct options *o, const char
   const char *const *given = options_list(o, "setParameter", &p->n);
   bool *known = arena_zalloc(a, p->n + 1);
   for (size_t i = 0; i < p->n; i++) {
-    if (!strchr(given[i], '=')) return error_set(err, ERR_BadValue, "--setParameter %s: expected NAME=VALUE", given[i]);
+    if (!strchr(given[i], '='))
+      return error_set(err, ERR_BadValue, "--setParameter %s: expected NAME=VALUE.", given[i]);
   }
   for (size_t d = 0; d < N_DAEMON_PROGRAMS; d++) {
     p->of_program[d] = arena_zalloc(a, (p->n + 1) * sizeof **p->of_program);
@@ -74,7 +75,7 @@ bool server_parameters_read(struct arena *a, const struct options *o, const char
   }
   for (size_t i = 0; i < p->n; i++) {
     if (!known[i])
-      return error_set(err, ERR_BadValue, "--setParameter %.*s: no daemon has a parameter of this name",
+      return error_set(err, ERR_BadValue, "--setParameter %.*s: no daemon has a parameter of this name.",
                        (int)strcspn(given[i], "="), given[i]);
   }
   return true;

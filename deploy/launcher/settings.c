@@ -11,48 +11,6 @@
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/ports.h"
 
-const struct option up_options[] = {
-    {.name = "shards", .type = OPTION_INT, .argument = "N", .help = "how many (2)", .min = 1, .max = MAX_SHARDS},
-    {.name = "members",
-     .type = OPTION_INT,
-     .argument = "N",
-     .help = "of each replica set, 1 to 7 (1)",
-     .min = 1,
-     .max = MAX_MEMBERS},
-    {.name = "routers",
-     .type = OPTION_INT,
-     .argument = "N",
-     .help = "number of routers (1)",
-     .min = 1,
-     .max = MAX_ROUTERS},
-    {.name = "setParameter",
-     .type = OPTION_LIST,
-     .argument = "NAME=VALUE",
-     .help = "set a parameter on the daemons that have it"},
-    {.name = "port",
-     .type = OPTION_INT,
-     .argument = "N",
-     .help = "of the router (27017); the others follow. 0: free ones",
-     .max = 65000},
-    {.name = "bind", .type = OPTION_STRING, .argument = "LIST", .help = "the router's addresses (127.0.0.1)"},
-    {.name = "liveViewForwarded", .type = OPTION_FLAG, .help = "the live view also through a forwarded port"},
-    {.name = "data", .type = OPTION_STRING, .argument = "DIR", .help = "data, logs, pid files (shardlet-data)"},
-    {.name = "temporary", .type = OPTION_FLAG, .help = "in a new folder that is removed at the end"},
-    {.name = "detach", .type = OPTION_FLAG, .help = "go to the background when it is up"},
-    {.name = "with",
-     .type = OPTION_INT,
-     .argument = "PID",
-     .help = "end when that process does",
-     .min = 1,
-     .max = INT_MAX},
-    {.name = "json", .type = OPTION_FLAG, .help = "a JSON object a line: the cluster, then what happens"},
-    {.name = "programs", .type = OPTION_STRING, .argument = "DIR", .help = "where mongos, configsvr and shardd are"},
-    {.name = "help", .letter = 'h', .type = OPTION_FLAG, .help = "print this and end"},
-    {.name = "demo", .type = OPTION_FLAG},    // `shardlet demo`
-    {.name = "as-make", .type = OPTION_FLAG}, // hints name `make`: see deploy/local-cluster.sh
-    {.name = NULL},
-};
-
 int settings_ports(const struct settings *s) {
   return (s->shards + 1) * s->members + s->routers;
 }
@@ -84,10 +42,10 @@ static bool make_folder(struct arena *a, struct settings *s, struct error *err) 
     return s->data != NULL;
   }
   if (!folder_make(s->shown) || !realpath(s->shown, path))
-    return error_set(err, ERR_InvalidPath, "cannot make the folder %s (%s): choose another with --data DIR", s->shown,
-                     strerror(errno));
+    return error_set(err, ERR_InvalidPath, "Cannot create the directory %s: %s. Choose another one with --data DIR.",
+                     s->shown, strerror(errno));
   if (access(path, W_OK) != 0)
-    return error_set(err, ERR_InvalidPath, "cannot write to %s: choose another folder with --data DIR", s->shown);
+    return error_set(err, ERR_InvalidPath, "Cannot write to %s. Choose another directory with --data DIR.", s->shown);
   s->data = arena_strdup(a, path);
   return true;
 }
@@ -96,8 +54,8 @@ static bool take_folder(struct arena *a, struct settings *s, struct error *err) 
   s->lock = folder_lock(s->data);
   if (s->lock >= 0) return true;
   return error_set(err, ERR_LockBusy,
-                   "a cluster runs on %s already (pid %ld): end it with '%s', or choose another folder with --data DIR "
-                   "and other ports with --port N",
+                   "A cluster is already running in %s (pid %ld). Stop it with '%s', or choose another directory with "
+                   "--data DIR and other ports with --port N.",
                    s->shown, folder_launcher(a, s->data), s->down_hint);
 }
 
@@ -116,8 +74,8 @@ static bool check_shape(struct arena *a, const struct options *o, struct setting
   if (!options_has(o, "shards") && shards > s->shards) s->shards = shards;
   if (s->port == port && s->members == members && s->shards >= shards) return true;
   return error_set(err, ERR_BadValue,
-                   "%s keeps a cluster that was made with --port %d --members %d --shards %d, which cannot be changed "
-                   "(but for more shards): go on with these, or choose another folder with --data DIR",
+                   "The cluster in %s was created with --port %d --members %d --shards %d, which cannot be changed "
+                   "except by adding shards. Use these values, or choose another directory with --data DIR.",
                    s->shown, port, members, shards);
 }
 
@@ -125,17 +83,17 @@ bool settings_keep_shape(const struct settings *s, struct error *err) {
   FILE *f = fopen("cluster.shape", "we");
   if (f) (void)fprintf(f, "PORT=%d MEMBERS=%d SHARDS=%d\n", s->port, s->members, s->shards);
   return (f && fclose(f) == 0) ||
-         error_set(err, ERR_OperationFailed, "cannot write to %s: %s", s->shown, strerror(errno));
+         error_set(err, ERR_OperationFailed, "Cannot write to %s: %s.", s->shown, strerror(errno));
 }
 
 static bool take_ports(struct settings *s, struct error *err) {
   int below = s->routers - 1;
   if (s->port && s->port <= below)
-    return error_set(err, ERR_BadValue, "--port %d is too low: further routers use the ports below it", s->port);
+    return error_set(err, ERR_BadValue, "--port %d is too low: further routers use the ports below it.", s->port);
   if (s->port) return ports_take(s->port - below, settings_ports(s), err);
   int lowest = ports_find(settings_ports(s));
   s->port = lowest + below;
-  return lowest || error_set(err, ERR_SocketException, "no %d neighbouring ports are free", settings_ports(s));
+  return lowest || error_set(err, ERR_SocketException, "There is no range of %d free ports.", settings_ports(s));
 }
 
 // How the user would type it. A temporary folder has a long name, and its cluster a port.
@@ -154,7 +112,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .bind = options_string(o, "bind", "127.0.0.1"),
                          .port = (int)options_int(o, "port", DEFAULT_PORT),
                          .shards = (int)options_int(o, "shards", 2),
-                         .members = (int)options_int(o, "members", 1),
+                         .members = (int)options_int(o, "members", options_has(o, "chaos") ? 3 : 1),
                          .routers = (int)options_int(o, "routers", 1),
                          .with = options_int(o, "with", 0),
                          .temporary = options_has(o, "temporary"),
@@ -164,11 +122,11 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .view_forwarded = options_has(o, "liveViewForwarded"),
                          .lock = -1};
   if (s->temporary && options_has(o, "data"))
-    return error_set(err, ERR_BadValue, "--temporary makes a folder of its own: leave --data away, or --temporary");
+    return error_set(err, ERR_BadValue, "--temporary cannot be combined with --data.");
   s->programs = programs_folder(a, options_string(o, "programs", NULL));
   if (!s->programs)
-    return error_set(err, ERR_NonExistentPath, "mongos, configsvr and shardd are not in %s: build them first (make)",
-                     options_string(o, "programs", "the folder of this program"));
+    return error_set(err, ERR_NonExistentPath, "Cannot find mongos, configsvr and shardd in %s. Build them with make.",
+                     options_string(o, "programs", "the directory of this program"));
   if (!server_parameters_read(a, o, s->programs, &s->parameters, err)) return false;
   set_hints(a, o, s);
   if (!make_folder(a, s, err) || !take_folder(a, s, err) || !check_shape(a, o, s, err) || !take_ports(s, err))

@@ -3,10 +3,8 @@
 #define SHARDLET_LAUNCHER_SETTINGS_H
 
 #include "deploy/launcher/access.h"
+#include "deploy/launcher/option_tables.h"
 #include "deploy/launcher/server_parameters.h"
-
-#define DEFAULT_FOLDER "shardlet-data"
-enum { DEFAULT_PORT = 27017, MAX_SHARDS = 99, MAX_MEMBERS = 7, MAX_ROUTERS = 16 };
 
 struct settings {
   const char *data;      // absolute; the process works in there
@@ -17,6 +15,7 @@ struct settings {
   const char *revive_hint;
   struct access_settings access;
   struct server_parameters parameters;
+  const bson_t *configure; // the router's shardletConfigure command, or NULL
   int port; // of the first router. The replica sets use the ports above it, and further routers the ports below it.
   int shards, members, routers;
   long with;      // the process that the cluster ends with; 0 = none
@@ -25,8 +24,6 @@ struct settings {
   bool detach, json, demo, view_forwarded;
   int lock; // held on the folder's cluster.pid for as long as the process lives
 };
-
-extern const struct option up_options[];
 
 // Checks everything, makes the folder, takes it and the ports. err says what to do.
 bool settings_read(struct arena *a, struct options *o, struct settings *s, struct error *err);

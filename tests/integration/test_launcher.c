@@ -93,7 +93,7 @@ static void failures_are_told(void **state) {
   read_status(a, shardlet(a, &code, "status --json %s", data), &r);
   assert_non_null(strstr(shardlet(a, &code, "up --help"), "--members N"));
   assert_int_equal(code, 0);
-  assert_non_null(strstr(shardlet(a, &code, "kill --help"), "shardlet kill WHAT"));
+  assert_non_null(strstr(shardlet(a, &code, "kill --help"), "shardlet kill TARGET"));
   (void)shardlet(a, &code, "pause sh1 %s", data); // what is stopped ends as well
   (void)shardlet(a, &code, "down %s", data);
   assert_int_equal(code, 0);
@@ -162,7 +162,7 @@ static void a_folder_keeps_its_shape(void **state) {
   const char *said =
       shardlet(a, &code, "up --data %s/a/b --port 0 --shards 1 --detach --with %d", folder, (int)getpid());
   if (code) fail_msg("up: %s", said);
-  assert_non_null(strstr(shardlet(a, &code, "up --data %s/a/b", folder), "a cluster runs on"));
+  assert_non_null(strstr(shardlet(a, &code, "up --data %s/a/b", folder), "is already running in"));
   (void)shardlet(a, &code, "down --data %s/a/b", folder);
   assert_non_null(strstr(shardlet(a, &code, "up --data %s/a/b --members 3", folder), "which cannot be changed"));
   assert_int_equal(code, 2);

@@ -1,0 +1,135 @@
+#include "deploy/launcher/option_tables.h"
+
+#include <limits.h>
+#include <string.h>
+
+#include "common/net/security/security.h"
+
+#define FLAG(name, help)                                                                                               \
+  { name, 0, OPTION_FLAG, NULL, NULL, help }
+#define STRING(name, argument, help)                                                                                   \
+  { name, 0, OPTION_STRING, NULL, argument, help }
+#define LIST(name, argument, help)                                                                                     \
+  { name, 0, OPTION_LIST, NULL, argument, help }
+#define NUMBER(name, argument, min, max, help)                                                                         \
+  { name, 0, OPTION_INT, NULL, argument, help, min, max }
+
+static const struct option cluster_options[] = {
+    NUMBER("shards", "N", 1, MAX_SHARDS, "Number of shards, from 1 to 99 (default: 2)."),
+    NUMBER("members", "N", 1, MAX_MEMBERS,
+           "Number of members in each replica set, from 1 to 7 (default: 1, or 3 with --chaos)."),
+    NUMBER("routers", "N", 1, MAX_ROUTERS, "Number of routers, from 1 to 16 (default: 1)."),
+    NUMBER("port", "N", 0, 65000,
+           "Port of the first router. The other daemons use neighboring ports. 0 finds free ports (default: 27017 for "
+           "up, 0 for test)."),
+    STRING("bind", "LIST", "Addresses on which the routers listen, separated by commas (default: 127.0.0.1)."),
+    STRING("data", "DIR", "Directory for data and logs (default: shardlet-data for up, a temporary one for test)."),
+    LIST("setParameter", "NAME=VALUE", "Set a server parameter on the daemons that have it. May be repeated."),
+    FLAG("liveViewForwarded", "Serve the live view through a forwarded port too, as a container needs."),
+    STRING("programs", "DIR", "Directory that contains mongos, configsvr and shardd."),
+    {0},
+};
+
+static const struct option up_options[] = {
+    FLAG("temporary", "Use a temporary data directory, and delete it when the cluster stops."),
+    FLAG("detach", "Continue in the background when the cluster is ready."),
+    NUMBER("with", "PID", 1, INT_MAX, "Stop the cluster when this process exits."),
+    FLAG("json", "Print the cluster's description and then each event as a line of JSON."),
+    FLAG("demo", NULL),    // for `shardlet demo`
+    FLAG("as-make", NULL), // makes hints name `make` commands; see deploy/local-cluster.sh
+    {0},
+};
+
+static const struct option test_options[] = {
+    LIST("env", "NAME[=VALUE]",
+         "Put the connection string into this environment variable too. In VALUE, {uri}, {host} and {port} are "
+         "replaced. May be repeated."),
+    FLAG("json", "Print the report as JSON."),
+    {0},
+};
+
+static const struct option rules_options[] = {
+    FLAG("shardAll", "Shard every new collection by {_id: \"hashed\"}, unless a --shardKey rule matches it."),
+    LIST("shardKey", "PATTERN=KEY",
+         "Shard the new collections that match PATTERN by KEY, for example 'shop.*={customerId: 1}'. May be repeated. "
+         "The first matching rule applies."),
+    FLAG("strict", "Reject every extension that MongoDB rejects, and vary the order of unsorted results."),
+    LIST("chaos", "[KINDS]",
+         "Inject faults while the application runs: migrations, failovers, lost-replies, stale-routers, pauses "
+         "(default: all of them)."),
+    NUMBER("seed", "N", 0, LONG_MAX, "Seed for --chaos and --strict (default: random with --chaos, otherwise 1)."),
+    LIST("reject", "KINDS", "Make the operations that cause these kinds of findings fail immediately."),
+    FLAG("record", "Record operations for the report. The other sharding and report options imply this, except "
+                   "--strict and --seed."),
+    {0},
+};
+
+static const struct option report_options[] = {
+    LIST("report", "FILE",
+         "Write the report to FILE as JSON (.json), JUnit XML (.xml), Markdown (.md) or HTML (.html). May be "
+         "repeated."),
+    LIST("failOn", "KINDS", "Exit with 1 if the report has a finding of these kinds, separated by commas, or \"all\"."),
+    STRING("baseline", "FILE", "Do not fail for the findings that this earlier JSON report contains."),
+    STRING("saveKeys", "FILE", "Write the suggested shard keys to a YAML file for --config."),
+    {0},
+};
+
+static const struct option selection_options[] = {
+    STRING("data", "DIR", "Select the cluster that uses this data directory."),
+    NUMBER("port", "N", 0, 65535, "Select the cluster whose first router has this port."),
+    FLAG("json", "Print the result as JSON."),
+    {0},
+};
+
+static const struct option router_options[] = {
+    STRING("uri", "URI", "Connect to this router instead, for a cluster that has no launcher."),
+    {0},
+};
+
+static const struct option fetch_options[] = {
+    FLAG("clear", "Delete the recorded operations after reporting them."),
+    {0},
+};
+
+static const struct option logs_options[] = {
+    {"follow", 'f', OPTION_FLAG, NULL, NULL, "Keep printing new lines. The short form is -f."},
+    {0},
+};
+
+static const struct option config_options[] = {
+    STRING("config", "FILE", "Read options and shard key rules from a YAML file. The command line takes precedence."),
+    {0},
+};
+
+static const struct option help_options[] = {
+    {"help", 'h', OPTION_FLAG, NULL, NULL, "Print this help and exit."},
+    {0},
+};
+
+// A group without a title continues the section before it.
+const struct option_group up_group = {"Options", up_options, true}, test_group = {"Options", test_options, true},
+                          selection_group = {"Options", selection_options, false},
+                          router_group = {NULL, router_options, false}, fetch_group = {NULL, fetch_options, false},
+                          logs_group = {NULL, logs_options, false}, config_group = {NULL, config_options, true},
+                          help_group = {NULL, help_options, false}, cluster_group = {"Cluster", cluster_options, true},
+                          rules_group = {"Sharding tests", rules_options, true},
+                          report_group = {"Report", report_options, true},
+                          security_group = {"Security", security_options, true};
+
+// --port and --data have no variable, because Kubernetes sets SHARDLET_PORT for a service that is named shardlet.
+const struct option_variable option_variables[] = {
+    {"config", "SHARDLET_CONFIG"},      {"routers", "SHARDLET_ROUTERS"},    {"setParameter", "SHARDLET_SET_PARAMETER"},
+    {"shardAll", "SHARDLET_SHARD_ALL"}, {"shardKey", "SHARDLET_SHARD_KEY"}, {"strict", "SHARDLET_STRICT"},
+    {"chaos", "SHARDLET_CHAOS"},        {"seed", "SHARDLET_SEED"},          {"reject", "SHARDLET_REJECT"},
+    {"record", "SHARDLET_RECORD"},      {"report", "SHARDLET_REPORT"},      {"failOn", "SHARDLET_FAIL_ON"},
+    {"baseline", "SHARDLET_BASELINE"},  {"saveKeys", "SHARDLET_SAVE_KEYS"}, {0},
+};
+
+const struct option *option_find(const struct option_group *const *groups, const char *name) {
+  for (; *groups; groups++) {
+    for (const struct option *x = (*groups)->options; x->name; x++) {
+      if (!strcmp(x->name, name) || (x->letter && name[0] == x->letter && !name[1])) return x;
+    }
+  }
+  return NULL;
+}

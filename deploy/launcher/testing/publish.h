@@ -1,0 +1,15 @@
+// Prints the report and writes its files.
+#ifndef SHARDLET_LAUNCHER_PUBLISH_H
+#define SHARDLET_LAUNCHER_PUBLISH_H
+
+#include "deploy/launcher/testing/test_settings.h"
+
+enum report_printing { PRINT_NOTHING, PRINT_TEXT, PRINT_JSON };
+
+// Checks before a run that the file of --saveKeys can be updated.
+bool publish_check(struct arena *a, const struct report_settings *s, struct error *err);
+// Publishes the reply of shardletReport. Returns 1 if a finding fails the run or a file cannot be written, otherwise 0.
+int publish_report(struct arena *a, const bson_t *reply, const struct report_settings *s,
+                   enum report_printing printing);
+
+#endif

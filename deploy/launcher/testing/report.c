@@ -1,0 +1,266 @@
+#include "deploy/launcher/testing/report.h"
+
+#include <math.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "common/bson/doc.h"
+#include "common/sharding/shard_key.h"
+#include "deploy/launcher/text.h"
+
+// --- values as text ---
+
+static void add_shape(struct arena *a, struct buf *out, const bson_value_t *v) {
+  bool array = v->value_type == BSON_TYPE_ARRAY;
+  if (!array && v->value_type != BSON_TYPE_DOCUMENT) {
+    const char *text = v->value_type == BSON_TYPE_UTF8 ? v->value.v_utf8.str : "";
+    bool placeholder = strchr(text, '?') || !strcmp(text, "...");
+    buf_printf(out, "%s", placeholder ? text : value_text(a, v));
+    return;
+  }
+  bson_iter_t it;
+  const char *separator = "";
+  (void)bson_iter_init_from_data(&it, v->value.v_doc.data, v->value.v_doc.data_len);
+  buf_add_byte(out, array ? '[' : '{');
+  for (; bson_iter_next(&it); separator = ", ") {
+    const char *name = bson_iter_key(&it);
+    buf_printf(out, array ? "%s" : strpbrk(name, ". ,:") ? "%s\"%s\": " : "%s%s: ", separator, name);
+    add_shape(a, out, bson_iter_value(&it));
+  }
+  buf_add_byte(out, array ? ']' : '}');
+}
+
+const char *report_shape_text(struct arena *a, const bson_value_t *v) {
+  __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
+  add_shape(a, &out, v);
+  return arena_strdup(a, buf_str(&out));
+}
+
+static const char *key_text(struct arena *a, const bson_t *key) {
+  bson_value_t v = value_doc(key);
+  return report_shape_text(a, &v);
+}
+
+const char *report_time_text(struct arena *a, int64_t ms) {
+  char text[32] = "";
+  time_t seconds = (time_t)(ms / 1000);
+  struct tm parts;
+  if (gmtime_r(&seconds, &parts)) (void)strftime(text, sizeof text, "%Y-%m-%dT%H:%M:%S", &parts);
+  return arena_printf(a, "%s.%03dZ", text, (int)(ms % 1000));
+}
+
+// Shows 0% only for none and 100% only for all.
+static int percent(double share) {
+  int rounded = (int)lround(share * 100);
+  return rounded == 0 && share > 0 ? 1 : rounded == 100 && share < 1 ? 99 : rounded;
+}
+
+// --- arrays ---
+
+// Returns the documents of an array field as a list that ends with NULL.
+static const bson_t **documents_of(struct arena *a, const bson_t *doc, const char *name, size_t *n) {
+  bson_t array, one;
+  bson_iter_t it;
+  bool present = doc_doc(doc, name, &array) && bson_iter_init(&it, &array);
+  const bson_t **list = arena_zalloc(a, ((present ? bson_count_keys(&array) : 0) + 1) * sizeof(bson_t *));
+  for (*n = 0; present && bson_iter_next(&it);) {
+    iter_doc(&one, &it);
+    list[(*n)++] = arena_bson_view(a, bson_get_data(&one), one.len);
+  }
+  return list;
+}
+
+struct sentences {
+  const char **all;
+  size_t n, cap;
+};
+
+static void add_sentence(struct arena *a, struct sentences *s, const char *text) {
+  s->all = arena_grow(a, s->all, s->n, &s->cap, sizeof *s->all);
+  s->all[s->n++] = text;
+}
+
+static void add_strings(struct arena *a, struct sentences *s, const bson_t *doc, const char *name) {
+  bson_iter_t field, it;
+  if (!doc_get(doc, name, &field) || !BSON_ITER_HOLDS_ARRAY(&field) || !bson_iter_recurse(&field, &it)) return;
+  while (bson_iter_next(&it))
+    if (BSON_ITER_HOLDS_UTF8(&it)) add_sentence(a, s, bson_iter_utf8(&it, NULL));
+}
+
+static const char **finished(struct arena *a, struct sentences *s) {
+  add_sentence(a, s, NULL);
+  return s->all;
+}
+
+static const char *joined_strings(struct arena *a, const bson_t *doc, const char *name) {
+  struct sentences list = {0};
+  const char *text = "";
+  add_strings(a, &list, doc, name);
+  for (size_t i = 0; i < list.n; i++) text = arena_printf(a, "%s%s%s", text, i ? ", " : "", list.all[i]);
+  return text;
+}
+
+// --- collections ---
+
+static void read_suggestions(struct arena *a, const bson_t *doc, double current_share, struct collection_summary *c,
+                             struct sentences *advice) {
+  size_t n;
+  bson_t key;
+  const bson_t **suggestions = documents_of(a, doc, "suggestions", &n);
+  if (!n || !doc_doc(suggestions[0], "key", &key)) return;
+  double share = doc_double(suggestions[0], "targetedShare", 0);
+  if (c->best_key && (share <= current_share || shard_key_equal_patterns(c->best_key, &key))) return;
+  add_sentence(a, advice,
+               arena_printf(a, "%s key: %s would target %d%%.", c->best_key ? "Better" : "Possible", key_text(a, &key),
+                            percent(share)));
+  add_strings(a, advice, suggestions[0], "notes");
+  c->best_key = doc_copy(a, &key);
+  c->has_better_key = true;
+}
+
+static void read_collection(struct arena *a, const bson_t *doc, struct collection_summary *c) {
+  bson_t key, counts = BSON_INITIALIZER;
+  struct sentences advice = {0};
+  (void)doc_doc(doc, "operations", &counts);
+  int64_t one_key = doc_i64(&counts, "oneKey", 0);
+  *c = (struct collection_summary){.ns = doc_str(doc, "ns", ""), .sharding = "not sharded", .targeting = ""};
+  c->operations = one_key + doc_i64(&counts, "severalKeys", 0) + doc_i64(&counts, "noKey", 0);
+  double share = c->operations ? (double)one_key / (double)c->operations : 1;
+  if (doc_doc(doc, "key", &key)) {
+    c->best_key = doc_copy(a, &key);
+    c->sharding = arena_printf(a, "sharded by %s", key_text(a, &key));
+    if (c->operations)
+      c->targeting =
+          arena_printf(a, "%d%% of %s target one shard", percent(share), text_count(a, c->operations, "operation"));
+  } else if (doc_str(doc, "reason", NULL)) {
+    c->sharding = arena_printf(a, "not sharded: %s", doc_str(doc, "reason", ""));
+  }
+  read_suggestions(a, doc, share, c, &advice);
+  add_strings(a, &advice, doc, "notes");
+  c->advice = finished(a, &advice);
+}
+
+static int busiest_first(const void *left, const void *right) {
+  const struct collection_summary *x = left, *y = right;
+  return x->operations != y->operations ? (x->operations > y->operations ? -1 : 1) : strcmp(x->ns, y->ns);
+}
+
+static void read_collections(struct report *r) {
+  const bson_t **all = documents_of(r->arena, r->source, "collections", &r->n_collections);
+  r->collections = arena_zalloc(r->arena, r->n_collections * sizeof *r->collections);
+  for (size_t i = 0; i < r->n_collections; i++) read_collection(r->arena, all[i], &r->collections[i]);
+  qsort(r->collections, r->n_collections, sizeof *r->collections, busiest_first);
+}
+
+// --- findings ---
+
+static void read_finding(const struct report *r, const bson_t *doc, struct finding *f) {
+  struct arena *a = r->arena;
+  bson_value_t shape;
+  *f = (struct finding){.source = doc,
+                        .kind = doc_str(doc, "kind", ""),
+                        .ns = doc_str(doc, "ns", ""),
+                        .explanation = doc_str(doc, "explanation", ""),
+                        .remedy = doc_str(doc, "remedy", ""),
+                        .operation = doc_str(doc, "method", doc_str(doc, "command", "")),
+                        .app_names = joined_strings(a, doc, "appNames"),
+                        .labels = joined_strings(a, doc, "labels"),
+                        .count = doc_i64(doc, "count", 1)};
+  if (doc_value(doc, "shape", &shape) && shape.value_type != BSON_TYPE_NULL)
+    f->operation = arena_printf(a, "%s%s%s", f->operation, *f->operation ? " " : "", report_shape_text(a, &shape));
+  if (doc_value(doc, "sort", &shape))
+    f->operation = arena_printf(a, "%s sorted by %s", f->operation, report_shape_text(a, &shape));
+  f->known = report_settings_knows(a, r->settings, doc_str(doc, "id", ""));
+  f->fails = !f->known && report_settings_fails_on(r->settings, f->kind);
+}
+
+static int most_important_first(const void *left, const void *right) {
+  const struct finding *x = left, *y = right;
+  int order = (int)finding_kind_rank(x->kind) - (int)finding_kind_rank(y->kind);
+  if (!order) order = strcmp(x->kind, y->kind);
+  if (!order) order = x->known - y->known;
+  if (!order) order = (x->count < y->count) - (x->count > y->count);
+  if (!order) order = strcmp(x->ns, y->ns);
+  return order ? order : strcmp(x->operation, y->operation);
+}
+
+static const char *verdict(const struct report *r) {
+  struct arena *a = r->arena;
+  if (!r->n_findings) return "No findings.";
+  const char *text = arena_printf(a, "%s.", text_count(a, (int64_t)r->n_findings, "finding"));
+  if (r->settings->baseline)
+    text = arena_printf(a, "%s The baseline has %s of them.", text, text_count(a, (int64_t)r->n_known, NULL));
+  if (r->n_failing)
+    return arena_printf(a, "%s Failed: --failOn matches %s.", text,
+                        text_count(a, (int64_t)r->n_failing, r->settings->baseline ? "new finding" : "finding"));
+  return r->settings->fail_on[0] ? arena_printf(a, "%s None of them fails the run.", text) : text;
+}
+
+static void read_findings(struct report *r) {
+  const bson_t **all = documents_of(r->arena, r->source, "findings", &r->n_findings);
+  r->findings = arena_zalloc(r->arena, r->n_findings * sizeof *r->findings);
+  for (size_t i = 0; i < r->n_findings; i++) {
+    read_finding(r, all[i], &r->findings[i]);
+    r->n_known += r->findings[i].known;
+    r->n_failing += r->findings[i].fails;
+  }
+  qsort(r->findings, r->n_findings, sizeof *r->findings, most_important_first);
+  r->verdict = verdict(r);
+}
+
+// --- chaos ---
+
+static const char *fault_counts(struct arena *a, const bson_t *chaos) {
+  static const char *const kinds[][3] = {{"migrations", "migration", "migrations"},
+                                         {"failovers", "failover", "failovers"},
+                                         {"lostReplies", "lost reply", "lost replies"},
+                                         {"staleRouters", "stale routing table", "stale routing tables"},
+                                         {"pauses", "pause", "pauses"}};
+  bson_t counts = BSON_INITIALIZER;
+  const char *text = "";
+  (void)doc_doc(chaos, "counts", &counts);
+  for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
+    int64_t n = doc_i64(&counts, kinds[i][0], 0);
+    if (n)
+      text = arena_printf(a, "%s%s%s %s", text, *text ? ", " : "", text_count(a, n, NULL), kinds[i][n == 1 ? 1 : 2]);
+  }
+  return *text ? text : "no faults were injected";
+}
+
+static const char *event_text(struct arena *a, const bson_t *event) {
+  bson_value_t at;
+  bool is_date = doc_value(event, "at", &at) && at.value_type == BSON_TYPE_DATE_TIME;
+  const char *moment = doc_str(event, "moment", "");
+  return arena_printf(a, "%s %s of %s%s%s", is_date ? report_time_text(a, at.value.v_datetime) : "",
+                      doc_str(event, "action", ""), doc_str(event, "target", ""), *moment ? ", " : "", moment);
+}
+
+static void read_chaos(struct report *r, struct sentences *notes) {
+  struct arena *a = r->arena;
+  struct sentences lines = {0};
+  bson_t chaos;
+  size_t n;
+  if (doc_doc(r->source, "chaos", &chaos)) {
+    int64_t errors = doc_i64(&chaos, "errors", 0);
+    r->chaos =
+        arena_printf(a, "Chaos (seed %lld): %s. %s reached the application.", (long long)doc_i64(&chaos, "seed", 0),
+                     fault_counts(a, &chaos), errors ? text_count(a, errors, "error") : "No error");
+    const bson_t **events = documents_of(a, &chaos, "events", &n);
+    for (size_t i = 0; i < n; i++) add_sentence(a, &lines, event_text(a, events[i]));
+    add_strings(a, notes, &chaos, "notes");
+  }
+  r->events = finished(a, &lines);
+}
+
+void report_read(struct arena *a, const bson_t *reply, const struct report_settings *settings, struct report *r) {
+  struct sentences notes = {0};
+  *r = (struct report){.arena = a, .source = reply, .settings = settings};
+  read_collections(r);
+  read_findings(r);
+  add_strings(a, &notes, reply, "notes");
+  read_chaos(r, &notes);
+  r->notes = finished(a, &notes);
+  r->headline = arena_printf(a, "%s on %s", text_count(a, doc_i64(reply, "operations", 0), "operation"),
+                             text_count(a, (int64_t)r->n_collections, "collection"));
+}

@@ -1,0 +1,36 @@
+// Validates the sharding and report options, before any daemon starts. All errors are BadValue and name the place.
+#ifndef SHARDLET_LAUNCHER_TEST_SETTINGS_H
+#define SHARDLET_LAUNCHER_TEST_SETTINGS_H
+
+#include "common/base/map.h"
+#include "deploy/launcher/command_line.h"
+
+enum report_format { FORMAT_JSON, FORMAT_JUNIT, FORMAT_MARKDOWN, FORMAT_HTML };
+
+// Paths are absolute, because the launcher changes its working directory.
+struct output_file {
+  const char *path, *shown;
+  enum report_format format;
+};
+
+struct report_settings {
+  bool wanted; // whether any report option was given
+  struct output_file *files;
+  size_t n_files;
+  struct output_file keys;    // for --saveKeys; path is NULL without that option
+  const char *const *fail_on; // kinds of findings; ends with NULL
+  struct map *baseline;       // the ids of the known findings; NULL without --baseline
+};
+
+bool report_settings_read(const struct command_line *line, struct report_settings *s, struct error *err);
+bool report_settings_fails_on(const struct report_settings *s, const char *kind);
+bool report_settings_knows(struct arena *a, const struct report_settings *s, const char *id);
+
+// Returns the position of a kind of finding in the report. Kinds that cause errors or wrong results come first.
+size_t finding_kind_rank(const char *kind);
+
+// Builds the router's shardletConfigure command. Sets *command to NULL if no option asks for one. Sets the default
+// seed in `line`.
+bool configure_command_read(struct command_line *line, const bson_t **command, struct error *err);
+
+#endif
