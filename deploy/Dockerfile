@@ -3,6 +3,7 @@
 #   docker build -t shardlet -f deploy/Dockerfile .
 #   docker run --rm -p 27017:27017 shardlet            mongodb://127.0.0.1:27017/;  -e SHARDS=3 -e MEMBERS=3: a larger one
 #     -e MONGO_INITDB_ROOT_USERNAME=NAME -e MONGO_INITDB_ROOT_PASSWORD=SECRET: with access control, and this user
+#     -e SHARDLET_SHARD_ALL=true -e SHARDLET_CHAOS=true: options of `shardlet up`; docs/reference/cli.md lists the variables
 #   docker run --rm shardlet mongos --help             compose.yaml has a command for each daemon
 #
 # The build stage makes the Debian package, which brings the libraries that it needs from the same Debian.
@@ -26,5 +27,5 @@ EXPOSE 27017 27018 27019
 # Of the whole cluster; a container with one daemon says for itself how it is.
 HEALTHCHECK --interval=5s --timeout=10s --start-period=60s \
   CMD ["sh", "-c", "[ \"$(cat /proc/1/comm)\" != shardlet ] || shardlet status --data /data"]
-CMD ["sh", "-c", "exec shardlet up --bind 0.0.0.0 --liveViewForwarded --data /data --shards ${SHARDS:-2} --members ${MEMBERS:-1} \
+CMD ["sh", "-c", "exec shardlet up --bind 0.0.0.0 --liveViewForwarded --data /data ${SHARDS:+--shards $SHARDS} ${MEMBERS:+--members $MEMBERS} \
   $(env | grep -qE '^MONGO_INITDB_ROOT_[A-Z_]+=.' && echo --auth)"]

@@ -64,7 +64,7 @@ static bool is_other(void *ctx, const struct operation *op) {
 static void publish_final_report(struct operation *op, struct launcher *l) {
   struct error err = {0};
   const bson_t *report;
-  enum report_printing printing = l->fleet.settings.json ? PRINT_NOTHING : PRINT_TEXT;
+  enum report_printing printing = l->fleet.settings.json ? PRINT_FAILURE : PRINT_TEXT;
   if (router_final_report(op, &l->fleet, &report, &err)) {
     l->failed |= publish_report(op->arena, report, l->report, printing) != 0;
     return;

@@ -1,5 +1,5 @@
-// Starts `shardlet up` as a child and asks it through its control socket. The program ends with this process, and all its daemons
-// with it, however either of them ends.
+// Starts `shardlet up` as a child process and controls it through its control socket. The launcher watches this process, so the
+// cluster stops when this process exits, even if it is killed.
 'use strict';
 const { spawn } = require('node:child_process');
 const { EventEmitter, once } = require('node:events');
@@ -9,37 +9,112 @@ const path = require('node:path');
 const { createInterface } = require('node:readline');
 
 /** @typedef {import('./index.d.ts').Options} Options */
+/** @typedef {import('./index.d.ts').ReportOptions} ReportOptions */
+/** @typedef {import('./index.d.ts').Report} Report */
 /** @typedef {import('./index.d.ts').Outcome} Outcome */
 /** @typedef {import('./index.d.ts').Member} Member */
+/** @typedef {import('node:child_process').ChildProcessByStdio<null, net.Socket, net.Socket>} Child */
 /** @typedef {{ uri: string, port: number, data: string }} Description */
 
-/** The program: that of this package, or the one that SHARDLET names. */
+const reportOptionNames = ['config', 'report', 'failOn', 'baseline', 'saveKeys'];
+const startOptionNames = ['shards', 'members', 'routers', 'port', 'bind', 'data', 'setParameter', 'shardAll', 'shardKeys', 'shardKey',
+  'strict', 'chaos', 'seed', 'reject', 'record', ...reportOptionNames];
+
+/** Returns the program that SHARDLET names, or else the program in this package. */
 function program() {
   const own = path.join(__dirname, 'dist/bin/shardlet');
   return process.env.SHARDLET ?? (fs.existsSync(own) ? own : 'shardlet');
 }
 
-/** @param {Options} options */
-function commandLine({ shards = 2, members = 1, routers = 1, port = 0, bind, data, setParameter = {} }) {
-  const words = ['up', '--json', '--with', process.pid, '--shards', shards, '--members', members, '--port', port];
-  words.push(...(data === undefined ? ['--temporary'] : ['--data', data]));
-  words.push('--routers', routers);
-  for (const [name, value] of Object.entries(setParameter)) words.push('--setParameter', `${name}=${value}`);
-  if (bind !== undefined) words.push('--bind', bind);
-  return words.map(String);
+/**
+ * Throws if an unknown option is a misspelling of a known one. Other unknown options cause a warning.
+ * @param {string} name
+ * @param {string[]} known
+ */
+function reportUnknownOption(name, known) {
+  const simplified = (/** @type {string} */ text) => text.toLowerCase().replace(/[-_]|s$/g, '');
+  const meant = known.find(other => simplified(other) === simplified(name));
+  if (meant) throw new TypeError(`shardlet: unknown option '${name}'. Did you mean '${meant}'?`);
+  process.emitWarning(`shardlet: the unknown option '${name}' is ignored.`);
+}
+
+/**
+ * Converts options to command-line arguments. The program validates the values. An array repeats its option, and an object gives
+ * one NAME=VALUE argument for each property.
+ * @param {object} options
+ * @param {string[]} known
+ */
+function toArguments(options, known) {
+  const words = [];
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined || value === null) continue;
+    if (!known.includes(name)) {
+      reportUnknownOption(name, known);
+      continue;
+    }
+    const isRule = name.startsWith('shardKey');
+    for (const item of [value].flat()) {
+      const texts = typeof item === 'object' && (isRule || name === 'setParameter')
+        ? Object.entries(item).map(([key, one]) => `${key}=${isRule && typeof one !== 'string' ? JSON.stringify(one) : one}`)
+        : [item];
+      words.push(...texts.map(text => `--${isRule ? 'shardKey' : name}=${text}`));
+    }
+  }
+  return words;
+}
+
+/**
+ * Starts the program and collects its standard error.
+ * @param {string[]} words
+ */
+function launch(words) {
+  const child = /** @type {Child} */ (spawn(program(), words, { stdio: ['ignore', 'pipe', 'pipe'] }));
+  let errors = '';
+  child.stderr.setEncoding('utf8').on('data', text => { errors += text; });
+  return {
+    child,
+    /** Returns the text that has arrived since the last call. */
+    takeErrors() {
+      const text = errors.trim();
+      errors = '';
+      return text;
+    },
+  };
+}
+
+/**
+ * Sends one request to the control socket in a data directory, and returns the reply.
+ * @param {string} data
+ * @param {object} request
+ * @returns {Promise<any>}
+ */
+async function ask(data, request) {
+  const socket = net.connect(path.join(data, 'control.sock'));
+  socket.write(`${JSON.stringify(request)}\n`);
+  let answer = '';
+  try {
+    for await (const text of socket.setEncoding('utf8')) {
+      answer += text;
+      if (answer.includes('\n')) break;
+    }
+  } finally {
+    socket.destroy();
+  }
+  const { ok, ...rest } = JSON.parse(answer || '{"text": "The cluster has stopped."}');
+  if (!ok) throw new Error(rest.text);
+  return rest;
 }
 
 class Cluster extends EventEmitter {
-  /** @type {import('node:child_process').ChildProcess} */
-  #process;
+  /** @type {ReturnType<typeof launch> | undefined} undefined if another process owns the cluster */
+  #launcher;
 
-  /**
-   * @param {import('node:child_process').ChildProcess} child
-   * @param {Description} about
-   */
-  constructor(child, { uri, port, data }) {
+  /** @type {ReportOptions} */
+  #reportDefaults = {};
+
+  /** @param {Description} about */
+  constructor({ uri, port, data }) {
     super();
-    this.#process = child;
     this.uri = uri;
     this.port = port;
     this.data = data;
@@ -47,73 +122,103 @@ class Cluster extends EventEmitter {
 
   /** @param {Options} [options] */
   static async start(options = {}) {
-    const child = spawn(program(), commandLine(options), { stdio: ['ignore', 'pipe', 'pipe'] });
-    const lines = createInterface({ input: child.stdout });
-    let complaint = '';
-    child.stderr.on('data', text => { complaint += text; });
+    const words = toArguments({ ...options, port: options.port ?? 0 }, startOptionNames);
+    const launcher = launch(['up', '--json', '--detach=false', `--with=${process.pid}`, `--temporary=${options.data == null}`, ...words]);
+    const { child } = launcher, lines = createInterface({ input: child.stdout });
     const first = await Promise.race([
       once(lines, 'line').then(([line]) => line),
-      once(child, 'close').then(() => undefined), // rejects when there is no such program
+      once(child, 'close').then(() => undefined), // rejects if the program does not exist
     ]);
-    if (first === undefined) throw new Error(complaint.trim() || 'the cluster did not start');
-    const cluster = new Cluster(child, JSON.parse(first));
+    const errors = launcher.takeErrors();
+    if (first === undefined) throw new Error(errors || 'The cluster did not start.');
+    if (errors) process.emitWarning(`shardlet: ${errors.replace(/^Warning: /, '')}`);
+    const cluster = new Cluster(JSON.parse(first));
+    cluster.#launcher = launcher;
+    cluster.#reportDefaults = { failOn: options.failOn, baseline: options.baseline };
     lines.on('line', line => cluster.emit('event', JSON.parse(line)));
-    // A test that forgets to stop it does not hang: the cluster ends with this process.
-    child.unref();
-    for (const stream of [child.stdout, child.stderr]) /** @type {net.Socket} */ (stream).unref();
+    // A test that forgets to call stop() must not hang.
+    for (const handle of [child, child.stdout, child.stderr]) handle.unref();
     return cluster;
   }
 
+  static async current() {
+    const data = process.env.SHARDLET_CLUSTER;
+    if (!data) return undefined;
+    const about = await ask(data, { do: 'status' });
+    return new Cluster({ ...about, uri: process.env.MONGODB_URI ?? about.uri });
+  }
+
   /**
-   * One line to the control socket, and the line that it answers.
    * @param {object} request
    * @returns {Promise<any>}
    */
-  async #ask(request) {
-    const socket = net.connect(path.join(this.data, 'control.sock'));
-    socket.write(`${JSON.stringify(request)}\n`);
-    let answer = '';
-    try {
-      for await (const text of socket.setEncoding('utf8')) {
-        answer += text;
-        if (answer.includes('\n')) break;
-      }
-    } finally {
-      socket.destroy();
-    }
-    const { ok, ...rest } = JSON.parse(answer || '{"text": "the cluster has ended"}');
-    if (!ok) throw new Error(rest.text);
-    return rest;
-  }
+  #ask(request) { return ask(this.data, request); }
 
   /** @returns {Promise<Member[]>} */
   async status() {
     return (await this.#ask({ do: 'status' })).members;
   }
 
-  /** @param {string} what @returns {Promise<Outcome>} */
-  kill(what) { return this.#ask({ do: 'kill', what, wait: true }); }
+  /** @param {string} target @returns {Promise<Outcome>} */
+  kill(target) { return this.#ask({ do: 'kill', what: target, wait: true }); }
 
-  /** @param {string} [what] @returns {Promise<Outcome>} */
-  revive(what) { return this.#ask({ do: 'revive', what, wait: true }); }
+  /** @param {string} [target] @returns {Promise<Outcome>} */
+  revive(target) { return this.#ask({ do: 'revive', what: target, wait: true }); }
 
-  /** @param {string} what @returns {Promise<Outcome>} */
-  pause(what) { return this.#ask({ do: 'pause', what, wait: true }); }
+  /** @param {string} target @returns {Promise<Outcome>} */
+  pause(target) { return this.#ask({ do: 'pause', what: target, wait: true }); }
 
-  /** @param {string} [what] @returns {Promise<Outcome>} */
-  continue(what) { return this.#ask({ do: 'continue', what, wait: true }); }
+  /** @param {string} [target] @returns {Promise<Outcome>} */
+  continue(target) { return this.#ask({ do: 'continue', what: target, wait: true }); }
 
-  /** @param {string} what @returns {Promise<Outcome>} */
-  cut(what) { return this.#ask({ do: 'cut', what, wait: true }); }
+  /** @param {string} target @returns {Promise<Outcome>} */
+  cut(target) { return this.#ask({ do: 'cut', what: target, wait: true }); }
 
-  /** @param {string} [what] @returns {Promise<Outcome>} */
-  join(what) { return this.#ask({ do: 'join', what, wait: true }); }
+  /** @param {string} [target] @returns {Promise<Outcome>} */
+  join(target) { return this.#ask({ do: 'join', what: target, wait: true }); }
+
+  /** @param {string} [name] */
+  async label(name) {
+    // A test's title may be long, or may contain characters that the control socket cannot carry.
+    const text = Buffer.from(String(name ?? '').slice(0, 1000).replaceAll('\0', '\ufffd')).toString();
+    await this.#ask({ do: 'label', name: text });
+  }
+
+  async reset() { await this.#ask({ do: 'reset' }); }
+
+  async expire() { await this.#ask({ do: 'expire' }); }
+
+  /**
+   * Runs `shardlet report` and returns its output. Findings that match failOn are not an error here.
+   * @param {ReportOptions} options
+   * @param {string[]} format
+   */
+  async #runReport(options, format) {
+    const words = toArguments({ ...this.#reportDefaults, ...options }, [...reportOptionNames, 'clear']);
+    const { child, takeErrors } = launch(['report', `--data=${this.data}`, ...format, ...words]);
+    let output = '';
+    child.stdout.setEncoding('utf8').on('data', text => { output += text; });
+    const [code] = await once(child, 'close');
+    const errors = takeErrors();
+    if (code !== 0 && (errors || !output)) throw new Error(errors || 'shardlet report failed.');
+    return output;
+  }
+
+  /** @param {ReportOptions} [options] @returns {Promise<Report>} */
+  async report(options = {}) { return JSON.parse(await this.#runReport(options, ['--json'])); }
+
+  /** @param {ReportOptions} [options] */
+  reportText(options = {}) { return this.#runReport(options, []); }
 
   async stop() {
-    if (this.#process.exitCode !== null || this.#process.signalCode !== null) return;
-    this.#process.ref();
-    this.#process.kill('SIGTERM');
-    await once(this.#process, 'exit');
+    if (!this.#launcher) return;
+    const { child, takeErrors } = this.#launcher;
+    if (child.exitCode !== null || child.signalCode !== null) return;
+    for (const handle of [child, child.stdout, child.stderr]) handle.ref();
+    child.kill('SIGTERM');
+    const [code] = await once(child, 'close');
+    const errors = takeErrors();
+    if (code === 1 && errors) throw new Error(errors);
   }
 
   async [Symbol.asyncDispose]() {

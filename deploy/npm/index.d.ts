@@ -1,79 +1,197 @@
 import { EventEmitter } from 'node:events';
 
-export interface Options {
-  /** How many shards: sh1, sh2 ... (2) */
+/** A shard key pattern, such as `{ customerId: 1 }` or `{ _id: 'hashed' }`. */
+export type ShardKey = Record<string, 1 | 'hashed'>;
+
+export type FaultKind = 'migrations' | 'failovers' | 'lost-replies' | 'stale-routers' | 'pauses';
+
+/** The kinds of findings for which the router can fail an operation. */
+export type RejectableKind = 'broadcast-read' | 'broadcast-write' | 'cross-shard-transaction' | 'shard-key-update' | 'unstable-paging';
+
+export type FindingKind = RejectableKind | 'unique-index-conflict' | 'not-shardable' | 'rejected' | 'duplicate-id' | 'monotonic-key'
+  | 'low-cardinality-key' | 'not-retried';
+
+export interface ReportFileOptions {
+  /** A YAML file with options and shard key rules. The options in this object take precedence. */
+  config?: string;
+  /** Files for the report. The extension selects the format: .json, .xml (JUnit), .md or .html. */
+  report?: string | string[];
+  /** The kinds of findings that count as a failure. */
+  failOn?: FindingKind | FindingKind[] | 'all';
+  /** An earlier JSON report. Its findings do not count as a failure. */
+  baseline?: string;
+  /** A YAML file to which the suggested shard keys are written. */
+  saveKeys?: string;
+}
+
+export interface ReportOptions extends ReportFileOptions {
+  /** Deletes the recorded operations after reporting them. */
+  clear?: boolean;
+}
+
+/** The options of `Cluster.start()`. The report's files are written when the cluster stops. */
+export interface Options extends ReportFileOptions {
+  /** The number of shards, which are named sh1, sh2 and so on. The default is 2. */
   shards?: number;
-  /** Of the config server's replica set and of each shard's, 1 to 7 (1) */
+  /** The number of members in each replica set, from 1 to 7. The default is 1, or 3 with `chaos`. */
   members?: number;
-  /** The number of routers, 1 to 16. The default is 1. */
+  /** The number of routers, from 1 to 16. The default is 1. */
   routers?: number;
-  /** Server parameters. Each parameter is passed to the daemons that have it. */
-  setParameter?: Record<string, number | boolean>;
-  /** Of the router; the daemons take the ports after it. 0 finds free ones (0) */
+  /** The port of the first router. The other daemons use neighboring ports. The default, 0, finds free ports. */
   port?: number;
-  /** Where the router listens (127.0.0.1) */
+  /** The addresses on which the routers listen, separated by commas. The default is 127.0.0.1. */
   bind?: string;
-  /** A folder that keeps the data. Without it the data goes with the cluster */
+  /** A directory that keeps the data. By default, the data is deleted when the cluster stops. */
   data?: string;
+  /** Server parameters. Each parameter is passed to the daemons that have it. */
+  setParameter?: Record<string, number | boolean> | string | string[];
+  /** Shards every new collection by `{ _id: 'hashed' }`, unless a rule in `shardKeys` matches it. */
+  shardAll?: boolean;
+  /** Shard keys by namespace pattern, such as `{ 'shop.*': { customerId: 1 } }`. The first matching pattern applies. */
+  shardKeys?: Record<string, ShardKey>;
+  /** The same as `shardKeys`, also in the form of the command line: `'shop.*={customerId: 1}'`. */
+  shardKey?: string | string[] | Record<string, ShardKey>;
+  /** Rejects every extension that MongoDB rejects, and varies the order of unsorted results. */
+  strict?: boolean;
+  /** Injects faults while the application runs. `true` selects all kinds. */
+  chaos?: boolean | FaultKind | FaultKind[];
+  /** The seed for `chaos` and `strict`. The default is random with `chaos`, and otherwise 1. */
+  seed?: number;
+  /** Makes the operations that cause these kinds of findings fail immediately. */
+  reject?: RejectableKind | RejectableKind[] | 'all';
+  /** Records operations for the report. The options for rules, chaos, rejection and reports imply this. */
+  record?: boolean;
 }
 
 export interface Member {
-  /** "sh1-1"; "sh1" in a set of one; "mongos" */
+  /** For example "sh1-1", "sh1" in a replica set of one member, "mongos", or "mongos-1" if there are several routers. */
   name: string;
+  /** The name of the replica set, or "mongos" for a router. */
   set: string;
+  /** The address, as "host:port". */
   host: string;
-  /** 0: it does not run */
+  /** The process id, or 0 if the daemon is not running. */
   pid: number;
   state: 'primary' | 'secondary' | 'router' | 'starting' | 'paused' | 'cut off' | 'killed' | 'ended' | 'not started';
 }
 
 export interface Outcome {
-  /** In words: "sh1-1 was killed; sh1-2 leads after 1.8 s" */
+  /** A description for people. Its wording may change. */
   text: string;
-  /** The daemons it was done to */
+  /** The daemons that were affected. */
   names: string[];
-  /** Who leads the replica set afterwards; missing: nobody */
+  /** The primary of the replica set afterwards. It is missing if the set has no primary. */
   leads?: string;
-  /** How long that took, in milliseconds */
+  /** The time until that result was known, in milliseconds. */
   afterMs?: number;
 }
 
 export interface ClusterEvent {
-  /** Milliseconds since 1970 */
+  /** The time, in milliseconds since 1970. */
   at: number;
+  /** "ended" means that a daemon exited, and "leads" means that a member became primary. */
   event: 'killed' | 'ended' | 'paused' | 'continued' | 'cut' | 'joined' | 'revived' | 'leads' | 'no primary';
+  /** The name of the daemon. */
   name: string;
   set: string;
+  /** A description for people. Its wording may change. */
   text: string;
 }
 
+export interface CollectionReport {
+  ns: string;
+  /** The shard key, or null if the collection is not sharded. */
+  key: ShardKey | null;
+  /** The numbers of operations whose filter has one value of the key, several values or a range, or no condition on the key. */
+  operations: { oneKey: number; severalKeys: number; noKey: number };
+  /** Possible shard keys, the best first. `targetedShare` is the share of operations that would target one shard, from 0 to 1. */
+  suggestions: { key: ShardKey; targetedShare: number }[];
+}
+
+export interface Finding {
+  /** Identifies the finding across runs. */
+  id: string;
+  kind: FindingKind;
+  ns: string;
+  /** The name of the command, such as "update". */
+  command: string;
+  /** The name of the driver's method, such as "updateOne". */
+  method: string;
+  /** The filter, with placeholders instead of values. */
+  shape: Record<string, unknown>;
+  count: number;
+  explanation: string;
+  remedy: string;
+  appNames: string[];
+  /** The labels and command comments that were set when the finding occurred. */
+  labels: string[];
+  /** Whether the baseline contains this finding. */
+  inBaseline: boolean;
+  /** Whether `failOn` names its kind and the baseline does not contain it. */
+  fails: boolean;
+}
+
+export interface Report {
+  /** The number of recorded operations. */
+  operations: number;
+  collections: CollectionReport[];
+  findings: Finding[];
+  /** Remarks, for example that there is too little data to judge a key. */
+  notes: string[];
+  /** The injected faults, if chaos was on. `at` is an ISO 8601 time. */
+  chaos?: { seed: number; errors: number; events: { at: string; action: string; target: string }[] };
+}
+
 /**
- * A sharded cluster of real daemons on this machine. It ends with this process at the latest. Several may run side by side, as
- * parallel test workers need it.
+ * A sharded cluster whose daemons run on this machine. Several clusters can run at the same time.
  *
- * `what`: "sh1-primary", "sh1-secondary", a daemon ("sh1-2", "mongos") or a whole set ("sh1", "cfg"). Each call answers when it is
- * known who leads the replica set afterwards.
+ * A `target` is a daemon ("sh1-2", "mongos"), a replica set ("sh1", "cfg") or a role ("sh1-primary", "sh1-secondary"). A method that
+ * takes a target resolves when it is known which member is primary afterwards.
  */
 export class Cluster extends EventEmitter {
-  on(event: 'event', listener: (event: ClusterEvent) => void): this;
+  /** Starts a cluster. It stops when this process exits, if `stop()` was not called before. */
   static start(options?: Options): Promise<Cluster>;
-  /** For a driver: "mongodb://127.0.0.1:27017/" */
+  /**
+   * Returns the cluster of the `shardlet test` command that runs this process, or undefined if there is none. That cluster emits no
+   * events, and its `stop()` does nothing.
+   */
+  static current(): Promise<Cluster | undefined>;
+
+  on(event: 'event', listener: (event: ClusterEvent) => void): this;
+  /** The connection string, such as "mongodb://127.0.0.1:27017/". */
   readonly uri: string;
+  /** The port of the first router. */
   readonly port: number;
-  /** The folder with data and logs */
+  /** The directory that contains the data and the logs. */
   readonly data: string;
+  /** Returns the state of each daemon. */
   status(): Promise<Member[]>;
-  /** Ends it at once, as a crash does */
-  kill(what: string): Promise<Outcome>;
-  /** Starts again what has ended: all of it, or `what` */
-  revive(what?: string): Promise<Outcome>;
-  /** Stops it in silence: it keeps its connections and answers nothing */
-  pause(what: string): Promise<Outcome>;
-  continue(what?: string): Promise<Outcome>;
-  /** Takes it off the network */
-  cut(what: string): Promise<Outcome>;
-  join(what?: string): Promise<Outcome>;
-  /** Ends every process */
+
+  /** Kills a daemon with SIGKILL, as in a crash. */
+  kill(target: string): Promise<Outcome>;
+  /** Restarts the target, or all daemons that have exited. */
+  revive(target?: string): Promise<Outcome>;
+  /** Freezes a daemon. Its connections stay open, but it does not respond. */
+  pause(target: string): Promise<Outcome>;
+  /** Resumes the target, or all paused daemons. */
+  continue(target?: string): Promise<Outcome>;
+  /** Disconnects a daemon from the network. */
+  cut(target: string): Promise<Outcome>;
+  /** Reconnects the target, or all disconnected daemons. */
+  join(target?: string): Promise<Outcome>;
+
+  /** Attaches a name to the findings of all clients from now on. Without a name, removes the label. */
+  label(name?: string): Promise<void>;
+  /** Deletes all documents. Keeps collections, indexes, shard keys and users. */
+  reset(): Promise<void>;
+  /** Runs one pass of the TTL monitor on all shards, and resolves when it has finished. */
+  expire(): Promise<void>;
+  /** Returns the sharding report, and writes the files that the options name. `failOn` sets the property `fails` of findings. */
+  report(options?: ReportOptions): Promise<Report>;
+  /** Returns the report as the command line prints it. */
+  reportText(options?: ReportOptions): Promise<string>;
+
+  /** Stops all daemons. Rejects if a finding matches `failOn`, or if a file of the report cannot be written. */
   stop(): Promise<void>;
   [Symbol.asyncDispose](): Promise<void>;
 }

@@ -74,9 +74,10 @@ int publish_report(struct arena *a, const bson_t *reply, const struct report_set
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   struct report r;
   report_read(a, reply, s, &r);
-  if (printing == PRINT_TEXT) format_terminal(&r, &text);
+  bool as_error = printing == PRINT_FAILURE && r.n_failing;
+  if (printing == PRINT_TEXT || as_error) format_terminal(&r, &text);
   if (printing == PRINT_JSON) format_json(&r, &text);
-  (void)fputs(buf_str(&text), stdout);
+  (void)fputs(buf_str(&text), as_error ? stderr : stdout);
   (void)fflush(stdout);
   bool written = write_files(&r, printing == PRINT_TEXT);
   (void)fflush(stdout);

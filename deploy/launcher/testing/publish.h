@@ -4,7 +4,11 @@
 
 #include "deploy/launcher/testing/test_settings.h"
 
-enum report_printing { PRINT_NOTHING, PRINT_TEXT, PRINT_JSON };
+enum report_printing {
+  PRINT_TEXT,
+  PRINT_JSON,
+  PRINT_FAILURE, // prints the text on standard error, and only if a finding fails the run
+};
 
 // Checks before a run that the file of --saveKeys can be updated.
 bool publish_check(struct arena *a, const struct report_settings *s, struct error *err);

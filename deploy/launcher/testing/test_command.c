@@ -182,7 +182,7 @@ static int conclude(const struct test_run *t) {
   }
   bool json = options_has(t->line->options, "json"), used = doc_i64(report, "operations", 0) > 0;
   if (used && !json) (void)putchar('\n');
-  int code = publish_report(t->arena, report, &t->report, json ? PRINT_JSON : used ? PRINT_TEXT : PRINT_NOTHING);
+  int code = publish_report(t->arena, report, &t->report, json ? PRINT_JSON : used ? PRINT_TEXT : PRINT_FAILURE);
   if (used) return code;
   (void)fputs("shardlet test: no operation reached the cluster.\n"
               "The command must connect to the address in MONGODB_URI, MONGO_URL or MONGO_URI. If it reads another\n"
