@@ -1,4 +1,4 @@
-// Declares the options of all commands. tests/acceptance/testing/manual.test.mjs checks the manual against them.
+// Declares the options of all commands. A test checks deploy/docs/reference/cli.md against them.
 #ifndef SHARDLET_LAUNCHER_OPTION_TABLES_H
 #define SHARDLET_LAUNCHER_OPTION_TABLES_H
 

@@ -33,11 +33,25 @@ bool rules_pattern_is_valid(const char *pattern) {
   return !pattern_problem(pattern);
 }
 
+// Word processors insert these characters, and YAML would silently keep them as part of an unquoted name.
+static bool is_plain_with_typography(const yaml_node_t *node, const char *name) {
+  static const char *const marks[] = {"\u00a0", "\u2018", "\u2019", "\u201c", "\u201d"};
+  for (size_t i = 0; node->data.scalar.style == YAML_PLAIN_SCALAR_STYLE && i < sizeof marks / sizeof *marks; i++) {
+    if (strstr(name, marks[i])) return true;
+  }
+  return false;
+}
+
 static bool add_key_field(const struct yaml_text *y, const yaml_node_pair_t *pair, bson_t *key, struct error *err) {
   const yaml_node_t *name_node = yaml_text_node(y, pair->key);
   const char *name = yaml_text_scalar(name_node), *value = yaml_text_scalar(yaml_text_node(y, pair->value));
   const char *place = yaml_text_place(y, name_node), *colon = name ? strrchr(name, ':') : NULL;
   if (!name) return error_set(err, ERR_BadValue, "%s: a field name of a shard key must be a string.", place);
+  if (is_plain_with_typography(name_node, name))
+    return error_set(err, ERR_BadValue,
+                     "%s: the field name '%s' contains a typographic quote or a no-break space. Replace it, or put the "
+                     "name in straight quotes.",
+                     place, name);
   if (colon && value && !*value) { // YAML reads {a:1} as the name "a:1" without a value
     value = trimmed(y->arena, colon + 1, strlen(colon + 1), " \"'");
     name = trimmed(y->arena, name, (size_t)(colon - name), " ");
@@ -98,6 +112,11 @@ static bool add_mapping_or_string(struct shard_rules *rules, const struct yaml_t
     const yaml_node_t *pattern = yaml_text_node(y, p->key);
     place = yaml_text_place(y, pattern);
     if (!yaml_text_scalar(pattern)) return error_set(err, ERR_BadValue, "%s: a pattern must be a string.", place);
+    if (is_plain_with_typography(pattern, yaml_text_scalar(pattern)))
+      return error_set(err, ERR_BadValue,
+                       "%s: the pattern contains a typographic quote or a no-break space. Replace it, or put the "
+                       "pattern in straight quotes.",
+                       place);
     if (!add_rule(rules, yaml_text_scalar(pattern), place, y, yaml_text_node(y, p->value), err)) return false;
   }
   return true;

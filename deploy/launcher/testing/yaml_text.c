@@ -27,6 +27,14 @@ static const char *place_of_line(const struct yaml_text *y, size_t line) {
   return y->is_file ? arena_printf(y->arena, "%s, line %zu", y->name, line + 1) : y->name;
 }
 
+// libyaml's messages describe its own state, so this names the mistakes that commonly cause them.
+static const char *likely_cause(const char *problem, const char *context, const char *text, size_t len) {
+  if (strstr(context, "alias") || strstr(problem, "alias")) return " Put a pattern that starts with * in quotes.";
+  if (memmem(text, len, "```", 3)) return " Remove the Markdown code fence (```).";
+  if (memmem(text, len, "\xc2\xa0", 2)) return " Replace the no-break spaces (U+00A0) with ordinary spaces.";
+  return memchr(text, '\t', len) ? " YAML must be indented with spaces, not tabs." : "";
+}
+
 static bool syntax_error(const struct yaml_text *y, const yaml_parser_t *p, const char *text, size_t len,
                          struct error *err) {
   const char *problem = p->problem ? p->problem : "invalid YAML";
@@ -35,14 +43,11 @@ static bool syntax_error(const struct yaml_text *y, const yaml_parser_t *p, cons
     for (size_t i = 0; i < p->problem_offset && i < len; i++) line += text[i] == '\n';
     return error_set(err, ERR_BadValue, "%s: %s. The text must be encoded as UTF-8.", place_of_line(y, line), problem);
   }
-  const char *context = p->context ? arena_printf(y->arena, " %s", p->context) : "", *hint = "";
+  const char *context = p->context ? arena_printf(y->arena, " %s", p->context) : "";
   if (p->context && y->is_file && p->context_mark.line != p->problem_mark.line)
     context = arena_printf(y->arena, "%s that starts on line %zu", context, p->context_mark.line + 1);
-  if (strstr(context, "alias") || strstr(problem, "alias"))
-    hint = " Put a pattern that starts with * in quotes.";
-  else if (y->is_file && memchr(text, '\t', len))
-    hint = " YAML must be indented with spaces, not tabs.";
-  return error_set(err, ERR_BadValue, "%s: %s%s.%s", place_of_line(y, p->problem_mark.line), problem, context, hint);
+  return error_set(err, ERR_BadValue, "%s: %s%s.%s", place_of_line(y, p->problem_mark.line), problem, context,
+                   likely_cause(problem, context, text, len));
 }
 
 static void delete_document(void *document) {
