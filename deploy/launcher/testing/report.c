@@ -6,7 +6,6 @@
 #include <time.h>
 
 #include "common/bson/doc.h"
-#include "common/sharding/shard_key.h"
 #include "deploy/launcher/text.h"
 
 // --- values as text ---
@@ -103,18 +102,20 @@ static const char *joined_strings(struct arena *a, const bson_t *doc, const char
 
 // --- collections ---
 
-static void read_suggestions(struct arena *a, const bson_t *doc, double current_share, struct collection_summary *c,
-                             struct sentences *advice) {
+// The router suggests only keys that improve on the current one, the best first.
+static void read_suggestion(struct arena *a, const bson_t *doc, struct collection_summary *c,
+                            struct sentences *advice) {
   size_t n;
   bson_t key;
-  const bson_t **suggestions = documents_of(a, doc, "suggestions", &n);
-  if (!n || !doc_doc(suggestions[0], "key", &key)) return;
-  double share = doc_double(suggestions[0], "targetedShare", 0);
-  if (c->best_key && (share <= current_share || shard_key_equal_patterns(c->best_key, &key))) return;
-  add_sentence(a, advice,
-               arena_printf(a, "%s key: %s would target %d%%.", c->best_key ? "Better" : "Possible", key_text(a, &key),
-                            percent(share)));
-  add_strings(a, advice, suggestions[0], "notes");
+  const bson_t *best = documents_of(a, doc, "suggestions", &n)[0];
+  if (!best || !doc_doc(best, "key", &key)) return;
+  const char *text = arena_printf(a, "%s key: %s", c->best_key ? "Better" : "Possible", key_text(a, &key));
+  double one = doc_double(best, "targetedShare", 0), several = doc_double(best, "severalKeysShare", 0);
+  if (c->operations) text = arena_printf(a, "%s would target %d%%", text, percent(one));
+  if (several > 0)
+    text = arena_printf(a, "%s, and another %d%% name several values or a range", text, percent(several));
+  add_sentence(a, advice, arena_printf(a, "%s.", text));
+  add_strings(a, advice, best, "warnings");
   c->best_key = doc_copy(a, &key);
   c->has_better_key = true;
 }
@@ -124,20 +125,19 @@ static void read_collection(struct arena *a, const bson_t *doc, struct collectio
   struct sentences advice = {0};
   (void)doc_doc(doc, "operations", &counts);
   int64_t one_key = doc_i64(&counts, "oneKey", 0);
+  int64_t classified = one_key + doc_i64(&counts, "severalKeys", 0) + doc_i64(&counts, "noKey", 0);
   *c = (struct collection_summary){.ns = doc_str(doc, "ns", ""), .sharding = "not sharded", .targeting = ""};
-  c->operations = one_key + doc_i64(&counts, "severalKeys", 0) + doc_i64(&counts, "noKey", 0);
-  double share = c->operations ? (double)one_key / (double)c->operations : 1;
+  c->operations = classified + doc_i64(doc, "unshardedOperations", 0);
   if (doc_doc(doc, "key", &key)) {
     c->best_key = doc_copy(a, &key);
     c->sharding = arena_printf(a, "sharded by %s", key_text(a, &key));
-    if (c->operations)
-      c->targeting =
-          arena_printf(a, "%d%% of %s target one shard", percent(share), text_count(a, c->operations, "operation"));
+    if (classified)
+      c->targeting = arena_printf(a, "%d%% of %s %s one shard", percent((double)one_key / (double)classified),
+                                  text_count(a, classified, "operation"), classified == 1 ? "targets" : "target");
   } else if (doc_str(doc, "reason", NULL)) {
     c->sharding = arena_printf(a, "not sharded: %s", doc_str(doc, "reason", ""));
   }
-  read_suggestions(a, doc, share, c, &advice);
-  add_strings(a, &advice, doc, "notes");
+  read_suggestion(a, doc, c, &advice);
   c->advice = finished(a, &advice);
 }
 
@@ -158,6 +158,7 @@ static void read_collections(struct report *r) {
 static void read_finding(const struct report *r, const bson_t *doc, struct finding *f) {
   struct arena *a = r->arena;
   bson_value_t shape;
+  bson_t sort;
   *f = (struct finding){.source = doc,
                         .kind = doc_str(doc, "kind", ""),
                         .ns = doc_str(doc, "ns", ""),
@@ -169,20 +170,23 @@ static void read_finding(const struct report *r, const bson_t *doc, struct findi
                         .count = doc_i64(doc, "count", 1)};
   if (doc_value(doc, "shape", &shape) && shape.value_type != BSON_TYPE_NULL)
     f->operation = arena_printf(a, "%s%s%s", f->operation, *f->operation ? " " : "", report_shape_text(a, &shape));
-  if (doc_value(doc, "sort", &shape))
-    f->operation = arena_printf(a, "%s sorted by %s", f->operation, report_shape_text(a, &shape));
+  if (doc_doc(doc, "sort", &sort) && !bson_empty(&sort))
+    f->operation = arena_printf(a, "%s sorted by %s", f->operation, key_text(a, &sort));
   f->known = report_settings_knows(a, r->settings, doc_str(doc, "id", ""));
   f->fails = !f->known && report_settings_fails_on(r->settings, f->kind);
 }
 
-static int most_important_first(const void *left, const void *right) {
-  const struct finding *x = left, *y = right;
-  int order = (int)finding_kind_rank(x->kind) - (int)finding_kind_rank(y->kind);
-  if (!order) order = strcmp(x->kind, y->kind);
-  if (!order) order = x->known - y->known;
-  if (!order) order = (x->count < y->count) - (x->count > y->count);
-  if (!order) order = strcmp(x->ns, y->ns);
-  return order ? order : strcmp(x->operation, y->operation);
+// The router orders the findings by kind and then by count. This keeps that order otherwise.
+static void put_new_findings_first(struct report *r) {
+  const struct finding *given = arena_memdup(r->arena, r->findings, r->n_findings * sizeof *given);
+  struct finding *next = r->findings;
+  for (size_t start = 0, end = 0; start < r->n_findings; start = end) {
+    while (end < r->n_findings && !strcmp(given[end].kind, given[start].kind)) end++;
+    for (size_t i = start; i < end; i++)
+      if (!given[i].known) *next++ = given[i];
+    for (size_t i = start; i < end; i++)
+      if (given[i].known) *next++ = given[i];
+  }
 }
 
 static const char *verdict(const struct report *r) {
@@ -205,7 +209,7 @@ static void read_findings(struct report *r) {
     r->n_known += r->findings[i].known;
     r->n_failing += r->findings[i].fails;
   }
-  qsort(r->findings, r->n_findings, sizeof *r->findings, most_important_first);
+  put_new_findings_first(r);
   r->verdict = verdict(r);
 }
 

@@ -22,7 +22,7 @@ struct collection_summary {
   const char **advice;    // sentences; ends with NULL
   const bson_t *best_key; // the key for --saveKeys, or NULL
   bool has_better_key;    // best_key is not the current key
-  int64_t operations;
+  int64_t operations;     // reads, updates and deletes
 };
 
 struct report {

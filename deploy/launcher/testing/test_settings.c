@@ -41,10 +41,6 @@ static bool contains(const char *const *list, const char *word) {
   return list[position_in(list, word)] != NULL;
 }
 
-size_t finding_kind_rank(const char *kind) {
-  return position_in(finding_kinds, kind);
-}
-
 static void add_once(const char **list, const char *word) {
   list[position_in(list, word)] = word;
 }

@@ -26,9 +26,6 @@ bool report_settings_read(const struct command_line *line, struct report_setting
 bool report_settings_fails_on(const struct report_settings *s, const char *kind);
 bool report_settings_knows(struct arena *a, const struct report_settings *s, const char *id);
 
-// Returns the position of a kind of finding in the report. Kinds that cause errors or wrong results come first.
-size_t finding_kind_rank(const char *kind);
-
 // Builds the router's shardletConfigure command. Sets *command to NULL if no option asks for one. Sets the default
 // seed in `line`.
 bool configure_command_read(struct command_line *line, const bson_t **command, struct error *err);
