@@ -24,6 +24,7 @@
 #include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
+#include "mongos/testing/testing.h"
 #include "mongos/transactions/own_transaction.h"
 #include "mongos/users.h"
 #include "mongos/live_view/live_view.h"
@@ -63,6 +64,7 @@ static const struct command *const command_tables[] = {
     login_commands,
     router_maintenance_commands,
     router_analysis_commands,
+    router_testing_commands,
     process_commands,
     monitor_commands,
     router_session_commands,
@@ -104,7 +106,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   }
-  return fail_command_before(r, err) && transactions_enter(r, err);
+  return fail_command_before(r, err) && transactions_enter(r, err) && testing_admit(r, err);
 }
 
 // Whether a driver may send the same write again: under its txnNumber every shard executes it once.
@@ -120,6 +122,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
   if (rt->watched_requests > 0) view_request_ends(rt->view, r, err);
   bool gone = err != NULL ? err->code == ERR_ClientDisconnect : !fail_command_after(r, reply);
   if (err == NULL) sampler_take(rt->sampler, r);
+  testing_finish(r, reply, err);
   transactions_leave(r, reply, err);
   if (retry_helps(r, reply, err)) {
     bson_t labels;
@@ -177,6 +180,11 @@ static bool wait_for_config_servers(struct operation *op, struct router *rt, str
   return true;
 }
 
+// A failure does not stop the router, because it reads the settings again every ten seconds.
+static bool load_testing_settings(struct operation *op, struct router *rt, struct error *err) {
+  return testing_load(op, rt, err) || op_check(op, err);
+}
+
 static char *own_name(const struct options *o) {
   char host[256] = "localhost";
   gethostname(host, sizeof host - 1);
@@ -217,6 +225,7 @@ static void tear_down(struct operation *op, struct router *rt) {
   routing_cache_free(rt->cache);
   rw_defaults_free(rt);
   sampler_free(rt->sampler);
+  testing_free(rt->testing);
   dispatcher_free(rt->dispatcher);
   auth_free(rt->auth);
   bson_free(rt->host_port);
@@ -250,6 +259,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);
   rt->sessions = logical_sessions_new(&rt->parameters);
   rt->auth = router_auth_new(rt);
+  rt->testing = testing_new(rt);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
   rt->remotes = remotes_new(rt->loop, "mongos");
   remotes_set_gossip(rt->remotes, gossip_incoming, gossip_outgoing, rt);
@@ -261,6 +271,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   if (!wait_for_config_servers(op, rt, err)) return false;
   if (!add_shards(op, rt, shards, err)) return false;
   rt->sampler = sampler_new(rt);
+  if (!load_testing_settings(op, rt, err)) return false;
   rt->cursors = router_cursors_new(rt);
   rt->transactions = router_transactions_new(rt);
   struct dispatch_hooks hooks = {

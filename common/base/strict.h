@@ -4,9 +4,17 @@
 #define SHARDLET_BASE_STRICT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 bool strict_mode(void);
 // Must be called on the event loop's thread.
 void strict_mode_set(bool on);
+
+// Routers pass the cluster's setting on to the members as a stamp in this field of a command. The stamp is twice the
+// version of the settings, plus 1 if strict mode is on.
+#define STRICT_MODE_FIELD "$_strict"
+// Sets the mode from a stamp, unless a later stamp was adopted before. The stamp 0 changes nothing.
+void strict_mode_adopt(int64_t stamp);
+int64_t strict_mode_stamp(void); // the latest adopted stamp, or 0
 
 #endif

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/faults/fail_command.h"
@@ -40,6 +41,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   cluster_clock_read(&n->clock, r->body);
   system_variables_bind(r, &n->clock);
   client_note(r, NULL);
+  strict_mode_adopt(doc_i64(r->body, STRICT_MODE_FIELD, 0));
   if (n->own->stopping && !(flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_InterruptedAtShutdown, "interrupted at shutdown");
   }
@@ -89,6 +91,7 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
     return;
   }
   append_labels(n, r, reply, err);
+  if (r->changed_shard_key && !err) BSON_APPEND_BOOL(reply, SHARD_KEY_CHANGED_FIELD, true);
   if (err && (error_is_not_primary(err->code) || err->code == ERR_ShutdownInProgress) && r->conn) {
     // A client that knows this topology version already does not take the error for news.
     node_topology_check(n);

@@ -7,6 +7,7 @@
 #include "common/query/pipeline/view_query.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/forward.h"
+#include "mongos/testing/testing.h"
 
 // {explain: command, verbosity} with the command as an aggregate.
 static bool explained(struct request *r, const bson_t *inner, const struct resolved_view *v, const bson_t **out,
@@ -38,7 +39,7 @@ bool views_read(struct request *r, bool (*run)(struct request *r, bson_t *reply,
   const bson_t *command;
   bson_t inner, *answer = arena_bson(r->op->arena);
   if (run(r, reply, err)) return true;
-  if (!view_of_error(r->op->arena, err, &v)) return false;
+  if (!view_of_error(r->op->arena, err, &v) || !testing_note_view(r, &v, err)) return false;
   bool explains = doc_doc(r->body, "explain", &inner);
   if (explains ? !explained(r, &inner, &v, &command, err) : !view_command(r->op->arena, r->body, &v, &command, err))
     return false;

@@ -11,6 +11,7 @@
 #include "mongos/routing/body.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
+#include "mongos/testing/testing.h"
 
 static void release_routing(void *routing) {
   routing_unref(routing);
@@ -55,8 +56,8 @@ bool placement_get_database(struct operation *op, struct router *rt, const char 
   return true;
 }
 
-bool placement_get(struct operation *op, struct router *rt, const char *ns, bool create, struct placement *out,
-                   struct error *err) {
+static bool look_up(struct operation *op, struct router *rt, const char *ns, bool create, struct placement *out,
+                    struct error *err) {
   if (!placement_get_database(op, rt, namespace_database(op->arena, ns), create, out, err)) return false;
   out->ns = ns;
   if (out->kind != PLACE_PRIMARY) return true;
@@ -64,6 +65,14 @@ bool placement_get(struct operation *op, struct router *rt, const char *ns, bool
   arena_on_free(op->arena, release_routing, out->routing);
   if (out->routing->tracked) out->kind = PLACE_CHUNKS;
   return true;
+}
+
+bool placement_get(struct operation *op, struct router *rt, const char *ns, bool create, struct placement *out,
+                   struct error *err) {
+  bool changed = false;
+  if (!look_up(op, rt, ns, create, out, err)) return false;
+  if (create && out->kind == PLACE_PRIMARY && !testing_before_creation(op, rt, out, &changed, err)) return false;
+  return !changed || look_up(op, rt, ns, create, out, err);
 }
 
 bool placement_sharded(const struct placement *p) {

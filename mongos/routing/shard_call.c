@@ -3,10 +3,12 @@
 
 #include <string.h>
 
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/service/profiling/client.h"
 #include "mongos/routing/forward.h"
 #include "mongos/rw_defaults.h"
+#include "mongos/testing/testing.h"
 #include "mongos/transactions/transaction.h"
 #include "mongos/live_view/live_view.h"
 #include "proto/reply.h"
@@ -109,6 +111,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   }
   append_preference(r, kind, call->body);
   if (kind != CALL_DDL) client_pass_on(r, call->body);
+  if (strict_mode() && !doc_has(call->body, STRICT_MODE_FIELD))
+    BSON_APPEND_INT64(call->body, STRICT_MODE_FIELD, strict_mode_stamp());
   struct remote_command cmd = {.db = call->db != NULL ? call->db : r->db,
                                .body = call->body,
                                .sequences = call->sequences,
@@ -128,6 +132,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   }
   if (leg != NULL) view_leg_ends(rt->view, leg, call);
   if (call->reply != NULL) note_operation_time(r, call->reply);
+  if (kind == CALL_WRITE && call->ok && testing_settings(rt)->record)
+    r->changed_shard_key |= doc_has(call->reply, SHARD_KEY_CHANGED_FIELD);
   if (op->arena == keep) return;
   // A parallel branch's memory ends with it.
   if (call->reply != NULL) call->reply = doc_copy(keep, call->reply);

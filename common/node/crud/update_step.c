@@ -68,6 +68,7 @@ static enum step place_update(struct batch *b, const struct update_statement *s,
                 "retryWrites: true.");
       return STEP_FAILED;
     }
+    b->r->changed_shard_key = true;
     if (!document_is_owned(b, c, after, to->at, err)) {
       if (!b->takes_moved) return would_change_shard(b, s, before, after, err);
       *err = (struct error){0};

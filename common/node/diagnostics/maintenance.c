@@ -8,6 +8,7 @@
 #include "common/service/parameters/cluster_parameters.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/diagnostics/db_hash.h"
+#include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
 #include "common/node/transactions/internal.h"
@@ -188,6 +189,7 @@ const struct command node_maintenance_commands[] = {
     {"fsync", NULL, CMD_ADMIN_ONLY, fsync_run, "brings all files up to date; with lock: true they stay so"},
     {"fsyncUnlock", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, unlock_run, "takes one lock of fsync back"},
     {"lockInfo", NULL, CMD_ADMIN_ONLY, lock_info_run, "which collections are locked by writes"},
+    {"_shardletExpire", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, ttl_run_expire, "runs one TTL pass"},
     {"compact", NULL, 0, compact_run, "gives a collection's unused space back"},
     {"dbHash", "dbhash", CMD_READ, db_hash_run, "a hash of each collection, to compare members by"},
     {"getClusterParameter", NULL, CMD_ADMIN_ONLY, get_parameter_run, "settings of the whole set"},

@@ -237,6 +237,15 @@ static void run(struct operation *op, void *arg) {
   }
 }
 
+bool ttl_run_expire(struct request *r, bson_t *reply, struct error *err) {
+  struct ttl_monitor *m = ((struct node *)r->daemon)->own->ttl;
+  int64_t before = m->deleted;
+  run_pass(r->op, m);
+  if (!op_check(r->op, err)) return false;
+  if (!repl_in_office(m->node->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
+  return BSON_APPEND_INT64(reply, "deleted", m->deleted - before);
+}
+
 void ttl_monitor_start(struct ttl_monitor *m) {
   node_background(m->node, "TTL monitor", run, m);
 }

@@ -15,6 +15,9 @@ struct ttl_monitor *ttl_monitor_new(struct node *n); // adds its parameters
 void ttl_monitor_free(struct ttl_monitor *m);        // NULL is allowed
 void ttl_monitor_start(struct ttl_monitor *m);       // a fiber of the node's, which node_stop() ends
 
+// Runs the command _shardletExpire: one pass, also if ttlMonitorEnabled is off. Replies with the count `deleted`.
+bool ttl_run_expire(struct request *r, bson_t *reply, struct error *err);
+
 void ttl_monitor_status(const struct ttl_monitor *m, bson_t *metrics); // serverStatus.metrics.ttl
 
 // An index's expireAfterSeconds as it is kept. err InvalidOptions: no number, negative, or (unless what is above it

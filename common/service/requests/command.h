@@ -29,6 +29,8 @@ enum command_flags {
 
 enum read_level { LEVEL_LOCAL, LEVEL_AVAILABLE, LEVEL_MAJORITY, LEVEL_LINEARIZABLE, LEVEL_SNAPSHOT };
 
+#define SHARD_KEY_CHANGED_FIELD "$_shardKeyChanged"
+
 enum { REQUEST_SHARDS = 32, REQUEST_PLANS = 160 };
 
 // The envelope of one command, parsed once. Everything points into the message or the operation's arena.
@@ -69,6 +71,7 @@ struct request {
   struct transaction *transaction; // the daemon's own, set by its admit hook; NULL outside of one
 
   bool waited;             // a handler's to set: it slept until there was something to say, and is not slow for that
+  bool changed_shard_key;  // an update has changed a shard key value; a shard reports this in SHARD_KEY_CHANGED_FIELD
   uint64_t operation_time; // a handler's to set: what the daemon's finish hook answers as operationTime; 0 = unknown
 
   // For the log of slow commands, by the functions below.

@@ -1,0 +1,291 @@
+// The explanations and remedies of findings, and the counting of their occurrences. The texts may contain namespaces,
+// field names and key patterns. They never contain a value or the message of an error, which may quote a document.
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/service/profiling/client.h"
+#include "mongos/testing/internal.h"
+
+#define ALLOW_HINT "add the comment \"shardlet:allow\""
+
+// Index patterns come from commands that may still fail, so only the valid kinds of value are shown.
+const char *pattern_text(struct arena *a, const bson_t *pattern) {
+  struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
+  bson_iter_t it;
+  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+    buf_printf(&text, "%s%s: ", text.len > 0 ? ", " : "", bson_iter_key(&it));
+    if (BSON_ITER_HOLDS_UTF8(&it))
+      buf_printf(&text, "\"%s\"", bson_iter_utf8(&it, NULL));
+    else
+      buf_printf(&text, "%d", iter_is_number(&it) && bson_iter_as_double(&it) < 0 ? -1 : 1);
+  }
+  return arena_printf(a, "{%s}", buf_str(&text));
+}
+
+static struct finding about(enum finding_kind kind, const struct statement *s, const bson_t *shape) {
+  return (struct finding){.kind = kind,
+                          .ns = s->ns,
+                          .command = method_command(s->method),
+                          .method = method_name(s->method),
+                          .shape = shape};
+}
+
+// --- statements ---
+
+static bool has_text(const bson_t *shape, const char *text) {
+  return memmem(bson_get_data(shape), shape->len, text, strlen(text) + 1) != NULL;
+}
+
+static void explain_broadcast(struct arena *a, const struct shard_key *key, bool writes, struct finding *f) {
+  const char *field = key->paths[0];
+  bson_t condition;
+  if (bson_empty(f->shape)) {
+    f->explanation = "The operation has no filter, so it runs on every shard.";
+    f->remedy = writes ? "If it cleans up between tests, use `shardlet reset` or " ALLOW_HINT "."
+                       : arena_printf(a, "Filter by %s. If the whole collection is needed, " ALLOW_HINT ".", field);
+  } else if (!has_text(f->shape, field)) {
+    f->explanation = arena_printf(a, "The filter has no %s, so the router must search every shard.", field);
+    f->remedy = arena_printf(a, "Add %s to the filter, or choose a shard key that the filter contains.", field);
+  } else if (has_text(f->shape, "?collated")) {
+    f->explanation = arena_printf(a,
+                                  "The filter compares %s under a collation, but chunks are divided without one, "
+                                  "so the router must search every shard.",
+                                  field);
+    f->remedy = "Store the key in a normalized form, and query it with the collation {locale: \"simple\"}.";
+  } else if (doc_has(f->shape, "$or") && !doc_has(f->shape, field)) {
+    f->explanation =
+        arena_printf(a, "A branch of the $or does not restrict %s, so the router must search every shard.", field);
+    f->remedy = arena_printf(a, "Add %s to every branch, or next to the $or.", field);
+  } else if (key->hashed == 0 && doc_doc(f->shape, field, &condition)) {
+    f->explanation = arena_printf(a,
+                                  "Only equality and $in can target the hashed key %s, so the router must search "
+                                  "every shard.",
+                                  field);
+    f->remedy = arena_printf(a, "Query %s by equality or with $in. If ranges are common, use a ranged key.", field);
+  } else {
+    f->explanation = arena_printf(a,
+                                  "The condition on %s does not narrow down its value, so the router must search "
+                                  "every shard.",
+                                  field);
+    f->remedy = arena_printf(a, "Add a condition on %s with equality or $in.", field);
+  }
+}
+
+struct finding describe_broadcast(struct arena *a, const struct statement *s, const bson_t *shape,
+                                  const struct shard_key *key) {
+  bool writes = s->method >= METHOD_INSERT;
+  struct finding f = about(writes ? FINDING_BROADCAST_WRITE : FINDING_BROADCAST_READ, s, shape);
+  explain_broadcast(a, key, writes, &f);
+  if (s->method == METHOD_LOOKUP || s->method == METHOD_GRAPH_LOOKUP) {
+    f.explanation =
+        arena_printf(a, "The join does not restrict %s, so each lookup searches every shard.", key->paths[0]);
+    f.remedy =
+        arena_printf(a, "Include %s in the join condition, or leave a small collection unsharded.", key->paths[0]);
+  }
+  return f;
+}
+
+struct finding describe_key_update(struct arena *a, const struct statement *s, const bson_t *shape, const char *path) {
+  struct finding f = about(FINDING_SHARD_KEY_UPDATE, s, shape);
+  f.explanation = arena_printf(a,
+                               "The update changes %s, which is part of the shard key. The document may move to "
+                               "another shard, which needs a distributed transaction.",
+                               path);
+  f.remedy = "Choose a shard key that does not change. Otherwise update one document at a time, in a transaction or as "
+             "a retryable write.";
+  return f;
+}
+
+// A sort pattern is valid or is about to be rejected, so it is reduced to its directions.
+static const bson_t *sort_shape(struct arena *a, const bson_t *sort) {
+  bson_t *shape = arena_bson(a);
+  bson_iter_t it;
+  for (bool more = sort != NULL && bson_iter_init(&it, sort); more && bson_iter_next(&it);)
+    BSON_APPEND_INT32(shape, bson_iter_key(&it), iter_is_number(&it) && bson_iter_as_double(&it) > 0 ? 1 : -1);
+  return shape;
+}
+
+struct finding describe_paging(struct arena *a, const struct statement *s, const bson_t *shape) {
+  struct finding f = about(FINDING_UNSTABLE_PAGING, s, shape);
+  f.sort = sort_shape(a, s->sort);
+  if (s->sort == NULL) {
+    f.explanation = "The query skips documents but has no sort, so pages can repeat or miss documents.";
+    f.remedy = "Sort by _id, or by other fields followed by _id.";
+  } else {
+    f.explanation = arena_printf(a,
+                                 "The query skips documents, but the sort %s is not unique. Documents with equal "
+                                 "sort keys can be repeated or missed between pages.",
+                                 pattern_text(a, f.sort));
+    f.remedy = "Add _id as the last field of the sort.";
+  }
+  return f;
+}
+
+// --- collections ---
+
+struct finding describe_unique_conflict(struct arena *a, const char *ns, const bson_t *index, const bson_t *key,
+                                        bool index_fails) {
+  const bson_t *pattern = part_at(a, index, "key");
+  struct shard_key parsed;
+  struct error ignored;
+  bool only_collation = shard_key_parse(a, key, &parsed, &ignored) && shard_key_allows_unique(&parsed, pattern);
+  struct finding f = {.kind = FINDING_UNIQUE_INDEX_CONFLICT,
+                      .ns = ns,
+                      .command = "createIndexes",
+                      .method = "createIndex",
+                      .shape = sort_shape(a, pattern)};
+  f.explanation = arena_printf(a, "The unique index %s conflicts with the shard key %s. %s %s",
+                               pattern_text(a, f.shape), pattern_text(a, key),
+                               only_collation ? "A unique index of a sharded collection cannot have a collation."
+                                              : "A unique index must start with the shard key.",
+                               index_fails ? "The index was rejected." : "The collection is not sharded.");
+  if (only_collation)
+    f.remedy = "Store a normalized copy of the field, and index it without a collation.";
+  else if (doc_has(pattern, "files_id"))
+    f.remedy = "Shard the chunks of GridFS by {files_id: 1, n: 1} or {files_id: \"hashed\"}.";
+  else
+    f.remedy = "Choose a shard key with which the index starts, put the shard key at the start of the index, or "
+               "enforce uniqueness in a separate collection.";
+  return f;
+}
+
+struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bson_t *key) {
+  bson_t *shape = arena_bson(a);
+  BSON_APPEND_UTF8(shape, "_id", "?");
+  return (struct finding){
+      .kind = FINDING_DUPLICATE_ID,
+      .ns = ns,
+      .command = "insert",
+      .method = "insert",
+      .shape = shape,
+      .explanation = arena_printf(a,
+                                  "Documents on different shards have the same _id. With the shard key %s, each shard "
+                                  "enforces the uniqueness of _id only for its own documents.",
+                                  pattern_text(a, key)),
+      .remedy = "Generate globally unique _id values, or shard by _id. Do not rely on a duplicate key error for _id."};
+}
+
+// --- errors ---
+
+static const struct rejection {
+  int32_t code;        // 0 matches every code
+  const char *message; // a part of the error's message
+  const char *cause, *explanation, *remedy;
+} rejections[] = {
+    {0, "Multi-update operations are not allowed", "multi-update-of-key",
+     "updateMany cannot change the shard key, so the update failed.",
+     "Update the documents one at a time in a transaction, or choose a shard key that does not change."},
+    {0, "Must run update to shard key field", "key-update-without-retry",
+     "An update can change the shard key only in a transaction or as a retryable write, so the update failed.",
+     "Enable retryWrites, or use a transaction."},
+    {0, "write batch of size 1", "key-update-in-batch",
+     "An update that moves a document to another shard must be the only statement of its batch, so it failed.",
+     "Send the update by itself."},
+    {0, "Failed to update document's shard key field", "key-update-duplicate-id",
+     "The update moved a document to a shard that already has a document with the same _id, so it failed.",
+     "Generate globally unique _id values."},
+    {ERR_DuplicateKey, "", NULL, NULL, NULL}, // its message quotes values, which may contain any text
+    {ERR_ShardKeyNotFound, "upsert", "upsert-without-key",
+     "An updateMany with upsert needs an equality condition on the whole shard key, so it failed.",
+     "Add the whole shard key to the filter."},
+    {ERR_ShardKeyNotFound, "array", "array-in-key",
+     "The shard key of a document cannot be an array, so the write failed.",
+     "Choose a shard key whose fields are never arrays."},
+    {ERR_NotSingleValueField, "shard key", "array-in-key",
+     "The shard key of a document cannot be an array, so the write failed.",
+     "Choose a shard key whose fields are never arrays."},
+    {ERR_OperationNotSupportedInTransaction, "'distinct' on a sharded", "distinct-in-transaction",
+     "A transaction cannot run distinct on a sharded collection.", "Use an aggregation with $group instead."},
+    {ERR_NamespaceCannotBeSharded, "$out", "out-to-sharded", "$out cannot replace a sharded collection.",
+     "Use $merge, or leave the target collection unsharded."},
+    {ERR_NamespaceCannotBeSharded, "capped", "capped", "A sharded collection cannot be capped.",
+     "Use a TTL index, or leave the collection unsharded."},
+    {0, "only compatible index", "drop-key-index", "The index that supports the shard key cannot be dropped.",
+     "Declare the index of the shard key in the application's schema, so that it is kept."},
+    {ERR_CannotCreateIndex, "", NULL, NULL, NULL}, // reported as unique-index-conflict
+    {0, "shard key", "shard-key", "The command failed because of the collection's shard key.",
+     "See the error that the application received."},
+    {0, "sharded collection", "sharded", "The command is not allowed on a sharded collection.",
+     "See the error that the application received."},
+};
+
+bool describe_rejection(int32_t code, const char *message, struct finding *out) {
+  if (code == ERR_OperationFailed || error_is_retriable(code) || code == ERR_SnapshotUnavailable) return false;
+  for (const struct rejection *x = rejections; x < rejections + sizeof rejections / sizeof *rejections; x++) {
+    if ((x->code != 0 && x->code != code) || strcasestr(message, x->message) == NULL) continue;
+    *out = (struct finding){
+        .kind = FINDING_REJECTED, .cause = x->cause, .explanation = x->explanation, .remedy = x->remedy};
+    return x->cause != NULL;
+  }
+  return false;
+}
+
+// --- occurrences ---
+
+void finding_count(const struct request *r, struct finding *f) {
+  struct testing *t = testing_of(r);
+  if (f == NULL) {
+    t->records->overflow++;
+    return;
+  }
+  f->count++;
+  records_add_name(t->records, &f->app_names, client_application(r));
+  records_add_name(t->records, &f->labels, t->settings.label);
+  if (r->comment != NULL) records_add_name(t->records, &f->labels, doc_str(r->comment, "comment", NULL));
+}
+
+void finding_note(const struct request *r, const struct finding *description) {
+  struct testing *t = testing_of(r);
+  if (t->settings.record && !request_is_exempt(r)) finding_count(r, records_finding(t->records, description));
+}
+
+bool finding_enforce(const struct request *r, const struct finding *description, struct error *err) {
+  const struct finding *f = description;
+  struct testing *t = testing_of(r);
+  if (!is_rejected(t, f->kind) || request_is_exempt(r)) return true;
+  finding_note(r, f);
+  t->records->operations += t->settings.record;
+  return error_set(err, ERR_OperationFailed, "shardlet rejected this %s on %s as %s. %s %s", f->method, f->ns,
+                   finding_kind_name(f->kind), f->explanation, f->remedy);
+}
+
+static const char *retry_remedy(const struct request *r, const struct finding *f) {
+  if (r->autocommit_given) return "Use withTransaction, which retries the transaction and its commit.";
+  if (strcmp(f->method, "updateMany") == 0 || strcmp(f->method, "deleteMany") == 0)
+    return "Drivers never retry this write. Make it idempotent and retry it, or use a transaction.";
+  if (strcmp(f->command, "getMore") == 0)
+    return "Drivers never retry getMore. Run the query again, and continue after the last document that was read.";
+  if (r->command->flags & CMD_WRITE)
+    return "Enable retryWrites. Retry a write in the application only if the write is idempotent.";
+  return "Enable retryReads, or retry the operation in the application.";
+}
+
+struct subject_search {
+  struct arena *arena;
+  struct finding *finding;
+};
+
+// A batch is not retryable if any statement changes many documents, so such a statement represents the batch.
+static bool take_statement(void *ctx, const struct statement *s) {
+  const struct subject_search *x = ctx;
+  bool multi = s->method == METHOD_UPDATE_MANY || s->method == METHOD_DELETE_MANY;
+  if (s->index > 0 && !multi) return true;
+  struct buf shape __attribute__((cleanup(buf_cleanup))) = {0};
+  if (s->method != METHOD_INSERT) shape_append(&shape, s->filter, false);
+  bool fits = shape.len > 0 && shape.len <= MAX_SHAPE_BYTES;
+  *x->finding =
+      about(x->finding->kind, s, fits ? arena_bson_copy(x->arena, shape.data, shape.len) : arena_bson(x->arena));
+  return !multi && s->method >= METHOD_INSERT;
+}
+
+void testing_record_finding(const struct request *r, enum finding_kind kind, const char *detail) {
+  struct arena *a = r->op->arena;
+  if (!testing_of(r)->settings.record || r->command == NULL) return;
+  const char *cursor_on = is_command(r, "getMore") ? doc_str(r->body, "collection", NULL) : NULL;
+  struct finding f = {.kind = kind, .command = r->command->name, .method = r->command->name, .shape = arena_bson(a)};
+  f.ns = r->ns != NULL ? r->ns : cursor_on != NULL ? arena_printf(a, "%s.%s", r->db, cursor_on) : r->db;
+  (void)statements_each(r, take_statement, &(struct subject_search){a, &f});
+  f.explanation = detail;
+  f.remedy = retry_remedy(r, &f);
+  finding_note(r, &f);
+}

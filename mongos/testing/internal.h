@@ -1,0 +1,162 @@
+// The state and the functions that the files of this folder share.
+#ifndef SHARDLET_MONGOS_TESTING_INTERNAL_H
+#define SHARDLET_MONGOS_TESTING_INTERNAL_H
+
+#include "common/base/buf.h"
+#include "common/base/map.h"
+#include "mongos/analysis/subject.h"
+#include "mongos/routing/placement.h"
+#include "mongos/testing/records.h"
+#include "mongos/testing/statements.h"
+
+enum { RETRY_SLOTS = 1024 };
+
+struct testing {
+  struct router *rt;
+  struct testing_settings settings;
+  struct arena *settings_memory;
+  bool has_rules; // shardAll is on, or there is an explicit rule
+  bool active;    // at least one feature needs the hooks
+
+  struct records *records;  // records.h; shardletReport replaces it when it clears the records
+  struct buf shape;         // scratch space, valid until the next yield
+  struct map *views;        // namespace -> bson_t {ns, pipeline}
+  struct map *transactions; // session id -> struct observed_transaction (transactions.c)
+  struct {
+    uint8_t session[16];
+    int64_t number;
+  } last_writes[RETRY_SLOTS]; // the last retryable write of recent sessions
+
+  struct map *creating; // namespace -> struct claim (rules.c)
+  struct event created; // signalled when an entry leaves `creating`
+  struct map *spreads;  // namespace -> struct spread (spread.c)
+};
+
+static inline struct testing *testing_of(const struct request *r) {
+  return router_of(r)->testing;
+}
+
+static inline bool is_command(const struct request *r, const char *name) {
+  return r->command->name[0] == name[0] && strcmp(r->command->name, name) == 0;
+}
+
+// requests.c
+bool is_from_application(const struct request *r); // like testing_is_application(), but on any database
+bool namespace_is_internal(const char *ns);        // in admin, config or local
+bool request_is_exempt(const struct request *r);   // its comment contains shardlet:allow
+static inline bool is_rejected(const struct testing *t, enum finding_kind kind) {
+  return t->settings.reject & 1U << kind;
+}
+
+// settings.c
+void settings_init(struct testing *t);
+bool run_configure(struct request *r, bson_t *reply, struct error *err);
+bool run_label(struct request *r, bson_t *reply, struct error *err);
+bool run_reload(struct request *r, bson_t *reply, struct error *err);
+
+// peers.c
+struct router_reply {
+  const char *name;
+  const bson_t *reply; // NULL if the router did not answer
+};
+// Sends an admin command to all other routers that reported to the config servers in the last minute. The replies are
+// allocated from the operation's arena. Fails only if the routers cannot be listed.
+bool other_routers_call(struct operation *op, struct router *rt, const bson_t *body, struct router_reply **replies,
+                        size_t *n, struct error *err);
+
+// inspect.c: questions about a collection. These functions may yield, and allocate from the operation's arena.
+const char *collection_name(const char *ns);
+// Runs a command in the database of `ns`. Destroys `body`. Returns NULL and sets *err on failure.
+const bson_t *command_on(struct operation *op, struct router *rt, const char *ns, bson_t *body, struct error *err);
+// Returns the entry of listCollections, which is empty if the collection does not exist. Returns NULL on failure.
+const bson_t *collection_entry(struct operation *op, struct router *rt, const char *ns, struct error *err);
+const bson_t *collection_indexes(struct operation *op, struct router *rt, const char *ns); // empty on failure
+// Adds the unique indexes in an array of specifications to a record. Does not yield.
+void note_unique_indexes(struct records *all, const char *ns, const bson_t *indexes);
+// Counts the _id values that occur more than once. Returns 0 on failure.
+int64_t count_duplicate_ids(struct operation *op, struct router *rt, const char *ns);
+bool key_is_only_id(const struct shard_key *key);
+bool is_collated(const bson_t *options, const bson_t *default_collation); // either argument may be NULL
+
+// findings.c: the wording of findings. The descriptions are allocated from the arena.
+struct finding describe_broadcast(struct arena *a, const struct statement *s, const bson_t *shape,
+                                  const struct shard_key *key);
+struct finding describe_key_update(struct arena *a, const struct statement *s, const bson_t *shape, const char *path);
+struct finding describe_paging(struct arena *a, const struct statement *s, const bson_t *shape);
+struct finding describe_unique_conflict(struct arena *a, const char *ns, const bson_t *index, const bson_t *key,
+                                        bool index_fails);
+struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bson_t *key);
+// Describes an error that occurs only on sharded collections. Returns false for any other error. The caller fills in
+// the namespace, the command, the method and the shape.
+bool describe_rejection(int32_t code, const char *message, struct finding *out);
+const char *pattern_text(struct arena *a, const bson_t *pattern); // for example {a: 1, b: "hashed"}
+// Counts one occurrence with the request's appName and labels. `f` may be NULL.
+void finding_count(const struct request *r, struct finding *f);
+void finding_note(const struct request *r, const struct finding *description); // unless the request is exempt
+// Records the finding and fails with it, if the setting `reject` contains its kind and the request is not exempt.
+bool finding_enforce(const struct request *r, const struct finding *description, struct error *err);
+
+// recorder.c
+void recorder_record(struct request *r, const bson_t *reply, const struct error *err);
+bool recorder_enforce(struct request *r, struct error *err); // applies the setting `reject`
+// Searches collections for duplicate _id values before they are emptied, and starts their next generation. `scope` is a
+// namespace, a database, or NULL for all collections. May yield.
+void recorder_before_emptying(struct request *r, const char *scope);
+
+// field_samples.c
+void sample_document(struct records *all, struct collection_record *c, const bson_t *doc);
+void sample_update(struct records *all, struct collection_record *c, const struct statement *s, const bson_t *shape);
+// The judgements of a field return false if `f` is NULL or if there are too few samples.
+bool field_is_monotonic(const struct collection_record *c, const struct field_record *f);
+bool field_has_few_values(const struct collection_record *c, const struct field_record *f);
+
+// transactions.c
+void transaction_note_statement(const struct request *r);
+// Notes that a statement of a transaction has written `n` documents of a sharded collection.
+void transaction_note_write(const struct request *r, const struct statement *s, const struct shard_key *key, int64_t n);
+bool transaction_enforce(const struct request *r, const struct statement *s, const struct shard_key *key,
+                         struct error *err);
+// Remembers a collection that a rule must shard (`created`) or spread when the transaction has committed.
+void transaction_defer(const struct request *r, const char *ns, bool created);
+bool transaction_creates(const struct request *r, const char *ns);
+// Forgets a transaction that has ended. After a commit it calls `resume` for each deferred collection, which may yield.
+void transaction_note_end(struct request *r, const struct error *err,
+                          void (*resume)(struct request *r, const char *ns, bool created));
+bool transactions_are_open(struct testing *t);
+void observed_transaction_free(void *transaction);
+
+// patterns.c
+bool is_temporary_of_out(const char *ns); // the collection in which $out collects its documents
+// Returns the key of the first rule that matches, or NULL. Sets *is_default if the rule is shardAll.
+const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns, bool *is_default);
+
+// rules.c
+bool rules_admit(struct request *r, struct error *err);
+void rules_finish(struct request *r, bool succeeded);
+void rules_shard_existing(struct request *r, const char *ns); // records a finding if the collection prevents it
+
+// spread.c
+// Notes that up to `n` documents were added to a collection. Splits the collection and moves its chunks if it has a
+// ranged key from a rule, lies on one shard, and has enough distinct key values. May yield.
+void spread_after_write(struct request *r, const char *ns, int64_t n);
+void spread_after_command(struct request *r); // does the same for the inserts and upserts of a command
+
+// order.c
+void order_admit(struct request *r);
+void order_finish(struct request *r, bson_t *reply);
+
+// between_tests.c
+bool run_reset(struct request *r, bson_t *reply, struct error *err);
+bool run_expire(struct request *r, bson_t *reply, struct error *err);
+
+// suggestions.c
+bool key_has_few_values(const struct collection_record *c, const struct shard_key *key);
+// Appends the array `suggestions`, and may add a finding about the best key. `exists` says that the collection can be
+// analyzed. May yield, so `all` must be a private copy of the records.
+void suggestions_append(struct request *r, struct records *all, struct collection_record *c, bool exists, bson_t *out);
+
+// report.c
+bool run_report(struct request *r, bson_t *reply, struct error *err);
+bool run_export_records(struct request *r, bson_t *reply, struct error *err);
+
+#endif

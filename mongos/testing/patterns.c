@@ -1,0 +1,47 @@
+// Finding the shard key rule for a namespace.
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "mongos/testing/internal.h"
+
+static bool pattern_matches(const char *pattern, const char *text) {
+  const char *star = NULL, *resume = NULL;
+  while (*text != '\0') {
+    if (*pattern == '*') {
+      star = ++pattern;
+      resume = text;
+    } else if (*pattern == *text) {
+      pattern++;
+      text++;
+    } else if (star != NULL) {
+      pattern = star;
+      text = ++resume;
+    } else {
+      return false;
+    }
+  }
+  return pattern[strspn(pattern, "*")] == '\0';
+}
+
+bool is_temporary_of_out(const char *ns) {
+  return strncmp(collection_name(ns), "tmp.agg_out.", strlen("tmp.agg_out.")) == 0;
+}
+
+const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns, bool *is_default) {
+  const char *name = collection_name(ns);
+  bson_iter_t it;
+  bson_t rule;
+  *is_default = false;
+  if (!t->has_rules || namespace_is_internal(ns) || strncmp(name, "system.", strlen("system.")) == 0 ||
+      is_temporary_of_out(ns))
+    return NULL;
+  for (bson_iter_init(&it, t->settings.shard_keys); bson_iter_next(&it);) {
+    iter_doc(&rule, &it);
+    if (pattern_matches(doc_str(&rule, "pattern", ""), ns)) return doc_copy(a, part_at(a, &rule, "key"));
+  }
+  if (!t->settings.shard_all) return NULL;
+  *is_default = true;
+  bson_t *key = arena_bson(a);
+  BSON_APPEND_UTF8(key, "_id", "hashed");
+  return key;
+}

@@ -1,0 +1,387 @@
+// Recording the statements of a finished command, and rejecting the statements of a command before it runs.
+//
+// shardletReport may replace the records during any yield, so no pointer into them is kept across a yield.
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "common/service/profiling/client.h"
+#include "mongos/routing/routing_cache.h"
+#include "mongos/testing/internal.h"
+
+enum { INDEXES_VALID_MS = 1000 };
+
+// A list in a reply whose entries name statements by their position, in ascending order.
+struct indexed_list {
+  bson_t entries, entry;
+  bson_iter_t it;
+  const char *index_field;
+  bool has_entry;
+};
+
+struct observation {
+  struct indexed_list errors, upserts;
+  struct testing *t;
+  struct request *r;
+  const bson_t *reply;
+  const struct error *err; // the error of the whole command, until a statement has taken it
+  size_t statements;
+  const char *last_ns; // the collection of the previous statement
+};
+
+static void list_open(struct indexed_list *l, const bson_t *doc, const char *field, const char *index_field) {
+  l->index_field = index_field;
+  l->has_entry = doc_doc(doc, field, &l->entries) && bson_iter_init(&l->it, &l->entries) && bson_iter_next(&l->it);
+}
+
+static const bson_t *list_entry(struct indexed_list *l, size_t index) {
+  for (; l->has_entry; l->has_entry = bson_iter_next(&l->it)) {
+    iter_doc(&l->entry, &l->it);
+    int64_t at = doc_i64(&l->entry, l->index_field, -1);
+    if (at >= (int64_t)index) return at == (int64_t)index ? &l->entry : NULL;
+  }
+  return NULL;
+}
+
+// --- shapes ---
+
+// Builds the key of a shape record in the scratch buffer, and makes *shape a view of the shape in it.
+static void build_shape(struct testing *t, const struct statement *s, const struct routing *routing, bson_t *shape) {
+  const bson_t *collation = routing != NULL && routing->tracked ? routing->collection.default_collation : NULL;
+  buf_clear(&t->shape);
+  buf_add_byte(&t->shape, (uint8_t)s->method);
+  shape_append(&t->shape, s->filter, is_collated(s->options, collation));
+  doc_view(shape, t->shape.data + 1, t->shape.len - 1);
+}
+
+// The findings whose shapes are not kept share one shape, so that they still fail a build.
+static const bson_t *overflow_shape(struct arena *a) {
+  bson_t *shape = arena_bson(a);
+  BSON_APPEND_UTF8(shape, "$overflow", "?");
+  return shape;
+}
+
+// --- paging ---
+
+static bool is_fixed_or_sorted(const struct statement *s, const char *path) {
+  bson_value_t ignored;
+  return (s->sort != NULL && doc_has(s->sort, path)) || filter_equality(s->filter, path, &ignored);
+}
+
+static bool has_unique_order(const struct collection_record *c, const struct statement *s) {
+  for (size_t i = 0; c != NULL && i < c->n_unique; i++) {
+    bson_iter_t it;
+    bool covered = true;
+    for (bson_iter_init(&it, c->unique[i]); covered && bson_iter_next(&it);)
+      covered = is_fixed_or_sorted(s, bson_iter_key(&it));
+    if (covered) return true;
+  }
+  return false;
+}
+
+// May yield, because an index may be older than the records or may have been created through another router.
+static bool pages_unstably(struct request *r, const struct statement *s) {
+  struct testing *t = testing_of(r);
+  if (!s->pages || is_fixed_or_sorted(s, "_id") || (s->sort != NULL && doc_has(s->sort, "$natural"))) return false;
+  struct collection_record *c = records_collection(t->records, s->ns);
+  if (has_unique_order(c, s)) return false;
+  if (c == NULL || clock_mono_ms() < c->unique_read_ms + INDEXES_VALID_MS) return true;
+  struct error ignored;
+  const bson_t *entry = s->sort == NULL ? collection_entry(r->op, t->rt, s->ns, &ignored) : NULL;
+  if (entry != NULL && doc_bool(part_at(r->op->arena, entry, "options"), "capped", false)) return false;
+  const bson_t *indexes = collection_indexes(r->op, t->rt, s->ns);
+  note_unique_indexes(t->records, s->ns, indexes);
+  c = records_collection(t->records, s->ns);
+  if (c != NULL) c->unique_read_ms = clock_mono_ms();
+  return !has_unique_order(c, s);
+}
+
+// Returns the first field of the key that the update may change, or NULL.
+static const char *changed_key_field(const struct statement *s, const struct shard_key *key, bool only_if_certain) {
+  for (size_t i = 0; i < key->n; i++) {
+    bool certain;
+    if (statement_may_change(s, key->paths[i], &certain) && (certain || !only_if_certain)) return key->paths[i];
+  }
+  return NULL;
+}
+
+// --- recording ---
+
+// A collection that the cache does not track may have been dropped, and then it keeps its last key. Only a successful
+// insert proves that it exists unsharded.
+static void learn_key(struct records *all, struct collection_record *c, const struct routing *routing, bool inserted) {
+  if (routing != NULL && routing->tracked)
+    records_set_key(all, c, routing->collection.unsplittable ? NULL : routing->collection.key);
+  else if (routing != NULL && inserted)
+    records_set_key(all, c, NULL);
+}
+
+// Returns whether the statement failed. Sets *rejection to a finding if it failed only because of sharding.
+static bool take_error(struct observation *o, const struct statement *s, struct finding *rejection) {
+  const bson_t *entry = list_entry(&o->errors, s->index);
+  const struct error *err = o->err;
+  int32_t code = err != NULL ? err->code : entry != NULL ? (int32_t)doc_i64(entry, "code", 0) : 0;
+  rejection->cause = NULL;
+  if (code == 0) return false;
+  if (!describe_rejection(code, err != NULL ? err->message : doc_str(entry, "errmsg", ""), rejection))
+    rejection->cause = NULL;
+  return true;
+}
+
+static void note_rejection(const struct observation *o, const struct statement *s, const bson_t *shape,
+                           struct finding *f) {
+  f->ns = s->ns;
+  f->command = method_command(s->method);
+  f->method = method_name(s->method);
+  f->shape = shape;
+  finding_note(o->r, f);
+}
+
+static int64_t documents_written(const struct observation *o, const struct statement *s) {
+  bson_t last;
+  if (s->method == METHOD_INSERT) return 1;
+  if (doc_doc(o->reply, "lastErrorObject", &last)) return doc_i64(&last, "n", 0);
+  int64_t n = doc_i64(o->reply, "n", 0) + doc_i64(o->reply, "nMatched", 0) + doc_i64(o->reply, "nDeleted", 0) +
+              doc_i64(o->reply, "nUpserted", 0);
+  return n > 1 && s->method != METHOD_UPDATE_MANY && s->method != METHOD_DELETE_MANY ? 1 : n;
+}
+
+static bool adds_document(struct observation *o, const struct statement *s) {
+  bson_t last;
+  if (s->method == METHOD_INSERT) return true;
+  if (!s->upsert) return false;
+  return doc_doc(o->reply, "lastErrorObject", &last) ? doc_has(&last, "upserted")
+                                                     : list_entry(&o->upserts, s->index) != NULL;
+}
+
+static void classify(const struct observation *o, const struct statement *s, struct collection_record *c,
+                     struct shape_record *record, const bson_t *shape) {
+  struct arena *a = o->r->op->arena;
+  if (record->classified_by != c->key) {
+    record->classified_by = c->key;
+    record->reach = shape_reach(shape, c->key);
+    record->broadcast = NULL;
+  }
+  c->by_reach[record->reach]++;
+  if (record->reach != REACH_NO_KEY || request_is_exempt(o->r)) return;
+  if (record->broadcast == NULL) {
+    struct finding f = describe_broadcast(a, s, shape, c->key);
+    f.shape = record->shape;
+    record->broadcast = records_finding(o->t->records, &f);
+  }
+  finding_count(o->r, record->broadcast);
+}
+
+// Counts a statement that has a filter, and returns the shape that its findings show.
+static const bson_t *count_shape(const struct observation *o, const struct statement *s, struct collection_record *c,
+                                 const struct routing *routing) {
+  struct testing *t = o->t;
+  struct shape_record unkept = {0};
+  bson_t shape;
+  build_shape(t, s, routing, &shape);
+  struct shape_record *record = records_shape(t->records, c, t->shape.data, t->shape.len);
+  if (record == NULL) {
+    t->records->overflow++;
+    unkept.shape = overflow_shape(o->r->op->arena);
+    record = &unkept;
+  }
+  record->count++;
+  if (c->sharded)
+    classify(o, s, c, record, &shape);
+  else
+    c->unsharded_operations++;
+  return record->shape;
+}
+
+static void note_key_update(const struct observation *o, const struct statement *s, const struct shard_key *key,
+                            const bson_t *shape) {
+  const char *path = changed_key_field(s, key, false);
+  if (path == NULL) return;
+  struct finding f = describe_key_update(o->r->op->arena, s, shape, path);
+  finding_note(o->r, &f);
+}
+
+static void record_effects(struct observation *o, const struct statement *s, struct collection_record *c,
+                           const bson_t *shape) {
+  if (adds_document(o, s)) {
+    sample_document(o->t->records, c, s->filter);
+    c->ids_unchecked = c->sharded && !key_is_only_id(c->key);
+  }
+  if (s->update.value_type != BSON_TYPE_EOD) sample_update(o->t->records, c, s, shape);
+  if (!c->sharded) return;
+  if (o->r->changed_shard_key) note_key_update(o, s, c->key, shape);
+  if (o->r->autocommit_given) transaction_note_write(o->r, s, c->key, documents_written(o, s));
+}
+
+static bool record_statement(void *ctx, const struct statement *s) {
+  struct observation *o = ctx;
+  struct arena *a = o->r->op->arena;
+  bool unstable = s->pages && pages_unstably(o->r, s);
+  struct records *all = o->t->records;
+  struct collection_record *c = records_collection(all, s->ns);
+  struct finding rejection;
+  bool failed = take_error(o, s, &rejection), inserts = s->method == METHOD_INSERT;
+  o->statements++;
+  all->operations++;
+  if (c == NULL) {
+    all->overflow++;
+    return true;
+  }
+  const struct routing *routing = inserts && s->ns == o->last_ns ? NULL : routing_cache_peek(o->t->rt->cache, s->ns);
+  learn_key(all, c, routing, inserts && !failed);
+  if (inserts && s->ns != o->last_ns) records_add_name(all, &c->app_names, client_application(o->r));
+  o->last_ns = s->ns;
+  c->inserts += inserts;
+  const bson_t *shape = inserts ? NULL : count_shape(o, s, c, routing);
+  if (unstable) {
+    struct finding f = describe_paging(a, s, shape);
+    finding_note(o->r, &f);
+  }
+  if (rejection.cause != NULL) {
+    note_rejection(o, s, inserts ? arena_bson(a) : shape, &rejection);
+    if (c->sharded && strstr(rejection.cause, "update") != NULL) note_key_update(o, s, c->key, shape);
+  }
+  if (!failed && s->method >= METHOD_INSERT) record_effects(o, s, c, shape);
+  return o->err == NULL;
+}
+
+// A driver repeats a retryable write with the same transaction number.
+static bool is_repetition(struct testing *t, const struct request *r) {
+  if (!r->has_txn_number || !r->has_lsid || r->autocommit_given) return false;
+  uint32_t hash;
+  memcpy(&hash, r->lsid, sizeof hash);
+  __typeof__(t->last_writes[0]) *slot = &t->last_writes[hash % RETRY_SLOTS];
+  if (slot->number == r->txn_number && memcmp(slot->session, r->lsid, sizeof slot->session) == 0) return true;
+  memcpy(slot->session, r->lsid, sizeof slot->session);
+  slot->number = r->txn_number;
+  return false;
+}
+
+static void record_other_command(struct request *r, const struct error *err) {
+  struct records *all = testing_of(r)->records;
+  struct finding f;
+  all->operations++;
+  if (err == NULL && is_command(r, "createIndexes"))
+    note_unique_indexes(all, r->ns, part_at(r->op->arena, r->body, "indexes"));
+  if (err == NULL || !describe_rejection(err->code, err->message, &f)) return;
+  f.ns = is_command(r, "renameCollection") ? r->coll : r->ns;
+  f.command = f.method = r->command->name;
+  f.shape = arena_bson(r->op->arena);
+  finding_note(r, &f);
+}
+
+void recorder_record(struct request *r, const bson_t *reply, const struct error *err) {
+  struct observation o;
+  struct finding ignored;
+  bson_t cursor;
+  // Any other failure is either retried, and recorded then, or has nothing to do with sharding.
+  if (err != NULL && !describe_rejection(err->code, err->message, &ignored)) return;
+  if (is_repetition(testing_of(r), r)) return;
+  o.t = testing_of(r);
+  o.r = r;
+  o.reply = reply;
+  o.err = err;
+  o.statements = 0;
+  o.last_ns = NULL;
+  o.errors.has_entry = o.upserts.has_entry = false;
+  if (r->command->flags & CMD_WRITE) {
+    if (is_command(r, "bulkWrite") && doc_doc(reply, "cursor", &cursor))
+      list_open(&o.errors, &cursor, "firstBatch", "idx");
+    else
+      list_open(&o.errors, reply, "writeErrors", "index");
+    list_open(&o.upserts, reply, "upserted", "index");
+  }
+  (void)statements_each(r, record_statement, &o);
+  if (o.statements == 0 && r->ns != NULL) record_other_command(r, err);
+}
+
+// --- rejecting ---
+
+struct enforcement {
+  struct request *r;
+  struct error *err;
+};
+
+static bool enforce_statement(void *ctx, const struct statement *s) {
+  const struct enforcement *e = ctx;
+  struct request *r = e->r;
+  struct testing *t = testing_of(r);
+  struct arena *a = r->op->arena;
+  struct placement p = {0};
+  struct error ignored; // the command itself reports it
+  if (s->method == METHOD_INSERT && !r->autocommit_given) return true;
+  bool unstable = is_rejected(t, FINDING_UNSTABLE_PAGING) && pages_unstably(r, s);
+  bool sharded = placement_get(r->op, t->rt, s->ns, false, &p, &ignored) && placement_sharded(&p);
+  const struct shard_key *key = sharded ? placement_key(&p) : NULL;
+  if (sharded && r->autocommit_given && s->method >= METHOD_INSERT && !transaction_enforce(r, s, key, e->err))
+    return false;
+  if (s->method == METHOD_INSERT) return true;
+  bson_t shape;
+  struct finding found[3];
+  size_t n = 0;
+  build_shape(t, s, sharded ? p.routing : NULL, &shape);
+  const char *changed = sharded ? changed_key_field(s, key, true) : NULL;
+  if (unstable) found[n++] = describe_paging(a, s, &shape);
+  if (changed != NULL) found[n++] = describe_key_update(a, s, &shape, changed);
+  if (sharded && shape_reach(&shape, key) == REACH_NO_KEY) found[n++] = describe_broadcast(a, s, &shape, key);
+  for (size_t i = 0; i < n; i++) {
+    if (shape.len > MAX_SHAPE_BYTES) found[i].shape = overflow_shape(a);
+    if (!finding_enforce(r, &found[i], e->err)) return false;
+  }
+  return true;
+}
+
+bool recorder_enforce(struct request *r, struct error *err) {
+  return request_is_exempt(r) || statements_each(r, enforce_statement, &(struct enforcement){r, err});
+}
+
+// --- collections that are about to be emptied ---
+
+struct emptying {
+  struct arena *arena;
+  const char *database; // NULL selects all collections
+  struct finding *searches;
+  size_t n, capacity;
+};
+
+static bool end_generation(void *ctx, const void *key, size_t len, void *value) {
+  struct emptying *x = ctx;
+  struct collection_record *c = value;
+  if (x->database != NULL && !path_starts_with(c->ns, x->database)) return true;
+  c->generation++;
+  c->documents = 0;
+  if (!c->ids_unchecked) return true;
+  c->ids_unchecked = false;
+  x->searches = arena_grow(x->arena, x->searches, x->n, &x->capacity, sizeof *x->searches);
+  x->searches[x->n++] = describe_duplicate_ids(x->arena, arena_strdup(x->arena, c->ns), c->key->pattern);
+  return true;
+}
+
+struct searches {
+  const struct request *r;
+  const struct finding *list;
+};
+
+static void search_duplicates(struct operation *op, size_t i, void *ctx) {
+  const struct searches *x = ctx;
+  struct testing *t = testing_of(x->r);
+  int64_t n = count_duplicate_ids(op, t->rt, x->list[i].ns);
+  struct finding *f = n > 0 ? records_finding(t->records, &x->list[i]) : NULL;
+  if (f == NULL) return;
+  f->count += n;
+  records_add_name(t->records, &f->labels, t->settings.label);
+}
+
+void recorder_before_emptying(struct request *r, const char *scope) {
+  struct testing *t = testing_of(r);
+  struct emptying x = {.arena = r->op->arena};
+  if (!t->settings.record) return;
+  if (scope != NULL && strchr(scope, '.') != NULL) {
+    struct collection_record *c = map_gets(t->records->collections, scope);
+    if (c != NULL) end_generation(&x, NULL, 0, c);
+  } else {
+    x.database = scope;
+    map_each(t->records->collections, end_generation, &x);
+  }
+  if (x.n > 0) op_parallel(r->op, x.n, search_duplicates, &(struct searches){r, x.searches});
+}

@@ -1,0 +1,192 @@
+// See records.h.
+#include "mongos/testing/records.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/bson/doc.h"
+
+enum { MAX_LABEL_BYTES = 200, MAX_UNIQUE_INDEXES = 64 };
+
+static const char *const kind_names[FINDING_KINDS] = {
+    [FINDING_REJECTED] = "rejected",
+    [FINDING_NOT_RETRIED] = "not-retried",
+    [FINDING_DUPLICATE_ID] = "duplicate-id",
+    [FINDING_UNIQUE_INDEX_CONFLICT] = "unique-index-conflict",
+    [FINDING_NOT_SHARDABLE] = "not-shardable",
+    [FINDING_SHARD_KEY_UPDATE] = "shard-key-update",
+    [FINDING_UNSTABLE_PAGING] = "unstable-paging",
+    [FINDING_BROADCAST_WRITE] = "broadcast-write",
+    [FINDING_CROSS_SHARD_TRANSACTION] = "cross-shard-transaction",
+    [FINDING_BROADCAST_READ] = "broadcast-read",
+    [FINDING_MONOTONIC_KEY] = "monotonic-key",
+    [FINDING_LOW_CARDINALITY_KEY] = "low-cardinality-key",
+};
+
+const char *finding_kind_name(enum finding_kind kind) {
+  return kind_names[kind];
+}
+
+bool finding_kind_parse(const char *name, enum finding_kind *out) {
+  for (*out = 0; *out < FINDING_KINDS; ++*out) {
+    if (strcmp(name, kind_names[*out]) == 0) return true;
+  }
+  return false;
+}
+
+size_t label_length(const char *label) {
+  size_t n = strnlen(label, MAX_LABEL_BYTES);
+  while (n > 0 && (label[n] & 0xC0) == 0x80) n--;
+  return n;
+}
+
+void append_text(bson_t *array, const char *text) {
+  char digits[16];
+  const char *name;
+  bson_uint32_to_string(bson_count_keys(array), &name, digits, sizeof digits);
+  BSON_APPEND_UTF8(array, name, text);
+}
+
+// FNV-1a. Baselines store the ids of findings, so this function must not change.
+uint64_t hash_bytes(uint64_t hash, const void *data, size_t len) {
+  if (hash == 0) hash = 0xcbf29ce484222325U;
+  for (size_t i = 0; i < len; i++) hash = (hash ^ ((const uint8_t *)data)[i]) * 0x100000001b3U;
+  return hash;
+}
+
+static void free_map(void *map) {
+  map_free(map, NULL);
+}
+
+static struct map *map_in(struct arena *a) {
+  struct map *m = map_new();
+  arena_on_free(a, free_map, m);
+  return m;
+}
+
+struct records *records_new(void) {
+  struct arena *a = arena_new();
+  struct records *all = arena_alloc(a, sizeof *all);
+  *all = (struct records){.arena = a, .collections = map_in(a), .findings = map_in(a)};
+  return all;
+}
+
+void records_free(struct records *all) {
+  if (all != NULL) arena_free(all->arena);
+}
+
+struct collection_record *records_collection(struct records *all, const char *ns) {
+  struct collection_record *c = map_gets(all->collections, ns);
+  if (c != NULL || map_count(all->collections) == MAX_COLLECTIONS) return c;
+  struct arena *a = all->arena;
+  c = arena_alloc(a, sizeof *c);
+  *c = (struct collection_record){.ns = arena_strdup(a, ns), .shapes = map_in(a), .fields = map_in(a), .generation = 1};
+  map_puts(all->collections, ns, c);
+  return c;
+}
+
+struct shape_record *records_shape(struct records *all, struct collection_record *c, const uint8_t *key, size_t len) {
+  struct shape_record *s = map_get(c->shapes, key, len);
+  if (s != NULL || all->n_shapes == MAX_SHAPES || len > MAX_SHAPE_BYTES) return s;
+  s = arena_zalloc(all->arena, sizeof *s);
+  s->shape = arena_bson_copy(all->arena, key + 1, len - 1);
+  map_put(c->shapes, key, len, s);
+  all->n_shapes++;
+  return s;
+}
+
+struct field_record *records_field(struct records *all, struct collection_record *c, const char *path) {
+  struct field_record *f = map_gets(c->fields, path);
+  if (f != NULL || map_count(c->fields) == MAX_FIELDS || strlen(path) > MAX_LABEL_BYTES) return f;
+  f = arena_zalloc(all->arena, sizeof *f);
+  f->path = arena_strdup(all->arena, path);
+  map_puts(c->fields, path, f);
+  return f;
+}
+
+static uint64_t hash_text(uint64_t hash, const char *text) {
+  return text != NULL ? hash_bytes(hash, text, strlen(text) + 1) : hash;
+}
+
+static uint64_t finding_id(const struct finding *f) {
+  uint64_t hash = hash_text(hash_text(hash_text(hash_text(0, kind_names[f->kind]), f->ns), f->method), f->cause);
+  hash = hash_bytes(hash, bson_get_data(f->shape), f->shape->len);
+  return f->sort != NULL ? hash_bytes(hash, bson_get_data(f->sort), f->sort->len) : hash;
+}
+
+struct finding *records_finding(struct records *all, const struct finding *description) {
+  const struct finding *d = description;
+  uint64_t id = finding_id(d);
+  struct finding *f = map_get(all->findings, &id, sizeof id);
+  if (f != NULL || map_count(all->findings) == MAX_FINDINGS) return f;
+  struct arena *a = all->arena;
+  f = arena_alloc(a, sizeof *f);
+  *f = (struct finding){.kind = d->kind,
+                        .ns = arena_strdup(a, d->ns),
+                        .command = arena_strdup(a, d->command),
+                        .method = arena_strdup(a, d->method),
+                        .shape = doc_copy(a, d->shape),
+                        .sort = d->sort != NULL ? doc_copy(a, d->sort) : NULL,
+                        .cause = d->cause != NULL ? arena_strdup(a, d->cause) : NULL,
+                        .explanation = arena_strdup(a, d->explanation),
+                        .remedy = arena_strdup(a, d->remedy),
+                        .id = id};
+  map_put(all->findings, &id, sizeof id, f);
+  return f;
+}
+
+void records_set_key(struct records *all, struct collection_record *c, const bson_t *pattern) {
+  c->sharded = pattern != NULL;
+  if (pattern == NULL || (c->key != NULL && doc_equal_bytes(c->key->pattern, pattern))) return;
+  struct shard_key *key = arena_zalloc(all->arena, sizeof *key);
+  struct error ignored;
+  c->sharded = shard_key_parse(all->arena, doc_copy(all->arena, pattern), key, &ignored);
+  if (c->sharded) c->key = key;
+}
+
+void records_add_unique(struct records *all, struct collection_record *c, const bson_t *pattern) {
+  for (size_t i = 0; i < c->n_unique; i++) {
+    if (shard_key_equal_patterns(c->unique[i], pattern)) return;
+  }
+  if (c->n_unique == MAX_UNIQUE_INDEXES || pattern->len > MAX_SHAPE_BYTES || bson_empty(pattern)) return;
+  c->unique = arena_grow(all->arena, c->unique, c->n_unique, &c->unique_capacity, sizeof(const bson_t *));
+  c->unique[c->n_unique++] = doc_copy(all->arena, pattern);
+}
+
+void records_add_name(struct records *all, struct names *names, const char *name) {
+  if (name == NULL || name[0] == '\0' || names->n == MAX_NAMES) return;
+  size_t len = label_length(name);
+  for (size_t i = names->n; i-- > 0;) {
+    if (strncmp(names->list[i], name, len) == 0 && names->list[i][len] == '\0') return;
+  }
+  names->list = arena_grow(all->arena, names->list, names->n, &names->capacity, sizeof *names->list);
+  names->list[names->n++] = arena_strndup(all->arena, name, len);
+}
+
+void names_append(const struct names *names, const char *field, bson_t *out) {
+  bson_t list;
+  BSON_APPEND_ARRAY_BEGIN(out, field, &list);
+  for (uint32_t i = 0; i < names->n; i++) {
+    char digits[16];
+    const char *name;
+    bson_uint32_to_string(i, &name, digits, sizeof digits);
+    BSON_APPEND_UTF8(&list, name, names->list[i]);
+  }
+  bson_append_array_end(out, &list);
+}
+
+void finding_append(const struct finding *f, bson_t *out) {
+  char id[17];
+  (void)snprintf(id, sizeof id, "%016" PRIx64, f->id);
+  BCON_APPEND(out, "id", BCON_UTF8(id), "kind", BCON_UTF8(kind_names[f->kind]), "ns", BCON_UTF8(f->ns), "command",
+              BCON_UTF8(f->command), "method", BCON_UTF8(f->method));
+  BSON_APPEND_DOCUMENT(out, "shape", f->shape);
+  if (f->sort != NULL) BSON_APPEND_DOCUMENT(out, "sort", f->sort);
+  if (f->cause != NULL) BSON_APPEND_UTF8(out, "cause", f->cause);
+  doc_append_num(out, "count", f->count);
+  BSON_APPEND_UTF8(out, "explanation", f->explanation);
+  BSON_APPEND_UTF8(out, "remedy", f->remedy);
+  names_append(&f->app_names, "appNames", out);
+  names_append(&f->labels, "labels", out);
+}

@@ -1,0 +1,116 @@
+// What a router has recorded. The records contain no document values, except for the private extremes in
+// struct field_record, which never leave the process. No function here yields.
+#ifndef SHARDLET_MONGOS_TESTING_RECORDS_H
+#define SHARDLET_MONGOS_TESTING_RECORDS_H
+
+#include "common/base/map.h"
+#include "mongos/testing/shape.h"
+#include "mongos/testing/testing.h"
+
+enum {
+  MAX_SHAPES = 10000,
+  MAX_SHAPE_BYTES = 4096,
+  MAX_COLLECTIONS = 10000,
+  MAX_FINDINGS = 20000,
+  MAX_FIELDS = 300,    // of one collection
+  MAX_NAMES = 50,      // appNames or labels of one finding
+  FEW_VALUES = 10,     // a field with at most this many distinct values has a low cardinality
+  EXTREME_BYTES = 40,  // the encoded values of a field are compared up to this length
+  ENOUGH_SAMPLES = 100 // documents that are needed to judge the values of a field
+};
+
+struct names {
+  const char **list;
+  size_t n, capacity;
+};
+
+struct finding {
+  enum finding_kind kind;
+  const char *ns, *command, *method;
+  const bson_t *shape;
+  const bson_t *sort; // NULL unless the finding is about paging
+  const char *cause;  // distinguishes findings of one kind and shape; may be NULL
+  const char *explanation, *remedy;
+  uint64_t id; // a hash of all fields before the explanation
+  int64_t count;
+  struct names app_names, labels;
+};
+
+struct shape_record {
+  const bson_t *shape;
+  int64_t count;
+  const struct shard_key *classified_by; // the key to which the next two fields refer
+  enum reach reach;
+  struct finding *broadcast; // NULL until the first occurrence
+};
+
+// Statistics of one path, from the sampled documents and from updates.
+struct field_record {
+  const char *path;
+  int64_t samples, arrays;
+  int64_t rises, falls, others; // samples above all earlier ones, below all earlier ones, and between them
+  int64_t updates, multi_updates;
+  const bson_t *multi_shape; // the filter of the first updateMany that changed the field
+  size_t distinct;           // counted up to FEW_VALUES + 1
+  uint64_t hashes[FEW_VALUES + 1];
+  int64_t generation; // of the collection, when the extremes were set
+  uint8_t highest[EXTREME_BYTES], lowest[EXTREME_BYTES];
+};
+
+struct collection_record {
+  const char *ns;
+  const struct shard_key *key; // the last known key; NULL if the collection was never seen sharded
+  bool sharded;                // the last known state, which a drop does not change
+  const char *reason;          // why a rule left the collection unsharded; may be NULL
+  int64_t by_reach[REACHES], inserts, unsharded_operations;
+  int64_t added, updates; // documents and statements, counted to choose the samples
+  struct map *shapes;     // the method's number and the shape's bytes -> struct shape_record
+  struct map *fields;     // path -> struct field_record
+  const bson_t **unique;  // the key patterns of the unique indexes
+  size_t n_unique, unique_capacity;
+  int64_t unique_read_ms; // when the indexes were last listed
+  // A generation ends when the collection is emptied. A suite that inserts the same few documents before each test
+  // therefore never has enough documents for a judgement.
+  int64_t generation, documents, most_documents;
+  bool ids_unchecked; // documents were added since the last search for duplicate _id values
+  struct names app_names;
+};
+
+struct records {
+  struct arena *arena;     // holds all records
+  struct map *collections; // namespace -> struct collection_record
+  struct map *findings;    // id -> struct finding
+  size_t n_shapes;
+  int64_t operations;
+  int64_t overflow; // operations whose shape was not kept
+};
+
+struct records *records_new(void);
+void records_free(struct records *all); // accepts NULL
+
+// These functions find or add a record. They return NULL if the record is new and its limit is reached.
+struct collection_record *records_collection(struct records *all, const char *ns);
+struct shape_record *records_shape(struct records *all, struct collection_record *c, const uint8_t *key, size_t len);
+struct field_record *records_field(struct records *all, struct collection_record *c, const char *path);
+// Copies the description, whose id, count and names are ignored.
+struct finding *records_finding(struct records *all, const struct finding *description);
+
+void records_set_key(struct records *all, struct collection_record *c, const bson_t *pattern); // NULL: unsharded
+void records_add_unique(struct records *all, struct collection_record *c, const bson_t *pattern);
+void records_add_name(struct records *all, struct names *names, const char *name); // ignores NULL and ""
+
+// Writes the records for another router, which adds them to its own. Sets "truncated" if they exceed one reply.
+void records_export(struct records *all, bson_t *out);
+void records_import(struct records *all, const bson_t *exported);
+void names_append(const struct names *names, const char *field, bson_t *out);
+// Writes a finding as the report shows it.
+void finding_append(const struct finding *f, bson_t *out);
+
+const char *finding_kind_name(enum finding_kind kind);
+bool finding_kind_parse(const char *name, enum finding_kind *out);
+// Returns the length in bytes to which a label is cut. The cut never divides a UTF-8 sequence.
+size_t label_length(const char *label);
+void append_text(bson_t *array, const char *text);
+uint64_t hash_bytes(uint64_t hash, const void *data, size_t len); // continues a hash; the first call passes 0
+
+#endif

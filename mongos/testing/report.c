@@ -1,0 +1,245 @@
+// shardletReport: merging the records of all routers, judging the collections, and writing the reply.
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/bson/array.h"
+#include "common/bson/doc.h"
+#include "mongos/testing/internal.h"
+
+enum { COLLECTIONS_BYTES = 4 * 1024 * 1024, FINDINGS_BYTES = 11 * 1024 * 1024, NAMED_IN_NOTE = 5 };
+
+struct report {
+  struct request *r;
+  struct arena *arena;
+  struct records *all; // a private copy, which stays valid across yields
+  bson_t *notes;
+  struct bson_array collections;
+  struct buf unjudged; // the first collections that have too few documents
+  size_t n_unjudged;
+};
+
+struct pointers {
+  void **list;
+  size_t n;
+};
+
+static bool collect(void *ctx, const void *key, size_t len, void *value) {
+  struct pointers *p = ctx;
+  p->list[p->n++] = value;
+  return true;
+}
+
+static struct pointers sorted_values(struct arena *a, struct map *m, int (*compare)(const void *, const void *)) {
+  struct pointers p = {.list = arena_alloc(a, map_count(m) * sizeof(void *))};
+  map_each(m, collect, &p);
+  qsort(p.list, p.n, sizeof(void *), compare);
+  return p;
+}
+
+// --- merging ---
+
+static void export_own(struct testing *t, bool clear, bson_t *out) {
+  records_export(t->records, out);
+  if (!clear) return;
+  records_free(t->records);
+  t->records = records_new();
+}
+
+bool run_export_records(struct request *r, bson_t *reply, struct error *err) {
+  export_own(testing_of(r), doc_bool(r->body, "clear", false), reply);
+  return true;
+}
+
+static void merge(struct report *x, const char *router, const bson_t *exported) {
+  if (exported != NULL) records_import(x->all, exported);
+  if (exported == NULL)
+    append_text(x->notes, arena_printf(x->arena, "The router %s did not answer, so its records are missing.", router));
+  else if (doc_bool(exported, "truncated", false))
+    append_text(x->notes, arena_printf(x->arena, "The records of the router %s are too large and were cut.", router));
+}
+
+static bool gather(struct report *x, struct error *err) {
+  struct router *rt = router_of(x->r);
+  bool clear = doc_bool(x->r->body, "clear", false);
+  bson_t *body = arena_bson(x->arena), *own = arena_bson(x->arena);
+  struct router_reply *replies;
+  size_t n;
+  BCON_APPEND(body, "_shardletRecords", BCON_INT32(1), "clear", BCON_BOOL(clear));
+  if (!other_routers_call(x->r->op, rt, body, &replies, &n, err)) return false;
+  export_own(rt->testing, clear, own);
+  merge(x, rt->host_port, own);
+  for (size_t i = 0; i < n; i++) merge(x, replies[i].name, replies[i].reply);
+  return true;
+}
+
+// --- collections ---
+
+static void add_finding(struct report *x, const struct collection_record *c, const struct finding *description,
+                        int64_t count) {
+  struct finding *f = records_finding(x->all, description);
+  if (f == NULL) return;
+  f->count += count;
+  for (size_t i = 0; i < c->app_names.n; i++) records_add_name(x->all, &f->app_names, c->app_names.list[i]);
+}
+
+// A misspelled key is null in all documents. Samples cover only the first levels of a document and a limited number of
+// fields, so they prove the absence only of a top-level field.
+static bool key_is_absent(const struct collection_record *c) {
+  for (size_t i = 0; i < c->key->n; i++) {
+    const char *path = c->key->paths[i];
+    if (strchr(path, '.') != NULL || strcmp(path, "_id") == 0 || map_gets(c->fields, path) != NULL) return false;
+  }
+  return c->inserts >= ENOUGH_SAMPLES && map_count(c->fields) < MAX_FIELDS / 3;
+}
+
+static void judge_distribution(struct report *x, const struct collection_record *c) {
+  struct arena *a = x->r->op->arena;
+  const char *first = c->key->paths[0], *key = pattern_text(a, c->key->pattern);
+  struct finding f = {.ns = c->ns, .command = "insert", .method = "insert", .shape = c->key->pattern};
+  if (c->key->hashed == 0 && key_is_only_id(c->key)) return;
+  if (c->most_documents < ENOUGH_SAMPLES) {
+    if (x->n_unjudged++ < NAMED_IN_NOTE) buf_printf(&x->unjudged, "%s%s", x->unjudged.len > 0 ? ", " : "", c->ns);
+  } else if (key_has_few_values(c, c->key) || key_is_absent(c)) {
+    f.kind = FINDING_LOW_CARDINALITY_KEY;
+    f.explanation = key_is_absent(c)
+                        ? arena_printf(a,
+                                       "The inserted documents do not contain the shard key %s, so they all belong "
+                                       "to one chunk that cannot be split.",
+                                       key)
+                        : arena_printf(a,
+                                       "The shard key %s has at most %d distinct values. A chunk with one value "
+                                       "cannot be split, so it grows without limit.",
+                                       key, FEW_VALUES);
+    f.remedy = "Choose a key with many values, or add a field such as _id to the end of the key.";
+    add_finding(x, c, &f, c->most_documents);
+  } else if (c->key->hashed != 0 && field_is_monotonic(c, map_gets(c->fields, first))) {
+    f.kind = FINDING_MONOTONIC_KEY;
+    f.explanation = arena_printf(a,
+                                 "The values of %s move in one direction as documents are inserted, so all inserts "
+                                 "go to one chunk and one shard.",
+                                 first);
+    f.remedy = arena_printf(a, "Hash %s, or start the key with a field whose values are evenly distributed.", first);
+    add_finding(x, c, &f, c->most_documents);
+  }
+}
+
+// Updates the record from the collection's present state. Returns false if the collection does not exist any more.
+static bool inspect(struct report *x, struct collection_record *c) {
+  struct operation *op = x->r->op;
+  struct router *rt = router_of(x->r);
+  struct placement p;
+  struct error ignored;
+  const bson_t *indexes = collection_indexes(op, rt, c->ns); // this also refreshes a stale routing table
+  if (bson_empty(indexes) || !placement_get(op, rt, c->ns, false, &p, &ignored)) return false;
+  note_unique_indexes(x->all, c->ns, indexes);
+  records_set_key(x->all, c, placement_sharded(&p) ? p.routing->collection.key : NULL);
+  int64_t duplicates = c->sharded && !key_is_only_id(c->key) ? count_duplicate_ids(op, rt, c->ns) : 0;
+  if (duplicates > 0) {
+    struct finding f = describe_duplicate_ids(op->arena, c->ns, c->key->pattern);
+    add_finding(x, c, &f, duplicates);
+  }
+  return true;
+}
+
+static void append_collection(struct report *x, struct collection_record *c) {
+  bson_t *doc = arena_bson(x->r->op->arena), counts;
+  bool exists = inspect(x, c);
+  if (c->sharded) judge_distribution(x, c);
+  BSON_APPEND_UTF8(doc, "ns", c->ns);
+  if (c->sharded)
+    BSON_APPEND_DOCUMENT(doc, "key", c->key->pattern);
+  else
+    BSON_APPEND_NULL(doc, "key");
+  if (!c->sharded && c->reason != NULL) BSON_APPEND_UTF8(doc, "reason", c->reason);
+  BSON_APPEND_DOCUMENT_BEGIN(doc, "operations", &counts);
+  doc_append_num(&counts, "oneKey", c->by_reach[REACH_ONE_KEY]);
+  doc_append_num(&counts, "severalKeys", c->by_reach[REACH_SEVERAL_KEYS]);
+  doc_append_num(&counts, "noKey", c->by_reach[REACH_NO_KEY]);
+  bson_append_document_end(doc, &counts);
+  doc_append_num(doc, "unshardedOperations", c->unsharded_operations);
+  doc_append_num(doc, "inserts", c->inserts);
+  suggestions_append(x->r, x->all, c, exists, doc);
+  bson_array_add(&x->collections, doc);
+}
+
+static int compare_collections(const void *a, const void *b) {
+  return strcmp((*(struct collection_record *const *)a)->ns, (*(struct collection_record *const *)b)->ns);
+}
+
+static bool append_collections(struct report *x, bson_t *reply, struct error *err) {
+  struct operation *op = x->r->op;
+  struct pointers all = sorted_values(x->arena, x->all->collections, compare_collections);
+  size_t i = 0;
+  for (; i < all.n && x->collections.bytes < COLLECTIONS_BYTES; i++) {
+    op->arena = arena_new();
+    append_collection(x, all.list[i]);
+    arena_free(op->arena);
+    op->arena = x->arena;
+    if (!op_yield_if_due(op, err) || !op_check(op, err)) return false;
+  }
+  if (i < all.n)
+    append_text(x->notes, arena_printf(x->arena, "%zu collections did not fit into the report.", all.n - i));
+  return BSON_APPEND_ARRAY(reply, "collections", x->collections.bson);
+}
+
+// --- findings and notes ---
+
+static int compare_findings(const void *first, const void *second) {
+  const struct finding *a = *(struct finding *const *)first, *b = *(struct finding *const *)second;
+  if (a->kind != b->kind) return a->kind < b->kind ? -1 : 1;
+  if (a->count != b->count) return a->count > b->count ? -1 : 1;
+  return a->id < b->id ? -1 : a->id > b->id;
+}
+
+static void append_findings(struct report *x, bson_t *reply) {
+  struct pointers all = sorted_values(x->arena, x->all->findings, compare_findings);
+  struct bson_array list = {.bson = arena_bson(x->arena)};
+  while (list.n < all.n && list.bytes < FINDINGS_BYTES) {
+    bson_t doc = BSON_INITIALIZER;
+    finding_append(all.list[list.n], &doc);
+    bson_array_add(&list, &doc);
+    bson_destroy(&doc);
+  }
+  if (list.n < all.n)
+    append_text(x->notes, arena_printf(x->arena, "%zu findings did not fit into the report.", all.n - list.n));
+  BSON_APPEND_ARRAY(reply, "findings", list.bson);
+}
+
+static void append_notes(struct report *x, bson_t *reply) {
+  struct arena *a = x->arena;
+  if (!testing_of(x->r)->settings.record && x->all->operations == 0)
+    append_text(x->notes, "Recording is off. Turn it on with {shardletConfigure: 1, record: true}.");
+  if (x->n_unjudged > 0) {
+    const char *more =
+        x->n_unjudged > NAMED_IN_NOTE ? arena_printf(a, " and %zu more", x->n_unjudged - NAMED_IN_NOTE) : "";
+    append_text(x->notes, arena_printf(a,
+                                       "There is too little data to judge how the keys of %s%s distribute inserts. A "
+                                       "collection needs at least %d documents.",
+                                       buf_str(&x->unjudged), more, ENOUGH_SAMPLES));
+  }
+  if (x->all->overflow > 0) {
+    append_text(x->notes, arena_printf(a,
+                                       "The limit of 10,000 shapes, or of the size of a shape, was reached. %" PRId64
+                                       " operations were counted without their shapes.",
+                                       x->all->overflow));
+  }
+  doc_append_num(reply, "overflow", x->all->overflow);
+  BSON_APPEND_ARRAY(reply, "notes", x->notes);
+}
+
+bool run_report(struct request *r, bson_t *reply, struct error *err) {
+  struct arena *a = r->op->arena;
+  struct report x = {
+      .r = r, .arena = a, .all = records_new(), .notes = arena_bson(a), .collections.bson = arena_bson(a)};
+  bool ok = gather(&x, err);
+  if (ok) doc_append_num(reply, "operations", x.all->operations);
+  ok = ok && append_collections(&x, reply, err);
+  if (ok) {
+    append_findings(&x, reply);
+    append_notes(&x, reply);
+  }
+  buf_free(&x.unjudged);
+  records_free(x.all);
+  return ok;
+}

@@ -1,0 +1,373 @@
+// Shard key rules: sharding collections when they are created, and giving way if a collection cannot be sharded.
+//
+// An implicit creation is handled where the router looks up the placement for a write. That place also sees a
+// collection that another router has dropped, because the write is routed again after the stale version error.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/net/loop/operation_internal.h"
+#include "mongos/routing/routing_cache.h"
+#include "mongos/testing/internal.h"
+
+// --- one decision at a time for each collection ---
+
+struct claim {
+  const struct operation *op;
+  const struct request *r; // the request whose end releases the claim; NULL if the claimant releases it itself
+};
+
+static bool is_claimed_by(const struct testing *t, const char *ns, const struct operation *op) {
+  const struct claim *c = map_gets(t->creating, ns);
+  return c != NULL && c->op == op;
+}
+
+static bool await_claims(struct operation *op, struct testing *t, const char *ns, struct error *err) {
+  while (map_gets(t->creating, ns) != NULL) {
+    if (!event_wait(op, &t->created, err)) return false;
+  }
+  return true;
+}
+
+static bool claim(struct operation *op, struct testing *t, const char *ns, const struct request *r, struct error *err) {
+  if (!await_claims(op, t, ns, err)) return false;
+  struct claim *c = object_new(sizeof *c);
+  *c = (struct claim){op, r};
+  map_puts(t->creating, ns, c);
+  return true;
+}
+
+static void release(struct testing *t, const char *ns) {
+  free(map_removes(t->creating, ns));
+  event_signal(&t->created);
+}
+
+// --- sharding and unsharding ---
+
+// `key` is NULL if the collection stays unsharded for the given reason.
+static void note_outcome(struct testing *t, const char *ns, const bson_t *key, const char *reason) {
+  struct collection_record *c = t->settings.record ? records_collection(t->records, ns) : NULL;
+  if (c == NULL) return;
+  records_set_key(t->records, c, key);
+  if (reason != NULL && (c->reason == NULL || strcmp(c->reason, reason) != 0))
+    c->reason = arena_strdup(t->records->arena, reason);
+}
+
+static bool shard(struct operation *op, struct testing *t, const char *ns, const bson_t *key, struct error *err) {
+  bson_t *body = BCON_NEW("shardCollection", BCON_UTF8(ns), "key", BCON_DOCUMENT((bson_t *)key), "collation", "{",
+                          "locale", "simple", "}");
+  if (own_command(op, t->rt, "admin", body, err) == NULL) return false;
+  note_outcome(t, ns, key, NULL);
+  return true;
+}
+
+// The index that the rule added is dropped, so that the application finds only its own indexes.
+static bool unshard(struct operation *op, struct testing *t, const struct placement *p, struct error *err) {
+  struct error ignored;
+  bson_t *body = BCON_NEW("unshardCollection", BCON_UTF8(p->ns), "toShard", BCON_UTF8(p->primary));
+  if (own_command(op, t->rt, "admin", body, err) == NULL && err->code != ERR_NamespaceNotSharded)
+    return error_prefix(err, "Could not undo the shard key rule for %s", p->ns);
+  body = BCON_NEW("dropIndexes", BCON_UTF8(collection_name(p->ns)), "index", "_id_hashed");
+  (void)command_on(op, t->rt, p->ns, body, &ignored);
+  return true;
+}
+
+// Another router may have sharded the collection, so the cache is refreshed before a decision.
+static bool current_placement(struct request *r, const char *ns, struct placement *p, struct error *err) {
+  struct router *rt = router_of(r);
+  routing_cache_invalidate(rt->cache, ns, NULL, NULL);
+  return placement_get(r->op, rt, ns, false, p, err);
+}
+
+static struct finding describe_obstacle(struct arena *a, const char *ns, const char *command, const char *cause,
+                                        const char *reason, const char *remedy) {
+  return (struct finding){.kind = FINDING_NOT_SHARDABLE,
+                          .ns = ns,
+                          .command = command,
+                          .method = command,
+                          .shape = arena_bson(a),
+                          .cause = cause,
+                          .explanation = arena_printf(a, "The collection cannot be sharded, because %s.", reason),
+                          .remedy = remedy};
+}
+
+#define CAPPED_REASON "it is capped"
+#define OUT_REASON "it is the target of $out"
+
+static struct finding describe_capped(const struct request *r, const char *ns) {
+  return describe_obstacle(r->op->arena, ns, r->command->name, "capped", CAPPED_REASON,
+                           "Use a TTL index instead of a cap, or leave the collection unsharded.");
+}
+
+// Returns the first unique index in an array of specifications that the key forbids, or NULL.
+static const bson_t *conflicting_index(struct arena *a, const bson_t *indexes, const bson_t *pattern,
+                                       const bson_t *default_collation) {
+  struct shard_key key;
+  struct error ignored;
+  bson_iter_t it;
+  bson_t spec, fields;
+  if (!shard_key_parse(a, pattern, &key, &ignored)) return NULL;
+  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+    iter_doc(&spec, &it);
+    bool unique = doc_bool(&spec, "unique", false) || doc_bool(&spec, "prepareUnique", false);
+    if (!unique || !doc_doc(&spec, "key", &fields) || bson_empty(&fields) || doc_bool(&spec, "clustered", false))
+      continue;
+    if (!shard_key_allows_unique(&key, &fields) || is_collated(&spec, default_collation)) return doc_copy(a, &spec);
+  }
+  return NULL;
+}
+
+static void note_conflict(struct request *r, const struct finding *f, const bson_t *key) {
+  struct arena *a = r->op->arena;
+  finding_note(r, f);
+  note_outcome(
+      testing_of(r), f->ns, NULL,
+      arena_printf(a, "the unique index %s conflicts with %s", pattern_text(a, f->shape), pattern_text(a, key)));
+}
+
+// A collection with documents needs the index of its key first.
+static bool shard_with_index(struct request *r, const char *ns, const bson_t *key, struct error *err) {
+  struct testing *t = testing_of(r);
+  if (shard(r->op, t, ns, key, err)) return true;
+  if (err->code != ERR_InvalidOptions) return false;
+  struct buf name __attribute__((cleanup(buf_cleanup))) = {0};
+  bson_iter_t it;
+  for (bson_iter_init(&it, key); bson_iter_next(&it);)
+    buf_printf(&name, "%s%s_%s", name.len > 0 ? "_" : "", bson_iter_key(&it),
+               BSON_ITER_HOLDS_UTF8(&it) ? "hashed" : "1");
+  bson_t *body = BCON_NEW("createIndexes", BCON_UTF8(collection_name(ns)), "indexes", "[", "{", "key",
+                          BCON_DOCUMENT((bson_t *)key), "name", BCON_UTF8(buf_str(&name)), "collation", "{", "locale",
+                          "simple", "}", "}", "]");
+  return command_on(r->op, t->rt, ns, body, err) != NULL && shard(r->op, t, ns, key, err);
+}
+
+static void note_failure(struct request *r, const char *ns, const bson_t *key, const struct error *err) {
+  struct arena *a = r->op->arena;
+  char name[24];
+  log_warn("SHARDING", "A shard key rule could not be applied", "namespace:s error:e", ns, err);
+  if (err->code == ERR_AlreadyInitialized || err->code == ERR_NamespaceNotFound) return;
+  const char *reason =
+      arena_printf(a, "shardCollection with %s failed with %s", pattern_text(a, key), error_code_name(err->code, name));
+  struct finding f = describe_obstacle(a, ns, r->command->name, "failed", reason,
+                                       "Read the error in the router's log. A default collation or an array in the "
+                                       "documents may prevent this key.");
+  finding_note(r, &f);
+  note_outcome(testing_of(r), ns, NULL, reason);
+}
+
+void rules_shard_existing(struct request *r, const char *ns) {
+  struct testing *t = testing_of(r);
+  struct arena *a = r->op->arena;
+  struct placement p;
+  struct error err;
+  bool is_default;
+  const bson_t *key = rule_for(a, t, ns, &is_default);
+  if (key == NULL || !current_placement(r, ns, &p, &err)) return;
+  // A renamed collection brings its key, which gives way only to an explicit rule.
+  bool renamed = is_command(r, "renameCollection");
+  if (placement_sharded(&p) ? !renamed || is_default || shard_key_equal_patterns(p.routing->collection.key, key)
+                            : p.kind == PLACE_CHUNKS && !renamed)
+    return;
+  const bson_t *entry = collection_entry(r->op, t->rt, ns, &err);
+  if (entry == NULL || strcmp(doc_str(entry, "type", ""), "collection") != 0) return;
+  if (doc_bool(part_at(a, entry, "options"), "capped", false)) {
+    struct finding f = describe_capped(r, ns);
+    finding_note(r, &f);
+    note_outcome(t, ns, NULL, CAPPED_REASON);
+    return;
+  }
+  const bson_t *conflict = conflicting_index(a, collection_indexes(r->op, t->rt, ns), key, NULL);
+  if (conflict != NULL) {
+    struct finding f = describe_unique_conflict(a, ns, conflict, key, false);
+    note_conflict(r, &f, key);
+  } else if ((placement_sharded(&p) && !unshard(r->op, t, &p, &err)) || !shard_with_index(r, ns, key, &err)) {
+    note_failure(r, ns, key, &err);
+  } else if (!is_command(r, "create") && current_placement(r, ns, &p, &err)) {
+    spread_after_write(r, ns, INT32_MAX);
+  }
+}
+
+// --- implicit creation ---
+
+// A transaction fails at a collection whose chunks were placed after its start. A new collection was empty before, so
+// every transaction may use it.
+static void admit_open_transactions(struct operation *op, struct router *rt, const char *ns) {
+  struct routing *routing;
+  struct error ignored;
+  if (!routing_cache_get(op, rt->cache, ns, &routing, &ignored)) return;
+  routing->placed_at = 0;
+  routing_unref(routing);
+}
+
+static bool create_sharded(struct operation *op, struct testing *t, const char *ns, const bson_t *key,
+                           struct error *err) {
+  const bson_t *entry = collection_entry(op, t->rt, ns, err);
+  if (entry == NULL || !bson_empty(entry)) return entry != NULL;
+  if (shard(op, t, ns, key, err)) {
+    admit_open_transactions(op, t->rt, ns);
+    return true;
+  }
+  // Another router has created the collection meanwhile, or the write itself will report the invalid name.
+  return err->code == ERR_InvalidOptions || err->code == ERR_AlreadyInitialized || err->code == ERR_InvalidNamespace ||
+         err->code == ERR_CommandNotSupportedOnView;
+}
+
+// That a collection exists unsharded is not cached, because another router may drop it without notice.
+bool testing_before_creation(struct operation *op, struct router *rt, const struct placement *p, bool *changed,
+                             struct error *err) {
+  struct testing *t = rt->testing;
+  bool is_default;
+  *changed = false;
+  if (!t->has_rules || is_claimed_by(t, p->ns, op)) return true;
+  const struct request *r = operation_command(op).request;
+  const bson_t *key = rule_for(op->arena, t, p->ns, &is_default);
+  if (key == NULL || (r != NULL && transaction_creates(r, p->ns))) return true;
+  *changed = true;
+  const bson_t *entry = await_claims(op, t, p->ns, err) ? collection_entry(op, rt, p->ns, err) : NULL;
+  if (entry == NULL || !bson_empty(entry)) return entry != NULL;
+  if (!claim(op, t, p->ns, NULL, err)) return false;
+  bool ok = create_sharded(op, t, p->ns, key, err);
+  release(t, p->ns);
+  return ok;
+}
+
+// --- commands that a shard key would make fail ---
+
+static bool has_default_key(const struct placement *p, const bson_t *key, bool is_default) {
+  return is_default && placement_sharded(p) && shard_key_equal_patterns(p->routing->collection.key, key);
+}
+
+static bool has_unique_index(const bson_t *indexes) {
+  bson_iter_t it;
+  bson_t spec;
+  for (bson_iter_init(&it, indexes); bson_iter_next(&it);) {
+    iter_doc(&spec, &it);
+    if (doc_bool(&spec, "unique", false) || doc_bool(&spec, "prepareUnique", false)) return true;
+  }
+  return false;
+}
+
+// The claim keeps the collection unsharded until the index exists.
+static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t *rule, bool is_default,
+                          struct error *err) {
+  struct testing *t = testing_of(r);
+  struct arena *a = r->op->arena;
+  struct placement p;
+  if (!has_unique_index(indexes) || is_claimed_by(t, r->ns, r->op)) return true;
+  if (!claim(r->op, t, r->ns, r, err) || !current_placement(r, r->ns, &p, err)) return false;
+  bool sharded = placement_sharded(&p), gives_way = sharded ? has_default_key(&p, rule, is_default) : is_default;
+  const bson_t *key = sharded ? p.routing->collection.key : rule;
+  const bson_t *conflict =
+      key != NULL ? conflicting_index(a, indexes, key, sharded ? p.routing->collection.default_collation : NULL) : NULL;
+  if (conflict == NULL || !gives_way) release(t, r->ns);
+  if (conflict == NULL) return true;
+  struct finding f = describe_unique_conflict(a, r->ns, conflict, key, !gives_way);
+  if (t->settings.record) note_unique_indexes(t->records, r->ns, indexes);
+  if (!finding_enforce(r, &f, err)) return false;
+  if (!gives_way) {
+    finding_note(r, &f);
+    return true;
+  }
+  if (sharded && !unshard(r->op, t, &p, err)) return false;
+  note_conflict(r, &f, key);
+  return true;
+}
+
+// Under an explicit rule the collection stays sharded, and the command fails as it does on MongoDB.
+static bool admit_unsharded_only(struct request *r, const struct finding *f, const char *reason, struct error *err) {
+  struct testing *t = testing_of(r);
+  struct placement p;
+  bool is_default;
+  const bson_t *key = rule_for(r->op->arena, t, f->ns, &is_default);
+  if (key == NULL || !namespace_valid(f->ns, NULL)) return true;
+  if (!await_claims(r->op, t, f->ns, err) || !current_placement(r, f->ns, &p, err)) return false;
+  if (placement_sharded(&p) && !has_default_key(&p, key, is_default)) return true;
+  if (!finding_enforce(r, f, err) || (placement_sharded(&p) && !unshard(r->op, t, &p, err))) return false;
+  finding_note(r, f);
+  note_outcome(t, f->ns, NULL, reason);
+  return true;
+}
+
+static bool admit_aggregate(struct request *r, struct error *err) {
+  struct arena *a = r->op->arena;
+  bson_t stages, target;
+  bson_iter_t it, stage;
+  if (r->autocommit_given || !doc_doc(r->body, "pipeline", &stages) || doc_bool(r->body, "explain", false)) return true;
+  for (bson_iter_init(&it, &stages); bson_iter_next(&it) && first_field(&it, &stage);) {
+    if (strcmp(bson_iter_key(&stage), "$out") != 0) continue;
+    iter_doc(&target, &stage);
+    const char *name = BSON_ITER_HOLDS_UTF8(&stage) ? bson_iter_utf8(&stage, NULL) : doc_str(&target, "coll", "");
+    struct finding f = describe_obstacle(a, arena_printf(a, "%s.%s", doc_str(&target, "db", r->db), name), "aggregate",
+                                         "out", OUT_REASON, "Use $merge, or leave the collection unsharded.");
+    return admit_unsharded_only(r, &f, OUT_REASON, err);
+  }
+  return true;
+}
+
+// The application's own shardCollection takes precedence over shardAll.
+static bool admit_shard_collection(struct request *r, struct error *err) {
+  struct testing *t = testing_of(r);
+  struct placement p;
+  bool is_default;
+  const bson_t *key = rule_for(r->op->arena, t, r->coll, &is_default);
+  if (!is_default || !namespace_valid(r->coll, NULL) ||
+      shard_key_equal_patterns(part_at(r->op->arena, r->body, "key"), key))
+    return true;
+  if (!await_claims(r->op, t, r->coll, err) || !current_placement(r, r->coll, &p, err)) return false;
+  return !has_default_key(&p, key, is_default) || unshard(r->op, t, &p, err);
+}
+
+static const bson_t *index_of_coll_mod(struct arena *a, const bson_t *body) {
+  const bson_t *index = part_at(a, body, "index");
+  bson_t *indexes = arena_bson(a);
+  BCON_APPEND(indexes, "0", "{", "key", BCON_DOCUMENT((bson_t *)part_at(a, index, "keyPattern")), "unique",
+              BCON_BOOL(doc_bool(index, "prepareUnique", false)), "}");
+  return indexes;
+}
+
+bool rules_admit(struct request *r, struct error *err) {
+  struct testing *t = testing_of(r);
+  struct arena *a = r->op->arena;
+  bool is_default;
+  if (is_command(r, "aggregate")) return admit_aggregate(r, err);
+  if (!(r->command->flags & CMD_WRITE) || command_is(r->command, TRAIT_WRITES_DOCUMENTS) || r->ns == NULL) return true;
+  if (is_command(r, "shardCollection")) return is_claimed_by(t, r->coll, r->op) || admit_shard_collection(r, err);
+  if (namespace_is_internal(r->ns) || !namespace_valid(r->ns, NULL)) return true;
+  const bson_t *key = rule_for(a, t, r->ns, &is_default);
+  bool creates = is_command(r, "create"), indexes = is_command(r, "createIndexes");
+  if (r->autocommit_given) { // the collection must not exist before the commit
+    if (key != NULL && (creates || indexes)) transaction_defer(r, r->ns, true);
+    return true;
+  }
+  if (indexes) return admit_indexes(r, part_at(a, r->body, "indexes"), key, is_default, err);
+  if (is_command(r, "collMod")) return admit_indexes(r, index_of_coll_mod(a, r->body), key, is_default, err);
+  if (key == NULL) return true;
+  struct finding capped = describe_capped(r, r->ns);
+  if (is_command(r, "convertToCapped")) return admit_unsharded_only(r, &capped, CAPPED_REASON, err);
+  if (!creates || doc_has(r->body, "viewOn")) return true;
+  return (!doc_bool(r->body, "capped", false) || finding_enforce(r, &capped, err)) && claim(r->op, t, r->ns, r, err);
+}
+
+// --- after a command ---
+
+static void shard_renamed(struct request *r) {
+  struct testing *t = testing_of(r);
+  struct error ignored;
+  const char *to = doc_str(r->body, "to", "");
+  if (is_temporary_of_out(r->coll) || !claim(r->op, t, to, NULL, &ignored)) return;
+  rules_shard_existing(r, to);
+  release(t, to);
+}
+
+void rules_finish(struct request *r, bool succeeded) {
+  struct testing *t = testing_of(r);
+  const struct claim *c = r->ns != NULL && map_count(t->creating) > 0 ? map_gets(t->creating, r->ns) : NULL;
+  if (c != NULL && c->r == r) {
+    if (succeeded && is_command(r, "create")) rules_shard_existing(r, r->ns);
+    release(t, r->ns);
+  }
+  if (!succeeded || !t->has_rules) return;
+  if (is_command(r, "renameCollection") && r->coll != NULL) shard_renamed(r);
+  if (command_is(r->command, TRAIT_WRITES_DOCUMENTS)) spread_after_command(r);
+}

@@ -1,0 +1,27 @@
+// The shape of a filter is the filter with a placeholder for every value. The shape keeps enough information to
+// classify the filter under any shard key. These functions are pure.
+//
+//   "?"         any value                    "?collated"   a value that is compared under a collation
+//   "/^?/"      a regex with a fixed prefix  "/?/"         any other regex
+//   "[?]"       an array                     ["?", "..."]  a list of two or more values
+#ifndef SHARDLET_MONGOS_TESTING_SHAPE_H
+#define SHARDLET_MONGOS_TESTING_SHAPE_H
+
+#include "common/base/buf.h"
+#include "common/sharding/shard_key.h"
+
+// How many values of a shard key a filter can match.
+enum reach { REACH_NO_KEY, REACH_SEVERAL_KEYS, REACH_ONE_KEY, REACHES };
+
+// Appends the shape as a BSON document. `collated` says that the operation has a collation other than the simple one.
+void shape_append(struct buf *to, const bson_t *filter, bool collated);
+enum reach shape_reach(const bson_t *shape, const struct shard_key *key);
+// Calls fn for every path that the shape compares for equality with one value or with a list of values.
+void shape_each_equality(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx);
+
+// Finds the single value that a filter (not a shape) requires at a path. Returns false if there is none.
+bool filter_equality(const bson_t *filter, const char *path, bson_value_t *out);
+// Returns whether `path` is `prefix` itself or a path below it.
+bool path_starts_with(const char *path, const char *prefix);
+
+#endif

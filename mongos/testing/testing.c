@@ -1,0 +1,125 @@
+// The hooks through which the router calls this folder, and the table of its commands.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/query/pipeline/view_query.h"
+#include "mongos/testing/internal.h"
+
+enum { MAX_VIEWS = 10000 };
+
+struct testing *testing_new(struct router *rt) {
+  struct testing *t = object_new(sizeof *t);
+  t->rt = rt;
+  t->records = records_new();
+  t->views = map_new();
+  t->transactions = map_new();
+  t->creating = map_new();
+  t->spreads = map_new();
+  settings_init(t);
+  return t;
+}
+
+static void free_document(void *doc) {
+  bson_destroy(doc);
+}
+
+void testing_free(struct testing *t) {
+  if (t == NULL) return;
+  records_free(t->records);
+  map_free(t->views, free_document);
+  map_free(t->transactions, observed_transaction_free);
+  map_free(t->creating, free);
+  map_free(t->spreads, free);
+  buf_free(&t->shape);
+  arena_free(t->settings_memory);
+  free(t);
+}
+
+// --- views ---
+
+struct forgotten_views {
+  struct map *views;
+  const char *scope;
+};
+
+static bool forget_view(void *ctx, const void *key, size_t len, void *value) {
+  const struct forgotten_views *x = ctx;
+  size_t n = strlen(x->scope);
+  bool is_database = strchr(x->scope, '.') == NULL;
+  if (len >= n && memcmp(key, x->scope, n) == 0 && (is_database ? ((const char *)key)[n] == '.' : len == n))
+    bson_destroy(map_remove(x->views, key, len));
+  return true;
+}
+
+bool testing_note_view(struct request *r, const struct resolved_view *view, struct error *err) {
+  struct testing *t = testing_of(r);
+  if (!t->active || r->ns == NULL || is_command(r, "explain")) return true;
+  bson_t *old = map_removes(t->views, r->ns);
+  if (map_count(t->views) < MAX_VIEWS)
+    map_puts(t->views, r->ns, BCON_NEW("ns", BCON_UTF8(view->ns), "pipeline", BCON_ARRAY((bson_t *)view->pipeline)));
+  bool was_checked = old != NULL;
+  bson_destroy(old);
+  return was_checked || t->settings.reject == 0 || !testing_is_application(r) || recorder_enforce(r, err);
+}
+
+// --- around a command ---
+
+static bool find_delete_of_all(void *ctx, const struct statement *s) {
+  return s->method != METHOD_DELETE_MANY || !bson_empty(s->filter);
+}
+
+static void before_removal(struct request *r) {
+  struct testing *t = testing_of(r);
+  const char *dropped = is_command(r, "drop") ? r->ns : is_command(r, "dropDatabase") ? r->db : NULL;
+  if (dropped != NULL) {
+    map_each(t->views, forget_view, &(struct forgotten_views){t->views, dropped});
+    recorder_before_emptying(r, dropped);
+  } else if (is_command(r, "delete") && !r->autocommit_given && !statements_each(r, find_delete_of_all, NULL)) {
+    recorder_before_emptying(r, r->ns);
+  }
+}
+
+bool testing_admit(struct request *r, struct error *err) {
+  struct testing *t = testing_of(r);
+  if (!t->active) return true;
+  bool queries = command_is(r->command, TRAIT_QUERIES);
+  if (r->autocommit_given && r->conn != NULL) transaction_note_statement(r);
+  if (t->settings.reject != 0 && testing_is_application(r) && !recorder_enforce(r, err)) return false;
+  if (!queries) before_removal(r);
+  if (t->has_rules && !rules_admit(r, err)) return false;
+  if (t->settings.strict && queries && testing_is_application(r)) order_admit(r);
+  return true;
+}
+
+static void resume_deferred(struct request *r, const char *ns, bool created) {
+  if (created)
+    rules_shard_existing(r, ns);
+  else
+    spread_after_write(r, ns, 0);
+}
+
+void testing_finish(struct request *r, bson_t *reply, const struct error *err) {
+  struct testing *t = testing_of(r);
+  if (t->settings.version == 0) return; // a request may hold a claim although the settings were turned off since
+  if (r->command == NULL || (err != NULL && err->code == ERR_Unauthorized)) return;
+  bool application = t->active && testing_is_application(r);
+  if (t->settings.record && (application || (is_command(r, "renameCollection") && is_from_application(r))))
+    recorder_record(r, reply, err);
+  if (r->command->flags & CMD_WRITE) rules_finish(r, err == NULL);
+  if (r->command->flags & CMD_ENDS_TRANSACTION && r->has_lsid) transaction_note_end(r, err, resume_deferred);
+  if (t->settings.strict && application && err == NULL) order_finish(r, reply);
+}
+
+enum { ADMIN = CMD_ADMIN_ONLY };
+
+const struct command router_testing_commands[] = {
+    {"shardletConfigure", NULL, ADMIN, run_configure, "sets shard key rules, recording, strict mode and chaos"},
+    {"shardletReport", NULL, ADMIN, run_report, "reports how ready the recorded operations are for sharding"},
+    {"shardletLabel", NULL, ADMIN, run_label, "sets the label that findings get"},
+    {"shardletReset", NULL, ADMIN, run_reset, "deletes all documents, and keeps collections, indexes and users"},
+    {"shardletExpire", NULL, ADMIN, run_expire, "runs one TTL pass on all shards"},
+    {"_shardletReload", NULL, ADMIN | CMD_INTERNAL, run_reload, "reads the settings of shardletConfigure again"},
+    {"_shardletRecords", NULL, ADMIN | CMD_INTERNAL, run_export_records, "returns this router's records"},
+    {NULL, NULL, 0, NULL, NULL},
+};

@@ -1,0 +1,77 @@
+// Testing an application against sharding: shard key rules, the report, strict mode, and the commands for use between
+// tests. README.md in this folder describes the design.
+#ifndef SHARDLET_MONGOS_TESTING_H
+#define SHARDLET_MONGOS_TESTING_H
+
+#include "mongos/router.h"
+
+struct placement;
+struct resolved_view;
+
+// The report lists findings in this order.
+enum finding_kind {
+  FINDING_REJECTED,
+  FINDING_NOT_RETRIED,
+  FINDING_DUPLICATE_ID,
+  FINDING_UNIQUE_INDEX_CONFLICT,
+  FINDING_NOT_SHARDABLE,
+  FINDING_SHARD_KEY_UPDATE,
+  FINDING_UNSTABLE_PAGING,
+  FINDING_BROADCAST_WRITE,
+  FINDING_CROSS_SHARD_TRANSACTION,
+  FINDING_BROADCAST_READ,
+  FINDING_MONOTONIC_KEY,
+  FINDING_LOW_CARDINALITY_KEY,
+  FINDING_KINDS,
+};
+
+// The cluster's settings, as shardletConfigure and shardletLabel stored them. Any yield may replace them, so a caller
+// must not keep the pointers across a yield.
+struct testing_settings {
+  int64_t version; // increases with every change; 0 if nothing was ever configured
+  bool shard_all, record, strict;
+  int64_t seed;
+  unsigned reject;          // one bit for each enum finding_kind
+  const bson_t *shard_keys; // an array of {pattern, key}
+  const bson_t *chaos;      // an array of the names of the fault kinds; empty if chaos is off
+  const char *label;        // "" if there is none
+};
+
+struct testing *testing_new(struct router *rt);
+void testing_free(struct testing *t); // accepts NULL
+// Reads the settings from the config servers and puts them into force.
+bool testing_load(struct operation *op, struct router *rt, struct error *err);
+
+// Tells all members of the cluster whether strict mode is on, if it was ever configured. Ignores failures.
+void testing_announce_strict(struct operation *op, struct router *rt);
+
+const struct testing_settings *testing_settings(const struct router *rt);
+// Returns whether the setting `chaos` contains this name, for example "lost-replies".
+bool testing_chaos_includes(const struct router *rt, const char *kind);
+
+// Returns whether a request is an application's operation. These requests are not: commands that the router gives
+// itself, commands of daemons and of the launcher, handshakes, and commands on admin, config or local. The exceptions
+// on admin are bulkWrite, commitTransaction and abortTransaction.
+bool testing_is_application(const struct request *r);
+// Records one occurrence of a finding for a request. `detail` is a sentence without document values, and it becomes the
+// explanation of a new finding. Does nothing if recording is off or the comment contains shardlet:allow. Never yields.
+void testing_record_finding(const struct request *r, enum finding_kind kind, const char *detail);
+
+// --- Hooks in the router. Each returns at once if the feature that it serves is off. ---
+
+// Prepares a command after transactions_enter(). May yield and may replace r->body. Fails if the setting `reject`
+// applies to the command.
+bool testing_admit(struct request *r, struct error *err);
+// Records a command and completes its shard key rule, before transactions_leave(). Must be called for every request,
+// whether or not it was admitted. May yield, and may reorder the documents in the reply.
+void testing_finish(struct request *r, bson_t *reply, const struct error *err);
+// Creates the collection of *p as a sharded collection if it does not exist and a rule matches it. Sets *changed if the
+// caller must look up the placement again.
+bool testing_before_creation(struct operation *op, struct router *rt, const struct placement *p, bool *changed,
+                             struct error *err);
+// Notes that the request's namespace is a view. May yield. Fails if the setting `reject` applies to the resolved read.
+bool testing_note_view(struct request *r, const struct resolved_view *view, struct error *err);
+
+extern const struct command router_testing_commands[];
+
+#endif
