@@ -1,6 +1,6 @@
 // mongos: the router of a cluster.
 //
-// It listens once its config servers have a primary: an open port means that it can work.
+// It listens once it can read the catalog, from the config servers' primary or, during an outage, from a secondary.
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -169,14 +169,18 @@ static bool listen_to_clients(struct router *rt, const struct options *o, struct
 }
 
 static bool wait_for_config_servers(struct operation *op, struct router *rt, struct error *err) {
-  const char *host;
+  const char *secondary;
+  replica_set_allow_fallback(rt->config); // shards reject requests that were routed by stale metadata
   log_info("SHARDING", "Waiting for the config servers to have a primary", "configdb:s", rt->config_string);
-  while (!replica_set_select(op, rt->config, READ_PRIMARY, NULL, &host, err)) {
+  while (!replica_set_select_fallback(op, rt->config, &secondary, err)) {
     if (err->code != ERR_FailedToSatisfyReadPreference && !error_is_network(err->code)) return false;
     log_warn("SHARDING", "The config servers have no primary yet, waiting for one", "configdb:s error:e",
              rt->config_string, err);
   }
-  log_info("SHARDING", "The config servers have a primary", "host:s", host);
+  if (secondary != NULL)
+    log_warn("SHARDING", "Starting without a config server primary; reading from a secondary", "host:s", secondary);
+  else
+    log_info("SHARDING", "The config servers have a primary", "host:s", replica_set_primary(rt->config));
   return true;
 }
 

@@ -66,6 +66,19 @@ static const struct member *best_successor(const struct repl *r, uint64_t least,
   return best;
 }
 
+size_t standing_rank(const struct repl *r, uint64_t excluded) {
+  const struct members *m = consensus_members(r->consensus);
+  double own = priority_of(r, r->self);
+  size_t rank = 0;
+  for (size_t i = 0; i < m->n; i++) {
+    const struct member *c = &m->list[i];
+    if (c->id == r->id || c->id == excluded || c->role != ROLE_VOTER || !would_take_over(r, c->id)) continue;
+    double priority = priority_of(r, c->address);
+    rank += priority > own || (priority == own && c->id < r->id);
+  }
+  return rank;
+}
+
 // A member of higher priority takes over once it has kept up for a while. Not in a pause: writes would go on there.
 static void consider_takeover(struct repl *r) {
   uint64_t last = consensus_last(r->consensus), least = last > MAX_INFLIGHT ? last - MAX_INFLIGHT : 0;

@@ -91,7 +91,7 @@ static struct repl *repl_new(struct loop *l, const struct repl_options *o, const
   proposals_init(&r->proposals, o->clock, drive_propose, r);
   (void)uv_timer_init(loop_uv(l), &r->timer);
   r->timer.data = r;
-  r->transport = transport_new(r, drive_receive);
+  r->transport = transport_new(r, drive_receive, failover_connection_closed);
   r->copies = copy_source_new();
   return r;
 }

@@ -4,6 +4,7 @@
 //   drive.c          passes events to consensus, carries out its updates and applies committed entries
 //   roles.c          transitions between follower and primary
 //   elections.c      priorities, freezing, step-down and leadership transfer
+//   failover.c       starts an election early if the primary's process has exited
 //   status.c         hello and replSetGetStatus
 //   consensus/       the Raft algorithm and its messages
 //   log/             the Raft log and its compaction
@@ -73,6 +74,7 @@ struct repl_election {
   int maintenance;      // nesting depth of replSetMaintenance
   int takeover_checks;  // consecutive checks at which a member of higher priority was caught up
   size_t handovers;     // leadership transfers so far, which rotates the choice of successor
+  bool probing;         // a fiber is checking whether the leader has exited (failover.c)
   struct elections metrics;
 };
 
@@ -272,6 +274,12 @@ void standing_start(struct repl *r);
 void standing_founded(
     struct repl *r); // there is a leader, or it takes too long: the election timeout is the configured one
 void standing_update(struct repl *r); // the configuration or the time may say something else now
+
+// Returns how many other voters, apart from `excluded`, should stand for election before this member.
+size_t standing_rank(const struct repl *r, uint64_t excluded);
+
+// --- failover.c ---
+void failover_connection_closed(struct repl *r, uint64_t id); // a transport_closed
 
 // --- compaction.c ---
 void pacing_start(struct repl *r);

@@ -59,13 +59,13 @@ bool catalog_find(struct operation *op, struct replica_set *config, const char *
 }
 
 static bool find_by_id(struct operation *op, struct replica_set *config, const char *collection, const char *id,
-                       const bson_t **doc, struct error *err) {
+                       bool confirm_empty, const bson_t **doc, struct error *err) {
   bson_t *filter = arena_bson(op->arena);
   bson_append_utf8(filter, "_id", -1, id, -1);
-  const bson_t **docs;
-  size_t n;
-  if (!catalog_find(op, config, collection, filter, NULL, 1, &docs, &n, err)) return false;
-  *doc = n ? docs[0] : NULL;
+  struct list l = {.arena = op->arena};
+  struct catalog_query q = {.collection = collection, .filter = filter, .limit = 1, .confirm_empty = confirm_empty};
+  if (!catalog_scan(op, config, &q, keep, &l, err)) return false;
+  *doc = l.n ? l.docs[0] : NULL;
   return true;
 }
 
@@ -210,7 +210,7 @@ struct parallel_read {
 static void read_branch(struct operation *op, size_t i, void *ctx) {
   struct parallel_read *p = ctx;
   if (i == 0) {
-    p->row_read = find_by_id(op, p->config, "collections", p->ns, &p->row, &p->row_error);
+    p->row_read = find_by_id(op, p->config, "collections", p->ns, false, &p->row, &p->row_error);
   } else {
     struct chunk_version v = chunk_map_version(p->known->chunks);
     p->newer_read =
@@ -306,7 +306,9 @@ bool catalog_load_database(struct operation *op, struct replica_set *config, con
     return true;
   }
   const bson_t *doc;
-  if (!find_by_id(op, config, "databases", db, &doc, err)) return false;
+  // Shards reject a request that was routed by stale metadata. But no shard is contacted for a database that seems not to
+  // exist, so a lagging secondary must not decide that.
+  if (!find_by_id(op, config, "databases", db, true, &doc, err)) return false;
   *exists = doc != NULL;
   return !doc || database_type_parse(op->arena, doc, out, err);
 }

@@ -13,7 +13,9 @@ struct scan {
   const struct catalog_query *q;
   bool (*fn)(void *ctx, const bson_t *doc, struct error *err);
   void *ctx;
-  int64_t cursor_id; // 0 = not begun, or over
+  int64_t cursor_id;     // 0 = not begun, or over
+  const char *secondary; // the member to read from, or NULL for the primary
+  bool found;            // a document was passed to fn
 };
 
 // Calls fn for each document of a reply's batch.
@@ -35,6 +37,7 @@ static bool each_of_batch(struct operation *op, struct scan *s, const bson_t *re
                          "The config server's batch holds something that is no document");
       }
       iter_doc(&doc, &doc_it);
+      s->found = true;
       if (!s->fn(s->ctx, &doc, err) || !op_yield_if_due(op, err)) return false;
     }
   }
@@ -53,6 +56,14 @@ static void build_find(bson_t *find, const struct catalog_query *q) {
   bson_append_document_end(find, &concern);
 }
 
+static bool call(struct operation *op, const struct scan *s, bson_t *body, bool first, const bson_t **reply,
+                 struct error *err) {
+  if (!s->secondary) return replica_set_call_primary(op, s->config, "config", body, 0, first, reply, err);
+  BCON_APPEND(body, "$readPreference", "{", "mode", "nearest", "}");
+  struct remote_command cmd = {.db = "config", .body = body, .movable = true};
+  return replica_set_call_host(op, s->config, s->secondary, &cmd, reply, err);
+}
+
 // The find, then a getMore each time.
 static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct scan *s = ctx;
@@ -66,8 +77,7 @@ static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error
     bson_append_int32(body, "batchSize", -1, BATCH_DOCUMENTS);
   }
   const bson_t *reply;
-  if (!replica_set_call_primary(op, s->config, "config", body, 0, first, &reply, err) ||
-      !each_of_batch(op, s, reply, first ? "firstBatch" : "nextBatch", err))
+  if (!call(op, s, body, first, &reply, err) || !each_of_batch(op, s, reply, first ? "firstBatch" : "nextBatch", err))
     return false;
   *more = s->cursor_id != 0;
   return true;
@@ -76,5 +86,10 @@ static bool scan_batch(struct operation *op, void *ctx, bool *more, struct error
 bool catalog_scan(struct operation *op, struct replica_set *config, const struct catalog_query *q,
                   bool (*fn)(void *ctx, const bson_t *doc, struct error *err), void *ctx, struct error *err) {
   struct scan s = {.config = config, .q = q, .fn = fn, .ctx = ctx};
-  return op_in_batches(op, scan_batch, &s, err); // a whole table of a million chunks passes here
+  if (!replica_set_select_fallback(op, config, &s.secondary, err)) return false;
+  bool ok = op_in_batches(op, scan_batch, &s, err); // a whole table of a million chunks passes here
+  if (!s.secondary || s.found || (ok && !q->confirm_empty)) return ok;
+  // The secondary failed before it returned a document, or its empty result is not sufficient.
+  s = (struct scan){.config = config, .q = q, .fn = fn, .ctx = ctx};
+  return op_in_batches(op, scan_batch, &s, err);
 }

@@ -9,10 +9,12 @@ struct catalog_query {
   const bson_t *filter;
   const bson_t *sort; // NULL = any order
   int64_t limit;      // 0 = all
+  bool confirm_empty; // only the primary may report that no document matches
 };
 
-// With read concern majority on the primary (so behind a barrier). Each batch's memory goes with the batch. fn returns
-// false to stop with its error.
+// Calls fn for each matching document, read with read concern majority from the primary. If `config` allows fallback
+// (replica_set_allow_fallback()) and has no primary, reads from a secondary, whose data is committed but may be stale.
+// A document is valid only during its batch. fn returns false to stop with its error.
 bool catalog_scan(struct operation *op, struct replica_set *config, const struct catalog_query *q,
                   bool (*fn)(void *ctx, const bson_t *doc, struct error *err), void *ctx, struct error *err);
 

@@ -3,7 +3,8 @@
 //   shards' cursors -> merged by sort key, or as they come -> skip, limit, or the merger's pipeline
 //
 // A cursor over a single shard whose replies need no change is `direct`: its batches pass through as bytes.
-// Cursors are not bound to connections. Those that nobody uses for cursorTimeoutMillis end by themselves.
+// Cursors are not bound to connections. A cursor in a session lives as long as the session. Any other cursor is closed
+// after it has been idle for cursorTimeoutMillis.
 #ifndef SHARDLET_MONGOS_ROUTER_CURSOR_H
 #define SHARDLET_MONGOS_ROUTER_CURSOR_H
 

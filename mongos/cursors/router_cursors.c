@@ -11,8 +11,8 @@
 #include "mongos/transactions/transaction.h"
 
 enum {
-  REAPER_PERIOD_MS = 4000,
-  REFRESH_TIMEOUT_MS = 10000,
+  REAPER_PERIOD_MS = 4000, // with REFRESH_TIMEOUT_MS, well below ROUTER_SILENCE_MS in common/node/sessions/cursors.c
+  REFRESH_TIMEOUT_MS = 2000,
 };
 
 static void free_value(void *value) {
@@ -234,10 +234,14 @@ void router_cursors_kill_session(struct router_cursors *all, const uint8_t lsid[
 // told that the session lives.
 struct refresh {
   struct arena *arena;
-  struct map *bodies; // host -> {refreshSessions: [...]} under construction
+  struct map *bodies;         // host -> {refreshSessions: [...]} under construction
+  struct refresh_body **list; // the same bodies
+  size_t n, cap;
+  struct remotes *remotes;
 };
 
 struct refresh_body {
+  const char *host;
   bson_t array;
   uint32_t n;
 };
@@ -251,7 +255,10 @@ static bool note_sessions(void *ctx, const void *key, size_t len, void *value) {
     struct refresh_body *b = map_gets(f->bodies, s->host);
     if (b == NULL) {
       b = arena_zalloc(f->arena, sizeof *b);
+      b->host = arena_strdup(f->arena, s->host);
       bson_init(&b->array);
+      f->list = arena_grow(f->arena, f->list, f->n, &f->cap, sizeof(struct refresh_body *));
+      f->list[f->n++] = b;
       (void)map_puts(f->bodies, s->host, b);
     }
     char text[16];
@@ -262,41 +269,33 @@ static bool note_sessions(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-struct refresh_calls {
-  struct operation *op;
-  struct router *rt;
-};
-
-static bool refresh_host(void *ctx, const void *key, size_t len, void *value) {
-  const struct refresh_calls *c = ctx;
-  struct refresh_body *b = value;
-  bson_t *body = arena_bson(c->op->arena);
+static void refresh_host(struct operation *op, size_t i, void *ctx) {
+  const struct refresh *f = ctx;
+  struct refresh_body *b = f->list[i];
+  bson_t *body = arena_bson(op->arena);
   bson_append_array(body, "refreshSessions", -1, &b->array);
   bson_destroy(&b->array);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = REFRESH_TIMEOUT_MS};
   const bson_t *reply;
   struct error ignored; // the next one comes long before the session would end there
-  (void)remote_call(c->op, c->rt->remotes, arena_strndup(c->op->arena, key, len), &cmd, &reply, &ignored);
-  return true;
+  (void)remote_call(op, f->remotes, b->host, &cmd, &reply, &ignored);
 }
 
+// Contacts the hosts in parallel, so that an unreachable host does not let cursors expire on the others.
 static void refresh_sessions(struct operation *op, struct router_cursors *all) {
-  struct refresh f = {.arena = op->arena, .bodies = map_new()};
+  struct refresh f = {.arena = op->arena, .remotes = all->rt->remotes, .bodies = map_new()};
   map_each(all->by_id, note_sessions, &f);
-  map_each(f.bodies, refresh_host, &(struct refresh_calls){op, all->rt});
   map_free(f.bodies, NULL);
+  if (f.n) op_parallel(op, f.n, refresh_host, &f);
 }
 
 static void reaper_run(struct operation *op, void *arg) {
   struct router_cursors *all = arg;
   struct error ignored;
-  for (int64_t refreshed_ms = clock_mono_ms(); op_sleep(op, REAPER_PERIOD_MS, &ignored);) {
+  while (op_sleep(op, REAPER_PERIOD_MS, &ignored)) {
     arena_reset(op->arena);
     end_expired(all);
-    // The shards' cursors of a router that is gone end after cursorTimeoutMillis.
-    if (clock_mono_ms() - refreshed_ms < all->rt->cursor_timeout_ms / 2) continue;
     refresh_sessions(op, all);
-    refreshed_ms = clock_mono_ms();
   }
 }
 

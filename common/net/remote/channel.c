@@ -179,6 +179,7 @@ static void on_connected(uv_connect_t *request, int status) {
   struct channel *c = request->data;
   free(request);
   if (status == UV_ECANCELED) return; // given up by channel_close()
+  c->refused = status == UV_ECONNREFUSED;
   if (!status && c->loop->cut) status = UV_ENETUNREACH;
   if (!status) status = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
   if (status) {
@@ -245,6 +246,7 @@ struct channel *channel_open(struct operation *op, const char *host, uint8_t *sc
     if (waited && !c->fail_code) waited = start_tls(op, c, host, until_ms, err);
     if (waited && !c->fail_code) return c;
     if (waited) (void)failure(c, err);
+    o->refused |= c->refused;
     channel_close(c);
     o->c = NULL;
   }

@@ -150,6 +150,14 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
   return reply_check(*reply, op->arena, err);
 }
 
+bool remote_is_refused(struct operation *op, struct remotes *r, const char *host, int64_t timeout_ms) {
+  struct opening o = {0};
+  struct error err;
+  struct channel *c = channel_open(op, host, r->scratch, &o, loop_now_ms(op->loop) + timeout_ms, &err);
+  if (c) channel_close(c);
+  return !c && o.refused;
+}
+
 void append_majority(bson_t *body) {
   enum { WTIMEOUT_MS = 60000 };
   bson_t concern;

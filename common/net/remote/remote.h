@@ -31,6 +31,10 @@ struct remote_command {
 bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
                  const bson_t **reply, struct error *err);
 
+// Tries to connect to the host and returns true if the connection is refused, which means that the machine is reachable
+// and no process listens on the port. Returns false if the attempt succeeds, times out or fails in another way.
+bool remote_is_refused(struct operation *op, struct remotes *r, const char *host, int64_t timeout_ms);
+
 // Drops a host's idle connections, after it was found dead.
 void remotes_forget(struct remotes *r, const char *host);
 // Fails the calls that wait for this host with HostUnreachable, after it stopped answering: all of them when another

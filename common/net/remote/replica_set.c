@@ -21,6 +21,11 @@ enum {
   WANTED_INTERVAL_MS = 25,    // while an operation waits for a member
   HELLO_TIMEOUT_MS = 2000,    // a stopped process accepts connections and never answers
   REPLACED_TIMEOUT_MS = 500,  // of one whose place another took: what runs there can only fail
+  // The pause between attempts to reach a member that is down is a fraction of its downtime, within these bounds. So a
+  // member that starts or restarts quickly is found quickly.
+  BACK_OFF_DIVISOR = 8,
+  BACK_OFF_MIN_MS = 5,
+  BACK_OFF_MAX_MS = 250,
   MAX_MEMBERS = 50,
 };
 
@@ -64,6 +69,11 @@ void replica_set_unref(struct replica_set *s) {
 void member_look(struct member *m) {
   m->look_now = true;
   event_signal(&m->look);
+}
+
+static void set_kind(struct member *m, enum member_kind kind) {
+  if (m->kind == KIND_PRIMARY && kind != KIND_PRIMARY) m->set->primary_lost_ms = loop_now_ms(m->set->loop);
+  m->kind = kind;
 }
 
 static struct member *find_member(const struct replica_set *s, const char *host) {
@@ -217,7 +227,7 @@ static void interrupt_silent(struct replica_set *s) {
 
 // Another member is primary: this one answers soon, or what runs there is given up.
 static void replace(struct member *m) {
-  m->kind = KIND_UNKNOWN;
+  set_kind(m, KIND_UNKNOWN);
   m->replaced = true;
   if (m->asked_ms && loop_now_ms(m->set->loop) - m->asked_ms >= REPLACED_TIMEOUT_MS) m->silent = true;
   member_look(m);
@@ -229,6 +239,7 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
   if (took_us >= 0) m->rtt_ms = m->rtt_ms < 0 ? ms : m->rtt_ms * 0.8 + ms * 0.2;
   await_take_version(m, hello);
   m->silent = m->replaced = false;
+  m->down_since_ms = 0;
   m->last_update_ms = clock_wall_ms();
   const char *set_name = doc_str(hello, "setName", NULL);
   bson_t last_write, tags;
@@ -239,9 +250,9 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
   m->tags = doc_doc(hello, "tags", &tags) ? bson_copy(&tags) : NULL;
   enum member_kind before = m->kind;
   if (!set_name || strcmp(set_name, s->name) != 0) {
-    m->kind = KIND_OTHER;
+    set_kind(m, KIND_OTHER);
   } else if (doc_bool(hello, "isWritablePrimary", doc_bool(hello, "ismaster", false))) {
-    m->kind = newest_election(s, hello) ? KIND_PRIMARY : KIND_UNKNOWN;
+    set_kind(m, newest_election(s, hello) ? KIND_PRIMARY : KIND_UNKNOWN);
     if (m->kind == KIND_PRIMARY) {
       for (struct member *other = s->members; other; other = other->next) {
         if (other != m && other->kind == KIND_PRIMARY) replace(other);
@@ -249,7 +260,7 @@ void member_take_hello(struct member *m, const bson_t *hello, int64_t took_us) {
       take_members(s, hello);
     }
   } else {
-    m->kind = doc_bool(hello, "secondary", false) && !doc_bool(hello, "hidden", false) ? KIND_SECONDARY : KIND_OTHER;
+    set_kind(m, doc_bool(hello, "secondary", false) && !doc_bool(hello, "hidden", false) ? KIND_SECONDARY : KIND_OTHER);
     if (!replica_set_primary(s)) add_named_members(s, hello);
     const char *primary = doc_str(hello, "primary", NULL);
     struct member *named = primary ? find_member(s, primary) : NULL;
@@ -284,6 +295,7 @@ static void ask(struct operation *op, struct member *m) {
     return;
   }
   if (op->killed) return;
+  if (!m->down_since_ms) m->down_since_ms = loop_now_ms(op->loop);
   if (m->kind != KIND_UNKNOWN) {
     log_warn("NETWORK", "A member of a replica set does not answer", "replicaSet:s host:s error:e", s->name, m->host,
              &err);
@@ -293,7 +305,7 @@ static void ask(struct operation *op, struct member *m) {
   if (m->silent) remotes_interrupt(s->remotes, m->host, false);
   m->replaced = false; // once told is enough: the next time it may take longer
   bool was_primary = m->kind == KIND_PRIMARY;
-  m->kind = KIND_UNKNOWN;
+  set_kind(m, KIND_UNKNOWN);
   interrupt_silent(s);
   if (was_primary) {
     for (struct member *other = s->members; other; other = other->next) {
@@ -303,8 +315,13 @@ static void ask(struct operation *op, struct member *m) {
   event_signal(&s->changed);
 }
 
+static int64_t back_off_ms(const struct member *m) {
+  int64_t ms = (loop_now_ms(m->set->loop) - m->down_since_ms) / BACK_OFF_DIVISOR;
+  return BSON_MIN(BSON_MAX(ms, BACK_OFF_MIN_MS), BACK_OFF_MAX_MS);
+}
+
 static int64_t interval_ms(const struct member *m) {
-  if (m->set->waiting) return WANTED_INTERVAL_MS;
+  if (m->set->waiting) return m->down_since_ms ? 0 : WANTED_INTERVAL_MS; // the back-off alone paces the first case
   if (m->kind == KIND_UNKNOWN || m->kind == KIND_OTHER) return UNKNOWN_INTERVAL_MS;
   return remotes_waiting(m->set->remotes, m->host) ? BUSY_INTERVAL_MS : INTERVAL_MS;
 }
@@ -314,6 +331,7 @@ static int64_t interval_ms(const struct member *m) {
 static bool wait_interval(struct operation *op, struct member *m) {
   int64_t asked = loop_now_ms(op->loop);
   struct error err;
+  if (m->down_since_ms && !op_sleep(op, back_off_ms(m), &err)) return false; // member_look() does not shorten it
   while (!m->look_now) {
     int64_t left = asked + interval_ms(m) - loop_now_ms(op->loop);
     if (left <= 0) break;
@@ -350,8 +368,13 @@ struct replica_set *replica_set_watch(struct loop *l, struct remotes *r, const c
   s->loop = l;
   s->remotes = r;
   s->refs = 1;
+  s->primary_lost_ms = loop_now_ms(l);
   for (size_t i = 0; i < n; i++) add_member(s, hosts[i]);
   return s;
+}
+
+void replica_set_allow_fallback(struct replica_set *s) {
+  s->falls_back = true;
 }
 
 bool replica_set_seed(struct replica_set *s, const char *connection_string, struct error *err) {
@@ -429,7 +452,7 @@ void replica_set_report(struct replica_set *s, const char *host, const struct er
               err->code == ERR_InterruptedAtShutdown)) {
     return;
   }
-  m->kind = KIND_UNKNOWN;
+  set_kind(m, KIND_UNKNOWN);
   if (error_is_network(err->code)) remotes_forget(s->remotes, host);
   for (struct member *each = s->members; each; each = each->next) member_look(each);
 }

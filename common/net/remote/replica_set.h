@@ -34,6 +34,13 @@ bool replica_set_parse(struct arena *a, const char *connection_string, const cha
 // preference: the $readPreference document or NULL for primary. *host stays valid for the operation.
 bool replica_set_select(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
                         const char **host, struct error *err);
+// Allows replica_set_select_fallback() to choose a secondary. The owner of the set must tolerate stale data.
+void replica_set_allow_fallback(struct replica_set *s);
+// Sets *secondary to a secondary's address if fallback is allowed and the set has had no primary for longer than an
+// election takes, and to NULL otherwise. If fallback is allowed, waits as replica_set_select() does until there is a
+// primary or such a secondary.
+bool replica_set_select_fallback(struct operation *op, struct replica_set *s, const char **secondary,
+                                 struct error *err);
 // What a call on a host taught: not-primary and network errors make the monitor look again at once.
 void replica_set_report(struct replica_set *s, const char *host, const struct error *err);
 
@@ -42,7 +49,10 @@ void replica_set_report(struct replica_set *s, const char *host, const struct er
 bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
                       bool idempotent, const struct remote_command *cmd, const bson_t **reply, const char **host,
                       struct error *err);
-// The same on the primary, as daemons talk to each other. timeout_ms 0: remote_call()'s own. reply may be NULL.
+// remote_call() on one member, without retries. A failure is reported to the monitor.
+bool replica_set_call_host(struct operation *op, struct replica_set *s, const char *host,
+                           const struct remote_command *cmd, const bson_t **reply, struct error *err);
+// replica_set_call() on the primary, as daemons talk to each other. timeout_ms 0: remote_call()'s own. reply may be NULL.
 bool replica_set_call_primary(struct operation *op, struct replica_set *s, const char *db, const bson_t *body,
                               int64_t timeout_ms, bool idempotent, const bson_t **reply, struct error *err);
 

@@ -18,6 +18,7 @@ struct member {
   bool silent;            // its last hello failed: calls may hang on it
   bool asked;             // once at least, whatever it answered
   int64_t asked_ms;       // since when it is asked (loop time), 0 = it is not
+  int64_t down_since_ms;  // loop time of the first failed hello since the last reply, or 0
   bool replaced;          // another one is primary now, and this one has not answered since
   bson_t *topology;       // its topologyVersion; NULL = it gave none
   struct operation *op;   // its monitor
@@ -36,9 +37,11 @@ struct replica_set {
   struct member *members;
   size_t waiting;       // operations that wait for a member that fits
   struct event changed; // something was learnt
+  bool falls_back;      // see replica_set_allow_fallback()
   size_t refs;          // the owner and each member's fiber
   bool closing;
-  uint8_t election[12]; // the greatest electionId of a primary that was seen
+  int64_t primary_lost_ms; // loop time at which a primary was last lost, or at which monitoring started
+  uint8_t election[12];    // the greatest electionId of a primary that was seen
 };
 
 void member_look(struct member *m);                                             // asks it again at once

@@ -8,6 +8,7 @@
 
 enum {
   SELECT_TIMEOUT_MS = 15000,
+  FALLBACK_MS = 2500, // longer than an election with the default electionTimeoutMillis
   LATENCY_WINDOW_MS = 15,
   HEARTBEAT_MS = 10000, // what staleness is reckoned with
   MAX_ATTEMPTS = 4,     // the first and three retries
@@ -110,34 +111,77 @@ static const char *mode_name(enum read_mode mode) {
   return names[mode];
 }
 
-bool replica_set_select(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
-                        const char **host, struct error *err) {
-  if (preference && !read_preference_check(mode, preference, err)) return false;
-  const struct member *m = choose(s, mode, preference);
+struct selection {
+  enum read_mode mode;
+  const bson_t *preference;
+  bool fallback; // a secondary fits too, after FALLBACK_MS without a primary
+  const char *host;
+  bool primary;
+};
+
+// Fills in the result if a member fits now.
+static bool try_select(struct operation *op, const struct replica_set *s, struct selection *x) {
+  const struct member *m = choose(s, x->mode, x->preference);
+  if (!m && x->fallback && loop_now_ms(op->loop) - s->primary_lost_ms >= FALLBACK_MS)
+    m = choose(s, READ_SECONDARY, NULL);
+  if (!m) return false;
+  x->host = arena_strdup(op->arena, m->host);
+  x->primary = m->kind == KIND_PRIMARY;
+  return true;
+}
+
+static bool await_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {
   int64_t give_up = loop_now_ms(op->loop) + SELECT_TIMEOUT_MS;
-  while (!m) {
+  do {
     int64_t left = give_up - loop_now_ms(op->loop);
     if (left <= 0) {
       return error_set(err, ERR_FailedToSatisfyReadPreference,
-                       "Could not find host matching read preference { mode: \"%s\" } for set %s", mode_name(mode),
+                       "Could not find host matching read preference { mode: \"%s\" } for set %s", mode_name(x->mode),
                        s->name);
     }
-    if (s->waiting++ == 0) {
-      for (struct member *each = s->members; each; each = each->next) member_look(each);
-    }
-    s->refs++; // the owner may let go of the set meanwhile
-    bool timed_out, ok = event_wait_for(op, &s->changed, left, &timed_out, err) || timed_out;
-    s->waiting--;
-    m = ok ? choose(s, mode, preference) : NULL;
-    *host = m ? arena_strdup(op->arena, m->host) : NULL;
-    bool closing = s->closing;
-    replica_set_unref(s);
-    if (!ok) return false;
-    if (closing) return error_set(err, ERR_ShutdownInProgress, "the replica set is no longer watched");
-    if (m) return true;
-  }
-  *host = arena_strdup(op->arena, m->host);
+    bool timed_out;
+    if (!event_wait_for(op, &s->changed, left, &timed_out, err) && !timed_out) return false;
+    if (s->closing) return error_set(err, ERR_ShutdownInProgress, "the replica set is no longer watched");
+  } while (!try_select(op, s, x));
   return true;
+}
+
+static bool select_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {
+  if (try_select(op, s, x)) return true;
+  if (s->waiting++ == 0) {
+    for (struct member *each = s->members; each; each = each->next) member_look(each);
+  }
+  s->refs++; // the owner may let go of the set meanwhile
+  bool ok = await_member(op, s, x, err);
+  s->waiting--;
+  replica_set_unref(s);
+  return ok;
+}
+
+bool replica_set_select(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
+                        const char **host, struct error *err) {
+  if (preference && !read_preference_check(mode, preference, err)) return false;
+  struct selection x = {.mode = mode, .preference = preference};
+  bool ok = select_member(op, s, &x, err);
+  *host = x.host;
+  return ok;
+}
+
+bool replica_set_select_fallback(struct operation *op, struct replica_set *s, const char **secondary,
+                                 struct error *err) {
+  *secondary = NULL;
+  if (!s->falls_back) return true;
+  struct selection x = {.mode = READ_PRIMARY, .fallback = true};
+  if (!select_member(op, s, &x, err)) return false;
+  if (!x.primary) *secondary = x.host;
+  return true;
+}
+
+bool replica_set_call_host(struct operation *op, struct replica_set *s, const char *host,
+                           const struct remote_command *cmd, const bson_t **reply, struct error *err) {
+  if (remote_call(op, s->remotes, host, cmd, reply, err)) return true;
+  if (!op->killed) replica_set_report(s, host, err);
+  return false;
 }
 
 // Whether the command surely had no effect, so that even a write may be sent again: it never reached the other side, or

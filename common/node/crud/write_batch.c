@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/atomic.h"
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
@@ -168,6 +169,7 @@ void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer) {
 }
 
 enum step batch_may_act(struct batch *b, struct error *err) {
+  ATOMIC_SECTION();
   if (!use_reservation(b)) return STEP_WAIT;
   enum step step = check_session(b, err);
   if (step != STEP_DONE) return step;
@@ -183,6 +185,7 @@ enum step batch_may_act(struct batch *b, struct error *err) {
   }
   b->acted = node_still(b->n, b->access, true, err);
   b->partly |= b->acted;
+  if (b->acted) write_checked(b->w);
   return b->acted ? STEP_DONE : STEP_AGAIN;
 }
 

@@ -14,6 +14,10 @@
 #include "common/service/profiling/report.h"
 #include "common/node/internal.h"
 
+// A router refreshes the sessions of its cursors every 4 seconds. If it stops for longer than this and longer than
+// cursorTimeoutMillis, it is presumed dead, and its cursors are closed so that they do not block range deletions.
+enum { ROUTER_SILENCE_MS = 12000 };
+
 struct cursors {
   struct map *by_id; // int64_t -> struct cursor
   int64_t timed_out, opened;
@@ -385,7 +389,7 @@ static bool has_expired(const struct expiry *x, const struct cursor *c) {
   if (c->user) return false;
   if (c->has_lsid) {
     int64_t idle_ms = logical_sessions_idle_ms(x->node->sessions, c->lsid);
-    return idle_ms == INT64_MAX || (c->of_router && idle_ms > x->node->cursor_timeout_ms);
+    return idle_ms == INT64_MAX || (c->of_router && idle_ms > BSON_MAX(x->node->cursor_timeout_ms, ROUTER_SILENCE_MS));
   }
   return !c->no_timeout && x->now_ms - c->last_used_ms > x->node->cursor_timeout_ms;
 }

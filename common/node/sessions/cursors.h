@@ -68,7 +68,8 @@ struct cursor *cursor_find(const struct node *n, int64_t id);
 void cursor_end(struct node *n, int64_t id); // as killCursors
 // The cursor that a reply names, if it goes on, belongs to another namespace from now on: of a view.
 void cursor_rename(struct node *n, const bson_t *reply, const char *ns);
-// Those that nobody used for cursorTimeoutMillis, or whose session has ended; called by the timer.
+// Closes the cursors whose session has ended or whose router is dead, and those without a session that have been idle
+// for cursorTimeoutMillis.
 void cursors_expire(struct node *n);
 void cursors_kill_session(struct node *n, const uint8_t lsid[16]); // endSessions, killSessions; NULL: of all sessions
 void cursors_kill_transaction(struct node *n, const uint8_t lsid[16], int64_t txn_number); // the idle ones

@@ -288,6 +288,15 @@ void consensus_timeout(struct consensus *c, uint64_t now) {
   filter_tick(c);
 }
 
+void consensus_leader_exited(struct consensus *c, uint64_t now, uint32_t delay_ms) {
+  consensus_set_now(c, now);
+  if (c->raft.state != RAFT_FOLLOWER) return;
+  c->raft.follower_state.current_leader.id = 0;
+  // Move the timer's start and not its length: libraft keeps the length when it hears from the next leader.
+  uint64_t length = c->raft.follower_state.randomized_election_timeout, due = c->now + delay_ms;
+  if (due > length && due - length < c->raft.election_timer_start) c->raft.election_timer_start = due - length;
+}
+
 void consensus_persisted(struct consensus *c, uint64_t now, size_t writes) {
   consensus_set_now(c, now);
   INVARIANT(writes <= c->n_writes);

@@ -140,6 +140,10 @@ bool consensus_start(struct consensus *c, uint64_t now, const struct consensus_s
 
 // --- events ---
 void consensus_timeout(struct consensus *c, uint64_t now); // at consensus_timer()
+// Reports that the process of this follower's leader has exited. The follower forgets the leader, so that it grants
+// pre-votes, and its election timer expires in `delay_ms` at the latest. Any message from a leader undoes both. Safety
+// does not depend on the report being true.
+void consensus_leader_exited(struct consensus *c, uint64_t now, uint32_t delay_ms);
 void consensus_receive(struct consensus *c, uint64_t now, const struct consensus_message *m);
 void consensus_persisted(struct consensus *c, uint64_t now, size_t writes); // the `writes` oldest appends are durable
 void consensus_installed(struct consensus *c, uint64_t now);                // the snapshot is, and the log is empty

@@ -57,6 +57,7 @@ struct incoming { // a connection that another member opened
 struct transport {
   struct repl *r;
   transport_receiver *receive;
+  transport_closed *closed;
   struct peer *peers[MAX_PEERS];
   size_t n_peers;
   size_t holding; // writes of votes under way
@@ -68,10 +69,11 @@ struct transport {
   struct incoming *incoming;
 };
 
-struct transport *transport_new(struct repl *r, transport_receiver *receive) {
+struct transport *transport_new(struct repl *r, transport_receiver *receive, transport_closed *closed) {
   struct transport *t = object_new(sizeof *t);
   t->r = r;
   t->receive = receive;
+  t->closed = closed;
   return t;
 }
 
@@ -338,7 +340,9 @@ static void incoming_free(struct incoming *in) {
 }
 
 static void on_incoming_close(void *ctx) {
-  incoming_free(ctx);
+  struct incoming *in = ctx;
+  if (in->t && !in->closed) in->t->closed(in->t->r, in->id);
+  incoming_free(in);
 }
 
 static uint32_t frame_length(const uint8_t *p) {

@@ -9,7 +9,10 @@ struct transport;
 
 typedef void transport_receiver(struct repl *r, const struct consensus_message *m);
 
-struct transport *transport_new(struct repl *r, transport_receiver *receive);
+// Reports that the connection on which this member received messages from member `id` has closed.
+typedef void transport_closed(struct repl *r, uint64_t id);
+
+struct transport *transport_new(struct repl *r, transport_receiver *receive, transport_closed *closed);
 void transport_reset(struct transport *t); // closes all connections: the set has another id now
 void transport_free(struct transport *t);  // closes all connections; NULL allowed
 // Adds the entries and the rest that the sender of a message has to add, and sends it; drops it while there is no
