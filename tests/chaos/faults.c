@@ -7,20 +7,32 @@
 enum { QUIET_START_MS = 2000, PERCENT_PRIMARY = 55, WIPE_MEMBERS = 3 };
 
 const char *fault_name(enum fault_kind k) {
-  static const char *const names[FAULT_KINDS] = {"fault kill",        "fault kill whole set", "fault wipe",
-                                                 "fault stop",        "fault restart",        "fault step down",
-                                                 "fault router kill", "fault router stop",    "fault disk low",
-                                                 "fault disk full",   "fault isolate",        "fault cut",
-                                                 "fault deaf",        "fault mute",           "fault delay",
-                                                 "fault no peers",    "fault sets apart",     "fault router cut"};
+  static const char *const names[FAULT_KINDS] = {
+      "fault kill",      "fault kill whole set",   "fault wipe",        "fault stop",        "fault restart",
+      "fault step down", "fault failed step down", "fault router kill", "fault router stop", "fault disk low",
+      "fault disk full", "fault isolate",          "fault cut",         "fault deaf",        "fault mute",
+      "fault delay",     "fault no peers",         "fault sets apart",  "fault router cut"};
   return names[k];
 }
 
 // How often each kind comes: as often as it stands here.
-static const enum fault_kind processes[] = {FAULT_KILL,      FAULT_KILL,        FAULT_KILL,        FAULT_STOP,
-                                            FAULT_STOP,      FAULT_RESTART,     FAULT_RESTART,     FAULT_STEP_DOWN,
-                                            FAULT_STEP_DOWN, FAULT_ROUTER_KILL, FAULT_ROUTER_STOP, FAULT_KILL_SET,
-                                            FAULT_DISK_LOW,  FAULT_DISK_FULL,   FAULT_WIPE};
+static const enum fault_kind processes[] = {FAULT_KILL,
+                                            FAULT_KILL,
+                                            FAULT_KILL,
+                                            FAULT_STOP,
+                                            FAULT_STOP,
+                                            FAULT_RESTART,
+                                            FAULT_RESTART,
+                                            FAULT_STEP_DOWN,
+                                            FAULT_STEP_DOWN,
+                                            FAULT_ROUTER_KILL,
+                                            FAULT_ROUTER_STOP,
+                                            FAULT_KILL_SET,
+                                            FAULT_DISK_LOW,
+                                            FAULT_DISK_FULL,
+                                            FAULT_WIPE,
+                                            FAULT_FAILED_STEP_DOWN,
+                                            FAULT_FAILED_STEP_DOWN};
 static const enum fault_kind network[] = {FAULT_ISOLATE,  FAULT_ISOLATE, FAULT_CUT,        FAULT_DEAF,
                                           FAULT_MUTE,     FAULT_DELAY,   FAULT_SETS_APART, FAULT_ROUTER_CUT,
                                           FAULT_NO_PEERS, FAULT_NO_PEERS};
@@ -28,6 +40,7 @@ static const enum fault_kind network[] = {FAULT_ISOLATE,  FAULT_ISOLATE, FAULT_C
 static bool possible(enum fault_kind k, const struct fault_plan *p) {
   if ((k == FAULT_DISK_LOW || k == FAULT_DISK_FULL) && !p->small_disks) return false;
   if (k == FAULT_WIPE && (p->members < WIPE_MEMBERS || p->config_members < WIPE_MEMBERS)) return false;
+  if (k == FAULT_FAILED_STEP_DOWN && p->members < WIPE_MEMBERS) return false; // the set must keep its majority
   return !(p->without & 1U << k);
 }
 
@@ -49,7 +62,8 @@ static int choose_duration(struct rng *r, enum fault_kind k) {
   case FAULT_WIPE:
   case FAULT_RESTART:
   case FAULT_ROUTER_KILL: return rng_between(r, 0, 2500);
-  case FAULT_STEP_DOWN: return 0;
+  case FAULT_STEP_DOWN:
+  case FAULT_FAILED_STEP_DOWN: return 0;
   case FAULT_DELAY: return rng_between(r, 1000, 6000);
   default: return rng_chance(r, 30) ? rng_between(r, 50, 800) : rng_between(r, 800, 7000);
   }

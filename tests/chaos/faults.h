@@ -10,13 +10,14 @@
 #include <stdint.h>
 
 enum fault_kind {
-  FAULT_KILL,        // kill -9, started again after the duration
-  FAULT_KILL_SET,    // all members of a set at once
-  FAULT_WIPE,        // kill -9, its data directory is emptied; only while all others of its set are well
-  FAULT_STOP,        // SIGSTOP, SIGCONT after the duration
-  FAULT_RESTART,     // SIGTERM, started again after it has ended
-  FAULT_STEP_DOWN,   // replSetStepDown
-  FAULT_ROUTER_KILL, // of a router
+  FAULT_KILL,             // kill -9, started again after the duration
+  FAULT_KILL_SET,         // all members of a set at once
+  FAULT_WIPE,             // kill -9, its data directory is emptied; only while all others of its set are well
+  FAULT_STOP,             // SIGSTOP, SIGCONT after the duration
+  FAULT_RESTART,          // SIGTERM, started again after it has ended
+  FAULT_STEP_DOWN,        // replSetStepDown
+  FAULT_FAILED_STEP_DOWN, // replSetStepDown while a secondary is stopped, so that a transfer to it times out
+  FAULT_ROUTER_KILL,      // of a router
   FAULT_ROUTER_STOP,
   FAULT_DISK_LOW,   // below the floor of free space: writes are refused
   FAULT_DISK_FULL,  // nothing left: the member may end

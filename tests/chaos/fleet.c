@@ -26,7 +26,8 @@ int fleet_sets(const struct fleet *f) {
   return 1 + f->plan.shards;
 }
 
-static int members_of(const struct fleet *f, int set) {
+int fleet_members(const struct fleet *f, int set) {
+  if (f->plan.lone_last_shard && set == f->plan.shards) return 1;
   return set ? f->plan.members : f->plan.config_members;
 }
 
@@ -233,7 +234,7 @@ static int64_t voters(const struct member_daemon *d) {
 }
 
 bool fleet_set_is_well(struct fleet *f, int set) {
-  int n = members_of(f, set);
+  int n = fleet_members(f, set);
   for (int m = 0; m < n; m++) {
     const struct member_daemon *d = fleet_member(f, set, m);
     if ((!says(d, "isWritablePrimary") && !says(d, "secondary")) || voters(d) != n) return false;
@@ -242,7 +243,7 @@ bool fleet_set_is_well(struct fleet *f, int set) {
 }
 
 struct member_daemon *fleet_primary(struct fleet *f, int set) {
-  for (int m = 0; m < members_of(f, set); m++) {
+  for (int m = 0; m < fleet_members(f, set); m++) {
     struct member_daemon *d = fleet_member(f, set, m);
     if (says(d, "isWritablePrimary")) return d;
   }
@@ -314,7 +315,7 @@ static void append_hosts(struct fleet *f, int set, char *to, size_t size) {
   char name[8];
   size_t n = strlen(to);
   n += (size_t)snprintf(to + n, size - n, "%s/", fleet_set_name(set, name));
-  for (int m = 0; m < members_of(f, set); m++)
+  for (int m = 0; m < fleet_members(f, set); m++)
     n += (size_t)snprintf(to + n, size - n, "%s127.0.0.1:%d", m ? "," : "", fleet_member(f, set, m)->proxy_port);
 }
 
@@ -322,7 +323,7 @@ static bool add_set(struct fleet *f, int set) {
   char name[8];
   const char *program = set ? "shardd" : "configsvr";
   fleet_set_name(set, name);
-  for (int m = 0; m < members_of(f, set); m++) {
+  for (int m = 0; m < fleet_members(f, set); m++) {
     if (!add_daemon(f, program, set, m, name)) return false;
     struct member_daemon *d = &f->daemons[f->n - 1];
     (void)snprintf(d->process.arguments, sizeof d->process.arguments, "--replSet %s --setParameter %s", name,
@@ -336,6 +337,9 @@ static bool add_set(struct fleet *f, int set) {
                      " --setParameter storeCacheSizeKB=256 --setParameter logSizeKB=128%s",
                      set ? " --setParameter orphanCleanupDelaySecs=1" : "");
     }
+    n = strlen(d->process.arguments);
+    if (set && f->plan.shard_arguments)
+      (void)snprintf(d->process.arguments + n, sizeof d->process.arguments - n, " %s", f->plan.shard_arguments);
     if (f->plan.small_disks && set == f->plan.shards) d->small_disk = mount_small_disk(d);
   }
   return true;
@@ -345,7 +349,7 @@ static bool initiate(struct fleet *f, int set) {
   char config[600], name[8];
   size_t n = (size_t)snprintf(config, sizeof config, "{'replSetInitiate':{'_id':'%s','version':1%s,'members':[",
                               fleet_set_name(set, name), set ? "" : ",'configsvr':true");
-  for (int m = 0; m < members_of(f, set); m++)
+  for (int m = 0; m < fleet_members(f, set); m++)
     n += (size_t)snprintf(config + n, sizeof config - n, "%s{'_id':%d,'host':'127.0.0.1:%d'}", m ? "," : "", m,
                           fleet_member(f, set, m)->proxy_port);
   (void)snprintf(config + n, sizeof config - n, "]}}");
@@ -386,7 +390,7 @@ bool fleet_start(struct fleet *f, const struct fleet_plan *plan, const char *fol
   bool ok = f->proxies != NULL;
   for (int set = 0; ok && set < fleet_sets(f); set++) {
     ok = add_set(f, set);
-    for (int m = 0; ok && m < members_of(f, set); m++) daemon_start(f, fleet_member(f, set, m));
+    for (int m = 0; ok && m < fleet_members(f, set); m++) daemon_start(f, fleet_member(f, set, m));
     ok = ok && initiate(f, set);
   }
   ok = ok && add_routers(f) && wait_usable(f, START_MS);

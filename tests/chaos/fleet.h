@@ -25,8 +25,10 @@ struct member_daemon {
 
 struct fleet_plan {
   int shards, members, config_members;
-  bool small_disks; // of the last shard's members, where this user may mount
-  bool tiny;        // caches and logs that are used up at once, range deletions after a second
+  bool small_disks;            // of the last shard's members, where this user may mount
+  bool lone_last_shard;        // the last shard has one member, whatever `members` is
+  const char *shard_arguments; // further arguments of every shardd, or NULL
+  bool tiny;                   // caches and logs that are used up at once, range deletions after a second
 };
 
 struct fleet {
@@ -43,7 +45,8 @@ bool fleet_start(struct fleet *f, const struct fleet_plan *plan, const char *fol
 // Heals nothing; SIGCONT and SIGTERM to all that runs. A daemon that does not end with exit code 0 is a violation.
 void fleet_end(struct fleet *f);
 
-int fleet_sets(const struct fleet *f);                                    // 0 is the config set
+int fleet_sets(const struct fleet *f); // 0 is the config set
+int fleet_members(const struct fleet *f, int set);
 struct member_daemon *fleet_member(struct fleet *f, int set, int member); // safe anywhere
 struct member_daemon *fleet_router(struct fleet *f, int i);               // safe anywhere
 const char *fleet_set_name(int set, char buf[8]);                         // "cfg", "sh1"

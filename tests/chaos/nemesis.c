@@ -56,13 +56,26 @@ static void end_network(struct fleet *f, const struct fault *x, const struct mem
 
 // --- processes ---
 
-static void step_down(const struct member_daemon *d) {
+// Returns whether the member stepped down.
+static bool step_down(const struct member_daemon *d, int catch_up_seconds) {
   mongoc_client_t *c = fleet_direct_client(d, 3000);
   bson_t reply;
-  (void)command(c, "admin", &reply, "{'replSetStepDown':%d,'secondaryCatchUpPeriodSecs':%d}", STEP_DOWN_SECONDS,
-                STEP_DOWN_SECONDS);
+  bool ok = command(c, "admin", &reply, "{'replSetStepDown':%d,'secondaryCatchUpPeriodSecs':%d}", STEP_DOWN_SECONDS,
+                    catch_up_seconds);
   bson_destroy(&reply);
   mongoc_client_destroy(c);
+  return ok;
+}
+
+// The primary rejects proposals while it tries to hand over to the stopped secondary, and then stays primary. It
+// alternates between its secondaries, so the command succeeds if it tries the other one first.
+static void step_down_to_stopped(struct fleet *f, struct member_daemon *d) {
+  int members = fleet_members(f, d->set);
+  if (members < 3) return;
+  struct member_daemon *successor = fleet_member(f, d->set, d->member ? 0 : 1);
+  daemon_stop(f, successor);
+  report_event(f->report, "%s %s", d->process.name, step_down(d, 1) ? "stepped down" : "failed to step down");
+  daemon_go_on(f, successor);
 }
 
 static void each_of_set(struct fleet *f, int set, void (*fn)(struct fleet *f, struct member_daemon *d)) {
@@ -81,7 +94,8 @@ static void begin_process(struct fleet *f, const struct fault *x, struct member_
   case FAULT_STOP:
   case FAULT_ROUTER_STOP: return daemon_stop(f, d);
   case FAULT_RESTART: return daemon_end(f, d);
-  case FAULT_STEP_DOWN: return step_down(d);
+  case FAULT_STEP_DOWN: return (void)step_down(d, STEP_DOWN_SECONDS);
+  case FAULT_FAILED_STEP_DOWN: return step_down_to_stopped(f, d);
   case FAULT_DISK_LOW: return daemon_fill_disk(d, LOW_LEAVES);
   default: return daemon_fill_disk(d, 0);
   }
@@ -104,8 +118,10 @@ static bool end_process(struct fleet *f, const struct fault *x, struct member_da
 static struct member_daemon *target_of(struct fleet *f, const struct fault *x) {
   if (x->kind == FAULT_ROUTER_KILL || x->kind == FAULT_ROUTER_STOP || x->kind == FAULT_ROUTER_CUT)
     return fleet_router(f, x->member);
-  struct member_daemon *d = x->member < 0 || x->kind == FAULT_STEP_DOWN ? fleet_primary(f, x->set) : NULL;
-  return d ? d : fleet_member(f, x->set, x->member < 0 ? 0 : x->member);
+  bool steps_down = x->kind == FAULT_STEP_DOWN || x->kind == FAULT_FAILED_STEP_DOWN;
+  int set = x->kind == FAULT_FAILED_STEP_DOWN && fleet_members(f, x->set) == 1 ? 1 : x->set;
+  struct member_daemon *d = x->member < 0 || steps_down ? fleet_primary(f, set) : NULL;
+  return d ? d : fleet_member(f, set, x->member < 0 ? 0 : x->member % fleet_members(f, set));
 }
 
 static void begin_fault(struct nemesis *n, int lane) {

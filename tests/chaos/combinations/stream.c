@@ -1,0 +1,200 @@
+// See stream.h.
+#include "tests/chaos/combinations/stream.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/buf.h"
+#include "tests/chaos/combinations/operations.h"
+
+enum { AWAIT_MS = 20, PERCENT_RESUMED = 3, CATCH_UP_MS = 60000, ERROR_PAUSE_MS = 50 };
+
+struct replayed {
+  int version;
+  int copies;          // 2 between the insert and the delete of a shard key update, which may come in either order
+  uint64_t changed_at; // clusterTime of the last event
+  // The first event that did not fit. It is reported at the end, and only if the outcome of every write of the document
+  // is known by then.
+  char *complaint;
+};
+
+struct stream {
+  const struct collection *collection; // NULL for the whole cluster
+  char *position;                      // a resumeAfter or startAtOperationTime field
+  int64_t cursor;                      // 0 if the stream is closed
+  int router;
+  uint64_t time; // of the last event
+  int last_order[CLIENTS];
+};
+
+struct watcher {
+  struct actor actor;
+  struct stream streams[COLLECTIONS];
+  int n_streams;
+  bool history_lost; // an initial sync or log truncation has legitimately ended a stream
+  struct replayed replayed[COLLECTIONS][NUMBERS];
+};
+
+struct watcher *watcher_new(const struct actor *creator) {
+  struct watcher *w = object_new(sizeof *w);
+  struct actor *a = &w->actor;
+  actor_init(a, creator->run, "watcher", 0);
+  a->cluster_time = creator->cluster_time;
+  w->n_streams = a->run->seed % 2 ? COLLECTIONS : 1;
+  for (int i = 0; i < w->n_streams; i++) {
+    w->streams[i].collection = w->n_streams > 1 ? &model_of(a)->collections[i] : NULL;
+    w->streams[i].position = strdup(TEXT(a, "'startAtOperationTime':%s", timestamp_json(a, creator->operation_time)));
+  }
+  return w;
+}
+
+void watcher_free(struct watcher *w) {
+  for (int i = 0; i < w->n_streams; i++) free(w->streams[i].position);
+  for (int c = 0; c < COLLECTIONS; c++)
+    for (int number = 0; number < NUMBERS; number++) free(w->replayed[c][number].complaint);
+  actor_free(&w->actor);
+  free(w);
+}
+
+// --- replaying events; these functions return what is wrong with the event, or NULL ---
+
+static const char *take_version(struct replayed *r, int64_t version) {
+  int64_t step = version - r->version;
+  r->version = (int)version;
+  return step == 1 || step == PAYLOAD_VALUES ? NULL : "the version does not follow the previous one";
+}
+
+static const char *replay_insert(struct stream *s, struct replayed *r, int number, const bson_t *event) {
+  const char *wrong = take_version(r, reply_i64(event, "fullDocument.v"));
+  int order = (int)reply_i64(event, "fullDocument.order"), owner = number / NUMBERS_PER_OWNER;
+  r->copies++;
+  if (wrong || order <= 0 || owner >= CLIENTS) return wrong;
+  if (order < s->last_order[owner]) return "a later document of an ordered insert came first";
+  s->last_order[owner] = order;
+  return NULL;
+}
+
+static const char *replay_change(const struct collection *c, struct replayed *r, const bson_t *event) {
+  const char *type = doc_str(event, "operationType", "");
+  bool images = collection_has(c, TRAIT_PRE_IMAGES), replaced_already = r->copies == 2;
+  int64_t before = reply_i64(event, "fullDocumentBeforeChange.v");
+  if (!r->copies) return "the document does not exist";
+  if (images && before != r->version - replaced_already) return "the pre-image is missing or wrong";
+  if (!strcmp(type, "delete")) {
+    r->copies--;
+    return NULL;
+  }
+  bool update = !strcmp(type, "update");
+  int64_t version = reply_i64(event, update ? "updateDescription.updatedFields.v" : "fullDocument.v");
+  if (images && reply_i64(event, "fullDocument.v") != version) return "the post-image is missing or wrong";
+  return take_version(r, version);
+}
+
+static const char *replay(struct stream *s, const struct collection *c, struct replayed *r, int number,
+                          const bson_t *event) {
+  const char *type = doc_str(event, "operationType", "");
+  if (r->copies == 2 && (strcmp(type, "delete") != 0 || r->changed_at != s->time)) return "the document exists twice";
+  r->changed_at = s->time;
+  return !strcmp(type, "insert") ? replay_insert(s, r, number, event) : replay_change(c, r, event);
+}
+
+static void take_event(struct watcher *w, struct stream *s, const bson_t *event) {
+  struct actor *a = &w->actor;
+  struct collection *collections = model_of(a)->collections;
+  bson_iter_t name;
+  int i = find_path(event, "ns.coll", &name) ? (int)strtol(bson_iter_utf8(&name, NULL) + 1, NULL, 10) : 0;
+  int number = number_at(a, event, "documentKey._id");
+  uint64_t time = 0;
+  (void)doc_timestamp(event, "clusterTime", &time);
+  if (number < 0 || time < s->time) {
+    violation(a, &collections[i], VIOLATION_STREAM, "%s: %s", number < 0 ? "unexpected event" : "time goes back",
+              doc_text(a->arena, event));
+    return;
+  }
+  s->time = time;
+  struct replayed *r = &w->replayed[i][number];
+  int previous = r->version;
+  const char *wrong = replay(s, &collections[i], r, number, event);
+  if (wrong && !r->complaint)
+    r->complaint = strdup(TEXT(a, "%s, after version %d: %s", wrong, previous, doc_text(a->arena, event)));
+  coverage_add_event(&collections[i]);
+}
+
+// --- reading streams ---
+
+static const char *open_command(struct actor *a, const struct stream *s) {
+  const char *stage =
+      TEXT(a, "%s,'fullDocument':'whenAvailable','fullDocumentBeforeChange':'whenAvailable'", s->position);
+  if (s->collection)
+    return TEXT(a, "'aggregate':'%s','pipeline':[{'$changeStream':{%s}}],'cursor':{}", s->collection->name, stage);
+  return TEXT(a,
+              "'aggregate':1,'pipeline':[{'$changeStream':{%s,'allChangesForCluster':true}},"
+              "{'$match':{'ns.coll':{'$gte':'c0','$lt':'c:'}}}],'cursor':{}",
+              stage);
+}
+
+static void remember_position(struct actor *a, struct stream *s, const bson_t *reply, const struct documents *events) {
+  const char *token = events->n && rng_chance(&a->rng, 50) ? json_at(a, events->list[events->n - 1], "_id")
+                                                           : json_at(a, reply, "cursor.postBatchResumeToken");
+  if (!token) return;
+  free(s->position);
+  s->position = strdup(TEXT(a, "'resumeAfter':%s", token));
+}
+
+static void follow(struct watcher *w, struct stream *s) {
+  struct actor *a = &w->actor;
+  const char *db = s->collection ? s->collection->db : "admin";
+  const char *name = s->collection ? s->collection->name : "$cmd.aggregate";
+  bool closes = rng_chance(&a->rng, PERCENT_RESUMED);
+  if (!s->cursor) s->router = rng_below(&a->rng, FLEET_ROUTERS);
+  a->router = s->router;
+  // A small last batch makes the stream resume in the middle of a transaction's events.
+  const char *more = TEXT(a, "'getMore':{'$numberLong':'%lld'},'collection':'%s','maxTimeMS':%d,'batchSize':%d",
+                          (long long)s->cursor, name, AWAIT_MS, closes ? rng_between(&a->rng, 1, 5) : 1000);
+  const bson_t *reply = actor_call(a, db, s->cursor ? more : open_command(a, s));
+  int code = reply_code(reply);
+  s->cursor = code ? 0 : reply_i64(reply, "cursor.id");
+  w->history_lost |= code == ERR_ChangeStreamHistoryLost;
+  if (code) return wait_ms(ERROR_PAUSE_MS);
+  struct documents events = {0};
+  actor_take_batch(a, reply, &events);
+  for (size_t i = 0; i < events.n; i++) take_event(w, s, events.list[i]);
+  remember_position(a, s, reply, &events);
+  if (!closes) return;
+  (void)actor_call(a, db, TEXT(a, "'killCursors':'%s','cursors':[{'$numberLong':'%lld'}]", name, (long long)s->cursor));
+  s->cursor = 0;
+}
+
+void watcher_turn(struct watcher *w) {
+  for (int i = 0; i < w->n_streams; i++) follow(w, &w->streams[i]);
+  arena_reset(w->actor.arena);
+}
+
+// Returns whether every document has the model's state or a complaint. If `report`, reports both kinds of problem.
+static bool compare(struct watcher *w, bool report) {
+  bool complete = true;
+  for (int i = 0; i < COLLECTIONS; i++) {
+    const struct collection *c = &model_of(&w->actor)->collections[i];
+    for (int number = 0; number < NUMBERS; number++) {
+      const struct document *d = &c->documents[number];
+      const struct replayed *r = &w->replayed[i][number];
+      if (d->uncertain) continue;
+      if (r->complaint && report) violation(&w->actor, c, VIOLATION_STREAM, "%s", r->complaint);
+      if (r->complaint || w->history_lost || (r->version == d->version && r->copies == d->present)) continue;
+      complete = false;
+      if (!report) continue;
+      violation(&w->actor, c, VIOLATION_STREAM,
+                "the events leave %d copies of document %d with version %d, not %d with %d", r->copies, number,
+                r->version, d->present, d->version);
+    }
+  }
+  return complete;
+}
+
+void watcher_check(struct watcher *w) {
+  int64_t end = now_ms() + CATCH_UP_MS;
+  do watcher_turn(w);
+  while (!compare(w, false) && now_ms() < end);
+  (void)compare(w, true);
+  report_count(&w->actor.run->report, "change stream replay", w->history_lost ? OUTCOME_FAILED : OUTCOME_OK);
+}
