@@ -8,6 +8,7 @@
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/routing/shard_names.h"
 #include "mongos/rw_defaults.h"
 
 // Forwards the whole command; the reply's fields go to the client unless `reply` is NULL.
@@ -70,10 +71,12 @@ const struct command router_balancer_commands[] = {
 // --- zones ---
 
 static bool run_add_to_zone(struct request *r, bson_t *reply, struct error *err) {
+  if (!shard_name_resolve(r, bson_iter_key(&r->first), err)) return false;
   return forward_as(r, "_configsvrAddShardToZone", NULL, err);
 }
 
 static bool run_remove_from_zone(struct request *r, bson_t *reply, struct error *err) {
+  if (!shard_name_resolve(r, bson_iter_key(&r->first), err)) return false;
   return forward_as(r, "_configsvrRemoveShardFromZone", NULL, err);
 }
 
@@ -99,6 +102,7 @@ static bool run_add_shard(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool run_remove_shard(struct request *r, bson_t *reply, struct error *err) {
+  if (!shard_name_resolve(r, bson_iter_key(&r->first), err)) return false;
   bool ok = forward_as(r, "_configsvrRemoveShard", reply, err);
   struct error ignored;
   if (ok) shard_registry_reload(r->op, router_of(r)->shards, &ignored);

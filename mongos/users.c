@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/auth/names.h"
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/forward.h"
@@ -11,12 +12,22 @@
 
 enum { QUESTION_MS = 15000 };
 
+static bool check_write_concern(const struct request *r, struct error *err) {
+  bson_t concern;
+  if (!strict_mode() || !doc_doc(r->sent, "writeConcern", &concern)) return true;
+  const char *mode = doc_str(&concern, "w", NULL);
+  return (mode ? !strcmp(mode, "majority") : doc_i64(&concern, "w", 1) <= 1) ||
+         error_set(err, ERR_InvalidOptions, "User management write commands may only use w:1 or w:'majority', got: %s",
+                   doc_text(r->op->arena, &concern));
+}
+
 static bool run_on_config(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"writeConcern", "lsid", NULL};
   struct router *rt = router_of(r);
   bool writes = r->command->flags & CMD_WRITE;
   bson_t *body = arena_bson(r->op->arena);
   const bson_t *answer;
+  if (writes && !check_write_concern(r, err)) return false;
   forward_fields(body, r->sent, own);
   if (writes) append_majority_concern(body, r);
   if (!config_call(r->op, rt, r->db, body, !writes, &answer, err)) return false;

@@ -32,6 +32,12 @@ struct access {
   struct access *next, *prev; // the checker's list of users of that metadata
 };
 
+enum document_state {
+  DOCUMENT_OWNED,         // also if the shard does not know the placement
+  DOCUMENT_ORPHAN_IN_USE, // an orphan that a reader with an older routing table may still need
+  DOCUMENT_ORPHAN,
+};
+
 struct node_hooks { // of shardd; a configsvr has none (all NULL)
   void *ctx;
   // Checks the request's versions for `ns`, waits for a critical section or a refresh where that is the rule (so it may
@@ -50,6 +56,9 @@ struct node_hooks { // of shardd; a configsvr has none (all NULL)
   bool (*many_wait)(struct operation *op, void *ctx, const struct access *a, struct error *err);
   // An insert, update or upsert is about to create this database or collection implicitly.
   bool (*may_create)(struct operation *op, void *ctx, const struct request *r, const char *ns, struct error *err);
+  // Classifies a document by the routing table that the shard has now. Does not yield.
+  enum document_state (*document_state)(void *ctx, const struct collection *c, struct arena *scratch,
+                                        const bson_t *doc);
   void (*server_status)(void *ctx, bson_t *reply); // sharding, shardingStatistics
   void (*collection_stats)(void *ctx, const struct collection *c, bson_t *storage_stats); // numOrphanDocs
   void (*stale_config_seen)(void *ctx); // called by the node for each StaleConfig that goes out in a reply

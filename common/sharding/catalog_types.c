@@ -234,14 +234,24 @@ const bson_t *chunk_type_doc(struct arena *a, const struct chunk_type *t) {
 
 bool tag_type_parse(struct arena *a, const bson_t *doc, struct tag_type *out, struct error *err) {
   *out = (struct tag_type){0};
-  return read_oid(doc, "_id", &out->id, err) && read_str(a, doc, "ns", &out->ns, err) &&
-         read_doc(a, doc, "min", &out->min, err) && read_doc(a, doc, "max", &out->max, err) &&
-         read_str(a, doc, "tag", &out->tag, err);
+  bson_iter_t it;
+  if (!field(doc, "_id", &it, err)) return false;
+  bson_t *id = arena_bson(a);
+  doc_append_iter(id, NULL, &it);
+  out->id = id;
+  return read_str(a, doc, "ns", &out->ns, err) && read_doc(a, doc, "min", &out->min, err) &&
+         read_doc(a, doc, "max", &out->max, err) && read_str(a, doc, "tag", &out->tag, err);
 }
 
 const bson_t *tag_type_doc(struct arena *a, const struct tag_type *t) {
   bson_t *d = arena_bson(a);
-  bson_append_oid(d, "_id", -1, &t->id);
+  if (t->id) {
+    bson_concat(d, t->id);
+  } else {
+    bson_oid_t id;
+    bson_oid_init(&id, NULL);
+    BSON_APPEND_OID(d, "_id", &id);
+  }
   append_str(d, "ns", t->ns);
   bson_append_document(d, "min", -1, t->min);
   bson_append_document(d, "max", -1, t->max);

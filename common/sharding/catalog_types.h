@@ -52,8 +52,8 @@ struct chunk_type {
 };
 
 struct tag_type {
-  bson_oid_t id;
   const char *ns;
+  const bson_t *id; // {_id} of any type, because users write rows as well; if NULL, tag_type_doc() generates one
   const bson_t *min, *max;
   const char *tag;
 };

@@ -108,6 +108,7 @@ struct drop {
   struct config_server *cs;
   const char *ns;
   bool has_uuid, more;
+  bool keep_zones; // the collection is only untracked
   uint8_t uuid[16];
 };
 
@@ -124,11 +125,11 @@ static bool commit_drop(struct commit *c, void *args, struct error *err) {
   if (is_it) {
     memcpy(x->uuid, have.uuid, 16);
     x->has_uuid = true;
-    if (!commit_delete_str(c, "config.collections", x->ns, err) || !delete_tags(c, x->ns, err) ||
+    if (!commit_delete_str(c, "config.collections", x->ns, err) || !(x->keep_zones || delete_tags(c, x->ns, err)) ||
         !commit_placement(c, x->ns, have.uuid, NULL, 0, err)) {
       return false;
     }
-  } else if (!delete_tags(c, x->ns, err)) {
+  } else if (!x->keep_zones && !delete_tags(c, x->ns, err)) {
     return false;
   }
   return !x->has_uuid || delete_some_chunks(c, x->uuid, CHUNKS_PER_ENTRY, &x->more, err);
@@ -143,7 +144,7 @@ static bool drop_step(struct operation *op, void *ctx, bool *more, struct error 
 }
 
 bool config_commit_drop_collection(struct request *r, bson_t *reply, struct error *err) {
-  struct drop x = {.cs = config_of(r)};
+  struct drop x = {.cs = config_of(r), .keep_zones = doc_bool(r->body, "keepZones", false)};
   if (!request_namespace(r, &x.ns, err)) return false;
   x.has_uuid = doc_uuid(r->body, "uuid", x.uuid);
   return op_in_batches(r->op, drop_step, &x, err); // a million chunks pass here

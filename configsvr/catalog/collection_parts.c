@@ -110,12 +110,17 @@ bool delete_some_chunks(struct commit *c, const uint8_t uuid[16], size_t limit, 
   return true;
 }
 
+bool delete_tag(struct commit *c, const struct tag_type *tag, struct error *err) {
+  bson_value_t id;
+  return !doc_value(tag->id, "_id", &id) || commit_delete(c, "config.tags", &id, err);
+}
+
 bool delete_tags(struct commit *c, const char *ns, struct error *err) {
   struct tag_type *tags;
   size_t n;
   if (!catalog_read_tags(c->cs, c->arena, ns, &tags, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {
-    if (!commit_delete_oid(c, "config.tags", &tags[i].id, err)) return false;
+    if (!delete_tag(c, &tags[i], err)) return false;
   }
   return true;
 }

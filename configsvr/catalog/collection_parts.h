@@ -21,6 +21,7 @@ bool put_collection(struct commit *c, const struct collection_type *coll, const 
                     struct chunk_version *version, struct error *err);
 // Deletes up to `limit` chunks. *more: whether some are left; with more == NULL there must be none.
 bool delete_some_chunks(struct commit *c, const uint8_t uuid[16], size_t limit, bool *more, struct error *err);
+bool delete_tag(struct commit *c, const struct tag_type *tag, struct error *err);
 bool delete_tags(struct commit *c, const char *ns, struct error *err);
 bool delete_tags_of_database(struct commit *c, const char *db, struct error *err);
 bool rename_tags(struct commit *c, const char *from, const char *to, struct error *err);

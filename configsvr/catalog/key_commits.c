@@ -78,7 +78,7 @@ static bool put_zones(struct commit *c, const struct key_commit *x, struct error
     if (!tag_type_parse(c->arena, &row, &zone, err)) return false;
     while (i < n && !tags_name_zone(shards[i].tags, zone.tag)) i++;
     if (i == n) return error_set(err, ERR_ZoneNotFound, "zone %s does not exist any more", zone.tag);
-    bson_oid_init(&zone.id, NULL);
+    zone.id = NULL;
     if (!commit_put(c, "config.tags", tag_type_doc(c->arena, &zone), err)) return false;
   }
   return true;

@@ -4,6 +4,7 @@
 #include "common/bson/doc.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/chunk_commands.h"
+#include "configsvr/catalog/collection_parts.h"
 #include "configsvr/catalog/zone_lists.h"
 #include "configsvr/commands.h"
 
@@ -179,12 +180,9 @@ static bool commit_range(struct commit *c, void *args, struct error *err) {
                      doc_text(c->arena, max));
   }
   if (!find_row(c, x, min, max, &row, &found, err)) return false;
-  if (!x->zone) return !found || (commit_delete_oid(c, "config.tags", &row.id, err) && log_range(c, x, &row, err));
+  if (!x->zone) return !found || (delete_tag(c, &row, err) && log_range(c, x, &row, err));
   if (found && strcmp(row.tag, x->zone) == 0) return true;
-  if (!found) {
-    row = (struct tag_type){.ns = x->ns, .min = min, .max = max};
-    bson_oid_init(&row.id, NULL);
-  }
+  if (!found) row = (struct tag_type){.ns = x->ns, .min = min, .max = max};
   row.tag = x->zone;
   return commit_put(c, "config.tags", tag_type_doc(c->arena, &row), err) && log_range(c, x, &row, err);
 }

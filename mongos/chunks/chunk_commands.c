@@ -8,6 +8,7 @@
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/routing/shard_names.h"
 
 enum { ERR_JUMBO_NO_KEY = 51260, ERR_JUMBO_NO_CHUNK = 51261 };
 
@@ -42,6 +43,7 @@ static bool run_clear_jumbo_flag(struct request *r, bson_t *reply, struct error 
 static bool run_merge_all(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"writeConcern", NULL};
   const char *ns, *db, *coll, *shard;
+  if (!shard_name_resolve(r, "shard", err)) return false;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !request_required_str(r, "shard", &shard, err) ||
       shard_registry_get(r->op, router_of(r)->shards, shard, err) == NULL) {
     return false;

@@ -2,12 +2,14 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "mongos/chunks/chunk_commands.h"
 #include "mongos/chunks/chunk_lookup.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/routing/shard_names.h"
 
 // moveChunk's errors of its own.
 enum { ERR_NO_KEY = 656450, ERR_BAD_BOUNDS = 656451, ERR_NO_CHUNK = 656452 };
@@ -24,12 +26,27 @@ static bool wait_for_delete(const bson_t *body) {
   return doc_bool(body, "waitForDelete", false) || doc_bool(body, "_waitForDelete", false);
 }
 
+// MongoDB applies the write concern of a throttled migration to the recipient's writes. Here they are always
+// acknowledged by a majority, so a concern that the recipient cannot satisfy is rejected only in strict mode.
+static bool check_throttle(struct request *r, const char *to, struct error *err) {
+  bson_t concern;
+  const char *name, **hosts;
+  size_t n;
+  bool throttled = doc_bool(r->body, "secondaryThrottle", false) || doc_bool(r->body, "_secondaryThrottle", false);
+  if (!strict_mode() || !throttled || !doc_doc(r->body, "writeConcern", &concern)) return true;
+  struct replica_set *set = shard_registry_get(r->op, router_of(r)->shards, to, err);
+  if (!set || !replica_set_parse(r->op->arena, replica_set_string(set), &name, &hosts, &n, err)) return false;
+  return doc_i64(&concern, "w", 0) <= (int64_t)n ||
+         error_set(err, ERR_UnsatisfiableWriteConcern, "Not enough data-bearing nodes");
+}
+
 // Sends _configsvrMoveRange; min or max NULL = the donor finds that bound by the chunk size.
 static bool move(struct request *r, const char *ns, const char *to, const bson_t *min, const bson_t *max, bson_t *reply,
                  struct error *err) {
   struct router *rt = router_of(r);
   bson_t *body = arena_bson(r->op->arena), concern;
   bson_iter_t throttle;
+  if (!check_throttle(r, to, err)) return false;
   bson_append_utf8(body, "_configsvrMoveRange", -1, ns, -1);
   bson_append_utf8(body, "toShard", -1, to, -1);
   if (min != NULL) bson_append_document(body, "min", -1, min);
@@ -67,6 +84,7 @@ bool run_move_chunk(struct request *r, bson_t *reply, struct error *err) {
   struct placement p;
   const char *ns, *db, *coll, *to;
   int64_t started = clock_mono_ms();
+  if (!shard_name_resolve(r, "to", err)) return false;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !request_required_str(r, "to", &to, err)) return false;
   if (!sharded(r, ns, &p, err)) return false;
   chunk_choice_read(r->body, &choice);
@@ -88,6 +106,7 @@ bool run_move_range(struct request *r, bson_t *reply, struct error *err) {
   struct placement p;
   const char *ns, *db, *coll, *to;
   bson_t min, max;
+  if (!shard_name_resolve(r, "toShard", err)) return false;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !request_required_str(r, "toShard", &to, err)) return false;
   bool has_min = doc_doc(r->body, "min", &min), has_max = doc_doc(r->body, "max", &max);
   if (!has_min && !has_max) {

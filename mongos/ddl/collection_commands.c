@@ -2,6 +2,7 @@
 // moveCollection.
 #include <string.h>
 
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/service/profiling/profiler.h"
 #include "mongos/cursors/router_cursor.h"
@@ -9,6 +10,7 @@
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/routing/shard_names.h"
 
 static bool run_shard_collection(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"shardCollection", "shardcollection", "key", "writeConcern", "lsid",
@@ -35,7 +37,8 @@ static bool run_shard_collection(struct request *r, bson_t *reply, struct error 
 static bool run_create(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"create", "writeConcern", "lsid", "txnNumber", NULL};
   if (!request_needs_collection(r, err)) return false;
-  if (r->transaction != NULL) { // a statement like any other, with the versions that an insert would have
+  // In a transaction it is a statement like any other, with the versions that an insert would have.
+  if (r->transaction != NULL || database_is_on_config(r->db)) {
     struct broadcast b = {.r = r, .body = forward_body(r, NULL), .create = true, .plain = true, .also_primary = true};
     return broadcast_run(&b, r->ns, reply, err);
   }
@@ -52,6 +55,8 @@ static bool run_create(struct request *r, bson_t *reply, struct error *err) {
 static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"drop", "writeConcern", "lsid", "txnNumber", NULL};
   if (!request_needs_collection(r, err)) return false;
+  if (strict_mode() && !strcmp(r->db, "admin"))
+    return error_set(err, ERR_IllegalOperation, "Cannot drop collection in 'admin' database in sharded cluster");
   if (database_is_on_config(r->db)) {
     struct shard_call call = {.target = target_config(), .body = forward_body(r, NULL)};
     shard_call_run(r, r->op, &call, CALL_DDL);
@@ -83,6 +88,8 @@ static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
   bson_append_utf8(body, "_shardsvrRenameCollection", -1, coll, -1);
   bson_append_utf8(body, "to", -1, to, -1);
   bson_append_bool(body, "dropTarget", -1, doc_bool(r->body, "dropTarget", false));
+  bson_t condition;
+  if (doc_doc(r->body, "$_condition", &condition)) BSON_APPEND_DOCUMENT(body, "$_condition", &condition);
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, db, NULL, false, body, &answer, err);
@@ -145,6 +152,7 @@ static bool run_list_collections(struct request *r, bson_t *reply, struct error 
 
 static bool run_move_collection(struct request *r, bson_t *reply, struct error *err) {
   const char *ns, *db, *coll, *to;
+  if (!shard_name_resolve(r, "toShard", err)) return false;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !request_required_str(r, "toShard", &to, err)) return false;
   bson_t *body = arena_bson(r->op->arena);
   bson_append_utf8(body, "_shardsvrMoveCollection", -1, ns, -1);

@@ -8,9 +8,11 @@
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/routing/shard_names.h"
 
 static bool run_enable_sharding(struct request *r, bson_t *reply, struct error *err) {
   const char *db;
+  if (!shard_name_resolve(r, "primaryShard", err)) return false;
   if (!request_required_str(r, r->name, &db, err)) return false;
   bson_t *body = arena_bson(r->op->arena);
   bson_append_utf8(body, "_configsvrCreateDatabase", -1, db, -1);
@@ -39,6 +41,7 @@ static bool run_drop_database(struct request *r, bson_t *reply, struct error *er
 
 static bool run_move_primary(struct request *r, bson_t *reply, struct error *err) {
   const char *db, *to;
+  if (!shard_name_resolve(r, "to", err)) return false;
   if (!request_required_str(r, r->name, &db, err) || !request_required_str(r, "to", &to, err)) return false;
   if (database_is_on_config(db)) return error_set(err, ERR_InvalidOptions, "Can't move primary for %s database", db);
   bson_t *body = arena_bson(r->op->arena);

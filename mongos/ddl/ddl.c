@@ -123,6 +123,13 @@ static void append_failure(const struct error *e, bson_t *reply) {
   bson_append_utf8(reply, "errmsg", -1, e->message, -1);
 }
 
+// Drivers look for a write concern error only at the top of the reply.
+static void append_concern_error(const struct shard_call *calls, size_t n, bson_t *reply) {
+  bson_iter_t it;
+  for (size_t i = 0; i < n && !doc_has(reply, "writeConcernError"); i++)
+    if (doc_get(calls[i].reply, "writeConcernError", &it)) doc_append_iter(reply, NULL, &it);
+}
+
 static bool all_went_out(const struct shard_call *calls, size_t n) {
   for (size_t i = 0; i < n; i++) {
     if (calls[i].reply == NULL) return false;
@@ -253,19 +260,23 @@ static bool broadcast_attempt(struct operation *op, struct router *rt, const str
   struct error first;
   bool ok = shard_calls_ok(rt, p, calls, n, &first);
   bool single = !placement_sharded(p) && b->flat_if_single;
-  if (!ok && (stale_is(&first) || single || b->r->transaction != NULL || !all_went_out(calls, n))) {
+  if (!ok && (stale_is(&first) || (single && (!b->raw_failure || p->kind == PLACE_CONFIG)) ||
+              b->r->transaction != NULL || !all_went_out(calls, n))) {
     *err = first;
     return false;
   }
   if (b->plain) {
-    if (ok)
-      append_plain(calls, n, placement_sharded(p), j->reply);
-    else
+    if (!ok) {
       *err = first;
-    return ok;
+      return false;
+    }
+    append_plain(calls, n, placement_sharded(p), j->reply);
+    append_concern_error(calls, n, j->reply);
+    return true;
   }
-  if (single) forward_reply(j->reply, calls[0].reply);
+  if (single && ok) forward_reply(j->reply, calls[0].reply);
   if (p->kind != PLACE_CONFIG) append_raw(op, rt, calls, n, j->reply);
+  append_concern_error(calls, n, j->reply);
   if (!ok) append_failure(&first, j->reply);
   return true;
 }

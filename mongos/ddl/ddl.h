@@ -15,6 +15,7 @@ struct broadcast {
   const bson_t *body;
   bool create;
   bool flat_if_single; // a collection that is not sharded: the shard's own fields first
+  bool raw_failure;    // with flat_if_single: a failure is reported with `raw` as well
   bool plain;          // the answer is one shard's own fields, without `raw`
   bool also_primary;   // the database's primary shard, which lists the collections, is asked also when it has no part
   bool led;            // it changes indexes or options: where several shards are concerned, the primary shard leads

@@ -40,7 +40,8 @@ static bool run_create_indexes(struct request *r, bson_t *reply, struct error *e
 
 static bool run_drop_indexes(struct request *r, bson_t *reply, struct error *err) {
   if (!request_needs_collection(r, err)) return false;
-  struct broadcast b = {.r = r, .body = forward_body(r, NULL), .flat_if_single = true, .led = true};
+  struct broadcast b = {
+      .r = r, .body = forward_body(r, NULL), .flat_if_single = true, .raw_failure = true, .led = true};
   return broadcast_run(&b, r->ns, reply, err);
 }
 

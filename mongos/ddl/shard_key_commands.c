@@ -4,11 +4,13 @@
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
+#include "mongos/routing/shard_names.h"
 
 // reshardCollection goes there as _shardsvrReshardCollection, and so on.
 static bool run_on_primary_shard(struct request *r, bson_t *reply, struct error *err) {
   const char *const own[] = {r->name, "writeConcern", "lsid", "txnNumber", "maxTimeMS", NULL};
   const char *ns, *db, *coll;
+  if (!shard_name_resolve(r, "toShard", err) || !shard_name_resolve(r, "shardDistribution", err)) return false;
   const bson_t *answer;
   if (!namespace_argument(r, &ns, &db, &coll, err)) return false;
   bson_t *body = arena_bson(r->op->arena);

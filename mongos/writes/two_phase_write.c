@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/query/update/update.h"
 #include "mongos/writes/moved_document.h"
 #include "mongos/writes/two_phase.h"
 #include "mongos/writes/write_error.h"
@@ -23,7 +24,7 @@ static const bson_t *statement_with(const struct two_phase *t, const bson_t *fil
   bson_append_document(to, "q", -1, filter);
   for (bool more = bson_iter_init(&it, &t->q.statement); more && bson_iter_next(&it);) {
     const char *name = bson_iter_key(&it);
-    if (strcmp(name, "q") == 0 || strcmp(name, "upsert") == 0) continue;
+    if (strcmp(name, "q") == 0 || strcmp(name, "upsert") == 0 || strcmp(name, "upsertSupplied") == 0) continue;
     if (update != NULL && (strcmp(name, "u") == 0 || strcmp(name, "c") == 0 || strcmp(name, "arrayFilters") == 0))
       continue;
     doc_append_iter(to, NULL, &it);
@@ -102,7 +103,10 @@ static bool upsert(const struct two_phase *t, const struct filter_spec *f, const
   bool has = doc_doc(&t->q.statement, "arrayFilters", &array_filters);
   struct upsert_document u;
   struct arena *a = t->r->op->arena;
-  if (!two_phase_upsert(a, t->p, f, &t->q.update, has ? &array_filters : NULL, &u, err)) return false;
+  const bson_t *supplied;
+  if (!update_supplied_document(a, &t->q.statement, &supplied, err)) return false;
+  bson_value_t update = supplied ? value_doc(supplied) : t->q.update;
+  if (!two_phase_upsert(a, t->p, f, &update, has ? &array_filters : NULL, &u, err)) return false;
   *shard = u.target.shard;
   return send_statement(t, &u.target, statement_with(t, u.filter, u.doc, true), reply, err);
 }

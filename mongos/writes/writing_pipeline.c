@@ -23,6 +23,12 @@ static bool shard_key(struct request *r, const char *ns, const bson_t **pattern,
   return true;
 }
 
+static bool check_database(struct request *r, const char *db, struct error *err) {
+  struct placement p;
+  if (!placement_get_database(r->op, router_of(r), db, false, &p, err)) return false;
+  return p.kind != PLACE_NOWHERE || error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
+}
+
 static void background(void *daemon, const char *what, void (*fn)(struct operation *op, void *arg), void *arg) {
   operation_start(((struct router *)daemon)->loop, what, fn, arg);
 }
@@ -32,7 +38,7 @@ static void end_cursor(void *daemon, int64_t id) {
 }
 
 bool run_writing_pipeline(struct request *r, const struct writing_stage *w, bson_t *reply, struct error *err) {
-  static const struct pipeline_writer writer = {command, shard_key, background, .not_unique = 51190};
+  static const struct pipeline_writer writer = {command, shard_key, background, check_database, .not_unique = 51190};
   struct router *rt = router_of(r);
   const struct foreign_reads_options options = {
       .dispatcher = rt->dispatcher, .op = &r->op, .end_cursor = end_cursor, .stopping = &rt->stopping};

@@ -59,9 +59,11 @@ static bool block_or_unblock(struct request *r, bson_t *reply, struct error *err
 static bool create_here(struct request *r, bson_t *reply, struct error *err) {
   struct collection_plan plan;
   if (!need_namespace(r, err) || !collection_plan_parse(r->op->arena, r->coll, r->body, &plan, err)) return false;
-  // Who has none of the documents knows the indexes of an earlier time: a collection that is here stays as it is.
+  // A primary shard without chunks has current options but may have outdated indexes.
   bool there = store_collection_by_uuid(shard_of(r)->node.store, plan.uuid) != NULL;
-  return (there && doc_bool(r->body, "unlessThere", false)) || local_collection_ensure(r->op, shard_of(r), &plan, err);
+  if (there && doc_bool(r->body, "unlessThere", false))
+    return local_collection_update_options(r->op, shard_of(r), &plan, err);
+  return local_collection_ensure(r->op, shard_of(r), &plan, err);
 }
 
 static bool drop_here(struct request *r, bson_t *reply, struct error *err) {

@@ -1,7 +1,7 @@
 // renameCollection, led by the source database's primary shard. In order, each step idempotent:
 //   1 {coordinator document}
 //   2 every shard blocks both names
-//   3 what was checked before is checked again; where it does not hold: 7, 8
+//   3 what was checked before is checked again, also on every shard; where it does not hold: 7, 8
 //   4 {document: decided}
 //   5 the config server gives a tracked source the new name (and another epoch), and forgets the target
 //   6 every shard renames what it has of the source, and drops in the same entry what it has of the target
@@ -15,6 +15,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl_retries.h"
+#include "common/node/catalog/rename_condition.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
@@ -28,6 +29,7 @@
 struct found {
   bool exists, tracked, sharded, is_view;
   uint8_t uuid[16];
+  const char *owner; // the shard that stores the collection, or would store it, if it is not sharded
 };
 
 static bool look_up(struct operation *op, struct shard *sh, const char *ns, struct found *out, struct error *err) {
@@ -39,6 +41,13 @@ static bool look_up(struct operation *op, struct shard *sh, const char *ns, stru
   *out = (struct found){
       .exists = r->tracked || c, .tracked = r->tracked, .sharded = r->tracked && !r->collection.unsplittable};
   if (out->exists) memcpy(out->uuid, r->tracked ? r->collection.uuid : c->uuid, sizeof out->uuid);
+  out->owner = sh->name;
+  if (r->tracked) {
+    struct chunk first;
+    const bson_t *min = shard_key_global_min(chunk_map_key(r->chunks), op->arena);
+    chunk_map_find(r->chunks, bound_point(op->arena, min), &first);
+    out->owner = arena_strdup(op->arena, first.shard);
+  }
   routing_unref(r);
   return true;
 }
@@ -94,6 +103,41 @@ static const bson_t *recorded(struct operation *op, struct shard *sh, const bson
   return local_find_id(&sh->node, op->arena, DDL_NS, &id, &now) ? now : doc;
 }
 
+// Has every shard compare its own collections of both names with the catalog. Sets *refused if one of them objects.
+static bool check_on_all(struct operation *op, struct shard *sh, const char *from, const bson_t *doc,
+                         const struct found *target, struct error *refused, struct error *err) {
+  struct shard_list all;
+  bson_t *cmd = arena_bson(op->arena);
+  BSON_APPEND_UTF8(cmd, "_shardsvrCheckRename", from);
+  bson_copy_to_excluding_noinit(doc, cmd, "_id", "clientOperationKey", NULL);
+  BSON_APPEND_UTF8(cmd, "targetOwner", target->owner);
+  if (!ddl_all_shards(op, sh, &all, err)) return false;
+  // A shard that runs an older version cannot check.
+  if (ddl_call(op, sh, &all, cmd, err) || err->code == ERR_CommandNotFound) return true;
+  if (!ddl_refused(err) || err->code == ERR_ShardNotFound) return false;
+  *refused = *err;
+  return true;
+}
+
+static bool check_here(struct request *r, bson_t *reply, struct error *err) {
+  struct shard *sh = shard_of(r);
+  const char *to;
+  uint8_t uuid[16];
+  bson_t condition;
+  if (!shard_require_identity(sh, err) || !request_required_str(r, "to", &to, err)) return false;
+  if (!r->coll || !doc_uuid(r->body, "uuid", uuid))
+    return error_set(err, ERR_NoSuchKey, "Missing the source's namespace or UUID");
+  const struct collection *source = store_collection(sh->node.store, r->coll);
+  const struct collection *target = store_collection(sh->node.store, to);
+  if (source && memcmp(source->uuid, uuid, sizeof uuid) != 0)
+    return error_set(err, ERR_InvalidUUID, "Shard %s has another collection with the source's name %s", sh->name,
+                     r->coll);
+  if (target && !doc_bool(r->body, "dropTarget", false))
+    return error_set(err, ERR_NamespaceExists, "The target collection %s exists on shard %s", to, sh->name);
+  return strcmp(doc_str(r->body, "targetOwner", ""), sh->name) != 0 || !doc_doc(r->body, "condition", &condition) ||
+         rename_condition_check_target(&condition, to, target, err);
+}
+
 // Steps 3 and 4. refused: it is not to be done. *doc: the document from then on.
 static bool decide(struct operation *op, struct shard *sh, const char *from, const char *to, const uint8_t uuid[16],
                    const bson_t **doc, struct error *refused, struct error *err) {
@@ -103,6 +147,12 @@ static bool decide(struct operation *op, struct shard *sh, const char *from, con
   if (!look_up(op, sh, from, &source, err) || !look_up(op, sh, to, &target, err)) return false;
   source.exists = source.exists && !memcmp(source.uuid, uuid, sizeof source.uuid);
   if (!check_names(&source, &target, from, doc_bool(*doc, "dropTarget", false), refused)) return true;
+  bson_t condition;
+  if (doc_doc(*doc, "condition", &condition) &&
+      !rename_condition_check_names(&condition, uuid, to, target.sharded, refused))
+    return true;
+  if (!check_on_all(op, sh, from, *doc, &target, refused, err)) return false;
+  if (refused->code) return true;
   bson_t *decided = arena_bson(op->arena);
   bson_concat(decided, *doc);
   BSON_APPEND_BOOL(decided, "decided", true);
@@ -175,6 +225,8 @@ static bool rename_entered(struct request *r, const char *to, struct error *err)
   BSON_APPEND_UTF8(doc, "to", to);
   doc_append_uuid(doc, "uuid", source.uuid);
   BSON_APPEND_BOOL(doc, "dropTarget", drop);
+  bson_t condition;
+  if (doc_doc(r->body, RENAME_CONDITION, &condition)) BSON_APPEND_DOCUMENT(doc, "condition", &condition);
   ddl_append_key(doc, r);
   struct shard_list all;
   if (!ddl_all_shards(op, sh, &all, err) || !ddl_check_answers(op, sh, &all, err)) return false;
@@ -204,5 +256,7 @@ static bool rename_collection(struct request *r, bson_t *reply, struct error *er
 const struct command shardd_rename_commands[] = {
     {"_shardsvrRenameCollection", NULL, CMD_WRITE | CMD_INTERNAL, rename_collection,
      "Gives a collection another name on all shards."},
+    {"_shardsvrCheckRename", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, check_here,
+     "Checks this shard's collections before a rename is decided."},
     {0},
 };

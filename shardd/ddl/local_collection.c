@@ -6,6 +6,7 @@
 #include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/clustered.h"
 #include "shardd/metadata/metadata.h"
 
 static const bson_t *child_or_empty(struct arena *a, const bson_t *doc, const char *name) {
@@ -68,23 +69,32 @@ static bool has_stale_options(const struct collection *c, const struct collectio
 
 // Who drops an index, or changes options, asks the shards that have chunks: one that had none at that time still has
 // what was before.
-static bool drop_what_is_stale(struct operation *op, struct shard *sh, const struct collection_plan *plan,
+static bool drop_what_is_stale(struct operation *op, struct shard *sh, const struct collection_plan *plan, bool indexes,
                                struct error *err) {
   struct ddl d = {.op = op, .node = &sh->node, .quiet = true};
   bool concerned;
   const struct collection *before = store_collection_by_uuid(sh->node.store, plan->uuid);
-  if (!count_stale(before, plan->indexes) && !has_stale_options(before, plan)) return true;
+  if (!(indexes && count_stale(before, plan->indexes)) && !has_stale_options(before, plan)) return true;
   if (!local_collection_has_chunks(op, sh, plan->ns, &concerned, err)) return false;
   if (concerned) return true;
   struct write *w = write_begin(op, sh->node.repl);
   if (!ddl_lock(&d, w, plan->ns, err)) return false;
   const struct collection *c = store_collection_by_uuid(sh->node.store, plan->uuid);
-  for (size_t i = 1; c && i < c->n_indexes; i++) {
+  for (size_t i = 1; indexes && c && i < c->n_indexes; i++) {
     const struct index *x = c->indexes[i];
     if (is_stale(plan->indexes, x)) change_unindex(write_changes(w), c->uuid, x->id, c->ns, x->name);
   }
-  if (has_stale_options(c, plan)) change_options(write_changes(w), c->uuid, plan->options);
+  if (has_stale_options(c, plan)) {
+    change_options(write_changes(w), c->uuid, plan->options);
+    if (c->traits->clustered)
+      change_respec(write_changes(w), c->uuid, 0, clustered_id_index(op->arena, c, plan->options));
+  }
   return write_commit(op, w, err);
+}
+
+bool local_collection_update_options(struct operation *op, struct shard *sh, const struct collection_plan *plan,
+                                     struct error *err) {
+  return drop_what_is_stale(op, sh, plan, false, err);
 }
 
 // --- the collection ---
@@ -102,7 +112,7 @@ bool local_collection_ensure(struct operation *op, struct shard *sh, const struc
   const struct collection *before = store_view(sh->node.store, plan->ns);
   if (before && memcmp(before->uuid, plan->uuid, 16) != 0 && !local_collection_drop(op, sh, plan->ns, NULL, err))
     return false;
-  if (!drop_what_is_stale(op, sh, plan, err) || !ddl_create(&d, &spec, err)) return false;
+  if (!drop_what_is_stale(op, sh, plan, true, err) || !ddl_create(&d, &spec, err)) return false;
   if (!bson_empty(plan->indexes) && !ddl_create_indexes(&d, plan->ns, plan->indexes, &ignored, err)) return false;
   return bson_empty(plan->shard_key) ||
          local_collection_set_shard_key(op, sh, plan->ns, plan->uuid, plan->shard_key, err);

@@ -36,4 +36,8 @@ bool local_collection_drop(struct operation *op, struct shard *sh, const char *n
 bool local_create_index(struct operation *op, struct shard *sh, const char *ns, const bson_t *key, bool unique,
                         struct error *err);
 
+// Adopts the plan's options if this shard has the collection but none of its chunks. May yield.
+bool local_collection_update_options(struct operation *op, struct shard *sh, const struct collection_plan *plan,
+                                     struct error *err);
+
 #endif

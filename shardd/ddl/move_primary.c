@@ -6,6 +6,7 @@
 //   4 {coordinator document}: from here on it only goes forward
 //   5 the config server's commit
 //   6 {document removed}, and who waited learns to ask the new primary
+//   7 the collections that were not tracked before are untracked again (untrack.h)
 //
 // Invariants
 // - From 4 to 6 the config server knows each of the database's collections, and none can be created: nothing stays
@@ -24,6 +25,7 @@
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/ddl/move_collection.h"
+#include "shardd/ddl/untrack.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/version_check.h"
 #include "shardd/peer.h"
@@ -34,6 +36,7 @@ struct move_primary {
   struct request *r;
   struct shard *sh;
   const char *db, *to;
+  struct map *untracked; // the set of namespaces that were not tracked before they moved
 };
 
 // --- the database's collections ---
@@ -67,6 +70,7 @@ static bool hand_over_one(struct operation *op, const struct move_primary *m, co
   struct routing *r;
   if (!metadata_load(op, sh->metadata, ns, &r, err)) return false;
   bool here = !r->tracked || (r->collection.unsplittable && chunk_map_shard_count(r->chunks, sh->name) > 0);
+  if (!r->tracked) map_puts(m->untracked, ns, sh);
   routing_unref(r);
   return !here || collection_move(op, m->r, ns, m->to, err) ||
          err->code == ERR_NamespaceNotFound; // dropped or sharded meanwhile
@@ -91,10 +95,11 @@ static bool hand_over_rest(struct operation *op, const struct move_primary *m, s
   size_t n;
   if (!ddl_tracked_of(op, m->sh, m->db, &tracked, &n, err)) return false;
   struct names l = list_collections(op->arena, m->sh, m->db);
-  for (size_t i = 0; i < l.n; i++)
-    if (!is_one_of(tracked, n, l.ns[i]) && !store_view(m->sh->node.store, l.ns[i]) &&
-        !collection_move_at_once(op, m->r, l.ns[i], m->to, err))
-      return false;
+  for (size_t i = 0; i < l.n; i++) {
+    if (is_one_of(tracked, n, l.ns[i]) || store_view(m->sh->node.store, l.ns[i])) continue;
+    map_puts(m->untracked, l.ns[i], m->sh);
+    if (!collection_move_at_once(op, m->r, l.ns[i], m->to, err)) return false;
+  }
   return true;
 }
 
@@ -218,13 +223,23 @@ static void log_step(const struct move_primary *m, const char *what, const struc
   log_change(op, m->sh, what, m->db, details);
 }
 
+static void untrack_all(struct operation *op, const struct move_primary *m) {
+  struct names l = list_collections(op->arena, m->sh, m->db);
+  ddl_joined_no_more(m->sh, m->db);
+  for (size_t i = 0; i < l.n; i++)
+    if (map_gets(m->untracked, l.ns[i])) untrack_after_move(op, m->sh, l.ns[i]);
+}
+
 static bool move_primary_run(struct request *r, bson_t *reply, struct error *err) {
   struct move_primary m = {.r = r, .sh = shard_of(r), .db = r->coll, .to = doc_str(r->body, "to", "")};
   if (!version_check_database(r->op, m.sh, r, m.db, err)) return false;
   if (!strcmp(m.to, m.sh->name)) return true;
   if (!ddl_check_target(r->op, m.sh, m.to, err)) return false;
   log_step(&m, "movePrimary.start", NULL);
+  m.untracked = map_new();
   bool ok = op_in_batches(r->op, move_step, &m, err);
+  if (ok) untrack_all(r->op, &m);
+  map_free(m.untracked, NULL);
   log_step(&m, ok ? "movePrimary.end" : "movePrimary.error", ok ? NULL : err);
   if (ok) log_info("SHARDING", "The database has another primary shard", "db:s from:s to:s", m.db, m.sh->name, m.to);
   return ok;

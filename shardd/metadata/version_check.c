@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/bson/path.h"
 #include "common/net/loop/atomic.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/long_writes.h"
@@ -62,7 +63,8 @@ static const char *mismatch_text(struct arena *a, const char *ns, const struct c
 static void grant(struct shard *sh, struct ns_metadata *n, struct access *out) {
   const struct routing *r = n->routing;
   out->versioned = true;
-  out->filtered = r->tracked && !r->collection.unsplittable;
+  // An unsharded collection needs the filter only on a shard that it has left.
+  out->filtered = r->tracked && (!r->collection.unsplittable || n->version.major == 0);
   out->owner_map = r->tracked ? chunk_map_ref(r->chunks) : NULL;
   out->shard = sh->name;
   out->token = n->seq;
@@ -178,6 +180,20 @@ static bool may_create(struct operation *op, void *ctx, const struct request *r,
                    "Implicitly creating the sharded collection %s on shard %s is not allowed", ns, sh->name);
 }
 
+static enum document_state document_state(void *ctx, const struct collection *c, struct arena *scratch,
+                                          const bson_t *doc) {
+  struct shard *sh = ctx;
+  const struct ns_metadata *n = metadata_find_ns(sh->metadata, c->ns);
+  const struct routing *r = n && !n->section.owner ? n->routing : NULL; // ownership changes in a critical section
+  struct shard_point at;
+  if (!r || !r->tracked || memcmp(r->collection.uuid, c->uuid, sizeof c->uuid) != 0 ||
+      !path_shard_point(scratch, doc, chunk_map_key(r->chunks)->pattern, &at, NULL) ||
+      chunk_map_owned_by(r->chunks, at, sh->name))
+    return DOCUMENT_OWNED;
+  return metadata_has_older_users(sh->metadata, c->ns, at.key, key_prefix_end(scratch, at.key)) ? DOCUMENT_ORPHAN_IN_USE
+                                                                                                : DOCUMENT_ORPHAN;
+}
+
 static void stale_config_seen(void *ctx) {
   struct shard *sh = ctx;
   sh->counters.stale_config_errors++;
@@ -200,6 +216,7 @@ void version_check_hooks(struct shard *sh, struct node_hooks *hooks) {
   hooks->enter = enter_and_hang;
   hooks->still = still;
   hooks->leave = leave;
+  hooks->document_state = document_state;
   hooks->may_create = may_create;
   hooks->stale_config_seen = stale_config_seen;
   long_writes_hooks(hooks);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
@@ -67,17 +68,48 @@ void capture_free(struct capture *c) {
   free(c);
 }
 
-void capture_note(struct capture *c, const bson_value_t *id) {
+static bson_t *find_noted(const struct capture *c, const struct buf *key) {
+  bson_t *doc = map_get(c->changed, key->data, key->len);
+  return doc ? doc : map_get(c->batch, key->data, key->len);
+}
+
+static void forget(struct capture *c, bson_t *doc, const void *key, size_t len) {
+  INVARIANT(c->id_bytes >= doc->len);
+  c->id_bytes -= doc->len;
+  c->memory -= doc->len + len + RECORD_OVERHEAD;
+  if (!map_remove(c->batch, key, len)) map_remove(c->changed, key, len);
+  bson_destroy(doc);
+}
+
+// An insert into a capped collection goes to the end of the queue, even if its `_id` was noted before.
+static void note(struct capture *c, const bson_value_t *id, bool inserted) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   const struct collection *coll = store_collection_by_uuid(c->store, c->collection);
   if (!coll) return; // the drop aborts the migration
   collection_id_key(coll, &key, id);
-  if (map_get(c->changed, key.data, key.len) || map_get(c->batch, key.data, key.len)) return;
-  bson_t *doc = bson_new();
+  bool appended = inserted && coll->traits->capped;
+  bson_t *doc = find_noted(c, &key);
+  if (doc && !appended) return;
+  if (doc) forget(c, doc, key.data, key.len);
+  doc = bson_new();
   doc_append_value(doc, "_id", id);
+  if (appended) BSON_APPEND_BOOL(doc, "appended", true);
   map_put(c->changed, key.data, key.len, doc);
   c->id_bytes += doc->len;
   c->memory += doc->len + key.len + RECORD_OVERHEAD;
+}
+
+void capture_note(struct capture *c, const bson_value_t *id) {
+  note(c, id, false);
+}
+
+bool capture_sends_later(const struct capture *c, const struct collection *coll, const bson_t *doc) {
+  struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
+  bson_value_t id;
+  if (!capture_count(c) || !doc_value(doc, "_id", &id)) return false;
+  collection_id_key(coll, &key, &id);
+  const bson_t *noted = find_noted(c, &key);
+  return noted && (!coll->traits->capped || doc_has(noted, "appended"));
 }
 
 static bool in_range(struct capture *c, const struct change *ch) {
@@ -116,7 +148,7 @@ static bool capture_change(void *ctx, const struct change *ch) {
   } else if (is(ch, "p")) {
     if (in_range(c, ch)) {
       rid_set_add(&c->known, ch->rid);
-      capture_note(c, &ch->id);
+      note(c, &ch->id, !doc_bool(&ch->raw, "o", false));
     } else if (rid_set_has(&c->known, ch->rid)) {
       capture_note(c, &ch->id); // it left the range: sent as deleted
     }
@@ -144,7 +176,7 @@ struct first {
   struct capture *c;
   struct arena *a;
   bson_value_t *id;
-  bool found;
+  bool found, appended;
 };
 
 static bool take_first(void *ctx, const void *key, size_t len, void *value) {
@@ -153,11 +185,9 @@ static bool take_first(void *ctx, const void *key, size_t len, void *value) {
   bson_value_t id;
   doc_value(doc, "_id", &id);
   *f->id = value_copy(f->a, &id);
-  f->c->id_bytes -= doc->len;
-  f->c->memory -= doc->len + len + RECORD_OVERHEAD;
   f->found = true;
-  map_remove(f->c->batch, key, len);
-  bson_destroy(doc);
+  f->appended = doc_has(doc, "appended");
+  forget(f->c, doc, key, len);
   return false;
 }
 
@@ -168,9 +198,10 @@ void capture_begin_batch(struct capture *c) {
   c->changed = empty;
 }
 
-bool capture_take(struct capture *c, struct arena *a, bson_value_t *id) {
+bool capture_take(struct capture *c, struct arena *a, bson_value_t *id, bool *appended) {
   struct first f = {.c = c, .a = a, .id = id};
   map_each(c->batch, take_first, &f);
+  if (appended) *appended = f.appended;
   return f.found;
 }
 

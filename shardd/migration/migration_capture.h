@@ -34,7 +34,11 @@ void capture_note(struct capture *c, const bson_value_t *id); // as if it had ch
 void capture_begin_batch(struct capture *c);
 // The next `_id` in order of its first change, forgotten here by this call; the value lives in `a`. Each once a batch;
 // false: none is left in it.
-bool capture_take(struct capture *c, struct arena *a, bson_value_t *id);
+// Sets *appended, unless it is NULL, if the document was inserted at the end of a capped collection.
+bool capture_take(struct capture *c, struct arena *a, bson_value_t *id, bool *appended);
+// Returns whether the clone must skip the document because it is sent as a change. Otherwise the clone could send an
+// `_id` twice. An updated document of a capped collection is not skipped, because it has to keep its position.
+bool capture_sends_later(const struct capture *c, const struct collection *coll, const bson_t *doc);
 // From here on records of retryable writes of the range are kept as well; they are few once the first ones were sent.
 void capture_records(struct capture *c);
 // The oldest one kept, as store_sessions_for_range() gives them; the caller destroys it. NULL: none.

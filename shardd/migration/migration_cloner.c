@@ -89,8 +89,8 @@ static bool fill_clone(struct operation *op, struct cloner *c, struct bson_array
       return true;
     }
     const bson_t *doc = scan_document(c->scan, &row);
-    if (doc) {
-      capture_sent(c->capture, row.rid);
+    if (doc) capture_sent(c->capture, row.rid);
+    if (doc && !capture_sends_later(c->capture, c->collection, doc)) {
       bson_array_add(out, doc);
       c->bytes += doc->len;
     }
@@ -126,14 +126,15 @@ static bool document_in_range(struct cloner *c, struct arena *a, const bson_t *d
 // Takes one changed `_id` and reads its document in the same step: a later change is captured again.
 static bool next_mod(struct cloner *c, struct arena *a, struct bson_array *deleted, struct bson_array *reload) {
   bson_value_t id;
-  if (!capture_take(c->capture, a, &id)) return false;
+  bool appended;
+  if (!capture_take(c->capture, a, &id, &appended)) return false;
   uint32_t file;
   int64_t rid;
   const bson_t *doc;
   if (store_find_id(c->collection, a, &id, &file, &rid, &doc) && document_in_range(c, a, doc)) {
     capture_sent(c->capture, rid);
     bson_array_add(reload, doc);
-    return true;
+    if (!appended) return true; // otherwise the recipient first deletes an earlier document with this `_id`
   }
   bson_t gone = BSON_INITIALIZER;
   doc_append_value(&gone, "_id", &id);

@@ -31,6 +31,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
@@ -321,6 +322,8 @@ static bool end_committed(struct operation *op, struct donation *d, int64_t bega
 
 static bool commit_on_config(struct operation *op, struct donation *d, struct error *err) {
   int64_t began = loop_now_ms(op->loop);
+  // The owner changes only while writes are blocked, and only once.
+  INVARIANT(d->in_section && d->documents_written && d->doc.decision == DECISION_NONE);
   section_block_reads(d->sh, d->request.ns, d->doc.session_id);
   section_outcome_unknown(d->sh, d->request.ns, d->doc.session_id, true);
   const bson_t *reply = NULL;
@@ -338,6 +341,8 @@ static bool commit_on_config(struct operation *op, struct donation *d, struct er
 // A failure before the config server was told, or one after which the outcome is known to be "aborted".
 static void abort_migration(struct operation *op, struct donation *d) {
   struct error err = {0};
+  // A migration that the config server may have committed is never aborted.
+  INVARIANT(d->doc.decision == DECISION_ABORTED || (d->doc.decision == DECISION_NONE && !d->commit_begun));
   d->doc.decision = DECISION_ABORTED;
   if (d->commit_begun) metadata_invalidate(d->sh->metadata, d->request.ns); // the chunk's version was raised
   bool written = decision_write(op, d->sh, &d->doc, 0, &err);

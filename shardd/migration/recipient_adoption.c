@@ -6,6 +6,7 @@
 // - No `_id` of the file is one of another range of this shard; nothing is in flight when that is checked.
 // - Until the donor's word the adopted documents are orphans here: this shard's metadata does not own the range, and
 //   its range deletion task counts them. The section keeps writes away from the collection until then.
+#include "common/base/invariant.h"
 #include "shardd/migration/migration_destination.h"
 
 #include <string.h>
@@ -83,6 +84,7 @@ static bool settle_task(struct operation *op, struct shard *sh, struct write *w,
 
 bool reception_settle(struct operation *op, struct shard *sh, const char *ns, const uint8_t id[16],
                       enum decision decision, struct error *err) {
+  INVARIANT(decision != DECISION_NONE);
   struct write *w = write_begin(op, sh->node.repl);
   bson_value_t key = uuid_value(id), section = value_str(ns);
   write_atomic(w);

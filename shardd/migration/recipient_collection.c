@@ -1,4 +1,5 @@
 // The collection on the recipient: created as the donor has it, or compared with it.
+#include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/migration/migration_destination.h"
 
 #include <string.h>
@@ -61,7 +62,40 @@ static const char *missing_index(const struct reception *r, const struct collect
   return NULL;
 }
 
-// invariant: a move changes no index of a shard that has chunks: it may just have dropped what the donor still has.
+static bool is_empty(const struct collection *c) {
+  struct collection_stats stats;
+  collection_stats(c, &stats);
+  return stats.count == 0;
+}
+
+// Asks the database's primary shard whether it is changing the collection's indexes on all shards.
+static bool indexes_are_changing(struct operation *op, const struct reception *r, bool *changing, struct error *err) {
+  struct database_type db;
+  const bson_t *reply;
+  bool exists;
+  bson_t *count = arena_bson(op->arena);
+  BCON_APPEND(count, "count", BCON_UTF8(strchr(DDL_NS, '.') + 1), "query", "{", "_id.namespace", BCON_UTF8(r->ns), "}");
+  if (!metadata_load_database(op, r->sh->metadata, namespace_database(op->arena, r->ns), &db, &exists, err))
+    return false;
+  if (!exists) return reception_collection_gone(r, err);
+  if (!peer_call(op, r->sh, db.primary, "config", count, PEER_TIMEOUT_MS, true, &reply, err)) return false;
+  *changing = doc_i64(reply, "n", 0) > 0;
+  return true;
+}
+
+// Builds the donor's indexes, unless a dropIndexes that has not reached the donor yet explains why they are missing.
+static bool complete_indexes(struct operation *op, struct reception *r, struct error *err) {
+  struct ddl d = {.op = op, .node = &r->sh->node, .quiet = true};
+  struct collection_plan *plan = arena_alloc(op->arena, sizeof *plan);
+  struct create_indexes_result ignored;
+  bool changing = false;
+  if (!indexes_are_changing(op, r, &changing, err)) return false;
+  if (changing) return true;
+  if (!ask_donor(op, r, plan, err)) return false; // a change may have ended since the last time
+  r->plan = plan;
+  return bson_empty(plan->indexes) || ddl_create_indexes(&d, r->ns, plan->indexes, &ignored, err);
+}
+
 static bool compare_indexes(struct operation *op, const struct reception *r, const struct collection *c,
                             struct error *err) {
   const char *missing = missing_index(r, c);
@@ -77,5 +111,8 @@ bool reception_prepare_collection(struct operation *op, struct reception *r, str
   if (!local_collection_has_chunks(op, r->sh, r->ns, &owner, err)) return false;
   const struct collection *c = store_collection(r->sh->node.store, r->ns);
   if (c && memcmp(c->uuid, r->collection, 16) != 0) return other_uuid(op, r, c, err);
-  return c && owner ? compare_indexes(op, r, c, err) : local_collection_ensure(op, r->sh, r->plan, err);
+  if (!c || !owner) return local_collection_ensure(op, r->sh, r->plan, err);
+  if (missing_index(r, c) && is_empty(c) && !complete_indexes(op, r, err)) return false;
+  c = reception_collection(r, err);
+  return c && compare_indexes(op, r, c, err);
 }

@@ -6,6 +6,7 @@
 // - every document was cloned, or changed after the clone had passed its place, and changes are fetched as they are
 //   when sent;
 // - a change is applied by `_id`, replacing what is there: the order of changes of different documents does not matter.
+#include "common/base/invariant.h"
 #include "common/store/catalog/description.h"
 #include "shardd/migration/migration_destination.h"
 
@@ -176,10 +177,17 @@ static bool meet_others(struct writer *x, const bson_value_t *id) {
   return true;
 }
 
+static bool is_in_range(const struct writer *x, const bson_t *doc) {
+  struct shard_point at;
+  return collection_point_of(x->c, x->scratch, doc, &at, NULL) && key_compare(x->r->min_key, at.key) <= 0 &&
+         key_compare(at.key, bound_end(x->scratch, x->r->max)) < 0;
+}
+
 static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t *id, bool may_exist,
                         struct error *err) {
   struct reception *r = x->r;
   if (!still_staged(x, err)) return PUT_FAILED;
+  INVARIANT_SLOW(!shard_key_equal_patterns(x->c->shard_key, r->key_pattern) || is_in_range(x, doc));
   int64_t rid = may_exist ? reception_staged_rid_of_id(r, x->c, x->scratch, id) : 0;
   if (!displace_all(x, doc, rid, err)) return PUT_FAILED; // may wait, so before the lock
   if (!rid && !meet_others(x, id)) return PUT_AGAIN;
@@ -251,9 +259,11 @@ static void clone_branch(struct operation *op, size_t i, void *ctx) {
   if (!op_in_batches(op, clone_step, c, &err) && !c->error.code) c->error = err;
 }
 
-// Two writers do not see each other's documents before they are applied, which displace() must.
+// Two writers do not see each other's documents before they are applied, which displace() must. They also
+// interleave their documents, which would change the order of a capped collection.
 static size_t fetches_in_flight(const struct reception *r) {
   const struct collection *c = store_collection_by_uuid(r->sh->node.store, r->collection);
+  if (c && c->traits->capped) return 1;
   for (size_t i = 1; c && i < c->n_indexes; i++)
     if (c->indexes[i]->unique) return 1;
   return CLONE_FETCHES;
@@ -289,12 +299,18 @@ static bool delete_array(struct writer *x, const bson_t *array, struct error *er
   return true;
 }
 
+// A document that was deleted and inserted again must not keep its old position in a capped collection.
+static bool apply_deletions(struct writer *x, struct error *err) {
+  return !x->c->traits->capped || (write_commit(x->op, x->w, err) && lock_namespace(x, err));
+}
+
 static bool write_mods(struct operation *op, struct reception *r, const bson_t *reply, int64_t *n, struct error *err) {
   bson_t deleted, reload;
   if (!doc_doc(reply, "deleted", &deleted) || !doc_doc(reply, "reload", &reload))
     return error_set(err, ERR_NoSuchKey, "_transferMods answered no deleted or reload");
   struct writer x;
-  bool ok = writer_begin(&x, op, r, err) && delete_array(&x, &deleted, err) && write_array(&x, &reload, true, err);
+  bool ok = writer_begin(&x, op, r, err) && delete_array(&x, &deleted, err) && apply_deletions(&x, err) &&
+            write_array(&x, &reload, true, err);
   if (!writer_end(&x, ok, err)) return false;
   *n += x.n;
   r->sh->counters.docs_caught_up_on_recipient += x.n;

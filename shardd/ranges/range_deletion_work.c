@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/repl/pause.h"
@@ -198,6 +199,7 @@ static bool delete_files(struct operation *op, struct shard *sh, struct range_de
 bool range_deletion_work(struct operation *op, struct shard *sh, struct range_deletion_doc *t, struct error *err) {
   const char *range = range_text(op->arena, t->min, t->max);
   struct collection *c = store_collection_by_uuid(sh->node.store, t->collection);
+  INVARIANT(!c || !t->pending); // the range of an undecided migration may still be owned
   if (!c) {
     log_info("RANGEDEL", "The collection of an orphaned range is gone", "namespace:s range:s", t->ns, range);
     return finish(op, sh, t, NULL, 0, err);

@@ -42,6 +42,7 @@ static bool untrack_attempt(struct operation *op, struct lead *l, struct error *
                      "%s must be on its database's primary shard: moveCollection takes it to %s", r->ns, l->sh->name);
   BSON_APPEND_UTF8(commit, "_configsvrCommitDropCollection", r->ns);
   doc_append_uuid(commit, "uuid", r->collection.uuid);
+  BSON_APPEND_BOOL(commit, "keepZones", true);
   BSON_APPEND_UTF8(outcome, "onlyOn", l->sh->name);
   if (!lead_begin(op, l, NULL, err) || !switch_over(op, l, commit, outcome, err)) return false;
   log_change_soon(op, l->sh, "untrackUnshardedCollection.end", r->ns, arena_bson(op->arena));

@@ -154,7 +154,7 @@ static bool send_changes(struct operation *op, struct donor *d, struct error *er
     if (!ok) return false;
   }
   capture_begin_batch(d->capture);
-  for (bson_value_t id; goes_on(d) && capture_take(d->capture, d->scratch, &id);)
+  for (bson_value_t id; goes_on(d) && capture_take(d->capture, d->scratch, &id, NULL);)
     if (!send_change(op, d, &id, err) || !op_yield_if_due(op, err)) return false;
   return true;
 }

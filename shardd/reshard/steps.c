@@ -82,6 +82,9 @@ static bool add_bytes(void *sum, struct collection *c) {
 static bool begin(struct request *r, struct part *p, bson_t *reply, struct error *err) {
   int64_t load = 0;
   if (!fix_ranges(r->op, p, err) || !check_key(r->op->arena, p, reply, err)) return false;
+  const struct collection *named = store_collection(p->sh->node.store, p->ns);
+  if (named && named != collection_of(p) && doc_bool(p->request, "copies", false))
+    return error_set(err, ERR_InvalidUUID, "This shard has another collection with the name %s", p->ns);
   store_each_collection(p->sh->node.store, add_bytes, &load);
   BSON_APPEND_INT64(reply, "load", load);
   if (!doc_bool(p->request, "copies", false) || !has_chunks(p)) return true;

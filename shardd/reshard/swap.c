@@ -45,6 +45,7 @@ static void add_outcome(struct arena *a, struct shard *sh, struct write *w, cons
   const struct collection *old = store_collection(sh->node.store, ns), *view = store_view(sh->node.store, ns),
                           *copy = store_collection_by_uuid(sh->node.store, id);
   bson_t key;
+  if (old && !successor_related(old->uuid, id)) old = NULL; // a client created it directly on this shard
   announce(sh, w, ns, outcome);
   write_of_move(w); // nothing else is an event
   if (doc_bool(outcome, "replace", false)) {

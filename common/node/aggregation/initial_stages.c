@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/node/transactions/creations.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/profiling/current_op.h"
 #include "common/service/profiling/profile.h"
@@ -97,7 +98,7 @@ static bool coll_stats(struct stage_request *s, struct error *err) {
   struct access *access;
   if (!needs_collection(s, "$collStats", err) || !node_enter(s->r, s->arena, s->ns, false, &access, err)) return false;
   if (!namespace_allows(n->store, s->ns, FEATURE_STORAGE, err)) return false;
-  const struct collection *c = store_collection(n->store, s->ns);
+  const struct collection *c = request_collection(s->r, s->ns);
   bson_t *doc = arena_bson(s->arena);
   BSON_APPEND_UTF8(doc, "ns", s->ns);
   BSON_APPEND_UTF8(doc, "host", n->host_port);
@@ -118,7 +119,7 @@ static bool index_stats(struct stage_request *s, struct error *err) {
   struct access *access;
   if (!needs_collection(s, "$indexStats", err) || !node_enter(s->r, s->arena, s->ns, false, &access, err)) return false;
   if (!views_redirect(s->arena, n->store, s->ns, err)) return false;
-  const struct collection *c = store_collection(n->store, s->ns);
+  const struct collection *c = request_collection(s->r, s->ns);
   for (size_t i = 0; c && i < c->n_indexes; i++) {
     const struct index *x = c->indexes[i];
     bson_t *doc = arena_bson(s->arena), accesses;

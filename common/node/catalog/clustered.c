@@ -88,6 +88,10 @@ static const bson_t *with_expiry(struct arena *a, const bson_t *doc, const char 
   return out;
 }
 
+const bson_t *clustered_id_index(struct arena *a, const struct collection *c, const bson_t *options) {
+  return with_expiry(a, c->indexes[0]->spec, "clustered", (int32_t)doc_i64(options, "expireAfterSeconds", -1));
+}
+
 bool clustered_modify(struct arena *a, const struct collection *c, const bson_t *command, const bson_t **options,
                       const bson_t **index, struct error *err) {
   bson_value_t v;
@@ -97,6 +101,6 @@ bool clustered_modify(struct arena *a, const struct collection *c, const bson_t 
   if (strcmp(doc_str(command, "expireAfterSeconds", ""), "off") != 0 && !ttl_seconds(&v, false, &seconds, err))
     return false;
   *options = with_expiry(a, *options, NULL, seconds);
-  *index = with_expiry(a, c->indexes[0]->spec, "clustered", seconds);
+  *index = clustered_id_index(a, c, *options);
   return true;
 }

@@ -5,6 +5,7 @@
 // catalog.
 #include <string.h>
 
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/clustered.h"
 #include "common/node/catalog/ddl.h"
@@ -18,6 +19,7 @@
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
 #include "common/node/plans/planner.h"
+#include "common/query/index/index_form.h"
 #include "common/sharding/shard_key.h"
 #include "common/store/reads/scan.h"
 
@@ -107,6 +109,22 @@ static bool check_prepare(struct ddl *d, const struct collection *c, const struc
                    doc_text(a, i->key), doc_text(a, c->shard_key));
 }
 
+static bool serves_key(const struct shard_key *key, const struct index *i) {
+  return shard_key_leads(key, i->key) && !i->hidden && !i->sparse && !i->partial_filter && !i->multikey &&
+         !i->form->collation;
+}
+
+// MongoDB needs a visible index for a ranged shard key. Migrations here use a hidden index as well.
+static bool check_hiding(struct ddl *d, const struct collection *c, const struct index *i, struct error *err) {
+  struct shard_key key;
+  if (!strict_mode() || !d->access || !d->access->filtered) return true;
+  if (!shard_key_parse(d->op->arena, c->shard_key, &key, err)) return false;
+  if (key.hashed >= 0 || !serves_key(&key, i)) return true;
+  for (size_t n = 0; n < c->n_indexes; n++)
+    if (c->indexes[n] != i && c->indexes[n]->ready && serves_key(&key, c->indexes[n])) return true;
+  return error_set(err, ERR_InvalidOptions, "Can't hide the only compatible index for this collection's shard key");
+}
+
 static bool is_hashed(const bson_t *key) {
   bson_iter_t it;
   for (bson_iter_init(&it, key); bson_iter_next(&it);)
@@ -122,6 +140,7 @@ static bool check_index(struct ddl *d, const struct collection *c, const struct 
     return error_set(err, ERR_InvalidOptions, "the _id field does not support TTL indexes");
   if (i->id == 0 && m->hidden.given) return error_set(err, ERR_BadValue, "can't hide _id index");
   if (i->id == 0) return error_set(err, ERR_InvalidOptions, "the _id index is unique already");
+  if (m->hidden.given && m->hidden.value && !check_hiding(d, c, i, err)) return false;
   if (m->has_expiry && bson_count_keys(i->key) > 1)
     return error_set(err, ERR_InvalidOptions,
                      "TTL indexes are single-field indexes, compound indexes do not support TTL");

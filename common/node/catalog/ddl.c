@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/rename_condition.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/profiler.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -179,11 +180,14 @@ bool ddl_drop_database(struct ddl *d, const char *db, struct error *err) {
   return true;
 }
 
-static bool check_rename(const struct collection *source, const struct collection *target, const char *from,
-                         const char *to, bool drop_target, struct error *err) {
+static bool check_rename(const struct ddl *d, const struct collection *source, const struct collection *target,
+                         const char *from, const char *to, bool drop_target, struct error *err) {
   if (!source) return error_set(err, ERR_NamespaceNotFound, "Source collection %s does not exist", from);
   if (target && !drop_target) return error_set(err, ERR_NamespaceExists, "target namespace %s exists", to);
-  return true;
+  bson_t condition;
+  if (!d->command || !doc_doc(d->command, RENAME_CONDITION, &condition)) return true;
+  return rename_condition_check_names(&condition, source->uuid, to, target && !bson_empty(target->shard_key), err) &&
+         rename_condition_check_target(&condition, to, target, err);
 }
 
 bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_target, struct error *err) {
@@ -197,7 +201,7 @@ bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_targe
   struct collection *source = store_collection(d->node->store, from), *target = store_collection(d->node->store, to);
   if (!ddl_may_act(d, err) || !namespace_allows(d->node->store, from, FEATURE_RENAME, err) ||
       !namespace_allows(d->node->store, to, FEATURE_RENAME, err) ||
-      !check_rename(source, target, from, to, drop_target, err)) {
+      !check_rename(d, source, target, from, to, drop_target, err)) {
     write_abandon(w);
     return false;
   }

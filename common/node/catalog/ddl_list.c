@@ -7,6 +7,7 @@
 #include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/creations.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
 #include "common/node/sessions/cursors.h"
@@ -27,7 +28,7 @@ bool list_indexes_run(struct request *r, bson_t *reply, struct error *err) {
       !node_read_concern(r, err) || !node_enter(r, r->op->arena, r->ns, false, &access, err)) {
     return false;
   }
-  struct collection *c = store_collection(n->store, r->ns);
+  struct collection *c = request_collection(r, r->ns);
   if (!namespace_allows(n->store, r->ns, FEATURE_INDEXES, err)) return false;
   if (!c && !virtual_exists(n, r->ns)) return error_set(err, ERR_NamespaceNotFound, "ns does not exist: %s", r->ns);
   struct cursor *cursor = cursor_new(r, r->ns);

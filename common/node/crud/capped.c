@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/internal.h"
+#include "common/sharding/chunk_map.h"
 #include "common/store/catalog/description.h"
 
 // --- options ---
@@ -73,6 +74,15 @@ static void evict(struct batch *b, struct collection *c, const struct scan_row *
   room->after = row->rid;
 }
 
+// A later insert of the same _id in this batch has to wait until the eviction is applied.
+static bool lock_id(struct batch *b, struct collection *c, const bson_t *doc) {
+  struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
+  bson_value_t id;
+  if (!document_id(doc, &id)) return true;
+  collection_id_key(c, &key, &id);
+  return write_lock_unique(b->w, c, 0, (struct key){key.data, key.len});
+}
+
 // The oldest document that stays so far. STEP_DONE and *found false: there is none.
 static enum step evict_oldest(struct batch *b, struct collection *c, struct capped_room *room, bool *found,
                               struct error *err) {
@@ -90,6 +100,7 @@ static enum step evict_oldest(struct batch *b, struct collection *c, struct capp
   if (!doc) return STEP_DONE;
   enum step step = batch_lock_document(b, c, row.rid, err);
   if (step == STEP_DONE) step = unique_check(b, c, doc, NULL, row.rid, err);
+  if (step == STEP_DONE && !lock_id(b, c, doc)) step = STEP_WAIT;
   if (step == STEP_DONE) evict(b, c, &row, doc, room);
   return step;
 }
@@ -180,7 +191,7 @@ static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *e
     change_unindex(write_changes(w), c->uuid, c->indexes[i]->id, c->ns, c->indexes[i]->name);
     ddl_announce_indexes(d->op->arena, w, "dropIndexes", c, &c->indexes[i]->spec, 1);
   }
-  return ddl_commit(d, w, err) && trim_all(d, ns, err);
+  return ddl_commit(d, w, err) && (d->quiet || trim_all(d, ns, err));
 }
 
 bool convert_to_capped_run(struct request *r, bson_t *reply, struct error *err) {
@@ -190,6 +201,8 @@ bool convert_to_capped_run(struct request *r, bson_t *reply, struct error *err) 
       !namespace_allows(d.node->store, r->ns, FEATURE_CONVERT_TO_CAPPED, err))
     return false;
   if (size < 1) return error_set(err, ERR_InvalidOptions, "Capped collection size must be greater than zero");
+  // A primary shard from which the collection has moved only records the options. Its documents are orphans.
+  d.quiet = d.access->owner_map && !chunk_map_shard_count(d.access->owner_map, d.access->shard);
   if (!convert(&d, r->ns, size, err)) return false;
   node_write_concern(r, d.index, reply);
   return true;

@@ -1,12 +1,15 @@
 // The delete command.
+#include "common/base/invariant.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
 #include "common/bson/doc.h"
 #include "common/node/crud/delete_step.h"
 #include "common/node/crud/local_database.h"
+#include "common/node/crud/orphans.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
+#include "common/node/plans/ownership.h"
 
 static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *before, const bson_t *after) {
   const struct delete_statement *s = statement;
@@ -29,7 +32,10 @@ enum step delete_document(struct batch *b, void *statement, struct collection *c
   struct shard_point at = {0};
   if (b->retryable && !collection_point_of(c, b->scratch, row->doc, &at, err)) return STEP_FAILED;
   struct change_list *l = write_changes(b->w);
+  INVARIANT_SLOW(access_owns(b->access, b->scratch, row->doc)); // a routed write never changes an orphan
+  l->of_move = orphan_is_written(b, c, row->doc);
   change_remove(l, c, (struct document_place){row->file, row->rid}, row->doc);
+  l->of_move = false;
   batch_wrote(b, c, row->file, row->rid, NULL);
   batch_record(b, l, p.answer, c, &at);
   if (!s->multi && s->arena) s->before = doc_copy(s->arena, row->doc);

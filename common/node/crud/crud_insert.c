@@ -4,6 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "common/node/crud/local_database.h"
+#include "common/node/crud/orphans.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
@@ -16,27 +17,6 @@ struct insert_statement {
   struct budget budget;
   bool arrives; // by an update of its shard key, from another shard
 };
-
-// The document may have been here before, and have left with its chunk: what remained gives up its _id.
-static enum step remove_orphan(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
-  bson_value_t id;
-  uint32_t file;
-  int64_t rid;
-  const bson_t *old;
-  if (!document_id(doc, &id) || !view_find_id(b->access->view, c, b->scratch, &id, &file, &rid, &old) ||
-      access_owns(b->access, b->scratch, old))
-    return STEP_DONE;
-  enum step step = batch_lock_document(b, c, rid, err);
-  if (step == STEP_DONE) step = batch_may_act(b, err);
-  if (step != STEP_DONE) return step;
-  struct change_list *l = write_changes(b->w);
-  l->of_move = true; // no event
-  change_delete(l, c, file, rid, &id);
-  l->of_move = false;
-  batch_wrote(b, c, file, rid, NULL);
-  b->partly = false; // the statement may still be evaluated again
-  return STEP_DONE;
-}
 
 static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
                           struct error *err) {
@@ -55,7 +35,9 @@ static enum step evaluate_insert(struct batch *b, void *statement, struct error 
   enum step step = batch_collection(b, true, &c, err);
   if (step != STEP_DONE) return step;
   step = prepare_document(b, c, NULL, &(struct recipe){make_document, answer_of, s, &s->budget}, &p, err);
-  if (step == STEP_DONE && s->arrives) step = remove_orphan(b, c, p.after, err);
+  // The document may have been here before and have left with its chunk. It arrives in a transaction.
+  bool removed;
+  if (step == STEP_DONE && s->arrives) step = orphan_remove(b, c, p.after, true, &removed, err);
   return step == STEP_DONE ? insert_step(b, c, &p, err) : step;
 }
 

@@ -1,4 +1,5 @@
 // Adding a new document: by insert and by upserts.
+#include "common/node/crud/orphans.h"
 #include "common/node/crud/write_batch.h"
 
 #include <string.h>
@@ -30,11 +31,22 @@ bool document_is_valid(struct batch *b, const struct preparation *p, struct erro
   return validation_enforce(b->scratch, b->ns, p->after, p->validity, err);
 }
 
+// An orphan does not keep its _id from being used again.
+static enum step claim_keys(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
+  bool removed;
+  enum step step = unique_check(b, c, NULL, doc, 0, err);
+  if (step != STEP_FAILED || err->code != ERR_DuplicateKey) return step;
+  step = orphan_remove(b, c, doc, false, &removed, err);
+  if (!removed) return step == STEP_DONE ? STEP_FAILED : step;
+  *err = (struct error){0};
+  return b->transaction ? unique_check(b, c, NULL, doc, 0, err) : STEP_WAIT;
+}
+
 enum step insert_step(struct batch *b, struct collection *c, const struct preparation *p, struct error *err) {
   const bson_t *doc = p->after;
   struct shard_point at = {0};
   if (!collection_point_of(c, b->scratch, doc, &at, err) || !document_is_owned(b, c, doc, at, err)) return STEP_FAILED;
-  enum step step = unique_check(b, c, NULL, doc, 0, err);
+  enum step step = claim_keys(b, c, doc, err);
   if (step == STEP_DONE) step = batch_may_act(b, err);
   if (step != STEP_DONE) return step;
   if (!document_is_valid(b, p, err)) return STEP_FAILED;
@@ -44,7 +56,9 @@ enum step insert_step(struct batch *b, struct collection *c, const struct prepar
   int64_t rid = collection_next_rid(c);
   struct range_file *file = collection_file_for(c, at);
   struct change_list *l = write_changes(b->w);
+  l->of_move = orphan_is_written(b, c, doc);
   change_put(l, c, file->id, rid, doc);
+  l->of_move = false;
   batch_wrote(b, c, file->id, rid, doc);
   batch_record(b, l, p->answer, c, &at);
   return STEP_DONE;

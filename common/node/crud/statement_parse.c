@@ -41,6 +41,7 @@ bool update_statement_parse(struct request *r, struct arena *a, const bson_t *sp
       !optional_doc(a, spec, "sort", false, &sort, err)) {
     return false;
   }
+  if (!update_supplied_document(a, spec, &s->supplied, err)) return false;
   if (s->upsert && !query_may_upsert(&s->query, err)) return false;
   if (sort && s->multi) return error_set(err, ERR_FailedToParse, "Cannot specify sort with multi=true");
   if (s->multi && r->has_txn_number && !r->transaction) {

@@ -1,10 +1,13 @@
 // Updates of single documents. See update_step.h.
 #include "common/node/crud/update_step.h"
 
+#include "common/base/invariant.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/node/crud/orphans.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
+#include "common/node/plans/ownership.h"
 #include "common/query/update/outline.h"
 #include "common/sharding/chunk_map.h"
 #include "common/sharding/shard_key.h"
@@ -96,6 +99,8 @@ static void add_update(struct batch *b, const struct update_statement *s, struct
   struct change_list *l = write_changes(b->w);
   const bson_t *outline = update_outline(s->update, b->scratch, row->doc, after, s->position);
   struct document_place from = {row->file, row->rid};
+  INVARIANT_SLOW(access_owns(b->access, b->scratch, row->doc)); // a routed write never changes an orphan
+  l->of_move = orphan_is_written(b, c, row->doc) && orphan_is_written(b, c, after);
   if (file == row->file) {
     change_update(l, c, from, row->doc, after, outline, NULL);
     batch_wrote(b, c, file, row->rid, after);
@@ -105,6 +110,7 @@ static void add_update(struct batch *b, const struct update_statement *s, struct
     batch_wrote(b, c, row->file, row->rid, NULL);
     batch_wrote(b, c, file, rid, after);
   }
+  l->of_move = false;
   batch_record(b, l, answer, c, at);
   batch_remember(b, after);
 }
@@ -113,6 +119,7 @@ static bool make_version(void *statement, struct arena *a, const bson_t *before,
                          struct error *err) {
   struct update_statement *s = statement;
   const bson_t *made;
+  if (!before && s->supplied) return document_for_insert(a, s->supplied, &out->after, err);
   if (!before)
     return update_upsert_document(s->update, a, s->query.match, s->now_ms, &made, err) &&
            document_for_insert(a, made, &out->after, err);

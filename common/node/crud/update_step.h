@@ -12,6 +12,7 @@ struct update_statement {
   bool multi, upsert;
   struct map *done;              // of a multi update: documents that were changed already
   const struct key_ranges *only; // ... and what it is about; NULL = everything
+  const bson_t *supplied;        // with upsertSupplied, the document that an upsert inserts; otherwise NULL
   int64_t now_ms;
   int position; // of the array element that the filter met in the document at hand, -1 = none
   // The record for retries of a single update; findAndModify makes its own. NULL: {n, nModified[, upserted]}.

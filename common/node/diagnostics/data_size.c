@@ -3,6 +3,7 @@
 #include "common/node/commands.h"
 #include "common/node/internal.h"
 #include "common/node/plans/reading.h"
+#include "common/node/transactions/creations.h"
 #include "common/query/index/index_form.h"
 #include "common/sharding/shard_key.h"
 #include "common/store/catalog/description.h"
@@ -65,7 +66,7 @@ static bool open_range(struct request *r, const char *ns, struct reading *x, boo
   if (!read_range(a, r->body, &range, err) || !query_of_filter(a, NULL, &x->query, err) ||
       !node_enter(r, a, ns, false, &access, err))
     return false;
-  const struct collection *c = store_collection(request_node(r)->store, ns);
+  const struct collection *c = request_collection(r, ns);
   if (c && range.min) {
     const struct index *i = index_for(a, c, range.pattern);
     if (!i) return error_set(err, ERR_OperationFailed, "Couldn't find valid index containing key pattern");

@@ -11,6 +11,7 @@
 #include "common/node/catalog/virtual.h"
 #include "common/node/internal.h"
 #include "common/node/plans/reading.h"
+#include "common/store/catalog/successor.h"
 
 enum { MD5_BYTES = 16, MD5_TEXT = 2 * MD5_BYTES + 1 };
 
@@ -66,7 +67,8 @@ static bool add_name(struct hashed *h, const char *name) {
 
 static bool add_collection(void *ctx, struct collection *c) {
   struct hashed *h = ctx;
-  if (strcmp(c->db, h->r->db) != 0 || !c->traits->stored || !add_name(h, c->name)) return true;
+  if (strcmp(c->db, h->r->db) != 0 || !c->traits->stored || namespace_is_aside(c->ns) || !add_name(h, c->name))
+    return true;
   doc_append_uuid(h->uuids, c->name, c->uuid);
   if (c->traits->capped)
     bson_append_utf8(h->capped, arena_printf(h->r->op->arena, "%u", h->n_capped++), -1, c->name, -1);

@@ -5,6 +5,7 @@
 #include <sys/statvfs.h>
 
 #include "common/bson/doc.h"
+#include "common/node/transactions/creations.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/commands.h"
 #include "common/node/crud/capped.h"
@@ -12,6 +13,7 @@
 #include "common/query/index/wildcard.h"
 #include "common/node/plans/reading.h"
 #include "common/store/catalog/description.h"
+#include "common/store/catalog/successor.h"
 
 bool stats_scale(const bson_t *doc, int64_t *scale, struct error *err) {
   bson_iter_t it;
@@ -34,6 +36,9 @@ static void append_index_sizes(const struct collection *c, int64_t scale, bson_t
     BSON_APPEND_UTF8(&building, key, c->indexes[i]->name);
   }
   bson_append_array_end(out, &building);
+  BSON_APPEND_DOCUMENT_BEGIN(out, "indexDetails", &sizes);
+  for (size_t i = 0; i < c->n_indexes; i++) BCON_APPEND(&sizes, c->indexes[i]->name, "{", "type", "sqlite", "}");
+  bson_append_document_end(out, &sizes);
   BSON_APPEND_DOCUMENT_BEGIN(out, "indexSizes", &sizes);
   for (size_t i = 0; i < c->n_indexes; i++) {
     doc_append_num(&sizes, c->indexes[i]->name, collection_index_bytes(c, c->indexes[i]) / scale);
@@ -85,7 +90,7 @@ bool coll_stats_run(struct request *r, bson_t *reply, struct error *err) {
   if (virtual_is(r->ns))
     virtual_storage_stats(n, r->ns, scale, reply);
   else
-    storage_stats_append(n, store_collection(n->store, r->ns), scale, reply);
+    storage_stats_append(n, request_collection(r, r->ns), scale, reply);
   return true;
 }
 
@@ -98,8 +103,8 @@ struct database_totals {
 
 static bool add_collection(void *ctx, struct collection *c) {
   struct database_totals *t = ctx;
-  if (strcmp(c->db, t->db)) return true;
-  if (!c->n_indexes) {
+  if (strcmp(c->db, t->db) || namespace_is_aside(c->ns)) return true;
+  if (!c->traits->stored) {
     t->views++;
     return true;
   }
@@ -147,24 +152,20 @@ bool db_stats_run(struct request *r, bson_t *reply, struct error *err) {
 
 // --- validate: reads every document through every index ---
 
+// Counts the documents that the index leads to, or all documents if `i` is NULL. The index is scanned directly, because
+// the planner uses neither a hidden index nor a whole wildcard index.
 static bool count_by_index(struct request *r, struct collection *c, const struct index *i, int64_t *n,
                            struct error *err) {
-  struct query *q = arena_zalloc(r->op->arena, sizeof *q);
-  struct plan *p = arena_zalloc(r->op->arena, sizeof *p);
-  if (!query_of_filter(r->op->arena, NULL, q, err)) return false;
-  q->hint_name = i ? i->name : NULL;
-  q->natural = i ? 0 : 1;
-  if (!plan_choose(r->op->arena, c, q, NULL, p, err)) return false;
-  struct executor *e = executor_open(r->op->arena, request_node(r), c, q, p, NULL, err);
-  if (!e) return false;
-  struct exec_row row;
-  enum exec_status status;
-  for (*n = 0; (status = executor_next(e, r->op, &row, err)) != EXEC_END;) {
-    if (status == EXEC_ERROR || (status == EXEC_PAUSE && !executor_pause(r->op, e, err))) return false;
-    if (status == EXEC_ROW) (*n)++;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct scan *s = scan_open(a, c, &(struct scan_spec){.index = i});
+  struct scan_row row;
+  for (*n = 0; scan_next(s, &row, err);) {
+    *n += scan_document(s, &row) != NULL;
+    if (!op_yield_due(r->op)) continue;
+    scan_save(s);
+    if (!op_yield(r->op, err)) return false;
   }
-  executor_close(e);
-  return true;
+  return !err->code;
 }
 
 static void append_text(bson_t *array, const char *text) {
@@ -180,7 +181,7 @@ bool validate_run(struct request *r, bson_t *reply, struct error *err) {
   if (doc_bool(r->body, "background", false) && doc_bool(r->body, "full", false))
     return error_set(err, ERR_InvalidOptions, "validate takes 'background' or 'full', not both");
   if (!request_needs_collection(r, err) || !node_enter(r, r->op->arena, r->ns, false, &access, err)) return false;
-  struct collection *c = store_collection(n->store, r->ns);
+  struct collection *c = request_collection(r, r->ns);
   if (store_view(n->store, r->ns)) return error_set(err, ERR_CommandNotSupportedOnView, "Cannot validate a view");
   if (!c) return error_set(err, ERR_NamespaceNotFound, "Collection '%s' does not exist to validate.", r->ns);
   c = collection_hold(r->op->arena, c);

@@ -12,6 +12,7 @@
 #include "common/query/numbers/decimal.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
+#include "common/store/catalog/successor.h"
 #include "common/store/reads/scan.h"
 
 enum {
@@ -197,7 +198,7 @@ static bool expire_index(struct operation *op, struct ttl_monitor *m, const stru
 
 static bool collect(void *ctx, struct collection *c) {
   struct pass *p = ctx;
-  if (!strcmp(c->db, "local")) return true;
+  if (!strcmp(c->db, "local") || namespace_is_aside(c->ns)) return true;
   for (size_t i = 0; i < c->n_indexes; i++) { // the first one, of _id, expires in clustered collections
     const struct index *x = c->indexes[i];
     if (!x->ready || !doc_has(x->spec, "expireAfterSeconds")) continue;

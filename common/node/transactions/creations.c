@@ -8,6 +8,7 @@
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
 #include "common/store/catalog/draft.h"
+#include "common/store/catalog/successor.h"
 
 enum { MOST_CREATIONS = 256 }; // all their files are made, and are open, while one entry is applied
 
@@ -21,7 +22,7 @@ struct collection *request_collection(const struct request *r, const char *ns) {
   struct store *s = request_node(r)->store;
   for (const struct creation *c = r->transaction ? r->transaction->creations : NULL; c; c = c->next)
     if (!strcmp(c->access->ns, ns)) return store_collection_by_uuid(s, c->uuid);
-  return store_collection(s, ns);
+  return namespace_is_aside(ns) ? NULL : store_collection(s, ns);
 }
 
 static bool may_add(const struct request *r, const char *ns, const bson_t *options, struct error *err) {

@@ -25,9 +25,10 @@ static bool leave_unfolded(struct budget *b, struct error *err) {
   return false;
 }
 
-// The daemons put the cluster's time and the user's roles there: common/service/requests/system_variables.h.
+// The daemons put the times and the user's roles there: common/service/requests/system_variables.h.
 static bool check_let_name(struct expr_parser *p, const char *name) {
-  return !strcmp(name, "CLUSTER_TIME") || !strcmp(name, "USER_ROLES") || expr_check_variable_name(p, name);
+  return !strcmp(name, "NOW") || !strcmp(name, "CLUSTER_TIME") || !strcmp(name, "USER_ROLES") ||
+         expr_check_variable_name(p, name);
 }
 
 bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, struct error *err) {
@@ -52,6 +53,22 @@ bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, str
   }
   *values = so_far;
   return true;
+}
+
+void let_append_values(bson_t *body, const bson_t *values) {
+  bson_t let, literal;
+  bson_iter_t it;
+  bson_append_document_begin(body, "let", -1, &let);
+  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+    if (BSON_ITER_HOLDS_UNDEFINED(&it)) { // a missing value: see let_evaluate()
+      bson_append_utf8(&let, bson_iter_key(&it), -1, "$$REMOVE", -1);
+      continue;
+    }
+    bson_append_document_begin(&let, bson_iter_key(&it), -1, &literal);
+    doc_append_iter(&literal, "$literal", &it);
+    bson_append_document_end(&let, &literal);
+  }
+  bson_append_document_end(body, &let);
 }
 
 struct variables *variables_new(struct arena *a, const bson_t *let, int64_t now_ms, struct error *err) {

@@ -15,6 +15,8 @@ struct expression;
 // The values of a command's `let`, {name: expression}, in which an expression may refer to the variables before it, but
 // to no field (4890500). let NULL: *values is NULL too.
 bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, struct error *err);
+// Appends a field `let` whose expressions give the values that let_evaluate() has returned.
+void let_append_values(bson_t *body, const bson_t *values);
 
 // The variables that expressions see: $$ROOT and $$CURRENT are the document, $$NOW, $$name from `let` (values, copied).
 struct variables;

@@ -27,4 +27,8 @@ bool update_apply(const struct update *u, struct arena *a, const bson_t *doc, in
 bool update_upsert_document(const struct update *u, struct arena *a, const struct match *m, int64_t now_ms,
                             const bson_t **out, struct error *err);
 
+// Sets *out to the constant `new` if the statement has upsertSupplied, and otherwise to NULL. An upsert inserts that
+// document without running the pipeline. The document is copied into `a`.
+bool update_supplied_document(struct arena *a, const bson_t *statement, const bson_t **out, struct error *err);
+
 #endif

@@ -242,6 +242,16 @@ const struct match_options *update_options(struct arena *a, const bson_t *statem
   return with;
 }
 
+bool update_supplied_document(struct arena *a, const bson_t *statement, const bson_t **out, struct error *err) {
+  bson_t constants, doc;
+  *out = NULL;
+  if (!doc_bool(statement, "upsertSupplied", false)) return true;
+  if (!doc_doc(statement, "c", &constants) || !doc_doc(&constants, "new", &doc))
+    return error_set(err, ERR_FailedToParse, "upsertSupplied requires a pipeline and a document in the constant 'new'");
+  *out = doc_copy(a, &doc);
+  return true;
+}
+
 struct update *update_parse(struct arena *a, const bson_t *u, bool is_array, const bson_t *array_filters,
                             const struct match_options *o, struct error *err) {
   struct update *out = arena_zalloc(a, sizeof *out);

@@ -7,6 +7,7 @@
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
+#include "common/query/expression/expression.h"
 
 struct foreign_reads {
   struct pipeline_host host;
@@ -113,23 +114,6 @@ static void end_read(struct foreign_read *f) {
   free_read(f);
 }
 
-// Values as expressions that give them.
-static void append_let(bson_t *body, const bson_t *values) {
-  bson_t let, literal;
-  bson_iter_t it;
-  bson_append_document_begin(body, "let", -1, &let);
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
-    if (BSON_ITER_HOLDS_UNDEFINED(&it)) { // a missing value: see let_evaluate()
-      bson_append_utf8(&let, bson_iter_key(&it), -1, "$$REMOVE", -1);
-      continue;
-    }
-    bson_append_document_begin(&let, bson_iter_key(&it), -1, &literal);
-    doc_append_iter(&literal, "$literal", &it);
-    bson_append_document_end(&let, &literal);
-  }
-  bson_append_document_end(body, &let);
-}
-
 bool foreign_read_command(const struct pipeline_host *host, const bson_t *body, struct foreign_read **out,
                           struct error *err) {
   struct arena *a = arena_new();
@@ -152,7 +136,7 @@ static bool open_read(void *ctx, const char *collection, const bson_t *stages, c
     bson_append_int32(body, "aggregate", -1, 1);
   doc_append_array(body, "pipeline", stages);
   bson_append_document(body, "cursor", -1, &nothing);
-  if (let && !bson_empty(let)) append_let(body, let);
+  if (let && !bson_empty(let)) let_append_values(body, let);
   bson_concat(body, all->envelope);
   bool ok = foreign_read_command(&all->host, body, out, err);
   arena_free(a);

@@ -1,11 +1,14 @@
 // $merge: a statement for each document.
 #include <string.h>
 
+#include "common/base/strict.h"
+#include "common/bson/array.h"
 #include "common/bson/collation.h"
+#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/bson/with_id.h"
-#include "common/service/aggregation/output.h"
+#include "common/service/aggregation/target.h"
 #include "common/query/values.h"
 
 struct merge {
@@ -13,6 +16,11 @@ struct merge {
   const char **on;
   size_t n_on;
   bool by_id; // _id is one of them
+  struct target_state original;
+  bool must_exist;                   // the target existed at the last check, or documents were inserted since
+  bool needs_index;                  // only a unique index makes the `on` fields identify a document
+  const struct collation *collation; // under which the `on` fields are compared
+  const bson_t *collation_spec;      // for the statements; NULL if the target's default collation applies
 };
 
 // --- by what a document is found ---
@@ -24,71 +32,97 @@ static bool is_on(const char *const *on, size_t n_on, const char *path) {
   return false;
 }
 
-// Whether an index makes the fields unique: all of them and no other, and for all documents.
+// Whether an index makes the fields unique: all of them and no other. A sparse index qualifies, because
+// the fields cannot be missing.
 static bool makes_unique(const struct pipeline_output *o, const struct collation *c, const bson_t *index) {
   const struct collation *own;
   bson_t key;
   bson_iter_t it;
   size_t n = 0;
   if (!collation_of(o->r->op->arena, index, &own, NULL) || !collation_same(own, c)) return false;
-  if (!doc_doc(index, "key", &key) || doc_has(index, "partialFilterExpression") || doc_bool(index, "sparse", false)) {
-    return false;
-  }
+  if (!doc_doc(index, "key", &key) || doc_has(index, "partialFilterExpression")) return false;
   for (bool more = bson_iter_init(&it, &key); more && bson_iter_next(&it); n++) {
     if (!is_on(o->w->on, o->w->n_on, bson_iter_key(&it))) return false;
   }
   return n == o->w->n_on && (doc_bool(index, "unique", false) || strcmp(doc_str(index, "name", ""), "_id_") == 0);
 }
 
-// Under the request's collation, or the one that the collection has for statements without.
-static bool any_makes_unique(const struct pipeline_output *o, const bson_t *indexes, const struct collation *c) {
+static bool has_unique_index(const struct merge *m, const struct target_state *target) {
   bson_iter_t it;
-  bool own = doc_has(o->r->body, "collation");
-  for (int pass = own; pass < 2; pass++) {
-    for (bool more = bson_iter_init(&it, indexes); more && bson_iter_next(&it);) {
-      bson_t index;
-      iter_doc(&index, &it);
-      if (pass && makes_unique(o, c, &index)) return true;
-      if (!pass && !strcmp(doc_str(&index, "name", ""), "_id_") && !collation_of(o->r->op->arena, &index, &c, NULL))
-        return false;
-    }
+  bson_t index;
+  for (bson_iter_init(&it, target->indexes); bson_iter_next(&it);) {
+    iter_doc(&index, &it);
+    if (makes_unique(m->o, m->collation, &index)) return true;
   }
   return false;
 }
 
-static bool check_unique(struct pipeline_output *o, struct error *err) {
-  bson_t *body = arena_bson(o->r->op->arena), indexes;
-  const struct collation *collation;
-  if (!collation_of(o->r->op->arena, o->r->body, &collation, err)) return false;
-  if (collation == NULL && o->w->n_on == 1 && strcmp(o->w->on[0], "_id") == 0) return true;
-  bson_append_utf8(body, "listIndexes", -1, o->collection, -1);
-  if (output_list(o, o->db, body, &indexes, err)) {
-    if (any_makes_unique(o, &indexes, collation)) return true;
-  } else if (err->code != ERR_NamespaceNotFound) {
-    return false;
-  }
-  return error_set(err, o->by->not_unique, "Cannot find index to verify that join fields will be unique");
+static bool not_unique(const struct merge *m, struct error *err) {
+  return error_set(err, m->o->by->not_unique, "Cannot find index to verify that join fields will be unique");
+}
+
+// Sets the pipeline's collation, which is the request's or else the default of the source.
+static bool use_pipeline_collation(struct merge *m, bool *requested, struct error *err) {
+  struct request *r = m->o->r;
+  struct target_state source = {.options = r->body};
+  bson_t spec, *simple = arena_bson(r->op->arena);
+  *requested = doc_doc(r->body, "collation", &spec) && !bson_empty(&spec);
+  if (!*requested && r->coll && !target_read_options(m->o, r->db, r->coll, &source, err)) return false;
+  if (!collation_of(r->op->arena, source.options, &m->collation, err)) return false;
+  BSON_APPEND_UTF8(simple, "locale", "simple");
+  m->collation_spec = m->collation ? collation_spec(r->op->arena, m->collation) : simple;
+  return true;
+}
+
+static bool choose_index(struct merge *m, struct error *err) {
+  bool requested, only_id = m->n_on == 1 && m->by_id;
+  if (!use_pipeline_collation(m, &requested, err)) return false;
+  m->needs_index = !only_id;
+  if (has_unique_index(m, &m->original)) return true;
+  m->collation_spec = NULL;
+  if (only_id && (!m->original.exists || !strict_mode())) return !requested || !m->collation || not_unique(m, err);
+  if (requested || strict_mode()) return not_unique(m, err);
+  // Outside strict mode, the target's default collation is accepted as well.
+  if (!collation_of(m->o->r->op->arena, m->original.options, &m->collation, err)) return false;
+  return has_unique_index(m, &m->original) || not_unique(m, err);
 }
 
 // Without `on` it is _id, and the shard key of a collection that has one.
 static bool find_fields(struct merge *m, struct error *err) {
   struct pipeline_output *o = m->o;
-  struct arena *a = o->r->op->arena;
-  const bson_t *key;
+  const bson_t *key = m->original.shard_key;
   bson_iter_t it;
   if (o->w->n_on > 0) {
     m->on = o->w->on;
     m->n_on = o->w->n_on;
     m->by_id = is_on(m->on, m->n_on, "_id");
-    return check_unique(o, err);
+    return choose_index(m, err);
   }
   m->by_id = true;
-  if (!o->by->shard_key(o->r, o->ns, &key, err)) return false;
-  m->on = arena_alloc(a, ((key != NULL ? bson_count_keys(key) : 0) + 1) * sizeof *m->on);
+  m->on = arena_alloc(o->r->op->arena, ((key != NULL ? bson_count_keys(key) : 0) + 1) * sizeof *m->on);
   m->on[m->n_on++] = "_id";
   for (bool more = key != NULL && bson_iter_init(&it, key); more && bson_iter_next(&it);) {
     if (strcmp(bson_iter_key(&it), "_id") != 0) m->on[m->n_on++] = bson_iter_key(&it);
   }
+  return true;
+}
+
+// Fails if the target has changed in a way that makes further writes, or a report of success, wrong. The error is not
+// one that a router retries, because the writes that were made must not be repeated.
+static bool check_target(struct merge *m, struct error *err) {
+  struct target_state now;
+  const bson_t *key = m->original.shard_key;
+  if (!target_read(m->o, &now, err) || !collection_kind_allows(now.kind, FEATURE_MERGE_TARGET, m->o->ns, err))
+    return false;
+  bool replaced = m->original.exists && memcmp(now.uuid, m->original.uuid, sizeof now.uuid) != 0;
+  if (replaced || (m->must_exist && !now.exists))
+    return error_set(err, ERR_QueryPlanKilled, "the target %s was dropped, renamed or replaced during $merge",
+                     m->o->ns);
+  if (!key != !now.shard_key || (key && doc_compare(key, now.shard_key) != 0))
+    return error_set(err, ERR_QueryPlanKilled, "the shard key of the target %s changed during $merge", m->o->ns);
+  if (m->needs_index && !has_unique_index(m, &now)) return not_unique(m, err);
+  m->must_exist = m->original.exists = now.exists;
+  memcpy(m->original.uuid, now.uuid, sizeof now.uuid);
   return true;
 }
 
@@ -120,101 +154,82 @@ static bool no_match(struct error *err) {
       "source collection");
 }
 
-static void append_statement(const struct merge *m, bson_t *list, uint32_t i, const bson_t *q, const bson_t *doc) {
+static bool add_statement(const struct merge *m, struct bson_array *list, const bson_t *doc, struct error *err) {
   static const char *const operators[] = {[MATCHED_MERGE] = "$set", [MATCHED_KEEP] = "$setOnInsert"};
   const struct writing_stage *w = m->o->w;
-  char text[16];
-  const char *key;
-  size_t len = bson_uint32_to_string(i, &key, text, sizeof text);
-  bson_t statement, u;
-  bson_append_document_begin(list, key, (int)len, &statement);
-  bson_append_document(&statement, "q", -1, q);
+  struct arena *a = m->o->r->op->arena;
+  bson_t *statement = arena_bson(a);
+  const bson_t *q;
+  if (!query_for(m, doc, &q, err)) return false;
+  BSON_APPEND_DOCUMENT(statement, "q", q);
   if (w->matched == MATCHED_PIPELINE) {
-    bson_append_array(&statement, "u", -1, w->update);
+    bson_t *constants = arena_bson(a);
+    if (!writing_variables(w, a, doc, constants, err)) return false;
+    BSON_APPEND_ARRAY(statement, "u", w->update);
+    BSON_APPEND_DOCUMENT(statement, "c", constants);
+    if (w->missing == MISSING_INSERT) BSON_APPEND_BOOL(statement, "upsertSupplied", true);
   } else if (w->matched == MATCHED_REPLACE) {
-    bson_append_document(&statement, "u", -1, doc);
+    BSON_APPEND_DOCUMENT(statement, "u", doc);
   } else {
-    bson_append_document_begin(&statement, "u", -1, &u);
-    bson_append_document(&u, operators[w->matched], -1, doc);
-    bson_append_document_end(&statement, &u);
+    BCON_APPEND(statement, "u", "{", operators[w->matched], BCON_DOCUMENT((bson_t *)doc), "}");
   }
-  if (w->missing == MISSING_INSERT && w->matched != MATCHED_PIPELINE) bson_append_bool(&statement, "upsert", -1, true);
-  bson_append_document_end(list, &statement);
+  if (w->missing == MISSING_INSERT) BSON_APPEND_BOOL(statement, "upsert", true);
+  if (m->collation_spec) BSON_APPEND_DOCUMENT(statement, "collation", m->collation_spec);
+  bson_array_add(list, statement);
+  return true;
+}
+
+// Sends one command. Adds the number of documents that were matched or inserted to *written.
+static bool send_updates(const struct merge *m, const bson_t *statements, int64_t *written, struct error *err) {
+  bson_t *body = arena_bson(m->o->r->op->arena), let;
+  const bson_t *reply;
+  BSON_APPEND_UTF8(body, "update", m->o->collection);
+  BSON_APPEND_ARRAY(body, "updates", statements);
+  BSON_APPEND_BOOL(body, "ordered", false);
+  if (m->o->w->matched == MATCHED_PIPELINE && doc_doc(m->o->r->body, "let", &let))
+    BSON_APPEND_DOCUMENT(body, "let", &let);
+  if (!output_write(m->o, body, &reply, err)) return false;
+  *written += doc_i64(reply, "n", 0);
+  return true;
 }
 
 static bool update_all(const struct merge *m, const bson_t *const *docs, size_t n, struct error *err) {
-  bson_t *body = arena_bson(m->o->r->op->arena), list;
-  bson_append_utf8(body, "update", -1, m->o->collection, -1);
-  bson_append_array_begin(body, "updates", -1, &list);
-  bool ok = true;
-  for (size_t i = 0; ok && i < n; i++) {
-    const bson_t *q;
-    ok = query_for(m, docs[i], &q, err);
-    if (ok) append_statement(m, &list, (uint32_t)i, q, docs[i]);
+  enum { COMMAND_BYTES = 8 * 1024 * 1024 }; // each statement repeats the pipeline and its variables
+  int64_t written = 0;
+  for (size_t i = 0; i < n;) {
+    struct bson_array list = {.bson = arena_bson(m->o->r->op->arena)};
+    while (i < n && list.bytes < COMMAND_BYTES)
+      if (!add_statement(m, &list, docs[i++], err)) return false;
+    if (!send_updates(m, list.bson, &written, err)) return false;
   }
-  bson_append_array_end(body, &list);
-  bson_append_bool(body, "ordered", -1, false);
-  const bson_t *reply;
-  if (!ok || !output_write(m->o, body, &reply, err)) return false;
-  return m->o->w->missing != MISSING_FAIL || doc_i64(reply, "n", 0) == (int64_t)n || no_match(err);
-}
-
-static void append_variables(bson_t *body, const bson_t *values) {
-  bson_t let, literal;
-  bson_iter_t it;
-  bson_append_document_begin(body, "let", -1, &let);
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
-    bson_append_document_begin(&let, bson_iter_key(&it), -1, &literal);
-    doc_append_iter(&literal, "$literal", &it);
-    bson_append_document_end(&let, &literal);
-  }
-  bson_append_document_end(body, &let);
-}
-
-// One document by the stage's pipeline. Where there is none it is inserted as it came, which an upsert cannot say; one
-// that somebody else inserts at that moment is changed after all.
-static bool update_by_pipeline(const struct merge *m, const bson_t *doc, struct error *err) {
-  struct arena *a = m->o->r->op->arena;
-  const bson_t *q, *reply;
-  bson_t *values = arena_bson(a);
-  if (!query_for(m, doc, &q, err) || !writing_variables(m->o->w, a, doc, values, err)) return false;
-  for (int tries = 10;; tries--) {
-    bson_t *body = arena_bson(a), list;
-    bson_append_utf8(body, "update", -1, m->o->collection, -1);
-    bson_append_array_begin(body, "updates", -1, &list);
-    append_statement(m, &list, 0, q, doc);
-    bson_append_array_end(body, &list);
-    append_variables(body, values);
-    if (!output_write(m->o, body, &reply, err)) return false;
-    if (doc_i64(reply, "n", 0) > 0 || m->o->w->missing == MISSING_DISCARD) return true;
-    if (m->o->w->missing == MISSING_FAIL) return no_match(err);
-    if (output_insert(m->o, m->o->collection, &doc, 1, err)) return true;
-    if (err->code != ERR_DuplicateKey || tries == 0) return false;
-  }
+  return m->o->w->missing != MISSING_FAIL || written == (int64_t)n || no_match(err);
 }
 
 static bool merge_some(struct operation *op, void *ctx, bool *more, struct error *err) {
-  const struct merge *m = ctx;
+  struct merge *m = ctx;
   const bson_t **docs;
   size_t n;
-  if (!output_documents(m->o, &docs, &n, err)) return false;
+  // The check follows the read, which can take long. The last round checks after all writes.
+  if (!output_documents(m->o, &docs, &n, err) || !check_target(m, err)) return false;
   *more = n > 0;
   for (size_t i = 0; m->by_id && i < n; i++) docs[i] = doc_with_id(op->arena, docs[i]);
   if (n == 0) return true;
+  m->must_exist |= m->o->w->missing == MISSING_INSERT;
   if (m->o->w->matched == MATCHED_FAIL) {
     if (output_insert(m->o, m->o->collection, docs, n, err)) return true;
     return err->code == ERR_DuplicateKey ? error_prefix(err, "$merge with whenMatched: fail found an existing document "
                                                              "with the same values for the 'on' fields")
                                          : false;
   }
-  if (m->o->w->matched != MATCHED_PIPELINE) return update_all(m, docs, n, err);
-  for (size_t i = 0; i < n; i++) {
-    if (!update_by_pipeline(m, docs[i], err)) return false;
-  }
-  return true;
+  return update_all(m, docs, n, err);
 }
 
 bool output_merge(struct pipeline_output *o, struct error *err) {
   struct merge m = {.o = o};
-  return find_fields(&m, err) && op_in_batches(o->r->op, merge_some, &m, err);
+  bool other_database = strcmp(o->db, o->r->db) != 0;
+  if (strict_mode() && other_database && o->by->check_database && !o->by->check_database(o->r, o->db, err))
+    return false;
+  return target_read(o, &m.original, err) &&
+         collection_kind_allows(m.original.kind, FEATURE_MERGE_TARGET, o->ns, err) && find_fields(&m, err) &&
+         op_in_batches(o->r->op, merge_some, &m, err);
 }

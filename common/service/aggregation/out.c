@@ -3,69 +3,50 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/strict.h"
+#include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "common/bson/with_id.h"
-#include "common/service/aggregation/output.h"
+#include "common/service/aggregation/target.h"
 
 enum { ERR_SPECIAL = 17385, ERR_INTERNAL_DATABASE = 31321, DROP_TIMEOUT_MS = 60000 };
 
 struct replacement {
   struct pipeline_output *o;
   const char *name; // of the temporary collection
+  uint8_t uuid[16]; // of the temporary collection
+  struct target_state original;
 };
 
 // --- the temporary collection ---
 
-// As the target is: its options and its indexes.
-static bool create(const struct replacement *x, struct error *err) {
-  static const char *const not_options[] = {"uuid", NULL};
+// Creates the temporary collection with the target's options.
+static bool create(struct replacement *x, struct error *err) {
   struct pipeline_output *o = x->o;
-  struct arena *a = o->r->op->arena;
-  bson_t *list = arena_bson(a), *body = arena_bson(a), filter, found, one, options;
-  bson_iter_t it;
-  bson_append_int32(list, "listCollections", -1, 1);
-  bson_append_document_begin(list, "filter", -1, &filter);
-  bson_append_utf8(&filter, "name", -1, o->collection, -1);
-  bson_append_document_end(list, &filter);
-  if (!output_list(o, o->db, list, &found, err)) return false;
-  bson_append_utf8(body, "create", -1, x->name, -1);
-  if (bson_iter_init(&it, &found) && bson_iter_next(&it)) {
-    iter_doc(&one, &it);
-    if (strcmp(doc_str(&one, "type", "collection"), "view") == 0) {
-      return error_set(err, ERR_CommandNotSupportedOnView, "Namespace %s is a view, not a collection", o->ns);
-    }
-    if (doc_doc(&one, "options", &options)) {
-      for (bool more = bson_iter_init(&it, &options); more && bson_iter_next(&it);) {
-        if (strcmp(bson_iter_key(&it), not_options[0]) != 0) doc_append_iter(body, NULL, &it);
-      }
-    }
-  }
+  bson_t *body = arena_bson(o->r->op->arena);
   const bson_t *reply;
-  return output_command(o, o->db, body, &reply, err);
+  struct target_state made;
+  BSON_APPEND_UTF8(body, "create", x->name);
+  bson_concat(body, x->original.options);
+  if (!output_command(o, o->db, body, &reply, err) || !target_read_options(o, o->db, x->name, &made, err)) return false;
+  memcpy(x->uuid, made.uuid, sizeof x->uuid);
+  return true;
 }
 
 static bool copy_indexes(const struct replacement *x, struct error *err) {
   struct pipeline_output *o = x->o;
-  struct arena *a = o->r->op->arena;
-  bson_t *list = arena_bson(a), *body = arena_bson(a), found, indexes;
-  bson_append_utf8(list, "listIndexes", -1, o->collection, -1);
-  if (!output_list(o, o->db, list, &found, err)) return err->code == ERR_NamespaceNotFound;
-  bson_append_utf8(body, "createIndexes", -1, x->name, -1);
-  bson_append_array_begin(body, "indexes", -1, &indexes);
+  struct bson_array indexes = {.bson = arena_bson(o->r->op->arena)};
+  bson_t *body = arena_bson(o->r->op->arena), index;
   bson_iter_t it;
-  uint32_t n = 0;
-  for (bool more = bson_iter_init(&it, &found); more && bson_iter_next(&it);) {
-    bson_t index;
-    char text[16];
-    const char *key;
-    iter_doc(&index, &it);
-    if (strcmp(doc_str(&index, "name", ""), "_id_") == 0) continue;
-    size_t len = bson_uint32_to_string(n++, &key, text, sizeof text);
-    bson_append_document(&indexes, key, (int)len, &index);
-  }
-  bson_append_array_end(body, &indexes);
   const bson_t *reply;
-  return n == 0 || output_command(o, o->db, body, &reply, err);
+  for (bson_iter_init(&it, x->original.indexes); bson_iter_next(&it);) {
+    iter_doc(&index, &it);
+    if (strcmp(doc_str(&index, "name", ""), "_id_") != 0 && !doc_has(&index, "clustered"))
+      bson_array_add(&indexes, &index);
+  }
+  BSON_APPEND_UTF8(body, "createIndexes", x->name);
+  BSON_APPEND_ARRAY(body, "indexes", indexes.bson);
+  return indexes.n == 0 || output_command(o, o->db, body, &reply, err);
 }
 
 static bool fill_some(struct operation *op, void *ctx, bool *more, struct error *err) {
@@ -78,6 +59,7 @@ static bool fill_some(struct operation *op, void *ctx, bool *more, struct error 
   return n == 0 || output_insert(x->o, x->name, docs, n, err);
 }
 
+// The rename checks, under its locks, that both collections are still as expected (node/catalog/rename_condition.h).
 static bool take_place(const struct replacement *x, struct error *err) {
   struct pipeline_output *o = x->o;
   struct arena *a = o->r->op->arena;
@@ -86,6 +68,11 @@ static bool take_place(const struct replacement *x, struct error *err) {
   bson_append_utf8(body, "renameCollection", -1, arena_printf(a, "%s.%s", o->db, x->name), -1);
   bson_append_utf8(body, "to", -1, o->ns, -1);
   bson_append_bool(body, "dropTarget", -1, true);
+  bson_t *condition = arena_bson(a);
+  doc_append_uuid(condition, "source", x->uuid);
+  BSON_APPEND_DOCUMENT(condition, "options", x->original.options);
+  BSON_APPEND_ARRAY(condition, "indexes", x->original.indexes);
+  BSON_APPEND_DOCUMENT(body, "$_condition", condition);
   return output_change(o, "admin", body, &reply, err);
 }
 
@@ -119,15 +106,18 @@ static void drop_later(const struct replacement *x) {
 }
 
 bool output_replace(struct pipeline_output *o, struct error *err) {
-  const bson_t *key;
+  struct replacement x = {.o = o};
   if (strncmp(o->collection, "system.", strlen("system.")) == 0) {
     return error_set(err, ERR_SPECIAL, "Can't $out to special collection: %s", o->collection);
   }
   if (strcmp(o->db, "admin") == 0 || strcmp(o->db, "config") == 0 || strcmp(o->db, "local") == 0) {
     return error_set(err, ERR_INTERNAL_DATABASE, "Can't $out to internal database: %s", o->db);
   }
-  if (!o->by->shard_key(o->r, o->ns, &key, err)) return false;
-  if (key != NULL) {
+  if (!target_read(o, &x.original, err)) return false;
+  // Outside strict mode, $out can replace a capped collection and keeps its limits.
+  bool tolerated = collection_kind_traits(x.original.kind)->capped && !strict_mode();
+  if (!tolerated && !collection_kind_allows(x.original.kind, FEATURE_OUT_TARGET, o->ns, err)) return false;
+  if (x.original.shard_key != NULL) {
     return error_set(err, ERR_NamespaceCannotBeSharded,
                      "%s cannot be sharded: $out to a sharded collection is not allowed", o->ns);
   }
@@ -135,7 +125,7 @@ bool output_replace(struct pipeline_output *o, struct error *err) {
   char text[37];
   uuid_new(uuid);
   uuid_text(uuid, text);
-  struct replacement x = {.o = o, .name = arena_printf(o->r->op->arena, "tmp.agg_out.%s", text)};
+  x.name = arena_printf(o->r->op->arena, "tmp.agg_out.%s", text);
   if (create(&x, err) && copy_indexes(&x, err) && op_in_batches(o->r->op, fill_some, &x, err) && take_place(&x, err)) {
     return true;
   }

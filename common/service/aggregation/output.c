@@ -47,7 +47,10 @@ bool output_write(struct pipeline_output *o, bson_t *body, const bson_t **reply,
   if (!doc_doc(*reply, "writeErrors", &errors) || !bson_iter_init(&it, &errors) || !bson_iter_next(&it)) return true;
   bson_t first;
   iter_doc(&first, &it);
-  return error_set(err, (int32_t)doc_i64(&first, "code", ERR_UnknownError), "%s", doc_str(&first, "errmsg", ""));
+  bson_t *details = arena_bson(o->r->op->arena);
+  bson_copy_to_excluding_noinit(&first, details, "index", "code", "codeName", "errmsg", NULL);
+  error_set(err, (int32_t)doc_i64(&first, "code", ERR_UnknownError), "%s", doc_str(&first, "errmsg", ""));
+  return error_extra(err, o->r->op->arena, details);
 }
 
 bool output_insert(struct pipeline_output *o, const char *collection, const bson_t *const *docs, size_t n,

@@ -13,6 +13,8 @@ struct pipeline_writer {
   // The pattern of a collection's shard key, in the request's arena; NULL: it is not sharded. May yield.
   bool (*shard_key)(struct request *r, const char *ns, const bson_t **pattern, struct error *err);
   void (*background)(void *daemon, const char *what, void (*fn)(struct operation *op, void *arg), void *arg);
+  // Fails with NamespaceNotFound if the database does not exist. NULL if databases need no creating. May yield.
+  bool (*check_database)(struct request *r, const char *db, struct error *err);
   int32_t not_unique; // the code for an `on` without its index
 };
 

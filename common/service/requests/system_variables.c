@@ -3,11 +3,14 @@
 
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/query/expression/expression.h"
 #include "common/service/requests/guard.h"
 #include "common/net/security/security.h"
 
 #define TIME "CLUSTER_TIME"
+#define NOW "NOW"
 #define ROLES "USER_ROLES"
 
 // `text` begins with "$$", which few commands have at all; memmem() would first make a table for its search.
@@ -35,30 +38,50 @@ static void append_roles(const struct request *r, bson_t *let) {
   BCON_APPEND(let, ROLES, "{", "$literal", BCON_ARRAY(&roles), "}");
 }
 
-// time NULL: it is not wanted.
-static const bson_t *bound(const struct request *r, const bson_t *command, const uint64_t *time, bool roles) {
-  bson_t given = BSON_INITIALIZER, *out = arena_bson(r->op->arena), *let = arena_bson(r->op->arena);
+struct wanted {
+  const uint64_t *time; // NULL if $$CLUSTER_TIME is not mentioned
+  bool now, roles;
+};
+
+// Replaces the expressions by their values. If one of them fails, the command reports the error when it is parsed.
+static void append_evaluated(struct arena *a, const bson_t *let, bson_t *command) {
+  const bson_t *values;
+  struct error ignored;
+  if (let_evaluate(a, let, &values, &ignored))
+    let_append_values(command, values);
+  else
+    BSON_APPEND_DOCUMENT(command, "let", let);
+}
+
+static const bson_t *bound(const struct request *r, const bson_t *command, const struct wanted *wanted) {
+  bson_t given = BSON_INITIALIZER;
   bson_iter_t it;
   if (doc_get(command, "let", &it) && !BSON_ITER_HOLDS_NULL(&it) && !doc_doc(command, "let", &given)) return command;
-  if (time && !doc_has(&given, TIME)) doc_append_ts(let, TIME, *time); // first: the others may use them
-  if (roles) append_roles(r, let);
+  if (!wanted->time && !wanted->now && !wanted->roles && bson_empty(&given)) return command;
+  bson_t *out = arena_bson(r->op->arena), *let = arena_bson(r->op->arena);
+  // The system variables come first, because the others may use them.
+  if (wanted->time && !doc_has(&given, TIME)) doc_append_ts(let, TIME, *wanted->time);
+  if (wanted->now && !doc_has(&given, NOW)) BSON_APPEND_DATE_TIME(let, NOW, clock_wall_ms());
+  if (wanted->roles) append_roles(r, let);
   bson_copy_to_excluding_noinit(&given, let, ROLES, NULL);
   bson_copy_to_excluding_noinit(command, out, "let", NULL);
-  BSON_APPEND_DOCUMENT(out, "let", let);
+  append_evaluated(r->op->arena, let, out);
   return out;
 }
 
 void system_variables_bind(struct request *r, const struct cluster_clock *clock) {
   if (!command_is(r->command, TRAIT_EXPRESSIONS)) return;
-  const uint64_t *time = mentions(r, "$$" TIME) ? &clock->time : NULL;
-  bool roles = mentions(r, "$$" ROLES);
+  struct wanted wanted = {0};
+  if (mentions(r, "$$"))
+    wanted = (struct wanted){.time = mentions(r, "$$" TIME) ? &clock->time : NULL,
+                             .now = mentions(r, "$$" NOW),
+                             .roles = mentions(r, "$$" ROLES)};
   bson_t explained;
-  if (!time && !roles) return;
   if (strcmp(r->name, "explain") != 0) {
-    r->body = bound(r, r->body, time, roles);
+    r->body = bound(r, r->body, &wanted);
   } else if (doc_doc(r->body, r->name, &explained)) {
     bson_t *body = arena_bson(r->op->arena);
-    BSON_APPEND_DOCUMENT(body, r->name, bound(r, &explained, time, roles));
+    BSON_APPEND_DOCUMENT(body, r->name, bound(r, &explained, &wanted));
     bson_copy_to_excluding_noinit(r->body, body, r->name, NULL);
     r->body = body;
     (void)doc_get(body, r->name, &r->first);

@@ -1,7 +1,10 @@
-// $$CLUSTER_TIME and $$USER_ROLES. A daemon writes them into the `let` of a command that mentions them, with which they
+// $$NOW, $$CLUSTER_TIME and $$USER_ROLES. A daemon writes them into the `let` of a command that mentions them, with which they
 // go wherever variables do. A read of a view is such a command, once the view is resolved.
 //
-// The time is that of the daemon that the client has asked. The roles are written anew by each, whatever `let` says:
+// The daemon also replaces the expressions of `let` by their values, so that all shards and all statements of the
+// command see the same values.
+//
+// The times are those of the daemon that the client has asked. The roles are written anew by each, whatever `let` says:
 // views hide documents by them.
 #ifndef SHARDLET_SERVICE_SYSTEM_VARIABLES_H
 #define SHARDLET_SERVICE_SYSTEM_VARIABLES_H

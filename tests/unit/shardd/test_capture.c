@@ -25,7 +25,7 @@ static void delete_applied(struct capture *c, int64_t rid) {
 
 static int64_t take(struct capture *c, struct arena *a) {
   bson_value_t id;
-  return capture_take(c, a, &id) ? value_i64(&id) : 0;
+  return capture_take(c, a, &id, NULL) ? value_i64(&id) : 0;
 }
 
 // A document that is sent and then deleted, both while one batch is filled, must not be deleted and then written.

@@ -146,6 +146,7 @@ static bool check_update(struct stage_parser *p, const struct writing_stage *w) 
   bson_t *names = arena_bson(p->arena);
   bson_append_null(names, "new", -1);
   for (size_t i = 0; i < w->n_let; i++) bson_append_null(names, w->let[i].name, -1);
+  if (p->vars->let) bson_concat(names, p->vars->let);
   struct variables *vars = variables_new(p->arena, names, 0, p->err);
   if (!vars) return false;
   vars->names_only = true;
