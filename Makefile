@@ -28,9 +28,9 @@ ifeq ($(origin CC),default)
 CC := gcc
 endif
 LAYERS := common/base common/geo common/bson common/query proto common/net common/service common/auth common/sharding common/store common/repl common/node
-DAEMONS := mongos configsvr shardd deploy/launcher
+DAEMONS := mongos configsvr shardd deploy/launcher deploy/mongod
 # A folder's program: its own name, but for the launcher's.
-program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(1))
+program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(notdir $(1)))
 PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1 duktape
 
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
@@ -80,14 +80,7 @@ reverse = $(if $(1),$(call reverse,$(wordlist 2,$(words $(1)),$(1))) $(firstword
 LINK := $(call reverse,$(LIBRARIES))
 
 .PHONY: all
-all: $(foreach d,$(DAEMONS),$(call program,$(d))) $(BUILD)/mongod
-
-# By MongoDB's name: deploy/mongodb/mongod and the links that it starts.
-$(BUILD)/mongod: deploy/mongodb/mongod
-	@mkdir -p $(@D)/as/shardd $(@D)/as/configsvr
-	@ln -sf ../../shardd $(@D)/as/shardd/mongod
-	@ln -sf ../../configsvr $(@D)/as/configsvr/mongod
-	@install $< $@
+all: $(foreach d,$(DAEMONS),$(call program,$(d)))
 
 # Libraries of one daemon alone.
 LIBS_mongos := -lmicrohttpd
@@ -122,7 +115,7 @@ $(foreach l,$(LAYERS),$(eval $(call layer_rule,$(l))))
 upto = $(if $(filter $(1),$(firstword $(2))),$(firstword $(2)),$(firstword $(2)) $(call upto,$(1),$(wordlist 2,$(words $(2)),$(2))))
 link_upto = $(foreach l,$(call reverse,$(call upto,$(1),$(LAYERS))),$(call library,$(l)))
 # The router and the launcher store nothing, so they are linked without store, repl and node.
-daemon_link = $(if $(filter mongos deploy/launcher,$(1)),$(call link_upto,common/sharding),$(LINK))
+daemon_link = $(if $(filter mongos deploy/%,$(1)),$(call link_upto,common/sharding),$(LINK))
 
 define daemon_rule
 $(call program,$(1)): $(call objects,$(1)) $(call daemon_link,$(1))
@@ -162,7 +155,6 @@ install: deps
 	@install -d "$(INSTALL)/bin" "$(INSTALL)/lib/shardlet/bin"
 	@install $(BUILD)/shardlet "$(INSTALL)/bin/"
 	@install $(BUILD)/mongos $(BUILD)/configsvr $(BUILD)/shardd $(BUILD)/mongod "$(INSTALL)/lib/shardlet/bin/"
-	@cp -dR $(BUILD)/as "$(INSTALL)/lib/shardlet/bin/"
 	@echo "Installed: $(INSTALL)/bin/shardlet"
 
 package: deps

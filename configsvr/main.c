@@ -128,10 +128,8 @@ static void stop(struct operation *op, void *state) {
 }
 
 int main(int argc, char **argv) {
-  size_t n;
   struct daemon d = {.program = "configsvr",
                      .summary = "keeps a cluster's metadata and balances its shards",
-                     .own_options = node_option_table(&n),
                      .start = start,
                      .stop = stop};
   return daemon_main(&d, argc, argv);

@@ -32,11 +32,6 @@
 enum { DEFAULT_PORT = 27017, DEFAULT_CONNECTIONS = 65536, STOP_GRACE_MS = 3000, STOP_POLL_MS = 5 };
 
 static const struct option own_options[] = {
-    {.name = "configdb",
-     .type = OPTION_STRING,
-     .yaml = "sharding.configDB",
-     .argument = "SET/HOSTS",
-     .help = "config servers: cfg/host:port,host:port (required)"},
     {.name = "liveViewForwarded", .type = OPTION_FLAG, .help = "the live view also through a forwarded port"},
     {.name = "addShards",
      .type = OPTION_STRING,

@@ -6,11 +6,18 @@
 #include <zlib.h>
 #include <zstd.h>
 
+static unsigned offered = ~0U;
+
+void compressors_offer(unsigned mask) {
+  offered = mask;
+}
+
 enum compressor compressor_by_name(const char *name) {
-  if (!strcmp(name, "snappy")) return COMPRESSOR_SNAPPY;
-  if (!strcmp(name, "zlib")) return COMPRESSOR_ZLIB;
-  if (!strcmp(name, "zstd")) return COMPRESSOR_ZSTD;
-  return COMPRESSOR_NONE;
+  enum compressor c = COMPRESSOR_NONE;
+  if (!strcmp(name, "snappy")) c = COMPRESSOR_SNAPPY;
+  if (!strcmp(name, "zlib")) c = COMPRESSOR_ZLIB;
+  if (!strcmp(name, "zstd")) c = COMPRESSOR_ZSTD;
+  return offered & 1U << c ? c : COMPRESSOR_NONE;
 }
 
 // The expanded length, or SIZE_MAX when the bytes are no data of this compressor or do not fit.

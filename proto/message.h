@@ -57,6 +57,8 @@ void message_write_joined(struct buf *to, int32_t request_id, int32_t response_t
 void message_write_op_reply(struct buf *to, int32_t request_id, int32_t response_to, const bson_t *body);
 // Compresses the message at to->data + start in place, when that makes it smaller and it is not a handshake.
 bool message_compress(struct buf *to, size_t start, enum compressor c);
-enum compressor compressor_by_name(const char *name); // "zlib", "snappy", "zstd"; else COMPRESSOR_NONE
+// Returns COMPRESSOR_NONE unless the name is "zlib", "snappy" or "zstd" and this process offers that compressor.
+enum compressor compressor_by_name(const char *name);
+void compressors_offer(unsigned mask); // has bit 1 << c for each compressor c; all are offered by default
 
 #endif

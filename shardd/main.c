@@ -246,11 +246,6 @@ static void stop(struct operation *op, void *state) {
 }
 
 int main(int argc, char **argv) {
-  size_t n;
-  struct daemon d = {.program = "shardd",
-                     .summary = "keeps the documents of one shard",
-                     .own_options = node_option_table(&n),
-                     .start = start,
-                     .stop = stop};
+  struct daemon d = {.program = "shardd", .summary = "keeps the documents of one shard", .start = start, .stop = stop};
   return daemon_main(&d, argc, argv);
 }

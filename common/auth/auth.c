@@ -125,6 +125,9 @@ struct auth *auth_new(struct loop *l, const struct auth_hooks *hooks, struct par
                      .rules = rules_new(),
                      .schema_version = AUTH_SCHEMA_VERSION,
                      .localhost_exception = true};
+  static const char *const mechanisms[] = {"MONGODB-X509", "SCRAM-SHA-1", "SCRAM-SHA-256", NULL};
+  a->mechanisms = (struct name_set){mechanisms, ~0U};
+  parameters_add_names(parameters, "authenticationMechanisms", &a->mechanisms);
   parameters_add_bool(parameters, "enableLocalhostAuthBypass", &a->localhost_exception, false);
   parameters_add_int(parameters, "authSchemaVersion", &a->schema_version, a->schema_version, a->schema_version, false);
   return a;

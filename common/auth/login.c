@@ -125,6 +125,13 @@ static bool unavailable(struct request *r, const struct conversation *c, struct 
   return fail(r, "no such mechanism", NULL);
 }
 
+static bool check_enabled(struct request *r, const struct conversation *c, struct error *err) {
+  if (name_set_has(&auth_of(r)->mechanisms, c->mechanism)) return true;
+  (void)error_set(err, ERR_MechanismUnavailable, "The parameter authenticationMechanisms does not enable %s",
+                  c->mechanism);
+  return fail(r, "the mechanism is not enabled", NULL);
+}
+
 // --- SCRAM ---
 
 static bool find_keys(struct request *r, struct conversation *c, enum scram_hash hash, struct error *err) {
@@ -135,7 +142,7 @@ static bool find_keys(struct request *r, struct conversation *c, enum scram_hash
     memcpy(c->keys, s->keys, sizeof c->keys);
     c->n_keys = hash == SCRAM_SHA_256 ? s->n_keys : 0;
   } else {
-    if (!look_up(r, c, &credentials, err)) return false;
+    if (!check_enabled(r, c, err) || !look_up(r, c, &credentials, err)) return false;
     c->n_keys = scram_keys_read(&credentials, hash, c->keys);
   }
   return c->n_keys || fail(r, "the user has no credentials for this mechanism", err);
@@ -186,6 +193,7 @@ static bool by_certificate(struct request *r, const bson_t *command, const char 
   struct conversation *c = begin(r, command, db);
   bson_t credentials;
   if (strcmp(c->mechanism, x509) != 0) return unavailable(r, c, err);
+  if (!check_enabled(r, c, err)) return false;
   c->user = connection_subject(r->conn, c->scram.arena);
   if (!c->user) return fail(r, "the client has shown no certificate that --tlsCAFile vouches for", err);
   if (strcmp(db, EXTERNAL_DB) != 0) return fail(r, "certificates log in to " EXTERNAL_DB, err);
@@ -204,6 +212,15 @@ static bool authenticate_run(struct request *r, bson_t *reply, struct error *err
 
 // --- within the handshake: what fails is left out, and the client goes the long way ---
 
+static void append_enabled(struct request *r, const bson_t *mechanisms, bson_t *reply) {
+  bson_t *enabled = arena_bson(r->op->arena);
+  bson_iter_t it;
+  for (bson_iter_init(&it, mechanisms); bson_iter_next(&it);)
+    if (BSON_ITER_HOLDS_UTF8(&it) && name_set_has(&auth_of(r)->mechanisms, bson_iter_utf8(&it, NULL)))
+      doc_append_iter(enabled, arena_printf(r->op->arena, "%u", bson_count_keys(enabled)), &it);
+  doc_append_array(reply, "saslSupportedMechs", enabled);
+}
+
 static void append_mechanisms(struct request *r, const char *id, bson_t *reply) {
   const struct user *user;
   struct error ignored;
@@ -213,7 +230,7 @@ static void append_mechanisms(struct request *r, const char *id, bson_t *reply) 
   else if (strchr(id, '.') && !id_is_of(id, EXTERNAL_DB) &&
            user_cache_get(r->op, auth_of(r)->users, id, false, &user, &ignored) && user &&
            doc_doc(user->doc, "mechanisms", &list))
-    doc_append_array(reply, "saslSupportedMechs", &list);
+    append_enabled(r, &list, reply);
 }
 
 void login_answer_hello(struct request *r, bson_t *reply) {

@@ -11,9 +11,10 @@ struct auth {
   const struct security *security;
   struct user_cache *users;
   struct map *rules;
-  int64_t schema_version;   // a parameter that mongodump asks for
-  bool localhost_exception; // the parameter
-  bool knows_somebody;      // once it was so, the exception is over for this process
+  int64_t schema_version;     // a parameter that mongodump asks for
+  bool localhost_exception;   // the parameter
+  struct name_set mechanisms; // the parameter authenticationMechanisms
+  bool knows_somebody;        // once it was so, the exception is over for this process
 };
 
 static inline struct auth *auth_of(const struct request *r) {

@@ -1,7 +1,7 @@
-// Command line and configuration file of a daemon, from one declarative table.
+// Parses a program's command line and configuration file according to a table of options.
 //
-// Flags are MongoDB's: `--name value` or `--name=value`. `--config FILE` reads a YAML file whose dotted keys name the
-// same options (net.port, storage.dbPath ...); what the command line says wins.
+// The syntax is MongoDB's: `--name value` or `--name=value`. `--config FILE` reads a YAML file whose dotted keys name
+// the same options (net.port, storage.dbPath), or a file of name=value lines. The command line takes precedence.
 #ifndef SHARDLET_BASE_OPTIONS_H
 #define SHARDLET_BASE_OPTIONS_H
 
@@ -11,16 +11,34 @@
 #include "common/base/arena.h"
 #include "common/base/error.h"
 
-enum option_type { OPTION_FLAG, OPTION_STRING, OPTION_INT, OPTION_LIST }; // a list collects every occurrence
+enum option_type {
+  OPTION_FLAG,
+  OPTION_STRING,
+  OPTION_INT,
+  OPTION_LIST,  // collects every occurrence
+  OPTION_LEVEL, // a flag that can be repeated in one word (-vvv), or a number in a file; options_int() returns it
+};
+
+enum option_support {
+  OPTION_IMPLEMENTED,
+  OPTION_IGNORED,  // is accepted and has no effect; `help` gives the reason
+  OPTION_REJECTED, // is an error unless its value is `harmless`; `help` gives the reason
+};
 
 struct option {
   const char *name; // without dashes: "bind_ip"
   char letter;      // short form ('f' for config), 0 = none
   enum option_type type;
-  const char *yaml;     // "net.bindIp", NULL = command line only
+  // The key in a YAML file, or NULL. A key that ends in ".*" collects the settings below it as "rest=value".
+  const char *yaml;
   const char *argument; // "HOST", for --help; NULL for flags
   const char *help;
   long min, max; // for OPTION_INT
+  enum option_support support;
+  const char *harmless; // the value with which a rejected option is accepted, or NULL
+  const char *same_as;  // the name of the option for which this is another spelling, or NULL
+  const char *implied;  // the value that the option has if it is given without "=value", or NULL
+  bool unlisted;        // --help omits it
 };
 
 struct options; // the parsed values
@@ -34,13 +52,14 @@ struct options *options_parse(struct arena *a, const struct option *table, int a
 bool options_has(const struct options *o, const char *name);
 const char *options_string(const struct options *o, const char *name, const char *otherwise);
 long options_int(const struct options *o, const char *name, long otherwise);
-void options_set(struct options *o, const char *name, const char *text); // over what was given; both are kept
+// Replaces the value of an option, or appends to a list. The name and the text are borrowed.
+void options_set(struct options *o, const char *name, const char *text);
 const char *const *options_list(const struct options *o, const char *name, size_t *n);
 
 // Appends what was given as a configuration file would say it: {net: {port: 1}}. Without lists and passwords.
 void options_describe(const struct options *o, bson_t *out);
 
-// The text of --help: a usage line, then a line an option; fits a screen of 80 x 50.
+// Returns the text of --help, which lists the implemented options that have a description.
 const char *options_help(struct arena *a, const char *program, const char *summary, const struct option *table);
 
 #endif

@@ -103,10 +103,6 @@ struct node_options {
   void *daemon;
 };
 
-// The options of shardd and configsvr besides those of all daemons: dbpath, replSet, shardsvr/configsvr (accepted),
-// initiate...
-const struct option *node_option_table(size_t *n);
-
 // Opens the directory, replays, listens; ready to serve when it returns. node_stop undoes all of it, orderly. *n is all
 // zero before, but for parameters that the daemon has added.
 bool node_start(struct operation *op, struct node *n, struct loop *l, const struct node_options *o, struct error *err);

@@ -4,47 +4,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/service/options/option_effects.h"
+
 enum { DEFAULT_PORT_SHARD = 27018, DEFAULT_PORT_CONFIG = 27019, MAX_LISTED = 64 };
-
-static const struct option table[] = {
-    {.name = "dbpath",
-     .type = OPTION_STRING,
-     .yaml = "storage.dbPath",
-     .argument = "DIR",
-     .help = "directory of this member's data (required)"},
-    {.name = "replSet",
-     .type = OPTION_STRING,
-     .yaml = "replication.replSetName",
-     .argument = "NAME",
-     .help = "replica set this member is of (required)"},
-    {.name = "initiate",
-     .type = OPTION_LIST,
-     .argument = "HOST:PORT,...",
-     .help = "initiate a new set: same list for all its members"},
-    {.name = "oplogSize",
-     .type = OPTION_INT,
-     .yaml = "replication.oplogSizeMB",
-     .argument = "MB",
-     .min = 1,
-     .max = 1 << 20,
-     .help = "how much of the log is kept for change streams and local.oplog.rs (256)"},
-    {.name = "standalone", .type = OPTION_FLAG, .help = "without --replSet: serve alone, as no replica set"},
-    {.name = "shardsvr", .type = OPTION_FLAG}, // accepted for MongoDB's command lines
-    {.name = "noauth", .type = OPTION_FLAG},
-    {.name = "storageEngine", .type = OPTION_STRING, .yaml = "storage.engine", .argument = "wiredTiger"},
-    {.name = "configsvr", .type = OPTION_FLAG},
-    {.name = "sharding.clusterRole", .type = OPTION_STRING, .yaml = "sharding.clusterRole", .argument = "ROLE"},
-    {0},
-};
-
-const struct option *node_option_table(size_t *n) {
-  *n = sizeof table / sizeof *table - 1;
-  return table;
-}
 
 static bool check_role(const char *program, const struct options *o, struct error *err) {
   const char *other = !strcmp(program, "configsvr") ? "shardsvr" : "configsvr";
-  if (!options_has(o, other) && strcmp(options_string(o, "sharding.clusterRole", ""), other) != 0) return true;
+  if (!options_select_role(o, other)) return true;
   return error_set(err, ERR_BadValue, "cannot be a %s: start %s instead", other,
                    !strcmp(other, "shardsvr") ? "shardd" : other);
 }
@@ -62,12 +28,14 @@ bool node_options_check(const char *program, const struct options *o, struct err
   if (!options_has(o, "dbpath"))
     return error_set(err, ERR_BadValue, "--dbpath is missing: the directory for this member's data");
   if (strcmp(options_string(o, "storageEngine", "wiredTiger"), "wiredTiger") != 0)
-    return error_set(err, ERR_BadValue, "--storageEngine can only be wiredTiger, in whose place documents are kept");
+    return error_set(
+        err, ERR_BadValue,
+        "--storageEngine accepts only \"wiredTiger\", for compatibility; shardlet always stores data in SQLite");
   if (node_is_standalone(o)) return check_role(program, o, err);
-  if (!set) return error_set(err, ERR_BadValue, "--replSet is missing: the name of the replica set this member is of");
+  if (!set) return error_set(err, ERR_BadValue, "--replSet is missing: give the name of this member's replica set");
   if (!*set || strpbrk(set, "/,;"))
     return error_set(err, ERR_BadValue,
-                     "--replSet: '%s' cannot name a replica set, which others write as SET/HOST:PORT", set);
+                     "--replSet: '%s' cannot name a replica set: it is empty or contains '/', ',' or ';'", set);
   return check_role(program, o, err);
 }
 
@@ -103,7 +71,7 @@ const char *const *node_bind_ips(struct arena *a, const struct options *o, size_
 }
 
 static bool is_wildcard(const char *ip) {
-  return !strcmp(ip, "0.0.0.0") || !strcmp(ip, "::") || !strcmp(ip, "*");
+  return !strcmp(ip, "0.0.0.0") || !strcmp(ip, "::");
 }
 
 const char *node_host_port(struct arena *a, const char *program, const struct options *o) {

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -18,85 +19,8 @@
 #include "common/net/scripts/workers.h"
 #include "common/query/script/engine.h"
 #include "common/query/script/script.h"
-
-static const struct option shared_options[] = {
-    {.name = "config",
-     .letter = 'f',
-     .type = OPTION_STRING,
-     .argument = "FILE",
-     .help = "read options from a YAML file"},
-    {.name = "port",
-     .type = OPTION_INT,
-     .yaml = "net.port",
-     .argument = "N",
-     .help = "27017 (mongos), 27018 (shardd), 27019 (configsvr); 0: any",
-     .min = 0,
-     .max = 65535},
-    {.name = "bind_ip",
-     .type = OPTION_STRING,
-     .yaml = "net.bindIp",
-     .argument = "LIST",
-     .help = "addresses to listen on, with commas (127.0.0.1)"},
-    {.name = "bind_ip_all", .type = OPTION_FLAG, .yaml = "net.bindIpAll", .help = "listen on all addresses"},
-    {.name = "nounixsocket", .type = OPTION_FLAG}, // there is none: for MongoDB's command lines
-    {.name = "maxConns",
-     .type = OPTION_INT,
-     .yaml = "net.maxIncomingConnections",
-     .argument = "N",
-     .help = "most client connections",
-     .min = 5,
-     .max = 1000000},
-    {.name = "logpath",
-     .type = OPTION_STRING,
-     .yaml = "systemLog.path",
-     .argument = "FILE",
-     .help = "where to write the log instead of standard output"},
-    {.name = "systemLog.destination", // in MongoDB's files: "file"
-     .type = OPTION_STRING,
-     .yaml = "systemLog.destination",
-     .argument = "file"},
-    {.name = "logappend",
-     .type = OPTION_FLAG,
-     .yaml = "systemLog.logAppend",
-     .help = "go on with an existing log file"},
-    {.name = "slowms",
-     .type = OPTION_INT,
-     .yaml = "operationProfiling.slowOpThresholdMs",
-     .argument = "MS",
-     .min = -1,
-     .max = INT32_MAX,
-     .help = "commands that take as long are logged (100)"},
-    {.name = "verbose",
-     .letter = 'v',
-     .type = OPTION_FLAG,
-     .yaml = "systemLog.verbosity",
-     .help = "log debug lines too"},
-    {.name = "fork",
-     .type = OPTION_FLAG,
-     .yaml = "processManagement.fork",
-     .help = "go to the background when ready (needs --logpath)"},
-    {.name = "pidfilepath",
-     .type = OPTION_STRING,
-     .yaml = "processManagement.pidFilePath",
-     .argument = "FILE",
-     .help = "write the process id there"},
-    {.name = "timeZoneInfo",
-     .type = OPTION_STRING,
-     .yaml = "processManagement.timeZoneInfo",
-     .argument = "DIR",
-     .help = "the time zone database (/usr/share/zoneinfo)"},
-    {.name = "noscripting", .type = OPTION_FLAG, .help = "refuse JavaScript: $where, $function, mapReduce"},
-    {.name = "javascriptEnabled", .type = OPTION_STRING, .yaml = "security.javascriptEnabled", .argument = "false"},
-    {.name = "setParameter",
-     .type = OPTION_LIST,
-     .yaml = "setParameter",
-     .argument = "NAME=VALUE",
-     .help = "set a server parameter; may be repeated"},
-    {.name = "checkParameters", .type = OPTION_FLAG}, // for the launcher; see parameters_from_options()
-    {.name = "version", .type = OPTION_FLAG, .help = "print the version and end"},
-    {.name = "help", .letter = 'h', .type = OPTION_FLAG, .help = "print this and end"},
-    {0},
-};
+#include "common/service/options/option_effects.h"
+#include "common/service/options/option_table.h"
 
 struct process {
   const struct daemon *daemon;
@@ -273,7 +197,6 @@ static int run(struct process *p) {
   const char *zones = options_string(o, "timeZoneInfo", NULL);
   if (zones) (void)setenv("TZDIR", zones, 1); // where common/query/zones.c and the C library look
   (void)mallopt(M_ARENA_MAX, 2);              // the pool's threads allocate little: they need no heaps of their own
-  if (options_has(o, "verbose")) log_set_verbosity(LOG_DEBUG);
   if (options_has(o, "noscripting") || strcasecmp(options_string(o, "javascriptEnabled", "true"), "true") != 0)
     (void)setenv(SCRIPT_SWITCH, "1", 1);
   p->loop = loop_new();
@@ -303,27 +226,38 @@ static const char *any_port(struct arena *a) {
   return arena_printf(a, "%d", ntohs(at.sin_port));
 }
 
+// Handles the options that only print something. Returns false if none of them is given.
+static bool print_information(struct arena *a, const struct daemon *d, const struct option *table,
+                              const struct options *o) {
+  if (options_has(o, "help")) {
+    (void)fputs(options_help(a, options_has(o, "mongod") ? "mongod" : d->program, d->summary, table), stdout);
+    (void)puts("\nMongoDB's other options are accepted or rejected by name; see reference/options.md in the manual.");
+  } else if (options_has(o, "version")) {
+    // The first line is MongoDB's, which tools that start clusters look for.
+    (void)printf("%s version v%s\nshardlet %s (%s)\n", strcmp(d->program, "mongos") != 0 ? "db" : "mongos",
+                 shardlet_version, shardlet_own_version, d->program);
+  } else if (options_has(o, "describeOptions")) {
+    option_table_print(table);
+  } else {
+    return false;
+  }
+  return true;
+}
+
 int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (argc == 2 && !strcmp(argv[1], ENGINE_ARGUMENT)) engine_main();
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct error err = {0};
   struct process p = {.daemon = d, .ready_fd = -1};
-  const struct option *table = options_join(a, options_join(a, d->own_options, shared_options), security_options);
+  const struct option *table = options_join(a, d->own_options, option_table(a, !strcmp(d->program, "mongos")));
   p.options = options_parse(a, table, argc, argv, &err);
   if (!p.options) return refuse(d, err.message, EXIT_BAD_OPTIONS);
-  if (options_has(p.options, "help")) {
-    (void)fputs(options_help(a, d->program, d->summary, table), stdout);
-    return 0;
-  }
-  if (options_has(p.options, "version")) {
-    // The first line is MongoDB's, which tools that start clusters look for.
-    (void)printf("%s version v%s\nshardlet %s (%s)\n", strcmp(d->program, "mongos") != 0 ? "db" : "mongos",
-                 shardlet_version, shardlet_own_version, d->program);
-    return 0;
-  }
-  if (strcmp(options_string(p.options, "systemLog.destination", "file"), "file") != 0)
-    return refuse(d, "systemLog.destination must be file: the log goes to systemLog.path, or to standard output",
-                  EXIT_BAD_OPTIONS);
+  if (print_information(a, d, table, p.options)) return 0;
+  if (!options_normalize(a, p.options, &err)) return refuse(d, err.message, EXIT_BAD_OPTIONS);
+  if (options_has(p.options, "shutdown"))
+    return options_shut_down_owner(a, p.options, &err) ? 0 : refuse(d, err.message, EXIT_FAILURE);
+  // Tools that start MongoDB look for processes of this name.
+  if (options_has(p.options, "mongod")) (void)prctl(PR_SET_NAME, "mongod");
   p.security = security_from_options(a, p.options, &err);
   if (!p.security) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   security_hide_passwords(p.options);
@@ -331,8 +265,9 @@ int daemon_main(const struct daemon *d, int argc, char **argv) {
   const char *log_path = options_string(p.options, "logpath", NULL);
   bool background = options_has(p.options, "fork");
   if (background && !log_path)
-    return refuse(d, "--fork needs --logpath: there is nobody left to read the log otherwise", EXIT_BAD_OPTIONS);
+    return refuse(d, "--fork needs --logpath, because a background process has no standard output", EXIT_BAD_OPTIONS);
   if (!log_open(log_path, options_has(p.options, "logappend"), &err)) return refuse(d, err.message, EXIT_FAILURE);
+  if (!options_apply_to_log(a, table, p.options, &err)) return refuse(d, err.message, EXIT_BAD_OPTIONS);
   if (background) {
     p.ready_fd = go_to_background();
     if (p.ready_fd < 0) return refuse(d, "cannot go to the background", EXIT_FAILURE);

@@ -6,7 +6,7 @@ rm -rf dist
 make --no-print-directory -s -C ../.. install DESTDIR= PREFIX="$PWD/dist" >&2
 programs=(dist/bin/shardlet dist/lib/shardlet/bin/{mongos,configsvr,shardd})
 strip "${programs[@]}"
-rm -r dist/lib/shardlet/bin/as # a package has no links: `mongod` does without
+
 mkdir -p dist/lib/shardlet/lib
 ../libraries.sh "${programs[@]}" | while read -r library package; do
   [[ $package != libc6 ]] || continue

@@ -6,6 +6,17 @@ import { BSON } from 'mongodb';
 const OP_MSG = 2013, HEADER = 16, BODY = HEADER + 4 + 1; // flags, the kind of the only section
 const deadlineMs = Number(process.env.PATIENCE ?? 60) * 1000;
 
+const STABLE_COMMANDS = new Set(`aggregate bulkWrite collMod count create createIndexes delete drop dropDatabase dropIndexes explain find
+  findAndModify getMore insert killCursors listCollections listDatabases listIndexes update`.split(/\s+/));
+const UNSTABLE_STAGE = /^\$(currentOp|indexStats|list|planCacheStats|shardedDataDistribution)/;
+
+/** @param {object} command */
+function inStableApi(command) {
+  const fields = command instanceof Map ? command : new Map(Object.entries(command));
+  return STABLE_COMMANDS.has([...fields.keys()][0]) && !fields.has('apiVersion') && !fields.has('apiStrict') &&
+    !UNSTABLE_STAGE.test(Object.keys(fields.get('pipeline')?.[0] ?? {})[0] ?? '');
+}
+
 export class Connection {
   /** @param {string} host HOST:PORT, or a URI whose first host is taken */
   static async open(host) {
@@ -24,6 +35,8 @@ export class Connection {
     /** @type {Buffer[]} */ this.chunks = [];
     this.size = 0;
     this.requestId = 0;
+    /** Declare the strict Stable API in every command that belongs to it. */
+    this.apiStrict = false;
     /** @type {{ resolve: (reply: Buffer) => void, reject: (error: Error) => void, timer: NodeJS.Timeout } | null} */
     this.waiting = null;
   }
@@ -31,7 +44,8 @@ export class Connection {
   /** The reply's document. One command at a time. @param {string} db @param {object} command @returns {Promise<Buffer>} */
   async send(db, command) {
     if (this.error) throw this.error;
-    const body = BSON.serialize(command instanceof Map ? new Map([...command, ['$db', db]]) : { ...command, $db: db });
+    const envelope = { ...(this.apiStrict && inStableApi(command) ? { apiVersion: '1', apiStrict: true } : {}), $db: db };
+    const body = BSON.serialize(command instanceof Map ? new Map([...command, ...Object.entries(envelope)]) : { ...command, ...envelope });
     const head = Buffer.alloc(BODY);
     head.writeInt32LE(BODY + body.length, 0);
     head.writeInt32LE(++this.requestId, 4);

@@ -13,22 +13,31 @@
 enum { SHORTEST_KEY = 6, LONGEST_KEY = 1024 };
 
 const struct option security_options[] = {
-    {"auth", 0, OPTION_FLAG, NULL, NULL, "let in known users only"},
-    {"security.authorization", 0, OPTION_STRING, "security.authorization", "enabled"},
-    {"keyFile", 0, OPTION_STRING, "security.keyFile", "FILE", "the secret that daemons share; implies --auth"},
-    {"clusterAuthMode", 0, OPTION_STRING, "security.clusterAuthMode", "keyFile"},
-    {"tlsMode", 0, OPTION_STRING, "net.tls.mode", "MODE", "disabled, allowTLS, preferTLS or requireTLS"},
-    {"tlsCertificateKeyFile", 0, OPTION_STRING, "net.tls.certificateKeyFile", "FILE", "certificate and key, as PEM"},
-    {"tlsCertificateKeyFilePassword", 0, OPTION_STRING, "net.tls.certificateKeyFilePassword", "TEXT", "of that key"},
-    {"tlsClusterFile", 0, OPTION_STRING, "net.tls.clusterFile", "FILE", "another one, to call other daemons with"},
-    {"tlsClusterPassword", 0, OPTION_STRING, "net.tls.clusterPassword", "TEXT", "of that key"},
-    {"tlsCAFile", 0, OPTION_STRING, "net.tls.CAFile", "FILE", "who vouches for clients and daemons"},
-    {"tlsCRLFile", 0, OPTION_STRING, "net.tls.CRLFile", "FILE", "revoked certificates"},
-    {"tlsDisabledProtocols", 0, OPTION_STRING, "net.tls.disabledProtocols", "LIST", "TLS1_2 or TLS1_3"},
+    {"auth", 0, OPTION_FLAG, NULL, NULL, "Require clients to authenticate."},
+    {"security.authorization", 0, OPTION_STRING, "security.authorization", "enabled", "If enabled, the same as --auth.",
+     .unlisted = true},
+    {"keyFile", 0, OPTION_STRING, "security.keyFile", "FILE",
+     "Secret with which the daemons authenticate. Implies --auth."},
+    {"clusterAuthMode", 0, OPTION_STRING, "security.clusterAuthMode", "keyFile", "Accepts only keyFile.",
+     .unlisted = true},
+    {"tlsMode", 0, OPTION_STRING, "net.tls.mode", "MODE", "One of disabled, allowTLS, preferTLS and requireTLS."},
+    {"tlsCertificateKeyFile", 0, OPTION_STRING, "net.tls.certificateKeyFile", "FILE",
+     "PEM file with the certificate and its private key."},
+    {"tlsCertificateKeyFilePassword", 0, OPTION_STRING, "net.tls.certificateKeyFilePassword", "TEXT",
+     "Password of that private key."},
+    {"tlsClusterFile", 0, OPTION_STRING, "net.tls.clusterFile", "FILE",
+     "Certificate and key for connections to other daemons."},
+    {"tlsClusterPassword", 0, OPTION_STRING, "net.tls.clusterPassword", "TEXT", "Password of that private key."},
+    {"tlsCAFile", 0, OPTION_STRING, "net.tls.CAFile", "FILE", "Certificate authorities that are trusted."},
+    {"tlsCRLFile", 0, OPTION_STRING, "net.tls.CRLFile", "FILE", "Certificate revocation list."},
+    {"tlsDisabledProtocols", 0, OPTION_STRING, "net.tls.disabledProtocols", "LIST",
+     "Protocols to disable: TLS1_2 or TLS1_3."},
     {"tlsAllowConnectionsWithoutCertificates", 0, OPTION_FLAG, "net.tls.allowConnectionsWithoutCertificates", NULL,
-     "of clients"},
-    {"tlsAllowInvalidCertificates", 0, OPTION_FLAG, "net.tls.allowInvalidCertificates", NULL, "but not to log in"},
-    {"tlsAllowInvalidHostnames", 0, OPTION_FLAG, "net.tls.allowInvalidHostnames", NULL, "of other daemons"},
+     "Accept clients that present no certificate."},
+    {"tlsAllowInvalidCertificates", 0, OPTION_FLAG, "net.tls.allowInvalidCertificates", NULL,
+     "Accept invalid certificates, except for X.509 authentication."},
+    {"tlsAllowInvalidHostnames", 0, OPTION_FLAG, "net.tls.allowInvalidHostnames", NULL,
+     "Do not verify the host names of other daemons."},
     {0},
 };
 
@@ -49,14 +58,19 @@ static bool add_key(struct security *s, struct buf *text, struct error *err) {
   return true;
 }
 
-// One key, or a YAML list of them. White space does not count.
+// Reads one key, or a YAML list of keys. White space, comments and a byte order mark are skipped.
 static bool read_keys(FILE *f, struct security *s, struct error *err) {
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
   struct stat about;
   if (fstat(fileno(f), &about) != 0 || about.st_mode & (S_IRWXG | S_IRWXO))
     return error_set(err, ERR_BadValue, "its permissions are too open: chmod 600 it");
   bool line_begins = true;
-  for (int c; (c = fgetc(f)) != EOF; line_begins = c == '\n' || (line_begins && isspace(c))) {
+  char mark[3];
+  if (fread(mark, 1, sizeof mark, f) != sizeof mark || memcmp(mark, "\xef\xbb\xbf", sizeof mark) != 0) rewind(f);
+  for (int c; (c = fgetc(f)) != EOF; line_begins = c == '\n' || (line_begins && (isspace(c) || c == '-'))) {
+    if (c == '#')
+      while (c != EOF && c != '\n') c = fgetc(f);
+    if (c == EOF) break;
     if (isalnum(c) || c == '+' || c == '/' || c == '=') {
       buf_add_byte(&text, (uint8_t)c);
     } else if (c == '-' && line_begins) {

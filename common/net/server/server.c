@@ -88,10 +88,24 @@ static int bound_port(const uv_tcp_t *tcp) {
                                      : ntohs(((struct sockaddr_in *)&bound)->sin_port);
 }
 
+// Two names in the list of addresses, such as localhost and 127.0.0.1, can resolve to the same address.
+static bool listens_already(const struct server *s, const struct sockaddr *address) {
+  size_t size = address->sa_family == AF_INET6 ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in);
+  for (size_t i = 0; i < s->n_listeners; i++) {
+    struct sockaddr_storage bound;
+    int len = sizeof bound;
+    if (uv_tcp_getsockname(&s->listeners[i].tcp, (struct sockaddr *)&bound, &len) == 0 &&
+        !memcmp(&bound, address, size))
+      return true;
+  }
+  return false;
+}
+
 // An IPv4 socket may listen beside an IPv6 one on the same port, so the latter must not take both.
 static int listen_on(struct server *s, struct sockaddr *address) {
   struct listener *l = &s->listeners[s->n_listeners];
   set_port(address, s->port);
+  if (listens_already(s, address)) return 0;
   int rc = uv_tcp_init(loop_uv(s->loop), &l->tcp);
   if (rc) return rc;
   l->tcp.data = l;

@@ -1,7 +1,9 @@
 #include "common/service/parameters/log_parameters.h"
 
+#include <ctype.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/log_levels.h"
 #include "common/bson/doc.h"
 
@@ -72,4 +74,23 @@ bool log_parameter_set(const char *name, const bson_value_t *v, struct error *er
   if (!bson_iter_init(&it, &doc) || !read_levels(&it, 0, levels, err)) return false;
   for (int i = 0; i < LOG_COMPONENTS; i++) log_set_level(i, levels[i]);
   return true;
+}
+
+bool log_components_set_text(const char *text, struct error *err) {
+  __attribute__((cleanup(buf_cleanup))) struct buf json = {0};
+  // The only strings in such a document are field names, which consist of letters.
+  bool in_name = false;
+  for (const char *c = text; *c; c++) {
+    bool letter = isalpha((unsigned char)*c);
+    if (letter != in_name) buf_add_byte(&json, '"');
+    in_name = letter;
+    if (*c != '"' && *c != '\'') buf_add_byte(&json, (uint8_t)*c);
+  }
+  bson_t *doc = json.len ? bson_new_from_json(json.data, (ssize_t)json.len, NULL) : NULL;
+  if (!doc)
+    return error_set(err, ERR_BadValue, "%s must be a document such as {command: 1}, not '%s'", COMPONENTS, text);
+  bson_value_t v = value_doc(doc);
+  bool ok = log_parameter_set(COMPONENTS, &v, err);
+  bson_destroy(doc);
+  return ok;
 }

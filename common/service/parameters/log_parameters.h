@@ -11,4 +11,7 @@ void log_parameter_append(bson_t *to, const char *field, const char *name); // i
 // err TypeMismatch, BadValue: a component that there is not here.
 bool log_parameter_set(const char *name, const bson_value_t *v, struct error *err);
 
+// Sets logComponentVerbosity from a document in JSON, whose field names need no quotes.
+bool log_components_set_text(const char *text, struct error *err);
+
 #endif

@@ -11,11 +11,13 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/service/requests/known_fields.h"
+#include "common/service/parameters/ignored_parameters.h"
 #include "common/service/parameters/log_parameters.h"
 
 struct parameter {
-  int64_t *number; // one of the two
+  int64_t *number; // one of these three is set
   bool *flag;
+  struct name_set *list;
   int64_t min, max;
   bool settable;
 };
@@ -36,6 +38,16 @@ void parameters_add_bool(struct parameters *p, const char *name, bool *value, bo
   add(p, name, &(struct parameter){.flag = value, .settable = settable});
 }
 
+void parameters_add_names(struct parameters *p, const char *name, struct name_set *value) {
+  add(p, name, &(struct parameter){.list = value});
+}
+
+bool name_set_has(const struct name_set *set, const char *name) {
+  for (unsigned i = 0; set->names[i]; i++)
+    if (!strcmp(set->names[i], name)) return set->selected & 1U << i;
+  return false;
+}
+
 void parameters_add_cursor_timeout(struct parameters *p, int64_t *value) {
   *value = 10 * 60 * 1000;
   parameters_add_int(p, "cursorTimeoutMillis", value, 1, INT64_MAX, true);
@@ -51,7 +63,18 @@ static struct parameter *find(const struct parameters *p, const char *name) {
 }
 
 static void append_value(bson_t *to, const char *name, const struct parameter *p) {
-  if (p->flag) {
+  if (p->list) {
+    bson_t array;
+    BSON_APPEND_ARRAY_BEGIN(to, name, &array);
+    for (unsigned i = 0, n = 0; p->list->names[i]; i++) {
+      char buffer[16];
+      const char *key;
+      if (!(p->list->selected & 1U << i)) continue;
+      bson_uint32_to_string(n++, &key, buffer, sizeof buffer);
+      BSON_APPEND_UTF8(&array, key, p->list->names[i]);
+    }
+    bson_append_array_end(to, &array);
+  } else if (p->flag) {
     BSON_APPEND_BOOL(to, name, *p->flag);
   } else {
     doc_append_num(to, name, *p->number);
@@ -78,12 +101,37 @@ static bool set_value(const char *name, struct parameter *p, const bson_value_t 
   return true;
 }
 
+static bool set_names(struct arena *a, const char *parameter, struct name_set *set, const char *text,
+                      struct error *err) {
+  char *rest = arena_strdup(a, text);
+  set->selected = 0;
+  for (const char *name; (name = strsep(&rest, ", "));) {
+    unsigned i = 0;
+    while (set->names[i] && strcmp(set->names[i], name) != 0) i++;
+    if (set->names[i])
+      set->selected |= 1U << i;
+    else if (*name)
+      return error_set(err, ERR_BadValue, "--setParameter %s: %s is not supported", parameter, name);
+  }
+  return true;
+}
+
+static void log_ignored(const char *name) {
+  log_info("CONTROL", "Ignoring a parameter that has no effect in this daemon", "name:s", name);
+}
+
 static bool set_text(struct parameters *all, const char *assignment, struct error *err) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   const char *equals = strchr(assignment, '=');
   if (!equals) return error_set(err, ERR_BadValue, "--setParameter %s: expected name=value", assignment);
   const char *name = arena_strndup(a, assignment, (size_t)(equals - assignment));
   struct parameter *p = find(all, name);
+  if (!p && (parameter_is_ignored(name) || parameter_belongs_to_one_role(name))) {
+    log_ignored(name);
+    return true;
+  }
+  if (p && p->list) return set_names(a, name, p->list, equals + 1, err);
+  if (!strcmp(name, "logComponentVerbosity")) return log_components_set_text(equals + 1, err);
   if (!p && !log_parameter_is(name))
     return error_set(err, ERR_BadValue, "--setParameter %s: there is no such parameter", name);
   char *end;
@@ -103,8 +151,9 @@ static bool print_accepted(struct parameters *p, const char *const *assignments,
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   for (; *assignments; assignments++) {
     const char *name = arena_strndup(a, *assignments, strcspn(*assignments, "="));
-    if (!find(p, name) && !log_parameter_is(name)) continue;
-    if (!set_text(p, *assignments, err)) return false;
+    bool known = find(p, name) || log_parameter_is(name);
+    if (!known && !parameter_is_ignored(name)) continue;
+    if (known && !set_text(p, *assignments, err)) return false;
     (void)puts(*assignments);
   }
   (void)fflush(stdout);
@@ -179,6 +228,11 @@ bool parameters_set(struct parameters *p, const struct request *r, bson_t *reply
       if (!found++) log_parameter_append(reply, "was", name);
       if (!log_parameter_set(name, bson_iter_value(&it), err)) return false;
       log_info("CONTROL", "Parameter set", "name:s", name);
+      continue;
+    }
+    if (!one && parameter_is_ignored(name)) {
+      log_ignored(name);
+      found++;
       continue;
     }
     if (!one)

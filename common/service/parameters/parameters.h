@@ -14,6 +14,15 @@ struct parameters { // all zero: none yet
 void parameters_add_int(struct parameters *p, const char *name, int64_t *value, int64_t min, int64_t max,
                         bool settable);
 void parameters_add_bool(struct parameters *p, const char *name, bool *value, bool settable);
+
+// A selection from a fixed list of names. It is given as a comma-separated list, and only at start.
+struct name_set {
+  const char *const *names; // ends with NULL
+  unsigned selected;        // bit i stands for names[i]
+};
+void parameters_add_names(struct parameters *p, const char *name, struct name_set *value);
+bool name_set_has(const struct name_set *set, const char *name);
+
 // cursorTimeoutMillis, which every daemon has: ten minutes, as MongoDB's.
 void parameters_add_cursor_timeout(struct parameters *p, int64_t *value);
 void parameters_free(struct parameters *p);

@@ -1,6 +1,7 @@
 #include "common/service/profiling/profile.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 
@@ -18,6 +19,8 @@ void profile_init(struct profile *p, bool routes) {
 
 void profile_configure(struct profile *p, const struct options *o, const int64_t *query_stats_rate) {
   p->slow_ms = options_int(o, "slowms", p->slow_ms);
+  p->sample_rate = strtod(options_string(o, "slowOpSampleRate", "1"), NULL);
+  p->default_level = (int)options_int(o, "profile", PROFILE_OFF);
   p->queries = query_stats_new(query_stats_rate, !p->routes);
 }
 
@@ -88,9 +91,18 @@ static bool is_slow(const struct profile *p, int64_t micros) {
          (p->sample_rate >= 1 || (double)(random_u64() >> 11) * 0x1p-53 < p->sample_rate);
 }
 
+// Returns the profiler of a database, or NULL if it has none. The default level applies from a database's first use.
+static struct profiled *profiled_database(const struct profile *p, const struct request *r) {
+  struct profiled *db = profiler_find(p->profiler, r->db);
+  if (db || p->default_level == PROFILE_OFF || !r->conn) return db;
+  db = profiler_get(p->profiler, r->db);
+  profiled_set_level(db, p->default_level);
+  return db;
+}
+
 void profile_log(const struct profile *p, const struct request *r, int64_t micros, const bson_t *reply,
                  const struct error *err) {
-  struct profiled *db = profiler_find(p->profiler, r->db);
+  struct profiled *db = profiled_database(p, r);
   int level = db && r->conn ? db->level : PROFILE_OFF;
   bool filtered = db && db->filter, slow = is_slow(p, micros);
   bool verbose = log_level_in_force(LOG_COMPONENT_COMMAND) > 0 && !(r->command->flags & CMD_INTERNAL);
@@ -146,7 +158,7 @@ bool profile_set(struct profile *p, const struct request *r, bson_t *reply, stru
     return error_set(err, ERR_BadValue, "'sampleRate' must be between 0.0 and 1.0 inclusive");
   if (!(slow_ms >= INT32_MIN && slow_ms <= INT32_MAX))
     return error_set(err, ERR_BadValue, "'slowms' must be a 32-bit number");
-  const struct profiled *was = profiler_find(p->profiler, r->db);
+  const struct profiled *was = profiled_database(p, r);
   BSON_APPEND_INT32(reply, "was", was ? was->level : PROFILE_OFF);
   BSON_APPEND_INT32(reply, "slowms", (int32_t)p->slow_ms);
   BSON_APPEND_DOUBLE(reply, "sampleRate", p->sample_rate);

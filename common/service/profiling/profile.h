@@ -13,6 +13,7 @@ enum command_family { FAMILY_READ, FAMILY_WRITE, FAMILY_COMMAND, FAMILY_TRANSACT
 struct profile {
   int64_t slow_ms;    // commands that take as long are logged; below 0: all are
   double sample_rate; // the part of them that is
+  int default_level;  // of a database for which no level was set
   struct {
     int64_t ops, micros, running;
   } families[COMMAND_FAMILIES];

@@ -145,7 +145,7 @@ static void bad_words(void **state) {
   write_file("bad.yaml", "net: [port: {");
   write_file("unknown.yaml", "net:\n  colour: blue\n");
   write_file("flag.yaml", "port: 27017\n");
-  write_file("ini.yaml", "port = 27017\n");
+  write_file("ini.yaml", "prot = 27017\n");
   write_file("syslog.yaml", "systemLog:\n  destination: syslog\n");
   write_file("port.yaml", "net:\n  port: blue\n");
   for (size_t i = 0; i < sizeof words / sizeof *words; i++) {

@@ -1,0 +1,31 @@
+// The parts of the option parser that the command line and configuration files share.
+#ifndef SHARDLET_BASE_OPTIONS_INTERNAL_H
+#define SHARDLET_BASE_OPTIONS_INTERNAL_H
+
+#include "common/base/options.h"
+
+struct value {
+  const char *name;
+  const char *text; // "true" for a flag
+  struct value *next;
+};
+
+struct options {
+  struct arena *arena;
+  const struct option *table;
+  struct value *first, **last; // in the order given
+};
+
+// Returns the option whose name or letter is the first n bytes of `word`, or NULL.
+const struct option *option_lookup(const struct option *table, const char *word, size_t n);
+// Returns the option that `opt` is another spelling of, or `opt` itself.
+const struct option *option_resolve(const struct option *table, const struct option *opt);
+// Validates and stores a value. The text is borrowed. `where` names the option or setting in an error message.
+bool option_store(struct options *o, const struct option *opt, const char *text, const char *where, struct error *err);
+// Returns how much of a word an error message may quote: no value, and nothing after the name of a password.
+int option_quotable_length(const char *word);
+
+// Adds the settings of a configuration file that the command line has not given.
+bool options_read_file(struct options *o, const char *file, struct error *err);
+
+#endif

@@ -1,0 +1,70 @@
+#include "common/service/parameters/ignored_parameters.h"
+
+#include <fnmatch.h>
+#include <stddef.h>
+
+static bool matches(const char *const *patterns, const char *name) {
+  while (*patterns && fnmatch(*patterns, name, 0) != 0) patterns++;
+  return *patterns != NULL;
+}
+
+bool parameter_is_ignored(const char *name) {
+  static const char *const patterns[] = {"diagnosticDataCollection*",
+                                         "wiredTiger*",
+                                         "tcmalloc*",
+                                         "ShardingTaskExecutorPool*",
+                                         "flowControl*",
+                                         "storageEngineConcurren*",
+                                         "enableFlowControl",
+                                         "taskExecutorPoolSize",
+                                         "connPoolMax*",
+                                         "writePeriodicNoops",
+                                         "periodicNoopIntervalSecs",
+                                         "enableElectionHandoff",
+                                         "maxTransactionLockRequestTimeoutMillis",
+                                         "maxIndexBuildMemoryUsageMegabytes",
+                                         "maxNumActiveUserIndexBuilds",
+                                         "indexBuildMinAvailableDiskSpaceMB",
+                                         "internalQueryFrameworkControl",
+                                         "internalQueryCache*",
+                                         "planCacheSize",
+                                         "replWriterThreadCount",
+                                         "replWriterMinThreadCount",
+                                         "replBatchLimit*",
+                                         "oplogFetcher*",
+                                         "initialSync*",
+                                         "numInitialSyncAttempts",
+                                         "mirrorReads",
+                                         "journalCommitInterval",
+                                         "syncdelay",
+                                         "quiet",
+                                         "traceExceptions",
+                                         "maxLogSizeKB",
+                                         "tcpFastOpen*",
+                                         "watchdogPeriodSeconds",
+                                         "shutdownTimeoutMillisForSignaledShutdown",
+                                         "mongosShutdownTimeoutMillisForSignaledShutdown",
+                                         "loadRoutingTableOnStartup",
+                                         "warmMinConnectionsInShardingTaskExecutorPoolOnStartup*",
+                                         "migrateCloneInsertionBatch*",
+                                         "chunkMigrationConcurrency",
+                                         "disableLogicalSessionCacheRefresh",
+                                         "honorSystemUmask",
+                                         "enableIndexBuildCommitQuorum",
+                                         "backtraceLogFile",
+                                         NULL};
+  return matches(patterns, name);
+}
+
+bool parameter_belongs_to_one_role(const char *name) {
+  static const char *const patterns[] = {"orphanCleanupDelaySecs",
+                                         "receiveChunkWaitForRangeDeleterTimeoutMS",
+                                         "rangeDeleterBatch*",
+                                         "maxCatchUpPercentageBeforeBlockingWrites",
+                                         "minSnapshotHistoryWindowInSeconds",
+                                         "reshardingMinimumOperationDurationMillis",
+                                         "balancerMigrationsThrottlingMs",
+                                         "autoMergerIntervalSecs",
+                                         NULL};
+  return matches(patterns, name);
+}
