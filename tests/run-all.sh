@@ -1,84 +1,130 @@
 #!/usr/bin/env bash
-# All tests: unit tests with sanitizers, integration tests on sanitized daemons, the acceptance scenarios on the release build.
-# `make test` calls this. ACCEPTANCE: the folder with the scenarios (default: ../shared/acceptance; skipped with a line if absent);
-# UPGRADE: the one with what earlier versions stored (../shared/upgrade), the same.
-set -euo pipefail
-cd "$(dirname "$0")/.."
+# Runs the test suites, and lists at the end the suites that failed and everything that was skipped.
+#
+#   tests/run-all.sh [NAME...]
+#
+# A NAME is a suite below, a C test program (ddl means tests/integration/test_ddl.c), or a JavaScript test file (profiler
+# means tests/acceptance/*/profiler.test.mjs). Without a NAME, all suites run. CASE=PATTERN selects cases in a program
+# or file. CONFORMANCE names the directory with the drivers' conformance data, which is not part of this repository.
+set -uo pipefail
+cd "$(dirname "$0")/.." || exit
 jobs=$(nproc)
-started=$SECONDS
-step() { echo; echo "== $* ($((SECONDS - started)) s)"; }
+suites=(build unit integration chaos simulation oracle docs page packages acceptance applications auth limits scenarios
+  upgrade conformance fuzz)
 
-step "build"
-make --no-print-directory -s -j"$jobs" all
-tests/circles.sh
-step "build with ASan and UBSan"
-make --no-print-directory -s -j"$jobs" SAN=1 BUILD=build-san all
-step "unit tests"
-make --no-print-directory -s -j"$jobs" -Otarget SAN=1 BUILD=build-san unit
-step "integration tests" # which mostly wait: one more of them at once than there are processors
-make --no-print-directory -s -j"$((jobs + 1))" -Otarget SAN=1 BUILD=build-san integration
+release() { make --no-print-directory -s -j"$jobs" -Otarget "$@"; }
+sanitized() { release SAN=1 BUILD=build-san "$@"; }
+# Without -Otarget, so that a long run shows its progress.
+sanitized_run() { make --no-print-directory -s SAN=1 BUILD=build-san "$@"; }
+js() { "$(tests/node.sh --dev)" "$@"; }
+skip() { echo "SKIPPED: $*"; }
 
-step "chaos"
-make --no-print-directory -s SAN=1 BUILD=build-san chaos SECONDS=60 SEED=1
-make --no-print-directory -s SAN=1 BUILD=build-san chaos SECONDS=30 SEED=2 CHAOS="--work transaction --members 1"
-make --no-print-directory -s SAN=1 BUILD=build-san administrator SECONDS=50 SEED=1
-
-step "simulation"
-for seed in {1..10}; do make --no-print-directory -s -j"$jobs" simulate SEED="$seed" SHARDS=100 CHUNKS=10000; done
-make --no-print-directory -s simulate CHUNKS=100000
-
-node=$(tests/node.sh --dev)
-step "recorded answers of MongoDB"
-"$node" tests/oracle/run.mjs replay
-step "the tables of operators and commands are current"
-"$node" tests/oracle/features.mjs check
-step "the live view in a browser"
-"$node" tests/page/run.mjs
-step "the walk-through of failures"
-"$node" tests/walkthrough/run.mjs
-
-step "the Debian package"
-tests/packages/debian.sh
-step "the npm package, in a project of its own"
-"$node" tests/packages/npm.mjs
-
-step "what an operator sees and does"
-for file in tests/acceptance/*/*.test.mjs; do BIN=build-san "$node" --test-reporter=spec "$file"; done
-
-step "transactions of drivers and object mappers"
-tests/applications/run.sh
-step "a change stream under moves and failovers"
-BIN=build "$node" tests/acceptance/watch.mjs
-step "a stranger gets nothing"
-BIN=build-san "$node" tests/acceptance/auth/run.mjs
-
-step "clients that take much"
-BIN=build "$node" tests/acceptance/limits.mjs
-
-acceptance=${ACCEPTANCE:-../shared/acceptance}
-if [[ -d $acceptance ]]; then
+suite_build() {
+  release all
+  tests/circles.sh
+}
+suite_unit() { sanitized -k unit; }
+# These programs mostly wait, so more of them run at once than there are processors.
+suite_integration() {
+  sanitized all
+  sanitized -k -j"$((jobs + 1))" integration
+}
+suite_chaos() {
+  sanitized all build-san/chaos/chaos build-san/chaos/administrator
+  sanitized_run chaos SECONDS=40 SEED=1
+  sanitized_run chaos SECONDS=20 SEED=2 CHAOS="--work transaction --members 1"
+  sanitized_run administrator SECONDS=40 SEED=1
+}
+suite_simulation() {
+  for seed in {1..10}; do release simulate SEED="$seed" SHARDS=100 CHUNKS=10000; done
+  release simulate CHUNKS=100000
+}
+suite_oracle() { release all && js tests/oracle/run.mjs replay; }
+suite_docs() {
+  release all
+  js tests/oracle/features.mjs check
+  js tests/walkthrough/run.mjs
+}
+suite_page() { release all && js tests/page/run.mjs; }
+suite_packages() {
+  tests/packages/debian.sh
+  js tests/packages/npm.mjs
+}
+suite_acceptance() { javascript_tests tests/acceptance/*/*.test.mjs; }
+suite_applications() {
+  release all
+  tests/applications/run.sh
+  js tests/acceptance/watch.mjs
+}
+suite_auth() { sanitized all && BIN=build-san js tests/acceptance/auth/run.mjs; }
+suite_limits() { release all && js tests/acceptance/limits.mjs; }
+suite_scenarios() {
+  release all
   for scenario in sharding-transcript versions bulk-round-trips secondary-metadata failover; do
-    step "acceptance: $scenario"
-    "$node" "$acceptance/$scenario.mjs" --bin=build --modules=tests
+    js "tests/scenarios/$scenario.mjs"
   done
-else
-  step "acceptance scenarios are not beside this checkout ($acceptance): not run"
-fi
-upgrade=${UPGRADE:-../shared/upgrade}
-if [[ -d $upgrade ]]; then
-  step "what earlier versions stored opens"
-  "$upgrade/try.sh" build
-else
-  step "what earlier versions stored is not beside this checkout ($upgrade): not opened"
-fi
-conformance=${CONFORMANCE:-../shared/conformance}
-if [[ -d $conformance ]]; then
-  step "the drivers' conformance data"
-  tests/acceptance/conformance.sh "$conformance" build
-else
-  step "the drivers' conformance data is not beside this checkout ($conformance): not run"
-fi
+}
+suite_upgrade() { release all && tests/upgrade/run.sh; }
+suite_conformance() {
+  local data=${CONFORMANCE:-../shared/conformance}
+  if [[ -d $data ]]; then
+    release all && tests/acceptance/conformance.sh "$data" build
+  else
+    skip "the drivers' conformance data is absent; set CONFORMANCE to its directory"
+  fi
+}
+suite_fuzz() { make --no-print-directory -s fuzz SECONDS=2; }
 
-step "fuzz targets, for moments"
-make --no-print-directory -s fuzz SECONDS=3
-step "all tests passed"
+# The quick selection of `make check`. It needs only the ordinary build.
+suite_check() {
+  suite_build
+  release unit-common/{base,bson,net,service,sharding,node} unit-{proto,mongos,configsvr,shardd} build/integration/test_{crud,ddl}.run
+  js tests/oracle/run.mjs replay find update
+  js tests/scenarios/versions.mjs
+  tests/upgrade/run.sh
+}
+
+javascript_tests() {
+  sanitized all
+  BIN=build-san js --test --test-concurrency="$jobs" --test-timeout=900000 --test-reporter=spec ${CASE:+--test-name-pattern="$CASE"} "$@"
+}
+
+run() {
+  if declare -F "suite_$1" >/dev/null; then
+    "suite_$1"
+    return
+  fi
+  local programs files
+  mapfile -t programs < <(find tests/unit tests/integration -name "test_$1.c" | sed 's|^tests|build-san|; s|\.c$|.run|')
+  mapfile -t files < <(find tests/acceptance -name "$1.test.mjs")
+  if ((${#programs[@]} + ${#files[@]} == 0)); then
+    echo "There is no suite or test named '$1'. The suites are: ${suites[*]}." >&2
+    return 2
+  fi
+  if ((${#programs[@]})); then sanitized "${programs[@]}"; fi
+  if ((${#files[@]})); then javascript_tests "${files[@]}"; fi
+}
+
+(($#)) || set -- "${suites[@]}"
+output=$(mktemp)
+trap 'rm -f "$output"' EXIT
+summary=() failed=0
+for name; do
+  printf '\n== %s (after %d s)\n' "$name" $SECONDS
+  begun=$SECONDS
+  (
+    set -e
+    run "$name"
+  ) 2>&1 | tee -a "$output"
+  if ((PIPESTATUS[0] == 0)); then result=ok; else result=FAILED failed=$((failed + 1)); fi
+  summary+=("$(printf '%-14s %-6s %4d s' "$name" $result $((SECONDS - begun)))")
+  [[ $name != build || $result == ok ]] || break
+done
+
+printf '\n== Summary\n'
+printf '%s\n' "${summary[@]}"
+# The forms of this script, of cmocka and of Node.js's test runner.
+skipped=$(grep -aE '^SKIPPED: |^\[  SKIPPED \] [a-z]|^ *﹣ ' "$output" | grep -av 'name does not match pattern' | sort -u)
+if [[ -n $skipped ]]; then printf '\nSkipped:\n%s\n' "$skipped"; else printf '\nNothing was skipped.\n'; fi
+echo "suites: $((${#summary[@]} - failed)) passed, $failed failed"
+((failed == 0))

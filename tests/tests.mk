@@ -129,3 +129,8 @@ BENCH_OBJECTS := $(patsubst %,$(BUILD)/obj/tests/bench/%.o,work client limits_ne
 $(BUILD)/bench/bench $(BUILD)/bench/versus: $(BUILD)/bench/%: $(BUILD)/obj/tests/bench/%.o $(BENCH_OBJECTS) $(LINK)
 	@mkdir -p $(@D)
 	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL)
+
+# --- a quick selection, for use while editing ---
+.PHONY: check
+check: deps
+	@tests/run-all.sh check
