@@ -41,8 +41,12 @@ static bool copy_indexes(const struct replacement *x, struct error *err) {
   const bson_t *reply;
   for (bson_iter_init(&it, x->original.indexes); bson_iter_next(&it);) {
     iter_doc(&index, &it);
-    if (strcmp(doc_str(&index, "name", ""), "_id_") != 0 && !doc_has(&index, "clustered"))
-      bson_array_add(&indexes, &index);
+    if (!strcmp(doc_str(&index, "name", ""), "_id_") || doc_has(&index, "clustered")) continue;
+    // listIndexes omits the simple collation, and createIndexes would substitute the collection's default for it.
+    bson_t *copy = arena_bson(o->r->op->arena);
+    bson_concat(copy, &index);
+    if (!doc_has(copy, "collation")) BCON_APPEND(copy, "collation", "{", "locale", "simple", "}");
+    bson_array_add(&indexes, copy);
   }
   BSON_APPEND_UTF8(body, "createIndexes", x->name);
   BSON_APPEND_ARRAY(body, "indexes", indexes.bson);

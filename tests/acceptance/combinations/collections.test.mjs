@@ -360,3 +360,13 @@ test('validate checks indexes of every kind', async () => {
   assert.ok(valid, JSON.stringify(raw));
   assert.equal(raw.sh1.keysPerIndex.a_1, 2);
 });
+
+test('$out keeps the simple collation of indexes in a collection that has a default collation', async () => {
+  const db = await database(), target = await db.createCollection('target', { collation: ignoringCase });
+  await target.createIndexes([{ key: { name: 1 }, unique: true, collation: simple }, { key: { about: 'text' }, collation: simple }, { key: { city: 1 } }]);
+  const before = await target.indexes();
+  await db.collection('source').insertMany([{ name: 'anna' }, { name: 'Anna' }]);
+  await db.collection('source').aggregate([{ $out: 'target' }]).toArray();
+  assert.deepEqual(await target.indexes(), before);
+  assert.equal(await target.countDocuments(), 2);
+});
