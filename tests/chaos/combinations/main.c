@@ -88,6 +88,7 @@ static bool create_collections(struct actor *a) {
     c->description = description_draw(&rng);
     report_event(&a->run->report, "%s: %s", c->ns, description_text(a->arena, &c->description));
     if (!collection_create(a, c)) return false;
+    if (!remember_catalog(a, c)) violation(a, c, VIOLATION_CATALOG, "the new collection cannot be listed");
   }
   return true;
 }

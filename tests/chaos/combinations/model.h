@@ -21,6 +21,7 @@ enum {
   ACCOUNTS = 3, // a client's first numbers; only transactions change them, and their balances sum to 0
   SLOTS = 24,   // documents that a client uses at a time, apart from its accounts
   KEY_VALUES = 1000,
+  DEFINITION_BYTES = 600,
 };
 
 enum violation {
@@ -50,6 +51,7 @@ struct document {
 struct collection {
   char db[8], name[8], ns[16];
   struct description description;
+  char definitions[MAX_PROPERTIES][DEFINITION_BYTES]; // each property's index or option, as first listed
   struct document documents[NUMBERS];
   int slots[CLIENTS][SLOTS]; // the numbers in use
   int used[CLIENTS + 1];     // how many of its numbers each owner has taken

@@ -62,22 +62,41 @@ enum result run_index_read(struct actor *a, struct collection *c) {
 
 // --- the catalog ---
 
-// Checks that the collection `name` has the indexes and options of `c`. Returns false if it cannot be read.
-static bool check_catalog(struct actor *a, const struct collection *c, const char *name) {
+// Returns the property's index specification or option as JSON, or "" if the collection does not have it.
+static const char *definition_of(struct actor *a, const struct property *p, const struct documents *indexes,
+                                 const bson_t *collection) {
+  for (size_t i = 0; p->index && i < indexes->n; i++)
+    if (!strcmp(doc_str(indexes->list[i], "name", ""), p->name)) return doc_text(a->arena, indexes->list[i]);
+  if (!p->option) return "";
+  const char *option = json_at(a, collection, TEXT(a, "options.%.*s", (int)strcspn(p->option + 1, "'"), p->option + 1));
+  return option ? option : "";
+}
+
+// Fills in one definition per row of the property table. Returns false if the catalog cannot be read.
+static bool read_definitions(struct actor *a, const char *db, const char *name, const char **definitions) {
   struct documents indexes, collections;
-  if (actor_read(a, c->db, TEXT(a, "'listIndexes':'%s'", name), &indexes) ||
-      actor_read(a, c->db, TEXT(a, "'listCollections':1,'filter':{'name':'%s'}", name), &collections))
+  if (actor_read(a, db, TEXT(a, "'listIndexes':'%s'", name), &indexes) ||
+      actor_read(a, db, TEXT(a, "'listCollections':1,'filter':{'name':'%s'}", name), &collections))
     return false;
+  const bson_t *collection = collections.n ? collections.list[0] : arena_bson(a->arena);
+  for (int i = 0; i < n_properties; i++) definitions[i] = definition_of(a, &properties[i], &indexes, collection);
+  return true;
+}
+
+bool remember_catalog(struct actor *a, struct collection *c) {
+  const char *definitions[MAX_PROPERTIES];
+  if (!read_definitions(a, c->db, c->name, definitions)) return false;
+  for (int i = 0; i < n_properties; i++) (void)snprintf(c->definitions[i], DEFINITION_BYTES, "%s", definitions[i]);
+  return true;
+}
+
+// Checks that the collection `name` has the original indexes and options of `c`. Returns false if it cannot be read.
+static bool check_catalog(struct actor *a, const struct collection *c, const char *name) {
+  const char *definitions[MAX_PROPERTIES];
+  if (!read_definitions(a, c->db, name, definitions)) return false;
   for (int i = 0; i < n_properties; i++) {
-    const struct property *p = &properties[i];
-    if (!description_has(&c->description, i)) continue;
-    bool found = !p->index;
-    for (size_t k = 0; k < indexes.n; k++) found = found || !strcmp(doc_str(indexes.list[k], "name", ""), p->name);
-    if (p->option) {
-      const char *path = TEXT(a, "options.%.*s", (int)strcspn(p->option + 1, "'"), p->option + 1);
-      found = collections.n == 1 && json_at(a, collections.list[0], path);
-    }
-    if (!found) violation(a, c, VIOLATION_CATALOG, "%s has lost the property \"%s\"", name, p->name);
+    if (strncmp(definitions[i], c->definitions[i], DEFINITION_BYTES - 1) != 0)
+      violation(a, c, VIOLATION_CATALOG, "%s has \"%s\" instead of \"%s\"", name, definitions[i], c->definitions[i]);
   }
   return true;
 }
