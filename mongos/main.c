@@ -20,6 +20,7 @@
 #include "common/service/faults/fail_command.h"
 #include "common/service/faults/faults.h"
 #include "common/service/requests/system_variables.h"
+#include "mongos/chaos/fault_commands.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/maintenance.h"
 #include "mongos/routing/routing_cache.h"
@@ -66,6 +67,7 @@ static const struct command *const command_tables[] = {
     router_transaction_commands,
     fail_point_commands,
     fault_commands,
+    router_fault_commands,
     NULL,
 };
 

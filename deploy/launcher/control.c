@@ -1,4 +1,4 @@
-// A client of the control socket has a fiber of its own, to which its lines come one after another.
+// Each client of the control socket has its own fiber, which handles its requests one at a time.
 #include "deploy/launcher/control.h"
 
 #include <stdio.h>
@@ -52,7 +52,8 @@ static void answer(struct operation *op, struct client *c, const char *line) {
   bson_error_t bad;
   bson_t reply = BSON_INITIALIZER, fields = BSON_INITIALIZER,
          *request = bson_new_from_json((const uint8_t *)line, -1, &bad);
-  bool ok = request || error_set(&err, ERR_FailedToParse, "not a JSON object: %s", bad.message), ends = false;
+  bool ok = request || error_set(&err, ERR_FailedToParse, "The request is not a JSON object: %s", bad.message),
+       ends = false;
   if (ok && !strcmp(doc_str(request, "do", ""), "watch"))
     c->watches = true;
   else if (ok && !strcmp(doc_str(request, "do", ""), "down"))
@@ -75,7 +76,7 @@ static void answer(struct operation *op, struct client *c, const char *line) {
   if (ends) c->fleet->stop(c->fleet);
 }
 
-// The next line, from the operation's arena; NULL: there will be none.
+// Returns the next line in the operation's arena, or NULL if the client has gone or the line is too long.
 static const char *next_line(struct operation *op, struct client *c) {
   struct error ignored;
   const uint8_t *end;
@@ -142,13 +143,13 @@ static void on_connection(uv_stream_t *server, int status) {
 
 void control_listen(struct fleet *f) {
   f->control = arena_zalloc(f->arena, sizeof *f->control);
-  (void)unlink("control.sock"); // of a launcher that was killed: the folder is ours
+  (void)unlink("control.sock"); // a launcher that was killed may have left it
   (void)uv_pipe_init(loop_uv(f->loop), f->control, 0);
   f->control->data = f;
   int rc = uv_pipe_bind(f->control, "control.sock");
   if (!rc) rc = uv_listen((uv_stream_t *)f->control, 16, on_connection);
   if (rc)
-    (void)fprintf(stderr, "'shardlet kill', 'status' and the like will not work: cannot make a socket in %s (%s)\n",
+    (void)fprintf(stderr, "Cannot create a socket in %s: %s. Commands such as 'shardlet status' will not work.\n",
                   f->settings.shown, uv_strerror(rc));
 }
 

@@ -1,12 +1,16 @@
 #include "deploy/launcher/events.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "common/base/clock.h"
 #include "deploy/launcher/control.h"
+#include "deploy/launcher/text.h"
 
+// The text may contain a namespace, which a client has chosen.
 static void print(const struct fleet *f, const char *json, const char *text) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   char now[16];
   time_t seconds = time(NULL);
   struct tm parts;
@@ -14,7 +18,7 @@ static void print(const struct fleet *f, const char *json, const char *text) {
   if (f->settings.json)
     (void)printf("%s\n", json);
   else
-    (void)printf("%s  %s\n", now, text);
+    (void)printf("%s  %s\n", now, text_plain(a, text));
   (void)fflush(stdout);
 }
 
@@ -24,6 +28,7 @@ void event_say(struct fleet *f, const char *what, const struct member *about, co
   va_start(ap, fmt);
   (void)vsnprintf(text, sizeof text, fmt, ap);
   va_end(ap);
+  for (size_t n = strlen(text); n && !bson_utf8_validate(text, n, false);) text[--n] = 0; // it may have been truncated
   bson_t event = BSON_INITIALIZER;
   bson_append_int64(&event, "at", -1, clock_wall_ms());
   bson_append_utf8(&event, "event", -1, what, -1);

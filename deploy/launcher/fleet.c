@@ -12,10 +12,11 @@
 
 #include "common/base/buf.h"
 #include "deploy/launcher/folder.h"
+#include "deploy/launcher/ports.h"
 
 enum { END_MS = 30000, POLL_MS = 20, MAX_ARGUMENTS = 24 };
 
-// --- who there is ---
+// --- the members ---
 
 struct member *fleet_next(struct fleet *f, struct member *m, const struct set *set) {
   for (m = m ? m + 1 : f->members; m < f->members + f->n; m++) {
@@ -26,6 +27,10 @@ struct member *fleet_next(struct fleet *f, struct member *m, const struct set *s
 
 bool is_router(const struct member *m) {
   return !strcmp(m->set->name, "mongos");
+}
+
+bool set_is_shard(const struct set *set) {
+  return !strncmp(set->name, "sh", 2);
 }
 
 struct member *fleet_router(struct fleet *f) {
@@ -110,26 +115,51 @@ static void add_routers(struct fleet *f, const char *shards) {
   f->uri = arena_printf(f->arena, "mongodb://%s/%s", hosts, s->access.uri_options);
 }
 
+static int port_of_shard(const struct settings *s, int number) {
+  return s->port + 1 + number * s->members;
+}
+
+// Returns the shard's connection string.
+static const char *add_shard(struct fleet *f, int number) {
+  const char *name = arena_printf(f->arena, "sh%d", number);
+  int port = port_of_shard(&f->settings, number);
+  add_set(f, "shardd", name, port);
+  return arena_printf(f->arena, "%s/%s", name, hosts_from(f, port));
+}
+
+// The arrays have room for the largest cluster, so that adding a shard invalidates no pointer.
 void fleet_plan(struct fleet *f) {
   const struct settings *s = &f->settings;
-  size_t n = (size_t)settings_ports(s);
+  size_t n = (size_t)settings_ports(s) + (size_t)(MAX_SHARDS - s->shards) * (size_t)s->members;
   f->members = arena_zalloc(f->arena, n * sizeof *f->members);
-  f->sets = arena_zalloc(f->arena, ((size_t)s->shards + 2) * sizeof *f->sets);
+  f->sets = arena_zalloc(f->arena, (MAX_SHARDS + 2) * sizeof *f->sets);
   add_set(f, "configsvr", "cfg", s->port + 1);
   const char *shards = "";
-  for (int i = 1; i <= s->shards; i++) {
-    const char *set = arena_printf(f->arena, "sh%d", i);
-    int port = s->port + 1 + i * s->members;
-    add_set(f, "shardd", set, port);
-    shards = arena_printf(f->arena, "%s%s%s/%s", shards, i > 1 ? ";" : "", set, hosts_from(f, port));
-  }
+  for (int i = 1; i <= s->shards; i++)
+    shards = arena_printf(f->arena, "%s%s%s", shards, i > 1 ? ";" : "", add_shard(f, i));
   f->config = arena_printf(f->arena, "cfg/%s", hosts_from(f, s->port + 1));
   add_routers(f, shards);
 }
 
+struct set *fleet_add_shard(struct fleet *f, const char **address, struct error *err) {
+  struct settings *s = &f->settings;
+  int port = port_of_shard(s, s->shards + 1);
+  if (s->shards == MAX_SHARDS) {
+    (void)error_set(err, ERR_BadValue, "The launcher runs at most %d shards.", MAX_SHARDS);
+    return NULL;
+  }
+  if (port + s->members - 1 > UINT16_MAX || !ports_take(port, s->members, err)) {
+    (void)error_set(err, ERR_SocketException, "The next shard needs the ports %d to %d, but they are not all free.",
+                    port, port + s->members - 1);
+    return NULL;
+  }
+  *address = add_shard(f, ++s->shards);
+  return settings_keep_shape(s, err) ? &f->sets[f->n_sets - 1] : NULL;
+}
+
 // --- starting ---
 
-// For who wants to start one by hand, or to see how it was started.
+// Writes the command line to NAME.command, so that a user can read it or start the daemon by hand.
 static void write_command(struct fleet *f, const struct member *m) {
   FILE *out = fopen(arena_printf(f->arena, "%s.command", m->name), "we");
   if (!out) return;
@@ -146,14 +176,14 @@ static void write_command(struct fleet *f, const struct member *m) {
   (void)fclose(out);
 }
 
-// In the child, where nothing but system calls may be done.
+// Runs in the child after fork(), so it may make only system calls.
 static _Noreturn void become(const struct member *m, int out, pid_t launcher, char *const *environment) {
   sigset_t none;
   (void)sigemptyset(&none);
   (void)sigprocmask(SIG_SETMASK, &none, NULL);
   (void)signal(SIGPIPE, SIG_DFL);
-  (void)setsid(); // Ctrl-C is for the launcher, which ends them in their order
-  // Not SIGTERM: a stopped process would not hear it. What was acknowledged is on the disk.
+  (void)setsid(); // only the launcher gets Ctrl-C, and it stops the daemons in order
+  // A paused process would not handle SIGTERM. SIGKILL is safe, because acknowledged writes are on disk.
   (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != launcher) _exit(1);
   int null = open("/dev/null", O_RDONLY);
@@ -167,22 +197,22 @@ static _Noreturn void become(const struct member *m, int out, pid_t launcher, ch
 }
 
 bool member_start(struct fleet *f, struct member *m, struct error *err) {
-  if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "the cluster is being ended");
+  if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
   if (!is_router(m)) (void)mkdir(m->name, 0777);
   write_command(f, m);
   int out = open(arena_printf(f->arena, "%s.out", m->name), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0666);
-  if (out < 0) return error_set(err, ERR_OperationFailed, "cannot write to %s", f->settings.shown);
+  if (out < 0) return error_set(err, ERR_OperationFailed, "Cannot write to %s.", f->settings.shown);
   (void)setenv("SHARDLET_CONTROL", "control.sock", 1); // see control.h
   pid_t launcher = getpid(), pid = fork();
   if (pid == 0) become(m, out, launcher, environ);
   (void)close(out);
-  if (pid < 0) return error_set(err, ERR_OperationFailed, "cannot start %s: no more processes", m->name);
+  if (pid < 0) return error_set(err, ERR_OperationFailed, "Cannot start %s: no process can be created.", m->name);
   m->pid = pid;
   m->cut = false;
   return true;
 }
 
-// --- ending ---
+// --- stopping ---
 
 void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *m)) {
   for (struct member *m = f->members; m < f->members + f->n; m++) {
@@ -207,6 +237,10 @@ bool member_paused(const struct member *m) {
   return state && state[1] == ' ' && state[2] == 'T';
 }
 
+bool member_reachable(const struct member *m) {
+  return m->pid && !m->cut && !member_paused(m);
+}
+
 static void ask_to_end(struct member *m, int signal) {
   if (!m->pid) return;
   (void)kill(m->pid, SIGCONT);
@@ -223,7 +257,7 @@ static bool any_runs(const struct member *from, const struct member *to) {
 static void end_members(struct operation *op, struct fleet *f, struct member *from, struct member *to) {
   struct error ignored;
   bool timed_out;
-  int signal = f->settings.temporary ? SIGKILL : SIGTERM; // what is removed next needs no order
+  int signal = f->settings.temporary ? SIGKILL : SIGTERM; // temporary data needs no clean shutdown
   for (struct member *m = from; m < to; m++) ask_to_end(m, signal);
   int64_t until = loop_now_ms(op->loop) + END_MS;
   while (any_runs(from, to) && loop_now_ms(op->loop) < until)
@@ -234,7 +268,7 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
 
 void fleet_end(struct operation *op, struct fleet *f) {
   struct member *router = fleet_router(f);
-  for (struct member *m = f->members; m < router; m++) ask_to_end(m, SIGCONT); // the router may wait for a paused one
+  for (size_t i = 0; i < f->n; i++) ask_to_end(&f->members[i], SIGCONT); // a router may wait for a paused daemon
   if (!f->settings.temporary) end_members(op, f, router, router + f->settings.routers);
   end_members(op, f, f->members, f->members + f->n);
 }

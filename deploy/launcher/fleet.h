@@ -1,4 +1,4 @@
-// The daemons of one cluster: children of this process, which end with it however it ends.
+// The daemons of one cluster. They are children of this process, and the kernel kills them if it exits.
 #ifndef SHARDLET_LAUNCHER_FLEET_H
 #define SHARDLET_LAUNCHER_FLEET_H
 
@@ -13,23 +13,24 @@ struct member {
   const char *host;        // "127.0.0.1:27019"
   const char *const *argv; // ends with NULL; [0] is the program's path
   int port;
-  pid_t pid; // 0 = it does not run
-  int how;   // the wait status of the last end; -1 = it never ended
+  pid_t pid; // 0 if the daemon is not running
+  int how;   // the wait status of its last exit; -1 if it never exited
   bool cut;  // off the network
 };
 
 struct client; // control.c
 
-// A replica set, and what is known of its primary. The router is a set of its own.
+// A replica set, and what the launcher knows about its primary. The routers form a set too.
 struct set {
   struct fleet *fleet;
   const char *name;
-  const struct member *leader; // as last seen; NULL = none, or not asked yet
-  int64_t since_us;            // of the last thing that may have changed it
-  int64_t after_ms;            // that it took until the leader was there
-  bool settling;               // somebody asks for it now
+  const struct member *leader; // the primary as last seen; NULL if there is none or it is unknown
+  int64_t since_us;            // the time of the last fault or repair
+  int64_t after_ms;            // how long the set then took to have a primary
+  bool settling;               // an operation is waiting for the primary
   struct event settled;
-  const char *outcome; // in words, of the last time
+  const char *outcome;  // describes the last election
+  const char *progress; // the last event of remove-shard, or NULL
 };
 
 struct fleet {
@@ -39,27 +40,34 @@ struct fleet {
   struct remotes *remotes;
   const char *config;     // "cfg/host,host"
   const char *uri;        // the connection string, which names every router
-  struct member *members; // the config servers, shard after shard, the routers
+  struct member *members; // the config servers, the shards, the routers, and then the shards of add-shard
   size_t n;
-  struct event ended; // a daemon has
+  struct event ended; // signalled when a daemon exits
   struct set *sets;   // the same order
   size_t n_sets;
   bool up, stopping;
+  uint64_t holds; // counts the requests that set or release a hold
   uv_pipe_t *control;
   struct client *clients;
-  void (*stop)(struct fleet *f); // begins the orderly end
+  void (*stop)(struct fleet *f); // begins a clean shutdown
 };
 
-void fleet_plan(struct fleet *f); // who belongs to it, from the settings
+// Creates the members from the settings, without starting them.
+void fleet_plan(struct fleet *f);
+// Creates the members of one more shard without starting them, reserves their ports, and records the new size in the
+// data directory. Sets *address to the shard's connection string. Returns NULL after an error.
+struct set *fleet_add_shard(struct fleet *f, const char **address, struct error *err);
 bool member_start(struct fleet *f, struct member *m, struct error *err);
-// Takes note of every child that has ended. on_end: for each.
+// Collects the children that have exited, and calls on_end() for each.
 void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *m));
-// The router first, then all others at once. What does not end within half a minute is killed.
+// Stops the routers first, and then all other daemons at once. Kills a daemon that has not exited after 30 seconds.
 void fleet_end(struct operation *op, struct fleet *f);
 
 struct member *fleet_next(struct fleet *f, struct member *m, const struct set *set); // m NULL: its first
 struct member *fleet_router(struct fleet *f);                                        // returns the first router
 bool is_router(const struct member *m);
-bool member_paused(const struct member *m); // stopped by a signal, also by hand
+bool set_is_shard(const struct set *set);
+bool member_reachable(const struct member *m); // running, not paused and not cut off
+bool member_paused(const struct member *m);    // stopped by a signal, also by hand
 
 #endif

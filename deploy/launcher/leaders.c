@@ -10,11 +10,7 @@
 
 enum { HELLO_MS = 1000, LOOK_AGAIN_MS = 20, SETTLE_US = 30000000 };
 
-static bool reachable(const struct member *m) {
-  return m->pid && !m->cut && !member_paused(m);
-}
-
-// NULL: no answer in time.
+// Returns NULL if the daemon does not reply in time.
 static const bson_t *hello(struct operation *op, struct fleet *f, const struct member *m) {
   bson_t body = BSON_INITIALIZER;
   struct error err;
@@ -27,7 +23,7 @@ static const bson_t *hello(struct operation *op, struct fleet *f, const struct m
 }
 
 bool member_answers(struct operation *op, struct fleet *f, const struct member *m) {
-  return reachable(m) && hello(op, f, m);
+  return member_reachable(m) && hello(op, f, m);
 }
 
 static const char *state_of_ended(const struct member *m) {
@@ -59,8 +55,8 @@ static void look_at(struct operation *op, size_t i, void *ctx) {
   if (!l->only || m->set == l->only) l->states[i] = state_of(op, l->fleet, m);
 }
 
-static void note_leaders(struct fleet *f, const char *const *states) {
-  for (size_t i = 0; i < f->n; i++) {
+static void note_leaders(struct fleet *f, const char *const *states, size_t n) {
+  for (size_t i = 0; i < n; i++) {
     struct member *m = &f->members[i];
     if (!states[i]) continue;
     if (!strcmp(states[i], "primary") || !strcmp(states[i], "router")) m->set->leader = m;
@@ -69,47 +65,53 @@ static void note_leaders(struct fleet *f, const char *const *states) {
 
 void fleet_look(struct operation *op, struct fleet *f, const char **states) {
   struct looking l = {.fleet = f, .states = states};
-  op_parallel(op, f->n, look_at, &l);
-  note_leaders(f, states);
+  size_t n = f->n;
+  op_parallel(op, n, look_at, &l);
+  note_leaders(f, states, n);
 }
 
 struct member *set_leader(struct operation *op, struct fleet *f, struct set *set) {
-  const char **states = arena_zalloc(op->arena, f->n * sizeof *states);
+  size_t n = f->n;
+  const char **states = arena_zalloc(op->arena, n * sizeof *states);
   struct looking l = {.fleet = f, .states = states, .only = set};
-  op_parallel(op, f->n, look_at, &l);
-  for (size_t i = 0; i < f->n; i++) {
+  op_parallel(op, n, look_at, &l);
+  for (size_t i = 0; i < n; i++) {
     if (states[i] && (!strcmp(states[i], "primary") || !strcmp(states[i], "router"))) return &f->members[i];
   }
   return NULL;
 }
 
-// --- after something has happened ---
+// --- after a fault or a repair ---
 
-static int well(struct fleet *f, const struct set *set) {
+static int count_reachable(struct fleet *f, const struct set *set) {
   int n = 0;
-  for (struct member *m = NULL; (m = fleet_next(f, m, set));) n += reachable(m);
+  for (struct member *m = NULL; (m = fleet_next(f, m, set));) n += member_reachable(m);
   return n;
 }
 
 static bool has_majority(struct fleet *f, const struct set *set) {
   int members = !strcmp(set->name, "mongos") ? 1 : f->settings.members;
-  return 2 * well(f, set) > members;
+  return 2 * count_reachable(f, set) > members;
 }
 
 static void say_outcome(struct fleet *f, struct set *set, const struct member *before, const struct member *now) {
   set->after_ms = (clock_mono_us() - set->since_us) / 1000;
   set->leader = now;
   if (now && now == before) {
-    set->outcome = arena_printf(f->arena, "%s leads on", now->name);
+    set->outcome =
+        arena_printf(f->arena, is_router(now) ? "%s is still available" : "%s is still the primary", now->name);
   } else if (now) {
-    set->outcome = arena_printf(f->arena, is_router(now) ? "%s answers after %.1f s" : "%s leads after %.1f s",
-                                now->name, (double)set->after_ms / 1000);
+    set->outcome =
+        arena_printf(f->arena, is_router(now) ? "%s is available after %.1f s" : "%s became the primary after %.1f s",
+                     now->name, (double)set->after_ms / 1000);
     event_say(f, "leads", now, "%s", set->outcome);
   } else if (f->settings.members == 1 || !strcmp(set->name, "mongos")) {
-    set->outcome = arena_printf(f->arena, "nobody else can do its work: '%s' brings it back", f->settings.revive_hint);
+    set->outcome =
+        arena_printf(f->arena, "no other daemon can replace it. Restart it with '%s'", f->settings.revive_hint);
   } else {
-    set->outcome = arena_printf(f->arena, "%s has no primary: %d of %d members are left, a majority is needed",
-                                set->name, well(f, set), f->settings.members);
+    set->outcome =
+        arena_printf(f->arena, "%s has no primary. An election needs a majority, and %d of %d members are available",
+                     set->name, count_reachable(f, set), f->settings.members);
     event_say(f, "no primary", fleet_next(f, NULL, set), "%s", set->outcome);
   }
 }

@@ -1,18 +1,19 @@
-// Who leads: asked of the members themselves, and only when somebody wants to know.
+// Finds the primary of each replica set. The launcher asks the members only when it needs to know.
 #ifndef SHARDLET_LAUNCHER_LEADERS_H
 #define SHARDLET_LAUNCHER_LEADERS_H
 
 #include "deploy/launcher/fleet.h"
 
-// How a member is: "primary", "secondary", "router", "starting" (it runs and does not serve yet), "paused", "cut off",
-// "killed", "ended", "not started". Also keeps set->leader up to date. states: one for each of f->members.
+// Fills `states` with the state of each member that exists at the time of the call, and updates set->leader. The states
+// are "primary", "secondary", "router", "starting" (running, but not yet serving), "paused", "cut off", "killed",
+// "ended" and "not started".
 void fleet_look(struct operation *op, struct fleet *f, const char **states);
-// The primary of a set now; NULL: none.
+// Returns the current primary of a set, or NULL if it has none.
 struct member *set_leader(struct operation *op, struct fleet *f, struct set *set);
 bool member_answers(struct operation *op, struct fleet *f, const struct member *m);
 
-// Something has happened to a member at that time (clock_mono_us()): finds out, in an operation of its own, who leads
-// its set afterwards, and says so (events.h). set_settled() waits for that.
+// Notes that a member was changed at `since_us` (clock_mono_us()). A background operation then waits for the set's
+// primary and reports it as an event (events.h). set_settled() waits for that operation.
 void set_unsettle(struct fleet *f, struct set *set, int64_t since_us);
 void set_settled(struct operation *op, struct set *set);
 

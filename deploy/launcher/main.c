@@ -4,6 +4,7 @@
 
 #include "common/base/version.h"
 #include "deploy/launcher/ask.h"
+#include "deploy/launcher/fault_commands.h"
 #include "deploy/launcher/help.h"
 #include "deploy/launcher/launcher.h"
 #include "deploy/launcher/testing/commands.h"
@@ -18,6 +19,8 @@ static const struct option_group *const report_groups[] = {&selection_group, &ro
 static const struct option_group *const router_groups[] = {&selection_group, &router_group, &help_group, NULL};
 static const struct option_group *const logs_groups[] = {&selection_group, &logs_group, &help_group, NULL};
 static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
+static const struct option_group *const hold_groups[] = {&selection_group, &hold_group, &help_group, NULL};
+static const struct option_group *const release_groups[] = {&selection_group, &release_group, &help_group, NULL};
 static const struct option_group *const demo_groups[] = {&help_group, NULL};
 
 struct launcher_command {
@@ -53,6 +56,20 @@ static const struct launcher_command commands[] = {
     {"continue", "[TARGET]", "Resume paused daemons.", cluster_groups, 1, ask_action},
     {"cut", "TARGET", "Disconnect a daemon from the network.", cluster_groups, 1, ask_action},
     {"join", "[TARGET]", "Reconnect disconnected daemons.", cluster_groups, 1, ask_action},
+    {"delay", "TARGET TIME", "Delay all replies of a daemon by TIME, such as 200ms. 0 ends the delay.", cluster_groups,
+     2, command_slow_down},
+    {"lag", "TARGET TIME", "Make a secondary apply its log late by TIME, such as 5s. 0 ends the lag.", cluster_groups,
+     2, command_slow_down},
+    {"hold", "[KIND STEP]",
+     "Stop the next migration, commit or resharding at STEP. Without arguments, show the current hold and list the "
+     "steps.",
+     hold_groups, 2, command_hold},
+    {"release", "", "End the hold and let the held operation continue.", release_groups, 0, command_release},
+
+    {"add-shard", "", "Start another shard and add it to the cluster.", cluster_groups, 0, command_add_shard,
+     "Resize a cluster"},
+    {"remove-shard", "SHARD", "Move all data off a shard and remove it from the cluster.", cluster_groups, 1,
+     command_remove_shard},
     {0},
 };
 

@@ -96,6 +96,16 @@ static const struct option logs_options[] = {
     {0},
 };
 
+static const struct option hold_options[] = {
+    {"wait", 0, OPTION_FLAG, NULL, NULL, "Return only when an operation has stopped at the step."},
+    {0},
+};
+
+static const struct option release_options[] = {
+    {"next", 0, OPTION_FLAG, NULL, NULL, "Let the held operation run only until its next step."},
+    {0},
+};
+
 static const struct option config_options[] = {
     STRING("config", "FILE", "Read options and shard key rules from a YAML file. The command line takes precedence."),
     {0},
@@ -110,7 +120,8 @@ static const struct option help_options[] = {
 const struct option_group up_group = {"Options", up_options, true}, test_group = {"Options", test_options, true},
                           selection_group = {"Options", selection_options, false},
                           router_group = {NULL, router_options, false}, fetch_group = {NULL, fetch_options, false},
-                          logs_group = {NULL, logs_options, false}, config_group = {NULL, config_options, true},
+                          logs_group = {NULL, logs_options, false}, hold_group = {NULL, hold_options, false},
+                          release_group = {NULL, release_options, false}, config_group = {NULL, config_options, true},
                           help_group = {NULL, help_options, false}, cluster_group = {"Cluster", cluster_options, true},
                           rules_group = {"Sharding tests", rules_options, true},
                           report_group = {"Report", report_options, true},

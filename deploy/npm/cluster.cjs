@@ -12,6 +12,8 @@ const { createInterface } = require('node:readline');
 /** @typedef {import('./index.d.ts').ReportOptions} ReportOptions */
 /** @typedef {import('./index.d.ts').Report} Report */
 /** @typedef {import('./index.d.ts').Outcome} Outcome */
+/** @typedef {import('./index.d.ts').Hold} Hold */
+/** @typedef {import('./index.d.ts').ShardOutcome} ShardOutcome */
 /** @typedef {import('./index.d.ts').Member} Member */
 /** @typedef {import('node:child_process').ChildProcessByStdio<null, net.Socket, net.Socket>} Child */
 /** @typedef {{ uri: string, port: number, data: string }} Description */
@@ -176,6 +178,31 @@ class Cluster extends EventEmitter {
 
   /** @param {string} [target] @returns {Promise<Outcome>} */
   join(target) { return this.#ask({ do: 'join', what: target, wait: true }); }
+
+  /** @param {string} target @param {number | string} duration @returns {Promise<Outcome>} */
+  delay(target, duration) { return this.#ask({ do: 'delay', what: target, duration }); }
+
+  /** @param {string} target @param {number | string} duration @returns {Promise<Outcome>} */
+  lag(target, duration) { return this.#ask({ do: 'lag', what: target, duration }); }
+
+  /** @param {string} [operation] @param {string} [step] @returns {Promise<Hold>} */
+  hold(operation, step) { return this.#ask({ do: 'hold', what: operation, step }); }
+
+  /** @returns {Promise<Hold>} */
+  async held() {
+    const hold = await this.#ask({ do: 'hold', wait: true });
+    if (hold.state !== 'held') throw new Error(hold.text);
+    return hold;
+  }
+
+  /** @param {{ next?: boolean }} [options] @returns {Promise<Hold>} */
+  release({ next = false } = {}) { return this.#ask({ do: 'release', next }); }
+
+  /** @returns {Promise<ShardOutcome>} */
+  addShard() { return this.#ask({ do: 'add-shard' }); }
+
+  /** @param {string} shard @returns {Promise<ShardOutcome>} */
+  removeShard(shard) { return this.#ask({ do: 'remove-shard', what: shard, wait: true }); }
 
   /** @param {string} [name] */
   async label(name) {

@@ -86,11 +86,53 @@ export interface Outcome {
   afterMs?: number;
 }
 
+/** The steps at which each kind of operation can be held, in the order in which they occur. */
+export interface HoldSteps {
+  migration: 'requested' | 'checked' | 'cloning' | 'caught-up' | 'critical-section' | 'committed' | 'unblocked';
+  commit: 'before-prepare' | 'prepared' | 'decided' | 'delivered';
+  resharding: 'before-cloning' | 'caught-up' | 'critical-section' | 'decided' | 'committed' | 'switched';
+}
+
+export interface Hold {
+  /** "waiting" means that no operation has reached the step yet. "finished" means that the operation has ended or has no more steps. */
+  state: 'none' | 'waiting' | 'held' | 'advancing' | 'finished';
+  operation?: keyof HoldSteps;
+  step?: HoldSteps[keyof HoldSteps];
+  /** The shard that runs the operation, and the address of its member. */
+  shard?: string;
+  host?: string;
+  /** The collection, if it is known. */
+  ns?: string;
+  /** A description for people. Its wording may change. */
+  text: string;
+}
+
+export interface ShardOutcome {
+  /** The name of the shard, such as "sh3". */
+  shard: string;
+  /** A description for people. Its wording may change. */
+  text: string;
+}
+
+export interface ChaosEvent {
+  /** An ISO 8601 time. */
+  at: string;
+  action: 'migration' | 'failover' | 'lost-reply' | 'stale-router' | 'pause';
+  /** A replica set or a namespace. */
+  target: string;
+  /** The donor and recipient of a migration, or the command that lost its reply. */
+  detail?: string;
+  moment: 'before-operation' | 'between-batches' | 'in-transaction' | 'before-reply';
+  /** The number of the operation that triggered the fault, counted by its router. */
+  operation: number;
+}
+
 export interface ClusterEvent {
   /** The time, in milliseconds since 1970. */
   at: number;
   /** "ended" means that a daemon exited, and "leads" means that a member became primary. */
-  event: 'killed' | 'ended' | 'paused' | 'continued' | 'cut' | 'joined' | 'revived' | 'leads' | 'no primary';
+  event: 'killed' | 'ended' | 'paused' | 'continued' | 'cut' | 'joined' | 'revived' | 'leads' | 'no primary'
+    | 'delay' | 'lag' | 'held' | 'released' | 'adding' | 'added' | 'draining' | 'removed';
   /** The name of the daemon. */
   name: string;
   set: string;
@@ -138,8 +180,8 @@ export interface Report {
   findings: Finding[];
   /** Remarks, for example that there is too little data to judge a key. */
   notes: string[];
-  /** The injected faults, if chaos was on. `at` is an ISO 8601 time. */
-  chaos?: { seed: number; errors: number; events: { at: string; action: string; target: string }[] };
+  /** The injected faults, if chaos was on. `errors` counts the errors that reached the application. */
+  chaos?: { seed: number; errors: number; events: ChaosEvent[] };
 }
 
 /**
@@ -179,6 +221,24 @@ export class Cluster extends EventEmitter {
   cut(target: string): Promise<Outcome>;
   /** Reconnects the target, or all disconnected daemons. */
   join(target?: string): Promise<Outcome>;
+
+  /** Delays the replies of the target. The duration is in milliseconds, or a text such as "1.5s". 0 ends the delay. */
+  delay(target: string, duration: number | string): Promise<Outcome>;
+  /** Makes a secondary apply its log late. 0 ends the lag. */
+  lag(target: string, duration: number | string): Promise<Outcome>;
+  /** Makes the next operation of this kind stop at a step. Resolves at once; `held()` waits until the operation has stopped. */
+  hold<Operation extends keyof HoldSteps>(operation: Operation, step: HoldSteps[Operation]): Promise<Hold>;
+  /** Returns the current hold. */
+  hold(): Promise<Hold>;
+  /** Waits until an operation has stopped at the hold. Rejects if there is no hold, or if it is released first. */
+  held(): Promise<Hold>;
+  /** Ends the hold. With `next`, lets the held operation run only until its next step, and resolves when it is there. */
+  release(options?: { next?: boolean }): Promise<Hold>;
+
+  /** Starts another shard and adds it to the cluster. */
+  addShard(): Promise<ShardOutcome>;
+  /** Moves all data off a shard and removes it from the cluster. The "draining" events report the progress. */
+  removeShard(shard: string): Promise<ShardOutcome>;
 
   /** Attaches a name to the findings of all clients from now on. Without a name, removes the label. */
   label(name?: string): Promise<void>;

@@ -32,8 +32,7 @@ const bson_t *router_result(struct arena *a, const bson_t *reply) {
   return result;
 }
 
-static bool call_router(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result,
-                        struct error *err) {
+bool router_call(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result, struct error *err) {
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = ROUTER_REQUEST_MS};
   (void)error_set(err, ERR_HostUnreachable, "No router is running. '%s' restarts a router that has exited.",
                   f->settings.revive_hint);
@@ -53,7 +52,7 @@ static bool call_router(struct operation *op, struct fleet *f, const bson_t *bod
 static bool stop_chaos(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
   bson_t *command = arena_bson(op->arena);
   BCON_APPEND(command, "shardletConfigure", BCON_INT32(1), "chaos", "[", "]");
-  return call_router(op, f, command, in_force, err);
+  return router_call(op, f, command, in_force, err);
 }
 
 bool router_configure(struct operation *op, struct fleet *f, const bson_t **in_force, struct error *err) {
@@ -61,7 +60,7 @@ bool router_configure(struct operation *op, struct fleet *f, const bson_t **in_f
   if (!f->settings.configure) return access(configured_mark, F_OK) != 0 || stop_chaos(op, f, in_force, err);
   int mark = open(configured_mark, O_CREAT | O_WRONLY | O_CLOEXEC, 0666);
   if (mark >= 0) (void)close(mark);
-  return call_router(op, f, f->settings.configure, in_force, err) || error_prefix(err, "Cannot configure the cluster");
+  return router_call(op, f, f->settings.configure, in_force, err) || error_prefix(err, "Cannot configure the cluster");
 }
 
 bool router_final_report(struct operation *op, struct fleet *f, const bson_t **report, struct error *err) {
@@ -71,7 +70,7 @@ bool router_final_report(struct operation *op, struct fleet *f, const bson_t **r
   // The report is worth having even if the config servers cannot store the change.
   if (f->settings.configure && doc_doc(f->settings.configure, "chaos", &faults) && !bson_empty(&faults))
     (void)stop_chaos(op, f, &ignored, err);
-  return call_router(op, f, command, report, err);
+  return router_call(op, f, command, report, err);
 }
 
 bool router_request_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *fields,
@@ -82,7 +81,7 @@ bool router_request_run(struct operation *op, struct fleet *f, const bson_t *req
   bool is_report = !strcmp(doc_str(request, "do", ""), "report");
   bool ok = is_report && doc_bool(request, "final", false)
                 ? router_final_report(op, f, &result, err)
-                : call_router(op, f, router_command_for(op->arena, request), &result, err);
+                : router_call(op, f, router_command_for(op->arena, request), &result, err);
   if (!ok) return false;
   if (doc_bool(request, "bson", false))
     return BSON_APPEND_BINARY(fields, "bson", BSON_SUBTYPE_BINARY, bson_get_data(result), result->len);

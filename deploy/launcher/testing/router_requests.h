@@ -12,6 +12,8 @@ const bson_t *router_command_for(struct arena *a, const bson_t *request);
 // Returns a router's reply without the fields that every reply has.
 const bson_t *router_result(struct arena *a, const bson_t *reply);
 
+// Runs an admin command on the first router that responds. Sets *result to router_result() of its reply.
+bool router_call(struct operation *op, struct fleet *f, const bson_t *body, const bson_t **result, struct error *err);
 // Runs such a request on the first router that responds, and appends the fields of the control socket's reply.
 bool router_request_run(struct operation *op, struct fleet *f, const bson_t *request, bson_t *fields,
                         struct error *err);
