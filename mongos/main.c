@@ -20,6 +20,7 @@
 #include "common/service/faults/fail_command.h"
 #include "common/service/faults/faults.h"
 #include "common/service/requests/system_variables.h"
+#include "mongos/chaos/chaos.h"
 #include "mongos/chaos/fault_commands.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/maintenance.h"
@@ -68,6 +69,7 @@ static const struct command *const command_tables[] = {
     fail_point_commands,
     fault_commands,
     router_fault_commands,
+    router_chaos_commands,
     NULL,
 };
 
@@ -103,7 +105,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   }
-  return fail_command_before(r, err) && transactions_enter(r, err) && testing_admit(r, err);
+  return fail_command_before(r, err) && transactions_enter(r, err) && testing_admit(r, err) && chaos_admit(r, err);
 }
 
 // Whether a driver may send the same write again: under its txnNumber every shard executes it once.
@@ -121,6 +123,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
   if (err == NULL) sampler_take(rt->sampler, r);
   testing_finish(r, reply, err);
   transactions_leave(r, reply, err);
+  if (!chaos_finish(r, reply, err)) gone = true;
   if (retry_helps(r, reply, err)) {
     bson_t labels;
     bson_append_array_begin(reply, "errorLabels", -1, &labels);
@@ -226,6 +229,7 @@ static void tear_down(struct operation *op, struct router *rt) {
   routing_cache_free(rt->cache);
   rw_defaults_free(rt);
   sampler_free(rt->sampler);
+  chaos_free(rt->chaos);
   testing_free(rt->testing);
   dispatcher_free(rt->dispatcher);
   auth_free(rt->auth);
@@ -261,6 +265,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->sessions = logical_sessions_new(&rt->parameters);
   rt->auth = router_auth_new(rt);
   rt->testing = testing_new(rt);
+  rt->chaos = chaos_new(rt);
   if (!parameters_from_options(&rt->parameters, o, err)) return false;
   rt->remotes = remotes_new(rt->loop, "mongos");
   remotes_set_gossip(rt->remotes, gossip_incoming, gossip_outgoing, rt);

@@ -61,6 +61,7 @@ struct router {
   int64_t query_stats_rate;    // parameter internalQueryStatsRateLimit
   int64_t default_max_time_ms; // of reads: the cluster parameter
   struct sampler *sampler;     // analysis/sampler.h
+  struct chaos *chaos;         // chaos/chaos.h
   struct testing *testing;     // testing/testing.h
   struct arena *arena;         // lives as long as the router
   bool stopping;

@@ -181,7 +181,7 @@ export interface Report {
   /** Remarks, for example that there is too little data to judge a key. */
   notes: string[];
   /** The injected faults, if chaos was on. `errors` counts the errors that reached the application. */
-  chaos?: { seed: number; errors: number; events: ChaosEvent[] };
+  chaos?: { seed: number; errors: number; events: ChaosEvent[]; counts: Record<string, number>; notes: string[] };
 }
 
 /**

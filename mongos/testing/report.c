@@ -5,6 +5,7 @@
 
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "mongos/chaos/chaos.h"
 #include "mongos/testing/internal.h"
 
 enum { COLLECTIONS_BYTES = 4 * 1024 * 1024, FINDINGS_BYTES = 11 * 1024 * 1024, NAMED_IN_NOTE = 5 };
@@ -47,6 +48,7 @@ static void export_own(struct testing *t, bool clear, bson_t *out) {
 }
 
 bool run_export_records(struct request *r, bson_t *reply, struct error *err) {
+  chaos_settle(r->op, router_of(r));
   export_own(testing_of(r), doc_bool(r->body, "clear", false), reply);
   return true;
 }
@@ -232,12 +234,14 @@ bool run_report(struct request *r, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
   struct report x = {
       .r = r, .arena = a, .all = records_new(), .notes = arena_bson(a), .collections.bson = arena_bson(a)};
+  chaos_settle(r->op, router_of(r));
   bool ok = gather(&x, err);
   if (ok) doc_append_num(reply, "operations", x.all->operations);
   ok = ok && append_collections(&x, reply, err);
   if (ok) {
     append_findings(&x, reply);
     append_notes(&x, reply);
+    chaos_append_report(r->op, router_of(r), doc_bool(r->body, "clear", false), reply);
   }
   buf_free(&x.unjudged);
   records_free(x.all);

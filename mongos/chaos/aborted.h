@@ -1,0 +1,23 @@
+// Follows the transactions that a fault has aborted, to learn whether the application retries them.
+//
+// withTransaction starts the retry in the same session at once. If the session does anything else next, or nothing, the
+// error has reached the application, and the statement that failed gets a `not-retried` finding.
+#ifndef SHARDLET_MONGOS_CHAOS_ABORTED_H
+#define SHARDLET_MONGOS_CHAOS_ABORTED_H
+
+#include "mongos/router.h"
+
+struct aborted_transactions { // all zero: none
+  struct aborted *first;
+};
+
+void aborted_free(struct aborted_transactions *all);
+// Follows the request's transaction if its reply has the label TransientTransactionError. `fault` names the cause.
+void aborted_add(struct aborted_transactions *all, const struct request *r, const bson_t *reply, const char *fault);
+// Looks at the next request of a session. Returns the number of findings that it has recorded.
+int aborted_see_request(struct aborted_transactions *all, const struct request *r);
+// Records findings for the transactions that were not retried in time, or for all of them if `final` is set. Returns
+// their number.
+int aborted_settle(struct aborted_transactions *all, struct operation *op, struct router *rt, bool final);
+
+#endif

@@ -1,0 +1,312 @@
+#include "mongos/chaos/chaos.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "mongos/chaos/aborted.h"
+#include "mongos/chaos/fault.h"
+#include "mongos/testing/testing.h"
+#include "proto/reply.h"
+
+// How long a request waits for a fault, in milliseconds from the fault's start.
+enum {
+  FAILOVER_WAIT_MS = 30000,
+  MIGRATION_WAIT_MS = 3000,
+  IN_TRANSACTION_WAIT_MS = 300, // a migration may in turn wait for the transaction
+  PAUSE_WAIT_MS = 30,           // the request should arrive while the daemon is stopped
+  AFTERMATH_MS = 2000,          // errors this long after a fault are still attributed to it
+};
+
+enum { REMEMBERED_LOSSES = 16, MAX_WRITE_SHAPES = 10000 };
+
+struct attempt {
+  uint8_t lsid[16];
+  int64_t txn_number;
+};
+
+struct chaos {
+  struct fault_runner faults;
+  int64_t version; // of the settings that `kinds` and `seed` come from
+  unsigned kinds;  // 0 if chaos is off
+  int64_t seed;
+  struct attempt losses[REMEMBERED_LOSSES]; // the last writes and commits that lost their reply
+  size_t n_losses;
+  struct map *risky_writes; // "command namespace" -> int64_t *, the number of non-idempotent writes without retries
+  struct attempt aimed_at;  // the transaction that triggered the last fault
+  struct aborted_transactions aborted;
+};
+
+struct chaos *chaos_new(struct router *rt) {
+  struct chaos *c = object_new(sizeof *c);
+  c->faults.rt = rt;
+  c->risky_writes = map_new();
+  return c;
+}
+
+void chaos_free(struct chaos *c) {
+  if (!c) return;
+  history_clear(&c->faults.history);
+  free(c->faults.gate.users);
+  map_free(c->risky_writes, free);
+  aborted_free(&c->aborted);
+  free(c);
+}
+
+// Restarts the schedule if the kinds or the seed have changed.
+static void follow_settings(struct chaos *c) {
+  struct fault_runner *f = &c->faults;
+  const struct testing_settings *s = testing_settings(f->rt);
+  if (s->version == c->version) return;
+  unsigned kinds = 0;
+  for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++)
+    if (testing_chaos_includes(f->rt, fault_names[kind].setting)) kinds |= 1u << kind;
+  if (kinds && (kinds != c->kinds || s->seed != c->seed)) {
+    schedule_start(&f->schedule, (uint64_t)s->seed, kinds);
+    f->random = ~(uint64_t)s->seed;
+    memset(f->retry_from, 0, sizeof f->retry_from);
+    memset(f->backoff, 0, sizeof f->backoff);
+    map_free(c->risky_writes, free);
+    c->risky_writes = map_new();
+  }
+  f->history.enabled |= kinds;
+  c->version = s->version;
+  c->kinds = kinds;
+  c->seed = s->seed;
+}
+
+static bool is_get_more(const struct request *r) {
+  return command_counter(r->command) == COUNTER_GETMORE;
+}
+
+static const char *namespace_of(const struct request *r) {
+  const char *coll = is_get_more(r) ? doc_str(r->body, "collection", NULL) : NULL;
+  return coll ? arena_printf(r->op->arena, "%s.%s", r->db, coll) : r->ns;
+}
+
+static bool is_attempt(const struct attempt *a, const struct request *r) {
+  return r->has_lsid && a->txn_number == r->txn_number && !memcmp(a->lsid, r->lsid, sizeof a->lsid);
+}
+
+static void set_attempt(struct attempt *a, const struct request *r) {
+  memcpy(a->lsid, r->lsid, sizeof a->lsid);
+  a->txn_number = r->txn_number;
+}
+
+// A driver retries only once, so no second fault may be aimed at a retry.
+static bool has_lost_reply(const struct chaos *c, const struct request *r) {
+  for (size_t i = 0; r->has_txn_number && i < REMEMBERED_LOSSES; i++)
+    if (is_attempt(&c->losses[i], r)) return true;
+  return false;
+}
+
+// --- before a request ---
+
+// Returns whether the request reads or writes documents, or commits. Only these requests advance the schedule.
+static bool is_operation(const struct chaos *c, const struct request *r, enum retry_class class) {
+  if (class == RETRY_NEVER_DEFINITION || has_lost_reply(c, r) || !testing_is_application(r)) return false;
+  return class != RETRY_NOT_NEEDED || is_get_more(r) || command_is(r->command, TRAIT_QUERIES);
+}
+
+static int64_t wait_for_kind(enum fault_kind kind, const struct request *r) {
+  if (kind == FAULT_FAILOVER) return FAILOVER_WAIT_MS;
+  if (kind == FAULT_PAUSE) return PAUSE_WAIT_MS;
+  return r->autocommit_given && !r->starts_transaction ? IN_TRANSACTION_WAIT_MS : MIGRATION_WAIT_MS;
+}
+
+static bool count_operation(struct chaos *c, struct request *r, struct error *err) {
+  struct fault_runner *f = &c->faults;
+  bool continues = r->autocommit_given && !r->starts_transaction;
+  enum moment moment = is_get_more(r) ? BETWEEN_BATCHES : continues ? IN_TRANSACTION : BEFORE_OPERATION;
+  // Without this wait, a short suite with many connections would finish during its first fault.
+  if (!continues && schedule_is_due(&f->schedule) && !fault_await(f, r->op, MIGRATION_WAIT_MS, err)) return false;
+  if (!c->kinds) return true;
+  const char *ns = namespace_of(r);
+  f->keep_orphans |= r->read_mode != READ_PRIMARY && r->read_mode != READ_PRIMARY_PREFERRED;
+  schedule_count(&f->schedule, moment);
+  enum fault_kind kind = schedule_take(&f->schedule, moment, faults_possible(f, ns, moment));
+  if (kind == FAULT_KINDS) return true;
+  if (r->autocommit_given) set_attempt(&c->aimed_at, r);
+  fault_start(f, r, ns, kind, moment);
+  return fault_await(f, r->op, wait_for_kind(kind, r), err);
+}
+
+bool chaos_admit(struct request *r, struct error *err) {
+  struct chaos *c = router_of(r)->chaos;
+  follow_settings(c);
+  if (!c->kinds || !r->conn) return true;
+  enum retry_class class = retry_class_of(r);
+  c->faults.history.errors += aborted_see_request(&c->aborted, r);
+  if (is_operation(c, r, class) && !count_operation(c, r, err)) return false;
+  return gate_enter(&c->faults.gate, r, class, err);
+}
+
+// --- after a request ---
+
+static void record_error(struct chaos *c, const struct request *r, const char *detail) {
+  c->faults.history.errors++;
+  testing_record_finding(r, FINDING_NOT_RETRIED, detail);
+}
+
+static void add_lost_reply(struct chaos *c, const struct request *r) {
+  history_add(&c->faults.history, &(struct fault_event){.kind = FAULT_LOST_REPLY,
+                                                        .moment = BEFORE_REPLY,
+                                                        .at_ms = clock_wall_ms(),
+                                                        .operation = c->faults.schedule.operations,
+                                                        .target = r->ns ? r->ns : r->db,
+                                                        .detail = r->command->name});
+}
+
+static void replace_reply(bson_t *reply, bool retryable) {
+  struct error lost;
+  error_set(&lost, ERR_HostUnreachable, "The shard's reply was lost. This fault was injected by shardlet --chaos");
+  bson_reinit(reply);
+  reply_error(reply, &lost);
+  if (retryable) BCON_APPEND(reply, "errorLabels", "[", "RetryableWriteError", "]");
+}
+
+// Closing the connection would make the driver clear its pool, and that fails the application's other operations,
+// including some that drivers never retry. The error therefore says that a shard's reply was lost.
+static void lose_retried_reply(struct chaos *c, const struct request *r, bson_t *reply) {
+  set_attempt(&c->losses[c->n_losses++ % REMEMBERED_LOSSES], r);
+  add_lost_reply(c, r);
+  replace_reply(reply, true);
+}
+
+// The application gets an error in any case, so it gets the network error that its own retry code expects.
+static void lose_connection(struct chaos *c, const struct request *r) {
+  struct arena *a = r->op->arena;
+  add_lost_reply(c, r);
+  record_error(c, r,
+               arena_printf(a, "The write was applied, but its reply was lost at %s. The driver did not retry it.",
+                            time_of_day(a, clock_wall_ms())));
+  connection_close(r->conn);
+}
+
+// Does the same by way of a failover, for a run without lost replies.
+static void fail_over_before_reply(struct chaos *c, struct request *r, bson_t *reply) {
+  struct fault_runner *f = &c->faults;
+  if (!fault_await(f, r->op, MIGRATION_WAIT_MS, NULL) ||
+      !(faults_possible(f, r->ns, BEFORE_REPLY) & 1u << FAULT_FAILOVER))
+    return;
+  fault_start(f, r, r->ns, FAULT_FAILOVER, BEFORE_REPLY);
+  if (!fault_await(f, r->op, FAILOVER_WAIT_MS, NULL) || !f->succeeded) return;
+  record_error(c, r,
+               arena_printf(r->op->arena,
+                            "The write was applied, but it failed during %s. The driver did not retry it.", f->text));
+  replace_reply(reply, false);
+}
+
+// Returns true for the 1st, 10th, 100th and so on non-idempotent write of a command on a collection. Such a write may
+// be rare in a suite, so it does not wait for the schedule.
+static bool hits_risky_write(struct chaos *c, const struct request *r, const bson_t *reply) {
+  bson_t last_error;
+  bool changed = doc_doc(reply, "lastErrorObject", &last_error) ? doc_i64(&last_error, "n", 0) > 0
+                                                                : doc_i64(reply, "nModified", 0) > 0;
+  const char *key = arena_printf(r->op->arena, "%s %s", r->command->name, r->ns ? r->ns : "");
+  int64_t *count = map_gets(c->risky_writes, key);
+  if (!changed || (!count && map_count(c->risky_writes) == MAX_WRITE_SHAPES)) return false;
+  if (!count) (void)map_puts(c->risky_writes, key, count = object_new(sizeof *count));
+  int64_t n = ++*count;
+  while (n % 10 == 0) n /= 10;
+  return n == 1;
+}
+
+static bool reply_loss_is_due(struct chaos *c) {
+  return schedule_take(&c->faults.schedule, BEFORE_REPLY, 1u << FAULT_LOST_REPLY) == FAULT_LOST_REPLY;
+}
+
+static bool after_unretried_write(struct chaos *c, struct request *r, bson_t *reply) {
+  enum write_risk risk = write_risk_of(r);
+  bool risky = risk == WRITE_NOT_IDEMPOTENT && hits_risky_write(c, r, reply);
+  if (!(c->kinds & 1u << FAULT_LOST_REPLY)) {
+    if (risky && c->kinds & 1u << FAULT_FAILOVER) fail_over_before_reply(c, r, reply);
+    return true;
+  }
+  if (!risky && (risk == WRITE_HARMLESS || !reply_loss_is_due(c))) return true;
+  lose_connection(c, r);
+  return false;
+}
+
+// Returns the code of a command's error or of its first write error, or 0.
+static int32_t error_code_of(const bson_t *reply, const struct error *err) {
+  bson_iter_t it, code;
+  if (err) return err->code;
+  if (bson_iter_init(&it, reply) && bson_iter_find_descendant(&it, "writeErrors.0.code", &code))
+    return (int32_t)iter_i64(&code);
+  if (bson_iter_init(&it, reply) && bson_iter_find_descendant(&it, "writeConcernError.code", &code))
+    return (int32_t)iter_i64(&code);
+  return doc_i64(reply, "nErrors", 0) > 0 ? ERR_OperationFailed : 0;
+}
+
+// Records an error that the last fault has caused, unless the driver retries the request.
+static void attribute_error(struct chaos *c, const struct request *r, const bson_t *reply, int32_t code) {
+  const struct fault_runner *f = &c->faults;
+  if (!*f->text || (!f->running && loop_now_ms(r->op->loop) > f->ended_ms + AFTERMATH_MS)) return;
+  if (r->autocommit_given) {
+    // With several routers the retry may go to another one, and this router cannot tell whether there was one.
+    if (is_attempt(&c->aimed_at, r) && !f->other_routers) aborted_add(&c->aborted, r, reply, f->text);
+    return;
+  }
+  bool driver_retries = r->has_txn_number ? !has_lost_reply(c, r) : command_is(r->command, TRAIT_QUERIES);
+  if (error_is_retriable(code) && !driver_retries)
+    record_error(c, r, arena_printf(r->op->arena, "It failed during %s. The driver did not retry it.", f->text));
+}
+
+bool chaos_finish(struct request *r, bson_t *reply, const struct error *err) {
+  struct chaos *c = router_of(r)->chaos;
+  gate_leave(&c->faults.gate, r);
+  if (!c->kinds || !r->command || !testing_is_application(r)) return true;
+  enum retry_class class = retry_class_of(r);
+  int32_t code = error_code_of(reply, err);
+  if (code) {
+    attribute_error(c, r, reply, code);
+    return true;
+  }
+  if (class == RETRY_NEVER_WRITE) return after_unretried_write(c, r, reply);
+  // A retry that comes from another router is recognized by its reply.
+  bool is_retry = has_lost_reply(c, r) || doc_has(reply, "retriedStmtIds") || doc_has(reply, "retriedStmtId");
+  if (class == RETRY_BY_DRIVER && !is_retry && reply_loss_is_due(c)) lose_retried_reply(c, r, reply);
+  return true;
+}
+
+// --- the report ---
+
+void chaos_settle(struct operation *op, struct router *rt) {
+  struct chaos *c = rt->chaos;
+  follow_settings(c);
+  (void)fault_await(&c->faults, op, MIGRATION_WAIT_MS, NULL);
+  c->faults.history.errors += aborted_settle(&c->aborted, op, rt, !c->kinds);
+}
+
+static void clear_history(struct chaos *c) {
+  history_clear(&c->faults.history);
+  c->faults.history.enabled = c->kinds;
+}
+
+void chaos_append_report(struct operation *op, struct router *rt, bool clear, bson_t *reply) {
+  struct chaos *c = rt->chaos;
+  history_append_merged(op, rt, &c->faults.history, c->seed, clear, reply);
+  if (clear) clear_history(c);
+}
+
+static bool run_history(struct request *r, bson_t *reply, struct error *err) {
+  struct chaos *c = router_of(r)->chaos;
+  history_export(&c->faults.history, reply);
+  if (doc_bool(r->body, "clear", false)) clear_history(c);
+  return true;
+}
+
+static bool run_gate(struct request *r, bson_t *reply, struct error *err) {
+  gate_answer(&router_of(r)->chaos->faults.gate, r, reply);
+  return true;
+}
+
+const struct command router_chaos_commands[] = {
+    {"_shardletChaosGate", NULL, CMD_ADMIN_ONLY | CMD_INTERNAL, run_gate,
+     "Holds back the commands that nobody retries, while another router injects a fault."},
+    {"_shardletChaosHistory", NULL, CMD_ADMIN_ONLY | CMD_INTERNAL, run_history,
+     "Returns the faults that this router has injected."},
+    {0},
+};

@@ -1,0 +1,44 @@
+// Runs one fault that involves other daemons, in an operation of its own, so that it can overlap the application's
+// requests.
+#ifndef SHARDLET_MONGOS_CHAOS_FAULT_H
+#define SHARDLET_MONGOS_CHAOS_FAULT_H
+
+#include "mongos/chaos/gate.h"
+#include "mongos/chaos/history.h"
+
+enum { FAULT_TEXT_BYTES = 400 };
+
+struct fault_runner {
+  struct router *rt;
+  struct schedule schedule;
+  struct gate gate;
+  struct history history;
+  uint64_t random;      // for targets; separate from the schedule's, so that the data cannot change the sequence
+  bool keep_orphans;    // the application reads from secondaries, whose cursors an early range deletion would end
+  size_t other_routers; // as of the last fault
+
+  int64_t retry_from[FAULT_KINDS]; // the count of operations before which a kind that failed is not tried again
+  int64_t backoff[FAULT_KINDS];
+
+  // The fault that is running, or else the last one.
+  bool running, succeeded;
+  struct event ended;
+  struct fault_event event;
+  int64_t owner;                // of the gates
+  int64_t started_ms, ended_ms; // loop time
+  char ns[FAULT_TEXT_BYTES];    // "" if the triggering request has none
+  char shard[FAULT_TEXT_BYTES]; // a participant of the triggering transaction, or ""
+  char text[FAULT_TEXT_BYTES];  // "the failover of sh1 at 10:42:07.310 UTC"
+};
+
+// Returns a bit for each kind that fault_start() can start now for a request on `ns`, which may be NULL.
+unsigned faults_possible(struct fault_runner *f, const char *ns, enum moment moment);
+// Starts a fault of a kind that faults_possible() has just returned, aimed at the data of this request.
+void fault_start(struct fault_runner *f, const struct request *r, const char *ns, enum fault_kind kind,
+                 enum moment moment);
+// Waits until the running fault has ended, but at most until `ms` after its start.
+bool fault_await(struct fault_runner *f, struct operation *op, int64_t ms, struct error *err);
+// Formats a wall-clock time as "10:42:07.310 UTC".
+const char *time_of_day(struct arena *a, int64_t at_ms);
+
+#endif

@@ -1,0 +1,48 @@
+// Keeps faults away from the commands that nobody would retry. A fault starts only while no such command runs on any
+// router, and new ones wait until it is over. The gate also ensures that the cluster has only one fault at a time.
+#ifndef SHARDLET_MONGOS_CHAOS_GATE_H
+#define SHARDLET_MONGOS_CHAOS_GATE_H
+
+#include "mongos/chaos/retries.h"
+
+enum gate_state {
+  GATE_OPEN,
+  GATE_MIGRATION, // closed to RETRY_NEVER_DEFINITION
+  GATE_FAILOVER,  // closed to RETRY_NEVER_WRITE as well
+};
+
+struct gate_user {
+  const struct request *request;
+  enum retry_class class;
+};
+
+struct gate { // all zero: open
+  enum gate_state state;
+  int64_t owner;    // identifies the fault that closed it
+  int64_t until_ms; // loop time at which it opens by itself, in case the owner has gone or waits for the application
+  struct event opened;
+  struct gate_user *users;
+  size_t n, cap;
+};
+
+// Waits for an event for at most `ms`. The time does not count against the request's maxTimeMS.
+bool wait_uncharged(struct operation *op, struct event *e, int64_t ms, struct error *err);
+
+// Waits while the gate is closed to the class, and then registers the request until gate_leave().
+bool gate_enter(struct gate *g, const struct request *r, enum retry_class class, struct error *err);
+// Accepts any request, also one that never entered.
+void gate_leave(struct gate *g, const struct request *r);
+
+// Returns whether gate_close() would succeed now.
+bool gate_can_close(const struct gate *g, struct loop *l, enum gate_state state);
+// Closes this router's gate. Returns false if it is closed already, or if a command runs that it would keep out.
+bool gate_close(struct gate *g, struct loop *l, enum gate_state state, int64_t owner);
+// Does nothing unless `owner` has closed the gate.
+void gate_open(struct gate *g, int64_t owner);
+
+// Closes or opens the gates of the other routers. Returns false if one of them refuses. Sets *others to their number.
+bool gate_tell_others(struct operation *op, struct router *rt, enum gate_state state, int64_t owner, size_t *others);
+// Runs the command that gate_tell_others() sends.
+void gate_answer(struct gate *g, const struct request *r, bson_t *reply);
+
+#endif

@@ -1,0 +1,138 @@
+#include "mongos/chaos/history.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "mongos/testing/internal.h"
+
+enum { MAX_EVENTS = 10000 };
+
+const struct fault_names fault_names[FAULT_KINDS] = {
+    [FAULT_MIGRATION] = {"migrations", "migration", "migrations", "an operation on a sharded collection"},
+    [FAULT_FAILOVER] = {"failovers", "failover", "failovers", "a replica set with three members"},
+    [FAULT_LOST_REPLY] = {"lost-replies", "lost-reply", "lostReplies", "a write"},
+    [FAULT_STALE_ROUTER] = {"stale-routers", "stale-router", "staleRouters", "an operation on a sharded collection"},
+    [FAULT_PAUSE] = {"pauses", "pause", "pauses", "a replica set with three members"},
+};
+
+static const char *const moment_names[MOMENTS] = {"before-operation", "between-batches", "in-transaction",
+                                                  "before-reply"};
+
+void history_add(struct history *h, const struct fault_event *e) {
+  const char *action = fault_names[e->kind].action;
+  log_info("SHARDING", "Chaos injected a fault", "action:s target:s moment:s operation:l", action, e->target,
+           moment_names[e->moment], e->operation);
+  h->counts[e->kind]++;
+  if (h->n_events == MAX_EVENTS) return;
+  if (!h->events) h->events = bson_new();
+  char digits[16];
+  const char *key;
+  bson_t one;
+  bson_uint32_to_string(h->n_events++, &key, digits, sizeof digits);
+  BSON_APPEND_DOCUMENT_BEGIN(h->events, key, &one);
+  BSON_APPEND_DATE_TIME(&one, "at", e->at_ms);
+  BSON_APPEND_UTF8(&one, "action", action);
+  BSON_APPEND_UTF8(&one, "target", e->target);
+  if (e->detail) BSON_APPEND_UTF8(&one, "detail", e->detail);
+  BSON_APPEND_UTF8(&one, "moment", moment_names[e->moment]);
+  doc_append_num(&one, "operation", e->operation);
+  bson_append_document_end(h->events, &one);
+}
+
+void history_clear(struct history *h) {
+  bson_destroy(h->events);
+  *h = (struct history){0};
+}
+
+void history_export(const struct history *h, bson_t *reply) {
+  if (h->events) BSON_APPEND_ARRAY(reply, "events", h->events);
+  BSON_APPEND_INT64(reply, "errors", h->errors);
+  BSON_APPEND_INT64(reply, "enabled", h->enabled);
+  for (size_t k = 0; k < FAULT_KINDS; k++) BSON_APPEND_INT64(reply, fault_names[k].counter, h->counts[k]);
+}
+
+// --- merging ---
+
+struct timed_event {
+  int64_t at_ms;
+  size_t position; // keeps events of the same millisecond in order
+  const bson_t *event;
+};
+
+struct merged {
+  struct timed_event *events;
+  size_t n, cap;
+  int64_t counts[FAULT_KINDS], errors, enabled;
+};
+
+static void merge(struct arena *a, struct merged *m, const bson_t *exported) {
+  bson_t events, one;
+  bson_iter_t it, at;
+  m->errors += doc_i64(exported, "errors", 0);
+  m->enabled |= doc_i64(exported, "enabled", 0);
+  for (size_t k = 0; k < FAULT_KINDS; k++) m->counts[k] += doc_i64(exported, fault_names[k].counter, 0);
+  for (bool any = doc_doc(exported, "events", &events) && bson_iter_init(&it, &events); any && bson_iter_next(&it);) {
+    iter_doc(&one, &it);
+    m->events = array_grow(m->events, &m->cap, m->n + 1, sizeof *m->events);
+    m->events[m->n] =
+        (struct timed_event){doc_get(&one, "at", &at) ? bson_iter_date_time(&at) : 0, m->n, doc_copy(a, &one)};
+    m->n++;
+  }
+}
+
+static int by_time(const void *left, const void *right) {
+  const struct timed_event *a = left, *b = right;
+  if (a->at_ms != b->at_ms) return a->at_ms < b->at_ms ? -1 : 1;
+  return (a->position > b->position) - (a->position < b->position);
+}
+
+// A report without errors proves nothing about a kind of fault that never occurred, so it says which did not.
+static void append_notes(struct arena *a, const struct history *h, const struct merged *m, bson_t *chaos) {
+  bson_t notes;
+  BSON_APPEND_ARRAY_BEGIN(chaos, "notes", &notes);
+  for (size_t k = 0, n = 0; k < FAULT_KINDS; k++) {
+    if (!(m->enabled & 1 << k) || m->counts[k]) continue;
+    const char *why = *h->failures[k] ? arena_printf(a, "The last attempt failed: %s.", h->failures[k])
+                                      : arena_printf(a, "It needs %s, and enough operations.", fault_names[k].needs);
+    const char *index = arena_printf(a, "%zu", n++);
+    BSON_APPEND_UTF8(&notes, index,
+                     arena_printf(a, "No fault of the kind '%s' was injected. %s", fault_names[k].setting, why));
+  }
+  bson_append_array_end(chaos, &notes);
+}
+
+static void append_merged(struct arena *a, const struct history *h, struct merged *m, int64_t seed, bson_t *reply) {
+  bson_t chaos, part;
+  if (m->n) qsort(m->events, m->n, sizeof *m->events, by_time);
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "chaos", &chaos);
+  doc_append_num(&chaos, "seed", seed);
+  BSON_APPEND_ARRAY_BEGIN(&chaos, "events", &part);
+  for (size_t i = 0; i < m->n && i < MAX_EVENTS; i++)
+    BSON_APPEND_DOCUMENT(&part, arena_printf(a, "%zu", i), m->events[i].event);
+  bson_append_array_end(&chaos, &part);
+  BSON_APPEND_DOCUMENT_BEGIN(&chaos, "counts", &part);
+  for (size_t k = 0; k < FAULT_KINDS; k++) doc_append_num(&part, fault_names[k].counter, m->counts[k]);
+  bson_append_document_end(&chaos, &part);
+  doc_append_num(&chaos, "errors", m->errors);
+  append_notes(a, h, m, &chaos);
+  bson_append_document_end(reply, &chaos);
+}
+
+void history_append_merged(struct operation *op, struct router *rt, const struct history *h, int64_t seed, bool clear,
+                           bson_t *reply) {
+  bson_t *command = arena_bson(op->arena), *own = arena_bson(op->arena);
+  struct router_reply *replies;
+  struct merged m = {0};
+  struct error ignored; // the report's own notes name the routers that do not answer
+  size_t n;
+  BCON_APPEND(command, "_shardletChaosHistory", BCON_INT32(1), "clear", BCON_BOOL(clear));
+  if (!other_routers_call(op, rt, command, &replies, &n, &ignored)) n = 0;
+  history_export(h, own);
+  merge(op->arena, &m, own);
+  for (size_t i = 0; i < n; i++)
+    if (replies[i].reply) merge(op->arena, &m, replies[i].reply);
+  if (m.enabled) append_merged(op->arena, h, &m, seed, reply);
+  free(m.events);
+}
