@@ -19,6 +19,7 @@
 #include "common/node/crud/validation.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/indexes/ttl.h"
+#include "common/node/plans/table_scans.h"
 #include "common/node/internal.h"
 #include "common/node/node_options.h"
 #include "common/node/replication/initiation.h"
@@ -223,6 +224,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);
   n->spill_files = spill_files_new(n->own->arena, l, options_string(o->options, "dbpath", NULL), &n->parameters);
   n->own->ttl = ttl_monitor_new(n);
+  table_scans_add_parameter(&n->parameters);
   n->auth = node_auth_new(n);
   n->store_cache_kb = 64 * 1024;
   n->log_kb = 32 * 1024;

@@ -44,6 +44,14 @@ int64_t count_duplicate_ids(struct operation *op, struct router *rt, const char 
   return reply != NULL ? doc_i64(part_at(op->arena, reply, "cursor.firstBatch.0"), "n", 0) : 0;
 }
 
+enum reach statement_reach(const struct statement *s, const struct placement *p) {
+  struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
+  bson_t shape;
+  shape_append(&bytes, s->filter, is_collated(s->options, p->routing->collection.default_collation));
+  doc_view(&shape, bytes.data, bytes.len);
+  return shape_reach(&shape, placement_key(p));
+}
+
 bool key_is_only_id(const struct shard_key *key) {
   for (size_t i = 0; i < key->n; i++) {
     if (!path_starts_with(key->paths[i], "_id")) return false;

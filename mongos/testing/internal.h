@@ -75,6 +75,7 @@ const bson_t *collection_indexes(struct operation *op, struct router *rt, const 
 void note_unique_indexes(struct records *all, const char *ns, const bson_t *indexes);
 // Counts the _id values that occur more than once. Returns 0 on failure.
 int64_t count_duplicate_ids(struct operation *op, struct router *rt, const char *ns);
+enum reach statement_reach(const struct statement *s, const struct placement *p); // of a sharded collection
 bool key_is_only_id(const struct shard_key *key);
 bool is_collated(const bson_t *options, const bson_t *default_collation); // either argument may be NULL
 
@@ -140,6 +141,9 @@ void rules_shard_existing(struct request *r, const char *ns); // records a findi
 // ranged key from a rule, lies on one shard, and has enough distinct key values. May yield.
 void spread_after_write(struct request *r, const char *ns, int64_t n);
 void spread_after_command(struct request *r); // does the same for the inserts and upserts of a command
+
+// extensions.c
+bool extensions_reject(struct request *r, struct error *err); // fails if MongoDB would reject the request; may yield
 
 // order.c
 void order_admit(struct request *r);

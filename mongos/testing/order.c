@@ -57,13 +57,7 @@ static bool choose_variation(void *ctx, const struct statement *s) {
   if (s->ns != r->ns || !placement_get(r->op, router_of(r), s->ns, false, &p, &ignored)) return false;
   bool one_shard = rule_for(r->op->arena, testing_of(r), s->ns, &is_default) != NULL;
   q->sharded = placement_sharded(&p);
-  if (q->sharded) {
-    struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
-    bson_t shape;
-    shape_append(&bytes, s->filter, is_collated(s->options, p.routing->collection.default_collation));
-    doc_view(&shape, bytes.data, bytes.len);
-    one_shard = shape_reach(&shape, placement_key(&p)) == REACH_ONE_KEY;
-  }
+  if (q->sharded) one_shard = statement_reach(s, &p) == REACH_ONE_KEY;
   q->variation = one_shard ? VARY_PAGES : VARY_ALL;
   return false;
 }

@@ -85,6 +85,7 @@ bool testing_admit(struct request *r, struct error *err) {
   if (!t->active) return true;
   bool queries = command_is(r->command, TRAIT_QUERIES);
   if (r->autocommit_given && r->conn != NULL) transaction_note_statement(r);
+  if (t->settings.strict && is_from_application(r) && !extensions_reject(r, err)) return false;
   if (t->settings.reject != 0 && testing_is_application(r) && !recorder_enforce(r, err)) return false;
   if (!queries) before_removal(r);
   if (t->has_rules && !rules_admit(r, err)) return false;

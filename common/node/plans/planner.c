@@ -11,6 +11,7 @@
 #include "common/node/plans/random_sample.h"
 #include "common/node/plans/plan_keys.h"
 #include "common/node/plans/plan_order.h"
+#include "common/node/plans/table_scans.h"
 #include "common/query/geo/near.h"
 #include "common/query/index/index_form.h"
 #include "common/query/index/wildcard.h"
@@ -323,5 +324,5 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
   *out = plans[0];
   out->n_rivals = n - 1;
   if (n > 1) out->rivals = arena_memdup(a, plans + 1, (n - 1) * sizeof *plans);
-  return true;
+  return !x || table_scan_check(c, q, out, err);
 }

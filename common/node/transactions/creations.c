@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
@@ -74,4 +75,11 @@ bool creations_claim(struct transaction *t, struct error *err) {
                      c->access->ns);
   }
   return true;
+}
+
+bool creations_claim_distributed(struct transaction *t, struct error *err) {
+  if (t->creations && !t->for_client && strict_mode())
+    return error_set(err, ERR_OperationNotSupportedInTransaction,
+                     "Cannot create new collections inside distributed transactions");
+  return creations_claim(t, err);
 }

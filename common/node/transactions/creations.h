@@ -16,5 +16,8 @@ bool creation_add(struct request *r, const char *ns, const bson_t *options, stru
 // In the step that commits or prepares the transaction: locks the names of its drafts, and those of their databases
 // shared. err WriteConflict: the transaction has to end.
 bool creations_claim(struct transaction *t, struct error *err);
+// Does the same for a transaction that has written to several shards. In strict mode it fails with
+// OperationNotSupportedInTransaction if the transaction creates a collection, as MongoDB does.
+bool creations_claim_distributed(struct transaction *t, struct error *err);
 
 #endif

@@ -52,7 +52,7 @@ static void note_client_write(const struct transaction *t) {
 static bool prepare(struct request *r, struct transaction *t, const char *coordinator, struct error *err) {
   bool proposed;
   (void)transaction_write(t);
-  if (!creations_claim(t, err)) {
+  if (!creations_claim_distributed(t, err)) {
     transaction_give_up(t);
     return false;
   }
@@ -194,7 +194,7 @@ bool transaction_decide(struct request *r, struct transaction *t, const char *ns
     transaction_give_up(t);
     return error_set(err, ERR_NotWritablePrimary, "not primary");
   }
-  if (!creations_claim(t, err) || !local_put(t->node, transaction_write(t), ns, doc, err)) {
+  if (!creations_claim_distributed(t, err) || !local_put(t->node, transaction_write(t), ns, doc, err)) {
     transaction_give_up(t);
     return false;
   }
