@@ -1,0 +1,439 @@
+// The router's side of testing an application: shard key rules, the report, strict mode, reset and expire.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import net from 'node:net';
+import path from 'node:path';
+import { beforeEach, test } from 'node:test';
+import { GridFSBucket, Long, MongoClient } from 'mongodb';
+import { fails, has, range, start, until } from '../operating/cluster.mjs';
+
+const cluster = await start();
+const { router, admin } = cluster;
+const configure = settings => admin.command({ shardletConfigure: 1, ...settings });
+const report = (options = {}) => admin.command({ shardletReport: 1, ...options });
+const rules = keys => configure({ shardKeys: Object.entries(keys).map(([pattern, key]) => ({ pattern, key })) });
+
+async function keyOf(ns) {
+  const row = await router.db('config').collection('collections').findOne({ _id: ns });
+  return row && !row.unsplittable ? row.key : null;
+}
+
+async function findings(kind, ns) {
+  return (await report()).findings.filter(f => f.kind === kind && (!ns || f.ns === ns));
+}
+
+async function collectionReport(ns) {
+  return (await report()).collections.find(c => c.ns === ns);
+}
+
+/** Runs a transaction once, without the retries of withTransaction. */
+async function transaction(body, options = {}) {
+  const session = router.startSession();
+  try {
+    session.startTransaction(options);
+    await body({ session });
+    await session.commitTransaction();
+  } finally {
+    await session.endSession();
+  }
+}
+
+async function startSecondRouter() {
+  const listener = net.createServer().listen(0, '127.0.0.1');
+  await once(listener, 'listening');
+  const { port } = listener.address();
+  await new Promise(resolve => listener.close(resolve));
+  const { map } = await admin.command({ getShardMap: 1 });
+  const program = path.join(path.dirname(process.env.SHARDLET), 'mongos');
+  const child = spawn(program, ['--port', String(port), '--configdb', map.config], { stdio: 'ignore' });
+  const client = new MongoClient(`mongodb://127.0.0.1:${port}/`, { appName: 'worker' });
+  await until(async () => await router.db('config').collection('mongos').countDocuments() === 2);
+  return {
+    client,
+    async stop() {
+      await client.close();
+      child.kill();
+      assert.deepEqual(await once(child, 'exit'), [0, null]);
+      await router.db('config').collection('mongos').deleteMany({ _id: new RegExp(`:${port}$`) });
+    },
+  };
+}
+
+beforeEach(async () => {
+  await configure({ shardAll: true, shardKeys: [], record: true, reject: [], strict: false, seed: 1 });
+  await report({ clear: true });
+});
+
+test('invalid settings are rejected and change nothing', async () => {
+  await fails(configure({ shardAll: false, record: 'yes' }), 14);
+  await fails(configure({ shardKeys: [{ pattern: 'orders', key: { a: 1 } }] }), 2);
+  await fails(configure({ shardKeys: [{ pattern: 'a.*', key: { a: -1 } }] }), 2);
+  await fails(configure({ reject: ['broadcast'] }), 2);
+  await fails(configure({ chaos: ['floods'] }), 2);
+  await fails(configure({ shardall: true }), 40415);
+  has(await configure({}), { shardAll: true, record: true, shardKeys: [], reject: [] });
+});
+
+test('every kind of creation follows the first matching rule', async () => {
+  const db = router.db('creation');
+  await rules({ 'creation.ord*': { customer: 'hashed' }, '*.orders': { other: 1 } });
+  await db.collection('orders').insertOne({ customer: 1 });
+  await db.createCollection('explicit', { collation: { locale: 'fr' } });
+  await db.collection('upserted').updateOne({ a: 1 }, { $set: { b: 1 } }, { upsert: true });
+  await db.collection('modified').findOneAndUpdate({ a: 1 }, { $set: { b: 1 } }, { upsert: true });
+  await db.collection('indexed').createIndex({ a: 1 });
+  await db.collection('orders').aggregate([{ $merge: 'merged' }]).toArray();
+  await Promise.all([db.createCollection('raced'), db.collection('raced').insertOne({}), db.collection('raced').createIndex({ a: 1 })]);
+  assert.deepEqual(await keyOf('creation.orders'), { customer: 'hashed' });
+  for (const name of ['explicit', 'upserted', 'modified', 'indexed', 'merged', 'raced']) {
+    assert.deepEqual(await keyOf(`creation.${name}`), { _id: 'hashed' }, name);
+  }
+  await db.collection('upserted').rename('orders2');
+  assert.deepEqual(await keyOf('creation.orders2'), { customer: 'hashed' });
+  assert.equal(await db.collection('orders2').countDocuments(), 1);
+  await admin.command({ shardCollection: 'creation.indexed', key: { a: 1 } });
+  assert.deepEqual(await keyOf('creation.indexed'), { a: 1 });
+});
+
+test('transactions create sharded collections without a retry', async () => {
+  const db = router.db('inside');
+  await configure({ strict: true });
+  await db.collection('old').insertMany(range(8).map(_id => ({ _id })));
+  for (const level of ['local', 'snapshot']) {
+    await transaction(async options => {
+      await db.collection('old').updateMany({}, { $inc: { n: 1 } }, options);
+      await db.collection(level).insertMany(range(8).map(_id => ({ _id })), options);
+    }, { readConcern: { level } });
+    assert.deepEqual(await keyOf(`inside.${level}`), { _id: 'hashed' });
+  }
+  await transaction(async options => {
+    await db.collection('explicit').createIndex({ a: 1 }, options);
+    await db.collection('explicit').insertOne({ a: 1 }, options);
+    assert.equal(await db.listCollections({ name: 'explicit' }).hasNext(), false);
+  });
+  assert.deepEqual(await keyOf('inside.explicit'), { _id: 'hashed' });
+  assert.equal(await db.collection('explicit').countDocuments(), 1);
+});
+
+test('shardAll gives way to unique indexes, caps and $out, and an explicit key does not', async () => {
+  const db = router.db('obstacles'), users = db.collection('users');
+  await rules({ 'obstacles.keyed': { tenant: 1 } });
+  await users.insertMany(range(10).map(n => ({ email: `user${n}` })));
+  await users.createIndex({ email: 1 }, { unique: true });
+  await fails(users.insertOne({ email: 'user3' }), 11000);
+  assert.deepEqual((await users.indexes()).map(index => index.name), ['_id_', 'email_1']);
+  await users.findOne({ email: 'user3' });
+  await db.createCollection('log', { capped: true, size: 4096 });
+  await db.createCollection('summary');
+  for (let i = 0; i < 2; i++) await users.aggregate([{ $out: 'summary' }]).toArray();
+  await fails(db.collection('keyed').createIndex({ email: 1 }, { unique: true }), 67);
+  const upload = new GridFSBucket(db).openUploadStream('file');
+  await once(upload.end(Buffer.alloc(10)), 'finish');
+
+  for (const name of ['users', 'log', 'summary']) assert.equal(await keyOf(`obstacles.${name}`), null, name);
+  assert.deepEqual(await keyOf('obstacles.keyed'), { tenant: 1 });
+  assert.deepEqual((await report()).findings.map(f => `${f.kind} ${f.ns}`).sort(), [
+    'not-shardable obstacles.log', 'not-shardable obstacles.summary', 'unique-index-conflict obstacles.fs.chunks',
+    'unique-index-conflict obstacles.keyed', 'unique-index-conflict obstacles.users']);
+  const entry = await collectionReport('obstacles.users');
+  assert.equal(entry.key, null);
+  assert.match(entry.reason, /unique index \{email: 1\}/);
+  assert.deepEqual(entry.suggestions.map(s => s.key), [{ email: 1 }]);
+});
+
+test('a ranged key is spread as soon as it has a few values', async () => {
+  await rules({ 'spread.*': { region: 1, n: 'hashed' } });
+  const c = router.db('spread').collection('c');
+  for (let round = 0; round < 2; round++) {
+    for (const n of range(6)) await c.insertOne({ region: `r${n}`, n });
+    const { shards } = await router.db('spread').command({ collStats: 'c' });
+    assert.equal(Object.values(shards).filter(shard => shard.count > 0).length, 2);
+    assert.equal(await c.countDocuments(), 6);
+    await c.drop();
+  }
+});
+
+test('rules and labels reach another router, and its records are merged', async () => {
+  await rules({ 'routers.c': { k: 'hashed' } });
+  const second = await startSecondRouter();
+  try {
+    const here = router.db('routers').collection('c'), there = second.client.db('routers').collection('c');
+    await there.insertOne({ k: 1 });
+    await here.drop();
+    await there.insertOne({ k: 1 });
+    assert.deepEqual(await keyOf('routers.c'), { k: 'hashed' });
+    await admin.command({ shardletLabel: 'first test' });
+    await there.findOne({ a: 1 });
+    await admin.command({ shardletLabel: '' });
+    await here.findOne({ a: 2 }, { comment: 'second test' });
+    await here.findOne({ a: 3 }, { comment: 'shardlet:allow' });
+    await here.drop();
+    const [finding] = await findings('broadcast-read');
+    has(finding, { ns: 'routers.c', command: 'find', shape: { a: '?' }, count: 2, appNames: ['shop', 'worker'], labels: ['second test', 'first test'] });
+    has(await collectionReport('routers.c'), { key: { k: 'hashed' }, operations: { oneKey: 0, severalKeys: 0, noKey: 3 }, inserts: 2 });
+    await report({ clear: true });
+    has(await second.client.db('admin').command({ shardletReport: 1 }), { operations: 0, findings: [] });
+  } finally {
+    await second.stop();
+  }
+});
+
+test('filters are classified by the shard key, not by the chunks', async () => {
+  const db = router.db('reach');
+  await rules({ 'reach.ranged': { k: 1 }, 'reach.hashed': { k: 'hashed' }, 'reach.compound': { k: 1, j: 1 }, 'reach.dotted': { 'k.id': 1 } });
+  const one = 'oneKey', several = 'severalKeys', none = 'noKey', french = { collation: { locale: 'fr' } };
+  const cases = {
+    ranged: [
+      [{ k: 1 }, one], [{ k: null }, one], [{ k: { $eq: 'a' }, x: 1 }, one], [{ k: { $in: [1] } }, one], [{ $and: [{ x: 1 }, { k: 1 }] }, one],
+      [{ $expr: { $eq: ['$k', 5] } }, one], [{ k: 1, $or: [{ x: 1 }, { y: 1 }] }, one], [{ k: 1 }, one, french],
+      [{ k: { $in: [1, 2] } }, several], [{ k: { $gt: 1 } }, several], [{ k: /^ab/ }, several], [{ $or: [{ k: 1 }, { k: 2, x: 1 }] }, several],
+      [{}, none], [{ x: 1 }, none], [{ k: { $ne: 1 } }, none], [{ k: { $exists: true } }, none], [{ k: /ab/ }, none], [{ k: /^ab/i }, none],
+      [{ $or: [{ k: 1 }, { x: 1 }] }, none], [{ $nor: [{ k: 1 }] }, none], [{ k: 'a' }, none, french], [{ $expr: { $eq: ['$k', '$x'] } }, none]],
+    hashed: [[{ k: 1 }, one], [{ k: { $in: [1, 2] } }, several], [{ k: { $gt: 1 } }, none], [{ k: /^ab/ }, none]],
+    compound: [[{ j: 1, k: 1 }, one], [{ k: 1 }, several], [{ k: 1, j: { $lt: 1 } }, several], [{ j: 1 }, none]],
+    dotted: [[{ 'k.id': 1 }, one], [{ k: { id: 1 } }, one], [{ 'k.other': 1 }, none]],
+  };
+  for (const [name, list] of Object.entries(cases)) {
+    await db.createCollection(name);
+    for (const [filter, reach, options] of list) {
+      await db.collection(name).find(filter, options).toArray();
+      const { operations } = (await report({ clear: true })).collections.find(c => c.ns === `reach.${name}`);
+      assert.deepEqual(operations, { [one]: 0, [several]: 0, [none]: 0, [reach]: 1 }, `${name} ${JSON.stringify(filter)}`);
+    }
+  }
+});
+
+test('bulks, joins, views and retries are recorded once, and without values', async () => {
+  const db = router.db('shapes'), c = db.collection('c'), secret = 'SECRET';
+  await rules({ 'shapes.*': { k: 'hashed' } });
+  await c.insertMany([{ _id: secret, k: secret, a: secret }]);
+  await db.collection('other').insertOne({ k: 1 });
+  await db.createCollection('view', { viewOn: 'c', pipeline: [{ $match: { hidden: secret } }] });
+  await c.bulkWrite([
+    { updateOne: { filter: { a: secret }, update: { $set: { b: secret } } } },
+    { updateOne: { filter: { k: secret }, update: { $set: { b: secret } } } },
+    { deleteMany: { filter: { d: { [secret]: 1 }, e: { $in: [secret, 2, 3] } } } }]);
+  await router.bulkWrite([{ namespace: 'shapes.c', name: 'replaceOne', filter: { r: secret }, replacement: { k: secret } }]);
+  await c.aggregate([
+    { $sort: { a: 1 } }, { $match: { k: secret } },
+    { $lookup: { from: 'other', localField: 'a', foreignField: 'ref', as: 'x' } },
+    { $lookup: { from: 'other', let: { v: '$k' }, pipeline: [{ $match: { $expr: { $eq: ['$k', '$$v'] } } }], as: 'y' } },
+    { $graphLookup: { from: 'other', startWith: secret, connectFromField: 'p', connectToField: 'q', as: 'z' } },
+    { $unionWith: { coll: 'other', pipeline: [{ $match: { $expr: { $gt: ['$u', { $literal: `$${secret}` }] } } }] } }]).toArray();
+  await db.collection('view').findOne({ v: secret });
+  await db.collection('view').findOne({ k: secret });
+  await c.distinct('a', { dis: new RegExp(secret) });
+  await db.command({ count: 'c', query: { cnt: [secret] } });
+  await c.estimatedDocumentCount();
+  await c.findOneAndDelete({ fam: secret });
+  await fails(c.insertOne({ k: [secret] }), 61);
+  await fails(c.insertOne({ _id: secret, k: secret }), 11000);
+  const session = router.startSession();
+  for (let i = 0; i < 2; i++) await db.command({ delete: 'c', deletes: [{ q: { retried: secret }, limit: 1 }], txnNumber: Long.fromNumber(1000) }, { session });
+  await session.endSession();
+  await router.db('config').collection('chunks').findOne({});
+
+  const all = await report();
+  assert.doesNotMatch(JSON.stringify(all), /SECRET/);
+  assert.deepEqual(all.findings.map(f => `${f.kind} ${f.ns} ${f.method} ${JSON.stringify(f.shape)} ${f.count}`.replaceAll('"', '')).sort(), [
+    'broadcast-read shapes.c count {cnt:[?]} 1',
+    'broadcast-read shapes.c distinct {dis:/?/} 1',
+    'broadcast-read shapes.c find {$and:[{hidden:?},{v:?}]} 1',
+    'broadcast-read shapes.other $graphLookup {q:?} 1',
+    'broadcast-read shapes.other $lookup {ref:?} 1',
+    'broadcast-read shapes.other $unionWith {$expr:{$gt:[$u,?]}} 1',
+    'broadcast-write shapes.c deleteMany {d:?,e:{$in:[?,...]}} 1',
+    'broadcast-write shapes.c deleteOne {retried:?} 1',
+    'broadcast-write shapes.c findAndModify {fam:?} 1',
+    'broadcast-write shapes.c replaceOne {r:?} 1',
+    'broadcast-write shapes.c updateOne {a:?} 1',
+    'rejected shapes.c insert {} 1']);
+  assert.deepEqual(all.collections.map(entry => entry.ns), ['shapes.c', 'shapes.other']);
+  for (const finding of all.findings) assert.ok(finding.explanation && finding.remedy && finding.id);
+});
+
+test('transactions, key updates, duplicate ids and paging have findings only if they are mistakes', async () => {
+  const db = router.db('kinds'), c = db.collection('c');
+  await rules({ 'kinds.*': { k: 'hashed' } });
+  await c.insertMany(range(10).map(k => ({ _id: k, k })));
+  await c.createIndex({ k: 1, n: 1 }, { unique: true });
+  await transaction(async options => {
+    await c.updateOne({ k: 1 }, { $set: { k: 1, a: 1 } }, options);
+    await c.updateOne({ k: 100 }, { $set: { a: 1 } }, options);
+    await db.collection('d').insertOne({ k: 1 }, options);
+  });
+  await c.replaceOne({ _id: 2 }, { k: 2, b: 1 }, { comment: 'shardlet:allow' });
+  await c.updateOne({ k: { $in: [3, 300] } }, { $set: { k: 3 } });
+  await c.find({ k: 1 }).sort({ n: 1 }).skip(1).toArray();
+  await c.find({ k: 1 }).sort({ a: 1, _id: 1 }).skip(1).toArray();
+  await c.countDocuments({ k: 1 }, { skip: 1 });
+  assert.deepEqual((await report()).findings, []);
+
+  await transaction(async options => {
+    for (const k of [1, 2]) await c.updateOne({ k }, { $inc: { a: 1 } }, options);
+  });
+  await c.updateOne({ k: 4 }, { $set: { k: 40 } });
+  await fails(c.updateMany({ k: 5, x: null }, { $set: { k: 50 } }), 72);
+  await c.aggregate([{ $match: { k: 1 } }, { $sort: { a: -1 } }, { $facet: { page: [{ $skip: 1 }] } }]).toArray();
+  await Promise.allSettled(range(8).map(k => db.collection('d').insertOne({ _id: 'same', k })));
+  await db.collection('d').drop();
+  assert.deepEqual((await report()).findings.map(f => `${f.kind} ${f.ns} ${f.method}`).sort(), [
+    'cross-shard-transaction kinds.c transaction', 'duplicate-id kinds.d insert', 'rejected kinds.c updateMany',
+    'shard-key-update kinds.c updateMany', 'shard-key-update kinds.c updateOne', 'unstable-paging kinds.c aggregate']);
+});
+
+test('the distribution of a key is judged only with enough documents', async () => {
+  const db = router.db('values');
+  await rules({ 'values.*': { k: 1 } });
+  const documents = { rising: n => n, cyclic: n => n % 50, few: n => n % 3 };
+  for (const [name, k] of Object.entries(documents)) await db.collection(name).insertMany(range(300).map(n => ({ k: k(n) })));
+  await db.collection('small').insertMany(range(3).map(k => ({ k })));
+  const all = await report();
+  assert.deepEqual(all.findings.map(f => `${f.kind} ${f.ns}`), ['monotonic-key values.rising', 'low-cardinality-key values.few']);
+  assert.match(all.notes.join(), /too little data .* values\.small /);
+});
+
+test('suggestions leave out arrays, few values and conflicts with unique indexes', async () => {
+  const db = router.db('advice'), orders = db.collection('orders'), objects = db.collection('objects');
+  await orders.insertMany(range(200).map(n => ({ customer: n * 7 % 40, tags: [n], status: n % 2 })));
+  for (const n of range(10)) await orders.findOne(n < 8 ? { customer: n, tags: n, status: 1 } : { tags: n, status: 1 });
+  has((await collectionReport('advice.orders')).suggestions[0], { key: { customer: 1 }, targetedShare: 0.8 });
+  assert.equal((await collectionReport('advice.orders')).suggestions.length, 1);
+
+  await objects.createIndex({ _key: 1, value: -1 }, { unique: true, sparse: true });
+  for (const n of range(5)) await objects.updateOne({ _key: `k${n}`, other: n }, { $set: { score: n } }, { upsert: true });
+  await objects.updateMany({ _key: 'k1' }, { $set: { _key: 'k9' } });
+  const { suggestions } = await collectionReport('advice.objects');
+  assert.deepEqual(suggestions.map(s => s.key), [{ _key: 1 }, { _key: 1, value: 1 }]);
+  has((await findings('shard-key-update', 'advice.objects'))[0], { method: 'updateMany', shape: { _key: '?' }, count: 1 });
+});
+
+test('reject fails an operation before it has an effect', async () => {
+  const c = router.db('reject').collection('c');
+  await rules({ 'reject.*': { k: 'hashed' } });
+  await c.insertMany(range(4).map(k => ({ k })));
+  await configure({ reject: ['broadcast-write', 'cross-shard-transaction', 'unstable-paging', 'shard-key-update'] });
+  await assert.rejects(c.deleteMany({}), /broadcast-write/);
+  await assert.rejects(c.find().skip(1).toArray(), /unstable-paging/);
+  await assert.rejects(c.updateOne({ k: 1 }, { $set: { k: 9 } }), /shard-key-update/);
+  await assert.rejects(transaction(options => c.insertMany([{ k: 1 }, { k: 2 }], options)), /cross-shard-transaction/);
+  assert.equal(await c.countDocuments(), 4);
+  assert.equal((await c.deleteMany({}, { comment: 'clean-up, shardlet:allow' })).deletedCount, 4);
+  assert.deepEqual((await findings('broadcast-write')).map(f => f.count), [1]);
+});
+
+test('shapes beyond the limit are counted as an overflow', async () => {
+  const db = router.db('overflow');
+  await db.createCollection('c');
+  await db.dropDatabase(); // the collection keeps its key in the records, and the deletes cost nothing
+  await db.command({ delete: 'c', deletes: range(10010).map(n => ({ q: { [`f${n}`]: 1 }, limit: 0 })) });
+  const all = await report();
+  assert.equal(all.overflow, 10);
+  assert.equal(all.findings.length, 10001);
+  assert.equal(all.collections[0].operations.noKey, 10010);
+});
+
+test('strict mode varies only the orders that MongoDB does not guarantee', async () => {
+  const db = router.db('order'), c = db.collection('c');
+  const ids = async cursor => (await cursor.toArray()).map(doc => doc._id);
+  async function paged(page) {
+    const seen = new Set();
+    for (const n of range(6)) for (const id of await ids(page(n * 10))) seen.add(id);
+    return seen.size;
+  }
+  await c.insertMany(range(60).map(_id => ({ _id, group: _id % 2 })));
+  await (await db.createCollection('log', { capped: true, size: 65536 })).insertMany(range(20).map(_id => ({ _id })));
+  await configure({ strict: true, shardAll: false });
+  const unsorted = await ids(c.find()), tied = await ids(c.find().sort({ group: 1 }));
+  assert.deepEqual(await ids(c.find()), unsorted);
+  await configure({ seed: 3 });
+  assert.notDeepEqual(await ids(c.find()), unsorted);
+  assert.notDeepEqual(await ids(c.find().sort({ group: 1 })), tied);
+  assert.deepEqual(tied.map(id => id % 2), range(60).map(n => Number(n >= 30)));
+  assert.ok(await paged(skip => c.find().sort({ group: 1 }).skip(skip).limit(10)) < 60);
+  assert.ok(await paged(skip => c.aggregate([{ $sort: { group: 1 } }, { $skip: skip }, { $limit: 10 }])) < 60);
+  assert.equal(await paged(skip => c.find().sort({ group: 1, _id: 1 }).skip(skip).limit(10)), 60);
+  assert.deepEqual(await ids(c.aggregate([{ $sort: { _id: 1 } }, { $project: { group: 1 } }])), range(60));
+  assert.deepEqual(await ids(db.collection('log').find()), range(20));
+});
+
+test('strict mode rejects the extensions', async () => {
+  const db = router.db('strict'), sharded = db.collection('sharded'), plain = db.collection('plain');
+  await sharded.insertMany(range(20).map(_id => ({ _id, a: _id })));
+  await configure({ shardAll: false });
+  await plain.insertOne({ list: [1], text: 'cake' });
+  await plain.createIndex({ text: 'text' });
+  const stream = plain.watch([], { maxAwaitTimeMS: 10 });
+  await stream.tryNext();
+  await plain.insertOne({});
+  const resumeAfter = (await stream.next())._id;
+  await stream.close();
+  const resume = name => db.command({ aggregate: name, pipeline: [{ $changeStream: { resumeAfter } }], cursor: {} });
+  let n = 0;
+  const extensions = [
+    [263, () => transaction(options => plain.aggregate([{ $unionWith: 'sharded' }], options).toArray())],
+    [72, () => transaction(options => db.createCollection(`new${n++}`, options), { readConcern: { level: 'majority' } })],
+    [263, () => transaction(async options => {
+      await sharded.updateMany({}, { $inc: { n: 1 } }, options);
+      await db.collection(`new${n++}`).insertOne({}, options);
+    })],
+    [2, () => sharded.updateOne({ $where: 'this.a == 3' }, { $set: { b: 1 } })],
+    [2, () => plain.find({ list: 1, $where: 'true' }, { projection: { 'list.$': 1 } }).toArray()],
+    [291, () => plain.find({ $or: [{ $text: { $search: 'cake' } }, { other: 1 }] }).toArray()],
+    [280, () => resume('sharded')],
+    [4952606, () => admin.command({ analyzeShardKey: 'strict.sharded', key: { _id: 1 } })],
+  ];
+  for (const [, run] of extensions) await run();
+  await configure({ strict: true });
+  for (const [code, run] of extensions) await fails(run(), code);
+  await resume('plain');
+  await configure({ strict: false });
+  await extensions[2][1]();
+});
+
+test('notablescan rejects a filter without an index', async () => {
+  const c = router.db('scans').collection('c');
+  const shards = [await cluster.member('sh1'), await cluster.member('sh2')];
+  const set = notablescan => Promise.all(shards.map(shard => shard.db('admin').command({ setParameter: 1, notablescan })));
+  await c.insertOne({ _id: 1, a: 1 });
+  await set(true);
+  try {
+    await fails(c.findOne({ a: 1 }), 291);
+    await fails(c.deleteMany({ a: 1 }), 291);
+    assert.equal((await c.find().toArray()).length, 1);
+    await c.createIndex({ a: 1 });
+    assert.ok(await c.findOne({ a: 1 }));
+  } finally {
+    await set(false);
+  }
+});
+
+test('expire runs a TTL pass, and reset keeps everything but documents', async () => {
+  const c = router.db('between').collection('c');
+  await c.createIndex({ at: 1 }, { expireAfterSeconds: 60 });
+  await c.insertMany(range(20).map(n => ({ at: new Date(n < 15 ? 0 : Date.now()) })));
+  await admin.command({ shardletExpire: 1 });
+  assert.equal(await c.countDocuments(), 5);
+  await admin.command({ shardletReset: 1 });
+  assert.equal(await c.countDocuments(), 0);
+  assert.deepEqual(await keyOf('between.c'), { _id: 'hashed' });
+  assert.ok(await c.indexExists('at_1'));
+});
+
+test('nothing is recorded while recording is off', async () => {
+  await configure({ record: false });
+  await router.db('between').collection('c').findOne({ a: 1 });
+  has(await report(), { operations: 0, collections: [], findings: [] });
+});
+
+test('the settings survive a restart of the cluster', async () => {
+  await configure({ strict: true, shardAll: false });
+  await cluster.restartOn(`${cluster.folder}/data`);
+  const db = router.db('strict');
+  await until(() => db.collection('sharded').insertMany(range(20).map(() => ({}))).catch(() => null));
+  await fails(transaction(async options => {
+    await db.collection('sharded').updateMany({}, { $inc: { n: 1 } }, options);
+    await db.collection('afterRestart').insertOne({}, options);
+  }), 263);
+});
