@@ -45,6 +45,7 @@ static void note_order(struct field_record *f, const struct buf *encoded, int64_
 
 static void sample_value(struct sampling *x, struct field_record *f, const bson_value_t *v) {
   f->samples++;
+  f->booleans += v->value_type == BSON_TYPE_BOOL;
   if (v->value_type == BSON_TYPE_ARRAY) {
     f->arrays++;
     return;

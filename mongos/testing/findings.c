@@ -36,6 +36,21 @@ static bool has_text(const bson_t *shape, const char *text) {
   return memmem(bson_get_data(shape), shape->len, text, strlen(text) + 1) != NULL;
 }
 
+static bool mentions(const bson_t *shape, const char *path) {
+  bson_iter_t it;
+  bson_t nested;
+  for (bson_iter_init(&it, shape); bson_iter_next(&it);) {
+    const char *name = bson_iter_key(&it);
+    iter_doc(&nested, &it);
+    bool is_branch = name[0] == '$' || name[strspn(name, "0123456789")] == '\0';
+    if (strcmp(name, "$expr") == 0 ? has_text(&nested, path)
+        : is_branch                ? mentions(&nested, path)
+                                   : path_starts_with(path, name))
+      return true;
+  }
+  return false;
+}
+
 static void explain_broadcast(struct arena *a, const struct shard_key *key, bool writes, struct finding *f) {
   const char *field = key->paths[0];
   bson_t condition;
@@ -43,7 +58,7 @@ static void explain_broadcast(struct arena *a, const struct shard_key *key, bool
     f->explanation = "The operation has no filter, so it runs on every shard.";
     f->remedy = writes ? "If it cleans up between tests, use `shardlet reset` or " ALLOW_HINT "."
                        : arena_printf(a, "Filter by %s. If the whole collection is needed, " ALLOW_HINT ".", field);
-  } else if (!has_text(f->shape, field)) {
+  } else if (!mentions(f->shape, field)) {
     f->explanation = arena_printf(a, "The filter has no %s, so the router must search every shard.", field);
     f->remedy = arena_printf(a, "Add %s to the filter, or choose a shard key that the filter contains.", field);
   } else if (has_text(f->shape, "?collated")) {

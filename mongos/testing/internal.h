@@ -131,6 +131,15 @@ bool is_temporary_of_out(const char *ns); // the collection in which $out collec
 // Returns the key of the first rule that matches, or NULL. Sets *is_default if the rule is shardAll.
 const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns, bool *is_default);
 
+// key_index.c
+const char *default_index_name(struct arena *a, const bson_t *key);
+bool key_index_create(struct request *r, const char *ns, const bson_t *key, const char *name, struct error *err);
+// Returns whether the specifications define an index on exactly the key, with an option or with another name.
+bool key_index_is_redefined(struct arena *a, const bson_t *indexes, const bson_t *key);
+// Replaces the plain index of the key in the request's collection with a substitute. May yield.
+bool key_index_make_room(struct request *r, const bson_t *key, struct error *err);
+void key_index_drop_substitute(struct request *r); // may yield
+
 // rules.c
 bool rules_admit(struct request *r, struct error *err);
 void rules_finish(struct request *r, bool succeeded);

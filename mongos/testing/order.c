@@ -2,7 +2,7 @@
 //
 // The router shuffles the first batch of an unsorted result, and the documents with equal sort keys in it. A shuffle
 // cannot change which documents a page contains. For that purpose the router adds _id to the sort, in a direction that
-// alternates from page to page.
+// depends on the page.
 #include <string.h>
 
 #include "common/bson/array.h"
@@ -11,7 +11,7 @@
 #include "common/bson/path.h"
 #include "mongos/testing/internal.h"
 
-enum { MAX_SORT_FIELDS = 32 };
+enum { MAX_SORT_FIELDS = 32, DESCENDING_PAGES = 5 };
 
 enum variation {
   VARY_NOTHING,
@@ -110,10 +110,12 @@ static bool read_query(struct request *r, struct query *q) {
 static const bson_t *extended_sort(const struct query *q) {
   bson_t *sort = arena_bson(q->r->op->arena);
   uint64_t page = q->skip <= 0 ? 0 : q->limit <= 0 ? 1 : (uint64_t)((q->skip - 1) / q->limit + 1);
-  // If the first page keeps its natural order, which is usually that of _id, the second page must descend.
-  if (q->variation == VARY_ALL && q->sort != NULL) page += (uint64_t)testing_of(q->r)->settings.seed;
+  // A strict alternation would read an odd number of pages of tied documents exactly once, and so hide the mistake.
+  bool descends = page > 0 && (page <= DESCENDING_PAGES || page % 2 == 1);
+  // In the other cases the first page keeps its natural order, which is usually the ascending order of _id.
+  if (q->variation == VARY_ALL && q->sort != NULL && testing_of(q->r)->settings.seed % 2 != 0) descends = !descends;
   if (q->sort != NULL) bson_concat(sort, q->sort);
-  BSON_APPEND_INT32(sort, "_id", page % 2 == 0 ? 1 : -1);
+  BSON_APPEND_INT32(sort, "_id", descends ? -1 : 1);
   return sort;
 }
 

@@ -105,7 +105,32 @@ static const char *changed_key_field(const struct statement *s, const struct sha
   return NULL;
 }
 
+// Returns the key that a rule will give a collection that does not exist yet, or NULL. May yield.
+static const bson_t *future_key(struct request *r, const char *ns) {
+  struct testing *t = testing_of(r);
+  struct error ignored;
+  bool is_default;
+  const bson_t *key = rule_for(r->op->arena, t, ns, &is_default);
+  const bson_t *entry = key != NULL ? collection_entry(r->op, t->rt, ns, &ignored) : NULL;
+  return entry != NULL && bson_empty(entry) ? key : NULL;
+}
+
 // --- recording ---
+
+// Applications often read a collection before its first insert. May yield.
+static struct collection_record *collection_of(struct request *r, const char *ns) {
+  struct testing *t = testing_of(r);
+  struct collection_record *c = records_collection(t->records, ns);
+  if (c == NULL || c->sharded || c->reason != NULL || c->probed_generation == c->generation) return c;
+  const struct routing *routing = routing_cache_peek(t->rt->cache, ns);
+  if (routing != NULL && routing->tracked) return c;
+  const bson_t *key = future_key(r, ns);
+  c = records_collection(t->records, ns);
+  if (c == NULL) return NULL;
+  c->probed_generation = c->generation;
+  if (key != NULL) records_set_key(t->records, c, key);
+  return c;
+}
 
 // A collection that the cache does not track may have been dropped, and then it keeps its last key. Only a successful
 // insert proves that it exists unsharded.
@@ -217,8 +242,8 @@ static bool record_statement(void *ctx, const struct statement *s) {
   struct observation *o = ctx;
   struct arena *a = o->r->op->arena;
   bool unstable = s->pages && pages_unstably(o->r, s);
+  struct collection_record *c = collection_of(o->r, s->ns);
   struct records *all = o->t->records;
-  struct collection_record *c = records_collection(all, s->ns);
   struct finding rejection;
   bool failed = take_error(o, s, &rejection), inserts = s->method == METHOD_INSERT;
   o->statements++;
@@ -307,19 +332,23 @@ static bool enforce_statement(void *ctx, const struct statement *s) {
   struct request *r = e->r;
   struct testing *t = testing_of(r);
   struct arena *a = r->op->arena;
-  struct placement p = {0};
+  struct placement p;
   struct error ignored; // the command itself reports it
   if (s->method == METHOD_INSERT && !r->autocommit_given) return true;
   bool unstable = is_rejected(t, FINDING_UNSTABLE_PAGING) && pages_unstably(r, s);
-  bool sharded = placement_get(r->op, t->rt, s->ns, false, &p, &ignored) && placement_sharded(&p);
-  const struct shard_key *key = sharded ? placement_key(&p) : NULL;
+  if (!placement_get(r->op, t->rt, s->ns, false, &p, &ignored)) return true;
+  const bson_t *pattern = p.kind != PLACE_CHUNKS ? future_key(r, s->ns) : NULL;
+  struct shard_key future;
+  const struct shard_key *key = placement_sharded(&p) ? placement_key(&p) : NULL;
+  if (pattern != NULL && shard_key_parse(a, pattern, &future, &ignored)) key = &future;
+  bool sharded = key != NULL;
   if (sharded && r->autocommit_given && s->method >= METHOD_INSERT && !transaction_enforce(r, s, key, e->err))
     return false;
   if (s->method == METHOD_INSERT) return true;
   bson_t shape;
   struct finding found[3];
   size_t n = 0;
-  build_shape(t, s, sharded ? p.routing : NULL, &shape);
+  build_shape(t, s, p.routing, &shape);
   const char *changed = sharded ? changed_key_field(s, key, true) : NULL;
   if (unstable) found[n++] = describe_paging(a, s, &shape);
   if (changed != NULL) found[n++] = describe_key_update(a, s, &shape, changed);

@@ -47,7 +47,7 @@ struct shape_record {
 // Statistics of one path, from the sampled documents and from updates.
 struct field_record {
   const char *path;
-  int64_t samples, arrays;
+  int64_t samples, arrays, booleans;
   int64_t rises, falls, others; // samples above all earlier ones, below all earlier ones, and between them
   int64_t updates, multi_updates;
   const bson_t *multi_shape; // the filter of the first updateMany that changed the field
@@ -72,7 +72,8 @@ struct collection_record {
   // A generation ends when the collection is emptied. A suite that inserts the same few documents before each test
   // therefore never has enough documents for a judgement.
   int64_t generation, documents, most_documents;
-  bool ids_unchecked; // documents were added since the last search for duplicate _id values
+  int64_t probed_generation; // the generation in which the recorder last asked whether the collection exists
+  bool ids_unchecked;        // documents were added since the last search for duplicate _id values
   struct names app_names;
 };
 

@@ -9,11 +9,15 @@
 enum { EXPORT_BYTES = 15 * 1024 * 1024 };
 
 // Counters travel as an array in this order, and merging adds them.
-static const size_t field_counters[] = {
-    offsetof(struct field_record, samples),       offsetof(struct field_record, arrays),
-    offsetof(struct field_record, rises),         offsetof(struct field_record, falls),
-    offsetof(struct field_record, others),        offsetof(struct field_record, updates),
-    offsetof(struct field_record, multi_updates), SIZE_MAX};
+static const size_t field_counters[] = {offsetof(struct field_record, samples),
+                                        offsetof(struct field_record, arrays),
+                                        offsetof(struct field_record, rises),
+                                        offsetof(struct field_record, falls),
+                                        offsetof(struct field_record, others),
+                                        offsetof(struct field_record, updates),
+                                        offsetof(struct field_record, multi_updates),
+                                        offsetof(struct field_record, booleans),
+                                        SIZE_MAX};
 static const size_t collection_counters[] = {offsetof(struct collection_record, by_reach[REACH_NO_KEY]),
                                              offsetof(struct collection_record, by_reach[REACH_SEVERAL_KEYS]),
                                              offsetof(struct collection_record, by_reach[REACH_ONE_KEY]),

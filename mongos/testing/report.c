@@ -147,6 +147,7 @@ static bool inspect(struct report *x, struct collection_record *c) {
 static void append_collection(struct report *x, struct collection_record *c) {
   bson_t *doc = arena_bson(x->r->op->arena), counts;
   bool exists = inspect(x, c);
+  if (!exists && c->key == NULL && c->reason == NULL && c->most_documents == 0) return; // never created
   if (c->sharded) judge_distribution(x, c);
   BSON_APPEND_UTF8(doc, "ns", c->ns);
   if (c->sharded)

@@ -16,6 +16,7 @@
 struct claim {
   const struct operation *op;
   const struct request *r; // the request whose end releases the claim; NULL if the claimant releases it itself
+  bool has_substitute;     // the index of the shard key was replaced for the duration of the request
 };
 
 static bool is_claimed_by(const struct testing *t, const char *ns, const struct operation *op) {
@@ -33,7 +34,7 @@ static bool await_claims(struct operation *op, struct testing *t, const char *ns
 static bool claim(struct operation *op, struct testing *t, const char *ns, const struct request *r, struct error *err) {
   if (!await_claims(op, t, ns, err)) return false;
   struct claim *c = object_new(sizeof *c);
-  *c = (struct claim){op, r};
+  *c = (struct claim){.op = op, .r = r};
   map_puts(t->creating, ns, c);
   return true;
 }
@@ -131,22 +132,14 @@ static bool shard_with_index(struct request *r, const char *ns, const bson_t *ke
   struct testing *t = testing_of(r);
   if (shard(r->op, t, ns, key, err)) return true;
   if (err->code != ERR_InvalidOptions) return false;
-  struct buf name __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_iter_t it;
-  for (bson_iter_init(&it, key); bson_iter_next(&it);)
-    buf_printf(&name, "%s%s_%s", name.len > 0 ? "_" : "", bson_iter_key(&it),
-               BSON_ITER_HOLDS_UTF8(&it) ? "hashed" : "1");
-  bson_t *body = BCON_NEW("createIndexes", BCON_UTF8(collection_name(ns)), "indexes", "[", "{", "key",
-                          BCON_DOCUMENT((bson_t *)key), "name", BCON_UTF8(buf_str(&name)), "collation", "{", "locale",
-                          "simple", "}", "}", "]");
-  return command_on(r->op, t->rt, ns, body, err) != NULL && shard(r->op, t, ns, key, err);
+  return key_index_create(r, ns, key, default_index_name(r->op->arena, key), err) && shard(r->op, t, ns, key, err);
 }
 
 static void note_failure(struct request *r, const char *ns, const bson_t *key, const struct error *err) {
   struct arena *a = r->op->arena;
   char name[24];
   log_warn("SHARDING", "A shard key rule could not be applied", "namespace:s error:e", ns, err);
-  if (err->code == ERR_AlreadyInitialized || err->code == ERR_NamespaceNotFound) return;
+  if (err->code == ERR_AlreadyInitialized || err->code == ERR_NamespaceNotFound || !op_check(r->op, NULL)) return;
   const char *reason =
       arena_printf(a, "shardCollection with %s failed with %s", pattern_text(a, key), error_code_name(err->code, name));
   struct finding f = describe_obstacle(a, ns, r->command->name, "failed", reason,
@@ -274,6 +267,16 @@ static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t
   return true;
 }
 
+// The claim lasts until rules_finish() has dropped the substitute index.
+static bool admit_key_index(struct request *r, const bson_t *indexes, const bson_t *key, struct error *err) {
+  struct testing *t = testing_of(r);
+  struct placement p;
+  if (is_claimed_by(t, r->ns, r->op) || !key_index_is_redefined(r->op->arena, indexes, key)) return true;
+  if (!placement_get(r->op, t->rt, r->ns, true, &p, err) || !claim(r->op, t, r->ns, r, err)) return false;
+  ((struct claim *)map_gets(t->creating, r->ns))->has_substitute = true;
+  return key_index_make_room(r, key, err);
+}
+
 // Under an explicit rule the collection stays sharded, and the command fails as it does on MongoDB.
 static bool admit_unsharded_only(struct request *r, const struct finding *f, const char *reason, struct error *err) {
   struct testing *t = testing_of(r);
@@ -289,17 +292,36 @@ static bool admit_unsharded_only(struct request *r, const struct finding *f, con
   return true;
 }
 
+// The target of $out or $merge is a collection name or {db, coll}.
+static const char *target_namespace(const struct request *r, const bson_iter_t *target) {
+  bson_t spec;
+  iter_doc(&spec, target);
+  const char *name = BSON_ITER_HOLDS_UTF8(target) ? bson_iter_utf8(target, NULL) : doc_str(&spec, "coll", "");
+  return arena_printf(r->op->arena, "%s.%s", doc_str(&spec, "db", r->db), name);
+}
+
+// $merge reads the key of its target before it writes, so a new target must be sharded first.
+static bool admit_merge(struct request *r, const bson_iter_t *stage, struct error *err) {
+  bson_t spec;
+  bson_iter_t into;
+  struct placement p;
+  bool is_default;
+  iter_doc(&spec, stage);
+  const char *ns = target_namespace(r, doc_get(&spec, "into", &into) ? &into : stage);
+  return rule_for(r->op->arena, testing_of(r), ns, &is_default) == NULL || !namespace_valid(ns, NULL) ||
+         placement_get(r->op, router_of(r), ns, true, &p, err);
+}
+
 static bool admit_aggregate(struct request *r, struct error *err) {
   struct arena *a = r->op->arena;
-  bson_t stages, target;
+  bson_t stages;
   bson_iter_t it, stage;
   if (r->autocommit_given || !doc_doc(r->body, "pipeline", &stages) || doc_bool(r->body, "explain", false)) return true;
   for (bson_iter_init(&it, &stages); bson_iter_next(&it) && first_field(&it, &stage);) {
+    if (strcmp(bson_iter_key(&stage), "$merge") == 0) return admit_merge(r, &stage, err);
     if (strcmp(bson_iter_key(&stage), "$out") != 0) continue;
-    iter_doc(&target, &stage);
-    const char *name = BSON_ITER_HOLDS_UTF8(&stage) ? bson_iter_utf8(&stage, NULL) : doc_str(&target, "coll", "");
-    struct finding f = describe_obstacle(a, arena_printf(a, "%s.%s", doc_str(&target, "db", r->db), name), "aggregate",
-                                         "out", OUT_REASON, "Use $merge, or leave the collection unsharded.");
+    struct finding f = describe_obstacle(a, target_namespace(r, &stage), "aggregate", "out", OUT_REASON,
+                                         "Use $merge, or leave the collection unsharded.");
     return admit_unsharded_only(r, &f, OUT_REASON, err);
   }
   return true;
@@ -340,7 +362,10 @@ bool rules_admit(struct request *r, struct error *err) {
     if (key != NULL && (creates || indexes)) transaction_defer(r, r->ns, true);
     return true;
   }
-  if (indexes) return admit_indexes(r, part_at(a, r->body, "indexes"), key, is_default, err);
+  if (indexes) {
+    const bson_t *specs = part_at(a, r->body, "indexes");
+    return admit_indexes(r, specs, key, is_default, err) && (key == NULL || admit_key_index(r, specs, key, err));
+  }
   if (is_command(r, "collMod")) return admit_indexes(r, index_of_coll_mod(a, r->body), key, is_default, err);
   if (key == NULL) return true;
   struct finding capped = describe_capped(r, r->ns);
@@ -364,6 +389,7 @@ void rules_finish(struct request *r, bool succeeded) {
   struct testing *t = testing_of(r);
   const struct claim *c = r->ns != NULL && map_count(t->creating) > 0 ? map_gets(t->creating, r->ns) : NULL;
   if (c != NULL && c->r == r) {
+    if (c->has_substitute) key_index_drop_substitute(r);
     if (succeeded && is_command(r, "create")) rules_shard_existing(r, r->ns);
     release(t, r->ns);
   }

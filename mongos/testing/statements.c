@@ -282,12 +282,16 @@ static bool walk_read(struct walk *w, struct statement *s) {
   return walk_pipeline(w, *s, stages.bson);
 }
 
+static bool is_gridfs_files(const struct walk *w) {
+  const char *suffix = strrchr(w->r->coll, '.');
+  return suffix != NULL && strcmp(suffix, ".files") == 0;
+}
+
 // Before its first upload, a driver looks for any file to learn whether it must create the GridFS indexes.
 static bool is_gridfs_probe(const struct walk *w) {
-  const char *suffix = strrchr(w->r->coll, '.');
   bson_t projection;
-  return suffix != NULL && strcmp(suffix, ".files") == 0 && doc_doc(w->body, "projection", &projection) &&
-         bson_count_keys(&projection) == 1 && doc_has(&projection, "_id");
+  return is_gridfs_files(w) && doc_doc(w->body, "projection", &projection) && bson_count_keys(&projection) == 1 &&
+         doc_has(&projection, "_id");
 }
 
 static bool walk_find(struct walk *w) {
@@ -303,6 +307,7 @@ static bool walk_find(struct walk *w) {
   if (s.pages) {
     view_of(&given[SORT], &sort);
     s.sort = bson_empty(&sort) ? NULL : &sort;
+    s.pages = !(is_gridfs_files(w) && doc_has(&filter, "filename")); // a driver selects a revision of a file this way
   }
   return walk_read(w, &s);
 }

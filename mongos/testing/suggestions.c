@@ -8,7 +8,7 @@
 #include "common/bson/doc.h"
 #include "mongos/testing/internal.h"
 
-enum { MAX_FIELD_CANDIDATES = 12, MAX_SUGGESTIONS = 3, ANALYZED_DOCUMENTS = 1000 };
+enum { MAX_FIELD_CANDIDATES = 12, MAX_SUGGESTIONS = 3, ANALYZED_DOCUMENTS = 1000, MIN_GAIN_PERCENT = 5 };
 
 struct candidate {
   struct shard_key key;
@@ -43,6 +43,7 @@ static void add_candidate(struct search *x, const bson_t *pattern) {
   }
   if (!shard_key_parse(x->arena, pattern, &c.key, &ignored)) return;
   map_each(x->c->shapes, count_reach, &c);
+  (void)op_yield_if_due(x->r->op, &ignored); // the report checks for an interruption after each collection
   x->candidates = arena_grow(x->arena, x->candidates, x->n, &x->capacity, sizeof c);
   x->candidates[x->n++] = c;
 }
@@ -162,7 +163,8 @@ bool key_has_few_values(const struct collection_record *c, const struct shard_ke
   size_t combinations = 1;
   for (size_t i = 0; i < key->n && combinations <= FEW_VALUES; i++) {
     const struct field_record *f = map_gets(c->fields, key->paths[i]);
-    if (strcmp(key->paths[i], "_id") == 0 || !field_has_few_values(c, f)) return false;
+    bool is_boolean = f != NULL && f->booleans > 0 && f->booleans == f->samples;
+    if (strcmp(key->paths[i], "_id") == 0 || !(is_boolean || field_has_few_values(c, f))) return false;
     combinations *= f->distinct;
   }
   return combinations <= FEW_VALUES;
@@ -210,6 +212,10 @@ static void append_suggestion(const struct search *x, const struct candidate *c,
   } else if (t->updates > 0) {
     append_text(warnings, "Some updates write this key. A change of its value can move the document to another shard.");
   }
+  const struct field_record *field = c->key.n == 1 ? map_gets(x->c->fields, c->key.paths[0]) : NULL;
+  if (field != NULL && field->distinct <= FEW_VALUES && x->c->most_documents > 2 * (int64_t)FEW_VALUES &&
+      field->samples > 2 * (int64_t)FEW_VALUES)
+    append_text(warnings, "The test data has few distinct values of this key. A shard key needs many.");
   BSON_APPEND_DOCUMENT(doc, "key", c->key.pattern);
   BCON_APPEND(doc, "targetedShare", BCON_DOUBLE(share(x, c->by_reach[REACH_ONE_KEY])), "severalKeysShare",
               BCON_DOUBLE(share(x, c->by_reach[REACH_SEVERAL_KEYS])), "warnings", BCON_ARRAY(warnings));
@@ -223,9 +229,11 @@ static bool improves(const struct search *x, const struct candidate *c, const st
   if (shard_key_equal_patterns(c->key.pattern, key->pattern)) return false;
   if (key_has_few_values(x->c, key)) return c->by_reach[REACH_ONE_KEY] > 0;
   bool monotonic = key->hashed != 0 && field_is_monotonic(x->c, map_gets(x->c->fields, key->paths[0]));
-  if (c->by_reach[REACH_ONE_KEY] != current->by_reach[REACH_ONE_KEY])
-    return c->by_reach[REACH_ONE_KEY] > current->by_reach[REACH_ONE_KEY];
-  return c->by_reach[REACH_NO_KEY] < current->by_reach[REACH_NO_KEY] || (monotonic && c->by_reach[REACH_ONE_KEY] > 0);
+  int64_t gain = c->by_reach[REACH_ONE_KEY] - current->by_reach[REACH_ONE_KEY];
+  int64_t fewer_broadcasts = current->by_reach[REACH_NO_KEY] - c->by_reach[REACH_NO_KEY];
+  if (gain < 0 || x->operations == 0) return false;
+  return 100 * (gain > fewer_broadcasts ? gain : fewer_broadcasts) >= MIN_GAIN_PERCENT * x->operations ||
+         (monotonic && c->by_reach[REACH_ONE_KEY] > 0);
 }
 
 static bool sum_operations(void *ctx, const void *key, size_t len, void *value) {

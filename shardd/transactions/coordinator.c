@@ -21,6 +21,7 @@ struct member { // a shard that wrote
   int64_t statements;
   bool ok;
   char why[256];
+  int32_t code; // of the error in `why`
 };
 
 struct coordination {
@@ -65,6 +66,7 @@ static void prepare_one(struct operation *op, size_t i, void *ctx) {
   if (m->statements >= 0) BSON_APPEND_INT64(body, "statements", m->statements);
   m->ok = peer_call(op, c->sh, m->shard, "admin", body, PREPARE_MS, true, NULL, &err);
   (void)snprintf(m->why, sizeof m->why, "%s", err.message);
+  m->code = err.code;
 }
 
 static void tell_one(struct operation *op, size_t i, void *ctx) {
@@ -154,9 +156,12 @@ static bool prepare_all(struct request *r, struct coordination *c, struct error 
     return false;
   op_parallel(r->op, c->n, prepare_one, c);
   const struct member *refused = failed_one(c);
+  // Drivers retry a transaction after NoSuchTransaction, which cannot help if it did something unsupported.
+  bool unsupported = refused && refused->code == ERR_OperationNotSupportedInTransaction;
   if (refused)
-    return error_set(err, ERR_NoSuchTransaction, "Transaction %lld was aborted: shard %s could not prepare it: %s",
-                     (long long)c->txn_number, refused->shard, refused->why);
+    return error_set(err, unsupported ? refused->code : ERR_NoSuchTransaction,
+                     "Transaction %lld was aborted: shard %s could not prepare it: %s", (long long)c->txn_number,
+                     refused->shard, refused->why);
   return fail_point_pause(r->op, FAIL_hangBeforeWritingDecision, err);
 }
 

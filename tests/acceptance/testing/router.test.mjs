@@ -142,6 +142,25 @@ test('shardAll gives way to unique indexes, caps and $out, and an explicit key d
   assert.deepEqual(entry.suggestions.map(s => s.key), [{ email: 1 }]);
 });
 
+test("the application's index on the fields of the key replaces the rule's index", async () => {
+  const db = router.db('keyindex');
+  const names = async c => (await c.indexes()).map(index => index.name);
+  await rules({ 'keyindex.*': { email: 1 } });
+  for (const [name, filled] of [['before', false], ['after', true]]) {
+    const c = db.collection(name);
+    if (filled) await c.insertMany(range(8).map(n => ({ email: `user${n}` })));
+    for (let i = 0; i < 2; i++) await c.createIndex({ email: 1 }, { unique: true });
+    await fails(c.insertMany([{ email: 'same' }, { email: 'same' }]), 11000);
+    assert.deepEqual(await names(c), ['_id_', 'email_1']);
+    assert.deepEqual(await keyOf(`keyindex.${name}`), { email: 1 });
+  }
+  await db.collection('named').createIndex({ email: 1 }, { name: 'byEmail' });
+  assert.deepEqual(await names(db.collection('named')), ['_id_', 'byEmail']);
+  await db.collection('sparse').createIndex({ email: 1 }, { unique: true, sparse: true });
+  assert.deepEqual(await names(db.collection('sparse')), ['_id_', 'shardlet_key', 'email_1']);
+  assert.deepEqual((await report()).findings, []);
+});
+
 test('a ranged key is spread as soon as it has a few values', async () => {
   await rules({ 'spread.*': { region: 1, n: 'hashed' } });
   const c = router.db('spread').collection('c');
@@ -315,20 +334,20 @@ test('reject fails an operation before it has an effect', async () => {
   await c.insertMany(range(4).map(k => ({ k })));
   await configure({ reject: ['broadcast-write', 'cross-shard-transaction', 'unstable-paging', 'shard-key-update'] });
   await assert.rejects(c.deleteMany({}), /broadcast-write/);
+  await assert.rejects(router.db('reject').collection('absent').deleteOne({ a: 1 }), /broadcast-write/);
   await assert.rejects(c.find().skip(1).toArray(), /unstable-paging/);
   await assert.rejects(c.updateOne({ k: 1 }, { $set: { k: 9 } }), /shard-key-update/);
   await assert.rejects(transaction(options => c.insertMany([{ k: 1 }, { k: 2 }], options)), /cross-shard-transaction/);
   assert.equal(await c.countDocuments(), 4);
   assert.equal((await c.deleteMany({}, { comment: 'clean-up, shardlet:allow' })).deletedCount, 4);
-  assert.deepEqual((await findings('broadcast-write')).map(f => f.count), [1]);
+  assert.deepEqual((await findings('broadcast-write')).map(f => f.count), [1, 1]);
 });
 
 test('shapes beyond the limit are counted as an overflow', async () => {
   const db = router.db('overflow');
-  await db.createCollection('c');
-  await db.dropDatabase(); // the collection keeps its key in the records, and the deletes cost nothing
+  // The rule classifies the statements although the database does not exist, so they cost nothing on the shards.
   await db.command({ delete: 'c', deletes: range(10010).map(n => ({ q: { [`f${n}`]: 1 }, limit: 0 })) });
-  const all = await report();
+  const all = await report({ clear: true });
   assert.equal(all.overflow, 10);
   assert.equal(all.findings.length, 10001);
   assert.equal(all.collections[0].operations.noKey, 10010);
