@@ -53,7 +53,7 @@ static bool is_junit_failure(const struct report *r, const struct finding *f) {
 
 static void junit_add_finding(const struct report *r, struct buf *out, const struct finding *f) {
   struct arena *a = r->arena;
-  const char *name = arena_printf(a, "%s %s%s%s", f->kind, f->ns, *f->operation ? " " : "", f->operation);
+  const char *name = arena_printf(a, "%s %s %s", f->kind, f->ns, f->operation);
   const char *details =
       xml(r, arena_printf(a, "%s %s Count: %lld. %s", f->explanation, f->remedy, (long long)f->count, origin_of(r, f)));
   buf_printf(out, "    <testcase classname=\"shardlet.%s\" name=\"%s\">\n", xml(r, f->kind), xml(r, name));

@@ -3,7 +3,7 @@
 #include "deploy/launcher/testing/formats.h"
 #include "deploy/launcher/text.h"
 
-enum { WIDTH = 110, MAX_COLLECTIONS = 20, MAX_FINDINGS_OF_KIND = 10, MAX_NOTES = 10, MAX_NS_COLUMN = 40 };
+enum { WIDTH = 110, MAX_COLLECTIONS = 20, MAX_FINDINGS_OF_KIND = 10, MAX_NOTES = 10, MAX_NS_COLUMN = 48 };
 
 static void add_paragraph(const struct report *r, struct buf *out, size_t indent, const char *text) {
   buf_printf(out, "%*s", (int)indent, "");
@@ -33,29 +33,41 @@ static void add_collections(const struct report *r, struct buf *out) {
   if (better && !r->settings->keys.path) buf_printf(out, "\nRun with --saveKeys shardlet.yaml to keep these keys.\n");
 }
 
-// Leaves out the advice if it repeats that of the previous finding.
-static void add_finding(const struct report *r, struct buf *out, const struct finding *f,
-                        const struct finding *previous) {
+static void add_finding(const struct report *r, struct buf *out, const struct finding *f) {
   struct arena *a = r->arena;
   const char *times = f->count == 1 ? "once" : text_count(a, f->count, "time");
-  const char *line = arena_printf(a, "%s   %s   %s%s%s%s", f->kind, f->ns, f->operation, *f->operation ? "   " : "",
-                                  times, f->known ? " (in the baseline)" : "");
+  const char *line =
+      arena_printf(a, "%s   %s   %s   %s%s", f->kind, f->ns, f->operation, times, f->known ? " (in the baseline)" : "");
   buf_printf(out, "%s\n", text_plain(a, line));
-  bool repeats = previous && !strcmp(previous->explanation, f->explanation) && !strcmp(previous->remedy, f->remedy);
-  if (!repeats) add_paragraph(r, out, 2, arena_printf(a, "%s %s", f->explanation, f->remedy));
-  if (*f->labels) add_paragraph(r, out, 2, arena_printf(a, "Labels: %s", f->labels));
+  if (*f->labels) add_paragraph(r, out, 4, arena_printf(a, "Labels: %s", f->few_labels));
+}
+
+static bool has_same_advice(const struct finding *x, const struct finding *y) {
+  return !strcmp(x->explanation, y->explanation) && !strcmp(x->remedy, y->remedy);
+}
+
+// Findings with the same advice are listed together, and the advice follows once.
+static void add_findings_of_kind(const struct report *r, struct buf *out, const struct finding *all, size_t n) {
+  bool printed[MAX_FINDINGS_OF_KIND] = {false};
+  size_t shown = n < MAX_FINDINGS_OF_KIND ? n : MAX_FINDINGS_OF_KIND;
+  for (size_t first = 0; first < shown; first++) {
+    if (printed[first]) continue;
+    buf_add_byte(out, '\n');
+    for (size_t i = first; i < shown; i++) {
+      if (!has_same_advice(&all[first], &all[i])) continue;
+      add_finding(r, out, &all[i]);
+      printed[i] = true;
+    }
+    add_paragraph(r, out, 2, arena_printf(r->arena, "%s %s", all[first].explanation, all[first].remedy));
+  }
+  if (shown < n)
+    add_omitted(r, out, n - shown, arena_printf(r->arena, "more %s finding", text_plain(r->arena, all->kind)));
 }
 
 static void add_findings(const struct report *r, struct buf *out) {
-  const struct finding *end = r->findings + r->n_findings;
-  for (const struct finding *first = r->findings, *f = first; first < end; first = f) {
-    buf_add_byte(out, '\n');
-    for (; f < end && !strcmp(f->kind, first->kind); f++) {
-      if (f - first < MAX_FINDINGS_OF_KIND) add_finding(r, out, f, f > first ? f - 1 : NULL);
-    }
-    if (f - first <= MAX_FINDINGS_OF_KIND) continue;
-    const char *what = arena_printf(r->arena, "more %s finding", text_plain(r->arena, first->kind));
-    add_omitted(r, out, (size_t)(f - first) - MAX_FINDINGS_OF_KIND, what);
+  for (size_t start = 0, end = 0; start < r->n_findings; start = end) {
+    while (end < r->n_findings && !strcmp(r->findings[end].kind, r->findings[start].kind)) end++;
+    add_findings_of_kind(r, out, r->findings + start, end - start);
   }
 }
 

@@ -8,6 +8,8 @@
 #include "common/bson/doc.h"
 #include "deploy/launcher/text.h"
 
+enum { FEW_LABELS = 3 };
+
 // --- values as text ---
 
 static void add_shape(struct arena *a, struct buf *out, const bson_value_t *v) {
@@ -30,15 +32,12 @@ static void add_shape(struct arena *a, struct buf *out, const bson_value_t *v) {
   buf_add_byte(out, array ? ']' : '}');
 }
 
-const char *report_shape_text(struct arena *a, const bson_value_t *v) {
+// Returns a shape or a key in the notation of mongosh: {customerId: ?}, {_id: "hashed"}.
+static const char *shape_text(struct arena *a, const bson_t *key) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
-  add_shape(a, &out, v);
-  return arena_strdup(a, buf_str(&out));
-}
-
-static const char *key_text(struct arena *a, const bson_t *key) {
   bson_value_t v = value_doc(key);
-  return report_shape_text(a, &v);
+  add_shape(a, &out, &v);
+  return arena_strdup(a, buf_str(&out));
 }
 
 const char *report_time_text(struct arena *a, int64_t ms) {
@@ -92,12 +91,12 @@ static const char **finished(struct arena *a, struct sentences *s) {
   return s->all;
 }
 
-static const char *joined_strings(struct arena *a, const bson_t *doc, const char *name) {
+static const char *joined_strings(struct arena *a, const bson_t *doc, const char *name, size_t limit) {
   struct sentences list = {0};
   const char *text = "";
   add_strings(a, &list, doc, name);
-  for (size_t i = 0; i < list.n; i++) text = arena_printf(a, "%s%s%s", text, i ? ", " : "", list.all[i]);
-  return text;
+  for (size_t i = 0; i < list.n && i < limit; i++) text = arena_printf(a, "%s%s%s", text, i ? ", " : "", list.all[i]);
+  return list.n > limit ? arena_printf(a, "%s and %zu more", text, list.n - limit) : text;
 }
 
 // --- collections ---
@@ -109,7 +108,7 @@ static void read_suggestion(struct arena *a, const bson_t *doc, struct collectio
   bson_t key;
   const bson_t *best = documents_of(a, doc, "suggestions", &n)[0];
   if (!best || !doc_doc(best, "key", &key)) return;
-  const char *text = arena_printf(a, "%s key: %s", c->best_key ? "Better" : "Possible", key_text(a, &key));
+  const char *text = arena_printf(a, "%s key: %s", c->best_key ? "Better" : "Possible", shape_text(a, &key));
   double one = doc_double(best, "targetedShare", 0), several = doc_double(best, "severalKeysShare", 0);
   if (c->operations) text = arena_printf(a, "%s would target %d%%", text, percent(one));
   if (several > 0)
@@ -130,19 +129,22 @@ static void read_collection(struct arena *a, const bson_t *doc, struct collectio
   c->operations = classified + doc_i64(doc, "unshardedOperations", 0);
   if (doc_doc(doc, "key", &key)) {
     c->best_key = doc_copy(a, &key);
-    c->sharding = arena_printf(a, "sharded by %s", key_text(a, &key));
+    c->sharding = arena_printf(a, "sharded by %s", shape_text(a, &key));
     if (classified)
       c->targeting = arena_printf(a, "%d%% of %s %s one shard", percent((double)one_key / (double)classified),
                                   text_count(a, classified, "operation"), classified == 1 ? "targets" : "target");
   } else if (doc_str(doc, "reason", NULL)) {
     c->sharding = arena_printf(a, "not sharded: %s", doc_str(doc, "reason", ""));
+  } else if (!doc_i64(doc, "inserts", 0)) {
+    c->sharding = "not sharded; no document was inserted";
   }
   read_suggestion(a, doc, c, &advice);
   c->advice = finished(a, &advice);
 }
 
-static int busiest_first(const void *left, const void *right) {
+static int most_important_first(const void *left, const void *right) {
   const struct collection_summary *x = left, *y = right;
+  if (x->has_better_key != y->has_better_key) return x->has_better_key ? -1 : 1;
   return x->operations != y->operations ? (x->operations > y->operations ? -1 : 1) : strcmp(x->ns, y->ns);
 }
 
@@ -150,28 +152,34 @@ static void read_collections(struct report *r) {
   const bson_t **all = documents_of(r->arena, r->source, "collections", &r->n_collections);
   r->collections = arena_zalloc(r->arena, r->n_collections * sizeof *r->collections);
   for (size_t i = 0; i < r->n_collections; i++) read_collection(r->arena, all[i], &r->collections[i]);
-  qsort(r->collections, r->n_collections, sizeof *r->collections, busiest_first);
+  qsort(r->collections, r->n_collections, sizeof *r->collections, most_important_first);
 }
 
 // --- findings ---
 
+static bool has_filter(const char *command, const char *kind) {
+  return !strncmp(kind, "broadcast-", strlen("broadcast-")) || !strcmp(kind, "unstable-paging") ||
+         !strcmp(command, "update") || !strcmp(command, "delete");
+}
+
 static void read_finding(const struct report *r, const bson_t *doc, struct finding *f) {
   struct arena *a = r->arena;
-  bson_value_t shape;
-  bson_t sort;
+  bson_t shape, sort;
   *f = (struct finding){.source = doc,
                         .kind = doc_str(doc, "kind", ""),
                         .ns = doc_str(doc, "ns", ""),
                         .explanation = doc_str(doc, "explanation", ""),
                         .remedy = doc_str(doc, "remedy", ""),
                         .operation = doc_str(doc, "method", doc_str(doc, "command", "")),
-                        .app_names = joined_strings(a, doc, "appNames"),
-                        .labels = joined_strings(a, doc, "labels"),
+                        .app_names = joined_strings(a, doc, "appNames", SIZE_MAX),
+                        .labels = joined_strings(a, doc, "labels", SIZE_MAX),
+                        .few_labels = joined_strings(a, doc, "labels", FEW_LABELS),
                         .count = doc_i64(doc, "count", 1)};
-  if (doc_value(doc, "shape", &shape) && shape.value_type != BSON_TYPE_NULL)
-    f->operation = arena_printf(a, "%s%s%s", f->operation, *f->operation ? " " : "", report_shape_text(a, &shape));
+  // An empty shape is also the value for commands that have no filter at all.
+  if (doc_doc(doc, "shape", &shape) && (!bson_empty(&shape) || has_filter(doc_str(doc, "command", ""), f->kind)))
+    f->operation = arena_printf(a, "%s %s", f->operation, shape_text(a, &shape));
   if (doc_doc(doc, "sort", &sort) && !bson_empty(&sort))
-    f->operation = arena_printf(a, "%s sorted by %s", f->operation, key_text(a, &sort));
+    f->operation = arena_printf(a, "%s sorted by %s", f->operation, shape_text(a, &sort));
   f->known = report_settings_knows(a, r->settings, doc_str(doc, "id", ""));
   f->fails = !f->known && report_settings_fails_on(r->settings, f->kind);
 }

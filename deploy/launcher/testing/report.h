@@ -8,8 +8,9 @@
 struct finding {
   const bson_t *source; // the router's document
   const char *kind, *ns, *explanation, *remedy;
-  const char *operation;          // the command and its shape: "update {_id: ?}"; "" if it concerns a whole collection
+  const char *operation;          // the command and its shape: "update {_id: ?}"
   const char *app_names, *labels; // separated by commas; "" if there are none
+  const char *few_labels;         // the first labels, and the number of the others
   int64_t count;
   bool known; // the baseline has it
   bool fails; // --failOn names its kind, and it is not known
@@ -30,7 +31,7 @@ struct report {
   const bson_t *source; // the router's reply
   const struct report_settings *settings;
   const char *headline;                   // "4,112 operations on 3 collections"
-  struct collection_summary *collections; // the busiest first
+  struct collection_summary *collections; // those with a better key first, and then the busiest
   size_t n_collections;
   struct finding *findings; // grouped by kind. Within a kind, new findings come first, and then the most frequent.
   size_t n_findings, n_known, n_failing;
@@ -42,8 +43,6 @@ struct report {
 
 void report_read(struct arena *a, const bson_t *reply, const struct report_settings *settings, struct report *r);
 
-// Returns a shape or a key in the notation of mongosh: {customerId: ?}, {_id: "hashed"}.
-const char *report_shape_text(struct arena *a, const bson_value_t *v);
 // Returns milliseconds since 1970 as an ISO 8601 time in UTC.
 const char *report_time_text(struct arena *a, int64_t ms);
 
