@@ -160,12 +160,14 @@ static bool commit_move(struct commit *c, void *args, struct error *err) {
   if (!found) return error_set(err, ERR_NamespaceNotFound, "database %s not found", x->db);
   struct database_version next = x->expected;
   next.last_mod++;
+  next.timestamp = d.version.timestamp;
   if (database_version_equal(&d.version, &next) && strcmp(d.primary, x->to) == 0) return true; // repeated
   if (!database_version_equal(&d.version, &x->expected))
     return error_stale_db_version(err, c->arena, x->db, &x->expected, &d.version);
   if (!catalog_need_shard(c->cs, c->arena, x->to, &to, err)) return false;
   if (to.draining) return error_set(err, ERR_ShardNotFound, "Requested primary shard %s is draining", x->to);
   d.version = next;
+  d.version.timestamp = c->now; // transactions that began earlier must not follow the database to its new shard
   d.primary = x->to;
   return commit_put(c, "config.databases", database_type_doc(c->arena, &d), err) &&
          commit_placement(c, x->db, NULL, &x->to, 1, err);

@@ -14,7 +14,9 @@ struct target target_primary(const struct placement *p) {
                          .versioned = true,
                          .version = chunk_version_unsharded(),
                          .db_versioned = true,
-                         .db_version = p->db_version};
+                         .db_version = p->db_version,
+                         // After a movePrimary, the timestamp is the time of the move.
+                         .placed_at = p->db_version.last_mod > 1 ? p->db_version.timestamp : 0};
 }
 
 struct target target_database(const struct placement *p) {
