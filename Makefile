@@ -1,29 +1,40 @@
 # shardlet: build, run, test.
 #
-#   make run           install what is needed, build, start a cluster on this machine (PORT=27017 DATA=data SHARDS=2)
-#                      MEMBERS=3: replica sets of 3 members;  BIND=0.0.0.0: reached from other machines
-#   make stop          end it;  make revive: start those of its daemons again that were killed
-#   make install       PREFIX=/usr/local: the program `shardlet`, which does the same from any folder
-#   make package       the same as a Debian package
-#   make test          install what is needed, build, run all tests
-#   make unit          only the unit tests (unit-common/bson: of one layer);  make integration: those with real daemons
-#   make fuzz          SECONDS=10: each parser of what comes from outside, under libFuzzer
-#   make chaos         SECONDS=60 SEED=1: clients check a cluster while it is killed, stopped and cut apart
+#   make run           install the required packages, build, and start a cluster (PORT=27017 DATA=data SHARDS=2)
+#                      MEMBERS=3: replica sets of 3 members;  BIND=0.0.0.0: accept connections from other machines
+#   make stop          stop the cluster;  make revive: restart the daemons that were killed
+#   make install       install the program `shardlet` and the daemons (PREFIX=/usr/local);  make uninstall: remove them
+#   make release       build/release/: tarballs of the static program (ARCHITECTURES="amd64 arm64"), with checksums
+#   make package       a Debian package of the static program;  make static: only the program, in build/static/
+#   make test          install the required packages, build, and run all tests
+#   make unit          only the unit tests (unit-common/bson: one layer);  make integration: the tests with real daemons
+#   make fuzz          SECONDS=10: run each parser of external input under libFuzzer
+#   make chaos         SECONDS=60 SEED=1: check a cluster while its daemons are killed, paused and disconnected
 #   make oracle        replay MongoDB's recorded answers (FILE=update-arrays: one subject);  make record: record new ones
-#   make features      rewrite deploy/features.md, the tables of operators, stages and commands
-#   make differential  SEED=1 SECONDS=60: random statements on shardlet and on a real MongoDB
-#   make administrator SECONDS=60 SEED=1: collections are moved, dropped, renamed at random, and nothing may be lost
-#   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and moves under faults, in one process
-#   make bench         measure speed and footprint against this machine's own limits;  AGAINST=DIR: beside other daemons
+#   make features      regenerate the tables of operators, stages and commands
+#   make differential  SEED=1 SECONDS=60: compare random statements on shardlet and on a real MongoDB
+#   make administrator SECONDS=60 SEED=1: move, drop and rename collections at random, and check that nothing is lost
+#   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and migrations under faults, in one process
+#   make bench         measure speed and footprint against this machine's limits;  AGAINST=DIR: compare with other daemons
 #   make               build/mongos, build/configsvr, build/shardd, build/shardlet, build/mongod
-#   make deps          only install the Debian packages for building;  make test-deps: those for testing, too
-#   make BUILD=DIR     the same into another folder;  SAN=1: with ASan and UBSan; TSAN=1: with TSan; CC=clang: with clang
-#   make lint          clang-format, clang-tidy, the layers, ESLint, tsc, shellcheck;  make format: formats
-#   make clean         removes build/
+#   make deps          only install the packages for building;  make test-deps: also those for testing
+#   make BUILD=DIR     build in another folder;  SAN=1: with ASan and UBSan;  TSAN=1: with TSan;  CC=clang: with clang
+#                      V=1: print the commands;  WERROR=1: treat warnings as errors;  LIBRARY_CACHE=DIR: keep libraries there
+#   make lint          clang-format, clang-tidy, the layers, ESLint, tsc and shellcheck;  make format: format the C files
+#   make compile_commands.json    the compilation database for editors
+#   make clean         remove all build folders
 #
 # Layers, lowest first; each is a static library that may use those before it. Unit tests of a layer link it and those below.
 
 BUILD ?= build
+.DEFAULT_GOAL := all
+# The version is defined in the npm package's manifest, because npm cannot read it from another file.
+VERSION := $(shell sed -n 's/^  "version": "\(.*\)",$$/\1/p' deploy/package.json)
+JOBS ?= $(shell nproc)
+Q := $(if $(filter 1,$(V)),,@)
+# $(call announce,TOOL,FILE) begins a recipe: it prints a short line and makes the target's folder.
+announce = @mkdir -p $(@D); echo "  $(1)  $(2)"
+archive = $(Q)mkdir -p $(@D) && rm -f $@ && $(TOOL_PREFIX)ar rcsD $@ $^
 ifeq ($(origin CC),default)
 CC := gcc
 endif
@@ -31,7 +42,8 @@ LAYERS := common/base common/geo common/bson common/query proto common/net commo
 DAEMONS := mongos configsvr shardd deploy/launcher deploy/mongod
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(notdir $(1)))
-PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 raft libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1 duktape
+PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1 duktape
+include deploy/libraries/libraries.mk
 
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
 # discarded with (void); the builds without them still check the project's own warn_unused_result functions.
@@ -46,16 +58,13 @@ NO_WARNINGS := $(if $(findstring clang,$(CC)),-Wno-enum-float-conversion,-Wno-fo
 # -ffp-contract=off: a fused multiply-add, which arm64 has, rounds differently from MongoDB.
 CFLAGS_ALL := -std=gnu17 -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werror) -Wno-unused-parameter \
 	-Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer -fno-plt -ffp-contract=off \
-	-D_GNU_SOURCE -I. $(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') $(CFLAGS)
-# S2's headers use libraries that it is linked with, whose names differ between releases.
-S2_LIBS := -Wl,--copy-dt-needed-entries -ls2 -Wl,--no-copy-dt-needed-entries -lstdc++
-# raft goes into the programs: Debian 12 has it in its backports only, which who installs them need not know.
-LDLIBS_ALL := $(patsubst -lraft,-l:libraft.a,$(shell pkg-config --libs $(PACKAGES) 2>/dev/null)) $(S2_LIBS) -lstemmer -lsnappy -lmpfr -lgmp -lm -lpthread
-# So do libbson and SQLite, which a request calls hundreds of times: through the dynamic linker's tables a point read takes
-# 3 % longer. (Tests share libbson with the C driver.)
+	-D_GNU_SOURCE -I. $(FETCHED_CFLAGS) $(shell $(PKG_CONFIG) --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') $(CFLAGS)
+# Libraries that have no pkg-config file.
+OTHER_LIBS := -lstemmer -lsnappy -lmpfr -lgmp -lm -lpthread
+LDLIBS_ALL := $(RAFT_LIBS) $(shell $(PKG_CONFIG) --libs $(PACKAGES) 2>/dev/null) $(S2_LIBS) $(OTHER_LIBS)
+# A request calls libbson and SQLite hundreds of times, and a point read takes 3 % longer if they are shared libraries.
+# The tests share libbson with the C driver.
 PROGRAM_LIBS := $(patsubst -lbson-1.0,-l:libbson-static-1.0.a,$(patsubst -lsqlite3,-l:libsqlite3.a,$(LDLIBS_ALL)))
-# Libraries that a package brings along lie beside the programs (deploy/npm/prepack.sh). The old tag: theirs, too, are there.
-PROGRAM_FLAGS := -Wl,--disable-new-dtags,-rpath,'$$ORIGIN/../lib:$$ORIGIN/../lib/shardlet/lib'
 CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=gnu++17 -DNDEBUG,$(CFLAGS_ALL)))
 ifeq ($(SAN),1)
 CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined -DSLOW_INVARIANTS=1
@@ -91,23 +100,22 @@ $(BUILD)/obj/mongos/live_view/files.o: export CCACHE_DISABLE := 1
 $(BUILD)/obj/common/query/script/engine.o: $(wildcard common/query/script/library/*)
 $(BUILD)/obj/common/query/script/engine.o: export CCACHE_DISABLE := 1
 
-$(BUILD)/obj/%.o: %.c
-	@mkdir -p $(@D)
-	@echo "  CC  $<"
-	@$(CC) $(CFLAGS_ALL) -MMD -MP -c $< -o $@
+$(BUILD)/obj/common/base/version.o: deploy/package.json
+$(BUILD)/obj/common/base/version.o: CFLAGS_ALL += -DSHARDLET_VERSION='"$(VERSION)"'
+
+$(BUILD)/obj/%.o: %.c | $(FETCHED)
+	$(call announce,CC,$<)
+	$(Q)$(CC) $(CFLAGS_ALL) -MMD -MP -c $< -o $@
 
 # C++ is only what wraps a library of that language; $(CC) compiles it as well. Without sanitizers: with them the
 # library's containers are laid out in another way than the library has them.
-$(BUILD)/obj/%.o: %.cc
-	@mkdir -p $(@D)
-	@echo "  CC  $<"
-	@$(CC) $(CXXFLAGS_ALL) -MMD -MP -c $< -o $@
+$(BUILD)/obj/%.o: %.cc | $(FETCHED)
+	$(call announce,CC,$<)
+	$(Q)$(CC) $(CXXFLAGS_ALL) -MMD -MP -c $< -o $@
 
 define layer_rule
-$(call library,$(1)): $(call objects,$(1))
-	@mkdir -p $$(@D)
-	@rm -f $$@
-	@ar rcsD $$@ $$^
+$(call library,$(1)): $(call objects,$(1)) | $(FETCHED_ARCHIVES)
+	$$(archive)
 endef
 $(foreach l,$(LAYERS),$(eval $(call layer_rule,$(l))))
 
@@ -119,65 +127,83 @@ daemon_link = $(if $(filter mongos deploy/%,$(1)),$(call link_upto,common/shardi
 
 define daemon_rule
 $(call program,$(1)): $(call objects,$(1)) $(call daemon_link,$(1))
-	@mkdir -p $$(@D)
-	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) $(subst $$,$$$$,$(PROGRAM_FLAGS)) -o $$@ $(call objects,$(1)) $(call daemon_link,$(1)) $(PROGRAM_LIBS) $(LIBS_$(1))
+	$$(call announce,LD,$$@)
+	$(Q)$(CC) $(LDFLAGS) -o $$@ $(call objects,$(1)) $(call daemon_link,$(1)) $(PROGRAM_LIBS) $(LIBS_$(1))
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon_rule,$(d))))
 
 include tests/tests.mk
+include deploy/release/release.mk
 
-# --- what people call ---
-# The list at the top of this file.
+# --- the targets for users and contributors ---
+# Prints the list at the top of this file.
 .PHONY: help
 help:
 	@sed -n '3,/^#$$/s/^# \{0,1\}//p' Makefile
 
-.PHONY: deps test-deps run stop revive install package test lint format bench clean
+.PHONY: deps test-deps lint-deps run stop revive install uninstall test lint format bench clean compile_commands.json
 deps:
-	@deploy/install-packages.sh
+	$(Q)deploy/install-packages.sh
 test-deps:
-	@deploy/install-packages.sh --tests
+	$(Q)deploy/install-packages.sh --tests
+lint-deps:
+	$(Q)deploy/install-packages.sh --lint
 
-# The build starts in a new make: this one was read before the packages were there. DATA is relative to the caller's
-# folder, which PWD still names after `make -C`.
+# These builds run in a new make, because this one was read before the packages were installed.
+USER_BUILD = --no-print-directory $(if $(Q),-s) -j$(JOBS) $(if $(filter file,$(origin WERROR)),WERROR=0)
+# DATA is relative to the caller's folder, which PWD still names after `make -C`.
 CLUSTER = cd "$(or $(PWD),$(CURDIR))" && BIN="$(abspath $(BUILD))" "$(CURDIR)/deploy/local-cluster.sh"
 run: deps
-	@$(MAKE) --no-print-directory -s -j$(shell nproc) all
-	@$(CLUSTER) start
+	$(Q)$(MAKE) $(USER_BUILD) all
+	$(Q)$(CLUSTER) start
 stop revive:
-	@$(CLUSTER) $@
+	$(Q)$(CLUSTER) $@
 
 PREFIX ?= /usr/local
 INSTALL = $(DESTDIR)$(PREFIX)
 install: deps
-	@$(MAKE) --no-print-directory -s -j$(shell nproc) all
-	@install -d "$(INSTALL)/bin" "$(INSTALL)/lib/shardlet/bin"
-	@install $(BUILD)/shardlet "$(INSTALL)/bin/"
-	@install $(BUILD)/mongos $(BUILD)/configsvr $(BUILD)/shardd $(BUILD)/mongod "$(INSTALL)/lib/shardlet/bin/"
+	$(Q)$(MAKE) $(USER_BUILD) all
+	$(Q)install -d "$(INSTALL)/bin" "$(INSTALL)/lib/shardlet/bin"
+	$(Q)install $(BUILD)/shardlet "$(INSTALL)/bin/"
+	$(Q)install $(BUILD)/mongos $(BUILD)/configsvr $(BUILD)/shardd $(BUILD)/mongod "$(INSTALL)/lib/shardlet/bin/"
+	$(Q)deploy/release/install-help.sh $(BUILD)/shardlet "$(INSTALL)"
 	@echo "Installed: $(INSTALL)/bin/shardlet"
-
-package: deps
-	@BUILD=$(BUILD) deploy/package.sh
+uninstall:
+	$(Q)rm -rf "$(INSTALL)/bin/shardlet" "$(INSTALL)/lib/shardlet" "$(INSTALL)/share/man/man1/shardlet.1.gz" \
+	  "$(INSTALL)/share/bash-completion/completions/shardlet"
 
 test: test-deps
-	@tests/run-all.sh
+	$(Q)WERROR=1 tests/run-all.sh
 
 C_FILES = $(shell git ls-files '*.c' '*.h' '*.cc')
-lint: test-deps
-	@clang-format --dry-run --Werror $(C_FILES)
-	@tests/layers.sh
-	@tests/scripts.sh
-	@tests/tidy.sh
+lint: lint-deps
+	$(Q)clang-format --dry-run --Werror $(C_FILES)
+	$(Q)tests/layers.sh
+	$(Q)tests/scripts.sh
+	$(Q)$(MAKE) --no-print-directory -s fetch
+	$(Q)tests/tidy.sh
 
 format:
-	@clang-format -i $(C_FILES)
+	$(Q)clang-format -i $(C_FILES)
 
 bench: deps
-	@$(MAKE) --no-print-directory -j$(shell nproc) all
-	@BIN=$(BUILD) tests/bench/run.sh
+	$(Q)$(MAKE) $(USER_BUILD) all
+	$(Q)BIN=$(BUILD) tests/bench/run.sh
+
+# The flags with which a tool can parse any source file.
+TOOL_FLAGS = -D_GNU_SOURCE -DSHARDLET_VERSION=\"$(VERSION)\" -I. $(FETCHED_CFLAGS) \
+	$(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') \
+	$(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
+.PHONY: version print-tool-flags
+version:
+	@echo $(VERSION)
+print-tool-flags:
+	@echo $(TOOL_FLAGS)
+compile_commands.json: $(FETCHED)
+	$(Q)find $(LAYERS) $(DAEMONS) deploy/release tests -name node_modules -prune -o \( -name '*.c' -o -name '*.cc' \) -print | \
+	  sort | deploy/compile-commands.sh $(CC) $(filter -W%,$(CFLAGS_ALL)) $(TOOL_FLAGS) >$@
 
 clean:
-	@rm -rf $(BUILD)
+	$(Q)rm -rf $(BUILD) $(if $(filter file,$(origin BUILD)),build-*/ deploy/npm/dist compile_commands.json)
 
--include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
+-include $(shell find $(BUILD)/obj -name '*.d' 2>/dev/null)

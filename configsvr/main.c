@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/service/daemon.h"
 #include "common/store/change.h"
+#include "common/node/users/initial_root.h"
 #include "configsvr/balancer/balancer.h"
 #include "configsvr/catalog/settings.h"
 #include "configsvr/catalog/setup.h"
@@ -85,7 +86,7 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
                            .hooks = {.ctx = cs, .validate = validate, .server_status = server_status},
                            .repl_hooks = {.ctx = cs, .applied = applied, .role_changed = role_changed},
                            .daemon = cs};
-  if (!node_start(op, &cs->node, l, &n, err)) return false; // the process ends
+  if (!node_start(op, &cs->node, l, &n, err) || !initial_root_start(&cs->node, err)) return false; // the process ends
   cs->balancer = balancer_new(l);
   cs->started = true;
   *state = cs;

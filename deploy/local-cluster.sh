@@ -12,6 +12,11 @@ root=$(realpath "$(dirname "$0")/..")
 bin=${BIN:-$root/build}
 [[ -d $bin ]] || bin=$root/$bin
 data=${DATA:-$root/data}
+# A relative DATA is in the caller's folder. Earlier versions put it into the checkout, so a cluster that exists only there is used.
+if [[ $data != /* && ! -e $data/cluster.shape && ! -d $data/cfg && (-e $root/$data/cluster.shape || -d $root/$data/cfg) ]]; then
+  data=$root/$data
+  [[ ${1:-} != start ]] || echo "Using the existing cluster in $data." >&2
+fi
 data=${data#"$PWD/"}
 program=$bin/shardlet
 [[ -x $program ]] || program=$root/build/shardlet # BIN may have the daemons alone

@@ -1,38 +1,44 @@
 #!/usr/bin/env bash
-# `make package`: a Debian package of the programs, in BUILD (build). It installs on the release that it was built on.
+# `make package`: builds a Debian package of the static program in BUILD (build), and prints its path. The package has no
+# dependencies, so it installs on any Debian or Ubuntu release. ARCHITECTURES=arm64 selects another architecture.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 build=${BUILD:-build}
-folder=$(realpath -m "$build/package")
-version=$(sed -n 's/^const char shardlet_own_version\[\] = "\(.*\)";$/\1/p' common/base/version.c)
-architecture=$(dpkg --print-architecture)
+native=$(dpkg --print-architecture)
+architectures=${ARCHITECTURES:-$native}
+folder=$build/package
+umask 022
 
-rm -rf "$folder"
-make --no-print-directory -s install BUILD="$build" DESTDIR="$folder" PREFIX=/usr >/dev/null
-programs=("$folder"/usr/bin/shardlet "$folder"/usr/lib/shardlet/bin/{mongos,configsvr,shardd})
-strip "${programs[@]}"
-install -D -m 644 LICENSE "$folder/usr/share/doc/shardlet/copyright"
-for linked_in in libraft libbson libsqlite3; do
-  install -m 644 "/usr/share/doc/$linked_in-dev/copyright" "$folder/usr/share/doc/shardlet/$linked_in.copyright"
-done
+# The manual page is made by running the native program.
+make --no-print-directory -s static BUILD="$build" ARCHITECTURES="$native ${architectures/$native/}" >&2
+version=$("$build/static/shardlet" --version | sed 's/^shardlet \([^,]*\),.*/\1/')
 
-depends=$(deploy/libraries.sh "${programs[@]}" | cut -d' ' -f2 | sort -u | paste -sd, | sed 's/,/, /g')
-
-mkdir "$folder/DEBIAN"
-cat >"$folder/DEBIAN/control" <<END
+for architecture in $architectures; do
+  static=$build/static
+  [[ $architecture == "$native" ]] || static=$build/$architecture/static
+  rm -rf "$folder"
+  install -D "$static/shardlet" "$folder/usr/bin/shardlet"
+  # The daemons stay out of PATH, where they would conflict with MongoDB's packages.
+  mkdir -p "$folder/usr/lib/shardlet/bin" "$folder/DEBIAN"
+  for name in mongod mongos shardd configsvr; do ln -s ../../../bin/shardlet "$folder/usr/lib/shardlet/bin/$name"; done
+  deploy/release/install-help.sh "$build/static/shardlet" "$folder/usr"
+  install -D -m 644 LICENSE "$folder/usr/share/doc/shardlet/copyright"
+  cp -R "$static/licenses" "$folder/usr/share/doc/shardlet/"
+  cat >"$folder/DEBIAN/control" <<END
 Package: shardlet
 Version: $version
 Architecture: $architecture
 Maintainer: The shardlet developers <shardlet@localhost>
 Installed-Size: $(du -sk "$folder/usr" | cut -f1)
-Depends: $depends, tzdata
-Recommends: tzdata-legacy
 Section: database
 Priority: optional
 Description: MongoDB-compatible sharded cluster for one machine
- A router, config servers and shards as real processes, up in half a second:
- to test applications against a sharded topology, and to watch sharding work.
- "shardlet up" starts a cluster, "shardlet help" lists what else there is.
+ shardlet runs a router, config servers and shards as separate processes. Use
+ it to test applications against a sharded cluster and to watch sharding work.
+ "shardlet up" starts a cluster, and "shardlet help" lists the other commands.
 END
-dpkg-deb --root-owner-group --build "$folder" "$build/shardlet_${version}_$architecture.deb" >/dev/null
-echo "$build/shardlet_${version}_$architecture.deb"
+  # xz would take half a minute for this program.
+  dpkg-deb --root-owner-group -Zgzip -z6 --build "$folder" "$build/shardlet_${version}_$architecture.deb" >/dev/null
+  rm -r "$folder"
+  echo "$build/shardlet_${version}_$architecture.deb"
+done

@@ -10,6 +10,7 @@
 #include "common/bson/doc.h"
 #include "common/service/daemon.h"
 #include "common/store/change.h"
+#include "common/node/users/initial_root.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"
 #include "shardd/consistency/consistency.h"
@@ -214,7 +215,7 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
                            .daemon = sh};
   version_check_hooks(sh, &n.hooks);
   status_hooks(sh, &n.hooks);
-  if (!node_start(op, &sh->node, l, &n, err)) return false; // the process ends
+  if (!node_start(op, &sh->node, l, &n, err) || !initial_root_start(&sh->node, err)) return false; // the process ends
   sh->started = true;
   *state = sh;
   identity_load(sh);

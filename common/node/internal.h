@@ -29,6 +29,7 @@ struct node_private {
   struct ttl_monitor *ttl;           // indexes/ttl.h
   struct validators *validators;     // crud/validation.h
   struct own_documents *documents;   // crud/local_database.h
+  const bson_t *initial_root;        // users/initial_root.h
   struct event fiber_ended;
   size_t fibers;                       // of the node's own background work
   const struct initiation *initiation; // of --initiate; NULL = without it

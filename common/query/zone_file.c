@@ -157,7 +157,7 @@ static size_t body_size(const struct counts *c, size_t size) {
   return c->changes * (size + 1) + c->types * 6 + c->letters + c->leaps * (size + 4) + c->standard + c->utc;
 }
 
-static struct zone_rules *parse_file(struct arena *a, const uint8_t *p, size_t len) {
+struct zone_rules *zone_rules_parse(struct arena *a, const uint8_t *p, size_t len) {
   struct counts c;
   // The first part has instants of 4 bytes and is for old programs; every file since 2005 has the second.
   if (!read_header(p, len, &c) || p[4] < '2') return NULL;
@@ -193,7 +193,7 @@ struct zone_rules *zone_rules_read(struct arena *a, const char *path) {
   uint8_t *bytes = arena_alloc(scratch, MAX_FILE);
   size_t len = fread(bytes, 1, MAX_FILE, f);
   (void)fclose(f);
-  return parse_file(a, bytes, len);
+  return zone_rules_parse(a, bytes, len);
 }
 
 int64_t zone_rules_offset(const struct zone_rules *r, int64_t utc_ms) {

@@ -32,6 +32,28 @@ static const char *database(void) {
   return folder && *folder ? folder : "/usr/share/zoneinfo";
 }
 
+static const struct builtin_zone *builtin_zones;
+
+void date_zones_set_builtin(const struct builtin_zone *zones) {
+  builtin_zones = zones;
+}
+
+static bool uses_builtin_zones(void) {
+  const char *folder = getenv("TZDIR");
+  return builtin_zones && !(folder && *folder);
+}
+
+static struct zone_rules *read_zone(struct arena *a, const char *name) {
+  if (!uses_builtin_zones()) {
+    __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
+    return zone_rules_read(a, arena_printf(scratch, "%s/%s", database(), name));
+  }
+  for (const struct builtin_zone *z = builtin_zones; z->name; z++) {
+    if (!strcmp(z->name, name)) return zone_rules_parse(a, z->bytes, z->len);
+  }
+  return NULL;
+}
+
 // Names begin with a capital; the database's other files, and copies of it with other clocks, do not.
 static bool may_be_place(const char *name) {
   static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+-/";
@@ -52,8 +74,7 @@ static const struct zone_rules *rules_of_place(const char *name) {
   }
   struct zone_rules *rules = map_gets(known.by_name, name);
   if (rules) return rules;
-  __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
-  rules = zone_rules_read(known.arena, arena_printf(scratch, "%s/%s", database(), name));
+  rules = read_zone(known.arena, name);
   if (rules) (void)map_puts(known.by_name, name, rules);
   return rules;
 }
@@ -64,7 +85,7 @@ bool date_zone_named(const char *name, struct date_zone *out, struct error *err)
   out->rules = rules_of_place(name);
   if (out->rules) return true;
   struct stat folder;
-  if (may_be_place(name) && stat(database(), &folder) != 0) {
+  if (may_be_place(name) && !uses_builtin_zones() && stat(database(), &folder) != 0) {
     return error_set(err, ERR_NonExistentPath,
                      "the time zone \"%s\" needs the system's zone database, which is not in %s: install the package "
                      "tzdata, or name its folder with --timeZoneInfo",

@@ -19,6 +19,16 @@ struct date_zone {
 // such zone; NonExistentPath: there is no database.
 bool date_zone_named(const char *name, struct date_zone *out, struct error *err);
 
+// A zone file that is embedded in the program.
+struct builtin_zone {
+  const char *name;
+  const uint8_t *bytes;
+  size_t len;
+};
+// Makes these zones the database, unless TZDIR or --timeZoneInfo names a folder. The table ends with a NULL name and must
+// outlive all threads. Call it before any thread starts.
+void date_zones_set_builtin(const struct builtin_zone *zones);
+
 bool date_zone_numeric(const char *text, int64_t *offset_ms); // "+hh", "+hhmm" or "+hh:mm", nothing behind
 
 int64_t date_zone_offset_at(const struct date_zone *z, int64_t utc_ms); // ms that the clocks there are ahead of UTC
@@ -31,6 +41,8 @@ int64_t date_from_local_near(const struct date_zone *z, int64_t local_ms, int64_
 // --- a file of the database (zone_file.c), RFC 9636 ---
 
 struct zone_rules *zone_rules_read(struct arena *a, const char *path); // NULL: no such file, or it is none of a zone
+// Parses the contents of a zone file into `a`. Returns NULL if they are invalid.
+struct zone_rules *zone_rules_parse(struct arena *a, const uint8_t *bytes, size_t len);
 int64_t zone_rules_offset(const struct zone_rules *r, int64_t utc_ms); // in seconds
 
 #endif

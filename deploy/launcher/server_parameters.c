@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/base/buf.h"
+#include "deploy/launcher/programs.h"
 
 // `required` has the options without which a daemon exits before it declares its parameters. They are never used.
 static const struct {
@@ -44,8 +45,8 @@ static bool run_captured(const char *const *argv, struct buf *output, struct err
 static bool ask_daemon(struct arena *a, const char *programs, size_t daemon, const char *const *given, size_t n,
                        bool *known, const char **accepted, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf output = {0};
-  const char **argv = arena_zalloc(a, (n + 7) * sizeof *argv), **end = argv;
-  *end++ = arena_printf(a, "%s/%s", programs, daemons[daemon].name);
+  const char **argv = arena_zalloc(a, (n + 8) * sizeof *argv);
+  const char **end = programs_command(a, programs, daemons[daemon].name, argv);
   *end++ = "--checkParameters";
   *end++ = "--logpath=/dev/null";
   *end++ = "--logappend";

@@ -11,7 +11,7 @@ struct server_parameters {
   size_t n;                                   // the number of assignments given
 };
 
-// Runs each daemon in the folder `programs` with --checkParameters to learn which of the assignments it accepts. Fails
+// Runs each daemon (see programs.h) with --checkParameters to learn which of the assignments it accepts. Fails
 // with BadValue if no daemon has a parameter or if a daemon rejects a value. Runs nothing if there are no assignments.
 bool server_parameters_read(struct arena *a, const struct options *o, const char *programs, struct server_parameters *p,
                             struct error *err);

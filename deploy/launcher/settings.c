@@ -10,27 +10,10 @@
 
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/ports.h"
+#include "deploy/launcher/programs.h"
 
 int settings_ports(const struct settings *s) {
   return (s->shards + 1) * s->members + s->routers;
-}
-
-static bool has_daemons(const char *folder) {
-  char path[PATH_MAX];
-  (void)snprintf(path, sizeof path, "%s/mongos", folder);
-  return access(path, X_OK) == 0;
-}
-
-const char *programs_folder(struct arena *a, const char *given) {
-  char path[PATH_MAX];
-  if (given) return has_daemons(given) && realpath(given, path) ? arena_strdup(a, path) : NULL;
-  ssize_t n = readlink("/proc/self/exe", path, sizeof path - 1);
-  if (n <= 0) return NULL;
-  path[n] = 0;
-  *strrchr(path, '/') = 0;
-  const char *beside = arena_strdup(a, path), *installed = arena_printf(a, "%s/../lib/shardlet/bin", path);
-  if (has_daemons(beside)) return beside;
-  return has_daemons(installed) && realpath(installed, path) ? arena_strdup(a, path) : NULL;
 }
 
 // --- the folder ---
@@ -123,7 +106,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .lock = -1};
   if (s->temporary && options_has(o, "data"))
     return error_set(err, ERR_BadValue, "--temporary cannot be combined with --data.");
-  s->programs = programs_folder(a, options_string(o, "programs", NULL));
+  s->programs = programs_find(a, options_string(o, "programs", NULL));
   if (!s->programs)
     return error_set(err, ERR_NonExistentPath, "Cannot find mongos, configsvr and shardd in %s. Build them with make.",
                      options_string(o, "programs", "the directory of this program"));
@@ -132,5 +115,5 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
   if (!make_folder(a, s, err) || !take_folder(a, s, err) || !check_shape(a, o, s, err) || !take_ports(s, err))
     return false;
   set_hints(a, o, s); // with the port that was found
-  return access_read(a, o, s->data, &s->access, err);
+  return programs_link(a, &s->programs, s->data, err) && access_read(a, o, s->data, &s->access, err);
 }

@@ -9,7 +9,7 @@
 struct settings {
   const char *data;      // absolute; the process works in there
   const char *shown;     // the same as the user wrote it
-  const char *programs;  // the folder with mongos, configsvr and shardd
+  const char *programs;  // the result of programs_find()
   const char *bind;      // addresses of the router, with commas
   const char *down_hint; // how this cluster is ended and its members are revived, as its user would type it
   const char *revive_hint;
@@ -31,8 +31,5 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
 int settings_ports(const struct settings *s);
 // Writes down what the folder is bound to. Forgotten again when the first start has failed.
 bool settings_keep_shape(const struct settings *s, struct error *err);
-
-// The folder with the daemons: beside this program, or where `make install` puts them. NULL: not there.
-const char *programs_folder(struct arena *a, const char *given);
 
 #endif

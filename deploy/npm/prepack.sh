@@ -1,19 +1,39 @@
 #!/usr/bin/env bash
-# Puts the programs into dist/, with the libraries that they load: `npm pack` calls this. The C library stays the user's.
+# `npm pack` runs this before packing, and again with --restore afterwards. It puts the static program into dist/.
+# A package is for one processor: the machine's own, or the one that ARCHITECTURES names (amd64 or arm64).
 set -euo pipefail
 cd "$(dirname "$0")"
-rm -rf dist
-make --no-print-directory -s -C ../.. install DESTDIR= PREFIX="$PWD/dist" >&2
-programs=(dist/bin/shardlet dist/lib/shardlet/bin/{mongos,configsvr,shardd})
-strip "${programs[@]}"
 
-mkdir -p dist/lib/shardlet/lib
-../libraries.sh "${programs[@]}" | while read -r library package; do
-  [[ $package != libc6 ]] || continue
-  cp -L "$library" dist/lib/shardlet/lib/
-  cp "/usr/share/doc/$package/copyright" "dist/lib/shardlet/lib/$package.copyright"
+# Sets the manifest's cpu field. The file keeps its time, because the build depends on it for the version.
+set_cpu() {
+  local time
+  time=$(date -r ../package.json +@%s.%N)
+  sed -i "s/^  \"cpu\": \[.*\]/  \"cpu\": [\"$1\"]/" ../package.json
+  touch -d "$time" ../package.json
+}
+
+if [[ ${1:-} == --restore ]]; then
+  set_cpu x64
+  exit
+fi
+
+../check-system.sh
+build=${BUILD:-build}
+native=$(dpkg --print-architecture)
+architecture=${ARCHITECTURES:-$native}
+[[ $architecture == amd64 || $architecture == arm64 ]] || { echo "ARCHITECTURES must be either amd64 or arm64." >&2; exit 1; }
+make --no-print-directory -s -C ../.. static BUILD="$build" ARCHITECTURES="$architecture" >&2
+[[ $architecture == "$native" ]] || build+=/$architecture
+static=$(cd ../.. && realpath "$build/static")
+
+rm -rf dist
+install -D "$static/shardlet" dist/bin/shardlet
+cp -R "$static/licenses" ../../LICENSE dist/
+# An npm package cannot contain links, so tools that start a daemon by its path get a script.
+mkdir -p dist/lib/shardlet/bin
+for name in mongod mongos shardd configsvr; do
+  # shellcheck disable=SC2016 # the script expands them
+  printf '#!/bin/sh\nexec "$(dirname "$(readlink -f "$0")")/../../../bin/shardlet" %s "$@"\n' $name >dist/lib/shardlet/bin/$name
+  chmod 755 dist/lib/shardlet/bin/$name
 done
-for linked_in in libraft libbson libsqlite3; do
-  cp "/usr/share/doc/$linked_in-dev/copyright" "dist/lib/shardlet/lib/$linked_in.copyright"
-done
-cp ../../LICENSE dist/
+set_cpu "${architecture/amd64/x64}"

@@ -78,15 +78,30 @@ bool directory_check_name(const struct request *r, struct error *err) {
          error_set(err, ERR_BadValue, "%s needs a name of 1 to %d bytes", r->name, LONGEST_NAME);
 }
 
+static bool begin_edit(struct operation *op, struct edit *e) {
+  write_atomic(e->write);
+  while (!write_lock_name(e->write, "users and roles"))
+    if (!write_wait(op, e->write, e->err)) return false;
+  return true;
+}
+
+bool directory_store_first_user(struct operation *op, struct node *n, const bson_t *user, struct error *err) {
+  struct arena *a = op->arena;
+  struct edit e = {NULL, n, a, write_begin(op, n->repl), arena_bson(a), NULL, err};
+  const bson_t *stored;
+  if (!begin_edit(op, &e)) return false;
+  bool first = !local_find_one(n, a, USERS_NS, arena_bson(a), &stored);
+  if (first && edit_put(&e, USERS_NS, user) && note_schema(&e)) return write_commit(op, e.write, err);
+  write_abandon(e.write);
+  return !first;
+}
+
 bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *fields, bson_t *reply,
                     struct error *err) {
   struct node *n = request_node(r);
   struct arena *a = r->op->arena;
   struct edit e = {r, n, a, write_begin(r->op, n->repl), fields ? fields : arena_bson(a), reply, err};
-  if (!directory_check_name(r, err)) return false;
-  write_atomic(e.write);
-  while (!write_lock_name(e.write, "users and roles"))
-    if (!write_wait(r->op, e.write, err)) return false;
+  if (!directory_check_name(r, err) || !begin_edit(r->op, &e)) return false;
   if (!change(&e) || !op_check(r->op, err) || !note_schema(&e)) {
     write_abandon(e.write);
     return false;

@@ -45,6 +45,8 @@ bool directory_check_name(const struct request *r, struct error *err); // direct
 // fields: to begin with, or NULL.
 bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *fields, bson_t *reply,
                     struct error *err);
+// Stores a complete user document, unless any user is stored already, and waits for the commit. May yield.
+bool directory_store_first_user(struct operation *op, struct node *n, const bson_t *user, struct error *err);
 // Stores `old` (NULL: nothing) with e->fields in the place of its own, and empties them.
 bool edit_put(struct edit *e, const char *ns, const bson_t *old);
 bool edit_delete(struct edit *e, const char *ns, const struct names *ids);

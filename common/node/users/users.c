@@ -10,6 +10,7 @@
 #include "common/node/local.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/users/directory.h"
+#include "common/node/users/initial_root.h"
 #include "common/query/match/match.h"
 
 struct shown {
@@ -34,7 +35,8 @@ static void list_of(const bson_t *doc, const char *field, bson_t *view) {
 // NULL: there is none.
 static const bson_t *describe_user(struct operation *op, struct node *n, struct arena *a, const char *id,
                                    struct shown shown) {
-  const bson_t *stored = directory_find(n, a, USERS_NS, id);
+  const bson_t *stored = directory_find(n, a, USERS_NS, id), *root = initial_root_pending(n);
+  if (root && !strcmp(id, doc_str(root, "_id", ""))) stored = root;
   if (!stored) return NULL;
   struct names roles = {.arena = a};
   bson_t *out = arena_bson(a), *mechanisms = arena_bson(a), list;
@@ -172,8 +174,8 @@ static bool find_user(struct operation *op, void *daemon, const char *id, const 
 
 static bool knows_anybody(struct operation *op, void *daemon, bool *any, struct error *err) {
   const bson_t *all = arena_bson(op->arena), *one;
-  *any =
-      local_find_one(daemon, op->arena, USERS_NS, all, &one) || local_find_one(daemon, op->arena, ROLES_NS, all, &one);
+  *any = initial_root_pending(daemon) || local_find_one(daemon, op->arena, USERS_NS, all, &one) ||
+         local_find_one(daemon, op->arena, ROLES_NS, all, &one);
   return true;
 }
 

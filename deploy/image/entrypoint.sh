@@ -1,0 +1,156 @@
+#!/bin/bash
+# The entry point of the container image. It accepts the commands, variables and folders of MongoDB's image:
+#
+#   (no command), cluster   a sharded cluster; SHARDS and MEMBERS set its size, and further arguments go to `shardlet up`
+#   mongod ARG..., -ARG...  one server, with the data in /data/db and listening on all addresses
+#   anything else           that command
+#
+# If it starts as root, it gives the data folder to the user shardlet and continues as that user.
+set -euo pipefail
+# shellcheck source=deploy/image/common.sh
+. /usr/lib/shardlet/image/common.sh
+# shellcheck source=deploy/image/initialize.sh
+. /usr/lib/shardlet/image/initialize.sh
+
+# --- the server's options, which are in the array `arguments` and in its configuration file ---
+
+# has_option NAME...: succeeds if the command line has one of the options.
+has_option() {
+  local word name
+  for word in "${arguments[@]}"; do
+    for name; do [[ ${word%%=*} != "$name" ]] || return 0; done
+  done
+  return 1
+}
+
+# option_value NAME...: prints the value that one of the options has on the command line.
+option_value() {
+  local i name
+  for i in "${!arguments[@]}"; do
+    for name; do
+      if [[ ${arguments[i]} == "$name" ]]; then echo "${arguments[i + 1]:-}" && return; fi
+      if [[ ${arguments[i]} == "$name="* ]]; then echo "${arguments[i]#*=}" && return; fi
+    done
+  done
+}
+
+# setting OPTION KEY: prints the value of an option, or else of its setting in the configuration file. KEY is the last part
+# of the setting's YAML path. A file in the older format uses the option's name.
+setting() {
+  local value file
+  value=$(option_value "--$1")
+  file=$(option_value -f --config)
+  if [[ -z $value && -r $file ]]; then
+    value=$(sed -nE "s/(^|[[:space:]])#.*//; s/[[:space:]]+$//; /(.*[{,. ]|^)($2 *:|$1 *=) */{s///; s/ *[,}].*//; s/^[\"'](.*)[\"']$/\1/; p; q}" "$file")
+  fi
+  echo "$value"
+}
+
+# has_role ROLE: succeeds if the server is a configsvr or a shardsvr.
+has_role() {
+  has_option "--$1" || [[ $(setting "$1" clusterRole) =~ ^($1|true)$ ]]
+}
+
+# --- the data folder ---
+
+# Fails if the folder has data that the server would not open. The server would otherwise start empty beside that data.
+check_data() {
+  local folder=$1 kind=$2
+  if [[ -e $folder/WiredTiger ]]; then
+    fail "$folder contains MongoDB's data files, which shardlet cannot read. Use a new volume, and copy the data with mongodump and mongorestore."
+  elif [[ $kind == server && -e $folder/cluster.shape ]]; then
+    fail "$folder contains a sharded cluster. Start the container without a command, or use a new volume."
+  elif [[ $kind == cluster && ! -e $folder/cluster.shape ]] && has_server_data "$folder"; then
+    fail "$folder contains the data of a single server. Start the container with the command mongod, or use a new volume."
+  fi
+}
+
+# become_shardlet FOLDER COMMAND...: if this is root, runs the entry point again as the user shardlet.
+become_shardlet() {
+  local folder=$1
+  shift
+  [[ -d $folder ]] || [[ $folder != /data/db && $folder != /data/configdb ]] || mkdir "$folder"
+  [[ $EUID -eq 0 ]] || return 0
+  if [[ -d $folder ]]; then
+    # A read-only mount in the folder, such as a key file, cannot be changed and is no reason to stop.
+    find "$folder" ! -user shardlet -exec chown -h shardlet:shardlet '{}' + || true
+  fi
+  chown -L shardlet "/proc/$$/fd/1" "/proc/$$/fd/2" 2>/dev/null || true # for --logpath /dev/stdout
+  as_shardlet "$0" "$@"
+}
+
+# --- the root user ---
+
+# Reads the variable NAME from the file that NAME_FILE names, if that is set. Root does this, because it can read any secret.
+read_secret() {
+  local name=$1 file=$1_FILE
+  [[ -n ${!file:-} ]] || return 0
+  [[ -z ${!name:-} ]] || fail "Both $name and $file are set. Set only one of them."
+  [[ -r ${!file} ]] || fail "$file: cannot read ${!file}."
+  local value
+  value=$(<"${!file}")
+  export "$name=${value%$'\r'}"
+  unset "$file"
+}
+
+read_root_user() {
+  read_secret MONGO_INITDB_ROOT_USERNAME
+  read_secret MONGO_INITDB_ROOT_PASSWORD
+  read_secret MONGO_INITDB_DATABASE
+  root_name=${MONGO_INITDB_ROOT_USERNAME:-} root_password=${MONGO_INITDB_ROOT_PASSWORD:-}
+  [[ ${root_name:+set} == "${root_password:+set}" ]] ||
+    fail "Set both MONGO_INITDB_ROOT_USERNAME and MONGO_INITDB_ROOT_PASSWORD, or neither."
+}
+
+# --- the commands ---
+
+run_cluster() {
+  local data
+  data=$(cluster_folder)
+  check_data "$data" cluster
+  become_shardlet "$data" "$@"
+  arguments=(shardlet up --data "$data" ${SHARDS:+--shards "$SHARDS"} ${MEMBERS:+--members "$MEMBERS"} "${@:2}")
+  [[ -z $root_name ]] || has_option --auth || arguments+=(--auth)
+  if needs_initialization "$data" test -e "$data/cluster.shape"; then initialize_cluster "$data"; fi
+  has_option --bind || arguments+=(--bind 0.0.0.0)
+  has_option --liveViewForwarded || arguments+=(--liveViewForwarded)
+  exec "${arguments[@]}"
+}
+
+run_server() {
+  local data
+  data=$(setting dbpath dbPath)
+  if [[ -z $data ]]; then
+    if has_role configsvr; then data=/data/configdb; else data=/data/db; fi
+    arguments+=(--dbpath "$data")
+  fi
+  check_data "$data" server
+  become_shardlet "$data" "$@"
+  has_option --bind_ip_all || [[ -n $(setting bind_ip bindIp)$(setting bind_ip_all bindIpAll) ]] || arguments+=(--bind_ip_all)
+  if [[ -n $root_name ]]; then
+    export SHARDLET_ROOT_USERNAME=$root_name SHARDLET_ROOT_PASSWORD=$root_password
+    has_option --auth --noauth || arguments+=(--auth)
+  fi
+  if needs_initialization "$data" has_server_data "$data"; then initialize_server "$data"; fi
+  unset MONGO_INITDB_ROOT_USERNAME MONGO_INITDB_ROOT_PASSWORD
+  exec "${arguments[@]}"
+}
+
+# Runs mongos, shardd or configsvr with exactly the given options.
+run_daemon() {
+  become_shardlet "$(option_value --dbpath)" "$@"
+  [[ -z $root_name ]] || say "MONGO_INITDB_ROOT_USERNAME is ignored: only mongod and the default cluster create that user."
+  [[ -z $(init_scripts) ]] || say "The files in $INIT_FOLDER are ignored: only mongod and the default cluster run them."
+  exec "$@"
+}
+
+[[ $# -gt 0 ]] || set -- cluster
+[[ $1 != -* ]] || set -- mongod "$@"
+arguments=("$@")
+if has_option --help -h --version && [[ $1 != cluster ]]; then exec "$@"; fi
+case ${1##*/} in
+  cluster) read_root_user; run_cluster "$@" ;;
+  mongod) read_root_user; run_server "$@" ;;
+  mongos | shardd | configsvr) read_root_user; run_daemon "$@" ;;
+  *) exec "$@" ;;
+esac

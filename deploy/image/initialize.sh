@@ -1,0 +1,141 @@
+# Runs the files in /docker-entrypoint-initdb.d on a new data folder. entrypoint.sh sources this file.
+# A temporary server listens on the loopback address only, so that no application sees incomplete data.
+# shellcheck shell=bash disable=SC2154 # entrypoint.sh sets arguments, root_name and root_password
+
+INIT_FOLDER=/docker-entrypoint-initdb.d
+# This file stays in the data folder if the initialization fails or is interrupted.
+UNFINISHED=initialization-unfinished
+
+init_scripts() {
+  local file
+  for file in "$INIT_FOLDER"/*; do
+    if [[ $file == *.js || $file == *.sh ]]; then echo "$file"; fi
+  done
+}
+
+# needs_initialization FOLDER COMMAND...: succeeds if there are scripts to run. COMMAND succeeds if the folder has data.
+needs_initialization() {
+  [[ ! -e $1/$UNFINISHED ]] ||
+    fail "The scripts in $INIT_FOLDER did not finish on an earlier start, so the data is incomplete. Use a new volume, or delete $1/$UNFINISHED to keep the data."
+  if "${@:2}"; then return 1; fi
+  [[ -r $INIT_FOLDER && -x $INIT_FOLDER ]] || fail "User $EUID cannot read $INIT_FOLDER."
+  [[ -n $(init_scripts) ]]
+}
+
+# Checks the scripts before anything is written, so that the user can correct the fault and start again on the same volume.
+begin_initialization() {
+  local file
+  while read -r file; do
+    [[ -f $file && -r $file ]] || fail "$file is not a file that user $EUID can read."
+    if ! command -v mongosh >/dev/null && { [[ $file == *.js ]] || grep -qE '(^|[^[:alnum:]_./:-])mongo(sh)?( |$)' "$file"; }; then
+      fail "$file needs mongosh, which the slim image does not contain. Use the full image."
+    fi
+  done < <(init_scripts)
+  touch "$1/$UNFINISHED" "$INITIALIZING"
+  export SHARDLET_INITIALIZING=1 MONGO_INITDB_DATABASE=${MONGO_INITDB_DATABASE:-test}
+  trap 'exit 1' TERM INT
+}
+
+end_initialization() {
+  rm -f "$1/$UNFINISHED" "$INITIALIZING"
+  unset SHARDLET_INITIALIZING
+  trap - TERM INT
+  say "The initialization is complete."
+}
+
+# run_scripts PORT: runs the scripts in the order of their names.
+run_scripts() {
+  local file files
+  # A .sh file is sourced, as in MongoDB's image, and may use this array to start mongosh.
+  local mongo=(mongosh --host 127.0.0.1 --port "$1" --quiet)
+  [[ -z $root_name ]] || mongo+=(--username="$root_name" --password="$root_password" --authenticationDatabase=admin)
+  files=("$INIT_FOLDER"/*)
+  for file in "${files[@]}"; do
+    [[ $file == *.js || $file == *.sh ]] || { say "Ignoring $file" && continue; }
+    say "Running $file"
+    trap 'say "$file failed."' EXIT
+    if [[ $file == *.js ]]; then
+      "${mongo[@]}" "$MONGO_INITDB_DATABASE" "$file"
+    else
+      (
+        set +u
+        # shellcheck source=/dev/null
+        . "$file"
+      )
+    fi
+    trap - EXIT
+  done
+}
+
+# without_options NAME[=]...: sets `temporary` to the arguments without these options. NAME= is an option that has a value.
+without_options() {
+  local word skip=
+  temporary=()
+  for word in "${arguments[@]}"; do
+    if [[ -n $skip ]]; then
+      skip=
+    elif [[ " $* " == *" $word= "* ]]; then
+      skip=1
+    elif [[ " $* " != *" $word "* && " $* " != *" ${word%%=*}= "* ]]; then
+      temporary+=("$word")
+    fi
+  done
+}
+
+# start_temporary PORT COMMAND...: starts a server in the background, and returns when it accepts connections.
+start_temporary() {
+  "${@:2}" &
+  server=$!
+  until { : <>"/dev/tcp/127.0.0.1/$1"; } 2>/dev/null; do
+    kill -0 "$server" 2>/dev/null || fail "The server did not start for the initialization."
+    sleep 0.1
+  done
+}
+
+stop_temporary() {
+  kill -TERM "$server"
+  wait "$server"
+}
+
+# await_primary PORT: waits until the server accepts writes.
+await_primary() {
+  command -v mongosh >/dev/null || { sleep 3 && return; } # a set of one member elects it within the election timeout
+  mongosh --host 127.0.0.1 --port "$1" --quiet --eval 'while (!db.hello().isWritablePrimary) sleep(100)' >/dev/null
+}
+
+initialize_server() {
+  local data=$1 port temporary
+  port=$(setting port port)
+  if [[ -z $port ]]; then
+    if has_role configsvr; then port=27019; elif has_role shardsvr; then port=27018; else port=27017; fi
+  fi
+  begin_initialization "$data"
+  # Scripts for MongoDB's image expect a server without access control and without required TLS.
+  without_options --auth --keyFile= --bind_ip_all --bind_ip= --tlsMode= --sslMode= --fork --initiate=
+  [[ -z $(setting tlsCertificateKeyFile certificateKeyFile) ]] || temporary+=(--tlsMode allowTLS)
+  local initiate=
+  if [[ -n $(setting replSet replSetName) ]] && ! init_scripts | tr '\n' '\0' | xargs -0 grep -qE 'rs\.initiate|replSetInitiate'; then
+    initiate=$HOSTNAME:$port
+    # A member's name is fixed when its set is initiated, and it must be the name by which clients reach the container.
+    say "Initiating the replica set with the single member $initiate, so that the scripts can write."
+    SHARDLET_ROOT_USERNAME='' SHARDLET_ROOT_PASSWORD='' start_temporary "$port" "${temporary[@]}" --bind_ip_all --initiate "$initiate"
+    await_primary "$port"
+    stop_temporary
+  fi
+  start_temporary "$port" "${temporary[@]}" --bind_ip 127.0.0.1
+  [[ -z $initiate ]] || await_primary "$port"
+  run_scripts "$port"
+  stop_temporary
+  end_initialization "$data"
+}
+
+initialize_cluster() {
+  local data=$1 port temporary
+  port=$(option_value --port)
+  begin_initialization "$data"
+  without_options --bind=
+  "${temporary[@]}" --bind 127.0.0.1 --detach >/dev/null
+  run_scripts "${port:-27017}"
+  shardlet down --data "$data" >/dev/null
+  end_initialization "$data"
+}

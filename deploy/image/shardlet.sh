@@ -1,0 +1,7 @@
+#!/bin/bash
+# `shardlet` in the container image. Root in a container may not inspect another user's processes, so a command such as
+# `docker exec CONTAINER shardlet status` would not find the cluster. This script therefore runs it as the user shardlet.
+# shellcheck source=deploy/image/common.sh
+. /usr/lib/shardlet/image/common.sh
+if [[ $EUID -eq 0 ]]; then as_shardlet /usr/lib/shardlet/bin/shardlet "$@"; fi
+exec /usr/lib/shardlet/bin/shardlet "$@"

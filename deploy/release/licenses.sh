@@ -1,0 +1,48 @@
+#!/usr/bin/env bash
+# Writes the licences of the libraries in the static program into a folder, with the list SOURCES.txt of their source versions.
+#
+#   licenses.sh FOLDER LIBSTDC++.A ITEM...
+#
+# An ITEM is the name of an installed Debian package, or a packages.txt that deploy/libraries/fetch.sh has written.
+set -euo pipefail
+folder=$1
+runtime=$(dpkg-query --search "$(realpath "$2")" | sed -n '1s/[:,].*//p')
+shift 2
+
+# Prints a line for each package: its source package, the source version and its copyright file.
+list_packages() {
+  local item package source version copyright
+  for item; do
+    if [[ $item != */packages.txt ]]; then
+      # shellcheck disable=SC2016 # dpkg expands the fields
+      dpkg-query --show --showformat='${source:Package} ${source:Version} /usr/share/doc/${Package}/copyright\n' "$item" | sed -n 1p
+      continue
+    fi
+    while read -r package source version copyright; do
+      copyright=${item%/*}/$copyright
+      # The documentation of a -dev package can be a link into a package that was not fetched.
+      [[ -e $copyright ]] || copyright=/usr/share/doc/$package/copyright
+      echo "$source $version $copyright"
+    done <"$item"
+  done
+}
+
+rm -rf "$folder"
+mkdir -p "$folder/common-licenses"
+packages=$(list_packages "$runtime" "$@" | sort -u -k1,2)
+while read -r source _ copyright; do cp "$copyright" "$folder/$source.copyright"; done <<<"$packages"
+for license in /usr/share/common-licenses/*; do
+  if grep -q "common-licenses/${license##*/}" "$folder"/*.copyright; then cp "$license" "$folder/common-licenses/"; fi
+done
+{
+  cat <<END
+The shardlet executable contains code or data from the Debian source packages below. Each package's licence is in the file
+NAME.copyright, and the licence texts that those files refer to are in common-licenses/.
+
+"apt-get source NAME=VERSION" downloads a package's source code, and snapshot.debian.org keeps older versions. glibc, GMP,
+MPFR and libmicrohttpd are under the LGPL. To link shardlet with a modified version of one of them, install that version
+and run "make static" in shardlet's source tree.
+
+END
+  cut -d' ' -f1,2 <<<"$packages"
+} >"$folder/SOURCES.txt"

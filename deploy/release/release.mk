@@ -1,0 +1,80 @@
+# The static program and the release tarballs. The top-level Makefile includes this file.
+#
+# The static program is linked from the objects of the ordinary build, so a native release compiles only the libraries of
+# which Debian has no static archive.
+
+STATIC := $(BUILD)/static
+STATIC_OBJECTS := $(BUILD)/obj/static
+program_name = $(notdir $(call program,$(1)))
+DAEMON_NAMES := $(filter-out shardlet,$(foreach d,$(DAEMONS),$(call program_name,$(d))))
+
+# The programs define functions of the same names, so each becomes one object in which only NAME_main is visible.
+define combined_rule
+$(STATIC_OBJECTS)/$(call program_name,$(1)).o: $(call objects,$(1))
+	$$(call announce,LD,$$@)
+	$(Q)$(TOOL_PREFIX)ld -r -o $$@.all $$^
+	$(Q)$(TOOL_PREFIX)objcopy --redefine-sym main=$(call program_name,$(1))_main \
+	  --keep-global-symbol=$(call program_name,$(1))_main $$@.all $$@ && rm $$@.all
+endef
+$(foreach d,$(DAEMONS),$(eval $(call combined_rule,$(d))))
+
+ZONES := /usr/share/zoneinfo
+$(STATIC_OBJECTS)/zones.o: deploy/release/zones.sh $(wildcard $(ZONES)/tzdata.zi)
+	$(call announce,AS,$(ZONES))
+	$(Q)$< $(ZONES) >$(@:.o=.s) && $(TOOL_PREFIX)as -o $@ $(@:.o=.s)
+
+# See release_without_gnutls() in main.c.
+WITHOUT_GNUTLS = $$($(TOOL_PREFIX)nm --quiet --undefined-only $(SYSROOT)/usr/lib/$(TRIPLET)/libmicrohttpd.a | \
+	awk '$$2 ~ /^_?gnutls_/ && !seen[$$2]++ { print "-Wl,--defsym=" $$2 "=release_without_gnutls" }')
+# Debian 12 calls libuv's archive libuv_a.a.
+STATIC_UV = $(if $(wildcard $(SYSROOT)/usr/lib/$(TRIPLET)/libuv_a.a),-luv_a,-luv)
+STATIC_LIBS = $(RAFT_LIBS) $(S2_STATIC_LIBS) $(DUKTAPE_ARCHIVE) $(LIBS_mongos) $(patsubst -luv,$(STATIC_UV),\
+	$(patsubst -lbson-1.0,-lbson-static-1.0,$(filter-out -lduktape,$(shell $(PKG_CONFIG) --libs $(PACKAGES))))) \
+	-licudata $(OTHER_LIBS) -lstdc++
+# The linker warns about each glibc function that could load a shared library, which main.c prevents. Its output is
+# therefore shown only if it fails.
+$(STATIC)/shardlet: $(BUILD)/obj/deploy/release/main.o $(patsubst %,$(STATIC_OBJECTS)/%.o,zones shardlet $(DAEMON_NAMES)) $(LINK) \
+	$(S2_ARCHIVE) $(DUKTAPE_ARCHIVE)
+	$(call announce,LD,$@)
+	$(Q)$(CC) $(SYSROOT_FLAGS) $(LDFLAGS) -static-pie -s -o $@ $(filter $(BUILD)/obj/%,$^) $(LINK) $(WITHOUT_GNUTLS) \
+	  $(STATIC_LIBS) 2>$(STATIC_OBJECTS)/link.log || { cat $(STATIC_OBJECTS)/link.log >&2; exit 1; }
+	$(Q)for name in $(DAEMON_NAMES); do ln -sf shardlet $(@D)/$$name; done
+
+$(STATIC)/licenses/SOURCES.txt: deploy/release/licenses.sh $(STATIC)/shardlet
+	$(Q)$< $(@D) "$$($(CC) -print-file-name=libstdc++.a)" $(SYSTEM_PACKAGES) tzdata $(sort $(FETCHED) $(S2_SOURCE)/packages.txt)
+
+RELEASE ?= $(BUILD)/release
+RELEASE_NAME := shardlet-$(VERSION)-linux-$(patsubst amd64,x86_64,$(ARCHITECTURE))
+$(RELEASE)/$(RELEASE_NAME).tar.gz: $(STATIC)/licenses/SOURCES.txt LICENSE deploy/docs/install.md
+	$(call announce,TAR,$@)
+	$(Q)rm -rf $(STATIC_OBJECTS)/$(RELEASE_NAME) && mkdir -p $(STATIC_OBJECTS)/$(RELEASE_NAME)/bin
+	$(Q)cp -d $(addprefix $(STATIC)/,shardlet $(DAEMON_NAMES)) $(STATIC_OBJECTS)/$(RELEASE_NAME)/bin/
+	$(Q)cp -R $(STATIC)/licenses LICENSE deploy/docs/install.md $(STATIC_OBJECTS)/$(RELEASE_NAME)/
+	$(Q)tar -C $(STATIC_OBJECTS) --sort=name --owner=0 --group=0 --numeric-owner --mode=a+rX,go-w -czf $@.new $(RELEASE_NAME)
+	$(Q)mv $@.new $@ && rm -r $(STATIC_OBJECTS)/$(RELEASE_NAME)
+
+.PHONY: static-files tarball-file static package release
+static-files: $(STATIC)/licenses/SOURCES.txt
+tarball-file: $(RELEASE)/$(RELEASE_NAME).tar.gz
+
+# A cross build has a build folder of its own, and a new make reads the pkg-config files that `fetch` has unpacked.
+is_cross = $(filter-out $(NATIVE_ARCHITECTURE),$(1))
+target_variables = RELEASE=$(RELEASE) $(if $(call is_cross,$(1)),CROSS=$(1) BUILD=$(BUILD)/$(1) CC=$(call triplet,$(1))-gcc)
+# $(call build_for,ARCHITECTURE,TARGET) is the part of a recipe that makes TARGET for that architecture.
+define build_for
+$(if $(filter amd64 arm64,$(1)),,$(error The architecture must be amd64 or arm64, not $(1)))
+$(Q)deploy/install-packages.sh $(if $(call is_cross,$(1)),--cross $(call triplet,$(1)))
+$(Q)+$(MAKE) $(USER_BUILD) $(call target_variables,$(1)) fetch
+$(Q)+$(MAKE) $(USER_BUILD) $(call target_variables,$(1)) $(2)
+
+endef
+
+static:
+	$(foreach a,$(or $(ARCHITECTURES),$(NATIVE_ARCHITECTURE)),$(call build_for,$(a),static-files))
+
+release:
+	$(foreach a,$(or $(ARCHITECTURES),amd64 arm64),$(call build_for,$(a),tarball-file))
+	$(Q)cd $(RELEASE) && sha256sum shardlet-$(VERSION)-linux-*.tar.gz | tee SHA256SUMS
+
+package:
+	$(Q)BUILD=$(BUILD) deploy/package.sh
