@@ -43,7 +43,9 @@ suite_oracle() { release all && js tests/oracle/run.mjs replay; }
 suite_docs() {
   release all
   js tests/oracle/features.mjs check
-  js tests/walkthrough/run.mjs
+  js tests/docs/references.mjs check
+  js tests/docs/links.mjs
+  js tests/docs/tutorials.mjs
 }
 suite_page() { release all && js tests/page/run.mjs; }
 suite_packages() {

@@ -130,6 +130,11 @@ $(BUILD)/bench/bench $(BUILD)/bench/versus: $(BUILD)/bench/%: $(BUILD)/obj/tests
 	@mkdir -p $(@D)
 	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL)
 
+# --- the generated pages of the manual ---
+.PHONY: references
+references: features
+	@BIN=$(BUILD) "$$(tests/node.sh)" tests/docs/references.mjs write
+
 # --- a quick selection, for use while editing ---
 .PHONY: check
 check: deps

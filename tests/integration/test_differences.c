@@ -1,4 +1,4 @@
-// What deploy/differences.md lists as refused: each answers with its code, and an error that names it.
+// Each unsupported feature of deploy/docs/compatibility.md fails with its code and an error that names it.
 //
 // A line here without a line there is a mistake, and the other way round.
 #include <setjmp.h>

@@ -1,4 +1,4 @@
-// Makes deploy/features.md: which of MongoDB's names (names.txt) the daemons' tables have, and why not the others.
+// Makes deploy/docs/reference/features.md: which of MongoDB's names (names.txt) the daemons' tables have, and why not the others.
 //
 //   features.mjs write   rewrites the page; its reasons are written by hand, and kept
 //   features.mjs check   fails if the page is not current
@@ -7,7 +7,7 @@ import path from 'node:path';
 import { startShardlet } from './servers.mjs';
 import { Connection } from './wire.mjs';
 
-const page = path.resolve(import.meta.dirname, '../../deploy/features.md'), noReason = 'REASON NEEDED';
+const page = path.resolve(import.meta.dirname, '../../deploy/docs/reference/features.md'), noReason = 'REASON NEEDED';
 const refusal = (/** @type {any} */ error) => [115, 31082].includes(error.code) || /are not supported$/.test(error.message);
 const stage = (/** @type {object} */ one) => ({ aggregate: 'c', pipeline: [one], cursor: {} });
 const value = (/** @type {unknown} */ v) => stage({ $set: { v } });
@@ -61,7 +61,7 @@ function section(kind, names, there, before) {
   }
   const table = [...byReason].map(([reason, absent]) => `| ${listed(absent)} | ${reason} |\n`).join('');
   const lines = `${listed(there)} `.replace(/(.{1,120}) /g, '$1\n');
-  return `## ${kind}\n\n${there.length} of ${names.length}:\n${lines}${table && `\n| not there | why |\n| --- | --- |\n${table}`}`;
+  return `## ${kind}\n\n${there.length} of ${names.length}:\n${lines}${table && `\n| Not supported | Reason |\n| --- | --- |\n${table}`}`;
 }
 
 /** @param {string} host a router @param {string} before the page so far */
@@ -85,5 +85,5 @@ const now = await generate(cluster.host, before).finally(cluster.stop);
 const faults = now.split('\n').filter(line => line.includes(noReason));
 if (process.argv[2] === 'write') fs.writeFileSync(page, now);
 else if (now !== before) faults.push('not current; `make features` rewrites it');
-for (const fault of faults) console.error(`deploy/features.md: ${fault}`);
+for (const fault of faults) console.error(`deploy/docs/reference/features.md: ${fault}`);
 process.exitCode = faults.length ? 1 : 0;

@@ -1,4 +1,4 @@
-// An operator finds the slow query, the hot shard, the stuck move: by what deploy/operating.md says.
+// An operator finds the slow query, the hot shard, the stuck move: by what deploy/docs/operations.md says.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MaxKey } from 'mongodb';

@@ -1,0 +1,68 @@
+// Generates the tables in the manual's references of daemon options and server parameters.
+//
+//   node tests/docs/references.mjs write|check        BIN is the directory with the programs (default: build)
+//
+// The text of a page before its first "## " heading is kept. The descriptions of parameters are kept too, and a new
+// parameter fails the check until it has one.
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
+import { MongoClient } from 'mongodb';
+import { Cluster } from '../../deploy/npm/index.mjs';
+
+const root = path.resolve(import.meta.dirname, '../..'), bin = path.resolve(root, process.env.BIN ?? 'build');
+const MISSING = 'DESCRIPTION NEEDED';
+const table = (head, rows) => [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |\n`).join('');
+const code = text => text ? `\`${text}\`` : '';
+
+function options() {
+  const all = new Map();
+  for (const [program, daemons] of [['shardd', 'members'], ['mongos', 'routers']]) {
+    for (const line of execFileSync(`${bin}/${program}`, ['--describeOptions'], { encoding: 'utf8' }).trim().split('\n')) {
+      const option = JSON.parse(line);
+      all.set(option.name, { ...option, daemons: all.has(option.name) ? 'all' : daemons });
+    }
+  }
+  const flag = o => o.name.includes('.') ? '' : code(`--${o.name}${o.argument ? ` ${o.argument}` : ''}`);
+  const rows = support => [...all.values()].filter(o => o.support === support && o.help)
+    .map(o => [flag(o), code(o.yaml), o.daemons, `${o.help}${o.harmless ? ` The value ${code(o.harmless)} is accepted.` : ''}`]);
+  const head = ['Option', 'Setting in a file', 'Daemons'];
+  return [
+    `## Implemented options\n\n${table([...head, 'Meaning'], rows('implemented'))}`,
+    `## Other spellings\n\n${table([...head, 'Same as'], [...all.values()].filter(o => o.sameAs).map(o => [flag(o), code(o.yaml), o.daemons, code(`--${o.sameAs}`)]))}`,
+    `## Ignored options\n\n${table([...head, 'Reason'], rows('ignored'))}`,
+    `## Rejected options\n\n${table([...head, 'Reason'], rows('rejected'))}`,
+  ].join('\n');
+}
+
+// These defaults depend on the machine, on the launcher or are too long for a table, so the description gives them.
+const DESCRIBED_DEFAULTS = /^(idleCursorMemoryLimitMB|commandMemoryLimitMB|logComponentVerbosity|featureCompatibilityVersion|authenticationMechanisms)$/;
+
+async function parameters(before) {
+  process.env.SHARDLET = `${bin}/shardlet`;
+  const cluster = await Cluster.start({ shards: 1 }), all = new Map();
+  try {
+    const { daemons } = await cluster.status();
+    for (const [prefix, role] of [['mongos', 'routers'], ['sh1', 'shards'], ['cfg', 'config servers']]) {
+      const client = new MongoClient(`mongodb://127.0.0.1:${daemons.find(d => d.name.startsWith(prefix)).port}/?directConnection=true`);
+      const reply = await client.db('admin').command({ getParameter: '*' }).finally(() => client.close());
+      for (const [name, value] of Object.entries(reply))
+        if (!/^(ok|operationTime|\$.*)$/.test(name)) all.set(name, { value, roles: [...(all.get(name)?.roles ?? []), role] });
+    }
+  } finally {
+    await cluster.stop();
+  }
+  const description = name => before.match(new RegExp(`^\\| \`${name}\` \\|.*\\| (.*) \\|$`, 'm'))?.[1] ?? MISSING;
+  return `## Parameters\n\n${table(['Name', 'Daemons', 'Default', 'Meaning'], [...all].sort(([a], [b]) => a < b ? -1 : 1).map(([name, { value, roles }]) =>
+    [code(name), roles.length === 3 ? 'all' : roles.join(', '), DESCRIBED_DEFAULTS.test(name) ? '' : String(value), description(name)]))}`;
+}
+
+for (const [name, generate] of Object.entries({ options, parameters })) {
+  const page = `${root}/deploy/docs/reference/${name}.md`, before = fs.readFileSync(page, 'utf8');
+  const now = before.split(/^## /m)[0] + await generate(before);
+  if (process.argv[2] === 'write') fs.writeFileSync(page, now);
+  const problems = now.split('\n').filter(line => line.includes(MISSING));
+  if (process.argv[2] !== 'write' && now !== before) problems.push('the page is not current; run `make references`');
+  for (const problem of problems) console.error(`${name}.md: ${problem}`);
+  if (problems.length) process.exitCode = 1;
+}
