@@ -42,9 +42,9 @@ async function parameters(before) {
   process.env.SHARDLET = `${bin}/shardlet`;
   const cluster = await Cluster.start({ shards: 1 }), all = new Map();
   try {
-    const { daemons } = await cluster.status();
+    const daemons = await cluster.status();
     for (const [prefix, role] of [['mongos', 'routers'], ['sh1', 'shards'], ['cfg', 'config servers']]) {
-      const client = new MongoClient(`mongodb://127.0.0.1:${daemons.find(d => d.name.startsWith(prefix)).port}/?directConnection=true`);
+      const client = new MongoClient(`mongodb://${daemons.find(d => d.name.startsWith(prefix)).host}/?directConnection=true`);
       const reply = await client.db('admin').command({ getParameter: '*' }).finally(() => client.close());
       for (const [name, value] of Object.entries(reply))
         if (!/^(ok|operationTime|\$.*)$/.test(name)) all.set(name, { value, roles: [...(all.get(name)?.roles ?? []), role] });
