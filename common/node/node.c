@@ -90,6 +90,7 @@ static void on_applied(void *ctx, uint64_t index, const bson_t *entry) {
   struct node *n = ctx;
   const struct repl_hooks *h = &n->own->repl_hooks;
   local_applied(n);
+  transactions_applied(n);
   if (h->applied) h->applied(h->ctx, index, entry);
 }
 
@@ -118,6 +119,7 @@ static void on_role_changed(void *ctx, enum member_state state, int64_t term) {
 static void on_replaced(void *ctx) {
   struct node *n = ctx;
   local_role_changed(n);
+  transactions_store_replaced(n);
   validators_free(n->own->validators); // the new data count their generations anew
   n->own->validators = validators_new();
   const struct repl_hooks *h = &n->own->repl_hooks;

@@ -115,11 +115,20 @@ static void give_up_silent(struct repl *r, uint64_t leader) {
   remotes_interrupt(r->remotes, m->address, true);
 }
 
+// Defers proposals during a leadership transfer, and submits them if the transfer has failed.
+static void follow_transfer(struct repl *r) {
+  if (consensus_transferring(r->consensus))
+    proposals_defer(&r->proposals, consensus_last(r->consensus));
+  else if (r->proposals.next_deferred && proposals_resume(&r->proposals))
+    event_signal(&r->progressed);
+}
+
 void roles_follow(struct repl *r) {
   uint64_t term = consensus_term(r->consensus), leader = consensus_leader(r->consensus);
   bool leads = consensus_role(r->consensus) == CONSENSUS_LEADER && !consensus_caretaker(r->consensus);
   if (r->role.leading && (!leads || r->role.leading != term)) end_leading(r);
   if (leads && !r->role.leading) begin_leading(r, term);
+  if (r->role.leading) follow_transfer(r);
   if (r->role.leading && !r->role.first_of_term) r->role.first_of_term = waits_propose_noop(r);
   if (!r->role.leading) set_idle_state(r);
   if (leader != r->role.known_leader) {

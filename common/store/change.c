@@ -56,6 +56,7 @@ const bson_t *changes_finish(struct change_list *l, uint64_t ts, int64_t wall_ms
   if (!l->n) open_entry(l);
   close_entry(l);
   if (l->at) doc_append_ts(&l->doc, "at", l->at);
+  if (l->prepared_at) doc_append_ts(&l->doc, "prepared", l->prepared_at);
   write_time(l, TS_AT, ts);
   write_time(l, WALL_AT, (uint64_t)wall_ms);
   return &l->doc;
@@ -84,6 +85,7 @@ static void begin_of(struct change_list *l, bson_t *change, const char *kind, co
 
 static void end(struct change_list *l, bson_t *change) {
   if (l->of_move) BSON_APPEND_BOOL(change, "m", true);
+  if (l->position) doc_append_num(change, "z", l->position);
   bson_append_document_end(&l->changes, change);
   l->bytes = l->changes.len + ENTRY_OVERHEAD;
 }

@@ -1,7 +1,8 @@
 // What a log entry says: effects on files, not requests. Built by the primary, applied by every member in the same way.
 //
 // An entry is a document {ts: Timestamp, wall: Date, c: [change, change...], at?}; a change is {k: kind, ...}. at: the
-// time from which on snapshots have the changes, when that is earlier: of a transaction over several shards. Names are
+// time from which on snapshots have the changes, when that is earlier: of a transaction over several shards. The
+// commit of a prepared transaction also has `prepared`, the time at which it was prepared. Names are
 // short because there is one for every document written.
 //
 //   put     {k:"p", u:uuid, f:file, r:rid, d:document, o?}    insert or replace (an insert when the rid is new; o: true
@@ -52,8 +53,10 @@ struct change_list {   // one entry under construction: not to be moved
   uint32_t n;
   size_t bytes; // of the entry so far
   bool made, open;
-  uint64_t at;       // the entry's own time for snapshots; 0 = none
-  uint8_t named[16]; // the collection whose name was written last
+  uint64_t at;          // the entry's own time for snapshots; 0 = none
+  uint64_t prepared_at; // when this shard prepared the transaction that the entry commits; 0 = it did not
+  uint32_t position;    // if not 0, every change gets `z`: the position of its statement in the client's batch
+  uint8_t named[16];    // the collection whose name was written last
   bool has_named;
   bool of_move; // every change gets `m: true`: a range's documents on their way to another shard, not users' writes
 };

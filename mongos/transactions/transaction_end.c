@@ -88,20 +88,43 @@ static bool commit_writes(struct request *r, bson_t *reply, struct error *err) {
   return true;
 }
 
-// invariant: what is acknowledged can be read, on every shard.
-bool transaction_commit(struct request *r, bson_t *reply, struct error *err) {
-  if (!readers_confirm(r, err)) return false;
+// Repeats `ask` until all participants have received the commit, so that an acknowledged transaction is visible on every
+// shard. After DELIVERY_MS the commit is acknowledged in any case: operations on a prepared participant wait for it.
+static bool await_delivery(struct request *r, bool (*ask)(struct request *r, bson_t *reply, struct error *err),
+                           bson_t *reply, struct error *err) {
   for (int64_t since = loop_now_ms(r->op->loop);;) {
     struct error ignored;
     bson_t *answer = arena_bson(r->op->arena);
-    if (!commit_writes(r, answer, err)) return false;
+    if (!ask(r, answer, err)) return false;
     bool all = !doc_bool(answer, "undelivered", false) || loop_now_ms(r->op->loop) - since > DELIVERY_MS;
     if (all || !op_sleep(r->op, DELIVERY_PAUSE_MS, &ignored)) {
       bson_copy_to_excluding_noinit(answer, reply, "undelivered", "writeConcernError", NULL);
-      commit_await_concern(r, reply);
       return true;
     }
   }
+}
+
+bool transaction_commit(struct request *r, bson_t *reply, struct error *err) {
+  if (!readers_confirm(r, err) || !await_delivery(r, commit_writes, reply, err)) return false;
+  commit_await_concern(r, reply);
+  return true;
+}
+
+// Asks each shard that is known to have committed to deliver the decision, if it is the coordinator.
+static bool deliver_recovered(struct request *r, bson_t *reply, struct error *err) {
+  const struct transaction *t = r->transaction;
+  bson_t *body = arena_bson(r->op->arena);
+  BCON_APPEND(body, "coordinateCommitTransaction", BCON_INT32(1), "participants", "[", "]");
+  transaction_append_id(t, body);
+  for (size_t i = 0; i < t->n; i++) {
+    const bson_t *answer;
+    const char *shard = t->participants[i].shard;
+    if (!strcmp(shard, CONFIG_PARTICIPANT)) continue;
+    if (!transaction_ask(r->op, router_of(r), shard, body, 0, &answer, err)) return false;
+    note_operation_time(r, answer);
+    if (doc_bool(answer, "undelivered", false)) return BSON_APPEND_BOOL(reply, "undelivered", true);
+  }
+  return true;
 }
 
 static bson_t *question(struct arena *a, const struct transaction *t) {
@@ -188,6 +211,8 @@ static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
   transaction_count_commit(counts, t, type);
   if (known) t->state = TRANSACTION_COMMITTING;
   if (known ? transaction_commit(r, reply, err) : recover(r, err)) {
+    struct error ignored; // the transaction is committed, whether or not its delivery can be confirmed
+    if (!known) (void)await_delivery(r, deliver_recovered, arena_bson(r->op->arena), &ignored);
     if (!known) commit_await_concern(r, reply);
     transaction_set_state(router_of(r), t, TRANSACTION_COMMITTED, NULL);
     transaction_count_committed(counts, type, clock_mono_us() - from);

@@ -5,14 +5,17 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/node/transactions/prepared.h"
 #include "common/service/faults/fail_points.h"
+#include "common/node/transactions/prepared_wait.h"
 #include "shardd/background.h"
 #include "shardd/peer.h"
 
 enum {
   PREPARE_MS = 10000, // then the transaction is aborted
   TELL_MS = 2000,     // the client's answer waits no longer for those that have to hear the decision; nor does who asks
+  PEEK_MS = 1000,     // a read waits this long for the coordinator of a prepared transaction
   ROUND_MS = 1000,
 };
 
@@ -236,11 +239,12 @@ static bool coordinate(struct request *r, bson_t *reply, struct error *err) {
   bson_t list;
   memcpy(c.lsid, r->lsid, sizeof c.lsid);
   if (!shard_require_identity(c.sh, err)) return false;
-  if (!doc_doc(r->body, "participants", &list) || bson_empty(&list)) return outcome(r, reply, err);
+  if (doc_bool(r->body, "peek", false)) return BSON_APPEND_BOOL(reply, "committed", decision_of(r) != NULL);
+  if (!doc_doc(r->body, "participants", &list)) return outcome(r, reply, err);
   if (!read_participants(r, &c, &list, err)) return false;
-  struct transaction *t = transaction_to_coordinate(r, err);
+  struct transaction *t = bson_empty(&list) ? NULL : transaction_to_coordinate(r, err);
   if (t) return decide(r, &c, t, reply, err);
-  if (!outcome(r, reply, err)) return false; // it was sent again
+  if (!outcome(r, reply, err)) return false; // a router repeats the commit or recovers its outcome
   tell_again(r, reply);
   return true;
 }
@@ -288,6 +292,33 @@ static void ask(struct operation *op, struct shard *sh, const bson_t *doc) {
   (void)dispatch_local(sh->node.dispatcher, op, "admin", decision_command(op->arena, &c), answer, &err);
 }
 
+struct peek {
+  struct coordination of;
+  const char *coordinator;
+  bool answered;
+};
+
+static void peek_branch(struct operation *op, size_t i, void *ctx) {
+  struct peek *p = ctx;
+  struct error ignored;
+  const bson_t *reply;
+  bson_t *body = command_of(op->arena, &p->of, "coordinateCommitTransaction");
+  BSON_APPEND_BOOL(body, "peek", true);
+  op_deadline_in(op, PEEK_MS, ERR_ExceededTimeLimit); // also bounds the search for a primary
+  p->answered = peer_call(op, p->of.sh, p->coordinator, "admin", body, PEEK_MS, true, &reply, &ignored);
+  p->of.commit = p->answered && doc_bool(reply, "committed", false);
+}
+
+// The decision document exists from the commit until all participants have committed.
+static bool peek(struct operation *op, struct node *n, const char *coordinator, const uint8_t lsid[16],
+                 int64_t txn_number, bool *committed) {
+  struct peek p = {.of = {.sh = n->daemon, .txn_number = txn_number}, .coordinator = coordinator};
+  memcpy(p.of.lsid, lsid, sizeof p.of.lsid);
+  if (shard_enabled(p.of.sh)) op_apart(op, 1, peek_branch, &p);
+  *committed = p.of.commit;
+  return p.answered;
+}
+
 struct round {
   struct shard *sh;
   const bson_t **docs;
@@ -312,6 +343,7 @@ static void each(struct operation *op, struct shard *sh, const char *ns, uint64_
 void coordinator_run(struct operation *op, void *shard) {
   struct shard *sh = shard;
   uint64_t last = sh->node.clock.time; // what is a round old is nobody's who is still at work
+  prepared_set_decision_query(&sh->node, peek);
   while (op_sleep(op, ROUND_MS, NULL)) {
     arena_reset(op->arena);
     if (!shard_enabled(sh)) continue;

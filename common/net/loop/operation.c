@@ -21,6 +21,7 @@ struct operation_block {
   struct start start;
   int64_t started_us;
   struct running_command command;
+  char *wait_reason; // see wait_reason.h; NULL = none
   char what[];
 };
 
@@ -88,7 +89,19 @@ void operation_waits_for_lock(const struct operation *op, bool waits) {
   if (effort) effort->waits_for_lock = waits;
 }
 
+void operation_keep_wait_reason(struct operation *op, const char *reason) {
+  struct operation_block *b = (struct operation_block *)op;
+  if (!b->wait_reason) b->wait_reason = bson_strdup(reason);
+}
+
+static void forget_wait_reason(struct operation *op) {
+  struct operation_block *b = (struct operation_block *)op;
+  bson_free(b->wait_reason);
+  b->wait_reason = NULL;
+}
+
 void operation_end(struct operation *op) {
+  forget_wait_reason(op);
   ring_remove(op->loop, op);
   free(op); // the first member of its block
 }
@@ -176,6 +189,7 @@ void op_deadline_in(struct operation *op, int64_t ms, int32_t code) {
   int64_t now = loop_now_ms(op->loop);
   int64_t at = ms < OPERATION_NO_DEADLINE - now ? now + ms : OPERATION_NO_DEADLINE;
   if (at >= op->deadline_ms) return;
+  forget_wait_reason(op); // a nested command may have restored an earlier deadline
   op->deadline_ms = at;
   op->deadline_code = code;
 }
@@ -199,5 +213,6 @@ static const char *kill_text(int32_t code) {
 bool op_check(struct operation *op, struct error *err) {
   if (op->killed) return error_set(err, op->killed, "%s", kill_text(op->killed));
   if (op->deadline_ms > loop_now_ms(op->loop)) return true;
-  return error_set(err, op->deadline_code, "%s", kill_text(op->deadline_code));
+  const char *reason = ((const struct operation_block *)op)->wait_reason;
+  return error_set(err, op->deadline_code, "%s%s", kill_text(op->deadline_code), reason ? reason : "");
 }

@@ -30,4 +30,8 @@ void event_await(struct operation *op, struct event *e);
 // holds only so much.
 void op_apart(struct operation *op, size_t n, void (*fn)(struct operation *op, size_t i, void *ctx), void *ctx);
 
+#define WAIT_REASON_PREFIX " while waiting for "
+// Copies the text that op_check() appends to the error of the passed deadline. The first text stays.
+void operation_keep_wait_reason(struct operation *op, const char *reason);
+
 #endif

@@ -227,7 +227,8 @@ enum step update_evaluate(struct batch *b, void *statement, struct error *err) {
     s->matched = 0;
     s->before = s->after = NULL;
   }
-  enum step step = batch_collection(b, false, &c, err);
+  enum step step = batch_await_prepared(b, &s->query, err);
+  if (step == STEP_DONE) step = batch_collection(b, false, &c, err);
   if (step == STEP_DONE && s->multi) step = batch_many(b, c, err);
   if (step != STEP_DONE) return step;
   if (batch_concerns_pending(b, &s->query)) return STEP_WAIT;

@@ -10,6 +10,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
 #include "common/node/transactions/creations.h"
+#include "common/node/transactions/prepared_wait.h"
 #include "common/node/transactions/transaction.h"
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
@@ -48,6 +49,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   *b = (struct batch){.r = r, .n = request_node(r), .op = r->op, .ns = ns, .started_us = clock_mono_us()};
   b->ordered = doc_bool(r->body, "ordered", true);
   b->transaction = r->transaction;
+  b->started_at = b->n->clock.time;
   find_client(b);
   b->write_errors = arena_bson(a);
   b->retried = arena_bson(a);
@@ -76,6 +78,17 @@ bool batch_concerns_pending(const struct batch *b, const struct query *q) {
   }
   work_rests(q->options.budget);
   return concerns;
+}
+
+enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err) {
+  if (b->prepared_checked) return STEP_DONE;
+  struct prepared_horizon h = {.waits = b->started_at};
+  if (b->access->view) h = prepared_horizon_of_view(b->access->view);
+  bool waits = prepared_may_conflict(b->op, b->n, b->ns, q, h);
+  if (waits && !(batch_pause(b, err) && prepared_await(b->op, b->n, b->ns, q, h, err))) return STEP_FAILED;
+  b->prepared_checked = true;
+  if (!waits) return STEP_DONE;
+  return node_still(b->n, b->access, true, err) ? STEP_WAIT : STEP_AGAIN;
 }
 
 void batch_remember(struct batch *b, const bson_t *after) {
@@ -426,7 +439,7 @@ static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch
 
 enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                        const bson_t **answer, struct error *err) {
-  b->partly = false;
+  b->partly = b->prepared_checked = false;
   enum outcome outcome = run_statement(b, i, total, evaluate, statement, answer, err);
   batch_next_document(b);
   end_many(b);

@@ -81,6 +81,8 @@ struct batch {
   struct reservation reserved;
   struct capped_room *capped; // of a capped collection (crud/capped.h); NULL: nothing was added to one
   int64_t started_us;
+  uint64_t started_at;   // the cluster time at which the command began
+  bool prepared_checked; // batch_await_prepared() has been called for the current statement
   // --- the reply ---
   bson_t *write_errors, *retried;
   uint32_t n_errors, n_retried;
@@ -129,6 +131,8 @@ void batch_next_document(struct batch *b); // forgets what was done ahead and re
 struct query;
 // Whether the filter matches a new version that an earlier statement made and that cannot be read yet: STEP_WAIT.
 bool batch_concerns_pending(const struct batch *b, const struct query *q);
+// Applies the rule of transactions/prepared_wait.h before a statement searches. Returns STEP_WAIT if it has yielded.
+enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err);
 void batch_remember(struct batch *b, const bson_t *after);
 // The last thing before effects are added: session and namespace lock, primary, versions.
 enum step batch_may_act(struct batch *b, struct error *err);

@@ -21,6 +21,7 @@
 #include "proto/reply.h"
 
 enum {
+  RETRY_MS = 1000,     // between attempts after an error that the documents did not cause
   SLICE_RIDS = 400,    // less than a millisecond of applying: no reader waits longer for it
   SLICES_AT_ONCE = 10, // they share a sync of the log; a write may have to wait for them all
 };
@@ -36,6 +37,7 @@ struct index_build {
   struct arena *arena; // of the error's extra fields
   struct error err;
   bool done;
+  bool incomplete; // the last step found a file that needs another slice
   size_t waiters;
 };
 
@@ -147,6 +149,12 @@ static bool tell_why_gone(struct arena *a, const struct index_build *b, struct e
   return error_set(err, ERR_IndexBuildAborted, "Index build aborted: the index or its collection was dropped");
 }
 
+static bool is_complete(const struct collection *c, const struct index *i) {
+  for (size_t k = 0; k < c->n_files; k++)
+    if (build_needs_slice(c->files[k], i->id)) return false;
+  return true;
+}
+
 // The last entry: ready (refusal NULL), or gone.
 static bool conclude(struct operation *op, struct index_build *b, const struct error *refusal, struct error *err) {
   bool ready = !refusal;
@@ -157,7 +165,9 @@ static bool conclude(struct operation *op, struct index_build *b, const struct e
   const char *ns = arena_strdup(op->arena, c->ns), *name = arena_strdup(op->arena, i->name);
   if (!write_await_namespace(op, w, ns, true, err)) return false;
   c = build_target(b, &i);
-  if (!c) {
+  // Writes and transactions that ended during the wait may have added duplicates, and a migration may have added a file.
+  b->incomplete = c && ready && !is_complete(c, i);
+  if (!c || b->incomplete) {
     write_abandon(w);
     return true;
   }
@@ -178,21 +188,31 @@ static bool refused_by_documents(int32_t code) {
   return code == ERR_DuplicateKey || index_form_refuses_with(code);
 }
 
+// Returns whether the index is ready or gone. Sets *err if it is not ready.
+static bool attempt_build(struct operation *op, struct index_build *b, struct error *err) {
+  struct error ignored;
+  do {
+    b->incomplete = false;
+    if (!build_all(op, b, err))
+      return refused_by_documents(err->code) ? conclude(op, b, err, &ignored) : err->code == ERR_IndexBuildAborted;
+    if (!conclude(op, b, NULL, err)) return false;
+  } while (b->incomplete);
+  *err = (struct error){0};
+  return true;
+}
+
 static void run_build(struct operation *op, void *arg) {
   struct index_build *b = arg;
   struct node *n = b->node;
-  struct error err = {0}, ignored;
-  if (!build_all(op, b, &err)) {
-    // Only what the documents say ends the build for good; a new primary goes on after anything else.
-    if (refused_by_documents(err.code)) conclude(op, b, &err, &ignored);
-  } else {
-    conclude(op, b, NULL, &err);
-  }
+  struct error err = {0};
+  bool concluded = attempt_build(op, b, &err);
   error_copy(&b->err, &err, b->arena);
   b->done = true;
   map_remove(n->own->builds, &b->key, sizeof b->key);
   event_signal(&n->own->builds_changed);
   if (!b->waiters) free_build(b);
+  // Only the documents can end a build. If this member is still primary, no successor will resume it.
+  if (!concluded && op_sleep(op, RETRY_MS, NULL) && repl_in_office(n->repl)) index_builds_resume(n);
 }
 
 struct index_build *index_build_start(struct node *n, const struct collection *c, uint32_t index_id) {

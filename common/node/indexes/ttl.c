@@ -8,6 +8,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/node/internal.h"
+#include "common/node/transactions/prepared_wait.h"
 #include "common/sharding/version.h"
 #include "common/query/numbers/decimal.h"
 #include "common/query/type_names.h"
@@ -147,6 +148,7 @@ static uint32_t next_deletes(struct expiry *e, bson_t *deletes, bool *more, stru
   uint32_t n = 0;
   struct scan_row row;
   while (n < BATCH && (*more = scan_next(e->scan, &row, err))) {
+    if (prepared_changes_document(e->m->node, e->c, row.rid)) continue; // a later pass examines it again
     const bson_t *doc = scan_document(e->scan, &row);
     bson_value_t id;
     if (doc && doc_value(doc, "_id", &id)) add_delete(deletes, n++, e->index, &id, e->until);

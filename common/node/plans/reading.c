@@ -9,7 +9,7 @@
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/creations.h"
-#include "common/node/transactions/prepared.h"
+#include "common/node/transactions/prepared_wait.h"
 
 static bool choose(struct operation *op, struct executor *e, struct error *err) {
   enum exec_status status;
@@ -20,17 +20,22 @@ static bool choose(struct operation *op, struct executor *e, struct error *err) 
   return status == EXEC_END;
 }
 
+// Checks the versions and waits for prepared transactions. The time of a view is known only after the version check.
+// Such a read can wait afterwards, because view_covers() detects every change of the catalog since that time.
+static bool enter(struct request *r, struct arena *a, struct reading *x, struct error *err) {
+  bool has_view = r->transaction || r->read_level == LEVEL_SNAPSHOT;
+  if (!has_view && !prepared_await(r->op, x->node, x->ns, &x->query, prepared_horizon_of_read(r), err)) return false;
+  if (!node_enter(r, a, x->ns, false, &x->access, err)) return false;
+  return !has_view || prepared_await(r->op, x->node, x->ns, &x->query, prepared_horizon_of_view(x->access->view), err);
+}
+
 bool reading_open(struct request *r, struct arena *a, const char *ns, struct reading *out, struct error *err) {
   struct node *n = request_node(r);
   out->node = n;
   out->query.explained = strcmp(bson_iter_key(&r->first), "explain") == 0;
   out->ns = arena_strdup(a, ns);
-  uint64_t time = r->at_cluster_time > r->after_cluster_time ? r->at_cluster_time : r->after_cluster_time;
-  if (!node_read_concern(r, err) || (time && !r->transaction && !prepared_await(r->op, n, ns, time, err)) ||
-      (!r->transaction && !prepared_await_clients(r->op, n, ns, err)) ||
-      !node_enter(r, a, ns, false, &out->access, err))
-    return false;
-  // No yield from the version check to the opened executor: what it saw is what is read.
+  if (!node_read_concern(r, err) || !enter(r, a, out, err)) return false;
+  // A read without a view does not yield from the version check to the opened executor.
   out->collection = request_collection(r, ns);
   if (out->query.sort) out->query.spilling = spill_files_for(n->spill_files, r->body);
   if (!out->collection && (virtual_is(ns) || virtual_is_own(n, ns)))

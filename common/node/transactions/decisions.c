@@ -36,6 +36,6 @@ enum transaction_step transaction_next(enum transaction_message m, enum transact
 }
 
 bool transaction_by_log(enum transaction_message m, bool recorded, bool decision) {
-  // What was prepared here and is not any more was committed: the coordinator never changes its mind.
+  // The log has no prepare record any more. A coordinator never changes its decision, so a commit removed the record.
   return m == MESSAGE_DECIDED_COMMIT || recorded || decision;
 }

@@ -43,7 +43,8 @@ enum transaction_step {
 enum transaction_step transaction_next(enum transaction_message m, enum transaction_known known, int64_t executed,
                                        int64_t answered);
 
-// Behind an entry of one's own, so that all that was ever committed here is known. recorded: the session's record says
+// Behind an entry of one's own, so that all that was ever committed here is known, and only if the log has no prepare
+// record of the transaction. recorded: the session's record says
 // committed; decision: the coordinator's document is there. true: committed. Presumed abort: neither = it was not, and
 // never will be.
 bool transaction_by_log(enum transaction_message m, bool recorded, bool decision);

@@ -5,6 +5,7 @@
 #include "common/service/requests/transaction_protocol.h"
 #include "common/service/profiling/transaction_times.h"
 #include "common/node/transactions/decisions.h"
+#include "common/node/transactions/prepared_wait.h"
 #include "common/node/transactions/transaction.h"
 
 enum transaction_state {
@@ -30,6 +31,7 @@ struct transaction {
   const bson_t *read_concern; // NULL = none
   const char *coordinator;    // the shard that decides, once it is prepared; NULL = this one
   bool prepared;              // ever
+  uint64_t prepared_at;       // the time in its prepare record
   bool confirmed;             // it has ended, and only read here: others may have written, and committed or not
   struct view *view;          // NULL before the first statement that reads or writes
   struct write *write;        // NULL before the first one that writes
@@ -47,8 +49,9 @@ struct transaction {
 
 struct transactions {
   struct map *by_lsid;
-  int64_t lifetime_s;        // parameter transactionLifetimeLimitSeconds
-  struct map *client_writes; // session -> not NULL: prepared ones of routers, for clients' writes, and some that were
+  int64_t lifetime_s;                // parameter transactionLifetimeLimitSeconds
+  struct prepared_set *prepared_set; // prepared_set.h
+  decision_query ask_coordinator;    // NULL on a config server
   int64_t started, committed, aborted;
   int64_t prepared, prepared_committed, prepared_aborted;
   int64_t retried_commands, retried_statements; // of retryable writes, which MongoDB counts here
@@ -85,6 +88,10 @@ bool transaction_await_log(struct request *r, struct error *err);
 bool transaction_propose(struct request *r, struct transaction *t, uint64_t *index, struct error *err);
 bool transaction_commit_prepared(struct request *r, struct transaction *t, uint64_t time, uint64_t *index,
                                  struct error *err);
+bool prepared_has_record(const struct request *r); // whether the applied log has the transaction's prepare record
+// Returns the same, and on a primary restores such a transaction if it is missing in memory. No entry
+// that ends the transaction may be in flight.
+bool transaction_recover_prepared(struct request *r);
 bool transaction_abort_prepared(struct request *r, struct transaction *t, struct error *err);
 void transaction_log_end(const struct transaction *t, enum transaction_state state); // when it was slow
 bool prepare_run(struct request *r, bson_t *reply, struct error *err);

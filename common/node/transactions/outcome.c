@@ -1,4 +1,5 @@
 // A transaction's outcome: putting it into the log, and asking the log for it. See internal.h.
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
@@ -17,11 +18,15 @@ void transaction_record(struct transaction *t, uint64_t time) {
 
 bool transaction_propose(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
   bool prepared = t->state == TRANSACTION_PREPARED;
+  INVARIANT(t->user == r->op && (prepared || t->state == TRANSACTION_OPEN));
   write_release(t->write);
   bool ok = write_commit(r->op, t->write, err);
   *index = write_last_index(t->write);
   // invariant: once the entry is proposed only the log knows what became of it: nobody is told "aborted".
   transaction_end(t, ok ? TRANSACTION_COMMITTED : *index || prepared ? TRANSACTION_COMMITTING : TRANSACTION_ABORTED);
+  // A refused commit has dropped the changes and their locks, but only the log can end a prepared transaction. No other
+  // fiber has run since the refusal, unless the term has ended.
+  if (prepared && !ok && !*index && t->term == repl_term(t->node->repl)) (void)transaction_recover_prepared(r);
   return ok;
 }
 
@@ -52,6 +57,7 @@ bool transaction_ask_log(struct request *r, enum transaction_message m, bool (*d
   struct node *n = request_node(r);
   transaction_bury(r);
   if (!transaction_await_log(r, err)) return false;
+  if (transaction_recover_prepared(r)) return transaction_not_yet(r, err);
   const bson_t *record = store_session_statement(n->store, r->op->arena, r->lsid, r->txn_number, -1);
   if (record) (void)doc_timestamp(record, "time", time);
   if (transaction_by_log(m, record != NULL, !record && decision && decision(r, time))) {

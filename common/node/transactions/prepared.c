@@ -3,14 +3,14 @@
 
 #include <string.h>
 
-#include "common/base/map.h"
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
 
-enum { AWAIT_MS = 5, AWAIT_CLIENTS_MS = 1000 };
+enum { AWAIT_MS = 5 };
 
 static void append_id(bson_t *doc, const struct transaction *t) {
   bson_t id;
@@ -35,7 +35,8 @@ static bool write_document(struct request *r, struct transaction *t, const char 
   bson_t *doc = arena_bson(r->op->arena);
   append_id(doc, t);
   BSON_APPEND_UTF8(doc, "coordinator", coordinator);
-  doc_append_ts(doc, "time", cluster_clock_tick(&t->node->clock));
+  t->prepared_at = cluster_clock_tick(&t->node->clock);
+  doc_append_ts(doc, "time", t->prepared_at);
   if (t->for_client) BSON_APPEND_BOOL(doc, "forClient", true);
   if (t->told) BSON_APPEND_DOCUMENT(doc, "told", t->told);
   write_save(t->write, doc);
@@ -44,13 +45,9 @@ static bool write_document(struct request *r, struct transaction *t, const char 
   return ok;
 }
 
-static void note_client_write(const struct transaction *t) {
-  struct transactions *all = t->node->own->transactions;
-  if (t->for_client) (void)map_put(all->client_writes, t->lsid, sizeof t->lsid, all);
-}
-
 static bool prepare(struct request *r, struct transaction *t, const char *coordinator, struct error *err) {
   bool proposed;
+  INVARIANT(t->state == TRANSACTION_OPEN && t->user == r->op);
   (void)transaction_write(t);
   if (!creations_claim_distributed(t, err)) {
     transaction_give_up(t);
@@ -60,7 +57,6 @@ static bool prepare(struct request *r, struct transaction *t, const char *coordi
   t->prepared = true;
   t->coordinator = arena_strdup(t->arena, coordinator);
   t->node->own->transactions->prepared++;
-  note_client_write(t);
   if (write_document(r, t, coordinator, &proposed, err)) return true;
   // invariant: what may be in the log is not ended here: the coordinator may have heard of it by another way.
   if (!proposed) transaction_end(t, TRANSACTION_ABORTED);
@@ -88,13 +84,15 @@ bool prepare_run(struct request *r, bson_t *reply, struct error *err) {
 
 bool transaction_commit_prepared(struct request *r, struct transaction *t, uint64_t time, uint64_t *index,
                                  struct error *err) {
+  INVARIANT(t->state == TRANSACTION_PREPARED);
   if (!delete_document(r->op, t, t->write, err)) return false;
   transaction_record(t, time);
-  write_at(t->write, time);
+  write_at(t->write, time, t->prepared_at);
   return transaction_propose(r, t, index, err);
 }
 
 bool transaction_abort_prepared(struct request *r, struct transaction *t, struct error *err) {
+  INVARIANT(t->state == TRANSACTION_PREPARED);
   struct write *w = write_begin(r->op, t->node->repl);
   bson_t *doc = arena_bson(r->op->arena);
   bson_value_t id;
@@ -132,9 +130,9 @@ static void restore_one(struct operation *op, struct node *n, const bson_t *doc)
   struct transaction *t = transaction_restore(n, lsid, doc_i64(&id, "txnNumber", 0));
   t->coordinator = arena_strdup(t->arena, doc_str(doc, "coordinator", ""));
   t->for_client = doc_bool(doc, "forClient", false);
+  (void)doc_timestamp(doc, "time", &t->prepared_at);
   bson_t told;
   if (doc_doc(doc, "told", &told)) t->told = doc_copy(t->arena, &told);
-  note_client_write(t);
   while (!write_restore(transaction_write(t), doc))
     if (!op_sleep(op, AWAIT_MS, NULL)) return;
   changes_each(doc, keep_numbers, n->store);
@@ -146,35 +144,28 @@ void prepared_restore(struct operation *op, struct node *n) {
   for (size_t i = 0; i < found && op_check(op, NULL); i++) restore_one(op, n, docs[i]);
 }
 
-// --- readers ---
-
-struct client_writes {
-  const struct node *node;
-  const char *ns;
-  bool concerned;
-};
-
-static bool look_at_client_write(void *ctx, const void *key, size_t len, void *value) {
-  struct client_writes *x = ctx;
-  const struct transaction *t = transaction_find(x->node, key);
-  if (!t || t->state != TRANSACTION_PREPARED || !t->for_client) {
-    (void)map_remove(x->node->own->transactions->client_writes, key, len);
-    return true;
-  }
-  // Its commit may be proposed already, and not applied: its locks are the proposal's then.
-  x->concerned |= !transaction_wrote(t) || transaction_has_namespace(t, x->ns);
-  return true;
+static const bson_t *record_of(const struct request *r) {
+  struct transaction named = {.txn_number = r->txn_number};
+  bson_t *key = arena_bson(r->op->arena);
+  const bson_t *doc;
+  bson_value_t id;
+  memcpy(named.lsid, r->lsid, sizeof named.lsid);
+  append_id(key, &named);
+  return doc_value(key, "_id", &id) && local_find_id(request_node(r), r->op->arena, PREPARED_NS, &id, &doc) ? doc
+                                                                                                            : NULL;
 }
 
-bool prepared_await_clients(struct operation *op, struct node *n, const char *ns, struct error *err) {
-  struct transactions *all = n->own->transactions;
-  for (int64_t since = loop_now_ms(n->loop); map_count(all->client_writes);) {
-    struct client_writes x = {.node = n, .ns = ns};
-    map_each(all->client_writes, look_at_client_write, &x);
-    if (!x.concerned || loop_now_ms(n->loop) - since > AWAIT_CLIENTS_MS) return true;
-    if (!op_sleep(op, 1, err)) return false;
-  }
-  return true;
+bool prepared_has_record(const struct request *r) {
+  return record_of(r) != NULL;
+}
+
+bool transaction_recover_prepared(struct request *r) {
+  struct node *n = request_node(r);
+  const bson_t *doc = record_of(r);
+  const struct transaction *t = transaction_find(n, r->lsid);
+  bool in_memory = t && t->txn_number == r->txn_number && t->state == TRANSACTION_PREPARED;
+  if (doc && !in_memory && repl_in_office(n->repl)) restore_one(r->op, n, doc);
+  return doc != NULL;
 }
 
 // --- the coordinator ---
@@ -190,6 +181,7 @@ bool transaction_decide(struct request *r, struct transaction *t, const char *ns
                         bool *unknown, struct error *err) {
   uint64_t index = 0;
   *unknown = false;
+  INVARIANT(t->state == TRANSACTION_OPEN && t->user == r->op);
   if (t->term != repl_term(t->node->repl)) {
     transaction_give_up(t);
     return error_set(err, ERR_NotWritablePrimary, "not primary");
@@ -199,7 +191,7 @@ bool transaction_decide(struct request *r, struct transaction *t, const char *ns
     return false;
   }
   transaction_record(t, time);
-  write_at(t->write, time);
+  write_at(t->write, time, 0);
   bool ok = transaction_propose(r, t, &index, err);
   *unknown = !ok && index;
   return ok;

@@ -2,7 +2,7 @@
 //
 // Preparing writes a document with the transaction's changes and locks: from then on it neither ends by itself nor with
 // its primary, until the coordinator's decision comes, or is asked for. A later primary takes the locks again before it
-// serves anything.
+// serves anything. prepared_wait.h has the rule for operations that meet a prepared transaction.
 //
 //   config.preparedTransactions {_id: {lsid: UUID, txnNumber}, coordinator: shard, time, ns, locks, c}
 #ifndef SHARDLET_NODE_PREPARED_H
@@ -14,13 +14,6 @@
 
 // While the member steps up, before anybody else may take a lock.
 void prepared_restore(struct operation *op, struct node *n);
-// invariant: a snapshot at a time has all transactions of that time or before. The commit of one that is prepared may
-// be given an earlier time than now: who reads waits for its decision. ns NULL: wherever it wrote.
-bool prepared_await(struct operation *op, struct node *n, const char *ns, uint64_t time, struct error *err);
-// What a router does in a transaction of its own is one write to its client: who has seen a part of it on one shard
-// sees the rest on the others. So every read waits here while such a one is being decided, some milliseconds; no longer
-// than a second, when its coordinator does not answer. On primaries.
-bool prepared_await_clients(struct operation *op, struct node *n, const char *ns, struct error *err);
 
 // --- the coordinator's side (shardd/transactions/coordinator.h) ---
 

@@ -1,39 +1,164 @@
-// Snapshots wait for what is prepared. See prepared.h.
+// Conflicts with prepared transactions. See prepared_wait.h.
+#include "common/node/transactions/prepared_wait.h"
+
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/node/local.h"
-#include "common/node/transactions/prepared.h"
+#include "common/net/loop/wait_reason.h"
+#include "common/net/loop/work.h"
+#include "common/node/internal.h"
+#include "common/node/plans/query.h"
+#include "common/node/transactions/internal.h"
+#include "common/node/transactions/prepared_set.h"
+#include "common/query/geo/near.h"
 
-enum { AWAIT_MS = 5 };
+enum {
+  DECISION_MS = 20,    // a decision usually arrives within this time, so the coordinator is asked only after it
+  DELIVERY_MS = 10000, // a read waits this long for a commit that the coordinator has decided
+  SILENCE_MS = 5000,   // a coordinator that did not answer is not asked again for this long
+};
 
-static bool concerns(const bson_t *doc, const char *ns, uint64_t time) {
-  uint64_t prepared;
-  bson_t list;
+static struct prepared_set *set_of(const struct node *n) {
+  return n->own->transactions->prepared_set;
+}
+
+void prepared_set_decision_query(struct node *n, decision_query query) {
+  n->own->transactions->ask_coordinator = query;
+}
+
+struct prepared_horizon prepared_horizon_of_read(const struct request *r) {
+  const struct node *n = request_node(r);
+  uint64_t now = n->clock.time;
+  if (r->read_level == LEVEL_LINEARIZABLE) return (struct prepared_horizon){.waits = now};
+  return (struct prepared_horizon){.waits = r->after_cluster_time, .asks = repl_in_office(n->repl) ? now : 0};
+}
+
+struct prepared_horizon prepared_horizon_of_view(const struct view *v) {
+  return (struct prepared_horizon){.waits = view_time(v)};
+}
+
+// --- finding conflicts ---
+
+struct search {
+  struct operation *op;
+  struct node *node;
+  const char *ns;
+  const struct query *query;
+  struct prepared_horizon horizon;
+  bool yields;
+  struct arena *arena;
+  struct arena *row;   // holds a committed version; NULL until the first transaction is examined
+  struct match *match; // NULL: the filter counts as matching every document
+  struct budget budget;
+};
+
+static bool is_relevant(const struct search *s, const struct prepared *p) {
   bson_iter_t it;
-  if (!doc_timestamp(doc, "time", &prepared) || prepared > time) return false;
-  if (!ns) return true;
-  if (!doc_doc(doc, "ns", &list) || !bson_iter_init(&it, &list)) return true;
-  while (bson_iter_next(&it))
-    if (BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), ns)) return true;
+  if (p->ended || (p->time > s->horizon.waits && p->time > s->horizon.asks)) return false;
+  for (bool more = bson_iter_init(&it, p->namespaces); more && bson_iter_next(&it);)
+    if (BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), s->ns)) return true;
   return false;
 }
 
-static bool any_concerns(struct node *n, const char *ns, uint64_t time) {
-  struct collection *c = store_collection(n->store, PREPARED_NS);
-  struct collection_stats stats = {0};
-  if (c) collection_stats(c, &stats);
-  if (!stats.count) return false;
+// A failed evaluation stays in its match. The search parses a copy, so that a version that the query never reads cannot
+// fail the query. $text cannot be evaluated before the planner has bound it to an index.
+static void parse_filter(struct search *s) {
+  struct match_options options = s->query->options;
+  struct error ignored;
+  bool in_or;
+  s->row = arena_child(s->arena);
+  options.budget = &s->budget;
+  options.metadata = NULL;
+  if (s->yields)
+    work_yields(s->op, &s->budget, NULL, NULL);
+  else
+    work_pauses(s->op, &s->budget);
+  s->match = match_parse(s->arena, s->query->filter, &options, &ignored);
+  if (s->match && match_text(s->match, &in_or)) s->match = NULL;
+}
+
+// Counts a document as matching if the evaluation fails or cannot finish here.
+static bool may_match(const struct search *s, const bson_t *doc) {
+  return !s->match || match_measures_long(s->match, doc) || match_doc(s->match, doc) || !match_ok(s->match, NULL);
+}
+
+static bool change_conflicts(struct search *s, const struct prepared_change *change) {
+  if (strcmp(change->ns, s->ns) != 0) return false;
+  if (change->after && may_match(s, change->after)) return true;
+  struct collection *c = change->inserts ? NULL : store_collection_by_uuid(s->node->store, change->collection);
+  const bson_t *committed;
+  arena_reset(s->row);
+  return c && store_find_rid(c, s->row, change->file, change->rid, &committed) && may_match(s, committed);
+}
+
+// Also returns true if the search cannot finish, because it may not yield or because the operation was interrupted.
+static bool conflicts(struct search *s, const struct prepared *p) {
+  if (!is_relevant(s, p)) return false;
+  if (!s->row) parse_filter(s);
+  for (size_t i = 0; i < p->n_changes && !p->ended; i++) {
+    if (change_conflicts(s, &p->changes[i])) return true;
+    if (op_yield_due(s->op) && !(s->yields && op_yield(s->op, NULL))) return true;
+  }
+  return false;
+}
+
+bool prepared_may_conflict(struct operation *op, struct node *n, const char *ns, const struct query *q,
+                           struct prepared_horizon h) {
+  if (!prepared_set_any(set_of(n))) return false;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  const bson_t **docs;
-  size_t found = local_find(n, a, PREPARED_NS, arena_bson(a), NULL, 0, &docs);
-  for (size_t i = 0; i < found; i++)
-    if (concerns(docs[i], ns, time)) return true;
+  struct search s = {.op = op, .node = n, .ns = ns, .query = q, .horizon = h, .arena = a};
+  struct prepared **list;
+  size_t count = prepared_set_list(set_of(n), a, &list);
+  for (size_t i = 0; i < count; i++)
+    if (conflicts(&s, list[i])) return true;
   return false;
 }
 
-bool prepared_await(struct operation *op, struct node *n, const char *ns, uint64_t time, struct error *err) {
-  while (any_concerns(n, ns, time))
-    if (!op_sleep(op, AWAIT_MS, err)) return false;
-  return true;
+bool prepared_changes_document(struct node *n, const struct collection *c, int64_t rid) {
+  if (!prepared_set_any(set_of(n))) return false;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct prepared **list;
+  size_t count = prepared_set_list(set_of(n), a, &list);
+  for (size_t i = 0; i < count; i++)
+    if (prepared_changes(list[i], c->uuid, rid)) return true;
+  return false;
+}
+
+// --- resolving them ---
+
+static bool await_if_committed(struct operation *op, struct node *n, struct prepared *p, struct error *err) {
+  decision_query ask = n->own->transactions->ask_coordinator;
+  bool committed = false;
+  if (p->silent_at_ms && loop_now_ms(op->loop) - p->silent_at_ms < SILENCE_MS) return true;
+  if (!prepared_set_await(op, set_of(n), p, DECISION_MS, err)) return false;
+  if (p->ended || !ask) return true;
+  bool answered = ask(op, n, p->coordinator, p->lsid, p->txn_number, &committed);
+  if (!op_check(op, err)) return false;
+  if (!answered) p->silent_at_ms = loop_now_ms(op->loop);
+  return !committed || prepared_set_await(op, set_of(n), p, DELIVERY_MS, err);
+}
+
+// Spares the other transactions of a silent coordinator the same wait.
+static void share_silence(const struct prepared *p, struct prepared **list, size_t count) {
+  for (size_t i = 0; i < count; i++)
+    if (p->silent_at_ms > list[i]->silent_at_ms && !strcmp(p->coordinator, list[i]->coordinator))
+      list[i]->silent_at_ms = p->silent_at_ms;
+}
+
+bool prepared_await(struct operation *op, struct node *n, const char *ns, const struct query *q,
+                    struct prepared_horizon h, struct error *err) {
+  if (!prepared_set_any(set_of(n))) return true;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct search s = {.op = op, .node = n, .ns = ns, .query = q, .horizon = h, .yields = true, .arena = a};
+  struct prepared **list;
+  size_t count = prepared_set_list(set_of(n), a, &list);
+  for (size_t i = 0; i < count; i++) {
+    struct prepared *p = list[i];
+    if (!conflicts(&s, p)) continue;
+    if (p->time <= h.waits ? !prepared_set_await(op, set_of(n), p, -1, err) : !await_if_committed(op, n, p, err))
+      return wait_failed(op, err, "the decision on a prepared transaction that changes %s (coordinator: shard %s)", ns,
+                         p->coordinator);
+    share_silence(p, list, count);
+  }
+  return op_check(op, err);
 }

@@ -3,13 +3,15 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/service/logical_sessions.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/node/transactions/internal.h"
-#include "common/node/transactions/prepared.h"
+#include "common/node/transactions/prepared_set.h"
 
 enum {
   EXCEEDED_LIFETIME = 290, // error codes
@@ -26,7 +28,7 @@ enum {
 struct transactions *transactions_new(struct node *n) {
   struct transactions *all = object_new(sizeof *all);
   all->by_lsid = map_new();
-  all->client_writes = map_new();
+  all->prepared_set = prepared_set_new(n);
   all->lifetime_s = LIFETIME_S;
   parameters_add_int(&n->parameters, "transactionLifetimeLimitSeconds", &all->lifetime_s, 1, INT32_MAX, true);
   return all;
@@ -41,7 +43,7 @@ static void free_transaction(void *value) {
 void transactions_free(struct transactions *all) {
   if (!all) return;
   map_free(all->by_lsid, free_transaction);
-  map_free(all->client_writes, NULL);
+  prepared_set_free(all->prepared_set);
   free(all);
 }
 
@@ -49,6 +51,9 @@ void transactions_free(struct transactions *all) {
 
 void transaction_end(struct transaction *t, enum transaction_state state) {
   struct transactions *all = t->node->own->transactions;
+  INVARIANT(state != TRANSACTION_OPEN && state != TRANSACTION_PREPARED);
+  INVARIANT((t->arena != NULL) == (t->state == TRANSACTION_OPEN || t->state == TRANSACTION_PREPARED));
+  INVARIANT(t->state != TRANSACTION_COMMITTED || state != TRANSACTION_ABORTED);
   t->state = state;
   if (!t->arena) return;
   transaction_log_end(t, state);
@@ -65,11 +70,13 @@ void transaction_end(struct transaction *t, enum transaction_state state) {
 }
 
 static void use(struct transaction *t, const struct request *r) {
+  INVARIANT(!t->user && t->arena);
   t->user = r->op;
   transaction_times_use(&t->times, r);
 }
 
 void transaction_give_back(struct transaction *t) {
+  INVARIANT(t->user);
   t->user = NULL;
   transaction_times_rest(&t->times);
   t->rested_ms = loop_now_ms(t->node->loop);
@@ -132,7 +139,7 @@ static bool not_open(const struct request *r, const struct transaction *t, int64
 // Waits until no other command uses the session's transaction.
 static bool await_session(struct request *r, struct transaction **t, struct error *err) {
   while ((*t = transaction_find(request_node(r), r->lsid)) && (*t)->user)
-    if (!event_wait(r->op, &(*t)->freed, err)) return false;
+    if (!event_wait(r->op, &(*t)->freed, err)) return wait_failed(r->op, err, "another command of the same session");
   if (*t) end_if_past(*t);
   return true;
 }
@@ -182,6 +189,7 @@ static struct transaction *find_or_make(struct node *n, const uint8_t lsid[16]) 
 }
 
 static void open_anew(struct transaction *t, int64_t txn_number) {
+  INVARIANT(!t->user && !t->arena);
   t->txn_number = txn_number;
   t->state = TRANSACTION_OPEN;
   t->arena = arena_new();
@@ -196,10 +204,12 @@ static void open_anew(struct transaction *t, int64_t txn_number) {
 
 // Waits while the session's transaction is prepared: the client may have heard of a decision that has yet to come here.
 static bool await_decision(struct request *r, struct transaction **t, struct error *err) {
-  do {
+  for (;;) {
     if (!await_session(r, t, err)) return false;
-  } while (*t && (*t)->state == TRANSACTION_PREPARED && op_sleep(r->op, AWAIT_DECISION_MS, err));
-  return !*t || (*t)->state != TRANSACTION_PREPARED;
+    if (!*t || (*t)->state != TRANSACTION_PREPARED) return true;
+    if (!op_sleep(r->op, AWAIT_DECISION_MS, err))
+      return wait_failed(r->op, err, "the decision on the session's prepared transaction");
+  }
 }
 
 // Others ran while it waited for its time: the session may have gone on, and the office may be lost.
@@ -218,9 +228,7 @@ static struct transaction *begin(struct request *r, struct error *err) {
   if (!await_decision(r, &t, err)) return NULL;
   if (!may_begin(r, t, newest_number(r, t), err)) return NULL;
   if (t && t->state == TRANSACTION_OPEN) transaction_end(t, TRANSACTION_ABORTED);
-  // invariant: what was committed at a snapshot's time is in it (prepared.h). Later ones get a later time.
   if (!node_await_times(r, err)) return NULL;
-  if (r->at_cluster_time && !prepared_await(r->op, n, NULL, r->at_cluster_time, err)) return NULL;
   if (!may_still_begin(r, err)) return NULL;
   t = find_or_make(n, r->lsid);
   open_anew(t, r->txn_number);
@@ -335,6 +343,7 @@ struct view *transaction_view(struct transaction *t, struct request *r, struct e
 }
 
 struct write *transaction_write(struct transaction *t) {
+  INVARIANT(t->state == TRANSACTION_OPEN || t->state == TRANSACTION_PREPARED);
   if (!t->write) t->write = write_begin_held(t->arena, t->node->repl);
   return t->write;
 }
@@ -413,7 +422,6 @@ static bool look_after(void *ctx, const void *key, size_t len, void *value) {
   }
   if (t->state != TRANSACTION_OPEN) {
     if (t->user || t->freed.first || logical_sessions_idle_ms(n->sessions, t->lsid) < INT64_MAX) return true;
-    (void)map_remove(n->own->transactions->client_writes, key, len);
     (void)map_remove(n->own->transactions->by_lsid, key, len);
     free_transaction(t);
     return true;
@@ -440,6 +448,15 @@ static bool look_after(void *ctx, const void *key, size_t len, void *value) {
 void transactions_tick(struct node *n) {
   if (!n->own->transactions) return; // the node ends: its role is the last to go
   map_each(n->own->transactions->by_lsid, look_after, n);
+  prepared_set_trim(n->own->transactions->prepared_set);
+}
+
+void transactions_applied(struct node *n) {
+  if (n->own->transactions) prepared_set_applied(n->own->transactions->prepared_set);
+}
+
+void transactions_store_replaced(struct node *n) {
+  if (n->own->transactions) prepared_set_invalidate(n->own->transactions->prepared_set);
 }
 
 struct choice {

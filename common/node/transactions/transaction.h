@@ -42,6 +42,8 @@ void transaction_fail(struct transaction *t);
 // A retryable write has answered so many of its statements from their records.
 void transactions_count_retry(struct node *n, uint32_t statements);
 
+void transactions_applied(struct node *n);                                  // is called after each log entry
+void transactions_store_replaced(struct node *n);                           // is called after an initial sync
 void transactions_tick(struct node *n);                                     // ends those whose time is over
 void transactions_kill_session(struct node *n, const uint8_t lsid[16]);     // NULL: of all sessions
 void transactions_status(const struct node *n, bson_t *out);                // `transactions` of serverStatus

@@ -68,6 +68,10 @@ static bool abort_run(struct request *r, bson_t *reply, struct error *err) {
     transaction_end(t, TRANSACTION_ABORTED);
   if (t) transaction_give_back(t);
   if (step == STEP_END) transaction_bury(r);
+  // If the log still has the prepare record, the sender repeats the abort for the restored transaction.
+  if (step == STEP_END && !t && prepared_has_record(r) && transaction_await_log(r, err) &&
+      transaction_recover_prepared(r))
+    return transaction_not_yet(r, err);
   return ok;
 }
 

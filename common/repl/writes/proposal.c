@@ -13,6 +13,7 @@ void proposals_init(struct proposals *ps, struct cluster_clock *clock, uint64_t 
   *ps = (struct proposals){
       .refusal = ERR_NotWritablePrimary, .patience_ms = PATIENCE_MS, .clock = clock, .submit = submit, .ctx = ctx};
   ps->end = &ps->first;
+  ps->deferred_end = &ps->deferred;
   lock_table_init(&ps->locks);
 }
 
@@ -34,39 +35,79 @@ void proposal_unref(struct proposals *ps, struct proposal *p) {
   free(p);
 }
 
+static void add_sent(struct proposals *ps, struct proposal *p, uint64_t index) {
+  p->state = PROPOSAL_SENT;
+  p->index = index;
+  *ps->end = p;
+  ps->end = &p->next;
+}
+
+static void add_deferred(struct proposals *ps, struct proposal *p, struct entry *e) {
+  p->state = PROPOSAL_DEFERRED;
+  p->index = ps->next_deferred++;
+  p->entry = entry_ref(e);
+  *ps->deferred_end = p;
+  ps->deferred_end = &p->next;
+}
+
+static struct proposal *take_deferred(struct proposals *ps) {
+  struct proposal *p = ps->deferred;
+  ps->deferred = p->next;
+  if (!ps->deferred) ps->deferred_end = &ps->deferred;
+  p->next = NULL;
+  entry_unref(p->entry);
+  p->entry = NULL;
+  return p;
+}
+
+void proposals_defer(struct proposals *ps, uint64_t last) {
+  if (!ps->next_deferred) ps->next_deferred = last + 1;
+}
+
+bool proposals_resume(struct proposals *ps) {
+  while (ps->deferred) {
+    uint64_t index = ps->submit(ps->ctx, ps->deferred->entry);
+    if (!index) return false;
+    add_sent(ps, take_deferred(ps), index);
+  }
+  ps->next_deferred = 0;
+  return true;
+}
+
 bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, uint64_t ts) {
   struct entry *e = entry_new(ENTRY_COMMAND, 0, bson_get_data(doc), doc->len);
-  uint64_t index = ps->submit(ps->ctx, e);
+  uint64_t index = ps->next_deferred ? 0 : ps->submit(ps->ctx, e);
+  if (index) add_sent(ps, p, index);
+  if (ps->next_deferred) add_deferred(ps, p, e);
   entry_unref(e);
-  if (!index) {
+  if (p->state == PROPOSAL_OPEN) {
     lock_release_all(&ps->locks, &p->owner);
     return false;
   }
-  INVARIANT(!ps->first || ps->first->index < index);
-  p->state = PROPOSAL_SENT;
-  p->index = index;
   p->ts = ts;
   p->bytes = doc->len;
   p->refs++;
-  *ps->end = p;
-  ps->end = &p->next;
   ps->bytes += p->bytes;
   return true;
 }
 
-// Takes the first proposal out of the queue: its locks are free, and its writer is marked to run.
-static void finish_first(struct proposals *ps, enum proposal_state state, int32_t code) {
-  struct proposal *p = ps->first;
-  INVARIANT(p->state == PROPOSAL_SENT && ps->bytes >= p->bytes);
-  ps->first = p->next;
-  if (!ps->first) ps->end = &ps->first;
-  p->next = NULL;
+// Frees the locks of a proposal that has left its queue, and wakes its writer.
+static void finish(struct proposals *ps, struct proposal *p, enum proposal_state state, int32_t code) {
   ps->bytes -= p->bytes;
   p->state = state;
   p->lost_code = code;
   lock_release_all(&ps->locks, &p->owner);
   event_signal(&p->done);
   proposal_unref(ps, p);
+}
+
+static void finish_first(struct proposals *ps, enum proposal_state state, int32_t code) {
+  struct proposal *p = ps->first;
+  INVARIANT(p->state == PROPOSAL_SENT && ps->bytes >= p->bytes);
+  ps->first = p->next;
+  if (!ps->first) ps->end = &ps->first;
+  p->next = NULL;
+  finish(ps, p, state, code);
 }
 
 void proposals_applied(struct proposals *ps, uint64_t index) {
@@ -77,5 +118,7 @@ void proposals_applied(struct proposals *ps, uint64_t index) {
 
 void proposals_lose(struct proposals *ps, int32_t code) {
   while (ps->first) finish_first(ps, PROPOSAL_LOST, code);
+  while (ps->deferred) finish(ps, take_deferred(ps), PROPOSAL_REFUSED, ps->refusal);
+  ps->next_deferred = 0;
   event_signal(&ps->room);
 }

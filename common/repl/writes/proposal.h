@@ -9,7 +9,9 @@
 #include "common/repl/writes/locks.h"
 
 enum proposal_state {
-  PROPOSAL_OPEN, // being filled
+  PROPOSAL_OPEN,     // being filled
+  PROPOSAL_DEFERRED, // waits in memory for the end of a leadership transfer
+  PROPOSAL_REFUSED,  // was deferred, and the term ended: it is in no log
   PROPOSAL_SENT,
   PROPOSAL_APPLIED,
   PROPOSAL_LOST, // leadership was lost, or the process ends: it may be applied one day or never
@@ -19,7 +21,8 @@ struct proposal {
   uint32_t refs; // of the write, and of the queue while it is sent
   enum proposal_state state;
   int32_t lost_code;
-  uint64_t index, ts;
+  uint64_t index, ts;  // the index of a deferred proposal is the one that it will get
+  struct entry *entry; // while it is deferred
   size_t bytes;
   struct lock_owner owner;
   struct event done;
@@ -27,9 +30,11 @@ struct proposal {
 };
 
 struct proposals {
-  struct proposal *first, **end; // sent, by index
-  size_t bytes;                  // of those
-  struct event room;             // some were applied
+  struct proposal *first, **end;             // sent, by index
+  struct proposal *deferred, **deferred_end; // in the order of their timestamps
+  uint64_t next_deferred;                    // the index of the next deferred proposal; 0 = proposals are not deferred
+  size_t bytes;                              // of sent and deferred proposals
+  struct event room;                         // some were applied
   struct lock_table locks;
   uint64_t writers, entries; // numbers for writes, and for what they fill
   int64_t patience_ms;       // then transactions have to end that keep somebody from a namespace
@@ -47,11 +52,19 @@ void proposals_free(struct proposals *ps);
 struct proposal *proposal_new(uint64_t writer);
 void proposal_unref(struct proposals *ps, struct proposal *p); // an open one lets its locks go
 
-// Sends what `doc` says as the proposal's entry. false: refused, nothing of it was or will be written; its locks are
+// Raft accepts no entries while it transfers leadership, and the transfer may fail. A failed transfer must not look like
+// the end of the term, so proposals are deferred meanwhile and keep their order and their locks. `last` is the index of
+// the last entry in the log.
+void proposals_defer(struct proposals *ps, uint64_t last);
+// Submits the deferred proposals after a failed transfer. Returns whether none is left.
+bool proposals_resume(struct proposals *ps);
+
+// Sends or defers `doc` as the proposal's entry. false: refused, nothing of it was or will be written; its locks are
 // free.
 bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, uint64_t ts);
 void proposals_applied(struct proposals *ps,
                        uint64_t index); // everything up to `index` is applied: locks are freed, then all are woken
-void proposals_lose(struct proposals *ps, int32_t code); // all that are sent
+// Ends the term: sent proposals are lost with `code`, and deferred ones are refused.
+void proposals_lose(struct proposals *ps, int32_t code);
 
 #endif

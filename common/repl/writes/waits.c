@@ -2,6 +2,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/repl/repl_internal.h"
 
 enum {
@@ -16,6 +17,7 @@ static bool not_primary(const struct repl *r, struct error *err) {
 }
 
 uint64_t waits_propose_barrier(struct repl *r) {
+  if (r->proposals.deferred) return 0; // a barrier must follow all earlier proposals
   struct entry *e = entry_new(ENTRY_BARRIER, 0, "", 1);
   uint64_t index = consensus_propose(r->consensus, drive_now(), e);
   entry_unref(e);
@@ -43,8 +45,9 @@ bool repl_barrier(struct operation *op, struct repl *r, struct error *err) {
     if (r->role.leading != term || !repl_in_office(r)) return not_primary(r, err);
     finish_barrier(r);
     if (r->barriers.finished >= wanted) return true;
-    if (!r->barriers.index && !begin_barrier(r)) return not_primary(r, err);
-    if (!event_wait(op, &r->progressed, err)) return false;
+    if (!r->barriers.index && !begin_barrier(r) && !r->proposals.next_deferred) return not_primary(r, err);
+    if (!event_wait(op, &r->progressed, err))
+      return wait_failed(op, err, "a majority of the replica set to confirm the primary");
   }
 }
 
@@ -54,6 +57,7 @@ void waits_tell_committed(struct repl *r) {
 }
 
 uint64_t waits_propose_noop(struct repl *r) {
+  if (r->proposals.deferred) return 0; // timestamps in the log must ascend
   struct change_list list;
   changes_init(&list);
   change_noop(&list);
@@ -96,6 +100,10 @@ static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts, int6
   bson_destroy(&body);
 }
 
+static bool time_not_reached(struct operation *op, uint64_t ts, struct error *err) {
+  return wait_failed(op, err, "this member to replicate up to Timestamp(%u, %u)", (unsigned)(ts >> 32), (unsigned)ts);
+}
+
 bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
   if (!r->consensus) return not_primary(r, err);
   int64_t ask_at = loop_now_ms(op->loop) + REPLICATION_MS;
@@ -109,12 +117,12 @@ bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct
     if (!primary && loop_now_ms(op->loop) >= ask_at) {
       ask_for_time(op, r, ts, ASK_TIMEOUT_MS);
       ask_at = loop_now_ms(op->loop) + ASK_AGAIN_MS;
-      if (!op_check(op, err)) return false;
+      if (!op_check(op, err)) return time_not_reached(op, ts, err);
       continue;
     }
     if (r->shutdown.stopping) return not_primary(r, err);
     int64_t wait = primary ? ASK_AGAIN_MS : ask_at - loop_now_ms(op->loop);
-    if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return false;
+    if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return time_not_reached(op, ts, err);
   }
   return op_check(op, err);
 }

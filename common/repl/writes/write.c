@@ -12,6 +12,7 @@
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/atomic.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
 
@@ -40,6 +41,7 @@ struct write {
   struct lock *refused; // what write_wait() waits for
   enum lock_mode refused_mode;
   uint64_t last_index, last_ts;
+  uint64_t awaited_index; // last_index before the first proposal in `sent`
 };
 
 static void drop_sent(struct write *w) {
@@ -200,6 +202,7 @@ static void send_open(struct write *w) {
     fail_open(w, ERR_NotWritablePrimary);
     return;
   }
+  if (!w->n_sent) w->awaited_index = w->last_index;
   w->last_index = w->open->index;
   w->last_ts = ts;
   w->sent = array_grow(w->sent, &w->cap_sent, w->n_sent + 1, sizeof(struct proposal *));
@@ -278,8 +281,9 @@ bool write_restore(struct write *w, const bson_t *saved) {
   return true;
 }
 
-void write_at(struct write *w, uint64_t time) {
+void write_at(struct write *w, uint64_t time, uint64_t prepared_at) {
   w->list.at = time;
+  w->list.prepared_at = prepared_at;
 }
 
 void write_checked(struct write *w) {
@@ -331,18 +335,42 @@ bool write_propose(struct write *w, struct error *err) {
   return w->failed ? say_failed(w, err) : true;
 }
 
+static bool is_pending(const struct proposal *p) {
+  return p->state == PROPOSAL_SENT || p->state == PROPOSAL_DEFERRED;
+}
+
+static bool await_proposal(struct operation *op, struct proposal *p, struct error *err) {
+  while (is_pending(p)) {
+    if (event_wait(op, &p->done, err)) continue;
+    return wait_failed(op, err, "%s",
+                       p->state == PROPOSAL_DEFERRED ? "the end of a step-down of the primary"
+                                                     : "a majority of the replica set to store the write");
+  }
+  return true;
+}
+
+// Waits until the proposals are applied. Refused proposals are in no log, so they count as never proposed.
 static bool wait_sent(struct operation *op, struct write *w, struct error *err) {
-  int32_t lost = 0;
+  int32_t lost = 0, refused = 0;
   bool ok = true;
-  for (size_t i = 0; i < w->n_sent && ok; i++) {
+  if (w->n_sent) w->last_index = w->awaited_index;
+  for (size_t i = 0; i < w->n_sent; i++) {
     struct proposal *p = w->sent[i];
-    while (ok && p->state == PROPOSAL_SENT) ok = event_wait(op, &p->done, err);
+    ok = ok && await_proposal(op, p, err);
     if (p->state == PROPOSAL_LOST) lost = p->lost_code;
+    if (p->state == PROPOSAL_REFUSED)
+      refused = p->lost_code;
+    else
+      w->last_index = p->index;
   }
   drop_sent(w);
-  if (!ok || !lost) return ok;
-  return error_set(err, lost,
-                   "operation was interrupted because this member is not primary any more; it may have taken effect");
+  if (!ok) return false;
+  if (lost)
+    return error_set(err, lost,
+                     "operation was interrupted because this member is not primary any more; it may have taken effect");
+  if (!refused) return true;
+  w->failed = refused;
+  return say_failed(w, err);
 }
 
 static bool propose_and_wait(struct operation *op, struct write *w, struct error *err) {
@@ -432,7 +460,7 @@ bool write_admit(struct operation *op, struct repl *r, struct error *err) {
                      "less than %d MiB are free in the file system of the data directory: writes are refused",
                      LEAST_FREE_BYTES >> 20);
   while (ps->bytes >= IN_FLIGHT_BYTES)
-    if (!event_wait(op, &ps->room, err)) return false;
+    if (!event_wait(op, &ps->room, err)) return wait_failed(op, err, "earlier writes to be replicated");
   while (store_behind(r->store)) // a checkpoint does not keep up with the writing
     if (!op_sleep(op, BEHIND_MS, err)) return false;
   return repl_await_resume(op, r, err) && op_check(op, err);

@@ -36,7 +36,9 @@ size_t write_bytes(const struct write *w, uint32_t *changes); // unproposed
 // write_restore() takes the same locks, before anybody else can. false: somebody has one of them.
 void write_save(const struct write *w, bson_t *out);
 bool write_restore(struct write *w, const bson_t *saved);
-void write_at(struct write *w, uint64_t time); // when snapshots have what it changes: the time of its transaction
+// Sets the commit time of a cross-shard transaction, from which on snapshots contain the changes. `prepared_at` is the
+// time at which this shard prepared the transaction, or 0 on the coordinator.
+void write_at(struct write *w, uint64_t time, uint64_t prepared_at);
 bool write_has_namespace(const struct write *w, const char *ns);
 // Of the entry that is being filled: no two in a process have the same number, and it is another one as soon as what
 // there was is proposed or forgotten, and its locks with it.

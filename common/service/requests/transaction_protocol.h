@@ -11,6 +11,9 @@
 //                                            to one that wrote; participants are all that did, itself among them.
 //                                            undelivered: true in the reply: it is committed, but some have not heard
 //                                            so yet, and do not show it. Asked once more, it tells them again.
+//                                            With participants: [] it recovers the outcome and tells them too. Without
+//                                            the field it only recovers the outcome. With peek: true it changes nothing
+//                                            and replies committed: whether a commit is still being delivered.
 //   {prepareTransaction: 1, statements: n}   from the coordinator to the others
 //
 // A router runs some writes that a client gave outside of a transaction in one of its own. Their statements carry

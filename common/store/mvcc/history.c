@@ -75,7 +75,8 @@ static struct history_segment *add_segment(struct history *h, size_t need) {
 }
 
 void history_add(struct history *h, uint64_t ts, uint32_t collection, int64_t rid, const bson_t *old) {
-  struct old_version o = {.ts = ts, .rid = rid, .collection = collection, .len = old ? old->len : 0};
+  struct old_version o = {
+      .ts = ts, .prepared_at = h->prepared_at, .rid = rid, .collection = collection, .len = old ? old->len : 0};
   size_t size = record_size(&o);
   struct history_segment *s = h->n ? h->list[h->n - 1] : NULL;
   if (!s || s->cap - s->used < size) s = add_segment(h, size);

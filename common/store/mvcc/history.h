@@ -13,7 +13,8 @@
 #include <stdint.h>
 
 struct old_version {
-  uint64_t ts; // of the change that ended it
+  uint64_t ts;          // of the change that ended it
+  uint64_t prepared_at; // when that change was prepared; 0 = it was not
   int64_t rid;
   uint32_t collection; // collection_core.number
   uint32_t len;        // of the document, which follows; 0: it was not there
@@ -37,7 +38,8 @@ struct history {
   size_t n, cap, bytes;
   uint64_t first; // the number of list[0]
   bool on;
-  uint64_t since; // changes after this time are here, or their readers lost
+  uint64_t since;       // changes after this time are here, or their readers lost
+  uint64_t prepared_at; // of the entry that is being applied
   struct history_reader *readers;
 };
 

@@ -90,11 +90,15 @@ static struct version *add_version(struct view *v, struct view_collection *p, in
   return x;
 }
 
+// Returns whether the change that replaced this version is visible in the view.
+static bool is_visible(const struct view *v, const struct old_version *o) {
+  return v->of_now ? o->prepared_at && o->prepared_at <= v->time : o->ts <= v->time;
+}
+
 static void catch_up(struct view *v, struct view_collection *p) {
   const struct old_version *o;
   while ((o = history_next(&v->store->history, &p->seen))) {
-    if (o->collection != p->number || (!v->of_now && o->ts <= v->time) || map_get(p->by_rid, &o->rid, sizeof o->rid))
-      continue;
+    if (o->collection != p->number || is_visible(v, o) || map_get(p->by_rid, &o->rid, sizeof o->rid)) continue;
     add_version(v, p, o->rid, o->len ? arena_bson_copy(v->arena, old_version_bytes(o), o->len) : NULL);
   }
 }

@@ -12,7 +12,8 @@
 
 struct view;
 
-// Everything that is applied up to `time`, and nothing later; 0: all that is applied now. err SnapshotTooOld. Lives in
+// Everything that is applied up to `time`, and nothing later; 0: all that is applied now, and the transactions that are
+// prepared now once they commit. err SnapshotTooOld. Lives in
 // `a`, with the versions that it needs.
 struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct error *err);
 void view_end(struct view *v);            // also when its arena goes

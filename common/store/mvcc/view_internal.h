@@ -39,7 +39,7 @@ struct view {
   struct store *store;
   uint64_t time;
   bool of_transaction;
-  bool of_now; // all that is applied later is left out, whatever its time
+  bool of_now; // later entries are left out whatever their time, except commits of transactions prepared earlier
   struct history_reader reader;
   bool closed;
   size_t bytes;

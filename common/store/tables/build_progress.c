@@ -7,6 +7,11 @@ const struct build_progress *build_progress_of(const struct range_file *f, uint3
   return i ? &i->built : NULL;
 }
 
+bool build_needs_slice(const struct range_file *f, uint32_t index_id) {
+  const struct table_index *i = table_index(&f->handle->table, index_id);
+  return i && (!i->built.done || i->conflict);
+}
+
 bool build_slice_end(const struct range_file *f, int64_t n, int64_t *rid) {
   struct table *t = &f->handle->table;
   if (!file_read(f->handle)) return false;

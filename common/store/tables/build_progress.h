@@ -17,6 +17,9 @@ struct build_progress {
 
 // NULL: the file has no such index. Valid until others run.
 const struct build_progress *build_progress_of(const struct range_file *f, uint32_t index_id);
+// Returns whether the index lacks keys in the file or has met a duplicate key there, also one from a write after the last
+// slice. The next slice reports such a duplicate in its progress.
+bool build_needs_slice(const struct range_file *f, uint32_t index_id);
 // Moves *rid to where a slice of n documents behind it would end now. false: the file ends before.
 bool build_slice_end(const struct range_file *f, int64_t n, int64_t *rid);
 
