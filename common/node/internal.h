@@ -26,6 +26,7 @@ struct node_private {
   struct event builds_changed;
   struct attempts *attempts;         // sessions/attempts.h
   struct transactions *transactions; // transactions/transaction.h
+  struct late_index *late_index;     // streams/late_index.h
   struct ttl_monitor *ttl;           // indexes/ttl.h
   struct validators *validators;     // crud/validation.h
   struct own_documents *documents;   // crud/local_database.h

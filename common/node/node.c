@@ -25,6 +25,7 @@
 #include "common/node/replication/initiation.h"
 #include "common/node/sessions/attempts.h"
 #include "common/node/sessions/cursors.h"
+#include "common/node/streams/late_index.h"
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/transaction.h"
 #include "common/node/users/users.h"
@@ -91,6 +92,7 @@ static void on_applied(void *ctx, uint64_t index, const bson_t *entry) {
   const struct repl_hooks *h = &n->own->repl_hooks;
   local_applied(n);
   transactions_applied(n);
+  late_index_applied(n->own->late_index, index, entry);
   if (h->applied) h->applied(h->ctx, index, entry);
 }
 
@@ -120,6 +122,7 @@ static void on_replaced(void *ctx) {
   struct node *n = ctx;
   local_role_changed(n);
   transactions_store_replaced(n);
+  late_index_reset(n->own->late_index);
   validators_free(n->own->validators); // the new data count their generations anew
   n->own->validators = validators_new();
   const struct repl_hooks *h = &n->own->repl_hooks;
@@ -196,6 +199,7 @@ static void make_private(struct node *n, const struct node_options *o) {
   n->own->attempts = attempts_new();
   n->own->validators = validators_new();
   n->own->builds = map_new();
+  n->own->late_index = late_index_new(n);
   n->own->transactions = transactions_new(n);
   n->own->started_wall_ms = clock_wall_ms();
   topology_init(&n->own->topology);
@@ -274,6 +278,7 @@ void node_stop(struct operation *op, struct node *n) {
   local_free(n);
   usage_free(n);
   map_free(n->own->builds, NULL);
+  late_index_free(n->own->late_index);
   attempts_free(n->own->attempts);
   validators_free(n->own->validators);
   own_documents_free(n->own->documents);

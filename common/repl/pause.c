@@ -2,6 +2,7 @@
 #include "common/repl/pause.h"
 
 #include "common/base/clock.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/service/requests/command.h"
 #include "common/repl/repl_internal.h"
 #include "common/store/files/freeze.h"
@@ -11,7 +12,7 @@ bool repl_await_resume(struct operation *op, struct repl *r, struct error *err) 
     operation_waits_for_lock(op, true);
     bool woken = event_wait(op, &r->pause.resumed, err);
     operation_waits_for_lock(op, false);
-    if (!woken) return false;
+    if (!woken) return wait_failed(op, err, "%s", r->pause.requested ? "fsyncUnlock" : "free disk space");
     if (term && r->role.leading != term)
       return error_set(err, ERR_InterruptedDueToReplStateChange, "this member stepped down while its writes waited");
   }

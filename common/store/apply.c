@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
+#include "common/store/reads/relocation.h"
 
 enum { PAUSE_US = 1000 };
 
@@ -62,6 +63,7 @@ static void apply_delete(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f) return;
   if (file_touch(f)) {
+    if (f->core && doc_bool(&c->raw, "q", false)) relocation_begins(f, c->rid);
     (void)table_remove(&f->table, s->arena, c->rid, has_history(f, c) ? remember : NULL, f);
     core_show_counters(f);
   }

@@ -11,7 +11,8 @@
 //   Those of users' documents also have, for change streams and local.oplog.rs: ns, and sk (the shard key, if it is not
 //   _id), with the first one of a collection in an entry; w: of an update, the outline of what changed
 //   (query/update/outline.h), else the document was replaced; key: the document's key before, where that is more than
-//   the change tells; b: the old version, where the collection keeps them; q: a delete that is a part of the next put
+//   the change tells; b: the old version, where the collection keeps them; q: a delete that is a part of the next put,
+//   which stores the document in another file (reads/relocation.h); z: see change_list.position
 //   create  {k:"create", u, ns, o:options, f:first file, sk:shard key, x:[index spec with id]}
 //   drop    {k:"drop", u, view?}
 //   rename  {k:"rename", u, ns, dropTarget: uuid?}

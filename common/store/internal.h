@@ -64,8 +64,11 @@ struct generation {        // what readers see: an immutable copy of a core's st
 struct collection_core { // one collection as it is now
   struct store *store;
   uint8_t uuid[16];
-  uint32_t number;  // in this process; none is used again
-  uint64_t adopted; // the time at which a range arrived last
+  uint32_t number;            // in this process; none is used again
+  uint64_t adopted;           // the time at which a range arrived last
+  uint64_t created;           // the time of its creation; 0 = before this process began
+  struct follower *followers; // open scans that follow relocations (reads/relocation.h)
+  bool relocated;             // a document has moved between its files in this process
   char *ns;
   bson_t *options, *shard_key;
   bool internal;

@@ -101,6 +101,7 @@ static bool remember(struct commit *c, const struct shard_type *s, struct error 
   BSON_APPEND_UTF8(row, "name", s->name);
   BSON_APPEND_UTF8(row, "host", s->host);
   doc_append_ts(row, "emptySince", emptied);
+  doc_append_ts(row, "memberAt", s->topology_time ? s->topology_time : c->now);
   return commit_put(c, "config.removedShards", row, err);
 }
 

@@ -52,7 +52,8 @@ static const bson_t *aim(const struct explained_write *w, const bson_t *sort, st
   if (d.found) return two_phase_filter(a, w->f->filter, &d);
   bson_value_t update;
   struct upsert_document u;
-  if (!upserts(w) || !doc_value(w->f->options, w->statements ? "u" : "update", &update)) return two_phase_no_match(a);
+  if (!upserts(w) || !doc_value(w->f->options, w->statements ? "u" : "update", &update))
+    return two_phase_no_match(a, arena_bson(a));
   bool has = doc_doc(w->f->options, "arrayFilters", &array_filters);
   if (!two_phase_upsert(a, w->p, w->f, &update, has ? &array_filters : NULL, &u, err)) return NULL;
   *to = u.target;

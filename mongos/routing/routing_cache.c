@@ -11,6 +11,7 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/wait_reason.h"
 #include "mongos/routing/shard_call.h"
 
 // Entries of one kind at most: a client may name any number of namespaces that do not exist.
@@ -203,6 +204,12 @@ static bool refresh_once(struct operation *op, struct routing_cache *c, const ch
   return ok;
 }
 
+static bool not_refreshed(struct operation *op, const char *name, struct error *err) {
+  if (err->code != ERR_MaxTimeMSExpired) return false;
+  (void)wait_failed(op, err, "the config servers");
+  return error_prefix(err, "Could not refresh the routing table of %s", name);
+}
+
 static bool refresh(struct operation *op, struct routing_cache *c, const char *ns, struct collection_entry *e,
                     struct error *err) {
   int64_t started = clock_mono_us();
@@ -213,13 +220,13 @@ static bool refresh(struct operation *op, struct routing_cache *c, const char *n
       return error_set(err, ERR_ConflictingOperationInProgress,
                        "the routing table of %s changed %d times while it was being read", ns, tries);
     }
-    if (!mutex_lock(op, &e->refreshes.mutex, err)) return false;
+    if (!mutex_lock(op, &e->refreshes.mutex, err)) return not_refreshed(op, ns, err);
     if (e->routing == NULL || e->marked)
       ok = begin_refresh(c, &e->refreshes, came, err) && refresh_once(op, c, ns, e, err);
     mutex_unlock(&e->refreshes.mutex);
   }
   c->wait_us += clock_mono_us() - started;
-  return ok;
+  return ok || not_refreshed(op, ns, err);
 }
 
 bool routing_cache_get(struct operation *op, struct routing_cache *c, const char *ns, struct routing **out,
@@ -299,7 +306,8 @@ bool routing_cache_database(struct operation *op, struct routing_cache *c, const
     mutex_unlock(&e->refreshes.mutex);
   }
   e->users--;
-  if (!ok || !*exists) return ok;
+  if (!ok) return not_refreshed(op, db, err);
+  if (!*exists) return true;
   if (!e->known) {
     *exists = false; // dropped while this fiber waited
     return true;

@@ -14,11 +14,12 @@
 
 enum {
   REACH_TIMEOUT_MS = 5000,
-  REOPEN_MS = 20000, // how long a source may be away
-  OPEN_MS = 500,     // an attempt has at least so long
-  REMOVED_MS = 5000, // for the first answer of a shard that may be switched off for good
-  PAUSE_MS = 100,    // before it is tried again
-  BEHIND_S = 10,     // what an idle shard's time may be behind: its log is to reach back to where a stream goes on
+  REOPEN_MS = 20000,    // how long a source may be away
+  OPEN_MS = 500,        // an attempt has at least so long
+  REMOVED_MS = 5000,    // for the first answer of a shard that may be switched off for good
+  PLACES_BYTES = 16384, // of tokens for each feed, after which their memory is renewed
+  PAUSE_MS = 100,       // before it is tried again
+  BEHIND_S = 10,        // what an idle shard's time may be behind: its log is to reach back to where a stream goes on
 };
 
 static const char config_source[] = "config";
@@ -26,6 +27,7 @@ static const char config_source[] = "config";
 struct feed {
   const char *name;            // of the shard
   struct replica_set *removed; // where it was, if it is none any more
+  uint64_t member_at;          // of such a shard (removed_shards.h)
   struct shard_stream *stream;
   struct stream_place reached; // everything up to there is given, or in the batch
   struct stream_place given;   // ... is given, while there is an event at hand
@@ -35,8 +37,8 @@ struct feed {
 
 struct change_stream {
   struct router_cursor *cursor;
-  struct arena *arena;   // the cursor's
-  struct arena *scratch; // of what was said last about the places
+  struct arena *arena;  // the cursor's
+  struct arena *places; // holds the texts of the places of the feeds, and of `last`
   struct stream_spec spec;
   struct stream_output *output;
   const char *db;
@@ -44,8 +46,7 @@ struct change_stream {
   enum read_mode mode;
   struct feed **feeds;
   size_t n, cap;
-  const char **names; // in places
-  size_t n_names, cap_names;
+  size_t places_read;       // bytes since `places` was renewed
   struct feed *used;        // its event was given last and is not used up yet
   struct stream_place last; // of the last event that is
 };
@@ -56,19 +57,26 @@ static bool is_config(const struct feed *f) {
 
 // --- one source ---
 
-// Places live as long as the stream; there are few names in them.
-static const char *name_kept(struct change_stream *s, const char *name) {
-  for (size_t i = 0; i < s->n_names; i++)
-    if (!strcmp(name, s->names[i])) return s->names[i];
-  s->names = arena_grow(s->arena, s->names, s->n_names, &s->cap_names, sizeof *s->names);
-  return s->names[s->n_names++] = arena_strdup(s->arena, name);
+// Frees the texts of the places that are no longer in use.
+static void renew_places(struct change_stream *s) {
+  struct arena *a = arena_new();
+  for (size_t i = 0; i < s->n; i++) {
+    struct feed *f = s->feeds[i];
+    f->reached = place_copy(a, &f->reached);
+    f->given = place_copy(a, &f->given);
+    f->at = place_copy(a, &f->at);
+  }
+  s->last = place_copy(a, &s->last);
+  arena_free(s->places);
+  s->places = a;
+  s->places_read = 0;
 }
 
 static bool read_place(struct change_stream *s, const bson_t *token, struct stream_place *out, struct error *err) {
   struct stream_place p;
-  arena_reset(s->scratch);
-  if (!place_of_token(s->scratch, token, &p, err)) return false;
-  p.shard = name_kept(s, p.shard);
+  if (s->places_read > PLACES_BYTES * s->n) renew_places(s);
+  s->places_read += token->len;
+  if (!place_of_token(s->places, token, &p, err)) return false;
   *out = p;
   return true;
 }
@@ -115,6 +123,7 @@ static void make_open_command(struct change_stream *s, const struct feed *f, boo
     BSON_APPEND_UTF8(&spec, "$_shard", f->name);
   } else {
     stream_spec_for_shard(&s->spec, a, f->name, &f->reached, &spec);
+    if (f->removed != NULL) doc_append_ts(&spec, "$_memberAt", f->member_at);
   }
   bson_append_document_end(&stage, &spec);
   bson_append_document_end(&pipeline, &stage);
@@ -148,6 +157,11 @@ static bool open_feed(struct operation *op, struct change_stream *s, struct feed
   return load(s, f, reply, err);
 }
 
+static struct replica_set *read_removed(struct feed *f, const struct removed_shard *shard) {
+  f->member_at = shard->member_at;
+  return f->removed = shard->set;
+}
+
 // Where it was. invariant: the removed shards are read after the present ones, so that none is missed between.
 static bool reopen_feed(struct operation *op, struct change_stream *s, struct feed *f, struct error *err) {
   struct removed_shard *removed;
@@ -159,7 +173,7 @@ static bool reopen_feed(struct operation *op, struct change_stream *s, struct fe
   struct replica_set *set = set_of(op, s->cursor->rt, f, &unknown);
   if (!removed_shards_since(op, s->cursor->rt, f->reached.ts, &removed, &n, err)) return false;
   for (size_t i = 0; i < n && f->removed == NULL; i++)
-    if (!strcmp(removed[i].name, f->name)) set = f->removed = removed[i].set;
+    if (!strcmp(removed[i].name, f->name)) set = read_removed(f, &removed[i]);
   if (set == NULL) *err = unknown;
   return open_feed(op, s, f, set, false, err);
 }
@@ -258,7 +272,7 @@ static bool is_passing(const struct error *err) {
 
 static void fail_by(const struct feed *f, const struct error *why, struct error *err) {
   *err = *why;
-  if (f->removed != NULL && is_passing(why))
+  if (f->removed != NULL && (is_passing(why) || why->code == ERR_ChangeStreamHistoryLost))
     removed_shard_is_lost(f->name, err);
   else
     call_error_for_client(err, f->name);
@@ -422,7 +436,7 @@ static bool add_feeds(struct operation *op, struct change_stream *s, struct erro
   if (s->spec.starts && !removed_shards_since(op, s->cursor->rt, start->ts, &removed, &n_removed, err)) return false;
   (void)add_feed(s, config_source, start);
   for (size_t i = 0; i < n_removed; i++)
-    if (feed_named(s, removed[i].name) == s->n) add_feed(s, removed[i].name, start)->removed = removed[i].set;
+    if (feed_named(s, removed[i].name) == s->n) (void)read_removed(add_feed(s, removed[i].name, start), &removed[i]);
   for (size_t i = 0; i < n; i++)
     if (feed_named(s, shards[i].name) == s->n) (void)add_feed(s, shards[i].name, start);
   return true;
@@ -452,8 +466,8 @@ static bool set_up(struct change_stream *s, struct request *r, const bson_t *sta
   return s->output != NULL && open_all(r->op, s, err);
 }
 
-static void free_arena(void *a) {
-  arena_free(a);
+static void free_places(void *stream) {
+  arena_free(((struct change_stream *)stream)->places);
 }
 
 bool run_change_stream(struct request *r, const bson_t *stages, bson_t *reply, struct error *err) {
@@ -466,8 +480,8 @@ bool run_change_stream(struct request *r, const bson_t *stages, bson_t *reply, s
   struct change_stream *s = arena_zalloc(cursor_arena(c), sizeof *s);
   s->cursor = c;
   s->arena = cursor_arena(c);
-  s->scratch = arena_new();
-  arena_on_free(s->arena, free_arena, s->scratch);
+  s->places = arena_new();
+  arena_on_free(s->arena, free_places, s);
   s->db = arena_strdup(s->arena, r->db);
   s->mode = r->read_mode;
   c->op = r->op;

@@ -18,6 +18,9 @@ bool removed_shards_since(struct operation *op, struct router *rt, uint64_t time
     struct replica_set *set = shard_registry_at(rt->shards, doc_str(docs[i], "host", ""), err);
     if (set == NULL) return false;
     (*out)[i] = (struct removed_shard){.name = doc_str(docs[i], "name", ""), .set = set};
+    // Older versions did not write memberAt.
+    if (!doc_timestamp(docs[i], "memberAt", &(*out)[i].member_at))
+      (void)doc_timestamp(docs[i], "_id", &(*out)[i].member_at);
   }
   return true;
 }

@@ -1,7 +1,8 @@
 // A stream that is behind still needs the log of a shard that was removed since. The config servers remember where it
 // was:
 //
-//   config.removedShards {_id: time of the removal, name, host, emptySince: no event of it is later}
+//   config.removedShards {_id: time of the removal, name, host, emptySince: no event of it is later,
+//                         memberAt: a time at which it was a shard}
 #ifndef SHARDLET_MONGOS_REMOVED_SHARDS_H
 #define SHARDLET_MONGOS_REMOVED_SHARDS_H
 
@@ -10,6 +11,7 @@
 struct removed_shard {
   const char *name;
   struct replica_set *set; // lives as long as the router
+  uint64_t member_at;      // a replica set whose log begins later is another one at the same address
 };
 
 // Those that may have events of this time or later, the one first that was removed first; in the operation's arena.

@@ -15,6 +15,7 @@ struct asking {
   const char *ns; // NULL: more than a collection is watched
   bool written;   // ... through this router, right now
   uint64_t time;
+  uint64_t *applied; // by each shard, as far as it is known
 };
 
 static bool look_for_write(void *ctx, struct operation *op) {
@@ -25,18 +26,33 @@ static bool look_for_write(void *ctx, struct operation *op) {
   return !x->written;
 }
 
+static bool ask(struct operation *op, struct asking *x, size_t i, const bson_t *body, const bson_t **reply) {
+  struct error ignored;
+  op_deadline_in(op, ANSWER_MS, ERR_MaxTimeMSExpired); // this branch's own
+  struct replica_set *set = shard_registry_at(x->rt->shards, x->shards[i].host, &ignored);
+  return set != NULL && replica_set_call_primary(op, set, "admin", body, 0, true, reply, &ignored);
+}
+
 // A reply's operationTime is that of the last entry that was applied.
 static void ping(struct operation *op, size_t i, void *ctx) {
   struct asking *x = ctx;
   const bson_t *reply;
-  uint64_t applied;
-  struct error ignored;
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT32(body, "ping", 1);
-  op_deadline_in(op, ANSWER_MS, ERR_MaxTimeMSExpired); // this branch's own
-  struct replica_set *set = shard_registry_at(x->rt->shards, x->shards[i].host, &ignored);
-  if (set == NULL || !replica_set_call_primary(op, set, "admin", body, 0, true, &reply, &ignored)) return;
-  if (doc_timestamp(reply, "operationTime", &applied) && applied > x->time) x->time = applied;
+  if (!ask(op, x, i, body, &reply))
+    x->applied[i] = UINT64_MAX; // it is not asked a second time
+  else if (doc_timestamp(reply, "operationTime", &x->applied[i]) && x->applied[i] > x->time)
+    x->time = x->applied[i];
+}
+
+// Only a log entry keeps the next primary of a shard from writing below the start of the stream.
+static void reach(struct operation *op, size_t i, void *ctx) {
+  struct asking *x = ctx;
+  if (x->applied[i] >= x->time) return;
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT64(body, "_reachTime", 0);
+  doc_append_ts(body, "time", x->time);
+  (void)ask(op, x, i, body, NULL);
 }
 
 uint64_t present_time(struct request *r) {
@@ -45,7 +61,9 @@ uint64_t present_time(struct request *r) {
   size_t n;
   if (r->after_cluster_time > x.time) x.time = r->after_cluster_time;
   if (x.ns != NULL) operations_each(x.rt->loop, look_for_write, &x);
-  if (!x.written && shard_registry_all(r->op, x.rt->shards, false, &x.shards, &n, &ignored) && n > 0)
-    op_apart(r->op, n, ping, &x);
+  if (!shard_registry_all(r->op, x.rt->shards, false, &x.shards, &n, &ignored) || n == 0) return x.time;
+  x.applied = arena_zalloc(r->op->arena, n * sizeof *x.applied);
+  if (!x.written) op_apart(r->op, n, ping, &x);
+  op_apart(r->op, n, reach, &x);
   return x.time;
 }

@@ -51,7 +51,8 @@ static bool probe(const struct modify_job *j, const struct placement *p, const b
   struct arena *a = j->r->op->arena;
   struct target *targets;
   size_t n = placement_all(a, p, &targets);
-  struct shard_call *calls = shard_calls_new(a, targets, n, with_query(j, two_phase_no_match(a), NULL, true));
+  struct shard_call *calls =
+      shard_calls_new(a, targets, n, with_query(j, two_phase_no_match(a, &j->query), NULL, true));
   shard_calls_run(j->r, j->r->op, calls, n, CALL_WRITE);
   *reply = NULL;
   if (!shard_calls_ok(router_of(j->r), p, calls, n, err)) return false;

@@ -83,13 +83,26 @@ static bool insert(struct arrival *x, struct error *err) {
   }
 }
 
+// Returns the fields of a findAndModify reply that a retry gets again.
+static const bson_t *modify_answer(struct arena *a, const bson_t *reply) {
+  bson_t *answer = arena_bson(a);
+  bson_iter_t it;
+  if (doc_get(reply, "lastErrorObject", &it)) doc_append_iter(answer, NULL, &it);
+  if (doc_get(reply, "value", &it)) doc_append_iter(answer, NULL, &it);
+  return answer;
+}
+
 static bool take_over(struct request *r, const struct shard_call *call, const char *ns, int32_t stmt_id,
                       struct error *err) {
   bson_t moved;
   struct arrival x = {.r = r, .ns = ns, .db = call->db, .stmt_id = stmt_id};
   if (!doc_doc(call->reply, "moved", &moved)) return true;
-  if (!doc_doc(&moved, "document", &x.doc) || !doc_doc(&moved, "answer", &x.answer))
+  if (!doc_doc(&moved, "document", &x.doc))
     return error_set(err, ERR_FailedToParse, "a shard's reply names no document that moves");
+  if (!doc_doc(&moved, "answer", &x.answer)) {
+    const bson_t *answer = modify_answer(r->op->arena, call->reply);
+    doc_view(&x.answer, bson_get_data(answer), answer->len);
+  }
   return insert(&x, err);
 }
 

@@ -9,6 +9,7 @@
 #include "common/bson/path.h"
 #include "common/net/loop/work.h"
 #include "common/query/sort.h"
+#include "mongos/reads/read_find.h"
 #include "mongos/routing/body.h"
 
 // --- attempts ---
@@ -45,7 +46,14 @@ bool attempt_again(struct attempts *x, struct request *r, struct error *err) {
 
 // --- find ---
 
-static void append_key_projection(bson_t *body, const struct shard_key *k) {
+// Returns whether the order depends on a text score or a distance, which only the shards can compute.
+static bool needs_sort_key(const bson_t *find) {
+  struct find_window w;
+  struct error ignored; // the shards report it
+  return find_window_parse(find, &w, &ignored) && (w.by_score || w.by_distance);
+}
+
+static void append_key_projection(bson_t *body, const struct shard_key *k, bool with_sort_key) {
   bson_t projection;
   bool has_id = false;
   bson_append_document_begin(body, "projection", -1, &projection);
@@ -54,6 +62,7 @@ static void append_key_projection(bson_t *body, const struct shard_key *k) {
     has_id = has_id || strcmp(k->paths[i], "_id") == 0;
   }
   if (!has_id) bson_append_int32(&projection, "_id", -1, 1);
+  if (with_sort_key) BCON_APPEND(&projection, "$sortKey", "{", "$meta", "sortKey", "}");
   bson_append_document_end(body, &projection);
 }
 
@@ -63,11 +72,10 @@ const bson_t *two_phase_find_command(struct arena *a, const struct placement *p,
   bson_iter_t hint;
   bson_append_utf8(body, "find", -1, strchr(p->ns, '.') + 1, -1);
   bson_append_document(body, "filter", -1, f->filter);
-  if (sort != NULL) {
-    bson_append_document(body, "sort", -1, sort); // whole documents come back: shards' firsts are compared by it
-  } else {
-    append_key_projection(body, placement_key(p));
-  }
+  if (sort != NULL) bson_append_document(body, "sort", -1, sort);
+  bool with_sort_key = needs_sort_key(body);
+  // With a sort by fields whole documents come back, and the router computes their sort keys.
+  if (sort == NULL || with_sort_key) append_key_projection(body, placement_key(p), with_sort_key);
   bson_append_int32(body, "limit", -1, 1);
   bson_append_bool(body, "singleBatch", -1, true);
   if (f->options != NULL && doc_doc(f->options, "collation", &part)) bson_append_document(body, "collation", -1, &part);
@@ -107,20 +115,29 @@ bool two_phase_find(struct request *r, const struct placement *p, const struct f
   *out = (struct found_document){0};
   struct sort *order = NULL;
   const struct collation *collation = NULL;
-  if (sort != NULL && (order = sort_parse(a, sort, err)) == NULL) return false;
+  bson_t *find = arena_bson(a), *distance = arena_bson(a);
+  bson_concat(find, two_phase_find_command(a, p, f, sort));
+  bson_append_bool(find, "$_forWrite", -1, true); // common/node/transactions/prepared_wait.h
+  bson_append_int32(distance, "distance", -1, 1);
+  bool with_sort_key = needs_sort_key(find);
+  if ((sort != NULL || with_sort_key) && (order = sort_parse(a, sort != NULL ? sort : distance, err)) == NULL)
+    return false;
   if (!collation_of(a, body_collated(a, p, NULL, f->options), &collation, err)) return false;
   if (order != NULL) sort_collate(order, collation);
   if (!placement_targets(a, p, f, &targets, &n, &exact, err)) return false;
-  struct shard_call *calls = shard_calls_new(a, targets, n, two_phase_find_command(a, p, f, sort));
+  struct shard_call *calls = shard_calls_new(a, targets, n, find);
   for (size_t i = 0; i < n; i++) calls[i].db = p->db;
   shard_calls_run(r, r->op, calls, n, CALL_DDL);
   if (!shard_calls_ok(router_of(r), p, calls, n, err)) return false;
   struct buf best __attribute__((cleanup(buf_cleanup))) = {0}, key __attribute__((cleanup(buf_cleanup))) = {0};
   for (size_t i = 0; i < n; i++) {
-    bson_t doc;
+    bson_t doc, values;
     if (!first_document(calls[i].reply, &doc)) continue;
     buf_clear(&key);
-    if (order != NULL) sort_key_append(order, &doc, &key);
+    if (with_sort_key && doc_doc(&doc, "$sortKey", &values))
+      sort_key_append_values(order, &values, &key);
+    else if (order != NULL)
+      sort_key_append(order, &doc, &key);
     struct key here = {.data = key.data, .len = key.len}, so_far = {.data = best.data, .len = best.len};
     if (out->found && (order == NULL || key_compare(here, so_far) >= 0)) continue;
     buf_clear(&best);
@@ -153,11 +170,12 @@ const bson_t *two_phase_filter(struct arena *a, const bson_t *filter, const stru
   return both;
 }
 
-const bson_t *two_phase_no_match(struct arena *a) {
-  bson_t *none = arena_bson(a), in, empty = BSON_INITIALIZER;
-  bson_append_document_begin(none, "_id", -1, &in);
-  bson_append_array(&in, "$in", -1, &empty);
-  bson_append_document_end(none, &in);
+const bson_t *two_phase_no_match(struct arena *a, const bson_t *filter) {
+  bson_t *none = arena_bson(a);
+  BCON_APPEND(none, "_id", "{", "$in", "[", "]", "}");
+  // Without its $text, a statement that uses the text score would be rejected.
+  if (memmem(bson_get_data(filter), filter->len, "$text", sizeof "$text"))
+    BCON_APPEND(none, "$and", "[", BCON_DOCUMENT(filter), "]");
   return none;
 }
 

@@ -42,8 +42,8 @@ const bson_t *two_phase_find_command(struct arena *a, const struct placement *p,
 
 // {$and: [filter, {_id: {$eq: ..}, key: {$eq: ..}...}]}
 const bson_t *two_phase_filter(struct arena *a, const bson_t *filter, const struct found_document *d);
-// A filter that nothing matches.
-const bson_t *two_phase_no_match(struct arena *a);
+// Returns a filter that matches nothing and can replace the client's `filter` in its statement.
+const bson_t *two_phase_no_match(struct arena *a, const bson_t *filter);
 
 // Whether `holder`'s update, in `field`, is one: asked where nothing matched, so that no shard would say it.
 bool two_phase_update_check(struct arena *a, const struct filter_spec *f, const bson_t *holder, const char *field,

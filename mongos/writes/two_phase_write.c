@@ -77,7 +77,7 @@ static bool probe(const struct two_phase *t, const bson_t **reply, const char **
   struct arena *a = t->r->op->arena;
   struct target *targets;
   struct sequence sequence;
-  make_sequence(t, statement_with(t, two_phase_no_match(a), NULL, false), &sequence);
+  make_sequence(t, statement_with(t, two_phase_no_match(a, &t->q.filter), NULL, false), &sequence);
   size_t n = placement_all(a, t->p, &targets);
   struct shard_call *calls = shard_calls_new(a, targets, n, command_for(t, true));
   for (size_t i = 0; i < n; i++) {

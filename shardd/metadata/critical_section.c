@@ -5,6 +5,7 @@
 
 #include "common/base/invariant.h"
 #include "common/net/loop/atomic.h"
+#include "common/net/loop/wait_reason.h"
 
 enum {
   SMALL_WRITE_BYTES = 4096,
@@ -51,12 +52,17 @@ static bool claim(struct critical_section *s, const char *owner, const char *rea
   return held;
 }
 
+static bool section_not_ended(struct operation *op, const struct ns_metadata *n, struct error *err) {
+  return wait_failed(op, err, "the end of the critical section of a migration or DDL operation on %s", n->ns);
+}
+
 bool section_enter(struct operation *op, struct shard *sh, const char *ns, const char *owner, const char *reason,
                    bool reads, struct error *err) {
   struct ns_metadata *n = metadata_ns(sh->metadata, ns);
   metadata_pin(n);
   bool ok = true;
-  while (ok && n->section.owner && !owned_by(&n->section, owner)) ok = event_wait(op, &n->section.changed, err);
+  while (ok && n->section.owner && !owned_by(&n->section, owner))
+    ok = event_wait(op, &n->section.changed, err) || section_not_ended(op, n, err);
   if (ok) {
     bool held = claim(&n->section, owner, reason, reads); // invariant: the flag before the drain
     ok = drain(op, sh, ns, !reads, err);
@@ -118,7 +124,7 @@ static bool wait_for_end(struct operation *op, struct ns_metadata *n, bool write
 
 bool section_wait(struct operation *op, struct ns_metadata *n, bool write, struct error *err) {
   metadata_pin(n);
-  bool ok = wait_for_end(op, n, write, err);
+  bool ok = wait_for_end(op, n, write, err) || section_not_ended(op, n, err);
   metadata_unpin(n);
   return ok;
 }
@@ -131,7 +137,8 @@ bool section_wait_briefly(struct operation *op, struct ns_metadata *n, bool writ
   while (ok && (section_blocks(n, write) || (many && n->section.near && !n->section.closed))) {
     int64_t left = end - loop_now_ms(op->loop);
     bool timed_out = false;
-    ok = left > 0 ? event_wait_for(op, &n->section.changed, left, &timed_out, err) || timed_out
+    ok = left > 0 ? event_wait_for(op, &n->section.changed, left, &timed_out, err) || timed_out ||
+                        section_not_ended(op, n, err)
                   : error_set(err, ERR_LockTimeout, "The placement of %s is being changed, for more than %d ms", n->ns,
                               BRIEF_MS);
   }

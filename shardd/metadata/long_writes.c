@@ -1,6 +1,7 @@
 // Statements that change many documents, and ranges that move.
 #include "shardd/metadata/long_writes.h"
 
+#include "common/net/loop/wait_reason.h"
 #include "shardd/metadata/critical_section.h"
 
 // How long others are kept from beginning. Less than they wait for a section (critical_section.c).
@@ -58,7 +59,8 @@ static bool wait(struct operation *op, void *ctx, const struct access *a, struct
   if (a->view) return a->inside || section_wait_briefly(op, n, true, !a->many_since_ms, err); // of a transaction
   bool ok = true;
   metadata_pin(n);
-  while (ok && !a->many_since_ms && n->section.near) ok = event_wait(op, &n->section.changed, err);
+  while (ok && !a->many_since_ms && n->section.near)
+    ok = event_wait(op, &n->section.changed, err) || wait_failed(op, err, "a migration of %s to commit", a->ns);
   if (ok && section_blocks(n, true)) ok = section_wait(op, n, true, err);
   metadata_unpin(n);
   return ok;

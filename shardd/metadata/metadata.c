@@ -6,6 +6,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/net/loop/wait_reason.h"
 #include "shardd/metadata/metadata_secondary.h"
 
 enum {
@@ -409,7 +410,7 @@ bool metadata_wait_database(struct operation *op, struct metadata *m, const char
   d->pins++;
   while (ok && d->blocked) ok = event_wait(op, &d->unblocked, err);
   d->pins--;
-  return ok;
+  return ok || wait_failed(op, err, "the end of the critical section of database %s", db);
 }
 
 // --- users ---

@@ -2,6 +2,7 @@
 //
 // Who needs fresh metadata takes a ticket. A load that begins serves every ticket taken until then, so that any number
 // of waiters share the next load, and none is satisfied by a load that began before it asked.
+#include "common/net/loop/wait_reason.h"
 #include "shardd/metadata/metadata.h"
 
 uint64_t refresh_ask(struct refresh *f) {
@@ -21,7 +22,7 @@ bool refresh_join(struct operation *op, struct refresh *f, uint64_t ticket, bool
       *lead = true;
       return true;
     }
-    if (!event_wait(op, &f->ended, err)) return false;
+    if (!event_wait(op, &f->ended, err)) return wait_failed(op, err, "a refresh of the routing metadata");
   }
   return true;
 }

@@ -77,6 +77,8 @@ static bool note_change(void *ctx, const struct change *ch) {
   size_t at = position(c, ch->file);
   if (at == c->n) return true;
   if (!strcmp(ch->kind, "p") || !strcmp(ch->kind, "d")) {
+    struct noted *noted = map_get(c->changed, &ch->rid, sizeof ch->rid);
+    if (noted) noted->file = ch->file; // a change of its shard key may have moved it to another of the files
     // invariant: a document that the copy is still to read is not noted, and one that it has read is, always
     if (at < c->at || (at == c->at && ch->rid <= c->rid)) note(c, ch);
   } else if (strcmp(ch->kind, "build") != 0) {

@@ -15,7 +15,6 @@
 enum {
   PREPARE_MS = 10000, // then the transaction is aborted
   TELL_MS = 2000,     // the client's answer waits no longer for those that have to hear the decision; nor does who asks
-  PEEK_MS = 1000,     // a read waits this long for the coordinator of a prepared transaction
   ROUND_MS = 1000,
 };
 
@@ -295,6 +294,7 @@ static void ask(struct operation *op, struct shard *sh, const bson_t *doc) {
 struct peek {
   struct coordination of;
   const char *coordinator;
+  int64_t ms;
   bool answered;
 };
 
@@ -304,15 +304,15 @@ static void peek_branch(struct operation *op, size_t i, void *ctx) {
   const bson_t *reply;
   bson_t *body = command_of(op->arena, &p->of, "coordinateCommitTransaction");
   BSON_APPEND_BOOL(body, "peek", true);
-  op_deadline_in(op, PEEK_MS, ERR_ExceededTimeLimit); // also bounds the search for a primary
-  p->answered = peer_call(op, p->of.sh, p->coordinator, "admin", body, PEEK_MS, true, &reply, &ignored);
+  op_deadline_in(op, p->ms, ERR_ExceededTimeLimit); // also bounds the search for a primary
+  p->answered = peer_call(op, p->of.sh, p->coordinator, "admin", body, p->ms, true, &reply, &ignored);
   p->of.commit = p->answered && doc_bool(reply, "committed", false);
 }
 
 // The decision document exists from the commit until all participants have committed.
 static bool peek(struct operation *op, struct node *n, const char *coordinator, const uint8_t lsid[16],
-                 int64_t txn_number, bool *committed) {
-  struct peek p = {.of = {.sh = n->daemon, .txn_number = txn_number}, .coordinator = coordinator};
+                 int64_t txn_number, int64_t ms, bool *committed) {
+  struct peek p = {.of = {.sh = n->daemon, .txn_number = txn_number}, .coordinator = coordinator, .ms = ms};
   memcpy(p.of.lsid, lsid, sizeof p.of.lsid);
   if (shard_enabled(p.of.sh)) op_apart(op, 1, peek_branch, &p);
   *committed = p.of.commit;

@@ -199,8 +199,8 @@ static void await_comment(struct raw *on, const char *comment) {
   }
 }
 
-// A snapshot's first statement waits for what is prepared, and its client goes on without it. If it began then, nobody
-// could end it, and it would keep its locks.
+// A snapshot's first statement waits for what is prepared, and its client goes on without it. The transaction
+// must end then, because nobody else would free its locks.
 static void test_overtaken_while_it_begins(void **state) {
   struct raw late = raw_dial(&cluster.shards[1]);
   bson_t reply;
@@ -212,7 +212,7 @@ static void test_overtaken_while_it_begins(void **state) {
   assert_true(doc_timestamp(&reply, "prepareTimestamp", &time));
   bson_destroy(&reply);
   raw_start(&late, "db",
-            "{'update':'bank','updates':[{'q':{'_id':2},'u':{'n':1},'upsert':true}],'comment':'late','readConcern':"
+            "{'update':'bank','updates':[{'q':{'_id':1},'u':{'n':1},'upsert':true}],'comment':'late','readConcern':"
             "{'level':'snapshot','atClusterTime':{'$timestamp':{'t':%u,'i':%u}}},%s}",
             (unsigned)(time >> 32), (unsigned)time, of(overtaken, true));
   await_comment(&shard[1], "late");
@@ -224,9 +224,10 @@ static void test_overtaken_while_it_begins(void **state) {
   for (int i = 0; i < 2; i++)
     assert_int_equal(raw_code(&shard[i], "admin", "{'abortTransaction':1,'decided':true,%s}", of(s, false)), 0);
   assert_true(raw_receive(&late, 30000, &reply, NULL, NULL, NULL));
-  assert_int_equal(reply_i64(&reply, "code"), TOO_OLD);
   bson_destroy(&reply);
   raw_close(&late);
+  await_value(1, 0);
+  assert_int_equal(raw_code(&shard[1], "admin", "{'commitTransaction':1,%s}", of(overtaken, false)), TOO_OLD);
 }
 
 // Others may have to ask it what became of a transaction, also when it has no data any more.

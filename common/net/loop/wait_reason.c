@@ -23,7 +23,11 @@ bool wait_failed(struct operation *op, struct error *err, const char *condition,
     (void)error_set(err, plain.code, "%s" WAIT_REASON_PREFIX "%s", plain.message, text);
     err->extra = plain.extra;
   }
-  const char *reason = strstr(err->message, WAIT_REASON_PREFIX);
+  return wait_failed_elsewhere(op, err);
+}
+
+bool wait_failed_elsewhere(struct operation *op, const struct error *err) {
+  const char *reason = err && is_timeout(err->code) ? strstr(err->message, WAIT_REASON_PREFIX) : NULL;
   for (; reason && op && op->deadline_ms <= loop_now_ms(op->loop); op = op->parent)
     operation_keep_wait_reason(op, reason);
   return false;

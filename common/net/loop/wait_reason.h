@@ -9,5 +9,7 @@
 // also in the parent operations. `err` may be NULL. Returns false and does not yield.
 bool wait_failed(struct operation *op, struct error *err, const char *condition, ...)
     __attribute__((cold, format(printf, 3, 4)));
+// Keeps the condition that another daemon's timeout error names for later errors of op_check(). Returns false.
+bool wait_failed_elsewhere(struct operation *op, const struct error *err);
 
 #endif

@@ -40,6 +40,20 @@ static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, co
   return true;
 }
 
+// The other side has the same maxTimeMS, which it began to count a little later. Only its error can say what the command
+// was waiting for, so the reply is awaited briefly beyond the deadline.
+static bool receive(struct operation *op, struct channel *c, const struct remote_command *cmd, int64_t until_ms,
+                    struct buf *bytes, struct error *err) {
+  enum { GRACE_MS = 100 };
+  int64_t deadline = op->deadline_ms;
+  if (deadline < OPERATION_NO_DEADLINE - GRACE_MS && op->deadline_code == ERR_MaxTimeMSExpired &&
+      doc_has(cmd->body, "maxTimeMS"))
+    op->deadline_ms += GRACE_MS;
+  bool ok = channel_receive(op, c, until_ms, bytes, err);
+  op->deadline_ms = deadline;
+  return ok;
+}
+
 bool exchange(struct operation *op, struct remotes *r, struct channel *c, const struct remote_command *cmd,
               int64_t until_ms, bool *sent, const bson_t **reply, struct error *err) {
   struct buf bytes = {0};
@@ -47,7 +61,7 @@ bool exchange(struct operation *op, struct remotes *r, struct channel *c, const 
   c->movable = cmd->movable;
   fiber_join_writers(op->loop);
   if (!send_command(r, c, cmd, user, sent)) return error_set(err, c->fail_code, "%s", c->fail_text);
-  if (!channel_receive(op, c, until_ms, &bytes, err)) return false;
+  if (!receive(op, c, cmd, until_ms, &bytes, err)) return false;
   return read_reply(op->arena, bytes, c->last_id, reply, err);
 }
 

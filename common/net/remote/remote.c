@@ -6,6 +6,7 @@
 
 #include "common/base/version.h"
 #include "common/net/loop/loop_internal.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/net/remote/pool.h"
 #include "common/net/remote/remote_internal.h"
 #include "proto/reply.h"
@@ -136,7 +137,7 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
   for (int attempt = 0;; attempt++) {
     bool fresh;
     struct channel *c = check_out(op, r, p, host, until_ms, &fresh, err);
-    if (!c) return false;
+    if (!c) return wait_failed(op, err, "a connection to %s", host);
     bool ok = exchange(op, r, c, cmd, until_ms, sent, reply, err);
     pool_check_in(p, c, ok);
     if (ok) break;
@@ -144,10 +145,11 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
       pool_close_idle(p); // one of them was dead, so they all may be: the next one is new
       continue;
     }
+    (void)wait_failed(op, err, "a reply from %s", host);
     return error_prefix(err, "Error communicating with %s", host);
   }
   if (r->incoming) r->incoming(r->gossip_ctx, *reply);
-  return reply_check(*reply, op->arena, err);
+  return reply_check(*reply, op->arena, err) || wait_failed_elsewhere(op, err);
 }
 
 bool remote_is_refused(struct operation *op, struct remotes *r, const char *host, int64_t timeout_ms) {

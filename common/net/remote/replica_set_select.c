@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/net/remote/replica_set_internal.h"
 
 enum {
@@ -140,7 +141,9 @@ static bool await_member(struct operation *op, struct replica_set *s, struct sel
                        s->name);
     }
     bool timed_out;
-    if (!event_wait_for(op, &s->changed, left, &timed_out, err) && !timed_out) return false;
+    if (!event_wait_for(op, &s->changed, left, &timed_out, err) && !timed_out)
+      return wait_failed(op, err, "%s of replica set %s", x->mode == READ_PRIMARY ? "a primary" : "a suitable member",
+                         s->name);
     if (s->closing) return error_set(err, ERR_ShutdownInProgress, "the replica set is no longer watched");
   } while (!try_select(op, s, x));
   return true;
@@ -225,7 +228,7 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
     if (!not_run) unknown = *err;
     if (!(idempotent || not_run)) return false;
     if (awaits_successor(mode, err->code) && loop_now_ms(op->loop) + pause < patience_ends) {
-      if (!op_sleep(op, pause, err)) return false;
+      if (!op_sleep(op, pause, err)) return wait_failed(op, err, "a primary of replica set %s", s->name);
       pause = pause * 2 < HANDOVER_MAX_PAUSE_MS ? pause * 2 : HANDOVER_MAX_PAUSE_MS;
       attempt--;
     } else if (attempt == MAX_ATTEMPTS) {

@@ -4,6 +4,7 @@
 #include "common/base/invariant.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "common/node/crud/orphans.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
@@ -44,8 +45,8 @@ static enum step would_change_shard(struct batch *b, const struct update_stateme
 
 struct place {
   uint32_t file;         // the old one when the shard key stays
-  struct shard_point at; // only if it changes
-  bool elsewhere;        // the router takes the document to another shard; `at` is the old place then
+  struct shard_point at; // of the old shard key: a retry is routed by the filter, which matched the old version
+  bool elsewhere;        // the router takes the document to another shard
 };
 
 static enum step place_update(struct batch *b, const struct update_statement *s, struct collection *c,
@@ -80,6 +81,7 @@ static enum step place_update(struct batch *b, const struct update_statement *s,
     }
   }
   to->file = collection_file_for(c, to->at)->id;
+  to->at = old;
   return STEP_DONE;
 }
 
@@ -92,7 +94,8 @@ static void add_departure(struct batch *b, struct collection *c, const struct ex
   batch_moved(b, after, answer);
 }
 
-// Adds the effect: a new version in place, or a move to the file of its new shard key.
+// Adds the effect: a new version in place, or a move to the file of its new shard key. The document keeps its record
+// id, by which locks, views and scans identify it (common/store/reads/relocation.h).
 static void add_update(struct batch *b, const struct update_statement *s, struct collection *c,
                        const struct exec_row *row, uint32_t file, const bson_t *after, const bson_t *answer,
                        const struct shard_point *at) {
@@ -103,14 +106,11 @@ static void add_update(struct batch *b, const struct update_statement *s, struct
   l->of_move = orphan_is_written(b, c, row->doc) && orphan_is_written(b, c, after);
   if (file == row->file) {
     change_update(l, c, from, row->doc, after, outline, NULL);
-    batch_wrote(b, c, file, row->rid, after);
   } else {
-    int64_t rid = collection_next_rid(c);
-    change_update(l, c, (struct document_place){file, rid}, row->doc, after, outline, &from);
-    batch_wrote(b, c, row->file, row->rid, NULL);
-    batch_wrote(b, c, file, rid, after);
+    change_update(l, c, (struct document_place){file, row->rid}, row->doc, after, outline, &from);
   }
   l->of_move = false;
+  batch_wrote(b, c, file, row->rid, after);
   batch_record(b, l, answer, c, at);
   batch_remember(b, after);
 }
@@ -201,6 +201,16 @@ static enum step leave_insert(struct batch *b, struct collection *c, const struc
   return STEP_DONE;
 }
 
+// Returns whether the filter of an upsert certainly matches the inserted document. If it does not, a retry may be routed
+// to a chunk other than the document's.
+static bool is_found_again(struct batch *b, const struct update_statement *s, const bson_t *doc) {
+  if (match_runs_scripts(s->query.match)) return false;
+  work_pauses(b->op, s->query.options.budget);
+  bool found = match_doc(s->query.match, doc);
+  work_rests(s->query.options.budget);
+  return found;
+}
+
 enum step update_insert(struct batch *b, struct update_statement *s, struct collection *c, struct error *err) {
   struct preparation p;
   enum step step = prepare(b, s, c, NULL, &p, err);
@@ -209,7 +219,9 @@ enum step update_insert(struct batch *b, struct update_statement *s, struct coll
   bool moves;
   step = place_upsert(b, c, doc, &moves, err);
   if (step != STEP_DONE) return step;
+  b->unkeyed_record = !moves && b->retryable && !bson_empty(c->shard_key) && !is_found_again(b, s, doc);
   step = (moves ? leave_insert : insert_step)(b, c, &p, err);
+  b->unkeyed_record = false;
   if (step != STEP_DONE) return step;
   batch_remember(b, doc);
   bson_value_t id;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/work.h"
@@ -177,7 +178,8 @@ void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t r
 void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer) {
   bson_t *moved = arena_bson(b->op->arena);
   BSON_APPEND_DOCUMENT(moved, "document", doc);
-  BSON_APPEND_DOCUMENT(moved, "answer", answer);
+  // The reply of findAndModify is its answer. A second copy of a large document would not fit into the message.
+  if (!doc_has(answer, "lastErrorObject")) BSON_APPEND_DOCUMENT(moved, "answer", answer);
   b->moved = moved;
 }
 
@@ -235,7 +237,7 @@ void batch_record(struct batch *b, struct change_list *l, const bson_t *answer, 
                   const struct shard_point *at) {
   if (!b->retryable) return;
   change_session(l, b->client->lsid, b->client->txn_number, session_statement_id(&b->ids, b->statement), answer, c,
-                 bson_empty(c->shard_key) || !at ? NULL : &at->key);
+                 bson_empty(c->shard_key) || !at || b->unkeyed_record ? NULL : &at->key);
 }
 
 // --- yields: each proposes first ---
@@ -323,12 +325,25 @@ static enum step create_implicitly(struct batch *b, struct error *err) {
   return write_commit(b->op, w, err) ? STEP_DONE : STEP_FAILED;
 }
 
+// MongoDB does not see such a collection, so an insert creates it a second time and conflicts.
+static bool is_newer_than_snapshot(const struct batch *b, const struct collection *c) {
+  return b->transaction && !b->in_draft && transaction_reads_snapshot(b->transaction) && strict_mode() &&
+         view_predates(b->access->view, c);
+}
+
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err) {
   *out = NULL;
   if (!node_writable_namespace(b->r, b->ns, err)) return STEP_FAILED;
   *out = request_collection(b->r, b->ns);
   b->in_draft = b->transaction && *out && collection_is_draft(*out);
   if (b->transaction && !view_covers(b->access->view, b->ns, *out, err)) return STEP_FAILED;
+  if (create && *out && is_newer_than_snapshot(b, *out)) {
+    error_set(
+        err, ERR_WriteConflict,
+        "Collection namespace '%s' is already in use. :: Please retry your operation or multi-document transaction.",
+        b->ns);
+    return STEP_FAILED;
+  }
   if (!*out && !namespace_allows(b->n->store, b->ns, FEATURE_WRITES, err)) return STEP_FAILED;
   if (*out || !create) return STEP_DONE;
   enum step step = create_implicitly(b, err);
@@ -408,6 +423,7 @@ static const bson_t *find_answer(struct batch *b) {
 static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                                   const bson_t **answer, struct error *err) {
   b->statement = i;
+  if (b->for_client) write_changes(b->w)->position = (uint32_t)session_statement_id(&b->ids, i);
   if (op_yield_due(b->op) && !batch_pause(b, err)) return OUTCOME_ABORT;
   for (int rechecks = 0;;) {
     if ((*answer = find_answer(b))) return OUTCOME_ANSWERED;

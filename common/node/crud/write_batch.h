@@ -80,6 +80,7 @@ struct batch {
   struct arena *ahead_arena; // NULL: never needed
   struct reservation reserved;
   struct capped_room *capped; // of a capped collection (crud/capped.h); NULL: nothing was added to one
+  bool unkeyed_record;        // the statement's record for retries migrates with every chunk
   int64_t started_us;
   uint64_t started_at;   // the cluster time at which the command began
   bool prepared_checked; // batch_await_prepared() has been called for the current statement

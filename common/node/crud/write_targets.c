@@ -13,6 +13,7 @@
 #include "common/node/plans/executor.h"
 #include "common/query/geo/near.h"
 #include "common/sharding/chunk_map.h"
+#include "common/store/reads/relocation.h"
 
 // After others ran: the collection as it is now, with the indexes and files that it has now. false: it is gone.
 static bool look_again(struct batch *b, const struct executor *e, struct collection **c, struct error *err) {
@@ -59,7 +60,7 @@ static bool reread(struct batch *b, struct executor *e, struct collection **c, s
     uint64_t unread = store_unread(b->n->store);
     row->file = collection_file_now(executor_collection(e), row->file);
     *there = v ? view_find_rid(v, *c, b->scratch, row->file, row->rid, &row->doc)
-               : store_find_rid(*c, b->scratch, row->file, row->rid, &row->doc);
+               : store_follow_rid(*c, b->scratch, &row->file, row->rid, &row->doc);
     if (!store_all_read(b->n->store, unread, err)) return false;
     enum exec_status status = *there ? executor_judge(e, b->op, row, err) : EXEC_END;
     *there = status == EXEC_ROW && access_owns(b->access, b->scratch, row->doc);

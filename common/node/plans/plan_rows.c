@@ -3,6 +3,7 @@
 #include "common/node/plans/plan_order.h"
 #include "common/store/reads/scan_tail.h"
 #include "common/store/mvcc/view.h"
+#include "common/store/reads/relocation.h"
 
 // The row that a merged branch will give next. It waits over yields, so that all of it is a copy.
 struct head {
@@ -56,6 +57,7 @@ static bool open_branch(struct plan_rows *r, struct collection *c, struct branch
     b->view_scan = view_scan_open(r->arena, r->view, c, &spec);
   else
     b->scan = scan_open(r->arena, c, &spec);
+  if (!r->view) scan_follow_relocations(b->scan);
   return true;
 }
 
@@ -159,8 +161,8 @@ const bson_t *document_again(struct arena *a, const struct collection *c, struct
   struct collection *now = store_collection_by_uuid(c->store, c->uuid);
   const bson_t *doc;
   *file = collection_file_now(c, *file);
-  return now && (v ? view_find_rid(v, now, a, *file, rid, &doc) : store_find_rid(now, a, *file, rid, &doc)) ? doc
-                                                                                                            : NULL;
+  return now && (v ? view_find_rid(v, now, a, *file, rid, &doc) : store_follow_rid(now, a, file, rid, &doc)) ? doc
+                                                                                                             : NULL;
 }
 
 const bson_t *plan_rows_document(struct plan_rows *r, struct arena *a, const struct plan_row *row) {

@@ -2,29 +2,32 @@
 #include "common/node/streams/late_commits.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <utlist.h>
 
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
-#include "common/node/local.h"
+#include "common/node/streams/late_index.h"
 #include "common/node/streams/log_events.h"
 #include "common/node/transactions/prepared.h"
+#include "common/node/transactions/prepared_set.h"
+
+enum { WINDOW_ENTRIES = 1024 }; // a stream that is behind settles this many entries at a time
 
 struct late_commit {
   struct late_commit *next, *prev;
   uint64_t index;
   struct stream_place place;
-  char name[]; // the place's
 };
 
 struct late_commits {
   struct node *node;
   const struct stream_spec *spec;
-  struct arena *scratch;
-  struct late_commit *list; // by place
-  uint64_t next;            // index of the first entry that was not looked at
+  struct late_commit *list;       // by place
+  uint64_t next;                  // index of the first entry that was not looked at
+  uint64_t end;                   // look_at() stops before this index
+  uint64_t last_ts;               // of the last entry that was looked at
+  uint64_t window_end, window_ts; // the end of the entries that are being settled, and the time of the last one
 };
 
 static uint64_t take_first(struct late_commits *l) {
@@ -45,37 +48,40 @@ static void free_list(void *arg) {
 
 struct late_commits *late_commits_new(struct arena *a, struct node *n, const struct stream_spec *spec) {
   struct late_commits *l = arena_zalloc(a, sizeof *l);
-  *l = (struct late_commits){.node = n, .spec = spec, .scratch = arena_child(a)};
+  *l = (struct late_commits){.node = n, .spec = spec};
   arena_on_free(a, free_list, l);
   return l;
 }
 
 // They come nearly in order: the place is looked for from the end.
 static void add(struct late_commits *l, uint64_t index, const struct stream_place *p) {
-  size_t bytes = strlen(p->shard) + 1;
-  struct late_commit *c = object_new(sizeof *c + bytes), *before = l->list ? l->list->prev : NULL;
+  struct late_commit *c = object_new(sizeof *c), *before = l->list ? l->list->prev : NULL;
   c->index = index;
   c->place = *p;
-  c->place.shard = memcpy(c->name, p->shard, bytes);
   while (before && place_compare(&before->place, p) > 0) before = before == l->list ? NULL : before->prev;
   DL_APPEND_ELEM(l->list, before, c);
 }
 
 static bool look_at(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
   struct late_commits *l = ctx;
-  bool late;
-  arena_reset(l->scratch);
-  struct stream_place p = log_events_place(l->scratch, l->spec, entry, &late);
-  if (late) add(l, index, &p);
+  bool late = false;
+  if (doc_has(entry, "at")) {
+    struct stream_place p = log_events_place(l->spec, entry, &late);
+    if (late) add(l, index, &p);
+  }
   l->next = index + 1;
-  return true;
+  l->last_ts = entry_ts(entry);
+  return l->next < l->end;
 }
 
-static bool is_watched(const struct stream_spec *spec, const bson_t *prepared) {
-  bson_t list;
+static bool look_up_to(struct operation *op, struct late_commits *l, uint64_t end, struct error *err) {
+  l->end = end;
+  return l->next >= end || repl_read_log(op, l->node->repl, l->next, look_at, l, err);
+}
+
+static bool is_watched(const struct stream_spec *spec, const struct prepared *p) {
   bson_iter_t it;
-  if (doc_bool(prepared, "forClient", false) || !doc_doc(prepared, "ns", &list)) return false;
-  for (bson_iter_init(&it, &list); bson_iter_next(&it);)
+  for (bool more = bson_iter_init(&it, p->namespaces); more && bson_iter_next(&it);)
     if (BSON_ITER_HOLDS_UTF8(&it) && stream_spec_watches(spec, bson_iter_utf8(&it, NULL))) return true;
   return false;
 }
@@ -83,20 +89,33 @@ static bool is_watched(const struct stream_spec *spec, const bson_t *prepared) {
 // invariant: a decision's time is later than that of every entry by which a shard prepared for it.
 static uint64_t decided_up_to(struct late_commits *l, uint64_t applied) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  const bson_t **docs;
-  uint64_t least = applied, time;
-  size_t n = local_find(l->node, a, PREPARED_NS, arena_bson(a), NULL, 0, &docs);
+  struct prepared **list;
+  uint64_t least = applied;
+  size_t n = prepared_set_list(prepared_set_of(l->node), a, &list);
   for (size_t i = 0; i < n; i++)
-    if (doc_timestamp(docs[i], "time", &time) && time < least && is_watched(l->spec, docs[i])) least = time;
+    if (list[i]->time < least && is_watched(l->spec, list[i])) least = list[i]->time;
   return least;
 }
 
-bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t from, uint64_t *settled,
+bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t from, uint64_t *settled, bool *more,
                        struct error *err) {
-  *settled = repl_last_applied(l->node->repl).ts;
+  struct optime applied = repl_last_applied(l->node->repl);
+  uint64_t end;
+  *settled = applied.ts;
+  *more = false;
   if (!l->spec->shard || !store_collection(l->node->store, PREPARED_NS)) return true; // none was ever prepared here
-  *settled = decided_up_to(l, *settled);
-  return repl_read_log(op, l->node->repl, from > l->next ? from : l->next, look_at, l, err);
+  *settled = decided_up_to(l, applied.ts);
+  if (l->next < from) l->next = from;
+  if (from >= l->window_end) {
+    if (!look_up_to(op, l, l->next + WINDOW_ENTRIES, err)) return false;
+    l->window_end = l->next;
+    l->window_ts = l->next > applied.index && applied.ts > l->last_ts ? applied.ts : l->last_ts;
+  }
+  *more = l->window_ts < *settled;
+  if (*more) *settled = l->window_ts;
+  // This is repeated within a window, because a transaction that was undecided may have committed since.
+  return l->next > applied.index ||
+         (late_index_end(op, l->node->own->late_index, l->next, *settled, &end, err) && look_up_to(op, l, end, err));
 }
 
 uint64_t late_commits_take(struct late_commits *l, const struct stream_place *before) {

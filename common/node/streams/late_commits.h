@@ -12,9 +12,9 @@
 struct late_commits;
 
 struct late_commits *late_commits_new(struct arena *a, struct node *n, const struct stream_spec *spec);
-// Looks at what was applied since the last call, from index `from` on. *settled: all events of the stream up to this
-// time are in the log, and those that came late are known.
-bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t from, uint64_t *settled,
+// Looks ahead for a stream that continues at index `from`. *settled: all events of the stream up to this time are in the
+// log, and the late ones among them are known. *more: the next call can settle more once the stream has got that far.
+bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t from, uint64_t *settled, bool *more,
                        struct error *err);
 // Takes the first one, if its events come before this place: its index in the log. 0: there is none.
 uint64_t late_commits_take(struct late_commits *l, const struct stream_place *before);

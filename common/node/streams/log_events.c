@@ -12,9 +12,14 @@
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
 
+// The layout of a txnOpIndex. It has 53 bits, so that JavaScript can represent it.
+enum { COORDINATOR_BITS = 16, PARTICIPANT_BITS = 13, NUMBER_BITS = 24, POSITION_BITS = 17 };
+
 struct reading {
   struct log_events *x;
   struct stream_place place; // of the next change
+  uint64_t first_index;      // of the entry's place
+  uint32_t number;           // of the next change, counting also those that cannot be events
   int64_t wall_ms;
   struct change_names names;
   // Of a transaction.
@@ -22,7 +27,7 @@ struct reading {
   uint8_t lsid[16];
   int64_t txn_number;
   const char *decided_by; // of one over several shards: its coordinator, "" = this shard; else NULL
-  bool again;             // the stream goes on behind this very change, which may have ended it
+  bool by_position;       // it is a router's own, whose events are in the order of the client's statements
 };
 
 static bool find_collection(struct reading *r, const struct change *c) {
@@ -46,13 +51,28 @@ static void append_transaction(const struct reading *r, bson_t *event) {
   session_append_id(event, "lsid", r->lsid);
 }
 
-static void append_head(struct reading *r, bson_t *event, const char *type, const uint8_t *uuid) {
+static bson_t *identifier_of(struct reading *r, const char *type) {
+  bson_t *identifier = arena_bson(r->x->arena);
+  BSON_APPEND_UTF8(identifier, "operationType", type);
+  return identifier;
+}
+
+static void append_identified_head(struct reading *r, bson_t *event, const bson_t *identifier, const uint8_t *uuid) {
+  const char *type = doc_str(identifier, "operationType", "");
+  r->place.identity = place_identity(r->x->arena, uuid, identifier);
   append_transaction(r, event);
   BSON_APPEND_DOCUMENT(event, "_id", place_token(r->x->arena, &r->place));
   BSON_APPEND_UTF8(event, "operationType", type);
   doc_append_ts(event, "clusterTime", r->place.ts);
   if (r->x->spec->expanded && uuid) doc_append_uuid(event, "collectionUUID", uuid);
   BSON_APPEND_DATE_TIME(event, "wallTime", r->wall_ms);
+}
+
+// An event without a collection UUID is identified by its namespace.
+static void append_head(struct reading *r, bson_t *event, const char *type, const uint8_t *uuid, const char *ns) {
+  bson_t *identifier = identifier_of(r, type);
+  if (!uuid) append_ns(identifier, "ns", ns);
+  append_identified_head(r, event, identifier, uuid);
 }
 
 static void note_lack(struct reading *r, bool before, const char *type, bson_t *event) {
@@ -85,9 +105,25 @@ static void put(struct log_events *x, const bson_t *event) {
   x->list[x->n++] = event;
 }
 
+// Compares the event at hand with the start of the stream.
+static int compare_with_start(const struct reading *r) {
+  const struct stream_spec *s = r->x->spec;
+  struct stream_place p = r->place;
+  if (s->start.old && p.ts == s->start.ts) {
+    const char *shard = s->shard ? s->shard : "";
+    if (r->decided_by && r->decided_by[0]) shard = arena_printf(r->x->arena, "%s\1%s", r->decided_by, shard);
+    return place_follows_old(&s->start, shard, r->number);
+  }
+  if (s->start.fragment) p.fragment = PLACE_LAST_FRAGMENT; // an event of which the client has a part comes again
+  return place_compare(&p, &s->start);
+}
+
 static void add(struct reading *r, bson_t *event) {
   const bson_t *slice;
-  if (r->again) BSON_APPEND_BOOL(event, STREAM_AGAIN, true);
+  int after = compare_with_start(r);
+  // The event at which the stream resumes matters only if it invalidates the stream.
+  if (after < 0 || (!after && !stream_spec_ends(r->x->spec, event))) return;
+  if (!after) BSON_APPEND_BOOL(event, STREAM_AGAIN, true);
   if (r->x->spec->shard && event_is_too_large(event))
     for (uint32_t i = 0; (slice = event_slice(r->x->arena, event, r->place, i)); i++) put(r->x, slice);
   else
@@ -106,7 +142,9 @@ static void add_write(struct reading *r, const struct change *c, bool put) {
   else if (lacks && updates && s->after == IMAGES_REQUIRED)
     note_lack(r, false, type, event);
   if (updates && s->after == IMAGES_LOOKUP && s->same_collection) doc_append_uuid(event, STREAM_UUID, c->uuid);
-  append_head(r, event, type, c->uuid);
+  bson_t *identifier = identifier_of(r, type);
+  change_names_append_key(&r->names, c, "documentKey", identifier);
+  append_identified_head(r, event, identifier, c->uuid);
   if (put && !updates)
     BSON_APPEND_DOCUMENT(event, "fullDocument", &c->doc);
   else if (put)
@@ -131,7 +169,7 @@ static void add_rename(struct reading *r, const struct change *c, const char *fr
   if (!stream_spec_watches(r->x->spec, from) && !stream_spec_watches(r->x->spec, to)) return;
   bson_t *event = arena_bson(r->x->arena);
   append_ns(event, "to", to);
-  append_head(r, event, "rename", c->uuid);
+  append_head(r, event, "rename", c->uuid, from);
   append_ns(event, "ns", from);
   if (r->x->spec->expanded) {
     bson_t description;
@@ -149,7 +187,7 @@ static void add_drop(struct reading *r, const struct change *c, const char *from
   bool view = doc_bool(&c->raw, "view", false);
   if (!stream_spec_watches(s, from) || (view && (s->collection || !(s->expanded || s->system)))) return;
   bson_t *event = arena_bson(r->x->arena);
-  append_head(r, event, "drop", view ? NULL : c->uuid);
+  append_head(r, event, "drop", view ? NULL : c->uuid, from);
   append_ns(event, "ns", from);
   add(r, event);
 }
@@ -158,7 +196,7 @@ static void add_drop_database(struct reading *r, const char *db) {
   const struct stream_spec *s = r->x->spec;
   if (s->collection || (s->db && strcmp(s->db, db) != 0)) return;
   bson_t *event = arena_bson(r->x->arena);
-  append_head(r, event, "dropDatabase", NULL);
+  append_head(r, event, "dropDatabase", NULL, db);
   append_ns(event, "ns", db);
   add(r, event);
 }
@@ -168,7 +206,7 @@ static void add_create(struct reading *r, const struct change *c) {
   bool view = !c->file;
   if (!stream_spec_watches(r->x->spec, ns) || (view && r->x->spec->collection)) return;
   bson_t description, *event = arena_bson(r->x->arena);
-  append_head(r, event, "create", view ? NULL : c->uuid);
+  append_head(r, event, "create", view ? NULL : c->uuid, ns);
   append_ns(event, "ns", ns);
   BSON_APPEND_DOCUMENT_BEGIN(event, "operationDescription", &description);
   oplog_append_creation(c, &description);
@@ -184,7 +222,7 @@ static void add_announced(struct reading *r, const struct change *c, const char 
   if (!stream_spec_watches(r->x->spec, ns) || (view && r->x->spec->collection) || !doc_doc(&c->raw, "w", &about))
     return;
   bson_t *event = arena_bson(r->x->arena);
-  append_head(r, event, what, view ? NULL : c->uuid);
+  append_head(r, event, what, view ? NULL : c->uuid, ns);
   append_ns(event, "ns", ns);
   bson_concat(event, &about);
   add(r, event);
@@ -221,19 +259,25 @@ static void add_change(struct reading *r, const struct change *c) {
     add_announced(r, c, kind, from);
 }
 
+static uint64_t index_of_statement(const struct reading *r, const struct change *c) {
+  const int64_t last = (1 << POSITION_BITS) - 1;
+  int64_t position = doc_i64(&c->raw, "z", 0);
+  if (position < 0 || position > last) position = last; // a client may choose its statement ids
+  return r->first_index + ((uint64_t)position << (PARTICIPANT_BITS + NUMBER_BITS - POSITION_BITS));
+}
+
 static bool read_change(void *ctx, const struct change *c) {
   struct reading *r = ctx;
-  struct stream_place p = r->place;
   const struct stream_place *start = &r->x->spec->start;
-  if (start->fragment) p.fragment = UINT32_MAX; // an event that the client has a part of comes again
-  int after = place_compare(&p, start);
   bool write = !strcmp(c->kind, "p") || !strcmp(c->kind, "d");
-  r->again = !after;
-  if (after > 0 || (!after && !write))
+  uint64_t least = r->by_position ? index_of_statement(r, c) : 0;
+  if (least > r->place.index) r->place.index = least;
+  if (r->place.ts > start->ts || r->place.index >= start->index)
     add_change(r, c);
   else if (write)
     (void)find_collection(r, c);
-  r->place.number++;
+  r->place.index += strcmp(c->kind, "session") != 0 && !doc_bool(&c->raw, "q", false);
+  r->number++;
   return true;
 }
 
@@ -246,30 +290,50 @@ static bool find_transaction(void *ctx, const struct change *c) {
     r->in_transaction = doc_uuid(&client, "lsid", r->lsid);
     r->txn_number = doc_i64(&client, "txnNumber", 0);
   }
-  if (doc_bool(&answer, "own", false)) return false; // of a router
-  r->decided_by = doc_str(&answer, "decidedBy", NULL);
+  bool own = doc_bool(&answer, "own", false);
+  // Older versions placed the events of a router's transaction at the entry of each shard.
+  r->by_position = own && doc_bool(&answer, "atDecision", false);
+  if (!own || r->by_position) r->decided_by = doc_str(&answer, "decidedBy", NULL);
+  if (own) return false;
   r->in_transaction = doc_uuid(&c->raw, "l", r->lsid);
   r->txn_number = doc_i64(&c->raw, "t", 0);
   return false;
 }
 
-struct stream_place log_events_place(struct arena *a, const struct stream_spec *s, const bson_t *entry, bool *late) {
-  struct stream_place p = {.ts = entry_ts(entry), .event = true, .shard = s->shard ? s->shard : ""};
+// Returns a number of `bits` bits that is not 0. Resume tokens contain it, so the function (FNV-1a) must not change.
+static uint64_t hash_name(const char *name, int bits) {
+  uint32_t h = 2166136261U;
+  for (; *name; name++) h = (h ^ (uint8_t)*name) * 16777619U;
+  return h % ((1U << bits) - 1) + 1;
+}
+
+// Sets the place of the entry, of which `r` knows the transaction. Returns whether the entry is a late commit.
+static bool place_entry(struct reading *r, const struct stream_spec *s, const bson_t *entry) {
+  r->place = (struct stream_place){.ts = entry_ts(entry), .event = true, .identity = ""};
+  if (!s->shard) r->decided_by = NULL;
+  if (!s->shard) r->by_position = false;
+  if (!s->shard || (!r->in_transaction && !r->decided_by)) return false;
+  bool late = r->decided_by && r->decided_by[0];
+  if (r->decided_by) (void)doc_timestamp(entry, "at", &r->place.ts);
+  r->first_index = hash_name(late ? r->decided_by : s->shard, COORDINATOR_BITS) << (PARTICIPANT_BITS + NUMBER_BITS);
+  if (late && !r->by_position) r->first_index += hash_name(s->shard, PARTICIPANT_BITS) << NUMBER_BITS;
+  r->place.index = r->first_index;
+  return late;
+}
+
+struct stream_place log_events_place(const struct stream_spec *s, const bson_t *entry, bool *late) {
   struct reading r = {0};
-  uint64_t decided = 0;
-  if (s->shard && doc_timestamp(entry, "at", &decided)) changes_each(entry, find_transaction, &r);
-  if (r.decided_by) p.ts = decided;
-  *late = r.decided_by && r.decided_by[0];
-  if (*late) p.shard = arena_printf(a, "%s\1%s", r.decided_by, p.shard);
-  return p;
+  if (s->shard) changes_each(entry, find_transaction, &r);
+  *late = place_entry(&r, s, entry);
+  return r.place;
 }
 
 void log_events_add(struct log_events *x, const bson_t *entry) {
-  bool late;
-  struct reading r = {.x = x, .place = log_events_place(x->arena, x->spec, entry, &late)};
+  struct reading r = {.x = x};
   bson_iter_t wall;
+  changes_each(entry, find_transaction, &r);
+  (void)place_entry(&r, x->spec, entry);
   if (r.place.ts < x->spec->start.ts) return;
   if (doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall)) r.wall_ms = bson_iter_date_time(&wall);
-  changes_each(entry, find_transaction, &r);
   (x->spec->migrations ? changes_each_told : changes_each)(entry, read_change, &r);
 }

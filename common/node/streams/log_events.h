@@ -2,6 +2,11 @@
 //
 // invariant: an event's place depends on its entry alone, not on who watches, so that any member and any stream can go
 // on behind it. Nothing that a move or the deletion of a range does is an event, but with showMigrationEvents.
+//
+// The txnOpIndex of an event is the number of its change in the entry. Entries of different shards may have the same
+// time, and a router's stream must not mix the events of a transaction with others. For a router, the higher bits of a
+// transaction's txnOpIndex therefore hold a hash of the coordinator's name, followed by a hash of the participant's name.
+// In a transaction that a router runs for an ordered batch, the statement's position replaces the second hash.
 #ifndef SHARDLET_NODE_LOG_EVENTS_H
 #define SHARDLET_NODE_LOG_EVENTS_H
 
@@ -16,8 +21,9 @@ struct log_events {
   size_t n, cap;
 };
 
-// The place of the entry's first change. *late: entries before it may have later places (late_commits.h).
-struct stream_place log_events_place(struct arena *a, const struct stream_spec *s, const bson_t *entry, bool *late);
+// Returns a place that is before the entry's events, and after the events of all entries that precede it in the stream.
+// *late: entries before it may have later places (late_commits.h).
+struct stream_place log_events_place(const struct stream_spec *s, const bson_t *entry, bool *late);
 // Adds what the entry says that comes after the stream's start and is watched.
 void log_events_add(struct log_events *x, const bson_t *entry);
 

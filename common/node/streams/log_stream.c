@@ -16,6 +16,7 @@ struct log_stream {
   uint64_t next; // index in the log; 0 = to be looked for
   uint64_t read; // all events up to this time have been given
   struct late_commits *late;
+  bool more; // the last fill() ended at the end of a window, before the end of the log
 };
 
 struct log_stream *log_stream_new(struct arena *a, struct node *n, struct stream_spec *spec) {
@@ -29,6 +30,30 @@ struct log_stream *log_stream_new(struct arena *a, struct node *n, struct stream
 static bool lost(struct error *err) {
   return error_set(err, ERR_ChangeStreamHistoryLost,
                    "Resume of change stream was not possible, as the resume point may no longer be in the oplog.");
+}
+
+// repl_read_log() reports a log that was cut under its reader as OperationFailed.
+static bool read_failed(struct error *err) {
+  return (err->code == ERR_OperationFailed || err->code == ERR_ChangeStreamHistoryLost) && lost(err);
+}
+
+static bool take_time(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
+  *(uint64_t *)ctx = entry_ts(entry);
+  return false;
+}
+
+// A log that was never cut counts as complete. But a new replica set at the address of a removed shard does not have the
+// events of that shard. It is recognized by a log that begins after the removed shard was a member of the cluster.
+static bool find_start(struct operation *op, struct log_stream *s, struct error *err) {
+  uint64_t first, last, index, begun = 0;
+  repl_log_bounds(s->node->repl, &first, &last);
+  if (s->spec->member_at && first <= 1) {
+    if (!repl_read_log(op, s->node->repl, 1, take_time, &begun, err)) return false;
+    if (!begun || begun > s->spec->member_at) return lost(err);
+  }
+  if (!repl_find_time(op, s->node->repl, s->spec->start.ts, &index, err)) return false;
+  s->next = index;
+  return true;
 }
 
 struct filling {
@@ -62,7 +87,7 @@ static bool take_entry(void *ctx, uint64_t index, int64_t term, const bson_t *en
   struct filling *f = ctx;
   struct log_stream *s = f->s;
   bool late;
-  struct stream_place p = log_events_place(s->window, s->spec, entry, &late);
+  struct stream_place p = log_events_place(s->spec, entry, &late);
   f->stopped = p.ts > f->settled || (!late && !(add_late(f, &p) && add_entry(f, index, term, entry)));
   if (!f->stopped) s->next = index + 1;
   return !f->stopped;
@@ -74,10 +99,10 @@ static bool fill(struct operation *op, struct log_stream *s, struct error *err) 
   arena_reset(s->window);
   s->events = (struct log_events){.arena = s->window, .store = s->node->store, .spec = s->spec};
   s->at = 0;
-  if (!s->next && !repl_find_time(op, s->node->repl, s->spec->start.ts, &s->next, err)) return lost(err);
+  if (!s->next && !find_start(op, s, err)) return false;
   repl_log_bounds(s->node->repl, &first, &last);
   if (s->next < first) return lost(err);
-  if (!late_commits_find(op, s->late, s->next, &f.settled, err) ||
+  if (!late_commits_find(op, s->late, s->next, &f.settled, &s->more, err) ||
       !repl_read_log(op, s->node->repl, s->next, take_entry, &f, err))
     return false;
   if (!f.stopped && s->next <= last) s->next = last + 1; // entries that are no documents
@@ -89,7 +114,8 @@ static bool fill(struct operation *op, struct log_stream *s, struct error *err) 
 bool log_stream_next(struct operation *op, void *ctx, const bson_t **event, struct error *err) {
   struct log_stream *s = ctx;
   *event = NULL;
-  if (s->at == s->events.n && !fill(op, s, err)) return false;
+  for (bool empty = s->at == s->events.n; empty; empty = !s->events.n && s->more)
+    if (!op_yield_if_due(op, err) || !fill(op, s, err)) return read_failed(err);
   if (s->at < s->events.n) *event = s->events.list[s->at++];
   return true;
 }

@@ -10,7 +10,8 @@ void transaction_record(struct transaction *t, uint64_t time) {
   bson_t answer = BSON_INITIALIZER;
   if (time) doc_append_ts(&answer, "time", time);
   if (time) BSON_APPEND_UTF8(&answer, "decidedBy", t->coordinator ? t->coordinator : ""); // for change streams
-  if (t->for_client) BSON_APPEND_BOOL(&answer, "own", true); // a router's: to readers of the log it is none
+  if (t->for_client) BSON_APPEND_BOOL(&answer, "own", true); // a router's: its events name no transaction
+  if (t->for_client && time) BSON_APPEND_BOOL(&answer, "atDecision", true); // they have the time of the decision
   if (t->told) BSON_APPEND_DOCUMENT(&answer, "told", t->told);
   change_session(write_changes(t->write), t->lsid, t->txn_number, -1, &answer, NULL, NULL);
   bson_destroy(&answer);

@@ -33,6 +33,7 @@ struct prepared_set;
 
 struct prepared_set *prepared_set_new(struct node *n);
 void prepared_set_free(struct prepared_set *s);
+struct prepared_set *prepared_set_of(const struct node *n);
 
 // Returns the number of prepared transactions, and in *out an array of them. The array and the transactions stay valid
 // over yields until `a` is freed. Does not yield.

@@ -14,13 +14,10 @@
 
 enum {
   DECISION_MS = 20,    // a decision usually arrives within this time, so the coordinator is asked only after it
+  ANSWER_MS = 1000,    // a read waits this long for the coordinator's answer
   DELIVERY_MS = 10000, // a read waits this long for a commit that the coordinator has decided
   SILENCE_MS = 5000,   // a coordinator that did not answer is not asked again for this long
 };
-
-static struct prepared_set *set_of(const struct node *n) {
-  return n->own->transactions->prepared_set;
-}
 
 void prepared_set_decision_query(struct node *n, decision_query query) {
   n->own->transactions->ask_coordinator = query;
@@ -29,7 +26,9 @@ void prepared_set_decision_query(struct node *n, decision_query query) {
 struct prepared_horizon prepared_horizon_of_read(const struct request *r) {
   const struct node *n = request_node(r);
   uint64_t now = n->clock.time;
-  if (r->read_level == LEVEL_LINEARIZABLE) return (struct prepared_horizon){.waits = now};
+  if (!prepared_set_any(prepared_set_of(n))) return (struct prepared_horizon){0};
+  bool for_write = r->has_shard_version && doc_has(r->body, "$_forWrite");
+  if (for_write || r->read_level == LEVEL_LINEARIZABLE) return (struct prepared_horizon){.waits = now};
   return (struct prepared_horizon){.waits = r->after_cluster_time, .asks = repl_in_office(n->repl) ? now : 0};
 }
 
@@ -104,21 +103,21 @@ static bool conflicts(struct search *s, const struct prepared *p) {
 
 bool prepared_may_conflict(struct operation *op, struct node *n, const char *ns, const struct query *q,
                            struct prepared_horizon h) {
-  if (!prepared_set_any(set_of(n))) return false;
+  if (!prepared_set_any(prepared_set_of(n))) return false;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct search s = {.op = op, .node = n, .ns = ns, .query = q, .horizon = h, .arena = a};
   struct prepared **list;
-  size_t count = prepared_set_list(set_of(n), a, &list);
+  size_t count = prepared_set_list(prepared_set_of(n), a, &list);
   for (size_t i = 0; i < count; i++)
     if (conflicts(&s, list[i])) return true;
   return false;
 }
 
 bool prepared_changes_document(struct node *n, const struct collection *c, int64_t rid) {
-  if (!prepared_set_any(set_of(n))) return false;
+  if (!prepared_set_any(prepared_set_of(n))) return false;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct prepared **list;
-  size_t count = prepared_set_list(set_of(n), a, &list);
+  size_t count = prepared_set_list(prepared_set_of(n), a, &list);
   for (size_t i = 0; i < count; i++)
     if (prepared_changes(list[i], c->uuid, rid)) return true;
   return false;
@@ -126,16 +125,23 @@ bool prepared_changes_document(struct node *n, const struct collection *c, int64
 
 // --- resolving them ---
 
+// An undecided transaction or a silent coordinator must not make a read exceed its maxTimeMS.
+static int64_t affordable(const struct operation *op, int64_t ms) {
+  int64_t half = (op->deadline_ms - loop_now_ms(op->loop)) / 2;
+  return half < 1 ? 1 : half < ms ? half : ms;
+}
+
 static bool await_if_committed(struct operation *op, struct node *n, struct prepared *p, struct error *err) {
   decision_query ask = n->own->transactions->ask_coordinator;
   bool committed = false;
   if (p->silent_at_ms && loop_now_ms(op->loop) - p->silent_at_ms < SILENCE_MS) return true;
-  if (!prepared_set_await(op, set_of(n), p, DECISION_MS, err)) return false;
+  if (!prepared_set_await(op, prepared_set_of(n), p, affordable(op, DECISION_MS), err)) return false;
   if (p->ended || !ask) return true;
-  bool answered = ask(op, n, p->coordinator, p->lsid, p->txn_number, &committed);
+  int64_t ms = affordable(op, ANSWER_MS);
+  bool answered = ask(op, n, p->coordinator, p->lsid, p->txn_number, ms, &committed);
   if (!op_check(op, err)) return false;
-  if (!answered) p->silent_at_ms = loop_now_ms(op->loop);
-  return !committed || prepared_set_await(op, set_of(n), p, DELIVERY_MS, err);
+  if (!answered && ms == ANSWER_MS) p->silent_at_ms = loop_now_ms(op->loop);
+  return !committed || prepared_set_await(op, prepared_set_of(n), p, DELIVERY_MS, err);
 }
 
 // Spares the other transactions of a silent coordinator the same wait.
@@ -147,15 +153,16 @@ static void share_silence(const struct prepared *p, struct prepared **list, size
 
 bool prepared_await(struct operation *op, struct node *n, const char *ns, const struct query *q,
                     struct prepared_horizon h, struct error *err) {
-  if (!prepared_set_any(set_of(n))) return true;
+  if ((!h.waits && !h.asks) || !prepared_set_any(prepared_set_of(n))) return true;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct search s = {.op = op, .node = n, .ns = ns, .query = q, .horizon = h, .yields = true, .arena = a};
   struct prepared **list;
-  size_t count = prepared_set_list(set_of(n), a, &list);
+  size_t count = prepared_set_list(prepared_set_of(n), a, &list);
   for (size_t i = 0; i < count; i++) {
     struct prepared *p = list[i];
     if (!conflicts(&s, p)) continue;
-    if (p->time <= h.waits ? !prepared_set_await(op, set_of(n), p, -1, err) : !await_if_committed(op, n, p, err))
+    if (p->time <= h.waits ? !prepared_set_await(op, prepared_set_of(n), p, -1, err)
+                           : !await_if_committed(op, n, p, err))
       return wait_failed(op, err, "the decision on a prepared transaction that changes %s (coordinator: shard %s)", ns,
                          p->coordinator);
     share_silence(p, list, count);

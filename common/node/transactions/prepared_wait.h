@@ -8,7 +8,7 @@
 //   the time of the snapshot.
 // - A causally consistent read waits for the decision if the transaction was prepared at or before afterClusterTime.
 // - The search of a write, or a linearizable read, waits for the decision if the transaction was prepared before the
-//   command began.
+//   command began. A router marks the find of a write without a shard key with $_forWrite.
 // - Any other read on a primary asks the coordinator. It waits if the transaction is committed there. It reads the
 //   committed version if the transaction is undecided or the coordinator does not answer.
 // - Any other read on a secondary reads the committed version, because a secondary may be behind in any case.
@@ -43,9 +43,9 @@ bool prepared_may_conflict(struct operation *op, struct node *n, const char *ns,
 bool prepared_changes_document(struct node *n, const struct collection *c, int64_t rid);
 
 // Asks a coordinator whether it has committed a transaction, without ending an undecided one. Returns false if the
-// coordinator does not answer in time. May yield.
+// coordinator does not answer within `ms`. May yield.
 typedef bool (*decision_query)(struct operation *op, struct node *n, const char *coordinator, const uint8_t lsid[16],
-                               int64_t txn_number, bool *committed);
+                               int64_t txn_number, int64_t ms, bool *committed);
 void prepared_set_decision_query(struct node *n, decision_query query);
 
 #endif

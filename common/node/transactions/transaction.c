@@ -47,6 +47,10 @@ void transactions_free(struct transactions *all) {
   free(all);
 }
 
+struct prepared_set *prepared_set_of(const struct node *n) {
+  return n->own->transactions->prepared_set;
+}
+
 // --- its end ---
 
 void transaction_end(struct transaction *t, enum transaction_state state) {
@@ -340,6 +344,10 @@ struct view *transaction_view(struct transaction *t, struct request *r, struct e
   if (!t->view) t->view = view_begin(t->arena, t->node->store, r->at_cluster_time, err);
   if (t->view) view_of_transaction(t->view);
   return t->view;
+}
+
+bool transaction_reads_snapshot(const struct transaction *t) {
+  return t->read_concern && !strcmp(doc_str(t->read_concern, "level", ""), "snapshot");
 }
 
 struct write *transaction_write(struct transaction *t) {

@@ -28,6 +28,7 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
 
 // The view that its statements read through: opened by the first one. NULL with err SnapshotTooOld.
 struct view *transaction_view(struct transaction *t, struct request *r, struct error *err);
+bool transaction_reads_snapshot(const struct transaction *t); // whether its read concern level is "snapshot"
 // The write that collects its changes.
 struct write *transaction_write(struct transaction *t);
 // Whether it has the namespace's lock, and so keeps it from moving, being dropped...

@@ -9,6 +9,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/array.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/service/requests/command.h"
 
 enum { FIRST_SLOTS = 64 };
@@ -245,6 +246,16 @@ bool lock_intended(const struct lock *l, uint64_t writer) {
   return l->intent == writer;
 }
 
+static bool not_granted(struct operation *op, const struct lock *l, struct error *err) {
+  const char *holder = lock_is_held(l) ? "an open or prepared transaction" : "another operation";
+  if (l->kind == LOCK_NAMESPACE || l->kind == LOCK_NAME)
+    return wait_failed(op, err, "the lock on %.*s, which %s holds", (int)l->key_len, (const char *)l->key, holder);
+  const char *what = l->kind == LOCK_DOCUMENT ? "a document"
+                     : l->kind == LOCK_UNIQUE ? "a unique index key"
+                                              : "the session";
+  return wait_failed(op, err, "the lock on %s, which %s holds", what, holder);
+}
+
 bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_mode mode, int64_t ms, bool *timed_out,
                struct error *err) {
   struct hold *own;
@@ -255,7 +266,7 @@ bool lock_wait(struct operation *op, struct lock *l, uint64_t writer, enum lock_
     bool freed =
         ms < 0 ? event_wait(op, &l->freed, err) : event_wait_for(op, &l->freed, left > 0 ? left : 0, timed_out, err);
     operation_waits_for_lock(op, false);
-    if (!freed) return false;
+    if (!freed) return timed_out && *timed_out ? false : not_granted(op, l, err);
   }
   return op_check(op, err);
 }

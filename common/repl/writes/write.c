@@ -416,7 +416,8 @@ static bool wait_alone(struct operation *op, struct write *w, struct error *err)
       continue;
     }
     lock_step_back(w->refused, w->writer);
-    if (!op_sleep(op, w->patient ? patience : ALONE_MS, err)) return false;
+    if (!op_sleep(op, w->patient ? patience : ALONE_MS, err))
+      return wait_failed(op, err, "the lock on a collection, which an open or prepared transaction holds");
     lock_intend(w->refused, w->writer);
   }
 }

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/net/loop/wait_reason.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 
@@ -114,7 +115,8 @@ static bool wait_for(struct operation *op, struct repl *r, uint64_t index, const
       continue;
     }
     if (end != OPERATION_NO_DEADLINE && end - now < wait) wait = end - now;
-    if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return false;
+    if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out)
+      return wait_failed(op, err, "the write concern to be satisfied");
     if (r->shutdown.stopping) return error_set(err, ERR_ShutdownInProgress, "this member is shutting down");
     if (!r->role.leading)
       return error_set(err, ERR_PrimarySteppedDown, "Primary stepped down while waiting for replication");

@@ -26,7 +26,8 @@
 //   takesMoved: true                         the reply may have moved: {document, answer}
 //
 // The new document belongs to another shard then, and the old one, if there was any, was deleted. The router inserts it
-// there, in the same transaction, with recordedAs: answer, by which a retry is answered from either shard.
+// there, in the same transaction, with recordedAs: answer, by which a retry is answered from either shard. For
+// findAndModify the answer is the reply itself, which may exceed the usual size limit by the moved document.
 //
 // invariant: nothing is committed but what was answered. `statements` says how many commands of the transaction the
 // member has answered with ok: 1; when it has executed another number, it refuses with NoSuchTransaction. Without that

@@ -89,6 +89,18 @@ static bool has_uuid(struct operation *op, struct lookup *l, const uint8_t uuid[
   return first_result(op, l) != NULL;
 }
 
+// A value of the key may be a regular expression, or a document that looks like an operator.
+static const bson_t *filter_of_key(struct arena *a, const bson_t *key) {
+  bson_t *filter = arena_bson(a), condition;
+  bson_iter_t it;
+  for (bool more = bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+    BSON_APPEND_DOCUMENT_BEGIN(filter, bson_iter_key(&it), &condition);
+    doc_append_iter(&condition, "$eq", &it);
+    bson_append_document_end(filter, &condition);
+  }
+  return filter;
+}
+
 static const bson_t *look_up(struct operation *op, struct lookup *l, const bson_t *event) {
   bson_t ns, key, concern;
   uint64_t ts;
@@ -98,8 +110,8 @@ static const bson_t *look_up(struct operation *op, struct lookup *l, const bson_
   l->db = doc_str(&ns, "db", "");
   l->collection = doc_str(&ns, "coll", "");
   l->body = arena_bson(l->arena);
-  BCON_APPEND(l->body, "find", BCON_UTF8(l->collection), "filter", BCON_DOCUMENT(&key), "limit", BCON_INT32(1),
-              "singleBatch", BCON_BOOL(true));
+  BCON_APPEND(l->body, "find", BCON_UTF8(l->collection), "filter", BCON_DOCUMENT(filter_of_key(l->arena, &key)),
+              "limit", BCON_INT32(1), "singleBatch", BCON_BOOL(true));
   BSON_APPEND_DOCUMENT_BEGIN(l->body, "readConcern", &concern);
   BSON_APPEND_UTF8(&concern, "level", "majority");
   doc_append_ts(&concern, "afterClusterTime", ts);

@@ -24,19 +24,27 @@ struct stream_output {
   const bson_t *last;  // the event that ends the stream, in `arena`; NULL: none has come
   struct arena *split; // of the parts of an event that is too large; NULL: there was none
   const bson_t **parts;
-  uint32_t n_parts, at;              // the next one
-  struct buf slices;                 // of an event that has not come whole yet
-  struct stream_place before_slices; // where the source was then
-  bool dry;                          // the source had nothing more when it was asked last
-  bool ended;
+  uint32_t n_parts, at;  // the next one
+  struct buf slices;     // of an event that has not come whole yet
+  bson_t *before_slices; // the token of where the source was then; NULL = no event has come in slices
+  bool dry;              // the source had nothing more when it was asked last
+  bool ended;            // the invalidate event has entered the client's stages
+  bool drained;          // the stages have returned everything after that
 };
 
 static void free_arena(void *a) {
   arena_free(a);
 }
 
-static void free_slices(void *slices) {
-  buf_free(slices);
+static void free_slices(void *output) {
+  struct stream_output *o = output;
+  buf_free(&o->slices);
+  bson_destroy(o->before_slices);
+}
+
+static const bson_t *token_reached(struct stream_output *o) {
+  struct stream_place reached = o->source.reached(o->source.ctx);
+  return place_token(o->row, &reached);
 }
 
 // --- the end ---
@@ -60,7 +68,10 @@ static const bson_t *invalidation_of(struct stream_output *o, const bson_t *even
 // NULL: more of it is to come.
 static const bson_t *whole_event(struct stream_output *o, const bson_t *doc) {
   if (!doc_has(doc, STREAM_SLICE)) return doc;
-  if (!o->slices.len) o->before_slices = o->source.reached(o->source.ctx);
+  if (!o->slices.len) {
+    bson_destroy(o->before_slices);
+    o->before_slices = bson_copy(token_reached(o));
+  }
   return event_join(o->row, &o->slices, doc);
 }
 
@@ -120,7 +131,7 @@ struct stream_output *stream_output_new(struct request *r, struct arena *a, stru
   struct stream_output *o = arena_zalloc(a, sizeof *o);
   *o = (struct stream_output){.arena = a, .row = arena_new(), .spec = spec, .source = *source};
   arena_on_free(a, free_arena, o->row);
-  arena_on_free(a, free_slices, &o->slices);
+  arena_on_free(a, free_slices, o);
   return parse_stages(o, r, d, stages, err) ? o : NULL;
 }
 
@@ -143,7 +154,8 @@ static bool split(struct stream_output *o, const bson_t **doc, struct error *err
     return error_set(err, ERR_BSONObjectTooLarge,
                      "BSONObj size: %u (0x%X) is invalid. Size must be between 0 and %d(16MB)", (*doc)->len,
                      (*doc)->len, DOC_MAX_BYTES);
-  if (!o->split) {
+  bool first = !o->split;
+  if (first) {
     o->split = arena_new();
     arena_on_free(o->arena, free_arena, o->split);
   }
@@ -153,8 +165,9 @@ static bool split(struct stream_output *o, const bson_t **doc, struct error *err
   struct stream_place whole = *start, p;
   bson_t id;
   whole.fragment = 0;
-  bool begun = start->fragment && doc_doc(*doc, "_id", &id) && place_of_token(o->split, &id, &p, NULL) &&
-               place_compare(&p, &whole) == 0; // the client has the first parts
+  bool begun =
+      start->fragment && doc_doc(*doc, "_id", &id) && place_of_token(o->split, &id, &p, NULL) &&
+      (start->old ? first && p.ts == start->ts : place_compare(&p, &whole) == 0); // the client has the first parts
   o->at = begun ? start->fragment : 0;
   return true;
 }
@@ -164,6 +177,7 @@ bool stream_output_next(struct operation *op, struct stream_output *o, const bso
   work_yields(op, pipeline_budget(o->pipeline), NULL, NULL); // the events are this stream's own
   while (o->at >= o->n_parts) {
     if (!pipeline_next(o->pipeline, doc, err) || (*doc && !keeps_token(o, *doc, err))) return false;
+    o->drained = o->ended && !*doc;
     if (!*doc || !event_is_too_large(*doc)) return true;
     if (!split(o, doc, err)) return false;
   }
@@ -179,12 +193,13 @@ void stream_output_describe(struct stream_output *o, const bson_t *batch, bson_t
   bson_iter_t it;
   bson_t doc, id;
   const bson_t *token = NULL;
-  struct stream_place reached = o->slices.len ? o->before_slices : o->source.reached(o->source.ctx);
-  if (!o->dry || o->ended) {
+  if (o->drained && doc_doc(o->last, "_id", &id)) {
+    token = &id; // the client's stages may have filtered the invalidate event out
+  } else if (!o->dry || o->ended) {
     for (bool more = bson_iter_init(&it, batch); more && bson_iter_next(&it);) iter_doc(&doc, &it);
     if (!bson_empty(batch) && doc_doc(&doc, "_id", &id)) token = &id;
   }
-  if (!token) token = place_token(o->row, &reached);
+  if (!token) token = o->slices.len ? o->before_slices : token_reached(o);
   BSON_APPEND_DOCUMENT(cursor, "postBatchResumeToken", token);
   if (o->ended) BSON_APPEND_BOOL(cursor, "invalidated", true);
 }

@@ -1,21 +1,32 @@
 // Places of change streams as resume tokens. See resume_token.h.
 #include "common/service/streams/resume_token.h"
 
-#include <stdio.h>
+#include <ctype.h>
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/streams/key_string.h"
 
 enum {
-  MARK = 0x82, // what MongoDB's begin with: a timestamp follows
-  BEFORE = 1,
-  EVENT = 2,
+  VERSION = 2,
+  TYPE_EVENT = 128, // the tokenType; it is 0 for a token that has only a time
+  OLD_BEFORE = 1,   // the byte behind the time in the old format
+  OLD_EVENT = 2,
   TIME_DIGITS = 16,
-  HEAD = 2 + TIME_DIGITS,
 };
 
 struct stream_place place_before(uint64_t ts) {
-  return (struct stream_place){.ts = ts, .shard = ""};
+  return (struct stream_place){.ts = ts};
+}
+
+struct stream_place place_copy(struct arena *a, const struct stream_place *p) {
+  struct stream_place copy = *p;
+  if (p->identity) copy.identity = arena_strdup(a, p->identity);
+  if (!p->old) return copy;
+  struct old_token *old = arena_alloc(a, sizeof *old);
+  *old = (struct old_token){arena_strdup(a, p->old->text), arena_strdup(a, p->old->shard), p->old->number};
+  copy.old = old;
+  return copy;
 }
 
 static int compare_numbers(uint64_t a, uint64_t b) {
@@ -25,24 +36,66 @@ static int compare_numbers(uint64_t a, uint64_t b) {
 int place_compare(const struct stream_place *a, const struct stream_place *b) {
   int c = compare_numbers(a->ts, b->ts);
   if (!c) c = compare_numbers(a->event, b->event);
-  if (!c) c = strcmp(a->shard, b->shard);
-  if (!c) c = compare_numbers(a->number, b->number);
+  if (c || !a->event) return c ? c : compare_numbers(a->old != NULL, b->old != NULL);
+  c = compare_numbers(a->index, b->index);
   if (!c) c = compare_numbers(a->invalidate, b->invalidate);
+  if (!c) c = strcmp(a->identity, b->identity);
   return c ? c : compare_numbers(a->fragment, b->fragment);
+}
+
+int place_follows_old(const struct stream_place *start, const char *shard, uint32_t number) {
+  int c = strcmp(shard, start->old->shard);
+  if (!c) c = compare_numbers(number, start->old->number);
+  if (c) return c;
+  return start->invalidate ? -1 : start->fragment != 0; // an event of which the client has a part comes again
+}
+
+// --- writing ---
+
+// Returns the bytes as text and clears them.
+static const char *take_hex(struct arena *a, struct buf *bytes) {
+  static const char digits[] = "0123456789ABCDEF";
+  char *text = arena_zalloc(a, 2 * bytes->len + 1);
+  for (size_t i = 0; i < bytes->len; i++) {
+    text[2 * i] = digits[bytes->data[i] >> 4];
+    text[2 * i + 1] = digits[bytes->data[i] & 0xF];
+  }
+  buf_clear(bytes);
+  return text;
+}
+
+static void add_number(struct buf *to, uint64_t n) {
+  key_string_append(to, &(bson_value_t){.value_type = BSON_TYPE_INT64, .value.v_int64 = (int64_t)n});
+}
+
+const char *place_identity(struct arena *a, const uint8_t *uuid, const bson_t *identifier) {
+  struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
+  bson_value_t collection = {.value_type = uuid ? BSON_TYPE_BINARY : BSON_TYPE_NULL,
+                             .value.v_binary = {.data = (uint8_t *)uuid, .data_len = 16, .subtype = BSON_SUBTYPE_UUID}};
+  bson_value_t event = {.value_type = BSON_TYPE_DOCUMENT,
+                        .value.v_doc = {.data = (uint8_t *)bson_get_data(identifier), .data_len = identifier->len}};
+  key_string_append(&bytes, &collection);
+  key_string_append(&bytes, &event);
+  return take_hex(a, &bytes);
+}
+
+static const char *token_text(struct arena *a, const struct stream_place *p) {
+  struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
+  add_number(&bytes, VERSION);
+  add_number(&bytes, p->event ? TYPE_EVENT : 0);
+  add_number(&bytes, p->index);
+  buf_add_byte(&bytes, p->invalidate ? KEY_STRING_TRUE : KEY_STRING_FALSE);
+  if (!p->event) buf_add_byte(&bytes, KEY_STRING_NULL);
+  const char *head = take_hex(a, &bytes);
+  if (p->fragment) add_number(&bytes, p->fragment - 1);
+  buf_add_byte(&bytes, KEY_STRING_END);
+  return arena_printf(a, "%02X%016llX%s%s%s", KEY_STRING_TIMESTAMP, (unsigned long long)p->ts, head,
+                      p->event ? p->identity : "", take_hex(a, &bytes));
 }
 
 const bson_t *place_token(struct arena *a, const struct stream_place *p) {
   bson_t *token = arena_bson(a);
-  if (!p->event) {
-    BSON_APPEND_UTF8(token, "_data", arena_printf(a, "%02X%016llX%02X", MARK, (unsigned long long)p->ts, BEFORE));
-    return token;
-  }
-  size_t len = strlen(p->shard);
-  char *name = arena_zalloc(a, 2 * len + 1);
-  for (size_t i = 0; i < len; i++) (void)snprintf(name + 2 * i, 3, "%02X", (unsigned char)p->shard[i]);
-  BSON_APPEND_UTF8(token, "_data",
-                   arena_printf(a, "%02X%016llX%02X%s00%08X%02X%08X", MARK, (unsigned long long)p->ts, EVENT, name,
-                                p->number, p->invalidate, p->fragment));
+  BSON_APPEND_UTF8(token, "_data", p->old ? p->old->text : token_text(a, p));
   return token;
 }
 
@@ -73,20 +126,68 @@ static bool take_name(struct arena *a, const char **text, const char **out) {
   return false;
 }
 
-static bool parse(struct arena *a, const char *text, struct stream_place *out) {
-  uint64_t mark, kind, number, invalidate, fragment;
-  *out = place_before(0);
-  if (!take(&text, 2, &mark) || mark != MARK || !take(&text, TIME_DIGITS, &out->ts) || !take(&text, 2, &kind))
-    return false;
-  if (kind == BEFORE) return !*text;
-  out->event = true;
-  if (kind != EVENT || !take_name(a, &text, &out->shard) || !take(&text, 8, &number) || !take(&text, 2, &invalidate) ||
+static bool parse_old(struct arena *a, const char *whole, const char *text, struct stream_place *out) {
+  uint64_t number, invalidate, fragment;
+  struct old_token *old = arena_alloc(a, sizeof *old);
+  if (!take_name(a, &text, &old->shard) || !take(&text, 8, &number) || !take(&text, 2, &invalidate) ||
       !take(&text, 8, &fragment))
     return false;
-  out->number = (uint32_t)number;
+  old->text = arena_strdup(a, whole);
+  old->number = (uint32_t)number;
+  out->old = old;
   out->invalidate = invalidate != 0;
   out->fragment = (uint32_t)fragment;
   return !*text;
+}
+
+// Reads an integer that is not negative.
+static bool take_number(const char **text, uint64_t *out) {
+  uint64_t type;
+  *out = 0;
+  if (!take(text, 2, &type)) return false;
+  if (type == KEY_STRING_ZERO) return true;
+  if (type < KEY_STRING_ONE_BYTE || type > KEY_STRING_ONE_BYTE + 7) return false;
+  if (!take(text, 2 * (type - KEY_STRING_ONE_BYTE + 1), out) || *out % 2) return false;
+  *out /= 2;
+  return true;
+}
+
+// Reads the rest of an event's token from its end. The identifier ends with a zero byte, and a fragment number does not.
+static bool parse_identity(struct arena *a, const char *text, struct stream_place *out) {
+  size_t len = strlen(text);
+  char *identity = arena_strdup(a, text);
+  for (size_t i = 0; i < len; i++) identity[i] = (char)toupper((unsigned char)identity[i]);
+  if (len < 2 || strcmp(identity + len - 2, "04") != 0) return false;
+  identity[len -= 2] = 0;
+  for (size_t digits = 2; digits <= 4 && len >= digits + 2 && !out->fragment; digits += 2) {
+    const char *end = identity + len - digits;
+    uint64_t fragment;
+    if (strncmp(end - 2, "00", 2) != 0 || !take_number(&end, &fragment) || *end || (digits == 4 && !fragment)) continue;
+    out->fragment = (uint32_t)fragment + 1;
+    identity[len - digits] = 0;
+  }
+  out->identity = identity;
+  return true;
+}
+
+static bool parse(struct arena *a, const char *whole, struct stream_place *out) {
+  const char *text = whole;
+  uint64_t mark, kind, version, type, index, invalidate;
+  *out = place_before(0);
+  if (!take(&text, 2, &mark) || mark != KEY_STRING_TIMESTAMP || !take(&text, TIME_DIGITS, &out->ts)) return false;
+  const char *rest = text;
+  if (!take(&rest, 2, &kind)) return false;
+  if (kind == OLD_BEFORE) return !*rest;
+  if (kind == OLD_EVENT) return parse_old(a, whole, rest, out);
+  if (!take_number(&text, &version) || version < 1 || version > VERSION || !take_number(&text, &type) ||
+      !take_number(&text, &index) || !take(&text, 2, &invalidate) ||
+      (invalidate != KEY_STRING_FALSE && invalidate != KEY_STRING_TRUE))
+    return false;
+  if (type != TYPE_EVENT) return type == 0 && (!strcmp(text, "04") || !strcmp(text, "1404"));
+  out->event = true;
+  out->index = index;
+  out->invalidate = invalidate == KEY_STRING_TRUE;
+  return parse_identity(a, text, out);
 }
 
 bool place_of_token(struct arena *a, const bson_t *token, struct stream_place *out, struct error *err) {

@@ -1,29 +1,49 @@
-// Where a change stream is: its resume tokens, and the one order of all events.
+// The position of a change stream: its resume tokens, and the total order of all events.
 //
-// Events come by the time of their entry in a shard's log, then by the shard's name, then as they stand in the entry. A
-// token is {_data: "82..."}, whose text compares as the place does; as in MongoDB the time stands right behind 82.
+// A token is {_data: hexadecimal text} in MongoDB's format of version 2. It is the KeyString (key_string.h) of
 //
-// A transaction over several shards has the time of its decision and the name of its coordinator, which has no other
-// entry of that time; on the other shards that name is followed by a byte 1 and their own. So nothing comes between.
+//   clusterTime, version, tokenType, txnOpIndex, fromInvalidate, collection UUID, event identifier[, fragment number]
+//
+// Events are ordered as the texts of their tokens are. common/node/streams/log_events.h explains txnOpIndex.
+//
+// Tokens of the first releases have the time, the shard's name and the number of the change in its log entry. They are
+// accepted as the start of a stream, and are never given to events.
 #ifndef SHARDLET_SERVICE_RESUME_TOKEN_H
 #define SHARDLET_SERVICE_RESUME_TOKEN_H
 
 #include "common/base/arena.h"
 #include "common/base/error.h"
 
+enum { PLACE_LAST_FRAGMENT = 128 }; // is above the number of every real fragment
+
+// A token in the old format.
+struct old_token {
+  const char *text;
+  const char *shard; // for a participant of a transaction: the coordinator's name, a byte 1 and its own name
+  uint32_t number;
+};
+
 struct stream_place {
-  uint64_t ts;       // of the entry
-  bool event;        // false: before all that has this time
-  const char *shard; // "": a replica set by itself
-  uint32_t number;   // of the event in its entry
-  bool invalidate;   // the event that this one brings about
-  uint32_t fragment; // of an event that was split; 0 = all of it
+  uint64_t ts;
+  bool event;           // false: before all events of this time
+  uint64_t index;       // txnOpIndex
+  bool invalidate;      // the invalidate event that this event causes
+  const char *identity; // the encoded UUID and event identifier, in hexadecimal; NULL unless `event` is set
+  uint32_t fragment;    // of a split event, from 1; 0 = the whole event
+  // If not NULL, `event` is false, and only a shard can tell which events of this time follow (place_follows_old()).
+  const struct old_token *old;
 };
 
 struct stream_place place_before(uint64_t ts);
+// Returns the `identity` of an event, in `a`. `uuid` may be NULL.
+const char *place_identity(struct arena *a, const uint8_t *uuid, const bson_t *identifier);
+struct stream_place place_copy(struct arena *a, const struct stream_place *p);
 int place_compare(const struct stream_place *a, const struct stream_place *b);
+// Compares a change at the time of an old token with that token, in the order of the old format.
+int place_follows_old(const struct stream_place *start, const char *shard, uint32_t number);
+
 const bson_t *place_token(struct arena *a, const struct stream_place *p);
-// err: what is wrong with it, as MongoDB says it. Strings go into `a`.
+// Parses a token. Strings are allocated in `a`.
 bool place_of_token(struct arena *a, const bson_t *token, struct stream_place *out, struct error *err);
 
 #endif

@@ -41,6 +41,7 @@ static const struct field fields[] = {
     {"allowToRunOnConfigDB", BSON_TYPE_BOOL},
     {"allowToRunOnSystemNS", BSON_TYPE_BOOL},
     {"$_shard", BSON_TYPE_UTF8},
+    {"$_memberAt", BSON_TYPE_TIMESTAMP},
 };
 
 static bool check_field(const bson_iter_t *it, struct error *err) {
@@ -210,6 +211,7 @@ bool stream_spec_parse(struct request *r, struct arena *a, const bson_t *stages,
   }
   const char *shard = doc_str(doc, "$_shard", NULL);
   out->shard = shard;
+  (void)doc_timestamp(doc, "$_memberAt", &out->member_at);
   out->expanded = doc_bool(doc, "showExpandedEvents", false);
   out->system = doc_bool(doc, "showSystemEvents", false);
   out->migrations = doc_bool(doc, "showMigrationEvents", false);

@@ -24,6 +24,7 @@ struct stream_spec {
   bool starts;               // at a given place
   bool time_given;           // ... which startAtOperationTime names
   struct stream_place start; // what comes after it is given
+  uint64_t member_at;        // of a router's own: a time at which the removed shard that is asked existed; 0 = none
   const char *shard;         // of a router's own: the shard that is asked, which gives events as they stand in its log
 };
 

@@ -6,7 +6,7 @@
 
 #include "common/bson/doc.h"
 
-enum { OVERHEAD_BYTES = 1024 }; // _id and splitEvent
+enum { OVERHEAD_BYTES = 1024 }; // splitEvent, and _id without the event's identity
 
 bool event_is_too_large(const bson_t *event) {
   return event->len > DOC_MAX_BYTES;
@@ -37,8 +37,8 @@ static size_t collect(struct arena *a, const bson_t *event, struct field **out) 
 }
 
 // How many of the fields fit into one fragment.
-static size_t fit(const struct field *list, size_t n) {
-  size_t bytes = OVERHEAD_BYTES, i = 0;
+static size_t fit(const struct stream_place *event, const struct field *list, size_t n) {
+  size_t bytes = OVERHEAD_BYTES + strlen(event->identity), i = 0;
   while (i < n && bytes + list[i].bytes <= DOC_MAX_BYTES) bytes += list[i++].bytes;
   return i;
 }
@@ -65,7 +65,7 @@ bool event_split(struct arena *a, const bson_t *event, const bson_t ***fragments
   *n = 0;
   if (!doc_doc(event, "_id", &id) || !place_of_token(a, &id, &p, err)) return false;
   for (size_t at = 0, count; at < fields; at += count, (*n)++) {
-    count = fit(list + at, fields - at);
+    count = fit(&p, list + at, fields - at);
     if (!count)
       return error_set(err, ERR_BSONObjectTooLarge, "the field %s of a change event is too large to be given out",
                        bson_iter_key(&list[at].at));
@@ -73,7 +73,7 @@ bool event_split(struct arena *a, const bson_t *event, const bson_t ***fragments
   *fragments = arena_alloc(a, *n * sizeof **fragments);
   size_t at = 0;
   for (uint32_t i = 0; i < *n; i++) {
-    size_t count = fit(list + at, fields - at);
+    size_t count = fit(&p, list + at, fields - at);
     (*fragments)[i] = fragment(a, &p, list + at, count, i + 1, *n);
     at += count;
   }
@@ -88,7 +88,7 @@ const bson_t *event_slice(struct arena *a, const bson_t *event, struct stream_pl
   if (from >= event->len) return NULL;
   bool last = event->len - from <= SLICE_BYTES;
   bson_t *out = arena_bson(a);
-  at.fragment = last ? UINT32_MAX : i + 1;
+  at.fragment = last ? PLACE_LAST_FRAGMENT : i + 1;
   BSON_APPEND_DOCUMENT(out, "_id", place_token(a, &at));
   BSON_APPEND_BOOL(out, "first", i == 0);
   BSON_APPEND_BINARY(out, STREAM_SLICE, BSON_SUBTYPE_BINARY, bson_get_data(event) + from,

@@ -124,6 +124,7 @@ static void create_in_catalog(struct store *s, const struct change *ch) {
   field_doc(&options, &ch->raw, "o");
   field_doc(&shard_key, &ch->raw, "sk");
   struct collection_core *c = core_new(s, ch->uuid, ns, &options, &shard_key);
+  c->created = s->entry_at;
   core_mark_stale(c);
   if (ch->file) add_first_indexes(c, &ch->raw); // a view has neither files nor indexes
   catalog_put_collection(c);

@@ -78,6 +78,10 @@ bool view_covers(struct view *v, const char *ns, const struct collection *c, str
                    ns);
 }
 
+bool view_predates(const struct view *v, const struct collection *c) {
+  return core_of(c)->created > v->time;
+}
+
 // --- versions ---
 
 static struct version *add_version(struct view *v, struct view_collection *p, int64_t rid, const bson_t *doc) {

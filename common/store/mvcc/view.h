@@ -26,6 +26,9 @@ size_t view_bytes(const struct view *v); // of the documents that it keeps
 // they are elsewhere: a range arrived since (to a transaction: MigrationConflict), or another collection had the name.
 bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err);
 
+// Returns whether the collection was created after the view's time.
+bool view_predates(const struct view *v, const struct collection *c);
+
 // --- reading; as scan.h, but that rows always come by order ---
 struct view_scan;
 struct view_scan *view_scan_open(struct arena *a, struct view *v, struct collection *c, const struct scan_spec *spec);

@@ -4,6 +4,7 @@
 #include "common/store/reads/scan_tail.h"
 
 #include "common/bson/doc.h"
+#include "common/store/reads/relocation.h"
 #include "common/store/reads/source.h"
 
 // --- making one ---
@@ -93,6 +94,7 @@ void scans_save_all(struct store *s) {
 void scan_close(struct scan *s) {
   if (!s || s->closed) return;
   s->closed = true;
+  relocation_end(s);
   scan_release_document(s);
   for (size_t i = 0; i < s->n_sources; i++) source_free(&s->sources[i]);
   deactivate(s);
@@ -161,8 +163,13 @@ bool scan_next(struct scan *s, struct scan_row *row, struct error *err) {
                      s->collection->ns);
   struct source *from = NULL;
   uint64_t before = s->unread ? s->store->unread - 1 : s->store->unread; // also of the last row's document
-  enum step got = s->by_order ? next_merged(s, &from, err) : next_in_turn(s, &from, err);
+  enum step got;
+  do {
+    got = s->by_order ? next_merged(s, &from, err) : next_in_turn(s, &from, err);
+  } while (got == STEP_ROW && !from->sifted && relocation_hides(s, from->rid));
+  bool relocated = got == STEP_END && relocation_next(s, row);
   if (!store_all_read(s->store, before, err)) return false;
+  if (relocated) return true;
   if (got != STEP_ROW) {
     if (got == STEP_END) scan_save(s);
     return false;

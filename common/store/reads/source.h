@@ -52,6 +52,7 @@ struct scan {
   struct store_file *doc_file;
   int64_t doc_rid;
   bson_t *doc;
+  struct follower *follower; // relocation.h; NULL = the scan does not follow relocations
   int64_t keys, seeks;
   bool unread; // a document's file could not be opened: the next step says so
   bool listed; // among the store's active scans
