@@ -88,6 +88,7 @@ bool transaction_await_log(struct request *r, struct error *err);
 bool transaction_propose(struct request *r, struct transaction *t, uint64_t *index, struct error *err);
 bool transaction_commit_prepared(struct request *r, struct transaction *t, uint64_t time, uint64_t *index,
                                  struct error *err);
+void prepared_append_id(bson_t *doc, const uint8_t lsid[16], int64_t txn_number); // the _id of a prepare record
 bool prepared_has_record(const struct request *r); // whether the applied log has the transaction's prepare record
 // Returns the same, and on a primary restores such a transaction if it is missing in memory. No entry
 // that ends the transaction may be in flight.

@@ -1,0 +1,76 @@
+// Finds prepare records in the applied log, and restores their transactions in memory. See prepared.h.
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/node/internal.h"
+#include "common/node/local.h"
+#include "common/node/transactions/internal.h"
+#include "common/node/transactions/prepared.h"
+
+enum { AWAIT_MS = 5 };
+
+void prepared_append_id(bson_t *doc, const uint8_t lsid[16], int64_t txn_number) {
+  bson_t id;
+  BSON_APPEND_DOCUMENT_BEGIN(doc, "_id", &id);
+  doc_append_uuid(&id, "lsid", lsid);
+  BSON_APPEND_INT64(&id, "txnNumber", txn_number);
+  bson_append_document_end(doc, &id);
+}
+
+// invariant: rids of prepared documents and file ids of prepared collections are given to no others: the commit would
+// overwrite them.
+static bool keep_numbers(void *ctx, const struct change *c) {
+  struct collection *at = store_collection_by_uuid(ctx, c->uuid);
+  if (at && c->rid) {
+    while (collection_next_rid(at) <= c->rid) continue;
+  }
+  if (!strcmp(c->kind, "create")) {
+    while (store_next_file_id(ctx) <= c->file) continue;
+  }
+  return true;
+}
+
+// invariant: it has all of its locks again before this member is primary. Commands of an earlier term that are in the
+// way have been killed.
+static void restore_one(struct operation *op, struct node *n, const bson_t *doc) {
+  bson_t id;
+  uint8_t lsid[16];
+  if (!doc_doc(doc, "_id", &id) || !doc_uuid(&id, "lsid", lsid)) return;
+  struct transaction *t = transaction_restore(n, lsid, doc_i64(&id, "txnNumber", 0));
+  t->coordinator = arena_strdup(t->arena, doc_str(doc, "coordinator", ""));
+  t->for_client = doc_bool(doc, "forClient", false);
+  (void)doc_timestamp(doc, "time", &t->prepared_at);
+  bson_t told;
+  if (doc_doc(doc, "told", &told)) t->told = doc_copy(t->arena, &told);
+  while (!write_restore(transaction_write(t), doc))
+    if (!op_sleep(op, AWAIT_MS, NULL)) return;
+  changes_each(doc, keep_numbers, n->store);
+}
+
+void prepared_restore(struct operation *op, struct node *n) {
+  const bson_t **docs;
+  size_t found = local_find(n, op->arena, PREPARED_NS, arena_bson(op->arena), NULL, 0, &docs);
+  for (size_t i = 0; i < found && op_check(op, NULL); i++) restore_one(op, n, docs[i]);
+}
+
+static const bson_t *record_of(const struct request *r) {
+  bson_t *key = arena_bson(r->op->arena);
+  const bson_t *doc;
+  bson_value_t id;
+  prepared_append_id(key, r->lsid, r->txn_number);
+  return doc_value(key, "_id", &id) && local_find_id(request_node(r), r->op->arena, PREPARED_NS, &id, &doc) ? doc
+                                                                                                            : NULL;
+}
+
+bool prepared_has_record(const struct request *r) {
+  return record_of(r) != NULL;
+}
+
+bool transaction_recover_prepared(struct request *r) {
+  struct node *n = request_node(r);
+  const bson_t *doc = record_of(r);
+  const struct transaction *t = transaction_find(n, r->lsid);
+  bool in_memory = t && t->txn_number == r->txn_number && t->state == TRANSACTION_PREPARED;
+  if (doc && !in_memory && repl_in_office(n->repl)) restore_one(r->op, n, doc);
+  return doc != NULL;
+}
