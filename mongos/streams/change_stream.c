@@ -345,7 +345,8 @@ static bool use_up(struct change_stream *s, struct error *err) {
   struct feed *f = s->used;
   s->used = NULL;
   if (f == NULL) return true;
-  f->given = s->last = f->at;
+  f->given = f->at;
+  if (!is_config(f)) s->last = f->at;
   if (place_compare(&f->at, &f->reached) > 0) f->reached = f->at;
   stream_advance(f->stream);
   return read_event_place(s, f, err);
@@ -392,13 +393,14 @@ static bool next_event(struct operation *op, void *ctx, const bson_t **event, st
 
 static struct stream_place reached(const void *ctx) {
   const struct change_stream *s = ctx;
-  const struct stream_place *least = NULL; // what every source has given; all of them what the last event had before it
+  struct stream_place least = {0}; // what every source has given; all of them what the last event had before it
   for (size_t i = 0; i < s->n; i++) {
     const struct feed *f = s->feeds[i];
-    const struct stream_place *its = f->stream->has ? &f->given : &f->reached;
-    if (least == NULL || place_compare(its, least) < 0) least = its;
+    struct stream_place its = f->stream->has ? f->given : f->reached;
+    if (is_config(f) && its.event) its = place_before(its.ts); // a client gets no token of an event that it cannot see
+    if (i == 0 || place_compare(&its, &least) < 0) least = its;
   }
-  return place_compare(least, &s->last) > 0 ? *least : s->last;
+  return place_compare(&least, &s->last) > 0 ? least : s->last;
 }
 
 // --- the cursor ---

@@ -204,7 +204,7 @@ static bool check_resume_token(struct request *r, const bson_t *options, struct 
   struct error ignored; // the stream itself reports an invalid token
   const bson_t *token = part_at(a, options, doc_has(options, "resumeAfter") ? "resumeAfter" : "startAfter");
   if (bson_empty(token) || !place_of_token(a, token, &place, &ignored)) return true;
-  if (!place.event || place.invalidate || place.fragment != 0 || strcmp(place.shard, "config") == 0) return true;
+  if (!place.event || place.invalidate || place.fragment != 0) return true;
   if (stream_has_event(r, options, place.ts, doc_str(token, "_data", ""))) return true;
   bson_t *labels = arena_bson(a);
   BCON_APPEND(labels, "errorLabels", "[", "NonResumableChangeStreamError", "]");

@@ -68,6 +68,8 @@ static bool make_answer(const struct modify *m, struct arena *a, const bson_t *b
     return true;
   }
   bson_t *projected = arena_bson(a);
+  const struct query *q = &m->update.query;
+  match_tell(q->match, a, before ? before : value, q->options.metadata);
   if (!projection_apply(m->projection, a, value, projected, err)) return false;
   BSON_APPEND_DOCUMENT(out, "value", projected);
   return true;

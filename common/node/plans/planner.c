@@ -167,14 +167,14 @@ static bool plan_ends(struct arena *a, const struct query *q, const struct index
 }
 
 // Tells $text which fields and languages the collection's text index has.
-static bool bind_text(struct arena *a, const struct collection *c, const struct query *q, struct error *err) {
+static bool bind_text(const struct collection *c, const struct query *q, struct error *err) {
   bool in_or;
   struct text_query *text = match_text(q->match, &in_or);
   if (!text) return true;
   if (q->hint_name || q->hint_key) return error_set(err, ERR_BadValue, "text and hint not allowed in same query");
   for (size_t i = 0; i < c->n_indexes; i++) {
     if (!index_is_text(c->indexes[i]) || !c->indexes[i]->ready || c->indexes[i]->hidden) continue;
-    text_query_bind(text, text_fields_read(a, doc_copy(a, c->indexes[i]->spec)));
+    text_query_bind_index(text, c->indexes[i]->spec); // a write's query outlives its plans
     return true;
   }
   return error_set(err, ERR_IndexNotFound, "text index required for $text query");
@@ -301,7 +301,7 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
   bool tries = x && !ends && !near && q->filter->len <= MOST_BYTES;
   struct ranking r;
   r.n = 0;
-  if (!check_query(q, err) || !bind_text(a, c, q, err) || (hinted && !rank_hinted(&g, tries, &r, err))) return false;
+  if (!check_query(q, err) || !bind_text(c, q, err) || (hinted && !rank_hinted(&g, tries, &r, err))) return false;
   if (!hinted && !q->natural) rank_indexes(&g, tries, &r);
   if (!r.n && special_path(q->match)) // Parse Server makes the index from "field=NAME "
     return error_set(err, ERR_NoQueryExecutionPlans,

@@ -315,6 +315,10 @@ void text_query_bind(struct text_query *q, const struct text_fields *f) {
   collect_words(q, &refused, q->form, &q->refused);
 }
 
+void text_query_bind_index(struct text_query *q, const bson_t *spec) {
+  if (!q->fields) text_query_bind(q, text_fields_read(q->arena, doc_copy(q->arena, spec)));
+}
+
 bool text_query_bound(const struct text_query *q) {
   return q->fields != NULL;
 }

@@ -25,6 +25,8 @@ struct text_query;
 struct text_query *text_query_parse(struct arena *a, const bson_value_t *argument, struct error *err);
 // Says which index is asked, before anything else; `f` lives as long as the query.
 void text_query_bind(struct text_query *q, const struct text_fields *f);
+// Does the same with a copy of the index's specification, which lives as long as the query.
+void text_query_bind_index(struct text_query *q, const bson_t *spec);
 bool text_query_bound(const struct text_query *q);
 // The words that are looked for, sorted. Nothing is found without one.
 size_t text_query_words(const struct text_query *q, const struct text_word **out);

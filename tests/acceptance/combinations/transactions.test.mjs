@@ -145,7 +145,8 @@ test('findAndModify without the shard key orders by text score and by distance',
   await c.insertMany([{ k: -1, subject: 'printer cable lamp', at: [0, 0] }, { k: 1, subject: 'cable', at: [9, 9] }, { k: -2, subject: 'lamp', at: [1, 1] }]);
   for (const [$search, k] of [['cable', 1], ['lamp', -2]]) {
     const best = await c.findOneAndUpdate({ $text: { $search } }, take, { sort: { score }, projection: { k: 1, score } });
-    assert.deepEqual([best.k, best.score > 0], [k, true]);
+    const unsorted = await c.findOneAndUpdate({ $text: { $search }, _id: best._id }, take, { projection: { score } });
+    assert.deepEqual([best.k, best.score > 0, best.score], [k, true, unsorted.score]);
   }
   for (const [$near, k] of [[[8, 8], 1], [[0, 0], -1]]) assert.equal((await c.findOneAndUpdate({ at: { $near } }, take)).k, k);
 });
