@@ -86,7 +86,8 @@ static bool read_cached(struct operation *op, struct shard *sh, struct routing *
 bool secondary_has_successor(struct operation *op, int64_t until_ms, struct error *err) {
   bool gone = error_is_network(err->code) || error_is_not_primary(err->code) || err->code == ERR_ShutdownInProgress ||
               err->code == ERR_FailedToSatisfyReadPreference;
-  return gone && !op->killed && loop_now_ms(op->loop) < until_ms && op_sleep(op, SUCCESSOR_PAUSE_MS, err);
+  // A job that a step-down has killed must report that, because routers retry it only after a not-primary error.
+  return gone && op_check(op, err) && loop_now_ms(op->loop) < until_ms && op_sleep(op, SUCCESSOR_PAUSE_MS, err);
 }
 
 bool secondary_load_routing(struct operation *op, struct shard *sh, const char *ns, struct routing **out,
