@@ -2,7 +2,7 @@
 
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
-#include "mongos/testing/internal.h"
+#include "mongos/testing/peers.h"
 
 // A migration can wait for a transaction whose application waits for a command at the gate, so its limit is short.
 enum { MIGRATION_MS = 5000, FAILOVER_MS = 30000 };

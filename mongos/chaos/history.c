@@ -5,7 +5,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "mongos/testing/internal.h"
+#include "mongos/testing/peers.h"
 
 enum { MAX_EVENTS = 10000 };
 

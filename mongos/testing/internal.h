@@ -6,6 +6,7 @@
 #include "common/base/map.h"
 #include "mongos/analysis/subject.h"
 #include "mongos/routing/placement.h"
+#include "mongos/testing/peers.h"
 #include "mongos/testing/records.h"
 #include "mongos/testing/statements.h"
 
@@ -53,16 +54,6 @@ void settings_init(struct testing *t);
 bool run_configure(struct request *r, bson_t *reply, struct error *err);
 bool run_label(struct request *r, bson_t *reply, struct error *err);
 bool run_reload(struct request *r, bson_t *reply, struct error *err);
-
-// peers.c
-struct router_reply {
-  const char *name;
-  const bson_t *reply; // NULL if the router did not answer
-};
-// Sends an admin command to all other routers that reported to the config servers in the last minute. The replies are
-// allocated from the operation's arena. Fails only if the routers cannot be listed.
-bool other_routers_call(struct operation *op, struct router *rt, const bson_t *body, struct router_reply **replies,
-                        size_t *n, struct error *err);
 
 // inspect.c: questions about a collection. These functions may yield, and allocate from the operation's arena.
 const char *collection_name(const char *ns);
