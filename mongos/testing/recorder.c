@@ -282,13 +282,15 @@ static bool is_repetition(struct testing *t, const struct request *r) {
   return false;
 }
 
-static void record_other_command(struct request *r, const struct error *err) {
+// A command that went to several shards reports its failure in the reply.
+static void record_other_command(struct request *r, const bson_t *reply) {
   struct records *all = testing_of(r)->records;
   struct finding f;
   all->operations++;
-  if (err == NULL && is_command(r, "createIndexes"))
+  int32_t code = (int32_t)doc_i64(reply, "code", 0);
+  if (code == 0 && is_command(r, "createIndexes"))
     note_unique_indexes(all, r->ns, part_at(r->op->arena, r->body, "indexes"));
-  if (err == NULL || !describe_rejection(err->code, err->message, &f)) return;
+  if (code == 0 || !describe_rejection(code, doc_str(reply, "errmsg", ""), &f)) return;
   f.ns = is_command(r, "renameCollection") ? r->coll : r->ns;
   f.command = f.method = r->command->name;
   f.shape = arena_bson(r->op->arena);
@@ -317,7 +319,7 @@ void recorder_record(struct request *r, const bson_t *reply, const struct error 
     list_open(&o.upserts, reply, "upserted", "index");
   }
   (void)statements_each(r, record_statement, &o);
-  if (o.statements == 0 && r->ns != NULL) record_other_command(r, err);
+  if (o.statements == 0 && r->ns != NULL) record_other_command(r, reply);
 }
 
 // --- rejecting ---

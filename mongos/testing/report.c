@@ -144,11 +144,21 @@ static bool inspect(struct report *x, struct collection_record *c) {
   return true;
 }
 
+// Under shardAll, a collection may be sharded for a moment before a unique index shows that it cannot be. Its
+// classification by that key says nothing about the application.
+static bool gave_up_its_key(const struct collection_record *c) {
+  return c != NULL && !c->sharded && c->reason != NULL;
+}
+
 static void append_collection(struct report *x, struct collection_record *c) {
   bson_t *doc = arena_bson(x->r->op->arena), counts;
   bool exists = inspect(x, c);
   if (!exists && c->key == NULL && c->reason == NULL && c->most_documents == 0) return; // never created
   if (c->sharded) judge_distribution(x, c);
+  for (enum reach reach = 0; gave_up_its_key(c) && reach < REACHES; reach++) {
+    c->unsharded_operations += c->by_reach[reach];
+    c->by_reach[reach] = 0;
+  }
   BSON_APPEND_UTF8(doc, "ns", c->ns);
   if (c->sharded)
     BSON_APPEND_DOCUMENT(doc, "key", c->key->pattern);
@@ -195,7 +205,16 @@ static int compare_findings(const void *first, const void *second) {
   return a->id < b->id ? -1 : a->id > b->id;
 }
 
+static bool remove_if_obsolete(void *ctx, const void *key, size_t len, void *value) {
+  const struct records *all = ctx;
+  const struct finding *f = value;
+  bool is_broadcast = f->kind == FINDING_BROADCAST_READ || f->kind == FINDING_BROADCAST_WRITE;
+  if (is_broadcast && gave_up_its_key(map_gets(all->collections, f->ns))) map_remove(all->findings, key, len);
+  return true;
+}
+
 static void append_findings(struct report *x, bson_t *reply) {
+  map_each(x->all->findings, remove_if_obsolete, x->all);
   struct pointers all = sorted_values(x->arena, x->all->findings, compare_findings);
   struct bson_array list = {.bson = arena_bson(x->arena)};
   while (list.n < all.n && list.bytes < FINDINGS_BYTES) {

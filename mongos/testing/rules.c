@@ -11,6 +11,8 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/testing/internal.h"
 
+enum { UNSHARD_TRIES = 10 };
+
 // --- one decision at a time for each collection ---
 
 struct claim {
@@ -66,10 +68,15 @@ static bool shard(struct operation *op, struct testing *t, const char *ns, const
 // The index that the rule added is dropped, so that the application finds only its own indexes.
 static bool unshard(struct operation *op, struct testing *t, const struct placement *p, struct error *err) {
   struct error ignored;
-  bson_t *body = BCON_NEW("unshardCollection", BCON_UTF8(p->ns), "toShard", BCON_UTF8(p->primary));
-  if (own_command(op, t->rt, "admin", body, err) == NULL && err->code != ERR_NamespaceNotSharded)
-    return error_prefix(err, "Could not undo the shard key rule for %s", p->ns);
-  body = BCON_NEW("dropIndexes", BCON_UTF8(collection_name(p->ns)), "index", "_id_hashed");
+  for (int tries = 1;; tries++) {
+    bson_t *command = BCON_NEW("unshardCollection", BCON_UTF8(p->ns), "toShard", BCON_UTF8(p->primary));
+    if (own_command(op, t->rt, "admin", command, err) != NULL) break;
+    if (err->code == ERR_NamespaceNotSharded || err->code == ERR_NamespaceNotFound) break;
+    // A migration, a failover or another router may be in the way.
+    if (tries == UNSHARD_TRIES || !op_check(op, &ignored) || !stale_pause(op, tries, &ignored))
+      return error_prefix(err, "Could not undo the shard key rule for %s", p->ns);
+  }
+  bson_t *body = BCON_NEW("dropIndexes", BCON_UTF8(collection_name(p->ns)), "index", "_id_hashed");
   (void)command_on(op, t->rt, p->ns, body, &ignored);
   return true;
 }
@@ -201,9 +208,9 @@ static bool create_sharded(struct operation *op, struct testing *t, const char *
     admit_open_transactions(op, t->rt, ns);
     return true;
   }
-  // Another router has created the collection meanwhile, or the write itself will report the invalid name.
+  // Another router has created the collection or dropped its database meanwhile, or the write will report the invalid name.
   return err->code == ERR_InvalidOptions || err->code == ERR_AlreadyInitialized || err->code == ERR_InvalidNamespace ||
-         err->code == ERR_CommandNotSupportedOnView;
+         err->code == ERR_CommandNotSupportedOnView || err->code == ERR_NamespaceNotFound;
 }
 
 // That a collection exists unsharded is not cached, because another router may drop it without notice.

@@ -120,6 +120,7 @@ test('shardAll gives way to unique indexes, caps and $out, and an explicit key d
   const db = router.db('obstacles'), users = db.collection('users');
   await rules({ 'obstacles.keyed': { tenant: 1 } });
   await users.insertMany(range(10).map(n => ({ email: `user${n}` })));
+  await users.findOne({ email: 'user2' });
   await users.createIndex({ email: 1 }, { unique: true });
   await fails(users.insertOne({ email: 'user3' }), 11000);
   assert.deepEqual((await users.indexes()).map(index => index.name), ['_id_', 'email_1']);
@@ -128,14 +129,15 @@ test('shardAll gives way to unique indexes, caps and $out, and an explicit key d
   await db.createCollection('summary');
   for (let i = 0; i < 2; i++) await users.aggregate([{ $out: 'summary' }]).toArray();
   await fails(db.collection('keyed').createIndex({ email: 1 }, { unique: true }), 67);
+  await fails(db.collection('keyed').dropIndex('tenant_1'), 370);
   const upload = new GridFSBucket(db).openUploadStream('file');
   await once(upload.end(Buffer.alloc(10)), 'finish');
 
   for (const name of ['users', 'log', 'summary']) assert.equal(await keyOf(`obstacles.${name}`), null, name);
   assert.deepEqual(await keyOf('obstacles.keyed'), { tenant: 1 });
   assert.deepEqual((await report()).findings.map(f => `${f.kind} ${f.ns}`).sort(), [
-    'not-shardable obstacles.log', 'not-shardable obstacles.summary', 'unique-index-conflict obstacles.fs.chunks',
-    'unique-index-conflict obstacles.keyed', 'unique-index-conflict obstacles.users']);
+    'not-shardable obstacles.log', 'not-shardable obstacles.summary', 'rejected obstacles.keyed',
+    'unique-index-conflict obstacles.fs.chunks', 'unique-index-conflict obstacles.keyed', 'unique-index-conflict obstacles.users']);
   const entry = await collectionReport('obstacles.users');
   assert.equal(entry.key, null);
   assert.match(entry.reason, /unique index \{email: 1\}/);
