@@ -215,6 +215,9 @@ static const struct rejection {
      "Use $merge, or leave the target collection unsharded."},
     {ERR_NamespaceCannotBeSharded, "capped", "capped", "A sharded collection cannot be capped.",
      "Use a TTL index, or leave the collection unsharded."},
+    {ERR_CommandFailed, "must be on same database", "rename-across-databases",
+     "A sharded collection cannot be renamed into another database.",
+     "Copy the documents with $merge, and drop the source."},
     {0, "only compatible index", "drop-key-index", "The index that supports the shard key cannot be dropped.",
      "Declare the index of the shard key in the application's schema, so that it is kept."},
     {ERR_CannotCreateIndex, "", NULL, NULL, NULL}, // reported as unique-index-conflict
