@@ -121,8 +121,7 @@ $(BUILD)/fuzz/%: $(BUILD)/obj/tests/fuzz/%.o $(call link_upto,common/repl)
 fuzz-programs: $(FUZZ_PROGRAMS)
 fuzz: test-deps
 	@$(MAKE) --no-print-directory -s -j$(shell nproc) CC=clang FUZZ=1 BUILD=build-fuzz fuzz-programs
-	@set -e; for f in build-fuzz/fuzz/fuzz_*; do case $$f in *.*) continue;; esac; mkdir -p build-fuzz/corpus/$$(basename $$f); \
-	  $$f -max_total_time=$(or $(SECONDS),10) -timeout=10 -rss_limit_mb=1500 -malloc_limit_mb=400 -print_final_stats=0 build-fuzz/corpus/$$(basename $$f) 2>&1 | tail -n 1; done
+	@tests/fuzz/run.sh build-fuzz $(or $(SECONDS),10) $(FUZZ_SOURCES:tests/fuzz/%.c=%)
 
 # --- benchmarks: tests/bench/ has two programs, started by run.sh ---
 BENCH_OBJECTS := $(patsubst %,$(BUILD)/obj/tests/bench/%.o,work client limits_net limits_disk)
