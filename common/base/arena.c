@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/arena_held.h"
+#include "common/base/memory.h"
 
 enum {
   FIRST_BLOCK = 4096 - 256, // most commands never need a second one; with its header and alignment just below 4 KiB
@@ -16,7 +17,7 @@ enum {
 
 struct block {
   struct block *next;
-  void *memory; // what malloc() gave: the block begins at the first aligned place in it
+  void *memory; // what memory_resize() gave: the block begins at the first aligned place in it
   size_t used, size;
   _Alignas(BSON_ALIGNMENT) uint8_t data[];
 };
@@ -43,11 +44,7 @@ struct arena {
 // Aligned by hand: every command makes some arenas, and aligned_alloc() takes many times as long as malloc().
 static struct block *block_new(size_t size) {
   size_t whole = sizeof(struct block) + size + BSON_ALIGNMENT - 1;
-  void *memory = malloc(whole);
-  if (!memory) {
-    (void)fprintf(stderr, "out of memory (%zu bytes wanted)\n", whole);
-    _Exit(14);
-  }
+  void *memory = memory_resize(NULL, whole);
   uintptr_t begin = ((uintptr_t)memory + BSON_ALIGNMENT - 1) & ~(uintptr_t)(BSON_ALIGNMENT - 1);
   struct block *b = (struct block *)begin;
   b->next = NULL;
@@ -84,7 +81,7 @@ void arena_free(struct arena *a) {
   struct block *b = a->blocks;
   while (b) {
     struct block *next = b->next;
-    free(b->memory);
+    memory_free(b->memory);
     b = next;
   }
 }
@@ -94,7 +91,7 @@ void arena_reset(struct arena *a) {
   struct block *b = a->blocks;
   while (b->next) { // the first block, where the arena itself is, is the last of the list
     struct block *next = b->next;
-    free(b->memory);
+    memory_free(b->memory);
     b = next;
   }
   a->blocks = b;

@@ -6,6 +6,12 @@
 
 #include "common/base/buf.h"
 
+_Thread_local size_t budget_debt;
+
+void budget_owe(size_t work) {
+  budget_debt = budget_debt + work < BUDGET_ROUND ? budget_debt + work : BUDGET_ROUND;
+}
+
 bool budget_look(struct budget *b, struct error *err) {
   if (b->look && !b->look(b, err)) return false;
   b->left = BUDGET_ROUND;

@@ -33,10 +33,20 @@ struct budget {
 
 bool budget_look(struct budget *b, struct error *err);
 
+// Work that this thread has done outside of any budget. The next budget_spend() pays for it.
+extern _Thread_local size_t budget_debt;
+
+// Records work of a function that has no budget, such as a call into a library. The debt is at most one round.
+void budget_owe(size_t work);
+
 // b NULL: no limit. err may be NULL.
 static inline bool budget_spend(struct budget *b, size_t work, struct error *err) {
   if (!b) return true;
   b->left -= (int64_t)work;
+  if (__builtin_expect(budget_debt != 0, 0)) {
+    b->left -= (int64_t)budget_debt;
+    budget_debt = 0;
+  }
   return b->left > 0 || budget_look(b, err);
 }
 

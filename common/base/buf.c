@@ -6,12 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/memory.h"
+
 static void *checked_realloc(void *old, size_t size) {
   void *p = realloc(old, size);
-  if (!p) {
-    (void)fprintf(stderr, "out of memory (%zu bytes wanted)\n", size);
-    _Exit(14);
-  }
+  if (!p) memory_exhausted(size);
   return p;
 }
 
@@ -19,7 +18,7 @@ static void *checked_realloc(void *old, size_t size) {
 __attribute__((noinline)) static void grow(struct buf *b, size_t n) {
   size_t cap = b->cap ? b->cap : 64;
   while (cap < b->len + n + 1) cap *= 2;
-  b->data = checked_realloc(b->data, cap);
+  b->data = memory_resize(b->data, cap);
   b->cap = cap;
 }
 
@@ -71,7 +70,7 @@ void buf_clear(struct buf *b) {
 }
 
 void buf_free(struct buf *b) {
-  free(b->data);
+  memory_free(b->data);
   *b = (struct buf){0};
 }
 

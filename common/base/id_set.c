@@ -1,4 +1,5 @@
 #include "common/base/id_set.h"
+#include "common/base/memory.h"
 
 #include <stdlib.h>
 
@@ -11,7 +12,7 @@ static size_t slot_of(const struct id_set *set, int64_t id) {
 static void grow(struct id_set *set) {
   struct id_set bigger = {.cap = set->cap ? set->cap * 2 : 64};
   bigger.slots = calloc(bigger.cap, sizeof *bigger.slots);
-  if (!bigger.slots) abort();
+  if (!bigger.slots) memory_exhausted(0);
   for (size_t i = 0; i < set->cap; i++) {
     if (set->slots[i]) bigger.slots[slot_of(&bigger, set->slots[i])] = set->slots[i];
   }

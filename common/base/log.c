@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -39,9 +40,18 @@ static struct {
 
 static _Thread_local char context[32] = "main";
 
+// Opens a log file, and closes it to other users: slow commands are logged with their values. Earlier versions created
+// the file with mode 644. A mode that an administrator chose, such as 640, is kept.
+static int open_private(const char *path, int flags) {
+  struct stat about;
+  int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_APPEND | flags, 0600);
+  if (fd >= 0 && fstat(fd, &about) == 0 && S_ISREG(about.st_mode) && about.st_mode & S_IROTH) (void)fchmod(fd, 0600);
+  return fd;
+}
+
 bool log_open(const char *path, bool append, struct error *err) {
   if (!path) return true;
-  int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_APPEND | (append ? 0 : O_TRUNC), 0644);
+  int fd = open_private(path, append ? 0 : O_TRUNC);
   if (fd < 0) {
     return error_set(
         err, ERR_OperationFailed,
@@ -58,7 +68,7 @@ bool log_open(const char *path, bool append, struct error *err) {
 
 void log_reopen(void) {
   if (!the_log.path) return;
-  int fd = open(the_log.path, O_WRONLY | O_CREAT | O_CLOEXEC | O_APPEND, 0644);
+  int fd = open_private(the_log.path, 0);
   if (fd < 0) {
     log_error("CONTROL", "Cannot reopen the log file, going on with the old one", "path:s reason:s", the_log.path,
               strerror(errno));

@@ -5,6 +5,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
+#include "common/base/clock.h"
+#include "common/base/memory.h"
+
+// The seed is random, so that a client cannot choose keys that collide. The order of iteration does not depend on it.
+static uint64_t seed;
+
+__attribute__((constructor)) static void choose_seed(void) {
+  seed = random_u64();
+}
+
 static uint64_t mix(uint64_t h) {
   h *= UINT64_C(0x9E3779B97F4A7C15);
   return h ^ h >> 32;
@@ -12,7 +23,7 @@ static uint64_t mix(uint64_t h) {
 
 // Eight bytes at a time: uthash's own function takes them one by one, and a command asks some twenty maps.
 static unsigned hash_bytes(const unsigned char *key, size_t len) {
-  uint64_t h = mix(len), word;
+  uint64_t h = mix(len ^ seed), word;
   for (; len >= sizeof word; len -= sizeof word, key += sizeof word) {
     memcpy(&word, key, sizeof word);
     h = mix(mix(h ^ word));
@@ -22,6 +33,7 @@ static unsigned hash_bytes(const unsigned char *key, size_t len) {
 }
 
 #define HASH_FUNCTION(key, len, hash) ((hash) = hash_bytes((const unsigned char *)(key), len))
+#define uthash_fatal(message) memory_exhausted(0)
 #include <uthash.h>
 
 struct pair {
@@ -35,9 +47,7 @@ struct map {
 };
 
 struct map *map_new(void) {
-  struct map *m = calloc(1, sizeof *m);
-  if (!m) abort();
-  return m;
+  return object_new(sizeof(struct map));
 }
 
 static struct pair *find(const struct map *m, const void *key, size_t len) {
@@ -58,8 +68,7 @@ void *map_put(struct map *m, const void *key, size_t len, void *value) {
     p->value = value;
     return old;
   }
-  p = malloc(sizeof *p + len);
-  if (!p) abort();
+  p = memory_resize(NULL, sizeof *p + len);
   p->value = value;
   memcpy(p->key, key, len);
   HASH_ADD_KEYPTR(hh, m->pairs, p->key, len, p);
@@ -71,7 +80,7 @@ void *map_remove(struct map *m, const void *key, size_t len) {
   if (!p) return NULL;
   void *value = p->value;
   HASH_DEL(m->pairs, p);
-  free(p);
+  memory_free(p);
   return value;
 }
 
@@ -106,7 +115,7 @@ void map_free(struct map *m, void (*free_value)(void *)) {
     struct pair *p = m->pairs;
     HASH_DEL(m->pairs, p);
     if (free_value) free_value(p->value);
-    free(p);
+    memory_free(p);
   }
   free(m);
 }

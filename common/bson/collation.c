@@ -3,17 +3,24 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unicode/uchar.h>
 #include <unicode/ucol.h>
 #include <unicode/uloc.h>
 #include <unicode/ustring.h>
+#include <unicode/utf8.h>
 
+#include "common/base/budget.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 
 struct collation {
   UCollator *collator;
   const char *locale;
-  char version[4 * U_MAX_VERSION_LENGTH];
+  const char *version;
+  bool substitute; // see collation_of_index()
 };
+
+enum { MAX_MARKS = 64 }; // consecutive combining marks that ICU sees; see limit_marks()
 
 static void close_collator(void *arg) {
   ucol_close(arg);
@@ -137,7 +144,9 @@ static bool check_together(const UCollator *c, const bson_t *spec, struct arena 
 }
 
 // ICU takes the nearest that it has for any text: the name has to be that one's.
-static UCollator *open_collator(struct arena *a, const char *locale, const bson_t *spec, struct error *err) {
+// If `substitute` is not NULL, another locale is accepted, and *substitute reports that.
+static UCollator *open_collator(struct arena *a, const char *locale, const bson_t *spec, bool *substitute,
+                                struct error *err) {
   UErrorCode status = U_ZERO_ERROR;
   if (!*locale) {
     error_set(err, ERR_BadValue, "Field 'locale' cannot be the empty string in: %s", doc_text(a, spec));
@@ -148,18 +157,27 @@ static UCollator *open_collator(struct arena *a, const char *locale, const bson_
   const char *found = U_SUCCESS(status) ? ucol_getLocaleByType(c, ULOC_VALID_LOCALE, &status) : NULL;
   bool known = U_SUCCESS(status) && found && *found && strcmp(found, "root") != 0;
   if (known && strcmp(found, locale) == 0) return c;
+  if (substitute) {
+    *substitute = true;
+    status = U_ZERO_ERROR;
+    if (!c && (c = ucol_open("", &status))) arena_on_free(a, close_collator, c);
+    if (c) return c;
+  }
   error_set(err, ERR_BadValue, "Field 'locale' is invalid in: %s%s", doc_text(a, spec),
             known ? arena_printf(a, ". Did you mean '%s'?", found) : "");
   return NULL;
 }
 
-static void read_version(struct collation *c) {
+// MAX_MARKS is part of the version, because it changes sort keys.
+static void read_version(struct arena *a, struct collation *c) {
   UVersionInfo version;
+  char text[U_MAX_VERSION_STRING_LENGTH];
   ucol_getVersion(c->collator, version);
-  u_versionToString(version, c->version);
+  u_versionToString(version, text);
+  c->version = arena_printf(a, "ICU %s/%d%s", text, MAX_MARKS, c->substitute ? " substitute" : "");
 }
 
-static bool parse(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err) {
+static bool parse(struct arena *a, const bson_t *spec, bool stored, const struct collation **out, struct error *err) {
   bson_iter_t it;
   const char *locale = NULL;
   int values[N_OPTIONS];
@@ -180,13 +198,14 @@ static bool parse(struct arena *a, const bson_t *spec, const struct collation **
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'collation.locale' is missing but a required field");
   if (strcmp(locale, "simple") == 0) return true; // whatever else it says
   struct collation *c = arena_alloc(a, sizeof *c);
-  *c = (struct collation){.collator = open_collator(a, locale, spec, err), .locale = arena_strdup(a, locale)};
+  *c = (struct collation){.locale = arena_strdup(a, locale)};
+  c->collator = open_collator(a, locale, spec, stored ? &c->substitute : NULL, err);
   if (!c->collator) return false;
   for (size_t i = 0; i < N_OPTIONS; i++) {
     if (given[i] && !set_option(c->collator, &OPTIONS[i], values[i]))
       return error_set(err, ERR_BadValue, "'%s' is invalid in: %s", OPTIONS[i].name, doc_text(a, spec));
   }
-  read_version(c);
+  read_version(a, c);
   *out = c;
   return check_together(c->collator, spec, a, err);
 }
@@ -205,7 +224,22 @@ bool collation_of(struct arena *a, const bson_t *holder, const struct collation 
 
 bool collation_parse(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err) {
   *out = NULL;
-  return bson_empty(spec) || parse(a, spec, out, err) || error_prefix(err, "unable to parse collation");
+  return bson_empty(spec) || parse(a, spec, false, out, err) || error_prefix(err, "unable to parse collation");
+}
+
+bool collation_of_index(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err) {
+  bson_t collation;
+  if (collation_of(a, spec, out, err)) return true;
+  if (doc_doc(spec, "collation", &collation)) (void)parse(a, &collation, true, out, NULL);
+  return false;
+}
+
+bool collation_check_available(const struct collation *c, struct error *err) {
+  return !c || !c->substitute ||
+         error_set(err, ERR_IncompatibleCollationVersion,
+                   "The installed ICU library does not have the collation '%s'. Run the server with an ICU version "
+                   "that has it, or create the index or collection again with another collation",
+                   c->locale);
 }
 
 // --- what it is ---
@@ -252,12 +286,62 @@ const char *collation_version(const struct collation *c) {
 
 // --- comparing ---
 
+static bool is_mark(UChar32 c) {
+  return c >= 0x300 && u_getIntPropertyValue(c, UCHAR_LEAD_CANONICAL_COMBINING_CLASS) != 0;
+}
+
+// A mark has at least two bytes, so every run of more than MAX_MARKS covers one of the sampled positions.
+static bool may_have_long_run(const uint8_t *s, int32_t n) {
+  for (int32_t sample = 2 * MAX_MARKS; sample < n; sample += 2 * MAX_MARKS) {
+    UChar32 c;
+    U8_GET(s, 0, sample, n, c);
+    if (is_mark(c)) return true;
+  }
+  return false;
+}
+
+// ICU reorders a run of combining marks in quadratic time, and cannot be interrupted. Like Unicode's Stream-Safe Text
+// Format, this function ends a long run with U+034F, which collations ignore. If it does, *s and *n describe `copy`.
+static void limit_marks(const char **s, size_t *n, struct buf *copy) {
+  enum { BYTES_A_UNIT = 8 };
+  const uint8_t *text = (const uint8_t *)*s;
+  int32_t len = (int32_t)*n, copied = 0, run = 0;
+  if (len <= 2 * MAX_MARKS) return;
+  budget_owe(*n / BYTES_A_UNIT);
+  if (!may_have_long_run(text, len)) return;
+  for (int32_t at = 0; at < len;) {
+    int32_t start = at;
+    UChar32 c;
+    U8_NEXT(text, at, len, c);
+    run = is_mark(c) ? run + 1 : 0;
+    if (run <= MAX_MARKS) continue;
+    buf_add(copy, text + copied, (size_t)(start - copied));
+    buf_add(copy, "\u034F", strlen("\u034F"));
+    copied = start;
+    run = 1;
+  }
+  if (!copy->len) return;
+  buf_add(copy, text + copied, (size_t)(len - copied));
+  *s = buf_str(copy);
+  *n = copy->len;
+}
+
+// With valid arguments, ICU fails to compare strings or to make a sort key only if it cannot allocate memory.
 int collation_compare(const struct collation *c, const char *a, size_t na, const char *b, size_t nb) {
   UErrorCode status = U_ZERO_ERROR;
-  return (int)ucol_strcollUTF8(c->collator, a, (int32_t)na, b, (int32_t)nb, &status);
+  struct buf copy_a = {0}, copy_b = {0};
+  limit_marks(&a, &na, &copy_a);
+  limit_marks(&b, &nb, &copy_b);
+  int order = (int)ucol_strcollUTF8(c->collator, a, (int32_t)na, b, (int32_t)nb, &status);
+  if (status == U_MEMORY_ALLOCATION_ERROR) memory_exhausted(0);
+  if (copy_a.data) buf_free(&copy_a);
+  if (copy_b.data) buf_free(&copy_b);
+  return order;
 }
 
 void collation_append_key(const struct collation *c, const char *s, size_t n, struct buf *to) {
+  struct buf copy __attribute__((cleanup(buf_cleanup))) = {0};
+  limit_marks(&s, &n, &copy);
   enum { FEW = 256 };
   UChar few[FEW], *text = few;
   uint8_t bytes[4 * FEW], *key = bytes;
@@ -273,6 +357,7 @@ void collation_append_key(const struct collation *c, const char *s, size_t n, st
     key = array_grow(NULL, &cap, (size_t)size, 1);
     size = ucol_getSortKey(c->collator, text, length, key, size);
   }
+  if (!size) memory_exhausted(0);
   if (size > 1) buf_add(to, key, (size_t)size - 1); // without its zero
   if (text != few) free(text);
   if (key != bytes) free(key);
@@ -289,17 +374,34 @@ static bson_value_t sort_key_of(struct arena *a, const struct collation *c, cons
   return v;
 }
 
+// Appends the fields of a document or an array. Nested values are built in place, so that nothing is copied once for
+// each level.
+static void append_collated(struct arena *a, const struct collation *c, const bson_value_t *v, bson_t *to) {
+  bson_t doc, child;
+  bson_iter_t it;
+  doc_view(&doc, v->value.v_doc.data, v->value.v_doc.data_len);
+  for (bool more = bson_iter_init(&it, &doc); more && bson_iter_next(&it);) {
+    if (BSON_ITER_HOLDS_DOCUMENT(&it)) {
+      bson_append_document_begin(to, bson_iter_key(&it), -1, &child);
+      append_collated(a, c, bson_iter_value(&it), &child);
+      bson_append_document_end(to, &child);
+    } else if (BSON_ITER_HOLDS_ARRAY(&it)) {
+      bson_append_array_begin(to, bson_iter_key(&it), -1, &child);
+      append_collated(a, c, bson_iter_value(&it), &child);
+      bson_append_array_end(to, &child);
+    } else {
+      bson_value_t one = collation_value(a, c, bson_iter_value(&it));
+      doc_append_value(to, bson_iter_key(&it), &one);
+    }
+  }
+}
+
 bson_value_t collation_value(struct arena *a, const struct collation *c, const bson_value_t *v) {
   if (!c) return *v;
   if (v->value_type == BSON_TYPE_UTF8) return sort_key_of(a, c, v->value.v_utf8.str, v->value.v_utf8.len);
   if (v->value_type == BSON_TYPE_SYMBOL) return sort_key_of(a, c, v->value.v_symbol.symbol, v->value.v_symbol.len);
   if (v->value_type != BSON_TYPE_DOCUMENT && v->value_type != BSON_TYPE_ARRAY) return *v;
-  bson_t *made = arena_bson(a), doc;
-  bson_iter_t it;
-  doc_view(&doc, v->value.v_doc.data, v->value.v_doc.data_len);
-  for (bool more = bson_iter_init(&it, &doc); more && bson_iter_next(&it);) {
-    bson_value_t one = collation_value(a, c, bson_iter_value(&it));
-    doc_append_value(made, bson_iter_key(&it), &one);
-  }
+  bson_t *made = arena_bson(a);
+  append_collated(a, c, v, made);
   return v->value_type == BSON_TYPE_ARRAY ? value_array(made) : value_doc(made);
 }

@@ -20,6 +20,12 @@ bool collation_of(struct arena *a, const bson_t *holder, const struct collation 
 // The same of a specification itself: {locale: ...}.
 bool collation_parse(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err);
 
+// Reads the collation of a stored index. If this version of ICU lacks its locale, the call fails, and *out is a substitute
+// with the nearest rules that ICU has. A substitute keeps the index complete. It equals no collation that a query can name.
+bool collation_of_index(struct arena *a, const bson_t *spec, const struct collation **out, struct error *err);
+// Fails with IncompatibleCollationVersion if `c` is a substitute. `c` may be NULL.
+bool collation_check_available(const struct collation *c, struct error *err);
+
 // All of it, as MongoDB keeps it of collections and indexes: {locale, caseLevel, ... version}. c is not NULL.
 const bson_t *collation_spec(struct arena *a, const struct collation *c);
 bool collation_same(const struct collation *x, const struct collation *y); // either may be NULL

@@ -24,7 +24,6 @@ struct extraction {
   struct arena *arena;
   const struct collation *collation;
   struct index_keys *out;
-  size_t cap;
   size_t n_fields;
   bool any_present;
 };
@@ -67,6 +66,23 @@ static bool refuse_hashed_array(const char *path, const char *end, struct error 
                    (int)(end - path), path);
 }
 
+bool index_keys_add(struct arena *a, struct index_keys *to, const struct buf *key, struct error *err) {
+  to->bytes += key->len + INDEX_KEY_OVERHEAD;
+  if (to->bytes > INDEX_KEYS_MAX_BYTES && !to->unlimited)
+    return error_set(err, ERR_CannotBuildIndexKeys, "The keys of the document in one index exceed the limit of %d MB",
+                     INDEX_KEYS_MAX_BYTES >> 20);
+  to->keys = arena_grow(a, to->keys, to->n, &to->cap, sizeof *to->keys);
+  to->keys[to->n++] = key_copy(a, key);
+  return true;
+}
+
+static void append_field(struct arena *a, const struct collation *c, struct buf *key, bson_value_t v, bool hashed,
+                         bool descending) {
+  if (c) v = collation_value(a, c, &v);
+  if (hashed) v = value_int64(bson_hash64(&v, 0));
+  key_append(key, &v, descending);
+}
+
 static bool add_key(struct extraction *x, const struct field *fields, struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf key = {0};
   for (size_t i = 0; i < x->n_fields; i++) {
@@ -74,13 +90,10 @@ static bool add_key(struct extraction *x, const struct field *fields, struct err
     bson_value_t v = f->value.value_type == BSON_TYPE_EOD ? value_null() : f->value;
     if (f->value.value_type != BSON_TYPE_EOD) x->any_present = true;
     x->out->traits.types[i] |= key_type_bit(&v);
-    v = collation_value(x->arena, x->collation, &v);
-    if (f->hashed) v = value_int64(bson_hash64(&v, 0));
-    key_append(&key, &v, f->descending);
+    append_field(x->arena, x->collation, &key, v, f->hashed, f->descending);
+    if (key.len > INDEX_KEYS_MAX_BYTES && !x->out->unlimited) break;
   }
-  x->out->keys = arena_grow(x->arena, x->out->keys, x->out->n, &x->cap, sizeof *x->out->keys);
-  x->out->keys[x->out->n++] = key_copy(x->arena, &key);
-  return true;
+  return index_keys_add(x->arena, x->out, &key, err);
 }
 
 static bool extract(struct extraction *x, const struct field *from, int depth, struct error *err) {
@@ -163,9 +176,8 @@ static bool plain_key(struct arena *a, const struct collation *c, const bson_t *
     any_present = any_present || there;
     if (!there) v = value_null();
     out->traits.types[n] = key_type_bit(&v);
-    if (c) v = collation_value(a, c, &v);
-    if (kind.value_type == BSON_TYPE_UTF8) v = value_int64(bson_hash64(&v, 0));
-    key_append(&key, &v, value_is_number(&kind) && value_i64(&kind) < 0);
+    append_field(a, c, &key, v, kind.value_type == BSON_TYPE_UTF8, value_is_number(&kind) && value_i64(&kind) < 0);
+    if (key.len > INDEX_KEYS_MAX_BYTES) return false; // the general case reports it
   }
   out->keys = arena_alloc(a, sizeof *out->keys);
   out->keys[0] = key_copy(a, &key);
@@ -182,6 +194,11 @@ bool index_keys_of(struct arena *a, const bson_t *pattern, const bson_t *doc, st
 bool index_keys_by(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
                    struct index_keys *out, struct error *err) {
   *out = (struct index_keys){0};
+  return index_keys_add_fields(a, c, pattern, doc, out, err);
+}
+
+bool index_keys_add_fields(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
+                           struct index_keys *out, struct error *err) {
   if (plain_key(a, c, pattern, doc, out)) return true;
   struct extraction x = {.arena = a, .collation = c, .out = out};
   struct field fields[KEY_MAX_FIELDS];

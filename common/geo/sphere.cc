@@ -11,6 +11,7 @@
 #include <memory>
 #include <new>
 #include <set>
+#include <string>
 #include <vector>
 
 #include <s2/s2cap.h>
@@ -192,7 +193,7 @@ int64_t key_of(S2CellId id) {
 
 template <typename T> T *copy_out(const vector<T> &from) {
   T *out = static_cast<T *>(malloc((from.size() + 1) * sizeof(T)));
-  if (!out) abort();
+  if (!out) throw std::bad_alloc();
   std::copy(from.begin(), from.end(), out);
   return out;
 }
@@ -324,6 +325,24 @@ void sphere_rough_cells(const struct lnglat *points, size_t n, struct cell_list 
   struct sphere_shape around;
   around.cap = std::make_unique<S2Cap>(center, S1Angle::Radians(radius > WIDEST ? M_PI : radius));
   sphere_index_cells(&around, out);
+}
+
+const char *sphere_version(void) {
+  static const std::string version = [] {
+    uint64_t hash = 1;
+    for (double size : {0.00003, 0.002, 0.1, 3.0, 40.0}) {
+      const struct lnglat corners[] = {{11, 7}, {11 + size, 7}, {11 + 2 * size, 7 + size}, {11 - size, 7 + size / 2}};
+      const struct sphere_ring ring = {corners, std::size(corners)};
+      struct sphere_shape shape;
+      sphere_add_point(&shape, corners[2]);
+      sphere_add_line(&shape, corners, ring.n, nullptr, 0);
+      sphere_add_polygon(&shape, &ring, 1, false, nullptr, 0);
+      sphere_set_cap(&shape, corners[0], size / 100);
+      for (S2CellId id : cells_of(shape)) hash = (hash ^ id.id() ^ hash >> 29) * UINT64_C(0x100000001B3);
+    }
+    return "S2 " + std::to_string(hash);
+  }();
+  return version.c_str();
 }
 
 struct sphere_seen *sphere_seen_new(void) {

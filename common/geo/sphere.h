@@ -60,6 +60,8 @@ void cell_list_free(struct cell_list *l);
 
 // The cells under which an index has the shape: that of a point is the smallest one.
 void sphere_index_cells(const struct sphere_shape *s, struct cell_list *out);
+// Returns a fingerprint of the cells that S2 chooses for some fixed shapes. S2 has no version number at run time.
+const char *sphere_version(void);
 // Those of a circle around all the points, for a shape that is too large to be looked at each time it is indexed. All
 // of the sphere where they are far apart, or none.
 void sphere_rough_cells(const struct lnglat *points, size_t n, struct cell_list *out);

@@ -144,7 +144,7 @@ static bool open_data(struct operation *op, struct node *n, const struct node_op
   struct store_options store = {.dbpath = options_string(o->options, "dbpath", NULL),
                                 .role = n->program,
                                 .cache_bytes = (size_t)n->store_cache_kb * 1024,
-                                .generation = repl_generation};
+                                .read_log = repl_read_summary};
   n->own->dbpath = arena_strdup(n->own->arena, store.dbpath);
   n->store = store_open(&store, err);
   if (!n->store) return false;

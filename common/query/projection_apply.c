@@ -4,6 +4,7 @@
 // of the specification. Below an array a nested projection applies to each element that is a document.
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/query/projection_internal.h"
 #include "common/query/values.h"
 
@@ -19,7 +20,7 @@ static bool apply_document(struct application *x, const struct projection_node *
 
 static bool append_computed(struct application *x, const struct projection_node *n, bson_t *out) {
   bson_value_t v;
-  if (!expression_eval(n->expr, x->scratch, x->doc, &v, x->err)) return false;
+  if (!expression_eval(n->expr, x->scratch, x->doc, &v, x->err) || !memory_check(x->err)) return false;
   if (!value_is_missing(&v)) doc_append_value(out, n->name, &v);
   return true;
 }
@@ -92,9 +93,9 @@ static bson_value_t apply_slice(struct application *x, const struct projection_n
 }
 
 // The first element that matches, as an array of one; nothing when none does.
-static void append_elem_match(struct application *x, const struct projection_node *n, const bson_value_t *v,
+static bool append_elem_match(struct application *x, const struct projection_node *n, const bson_value_t *v,
                               bson_t *out) {
-  if (!value_is_array(v)) return;
+  if (!value_is_array(v)) return true;
   bson_iter_t it;
   for (value_iter(v, &it); bson_iter_next(&it);) {
     bson_t one;
@@ -104,8 +105,10 @@ static void append_elem_match(struct application *x, const struct projection_nod
     bool found = match_value(n->match, &array);
     if (found) doc_append_value(out, n->name, &array);
     bson_destroy(&one);
-    if (found) return;
+    if (found) return true;
+    if (!match_ok(n->match, x->err)) return false;
   }
+  return true;
 }
 
 // --- documents ---
@@ -126,10 +129,7 @@ static bool apply_field(struct application *x, const struct projection_node *n, 
     if (x->p->mode == PROJECT_ADD) return append_computed(x, n, out);
     *done = false;
     return true;
-  case NODE_ELEM_MATCH:
-    *done = x->p->mode == PROJECT_EXCLUDE;
-    if (*done) append_elem_match(x, n, v, out);
-    return true;
+  case NODE_ELEM_MATCH: *done = x->p->mode == PROJECT_EXCLUDE; return !*done || append_elem_match(x, n, v, out);
   default: break;
   }
   if (!apply_value(x, n, v, &result)) return false;
@@ -150,7 +150,7 @@ static bool append_rest(struct application *x, const struct projection_node *n, 
       if (!append_computed(x, child, out)) return false;
     } else if (child->kind == NODE_ELEM_MATCH) {
       doc_view(&view, doc->value.v_doc.data, doc->value.v_doc.data_len);
-      if (doc_value(&view, child->name, &v)) append_elem_match(x, child, &v, out);
+      if (doc_value(&view, child->name, &v) && !append_elem_match(x, child, &v, out)) return false;
     } else {
       bson_value_t none = value_doc(arena_bson(x->scratch));
       if (!apply_value(x, child, &none, &v)) return false;

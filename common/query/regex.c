@@ -3,7 +3,11 @@
 #include "common/query/regex.h"
 
 #include <pcre2.h>
+#include <stdatomic.h>
 #include <string.h>
+
+#include "common/base/buf.h"
+#include "common/base/memory.h"
 
 // How often one search may backtrack before it is given up.
 enum { MATCH_LIMIT = 1000000, HEAP_LIMIT_KIB = 8192 };
@@ -15,22 +19,47 @@ enum { BRIEF_BYTES = 1024, BRIEF_LIMIT = 5000 };
 
 enum { MAX_PATTERN_BYTES = 32764 }; // MongoDB's
 
+enum { SHARED_GROUPS = 32, DFA_WORKSPACE = 64 * 1024 };
+
 struct regex {
   const char *pattern;
   size_t len;
   uint32_t flags;
   pcre2_code *code;
   pcre2_code *watched; // with callouts; compiled when it is needed
-  pcre2_match_data *match;
+  bool coarse;         // the pattern is too long for a callout before each item
   pcre2_match_context *context;
   size_t groups;
+  PCRE2_SIZE *offsets; // of the last match: two for each group, and two for the whole match
 };
+
+// Match data keeps 20 KB or more of backtracking frames, so searches reuse one block instead of each regex having its
+// own. A search that finds the block taken allocates another one.
+static pcre2_match_data *_Atomic spare_match_data;
+
+static void *allocate(size_t size, void *ctx) {
+  return memory_resize(NULL, size);
+}
+
+static void release(void *block, void *ctx) {
+  memory_free(block);
+}
+
+// Compiles a pattern into memory that is charged to the command. Returns NULL and sets *code if it is invalid.
+static pcre2_code *compile(const char *pattern, size_t len, uint32_t flags, int *code) {
+  PCRE2_SIZE at;
+  pcre2_general_context *memory = pcre2_general_context_create(allocate, release, NULL);
+  pcre2_compile_context *context = pcre2_compile_context_create(memory);
+  pcre2_code *compiled = pcre2_compile((PCRE2_SPTR)pattern, len, flags, code, &at, context);
+  pcre2_compile_context_free(context);
+  pcre2_general_context_free(memory);
+  return compiled;
+}
 
 static void regex_free(void *arg) {
   struct regex *r = arg;
   pcre2_match_context_free(r->context);
-  pcre2_match_data_free(r->match);
-  pcre2_code_free(r->watched);
+  if (r->watched != r->code) pcre2_code_free(r->watched);
   pcre2_code_free(r->code);
 }
 
@@ -51,15 +80,15 @@ static bool parse_options(const char *options, uint32_t *flags, struct error *er
 
 struct regex *regex_compile(struct arena *a, const char *pattern, size_t len, const char *options, struct error *err) {
   uint32_t flags = 0;
-  if (!parse_options(options, &flags, err)) return NULL;
+  if (!parse_options(options, &flags, err) || !memory_check(err)) return NULL;
   int code = 0;
-  PCRE2_SIZE at = 0;
   if (len > MAX_PATTERN_BYTES) {
     error_set(err, 51091,
               "Regular expression is invalid: pattern string is longer than the limit set by the application");
     return NULL;
   }
-  pcre2_code *compiled = pcre2_compile((PCRE2_SPTR)pattern, len, flags, &code, &at, NULL);
+  pcre2_code *compiled = compile(pattern, len, flags, &code);
+  budget_owe(len);
   if (!compiled) {
     char text[128];
     pcre2_get_error_message(code, (PCRE2_UCHAR *)text, sizeof text);
@@ -68,17 +97,14 @@ struct regex *regex_compile(struct arena *a, const char *pattern, size_t len, co
   }
   struct regex *r = arena_zalloc(a, sizeof *r);
   *r = (struct regex){.pattern = arena_strndup(a, pattern, len), .len = len, .flags = flags, .code = compiled};
-  r->match = pcre2_match_data_create_from_pattern(compiled, NULL);
   r->context = pcre2_match_context_create(NULL);
   arena_on_free(a, regex_free, r);
-  if (!r->match || !r->context) {
-    error_set(err, ERR_ExceededMemoryLimit, "no memory for a regular expression");
-    return NULL;
-  }
+  if (!r->context) memory_exhausted(0);
   pcre2_set_heap_limit(r->context, HEAP_LIMIT_KIB);
   uint32_t groups = 0;
   pcre2_pattern_info(compiled, PCRE2_INFO_CAPTURECOUNT, &groups);
   r->groups = groups;
+  r->offsets = arena_alloc(a, 2 * (r->groups + 1) * sizeof *r->offsets);
   return r;
 }
 
@@ -89,34 +115,87 @@ static int on_callout(pcre2_callout_block *block, void *ctx) {
   return budget_spend(ctx, 1 + walked / BYTES_A_UNIT, NULL) ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
-static int search_watched(struct regex *r, const char *text, size_t len, size_t start, uint32_t options,
-                          struct budget *b) {
-  int code;
-  PCRE2_SIZE at;
-  if (!r->watched) {
-    r->watched = pcre2_compile((PCRE2_SPTR)r->pattern, r->len, r->flags | PCRE2_AUTO_CALLOUT, &code, &at, NULL);
-    if (!r->watched) return PCRE2_ERROR_NOMEMORY;
-  }
-  pcre2_set_match_limit(r->context, MATCH_LIMIT);
-  pcre2_set_callout(r->context, on_callout, b);
-  int rc = pcre2_match(r->watched, (PCRE2_SPTR)text, len, start, options, r->match, r->context);
-  pcre2_set_callout(r->context, NULL, NULL);
-  return rc;
+// Called before each attempt at a new start position. One attempt can walk the whole pattern.
+static int on_attempt(pcre2_callout_block *block, void *ctx) {
+  return budget_spend(ctx, BUDGET_ROUND, NULL) ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
+// A compiled pattern has at most 64 KB, and each callout adds six bytes. A pattern that is too long for automatic
+// callouts gets a single one at its start. If that does not compile either, only the match limit ends a search.
+static void compile_watched(struct regex *r) {
+  int code;
+  r->watched = compile(r->pattern, r->len, r->flags | PCRE2_AUTO_CALLOUT, &code);
+  if (r->watched) return;
+  struct buf prefixed __attribute__((cleanup(buf_cleanup))) = {0};
+  buf_printf(&prefixed, "(?C)");
+  buf_add(&prefixed, r->pattern, r->len);
+  r->coarse = true;
+  r->watched = compile(buf_str(&prefixed), prefixed.len, r->flags, &code);
+  if (!r->watched) r->watched = r->code;
+}
+
+// Prepares a search that spends from `b`, or one without callouts if `b` is NULL. Returns the pattern to run.
+static const pcre2_code *prepare(struct regex *r, struct budget *b, uint32_t match_limit) {
+  if (b && !r->watched) compile_watched(r);
+  pcre2_set_match_limit(r->context, match_limit);
+  pcre2_set_callout(r->context, !b ? NULL : r->coarse ? on_attempt : on_callout, b);
+  return b ? r->watched : r->code;
+}
+
+static pcre2_match_data *take_match_data(const struct regex *r) {
+  pcre2_match_data *data = r->groups < SHARED_GROUPS ? atomic_exchange(&spare_match_data, NULL) : NULL;
+  if (!data) data = pcre2_match_data_create((uint32_t)BSON_MAX(r->groups + 1, SHARED_GROUPS), NULL);
+  if (!data) memory_exhausted(0);
+  return data;
+}
+
+static void return_match_data(pcre2_match_data *data) {
+  pcre2_match_data_free(atomic_exchange(&spare_match_data, data));
+}
+
+// Returns the result of pcre2_match().
 static int search(struct regex *r, const char *text, size_t len, size_t start, struct budget *b) {
   // Behind the first search of a text it is known to be UTF-8.
   uint32_t options = start ? PCRE2_NO_UTF_CHECK : 0;
-  bool brief = len - start <= BRIEF_BYTES;
-  if (b && !brief) return search_watched(r, text, len, start, options, b);
-  pcre2_set_match_limit(r->context, b ? BRIEF_LIMIT : MATCH_LIMIT);
-  int rc = pcre2_match(r->code, (PCRE2_SPTR)text, len, start, options, r->match, r->context);
-  return b && rc == PCRE2_ERROR_MATCHLIMIT ? search_watched(r, text, len, start, options, b) : rc;
+  pcre2_match_data *data = take_match_data(r);
+  int rc = PCRE2_ERROR_MATCHLIMIT;
+  if (r->len > BRIEF_BYTES) budget_owe(r->len);
+  if (b && len - start <= BRIEF_BYTES)
+    rc = pcre2_match(prepare(r, NULL, BRIEF_LIMIT), (PCRE2_SPTR)text, len, start, options, data, r->context);
+  if (rc == PCRE2_ERROR_MATCHLIMIT)
+    rc = pcre2_match(prepare(r, b, MATCH_LIMIT), (PCRE2_SPTR)text, len, start, options, data, r->context);
+  if (rc > 0) memcpy(r->offsets, pcre2_get_ovector_pointer(data), 2 * (r->groups + 1) * sizeof *r->offsets);
+  return_match_data(data);
+  return rc;
 }
 
-int regex_search(struct regex *r, const char *text, size_t len, size_t start, struct budget *b, struct error *err) {
-  int rc = search(r, text, len, start, b);
-  if (rc > 0) return 1;
+// Reports whether the pattern may have a construct that forbids backtracking, which the DFA algorithm treats
+// differently: an atomic group, a possessive quantifier, a verb or a recursion. A false alarm is harmless.
+static bool restricts_backtracking(const struct regex *r) {
+  static const char *const marks[] = {"(*", "++", "*+", "?+", "}+", "\\g", "\\R", "\\X"};
+  for (size_t i = 0; i < sizeof marks / sizeof *marks; i++) {
+    if (memmem(r->pattern, r->len, marks[i], strlen(marks[i]))) return true;
+  }
+  for (const char *at = r->pattern; (at = strstr(at, "(?")); at++) {
+    if (!strchr(":=!<ims", at[2])) return true;
+  }
+  return r->flags & PCRE2_EXTENDED; // white space can stand inside those constructs
+}
+
+// Decides without backtracking whether the text matches. Returns the result of pcre2_dfa_match().
+static int search_without_backtracking(struct regex *r, const char *text, size_t len, struct budget *b) {
+  int *workspace = memory_resize(NULL, DFA_WORKSPACE * sizeof *workspace);
+  pcre2_match_data *data = take_match_data(r);
+  int rc = pcre2_dfa_match(prepare(r, b, MATCH_LIMIT), (PCRE2_SPTR)text, len, 0, PCRE2_DFA_SHORTEST, data, r->context,
+                           workspace, DFA_WORKSPACE);
+  return_match_data(data);
+  memory_free(workspace);
+  return rc;
+}
+
+// Converts a result of PCRE2 to the result of regex_search().
+static int conclude(int rc, struct budget *b, struct error *err) {
+  if (rc >= 0) return 1;
   if (rc == PCRE2_ERROR_NOMATCH) return 0;
   // Text that is not UTF-8 (stored so long ago, or by somebody else) matches nothing.
   if (rc <= PCRE2_ERROR_UTF8_ERR1 && rc >= PCRE2_ERROR_UTF8_ERR21) return 0;
@@ -130,13 +209,27 @@ int regex_search(struct regex *r, const char *text, size_t len, size_t start, st
   return -1;
 }
 
+int regex_search(struct regex *r, const char *text, size_t len, size_t start, struct budget *b, struct error *err) {
+  return conclude(search(r, text, len, start, b), b, err);
+}
+
+int regex_test(struct regex *r, const char *text, size_t len, struct budget *b, struct error *err) {
+  int rc = search(r, text, len, 0, b);
+  bool gave_up = rc == PCRE2_ERROR_MATCHLIMIT || rc == PCRE2_ERROR_HEAPLIMIT || rc == PCRE2_ERROR_DEPTHLIMIT;
+  if (gave_up && !restricts_backtracking(r)) {
+    int second = search_without_backtracking(r, text, len, b);
+    if (second >= PCRE2_ERROR_NOMATCH || second == PCRE2_ERROR_CALLOUT) rc = second;
+  }
+  return conclude(rc, b, err);
+}
+
 size_t regex_group_count(const struct regex *r) {
   return r->groups;
 }
 
 bool regex_group(const struct regex *r, size_t i, size_t *from, size_t *to) {
   if (i > r->groups) return false;
-  const PCRE2_SIZE *at = pcre2_get_ovector_pointer(r->match);
+  const PCRE2_SIZE *at = r->offsets;
   if (at[2 * i] == PCRE2_UNSET) return false;
   *from = at[2 * i];
   *to = at[2 * i + 1];

@@ -19,6 +19,10 @@ struct regex *regex_compile(struct arena *a, const char *pattern, size_t len, co
 // NULL: no budget. Not to be called on one regex from two threads, nor while another call looks up.
 int regex_search(struct regex *r, const char *text, size_t len, size_t start, struct budget *b, struct error *err);
 
+// Decides whether a text matches, with the results of regex_search(). If backtracking reaches its limit, a second
+// algorithm decides for most patterns. The groups are undefined afterwards.
+int regex_test(struct regex *r, const char *text, size_t len, struct budget *b, struct error *err);
+
 // After a successful search: group i's place in the text (0 = the whole match). false: the group took no part.
 size_t regex_group_count(const struct regex *r); // without the whole match
 bool regex_group(const struct regex *r, size_t i, size_t *from, size_t *to);

@@ -4,13 +4,14 @@
 #include <string.h>
 
 #include "common/base/arena_held.h"
+#include "common/base/memory.h"
 #include "common/bson/key.h"
 #include "common/query/sort_internal.h"
 #include "common/query/spill/runs.h"
 #include "common/query/values.h"
 
 struct entry {
-  uint8_t *bytes; // malloc'd: the key, the document, and its metadata as another if they are kept
+  uint8_t *bytes; // of memory_resize(): the key, the document, and its metadata as another if they are kept
   size_t key_len, value_len;
   uint64_t at; // order of arrival, so that equal keys keep it
 };
@@ -34,7 +35,7 @@ struct sorter {
 
 static void sorter_free(void *arg) {
   struct sorter *x = arg;
-  for (size_t i = 0; i < x->n; i++) free(x->entries[i].bytes);
+  for (size_t i = 0; i < x->n; i++) memory_free(x->entries[i].bytes);
   free(x->entries);
   buf_free(&x->key);
 }
@@ -94,8 +95,7 @@ static size_t entry_bytes(const struct entry *e) {
 
 static bool add_entry(struct sorter *x, struct key key, struct key doc, const bson_t *metadata, struct error *err) {
   size_t value_len = doc.len + (metadata ? metadata->len : 0);
-  struct entry e = {malloc(key.len + value_len), key.len, value_len, x->arrived++};
-  if (!e.bytes) return error_set(err, ERR_ExceededMemoryLimit, "no memory for sorting");
+  struct entry e = {memory_resize(NULL, key.len + value_len), key.len, value_len, x->arrived++};
   if (key.len) memcpy(e.bytes, key.data, key.len);
   memcpy(e.bytes + key.len, doc.data, doc.len);
   if (metadata) memcpy(e.bytes + key.len + doc.len, bson_get_data(metadata), metadata->len);
@@ -106,7 +106,7 @@ static bool add_entry(struct sorter *x, struct key key, struct key doc, const bs
 }
 
 static void release(struct entry *e) {
-  free(e->bytes);
+  memory_free(e->bytes);
   e->bytes = NULL;
 }
 
@@ -150,7 +150,7 @@ bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct e
     // What arrives later than an equal one is behind it.
     if (compare_bytes(key.data, key.len, last->bytes, last->key_len) >= 0) return true;
     x->bytes -= entry_bytes(last);
-    free(last->bytes);
+    memory_free(last->bytes);
     swap(last, &x->entries[--x->n]);
     sift_down(x);
   }

@@ -6,10 +6,12 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
+#include "common/store/files/pairing.h"
 
 enum {
   DRAIN_MS = 2000, // for proposals that are under way when the process is told to end
@@ -19,10 +21,10 @@ enum {
 
 // --- start ---
 
+static const char MEMBER_NOTE[] = "member"; // {n}: the id that pairs the log with its store (pairing.h)
+
 static char *copy(const char *s) {
-  char *c = strdup(s);
-  if (!c) log_fatal("REPL", "Out of memory", NULL);
-  return c;
+  return string_new("%s", s);
 }
 
 struct opening {
@@ -193,6 +195,20 @@ bool repl_join(struct operation *op, struct repl *r, const struct consensus_stat
   return true;
 }
 
+static uint64_t durable_index(void *log) {
+  return raft_log_durable(log);
+}
+
+// The store has verified that the log belongs to it. The note is durable before the log receives an entry.
+static void pair_with_store(struct operation *op, struct repl *r) {
+  bson_t note = BSON_INITIALIZER;
+  BSON_APPEND_INT64(&note, "n", (int64_t)store_member(r->store));
+  raft_log_note(r->log, MEMBER_NOTE, &note, NULL, NULL);
+  bson_destroy(&note);
+  raft_log_sync(op, r->log);
+  store_watch_log(r->store, durable_index, r->log);
+}
+
 struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_options *o, const struct repl_hooks *h,
                         struct error *err) {
   struct opening opening = {.dbpath = o->dbpath};
@@ -206,6 +222,7 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
   struct repl *r = repl_new(l, o, h);
   struct raft_log_events events = {r, drive_durable};
   r->log = raft_log_new(l, opening.file, &opening.found, &events);
+  pair_with_store(op, r);
   take_identity(r, &opening);
   r->sync = initial_sync_new(opening.generation ? (uint64_t)doc_i64(opening.generation, "n", 0) : 0,
                              opening.identity && doc_bool(opening.identity, "joining", false));
@@ -281,19 +298,27 @@ void repl_stop(struct operation *op, struct repl *r) {
   repl_end_jobs(op, r);
   if (r->consensus && !r->apply.replay_target) (void)pacing_snapshot(op, r);
   proposals_lose(&r->proposals, ERR_ShutdownInProgress);
+  store_watch_log(r->store, NULL, NULL);
   raft_log_close(op, r->log);
   close_timer(op, r);
   repl_free(r);
 }
 
-bool repl_generation(const char *dbpath, uint64_t *out, struct error *err) {
+static uint64_t read_number_note(struct log_file *f, const char *name) {
   bson_t *note;
-  *out = 0;
-  if (!log_file_exists(dbpath)) return true;
+  uint64_t n = log_file_note(f, name, &note) ? (uint64_t)doc_i64(note, "n", 0) : 0;
+  bson_destroy(note);
+  return n;
+}
+
+bool repl_read_summary(const char *dbpath, struct log_summary *out, struct error *err) {
+  *out = (struct log_summary){.exists = log_file_exists(dbpath)};
+  if (!out->exists) return true;
   struct log_file *f = log_file_open(dbpath, err);
   if (!f) return false;
-  if (log_file_note(f, GENERATION_NOTE, &note)) *out = (uint64_t)doc_i64(note, "n", 0);
-  bson_destroy(note);
+  out->generation = read_number_note(f, GENERATION_NOTE);
+  out->member = read_number_note(f, MEMBER_NOTE);
+  log_file_extent(f, &out->snapshot, &out->last);
   log_file_close(f);
   return true;
 }

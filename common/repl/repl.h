@@ -125,8 +125,9 @@ bool repl_accept(struct repl *r, struct connection *c, const bson_t *hello, stru
 bool repl_copy_begin(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply, struct error *err);
 bool repl_copy_read(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply, struct error *err);
 bool repl_copy_end(struct operation *op, struct repl *r, const bson_t *body, bson_t *reply, struct error *err);
-// Which generation of a data directory counts (store_options.generation): noted in the log.
-bool repl_generation(const char *dbpath, uint64_t *out, struct error *err);
+// Reads what the store needs to know about the log of a directory: store_options.read_log.
+struct log_summary;
+bool repl_read_summary(const char *dbpath, struct log_summary *out, struct error *err);
 // The log's entries for local.oplog.rs and change capture: from index on, until fn returns false. Reads in the pool.
 bool repl_read_log(struct operation *op, struct repl *r, uint64_t from,
                    bool (*fn)(void *ctx, uint64_t index, int64_t term, const bson_t *entry), void *ctx,

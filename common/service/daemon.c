@@ -12,9 +12,11 @@
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/net/security/security.h"
 #include "common/net/scripts/workers.h"
 #include "common/query/script/engine.h"
@@ -39,6 +41,7 @@ static bool write_pid_file(struct process *p, struct error *err) {
   const char *path = options_string(p->options, "pidfilepath", NULL);
   if (!path) return true;
   FILE *f = fopen(path, "we");
+  if (f) (void)fchmod(fileno(f), 0644); // service managers and scripts of other users read it
   if (f) (void)fprintf(f, "%ld\n", (long)getpid());
   if (!f || fclose(f) != 0) {
     return error_set(
@@ -246,6 +249,8 @@ static bool print_information(struct arena *a, const struct daemon *d, const str
 
 int daemon_main(const struct daemon *d, int argc, char **argv) {
   if (argc == 2 && !strcmp(argv[1], ENGINE_ARGUMENT)) engine_main();
+  memory_count_bson();
+  (void)umask(S_IRWXG | S_IRWXO); // data files and logs are private to their owner
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct error err = {0};
   struct process p = {.daemon = d, .ready_fd = -1};

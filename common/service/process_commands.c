@@ -12,6 +12,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/base/log_recent.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/server/connection.h"
 #include "common/service/daemon.h"
@@ -130,14 +131,14 @@ static const char *system_fact(struct arena *a, const char *path, const char *ke
 }
 
 static void append_system(const struct utsname *u, bson_t *reply) {
-  uint64_t memory = uv_get_total_memory(), limit = uv_get_constrained_memory();
+  uint64_t memory = uv_get_total_memory(), limit = memory_of_process();
   bson_t child;
   BSON_APPEND_DOCUMENT_BEGIN(reply, "system", &child);
   BSON_APPEND_DATE_TIME(&child, "currentTime", clock_wall_ms());
   BSON_APPEND_UTF8(&child, "hostname", u->nodename);
   BSON_APPEND_INT32(&child, "cpuAddrSize", 64);
   BSON_APPEND_INT64(&child, "memSizeMB", (int64_t)(memory >> 20));
-  BSON_APPEND_INT64(&child, "memLimitMB", (int64_t)((limit && limit < memory ? limit : memory) >> 20));
+  BSON_APPEND_INT64(&child, "memLimitMB", (int64_t)(limit >> 20));
   BSON_APPEND_INT32(&child, "numCores", (int32_t)sysconf(_SC_NPROCESSORS_ONLN));
   BSON_APPEND_INT32(&child, "numCoresAvailableToProcess", (int32_t)uv_available_parallelism());
   BSON_APPEND_UTF8(&child, "cpuArch", u->machine);

@@ -6,7 +6,9 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 #include "common/store/reads/relocation.h"
@@ -75,8 +77,7 @@ static void apply_delete(struct store *s, const struct change *c) {
 static void apply_build(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f || !file_touch(f)) return;
-  table_build(&f->table, s->arena, (uint32_t)doc_i64(&c->raw, "id", 0), doc_i64(&c->raw, "a", 0),
-              doc_i64(&c->raw, "n", 0));
+  table_build(&f->table, (uint32_t)doc_i64(&c->raw, "id", 0), doc_i64(&c->raw, "a", 0), doc_i64(&c->raw, "n", 0));
   show_changes(f);
 }
 
@@ -182,6 +183,9 @@ void store_apply(struct store *s, uint64_t index, const bson_t *entry) {
 }
 
 void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void (*pause)(void *ctx), void *ctx) {
+  INVARIANT(!s->entry); // entries are applied one at a time
+  // The result must not depend on the memory limit of the command whose fiber happens to apply the entry.
+  struct memory_account *account = memory_charge_to(NULL);
   if (s->active) scans_save_all(s);
   s->entry = index;
   s->last_ts = entry_ts(entry);
@@ -194,6 +198,7 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   if (doc_doc(entry, "c", &list)) a.end = bson_get_data(&list) + list.len - 1;
   changes_each(entry, apply_next, &a);
   store_end_entry(s);
+  memory_charge_to(account);
 }
 
 uint64_t store_applied(const struct store *s) {

@@ -11,11 +11,15 @@
 #include "common/base/map.h"
 #include "common/net/loop/operation.h"
 #include "common/store/change.h"
+#include "common/store/files/pairing.h"
 #include "common/store/mvcc/history.h"
 #include "common/store/tables/ids.h"
 #include "common/store/reads/scan.h"
 #include "common/store/store.h"
 #include "common/store/tables/table.h"
+
+// Format 2 added the checks of pairing.h and the key versions of indexes. Opening a directory of format 1 upgrades it.
+enum { STORE_FORMAT = 2 };
 
 struct collection_core;
 struct sessions;
@@ -108,6 +112,7 @@ struct store {
   char *base, *dbpath; // the data directory; the generation in it that counts (copy.h)
   char *role;
   int lock_fd;
+  struct pairing pairing;
   struct db_limits limits;
   uint64_t uncopied_bytes; // of all WALs, as of the last tick: what checkpoints may add to the files
   uint64_t free_bytes;     // of the file system, as of free_ms
@@ -291,8 +296,9 @@ void removal_end(struct removal *list);
 void unlink_database(const char *path); // and what SQLite has beside it
 void removal_free(struct removal *list);
 bool directory_has_data(const char *dbpath);
-bool store_is_directory(const char *name); // of a collection
-bool store_is_file(const char *name);      // a database in one
+bool store_has_later_generation(const char *dbpath); // whether a generation-<n> directory exists (generation.c)
+bool store_is_directory(const char *name);           // of a collection
+bool store_is_file(const char *name);                // a database in one
 void remove_unknown_files(struct store *s);
 void remove_unknown_tables(struct store *s);     // of internal.sqlite
 uint64_t unknown_files_applied(struct store *s); // the highest index any file that the catalog does not know has

@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/files/wal_vfs.h"
@@ -33,8 +34,7 @@ enum {
 static struct db **pin_all(struct store *s, size_t *n) {
   *n = 0;
   for (struct db *d = s->all; d; d = d->next) ++*n;
-  struct db **list = calloc(*n + 1, sizeof(*list));
-  if (!list) abort();
+  struct db **list = object_new((*n + 1) * sizeof(*list));
   size_t at = 0;
   for (struct db *d = s->all; d; d = d->next) {
     d->pins++;
@@ -44,7 +44,10 @@ static struct db **pin_all(struct store *s, size_t *n) {
 }
 
 static void unpin_all(struct db **list, size_t n) {
-  for (size_t i = 0; i < n; i++) list[i]->pins--;
+  for (size_t i = 0; i < n; i++) {
+    INVARIANT(list[i]->pins > 0);
+    list[i]->pins--;
+  }
   free(list);
 }
 
@@ -80,6 +83,8 @@ static void check_job(const struct db *d, const struct checkpoint_job *j) {
 // A pass of the pool; returns how much was committed meanwhile.
 static size_t pool_pass(struct operation *op, struct db *d) {
   db_commit(d); // so that it may copy all there is
+  // SQLite up to 3.51.2 can damage a file if a checkpoint starts on a fully copied WAL while another connection commits.
+  if (!d->wal_bytes) return 0;
   size_t before = d->wal_bytes;
   struct checkpoint_job j = {.path = d->path, .new_names = !d->named};
   op_run_in_pool(op, run_checkpoint, &j);
@@ -112,7 +117,8 @@ static void checkpoint_closed(struct operation *op, struct db *d) {
   check_job(d, &j);
   if (d->sql || j.rc != SQLITE_OK) return; // opened again meanwhile: then its WAL is that one's business
   d->wal_bytes = 0;
-  d->unsynced = false;
+  // An outside reader can keep the checkpoint from copying, and then the WAL still needs its fsync.
+  if (j.copied_frames == j.wal_frames && !db_wal_file_bytes(d)) d->unsynced = false;
 }
 
 void store_checkpoint(struct operation *op, struct store *s, struct db *d) {
@@ -228,6 +234,19 @@ void store_tick(struct operation *op, struct store *s) {
   mutex_unlock(&s->maintenance);
 }
 
+// Makes the catalog say durably that all files have everything up to `index`, before the log says so (pairing.h).
+static void record_snapshot(struct operation *op, struct store *s, uint64_t index, const bson_t *manifest) {
+  struct sync_job j = {0};
+  scans_save_all(s);
+  INVARIANT(!s->entry);
+  s->snapshot = index;
+  pairing_write_manifest(s, manifest);
+  db_commit(&s->catalog);
+  sync_add_wal(&s->catalog, &j);
+  op_run_in_pool(op, sync_run, &j);
+  sync_free(&j);
+}
+
 uint64_t store_snapshot(struct operation *op, struct store *s) {
   struct error err = {0};
   while (!store_may_commit(s))
@@ -237,22 +256,24 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
   size_t n;
   struct db **list = pin_all(s, &n);
   struct sync_job j = {0};
+  bson_t manifest = BSON_INITIALIZER;
   bool all = true;
   for (size_t i = 0; i < n && all; i++) {
     scans_save_all(s);
     if (list[i]->sql && db_has_transaction(list[i])) db_commit(list[i]);
     sync_add_database(list[i], &j);
+    pairing_list_file(s, list[i], &manifest);
     all = op_yield_if_due(op, &err);
   }
   if (all) {
     sync_add_directories(s, &j);
     op_run_in_pool(op, sync_run, &j);
-    s->snapshot = index;
-    db_write(&s->catalog); // which keeps it from its next commit on
+    record_snapshot(op, s, index, &manifest);
   } else {
     for (size_t i = 0; i < n; i++) list[i]->fresh = list[i]->unsynced = true; // as if nothing had been
   }
   unpin_all(list, n);
+  bson_destroy(&manifest);
   sync_free(&j);
   mutex_unlock(&s->maintenance);
   return all ? index : 0;

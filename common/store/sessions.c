@@ -26,16 +26,14 @@ struct sessions {
 };
 
 struct sessions *sessions_load(struct store *s) {
-  struct sessions *t = calloc(1, sizeof *t);
-  if (!t) abort();
+  struct sessions *t = object_new(sizeof *t);
   t->store = s;
   t->by_lsid = map_new();
   t->expired_minute = db_meta_i64(&s->catalog, "sessions_expired", 0);
   sqlite3_stmt *q =
       db_prepare(&s->catalog, "SELECT lsid, max(txn), max(wall), max(stmt), count(*) FROM statements GROUP BY lsid");
   while (db_step(&s->catalog, q)) {
-    struct session *session = calloc(1, sizeof *session);
-    if (!session) abort();
+    struct session *session = object_new(sizeof *session);
     session->txn = sqlite3_column_int64(q, 1);
     session->wall_ms = sqlite3_column_int64(q, 2);
     session->stmt = sqlite3_column_int(q, 3);
@@ -118,8 +116,7 @@ void sessions_apply(struct store *s, const struct change *c) {
   int32_t stmt = (int32_t)doc_i64(&c->raw, "s", 0);
   struct session *session = map_get(t->by_lsid, lsid, sizeof lsid);
   if (!session) {
-    session = calloc(1, sizeof *session);
-    if (!session) abort();
+    session = object_new(sizeof *session);
     session->txn = txn;
     session->stmt = stmt;
     (void)map_put(t->by_lsid, lsid, sizeof lsid, session);

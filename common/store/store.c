@@ -1,7 +1,9 @@
 // Opening and closing a member's data directory; its local state.
+#include "common/base/memory.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/store.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -38,8 +40,7 @@ static bool check_directory(const char *path, struct error *err) {
 
 // Held as long as the descriptor is open; it goes with the process, however that ends.
 static bool lock_directory(struct store *s, struct error *err) {
-  char *path = NULL;
-  if (asprintf(&path, "%s/store.lock", s->base) < 0) abort();
+  char *path = string_new("%s/store.lock", s->base);
   s->lock_fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   bool locked = s->lock_fd >= 0 && flock(s->lock_fd, LOCK_EX | LOCK_NB) == 0;
   if (locked) {
@@ -64,10 +65,22 @@ static bool lock_directory(struct store *s, struct error *err) {
   return locked;
 }
 
-static char *join(const char *directory, const char *name) {
-  char *path = NULL;
-  if (asprintf(&path, "%s/%s", directory, name) < 0) abort();
-  return path;
+// Earlier versions created files that every user could read. Collections and later generations are in directories of
+// mode 700. The data directory itself keeps its mode, because it may be shared, like /tmp.
+static void close_files_to_others(const char *path) {
+  DIR *dir = opendir(path);
+  if (!dir) return;
+  for (struct dirent *e; (e = readdir(dir));) {
+    static const char *const own[] = {"catalog.sqlite", "internal.sqlite", "raft.sqlite", "local."};
+    struct stat about;
+    for (size_t i = 0; i < sizeof own / sizeof *own; i++) {
+      if (strncmp(e->d_name, own[i], strlen(own[i])) != 0) continue;
+      if (fstatat(dirfd(dir), e->d_name, &about, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(about.st_mode) &&
+          about.st_mode & (S_IRWXG | S_IRWXO))
+        (void)fchmodat(dirfd(dir), e->d_name, about.st_mode & S_IRWXU, 0);
+    }
+  }
+  (void)closedir(dir);
 }
 
 // --- internal.sqlite ---
@@ -98,9 +111,14 @@ static bool open_internal(struct store *s, struct error *err) {
   d->owner_ops = &ops;
   d->owner = s;
   // Before the first snapshot the log has everything, so that it can be made again.
-  bool may_create = db_meta_i64(&s->catalog, "snapshot", 0) == 0;
+  bool may_create = s->snapshot == 0;
   if (!db_open(d, false, err)) {
     bool damaged = err->code == ERR_UserDataInconsistent;
+    if (d->missing && !may_create)
+      return error_set(err, ERR_UserDataInconsistent,
+                       "%s: the file is missing or empty: restore the data directory, or empty it and let this member "
+                       "sync from its set",
+                       d->path);
     if (!may_create || (!d->missing && !damaged)) return false;
     if (damaged) unlink_database(d->path);
     if (!db_open(d, true, err)) return false;
@@ -109,7 +127,7 @@ static bool open_internal(struct store *s, struct error *err) {
   d->applied = (uint64_t)db_meta_i64(d, "applied", 0);
   d->fresh = may_create;
   store_add_db(s, d);
-  return true;
+  return pairing_check_file(s, d, err);
 }
 
 // --- opening ---
@@ -120,7 +138,10 @@ static void take_maximum(uint64_t *to, uint64_t n) {
 
 bool store_load(struct store *s, struct error *err) {
   bool fresh = !directory_has_data(s->dbpath); // or a first start that a crash ended
-  if (!catalog_open(s, fresh, err) || !open_internal(s, err) || !catalog_load(s, err)) return false;
+  bool ok = pairing_check_directory(s, fresh, err) && catalog_open(s, fresh, err) && open_internal(s, err) &&
+            catalog_load(s, err);
+  pairing_end_load(s);
+  if (!ok) return false;
   s->sessions = sessions_load(s);
   s->stale_ids = true; // at the first purge it turns out whether there are any
   take_maximum(&s->replay_target, s->catalog.applied);
@@ -174,10 +195,9 @@ void store_free(struct store *s) {
 }
 
 struct store *store_alloc(const char *base, uint64_t generation, const char *role) {
-  struct store *s = calloc(1, sizeof *s);
-  if (!s) abort();
-  s->base = strdup(base);
-  s->role = strdup(role);
+  struct store *s = object_new(sizeof *s);
+  s->base = string_new("%s", base);
+  s->role = string_new("%s", role);
   s->lock_fd = -1;
   s->limits = db_default_limits;
   s->cache_bytes = DEFAULT_CACHE;
@@ -196,15 +216,19 @@ void store_place(struct store *s, uint64_t generation) {
   db_free(&s->catalog);
   db_free(&s->internal);
   s->dbpath = store_generation_path(s->base, generation);
-  s->catalog = (struct db){.path = join(s->dbpath, "catalog.sqlite")};
-  s->internal = (struct db){.path = join(s->dbpath, "internal.sqlite")};
+  s->catalog = (struct db){.path = string_new("%s/catalog.sqlite", s->dbpath)};
+  s->internal = (struct db){.path = string_new("%s/internal.sqlite", s->dbpath)};
 }
 
-static bool find_generation(struct store *s, const struct store_options *o, struct error *err) {
-  uint64_t generation = 0;
-  if (o->generation && !o->generation(o->dbpath, &generation, err)) return false;
-  store_generation_keep(o->dbpath, generation);
-  if (generation) store_place(s, generation);
+// Other generations are removed only after the checks, because a wrong log can name the wrong generation.
+static bool load_generation(struct store *s, const struct store_options *o, struct error *err) {
+  struct log_summary log = {0};
+  close_files_to_others(o->dbpath);
+  if (o->read_log && !o->read_log(o->dbpath, &log, err)) return false;
+  if (log.generation) store_place(s, log.generation);
+  s->pairing.log = o->read_log ? &log : NULL;
+  if (!store_load(s, err)) return false;
+  store_generation_keep(o->dbpath, log.generation);
   return true;
 }
 
@@ -217,7 +241,7 @@ struct store *store_open(const struct store_options *o, struct error *err) {
   if (o->cache_bytes) s->cache_bytes = o->cache_bytes;
   if (o->max_open_files) s->max_open = o->max_open_files;
   if (s->max_open < LEAST_OPEN_FILES) s->max_open = LEAST_OPEN_FILES;
-  if (lock_directory(s, err) && find_generation(s, o, err) && store_load(s, err)) return s;
+  if (lock_directory(s, err) && load_generation(s, o, err)) return s;
   store_free(s);
   return NULL;
 }
@@ -243,18 +267,21 @@ void store_close(struct store *s) {
   if (!s) return;
   store_commit_all(s);
   struct sync_job j = {0};
+  bson_t manifest = BSON_INITIALIZER;
   for (struct db *d = s->all; d; d = d->next) {
     if (d == &s->catalog) continue;
     if (d->sql && d != &s->internal) store_closed(s, d);
     db_close(d, d->wal_bytes + FULL_BYTES <= room_left(s->dbpath));
     d->unsynced = true; // a WAL stays where it was closed before, or where somebody outside has the file open
     sync_add_database(d, &j);
+    pairing_list_file(s, d, &manifest);
   }
   sync_add_directories(s, &j);
   sync_run(&j);
   sync_free(&j);
   s->snapshot = s->applied;
-  db_write(&s->catalog);
+  pairing_write_manifest(s, &manifest);
+  bson_destroy(&manifest);
   db_close(&s->catalog, true);
   db_sync_wal(&s->catalog); // there is one only if somebody outside has the file open, and then it is what counts
   struct removal *gone = removal_begin(s, UINT64_MAX);

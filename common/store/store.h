@@ -32,18 +32,20 @@
 
 struct store;
 struct change_list;
+struct log_summary;
 
 struct store_options {
   const char *dbpath;
   const char *role;      // "shardd", "configsvr": refused when the directory belongs to the other
   size_t cache_bytes;    // over all open files; 0 = 64 MiB
   size_t max_open_files; // 0 = 256
-  // Which generation of the directory counts (copy.h); called once the directory is locked. NULL: the first.
-  bool (*generation)(const char *dbpath, uint64_t *out, struct error *err);
+  // Reads the summary of the replication log (pairing.h); called once the directory is locked. If it is NULL, the first
+  // generation counts and the files are not compared with a log.
+  bool (*read_log)(const char *dbpath, struct log_summary *out, struct error *err);
 };
 
 // Opens or creates a directory. err (one line each, with the path and what to do): not there, not writable (with the
-// uid), locked by another process, made by another role, newer format, damaged.
+// uid), locked by another process, made by another role, newer format, damaged, files that do not belong together.
 struct store *store_open(const struct store_options *o, struct error *err);
 void store_close(struct store *s); // commits everything; NULL allowed
 

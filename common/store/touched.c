@@ -1,4 +1,5 @@
 // What the entry that is being applied has touched, and what becomes of that at its end.
+#include "common/base/invariant.h"
 #include "common/store/internal.h"
 
 enum { MAX_NAMES = 10000 };
@@ -6,6 +7,7 @@ enum { MAX_NAMES = 10000 };
 bool store_touch(struct store *s, struct db *d) {
   if (d->entry == s->entry) return true;
   if (s->entry <= d->applied) return false;
+  INVARIANT(d->sql && !d->entry);
   db_write(d);
   d->entry = s->entry;
   s->touched = array_grow(s->touched, &s->touched_cap, s->n_touched + 1, sizeof(*s->touched));
@@ -15,6 +17,7 @@ bool store_touch(struct store *s, struct db *d) {
 
 static void complete(struct db *d) {
   if (!d->entry) return;
+  INVARIANT(d->entry > d->applied && d->txn == DB_WRITE);
   d->applied = d->entry;
   d->entry = 0;
   if (d->dirty_bytes >= d->limits->commit_dirty) db_commit(d);

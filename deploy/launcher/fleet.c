@@ -161,7 +161,7 @@ struct set *fleet_add_shard(struct fleet *f, const char **address, struct error 
 
 // Writes the command line to NAME.command, so that a user can read it or start the daemon by hand.
 static void write_command(struct fleet *f, const struct member *m) {
-  FILE *out = fopen(arena_printf(f->arena, "%s.command", m->name), "we");
+  FILE *out = file_create_private(arena_printf(f->arena, "%s.command", m->name));
   if (!out) return;
   for (const char *const *word = m->argv; *word; word++) {
     (void)fputc('\'', out);
@@ -198,9 +198,9 @@ static _Noreturn void become(const struct member *m, int out, pid_t launcher, ch
 
 bool member_start(struct fleet *f, struct member *m, struct error *err) {
   if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
-  if (!is_router(m)) (void)mkdir(m->name, 0777);
+  if (!is_router(m)) (void)mkdir(m->name, 0700);
   write_command(f, m);
-  int out = open(arena_printf(f->arena, "%s.out", m->name), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0666);
+  int out = open(arena_printf(f->arena, "%s.out", m->name), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
   if (out < 0) return error_set(err, ERR_OperationFailed, "Cannot write to %s.", f->settings.shown);
   (void)setenv("SHARDLET_CONTROL", "control.sock", 1); // see control.h
   pid_t launcher = getpid(), pid = fork();

@@ -25,7 +25,14 @@ bool folder_make(const char *path) {
     part[i] = 0;
     (void)mkdir(part, 0777); // what fails here, fails below
   }
-  return mkdir(path, 0777) == 0 || errno == EEXIST;
+  return mkdir(path, 0700) == 0 || errno == EEXIST;
+}
+
+FILE *file_create_private(const char *path) {
+  int fd = open(path, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
+  FILE *f = fd >= 0 ? fdopen(fd, "w") : NULL;
+  if (fd >= 0 && !f) (void)close(fd);
+  return f;
 }
 
 static int remove_one(const char *path, const struct stat *about, int type, struct FTW *where) {
@@ -53,7 +60,7 @@ const char *file_text(struct arena *a, const char *path) {
 static int open_lock(const char *path, int flags) {
   char file[PATH_MAX];
   (void)snprintf(file, sizeof file, "%s/cluster.pid", path);
-  return open(file, flags | O_CLOEXEC, 0666);
+  return open(file, flags | O_CLOEXEC, 0600);
 }
 
 // A lock of the open file, not of the process: it can be looked at without taking it, and outlives a fork().
@@ -187,7 +194,7 @@ const char *folder_temporary(struct arena *a, struct error *err) {
                     strerror(errno));
     return NULL;
   }
-  int mark = open(arena_printf(a, "%s/temporary", path), O_CREAT | O_WRONLY | O_CLOEXEC, 0666);
+  int mark = open(arena_printf(a, "%s/temporary", path), O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
   if (mark >= 0) (void)close(mark);
   char real[PATH_MAX];
   return realpath(path, real) ? arena_strdup(a, real) : path;

@@ -3,12 +3,15 @@
 #ifndef SHARDLET_LAUNCHER_FOLDER_H
 #define SHARDLET_LAUNCHER_FOLDER_H
 
+#include <stdio.h>
 #include <sys/types.h>
 
 #include "common/base/arena.h"
 #include "common/base/error.h"
 
 bool folder_make(const char *path); // with those above it
+// Creates or empties a file that only its owner can read. Returns NULL and sets errno if that fails.
+FILE *file_create_private(const char *path);
 void folder_remove(const char *path);
 // A new one below TMPDIR. Removes those that killed launchers have left there. NULL: err.
 const char *folder_temporary(struct arena *a, struct error *err);

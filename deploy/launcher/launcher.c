@@ -220,7 +220,7 @@ static void describe_as_json(struct operation *op, struct fleet *f) {
 // The parent ends; from here on what is said goes to a file.
 static void leave_terminal(struct launcher *l) {
   if (l->ready_fd < 0) return;
-  int log = open("cluster.log", O_CREAT | O_APPEND | O_WRONLY | O_CLOEXEC, 0666);
+  int log = open("cluster.log", O_CREAT | O_APPEND | O_WRONLY | O_CLOEXEC, 0600);
   for (int fd = 1; log >= 0 && fd <= 2; fd++) (void)dup2(log, fd);
   if (log > 2) (void)close(log);
   (void)!write(l->ready_fd, "r", 1);

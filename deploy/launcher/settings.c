@@ -63,7 +63,7 @@ static bool check_shape(struct arena *a, const struct options *o, struct setting
 }
 
 bool settings_keep_shape(const struct settings *s, struct error *err) {
-  FILE *f = fopen("cluster.shape", "we");
+  FILE *f = file_create_private("cluster.shape");
   if (f) (void)fprintf(f, "PORT=%d MEMBERS=%d SHARDS=%d\n", s->port, s->members, s->shards);
   return (f && fclose(f) == 0) ||
          error_set(err, ERR_OperationFailed, "Cannot write to %s: %s.", s->shown, strerror(errno));

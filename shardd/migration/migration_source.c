@@ -36,6 +36,7 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
 #include "common/service/faults/fail_points.h"
+#include "common/store/tables/rebuild.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/local_collection.h"
@@ -131,7 +132,7 @@ static bool prepare_range(struct operation *op, struct donation *d, const struct
   bool ok = migration_bounds(op, d, c, r, err) && wait_for_own_deletions(op, d, err) &&
             index_builds_await(op, &d->sh->node, d->doc.collection, err);
   if (ok && c->dropped) ok = error_set(err, ERR_NamespaceNotFound, "Collection %s was dropped", d->request.ns);
-  ok = ok && check_size(op, d, c, err);
+  ok = ok && collection_check_rebuilt(c, err) && check_size(op, d, c, err);
   collection_unref(c);
   return ok;
 }

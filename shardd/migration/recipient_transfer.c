@@ -189,6 +189,7 @@ static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t 
   if (!still_staged(x, err)) return PUT_FAILED;
   INVARIANT_SLOW(!shard_key_equal_patterns(x->c->shard_key, r->key_pattern) || is_in_range(x, doc));
   int64_t rid = may_exist ? reception_staged_rid_of_id(r, x->c, x->scratch, id) : 0;
+  if (!indexes_check_key_sizes(x->c, doc, err)) return PUT_FAILED;
   if (!displace_all(x, doc, rid, err)) return PUT_FAILED; // may wait, so before the lock
   if (!rid && !meet_others(x, id)) return PUT_AGAIN;
   if (rid)

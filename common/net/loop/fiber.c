@@ -67,25 +67,25 @@ static void finish_switch(void *fake, struct context *came_from) {}
 static void forget_stack(struct context *c) {}
 #endif
 
-static size_t page_bytes(void) {
-  return (size_t)sysconf(_SC_PAGESIZE);
-}
+// A frame that is larger than the guard could skip it. The size is a multiple of every page size, and costs no memory.
+enum { GUARD_BYTES = 256 * 1024 };
 
 void stack_new(struct stack *s, void (*routine)(void *arg), void *arg) {
-  size_t page = page_bytes();
-  uint8_t *base = mmap(NULL, STACK_BYTES + page, PROT_READ | PROT_WRITE,
+  uint8_t *base = mmap(NULL, STACK_BYTES + GUARD_BYTES, PROT_READ | PROT_WRITE,
                        MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);
-  if (base == MAP_FAILED || mprotect(base, page, PROT_NONE) != 0) {
+  if (base == MAP_FAILED || mprotect(base, GUARD_BYTES, PROT_NONE) != 0) {
     log_fatal("CONTROL", "No memory for another fiber's stack", "reason:s", strerror(errno));
   }
-  *s = (struct stack){
-      .mapping = base, .context = {.stack = base + page, .stack_bytes = STACK_BYTES}, .routine = routine, .arg = arg};
+  *s = (struct stack){.mapping = base,
+                      .context = {.stack = base + GUARD_BYTES, .stack_bytes = STACK_BYTES},
+                      .routine = routine,
+                      .arg = arg};
   announce_stack(&s->context);
 }
 
 void stack_free(struct stack *s) {
   forget_stack(&s->context);
-  (void)munmap(s->mapping, s->context.stack_bytes + page_bytes());
+  (void)munmap(s->mapping, s->context.stack_bytes + GUARD_BYTES);
   s->mapping = NULL;
 }
 
@@ -100,7 +100,7 @@ static void begin(unsigned high, unsigned low) {
 __attribute__((no_sanitize("address"))) static void enter_first(struct stack *s) {
   ucontext_t start;
   (void)getcontext(&start);
-  start.uc_stack.ss_sp = s->mapping + page_bytes();
+  start.uc_stack.ss_sp = s->mapping + GUARD_BYTES;
   start.uc_stack.ss_size = s->context.stack_bytes;
   start.uc_link = NULL;
   uintptr_t at = (uintptr_t)s;

@@ -19,13 +19,13 @@ struct context {
 // A stack with a routine that runs on it for as long as the stack lives.
 struct stack {
   struct context context;
-  uint8_t *mapping;     // the guard page, then the stack
+  uint8_t *mapping;     // the guard region, then the stack
   struct context *from; // who entered it last; NULL before the first time
   void (*routine)(void *arg);
   void *arg;
 };
 
-// A mapped stack with a guard page below it. routine(arg) begins at the first switch and must never return. The process
+// A mapped stack with a guard region below it. routine(arg) begins at the first switch and must never return. The process
 // ends when there is no memory for it. `s` must stay where it is.
 void stack_new(struct stack *s, void (*routine)(void *arg), void *arg);
 void stack_free(struct stack *s); // not the one that runs

@@ -7,6 +7,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/server/cut.h"
 
@@ -75,6 +76,7 @@ struct fiber *fiber_start(struct loop *l, const char *name, void (*fn)(void *arg
   }
   f->fn = fn;
   f->arg = arg;
+  f->memory = NULL;
   f->parked = f->token = false;
   size_t n = strnlen(name, sizeof f->name - 1);
   memcpy(f->name, name, n);
@@ -119,7 +121,9 @@ static void fiber_run(struct loop *l, struct fiber *f) {
   l->steps++;
   f->long_work = false;
   log_set_context(f->name);
+  memory_charge_to(f->memory);
   stack_enter(&l->context, &f->stack);
+  memory_charge_to(NULL);
   l->current = NULL;
   if (!f->fn) fiber_end(l, f);
 }

@@ -14,9 +14,10 @@ struct fiber {
   struct loop *loop;
   void (*fn)(void *arg);
   void *arg;
-  bool parked, token; // token: fiber_ready() came while it was not parked
-  bool long_work;     // it is ready because it has yielded
-  struct fiber *next; // in one of the loop's lists
+  bool parked, token;            // token: fiber_ready() came while it was not parked
+  bool long_work;                // it is ready because it has yielded
+  struct fiber *next;            // in one of the loop's lists
+  struct memory_account *memory; // charged while the fiber runs; NULL if it runs no command
   char name[24];
 };
 

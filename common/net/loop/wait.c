@@ -1,6 +1,7 @@
 // Waiting: on time, on events, on the thread pool, on parallel branches.
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
+#include "common/base/memory.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/timers.h"
@@ -40,8 +41,9 @@ bool op_sleep(struct operation *op, int64_t ms, struct error *err) {
   return op_check(op, err);
 }
 
+// Yields check the memory limit, and waits do not: a command that has proposed a write still learns its outcome.
 bool op_yield(struct operation *op, struct error *err) {
-  if (!op_check(op, err)) return false;
+  if (!op_check(op, err) || !memory_check(err)) return false;
   struct effort *effort = operation_effort(op);
   if (effort) effort->yields++;
   fiber_yield(op->loop);
@@ -55,7 +57,7 @@ bool op_yield_due(const struct operation *op) {
 
 bool op_yield_if_due(struct operation *op, struct error *err) {
   if (SLOW_INVARIANTS) atomic_section_forbid(); // tests must not depend on whether the slice happens to be over
-  return op_yield_due(op) ? op_yield(op, err) : op_check(op, err);
+  return op_yield_due(op) ? op_yield(op, err) : op_check(op, err) && memory_check(err);
 }
 
 bool event_wait(struct operation *op, struct event *e, struct error *err) {
@@ -135,7 +137,9 @@ struct pool_job {
 
 static void pool_run(uv_work_t *work) {
   struct pool_job *j = work->data;
+  memory_charge_to(j->fiber->memory);
   j->job(j->arg);
+  memory_charge_to(NULL);
 }
 
 static void pool_done(uv_work_t *work, int status) {
@@ -184,6 +188,7 @@ static void start_branch(struct branches *all, struct branch *b, size_t i) {
   op->killed = parent->killed;
   *b = (struct branch){.all = all, .op = op, .i = i};
   op->fiber = fiber_start(parent->loop, parent->fiber->name, run_branch, b);
+  op->fiber->memory = parent->fiber->memory;
 }
 
 void op_parallel(struct operation *op, size_t n, void (*fn)(struct operation *op, size_t i, void *ctx), void *ctx) {

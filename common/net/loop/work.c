@@ -1,16 +1,18 @@
 // The looks of operations' budgets. See work.h.
 #include "common/net/loop/work.h"
 
+#include "common/base/memory.h"
 #include "common/net/scripts/workers.h"
 
 static bool look_and_yield(struct budget *b, struct error *err) {
   struct operation *op = b->ctx;
-  if (!op_yield_due(op)) return op_check(op, err);
+  if (!op_yield_due(op)) return op_check(op, err) && memory_check(err);
   if (b->save) b->save(b->save_ctx);
   return op_yield(op, err);
 }
 
 static bool look_and_pause(struct budget *b, struct error *err) {
+  if (!memory_check(err)) return false;
   if (!op_yield_due(b->ctx)) return true;
   b->paused = true;
   return error_set(err, ERR_InternalError, "an evaluation that was to be done again was not");

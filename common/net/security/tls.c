@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/log.h"
+#include "common/base/memory.h"
 
 enum { RECORD_BYTES = 16 * 1024 };
 
@@ -122,6 +122,20 @@ static bool disable_protocols(SSL_CTX *ctx, const char *list, struct error *err)
   return true;
 }
 
+// Accepts a certificate without alternative names whose common name is the IP address that was connected to. OpenSSL
+// compares the common name only with host names.
+static int accept_address_as_name(int valid, X509_STORE_CTX *store) {
+  if (valid || X509_STORE_CTX_get_error(store) != X509_V_ERR_IP_ADDRESS_MISMATCH) return valid;
+  X509 *certificate = X509_STORE_CTX_get0_cert(store);
+  char name[64], *address = X509_VERIFY_PARAM_get1_ip_asc(X509_STORE_CTX_get0_param(store));
+  int len = X509_NAME_get_text_by_NID(X509_get_subject_name(certificate), NID_commonName, name, sizeof name);
+  bool same = address && len > 0 && (size_t)len == strlen(address) && !strcmp(name, address) &&
+              X509_get_ext_by_NID(certificate, NID_subject_alt_name, -1) < 0;
+  OPENSSL_free(address);
+  if (same) X509_STORE_CTX_set_error(store, X509_V_OK);
+  return same;
+}
+
 // The verdict is kept all the same, for tls_peer_subject().
 static int accept_invalid(int valid, X509_STORE_CTX *store) {
   return 1;
@@ -133,7 +147,8 @@ static bool configure(SSL_CTX *ctx, const struct options *o, int verify, struct 
   SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF); // every connection shows its certificate
   SSL_CTX_set_num_tickets(ctx, 0);
   SSL_CTX_set_mode(ctx, SSL_MODE_RELEASE_BUFFERS);
-  SSL_CTX_set_verify(ctx, verify, options_has(o, "tlsAllowInvalidCertificates") ? accept_invalid : NULL);
+  SSL_CTX_set_verify(ctx, verify,
+                     options_has(o, "tlsAllowInvalidCertificates") ? accept_invalid : accept_address_as_name);
   return load_trust(ctx, o, err) && disable_protocols(ctx, options_string(o, "tlsDisabledProtocols", ""), err);
 }
 
@@ -144,6 +159,21 @@ static int client_verification(const struct options *o) {
   return SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT;
 }
 
+static bool is_in_date(const SSL_CTX *ctx, struct error *err) {
+  const X509 *c = SSL_CTX_get0_certificate(ctx);
+  return (X509_cmp_current_time(X509_get0_notBefore(c)) < 0 && X509_cmp_current_time(X509_get0_notAfter(c)) > 0) ||
+         error_set(err, ERR_BadValue, "the certificate has expired, or is not valid yet");
+}
+
+// Sends the names of the accepted authorities, so that a client with several certificates can choose one.
+static bool announce_authorities(SSL_CTX *ctx, const struct options *o, struct error *err) {
+  if (!options_has(o, "tlsCAFile")) return true;
+  STACK_OF(X509_NAME) *names = SSL_load_client_CA_file(options_string(o, "tlsCAFile", ""));
+  if (!names) return unusable(o, "tlsCAFile", err);
+  SSL_CTX_set_client_CA_list(ctx, names);
+  return true;
+}
+
 // *c is the caller's to free, also after a failure.
 static bool load_contexts(const struct tls *t, struct contexts *c, struct error *err) {
   const struct options *o = t->options;
@@ -151,7 +181,8 @@ static bool load_contexts(const struct tls *t, struct contexts *c, struct error 
   if (!c->incoming || !c->outgoing) return unusable(o, "tlsMode", err);
   return configure(c->incoming, o, client_verification(o), err) && configure(c->outgoing, o, SSL_VERIFY_PEER, err) &&
          load_identity(c->incoming, t, false, err) &&
-         load_identity(c->outgoing, t, options_has(o, "tlsClusterFile"), err);
+         load_identity(c->outgoing, t, options_has(o, "tlsClusterFile"), err) &&
+         announce_authorities(c->incoming, o, err) && is_in_date(c->incoming, err) && is_in_date(c->outgoing, err);
 }
 
 bool tls_from_options(struct arena *a, const struct options *o, struct tls **out, struct error *err) {
@@ -181,15 +212,9 @@ bool tls_from_options(struct arena *a, const struct options *o, struct tls **out
   return load_contexts(t, &t->current, err);
 }
 
-static bool is_in_date(const SSL_CTX *ctx, struct error *err) {
-  const X509 *c = SSL_CTX_get0_certificate(ctx);
-  return (X509_cmp_current_time(X509_get0_notBefore(c)) < 0 && X509_cmp_current_time(X509_get0_notAfter(c)) > 0) ||
-         error_set(err, ERR_BadValue, "the certificate has expired, or is not valid yet");
-}
-
 bool tls_rotate(struct tls *t, struct error *err) {
   struct contexts other;
-  bool ok = load_contexts(t, &other, err) && is_in_date(other.incoming, err) && is_in_date(other.outgoing, err);
+  bool ok = load_contexts(t, &other, err);
   if (ok) {
     (void)pthread_mutex_lock(t->lock);
     struct contexts old = t->current;
@@ -218,7 +243,7 @@ static struct tls_session *session_new(const struct tls *t, bool incoming) {
   (void)pthread_mutex_lock(t->lock);
   s->ssl = SSL_new(incoming ? t->current.incoming : t->current.outgoing);
   (void)pthread_mutex_unlock(t->lock);
-  if (!bio || !s->ssl) log_fatal("NETWORK", "Out of memory for a TLS connection", NULL);
+  if (!bio || !s->ssl) memory_exhausted(0);
   BIO_set_data(bio, s);
   BIO_set_init(bio, 1);
   SSL_set_bio(s->ssl, bio, bio);
@@ -236,7 +261,7 @@ struct tls_session *tls_connect(const struct tls *t, const char *name) {
   ASN1_OCTET_STRING *address = a2i_IPADDRESS(name);
   if (!address) SSL_set_tlsext_host_name(s->ssl, name);
   ASN1_OCTET_STRING_free(address);
-  if (!t->any_host_name && !SSL_set1_host(s->ssl, name)) log_fatal("NETWORK", "Out of memory for a host's name", NULL);
+  if (!t->any_host_name && !SSL_set1_host(s->ssl, name)) memory_exhausted(0);
   SSL_set_connect_state(s->ssl);
   return s;
 }

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/security/security.h"
 #include "proto/reply.h"
@@ -261,7 +262,12 @@ static void answer(struct connection *c, struct operation *op) {
 
 static void run_request(struct operation *op, void *arg) {
   struct connection *c = arg;
+  op->fiber->memory = memory_account_open();
+  memory_charge_to(op->fiber->memory);
   answer(c, op);
+  memory_charge_to(NULL);
+  memory_account_close(op->fiber->memory);
+  op->fiber->memory = NULL;
   buf_free(&c->request);
   buffers_release_request(&c->server->buffers, &c->large);
   c->op = NULL;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/collation.h"
@@ -98,11 +99,6 @@ static bool speaks_of_time(const bson_t *filter) {
   return memmem(bson_get_data(filter), filter->len, now, sizeof now - 1) != NULL;
 }
 
-static const struct collation *collation_in(struct arena *a, const struct validated *c) {
-  const struct collation *out;
-  return collation_of(a, c->options, &out, NULL) ? out : NULL;
-}
-
 // A match serves one at a time, and its user may yield: so it is not among the kept ones meanwhile.
 static struct kept *borrow(struct validators *v, const struct validated *c, const bson_t *filter,
                            const struct budget *budget) {
@@ -112,11 +108,11 @@ static struct kept *borrow(struct validators *v, const struct validated *c, cons
     return k;
   }
   if (k) free_kept(k);
-  k = calloc(1, sizeof *k);
+  k = object_new(sizeof *k);
   *k = (struct kept){
       .generation = c->generation, .arena = arena_new(), .budget = *budget, .of_now = speaks_of_time(filter)};
-  struct match_options o = {.collation = collation_in(k->arena, c), .budget = &k->budget};
-  k->match = validator_parse(k->arena, filter, &o, NULL);
+  struct match_options o = {.budget = &k->budget};
+  if (collation_of(k->arena, c->options, &o.collation, NULL)) k->match = validator_parse(k->arena, filter, &o, NULL);
   return k;
 }
 
@@ -139,7 +135,8 @@ static const bson_t *refusal(struct arena *a, const struct validated *c, const b
                              struct budget *budget) {
   bson_t *extra = arena_bson(a), info;
   BSON_APPEND_DOCUMENT_BEGIN(extra, "errInfo", &info);
-  validator_explain(a, filter, &(struct match_options){.collation = collation_in(a, c), .budget = budget}, doc, &info);
+  struct match_options o = {.budget = budget};
+  if (collation_of(a, c->options, &o.collation, NULL)) validator_explain(a, filter, &o, doc, &info);
   bson_append_document_end(extra, &info);
   return extra;
 }

@@ -172,6 +172,9 @@ bool document_id(const bson_t *doc, bson_value_t *id); // false: no _id
 // The keys of `doc` in the index; none when it does not belong there (partial, sparse) or doc is NULL.
 bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
                    struct error *err);
+// Checks that the keys of a document fit INDEX_KEYS_MAX_BYTES in every index. Code that proposes a document without
+// unique_check(), such as a migration, must call this. Fails with CannotBuildIndexKeys.
+bool indexes_check_key_sizes(const struct collection *c, const bson_t *doc, struct error *err);
 // {field: value} that this one of the document's keys was made of. false: none of them, or by a hash.
 struct collation;
 bool index_values_of_key(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
+#include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/node/transactions/creations.h"
 #include "common/service/requests/known_fields.h"
@@ -14,6 +15,7 @@
 #include "common/node/plans/reading.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
+#include "common/store/tables/rebuild.h"
 
 bool stats_scale(const bson_t *doc, int64_t *scale, struct error *err) {
   bson_iter_t it;
@@ -195,6 +197,9 @@ bool validate_run(struct request *r, bson_t *reply, struct error *err) {
     if (!x->ready) continue;
     if (!count_by_index(r, c, x, &keys, err)) return false;
     doc_append_num(per_index, x->name, keys);
+    struct error problem;
+    if (!collation_check_available(x->form->collation, &problem) || !index_check_rebuilt(c, x, &problem))
+      append_text(errors, problem.message);
     if (x->form->sparse || x->partial_filter || x->form->type == &wildcard_type || keys == records) continue;
     // Counts of different moments agree only when nothing was written between them.
     bool comparable = repl_last_applied(n->repl).index == from;

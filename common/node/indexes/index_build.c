@@ -76,6 +76,7 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
                    c ? c->ns : "(dropped)", c ? doc_text(b->arena, i->key) : "(dropped)",
                    code == ERR_CannotIndexParallelArrays ? ": it has arrays in two of the fields"
                    : code == INDEX_AMBIGUOUS             ? ": an array has the position and documents with that name"
+                   : code == ERR_CannotBuildIndexKeys    ? ": its keys are too many or too large"
                    : code == INDEX_HASHED_ARRAY          ? ": hashed indexes do not support arrays"
                                                          : "");
 }
@@ -224,7 +225,7 @@ struct index_build *index_build_start(struct node *n, const struct collection *c
   if (b) return b;
   for (size_t i = 0; i < c->n_indexes; i++) {
     if (c->indexes[i]->id != index_id || c->indexes[i]->ready) continue;
-    b = calloc(1, sizeof *b);
+    b = object_new(sizeof *b);
     b->node = n;
     b->key = key;
     b->arena = arena_new();

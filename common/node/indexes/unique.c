@@ -21,6 +21,18 @@ bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, st
   return index_form_keys(a, i->form, doc, out, err);
 }
 
+bool indexes_check_key_sizes(const struct collection *c, const bson_t *doc, struct error *err) {
+  for (size_t k = 0; k < c->n_indexes; k++) {
+    if (!index_form_may_exceed_limit(c->indexes[k]->form, doc)) continue;
+    struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+    struct index_keys keys;
+    struct error why;
+    if (!index_keys_in(c->indexes[k], a, doc, &keys, &why) && keys.bytes > INDEX_KEYS_MAX_BYTES)
+      return error_set(err, why.code, "%s (index %s of %s)", why.message, c->indexes[k]->name, c->ns);
+  }
+  return true;
+}
+
 static int compare_keys(const void *a, const void *b) {
   return key_compare(*(const struct key *)a, *(const struct key *)b);
 }
@@ -146,8 +158,10 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
                           struct error *err) {
   bson_value_t id;
   if (before || !after || !document_id(after, &id)) return STEP_DONE;
+  if (!collation_check_available(c->indexes[0]->form->collation, err)) return STEP_FAILED;
   struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
   collection_id_key(c, &encoded, &id);
+  if (encoded.len > DOC_MAX_BYTES && !indexes_check_key_sizes(c, after, err)) return STEP_FAILED;
   struct key key = {encoded.data, encoded.len};
   if (!write_lock_unique(b->w, c, 0, key)) return STEP_WAIT;
   bool taken;
@@ -218,20 +232,23 @@ static enum step take(struct batch *b, const struct index *i, const bson_t *befo
   return STEP_LONG;
 }
 
-static enum step check_index(struct batch *b, struct collection *c, const struct index *i, const bson_t *before,
-                             const bson_t *after, int64_t rid, struct error *err) {
-  struct index_keys old, new;
+// The keys are made in `a`.
+static enum step check_index(struct batch *b, struct arena *a, struct collection *c, const struct index *i,
+                             const bson_t *before, const bson_t *after, int64_t rid, struct error *err) {
+  struct index_keys old = {0}, new;
   if (before && after && index_form_untouched(i->form, before, after)) return STEP_DONE;
-  if (!index_keys_in(i, b->scratch, before, &old, err) || !index_keys_in(i, b->scratch, after, &new, err))
-    return STEP_FAILED;
+  if (!index_keys_in(i, a, after, &new, err)) return STEP_FAILED;
   enum step step = new.n ? take(b, i, before, after, err) : STEP_DONE;
   if (step != STEP_DONE) return step;
   if (!i->unique && !i->prepare_unique) return STEP_DONE; // that the document can be indexed is all there is to know
+  if (before && !(i->ready ? index_form_stored_keys : index_form_keys)(a, i->form, before, &old, err))
+    return STEP_FAILED;
   for (size_t k = 0; k < old.n; k++) {
     if (!contains(&new, old.keys[k]) && !write_lock_unique(b->w, c, i->id, old.keys[k])) return STEP_WAIT;
   }
   for (size_t k = 0; k < new.n; k++) {
     if (contains(&old, new.keys[k])) continue;
+    if (!collation_check_available(i->form->collation, err)) return STEP_FAILED;
     if (!write_lock_unique(b->w, c, i->id, new.keys[k])) return STEP_WAIT;
     bool taken;
     step = find_owner(b, c, i, new.keys[k], before ? rid : 0, &taken, err);
@@ -244,20 +261,25 @@ static enum step check_index(struct batch *b, struct collection *c, const struct
 }
 
 // Whether an index can refuse a document: two arrays in a compound key, an array beside a hashed field, a field that an
-// array has by position and by name. The index of the
-// shard key refuses no new document: its shard key has been made from it, which takes no arrays.
-static bool may_refuse(const struct collection *c, const struct index *i, bool is_new) {
+// array has by position and by name, or keys that are too large. The index of the shard key refuses no new document: its shard key has been made from it, which takes no arrays.
+static bool may_refuse(const struct collection *c, const struct index *i, const bson_t *doc, bool is_new) {
+  if (index_form_may_exceed_limit(i->form, doc)) return true;
   if (is_new && doc_equal_bytes(i->key, c->shard_key)) return false;
   return bson_count_keys(i->key) > 1 || index_is_choosy(i->key);
 }
+
+enum { KEPT_KEY_BYTES = 1 << 20 };
 
 enum step unique_check(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after, int64_t rid,
                        struct error *err) {
   enum step step = check_id(b, c, before, after, err);
   for (size_t k = 1; k < c->n_indexes && step == STEP_DONE; k++) {
     const struct index *i = c->indexes[k];
-    if (!i->unique && !i->prepare_unique && (!after || !may_refuse(c, i, !before))) continue;
-    step = check_index(b, c, i, before, after, rid, err);
+    if (!i->unique && !i->prepare_unique && (!after || !may_refuse(c, i, after, !before))) continue;
+    // Large keys are freed after each index, so that their memory does not add up.
+    struct arena *own __attribute__((cleanup(arena_cleanup))) =
+        arena_bytes(b->scratch) > KEPT_KEY_BYTES ? arena_new() : NULL;
+    step = check_index(b, own ? own : b->scratch, c, i, before, after, rid, err);
   }
   return step;
 }

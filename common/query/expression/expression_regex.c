@@ -111,6 +111,22 @@ static int64_t characters_between(const char *s, size_t from, size_t to) {
   return n;
 }
 
+// Checks that the groups of the last match can be added to a result that has `used` bytes. \C can end a group inside a
+// character, which would make a string that is not UTF-8.
+static bool check_groups(const struct expr_call *c, const struct regex *regex, size_t used) {
+  enum { MAX_RESULT = 64 * 1024 * 1024 };
+  const char *text = c->args[ARG_INPUT].value.v_utf8.str;
+  size_t len = c->args[ARG_INPUT].value.v_utf8.len, from, to;
+  for (size_t i = 0; i <= regex_group_count(regex); i++) {
+    if (!regex_group(regex, i, &from, &to)) continue;
+    if ((from < len && (text[from] & 0xC0) == 0x80) || (to < len && (text[to] & 0xC0) == 0x80))
+      return error_set(c->v->err, ERR_BadValue, "%s matched only a part of a UTF-8 character", c->e->op->name);
+    used += to - from;
+  }
+  return used <= MAX_RESULT ||
+         error_set(c->v->err, 51151, "%s: the size of buffer to store output exceeded the 64MB limit", c->e->op->name);
+}
+
 static bool call_regex_find(const struct expr_call *c, bson_value_t *out) {
   struct regex *regex;
   bool none;
@@ -121,6 +137,7 @@ static bool call_regex_find(const struct expr_call *c, bson_value_t *out) {
   const char *text = c->args[ARG_INPUT].value.v_utf8.str;
   int found = regex_search(regex, text, c->args[ARG_INPUT].value.v_utf8.len, 0, c->v->budget, c->v->err);
   if (found != 1) return found == 0;
+  if (!check_groups(c, regex, 0)) return false;
   regex_group(regex, 0, &from, &to);
   *out = describe_match(c->v->scratch, regex, text, characters_between(text, 0, from));
   return true;
@@ -142,11 +159,13 @@ static bool call_regex_find_all(const struct expr_call *c, bson_value_t *out) {
     int found = regex_search(regex, text, len, at, c->v->budget, c->v->err);
     if (found < 0) return false;
     if (found == 0) break;
+    if (!check_groups(c, regex, list.doc->len)) return false;
     regex_group(regex, 0, &from, &to);
     characters += characters_between(text, counted, from);
     counted = from;
     bson_value_t match = describe_match(c->v->scratch, regex, text, characters);
     array_add(&list, &match);
+    if (c->v->stopped) return false;
     // Behind an empty match the search goes on one character further.
     at = to;
     if (to == from) {

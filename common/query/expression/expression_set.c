@@ -1,6 +1,7 @@
 // Set operators. A set is an array without regard to order and repetition; results are in ascending order.
 #include <stdlib.h>
 
+#include "common/base/memory.h"
 #include "common/bson/compare.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/type_names.h"
@@ -34,10 +35,13 @@ static void make_unique(struct evaluation *v, struct set *s) {
 }
 
 static struct set set_of(struct evaluation *v, const bson_value_t *array) {
-  struct set s;
-  const bson_value_t *values = array_elements(v->scratch, array, &s.n);
-  s.members = arena_alloc(v->scratch, s.n * sizeof *s.members);
-  for (size_t i = 0; i < s.n; i++) s.members[i] = (struct member){values[i], v->collation};
+  struct set s = {NULL, 0};
+  bson_iter_t it;
+  size_t n = 0;
+  for (value_iter(array, &it); !v->stopped && bson_iter_next(&it);) n++;
+  s.members = arena_alloc(v->scratch, n * sizeof *s.members);
+  for (value_iter(array, &it); s.n < n && bson_iter_next(&it) && expr_spend(v, 1);)
+    s.members[s.n++] = (struct member){*bson_iter_value(&it), v->collation};
   make_unique(v, &s);
   return s;
 }
@@ -68,19 +72,33 @@ static bool arrays_or_null(const struct expr_call *c, int code, bool *null) {
   return true;
 }
 
+static void free_members(struct set *s) {
+  memory_free(s->members);
+}
+
+// Makes room in a full list of members on the heap. Fails if the evaluation was stopped.
+static bool make_room(struct evaluation *v, struct set *s, size_t *cap) {
+  enum { WORTH_SORTING = 4096 };
+  if (s->n >= WORTH_SORTING) make_unique(v, s);
+  if (s->n < *cap / 2) return !v->stopped;
+  *cap = *cap ? 2 * *cap : 16;
+  s->members = memory_resize(s->members, *cap * sizeof *s->members);
+  return !v->stopped;
+}
+
 static bool call_set_union(const struct expr_call *c, bson_value_t *out) {
   bool null;
   *out = value_null();
   if (!arrays_or_null(c, 17043, &null) || null) return null;
-  size_t total = 0;
+  // Duplicates are removed whenever the list is full, so that its size follows the result and not the arguments.
+  struct set s __attribute__((cleanup(free_members))) = {NULL, 0};
+  size_t cap = 0;
   bson_iter_t it;
   for (size_t i = 0; i < c->n; i++) {
-    for (value_iter(&c->args[i], &it); bson_iter_next(&it);) total++;
-  }
-  struct set s = {arena_alloc(c->v->scratch, total * sizeof *s.members), 0};
-  for (size_t i = 0; i < c->n; i++) {
-    for (value_iter(&c->args[i], &it); bson_iter_next(&it);)
+    for (value_iter(&c->args[i], &it); bson_iter_next(&it);) {
+      if (!expr_spend(c->v, 1) || (s.n == cap && !make_room(c->v, &s, &cap))) return false;
       s.members[s.n++] = (struct member){*bson_iter_value(&it), c->v->collation};
+    }
   }
   make_unique(c->v, &s);
   *out = to_array(c->v, &s);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/map.h"
+#include "common/base/memory.h"
 #include "common/query/numbers/decimal.h"
 #include "common/query/type_names.h"
 
@@ -63,7 +64,10 @@ static size_t value_bytes(const bson_value_t *v) {
 
 bool expr_account(struct evaluation *v, const bson_value_t *made) {
   v->produced += value_bytes(made);
-  if (v->stopped) return false;
+  if (v->stopped || !memory_check(v->err)) {
+    v->stopped = true;
+    return false;
+  }
   return v->produced + arena_bytes(v->scratch) <= EXPR_MAX_BYTES || out_of_memory(v);
 }
 

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/query/geo/complexity.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
 
@@ -14,19 +15,6 @@ static bool holds_fields(const bson_value_t *v) {
 }
 
 // --- positions ---
-
-bool position_on_earth(struct lnglat p) {
-  return fabs(p.lng) <= 180 && fabs(p.lat) <= 90;
-}
-
-bool position_of(const bson_value_t *v, struct lnglat *out) {
-  bson_iter_t it;
-  if (!holds_fields(v) || !value_iter(v, &it) || !bson_iter_next(&it) || !iter_is_number(&it)) return false;
-  out->lng = value_double(bson_iter_value(&it));
-  if (!bson_iter_next(&it) || !iter_is_number(&it)) return false;
-  out->lat = value_double(bson_iter_value(&it));
-  return isfinite(out->lng) && isfinite(out->lat);
-}
 
 static bool read_position(const bson_value_t *v, struct lnglat *out, struct error *err) {
   if (!holds_fields(v)) {
@@ -247,7 +235,7 @@ bool geometry_stored(struct arena *a, const bson_value_t *v, struct geometry *ou
 bool geometry_point(struct arena *a, const bson_value_t *v, struct geometry *out, double *more, struct error *err) {
   bson_iter_t it;
   if (!holds_fields(v)) return error_set(err, ERR_BadValue, "Point must be an array or object");
-  if (!read_either(a, v, out, err)) return false;
+  if (!geometry_check_complexity(v, err) || !read_either(a, v, out, err)) return false;
   if (out->kind != GEOMETRY_POINT) return error_set(err, ERR_BadValue, "Expected geojson geometry with type Point");
   size_t n = out->flat ? count_elements(v) : 2;
   if (n == 2) return true;
@@ -324,7 +312,7 @@ static bool ask_center_sphere(struct arena *a, const bson_value_t *v, struct geo
 }
 
 static bool ask_geometry(struct arena *a, const bson_value_t *v, struct geometry *out, struct error *err) {
-  return read_either(a, v, out, err);
+  return geometry_check_complexity(v, err) && read_either(a, v, out, err);
 }
 
 static const struct {

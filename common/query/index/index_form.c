@@ -10,7 +10,7 @@
 
 static bool field_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                        struct error *err) {
-  return index_keys_by(a, f->collation, f->pattern, doc, out, err);
+  return index_keys_add_fields(a, f->collation, f->pattern, doc, out, err);
 }
 
 // --- the types ---
@@ -63,7 +63,7 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
   out->plain =
       index_form_is_of_values(out) && !index_has_positions(pattern) && bson_count_keys(pattern) <= KEY_MAX_FIELDS;
   bool ok = out->type || error_set(err, ERR_CannotCreateIndex, "Unknown index plugin '%s'", word);
-  ok = collation_of(a, spec, &out->collation, ok ? err : NULL) && ok;
+  ok = collation_of_index(a, spec, &out->collation, ok ? err : NULL) && ok;
   if (doc_doc(spec, "partialFilterExpression", &filter)) {
     out->partial = match_parse(a, &filter, &(struct match_options){.collation = out->collation}, ok ? err : NULL);
     ok = out->partial && ok;
@@ -71,13 +71,37 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
   return (!out->type || !out->type->open || out->type->open(a, spec, out, ok ? err : NULL)) && ok;
 }
 
-bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
+static bool add_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                      struct error *err) {
-  *out = (struct index_keys){0};
   if (!f->type || (f->partial && !match_doc(f->partial, doc))) return true;
   if (!f->type->keys(a, f, doc, out, err)) return false;
   if (f->sparse && out->all_missing) *out = (struct index_keys){.all_missing = true};
   return true;
+}
+
+bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
+                     struct error *err) {
+  *out = (struct index_keys){0};
+  return add_keys(a, f, doc, out, err);
+}
+
+bool index_form_stored_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
+                            struct error *err) {
+  *out = (struct index_keys){.unlimited = true};
+  return add_keys(a, f, doc, out, err);
+}
+
+bool index_form_may_exceed_limit(const struct index_form *f, const bson_t *doc) {
+  // A document has fewer keys than bytes. No key of a small document is much longer than the document itself.
+  enum { SMALL = 2048, SMALL_IF_LINEAR = 1 << 20 };
+  bool linear = index_form_is_of_values(f) && bson_count_keys(f->pattern) == 1;
+  if (linear) return doc->len > SMALL_IF_LINEAR;
+  return doc->len > SMALL || f->collation || f->type == &INDEX_2DSPHERE || f->type == &INDEX_2D;
+}
+
+const char *index_form_key_version(struct arena *a, const struct index_form *f) {
+  const char *own = f->type && f->type->key_version ? f->type->key_version() : "";
+  return f->collation ? arena_printf(a, "%s%s%s", own, *own ? ", " : "", collation_version(f->collation)) : own;
 }
 
 bool index_form_untouched(const struct index_form *f, const bson_t *before, const bson_t *after) {

@@ -35,6 +35,8 @@ struct index_type {
   // asked. NULL: whatever has keys.
   bool (*takes)(const bson_t *pattern, const bson_t *doc, struct error *err);
   bool takes_long; // ... to say that of a large document
+  // Returns a text that changes whenever a library makes other keys. NULL if the keys depend on no library.
+  const char *(*key_version)(void);
 };
 
 // The type of a key pattern; NULL: there is no such, *word names it.
@@ -50,6 +52,14 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
 // None for a document that a partial or sparse index leaves out. err: CannotIndexParallelArrays...
 bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                      struct error *err);
+// Makes the keys of a document that a ready index already has. INDEX_KEYS_MAX_BYTES does not apply, because the
+// document was either checked when it was written, or stored by a version without that limit.
+bool index_form_stored_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
+                            struct error *err);
+// Reports cheaply whether the keys of a document can exceed INDEX_KEYS_MAX_BYTES.
+bool index_form_may_exceed_limit(const struct index_form *f, const bson_t *doc);
+// Returns the versions of the libraries that make the keys, or "". An index is rebuilt if this text changes.
+const char *index_form_key_version(struct arena *a, const struct index_form *f);
 // Whether two versions of a document are sure to have the same keys, as after most updates: cheaper than making them.
 bool index_form_untouched(const struct index_form *f, const bson_t *before, const bson_t *after);
 // Whether its keys are the values of the pattern's fields, in its order: those of geo and wildcard indexes are not.

@@ -35,7 +35,6 @@ static bool combine(struct arena *a, const struct values *fields, size_t n_field
       return error_set(err, ERR_CannotBuildIndexKeys, "a document has too many keys in an index: more than %d",
                        MAX_KEYS);
   }
-  out->keys = arena_alloc(a, n * sizeof *out->keys);
   out->multikey = n > 1;
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   for (size_t k = 0; k < n; k++) {
@@ -45,7 +44,7 @@ static bool combine(struct arena *a, const struct values *fields, size_t n_field
       struct key part = fields[i].list[rest % fields[i].n];
       buf_add(&key, part.data, part.len);
     }
-    out->keys[out->n++] = key_copy(a, &key);
+    if (!index_keys_add(a, out, &key, err)) return false;
   }
   index_keys_sort(out);
   return true;
@@ -118,6 +117,7 @@ static bool add_rough_cells(struct extraction *x, const bson_value_t *v) {
 static bool add_cells(void *ctx, const bson_value_t *v) {
   struct extraction *x = ctx;
   struct geometry g;
+  if (x->to->n > MAX_KEYS) return false; // combine() rejects the document
   if (!v || is_empty(v)) return true;
   if (is_large(v)) return add_rough_cells(x, v);
   struct error why = {0};
@@ -298,6 +298,7 @@ const struct index_type INDEX_2DSPHERE = {.name = "2dsphere",
                                           .complete = complete_sphere,
                                           .open = open_sphere,
                                           .keys = sphere_keys,
+                                          .key_version = sphere_version,
                                           .takes = sphere_takes,
                                           .takes_long = true};
 const struct index_type INDEX_2D = {

@@ -6,6 +6,7 @@
 #include "common/bson/path.h"
 #include "common/query/index/index_types.h"
 #include "common/query/text/text.h"
+#include "common/query/text/words.h"
 #include "common/query/values.h"
 
 enum { MOST_WEIGHT = 100000, NEWEST_VERSION = 3 };
@@ -127,7 +128,6 @@ static bool text_keys(struct arena *a, const struct index_form *f, const bson_t 
   if (!text_words(f->state, a, doc, &words, &n, err)) return false;
   out->all_missing = n == 0;
   out->multikey = n > 1;
-  out->keys = arena_alloc(a, n * sizeof *out->keys);
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   for (size_t i = 0; i < n; i++) {
     bson_iter_t field;
@@ -135,7 +135,7 @@ static bool text_keys(struct arena *a, const struct index_form *f, const bson_t 
     for (bson_iter_init(&field, f->pattern); bson_iter_next(&field);) {
       if (!append_field(&field, doc, &words[i], &key, err)) return false;
     }
-    out->keys[out->n++] = key_copy(a, &key);
+    if (!index_keys_add(a, out, &key, err)) return false;
   }
   index_keys_sort(out);
   return true;
@@ -148,4 +148,5 @@ const struct index_type INDEX_TEXT = {.name = "text",
                                       .stored_key = stored_key,
                                       .complete = complete,
                                       .open = open_text,
-                                      .keys = text_keys};
+                                      .keys = text_keys,
+                                      .key_version = words_version};

@@ -107,53 +107,58 @@ struct extraction {
   const struct index_form *form;
   const struct wildcard *w;
   struct index_keys *out;
-  size_t cap;
   struct index_keys before, after; // of the other fields: one key; it is empty where there are none
+  struct buf path;                 // of the current value
+  struct error *err;
 };
 
-static void add_key(struct extraction *x, const char *path, const bson_value_t *v) {
+static bool add_key(struct extraction *x, const bson_value_t *v) {
+  if (x->path.len && !takes(x->w, buf_str(&x->path))) return true;
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_value_t at = value_str(path), value = collation_value(x->arena, x->form->collation, v);
-  if (*path && !takes(x->w, path)) return;
+  bson_value_t at = value_strn(buf_str(&x->path), x->path.len);
+  bson_value_t value = collation_value(x->arena, x->form->collation, v);
   key_append(&key, &at, false);
   buf_add(&key, x->before.keys->data, x->before.keys->len);
   key_append(&key, &value, x->w->direction < 0);
   buf_add(&key, x->after.keys->data, x->after.keys->len);
-  x->out->keys = arena_grow(x->arena, x->out->keys, x->out->n, &x->cap, sizeof *x->out->keys);
-  x->out->keys[x->out->n++] = key_copy(x->arena, &key);
+  return index_keys_add(x->arena, x->out, &key, x->err);
 }
 
-static void add_document(struct extraction *x, const char *path, const bson_t *doc);
+static bool add_document(struct extraction *x, const bson_t *doc);
+
+// Adds the keys of a field or an element. A document that has fields is not a value itself.
+static bool add_value(struct extraction *x, bson_iter_t *it) {
+  bson_t child;
+  iter_doc(&child, it);
+  return BSON_ITER_HOLDS_DOCUMENT(it) && !bson_empty(&child) ? add_document(x, &child)
+                                                             : add_key(x, bson_iter_value(it));
+}
 
 // An array's elements have its path; one that is an array itself is a value.
-static void add_array(struct extraction *x, const char *path, const bson_t *array) {
+static bool add_array(struct extraction *x, const bson_t *array) {
   bson_iter_t it;
-  bson_t child;
   const bson_value_t nothing = {.value_type = BSON_TYPE_UNDEFINED};
   x->out->multikey = true;
-  if (bson_empty(array)) add_key(x, path, &nothing);
+  if (bson_empty(array)) return add_key(x, &nothing);
   for (bool more = bson_iter_init(&it, array); more && bson_iter_next(&it);) {
-    iter_doc(&child, &it);
-    if (BSON_ITER_HOLDS_DOCUMENT(&it) && !bson_empty(&child))
-      add_document(x, path, &child);
-    else
-      add_key(x, path, bson_iter_value(&it));
+    if (!add_value(x, &it)) return false;
   }
+  return true;
 }
 
-static void add_document(struct extraction *x, const char *path, const bson_t *doc) {
+static bool add_document(struct extraction *x, const bson_t *doc) {
   bson_iter_t it;
   bson_t child;
+  size_t parent_len = x->path.len;
   for (bool more = bson_iter_init(&it, doc); more && bson_iter_next(&it);) {
-    const char *at = *path ? arena_printf(x->arena, "%s.%s", path, bson_iter_key(&it)) : bson_iter_key(&it);
+    if (parent_len) buf_add_byte(&x->path, '.');
+    buf_add(&x->path, bson_iter_key(&it), bson_iter_key_len(&it));
     iter_doc(&child, &it);
-    if (BSON_ITER_HOLDS_ARRAY(&it))
-      add_array(x, at, &child);
-    else if (BSON_ITER_HOLDS_DOCUMENT(&it) && !bson_empty(&child))
-      add_document(x, at, &child);
-    else
-      add_key(x, at, bson_iter_value(&it));
+    if (!(BSON_ITER_HOLDS_ARRAY(&it) ? add_array(x, &child) : add_value(x, &it))) return false;
+    x->path.len = parent_len;
+    x->path.data[parent_len] = 0;
   }
+  return true;
 }
 
 // An array's elements would each need a key for each of the document's values.
@@ -186,14 +191,17 @@ static bool keys(struct arena *a, const struct index_form *f, const bson_t *doc,
                          .form = f,
                          .w = f->state,
                          .out = out,
+                         .err = err,
                          .before = {.keys = &none, .n = 1},
                          .after = {.keys = &none, .n = 1}};
   const bson_value_t null = value_null();
   if (!x.w) return true;
   if (!keys_beside(&x, x.w->before, doc, &x.before, err) || !keys_beside(&x, x.w->after, doc, &x.after, err))
     return false;
-  if (x.w->compound) add_key(&x, "", &null); // by which the other fields are found alone
-  add_document(&x, "", doc);
+  // The key with the empty path finds the other fields alone.
+  bool ok = (!x.w->compound || add_key(&x, &null)) && add_document(&x, doc);
+  buf_free(&x.path);
+  if (!ok) return false;
   index_keys_sort(out);
   out->multikey = out->multikey || out->n > 1; // a scan of several paths gives each document once
   return true;

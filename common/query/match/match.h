@@ -44,7 +44,7 @@ bool match_doc_position(const struct match *m, const bson_t *doc, int *position)
 
 // An evaluation can fail ($expr dividing by zero, a budget that is at its end). Matching then says false and remembers
 // the first failure; whoever ran a scan asks afterwards. false: there was one, err is set. A regular expression that
-// backtracks without end does not match. What the budget ended may be tried again.
+// cannot be decided within PCRE2's limits is such a failure. What the budget ended may be tried again.
 bool match_ok(const struct match *m, struct error *err);
 
 // Whether $expr is anywhere in it.

@@ -1,6 +1,7 @@
 // $geoWithin, $geoIntersects and $near.
 #include <string.h>
 
+#include "common/query/geo/complexity.h"
 #include "common/query/match/match_internal.h"
 #include "common/query/metadata.h"
 #include "common/query/text/text.h"
@@ -9,6 +10,11 @@
 static bool test_geo(const struct match_node *n, const bson_value_t *v) {
   struct geometry g;
   if (!v || !(value_is_doc(v) || value_is_array(v))) return false;
+  struct match_runtime *r = n->runtime;
+  bool on_event_loop = r->budget && r->budget->look; // scans match large documents in the pool, without a limit
+  if (on_event_loop && !geometry_check_complexity(v, r->failure.code ? NULL : &r->failure)) return false;
+  if (n->geo->kind == GEOMETRY_POLYGON || n->value.value.v_doc.data_len > GEOMETRY_LARGE)
+    budget_owe(n->value.value.v_doc.data_len / 256);
   struct arena *scratch = match_scratch(n->runtime);
   bool within = strcmp(n->name, "$geoIntersects") != 0;
   bool matches = geometry_stored(scratch, v, &g, NULL) &&

@@ -52,8 +52,9 @@ static bool matches_regex(const struct match_node *n, size_t i, const bson_value
   } else {
     return false;
   }
-  int found = regex_search(n->regexes[i], text, len, 0, n->runtime->budget, NULL);
-  if (found < 0) (void)match_spend(n->runtime); // when that was the budget's end, it is remembered here
+  struct match_runtime *r = n->runtime;
+  int found = regex_test(n->regexes[i], text, len, r->budget, r->failure.code ? NULL : &r->failure);
+  if (found < 0 && r->budget && r->budget->left <= 0) r->interrupted = true;
   return found == 1;
 }
 

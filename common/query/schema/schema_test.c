@@ -23,6 +23,14 @@ static bool spend(const struct schema *s, const bson_value_t *v) {
   return false;
 }
 
+// An undecided search is recorded as the failure of the whole judgement.
+static bool matches(const struct schema *s, struct regex *regex, const char *text, size_t len) {
+  struct budget *b = budget_of(s);
+  int found = regex_test(regex, text, len, b, s->use && !s->use->failure->code ? s->use->failure : NULL);
+  if (found < 0 && b && b->left <= 0) s->use->interrupted = true;
+  return found == 1;
+}
+
 bool schema_accepts(const struct schema *s, const bson_value_t *v) {
   if (!spend(s, v)) return false;
   for (size_t i = 0; i < s->n; i++)
@@ -156,8 +164,7 @@ bool schema_encrypt_holds(const struct rule *r, const bson_value_t *v) {
 }
 
 bool schema_pattern_holds(const struct rule *r, const bson_value_t *v) {
-  return !value_is_string(v) ||
-         regex_search(r->regex, v->value.v_utf8.str, v->value.v_utf8.len, 0, budget_of(r->schema), NULL) == 1;
+  return !value_is_string(v) || matches(r->schema, r->regex, v->value.v_utf8.str, v->value.v_utf8.len);
 }
 
 // --- arrays ---
@@ -268,7 +275,7 @@ bool schema_properties_holds(const struct rule *r, const bson_value_t *v) {
 }
 
 bool schema_pattern_names(const struct schema *s, const struct named_schema *d, const char *property) {
-  return regex_search(d->regex, property, strlen(property), 0, budget_of(s), NULL) == 1;
+  return matches(s, d->regex, property, strlen(property));
 }
 
 bool schema_pattern_properties_holds(const struct rule *r, const bson_value_t *v) {

@@ -2,13 +2,18 @@
 #include "common/query/text/words.h"
 
 #include <libstemmer.h>
+#include <pthread.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unicode/uchar.h>
 #include <unicode/unorm2.h>
 #include <unicode/utf16.h>
 
+#include "common/base/budget.h"
+#include "common/base/log.h"
 #include "common/base/map.h"
+#include "common/base/memory.h"
 #include "common/query/text/stop_words.h"
 
 struct language {
@@ -120,18 +125,16 @@ static bool make_stem(struct reader *r, const char *word, size_t len) {
   size_t n = r->form & WORDS_CASE ? len : r->lower.len;
   if (r->stemmer && n < 1000) {
     const sb_symbol *stemmed = sb_stemmer_stem(r->stemmer, (const sb_symbol *)stem, (int)n);
-    if (stemmed) {
-      stem = (const char *)stemmed;
-      n = (size_t)sb_stemmer_length(r->stemmer);
-    }
+    if (!stemmed) memory_exhausted(0);
+    stem = (const char *)stemmed;
+    n = (size_t)sb_stemmer_length(r->stemmer);
   }
   text_fold(stem, n, r->form | WORDS_CASE, &r->given); // the case is as it should be
   return true;
 }
 
 static void remember(struct reader *r, const char *word, size_t len, bool counts) {
-  struct known_word *k = malloc(sizeof *k + r->given.len);
-  if (!k) abort();
+  struct known_word *k = object_new(sizeof *k + r->given.len);
   *k = (struct known_word){.counts = counts, .len = r->given.len};
   if (k->len) memcpy(k->stem, r->given.data, k->len);
   map_put(r->known, word, len, k);
@@ -149,10 +152,18 @@ static void give(struct reader *r, const char *word, size_t len, void (*fn)(void
   if (counts) fn(ctx, buf_str(&r->given), r->given.len);
 }
 
+// Words without stems would silently differ from the stored ones, so the process cannot continue without a stemmer.
+static struct sb_stemmer *new_stemmer(const struct language *l) {
+  struct sb_stemmer *stemmer = sb_stemmer_new(l->name, NULL);
+  if (!stemmer) log_fatal("INDEX", "The Snowball library cannot provide a stemmer", "language:s", l->name);
+  return stemmer;
+}
+
 void words_each(const struct language *l, const char *text, size_t len, int form,
                 void (*fn)(void *ctx, const char *word, size_t len), void *ctx) {
   struct reader r = {.language = l, .form = form};
-  if (l->stop_words) r.stemmer = sb_stemmer_new(l->name, NULL);
+  if (l->stop_words) r.stemmer = new_stemmer(l);
+  budget_owe(len / 2);
   if (len >= LONG_TEXT) r.known = map_new();
   const char *begun = NULL;
   for (const char *at = text; at < text + len; at = bson_utf8_next_char(at)) {
@@ -165,4 +176,48 @@ void words_each(const struct language *l, const char *text, size_t len, int form
   map_free(r.known, free);
   buf_free(&r.lower);
   buf_free(&r.given);
+}
+
+// --- the version ---
+
+// Words whose stems differ between releases of Snowball, and inflected words of each language. Every stemmer also stems
+// its own stop words.
+static const char PROBES[] =
+    " university organization evening added emergency pastor lateral geologist generously dying skies news running"
+    " lichamelijk mogelijkheden gelopen huisje opheffende häuser schueler studentinnen systeme gebildet ergebnisse"
+    " l'organisation ambiguë jaloux continuellement françaises dell'università divano abbandonerebbero informacion"
+    " rápidamente organizações felizmente învăţătură învățătură naționale всё зелёный прочитавшие flickorna husets"
+    " kärlekens undersøgelsen virksomhetens spørsmålers taloissakin edellyttäen házakban könyveinket kitaplarımızdan ";
+
+static char version[64];
+
+static uint64_t hash_stems(uint64_t hash, struct sb_stemmer *stemmer, const char *words) {
+  for (size_t len; *(words += strspn(words, " ")); words += len) {
+    len = strcspn(words, " ");
+    const sb_symbol *stem = sb_stemmer_stem(stemmer, (const sb_symbol *)words, (int)len);
+    if (!stem) memory_exhausted(0);
+    for (int i = 0, n = sb_stemmer_length(stemmer); i <= n; i++)
+      hash = (hash ^ (i < n ? stem[i] : 0)) * UINT64_C(0x100000001B3); // FNV-1a
+  }
+  return hash;
+}
+
+static void compute_version(void) {
+  uint64_t hash = 1;
+  for (size_t i = 0; i < sizeof LANGUAGES / sizeof *LANGUAGES; i++) {
+    if (!LANGUAGES[i].stop_words) continue;
+    struct sb_stemmer *stemmer = new_stemmer(&LANGUAGES[i]);
+    hash = hash_stems(hash_stems(hash, stemmer, PROBES), stemmer, LANGUAGES[i].stop_words);
+    sb_stemmer_delete(stemmer);
+  }
+  UVersionInfo unicode;
+  u_getUnicodeVersion(unicode);
+  (void)snprintf(version, sizeof version, "Unicode %d.%d, stems %016llx", unicode[0], unicode[1],
+                 (unsigned long long)hash);
+}
+
+const char *words_version(void) {
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  (void)pthread_once(&once, compute_version);
+  return version;
 }

@@ -21,6 +21,10 @@ enum word_form { // what of a word's writing is kept
 void words_each(const struct language *l, const char *text, size_t len, int form,
                 void (*fn)(void *ctx, const char *word, size_t len), void *ctx);
 
+// Returns the version of Unicode and a fingerprint of the stemmers. Snowball has no version number at run time, and
+// its releases change stems without changing the library's name.
+const char *words_version(void);
+
 // A text in the form in which texts are compared: whatever `form` does not keep is gone.
 void text_fold(const char *text, size_t len, int form, struct buf *out);
 

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/memory.h"
 #include "common/query/transform.h"
 #include "common/query/type_names.h"
 #include "common/query/update/update_internal.h"
@@ -79,7 +80,7 @@ static bool run_pipeline(const struct update *u, const struct update_run *r, con
   const bson_t *doc = r->doc;
   u->vars->now_ms = r->now_ms;
   for (size_t i = 0; i < u->n_stages; i++) {
-    if (!transform_apply(u->stages[i], r->arena, doc, &doc, r->err)) return false;
+    if (!transform_apply(u->stages[i], r->arena, doc, &doc, r->err) || !memory_check(r->err)) return false;
   }
   *out = whole(r, doc);
   return true;

@@ -1,12 +1,21 @@
 // Applies an update's tree to a document: walks both side by side and writes the new document.
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/query/update/update_internal.h"
 
 enum { MAX_PADDING = 1500000 }; // nulls that setting a far array element may create
 
 // The new value of what a node speaks of; missing: not there, before or behind.
 static bool apply_node(const struct update_node *n, struct update_run *r, const bson_value_t *old, bson_value_t *out);
+
+// Checks a document or an array while it is built. One operator can copy its operand into every element of an array.
+static bool may_grow(const struct update_run *r, const bson_t *out) {
+  enum { MAX_BUFFER = 125 * 1024 * 1024 };
+  if (out->len > MAX_BUFFER)
+    return error_set(r->err, 13548, "BufBuilder attempted to grow() to %u bytes, past the 125MB limit.", out->len);
+  return memory_check(r->err);
+}
 
 // The name of the field that a step leads to in a document; `$` there is the matched element's index.
 static const char *field_name(const struct update_node *n, const struct update_run *r) {
@@ -68,17 +77,20 @@ static bool apply_fields(const struct update_node *n, struct update_run *r, cons
         continue;
       }
       there[child->place] = true;
+      if (!may_grow(r, out)) return false;
       if (child->place > fault.place) continue;
-      if (!apply_node(child, r, field, &v))
+      if (!apply_node(child, r, field, &v)) {
+        if (r->budget && r->budget->left <= 0) return false; // interrupted
         note_fault(&fault, child, r);
-      else if (!value_is_missing(&v))
+      } else if (!value_is_missing(&v)) {
         doc_append_value(out, bson_iter_key(&it), &v);
+      }
     }
   }
   for (size_t i = 0; i < fault.place; i++) {
     if (there[i]) continue;
     if (n->path[0] == 0 && !may_begin(n->children[i], r)) return false;
-    if (!apply_node(n->children[i], r, &missing, &v)) return false;
+    if (!apply_node(n->children[i], r, &missing, &v) || !may_grow(r, out)) return false;
     if (!value_is_missing(&v)) doc_append_value(out, field_name(n->children[i], r), &v);
   }
   if (fault.error) *r->err = *fault.error;
@@ -114,6 +126,9 @@ static bool apply_element(const struct update_node *n, const struct element_step
                           uint32_t i, const bson_value_t *v, bson_value_t *out) {
   size_t count = update_element_speakers(steps, n, r, i, v);
   *out = *v;
+  for (size_t k = 0; k < steps->n; k++) {
+    if (steps->list[k]->filter && !match_ok(steps->list[k]->filter, r->err)) return false;
+  }
   if (count == 0) return true;
   const struct update_node *joined = update_tree_merge(r->arena, steps->of, count, r->err);
   if (!joined || !apply_node(joined, r, v, out)) return false;
@@ -143,6 +158,7 @@ static bool append_new_elements(const struct update_node *n, struct update_run *
     }
     for (; size < index; size++) append_element(out, size, &null);
     append_element(out, size++, &v);
+    if (!may_grow(r, out)) return false;
   }
   return true;
 }
@@ -166,6 +182,7 @@ static bool apply_array(const struct update_node *n, struct update_run *r, const
   for (value_iter(old, &it); bson_iter_next(&it); i++) {
     if (!apply_element(n, &steps, r, (uint32_t)i, bson_iter_value(&it), &v)) return false;
     append_element(out, i, &v);
+    if (!may_grow(r, out) || !budget_spend(r->budget, 2, r->err)) return false;
   }
   return append_new_elements(n, r, i, out);
 }

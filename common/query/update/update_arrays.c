@@ -334,6 +334,7 @@ static bool keep_if(const struct update_leaf *l, struct update_run *r, const bso
   for (value_iter(old, &it); bson_iter_next(&it);) {
     if (!budget_spend(r->budget, 1, r->err)) return false;
     if (!goes(l, among, bson_iter_value(&it))) list_add(&kept, bson_iter_value(&it));
+    if (l->match && !match_ok(l->match, r->err)) return false;
   }
   *out = list_value(&kept);
   return true;

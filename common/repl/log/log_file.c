@@ -8,7 +8,9 @@
 #include <unistd.h>
 #include <uv.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/store/files/wal_vfs.h"
 
@@ -151,17 +153,16 @@ static bool open_both(struct log_file *f, struct error *err) {
 }
 
 bool log_file_exists(const char *dbpath) {
-  char *path = NULL;
-  if (asprintf(&path, "%s/raft.sqlite", dbpath) < 0) log_fatal("REPL", "Out of memory for the replication log", NULL);
+  char *path = string_new("%s/raft.sqlite", dbpath);
   bool there = access(path, F_OK) == 0;
   free(path);
   return there;
 }
 
 struct log_file *log_file_open(const char *dbpath, struct error *err) {
-  struct log_file *f = calloc(1, sizeof *f);
-  if (!f || asprintf(&f->path, "%s/raft.sqlite", dbpath) < 0 || uv_mutex_init(&f->read_lock))
-    log_fatal("REPL", "Out of memory for the replication log", NULL);
+  struct log_file *f = object_new(sizeof *f);
+  f->path = string_new("%s/raft.sqlite", dbpath);
+  if (uv_mutex_init(&f->read_lock)) memory_exhausted(0);
   if (open_both(f, err)) return f;
   log_file_close(f);
   return NULL;
@@ -259,6 +260,14 @@ void log_file_load(struct log_file *f, struct log_found *out) {
   if (rc != SQLITE_DONE) fail(f, f->write, "reading it");
   (void)sqlite3_finalize(s);
   st->heads = out->heads;
+}
+
+void log_file_extent(struct log_file *f, uint64_t *snapshot, uint64_t *last) {
+  int64_t mark = single_number(f->write, "SELECT snapshot_index FROM state");
+  int64_t newest = single_number(f->write, "SELECT max(idx) FROM entries");
+  if (mark < 0 || newest < 0) fail(f, f->write, "reading it");
+  *snapshot = (uint64_t)mark;
+  *last = (uint64_t)(newest > mark ? newest : mark);
 }
 
 void log_found_free(struct log_found *found) {

@@ -52,6 +52,8 @@ struct log_found {
 };
 void log_file_load(struct log_file *f, struct log_found *out); // a damaged row ends the process
 void log_found_free(struct log_found *found);
+// Reads the index of the last snapshot and the highest index that the log has reached. Both are 0 for a new log.
+void log_file_extent(struct log_file *f, uint64_t *snapshot, uint64_t *last);
 
 void log_file_write(struct log_file *f, struct log_op *const *ops, size_t n); // in one transaction: a batch
 // Removes a slice of the entries before `below`, while the file has more than `keep` bytes in use. true: more are to

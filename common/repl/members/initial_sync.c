@@ -11,9 +11,11 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
 #include "common/store/files/copy.h"
+#include "common/store/files/pairing.h"
 
 enum {
   BEGIN_MS = 60000, // the leader takes a snapshot
@@ -198,8 +200,8 @@ static void run_open(void *arg) {
   j->fd = -1;
   j->ok = store_generation_admit(j->r->dbpath, generation, j->file->name, j->err);
   if (!j->ok) return;
-  char *root = store_generation_path(j->r->dbpath, generation), *path = NULL;
-  if (asprintf(&path, "%s/%s", root, j->file->name) < 0) abort();
+  char *root = store_generation_path(j->r->dbpath, generation);
+  char *path = string_new("%s/%s", root, j->file->name);
   j->fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   j->ok = j->fd >= 0 || error_set(j->err, ERR_OperationFailed, "%s: %m", path);
   free(path);
@@ -219,8 +221,8 @@ static void run_write(void *arg) {
 
 static void run_gone(void *arg) {
   const struct pool_job *j = arg;
-  char *root = store_generation_path(j->r->dbpath, j->r->sync->generation + 1), *path = NULL;
-  if (asprintf(&path, "%s/%s", root, j->file->name) < 0) abort();
+  char *root = store_generation_path(j->r->dbpath, j->r->sync->generation + 1);
+  char *path = string_new("%s/%s", root, j->file->name);
   (void)unlink(path);
   free(path);
   free(root);
@@ -229,7 +231,7 @@ static void run_gone(void *arg) {
 static void run_finish(void *arg) {
   struct pool_job *j = arg;
   struct initial_sync *s = j->r->sync;
-  j->ok = store_generation_finish(j->r->dbpath, s->generation + 1, s->mark.index, j->err);
+  j->ok = store_generation_finish(j->r->dbpath, s->generation + 1, s->mark.index, store_member(j->r->store), j->err);
 }
 
 static void run_keep(void *arg) {

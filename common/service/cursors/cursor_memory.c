@@ -1,12 +1,21 @@
 // The account of what idle cursors hold.
 #include "common/service/cursors/cursor_memory.h"
 
-enum { MIB = 1024 * 1024, LITTLE_BYTES = 512 * 1024, LEAST_DEFAULT_MB = 256, SHARE_OF_MACHINE = 4 };
+#include "common/base/memory.h"
+
+enum {
+  MIB = 1024 * 1024,
+  LITTLE_BYTES = 512 * 1024,
+  LEAST_DEFAULT_MB = 256,
+  SHARE_OF_MACHINE = 4,
+  LEAST_COMMAND_MB = 16
+};
 
 void cursor_memory_init(struct cursor_memory *m, struct parameters *p) {
-  uint64_t machine = uv_get_total_memory(), container = uv_get_constrained_memory();
-  if (container && container < machine) machine = container;
-  m->limit_mb = BSON_MAX(LEAST_DEFAULT_MB, (int64_t)(machine / SHARE_OF_MACHINE / MIB));
+  int64_t available_mb = (int64_t)(memory_of_process() / MIB);
+  m->limit_mb = BSON_MAX(LEAST_DEFAULT_MB, available_mb / SHARE_OF_MACHINE);
+  memory_command_limit_mb = BSON_MIN(memory_command_limit_mb, BSON_MAX(LEAST_DEFAULT_MB, available_mb / 2));
+  parameters_add_int(p, "commandMemoryLimitMB", &memory_command_limit_mb, LEAST_COMMAND_MB, INT32_MAX, true);
   parameters_add_int(p, "idleCursorMemoryLimitMB", &m->limit_mb, 1, INT32_MAX, true);
 }
 

@@ -12,6 +12,7 @@ struct cursor_memory {
   size_t bytes;
 };
 
+// Declares idleCursorMemoryLimitMB and commandMemoryLimitMB, whose defaults depend on the memory of the process.
 void cursor_memory_init(struct cursor_memory *m, struct parameters *p);
 // A cursor goes to rest with so much. *booked is the cursor's, 0 at first. err ExceededMemoryLimit: it has to end.
 bool cursor_memory_book(struct cursor_memory *m, size_t *booked, size_t bytes, struct error *err);

@@ -3,14 +3,12 @@
 //   collections(uuid, ns, options, shard_key, next_index, ids_since)     indexes(uuid, id, spec, ready)
 //   files(id, uuid, state, created, definitions, min, max)               intervals(uuid, min, file)
 //   stale_ids(n, uuid, file): ids_purge.c    statements(...): sessions.c    local(name, value): store.c          meta:
-//   format, role, applied, snapshot, next_file
+//   format, role, applied, snapshot, next_file; member, manifest, copied (pairing.h)
 //
 // definitions is what a file was made with (file.c says why); min and max are those of the range it was staged for.
 #include <string.h>
 
 #include "common/store/internal.h"
-
-enum { FORMAT = 1 };
 
 static const char schema[] =
     "CREATE TABLE collections (uuid BLOB PRIMARY KEY, ns TEXT NOT NULL, options BLOB NOT NULL, shard_key BLOB NOT NULL,"
@@ -120,7 +118,7 @@ static void make(struct store *s) {
   struct db *d = &s->catalog;
   db_exec(d, "BEGIN");
   db_exec(d, schema);
-  db_meta_set_i64(d, "format", FORMAT);
+  db_meta_set_i64(d, "format", STORE_FORMAT);
   db_meta_set_blob(d, "role", s->role, strlen(s->role));
   db_meta_set_i64(d, "applied", 0);
   db_exec(d, "COMMIT");
@@ -128,11 +126,11 @@ static void make(struct store *s) {
 }
 
 static bool check_owner(struct store *s, struct error *err) {
-  int64_t format = db_meta_i64(&s->catalog, "format", FORMAT);
-  if (format > FORMAT) {
+  int64_t format = db_meta_i64(&s->catalog, "format", STORE_FORMAT);
+  if (format > STORE_FORMAT) {
     return error_set(err, ERR_UnsupportedFormat,
                      "%s: the directory has format %ld, this program knows %d: use a newer one", s->dbpath,
-                     (long)format, FORMAT);
+                     (long)format, STORE_FORMAT);
   }
   struct key role = db_meta_blob(&s->catalog, "role");
   if (role.len == strlen(s->role) && memcmp(role.data, s->role, role.len) == 0) return true;
@@ -160,5 +158,7 @@ bool catalog_open(struct store *s, bool fresh, struct error *err) {
   }
   store_add_db(s, d);
   if (db_meta_i64(d, "format", -1) == -1) make(s);
-  return check_owner(s, err);
+  d->applied = (uint64_t)db_meta_i64(d, "applied", 0);
+  s->snapshot = (uint64_t)db_meta_i64(d, "snapshot", 0);
+  return check_owner(s, err) && pairing_check_catalog(s, err);
 }

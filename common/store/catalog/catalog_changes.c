@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 
@@ -182,7 +183,7 @@ static void rename_collection(struct store *s, const struct change *ch) {
   store_name_changed(s, ns);
   (void)map_removes(s->by_ns, c->ns);
   free(c->ns);
-  c->ns = strdup(ns);
+  c->ns = string_new("%s", ns);
   (void)map_puts(s->by_ns, ns, c);
   catalog_put_collection(c);
   core_mark_stale(c);

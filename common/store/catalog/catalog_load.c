@@ -77,8 +77,6 @@ static bool show(void *ctx, const void *key, size_t len, void *value) {
 
 bool catalog_load(struct store *s, struct error *err) {
   struct db *d = &s->catalog;
-  d->applied = (uint64_t)db_meta_i64(d, "applied", 0);
-  s->snapshot = (uint64_t)db_meta_i64(d, "snapshot", 0);
   s->next_file = (uint32_t)db_meta_i64(d, "next_file", 1);
   if (!load_rows(s, "SELECT uuid, ns, options, shard_key, next_index, ids_since FROM collections", load_collection,
                  err) ||

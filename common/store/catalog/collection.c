@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
@@ -26,12 +27,11 @@ bool core_has_history(const struct collection_core *c) {
 
 struct collection_core *core_unlisted(struct store *s, const uint8_t uuid[16], const char *ns, const bson_t *options,
                                       const bson_t *shard_key) {
-  struct collection_core *c = calloc(1, sizeof *c);
-  if (!c) abort();
+  struct collection_core *c = object_new(sizeof *c);
   c->store = s;
   memcpy(c->uuid, uuid, 16);
   c->number = ++s->numbers;
-  c->ns = strdup(ns);
+  c->ns = string_new("%s", ns);
   c->options = bson_copy(options);
   c->shard_key = bson_copy(shard_key);
   c->internal = ns_is_internal(ns);
@@ -89,7 +89,7 @@ struct index_definition *core_index(const struct collection_core *c, uint32_t id
 
 void core_add_index(struct collection_core *c, uint32_t id, const bson_t *spec, bool ready) {
   struct index_definition *grown = realloc(c->indexes, (c->n_indexes + 1) * sizeof *grown);
-  if (!grown) abort();
+  if (!grown) memory_exhausted(0);
   c->indexes = grown;
   size_t at = c->n_indexes;
   while (at > 0 && grown[at - 1].id > id) at--;
@@ -126,7 +126,7 @@ void core_remove_index(struct collection_core *c, uint32_t id) {
 
 void core_add_file(struct collection_core *c, struct store_file *f) {
   struct store_file **grown = realloc(c->files, (c->n_files + 1) * sizeof(*grown));
-  if (!grown) abort();
+  if (!grown) memory_exhausted(0);
   c->files = grown;
   size_t at = c->n_files;
   while (at > 0 && grown[at - 1]->table.file > f->table.file) at--;
@@ -307,7 +307,7 @@ static int by_ns(const void *a, const void *b) {
 
 void store_each_collection(struct store *s, bool (*fn)(void *ctx, struct collection *c), void *ctx) {
   struct collected all = {.list = calloc(map_count(s->by_ns) + 1, sizeof(*all.list))};
-  if (!all.list) abort();
+  if (!all.list) memory_exhausted(0);
   map_each(s->by_ns, collect, &all);
   qsort(all.list, all.n, sizeof(*all.list), by_ns);
   bool more = true;

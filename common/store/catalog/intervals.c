@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/store/internal.h"
 
 static struct key min_of(const struct owned_interval *i) {
@@ -26,7 +27,7 @@ static size_t position(const struct intervals *v, struct key k) {
 static void insert_at(struct intervals *v, size_t at, struct key min, uint32_t file) {
   struct owned_interval *grown = realloc(v->list, (v->n + 1) * sizeof *grown);
   uint8_t *copy = malloc(min.len ? min.len : 1);
-  if (!grown || !copy) abort();
+  if (!grown || !copy) memory_exhausted(0);
   if (min.len) memcpy(copy, min.data, min.len);
   v->list = grown;
   memmove(v->list + at + 1, v->list + at, (v->n - at) * sizeof *v->list);
@@ -95,7 +96,7 @@ void intervals_extend(struct intervals *v) {
   for (size_t i = 1; i < v->n; i++) { // the first one has no bound
     struct owned_interval *x = &v->list[i];
     uint8_t *longer = realloc(x->min, x->min_len + least.len);
-    if (!longer) abort();
+    if (!longer) memory_exhausted(0);
     memcpy(longer + x->min_len, least.data, least.len);
     x->min = longer;
     x->min_len += least.len;

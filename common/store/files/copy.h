@@ -1,7 +1,7 @@
 // Copies of a data directory: taking one from a running store, and putting a store on one (initial sync).
 //
 // A data directory has generations: the first lies in the directory itself, each later one in generation-<n> within it.
-// Which one counts is said elsewhere (store_options.generation), in one place and one write, so that a crash at any
+// Which one counts is said elsewhere (store_options.read_log), in one place and one write, so that a crash at any
 // point leaves the old or the new one; what belongs to no generation that counts is removed at the next start.
 //
 // A copy is taken file by file while entries are applied, so its files stand at different indexes, as after a crash:
@@ -33,8 +33,9 @@ char *store_generation_path(const char *dbpath, uint64_t generation); // malloc'
 bool store_generation_begin(const char *dbpath, uint64_t generation, struct error *err);
 // Whether a name from a copy's list is one that a store would give. Its directory is made.
 bool store_generation_admit(const char *dbpath, uint64_t generation, const char *name, struct error *err);
-// All files are there: makes the generation say that it holds everything up to `snapshot`, and all of it durable.
-bool store_generation_finish(const char *dbpath, uint64_t generation, uint64_t snapshot, struct error *err);
+// All files are there: makes the generation say that it holds everything up to `snapshot` and belongs to `member` (store_member()), and makes all of it durable.
+bool store_generation_finish(const char *dbpath, uint64_t generation, uint64_t snapshot, uint64_t member,
+                             struct error *err);
 // Removes all generations but this one.
 void store_generation_keep(const char *dbpath, uint64_t generation);
 

@@ -11,6 +11,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/files/wal_vfs.h"
 
@@ -189,6 +190,8 @@ bool db_open(struct db *d, bool create, struct error *err) {
     return error_set(err, ERR_NonExistentPath, "%s: the file is empty", d->path);
   }
   if (!prepare_all(d)) return open_failed(d, err);
+  d->committed = (uint64_t)db_meta_i64(d, "applied", 0);
+  d->identity = (uint64_t)db_meta_i64(d, "identity", 0);
   read_wal_size(d);
   d->cache_bytes = 0;
   db_set_cache(d, FIRST_CACHE);
@@ -250,7 +253,9 @@ void db_commit(struct db *d) {
   bool wrote = d->txn == DB_WRITE;
   if (wrote) {
     if (d->owner_ops) d->owner_ops->before_commit(d->owner);
+    if (d->stamp) d->stamp(d->store, d);
     db_meta_set_i64(d, "applied", (int64_t)d->applied);
+    d->committed = d->applied;
     read_size(d);
   }
   db_run(d, d->commit);
@@ -434,8 +439,7 @@ void file_sync(const char *path) {
 }
 
 void file_sync_directory(const char *path) {
-  char *directory = strdup(path);
-  if (!directory) abort();
+  char *directory = string_new("%s", path);
   char *slash = strrchr(directory, '/');
   if (slash) *slash = 0;
   file_sync(slash ? directory : ".");

@@ -44,10 +44,12 @@ struct db_owner {
 
 struct db {
   char *path;
-  sqlite3 *sql;     // NULL = closed
-  bool missing;     // there is no such file (yet)
-  uint64_t applied; // the last entry that is in it, the open transaction included
-  uint64_t entry;   // the entry that is being applied to it (0 = none): `applied` once that is complete
+  sqlite3 *sql;       // NULL = closed
+  bool missing;       // there is no such file (yet)
+  uint64_t applied;   // the last entry that is in it, the open transaction included
+  uint64_t entry;     // the entry that is being applied to it (0 = none): `applied` once that is complete
+  uint64_t committed; // `applied` as of the last commit
+  uint64_t identity;  // as stored in the file (pairing.h); 0 = none
   enum db_transaction txn;
   int64_t since_ms;   // when the transaction began to write
   size_t dirty_bytes; // what it wrote, estimated
@@ -66,6 +68,8 @@ struct db {
   const struct db_limits *limits;
   const struct db_owner *owner_ops;
   void *owner;
+  void (*stamp)(void *store, struct db *d); // called before each commit of a write; may be NULL
+  void *store;
   struct db *next, *prev;   // all of the store's
   struct db *newer, *older; // open ones, by last use; the catalog and internal.sqlite are not among them
 };

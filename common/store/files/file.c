@@ -8,17 +8,18 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/internal.h"
 
 enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 }; // forgotten files, three descriptors each
 
 char *file_path(const struct store *s, const uint8_t uuid[16], const char *name) {
-  char text[37], *path = NULL;
+  char text[37];
   uuid_text(uuid, text);
-  if (asprintf(&path, "%s/%s%s%s", s->dbpath, text, *name ? "/" : "", name) < 0) abort();
-  return path;
+  return string_new("%s/%s%s%s", s->dbpath, text, *name ? "/" : "", name);
 }
 
 static void range_before_commit(void *owner) {
@@ -31,8 +32,7 @@ static void range_closing(void *owner) {
 
 struct store_file *file_new(struct collection_core *c, uint32_t id, enum file_state state, uint64_t created) {
   static const struct db_owner range_ops = {.before_commit = range_before_commit, .closing = range_closing};
-  struct store_file *f = calloc(1, sizeof *f);
-  if (!f) abort();
+  struct store_file *f = object_new(sizeof *f);
   f->store = c->store;
   f->core = c;
   f->state = state;
@@ -51,7 +51,8 @@ struct store_file *file_new(struct collection_core *c, uint32_t id, enum file_st
     f->own_db.applied = created - 1; // until it is there, it has nothing
     store_add_db(c->store, &f->own_db);
   }
-  (void)map_put(c->store->files, &id, sizeof id, f);
+  const struct store_file *previous = map_put(c->store->files, &id, sizeof id, f);
+  INVARIANT(!previous); // a file id is never used again
   return f;
 }
 
@@ -110,11 +111,11 @@ static void note_applied(struct store *s, const struct db *d) {
   if (d->applied > s->replay_target) s->replay_target = d->applied;
 }
 
-// After an upgrade of ICU, or on a copy of another member's file.
+// After an upgrade of a library, or on a copy of another member's file.
 static void renew_indexes(struct store_file *f) {
   struct db *d = f->table.db;
   if (!table_outdated(&f->table)) return;
-  log_info("STORAGE", "Indexes with collations are made anew: ICU has other rules than when they were made", "file:s",
+  log_info("STORAGE", "Rebuilding indexes whose keys were made by another version of ICU, Snowball or S2", "file:s",
            d->path);
   db_write(d);
   table_renew(&f->table);
@@ -131,10 +132,15 @@ static bool load_range(struct store_file *f, struct error *err) {
     if (!anew) return false;
     unlink_database(d->path);
     d->applied = f->created - 1;
+    d->committed = d->identity = 0;
     *err = (struct error){0};
     return true;
   }
   d->fresh = is_newer_than_snapshot(f->store, f->created);
+  if (!pairing_check_file(f->store, d, err)) {
+    db_discard(d);
+    return false;
+  }
   renew_indexes(f);
   note_applied(f->store, d);
   store_opened(f->store, d);
@@ -277,8 +283,7 @@ void file_merged(struct store_file *f, struct store_file *heir) {
 // --- ids ---
 
 bool ids_load(struct collection_core *c, struct error *err) {
-  c->ids = calloc(1, sizeof *c->ids);
-  if (!c->ids) abort();
+  c->ids = object_new(sizeof *c->ids);
   ids_init(c->ids, file_path(c->store, c->uuid, "ids.sqlite"));
   struct db *d = &c->ids->db;
   d->applied = c->ids_since - 1;
@@ -286,6 +291,10 @@ bool ids_load(struct collection_core *c, struct error *err) {
   if (!ids_open(c->ids, false, err)) return can_be_made_anew(c->store, d, c->ids_since, err);
   d->applied = (uint64_t)db_meta_i64(d, "applied", 0);
   d->fresh = is_newer_than_snapshot(c->store, c->ids_since);
+  if (!pairing_check_file(c->store, d, err)) {
+    db_discard(d);
+    return false;
+  }
   note_applied(c->store, d);
   store_opened(c->store, d);
   return true;

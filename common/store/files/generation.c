@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/memory.h"
 #include "common/store/files/copy.h"
 #include "common/store/internal.h"
 
@@ -15,17 +16,21 @@ static const char prefix[] = "generation-", copying[] = "copying-";
 enum { OPEN_DIRECTORIES = 8 };
 
 char *store_generation_path(const char *dbpath, uint64_t generation) {
-  char *path = NULL;
-  int n = generation ? asprintf(&path, "%s/%s%llu", dbpath, prefix, (unsigned long long)generation)
-                     : asprintf(&path, "%s", dbpath);
-  if (n < 0) abort();
-  return path;
+  return generation ? string_new("%s/%s%llu", dbpath, prefix, (unsigned long long)generation)
+                    : string_new("%s", dbpath);
 }
 
 static char *join(const char *directory, const char *name) {
-  char *path = NULL;
-  if (asprintf(&path, "%s/%s", directory, name) < 0) abort();
-  return path;
+  return string_new("%s/%s", directory, name);
+}
+
+bool store_has_later_generation(const char *dbpath) {
+  DIR *dir = opendir(dbpath);
+  bool found = false;
+  if (!dir) return false;
+  for (struct dirent *e; !found && (e = readdir(dir));) found = !strncmp(e->d_name, prefix, sizeof prefix - 1);
+  (void)closedir(dir);
+  return found;
 }
 
 // --- removing ---
@@ -90,11 +95,15 @@ bool store_generation_admit(const char *dbpath, uint64_t generation, const char 
 
 // --- ending ---
 
-static bool set_snapshot(const char *path, uint64_t snapshot, struct error *err) {
+// Makes the copy of another member's catalog this member's own (pairing.h).
+static bool adopt_catalog(const char *path, uint64_t snapshot, uint64_t member, struct error *err) {
   sqlite3 *sql = NULL;
-  char text[160];
-  (void)snprintf(text, sizeof text, "INSERT OR REPLACE INTO meta VALUES ('snapshot', %llu)",
-                 (unsigned long long)snapshot);
+  char text[320];
+  (void)snprintf(
+      text, sizeof text,
+      "INSERT OR REPLACE INTO meta VALUES ('snapshot', %llu), ('member', %llu), ('copied', 1);"
+      "UPDATE meta SET value = max(value, %d) WHERE name = 'format'; DELETE FROM meta WHERE name = 'manifest'",
+      (unsigned long long)snapshot, (unsigned long long)member, STORE_FORMAT);
   int rc = sqlite3_open_v2(path, &sql, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, NULL);
   if (rc == SQLITE_OK) rc = sqlite3_exec(sql, text, NULL, NULL, NULL);
   if (rc != SQLITE_OK) error_set(err, ERR_OperationFailed, "%s: %s", path, sql ? sqlite3_errmsg(sql) : "no memory");
@@ -109,11 +118,12 @@ static int sync_one(const char *path, const struct stat *st, int type, struct FT
   return rc;
 }
 
-bool store_generation_finish(const char *dbpath, uint64_t generation, uint64_t snapshot, struct error *err) {
+bool store_generation_finish(const char *dbpath, uint64_t generation, uint64_t snapshot, uint64_t member,
+                             struct error *err) {
   char *root = store_generation_path(dbpath, generation), *catalog = join(root, "catalog.sqlite");
   struct stat none = {0};
   struct FTW nowhere = {0};
-  bool ok = set_snapshot(catalog, snapshot, err);
+  bool ok = adopt_catalog(catalog, snapshot, member, err);
   if (ok && (nftw(root, sync_one, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS) != 0 ||
              sync_one(dbpath, &none, FTW_D, &nowhere) != 0))
     ok = error_set(err, ERR_OperationFailed, "%s cannot be made durable: %s", root, strerror(errno));

@@ -13,6 +13,8 @@ enum {
 
 void store_add_db(struct store *s, struct db *d) {
   d->limits = &s->limits;
+  d->stamp = pairing_stamp;
+  d->store = s;
   d->prev = NULL;
   d->next = s->all;
   if (s->all) s->all->prev = d;

@@ -17,11 +17,11 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/store/internal.h"
 
 void removal_add(struct store *s, const uint8_t uuid[16], struct store_file *f, struct ids *i, char *directory) {
-  struct removal *r = calloc(1, sizeof *r);
-  if (!r) abort();
+  struct removal *r = object_new(sizeof *r);
   *r = (struct removal){.entry = s->entry, .file = f, .ids = i, .directory = directory};
   memcpy(r->uuid, uuid, sizeof r->uuid);
   if (!s->removals_end) s->removals_end = &s->removals;
@@ -51,8 +51,7 @@ static const char *const suffixes[] = {"", "-wal", "-shm", "-journal"};
 enum { N_SUFFIXES = sizeof suffixes / sizeof *suffixes };
 
 static char *name_with(const char *path, const char *suffix) {
-  char *name = NULL;
-  if (asprintf(&name, "%s%s", path, suffix) < 0) abort();
+  char *name = string_new("%s%s", path, suffix);
   return name;
 }
 
@@ -66,8 +65,7 @@ void unlink_database(const char *path) {
 
 // Gives an ids file a name of which nobody asks, like that of a temporary copy: the next start removes what has one.
 static void take_name(struct store *s, struct ids *i) {
-  char *away = NULL;
-  if (asprintf(&away, "%s/copying-%llu", s->base, (unsigned long long)++s->copies) < 0) abort();
+  char *away = string_new("%s/copying-%llu", s->base, (unsigned long long)++s->copies);
   for (size_t n = 0; n < N_SUFFIXES; n++) {
     char *from = name_with(i->db.path, suffixes[n]), *to = name_with(away, suffixes[n]);
     if (rename(from, to) != 0) (void)unlink(from);
@@ -188,8 +186,7 @@ static void walk_directory(struct walk *w, const char *path, const uint8_t uuid[
     uint32_t id;
     bool database;
     if (!parse_file(e->d_name, &id, &database)) continue;
-    char *name = NULL;
-    if (asprintf(&name, "%s/%s", path, e->d_name) < 0) abort();
+    char *name = string_new("%s/%s", path, e->d_name);
     w->fn(w, uuid, id, database, name);
     free(name);
   }
@@ -202,8 +199,7 @@ static void walk_files(struct walk *w, const char *dbpath, bool remove_empty) {
   for (struct dirent *e = readdir(dir); e; e = readdir(dir)) {
     uint8_t uuid[16];
     if (!parse_uuid(e->d_name, uuid)) continue;
-    char *name = NULL;
-    if (asprintf(&name, "%s/%s", dbpath, e->d_name) < 0) abort();
+    char *name = string_new("%s/%s", dbpath, e->d_name);
     walk_directory(w, name, uuid);
     if (remove_empty) (void)rmdir(name);
     free(name);
@@ -216,8 +212,7 @@ static void note_any(struct walk *w, const uint8_t uuid[16], uint32_t id, bool d
 }
 
 bool directory_has_data(const char *dbpath) {
-  char *name = NULL;
-  if (asprintf(&name, "%s/internal.sqlite", dbpath) < 0) abort();
+  char *name = string_new("%s/internal.sqlite", dbpath);
   bool internal = access(name, F_OK) == 0;
   free(name);
   struct walk w = {.fn = note_any};

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/store/internal.h"
 
 // --- commits ---
@@ -61,8 +62,8 @@ void sync_run(void *arg) {
 
 static void add_path(struct path_list *l, const char *path, const char *suffix) {
   l->paths = realloc(l->paths, (l->n + 1) * sizeof(*l->paths));
-  if (!l->paths || asprintf(&l->paths[l->n], "%s%s", path, suffix) < 0) abort();
-  l->n++;
+  if (!l->paths) memory_exhausted(0);
+  l->paths[l->n++] = string_new("%s%s", path, suffix);
 }
 
 static void free_list(struct path_list *l) {

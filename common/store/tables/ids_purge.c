@@ -21,8 +21,7 @@ static struct purge *next_pass(struct store *s) {
   db_read(&s->catalog);
   struct purge *p = NULL;
   if (db_step(&s->catalog, q) && column_key(q, 0).len == 16) {
-    p = calloc(1, sizeof *p);
-    if (!p) abort();
+    p = object_new(sizeof *p);
     memcpy(p->uuid, column_key(q, 0).data, 16);
     p->up_to = sqlite3_column_int64(q, 1);
   }

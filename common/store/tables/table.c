@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/bson/collation.h"
+#include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 
 // --- names of its SQL tables and meta rows ---
@@ -44,7 +45,11 @@ static struct table_index *index_new(uint32_t id, const bson_t *spec) {
   i->arena = a;
   i->id = id;
   i->spec = arena_bson_copy(a, bson_get_data(spec), spec->len);
-  (void)index_form_read(a, i->spec, &i->form, NULL); // the primary has read it before it proposed the index
+  struct error err;
+  // The primary has read the spec before it proposed the index, but possibly with other libraries.
+  if (!index_form_read(a, i->spec, &i->form, &err))
+    log_error("STORAGE", "The specification of an index cannot be read completely", "index:b error:e", i->spec, &err);
+  i->key_version = index_form_key_version(a, &i->form);
   i->unique = id != 0 && doc_bool(i->spec, "unique", false);
   if (id == 0) i->unique = i->ready = true;
   return i;
@@ -72,7 +77,7 @@ static void index_free(struct table_index *i) {
 static struct table_index *attach(struct table *t, uint32_t id, const bson_t *spec) {
   struct table_index *i = index_new(id, spec);
   struct table_index **grown = realloc(t->indexes, (t->n_indexes + 1) * sizeof *grown);
-  if (!grown) abort();
+  if (!grown) memory_exhausted(0);
   t->indexes = grown;
   size_t at = t->n_indexes;
   while (at > 0 && t->indexes[at - 1]->id > id) at--;
@@ -82,16 +87,16 @@ static struct table_index *attach(struct table *t, uint32_t id, const bson_t *sp
   return i;
 }
 
-static void create_index_table(struct table *t, const struct table_index *i) {
+static void create_index_table(struct table *t, const struct table_index *i, bool duplicates) {
   char name[40];
   index_name(t, i->id, name);
   db_execf(t->db, "CREATE TABLE %s (key BLOB NOT NULL, rid INTEGER NOT NULL, PRIMARY KEY (%s)) WITHOUT ROWID", name,
-           i->unique ? "key" : "key, rid");
+           i->unique && !duplicates ? "key" : "key, rid");
 }
 
 void table_add_index(struct table *t, uint32_t id, const bson_t *spec) {
   if (table_index(t, id)) return;
-  create_index_table(t, attach(t, id, spec));
+  create_index_table(t, attach(t, id, spec), false);
   t->changed = true;
 }
 
@@ -159,9 +164,9 @@ static void read_index(struct table *t, const bson_t *row) {
   i->ready = i->ready || doc_bool(row, "ready", false);
   i->multikey = doc_bool(row, "multikey", false);
   i->conflict = doc_bool(row, "conflict", false);
-  // A row of the catalog has no version: the file is about to be made.
-  const struct collation *c = i->form.collation;
-  i->outdated = c && doc_has(row, "icu") && strcmp(doc_str(row, "icu", ""), collation_version(c)) != 0;
+  // A row of the catalog has no entries: the file is about to be made. A row of format 1 has no key version.
+  i->outdated = doc_has(row, "entries") && strcmp(doc_str(row, "keyVersion", ""), i->key_version) != 0;
+  i->rebuild_conflicts = doc_i64(row, "rebuildConflicts", 0);
   i->entries = doc_i64(row, "entries", 0);
   i->key_bytes = doc_i64(row, "bytes", 0);
   read_traits(i, row);
@@ -200,7 +205,8 @@ static void write_definitions(const struct table *t, bson_t *out) {
     BSON_APPEND_BINARY(&row, "traits", BSON_SUBTYPE_BINARY, (const uint8_t *)&i->traits, sizeof i->traits);
     BSON_APPEND_INT64(&row, "entries", i->entries);
     BSON_APPEND_INT64(&row, "bytes", i->key_bytes);
-    if (i->form.collation) BSON_APPEND_UTF8(&row, "icu", collation_version(i->form.collation));
+    if (*i->key_version) BSON_APPEND_UTF8(&row, "keyVersion", i->key_version);
+    if (i->rebuild_conflicts) BSON_APPEND_INT64(&row, "rebuildConflicts", i->rebuild_conflicts);
     bson_append_document_end(&rows, &row);
   }
   bson_append_array_end(out, &rows);
@@ -211,7 +217,7 @@ void table_create(struct table *t, const bson_t *definitions) {
   char name[40];
   documents_name(t, name);
   db_execf(t->db, "CREATE TABLE %s (rid INTEGER PRIMARY KEY, doc BLOB NOT NULL)", name);
-  for (size_t i = 0; i < t->n_indexes; i++) create_index_table(t, t->indexes[i]);
+  for (size_t i = 0; i < t->n_indexes; i++) create_index_table(t, t->indexes[i], false);
   t->count = t->bytes = 0;
   t->next_rid = 1;
   t->exists = t->changed = true;
@@ -293,22 +299,14 @@ void table_free(struct table *t) {
   clear_definitions(t);
 }
 
-// --- keys of another ICU ---
-
-bool table_outdated(const struct table *t) {
-  bool any = false;
-  for (size_t i = 0; i < t->n_indexes; i++) any = any || t->indexes[i]->outdated;
-  return any;
-}
-
-void table_clear_index(struct table *t, struct table_index *i) {
+void table_reset_index(struct table *t, struct table_index *i, bool duplicates) {
   char name[40];
   index_name(t, i->id, name);
-  db_execf(t->db, "DELETE FROM %s", name);
+  index_finalize(i);
+  db_execf(t->db, "DROP TABLE %s", name);
+  create_index_table(t, i, duplicates);
   i->outdated = i->conflict = false;
   i->entries = i->key_bytes = 0;
-  i->highest_known = false;
-  buf_clear(&i->highest);
 }
 
 // --- statements for reading ---

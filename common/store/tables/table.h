@@ -26,7 +26,9 @@ struct table_index {
   const bson_t *spec;
   struct index_form form;
   bool unique;
-  bool outdated;               // its keys were made by another version of ICU: table_renew() makes them anew
+  bool outdated;               // its keys were made by another version of a library: table_renew() rebuilds it
+  const char *key_version;     // index_form_key_version()
+  int64_t rebuild_conflicts;   // documents that the last rebuild found to violate the index
   bool ready;                  // the primary says that the build is complete
   bool multikey;               // sticky: a document had an array here
   bool multikey_shown;         // readers know
@@ -81,9 +83,12 @@ struct table_index *table_shard_key_index(const struct table *t);
 // Whether an index is outdated, and what is to be done then before anything else.
 bool table_outdated(const struct table *t);
 void table_renew(struct table *t);
-void table_clear_index(struct table *t, struct table_index *i); // deletes its rows
+// Replaces the rows of an index with an empty table. If `duplicates` is true, several documents can have the same key
+// even if the index is unique.
+void table_reset_index(struct table *t, struct table_index *i, bool duplicates);
 
 // --- documents; each in a write transaction, `a` for what is needed meanwhile ---
+enum { TABLE_KEPT_KEY_BYTES = 1 << 20 }; // of index keys that may stay in `a` after they are written
 // Inserts or replaces. Returns whether the rid was there. changed() sees what was there before, or NULL.
 bool table_put(struct table *t, struct arena *a, int64_t rid, const bson_t *doc,
                void (*changed)(void *ctx, int64_t rid, const bson_t *old), void *ctx);
@@ -103,13 +108,14 @@ struct index_rows {
 void table_add_rows(struct table *t, struct index_rows *r, const struct index_keys *keys, int64_t rid);
 void table_flush_rows(struct table *t, struct index_rows *r);
 // The keys a document has in the index: none when it is sparse or partial and leaves the document out, or when the keys
-// cannot be made (*failed receives the code).
+// cannot be made (*failed receives the code). The size of the keys is limited only while the index is being built: the
+// primary has checked every document of a ready index.
 void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
                 int32_t *failed);
 
 // --- slices ---
 enum { MAX_SLICE = 100000 }; // documents
-void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t after_rid, int64_t n);
+void table_build(struct table *t, uint32_t index_id, int64_t after_rid, int64_t n);
 // Deletes up to n documents whose shard key is in [min, max), calling gone() for each. len 0 = without bound.
 void table_delete_range(struct table *t, struct arena *a, struct key min, struct key max, int64_t n,
                         void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx, struct slice_result *out);

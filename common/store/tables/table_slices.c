@@ -19,9 +19,10 @@ static void build_document(struct table *t, struct arena *a, struct index_rows *
   table_add_rows(t, rows, &keys, rid);
 }
 
-void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t after_rid, int64_t n) {
+void table_build(struct table *t, uint32_t index_id, int64_t after_rid, int64_t n) {
   struct table_index *i = table_index(t, index_id);
   if (!i) return;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct index_rows rows = {.index = i, .duplicate_rid = i->built.duplicate_rid};
   int64_t last = after_rid;
   sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
@@ -32,6 +33,9 @@ void table_build(struct table *t, struct arena *a, uint32_t index_id, int64_t af
     doc_view(&doc, bytes.data, bytes.len);
     last = sqlite3_column_int64(s, 0);
     build_document(t, a, &rows, last, &doc);
+    if (arena_bytes(a) <= TABLE_KEPT_KEY_BYTES) continue;
+    table_flush_rows(t, &rows);
+    arena_reset(a);
   }
   table_cursor_back(t, CURSOR_FORWARD, s);
   table_flush_rows(t, &rows);

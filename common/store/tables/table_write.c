@@ -2,6 +2,7 @@
 //
 // None of it fails: the primary has checked what can be wrong with a document before it proposed it. Should a key of a
 // unique index be there already nevertheless, the row that is there stays, and the index is marked (conflict).
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/store/tables/table.h"
 
@@ -47,7 +48,7 @@ void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc,
   *failed = 0;
   struct error err;
   err.code = 0; // not its kilobyte of text, for each key
-  if (index_form_keys(a, &i->form, doc, out, &err)) return;
+  if ((i->ready ? index_form_stored_keys : index_form_keys)(a, &i->form, doc, out, &err)) return;
   *failed = err.code;
   *out = (struct index_keys){0};
 }
@@ -93,6 +94,7 @@ static void erase_key(struct table *t, struct table_index *i, struct key k, int6
   t->db->dirty_bytes += ROW_OVERHEAD + dirty_estimate(&i->dirty_pages, i->key_bytes + i->entries * ROW_OVERHEAD);
   i->entries--;
   i->key_bytes -= (int64_t)k.len;
+  INVARIANT(i->entries >= 0);
 }
 
 static void note_traits(struct table_index *i, const struct index_keys *keys) {
@@ -154,9 +156,17 @@ void table_add_rows(struct table *t, struct index_rows *r, const struct index_ke
   }
 }
 
+static bool is_ascending(const struct index_keys *keys) {
+  for (size_t n = 1; n < keys->n; n++) {
+    if (key_compare(keys->keys[n - 1], keys->keys[n]) >= 0) return false;
+  }
+  return true;
+}
+
 // Both are sorted: what only one of them has goes, or comes.
 static void change_keys(struct table *t, struct table_index *i, const struct index_keys *old,
                         const struct index_keys *new, int64_t rid) {
+  INVARIANT_SLOW(is_ascending(old) && is_ascending(new));
   note_traits(i, new);
   size_t o = 0, n = 0;
   while (o < old->n || n < new->n) {
@@ -174,15 +184,26 @@ static void change_keys(struct table *t, struct table_index *i, const struct ind
 
 // --- documents ---
 
+// Returns the arena for the keys of a document in its next index. Once `a` is large, this is *own, which is created or
+// emptied. The memory of a change is therefore bounded by the keys in one index, however many indexes there are.
+static struct arena *arena_for_keys(struct arena *a, struct arena **own) {
+  if (*own)
+    arena_reset(*own);
+  else if (arena_bytes(a) > TABLE_KEPT_KEY_BYTES)
+    *own = arena_new();
+  return *own ? *own : a;
+}
+
 static void insert_document(struct table *t, struct arena *a, int64_t rid, const bson_t *doc) {
   sqlite3_stmt *s = inserting(t);
   sqlite3_bind_int64(s, 1, rid);
   bind_blob(s, 2, bson_get_data(doc), doc->len);
   db_run(t->db, s);
+  struct arena *own __attribute__((cleanup(arena_cleanup))) = NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct index_keys keys;
     int32_t failed;
-    table_keys(t->indexes[n], a, doc, &keys, &failed);
+    table_keys(t->indexes[n], arena_for_keys(a, &own), doc, &keys, &failed);
     add_keys(t, t->indexes[n], &keys, rid);
   }
   t->count++;
@@ -192,14 +213,16 @@ static void insert_document(struct table *t, struct arena *a, int64_t rid, const
 }
 
 static void replace_document(struct table *t, struct arena *a, int64_t rid, const bson_t *old, const bson_t *doc) {
+  struct arena *own __attribute__((cleanup(arena_cleanup))) = NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct table_index *i = t->indexes[n];
     if (i->id == 0) continue; // the _id of a document never changes
     if (index_form_untouched(&i->form, old, doc)) continue;
     struct index_keys before, after;
     int32_t failed;
-    table_keys(i, a, old, &before, &failed);
-    table_keys(i, a, doc, &after, &failed);
+    struct arena *memory = arena_for_keys(a, &own);
+    table_keys(i, memory, old, &before, &failed);
+    table_keys(i, memory, doc, &after, &failed);
     change_keys(t, i, &before, &after, rid);
   }
   sqlite3_stmt *s = replacing(t);
@@ -212,6 +235,7 @@ static void replace_document(struct table *t, struct arena *a, int64_t rid, cons
 
 bool table_put(struct table *t, struct arena *a, int64_t rid, const bson_t *doc,
                void (*changed)(void *ctx, int64_t rid, const bson_t *old), void *ctx) {
+  INVARIANT(t->exists && t->db->txn == DB_WRITE);
   t->changed = true;
   sqlite3_stmt *held = NULL;
   struct key bytes;
@@ -231,15 +255,17 @@ bool table_put(struct table *t, struct arena *a, int64_t rid, const bson_t *doc,
 
 size_t table_remove(struct table *t, struct arena *a, int64_t rid,
                     void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx) {
+  INVARIANT(t->exists && t->db->txn == DB_WRITE);
   sqlite3_stmt *held;
   struct key bytes;
   if (!table_get(t, rid, &held, &bytes)) return 0;
   bson_t doc;
   doc_view(&doc, bytes.data, bytes.len);
+  struct arena *own __attribute__((cleanup(arena_cleanup))) = NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct index_keys keys;
     int32_t failed;
-    table_keys(t->indexes[n], a, &doc, &keys, &failed);
+    table_keys(t->indexes[n], arena_for_keys(a, &own), &doc, &keys, &failed);
     for (size_t k = 0; k < keys.n; k++) erase_key(t, t->indexes[n], keys.keys[k], rid);
   }
   if (gone) gone(ctx, rid, &doc);
@@ -250,30 +276,8 @@ size_t table_remove(struct table *t, struct arena *a, int64_t rid,
   db_run(t->db, s);
   t->count--;
   t->bytes -= (int64_t)size;
+  INVARIANT(t->count >= 0 && t->bytes >= 0);
   t->db->dirty_bytes += dirty_estimate(&t->dirty_pages, t->bytes);
   t->changed = true;
   return size;
-}
-
-void table_renew(struct table *t) {
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  for (size_t n = 0; n < t->n_indexes; n++) {
-    struct table_index *i = t->indexes[n];
-    if (!i->outdated) continue;
-    table_clear_index(t, i);
-    sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
-    sqlite3_bind_int64(s, 1, INT64_MIN);
-    while (db_step(t->db, s)) {
-      struct key bytes = column_key(s, 1);
-      struct index_keys keys;
-      int32_t failed;
-      bson_t doc;
-      arena_reset(a);
-      doc_view(&doc, bytes.data, bytes.len);
-      table_keys(i, a, &doc, &keys, &failed);
-      add_keys(t, i, &keys, sqlite3_column_int64(s, 0));
-    }
-    table_cursor_back(t, CURSOR_FORWARD, s);
-  }
-  t->changed = true;
 }

@@ -215,7 +215,7 @@ static void failures(void **state) {
   struct match *r = match_parse(a, json(a, "{'a': {'~regex': '(a+)+$'}}"), NULL, &err);
   assert_non_null(r);
   assert_false(match_doc(r, json(a, "{'a': 'aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaab'}")));
-  assert_true(match_ok(r, &err)); // backtracking without end is no match, as in MongoDB
+  assert_true(match_ok(r, &err)); // decided without backtracking
 }
 
 static void parse_errors(void **state) {

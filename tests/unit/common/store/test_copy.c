@@ -5,6 +5,7 @@
 #include <fcntl.h>
 
 #include "common/store/files/copy.h"
+#include "common/store/files/pairing.h"
 #include "tests/unit/common/store/script.h"
 
 enum { ENTRIES = 300, COPIES = 12 };
@@ -19,8 +20,10 @@ struct copying {
 
 static uint64_t counting_generation;
 
-static bool the_generation(const char *dbpath, uint64_t *out, struct error *err) {
-  *out = counting_generation;
+enum { MEMBER = 7 };
+
+static bool the_generation(const char *dbpath, struct log_summary *out, struct error *err) {
+  *out = (struct log_summary){.exists = true, .member = MEMBER, .generation = counting_generation, .last = ENTRIES};
   return true;
 }
 
@@ -69,7 +72,7 @@ static uint64_t copy_all(struct operation *op, struct copying *c, struct store *
     if (below(c, 2)) store_commit_all(s);
     (void)copy_one(op, c, s, items[i].name);
   }
-  assert_true(store_generation_finish(c->to, 1, snapshot, &err));
+  assert_true(store_generation_finish(c->to, 1, snapshot, MEMBER, &err));
   arena_free(a);
   return snapshot;
 }
@@ -120,7 +123,7 @@ static void copy_and_switch(struct operation *op, struct copying *c) {
   store_close(s);
   store_close(source);
   counting_generation = 1;
-  s = store_open(&(struct store_options){.dbpath = c->to, .role = "shardd", .generation = the_generation}, &err);
+  s = store_open(&(struct store_options){.dbpath = c->to, .role = "shardd", .read_log = the_generation}, &err);
   assert_non_null(s);
   store_replay_done(s);
   got = dump(s);

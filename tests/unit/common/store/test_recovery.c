@@ -74,9 +74,13 @@ static void mix_files(struct recovery *r, const char *to, size_t (*of)(void *ctx
 }
 
 static void make_state(const struct recovery *r, size_t i) {
-  char path[128];
+  char path[128], empty[128];
   state_path(r, i, path);
   assert_int_equal(mkdir(path, 0700), 0);
+  // All states start from one empty catalog, so that their files belong to the same member.
+  (void)snprintf(empty, sizeof empty, "%s/empty", r->dir);
+  if (mkdir(empty, 0700) == 0) store_close(open_at(empty));
+  copy_database(empty, path, "catalog.sqlite");
   pid_t pid = fork();
   if (pid == 0) {
     struct error err = {0};

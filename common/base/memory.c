@@ -1,0 +1,197 @@
+// Accounts of heap memory. See memory.h.
+//
+// A charged block carries the tag of its account in its last eight usable bytes. A trailer, unlike a header, keeps the
+// block compatible with malloc() and free(), which libbson's callers mix with bson_malloc() and bson_free(). A tag is
+// never reused, so a block that outlives its command credits no account.
+#include "common/base/memory.h"
+
+#include <malloc.h>
+#include <stdatomic.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/budget.h"
+#include "common/base/clock.h"
+#include "common/base/error.h"
+
+enum {
+  ACCOUNTS = 1 << 16,
+  OPEN_ATTEMPTS = 64,
+  SMALLEST_CHARGED = 256, // bytes; a smaller block belongs to a struct in an arena, which is charged
+  EXIT_OUT_OF_MEMORY = 14,
+};
+
+struct memory_account {
+  _Atomic uint64_t tag; // 0 if the account is closed; tag % ACCOUNTS is its position
+  _Atomic int64_t bytes;
+  int64_t limit;
+  atomic_bool exceeded;
+};
+
+int64_t memory_command_limit_mb = 512;
+
+static struct memory_account accounts[ACCOUNTS];
+static _Thread_local struct memory_account *current;
+
+void memory_exhausted(size_t bytes) {
+  // The logger allocates, so the line is written directly.
+  (void)fprintf(stderr, "out of memory (%zu bytes wanted)\n", bytes);
+  _Exit(EXIT_OUT_OF_MEMORY);
+}
+
+char *string_new(const char *fmt, ...) {
+  char *text;
+  va_list ap;
+  va_start(ap, fmt);
+  int n = vasprintf(&text, fmt, ap);
+  va_end(ap);
+  if (n < 0) memory_exhausted(0);
+  return text;
+}
+
+// --- accounts ---
+
+struct memory_account *memory_account_open(void) {
+  // Tags start at a random number, so that data at the end of an untagged block cannot pass for a tag.
+  static _Thread_local uint64_t serial;
+  static _Thread_local size_t position; // of the last account, which is usually free again and in the cache
+  if (!serial) serial = random_u64();
+  for (int i = 0; i < OPEN_ATTEMPTS; i++) {
+    struct memory_account *a = &accounts[position];
+    uint64_t closed = 0, tag = (++serial * ACCOUNTS + position) | UINT64_C(1) << 63;
+    if (atomic_compare_exchange_strong(&a->tag, &closed, tag)) {
+      atomic_store_explicit(&a->bytes, 0, memory_order_relaxed);
+      atomic_store_explicit(&a->exceeded, false, memory_order_relaxed);
+      a->limit = memory_command_limit_mb << 20;
+      return a;
+    }
+    position = (i < OPEN_ATTEMPTS / 2 ? position + 1 : (size_t)random_u64()) % ACCOUNTS;
+  }
+  return NULL;
+}
+
+void memory_account_close(struct memory_account *account) {
+  if (account) atomic_store_explicit(&account->tag, 0, memory_order_release);
+}
+
+struct memory_account *memory_charge_to(struct memory_account *account) {
+  struct memory_account *previous = current;
+  current = account;
+  budget_debt = 0;
+  return previous;
+}
+
+bool memory_check(struct error *err) {
+  if (!current || !atomic_load_explicit(&current->exceeded, memory_order_relaxed)) return true;
+  return error_set(err, ERR_ExceededMemoryLimit,
+                   "The command exceeded its memory limit of %lld MB. Reduce the amount of data that it processes at "
+                   "once, or raise the server parameter commandMemoryLimitMB",
+                   (long long)(current->limit >> 20));
+}
+
+// --- blocks ---
+
+static void *trailer_of(void *block, size_t usable) {
+  __asm__("" : "+r"(block)); // _FORTIFY_SOURCE would reject an access beyond the requested size
+  return (char *)block + usable - sizeof(uint64_t);
+}
+
+static void charge(void *block) {
+  size_t usable = malloc_usable_size(block);
+  uint64_t tag = atomic_load_explicit(&current->tag, memory_order_relaxed);
+  memcpy(trailer_of(block, usable), &tag, sizeof tag);
+  int64_t before = atomic_fetch_add_explicit(&current->bytes, (int64_t)usable, memory_order_relaxed);
+  if (before + (int64_t)usable <= current->limit) return;
+  atomic_store_explicit(&current->exceeded, true, memory_order_relaxed);
+  budget_owe(BUDGET_ROUND);
+}
+
+static void credit(void *block) {
+  size_t usable = block ? malloc_usable_size(block) : 0;
+  if (usable < SMALLEST_CHARGED) return;
+  uint64_t tag;
+  memcpy(&tag, trailer_of(block, usable), sizeof tag);
+  struct memory_account *a = &accounts[tag % ACCOUNTS];
+  if (!tag || atomic_load_explicit(&a->tag, memory_order_relaxed) != tag) return;
+  memset(trailer_of(block, usable), 0, sizeof tag);
+  atomic_fetch_sub_explicit(&a->bytes, (int64_t)usable, memory_order_relaxed);
+}
+
+void *memory_resize(void *old, size_t size) {
+  bool charged = current && size >= SMALLEST_CHARGED;
+  credit(old);
+  void *block = realloc(old, charged ? size + sizeof(uint64_t) : size ? size : 1);
+  if (!block) memory_exhausted(size);
+  if (charged) charge(block);
+  return block;
+}
+
+void memory_free(void *block) {
+  credit(block);
+  free(block);
+}
+
+// --- libbson ---
+
+static void *allocate(size_t size) {
+  return memory_resize(NULL, size);
+}
+
+static void *allocate_zeroed(size_t n, size_t size) {
+  return memset(memory_resize(NULL, n * size), 0, n * size);
+}
+
+// libbson allocates only its fixed-size structs in this way, so they are not charged.
+static void *allocate_aligned(size_t alignment, size_t size) {
+  void *block;
+  if (posix_memalign(&block, alignment < sizeof(void *) ? sizeof(void *) : alignment, size) != 0)
+    memory_exhausted(size);
+  return block;
+}
+
+void memory_count_bson(void) {
+  bson_mem_set_vtable(&(bson_mem_vtable_t){.malloc = allocate,
+                                           .calloc = allocate_zeroed,
+                                           .realloc = memory_resize,
+                                           .free = memory_free,
+                                           .aligned_alloc = allocate_aligned});
+}
+
+// --- the memory of the process ---
+
+// Lowers *limit to the number in a file of a control group. A missing file and the word "max" set no limit.
+static void lower_to_file(const char *root, const char *group, const char *name, uint64_t *limit) {
+  char *path = string_new("%s%s/%s", root, group, name), text[32];
+  FILE *f = fopen(path, "re");
+  uint64_t bytes = f && fgets(text, sizeof text, f) ? strtoull(text, NULL, 10) : 0;
+  if (bytes && bytes < *limit) *limit = bytes;
+  if (f) (void)fclose(f);
+  free(path);
+}
+
+// Applies the limits of a group and of all its ancestors. Shortens `group` in place.
+static void lower_to_group(const char *root, char *group, const char *name, uint64_t *limit) {
+  for (;;) {
+    lower_to_file(root, group, name, limit);
+    char *slash = strrchr(group, '/');
+    if (!slash) return;
+    *slash = 0;
+  }
+}
+
+// uv_get_constrained_memory() is not used, because libuv 1.44 reads only cgroup v1.
+uint64_t memory_of_process(void) {
+  uint64_t limit = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
+  FILE *f = fopen("/proc/self/cgroup", "re");
+  char line[4096];
+  while (f && fgets(line, sizeof line, f)) {
+    line[strcspn(line, "\n")] = 0;
+    char *v1 = strstr(line, ":memory:");
+    if (v1) lower_to_group("/sys/fs/cgroup/memory", v1 + strlen(":memory:"), "memory.limit_in_bytes", &limit);
+    if (!strncmp(line, "0::", 3)) lower_to_group("/sys/fs/cgroup", line + 3, "memory.max", &limit);
+  }
+  if (f) (void)fclose(f);
+  return limit;
+}

@@ -1,0 +1,106 @@
+// Rebuilds indexes whose keys were made by another version of a library (index_form_key_version()).
+//
+// Keys that differed can be equal under the new rules. A unique index that meets such keys is rebuilt with a row for
+// each document, so that queries still find all of them. The primary continues to reject new duplicates, because it
+// looks a key up before it proposes a write.
+#include "common/store/tables/rebuild.h"
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/store/internal.h"
+
+enum { MAX_LOGGED = 20 }; // documents for each index of a file
+
+static void log_conflict(const struct table *t, const struct table_index *i, struct arena *a, const bson_t *doc,
+                         int32_t code) {
+  bson_value_t id;
+  log_warn("STORAGE", "A document conflicts with a rebuilt index. The document is kept; correct or delete it",
+           "file:s index:s id:s code:d", t->db->path, doc_str(i->spec, "name", ""),
+           doc_value(doc, "_id", &id) ? value_text(a, &id) : "", code);
+}
+
+// Adds the keys of all documents to an empty index. Returns the number of documents that have a duplicate key or for
+// which no keys can be made, and logs the first of them if `report` is true.
+static int64_t fill(struct table *t, struct table_index *i, bool report) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  int64_t conflicts = 0;
+  sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
+  sqlite3_bind_int64(s, 1, INT64_MIN);
+  while (db_step(t->db, s)) {
+    struct key bytes = column_key(s, 1);
+    struct index_rows rows = {.index = i};
+    struct index_keys keys;
+    int32_t failed;
+    bson_t doc;
+    arena_reset(a);
+    doc_view(&doc, bytes.data, bytes.len);
+    table_keys(i, a, &doc, &keys, &failed);
+    table_add_rows(t, &rows, &keys, sqlite3_column_int64(s, 0));
+    table_flush_rows(t, &rows);
+    if (rows.duplicate_rid) failed = ERR_DuplicateKey;
+    if (failed && conflicts++ < MAX_LOGGED && report) log_conflict(t, i, a, &doc, failed);
+  }
+  table_cursor_back(t, CURSOR_FORWARD, s);
+  return conflicts;
+}
+
+static void rebuild(struct table *t, struct table_index *i) {
+  table_reset_index(t, i, false);
+  i->rebuild_conflicts = fill(t, i, true);
+  if (!i->conflict || !i->ready) return; // a build that is in progress fails on the conflict
+  table_reset_index(t, i, true);
+  (void)fill(t, i, false);
+}
+
+bool table_outdated(const struct table *t) {
+  bool any = false;
+  for (size_t i = 0; i < t->n_indexes; i++) any = any || t->indexes[i]->outdated;
+  return any;
+}
+
+void table_renew(struct table *t) {
+  for (size_t n = 0; n < t->n_indexes; n++) {
+    if (t->indexes[n]->outdated) rebuild(t, t->indexes[n]);
+  }
+  t->changed = true;
+}
+
+// Reads the whole index, so it is called only after a rebuild has found conflicts.
+static bool has_duplicates(struct table *t, struct table_index *i) {
+  struct buf previous __attribute__((cleanup(buf_cleanup))) = {0};
+  bool found = false;
+  sqlite3_stmt *s = index_cursor(t, i, CURSOR_FORWARD);
+  bind_key(s, 1, (struct key){0});
+  sqlite3_bind_int64(s, 2, 0);
+  bind_key(s, 3, KEY_ABOVE_ALL);
+  while (!found && db_step(t->db, s)) {
+    struct key key = column_key(s, 0);
+    found = previous.len && key_compare(key, (struct key){previous.data, previous.len}) == 0;
+    buf_clear(&previous);
+    buf_add(&previous, key.data, key.len);
+  }
+  index_cursor_back(i, CURSOR_FORWARD, s);
+  return found;
+}
+
+bool index_check_rebuilt(const struct collection *c, const struct index *index, struct error *err) {
+  for (size_t n = 0; n < c->n_files; n++) {
+    struct store_file *f = c->files[n]->handle;
+    struct table_index *i = table_index(&f->table, index->id);
+    if (!i || !i->rebuild_conflicts || !i->unique || !file_read(f)) continue;
+    if (has_duplicates(&f->table, i))
+      return error_set(err, ERR_DuplicateKey,
+                       "The unique index %s of %s has duplicate keys, because a library upgrade made different values "
+                       "equal. The log names the documents; change or delete them",
+                       index->name, c->ns);
+    i->rebuild_conflicts = 0; // writes cannot add duplicates
+  }
+  return true;
+}
+
+bool collection_check_rebuilt(const struct collection *c, struct error *err) {
+  for (size_t n = 0; n < c->n_indexes; n++) {
+    if (!index_check_rebuilt(c, c->indexes[n], err)) return false;
+  }
+  return true;
+}

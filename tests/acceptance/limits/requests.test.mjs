@@ -1,0 +1,100 @@
+// Requests that need too much memory or too long a step fail alone, and errors of libraries are not taken for results.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { fails, has, range, start } from '../operating/cluster.mjs';
+
+const { router, admin, member } = await start();
+const sh1 = await member('sh1'), db = router.db('limits'), MB = 'x'.repeat(1 << 20);
+await admin.command({ enableSharding: 'limits', primaryShard: 'sh1' });
+const one = db.collection('one');
+await one.insertOne({ _id: 1, zero: 0, s: MB, a: range(1000).map(i => ({ i })) });
+const evaluate = async expression => (await one.aggregate([{ $project: { v: expression } }]).next()).v;
+
+async function withLimit(client, mb, body) {
+  const { was } = await client.db('admin').command({ setParameter: 1, commandMemoryLimitMB: mb });
+  try {
+    await body();
+  } finally {
+    await client.db('admin').command({ setParameter: 1, commandMemoryLimitMB: was });
+  }
+}
+const exceeds = promise => assert.rejects(promise, { code: 146, message: /commandMemoryLimitMB/ });
+
+test('a command that exceeds its memory limit fails and changes nothing', () => withLimit(sh1, 16, async () => {
+  await exceeds(one.aggregate([{ $set: { 'a.copy': '$s' } }]).toArray());
+  await exceeds(one.aggregate([{ $unwind: '$a' }, { $sort: { 'a.i': -1 } }]).toArray());
+  await exceeds(one.aggregate([{ $unwind: '$a' }, { $group: { _id: null, all: { $push: '$s' } } }]).toArray());
+  await exceeds(one.updateOne({}, { $set: { 'a.$[].copy': MB } }));
+  await exceeds(one.updateOne({}, range(100).map(i => ({ $set: { n: i } }))));
+  has(await one.findOne({}, { projection: { a: { $slice: 1 }, s: 0 } }), { a: [{ i: 0 }], n: undefined });
+}));
+
+test('a router has the limit, too', () => withLimit(router, 16, () =>
+  exceeds(db.aggregate([{ $documents: [{ s: MB, a: range(1000) }] }, { $set: { 'a.copy': '$s' } }]).toArray())));
+
+test('operators stop while they build a result', async () => {
+  await fails(one.updateOne({}, { $set: { 'a.$[]': MB } }), 13548);
+  await fails(evaluate({ $regexFindAll: { input: '$s', regex: '(?=(.*))' } }), 51151);
+  await withLimit(sh1, 16, async () => {
+    const union = { $let: { vars: { r: { $range: ['$zero', 5000] } }, in: { $setUnion: Array(100).fill('$$r') } } };
+    assert.equal(await evaluate({ $size: union }), 5000);
+  });
+});
+
+test('a document with too many bytes of index keys is rejected', async () => {
+  const s = 'x'.repeat(200000), list = range(1000), point = { type: 'Point', coordinates: [1, 2] };
+  for (const [key, doc] of [
+    [{ '$**': 1 }, { [s]: list }],
+    [{ s: 1, list: 1 }, { s, list }],
+    [{ s: 1, words: 'text' }, { s, words: list.map(i => `w${i}`).join(' ') }],
+    [{ point: '2dsphere', s: 1, list: 1 }, { point, s, list }],
+  ]) {
+    const c = db.collection('keys');
+    await c.createIndex(key);
+    await fails(c.insertOne(doc), 201);
+    await c.drop();
+  }
+  const built = db.collection('built');
+  await built.insertOne({ [s]: list });
+  await fails(built.createIndex({ '$**': 1 }), 201);
+  assert.equal((await built.indexes()).length, 1);
+});
+
+test('a long regular expression matches in a long text', async () => {
+  const c = db.collection('texts'), words = range(2000).map(i => `w${i.toString(36)}x`), $regex = `\\b(?:${words.join('|')})\\b`;
+  await c.insertMany([1000, 1100].map(n => ({ s: `${'.'.repeat(n)} ${words[7]}` })));
+  assert.equal(await c.countDocuments({ s: { $regex } }), 2);
+  assert.equal(await c.countDocuments({ $jsonSchema: { properties: { s: { pattern: $regex } } } }), 2);
+  has(await c.deleteMany({ s: { $not: { $regex } } }), { deletedCount: 0 });
+});
+
+test('a regular expression that backtracks too much is decided otherwise, or fails', async () => {
+  const c = db.collection('backtracking'), s = `${'a'.repeat(40)}b`, undecided = /^(a+)+\1$/;
+  await c.insertOne({ s, list: [s] });
+  assert.equal(await c.countDocuments({ s: /^(a+)+$/ }), 0);
+  assert.equal(await c.countDocuments({ s: /^(a+)+$|b$/ }), 1);
+  await fails(c.deleteMany({ s: { $not: undecided } }), 51156);
+  await fails(c.updateMany({}, { $pull: { list: undecided } }), 51156);
+  await fails(c.updateMany({}, { $set: { 'list.$[e]': 1 } }, { arrayFilters: [{ e: undecided }] }), 51156);
+  await fails(c.findOne({}, { projection: { list: { $elemMatch: { $regex: undecided } } } }), 51156);
+  await assert.rejects(evaluate({ $regexFindAll: { input: { $concat: ['é', { $toString: '$zero' }] }, regex: '\\C' } }), /part of a UTF-8 character/);
+});
+
+test('a geometry is rejected for overlapping edges, not for its size', async () => {
+  const c = db.collection('places'), n = 20000;
+  const within = radius => {
+    const ring = range(n).map(i => [Math.cos, Math.sin].map(f => radius(i) * f(2 * Math.PI * i / n)));
+    return { g: { $geoWithin: { $geometry: { type: 'Polygon', coordinates: [[...ring, ring[0]]] } } } };
+  };
+  await c.insertOne({ g: { type: 'Point', coordinates: [0, 0] } });
+  assert.equal(await c.countDocuments(within(() => 40)), 1);
+  await assert.rejects(c.countDocuments(within(i => i % 2 ? 1 : 40)), /too complex/);
+});
+
+test('a long run of combining marks has the same result with and without an index', async () => {
+  const c = db.collection('marks'), collation = { locale: 'en', normalization: true }, s = `a${'\u0301\u0316'.repeat(200000)}`;
+  await c.insertMany([{ s }, { s: `${s}b` }, { s: 'a' }]);
+  assert.equal(await c.countDocuments({ s }, { collation }), 1);
+  await c.createIndex({ s: 1 }, { collation });
+  assert.equal(await c.countDocuments({ s }, { collation, hint: 's_1' }), 1);
+});
