@@ -14,6 +14,7 @@
 #   make features      regenerate the tables of operators, stages and commands
 #   make differential  SEED=1 SECONDS=60: compare random statements on shardlet and on a real MongoDB
 #   make administrator SECONDS=60 SEED=1: move, drop and rename collections at random, and check that nothing is lost
+#   make combinations  SECONDS=60 SEED=1: run all operations on collections with random properties, under faults
 #   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and migrations under faults, in one process
 #   make bench         measure speed and footprint against this machine's limits;  AGAINST=DIR: compare with other daemons
 #   make               build/mongos, build/configsvr, build/shardd, build/shardlet, build/mongod

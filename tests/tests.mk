@@ -64,22 +64,34 @@ CHAOS_PARTS := $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out $(CHAOS_CHECKS) $(CH
 CHAOS_TESTS := $(patsubst tests/chaos/%.c,$(BUILD)/chaos/%,$(CHAOS_CHECKS))
 $(BUILD)/obj/tests/chaos/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
 $(BUILD)/chaos/administrator: $(patsubst %.c,$(BUILD)/obj/%.o,$(CHAOS_OFFICE))
-$(BUILD)/chaos/%: $(BUILD)/obj/tests/chaos/%.o $(CHAOS_PARTS) $(LINK)
+define link_chaos
 	@mkdir -p $(@D)
 	@echo "  LD  $@"
 	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL) $(shell pkg-config --libs libmongoc-1.0 2>/dev/null) -lcmocka
+endef
+$(BUILD)/chaos/%: $(BUILD)/obj/tests/chaos/%.o $(CHAOS_PARTS) $(LINK)
+	$(link_chaos)
+$(BUILD)/chaos/combinations: $(call objects,tests/chaos/combinations) $(CHAOS_PARTS) $(LINK)
+	$(link_chaos)
 .SECONDARY: $(CHAOS_PARTS) $(patsubst %.c,$(BUILD)/obj/%.o,$(CHAOS_CHECKS) $(CHAOS_MAINS))
-.PHONY: chaos unit-chaos
+.PHONY: chaos administrator combinations unit-chaos
 .PHONY: $(CHAOS_TESTS:%=%.run)
 $(CHAOS_TESTS:%=%.run): %.run: %
 	$(run_test)
 unit-chaos: $(CHAOS_TESTS:%=%.run)
 unit: unit-chaos
-chaos: all $(BUILD)/chaos/chaos
-	@BIN=$(BUILD) $(BUILD)/chaos/chaos --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
-.PHONY: administrator
-administrator: all $(BUILD)/chaos/administrator
-	@BIN=$(BUILD) $(BUILD)/chaos/administrator --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
+# These programs test daemons that check their expensive invariants. A sanitizer build does so already; any other build
+# gets a second copy in a folder of its own.
+ifeq ($(SLOW_INVARIANTS),1)
+CFLAGS_ALL += -DSLOW_INVARIANTS=1
+endif
+ifeq ($(filter 1,$(SAN) $(SLOW_INVARIANTS)),)
+chaos administrator combinations:
+	@$(MAKE) --no-print-directory SLOW_INVARIANTS=1 BUILD=$(BUILD)/checked $@
+else
+chaos administrator combinations: %: all $(BUILD)/chaos/%
+	@BIN=$(BUILD) $(BUILD)/chaos/$@ --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
+endif
 
 # --- simulation: see tests/simulation/README.md ---
 # A daemon and its models become one object. What a model defines comes first, and so takes the real function's place.
