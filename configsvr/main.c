@@ -53,6 +53,8 @@ static void server_status(void *ctx, bson_t *reply) {
   bson_append_document_begin(reply, "sharding", -1, &sharding);
   if (config) bson_append_utf8(&sharding, "configsvrConnectionString", -1, config, -1);
   bson_append_document_end(reply, &sharding);
+  // A config server never acts as a shard, so it has no migrations or range deletions to count.
+  BCON_APPEND(reply, "shardingStatistics", "{", "configServerInShardCache", BCON_BOOL(false), "}");
   arena_free(a);
 }
 

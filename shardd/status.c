@@ -85,6 +85,20 @@ static void append_sharding(const struct shard *sh, bson_t *reply) {
   bson_append_document_end(reply, &out);
 }
 
+static void append_coordinator(const struct shard *sh, bson_t *reply) {
+  const struct shard_counters *c = &sh->counters;
+  const struct counter list[] = {
+      {"totalCreated", c->two_phase_started},
+      {"totalStartedTwoPhaseCommit", c->two_phase_started},
+      {"totalAbortedTwoPhaseCommit", c->two_phase_aborted},
+      {"totalCommittedTwoPhaseCommit", c->two_phase_committed},
+  };
+  bson_t out;
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "twoPhaseCommitCoordinator", &out);
+  append_counters(&out, list, sizeof list / sizeof *list);
+  bson_append_document_end(reply, &out);
+}
+
 static void server_status(void *ctx, bson_t *reply) {
   const struct shard *sh = ctx;
   bson_t out;
@@ -95,6 +109,7 @@ static void server_status(void *ctx, bson_t *reply) {
   doc_append_num(&out, "rangeDeleterTasks", (int64_t)range_deleter_count(sh->deleter));
   BSON_APPEND_BOOL(&out, "configServerInShardCache", false);
   bson_append_document_end(reply, &out);
+  append_coordinator(sh, reply);
   file_merger_status(sh->file_merger, reply);
 }
 

@@ -54,6 +54,8 @@ struct replica_set *shard_registry_get(struct operation *op, struct shard_regist
                                        struct error *err); // ShardNotFound 70
 // By its connection string: also a set that is no shard any more.
 struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err);
+// Appends the state of the config servers and of each shard that is being monitored, for connPoolStats.
+void shard_registry_append_status(const struct shard_registry *g, bson_t *out);
 bool shard_registry_reload(struct operation *op, struct shard_registry *g, struct error *err);
 // The same, but only if a shard was added or removed since: else no row is sent.
 bool shard_registry_follow(struct operation *op, struct shard_registry *g, struct error *err);

@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/replica_set_status.h"
 #include "common/sharding/catalog_client.h"
 
 enum {
@@ -133,6 +134,14 @@ struct replica_set *shard_registry_get(struct operation *op, struct shard_regist
   set = find(g, shard);
   if (!set) error_set(err, ERR_ShardNotFound, "Shard %s not found", shard);
   return set;
+}
+
+void shard_registry_append_status(const struct shard_registry *g, bson_t *out) {
+  replica_set_append_status(g->config, out);
+  for (size_t i = 0; i < g->n_shards; i++) {
+    const struct replica_set *set = map_gets(g->sets, g->shards[i].host);
+    if (set) replica_set_append_status(set, out);
+  }
 }
 
 struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err) {

@@ -309,11 +309,31 @@ struct router_cursors *router_cursors_new(struct router *rt) {
   return all;
 }
 
+struct open_counts {
+  int64_t multi_target, single_target, queued_data, pinned;
+};
+
+static bool count_open(void *counts, const void *key, size_t len, void *cursor) {
+  struct open_counts *n = counts;
+  const struct router_cursor *c = cursor;
+  n->multi_target += c->n_streams > 1;
+  n->single_target += c->n_streams == 1;
+  n->queued_data += c->n_streams == 0;
+  n->pinned += c->op != NULL;
+  return true;
+}
+
 void router_cursors_status(const struct router_cursors *all, bson_t *out) {
   bson_t open;
+  struct open_counts n = {0};
+  map_each(all->by_id, count_open, &n);
   bson_append_int64(out, "timedOut", -1, all->timed_out);
   bson_append_int64(out, "totalOpened", -1, all->opened);
   bson_append_document_begin(out, "open", -1, &open);
+  BSON_APPEND_INT64(&open, "multiTarget", n.multi_target);
+  BSON_APPEND_INT64(&open, "singleTarget", n.single_target);
+  BSON_APPEND_INT64(&open, "queuedData", n.queued_data);
+  BSON_APPEND_INT64(&open, "pinned", n.pinned);
   bson_append_int64(&open, "total", -1, (int64_t)map_count(all->by_id));
   bson_append_document_end(out, &open);
 }

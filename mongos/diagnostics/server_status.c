@@ -12,6 +12,7 @@
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/transactions/transactions.h"
+#include "mongos/writes/write_counts.h"
 
 static const char *const family_names[TARGETED_FAMILIES] = {"find", "insert", "update", "delete", "aggregate"};
 static const char *const width_names[TARGETED_WIDTHS] = {"allShards", "manyShards", "oneShard", "unsharded"};
@@ -62,6 +63,7 @@ static void append_metrics(struct router *rt, bson_t *reply) {
   bson_append_document_begin(&metrics, "cursor", -1, &part);
   router_cursors_status(rt->cursors, &part);
   bson_append_document_end(&metrics, &part);
+  write_counts_append(&metrics);
   profile_append_metrics(dispatcher_profile(rt->dispatcher), &metrics);
   bson_append_document_end(reply, &metrics);
 }

@@ -7,6 +7,7 @@
 #include "mongos/writes/moved_document.h"
 #include "mongos/writes/two_phase.h"
 #include "mongos/writes/write_commands.h"
+#include "mongos/writes/write_counts.h"
 
 struct modify_job {
   struct request *r;
@@ -133,6 +134,9 @@ static bool modify_attempt(struct operation *op, struct router *rt, const struct
   }
   if (!placement_targets(op->arena, p, &f, &targets, &n, &exact, err)) return false;
   bool one = n == 1 && (exact || !j->upsert || !placement_sharded(p));
+  write_count(COUNTED_FIND_AND_MODIFY, !placement_sharded(p) ? WRITE_UNSHARDED
+                                       : one                 ? WRITE_TARGETED
+                                                             : WRITE_NON_TARGETED);
   if (!one) return in_two_phases(j, p, &f, err);
   const bson_t *reply;
   if (!ask(j, targets, forward_body(j->r, NULL), &reply, err))

@@ -131,7 +131,12 @@ static bool run_round(struct execution *x, bool *done, struct error *err) {
   x->p = &p;
   note_route(x, &p);
   x->rounds++;
-  x->targeter = (struct write_targeter){.op = x->r->op, .w = x->w, .p = &p, .scratch = x->scratch};
+  x->targeter = (struct write_targeter){.op = x->r->op,
+                                        .w = x->w,
+                                        .p = &p,
+                                        .scratch = x->scratch,
+                                        .counted = &x->counted,
+                                        .retryable = x->r->has_txn_number};
   struct batch_round round;
   bool ok = true;
   size_t shards = 0;

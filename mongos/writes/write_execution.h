@@ -33,6 +33,7 @@ struct execution {
     uint8_t n, n_modified;
   } * recorded; // what shards answered from their records, by statement; NULL: nothing
   int rounds;
+  size_t counted; // see struct write_targeter
   struct {
     size_t end;       // the next run ends before this statement, which failed; 0: it ends anywhere
     size_t serial_to; // statements before this one go one shard after the other

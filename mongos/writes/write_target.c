@@ -11,6 +11,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "mongos/writes/write_counts.h"
 
 static bool same_name(const char *a, const char *b) {
   return a == b || (a != NULL && b != NULL && strcmp(a, b) == 0);
@@ -131,8 +132,7 @@ static bool target_query(struct write_targeter *t, const struct write_query *q, 
   return true;
 }
 
-bool write_target(void *ctx, size_t op, struct batch_targeting *out, struct error *err) {
-  struct write_targeter *t = ctx;
+static bool target_statement(struct write_targeter *t, size_t op, struct batch_targeting *out, struct error *err) {
   const struct write_statement *s = &t->w->statements[op];
   arena_reset(t->scratch);
   if (s->len > DOC_MAX_BYTES + 16 * 1024) {
@@ -160,4 +160,21 @@ bool write_target(void *ctx, size_t op, struct batch_targeting *out, struct erro
   }
   if (t->w->kind == WRITE_INSERT) return target_insert(t, s, out, err);
   return (t->w->kind == WRITE_DELETE || check_update(t->scratch, &q, err)) && target_query(t, &q, out, err);
+}
+
+static enum write_path path_of(const struct write_targeter *t, const struct batch_targeting *out) {
+  if (out->many) return WRITE_MANY;
+  if (!placement_sharded(t->p)) return WRITE_UNSHARDED;
+  if (out->only_one) return t->retryable ? WRITE_BY_ID : WRITE_BY_ID_NON_RETRYABLE;
+  return out->alone ? WRITE_NON_TARGETED : WRITE_TARGETED;
+}
+
+bool write_target(void *ctx, size_t op, struct batch_targeting *out, struct error *err) {
+  struct write_targeter *t = ctx;
+  if (!target_statement(t, op, out, err)) return false;
+  // A statement is targeted again in each round that it has to wait for.
+  if (t->w->kind == WRITE_INSERT || t->counted == NULL || op < *t->counted) return true;
+  *t->counted = op + 1;
+  write_count(t->w->kind == WRITE_UPDATE ? COUNTED_UPDATE : COUNTED_DELETE, path_of(t, out));
+  return true;
 }

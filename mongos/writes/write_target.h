@@ -9,6 +9,8 @@ struct write_targeter {
   const struct write_command *w;
   const struct placement *p;
   struct arena *scratch; // of the statement at hand
+  size_t *counted;       // how many statements are counted in metrics.query; NULL if none is to be counted
+  bool retryable;        // the command has a txnNumber
   struct target one;     // the last single target: statements in a row often have the same
 };
 

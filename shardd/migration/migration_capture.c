@@ -18,9 +18,8 @@ struct kept_record {
 };
 
 struct capture {
-  struct store *store;
-  uint8_t collection[16];
-  struct key min, max; // in `keys`
+  const struct collection *collection; // borrowed; a change of its options or shard key aborts the migration
+  struct key min, max;                 // in `keys`
   struct arena *keys, *scratch;
   struct rid_set known; // documents that the recipient has, or will be told of
   struct map *changed;  // encoded _id -> bson_t {_id}
@@ -32,10 +31,9 @@ struct capture {
   const char *catalog_change; // what happened to the collection, NULL = nothing
 };
 
-struct capture *capture_new(struct store *s, const uint8_t collection[16], struct key min, struct key max) {
+struct capture *capture_new(const struct collection *collection, struct key min, struct key max) {
   struct capture *c = calloc(1, sizeof *c);
-  c->store = s;
-  memcpy(c->collection, collection, 16);
+  c->collection = collection;
   c->keys = arena_new();
   c->scratch = arena_new();
   c->min = (struct key){.data = arena_memdup(c->keys, min.data, min.len), .len = min.len};
@@ -46,9 +44,9 @@ struct capture *capture_new(struct store *s, const uint8_t collection[16], struc
   return c;
 }
 
-struct capture *capture_new_whole(struct store *s, const uint8_t collection[16]) {
+struct capture *capture_new_whole(const struct collection *collection) {
   struct key none = {.data = (const uint8_t *)""};
-  struct capture *c = capture_new(s, collection, none, none);
+  struct capture *c = capture_new(collection, none, none);
   c->whole = true;
   return c;
 }
@@ -84,10 +82,8 @@ static void forget(struct capture *c, bson_t *doc, const void *key, size_t len) 
 // An insert into a capped collection goes to the end of the queue, even if its `_id` was noted before.
 static void note(struct capture *c, const bson_value_t *id, bool inserted) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  const struct collection *coll = store_collection_by_uuid(c->store, c->collection);
-  if (!coll) return; // the drop aborts the migration
-  collection_id_key(coll, &key, id);
-  bool appended = inserted && coll->traits->capped;
+  collection_id_key(c->collection, &key, id);
+  bool appended = inserted && c->collection->traits->capped;
   bson_t *doc = find_noted(c, &key);
   if (doc && !appended) return;
   if (doc) forget(c, doc, key.data, key.len);
@@ -103,20 +99,19 @@ void capture_note(struct capture *c, const bson_value_t *id) {
   note(c, id, false);
 }
 
-bool capture_sends_later(const struct capture *c, const struct collection *coll, const bson_t *doc) {
+bool capture_sends_later(const struct capture *c, const bson_t *doc) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   bson_value_t id;
   if (!capture_count(c) || !doc_value(doc, "_id", &id)) return false;
-  collection_id_key(coll, &key, &id);
+  collection_id_key(c->collection, &key, &id);
   const bson_t *noted = find_noted(c, &key);
-  return noted && (!coll->traits->capped || doc_has(noted, "appended"));
+  return noted && (!c->collection->traits->capped || doc_has(noted, "appended"));
 }
 
 static bool in_range(struct capture *c, const struct change *ch) {
-  const struct collection *coll = store_collection_by_uuid(c->store, c->collection);
   struct shard_point at;
   struct error err = {0};
-  if (!coll || !collection_point_of(coll, c->scratch, &ch->doc, &at, &err)) return false;
+  if (!collection_point_of(c->collection, c->scratch, &ch->doc, &at, &err)) return false;
   bool in = key_compare(c->min, at.key) <= 0 && key_compare(at.key, c->max) < 0;
   arena_reset(c->scratch);
   return in;
@@ -142,7 +137,7 @@ static void keep_record(struct capture *c, const struct change *ch) {
 
 static bool capture_change(void *ctx, const struct change *ch) {
   struct capture *c = ctx;
-  if (memcmp(ch->uuid, c->collection, 16)) return true;
+  if (memcmp(ch->uuid, c->collection->uuid, 16)) return true;
   if (c->whole && (is(ch, "p") || is(ch, "d"))) {
     capture_note(c, &ch->id);
   } else if (is(ch, "p")) {

@@ -21,9 +21,10 @@ enum { CAPTURE_MAX_BYTES = 500 * 1024 * 1024 };
 
 struct capture;
 
-struct capture *capture_new(struct store *s, const uint8_t collection[16], struct key min, struct key max);
+// The caller keeps a reference to the collection for as long as the capture is used.
+struct capture *capture_new(const struct collection *collection, struct key min, struct key max);
 // Of all documents of the collection, sent or not.
-struct capture *capture_new_whole(struct store *s, const uint8_t collection[16]);
+struct capture *capture_new_whole(const struct collection *collection);
 void capture_free(struct capture *c); // NULL is allowed
 
 void capture_entry(struct capture *c, const bson_t *entry);   // a log entry that was just applied
@@ -38,7 +39,7 @@ void capture_begin_batch(struct capture *c);
 bool capture_take(struct capture *c, struct arena *a, bson_value_t *id, bool *appended);
 // Returns whether the clone must skip the document because it is sent as a change. Otherwise the clone could send an
 // `_id` twice. An updated document of a capped collection is not skipped, because it has to keep its position.
-bool capture_sends_later(const struct capture *c, const struct collection *coll, const bson_t *doc);
+bool capture_sends_later(const struct capture *c, const bson_t *doc);
 // From here on records of retryable writes of the range are kept as well; they are few once the first ones were sent.
 void capture_records(struct capture *c);
 // The oldest one kept, as store_sessions_for_range() gives them; the caller destroys it. NULL: none.

@@ -41,7 +41,7 @@ struct cloner *cloner_new(struct shard *sh, const struct cloner_spec *spec) {
   c->max = bound_end(c->arena, spec->max);
   struct key_range *range = arena_alloc(c->arena, sizeof *range);
   *range = shard_index_range(c->arena, spec->min, spec->max);
-  c->capture = capture_new(sh->node.store, c->collection->uuid, c->min, c->max);
+  c->capture = capture_new(c->collection, c->min, c->max);
   c->scan = scan_open(c->arena, c->collection,
                       &(struct scan_spec){.index = spec->index, .ranges = range, .n_ranges = 1, .by_order = true});
   return c;
@@ -90,7 +90,7 @@ static bool fill_clone(struct operation *op, struct cloner *c, struct bson_array
     }
     const bson_t *doc = scan_document(c->scan, &row);
     if (doc) capture_sent(c->capture, row.rid);
-    if (doc && !capture_sends_later(c->capture, c->collection, doc)) {
+    if (doc && !capture_sends_later(c->capture, doc)) {
       bson_array_add(out, doc);
       c->bytes += doc->len;
     }

@@ -16,6 +16,7 @@ enum {
 struct donor {
   struct arena *arena, *scratch; // scratch: of one document
   struct store *store;
+  struct collection *collection; // referenced for the capture
   struct capture *capture;
   struct outbox *outbox; // NULL until it is prepared
   struct walk sample, clone;
@@ -33,7 +34,8 @@ struct donor *donor_new(struct shard *sh, struct collection *c, const struct rou
   *d = (struct donor){.arena = a,
                       .scratch = arena_new(),
                       .store = sh->node.store,
-                      .capture = capture_new_whole(sh->node.store, routing->collection.uuid),
+                      .capture = capture_new_whole(c),
+                      .collection = collection_ref(c),
                       .sample = walk,
                       .clone = walk};
   return d;
@@ -44,6 +46,7 @@ void donor_free(struct donor *d) {
   walk_free(&d->sample);
   walk_free(&d->clone);
   capture_free(d->capture);
+  collection_unref(d->collection);
   arena_free(d->scratch);
   arena_free(d->arena);
 }

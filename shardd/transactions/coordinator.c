@@ -208,6 +208,7 @@ static void tell_later(const struct coordination *of) {
 
 static bool decide(struct request *r, struct coordination *c, struct transaction *t, bson_t *reply, struct error *err) {
   struct error ended;
+  c->sh->counters.two_phase_started++;
   if (prepare_all(r, c, err)) {
     // invariant: later than all times at which the others prepared, which their replies carried; and no entry between
     // it and the one that is proposed in this very step.
@@ -217,6 +218,8 @@ static bool decide(struct request *r, struct coordination *c, struct transaction
     transaction_give_up(t);
   }
   transaction_coordinated(t);
+  c->sh->counters.two_phase_committed += c->commit;
+  c->sh->counters.two_phase_aborted += !c->commit && !c->unknown;
   // invariant: once the decision is proposed only the log knows: nobody is told "abort" then.
   if (!c->unknown && op_check(r->op, &ended)) tell_all(r->op, c);
   if (!op_check(r->op, &ended)) tell_later(c);

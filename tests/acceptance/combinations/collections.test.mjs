@@ -370,3 +370,49 @@ test('$out keeps the simple collation of indexes in a collection that has a defa
   assert.deepEqual(await target.indexes(), before);
   assert.equal(await target.countDocuments(), 2);
 });
+
+test('status commands report targeting, cursors, monitors and two-phase commits', async () => {
+  const db = await database(), c = db.collection('c'), status = client => client.db('admin').command({ serverStatus: 1 });
+  const commits = async () => (await Promise.all([sh1, sh2].map(status))).reduce((n, s) => n + s.twoPhaseCommitCoordinator.totalCommittedTwoPhaseCommit, 0);
+  await split(c);
+  const committed = await commits();
+  await router.withSession(session => session.withTransaction(() => c.insertMany([-2, -1, 1, 2].map(k => ({ _id: k, k, a: k })), { session })));
+  assert.equal(await commits(), committed + 1);
+  const before = (await status(router)).metrics, update = { $set: { b: 1 } }, cursor = c.find({}, { batchSize: 1 });
+  await c.bulkWrite([{ k: 1 }, { k: -1 }, { a: 1 }, { _id: 1 }].map(filter => ({ updateOne: { filter, update } })));
+  await c.findOneAndUpdate({ a: 1 }, update);
+  await c.deleteMany({ a: 0 });
+  await cursor.next();
+  const after = (await status(router)).metrics;
+  await cursor.close();
+  assert.deepEqual(Object.fromEntries(Object.entries(after.query).map(([name, n]) => [name, n - before.query[name]]).filter(([, n]) => n)), {
+    updateOneTargetedShardedCount: 2, updateOneNonTargetedShardedCount: 1, updateOneWithoutShardKeyWithIdCount: 1,
+    findAndModifyNonTargetedShardedCount: 1, deleteManyCount: 1 });
+  assert.equal(after.cursor.open.multiTarget, before.cursor.open.multiTarget + 1);
+  assert.equal((await admin.command({ connPoolStats: 1 })).replicaSets.sh2.hosts[0].ismaster, true);
+  assert.deepEqual(Object.keys((await db.command({ collStats: 'c' })).indexDetails), ['_id_', 'k_1']);
+});
+
+test('strict mode rejects what MongoDB rejects', async t => {
+  const { db, source, target } = await sourceAndTarget(), c = db.collection('c');
+  await split(c);
+  await db.createCollection('capped', { capped: true, size: 4096 });
+  await (await db.createCollection('collated', { collation: ignoringCase })).createIndex({ mail: 1 }, { unique: true });
+  const write = stage => () => source.aggregate([stage]).toArray();
+  const cases = [
+    [72, () => db.command({ collMod: 'c', index: { keyPattern: { k: 1 }, hidden: true } })],
+    [100, () => admin.command({ moveChunk: c.namespace, find: { k: -1 }, to: 'sh2', _secondaryThrottle: true, writeConcern: { w: 4 } })],
+    [26, write({ $merge: { into: { db: 'missing', coll: 'c' } } })],
+    [51190, write({ $merge: { into: 'collated', on: 'mail' } })],
+    [17152, write({ $out: 'capped' })],
+    [72, () => db.command({ mapReduce: 'source', map: 'function () { emit(1, 1) }', reduce: 'function () { return 1 }', out: { replace: target.collectionName, sharded: true } })],
+    [20, () => admin.command({ drop: 'any' })],
+    [72, () => db.command({ createUser: 'u', pwd: 'p', roles: [], writeConcern: { w: 'nosuch' } })],
+  ];
+  const strict = on => admin.command({ shardletConfigure: 1, strict: on });
+  t.after(() => strict(false));
+  await strict(true);
+  for (const [code, run] of cases) await fails(run(), code);
+  await strict(false);
+  for (const [, run] of cases) await run();
+});

@@ -11,6 +11,7 @@
 #include "shardd/migration/migration_capture.h"
 
 static const uint8_t UUID[16] = {1};
+static const struct collection COLLECTION = {.uuid = {1}};
 
 static void delete_applied(struct capture *c, int64_t rid) {
   struct collection here = {0};
@@ -31,7 +32,7 @@ static int64_t take(struct capture *c, struct arena *a) {
 // A document that is sent and then deleted, both while one batch is filled, must not be deleted and then written.
 static void once_a_batch(void **state) {
   struct arena *a = arena_new();
-  struct capture *c = capture_new(NULL, UUID, (struct key){0}, (struct key){0});
+  struct capture *c = capture_new(&COLLECTION, (struct key){0}, (struct key){0});
   for (int64_t rid = 1; rid <= 3; rid++) capture_sent(c, rid);
   delete_applied(c, 1);
   delete_applied(c, 2);
@@ -56,7 +57,7 @@ static void once_a_batch(void **state) {
 
 static void only_what_was_sent(void **state) {
   struct arena *a = arena_new();
-  struct capture *c = capture_new(NULL, UUID, (struct key){0}, (struct key){0});
+  struct capture *c = capture_new(&COLLECTION, (struct key){0}, (struct key){0});
   delete_applied(c, 1);
   capture_begin_batch(c);
   assert_int_equal(take(c, a), 0);
@@ -78,7 +79,7 @@ static void record_applied(struct capture *c, const char *shard_key, int32_t stm
 
 // Records of retryable writes: of the range, from when they are asked for, each once, in order.
 static void records_of_the_range(void **state) {
-  struct capture *c = capture_new(NULL, UUID, (struct key){.data = (const uint8_t *)"b", .len = 1},
+  struct capture *c = capture_new(&COLLECTION, (struct key){.data = (const uint8_t *)"b", .len = 1},
                                   (struct key){.data = (const uint8_t *)"d", .len = 1});
   record_applied(c, "b", 1); // the scan of the records meets it
   capture_records(c);

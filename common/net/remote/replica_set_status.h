@@ -1,0 +1,10 @@
+// What the monitor of a replica set knows, as connPoolStats reports it.
+#ifndef SHARDLET_NET_REPLICA_SET_STATUS_H
+#define SHARDLET_NET_REPLICA_SET_STATUS_H
+
+#include "common/net/remote/replica_set.h"
+
+// Appends {<set name>: {hosts: [{addr, ok, ismaster, hidden, secondary, pingTimeMillis}]}}. Does not yield.
+void replica_set_append_status(const struct replica_set *s, bson_t *out);
+
+#endif
