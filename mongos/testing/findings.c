@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "common/service/profiling/client.h"
 #include "mongos/testing/internal.h"
 
 #define ALLOW_HINT "add the comment \"shardlet:allow\""
@@ -247,7 +246,7 @@ void finding_count(const struct request *r, struct finding *f) {
     return;
   }
   f->count++;
-  records_add_name(t->records, &f->app_names, client_application(r));
+  records_add_name(t->records, &f->app_names, app_name_of(r));
   records_add_name(t->records, &f->labels, t->settings.label);
   if (r->comment != NULL) records_add_name(t->records, &f->labels, doc_str(r->comment, "comment", NULL));
 }

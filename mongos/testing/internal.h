@@ -10,7 +10,14 @@
 #include "mongos/testing/records.h"
 #include "mongos/testing/statements.h"
 
-enum { RETRY_SLOTS = 1024 };
+enum { RETRY_SLOTS = 1024, CLIENT_SLOTS = 256 };
+
+struct known_client {
+  uint64_t connection;
+  const bson_t *metadata; // belongs to the connection
+  const char *app_name;   // points into the metadata; NULL if there is none
+  bool is_application;
+};
 
 struct testing {
   struct router *rt;
@@ -26,7 +33,8 @@ struct testing {
   struct {
     uint8_t session[16];
     int64_t number;
-  } last_writes[RETRY_SLOTS]; // the last retryable write of recent sessions
+  } last_writes[RETRY_SLOTS];                // the last retryable write of recent sessions
+  struct known_client clients[CLIENT_SLOTS]; // a cache by connection id (requests.c)
 
   struct map *creating; // namespace -> struct claim (rules.c)
   struct event created; // signalled when an entry leaves `creating`
@@ -42,6 +50,7 @@ static inline bool is_command(const struct request *r, const char *name) {
 }
 
 // requests.c
+const char *app_name_of(const struct request *r);  // NULL if the client has none
 bool is_from_application(const struct request *r); // like testing_is_application(), but on any database
 bool namespace_is_internal(const char *ns);        // in admin, config or local
 bool request_is_exempt(const struct request *r);   // its comment contains shardlet:allow

@@ -5,7 +5,6 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "common/service/profiling/client.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/testing/internal.h"
 
@@ -254,7 +253,7 @@ static bool record_statement(void *ctx, const struct statement *s) {
   }
   const struct routing *routing = inserts && s->ns == o->last_ns ? NULL : routing_cache_peek(o->t->rt->cache, s->ns);
   learn_key(all, c, routing, inserts && !failed);
-  if (inserts && s->ns != o->last_ns) records_add_name(all, &c->app_names, client_application(o->r));
+  if (inserts && s->ns != o->last_ns) records_add_name(all, &c->app_names, app_name_of(o->r));
   o->last_ns = s->ns;
   c->inserts += inserts;
   const bson_t *shape = inserts ? NULL : count_shape(o, s, c, routing);
@@ -316,7 +315,7 @@ void recorder_record(struct request *r, const bson_t *reply, const struct error 
       list_open(&o.errors, &cursor, "firstBatch", "idx");
     else
       list_open(&o.errors, reply, "writeErrors", "index");
-    list_open(&o.upserts, reply, "upserted", "index");
+    if (is_command(r, "update")) list_open(&o.upserts, reply, "upserted", "index");
   }
   (void)statements_each(r, record_statement, &o);
   if (o.statements == 0 && r->ns != NULL) record_other_command(r, reply);

@@ -1,6 +1,7 @@
 // Telling the requests of applications from all others.
 #include <string.h>
 
+#include "common/bson/doc.h"
 #include "common/service/profiling/client.h"
 #include "mongos/testing/internal.h"
 
@@ -8,10 +9,25 @@ bool namespace_is_internal(const char *ns) {
   return path_starts_with(ns, "admin") || path_starts_with(ns, "config") || path_starts_with(ns, "local");
 }
 
+// Reading the client's metadata would be a third of the cost of recording. A connection sets its metadata only once.
+static const struct known_client *client_of(const struct request *r) {
+  uint64_t id = connection_id(r->conn);
+  const bson_t *metadata = connection_client(r->conn);
+  struct known_client *c = &testing_of(r)->clients[id % CLIENT_SLOTS];
+  if (metadata != NULL && c->metadata == metadata && c->connection == id) return c;
+  bson_t application;
+  bool named = metadata != NULL && doc_doc(metadata, "application", &application);
+  *c = (struct known_client){id, metadata, named ? doc_str(&application, "name", NULL) : NULL};
+  c->is_application = !client_is_daemon(r) && (c->app_name == NULL || strcmp(c->app_name, "shardlet") != 0);
+  return c;
+}
+
+const char *app_name_of(const struct request *r) {
+  return r->conn != NULL ? client_of(r)->app_name : NULL;
+}
+
 bool is_from_application(const struct request *r) {
-  if (r->conn == NULL || r->command == NULL || r->command->flags & CMD_OP_QUERY || client_is_daemon(r)) return false;
-  const char *name = client_application(r);
-  return name == NULL || strcmp(name, "shardlet") != 0;
+  return r->conn != NULL && r->command != NULL && !(r->command->flags & CMD_OP_QUERY) && client_of(r)->is_application;
 }
 
 bool testing_is_application(const struct request *r) {

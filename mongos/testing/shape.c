@@ -32,10 +32,13 @@ static void put_name(struct buf *to, uint8_t type, const char *name) {
 }
 
 static void put_string(struct buf *to, const char *name, const char *text) {
-  size_t size = strlen(text) + 1;
-  put_name(to, BSON_TYPE_UTF8, name);
-  buf_add_u32le(to, (uint32_t)size);
-  buf_add(to, text, size);
+  size_t name_size = strlen(name) + 1, text_size = strlen(text) + 1;
+  uint32_t length = htole32((uint32_t)text_size);
+  size_t size = 1 + name_size + sizeof length + text_size;
+  uint8_t *at = buf_reserve(to, size);
+  *at = BSON_TYPE_UTF8;
+  memcpy(mempcpy(mempcpy(at + 1, name, name_size), &length, sizeof length), text, text_size);
+  to->len += size;
 }
 
 static size_t begin_document(struct buf *to) {

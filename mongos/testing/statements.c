@@ -275,7 +275,6 @@ static bool walk_nested(struct walk *w, const bson_t *stages) {
 
 static bool walk_read(struct walk *w, struct statement *s) {
   s->ns = w->r->ns;
-  s->options = w->body;
   if (definition_of_view(w, s->ns) == NULL) return w->fn(w->ctx, s);
   struct bson_array stages = {.bson = arena_bson(w->arena)};
   append_match(w->arena, &stages, s->filter);
@@ -295,14 +294,15 @@ static bool is_gridfs_probe(const struct walk *w) {
 }
 
 static bool walk_find(struct walk *w) {
-  enum { FILTER, SKIP, SORT, FIELDS };
-  static const char *const names[FIELDS] = {"filter", "skip", "sort"};
+  enum { FILTER, SKIP, SORT, COLLATION, FIELDS };
+  static const char *const names[FIELDS] = {"filter", "skip", "sort", "collation"};
   bson_value_t given[FIELDS];
   bson_t filter, sort;
   elements_pick(w->body, names, FIELDS, given);
   view_of(&given[FILTER], &filter);
   if (bson_empty(&filter) && is_gridfs_probe(w)) return true;
   struct statement s = {.method = METHOD_FIND, .filter = &filter};
+  s.options = given[COLLATION].value_type != BSON_TYPE_EOD ? w->body : NULL;
   s.pages = value_is_number(&given[SKIP]) && value_i64(&given[SKIP]) > 0;
   if (s.pages) {
     view_of(&given[SORT], &sort);
@@ -315,7 +315,7 @@ static bool walk_find(struct walk *w) {
 static bool walk_query(struct walk *w, enum method method) {
   const bson_t *filter = part_at(w->arena, w->body, "query");
   if (method == METHOD_COUNT && bson_empty(filter)) return true; // estimatedDocumentCount() reads only metadata
-  return walk_read(w, &(struct statement){.method = method, .filter = filter});
+  return walk_read(w, &(struct statement){.method = method, .filter = filter, .options = w->body});
 }
 
 // --- writes ---
@@ -327,15 +327,16 @@ static bool is_replacement(const bson_value_t *update) {
 }
 
 static bool walk_write(const struct walk *w, enum write_kind kind, const char *ns, const bson_t *doc, size_t index) {
-  enum { FILTER, UPDATE, MULTI, UPSERT, LIMIT, FIELDS };
-  static const char *const names[FIELDS] = {"q", "u", "multi", "upsert", "limit"};
-  struct statement s = {.method = METHOD_INSERT, .ns = ns, .filter = doc, .options = doc, .index = index};
+  enum { FILTER, UPDATE, MULTI, UPSERT, LIMIT, COLLATION, FIELDS };
+  static const char *const names[FIELDS] = {"q", "u", "multi", "upsert", "limit", "collation"};
+  struct statement s = {.method = METHOD_INSERT, .ns = ns, .filter = doc, .index = index};
   if (kind == WRITE_INSERT) return w->fn(w->ctx, &s);
   bson_value_t given[FIELDS];
   bson_t filter;
   elements_pick(doc, names, FIELDS, given);
   view_of(&given[FILTER], &filter);
   s.filter = &filter;
+  s.options = given[COLLATION].value_type != BSON_TYPE_EOD ? doc : NULL;
   s.update = given[UPDATE];
   s.upsert = is_true(&given[UPSERT]);
   if (kind == WRITE_DELETE)

@@ -30,7 +30,7 @@ struct statement {
   enum method method;
   const char *ns;        // of the collection, also if the command names a view
   const bson_t *filter;  // the document of an insert
-  const bson_t *options; // the document whose `collation` applies
+  const bson_t *options; // the document whose `collation` applies; may be NULL
   bson_value_t update;   // of type BSON_TYPE_EOD if the statement is not an update
   bool upsert;
   bool pages;         // it returns documents after a skip

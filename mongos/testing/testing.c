@@ -87,7 +87,7 @@ bool testing_admit(struct request *r, struct error *err) {
   if (r->autocommit_given && r->conn != NULL) transaction_note_statement(r);
   if (t->settings.strict && is_from_application(r) && !extensions_reject(r, err)) return false;
   if (t->settings.reject != 0 && testing_is_application(r) && !recorder_enforce(r, err)) return false;
-  if (!queries) before_removal(r);
+  if (r->command->flags & CMD_WRITE) before_removal(r);
   if (t->has_rules && !rules_admit(r, err)) return false;
   if (t->settings.strict && queries && testing_is_application(r)) order_admit(r);
   return true;
@@ -104,7 +104,7 @@ void testing_finish(struct request *r, bson_t *reply, const struct error *err) {
   struct testing *t = testing_of(r);
   if (t->settings.version == 0) return; // a request may hold a claim although the settings were turned off since
   if (r->command == NULL || (err != NULL && err->code == ERR_Unauthorized)) return;
-  bool application = t->active && testing_is_application(r);
+  bool application = (t->settings.record || t->settings.strict) && testing_is_application(r);
   if (t->settings.record && (application || (is_command(r, "renameCollection") && is_from_application(r))))
     recorder_record(r, reply, err);
   if (r->command->flags & CMD_WRITE) rules_finish(r, err == NULL);
