@@ -17,4 +17,8 @@ void strict_mode_set(bool on);
 void strict_mode_adopt(int64_t stamp);
 int64_t strict_mode_stamp(void); // the latest adopted stamp, or 0
 
+// A router adds this field to a transaction's writes if a shard key rule has created a collection on its behalf. Such a
+// collection is newer than the transaction's snapshot, but on MongoDB the transaction would have created it itself.
+#define CREATED_BY_RULE_FIELD "$_createdByRule"
+
 #endif

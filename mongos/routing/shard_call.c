@@ -113,6 +113,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   if (kind != CALL_DDL) client_pass_on(r, call->body);
   if (strict_mode() && !doc_has(call->body, STRICT_MODE_FIELD))
     BSON_APPEND_INT64(call->body, STRICT_MODE_FIELD, strict_mode_stamp());
+  if (strict_mode() && kind == CALL_WRITE && call->target.versioned && testing_created_for_transaction(r))
+    BSON_APPEND_BOOL(call->body, CREATED_BY_RULE_FIELD, true);
   struct remote_command cmd = {.db = call->db != NULL ? call->db : r->db,
                                .body = call->body,
                                .sequences = call->sequences,

@@ -119,6 +119,7 @@ bool transaction_enforce(const struct request *r, const struct statement *s, con
                          struct error *err);
 // Remembers a collection that a rule must shard (`created`) or spread when the transaction has committed.
 void transaction_defer(const struct request *r, const char *ns, bool created);
+void transaction_note_creation(const struct request *r); // a rule has created a collection on its behalf
 bool transaction_creates(const struct request *r, const char *ns);
 // Forgets a transaction that has ended. After a commit it calls `resume` for each deferred collection, which may yield.
 void transaction_note_end(struct request *r, const struct error *err,

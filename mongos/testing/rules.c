@@ -229,6 +229,7 @@ bool testing_before_creation(struct operation *op, struct router *rt, const stru
   if (!claim(op, t, p->ns, NULL, err)) return false;
   bool ok = create_sharded(op, t, p->ns, key, err);
   release(t, p->ns);
+  if (ok && r != NULL) transaction_note_creation(r);
   return ok;
 }
 

@@ -69,6 +69,8 @@ void testing_finish(struct request *r, bson_t *reply, const struct error *err);
 // caller must look up the placement again.
 bool testing_before_creation(struct operation *op, struct router *rt, const struct placement *p, bool *changed,
                              struct error *err);
+// Returns whether testing_before_creation() has created a collection for the request's transaction.
+bool testing_created_for_transaction(const struct request *r);
 // Notes that the request's namespace is a view. May yield. Fails if the setting `reject` applies to the resolved read.
 bool testing_note_view(struct request *r, const struct resolved_view *view, struct error *err);
 

@@ -17,6 +17,7 @@ struct observed_transaction {
   uint64_t key_value; // a hash of the first key value that it wrote; 0 if there is none yet
   bool crosses;       // it wrote different key values
   bool unknown_key;   // it wrote a document without naming its key value
+  bool rule_created;  // a rule has created a collection on its behalf
   struct names written, created, grown;
   const char *comment;
 };
@@ -141,6 +142,16 @@ bool transaction_enforce(const struct request *r, const struct statement *s, con
 void transaction_defer(const struct request *r, const char *ns, bool created) {
   struct observed_transaction *x = transaction_of(r);
   if (x != NULL) add(x->arena, created ? &x->created : &x->grown, ns);
+}
+
+void transaction_note_creation(const struct request *r) {
+  struct observed_transaction *x = transaction_of(r);
+  if (x != NULL) x->rule_created = true;
+}
+
+bool testing_created_for_transaction(const struct request *r) {
+  const struct observed_transaction *x = transaction_of(r);
+  return x != NULL && x->rule_created;
 }
 
 bool transaction_creates(const struct request *r, const char *ns) {

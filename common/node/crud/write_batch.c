@@ -328,7 +328,7 @@ static enum step create_implicitly(struct batch *b, struct error *err) {
 // MongoDB does not see such a collection, so an insert creates it a second time and conflicts.
 static bool is_newer_than_snapshot(const struct batch *b, const struct collection *c) {
   return b->transaction && !b->in_draft && transaction_reads_snapshot(b->transaction) && strict_mode() &&
-         view_predates(b->access->view, c);
+         view_predates(b->access->view, c) && !doc_has(b->r->body, CREATED_BY_RULE_FIELD);
 }
 
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err) {
