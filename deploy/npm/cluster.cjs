@@ -7,6 +7,7 @@ const fs = require('node:fs');
 const net = require('node:net');
 const path = require('node:path');
 const { createInterface } = require('node:readline');
+const { checkPlatform } = require('./platform.cjs');
 
 /** @typedef {import('./index.d.ts').Options} Options */
 /** @typedef {import('./index.d.ts').ReportOptions} ReportOptions */
@@ -124,6 +125,7 @@ class Cluster extends EventEmitter {
 
   /** @param {Options} [options] */
   static async start(options = {}) {
+    checkPlatform();
     const words = toArguments({ ...options, port: options.port ?? 0 }, startOptionNames);
     const launcher = launch(['up', '--json', '--detach=false', `--with=${process.pid}`, `--temporary=${options.data == null}`, ...words]);
     const { child } = launcher, lines = createInterface({ input: child.stdout });

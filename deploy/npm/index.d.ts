@@ -6,10 +6,10 @@ export type ShardKey = Record<string, 1 | 'hashed'>;
 export type FaultKind = 'migrations' | 'failovers' | 'lost-replies' | 'stale-routers' | 'pauses';
 
 /** The kinds of findings for which the router can fail an operation. */
-export type RejectableKind = 'broadcast-read' | 'broadcast-write' | 'cross-shard-transaction' | 'shard-key-update' | 'unstable-paging';
+export type RejectableKind = 'broadcast-read' | 'broadcast-write' | 'cross-shard-transaction' | 'shard-key-update' | 'unstable-paging'
+  | 'unique-index-conflict' | 'not-shardable';
 
-export type FindingKind = RejectableKind | 'unique-index-conflict' | 'not-shardable' | 'rejected' | 'duplicate-id' | 'monotonic-key'
-  | 'low-cardinality-key' | 'not-retried';
+export type FindingKind = RejectableKind | 'rejected' | 'duplicate-id' | 'monotonic-key' | 'low-cardinality-key' | 'not-retried';
 
 export interface ReportFileOptions {
   /** A YAML file with options and shard key rules. The options in this object take precedence. */
@@ -144,10 +144,15 @@ export interface CollectionReport {
   ns: string;
   /** The shard key, or null if the collection is not sharded. */
   key: ShardKey | null;
+  /** The reason why a rule left the collection unsharded. */
+  reason?: string;
   /** The numbers of operations whose filter has one value of the key, several values or a range, or no condition on the key. */
   operations: { oneKey: number; severalKeys: number; noKey: number };
+  /** The reads, updates and deletes that ran while the collection was not sharded. */
+  unshardedOperations: number;
+  inserts: number;
   /** Possible shard keys, the best first. `targetedShare` is the share of operations that would target one shard, from 0 to 1. */
-  suggestions: { key: ShardKey; targetedShare: number }[];
+  suggestions: { key: ShardKey; targetedShare: number; severalKeysShare: number; warnings: string[] }[];
 }
 
 export interface Finding {
@@ -161,6 +166,10 @@ export interface Finding {
   method: string;
   /** The filter, with placeholders instead of values. */
   shape: Record<string, unknown>;
+  /** The sort order of an `unstable-paging` finding. */
+  sort?: Record<string, number>;
+  /** Names the restriction behind a `rejected` or `not-shardable` finding. */
+  cause?: string;
   count: number;
   explanation: string;
   remedy: string;
@@ -178,10 +187,13 @@ export interface Report {
   operations: number;
   collections: CollectionReport[];
   findings: Finding[];
+  /** The number of operations whose shape was not kept, because a limit was reached. */
+  overflow: number;
   /** Remarks, for example that there is too little data to judge a key. */
   notes: string[];
   /** The injected faults, if chaos was on. `errors` counts the errors that reached the application. */
-  chaos?: { seed: number; errors: number; events: ChaosEvent[]; counts: Record<string, number>; notes: string[] };
+  chaos?: { seed: number; errors: number; counts: Record<string, number>; notes: string[];
+    events: ChaosEvent[]; counts: Record<string, number>; notes: string[] };
 }
 
 /**

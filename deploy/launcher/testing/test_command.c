@@ -169,6 +169,24 @@ static void announce(const struct test_run *t) {
   (void)fprintf(stderr, "shardlet: running the command against %s%s\n", doc_str(t->cluster, "uri", ""), seed);
 }
 
+// A daemon that exits by itself can make tests fail for reasons that have nothing to do with the application.
+static void warn_of_exited_daemons(const struct test_run *t) {
+  struct error ignored; // the request for the report prints the error
+  const bson_t *status;
+  bson_t *request = arena_bson(t->arena), members, member;
+  bson_iter_t it;
+  BSON_APPEND_UTF8(request, "do", "status");
+  if (!launcher_request(t->arena, doc_str(t->cluster, "data", ""), request, &status, &ignored) ||
+      !doc_doc(status, "members", &members) || !bson_iter_init(&it, &members))
+    return;
+  while (bson_iter_next(&it)) {
+    iter_doc(&member, &it);
+    if (!strcmp(doc_str(&member, "state", ""), "ended"))
+      (void)fprintf(stderr, "Warning: %s exited while the command ran. Use --data DIR to keep its log.\n",
+                    doc_str(&member, "name", ""));
+  }
+}
+
 // Returns the exit code that the report asks for.
 static int conclude(const struct test_run *t) {
   struct error err = {0};
@@ -203,6 +221,7 @@ int command_test(const char *name, struct command_line *line) {
   set_environment(&t);
   announce(&t);
   code = child_run(line->words);
+  warn_of_exited_daemons(&t);
   int verdict = conclude(&t);
   (void)stop_launcher(&t, false);
   return code ? code : verdict;

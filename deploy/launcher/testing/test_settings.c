@@ -25,8 +25,9 @@ static const char *const finding_kinds[] = {"rejected",
                                             "low-cardinality-key",
                                             NULL};
 // The router can recognize these kinds while an operation can still be failed.
-static const char *const rejectable_kinds[] = {"broadcast-read",   "broadcast-write", "cross-shard-transaction",
-                                               "shard-key-update", "unstable-paging", NULL};
+static const char *const rejectable_kinds[] = {
+    "broadcast-read",  "broadcast-write",       "cross-shard-transaction", "shard-key-update",
+    "unstable-paging", "unique-index-conflict", "not-shardable",           NULL};
 static const char *const fault_kinds[] = {"migrations", "failovers", "lost-replies", "stale-routers", "pauses", NULL};
 
 // --- lists of kinds ---

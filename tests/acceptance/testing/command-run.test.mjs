@@ -65,8 +65,11 @@ test('a signal is forwarded while the cluster still runs, and no process is left
   assert.deepEqual(pids.filter(isRunning), []);
 });
 
-test('a command that a signal kills gives the exit code of a shell', async () => {
-  await expectExit(128 + 9, [...small, '--', 'sh', '-c', 'kill -9 $$']);
+test('a command that a signal kills gives the exit code of a shell, and a daemon that exited causes a warning', async () => {
+  const script = `pid=$(cat "$SHARDLET_CLUSTER/sh1.pid"); kill $pid; while kill -0 $pid 2>/dev/null; do sleep 0.02; done; kill -9 $$`;
+  const { code, stderr } = await shardlet([...small, '--', 'sh', '-c', script]);
+  assert.equal(code, 128 + 9);
+  assert.match(stderr, /sh1 exited while the command ran/);
 });
 
 test('no process and no directory is left after SIGKILL', async () => {
