@@ -7,9 +7,9 @@ import { accounts, outcome, stopAt } from './two-phase.mjs';
 
 const cluster = await start({ members: 3, setParameter: { enableTestCommands: true } });
 
-test('a causal read on a secondary waits only for the prepared documents that it matches', async () => {
+test('a causal read on a secondary waits only for the prepared documents that it matches', async t => {
   const c = await cluster.sharded('causal', accounts), secondary = (await cluster.member('sh2', 'secondary')).db('causal');
-  const finish = await stopAt('hangBeforeWritingDecision', cluster, c);
+  const finish = await stopAt(t, 'hangBeforeWritingDecision', cluster, c);
   const { operationTime } = await c.s.db.command({ insert: 'c', documents: [{ _id: 104 }] });
   const read = async (filter, maxTimeMS) => (await secondary.command({ find: 'c', filter, maxTimeMS, readConcern: { afterClusterTime: operationTime } })).cursor.firstBatch;
   assert.equal((await read({ balance: 7 }, 20000)).length, 1);
@@ -19,13 +19,13 @@ test('a causal read on a secondary waits only for the prepared documents that it
   assert.equal((await waiting).length, 1);
 });
 
-test('a failed step-down loses neither a commit nor other writes', async () => {
+test('a failed step-down loses neither a commit nor other writes', async t => {
   const c = await cluster.sharded('stays', accounts), sh2 = await cluster.member('sh2'), others = [];
   for (const member of await cluster.everyMember()) {
     const { setName, secondary } = await member.db('admin').command({ hello: 1 });
     if (setName === 'sh2' && secondary) others.push(member.db('admin'));
   }
-  const finish = await stopAt('hangBeforeWritingDecision', cluster, c), pid = Number((await others[0].command({ serverStatus: 1 })).pid);
+  const finish = await stopAt(t, 'hangBeforeWritingDecision', cluster, c), pid = Number((await others[0].command({ serverStatus: 1 })).pid);
   await others[1].command({ replSetFreeze: 60 });
   await sleep(500);
   process.kill(pid, 'SIGSTOP');

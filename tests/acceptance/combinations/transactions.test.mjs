@@ -20,9 +20,9 @@ async function inTwoFiles(db) {
   return router.db(db).collection('c');
 }
 
-test('an undecided transaction delays only the operations that involve its documents', async () => {
+test('an undecided transaction delays only the operations that involve its documents', async t => {
   const c = await cluster.sharded('undecided', accounts);
-  const finish = await stopAt('hangBeforeWritingDecision', cluster, c);
+  const finish = await stopAt(t, 'hangBeforeWritingDecision', cluster, c);
   const { operationTime } = await c.s.db.command({ insert: 'c', documents: [{ _id: 104 }] });
   const causal = (db, filter, maxTimeMS) => db.command({ find: 'c', filter, maxTimeMS, readConcern: { afterClusterTime: operationTime } });
   const session = router.startSession();
@@ -45,9 +45,9 @@ test('an undecided transaction delays only the operations that involve its docum
   await finish();
 });
 
-test('a client that has seen one half of a transaction sees the other half', async () => {
+test('a client that has seen one half of a transaction sees the other half', async t => {
   const c = await cluster.sharded('halves', accounts), session = router.startSession({ causalConsistency: false });
-  const finish = await stopAt('hangBeforeSendingCommit', cluster, c), receipt = { receipt: true };
+  const finish = await stopAt(t, 'hangBeforeSendingCommit', cluster, c), receipt = { receipt: true };
   assert.equal((await c.findOne({ _id: 1 })).balance, 90);
   session.startTransaction();
   await c.findOne({ _id: 102 }, { session });

@@ -7,10 +7,11 @@ const count = (member, ns) => member.db('config').collection(ns).countDocuments(
 
 /** Starts a transaction that sh1 coordinates, and returns once sh2 has prepared it and sh1 waits at the fail point.
  * The result is a function that lets the commit finish. */
-export async function stopAt(point, cluster, c) {
+export async function stopAt(t, point, cluster, c) {
   const sh1 = await cluster.member('sh1'), sh2 = await cluster.member('sh2'), session = cluster.router.startSession();
   const hold = mode => sh1.db('admin').command({ configureFailPoint: point, mode });
   await hold('alwaysOn');
+  t.after(() => hold('off')); // a failed test must not block the following tests
   session.startTransaction();
   await c.updateOne({ _id: 1 }, { $set: { balance: 90 } }, { session });
   await c.updateOne({ _id: 101 }, { $set: { balance: 110 } }, { session });
