@@ -98,8 +98,18 @@ static bool admit(struct request *r, struct error *err) {
   return false;
 }
 
+// A getMore can wait for a long time. Its user must still exist when it delivers the batch.
+static bool check_user_remains(struct request *r, struct error *err) {
+  const struct login *l = connection_login(r->conn);
+  const struct user *user;
+  if (!auth_of(r)->security->access_control || !l || !l->id || l->member || strcmp(r->command->name, "getMore") != 0)
+    return true;
+  return login_user(r, &user, err) &&
+         (user || error_set(err, ERR_Unauthorized, "Command %s requires authentication", r->command->name));
+}
+
 // A cursor without a claim is no user's: so are those that a pipeline reads other collections with.
-static void answered(struct request *r, bson_t *reply) {
+static bool answered(struct request *r, bson_t *reply, struct error *err) {
   const struct auth_hooks *hooks = &auth_of(r)->hooks;
   const struct login *l = connection_login(r->conn);
   struct arena *memory;
@@ -109,6 +119,7 @@ static void answered(struct request *r, bson_t *reply) {
     if (claim && !*claim) *claim = doc_copy(memory, l->claim);
   }
   if (r->command->flags & CMD_OP_QUERY && doc_has(reply, "maxWireVersion")) login_answer_hello(r, reply);
+  return check_user_remains(r, err);
 }
 
 static bool is_open(const struct guard *g, const struct command *c) {

@@ -168,7 +168,7 @@ static void save_file(void *arg) {
   struct saving *s = arg;
   char fresh[4096];
   (void)snprintf(fresh, sizeof fresh, "%s.new", s->path);
-  int fd = open(fresh, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0666);
+  int fd = open(fresh, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
   bool ok = fd >= 0;
   for (size_t at = 0; ok && at < s->bytes.len;) {
     ssize_t n = write(fd, s->bytes.data + at, s->bytes.len - at);

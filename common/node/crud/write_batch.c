@@ -23,6 +23,7 @@ enum {
   MAX_RECHECKS = 20,
   // Each further statement is matched against all of them; beyond this the batch waits.
   MAX_PENDING = 200,
+  MAX_PENDING_BYTES = 4 << 20,
 };
 
 static bool enter(struct batch *b, struct error *err) {
@@ -95,7 +96,10 @@ enum step batch_await_prepared(struct batch *b, const struct query *q, struct er
 void batch_remember(struct batch *b, const bson_t *after) {
   if (b->transaction) return;              // its view has it
   if (b->n_pending == MAX_PENDING) return; // a multi update's: full, so the next statement waits whatever it is
-  b->pending[b->n_pending++] = doc_copy(b->pending_arena, after);
+  if (arena_bytes(b->pending_arena) + after->len > MAX_PENDING_BYTES)
+    b->n_pending = MAX_PENDING; // the list is not read any more
+  else
+    b->pending[b->n_pending++] = doc_copy(b->pending_arena, after);
 }
 
 static void forget_pending(struct batch *b) {

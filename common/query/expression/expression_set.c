@@ -72,36 +72,58 @@ static bool arrays_or_null(const struct expr_call *c, int code, bool *null) {
   return true;
 }
 
-static void free_members(struct set *s) {
-  memory_free(s->members);
+// A union while it is collected. Duplicates are removed whenever the list is full, so that its size follows the result
+// and not the arguments.
+struct growing_set {
+  struct set all; // on the heap
+  size_t cap;
+  size_t sorted; // the length of the part at the start that is ascending and has no duplicates
+  size_t next;   // the position after the last member that was found in that part
+};
+
+static void free_growing_set(struct growing_set *s) {
+  memory_free(s->all.members);
 }
 
-// Makes room in a full list of members on the heap. Fails if the evaluation was stopped.
-static bool make_room(struct evaluation *v, struct set *s, size_t *cap) {
+// Searches the sorted part. Arguments are often ascending, so the successor of the last result is tried first.
+static bool is_known(struct growing_set *s, const struct member *m) {
+  bool is_next = s->next < s->sorted && by_value(&s->all.members[s->next], m) == 0;
+  const struct member *at =
+      is_next ? &s->all.members[s->next] : find(&(struct set){s->all.members, s->sorted}, &m->value);
+  if (at) s->next = (size_t)(at - s->all.members) + 1;
+  return at != NULL;
+}
+
+// Adds a value. Fails if the evaluation was stopped.
+static bool add_member(struct evaluation *v, struct growing_set *s, const bson_value_t *value) {
   enum { WORTH_SORTING = 4096 };
-  if (s->n >= WORTH_SORTING) make_unique(v, s);
-  if (s->n < *cap / 2) return !v->stopped;
-  *cap = *cap ? 2 * *cap : 16;
-  s->members = memory_resize(s->members, *cap * sizeof *s->members);
-  return !v->stopped;
+  struct member m = {*value, v->collation};
+  if (is_known(s, &m)) return expr_spend(v, 4);
+  if (s->all.n == s->cap) {
+    if (s->cap >= WORTH_SORTING) {
+      make_unique(v, &s->all);
+      s->sorted = s->all.n;
+    }
+    if (s->all.n >= s->cap / 2) s->cap = s->cap ? 2 * s->cap : 16;
+    s->all.members = memory_resize(s->all.members, s->cap * sizeof m);
+  }
+  s->all.members[s->all.n++] = m;
+  return expr_spend(v, 4);
 }
 
 static bool call_set_union(const struct expr_call *c, bson_value_t *out) {
   bool null;
   *out = value_null();
   if (!arrays_or_null(c, 17043, &null) || null) return null;
-  // Duplicates are removed whenever the list is full, so that its size follows the result and not the arguments.
-  struct set s __attribute__((cleanup(free_members))) = {NULL, 0};
-  size_t cap = 0;
+  struct growing_set s __attribute__((cleanup(free_growing_set))) = {0};
   bson_iter_t it;
   for (size_t i = 0; i < c->n; i++) {
     for (value_iter(&c->args[i], &it); bson_iter_next(&it);) {
-      if (!expr_spend(c->v, 1) || (s.n == cap && !make_room(c->v, &s, &cap))) return false;
-      s.members[s.n++] = (struct member){*bson_iter_value(&it), c->v->collation};
+      if (!add_member(c->v, &s, bson_iter_value(&it))) return false;
     }
   }
-  make_unique(c->v, &s);
-  *out = to_array(c->v, &s);
+  make_unique(c->v, &s.all);
+  *out = to_array(c->v, &s.all);
   return true;
 }
 

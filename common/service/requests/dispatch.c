@@ -115,7 +115,7 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
   if (d->hooks.admit && !d->hooks.admit(d->hooks.daemon, r, err)) return false;
   if ((inside && !known_fields_check(e->command.definition, r, err)) || !request_check_statement(r, err)) return false;
   if (!e->command.run(r, reply, err)) return false;
-  if (r->guard) r->guard->answered(r, reply);
+  if (r->guard && !r->guard->answered(r, reply, err)) return false;
   // A router takes the moved document out of the reply (transaction_protocol.h).
   if (reply->len <= REPLY_MAX_BYTES || (r->has_shard_version && doc_has(reply, "moved"))) return true;
   return error_set(err, ERR_BSONObjectTooLarge, "The reply of %s has %u bytes, more than the limit of %d",

@@ -8,7 +8,8 @@
 struct guard {
   // Before anything else looks at the command. Sets r->user, and may replace r->body. May yield. err: Unauthorized.
   bool (*admit)(struct request *r, struct error *err);
-  void (*answered)(struct request *r, bson_t *reply);              // it went well; may add to the reply
+  // After the command has succeeded. May add to the reply, and may yield. err: Unauthorized.
+  bool (*answered)(struct request *r, bson_t *reply, struct error *err);
   bool (*is_open)(const struct guard *g, const struct command *c); // to who has not logged in
 };
 

@@ -29,6 +29,14 @@ test('a command that exceeds its memory limit fails and changes nothing', () => 
   has(await one.findOne({}, { projection: { a: { $slice: 1 }, s: 0 } }), { a: [{ i: 0 }], n: undefined });
 }));
 
+test('freed memory does not count towards the limit', () => withLimit(sh1, 16, async () => {
+  const many = db.collection('many');
+  for (let i = 0; i < 10; i++) await many.insertMany(range(20).map(() => ({ s: MB.slice(0, 200000) })));
+  has(await many.updateMany({}, { $set: { seen: true } }), { modifiedCount: 200 });
+  await many.aggregate([{ $set: { t: { $toUpper: '$s' } } }, { $match: { t: '' } }]).toArray();
+  await many.drop();
+}));
+
 test('a router has the limit, too', () => withLimit(router, 16, () =>
   exceeds(db.aggregate([{ $documents: [{ s: MB, a: range(1000) }] }, { $set: { 'a.copy': '$s' } }]).toArray())));
 
