@@ -10,7 +10,7 @@ import { after } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { until } from '../operating/cluster.mjs';
 
-const program = path.resolve(import.meta.dirname, '../../..', process.env.BIN ?? 'build', 'shardd');
+export const program = path.resolve(import.meta.dirname, '../../..', process.env.BIN ?? 'build', 'shardd');
 
 async function freePort() {
   const server = net.createServer().listen(0, '127.0.0.1');
@@ -20,16 +20,17 @@ async function freePort() {
   return port;
 }
 
-/** Creates and initiates a member. Its process and its files are removed when the tests of the file end. */
+/** Creates and initiates a member. Its process and its files are removed when the enclosing test or file ends. */
 export async function newMember(...options) {
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-member.')), port = await freePort();
   let child, closed;
   const m = {
     folder,
+    host: `127.0.0.1:${port}`,
     data: `${folder}/data`,
     log: `${folder}/member.log`,
-    /** Starts the daemon and waits for a primary. Returns the daemon's message if it refuses to start. */
-    async start(initiate = false) {
+    /** Starts the daemon and waits until `hello` reports the state. Returns the daemon's message if it refuses to start. */
+    async start(initiate = false, state = 'isWritablePrimary') {
       let refusal = '';
       fs.writeFileSync(m.log, '');
       child = spawn(program, ['--replSet', 'set', '--port', port, '--dbpath', m.data, '--logpath', m.log, ...options], { stdio: ['ignore', 'ignore', 'pipe'] });
@@ -40,7 +41,7 @@ export async function newMember(...options) {
       m.client = new MongoClient(`mongodb://127.0.0.1:${port}/`, { directConnection: true });
       m.db = m.client.db('test');
       if (initiate) await m.client.db('admin').command({ replSetInitiate: { _id: 'set', members: [{ _id: 0, host: `127.0.0.1:${port}` }] } });
-      await until(async () => (await m.db.command({ hello: 1 })).isWritablePrimary);
+      await until(async () => (await m.db.command({ hello: 1 }))[state]);
     },
     async stop(signal = 'SIGTERM') {
       if (child.exitCode !== null || child.signalCode) return;

@@ -1,0 +1,58 @@
+// A daemon's own certificate, the authorities that it announces, and a getMore whose user is dropped.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { after, test } from 'node:test';
+import { MongoClient } from 'mongodb';
+import { fails, until } from '../operating/cluster.mjs';
+import { newMember, program } from './member.mjs';
+
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-security.')), file = name => `${folder}/${name}`;
+after(() => fs.rmSync(folder, { recursive: true }));
+const openssl = (...args) => execFileSync('openssl', args, { cwd: folder, stdio: 'pipe', encoding: 'utf8', input: '' });
+
+// The certificates are their own authorities, and have no alternative names.
+openssl('req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc', '-subj', '/CN=127.0.0.1', '-keyout', 'key', '-out', 'request');
+for (const [name, days] of [['valid', '1'], ['expired', '-1']])
+  fs.writeFileSync(file(name), openssl('x509', '-req', '-in', 'request', '-key', 'key', '-days', days) + fs.readFileSync(file('key')));
+fs.writeFileSync(file('keyFile'), 'secretkey', { mode: 0o600 });
+const tls = name => ['--tlsMode', 'preferTLS', '--tlsCertificateKeyFile', file(name), '--tlsCAFile', file(name), '--tlsAllowConnectionsWithoutCertificates'];
+
+test('a daemon does not start with an expired certificate', () => {
+  const { status, stderr } = spawnSync(program, ['--replSet', 'set', '--port', '0', '--dbpath', file('missing'), ...tls('expired')], { encoding: 'utf8' });
+  assert.match(stderr, /expired/);
+  assert.equal(status, 2);
+});
+
+test('a daemon announces its authorities, and accepts an IP address as a common name', async () => {
+  const m = await newMember(...tls('valid')), other = await newMember(...tls('valid'));
+  assert.match(openssl('s_client', '-connect', m.host), /Acceptable client certificate CA names\nCN ?= ?127\.0\.0\.1/);
+  await other.stop();
+  fs.rmSync(other.data, { recursive: true });
+  fs.mkdirSync(other.data);
+  const started = other.start(false, 'secondary'), admin = m.client.db('admin');
+  const { config } = await admin.command({ replSetGetConfig: 1 });
+  config.members.push({ _id: 1, host: other.host, votes: 0, priority: 0 });
+  await until(() => fs.readFileSync(other.log, 'utf8').includes('Waiting for connections'));
+  await admin.command({ replSetReconfig: { ...config, version: config.version + 1 } });
+  await started;
+});
+
+test('a waiting getMore fails if its user is dropped', async t => {
+  const m = await newMember('--keyFile', file('keyFile'));
+  const connect = user => {
+    const client = new MongoClient(`mongodb://${user}:p@${m.host}/`, { directConnection: true });
+    t.after(() => client.close());
+    return client;
+  };
+  await m.client.db('admin').command({ createUser: 'root', pwd: 'p', roles: ['root'] });
+  const root = connect('root'), admin = root.db('admin');
+  await admin.command({ createUser: 'reader', pwd: 'p', roles: ['readAnyDatabase'] });
+  const rejected = fails(connect('reader').db('test').collection('c').watch([], { maxAwaitTimeMS: 60000 }).next(), 13);
+  await until(async () => (await admin.command({ currentOp: 1, op: 'getmore' })).inprog.length);
+  await admin.command({ dropUser: 'reader' });
+  await root.db('test').collection('c').insertOne({});
+  await rejected;
+});
