@@ -35,7 +35,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size) {
   parse_hex(a, "", data, size);
   if (!size) return 0;
   // The input replaces the end of a valid token, so that it reaches every field.
-  struct stream_place valid = {.ts = UINT64_C(1) << 60, .event = true, .shard = "sh1", .number = 1};
+  const uint8_t uuid[16] = {1};
+  bson_t *identifier = arena_bson(a);
+  BCON_APPEND(identifier, "operationType", "insert", "documentKey", "{", "_id", BCON_INT32(1), "}");
+  struct stream_place valid = {.ts = UINT64_C(1) << 60, .event = true, .identity = place_identity(a, uuid, identifier)};
   const char *text = doc_str(place_token(a, &valid), "_data", "");
   parse_hex(a, arena_strndup(a, text, strnlen(text, 2 * (size_t)data[0])), data + 1, size - 1);
   return 0;
