@@ -41,8 +41,11 @@ RUN apt-get update -q && apt-get install -q -y --no-install-recommends npm ca-ce
 WORKDIR /opt/mongosh
 COPY deploy/image/package.json deploy/image/package-lock.json ./
 ARG TARGETARCH
+# Behind a proxy that re-signs TLS connections: --build-arg EXTRA_CA_CERTIFICATES="$(cat proxy-ca.pem)".
+ARG EXTRA_CA_CERTIFICATES
 # --force installs Node.js for both processors, so that the lock file verifies either.
-RUN npm ci --force --omit=optional --ignore-scripts --no-bin-links --no-audit --no-fund --loglevel=error \
+RUN printf '%s\n' "$EXTRA_CA_CERTIFICATES" >/tmp/extra.pem \
+  && NODE_EXTRA_CA_CERTS=/tmp/extra.pem npm ci --force --omit=optional --ignore-scripts --no-bin-links --no-audit --loglevel=error \
   && node=node_modules/node-linux-$(echo ${TARGETARCH:-$(dpkg --print-architecture)} | sed s/amd64/x64/) \
   && mv $node/bin/node node && mv $node/LICENSE node.LICENSE && rm -r node_modules/node-linux-*
 

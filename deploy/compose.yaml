@@ -13,7 +13,7 @@
 # own names, so that after a `docker network connect` the others find a member again.
 
 x-daemon: &daemon
-  image: shardlet
+  image: shardlet:slim
   pull_policy: never # the first service builds it for all
   restart: unless-stopped
   stop_grace_period: 30s
@@ -31,6 +31,7 @@ services:
     build:
       context: ..
       dockerfile: deploy/Dockerfile
+      target: slim
     container_name: ${CLUSTER:-shardlet}-cfg1
     hostname: ${CLUSTER:-shardlet}-cfg1
     command: &cfg >-

@@ -53,7 +53,8 @@ run_scripts() {
   for file in "${files[@]}"; do
     [[ $file == *.js || $file == *.sh ]] || { say "Ignoring $file" && continue; }
     say "Running $file"
-    trap 'say "$file failed."' EXIT
+    running=$file # not local, because the trap runs after the function has ended
+    trap 'say "$running failed."' EXIT
     if [[ $file == *.js ]]; then
       "${mongo[@]}" "$MONGO_INITDB_DATABASE" "$file"
     else

@@ -46,6 +46,7 @@ done
 # The demo runs from a renamed copy without links, as after a download of the executable alone. It keeps its cluster running.
 mkdir "$root/alone"
 ln "$root/bin/shardlet" "$root/alone/renamed"
+touch "$work/demo.txt"
 "${run[@]}" "${bin%/bin}/alone/renamed" demo >"$work/demo.txt" 2>&1 &
 demo=$!
 for _ in {1..240}; do

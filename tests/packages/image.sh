@@ -1,0 +1,133 @@
+#!/usr/bin/env bash
+# The container images, used as MongoDB's image is used. This needs a Docker engine, so `make test` does not run it.
+#
+#   tests/packages/image.sh FULL_IMAGE SLIM_IMAGE [CASE...]
+set -euo pipefail
+full=$1 slim=$2
+shift 2
+name=shardlet-image-test-$$
+work=$(mktemp -d)
+chmod 755 "$work"
+root=(-e MONGO_INITDB_ROOT_USERNAME=root -e 'MONGO_INITDB_ROOT_PASSWORD=-se cret')
+login=(--username=root '--password=-se cret' --authenticationDatabase=admin)
+scripts=(-v "$work/init:/docker-entrypoint-initdb.d:ro" -e MONGO_INITDB_DATABASE=app)
+
+remove() { docker rm -fv "$name" >/dev/null 2>&1 || true; }
+reset() {
+  remove
+  docker volume rm -f "$name" >/dev/null
+  rm -rf "$work/init"
+  mkdir -m 755 "$work/init"
+}
+trap 'reset; rm -rf "$work"' EXIT
+
+fail() {
+  docker logs --tail 20 "$name" >&2 || true
+  echo "FAILED  $*" >&2
+  exit 1
+}
+
+# Waits until the container's real server listens on port 27017 (69 89) of all addresses.
+await_server() {
+  for _ in {1..600}; do
+    [[ $(docker inspect -f '{{.State.Running}}' "$name") == true ]] || fail "the container has exited"
+    if docker exec "$name" sh -c '/usr/lib/shardlet/image/health.sh && grep -q " 00000000:6989 0*:0000 0A" /proc/net/tcp' >/dev/null 2>&1; then return; fi
+    sleep 1
+  done
+  fail "the server did not start"
+}
+
+start() {
+  docker run -d --name "$name" "$@" >/dev/null
+  await_server
+}
+
+# prints EXPECTED SCRIPT [OPTION...]: checks what mongosh prints for the script.
+prints() {
+  local got
+  got=$(docker exec "$name" mongosh --quiet "${@:3}" app --eval "$2" 2>&1) || true
+  [[ $got == *"$1"* ]] || fail "$2 printed '$got', not '$1'"
+}
+
+# rejects MESSAGE ARGUMENT...: checks that `docker run` fails with the message.
+rejects() {
+  local got
+  if got=$(timeout 300 docker run --name "$name" "${@:2}" 2>&1); then fail "docker run ${*:2} succeeded"; fi
+  [[ $got == *"$1"* ]] || fail "docker run ${*:2} printed '$got', not '$1'"
+  remove
+}
+
+case_cluster() {
+  echo 'db.items.insertOne({})' >"$work/init/1.js"
+  # shellcheck disable=SC2016
+  echo '"${mongo[@]}" "$MONGO_INITDB_DATABASE" --eval "db.items.insertOne({})"' >"$work/init/2.sh"
+  start -v "$name:/data/db" "${scripts[@]}" "${root[@]}" "$full"
+  docker stop "$name" >/dev/null
+  remove
+  start -v "$name:/data/db" "${scripts[@]}" "${root[@]}" "$full"
+  prints 'isdbgrid 2' 'print(db.hello().msg, db.items.countDocuments())' "${login[@]}"
+  docker exec "$name" shardlet kill sh1 >/dev/null
+  remove
+  rejects 'contains a sharded cluster' -v "$name:/data/db" "$full" mongod
+}
+
+case_server() {
+  echo 'db.items.insertOne({})' >"$work/init/1.js"
+  start -v "$name:/data/db" "${scripts[@]}" "${root[@]}" "$full" mongod --quiet
+  docker restart "$name" >/dev/null
+  await_server
+  prints 'Unauthorized 1' "try { db.items.findOne() } catch (e) { db.getSiblingDB('admin').auth('root', '-se cret'); print(e.codeName, db.items.countDocuments()) }"
+}
+
+# Starts a replica set member with a key file that only root can read, as Testcontainers does.
+start_with_key() {
+  (umask 077 && echo 1111111111 >"$work/key.txt")
+  docker create --name "$name" "$@" "${root[@]}" "$full" --replSet rs0 --keyFile /data/db/key.txt >/dev/null
+  docker cp -q "$work/key.txt" "$name:/data/db/"
+  docker start "$name" >/dev/null
+  await_server
+}
+
+case_replica_set() {
+  start_with_key
+  prints 'rs0 1' 'rs.initiate(); while (!db.hello().isWritablePrimary) sleep(100); sleep(1000);
+    print(rs.status().set, db.getSiblingDB("admin").system.users.countDocuments())' "${login[@]}"
+}
+
+case_replica_set_with_scripts() {
+  echo 'db.items.insertOne({})' >"$work/init/1.js"
+  start_with_key --hostname mongo "${scripts[@]}"
+  prints 'mongo:27017 1' 'while (!db.hello().isWritablePrimary) sleep(100); print(db.hello().me, db.items.countDocuments())' "${login[@]}"
+}
+
+case_failed_script() {
+  echo false >"$work/init/1.sh"
+  rejects '1.sh failed' -v "$name:/data/db" "${scripts[@]}" "$slim" mongod
+  rejects 'did not finish' -v "$name:/data/db" "${scripts[@]}" "$slim" mongod
+}
+
+# Version 0.1 kept its cluster directly in /data.
+case_old_volume() {
+  start -v "$name:/data" --user 10001:10001 "$slim" shardlet up --bind 0.0.0.0 --data /data --shards 3
+  docker stop "$name" >/dev/null
+  remove
+  start -v "$name:/data" "$slim"
+  [[ $(docker exec "$name" shardlet status) == *sh3* ]] || fail "the cluster in /data was not opened"
+}
+
+case_slim() {
+  [[ $(docker image inspect -f '{{.Size}}' "$slim") -le 70000000 ]] || fail "the slim image is larger than 70 MB"
+  start --user 1234 -v "$name:/data/db" "$slim" --replSet rs0
+  remove
+  rejects 'contains the data of a single server' -v "$name:/data/db" "$slim"
+  rejects 'or neither' -e MONGO_INITDB_ROOT_USERNAME=root "$slim"
+  touch "$work/init/1.js"
+  rejects 'needs mongosh' "${scripts[@]}" "$slim"
+}
+
+[[ $# -gt 0 ]] || set -- slim old_volume failed_script server replica_set replica_set_with_scripts cluster
+for case; do
+  reset
+  "case_$case"
+  echo "ok      $case"
+done
