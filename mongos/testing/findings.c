@@ -50,13 +50,14 @@ static bool mentions(const bson_t *shape, const char *path) {
   return false;
 }
 
-static void explain_broadcast(struct arena *a, const struct shard_key *key, bool writes, struct finding *f) {
+static void explain_broadcast(struct arena *a, const struct shard_key *key, bool may_clean_up, struct finding *f) {
   const char *field = key->paths[0];
   bson_t condition;
   if (bson_empty(f->shape)) {
     f->explanation = "The operation has no filter, so it runs on every shard.";
-    f->remedy = writes ? "If it cleans up between tests, use `shardlet reset` or " ALLOW_HINT "."
-                       : arena_printf(a, "Filter by %s. If the whole collection is needed, " ALLOW_HINT ".", field);
+    f->remedy = may_clean_up
+                    ? "If it cleans up between tests, use `shardlet reset` or " ALLOW_HINT "."
+                    : arena_printf(a, "Filter by %s. If the whole collection is needed, " ALLOW_HINT ".", field);
   } else if (!mentions(f->shape, field)) {
     f->explanation = arena_printf(a, "The filter has no %s, so the router must search every shard.", field);
     f->remedy = arena_printf(a, "Add %s to the filter, or choose a shard key that the filter contains.", field);
@@ -89,7 +90,7 @@ struct finding describe_broadcast(struct arena *a, const struct statement *s, co
                                   const struct shard_key *key) {
   bool writes = s->method >= METHOD_INSERT;
   struct finding f = about(writes ? FINDING_BROADCAST_WRITE : FINDING_BROADCAST_READ, s, shape);
-  explain_broadcast(a, key, writes, &f);
+  explain_broadcast(a, key, s->method == METHOD_DELETE_MANY, &f);
   if (s->method == METHOD_LOOKUP || s->method == METHOD_GRAPH_LOOKUP) {
     f.explanation =
         arena_printf(a, "The join does not restrict %s, so each lookup searches every shard.", key->paths[0]);

@@ -246,7 +246,7 @@ void suggestions_append(struct request *r, struct records *all, struct collectio
   struct bson_array list = {.bson = arena_bson(x.arena)};
   struct candidate current = {0};
   map_each(c->shapes, sum_operations, &x.operations);
-  add_field_candidates(&x);
+  if (exists || c->most_documents > 0) add_field_candidates(&x);
   for (size_t i = 0; i < c->n_unique; i++) add_index_candidates(&x, c->unique[i]);
   if (x.n > 0) qsort(x.candidates, x.n, sizeof *x.candidates, compare_candidates);
   if (c->sharded) {
@@ -256,7 +256,10 @@ void suggestions_append(struct request *r, struct records *all, struct collectio
   for (const struct candidate *k = x.candidates; x.n > 0 && k < x.candidates + x.n && list.n < MAX_SUGGESTIONS; k++) {
     struct traits t = {.key = &k->key};
     map_each(c->fields, collect_traits, &t);
-    bool mutable = t.updates > 1 && 2 * t.updates > x.operations - k->by_reach[REACH_NO_KEY];
+    int64_t targeted = x.operations - k->by_reach[REACH_NO_KEY];
+    // A key that would make an updateMany fail is worth the rewrite only if it targets most operations.
+    bool mutable =
+        (t.updates > 1 && 2 * t.updates > targeted) || (t.multi_updated != NULL && 2 * targeted < x.operations);
     if (!improves(&x, k, c->sharded ? &current : NULL) || t.arrays || mutable || !keeps_unique_indexes(c, &k->key))
       continue;
     if (!key_has_few_values(c, &k->key) && (!exists || passes_analysis(&x, &k->key)))
