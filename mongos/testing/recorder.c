@@ -8,7 +8,7 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/testing/internal.h"
 
-enum { INDEXES_VALID_MS = 1000 };
+enum { INDEXES_VALID_MS = 1000, STATEMENTS_BETWEEN_YIELDS = 1024 };
 
 // A list in a reply whose entries name statements by their position, in ascending order.
 struct indexed_list {
@@ -240,6 +240,7 @@ static void record_effects(struct observation *o, const struct statement *s, str
 static bool record_statement(void *ctx, const struct statement *s) {
   struct observation *o = ctx;
   struct arena *a = o->r->op->arena;
+  if (s->index % STATEMENTS_BETWEEN_YIELDS == STATEMENTS_BETWEEN_YIELDS - 1) (void)op_yield_if_due(o->r->op, NULL);
   bool unstable = s->pages && pages_unstably(o->r, s);
   struct collection_record *c = collection_of(o->r, s->ns);
   struct records *all = o->t->records;
