@@ -19,8 +19,7 @@ struct merge {
   struct target_state original;
   bool must_exist;                   // the target existed at the last check, or documents were inserted since
   bool needs_index;                  // only a unique index makes the `on` fields identify a document
-  const struct collation *collation; // under which the `on` fields are compared
-  const bson_t *collation_spec;      // for the statements; NULL if the target's default collation applies
+  const struct collation *collation; // of that index; as in MongoDB, the updates use the target's default
 };
 
 // --- by what a document is found ---
@@ -65,13 +64,10 @@ static bool not_unique(const struct merge *m, struct error *err) {
 static bool use_pipeline_collation(struct merge *m, bool *requested, struct error *err) {
   struct request *r = m->o->r;
   struct target_state source = {.options = r->body};
-  bson_t spec, *simple = arena_bson(r->op->arena);
+  bson_t spec;
   *requested = doc_doc(r->body, "collation", &spec) && !bson_empty(&spec);
   if (!*requested && r->coll && !target_read_options(m->o, r->db, r->coll, &source, err)) return false;
-  if (!collation_of(r->op->arena, source.options, &m->collation, err)) return false;
-  BSON_APPEND_UTF8(simple, "locale", "simple");
-  m->collation_spec = m->collation ? collation_spec(r->op->arena, m->collation) : simple;
-  return true;
+  return collation_of(r->op->arena, source.options, &m->collation, err);
 }
 
 static bool choose_index(struct merge *m, struct error *err) {
@@ -79,7 +75,6 @@ static bool choose_index(struct merge *m, struct error *err) {
   if (!use_pipeline_collation(m, &requested, err)) return false;
   m->needs_index = !only_id;
   if (has_unique_index(m, &m->original)) return true;
-  m->collation_spec = NULL;
   if (only_id && (!m->original.exists || !strict_mode())) return !requested || !m->collation || not_unique(m, err);
   if (requested || strict_mode()) return not_unique(m, err);
   // Outside strict mode, the target's default collation is accepted as well.
@@ -174,7 +169,6 @@ static bool add_statement(const struct merge *m, struct bson_array *list, const 
     BCON_APPEND(statement, "u", "{", operators[w->matched], BCON_DOCUMENT((bson_t *)doc), "}");
   }
   if (w->missing == MISSING_INSERT) BSON_APPEND_BOOL(statement, "upsert", true);
-  if (m->collation_spec) BSON_APPEND_DOCUMENT(statement, "collation", m->collation_spec);
   bson_array_add(list, statement);
   return true;
 }

@@ -302,13 +302,6 @@ test('$merge with a pipeline writes whole batches', async () => {
   assert.deepEqual(await target.find().sort({ k: 1 }).toArray(), [{ _id: -1, k: -1, n: 18 }, { _id: 2, k: 2 }, { _id: 3, k: 3, n: 26 }]);
 });
 
-test('$merge compares by the collation of the pipeline', async () => {
-  const { source, target } = await sourceAndTarget();
-  await target.createIndex({ mail: 1 }, { unique: true, collation: ignoringCase });
-  await source.aggregate([{ $replaceWith: { mail: 'OLD' } }, { $merge: { into: 'target', on: 'mail' } }], { collation: ignoringCase }).toArray();
-  assert.deepEqual(await target.find().toArray(), [{ _id: 'old', mail: 'OLD' }]);
-});
-
 test('$out and $merge report why validation failed', async () => {
   const { db, source } = await sourceAndTarget();
   await db.command({ collMod: 'target', validator: { a: 1 } });
