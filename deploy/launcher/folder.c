@@ -190,7 +190,7 @@ const char *folder_temporary(struct arena *a, struct error *err) {
   remove_left(a, below);
   char *path = arena_printf(a, "%s/%sXXXXXX", below, temporary_name);
   if (!mkdtemp(path)) {
-    (void)error_set(err, ERR_InvalidPath, "cannot make a folder below %s (%s): choose another with TMPDIR", below,
+    (void)error_set(err, ERR_InvalidPath, "Cannot create a directory in %s: %s. Choose another one with TMPDIR.", below,
                     strerror(errno));
     return NULL;
   }

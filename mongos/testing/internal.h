@@ -129,6 +129,8 @@ void observed_transaction_free(void *transaction);
 
 // patterns.c
 bool is_temporary_of_out(const char *ns); // the collection in which $out collects its documents
+// Returns the pattern of the first entry of an array of rules that matches, or NULL. The result points into `rules`.
+const char *first_matching_pattern(const bson_t *rules, const char *ns);
 // Returns the key of the first rule that matches, or NULL. Sets *is_default if the rule is shardAll.
 const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns, bool *is_default);
 

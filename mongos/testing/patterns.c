@@ -27,6 +27,17 @@ bool is_temporary_of_out(const char *ns) {
   return strncmp(collection_name(ns), "tmp.agg_out.", strlen("tmp.agg_out.")) == 0;
 }
 
+const char *first_matching_pattern(const bson_t *rules, const char *ns) {
+  bson_iter_t it;
+  bson_t rule;
+  for (bson_iter_init(&it, rules); bson_iter_next(&it);) {
+    iter_doc(&rule, &it);
+    const char *pattern = doc_str(&rule, "pattern", "");
+    if (pattern_matches(pattern, ns)) return pattern;
+  }
+  return NULL;
+}
+
 const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns, bool *is_default) {
   const char *name = collection_name(ns);
   bson_iter_t it;

@@ -18,6 +18,8 @@ struct report {
   struct bson_array collections;
   struct buf unjudged; // the first collections that have too few documents
   size_t n_unjudged;
+  const bson_t *rules;       // a copy of the explicit rules
+  struct map *used_patterns; // the patterns of those rules that apply to a recorded collection
 };
 
 struct pointers {
@@ -152,6 +154,8 @@ static bool gave_up_its_key(const struct collection_record *c) {
 
 static void append_collection(struct report *x, struct collection_record *c) {
   bson_t *doc = arena_bson(x->r->op->arena), counts;
+  const char *pattern = first_matching_pattern(x->rules, c->ns);
+  if (pattern != NULL) map_puts(x->used_patterns, pattern, x);
   bool exists = inspect(x, c);
   if (!exists && c->key == NULL && c->reason == NULL && c->most_documents == 0) return; // never created
   if (c->sharded) judge_distribution(x, c);
@@ -228,10 +232,33 @@ static void append_findings(struct report *x, bson_t *reply) {
   BSON_APPEND_ARRAY(reply, "findings", list.bson);
 }
 
+// A misspelled pattern leaves its collection unsharded, and the report would then have no findings about it.
+static void note_unused_rules(struct report *x) {
+  const char *named = "";
+  size_t n = 0;
+  bson_iter_t it;
+  bson_t rule;
+  for (bson_iter_init(&it, x->rules); bson_iter_next(&it);) {
+    iter_doc(&rule, &it);
+    const char *pattern = doc_str(&rule, "pattern", "");
+    if (map_gets(x->used_patterns, pattern) == NULL && n++ < NAMED_IN_NOTE)
+      named = arena_printf(x->arena, "%s%s%s", named, *named ? ", " : "", pattern);
+  }
+  if (n > NAMED_IN_NOTE) named = arena_printf(x->arena, "%s and %zu more", named, n - NAMED_IN_NOTE);
+  if (n > 0)
+    append_text(
+        x->notes,
+        arena_printf(
+            x->arena,
+            "No recorded collection got its key from the %s for %s. Check the spelling and the order of the rules.",
+            n == 1 ? "rule" : "rules", named));
+}
+
 static void append_notes(struct report *x, bson_t *reply) {
   struct arena *a = x->arena;
   if (!testing_of(x->r)->settings.record && x->all->operations == 0)
     append_text(x->notes, "Recording is off. Turn it on with {shardletConfigure: 1, record: true}.");
+  if (x->all->operations > 0) note_unused_rules(x);
   if (x->n_unjudged > 0) {
     const char *more =
         x->n_unjudged > NAMED_IN_NOTE ? arena_printf(a, " and %zu more", x->n_unjudged - NAMED_IN_NOTE) : "";
@@ -255,6 +282,8 @@ bool run_report(struct request *r, bson_t *reply, struct error *err) {
   struct report x = {
       .r = r, .arena = a, .all = records_new(), .notes = arena_bson(a), .collections.bson = arena_bson(a)};
   chaos_settle(r->op, router_of(r));
+  x.rules = doc_copy(a, testing_of(r)->settings.shard_keys);
+  x.used_patterns = map_new();
   bool ok = gather(&x, err);
   if (ok) doc_append_num(reply, "operations", x.all->operations);
   ok = ok && append_collections(&x, reply, err);
@@ -263,6 +292,7 @@ bool run_report(struct request *r, bson_t *reply, struct error *err) {
     append_notes(&x, reply);
     chaos_append_report(r->op, router_of(r), doc_bool(r->body, "clear", false), reply);
   }
+  map_free(x.used_patterns, NULL);
   buf_free(&x.unjudged);
   records_free(x.all);
   return ok;

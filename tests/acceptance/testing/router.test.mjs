@@ -330,6 +330,18 @@ test('suggestions leave out arrays, few values and conflicts with unique indexes
   has((await findings('shard-key-update', 'advice.objects'))[0], { method: 'updateMany', shape: { _key: '?' }, count: 1 });
 });
 
+test('a rule without effect gets a note, and a key that an updateMany changes must be worth it', async () => {
+  await rules({ 'advice.item': { sku: 1 }, 'advice.orders': { _id: 'hashed' } });
+  const orders = router.db('advice').collection('orders');
+  await orders.insertMany(range(5).map(n => ({ status: n })));
+  for (const n of range(3)) await orders.findOne({ status: n });
+  for (const n of range(6)) await orders.findOne({ total: { $gt: n } });
+  await orders.updateMany({ status: 1 }, { $set: { status: 2 } });
+  const { notes, collections } = await report();
+  assert.match(notes.join('\n'), /from the rule for advice\.item\. /);
+  assert.deepEqual(collections.find(c => c.ns === 'advice.orders').suggestions, []);
+});
+
 test('reject fails an operation before it has an effect', async () => {
   const c = router.db('reject').collection('c');
   await rules({ 'reject.*': { k: 'hashed' } });
