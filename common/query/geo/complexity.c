@@ -14,8 +14,8 @@
 #include "common/query/geo/geometry.h"
 #include "common/query/values.h"
 
-// Costs are relative to one pair of overlapping edges.
-enum { VERTEX_COST = 100, RING_PAIR_COST = 2, MAX_COST = 40000000, COST_OF_BUDGET_UNIT = 2 };
+// Costs are relative to one pair of overlapping edges, which takes S2 about 60 ns. MAX_COST is less than a second.
+enum { VERTEX_COST = 60, RING_PAIR_COST = 2, MAX_COST = 12000000, COST_OF_BUDGET_UNIT = 2 };
 
 struct edges {
   double *starts, *ends; // on the axis
