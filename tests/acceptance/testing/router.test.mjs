@@ -421,6 +421,13 @@ test('strict mode rejects the extensions', async () => {
   await configure({ strict: true });
   for (const [code, run] of extensions) await fails(run(), code);
   await resume('plain');
+  await fails(db.command({ aggregate: 'plain', pipeline: [{ $out: 'copy' }], cursor: {}, readConcern: { level: 'linearizable' } }), 72);
+  await fails(db.command({ find: 'plain', readConcern: { level: 'local', provenance: 'unknown' } }), 2);
+  await fails(plain.distinct('a', { $expr: { $lt: ['$a', '$$NOW'] } }), 51144);
+  await fails(db.command({ collMod: 'plain', cappedSize: 2 ** 51 }), 2);
+  await fails(admin.command({ listDatabases: 1, authorizedDatabases: 1 }), 14);
+  await fails(admin.command({ reshardCollection: 'strict.sharded', key: { a: 1 } }), 4952606);
+  await fails(admin.command({ analyzeShardKey: 'strict.sharded', key: { a: 1 }, readWriteDistribution: false }), 20);
   await configure({ strict: false });
   await extensions[2][1]();
 });
