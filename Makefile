@@ -7,11 +7,12 @@
 #   make release       build/release/: tarballs of the static program (ARCHITECTURES="amd64 arm64"), with checksums
 #   make package       a Debian package of the static program;  make static: only the program, in build/static/
 #   make test          install the required packages, build, and run all tests
+#                      T=NAME: one suite, program or file;  CASE=PATTERN: some of its cases;  make check: a quick selection
 #   make unit          only the unit tests (unit-common/bson: one layer);  make integration: the tests with real daemons
 #   make fuzz          SECONDS=10: run each parser of external input under libFuzzer
 #   make chaos         SECONDS=60 SEED=1: check a cluster while its daemons are killed, paused and disconnected
 #   make oracle        replay MongoDB's recorded answers (FILE=update-arrays: one subject);  make record: record new ones
-#   make features      regenerate the tables of operators, stages and commands
+#   make references    regenerate the manual's tables of features, options and parameters
 #   make differential  SEED=1 SECONDS=60: compare random statements on shardlet and on a real MongoDB
 #   make administrator SECONDS=60 SEED=1: move, drop and rename collections at random, and check that nothing is lost
 #   make combinations  SECONDS=60 SEED=1: run all operations on collections with random properties, under faults
@@ -174,7 +175,7 @@ uninstall:
 	  "$(INSTALL)/share/bash-completion/completions/shardlet"
 
 test: test-deps
-	$(Q)WERROR=1 tests/run-all.sh
+	$(Q)WERROR=1 tests/run-all.sh $(T)
 
 C_FILES = $(shell git ls-files '*.c' '*.h' '*.cc')
 lint: lint-deps

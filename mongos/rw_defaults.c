@@ -41,7 +41,7 @@ void router_rw_defaults_load(struct operation *op, struct router *rt) {
   struct error err = {0};
   bson_t cursor, batch, doc = BSON_INITIALIZER;
   if (!config_call(op, rt, "config", find_command(op->arena), true, &reply, &err)) {
-    log_debug("SHARDING", "The default concerns were not read", "error:e", &err);
+    log_debug("SHARDING", "Failed to read the default read and write concerns", "error:e", &err);
     return;
   }
   if (doc_doc(reply, "cursor", &cursor) && doc_doc(&cursor, "firstBatch", &batch)) (void)doc_doc(&batch, "0", &doc);

@@ -89,7 +89,7 @@ static bool add_shard(struct operation *op, struct router *rt, const char *conne
   append_majority(body);
   if (!config_call(op, rt, "admin", body, true, &reply, err)) {
     if (err->code != ERR_ShardNotFound) return false;
-    log_info("SHARDING", "A shard of --addShards was removed; only addShard brings it back", "host:s",
+    log_info("SHARDING", "Skipping a shard of --addShards that was removed; use addShard to add it again", "host:s",
              connection_string);
     return true;
   }

@@ -51,8 +51,8 @@ static void write_rows(struct operation *op, void *arg) {
 void log_change_soon(struct operation *op, struct shard *sh, const char *what, const char *ns, const bson_t *details) {
   struct change_log *l = sh->change_log;
   if (l->made - l->written == QUEUED_ROWS) {
-    log_warn("SHARDING", "Too many config changes wait for being logged: one is left out", "changeType:s namespace:s",
-             what, ns);
+    log_warn("SHARDING", "Dropping a changelog entry because too many are queued", "changeType:s namespace:s", what,
+             ns);
     return;
   }
   l->rows[l->made++ % QUEUED_ROWS] =

@@ -21,7 +21,7 @@ static void follow(struct shard *sh, const char *config) {
   }
   free(sh->config_string);
   sh->config_string = strdup(config);
-  log_info("SHARDING", "The config servers have other hosts", "configsvrConnectionString:s", config);
+  log_info("SHARDING", "Updating the stored hosts of the config servers", "configsvrConnectionString:s", config);
 }
 
 void identity_applied(struct shard *sh, const bson_t *doc) {
@@ -134,7 +134,7 @@ void identity_keep(struct operation *op, void *arg) {
     struct error err = {0};
     arena_reset(op->arena);
     if (sh->name && !(store_config_hosts(op, sh, &err) && tell_own_hosts(op, sh, &told, &err)))
-      log_debug("SHARDING", "The hosts of the shard or its config servers are not up to date yet", "error:e", &err);
+      log_debug("SHARDING", "Failed to update the hosts of the shard or its config servers; retrying", "error:e", &err);
   }
   free(told);
 }

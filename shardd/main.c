@@ -68,7 +68,7 @@ static void take_over(struct operation *op, void *ctx) {
   background_start(sh, "shardIdentity", identity_keep, sh);
   background_start(sh, "transactions", coordinator_run, sh);
   while (!migration_recover_received(op, sh, &err)) {
-    log_warn("MIGRATE", "Dropping what was received before is tried again", "error:e", &err);
+    log_warn("MIGRATE", "Failed to drop the data of an incomplete migration; retrying", "error:e", &err);
     arena_reset(op->arena); // with it what the failed try still has locked
     if (!op_sleep(op, TAKE_OVER_RETRY_MS, &err)) return;
   }

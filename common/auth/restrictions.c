@@ -49,7 +49,8 @@ static bool check_field(const bson_iter_t *field, struct error *err) {
   if (!BSON_ITER_HOLDS_ARRAY(field)) return error_set(err, ERR_TypeMismatch, "%s is an array of addresses", name);
   for (bson_iter_recurse(field, &it); bson_iter_next(&it);)
     if (!parse_range(text_of(&it), &unused))
-      return error_set(err, ERR_BadValue, "%s: '%s' is no address, and no range like 10.0.0.0/8", name, text_of(&it));
+      return error_set(err, ERR_BadValue, "%s: '%s' is neither an address nor a range such as 10.0.0.0/8", name,
+                       text_of(&it));
   return true;
 }
 

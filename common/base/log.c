@@ -70,7 +70,7 @@ void log_reopen(void) {
   if (!the_log.path) return;
   int fd = open_private(the_log.path, 0);
   if (fd < 0) {
-    log_error("CONTROL", "Cannot reopen the log file, going on with the old one", "path:s reason:s", the_log.path,
+    log_error("CONTROL", "Failed to reopen the log file; continuing with the old one", "path:s reason:s", the_log.path,
               strerror(errno));
     return;
   }
@@ -171,16 +171,14 @@ static void add_attributes(struct buf *b, const char *attrs, va_list *ap) {
 
 // A stable number for a message, as MongoDB's lines have one: FNV-1a folded to seven digits.
 static unsigned message_id(const char *msg) {
-  // Tools that start servers look for these by MongoDB's own numbers.
   static const struct {
-    const char *msg;
     unsigned id;
-  } known[] = {{"Waiting for connections", 23016},
-               {"Build Info", 23403},
-               {"Failed to set up listener", 22856},
-               {"Slow query", 51803}};
+    const char *msg;
+  } known[] = {
+#include "common/base/log_ids.def"
+  };
   for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
-    if (!strcmp(msg, known[i].msg)) return known[i].id;
+    if (*msg == *known[i].msg && !strcmp(msg, known[i].msg)) return known[i].id;
   }
   uint32_t h = 2166136261U;
   for (const char *p = msg; *p; p++) h = (h ^ (uint8_t)*p) * 16777619U;

@@ -12,7 +12,8 @@ bool address_split(struct arena *a, const char *host, const char **name, int *po
   bool bracketed = host[0] == '[';
   if (bracketed) {
     const char *close = strchr(host, ']');
-    if (!close || (close[1] && close[1] != ':')) return error_set(err, ERR_BadValue, "'%s' is no host and port", host);
+    if (!close || (close[1] && close[1] != ':'))
+      return error_set(err, ERR_BadValue, "'%s' is not of the form host:port", host);
     colon = close[1] ? close + 1 : NULL;
     end = close;
   } else if (colon && colon != strchr(host, ':')) {

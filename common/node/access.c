@@ -55,7 +55,9 @@ uint64_t node_snapshot_time(const struct request *r, const struct access *x) {
 }
 
 bool node_still(struct node *n, const struct access *x, bool write, struct error *err) {
-  if (x->ended) return error_set(err, x->ended, "the metadata that this operation on %s began with is gone", x->ns);
+  if (x->ended)
+    return error_set(err, x->ended, "the metadata with which this operation on %s started is no longer available",
+                     x->ns);
   return !n->hooks.still || n->hooks.still(n->hooks.ctx, x, write, err);
 }
 

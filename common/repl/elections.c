@@ -87,7 +87,7 @@ static void consider_takeover(struct repl *r) {
   r->election.takeover_checks = m ? r->election.takeover_checks + 1 : 0;
   if (r->election.takeover_checks < TAKEOVER_CHECKS) return;
   r->election.takeover_checks = 0;
-  log_info("REPL", "Handing over to a member of higher priority", "to:s", m->address);
+  log_info("REPL", "Transferring leadership to a member with a higher priority", "to:s", m->address);
   (void)consensus_transfer(r->consensus, drive_now(), m->id);
   drive_settle(r);
 }
@@ -168,7 +168,7 @@ static void ask_for_office(struct operation *op, struct repl *r) {
   BSON_APPEND_INT64(body, "id", (int64_t)r->id);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = (int64_t)r->election.timeout_ms};
   if (!remote_call(op, r->remotes, arena_strdup(op->arena, primary), &cmd, &reply, &err))
-    log_info("REPL", "The primary does not hand over", "error:e", &err);
+    log_info("REPL", "The primary did not transfer its leadership", "error:e", &err);
 }
 
 bool repl_step_up(struct operation *op, struct repl *r, struct error *err) {

@@ -19,10 +19,10 @@ void full_disk_notice(struct repl *r) {
   if (full == r->pause.disk_full) return;
   r->pause.disk_full = full;
   if (full) {
-    log_error("STORAGE", "The disk is full: this member serves reads, and takes no changes until there is room",
-              "leastFreeBytes:d", FULL_BYTES);
+    log_error("STORAGE", "The disk is full; this member serves only reads until space is available", "leastFreeBytes:d",
+              FULL_BYTES);
   } else {
-    log_info("STORAGE", "This member takes changes again", NULL);
+    log_info("STORAGE", "Disk space is available again; accepting writes", NULL);
     event_signal(&r->pause.resumed);
   }
 }

@@ -159,6 +159,6 @@ static void dispel_doubt(struct operation *op, void *arg) {
 // Somebody else may lead by now. This member is not primary to anyone before an entry that it proposes now is applied.
 void roles_stood_still(struct repl *r, uint64_t ms) {
   if (!r->role.leading || r->role.unconfirmed || consensus_alone(r->consensus)) return;
-  log_warn("REPL", "This process stood still; confirming that it leads still", "millis:l", (int64_t)ms);
+  log_warn("REPL", "Process was stalled; confirming that it is still primary", "millis:l", (int64_t)ms);
   r->role.unconfirmed = repl_job(r, "replDoubt", dispel_doubt, r) != NULL;
 }

@@ -78,7 +78,7 @@ static void on_signal(uv_signal_t *handle, int number) {
     return;
   }
   if (p->stopping || !p->started) { // a second one, or nothing to end in order yet
-    log_warn("CONTROL", "Ending at once", "signal:d", number);
+    log_warn("CONTROL", "Exiting immediately", "signal:d", number);
     if (p->pid_file) (void)unlink(p->pid_file);
     _exit(p->stopping ? 1 : 0);
   }

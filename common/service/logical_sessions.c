@@ -231,7 +231,7 @@ void logical_sessions_keep_records(struct operation *op, struct logical_sessions
     if (write_records(&w, written_until_ms, &err))
       written_until_ms = now;
     else if (!error_is_interruption(err.code))
-      log_info("CONTROL", "Recording the sessions failed and is tried again at the next refresh", "error:e", &err);
+      log_info("CONTROL", "Failed to record the sessions; retrying at the next refresh", "error:e", &err);
   }
 }
 

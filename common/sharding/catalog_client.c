@@ -277,7 +277,8 @@ bool catalog_routing_after(const struct routing *known, const bson_t *row, const
   bson_iter_t it;
   bool ok = collection_type_parse(r->arena, row, &r->collection, err);
   if (ok && !same_generation(known, &r->collection))
-    ok = error_set(err, ERR_IncompatibleShardingMetadata, "%s is another collection by now", known->ns);
+    ok = error_set(err, ERR_IncompatibleShardingMetadata, "%s was dropped and recreated during the operation",
+                   known->ns);
   bson_iter_init(&it, chunks);
   while (ok && bson_iter_next(&it)) {
     bson_t doc;

@@ -34,7 +34,7 @@ static bool each_of_batch(struct operation *op, struct scan *s, const bson_t *re
       bson_t doc;
       if (!BSON_ITER_HOLDS_DOCUMENT(&doc_it)) {
         return error_set(err, ERR_CommandResultSchemaViolation,
-                         "The config server's batch holds something that is no document");
+                         "The config server's batch contains an element that is not a document");
       }
       iter_doc(&doc, &doc_it);
       s->found = true;

@@ -33,7 +33,7 @@ static bool parse_bound(struct arena *a, const struct shard_key *key, const bson
   }
   if (fits) *out = shard_key_extend(key, a, &given, false);
   return (fits && shard_key_is_bound(key, *out)) ||
-         error_set(err, ERR_InvalidOptions, "%s is no bound of the shard key %s", doc_text(a, &given),
+         error_set(err, ERR_InvalidOptions, "%s is not a valid bound of the shard key %s", doc_text(a, &given),
                    doc_text(a, key->pattern));
 }
 

@@ -150,8 +150,8 @@ static void apply_change(struct store *s, const struct change *c) {
   } else if (strcmp(c->kind, "session") == 0) {
     sessions_apply(s, c);
   } else if (strcmp(c->kind, "noop") != 0 && !apply_catalog_change(s, c)) {
-    log_fatal("STORAGE", "The log has a kind of change that this program does not know; the process ends",
-              "kind:s advice:s", c->kind, "it was written by a newer version: start that one");
+    log_fatal("STORAGE", "The Raft log contains an unknown kind of change; exiting", "kind:s advice:s", c->kind,
+              "it was written by a newer version: start that one");
   }
 }
 

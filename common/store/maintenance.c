@@ -76,7 +76,7 @@ static void run_checkpoint(void *arg) {
 
 static void check_job(const struct db *d, const struct checkpoint_job *j) {
   if (j->rc == SQLITE_OK || (j->rc & 0xff) == SQLITE_BUSY || !d->sql) return;
-  log_fatal("STORAGE", "A checkpoint failed; the process ends", "path:s code:d error:s advice:s", d->path, j->rc,
+  log_fatal("STORAGE", "A checkpoint failed; exiting", "path:s code:d error:s advice:s", d->path, j->rc,
             sqlite3_errstr(j->rc), "check the disk's space and health and start again, nothing acknowledged is lost");
 }
 

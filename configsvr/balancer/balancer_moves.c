@@ -163,8 +163,8 @@ size_t moves_run(struct operation *op, struct balancer_term *term, const struct 
                  struct ordered_move *list, size_t n) {
   struct batch b = {term, v, list};
   for (size_t i = 0; i < n; i++) {
-    log_info("BALANCER", "Balancer moves a range", "namespace:s min:b from:s to:s reason:s", list[i].collection->ns,
-             list[i].min, list[i].from, list[i].to, move_reason_text(list[i].reason));
+    log_info("BALANCER", "Balancer is requesting a migration", "namespace:s min:b from:s to:s reason:s",
+             list[i].collection->ns, list[i].min, list[i].from, list[i].to, move_reason_text(list[i].reason));
   }
   op_parallel(op, n, run_one, &b);
   size_t succeeded = 0;

@@ -36,7 +36,7 @@ static bool commit_key(struct commit *c, void *args, struct error *err) {
   if (!catalog_read_collection(c->cs, c->arena, x->ns, &coll, &found, err)) return false;
   if (found && bson_oid_equal(&coll.epoch, &x->new_epoch)) return true;
   if (!found || !bson_oid_equal(&coll.epoch, &x->old_epoch)) {
-    error_set(err, ERR_ConflictingOperationInProgress, "%s is another collection by now", x->ns);
+    error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped and recreated during the operation", x->ns);
     return refuse(x, err);
   }
   bson_t *details = arena_bson(c->arena);

@@ -156,7 +156,7 @@ static bool ask_for_undecided(struct request *r, struct removal *x, struct error
       return error_prefix(err, "shard %s", all[i].name);
     x->decided = doc_i64(reply, "n", 0) == 0;
     if (!x->decided)
-      log_info("SHARDING", "The shard stays: another one has prepared transactions that it coordinates",
+      log_info("SHARDING", "Cannot remove the shard yet because it coordinates a prepared transaction",
                "shardId:s preparedOn:s", x->shard, all[i].name);
   }
   return true;
@@ -202,7 +202,8 @@ bool config_remove_shard(struct request *r, bson_t *reply, struct error *err) {
   struct removal x = {.shard = r->coll};
   if (!x.shard || !*x.shard) return error_set(err, ERR_BadValue, "%s needs a shard's name", r->name);
   if (strcmp(x.shard, "config") == 0) {
-    return error_set(err, ERR_IllegalOperation, "The config server is no shard of this cluster, it cannot be removed");
+    return error_set(err, ERR_IllegalOperation,
+                     "The config server is not a shard of this cluster and cannot be removed");
   }
   static const char *const namespaces[] = {"config.shards", "config.databases", "config.chunks", "config.collections",
                                            "config.tags"};

@@ -211,7 +211,7 @@ void sampler_tick(struct operation *op, struct sampler *s) {
   }
   for (size_t i = 0; ok && i < n; i++)
     if (expires || is_on(analyzers[i])) ok = forget_if_dropped(op, s, analyzers[i], &err);
-  if (!ok) log_debug("QUERY", "The samples of queries were not brought up to date", "error:e", &err);
+  if (!ok) log_debug("QUERY", "Failed to update the sampled queries", "error:e", &err);
 }
 
 // --- commands ---

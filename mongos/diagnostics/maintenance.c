@@ -210,7 +210,7 @@ void cluster_parameters_load(struct operation *op, struct router *rt) {
   if (catalog_find(op, rt->config, CLUSTER_PARAMETERS, filter, NULL, 1, &docs, &n, &err))
     rt->default_max_time_ms = default_max_time_of(n ? docs[0] : NULL);
   else
-    log_debug("SHARDING", "The cluster parameters were not read", "error:e", &err);
+    log_debug("SHARDING", "Failed to read the cluster parameters", "error:e", &err);
 }
 
 static bool run_get_parameter(struct request *r, bson_t *reply, struct error *err) {

@@ -44,8 +44,8 @@ bool stale_pause(struct operation *op, int n, struct error *err) {
 
 bool stale_give_up(struct error *err, const char *what, const char *ns) {
   struct error last = *err;
-  log_warn("SHARDING", "Gave up routing an operation: every try met a stale version", "namespace:s command:s error:e",
-           ns, what, &last);
+  log_warn("SHARDING", "Failed to route an operation because every attempt had a stale version",
+           "namespace:s command:s error:e", ns, what, &last);
   return error_set(err, ERR_NoProgressMade,
                    "Exceeded maximum number of %d retries attempting '%s' on %s :: caused by :: %s", STALE_RETRIES,
                    what, ns, last.message);

@@ -105,7 +105,7 @@ static bool carry_on(struct operation *op, void *ctx, bool *more, struct error *
     ddl_note_stuck(op, c->sh, c->ns, NULL);
     return op_check(op, err) && error_set(err, ERR_NotWritablePrimary, "not primary");
   }
-  log_warn("SHARDING", "A recorded operation cannot go on now and is tried again", "namespace:s error:e", c->ns, &why);
+  log_warn("SHARDING", "Failed to continue a recorded DDL operation; retrying", "namespace:s error:e", c->ns, &why);
   return op_sleep(op, RETRY_MS, err);
 }
 
@@ -123,7 +123,7 @@ static bool resume_one(struct operation *op, struct shard *sh, const bson_t *doc
   const char *ns = doc_str(&id, "namespace", ""), *type = doc_str(&id, "operationType", "");
   for (const struct ddl_kind *kind = sh->ddl_kinds; kind->type; kind++)
     if (!strcmp(kind->type, type)) return kind->resume(op, sh, ns, doc, &refused, err);
-  log_warn("SHARDING", "A DDL operation of an unknown type is left alone", "type:s namespace:s", type, ns);
+  log_warn("SHARDING", "Ignoring a DDL operation of an unknown type", "type:s namespace:s", type, ns);
   return true;
 }
 
@@ -254,7 +254,7 @@ static void resume(struct operation *op, void *shard) {
   do {
     l->resume_again = false;
     if (resume_all(op, sh, &err)) continue;
-    log_warn("SHARDING", "Resuming DDL operations failed and is tried again", "error:e", &err);
+    log_warn("SHARDING", "Failed to resume DDL operations; retrying", "error:e", &err);
     l->resume_again = op_sleep(op, RETRY_MS, &err);
     arena_reset(op->arena);
     err = (struct error){0};

@@ -66,8 +66,8 @@ static bool end_leftover(struct operation *op, struct shard *sh, const char *ns,
     write_abandon(w);
     return true;
   }
-  log_warn("SHARDING", "A blocked collection is let go: the operation that had blocked it is over",
-           "namespace:s owner:s", ns, owner);
+  log_warn("SHARDING", "Releasing a critical section left by a finished DDL operation", "namespace:s owner:s", ns,
+           owner);
   section_leave(sh, ns, owner);
   return local_delete(&sh->node, w, SECTIONS_NS, &id, err) && write_commit(op, w, err);
 }
@@ -81,8 +81,8 @@ static void end_leftovers(struct operation *op, struct shard *sh) {
     const char *ns = doc_str(docs[i], "_id", NULL),
                *owner = doc_doc(docs[i], "reason", &reason) ? doc_str(&reason, "owner", "") : "";
     if (ns && is_of_ddl(owner) && !end_leftover(op, sh, ns, owner, &err))
-      log_debug("SHARDING", "It is not known yet whether a collection is rightly blocked", "namespace:s error:e", ns,
-                &err);
+      log_debug("SHARDING", "Failed to find out whether a critical section is still needed; retrying",
+                "namespace:s error:e", ns, &err);
   }
 }
 

@@ -39,9 +39,10 @@ static void drop_user(struct ddl_locks *l, const char *db, struct database_lock 
 static bool is_stuck(const struct operation *op, const struct database_lock *d, struct error *err) {
   if (!d->stuck || loop_now_ms(op->loop) - d->stuck_since_ms < STUCK_MS) return false;
   // Not the cause's own code: that would be taken for this member's absence.
-  error_set(err, ERR_FailedToSatisfyReadPreference,
-            "An operation on the database is recorded and cannot go on; it does as soon as it can :: caused by :: %s",
-            d->why.message);
+  error_set(
+      err, ERR_FailedToSatisfyReadPreference,
+      "An earlier DDL operation on the database is blocked and will continue as soon as it can :: caused by :: %s",
+      d->why.message);
   return true;
 }
 

@@ -241,7 +241,7 @@ static bool move_primary_run(struct request *r, bson_t *reply, struct error *err
   if (ok) untrack_all(r->op, &m);
   map_free(m.untracked, NULL);
   log_step(&m, ok ? "movePrimary.end" : "movePrimary.error", ok ? NULL : err);
-  if (ok) log_info("SHARDING", "The database has another primary shard", "db:s from:s to:s", m.db, m.sh->name, m.to);
+  if (ok) log_info("SHARDING", "Changed the primary shard of a database", "db:s from:s to:s", m.db, m.sh->name, m.to);
   return ok;
 }
 

@@ -216,7 +216,7 @@ static void flush_in_background(struct operation *op, void *arg) {
   struct flush *f = arg;
   struct error err = {0};
   if (!repl_await_resume(op, f->sh->node.repl, &err) || !cache_flush(op, f->sh, f->ns, &err))
-    log_debug("SH_REFR", "The cache of a collection's placement was not written", "namespace:s error:e", f->ns, &err);
+    log_debug("SH_REFR", "Failed to write a collection's cached routing table", "namespace:s error:e", f->ns, &err);
   free(f);
 }
 

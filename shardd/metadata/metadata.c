@@ -384,7 +384,7 @@ bool metadata_load_database(struct operation *op, struct metadata *m, const char
     return true;
   }
   return error_set(err, ERR_ConflictingOperationInProgress,
-                   "What is known of database %s changed %d times while it was read", db, LOAD_ATTEMPTS);
+                   "The metadata of database %s changed %d times while it was being read", db, LOAD_ATTEMPTS);
 }
 
 const struct db_metadata *metadata_database(struct metadata *m, const char *db) {

@@ -206,7 +206,7 @@ static bool give_up(struct operation *op, struct reception *r) {
            range_text(op->arena, r->min, r->max), &r->error);
   bool clean = !r->file || reception_unstage(op, r->sh, r->ns, r->id, r->collection, r->file, &err);
   if (!clean)
-    log_warn("MIGRATE", "What was received could not be dropped yet", "namespace:s migrationId:s error:e", r->ns,
+    log_warn("MIGRATE", "Failed to drop the data of an aborted migration", "namespace:s migrationId:s error:e", r->ns,
              r->id_text, &err);
   r->state = r->decision == DECISION_ABORTED ? RECEPTION_ABORT : RECEPTION_FAIL;
   return clean;
@@ -263,7 +263,7 @@ void migration_destination_resume(struct operation *op, void *reception) {
   uuid_text(r->id, r->id_text);
   r->section_began_ms = loop_now_ms(op->loop);
   show(op, r, RECEIVE_STEPS);
-  log_info("MIGRATE", "A range that was received by an earlier primary waits for its donor's decision",
+  log_info("MIGRATE", "A range that an earlier primary received is waiting for the donor's decision",
            "namespace:s migrationId:s range:s migrationSessionId:s", r->ns, r->id_text,
            range_text(op->arena, r->min, r->max), r->session_id);
   struct error err = {0};

@@ -28,7 +28,7 @@ static size_t unfinished(struct operation *op, struct shard *sh, const char *ns,
     struct error err = {0};
     struct coordinator_doc *d = &(*out)[found];
     if (!coordinator_doc_parse(op->arena, docs[i], d, &err)) {
-      log_warn("MIGRATE", "A migration coordinator document cannot be read and is left alone", "error:e", &err);
+      log_warn("MIGRATE", "Ignoring a migration coordinator document that cannot be read", "error:e", &err);
       continue;
     }
     if (!running || memcmp(running->doc.id, d->id, 16) != 0) found++;
@@ -57,7 +57,7 @@ bool migration_decide_all_of(struct operation *op, struct shard *sh, const char 
   for (size_t i = 0; i < n; i++) {
     struct coordinator_doc *d = &docs[i];
     if (d->decision != DECISION_NONE) continue;
-    log_info("MIGRATE", "An undecided migration of an earlier primary is recovered", "namespace:s range:s", d->ns,
+    log_info("MIGRATE", "Recovering an undecided migration of an earlier primary", "namespace:s range:s", d->ns,
              range_text(op->arena, d->min, d->max));
     if (!decision_find(op, sh, d, err)) return error_prefix(err, "Failed to recover a migration of %s", ns);
     int64_t orphans = d->decision == DECISION_COMMITTED ? count_documents(op, sh, d) : 0;
@@ -165,7 +165,7 @@ static void resume_adopted(struct operation *op, struct shard *sh) {
     return;
   struct reception *r = reception_new(sh);
   if (!recipient_doc_parse(r->arena, doc, &d, &err)) {
-    log_warn("MIGRATE", "A migration recipient document cannot be read and is left alone", "error:e", &err);
+    log_warn("MIGRATE", "Ignoring a migration recipient document that cannot be read", "error:e", &err);
     reception_unref(r);
     return;
   }
@@ -214,7 +214,7 @@ static void recover(struct operation *op, void *shard) {
     m->recover_again = false;
     bool ok = migration_recover_received(op, sh, &err) && finish_round(op, sh, NULL, &left, &err);
     if (!ok) {
-      log_warn("MIGRATE", "Recovering migrations failed and is tried again", "error:e", &err);
+      log_warn("MIGRATE", "Failed to recover migrations; retrying", "error:e", &err);
       op_sleep(op, RETRY_MS, &err);
       left = 1;
     }

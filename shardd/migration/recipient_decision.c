@@ -54,7 +54,7 @@ static bool ask_config(struct operation *op, struct reception *r, struct error *
   routing_unref(routing);
   if (r->decision != DECISION_NONE) return true; // it came after all
   r->decision = ours ? DECISION_COMMITTED : DECISION_ABORTED;
-  log_info("MIGRATE", "The donor knows nothing of the migration any more; the config server says who owns the range",
+  log_info("MIGRATE", "The donor has no record of the migration; reading the range's owner from the config server",
            "namespace:s migrationId:s range:s fromShard:s decision:s", r->ns, r->id_text,
            range_text(op->arena, r->min, r->max), r->from_shard, ours ? "committed" : "aborted");
   return true;

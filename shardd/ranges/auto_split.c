@@ -159,8 +159,8 @@ static bool cut_if_large(struct operation *op, struct auto_split *s, const struc
   *bytes = 0;
   if (!median.n) return true; // all have the same key
   if (!order_split(op, s, r, min, max, median.points[0], err)) return false;
-  log_info("SHARDING", "A range was larger than the chunk size: it was split", "namespace:s min:b max:b at:b", r->ns,
-           min, max, median.points[0]);
+  log_info("SHARDING", "Split a chunk that exceeded the chunk size", "namespace:s min:b max:b at:b", r->ns, min, max,
+           median.points[0]);
   // Many documents may have come at once: the halves are measured, too.
   note(s, r->ns, chunk->min, limit);
   note(s, r->ns, bound_key(op->arena, median.points[0]), limit);
@@ -185,7 +185,7 @@ static void look_at(struct operation *op, struct auto_split *s, const char *ns, 
   g->bytes = g->measured = 0; // what is written meanwhile counts
   if (!strcmp(chunk.shard, s->sh->name)) {
     if (!cut_if_large(op, s, r, &chunk, limit, &bytes, &err))
-      log_info("SHARDING", "A range was not split", "namespace:s error:e", ns, &err);
+      log_info("SHARDING", "Failed to split a chunk", "namespace:s error:e", ns, &err);
     range_of(s, ns, min)->measured = bytes;
   }
   routing_unref(r);

@@ -239,7 +239,7 @@ static bool is_exact(const struct rest *r) {
     bytes -= f->bytes;
   }
   if (count == 0 && bytes == 0) return true;
-  log_error("STORAGE", "A merged range file is not what the files were; it is thrown away",
+  log_error("STORAGE", "Discarding a merged range file that does not match its sources",
             "namespace:s documents:l bytes:l", m->ns, count, bytes);
   return false;
 }
@@ -316,6 +316,7 @@ bool file_merge_run(struct operation *op, struct file_merge *m, struct error *er
   m->changes = NULL;
   struct error why;
   if (!ok && m->target && op_check(op, &why) && !unstage(op, m, &why))
-    log_warn("STORAGE", "A staged range file stays until the next step-up", "namespace:s error:e", m->ns, &why);
+    log_warn("STORAGE", "Failed to drop a staged range file; the next primary will drop it", "namespace:s error:e",
+             m->ns, &why);
   return ok;
 }

@@ -126,7 +126,7 @@ static bool merge(struct operation *op, struct file_merger *g, struct file_merge
   }
   g->failures++;
   g->abandoned++;
-  log_info("STORAGE", "Range files were not merged", "namespace:s error:e", m->ns, &err);
+  log_info("STORAGE", "Failed to merge range files", "namespace:s error:e", m->ns, &err);
   return false;
 }
 

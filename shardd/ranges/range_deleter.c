@@ -70,7 +70,7 @@ static void register_doc(struct range_deleter *d, const bson_t *doc) {
   struct range_deletion_doc parsed;
   struct error err = {0};
   if (!range_deletion_doc_parse(a, doc, &parsed, &err)) {
-    log_warn("RANGEDEL", "A range deletion task cannot be read and is left alone", "error:e", &err);
+    log_warn("RANGEDEL", "Ignoring a range deletion task that cannot be read", "error:e", &err);
     arena_free(a);
     return;
   }
@@ -255,7 +255,7 @@ static bool work_on(struct operation *op, struct range_deleter *d, const struct 
   if (!fail_point_pause(op, FAIL_suspendRangeDeletion, err) || !range_is_owned(op, d->sh, &doc, &owned, err))
     return false;
   if (!owned) return range_deletion_work(op, d->sh, &doc, err);
-  log_warn("RANGEDEL", "A range deletion is given up: the range belongs to this shard", "namespace:s range:s", doc.ns,
+  log_warn("RANGEDEL", "Abandoning a range deletion because this shard owns the range", "namespace:s range:s", doc.ns,
            range_text(op->arena, doc.min, doc.max));
   bson_value_t id = uuid_value(doc.id);
   return local_delete_now(op, &d->sh->node, RANGE_DELETIONS_NS, &id, err);
@@ -271,7 +271,7 @@ void range_deleter_run(struct operation *op, void *deleter) {
     if (!p.task) {
       event_wait_for(op, &d->changed, p.wait_ms, &timed_out, &err);
     } else if (!work_on(op, d, p.task, &err)) {
-      log_warn("RANGEDEL", "Deleting an orphaned range failed and is tried again", "error:e", &err);
+      log_warn("RANGEDEL", "Failed to delete an orphaned range; retrying", "error:e", &err);
       arena_reset(op->arena); // with it what the failed try still has locked
       op_sleep(op, RETRY_MS, &err);
     }

@@ -118,8 +118,8 @@ static bool hurry(struct request *r, bson_t *reply, struct error *err) {
 // The janitor does it unasked.
 static bool clean_up(struct request *r, bson_t *reply, struct error *err) {
   if (!running(r, "reshardCollection", err)) return err->code == ERR_NoSuchReshardCollection;
-  return error_set(err, ERR_ReshardCollectionInProgress, "%s is being resharded: abortReshardCollection ends that",
-                   r->ns);
+  return error_set(err, ERR_ReshardCollectionInProgress,
+                   "%s is being resharded; use abortReshardCollection to cancel the resharding", r->ns);
 }
 
 static bool is_led(struct request *r, bson_t *reply, struct error *err) {

@@ -217,7 +217,7 @@ static bool look_at_collection(struct operation *op, struct lead *l, struct erro
 static void give_up(struct operation *op, struct lead *l, const struct error *why) {
   bson_t *details = arena_bson(op->arena);
   BSON_APPEND_UTF8(details, "errmsg", error_text(why, op->arena));
-  log_warn("RESHARD", "An attempt at changing a shard key has failed", "namespace:s error:e", l->r->ns, why);
+  log_warn("RESHARD", "An attempt to change a shard key failed", "namespace:s error:e", l->r->ns, why);
   log_change_soon(op, l->sh, arena_printf(op->arena, "%s.error", l->command), l->r->ns, details);
   lead_report(op, l, "aborting");
   op_parallel(op, l->all.n, ask_one, &(struct asking){.l = l, .cmd = step_command(op->arena, l, "end")});

@@ -82,7 +82,8 @@ static void drop_unneeded(struct operation *op, struct shard *sh) {
     const struct named *c = &aside.list[i];
     struct error err = {0};
     if (!is_needed(op->arena, sh, c) && !local_collection_drop(op, sh, c->name, c->id, &err))
-      log_warn("RESHARD", "What a resharding has left cannot be dropped now", "namespace:s error:e", c->name, &err);
+      log_warn("RESHARD", "Failed to drop the temporary collection of a resharding; retrying", "namespace:s error:e",
+               c->name, &err);
   }
   map_each(sh->parts->retired, forget_if_dropped, sh);
 }

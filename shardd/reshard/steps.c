@@ -71,7 +71,7 @@ static bool fix_ranges(struct operation *op, struct part *p, struct error *err) 
   if (!p->holds_migrations || !metadata_load(op, p->sh->metadata, p->ns, &r, err)) return false;
   p->routing = r;
   return (r->tracked && doc_oid(p->request, "epoch", &epoch) && bson_oid_equal(&epoch, &r->collection.epoch)) ||
-         error_set(err, ERR_ConflictingOperationInProgress, "%s is another collection by now", p->ns);
+         error_set(err, ERR_ConflictingOperationInProgress, "%s was dropped and recreated during the operation", p->ns);
 }
 
 static bool add_bytes(void *sum, struct collection *c) {

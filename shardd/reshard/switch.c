@@ -225,7 +225,7 @@ static bool switch_entered(struct operation *op, struct switching *s, struct err
 static bool stay_open(struct operation *op, struct switching *s, int64_t ms, struct error *err) {
   if (s->tries == 1) {
     s->first_try_ms = clock_mono_ms();
-    log_info("RESHARD", "A change of the shard key waits for a moment without long writes or transactions",
+    log_info("RESHARD", "A change of the shard key is waiting for long writes and transactions to finish",
              "namespace:s", s->l->r->ns);
   }
   int64_t waited = clock_mono_ms() - s->first_try_ms;

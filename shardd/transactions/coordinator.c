@@ -288,8 +288,9 @@ static void ask(struct operation *op, struct shard *sh, const bson_t *doc) {
   bool committed = peer_call(op, sh, coordinator, "admin", command_of(op->arena, &c, "coordinateCommitTransaction"),
                              TELL_MS, true, &reply, &err);
   if (!take_outcome(&c, committed, reply, &err)) return;
-  log_info("TXN", "A prepared transaction's decision was asked for", "txnNumber:l committed:b coordinator:s",
-           c.txn_number, c.commit ? decision_command(op->arena, &c) : arena_bson(op->arena), coordinator);
+  log_info("TXN", "Received a query for the decision on a prepared transaction",
+           "txnNumber:l committed:b coordinator:s", c.txn_number,
+           c.commit ? decision_command(op->arena, &c) : arena_bson(op->arena), coordinator);
   bson_t *answer = arena_bson(op->arena);
   (void)dispatch_local(sh->node.dispatcher, op, "admin", decision_command(op->arena, &c), answer, &err);
 }

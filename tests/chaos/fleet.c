@@ -403,7 +403,7 @@ bool fleet_start(struct fleet *f, const struct fleet_plan *plan, const char *fol
 
 // A member that finds its files at odds with the log says so and goes on; no client need have noticed.
 static void check_log(struct fleet *f, const struct process *p) {
-  static const char *const signs[] = {"cannot be applied and is left out", "is not what the files were"};
+  static const char *const signs[] = {"Raft log that cannot be applied", "does not match its sources"};
   char path[400], *line = NULL;
   size_t cap = 0;
   (void)snprintf(path, sizeof path, "%s/%s.log", p->folder, p->name);

@@ -221,7 +221,7 @@ static void any_order(void **state) {
   (void)snprintf(alone, sizeof alone, "127.0.0.1:%d", t.members[2].port);
   launch(&t, 2, alone);
   assert_int_equal(in_set(&t, MEMBERS), MEMBERS);
-  assert_true(logs(&t, 2, "--initiate lists other members than the replica set has", ""));
+  assert_true(logs(&t, 2, "Ignoring --initiate", ""));
   port_taken(&t);
   tear_down(&t);
 }

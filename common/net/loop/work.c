@@ -65,7 +65,9 @@ void work_rests(struct budget *b) {
 }
 
 bool work_in_pool(struct budget *b, void (*job)(void *arg), void *arg, struct error *err) {
-  if (b->look != look_and_yield) return error_set(err, ERR_InternalError, "an evaluation that may not wait has to");
+  if (b->look != look_and_yield)
+    return error_set(err, ERR_InternalError,
+                     "Internal error: the evaluation needs to yield where yielding is not allowed");
   if (b->save) b->save(b->save_ctx);
   op_run_in_pool(b->ctx, job, arg);
   return op_check(b->ctx, err);

@@ -34,7 +34,7 @@ static bool read_reply(struct arena *a, struct buf bytes, int32_t request_id, co
   struct message *m = arena_alloc(a, sizeof *m);
   if (!message_parse(a, held->data, held->len, m, err)) return false;
   if (m->response_to != request_id || m->opcode != OP_MSG) {
-    return error_set(err, ERR_ProtocolError, "it is no answer to the command");
+    return error_set(err, ERR_ProtocolError, "the message is not a reply to the command");
   }
   *reply = &m->body;
   return true;
@@ -102,7 +102,7 @@ bool log_in(struct operation *op, struct remotes *r, struct channel *c, const ch
     c->logged_in = log_in_with(op, r, c, &s->keys[i], until_ms, err);
     if (c->logged_in || err->code != ERR_AuthenticationFailed) return c->logged_in;
   }
-  log_warn("ACCESS", "Another daemon does not have this one's key file", "host:s", host);
+  log_warn("ACCESS", "Failed to authenticate to another daemon because its key file differs", "host:s", host);
   // As good as not there: callers turn to other members, and no client takes it for its own password.
   return error_set(err, ERR_HostUnreachable, "it does not have the same --keyFile");
 }

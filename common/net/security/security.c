@@ -99,7 +99,8 @@ static bool read_access_control(const struct options *o, struct security *s, str
   if (!enabled && strcmp(setting, "disabled") != 0)
     return error_set(err, ERR_BadValue, "security.authorization is enabled or disabled, not '%s'", setting);
   if (mode && (strcmp(mode, "keyFile") != 0 || !key_file))
-    return error_set(err, ERR_BadValue, "--clusterAuthMode %s: daemons know each other by --keyFile only", mode);
+    return error_set(err, ERR_BadValue, "--clusterAuthMode %s: daemons authenticate each other only with --keyFile",
+                     mode);
   s->access_control = enabled || key_file || options_has(o, "auth");
   if (s->access_control && options_has(o, "noauth"))
     return error_set(err, ERR_BadValue, "--noauth does not go with --auth or --keyFile");

@@ -46,7 +46,7 @@ static void on_connection(uv_stream_t *stream, int status) {
              (int64_t)s->n_connections - 1, (int64_t)s->options.max_connections);
     connection_abort(c, ERR_ClientDisconnect);
   } else if (takes_reserved_descriptor(c)) {
-    log_warn("NETWORK", "Connection refused because the process may open few more files", "connectionCount:l advice:s",
+    log_warn("NETWORK", "Connection refused: too few file descriptors are left", "connectionCount:l advice:s",
              (int64_t)s->n_connections - 1, "raise the limit of open files (ulimit -n)");
     connection_abort(c, ERR_ClientDisconnect);
   } else {

@@ -129,8 +129,8 @@ struct own_documents *own_documents_open(const char *dbpath, struct error *err) 
   while (fd >= 0 && (n = read(fd, buf_reserve(&bytes, 65536), 65536)) > 0) bytes.len += (size_t)n;
   if (fd >= 0) (void)close(fd);
   if (n == 0 && read_all(d, &bytes)) return d;
-  (void)error_set(err, ERR_InvalidPath, "cannot read %s: remove it if what tools have noted there may be lost",
-                  d->path);
+  (void)error_set(err, ERR_InvalidPath,
+                  "cannot read %s: remove it if you do not need the contents of the database local", d->path);
   own_documents_free(d);
   return NULL;
 }

@@ -223,7 +223,7 @@ static void run_pass(struct operation *op, struct ttl_monitor *m) {
   for (size_t i = 0; i < p.n && repl_in_office(m->node->repl) && op_check(op, NULL); i++) {
     struct error err = {0};
     if (expire_index(op, m, &p.list[i], &err) || error_is_interruption(err.code)) continue;
-    log_warn("INDEX", "Deleting expired documents failed and is tried again in the next pass", "error:e", &err);
+    log_warn("INDEX", "Failed to delete expired documents; retrying in the next pass", "error:e", &err);
   }
   m->sub_passes++;
   m->passes++;

@@ -213,8 +213,8 @@ static void compare(const struct initiation *i) {
   for (; config_next_member(config, &walk, &m); n++) same &= listed(i, m.host);
   if (same && n == i->n) return;
   log_warn("REPL",
-           "--initiate lists other members than the replica set has; it is for the first start only, the set stays as "
-           "it is: use rs.add() and rs.remove()",
+           "Ignoring --initiate, which differs from the replica set's members and applies only to the first start; use "
+           "rs.add() and rs.remove()",
            "config:b", config);
 }
 

@@ -139,7 +139,8 @@ bool users_info_run(struct request *r, bson_t *reply, struct error *err) {
   iter_doc(&which, &r->first);
   bool everywhere = doc_bool(&which, "forAllDBs", false), all = everywhere || iter_is_number(&r->first);
   if ((all || doc_has(r->body, "filter")) && (shown.privileges || shown.restrictions))
-    return error_set(err, ERR_IllegalOperation, "Privileges and restrictions are shown only of users who are named");
+    return error_set(err, ERR_IllegalOperation,
+                     "Privileges and restrictions can be shown only for users that the command names");
   if (all)
     directory_list(r->op, request_node(r), USERS_NS, everywhere ? NULL : r->db, &ids);
   else if (!names_parse(&ids, r->body, r->name, "user", r->db, err))

@@ -40,7 +40,7 @@ bool match_parse_geo(const struct match_leaf *l) {
   bson_iter_t it;
   size_t siblings = 0;
   for (value_iter(l->context, &it); bson_iter_next(&it);) siblings++;
-  if (siblings > 1) return error_set(err, ERR_BadValue, "%s cannot stand beside other operators", l->op->name);
+  if (siblings > 1) return error_set(err, ERR_BadValue, "%s cannot be combined with other operators", l->op->name);
   struct geometry *shape = arena_zalloc(l->p->arena, sizeof *shape);
   if (!read_shape(l, shape)) return false;
   if (within && !shape->has_area)

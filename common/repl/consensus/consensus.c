@@ -20,7 +20,7 @@ void *consensus_token(void) {
 void consensus_decode_configuration(const struct entry *e, struct raft_configuration *out) {
   struct raft_buffer b = {(void *)e->data, e->len};
   int rv = raft_configuration_decode(&b, out);
-  if (rv) log_fatal("REPL", "A list of members in the log is damaged", "reason:s", raft_strerror(rv));
+  if (rv) log_fatal("REPL", "A membership entry in the Raft log is damaged", "reason:s", raft_strerror(rv));
 }
 
 static void mark_set(struct snapshot_mark *to, uint64_t index, uint64_t term, struct entry *configuration,

@@ -115,7 +115,8 @@ static void receive_vote_request(struct consensus *c, struct raft_event *e) {
 
 // libraft never takes back what a follower has acknowledged; the leader of the next term asks anew.
 static void end_term(struct consensus *c, const struct consensus_message *m) {
-  log_warn("REPL", "A member has older data than it had: an election lets it catch up", "member:s", m->address);
+  log_warn("REPL", "A member has lost acknowledged entries; it can catch up after the next election", "member:s",
+           m->address);
   struct raft_message rm = {.type = RAFT_APPEND_ENTRIES_RESULT,
                             .server_id = m->peer,
                             .server_address = m->address,

@@ -399,7 +399,7 @@ static void on_incoming_data(void *ctx, const uint8_t *data, size_t len) {
     at += 4 + (size_t)n;
   }
   if (in->closed) {
-    log_warn("REPL", "Closing a member's connection: what came is not a message", "host:s", in->host);
+    log_warn("REPL", "Closing a member's connection because it sent an invalid message", "host:s", in->host);
     connection_close(in->c);
     return;
   }

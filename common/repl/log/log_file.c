@@ -55,8 +55,8 @@ struct log_file {
 
 __attribute__((noreturn)) static void fail(const struct log_file *f, sqlite3 *db, const char *what) {
   log_fatal("REPL",
-            "The replication log cannot be used any more; this member ends, so that nothing is promised that is not "
-            "on disk. Look at the disk (space, errors) and start it again",
+            "Failed to write the Raft log; exiting so that no unsaved write is acknowledged. Check the disk for free "
+            "space and errors, then restart this member",
             "path:s during:s reason:s errno:d", f->path, what, sqlite3_errmsg(db), (int32_t)sqlite3_system_errno(db));
 }
 

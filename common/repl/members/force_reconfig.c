@@ -126,7 +126,7 @@ static bool pass_on(struct operation *op, struct repl *r, const char *host, cons
   BSON_APPEND_BOOL(body, "force", true);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = PASS_ON_MS};
   struct error why = {0};
-  log_info("REPL", "A forced configuration is passed on to another member", "host:s", host);
+  log_info("REPL", "Sending a forced configuration to another member", "host:s", host);
   if (remote_call(op, r->remotes, arena_strdup(op->arena, host), &cmd, &reply, &why)) return true;
   if (!error_is_network(why.code)) *err = why;
   return false;
@@ -214,7 +214,7 @@ static bool go_on(struct operation *op, struct repl *r, bson_t *config, const st
   members_free(&members);
   if (!ok) return false;
   log_warn("REPL",
-           "This set goes on by force, without a majority of its former members: what only the others had is lost",
+           "Forcing a configuration without a majority of the former members; writes that only they had are lost",
            "term:l lastEntry:l config:b", (int64_t)term, (int64_t)consensus_last(r->consensus) - 1, config);
   raft_log_sync(op, r->log);
   drive_settle(r);
@@ -270,7 +270,7 @@ void survivors_tell(struct operation *op, struct repl *r, const char *host, uint
   append_position(body, "commit", commit.index, commit.term);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ASK_MS};
   if (!remote_call(op, r->remotes, host, &cmd, &reply, &err))
-    log_info("REPL", "A member does not follow the forced configuration yet", "host:s error:e", host, &err);
+    log_info("REPL", "A member has not accepted the forced configuration yet", "host:s error:e", host, &err);
 }
 
 bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, const bson_t *config,
@@ -279,8 +279,8 @@ bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, 
   if (!survivors_left_behind(r, told)) return true; // nothing new
   // Nothing was committed here since the other one compared.
   if (consensus_commit(r->consensus) != commit.index)
-    return error_set(err, ERR_ConflictingOperationInProgress, "this member has gone on meanwhile");
-  log_warn("REPL", "The set goes on by force; this member follows", "config:b", config);
+    return error_set(err, ERR_ConflictingOperationInProgress, "this member has accepted newer writes");
+  log_warn("REPL", "Accepted a forced configuration", "config:b", config);
   r->forced.has_former = config_set_id(r->config, &r->forced.former);
   survivors_adopt(r, config);
   raft_log_sync(op, r->log);

@@ -96,7 +96,7 @@ static bool ask(struct operation *op, struct repl *r, bson_t *body, int64_t time
     int64_t now = loop_now_ms(op->loop);
     if (!failing) {
       failing = now;
-      log_info("REPL", "Initial sync: the source does not answer, asking again", "from:s error:e", r->sync->host, err);
+      log_info("REPL", "Initial sync: the source does not respond; retrying", "from:s error:e", r->sync->host, err);
     }
     struct error ended;
     if (now - failing >= PATIENCE_MS || !op_sleep(op, AGAIN_MS, &ended)) return false;
@@ -317,7 +317,7 @@ static bool install(struct operation *op, struct repl *r, struct error *err) {
        r->apply.fiber_runs || (!consensus_leader(r->consensus) && loop_now_ms(op->loop) - begun < PATIENCE_MS);)
     if (!op_sleep(op, 1, err)) return false;
   if (consensus_leader(r->consensus) != s->source)
-    return error_set(err, ERR_OperationFailed, "the leader is another one by now");
+    return error_set(err, ERR_OperationFailed, "the primary has changed");
   uint8_t note = 0;
   struct consensus_message m = {.kind = RAFT_MSG_SNAPSHOT,
                                 .peer = s->source,
@@ -369,8 +369,9 @@ static bool exchange(struct operation *op, struct repl *r) {
   s->phase = IDLE;
   if (r->hooks.replaced) r->hooks.replaced(r->hooks.ctx);
   consensus_installed(r->consensus, drive_now());
-  log_info("REPL", "Initial sync: the copy is complete, entries follow", "snapshot:l replayTo:l bytes:l millis:l",
-           (int64_t)r->apply.index, (int64_t)r->apply.replay_target, s->copied, clock_mono_ms() - s->begun_ms);
+  log_info("REPL", "Initial sync: the copy is complete; applying the Raft log",
+           "snapshot:l replayTo:l bytes:l millis:l", (int64_t)r->apply.index, (int64_t)r->apply.replay_target,
+           s->copied, clock_mono_ms() - s->begun_ms);
   drive_settle(r);
   struct pool_job j = {.r = r};
   op_run_in_pool(op, run_keep, &j);

@@ -29,7 +29,7 @@ static bool tell(struct operation *op, struct repl *r, const char *host, uint64_
   struct entry *first = founding_entry(op, r); // NULL: too long ago; the member gets what was from its leader
   struct members founders = {0};
   if (first && !members_decode(first->data, first->len, &founders))
-    log_fatal("REPL", "The log's first entry is no list of members", NULL);
+    log_fatal("REPL", "The first entry of the Raft log is not a membership entry", NULL);
   bson_t body = BSON_INITIALIZER;
   BSON_APPEND_INT32(&body, "_raftBootstrap", 1);
   BSON_APPEND_UTF8(&body, "set", r->set_name);
@@ -93,7 +93,7 @@ static void change_one(struct repl *r, uint64_t id, bool remove, enum member_rol
   if (consensus_change(r->consensus, drive_now(), &next, &err))
     drive_settle(r);
   else
-    log_debug("REPL", "The members cannot be changed now", "error:e", &err);
+    log_debug("REPL", "Failed to change the members; retrying", "error:e", &err);
   members_free(&next);
 }
 
@@ -103,8 +103,7 @@ static void add_one(struct operation *op, struct repl *r, const char *host) {
   uint64_t term = r->role.leading, configuration = r->members.config_index;
   if (!identity_ask(op, r, host, &who, &err)) {
     if (r->members.told_absent != configuration)
-      log_warn("REPL", "A member that is to be added does not answer; it is added when it does", "host:s error:e", host,
-               &err);
+      log_warn("REPL", "A new member does not respond; it will be added when it does", "host:s error:e", host, &err);
     return;
   }
   struct config_member m;
@@ -154,7 +153,7 @@ static void remove_emptied(struct operation *op, struct repl *r) {
     m = consensus_members(r->consensus); // asking took time
     if (r->role.leading != term || !consensus_can_change(r->consensus)) return;
     if (!emptied || i >= m->n || m->list[i].id != id) continue;
-    log_warn("REPL", "A member has come back without its data: it is replaced by a new one", "host:s", host);
+    log_warn("REPL", "A member has restarted without its data; adding it again as a new member", "host:s", host);
     change_one(r, id, true, ROLE_STANDBY);
     return;
   }

@@ -35,8 +35,8 @@ static void note_left_behind(struct repl *r, const char *host) {
   raft_log_note(r->log, LEFT_BEHIND_NOTE, &note, NULL, NULL);
   bson_destroy(&note);
   log_warn("REPL",
-           "The set was made to go on without this member: what only this one has is not in it. To take it in again, "
-           "add it to the configuration, without its data if that is asked for",
+           "A forced configuration has excluded this member, and writes that only it has are lost. To rejoin, add it "
+           "with rs.add(), and empty its data directory if that is requested",
            "toldBy:s", host);
   standing_update(r);
   drive_settle(r);
@@ -53,7 +53,7 @@ static void look(struct operation *op, struct repl *r, const char *host, int64_t
   struct error other;
   if (!identity_same_set(r, reply, host, &other) || !ask(op, r, host, "replSetGetConfig", ms, &reply)) return;
   if (doc_doc(reply, "config", &config) && config_learn_removal(r, &config))
-    log_warn("REPL", "This member was removed from its set while it was away", "toldBy:s configVersion:l", host,
+    log_warn("REPL", "This member was removed from its replica set while it was down", "toldBy:s configVersion:l", host,
              doc_i64(r->config, "version", 0));
 }
 

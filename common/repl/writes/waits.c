@@ -96,7 +96,7 @@ static void ask_for_time(struct operation *op, struct repl *r, uint64_t ts, int6
   struct error err;
   const char *host = arena_strdup(op->arena, primary);
   if (!remote_call(op, r->remotes, host, &cmd, &reply, &err) && r->apply.last.ts < ts)
-    log_debug("REPL", "The primary did not take a time over", "host:s error:e", host, &err);
+    log_debug("REPL", "Failed to advance the primary's cluster time", "host:s error:e", host, &err);
   bson_destroy(&body);
 }
 

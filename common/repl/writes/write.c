@@ -324,7 +324,7 @@ static bool say_failed(struct write *w, struct error *err) {
   if (code == ERR_InvalidPath || code == ERR_UserDataInconsistent || code == ERR_NonExistentPath)
     return store_all_read(w->repl->store, UINT64_MAX, err); // says which file
   if (code == ERR_BSONObjectTooLarge)
-    return error_set(err, code, "what has to change at once is more than %d MiB", ENTRY_MOST_BYTES >> 20);
+    return error_set(err, code, "the changes that must be committed together exceed %d MiB", ENTRY_MOST_BYTES >> 20);
   return error_set(err, code, code == ERR_ShutdownInProgress ? "this member is shutting down" : "not primary");
 }
 

@@ -54,7 +54,8 @@ static bool read_out(struct job *j, struct error *err) {
   }
   if (!doc_doc(j->command, "out", &out)) return error_set(err, ERR_BadValue, "'out' must be a string or an object");
   if (doc_has(&out, "inline")) {
-    if (bson_count_keys(&out) > 1) return error_set(err, ERR_InvalidOptions, "'inline' has to stand alone in 'out'");
+    if (bson_count_keys(&out) > 1)
+      return error_set(err, ERR_InvalidOptions, "'inline' must be the only field of 'out'");
     return doc_double(&out, "inline", 0) == 1 || error_set(err, ERR_BadValue, "'out.inline' can only be 1");
   }
   for (bool more = bson_iter_init(&it, &out); more && bson_iter_next(&it);) {

@@ -83,8 +83,8 @@ static bool transfer(const struct spill_disk *d, struct budget *b, const struct 
   if (!work_in_pool(b, run_job, &j, err)) return false;
   if (j.failure == ENOSPC || j.failure == EDQUOT || j.failure == EFBIG) {
     return error_set(err, ERR_OutOfDiskSpace,
-                     "no room in %s for the temporary files of a query, which leave %lld bytes free (%s)", f->directory,
-                     (long long)j.reserve, RESERVE_PARAMETER);
+                     "not enough disk space in %s for a query's temporary files, which must leave %lld bytes free (%s)",
+                     f->directory, (long long)j.reserve, RESERVE_PARAMETER);
   }
   return !j.failure || error_set(err, ERR_FileStreamFailed, "cannot %s a temporary file of a query in %s: %s",
                                  t->write ? "write" : "read", f->directory, strerror(j.failure));

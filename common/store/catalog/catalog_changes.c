@@ -31,8 +31,8 @@ static struct key field_key(const bson_t *change, const char *name) {
 }
 
 static void ignored(const struct change *c, const char *why) {
-  log_error("STORAGE", "A change of the log cannot be applied and is left out", "kind:s why:s change:b", c->kind, why,
-            &c->raw);
+  log_error("STORAGE", "Skipping a change in the Raft log that cannot be applied", "kind:s why:s change:b", c->kind,
+            why, &c->raw);
 }
 
 // --- files ---
@@ -63,7 +63,7 @@ static void need_ids(struct collection_core *c) {
   catalog_put_collection(c);
   struct error err = {0};
   if (!ids_load(c, &err)) {
-    log_fatal("STORAGE", "A data file cannot be opened; the process ends", "error:e", &err);
+    log_fatal("STORAGE", "Failed to open a data file; exiting", "error:e", &err);
   }
   // One that is there, and has not come to this entry, is of an earlier life of the collection (removal.c).
   if (c->ids->db.sql && c->ids->db.applied < c->store->entry) catalog_add_stale_ids(c, 0);
@@ -86,7 +86,7 @@ static void new_file(struct collection_core *c, uint32_t id, enum file_state sta
   // It may be there: after a crash a file can be ahead of the catalog.
   struct error err = {0};
   if (!file_load(f, &definitions, &err)) {
-    log_fatal("STORAGE", "A data file cannot be opened; the process ends", "error:e", &err);
+    log_fatal("STORAGE", "Failed to open a data file; exiting", "error:e", &err);
   }
   bson_destroy(&definitions);
   core_mark_stale(c);

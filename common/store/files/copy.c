@@ -185,7 +185,7 @@ bool store_switch(struct operation *op, struct store *s, uint64_t generation, st
     store_reset_counters(s);
     struct error why = {0};
     if (!store_load(s, &why))
-      log_fatal("STORAGE", "The data that was copied cannot be opened; the process ends", "error:e advice:s", &why,
+      log_fatal("STORAGE", "Failed to open the data of an initial sync; exiting", "error:e advice:s", &why,
                 "empty the data directory and let this member sync from its set");
   }
   mutex_unlock(&s->maintenance);

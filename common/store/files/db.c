@@ -51,8 +51,8 @@ static const char *advice(int code) {
 
 void db_fatal(const struct db *d, const char *operation) {
   int code = d->sql ? sqlite3_extended_errcode(d->sql) : SQLITE_CANTOPEN;
-  log_fatal("STORAGE", "SQLite failed; the process ends", "path:s operation:s code:d error:s advice:s", d->path,
-            operation, code, d->sql ? sqlite3_errmsg(d->sql) : "not open", advice(code));
+  log_fatal("STORAGE", "SQLite failed; exiting", "path:s operation:s code:d error:s advice:s", d->path, operation, code,
+            d->sql ? sqlite3_errmsg(d->sql) : "not open", advice(code));
 }
 
 static int on_wal(void *arg, sqlite3 *sql, const char *name, int pages) {
@@ -432,7 +432,7 @@ void file_sync(const char *path) {
   }
   if (fd < 0 && errno == ENOENT) return;
   if (fd < 0 || fsync(fd) != 0) {
-    log_fatal("STORAGE", "fsync failed; the process ends", "path:s error:s advice:s", path, strerror(errno),
+    log_fatal("STORAGE", "fsync failed; exiting", "path:s error:s advice:s", path, strerror(errno),
               "check the device and start again, nothing acknowledged is lost");
   }
   (void)close(fd);

@@ -27,11 +27,11 @@ int room_await(const char *path, int (*attempt)(void *arg), void *arg) {
   if (!finds_no_room(attempt, arg, &result)) return result;
   struct sigaction at_once = {.sa_handler = SIG_DFL}, before[2];
   bool silent = gettid() == getpid(); // the loop hears no signal either
-  log_error("STORAGE", "The disk is full: a write waits until there is room", "path:s answersMeanwhile:o", path,
+  log_error("STORAGE", "The disk is full; a write is waiting for free space", "path:s answersMeanwhile:o", path,
             !silent);
   for (size_t i = 0; silent && i < 2; i++) (void)sigaction(endings[i], &at_once, &before[i]);
   while (finds_no_room(attempt, arg, &result)) (void)usleep(AGAIN_US);
   for (size_t i = 0; silent && i < 2; i++) (void)sigaction(endings[i], &before[i], NULL);
-  log_info("STORAGE", "The write that waited for room has ended", "path:s", path);
+  log_info("STORAGE", "Finished the write that was waiting for free space", "path:s", path);
   return result;
 }

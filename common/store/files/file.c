@@ -79,7 +79,7 @@ static void must_make_directory(struct collection_core *c) {
   c->new_files = true;
   struct error err = {0};
   if (!make_directory(path, &err)) {
-    log_fatal("STORAGE", "No place for a new file; the process ends", "error:e advice:s", &err,
+    log_fatal("STORAGE", "Failed to create a data file; exiting", "error:e advice:s", &err,
               "make the data directory writable, with free space, and start again");
   }
   free(path);
@@ -169,8 +169,8 @@ static bool open_db(struct store *s, struct db *d, bool create, struct ids *ids,
 
 // applying: an entry cannot be left out. A read is one of nothing, and counted. Returns false.
 static bool cannot_open(struct store *s, struct db *d, bool applying, const struct error *err) {
-  if (applying) log_fatal("STORAGE", "A data file cannot be opened; the process ends", "error:e", err);
-  log_error("STORAGE", "A data file cannot be opened; what needs it fails", "error:e", err);
+  if (applying) log_fatal("STORAGE", "Failed to open a data file; exiting", "error:e", err);
+  log_error("STORAGE", "Failed to open a data file; operations that need it will fail", "error:e", err);
   db_discard(d);
   s->unread++;
   s->unread_why = *err;

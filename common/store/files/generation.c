@@ -85,7 +85,7 @@ bool store_generation_admit(const char *dbpath, uint64_t generation, const char 
   char directory[40] = "";
   if (slash && (size_t)(slash - name) < sizeof directory) memcpy(directory, name, (size_t)(slash - name));
   if (!store_is_directory(directory) || !store_is_file(slash + 1))
-    return error_set(err, ERR_BadValue, "%.80s is no file of a data directory", name);
+    return error_set(err, ERR_BadValue, "%.80s is not a file of a data directory", name);
   char *root = store_generation_path(dbpath, generation), *path = join(root, directory);
   bool ok = make_directory(path, err);
   free(path);

@@ -244,7 +244,7 @@ uint64_t unknown_files_applied(struct store *s) {
 
 static void remove_unknown(struct walk *w, const uint8_t uuid[16], uint32_t id, bool database, const char *path) {
   if (is_known(w->store, uuid, id)) return;
-  if (database) log_info("STORAGE", "Removing a file that no collection knows", "path:s", path);
+  if (database) log_info("STORAGE", "Removing a file that belongs to no collection", "path:s", path);
   (void)unlink(path);
 }
 

@@ -49,7 +49,7 @@ static void sync_database(const char *path) {
     rc = try_sync_database(path);
   }
   if (rc == SQLITE_OK || access(path, F_OK) != 0) return; // or it was dropped meanwhile
-  log_fatal("STORAGE", "fsync failed; the process ends", "path:s code:d error:s advice:s", path, rc, sqlite3_errstr(rc),
+  log_fatal("STORAGE", "fsync failed; exiting", "path:s code:d error:s advice:s", path, rc, sqlite3_errstr(rc),
             "check the device and start again, nothing acknowledged is lost");
 }
 
