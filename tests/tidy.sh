@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# clang-tidy over every source file, with the flags it is built with. CHECKS: other checks, for example the slow analyzer:
+# Runs clang-tidy on every C and C++ file that tidy-exempt.txt does not list. CHECKS selects other checks, such as the slow analyzer:
 #   CHECKS='-*,clang-analyzer-*' tests/tidy.sh
 set -euo pipefail
 cd "$(dirname "$0")/.."
 TOOL_FLAGS=$(make --no-print-directory -s print-tool-flags)
 FLAGS="-std=gnu17 $TOOL_FLAGS"
 export FLAGS TOOL_FLAGS
-git ls-files 'common/*.c' 'proto/*.c' 'mongos/*.c' 'configsvr/*.c' 'shardd/*.c' 'deploy/*.c' |
+git ls-files '*.c' | grep -vxFf tests/tidy-exempt.txt |
   xargs -P "$(nproc)" -n 4 sh -c 'clang-tidy --quiet ${CHECKS:+--checks="$CHECKS"} "$@" -- $FLAGS 2>/dev/null' tidy
 # C++, which wraps a library: its own language, the same rules.
 git ls-files '*.cc' | xargs -r sh -c 'clang-tidy --quiet ${CHECKS:+--checks="$CHECKS"} "$@" -- -std=gnu++17 -DNDEBUG $TOOL_FLAGS 2>/dev/null' tidy
