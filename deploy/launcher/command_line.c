@@ -239,7 +239,9 @@ bool command_line_read(struct arena *a, const struct option_group *const *groups
                        struct command_line *line, struct error *err) {
   struct reader r = {line, groups, FROM_COMMAND_LINE};
   *line = (struct command_line){.arena = a, .words = arena_zalloc(a, (size_t)argc * sizeof *line->words)};
-  line->options = options_parse(a, help_group.options, 1, argv, err); // an empty set of values
+  const struct option *table = NULL;
+  for (const struct option_group *const *g = groups; *g; g++) table = options_join(a, table, (*g)->options);
+  line->options = options_parse(a, table, 1, argv, err); // an empty set of values
   if (!read_arguments(&r, argc, argv, err)) return false;
   if (options_has(line->options, "help")) return true;
   start_source(&r, FROM_ENVIRONMENT);

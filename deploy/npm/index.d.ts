@@ -187,6 +187,8 @@ export interface Report {
   operations: number;
   collections: CollectionReport[];
   findings: Finding[];
+  /** Whether the cluster records operations. */
+  recording: boolean;
   /** The number of operations whose shape was not kept, because a limit was reached. */
   overflow: number;
   /** Remarks, for example that there is too little data to judge a key. */

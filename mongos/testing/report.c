@@ -273,6 +273,7 @@ static void append_notes(struct report *x, bson_t *reply) {
                                        " operations were counted without their shapes.",
                                        x->all->overflow));
   }
+  BSON_APPEND_BOOL(reply, "recording", testing_of(x->r)->settings.record);
   doc_append_num(reply, "overflow", x->all->overflow);
   BSON_APPEND_ARRAY(reply, "notes", x->notes);
 }

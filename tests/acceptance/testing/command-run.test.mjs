@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
+import { Cluster } from '../../../deploy/npm/index.mjs';
 import { expectExit, program, read, root, shardlet, start, temporary, until, write } from './program.mjs';
 
 const node = process.execPath, small = ['test', '--shards', '1'];
@@ -56,6 +57,12 @@ test('a command that never uses the cluster fails, and unused credentials cause 
   assert.equal(code, 1);
   assert.match(stderr, /no operation reached the cluster/);
   assert.match(stderr, /MONGO_INITDB_ROOT_USERNAME is set but is ignored without --auth/);
+});
+
+test('report --failOn does not pass on a cluster that records nothing', async () => {
+  const cluster = await Cluster.start({ shards: 1 });
+  await assert.rejects(cluster.report({ failOn: 'all' }), /recording is off/);
+  await cluster.stop();
 });
 
 test('a signal is forwarded while the cluster still runs, and no process is left', async () => {
