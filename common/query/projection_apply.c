@@ -4,7 +4,6 @@
 // of the specification. Below an array a nested projection applies to each element that is a document.
 #include <string.h>
 
-#include "common/base/memory.h"
 #include "common/query/projection_internal.h"
 #include "common/query/values.h"
 
@@ -20,7 +19,7 @@ static bool apply_document(struct application *x, const struct projection_node *
 
 static bool append_computed(struct application *x, const struct projection_node *n, bson_t *out) {
   bson_value_t v;
-  if (!expression_eval(n->expr, x->scratch, x->doc, &v, x->err) || !memory_check(x->err)) return false;
+  if (!expression_eval(n->expr, x->scratch, x->doc, &v, x->err)) return false;
   if (!value_is_missing(&v)) doc_append_value(out, n->name, &v);
   return true;
 }

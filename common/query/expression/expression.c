@@ -1,5 +1,6 @@
 // Expressions: what is not an operator (field paths, variables, objects and arrays), and how operators and
 // their arguments are parsed and evaluated.
+#include "common/base/memory.h"
 #include "common/bson/elements.h"
 #include "common/query/expression/expression_internal.h"
 
@@ -49,7 +50,11 @@ bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, str
     if (!e || !expression_eval(e, a, none, &value, err)) return false;
     // BSON has no value for "missing": `undefined` stands for it (see parse_variable()).
     if (value_is_missing(&value)) value.value_type = BSON_TYPE_UNDEFINED;
-    doc_append_value(so_far, bson_iter_key(&it), &value);
+    // The value can point into `so_far`, which moves when it grows.
+    bson_t copy = BSON_INITIALIZER;
+    doc_append_value(&copy, bson_iter_key(&it), &value);
+    bson_concat(so_far, &copy);
+    bson_destroy(&copy);
   }
   *values = so_far;
   return true;
@@ -79,6 +84,7 @@ struct variables *variables_new(struct arena *a, const bson_t *let, int64_t now_
   vars->metadata = &vars->no_metadata;
   vars->folding = (struct budget){.left = FOLDING_WORK, .look = leave_unfolded};
   if (!let) return vars;
+  if (!memory_check(err)) return NULL; // every filter and stage of a command copies `let`
   vars->let = doc_copy(a, let);
   struct expr_parser p = {.arena = a, .vars = vars, .err = err};
   bson_iter_t it;
@@ -515,6 +521,7 @@ bool expression_eval_within(const struct expression *e, struct arena *scratch, c
                             bson_value_t *out, struct error *err) {
   struct evaluation v = {
       .scratch = scratch, .doc = doc, .root = root, .err = err, .budget = e->budget, .collation = e->collation};
+  if (!memory_check(err)) return false; // callers evaluate in loops and copy each result
   if (e->n_slots) v.slots = arena_alloc(scratch, e->n_slots * sizeof *v.slots);
   return e->eval(e, &v, out);
 }

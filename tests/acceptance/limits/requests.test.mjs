@@ -40,6 +40,13 @@ test('freed memory does not count towards the limit', () => withLimit(sh1, 16, a
 test('a router has the limit, too', () => withLimit(router, 16, () =>
   exceeds(db.aggregate([{ $documents: [{ s: MB, a: range(1000) }] }, { $set: { 'a.copy': '$s' } }]).toArray())));
 
+test('a variable of let can repeat an earlier one', () => withLimit(router, 16, async () => {
+  const copies = n => ({ s: MB, ...Object.fromEntries(range(n).map(i => [`v${i}`, '$$s'])) });
+  const compare = n => db.aggregate([{ $documents: [{ same: { $eq: ['$$s', '$$v1'] } }] }], { let: copies(n) }).toArray();
+  await exceeds(compare(3000));
+  await withLimit(router, 512, async () => assert.deepEqual(await compare(2), [{ same: true }]));
+}));
+
 test('operators stop while they build a result', async () => {
   await fails(one.updateOne({}, { $set: { 'a.$[]': MB } }), 13548);
   await fails(evaluate({ $regexFindAll: { input: '$s', regex: '(?=(.*))' } }), 51151);
