@@ -12,14 +12,14 @@
 enum {
   COLLECTIONS = 8,
   DATABASES = 4,
-  CLIENTS = 5,
+  CLIENTS = 12,
   FIXED_OWNER = CLIENTS, // owns the documents that are never changed
   EVERY_OWNER = -1,
   NUMBERS_PER_OWNER = 1000,
   NUMBERS = (CLIENTS + 1) * NUMBERS_PER_OWNER,
-  FIXED_DOCUMENTS = 100,
+  FIXED_DOCUMENTS = 60,
   ACCOUNTS = 3, // a client's first numbers; only transactions change them, and their balances sum to 0
-  SLOTS = 24,   // documents that a client uses at a time, apart from its accounts
+  SLOTS = 16,   // documents that a client uses at a time, apart from its accounts
   KEY_VALUES = 1000,
   DEFINITION_BYTES = 600,
 };
