@@ -16,7 +16,7 @@ export async function mistakesAreNamed() {
     [/base64/, '--keyFile', write('odd', 'abcdef!')], [/No such file/, '--keyFile', 'none'], [/--keyFile only/, '--clusterAuthMode', 'x509'],
     [/needs TLS/, '--tlsCAFile', 'ca.crt'], [/needs --tlsCertificateKeyFile/, '--tlsMode', 'requireTLS'], [/not 'on'/, '--tlsMode', 'on'],
     [/its password/, '--tlsMode', 'requireTLS', '--tlsCertificateKeyFile', 'server.pem'],
-    [/unknown option/, '--sslPEMKeyPassword=secret'], [/needs quotes/, '--tlsClusterPassword', 'my', 'secret'], [/needs a value/, '--tlsMode', '--tlsClusterPassword=secret'],
+    [/unknown option/, '--tlsKeyPassword=secret'], [/needs quotes/, '--tlsClusterPassword', 'my', 'secret'], [/needs a value/, '--tlsMode', '--tlsClusterPassword=secret'],
     [/unknown setting/, '-f', write('tight.yaml', 'net: {tls: {clusterPassword secret}}')], [/unexpected word/, 'mongodb://u:secret@127.0.0.1'],
   ]) {
     const { status, stderr } = spawnSync(`${bin}/shardd`, ['--replSet', 'rs', ...args], { cwd: work, encoding: 'utf8' });
