@@ -152,7 +152,7 @@ lint-deps:
 	$(Q)deploy/install-packages.sh --lint
 
 # These builds run in a new make, because this one was read before the packages were installed.
-USER_BUILD = --no-print-directory $(if $(Q),-s) -j$(JOBS) $(if $(filter file,$(origin WERROR)),WERROR=0)
+USER_BUILD = --no-print-directory $(if $(Q),-s) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS)) $(if $(filter file,$(origin WERROR)),WERROR=0)
 # DATA is relative to the caller's folder, which PWD still names after `make -C`.
 CLUSTER = cd "$(or $(PWD),$(CURDIR))" && BIN="$(abspath $(BUILD))" "$(CURDIR)/deploy/local-cluster.sh"
 run: deps

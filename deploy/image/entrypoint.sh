@@ -65,7 +65,7 @@ check_data() {
   fi
 }
 
-# become_shardlet FOLDER COMMAND...: if this is root, runs the entry point again as the user shardlet.
+# become_shardlet FOLDER COMMAND...: if this is root, runs the entry point again as the server's user.
 become_shardlet() {
   local folder=$1
   shift
@@ -73,10 +73,18 @@ become_shardlet() {
   [[ $EUID -eq 0 ]] || return 0
   if [[ -d $folder ]]; then
     # A read-only mount in the folder, such as a key file, cannot be changed and is no reason to stop.
-    find "$folder" ! -user shardlet -exec chown -h shardlet:shardlet '{}' + || true
+    find "$folder" ! -user $server_uid -exec chown -h $server_uid:$server_uid '{}' + || true
   fi
-  chown -L shardlet "/proc/$$/fd/1" "/proc/$$/fd/2" 2>/dev/null || true # for --logpath /dev/stdout
+  chown $server_uid "/proc/$$/fd/1" "/proc/$$/fd/2" 2>/dev/null || true # for --logpath /dev/stdout
   as_shardlet "$0" "$@"
+}
+
+# Compose files for MongoDB's image give private key files to its user, 999. Only that user can read such a file.
+select_server_user() {
+  local file
+  for file in "$(setting keyFile keyFile)" "$(setting tlsCertificateKeyFile certificateKeyFile)" "$(option_value -f --config)"; do
+    if [[ -e $file && $(stat -L -c %u "$file") == 999 ]]; then server_uid=999; fi
+  done
 }
 
 # --- the root user ---
@@ -125,6 +133,7 @@ run_server() {
     arguments+=(--dbpath "$data")
   fi
   check_data "$data" server
+  select_server_user
   become_shardlet "$data" "$@"
   has_option --bind_ip_all || [[ -n $(setting bind_ip bindIp)$(setting bind_ip_all bindIpAll) ]] || arguments+=(--bind_ip_all)
   if [[ -n $root_name ]]; then
@@ -138,6 +147,7 @@ run_server() {
 
 # Runs mongos, shardd or configsvr with exactly the given options.
 run_daemon() {
+  select_server_user
   become_shardlet "$(option_value --dbpath)" "$@"
   [[ -z $root_name ]] || say "MONGO_INITDB_ROOT_USERNAME is ignored: only mongod and the default cluster create that user."
   [[ -z $(init_scripts) ]] || say "The files in $INIT_FOLDER are ignored: only mongod and the default cluster run them."

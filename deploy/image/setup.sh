@@ -3,7 +3,10 @@
 set -euo pipefail
 echo 'shardlet:x:10001:10001::/home/shardlet:/bin/bash' >>/etc/passwd
 echo 'shardlet:x:10001:' >>/etc/group
-mkdir -p /home/shardlet /tmp /data/db /data/configdb
+# Commands that were written for MongoDB's image name its user and its log folder.
+echo 'mongodb:x:999:999::/data/db:/bin/bash' >>/etc/passwd
+echo 'mongodb:x:999:' >>/etc/group
+mkdir -p /home/shardlet /var/log/mongodb /tmp /data/db /data/configdb
 chown 10001:10001 /home/shardlet
 # A new volume takes these permissions, so any user given with --user can write to it.
-chmod 1777 /tmp /data /data/db /data/configdb
+chmod 1777 /var/log/mongodb /tmp /data /data/db /data/configdb

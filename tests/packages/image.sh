@@ -120,6 +120,13 @@ case_slim() {
   start --user 1234 -v "$name:/data/db" "$slim" --replSet rs0
   remove
   rejects 'contains the data of a single server' -v "$name:/data/db" "$slim"
+  start --entrypoint sh "$slim" -c 'echo 1111111111 >/key && chmod 400 /key && chown 999:999 /key &&
+    exec docker-entrypoint.sh mongod --replSet rs0 --keyFile /key'
+  remove
+  printf 'storage:\r\n  dbPath: "/data/configdb" # comment\r\n' >"$work/init/mongod.conf"
+  start -v "$work/init:/conf:ro" "$slim" --config /conf/mongod.conf
+  docker exec "$name" test -e /data/configdb/raft.sqlite || fail "the configuration file's dbPath was not used"
+  remove
   rejects 'or neither' -e MONGO_INITDB_ROOT_USERNAME=root "$slim"
   touch "$work/init/1.js"
   rejects 'needs mongosh' "${scripts[@]}" "$slim"
