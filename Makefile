@@ -67,7 +67,7 @@ LDLIBS_ALL := $(RAFT_LIBS) $(shell $(PKG_CONFIG) --libs $(PACKAGES) 2>/dev/null)
 # A request calls libbson and SQLite hundreds of times, and a point read takes 3 % longer if they are shared libraries.
 # The tests share libbson with the C driver.
 PROGRAM_LIBS := $(patsubst -lbson-1.0,-l:libbson-static-1.0.a,$(patsubst -lsqlite3,-l:libsqlite3.a,$(LDLIBS_ALL)))
-CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=gnu++17 -DNDEBUG,$(CFLAGS_ALL)))
+CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=gnu++17 -DNDEBUG -Wno-psabi,$(CFLAGS_ALL)))
 ifeq ($(SAN),1)
 CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined -DSLOW_INVARIANTS=1
 LDFLAGS += -fsanitize=address,undefined

@@ -13,7 +13,7 @@ LIBRARY_CACHE ?= $(if $(filter build build-%,$(BUILD)),build,$(BUILD))/libraries
 export LIBRARY_CACHE
 # Third-party code has its own flags, because one compiled copy serves every kind of build.
 LIBRARY_CFLAGS ?= -O2 -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -fstack-protector-strong
-LIBRARY_CFLAGS_ALL = -w -fPIE -ffp-contract=off -ffunction-sections -fdata-sections $(SYSROOT_FLAGS) $(LIBRARY_CFLAGS)
+LIBRARY_CFLAGS_ALL = -w -Wno-psabi -fPIE -ffp-contract=off -ffunction-sections -fdata-sections $(SYSROOT_FLAGS) $(LIBRARY_CFLAGS)
 
 SUITE := $(shell . /etc/os-release 2>/dev/null; echo "$${UBUNTU_CODENAME:-$${DEBIAN_CODENAME:-$$VERSION_CODENAME}}")
 NATIVE_ARCHITECTURE := $(patsubst x86_64,amd64,$(patsubst aarch64,arm64,$(shell uname -m)))
@@ -38,9 +38,12 @@ PKG_CONFIG := PKG_CONFIG_SYSROOT_DIR=$(SYSROOT) PKG_CONFIG_LIBDIR=$(SYSROOT)/usr
 TOOL_PREFIX := $(TRIPLET)-
 FETCHED += $(CACHE)/root/packages.txt
 FETCHED_CFLAGS += $(SYSROOT_FLAGS)
+# The program is linked with this glibc, which has the security updates that the cross compiler's copy lacks. The compiler
+# would mix the headers of the two copies, so only its own remain.
 $(CACHE)/root/packages.txt: deploy/libraries/packages.txt
 	$(Q)rm -rf $(@D)
 	$(Q)$(call fetch,binary,$(SUITE),$(DISTRIBUTION_PACKAGES) libc6-dev)
+	$(Q)rm -r $(addprefix $(@D)/usr/include/$(TRIPLET)/,bits gnu sys)
 else
 SYSTEM_PACKAGES += $(DISTRIBUTION_PACKAGES) libc6-dev
 endif
