@@ -57,9 +57,11 @@ LDFLAGS += -Wl,-z,relro,-z,now
 WERROR ?= $(if $(filter $(if $(findstring clang,$(CC)),14.%,12),$(shell $(CC) -dumpversion 2>/dev/null)),1,0)
 # gcc: truncating a text to fit its buffer is intended. clang 19: an enum constant is exact as a double.
 NO_WARNINGS := $(if $(findstring clang,$(CC)),-Wno-enum-float-conversion,-Wno-format-truncation)
+# On arm64, -fno-plt would give the static program more GOT entries than Debian's glibc can address.
+NO_PLT := $(if $(filter amd64,$(ARCHITECTURE)),-fno-plt)
 # -ffp-contract=off: a fused multiply-add, which arm64 has, rounds differently from MongoDB.
 CFLAGS_ALL := -std=gnu17 -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werror) -Wno-unused-parameter \
-	-Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer -fno-plt -ffp-contract=off \
+	-Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer $(NO_PLT) -ffp-contract=off \
 	-D_GNU_SOURCE -I. $(FETCHED_CFLAGS) $(shell $(PKG_CONFIG) --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') $(CFLAGS)
 # Libraries that have no pkg-config file.
 OTHER_LIBS := -lstemmer -lsnappy -lmpfr -lgmp -lm -lpthread

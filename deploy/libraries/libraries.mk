@@ -34,16 +34,16 @@ PKG_CONFIG := pkg-config
 ifdef CROSS
 SYSROOT := $(abspath $(CACHE)/root)
 SYSROOT_FLAGS := --sysroot=$(SYSROOT) -B$(SYSROOT)/usr/lib/$(TRIPLET) -L$(SYSROOT)/usr/lib/$(TRIPLET)
-PKG_CONFIG := PKG_CONFIG_SYSROOT_DIR=$(SYSROOT) PKG_CONFIG_LIBDIR=$(SYSROOT)/usr/lib/$(TRIPLET)/pkgconfig pkg-config
+# An include option for the root's /usr/include would mix its glibc headers with those of the cross compiler.
+PKG_CONFIG := PKG_CONFIG_SYSROOT_DIR=$(SYSROOT) PKG_CONFIG_LIBDIR=$(SYSROOT)/usr/lib/$(TRIPLET)/pkgconfig \
+	PKG_CONFIG_SYSTEM_INCLUDE_PATH=$(SYSROOT)/usr/include:$(SYSROOT)/usr/include/$(TRIPLET) pkg-config
 TOOL_PREFIX := $(TRIPLET)-
 FETCHED += $(CACHE)/root/packages.txt
 FETCHED_CFLAGS += $(SYSROOT_FLAGS)
-# The program is linked with this glibc, which has the security updates that the cross compiler's copy lacks. The compiler
-# would mix the headers of the two copies, so only its own remain.
+# The program is linked with this glibc, which has the security updates that the cross compiler's copy lacks.
 $(CACHE)/root/packages.txt: deploy/libraries/packages.txt
 	$(Q)rm -rf $(@D)
 	$(Q)$(call fetch,binary,$(SUITE),$(DISTRIBUTION_PACKAGES) libc6-dev)
-	$(Q)rm -r $(addprefix $(@D)/usr/include/$(TRIPLET)/,bits gnu sys)
 else
 SYSTEM_PACKAGES += $(DISTRIBUTION_PACKAGES) libc6-dev
 endif
