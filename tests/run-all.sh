@@ -30,10 +30,11 @@ suite_integration() {
   sanitized -k -j"$((jobs + 1))" integration
 }
 suite_chaos() {
-  sanitized all build-san/chaos/chaos build-san/chaos/administrator
+  sanitized all build-san/chaos/chaos build-san/chaos/administrator build-san/chaos/combinations
   sanitized_run chaos SECONDS=40 SEED=1
   sanitized_run chaos SECONDS=20 SEED=2 CHAOS="--work transaction --members 1"
   sanitized_run administrator SECONDS=40 SEED=1
+  sanitized_run combinations SECONDS=15 SEED=1
 }
 suite_simulation() {
   for seed in {1..10}; do release simulate SEED="$seed" SHARDS=100 CHUNKS=10000; done
