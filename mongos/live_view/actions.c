@@ -52,12 +52,13 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
   }
   if (is_launcher_action(what)) {
     const char *member = doc_str(order, "member", "");
-    if (!launcher_there()) return error_set(err, ERR_IllegalOperation, "No launcher started this cluster");
-    if (!*member) return error_set(err, ERR_BadValue, "Which member?");
+    if (!launcher_there())
+      return error_set(err, ERR_IllegalOperation, "This action requires a cluster that the launcher started.");
+    if (!*member) return error_set(err, ERR_BadValue, "The action names no member.");
     launcher_order(v, what, member);
     return true;
   }
-  return error_set(err, ERR_BadValue, "There is no such action: %s", what);
+  return error_set(err, ERR_BadValue, "Unknown action: %s", what);
 }
 
 void view_actions(struct view *v, struct buf *to) {

@@ -162,7 +162,7 @@ static bool read_ranges(struct operation *op, struct view *v, struct owned_list 
   out->ranges = arena_alloc(op->arena, (r->tracked ? chunk_map_count(r->chunks) : 0) * sizeof *out->ranges);
   if (r->tracked) chunk_map_all(r->chunks, take_range, out);
   routing_unref(r);
-  return out->n > 0 || error_set(err, ERR_NamespaceNotSharded, VIEW_ORDERS " has gone");
+  return out->n > 0 || error_set(err, ERR_NamespaceNotSharded, VIEW_ORDERS " was dropped.");
 }
 
 static size_t count_of(const struct owned_list *l, const char *shard) {
@@ -205,7 +205,7 @@ static bool choose_move(struct operation *op, struct view *v, const struct owned
   size_t n;
   int64_t best = INT64_MAX;
   if (!shard_registry_all(op, v->rt->shards, false, &shards, &n, err)) return false;
-  if (n < 2) return error_set(err, ERR_IllegalOperation, "There is one shard only: nothing can be moved");
+  if (n < 2) return error_set(err, ERR_IllegalOperation, "A migration requires at least two shards.");
   for (size_t i = l->n; i > 0; i--) {
     const struct owned *r = &l->ranges[i - 1];
     for (size_t s = 0; s < n; s++) {
@@ -216,9 +216,9 @@ static bool choose_move(struct operation *op, struct view *v, const struct owned
       *to = shards[s].name;
     }
   }
-  return best < INT64_MAX ||
-         error_set(err, ERR_IllegalOperation,
-                   "Every shard still has old copies of what it could get: they go after 15 minutes");
+  return best < INT64_MAX || error_set(err, ERR_IllegalOperation,
+                                       "No chunk can migrate, because every recipient still has orphans in its range. "
+                                       "Orphans are deleted after 15 minutes.");
 }
 
 // By the config servers, as the balancer does it: this router is not told.
@@ -243,7 +243,7 @@ static bool find_by_key(struct operation *op, struct view *v, struct error *err)
 }
 
 static bool find_range(struct operation *op, struct view *v, struct error *err) {
-  return RUN(VIEW_DB, "{'find':'orders','filter':{'customerId':{'$gte':150,'$lt':350}},'limit':20,'singleBatch':true,"
+  return RUN(VIEW_DB, "{'find':'orders','filter':{'customerId':{'$gte':50,'$lt':250}},'limit':20,'singleBatch':true,"
                       "'comment':'live view: range'}");
 }
 
@@ -301,18 +301,20 @@ static bool make_old_map(struct operation *op, struct view *v, const struct owne
 }
 
 static bool use_old_map(struct operation *op, struct view *v, struct error *err) {
-  enum { INSIDE = 20, TRIES = 3 }; // a customer of the range; somebody else's request may be faster
+  enum { TRIES = 3 }; // another client's request may refresh the routing table first
   struct owned_list l;
   const struct owned *range = NULL;
+  // If the cached table is already marked as stale, the router refreshes it without a StaleConfig from a shard.
+  if (!RUN(VIEW_DB, "{'find':'orders','limit':1,'singleBatch':true}")) return false;
   for (int i = 0; i < TRIES && !range; i++) {
     if (!read_ranges(op, v, &l, err)) return false;
     if (!misplaced(v, &l) && (!make_old_map(op, v, &l, err) || !read_ranges(op, v, &l, err))) return false;
     range = misplaced(v, &l);
   }
-  if (!range) return error_set(err, ERR_IllegalOperation, "Somebody else was faster: the router's map is new already");
+  if (!range) return error_set(err, ERR_IllegalOperation, "Another operation has already refreshed the routing table.");
   return RUN(VIEW_DB,
              "{'find':'orders','filter':{'customerId':%d},'limit':20,'singleBatch':true,'comment':'live view: old'}",
-             (int)range->low + INSIDE);
+             (int)range->low);
 }
 
 static bool increasing_key(struct operation *op, struct view *v, struct error *err) {
@@ -322,7 +324,7 @@ static bool increasing_key(struct operation *op, struct view *v, struct error *e
 
 static bool hashed_key(struct operation *op, struct view *v, struct error *err) {
   if (!exists(op, v, VIEW_HASHED) &&
-      !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'},'numInitialChunks':6}"))
+      !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'}}"))
     return false;
   show(v, VIEW_HASHED);
   writer_climb(v->writer, CLIMB_MS, true);
@@ -364,7 +366,7 @@ static void run_demo(struct operation *op, void *arg) {
 }
 
 bool demo_start(struct view *v, const char *name, struct error *err) {
-  if (v->demonstrates) return error_set(err, ERR_ConflictingOperationInProgress, "One thing at a time");
+  if (v->demonstrates) return error_set(err, ERR_ConflictingOperationInProgress, "Another demonstration is running.");
   for (size_t i = 0; i < sizeof demonstrations / sizeof *demonstrations; i++) {
     if (strcmp(demonstrations[i].name, name) != 0) continue;
     struct demo *d = object_new(sizeof *d);
@@ -373,5 +375,5 @@ bool demo_start(struct view *v, const char *name, struct error *err) {
     (void)operation_start(v->rt->loop, "viewDemo", run_demo, d);
     return true;
   }
-  return error_set(err, ERR_BadValue, "There is no such demonstration: %s", name);
+  return error_set(err, ERR_BadValue, "Unknown demonstration: %s", name);
 }

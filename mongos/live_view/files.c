@@ -20,6 +20,9 @@ FILE_OF(traffic, "traffic.js")
 FILE_OF(words, "words.js")
 FILE_OF(timeline, "timeline.js")
 FILE_OF(members, "members.js")
+FILE_OF(dom, "dom.js")
+FILE_OF(terms, "terms.js")
+FILE_OF(news, "news.js")
 
 #define SCRIPT(name)                                                                                                   \
   { "/" #name ".js", "text/javascript; charset=utf-8", name##_data, name##_end }
@@ -36,6 +39,9 @@ static const struct view_file files[] = {
     SCRIPT(words),
     SCRIPT(timeline),
     SCRIPT(members),
+    SCRIPT(dom),
+    SCRIPT(terms),
+    SCRIPT(news),
 };
 
 const struct view_file *view_file_at(const char *path) {

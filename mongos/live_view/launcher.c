@@ -7,7 +7,7 @@
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
 
-enum { ANSWER_MS = 40000, STATUS_MS = 1000, READ_BYTES = 4096, MOST_BYTES = 256 * 1024 };
+enum { ANSWER_MS = 40000, STATUS_MS = 500, READ_BYTES = 4096, MOST_BYTES = 256 * 1024 };
 
 // One order and its answer.
 struct exchange {
@@ -88,7 +88,7 @@ static void run_order(struct operation *op, void *arg) {
   const bson_t *answer = ask(op, o->text);
   struct buf *to = journal_event(v->journal, "acted");
   buf_printf(to, ",\"ok\":%s,\"text\":", answer && doc_bool(answer, "ok", false) ? "true" : "false");
-  json_text(to, answer ? doc_str(answer, "text", "") : "The launcher does not answer");
+  json_text(to, answer ? doc_str(answer, "text", "") : "The launcher does not respond.");
   journal_end(v->journal);
   web_news(v->web);
   free(o->text);
@@ -103,6 +103,10 @@ void launcher_order(struct view *v, const char *what, const char *member) {
   buf_printf(&text, ",\"what\":");
   json_text(&text, member);
   buf_printf(&text, "}");
+  struct buf *event = journal_event(v->journal, "order"); // its time is the start of the fault
+  buf_printf(event, ",\"member\":");
+  json_text(event, member);
+  journal_end(v->journal);
   o->view = v;
   o->text = (char *)text.data;
   (void)operation_start(v->rt->loop, "viewOrder", run_order, o);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
@@ -16,7 +17,8 @@ enum {
 struct member_watch {
   struct view *view;
   struct member_list *list;
-  char *set, *name, *host; // name: "sh1-2", the second of its set
+  char *set, *name, *host; // name: see name_of()
+  int64_t answered_ms;     // the wall time of its last reply
   bool wanted;
   struct buf told;
   uint64_t keyframe;
@@ -36,19 +38,34 @@ static const char *role_of(const bson_t *status, bool silent) {
     int64_t state = doc_i64(status, "myState", 0);
     return state >= 0 && state < 4 ? roles[state] : "other";
   }
-  return silent ? "silent" : "gone";
+  return silent ? "unresponsive" : "unreachable";
 }
 
-static int64_t last_write_of(const bson_t *status) {
+// Returns a date from the member's own row of replSetGetStatus, or 0.
+static int64_t own_date(const bson_t *status, const char *field) {
   bson_t members, member;
   bson_iter_t it, date;
   if (!doc_doc(status, "members", &members) || !bson_iter_init(&it, &members)) return 0;
   while (bson_iter_next(&it)) {
     iter_doc(&member, &it);
-    if (doc_bool(&member, "self", false) && doc_get(&member, "optimeDate", &date) && BSON_ITER_HOLDS_DATE_TIME(&date))
+    if (doc_bool(&member, "self", false) && doc_get(&member, field, &date) && BSON_ITER_HOLDS_DATE_TIME(&date))
       return bson_iter_date_time(&date);
   }
   return 0;
+}
+
+static bool is_local(const struct router *rt, const char *host) {
+  size_t own = strcspn(rt->host_port, ":") + 1;
+  return !strncmp(host, "127.", 4) || !strncmp(host, "localhost:", 10) || !strncmp(host, "[::1]:", 6) ||
+         !strncmp(host, rt->host_port, own);
+}
+
+// Names a member on the router's machine as the launcher does ("sh1-2"), and any other member by its host.
+static const char *name_of(struct arena *a, const struct router *rt, const char *set, const char *host, size_t i,
+                           size_t n) {
+  if (is_local(rt, host)) return n == 1 ? set : arena_printf(a, "%s-%zu", set, i + 1);
+  const char *port = strrchr(host, ':');
+  return port && !strcmp(port, ":27017") ? arena_printf(a, "%.*s", (int)(port - host), host) : host;
 }
 
 static void tell(struct member_watch *m, const bson_t *status, bool silent) {
@@ -60,10 +77,16 @@ static void tell(struct member_watch *m, const bson_t *status, bool silent) {
   json_text(&text, m->name);
   buf_printf(&text, ",\"host\":");
   json_text(&text, m->host);
-  buf_printf(&text, ",\"role\":\"%s\"", role_of(status, silent));
+  buf_printf(&text, ",\"local\":%s,\"role\":\"%s\"", is_local(v->rt, m->host) ? "true" : "false",
+             role_of(status, silent));
   if (status) buf_printf(&text, ",\"term\":%lld", (long long)doc_i64(status, "term", 0));
   size_t lasting = text.len; // what follows changes all the time
-  if (status) buf_printf(&text, ",\"written\":%lld", (long long)last_write_of(status));
+  if (status) {
+    buf_printf(&text, ",\"elected\":%lld", (long long)own_date(status, "electionDate"));
+    m->answered_ms = clock_wall_ms();
+  } else {
+    buf_printf(&text, ",\"answered\":%lld", (long long)m->answered_ms);
+  }
   bool same = m->told.len == lasting && !memcmp(m->told.data, text.data, lasting) && m->keyframe == v->keyframe;
   if (!same) {
     buf_add(journal_event(v->journal, "member"), text.data, text.len);
@@ -128,8 +151,7 @@ static void want_set(struct operation *op, struct member_list *l, struct view *v
   size_t n;
   struct error err;
   if (!replica_set_parse(op->arena, connection, &set, &hosts, &n, &err)) return;
-  for (size_t i = 0; i < n; i++)
-    want(l, v, name, n == 1 ? set : arena_printf(op->arena, "%s-%zu", set, i + 1), hosts[i]);
+  for (size_t i = 0; i < n; i++) want(l, v, name, name_of(op->arena, v->rt, set, hosts[i], i, n), hosts[i]);
 }
 
 static void drop_ended(struct member_list *l) {

@@ -59,6 +59,7 @@ static void add_orphans(struct operation *op, struct view *v, const struct routi
   BSON_APPEND_UTF8(body, "find", "rangeDeletions");
   BSON_APPEND_DOCUMENT_BEGIN(body, "filter", &filter);
   BSON_APPEND_UTF8(&filter, "nss", r->ns);
+  doc_append_uuid(&filter, "collectionUuid", r->collection.uuid); // a resharding changes the UUID and the key
   bson_append_document_end(body, &filter);
   BSON_APPEND_INT32(body, "limit", 100);
   BSON_APPEND_BOOL(body, "singleBatch", true);

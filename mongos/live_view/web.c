@@ -122,13 +122,14 @@ static const char *objection(const struct web *w, struct MHD_Connection *c) {
   const char *origin = MHD_lookup_connection_value(c, MHD_HEADER_KIND, "Origin");
   const struct security *s = loop_security(w->view->rt->loop);
   if (s->access_control || tls_mode(s->tls) == TLS_REQUIRED)
-    return "The live view knows neither users nor TLS, so it is closed on a router that asks for them.\n";
+    return "The live view is closed, because this router requires authentication or TLS.\n";
   if (!w->forwarded && (!info || !stays_on_machine(info->connect_fd)))
-    return "This is a router of a sharded cluster: connect a MongoDB client. Its live view is for browsers on its own "
-           "machine; through a forwarded port, as a container's, only if it is started with --liveViewForwarded.\n";
-  if (!names_this_machine(host)) return "The live view answers by the names 127.0.0.1, localhost and [::1] only.\n";
+    return "This port is for MongoDB clients. The live view is available only on the router's machine. To use it "
+           "through a forwarded port, start the router with --liveViewForwarded.\n";
+  if (!names_this_machine(host))
+    return "The live view is available only under the names 127.0.0.1, localhost and [::1].\n";
   if (origin && (strncmp(origin, "http://", 7) != 0 || strcmp(origin + 7, host) != 0))
-    return "The live view is not for pages of other origins.\n";
+    return "The live view rejects requests from other origins.\n";
   return NULL;
 }
 
@@ -265,7 +266,8 @@ static enum MHD_Result answer_order(struct web *w, struct MHD_Connection *c, con
   bson_error_t bad;
   struct error err = {0};
   bson_t *order = b->too_long ? NULL : bson_new_from_json((const uint8_t *)b->data, (ssize_t)b->len, &bad);
-  bool ok = order ? w->hooks.act(w->view, order, &err) : error_set(&err, ERR_BadValue, "not an order");
+  bool ok = order ? w->hooks.act(w->view, order, &err)
+                  : error_set(&err, ERR_BadValue, "The request is not valid JSON or is too long.");
   if (order) bson_destroy(order);
   if (ok) return answer_text(c, MHD_HTTP_ACCEPTED, "application/json", "{}");
   struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
@@ -295,15 +297,13 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *c, const cha
   if (no) return answer_text(c, MHD_HTTP_FORBIDDEN, plain, no);
   bool reads = !strcmp(method, "GET") || !strcmp(method, "HEAD"), stream = !strcmp(url, "/events");
   if (!strcmp(url, "/act") || stream) {
-    if (!has_token(w, c))
-      return answer_text(c, MHD_HTTP_FORBIDDEN, plain, "Open the page anew: this one is older than the router.\n");
+    if (!has_token(w, c)) return answer_text(c, MHD_HTTP_FORBIDDEN, plain, "The token is invalid. Reload the page.\n");
     if (stream && !strcmp(method, "GET")) return answer_stream(w, c);
     if (!stream && !strcmp(method, "POST")) return answer_order(w, c, b);
   }
   const struct view_file *f = reads ? view_file_at(url) : NULL;
   return f ? answer_file(w, c, f)
-           : answer_text(c, reads ? MHD_HTTP_NOT_FOUND : MHD_HTTP_METHOD_NOT_ALLOWED, plain,
-                         "There is no such thing here.\n");
+           : answer_text(c, reads ? MHD_HTTP_NOT_FOUND : MHD_HTTP_METHOD_NOT_ALLOWED, plain, "Not found.\n");
 }
 
 static void on_completed(void *cls, struct MHD_Connection *c, void **state, enum MHD_RequestTerminationCode how) {

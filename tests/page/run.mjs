@@ -109,48 +109,51 @@ const steps = {
   'others are kept out': async () => checkGuards(cluster.port, await page.locator('meta[name=token]').getAttribute('content')),
   'the sample data': async () => {
     await press('Load sample data');
-    await sees('6 ranges on 3 shards, all well');
+    await sees('6 chunks on 3 shards');
   },
   'the writer': async () => {
-    await press('Writer off');
+    await press('Start writer');
     await page.waitForFunction(() => Number(document.querySelector('#figures').children[2].textContent.replace(',', '')) > 200, null, { timeout: patience });
-    await sees('all well', 'calm');
+    await sees('All members are healthy', 'calm', '#why');
   },
-  'find by key': () => tries('Find by key', 'One shard works, the others rest', 'one-shard'),
-  'find a range': () => tries('Find a range', '2 of 3 shards work', 'a-range'),
-  'find without key': () => tries('Find without key', 'Every shard works', 'every-shard'),
+  'find by key': () => tries('Find by key', 'targeted to 1 of 3 shards', 'one-shard'),
+  'find a range': () => tries('Find a range', 'targeted to 2 of 3 shards', 'a-range'),
+  'find without key': () => tries('Find without key', 'is broadcast', 'every-shard'),
   'a range fills up and is cut': async () => {
-    await press('Fill a range');
-    await happened('was cut at 580. No document moved.');
-    await says('#facts', '7 ranges');
+    await press('Split a chunk');
+    await happened('was split at 580. No document moved.');
+    await sees('7 chunks');
   },
   'a range moves': async () => {
-    await tries('Move a range', 'copies the documents', 'move', '#why');
-    await happened('Writes waited');
+    await tries('Migrate a chunk', 'copies the documents', 'move', '#why');
+    await happened('Writes were blocked');
   },
   'an old map': async () => {
-    await tries('Use an old map', 'not mine any more', 'old-map', '#why');
-    await sees('reads the map anew');
+    await tries('Use a stale router', 'StaleConfig', 'old-map', '#why');
+    await sees('refreshes its routing table');
   },
-  'an increasing key': () => tries('Increasing key', 'An increasing key heats one shard', 'increasing-key'),
+  'an increasing key': () => tries('Increasing key', 'An increasing shard key overloads one shard', 'increasing-key'),
   'a hashed key': async () => {
-    await tries('Hashed key', 'A hashed key spreads the writes', 'hashed-key');
+    await tries('Hashed key', 'A hashed shard key spreads the writes', 'hashed-key');
     assert.equal(await page.locator('#collection').inputValue(), 'live_view.hashed');
   },
   'a primary is killed': async () => {
-    await tries('Kill a primary', 'sh1 has no primary', 'failover');
-    await happened('elected after');
+    await press('Stop writer');
+    await says('#writer', 'Start writer');
+    await tries('Kill a primary', 'was killed', 'failover');
+    await happened('was killed. There was no primary in sh1 for');
+    await says('#writer', 'Stop writer');
     assert.equal(await page.locator('#collection').inputValue(), 'live_view.orders');
   },
   'the time goes back': async () => {
-    await Promise.all([sees('sh1 has no primary'), page.locator('#news button', { hasText: 'elected after' }).click()]);
+    await Promise.all([sees('migrates from'), page.locator('#news button', { hasText: 'Writes were blocked' }).first().click()]);
     await says('#live', 'Back to live');
     await page.locator('#live').click();
   },
   'it is revived': async () => {
-    await page.locator('.member.gone').click();
+    await page.locator('.member.killed').click();
     await snap('member-menu');
-    await page.getByRole('menuitem', { name: 'Revive' }).click({ timeout: patience });
+    await page.getByRole('menuitem', { name: 'Restart' }).click({ timeout: patience });
     await happened('is back');
   },
   'text of users stays text': async () => {
@@ -166,21 +169,42 @@ const steps = {
   'nothing was lost': async () => {
     await says('#figures', 'lost');
     assert.equal(await page.locator('#figures dd').nth(3).textContent(), '0');
-    await press('Writer on');
+    await press('Stop writer');
     await press('Light');
   },
   'arrows read the ranges': async () => {
     await page.locator('#space').press('ArrowRight');
     await says('#notice', 'Min – 100 is on sh');
   },
+  'terms are explained on focus and on hover': async () => {
+    await page.locator('#facts [data-term=version]').focus();
+    await says('#tip', 'major|minor');
+    await page.locator('#facts [data-term="shard key"]').hover();
+    await says('#tip', 'determine the chunk');
+  },
+  'every button is visible in narrow windows': async () => {
+    for (const width of [390, 800, 960, 1440]) {
+      await page.setViewportSize({ width, height: 900 });
+      const outside = await page.locator('#bar button, #try button').evaluateAll(all => all.filter(b => b.getBoundingClientRect().right > innerWidth).map(b => b.textContent));
+      assert.deepEqual(outside, []);
+      await snap(`width-${width}`);
+    }
+  },
+  'a container is named in the advice': async () => {
+    const advice = await page.evaluate(async () => (await import('/members.js')).howTo({ host: 'shardlet-sh2b:27017', local: false, role: 'primary' }));
+    assert.match(advice, /docker kill shardlet-sh2b/);
+    assert.doesNotMatch(advice, /lsof/);
+  },
   'a shard without a majority': async () => {
     await order('[data-member=sh2-2]', 'Pause');
-    await order('[data-member=sh2-1]', 'Cut off');
-    await says('#why', 'Reconnect sh2-1 or continue sh2-2');
+    await order('[data-member=sh2-1]', 'Disconnect');
+    await says('#why', 'reconnect sh2-1 or resume sh2-2');
     await sees('sh2 cannot elect a primary', 'no-majority');
-    await order('[data-member=sh2-2]', 'Continue');
-    await order('.member.cut', 'Reconnect');
-    await sees('all well');
+    await happened('sh2-2 was paused');
+    await happened('sh2-1 was disconnected');
+    await order('[data-member=sh2-2]', 'Resume');
+    await order('.member.disconnected', 'Reconnect');
+    await says('#why', 'All members are healthy');
   },
   'the router is lost': async () => {
     await cluster.stop();
@@ -190,17 +214,17 @@ const steps = {
     cluster = await startCluster(20, 1);
     await shardInto(cluster.client, 'shop.few', 90, 6);
     await open();
-    await press('Balancer on');
-    await says('#balancer', 'Balancer off');
-    await sees('90 ranges on 6 shards', 'ninety-ranges');
+    await press('Stop balancer');
+    await says('#balancer', 'Start balancer');
+    await sees('90 chunks on 6 shards', 'ninety-ranges');
   },
   '20 shards, 10,000 ranges, 3 routers': async () => {
     await shardInto(cluster.client, 'shop.orders', 10000, 20);
     await page.locator('#collection').selectOption('shop.orders');
-    await sees('10,000 ranges on 20 shards');
+    await sees('10,000 chunks on 20 shards');
     [other] = await Promise.all([cluster.addRouter(), cluster.addRouter()]);
     await counts('#names .router', 3);
-    assert.equal(await page.locator('#names .router', { hasText: 'no map' }).count(), 2); // being looked at loads none
+    assert.equal(await page.locator('#names .router', { hasText: 'no table' }).count(), 2); // being looked at loads none
   },
   'another router’s map gets old, and new': async () => {
     const find = client => client.db('shop').collection('orders').findOne({ customerId: 7777000 });
@@ -209,7 +233,7 @@ const steps = {
       sees('copies the documents', 'twenty-shards-move', '#why'),
       cluster.client.db('admin').command({ moveChunk: 'shop.orders', find: { customerId: 7777000 }, to: 'sh2' }).then(() => find(cluster.client)),
     ]);
-    await sees('all well');
+    await says('#why', 'All members are healthy');
     await counts('#names .router .bad', 1);
     await press('Dark');
     await snap('twenty-shards');
@@ -223,11 +247,11 @@ const steps = {
   },
   'the config servers are gone': async () => {
     await order('.member[data-member=cfg]', 'Kill');
-    await sees('The config servers are gone', 'config-gone');
+    await sees('The config servers have no primary', 'config-gone');
   },
   'a router that has no map to show': async () => {
     await open(other.options.hosts[0].port);
-    await sees('The router finds no config server', 'router-only');
+    await sees('The router cannot reach the config servers', 'router-only');
   },
   'the page had no error': async () => assert.deepEqual(wrong, []),
 };

@@ -1,47 +1,31 @@
 // The page: time goes on, and each picture shows the cluster as it was then.
+import { $, button, element, renew, say } from './dom.js';
 import { Space } from './map.js';
 import { drawNames, howTo, openMenu } from './members.js';
 import { askTimes, History, lastAt, staleTimes } from './state.js';
 import { listen, order } from './stream.js';
+import { explained, showTip } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
 import { count, duration, primaryOf, rangeText, sentence, shell, shardsOf, size } from './words.js';
 /** @import { Picture } from './map.js' */
 /** @import { Collection, Event, Moment, Move, News } from './state.js' */
 
-/** @template {HTMLElement} T @param {string} id @returns {T} */
-const $ = id => /** @type {T} */ (document.getElementById(id));
 /** The picture is a little behind, so that no event comes late. */
 const behindMs = 300;
 const demos = {
-  key: 'Find by key', range: 'Find a range', all: 'Find without key', fill: 'Fill a range', move: 'Move a range', old: 'Use an old map', increasing: 'Increasing key',
-  hashed: 'Hashed key',
+  key: 'Find by key', range: 'Find a range', all: 'Find without key', fill: 'Split a chunk', move: 'Migrate a chunk', old: 'Use a stale router',
+  increasing: 'Increasing key', hashed: 'Hashed key',
 };
-const stepNames = ['Accept', 'Prepare', 'Start copy', 'Copy', 'Writes wait', 'Commit'];
+const stepNames = ['Accept', 'Check', 'Start copy', 'Copy', 'Block writes', 'Commit'];
 
 const history = new History(), space = new Space($('space')), line = new TimeLine($('line'));
 const still = matchMedia('(prefers-reduced-motion: reduce)'), dark = matchMedia('(prefers-color-scheme: dark)');
 const time = { at: 0, speed: 1, live: true, offset: 0, lastFrame: 0, rests: 0 };
 let ns = '', chosen = false, connected = false, lostSince = 0;
 
-// --- texts, changed only when they are others ---
-
-/** @param {HTMLElement} element @param {string} text */
-function say(element, text) { if (element.textContent !== text) element.textContent = text; }
-/** @param {HTMLElement} element @param {unknown} key @param {() => (Node | string)[]} make */
-function renew(element, key, make) {
-  const text = JSON.stringify(key);
-  if (element.dataset.key === text) return;
-  element.dataset.key = text;
-  element.replaceChildren(...make());
-}
-/** @param {string} name @param {string} [text] @param {string} [kind] */
-function element(name, text = '', kind = '') {
-  const e = document.createElement(name);
-  e.textContent = text;
-  if (kind) e.className = kind;
-  return e;
-}
+/** The user's collection, while a demonstration shows another one. */
+let ownNs = '';
 
 let noticeTimer = 0;
 /** @param {string | null} text */
@@ -60,6 +44,7 @@ const act = async what => notice(await order(what));
 function choose(name, byHand = false) {
   if (byHand) chosen = true;
   if (ns === name) return;
+  ownNs = name.startsWith('live_view.') ? (ns.startsWith('live_view.') ? ownNs : ns) : '';
   ns = name;
   space.zoom = { from: 0, to: 1 };
   if (name) void order({ do: 'choose', ns: name });
@@ -102,18 +87,19 @@ function goLive() {
 /** @param {Moment} moment @param {Collection | null} c */
 function showBar(moment, c) {
   const names = [...new Set([...moment.collections, ...(ns ? [ns] : [])])];
-  renew($('collection'), names, () => (names.length ? names.map(n => new Option(n, n)) : [new Option('no collection', '')]));
+  renew($('collection'), names, () => (names.length ? names.map(n => new Option(n, n)) : [new Option('No collection', '')]));
   const select = /** @type {HTMLSelectElement} */ ($('collection'));
   if (select.value !== ns && document.activeElement !== select) select.value = ns;
-  const facts = c ? [['key', shell(c.key)], [count(c.chunks), c.chunks === 1 ? 'range' : 'ranges'], ['', size(Object.values(c.totals).reduce((a, b) => a + b, 0))],
-    ['version', c.version.join('|')]] : [];
-  renew($('facts'), facts, () => facts.map(([a, b], i) => {
+  const facts = c ? [`shard key ${shell(c.key)}`, size(Object.values(c.totals).reduce((a, b) => a + b, 0)), `version ${c.version.join('|')}`] : [];
+  renew($('facts'), facts, () => facts.map(text => {
     const fact = element('span');
-    fact.append(i === 1 ? element('b', `${a} `) : `${a} `, i === 1 ? b : element('b', b));
+    fact.append(...explained(text));
     return fact;
   }));
+  $('detour').hidden = !ownNs;
+  renew($('detour'), [ownNs, ns], () => [`The demonstrations use their own collection, ${ns}. `, button(`Return to ${ownNs}`, () => choose(ownNs, true))]);
   $('balancer').hidden = moment.balancer === null;
-  say($('balancer'), moment.balancer ? 'Balancer on' : 'Balancer off');
+  say($('balancer'), moment.balancer ? 'Stop balancer' : 'Start balancer');
   $('pause').setAttribute('aria-pressed', String(!time.live && time.speed === 0));
   $('slow').setAttribute('aria-pressed', String(!time.live && time.speed > 0 && time.speed < 1));
   say($('live'), time.live ? 'Live' : 'Back to live');
@@ -135,12 +121,12 @@ function showSteps(move, step) {
 function showNews(news) {
   const list = /** @type {HTMLElement} */ ($('news').firstElementChild);
   renew(list, news.slice(0, 60).map(n => [n.id, n.text]), () => (news.length ? news.slice(0, 60).map(n => {
-    const li = element('li', '', n.bad ? 'bad' : ''), button = element('button'), clock = element('time', new Date(n.at).toLocaleTimeString('en-GB'));
-    button.append(clock, element('span', n.text));
-    button.onclick = () => leaveLive(1, n.at - 500);
-    li.append(button);
+    const li = element('li', '', n.bad ? 'bad' : ''), replay = button('', () => leaveLive(1, n.at - 500));
+    replay.dataset.focus = n.id;
+    replay.append(element('time', new Date(n.at).toLocaleTimeString('en-GB')), element('span', n.text));
+    li.append(replay);
     return li;
-  }) : [element('li', 'Nothing has happened yet. Kill a member: click one of the circles beside a shard.')]));
+  }) : [element('li', 'No events yet. To inject a fault, select one of the circles next to a shard.')]));
 }
 
 /** @param {Moment} moment */
@@ -151,26 +137,22 @@ function showFigures(moment) {
   const figures = [[count(second), 'writes/s', 'large'], [count(w?.acknowledged ?? 0), 'acknowledged', ''], [count(waiting), 'waiting', waiting ? 'bad' : ''],
     [count(w?.lost ?? 0), 'lost', w?.lost ? 'bad' : '']];
   renew($('figures'), figures, () => figures.flatMap(([n, name, kind]) => [element('dd', n, kind), element('dt', name)]));
-  $('figures').title = w ? `${count(w.checked)} of the writer’s orders were read back` : '';
+  $('figures').title = w ? `The writer has read back ${count(w.checked)} of its acknowledged inserts.` : '';
 }
 
 function showButtons() {
   const live = history.moment(Infinity), has = live.collections.length > 0 || !!ns, kill = live.hello?.actions?.length;
   renew($('demos'), [has, live.demo, kill], () => {
     /** @param {string} text @param {() => void} run @param {string} [kind] */
-    const button = (text, run, kind = '') => {
-      const b = /** @type {HTMLButtonElement} */ (element('button', text, kind));
-      b.disabled = !!live.demo;
-      b.onclick = () => { goLive(); run(); };
-      return b;
-    };
-    if (!has) return [button('Load sample data', () => act({ do: 'demo', name: 'sample' }), 'first')];
-    return [...Object.entries(demos).map(([name, text]) => button(text, () => act({ do: 'demo', name }))), button('Kill a primary', killPrimary)];
+    const demo = (text, run, kind = '') => button(text, () => { goLive(); run(); }, kind, !!live.demo);
+    if (!has) return [demo('Load sample data', () => act({ do: 'demo', name: 'sample' }), 'first')];
+    return [
+      ...Object.entries(demos).map(([name, text]) => demo(text, () => act({ do: 'demo', name }))),
+      demo('Kill a primary', () => failPrimary('kill')), demo('Pause a primary', () => failPrimary('pause')),
+    ];
   });
-  const on = !!live.writer?.on;
   $('writer').hidden = !has;
-  say($('writer'), on ? 'Writer on' : 'Writer off');
-  $('writer').setAttribute('aria-pressed', String(on));
+  say($('writer'), live.writer?.on ? 'Stop writer' : 'Start writer');
 }
 
 /** The ranges for those who do not see the picture. @param {Collection | null} c */
@@ -206,8 +188,8 @@ function draw(now) {
   drawNames($('names'), moment, space.rows, space.routers);
   const lostMs = lostSince ? Date.now() - lostSince : 0;
   const [what, why] = sentence({ moment, collection, move, step, ask, askStep, lostMs, at, showing: ns, demo: moment.demo });
-  say($('what'), what);
-  say($('why'), why);
+  renew($('what'), what, () => explained(what));
+  renew($('why'), why, () => explained(why));
   document.body.classList.toggle('lost', lostMs > 1500);
   showBar(moment, collection);
   showSteps(move, step);
@@ -219,26 +201,37 @@ function draw(now) {
 
 // --- what people do ---
 
-const closeMenu = () => ($('menu').hidden = true);
+let menuMember = '';
+function closeMenu() {
+  if ($('menu').contains(document.activeElement)) /** @type {HTMLElement | null} */ ($('names').querySelector(`[data-member="${CSS.escape(menuMember)}"]`))?.focus();
+  $('menu').hidden = true;
+}
 /** @param {string} action @param {string} member */
 function actOn(action, member) {
   closeMenu();
   const m = history.moment(Infinity).members[member];
   void act({ do: action, member: history.moment(Infinity).daemons[m?.host]?.name ?? member });
 }
-function killPrimary() {
+/** Starts the writer, waits until its writes arrive, and then fails the first shard's primary. @param {string} action */
+async function failPrimary(action) {
+  const acknowledged = () => history.moment(Infinity).writer?.acknowledged ?? 0, enough = acknowledged() + 30, until = Date.now() + 60000;
+  const refusal = await order({ do: 'writer', on: true });
+  if (refusal) return notice(refusal);
+  while (acknowledged() < enough && Date.now() < until) await new Promise(resolve => { setTimeout(resolve, 100); });
   const moment = history.moment(Infinity), shard = shardsOf(moment)[0], primary = primaryOf(moment, shard);
-  if (!primary) return notice(`${shard} has no primary now.`);
-  if (ns === 'live_view.hashed') choose('live_view.orders', true); // where the writer is again, whose writes will wait
-  if (moment.hello?.actions?.length) return actOn('kill', primary.name);
-  return notice(`No launcher can be asked. ${howTo(primary)}`);
+  if (!primary) return notice(`${shard} has no primary.`);
+  if (moment.hello?.actions?.includes(action)) return actOn(action, primary.name);
+  return notice(`The writer is running, and the primary of ${shard} is ${primary.name}. ${howTo(primary)}`);
 }
 $('names').onclick = e => {
-  const button = /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (e.target).closest('[data-member]')), moment = history.moment(Infinity);
-  const member = button && moment.members[button.dataset.member ?? ''];
-  if (member) openMenu($('menu'), button, member, moment.hello?.actions ?? [], actOn);
+  const mark = /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (e.target).closest('[data-member]')), moment = history.moment(Infinity);
+  const member = mark && moment.members[mark.dataset.member ?? ''];
+  if (!member) return;
+  menuMember = member.name;
+  openMenu($('menu'), mark, member, moment.hello?.actions ?? [], actOn);
   e.stopPropagation();
 };
+$('space').onpointermove = e => showTip(space.places && e.offsetY < space.fallY ? 'version' : undefined, e.clientX, e.clientY + 12);
 document.addEventListener('click', e => { if (!$('menu').contains(/** @type {Node} */ (e.target))) closeMenu(); });
 
 /** @param {string | null} to */
@@ -277,12 +270,13 @@ function arrow(by) {
   if (document.activeElement?.id !== 'space' || !c) return leaveLive(0, time.at + by * 250);
   readRange = Math.max(0, Math.min(c.ranges.length - 1, readRange + by));
   const r = c.ranges[readRange], bytes = c.sizes[r.min[0]];
-  return notice(`${rangeText(r.min, c.ranges[readRange + 1]?.min ?? null)} is on ${r.shard}${bytes === undefined ? '' : `, ${size(bytes)}`}`);
+  const about = `Its version is ${r.major}|${r.minor}${bytes === undefined ? '' : `, and it contains ${size(bytes)}`}.`;
+  return notice(`The chunk ${rangeText(r.min, c.ranges[readRange + 1]?.min ?? null)} is on ${r.shard}. ${about}`);
 }
 
 /** @type {Record<string, () => void>} */
 const keys = {
-  ' ': pause, s: slow, l: goLive, d: turnTheme, '+': () => space.zoomBy(0.7), '-': () => space.zoomBy(1.4), Escape: closeMenu,
+  ' ': pause, s: slow, l: goLive, d: turnTheme, '+': () => space.zoomBy(0.7), '-': () => space.zoomBy(1.4), Escape: () => { closeMenu(); showTip(undefined); },
   ArrowLeft: () => arrow(-1), ArrowRight: () => arrow(1),
 };
 document.addEventListener('keydown', e => {

@@ -12,7 +12,7 @@ import { count, duration, keyText, leaderless, primaryOf, rangeText, shardsOf, s
 export const slideMs = 600;
 /** Until then a request with an old map has not reached the right shard. */
 const refusedMs = staleTimes.slice(0, 4).reduce((a, b) => a + b);
-const totalsWidth = 126, leastRow = 16, leastBlock = 6, axis = 22, sparkMs = 15000;
+const totalsWidth = 126, leastWidthForTotals = 480, leastLevel = 0.1, leastRow = 16, leastBlock = 6, axis = 22, sparkMs = 15000;
 
 /** Where keys are: each range as wide as the others; a new cut opens within a moment. */
 export class Places {
@@ -118,7 +118,7 @@ export class Space {
     }
     this.g.setTransform(ratio, 0, 0, ratio, 0, 0);
     this.g.imageSmoothingEnabled = false;
-    this.width = w - totalsWidth;
+    this.width = w - (w < leastWidthForTotals ? 2 : totalsWidth);
     this.height = h;
     const each = (h - axis - top + gap) / Math.max(1, shards.length);
     this.rows = shards.map((shard, i) => ({ shard, y: top + i * each, h: each - gap }));
@@ -253,9 +253,9 @@ export class Space {
       const x = this.xOf(o.min), w = (o.max[1] === 'Max' ? this.x(1) : this.xOf(o.max)) - x;
       this.box(x + 1.5, row.y + 1, w - 3, row.h - 2, { fill: this.hatch(k.edge), stroke: k.edge, dash: [4, 3] });
       if (row.h < 56 || w < 92) continue;
-      const left = o.since + 900000 - p.at, goes = left > 0 ? `goes in ${Math.floor(left / 60000)}:${String(Math.floor(left / 1000) % 60).padStart(2, '0')}` : 'goes soon';
+      const left = o.since + 900000 - p.at, goes = left > 0 ? `for ${Math.floor(left / 60000)}:${String(Math.floor(left / 1000) % 60).padStart(2, '0')}` : 'deleted soon';
       this.box(x + 6, row.y + row.h - 42, 84, 36, { fill: k.row });
-      this.write('Old copy', x + 10, row.y + row.h - 27, { bold: true, colour: k.quiet });
+      this.write('Orphans', x + 10, row.y + row.h - 27, { bold: true, colour: k.quiet });
       this.write(goes, x + 10, row.y + row.h - 12, { colour: k.quiet });
     }
   }
@@ -263,7 +263,7 @@ export class Space {
   /** How full a range is; more than 1: past the chunk size. One that was not measured yet has its part of the shard's. @param {Collection} c @param {Range} r */
   level(c, r) {
     const bytes = c.sizes[r.min[0]] ?? (c.totals[r.shard] ?? 0) / Math.max(1, this.shares.get(r.shard) ?? 1);
-    return bytes / c.chunkSize;
+    return bytes ? Math.max(leastLevel, bytes / c.chunkSize) : 0;
   }
 
   /** @param {Picture} p @param {Collection} c */
@@ -306,14 +306,11 @@ export class Space {
     if (known) g.fillRect(x, y + h - fill - 0.5, w, 1);
     g.restore();
     this.box(x + 1.5, y + 0.5, w - 3, h - 1, { stroke: lit ? k.blue : k.edge, width: lit ? 3 : 1, round: 4 });
-    if (h < 44 || w < 40) return;
-    const text = rangeText(r.min, next?.min ?? null), bytes = known ? `${size(c.sizes[r.min[0]])}${r.jumbo ? ', jumbo' : level > 1 ? ', full' : ''}` : '';
-    if (h >= 56) {
-      this.write(text, x + 10, y + h - 27, { bold: true, px: 13, most: w - 16 });
-      this.write(bytes, x + 10, y + h - 11, { most: w - 16 });
-    } else {
-      this.write(text, x + 10, y + h - 11, { bold: true, most: w - 16 });
-    }
+    if (h < 22 || w < 40) return;
+    const most = w - 14, bytes = known ? c.sizes[r.min[0]] : (c.totals[r.shard] ?? 0) / (this.shares.get(r.shard) ?? 1), baseline = y + h - (h < 44 ? 7 : 27);
+    if (this.write(rangeText(r.min, next?.min ?? null), x + 8, baseline, { bold: true, most }) > most) this.write(`${keyText(r.min)} …`, x + 8, baseline, { bold: true, most });
+    const text = `${known ? '' : '≈ '}${size(bytes)}`, note = r.jumbo ? ', jumbo' : level > 1 ? ', full' : '', colour = r.jumbo ? k.orange : k.text;
+    if (h >= 44 && this.write(text + note, x + 8, y + h - 11, { most, colour }) > most) this.write(r.jumbo ? 'jumbo' : text, x + 8, y + h - 11, { most, colour });
   }
 
   /** @param {Collection} c */

@@ -13,21 +13,24 @@
  * @typedef {{ns: string, key: Record<string, unknown>, chunkSize: number, chunks: number, sampled: boolean, version: [number, number],
  *   ranges: Range[], router: RouterMap | null, others: Record<string, RouterMap>, sizes: Record<string, number>, totals: Record<string, number>, orphans: OldCopy[],
  *   previous: Range[], changedAt: number}} Collection
- * @typedef {{set: string, name: string, host: string, role: string, found?: string, term: number, written: number, since: number, ledUntil?: number}} Member
+ * @typedef {{id: number, at: number, exact: boolean, term: number, replacedAt: number}} Fault `term` is 0 unless the member was primary.
+ * @typedef {{set: string, name: string, host: string, local: boolean, role: string, found: string, term: number, answered?: number, elected?: number,
+ *   since: number, ledUntil?: number, fault?: Fault}} Member `found` is the role that the router's own probe found.
  * @typedef {{reads: number, writes: number, waiting: number, failed: number}} Figures
  * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number}} Writer
  * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean}} News
  * @typedef {{ns: string, shard: string, from: Key | null, to: Key | null}} Waiting
  * @typedef {{hello: any, collections: string[], members: Record<string, Member>, balancer: boolean | null, config: boolean, configSince: number,
  *   rate: Record<string, Figures>, waiting: Waiting[], writer: Writer | null, demo: string | null, news: News[],
- *   daemons: Record<string, {name: string, state: string}>}} Moment
+ *   daemons: Record<string, {name: string, state: string}>, order: Event | null}} Moment
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
  *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number}} Request
  * @typedef {{ns: string, min: Key, max: Key | null, from: string, to: string, begins: number, commits: number | null, ends: number | null,
  *   steps: number[], bytes: number, failed: string | null}} Move
  * @typedef {Record<string, any> & {type: string, at: number}} Event
  */
-import { newsOf } from './words.js';
+import { newsOf } from './news.js';
+import { isAway } from './words.js';
 
 /** How long the steps of a move are drawn, in milliseconds: accept, prepare, start copy, copy, writes wait, commit. */
 export const stepTimes = [700, 700, 700, 2800, 1000, 700];
@@ -39,7 +42,8 @@ const sum = (/** @type {number[]} */ list) => list.reduce((a, b) => a + b, 0);
 const tooLate = 10000, justNow = 3000, keptMs = 10 * 60 * 1000, mostNews = 200;
 
 /** @type {Moment} */
-const nothing = { hello: null, collections: [], members: {}, balancer: null, config: true, configSince: 0, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {} };
+const nothing = { hello: null, collections: [], members: {}, balancer: null, config: true, configSince: 0, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {},
+  order: null };
 
 /** @param {any[]} row @returns {Range} */
 const range = ([min, shard, major, minor, jumbo]) => ({ min, shard, major, minor, jumbo });
@@ -51,11 +55,36 @@ function changed(ranges, e) {
   return [...ranges.filter(r => !gone.has(r.min[0])), ...e.put.map(range)].sort((a, b) => (a.min[0] < b.min[0] ? -1 : 1));
 }
 
-/** A member as the router finds it, and as the launcher knows better. @param {Moment} now @param {Member} m @param {number} at */
+/** @type {Record<string, string>} */
+const launcherRoles = { killed: 'killed', paused: 'paused', 'cut off': 'disconnected' };
+
+/**
+ * Returns when a member failed. The time is exact if a page requested the fault. Otherwise it is the member's last reply.
+ * @param {Moment} now @param {Member | undefined} before @param {Member} m @param {number} at @returns {Fault}
+ */
+function faultOf(now, before, m, at) {
+  if (before?.fault) return before.fault.exact || !m.answered ? before.fault : { ...before.fault, at: m.answered };
+  const { order } = now, exact = !!order && order.member === now.daemons[m.host]?.name && at - order.at < 10000 && order.at > (before?.since ?? 0);
+  return { id: at, at: exact ? order.at : m.answered || at, exact, term: before?.role === 'primary' ? before.term : 0, replacedAt: 0 };
+}
+
+/** Merges the router's probe of a member with the launcher's knowledge. @param {Moment} now @param {Member} m @param {number} at */
 function withRole(now, m, at) {
-  const before = now.members[m.name], found = m.found ?? m.role, cut = now.daemons[m.host]?.state === 'cut off' && found !== 'primary' && found !== 'secondary';
-  const role = cut ? 'cut' : found;
-  return { ...now.members, [m.name]: { ...before, ...m, found, role, since: before?.role === role ? before.since : at, ledUntil: before?.role === 'primary' ? at : before?.ledUntil } };
+  const before = now.members[m.name], found = m.found ?? m.role, role = launcherRoles[now.daemons[m.host]?.state] ?? found;
+  const members = {
+    ...now.members,
+    [m.name]: {
+      ...before, ...m, found, role, answered: m.answered, since: before?.role === role ? before.since : at, ledUntil: before?.role === 'primary' ? at : before?.ledUntil,
+      fault: isAway(role) ? faultOf(now, before, m, at) : undefined,
+    },
+  };
+  for (const failed of Object.values(members)) {
+    const { fault } = failed;
+    if (!fault?.term || fault.replacedAt) continue;
+    const successor = Object.values(members).find(s => s.set === failed.set && s.role === 'primary' && s.term > fault.term);
+    if (successor) members[failed.name] = { ...failed, fault: { ...fault, replacedAt: successor.elected || successor.since } };
+  }
+  return members;
 }
 
 /** The last entry at or before a time. @template {{at: number}} T @param {T[]} list @param {number} at @returns {number} */
@@ -109,7 +138,7 @@ export class History {
     const now = /** @type {{at: number, moment: Moment}} */ (this.moments.at(-1)).moment;
     const at = Math.max(e.at, /** @type {{at: number}} */ (this.moments.at(-1)).at);
     const next = this.momentAfter(now, e);
-    const news = newsOf(now, next, e, this);
+    const news = newsOf(now, next, e);
     if (next !== now || news !== now.news) this.moments.push({ at, moment: { ...next, news: news.slice(0, mostNews) } });
     this.tell(e);
     if (this.moments.length % 1000 === 0) this.forget(at - keptMs);
@@ -127,6 +156,7 @@ export class History {
     switch (e.type) {
       case 'hello': return { ...now, hello: e };
       case 'collections': return { ...now, collections: e.names };
+      case 'order': return { ...now, order: e };
       case 'balancer': return { ...now, balancer: e.on };
       case 'demo': return { ...now, demo: e.state === 'begins' ? e.name : null };
       case 'config': return { ...now, config: e.answers, configSince: e.at };
@@ -162,15 +192,17 @@ export class History {
       this.maps.push({ at: this.told, maps: { ...maps, [e.ns]: /** @type {Collection} */ ({ ...c, ...change }) } });
     };
     switch (e.type) {
-      case 'map':
+      case 'map': {
+        const kept = JSON.stringify(c?.key) === JSON.stringify(e.key) ? c : null; // sizes and orphans refer to one shard key
         put(from, {
           ns: e.ns, key: e.key, chunkSize: e.chunk_size, chunks: e.chunks, sampled: e.sampled, version: e.version, ranges: e.ranges.map(range),
-          router: c?.router ?? null, others: c?.others ?? {}, sizes: c?.sizes ?? {}, totals: c?.totals ?? {}, orphans: c?.orphans ?? [],
+          router: kept?.router ?? null, others: kept?.others ?? {}, sizes: kept?.sizes ?? {}, totals: kept?.totals ?? {}, orphans: kept?.orphans ?? [],
           previous: [], changedAt: 0,
         });
         for (const m of this.moves) // what this map has already is over
           if (m.ns === e.ns && m.commits === null && e.ranges.some((/** @type {any[]} */ r) => r[0][0] === m.min[0] && r[1] === m.to)) m.commits = m.ends = from;
         break;
+      }
       case 'map_gone': {
         const { [e.ns]: _, ...others } = maps;
         this.maps.push({ at: (this.told = from), maps: others });

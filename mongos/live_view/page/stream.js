@@ -26,6 +26,6 @@ export function listen(onEvent, onConnection) {
 /** Gives an order; what comes of it is told by events. @param {Record<string, unknown>} what @returns {Promise<string | null>} why not */
 export async function order(what) {
   const answer = await fetch(`/act?token=${token}`, { method: 'POST', body: JSON.stringify(what) }).catch(() => null);
-  if (!answer) return 'The router does not answer.';
-  return answer.ok ? null : ((await answer.json().catch(() => ({}))).error ?? 'The router refused.');
+  if (!answer) return 'The router does not respond.';
+  return answer.ok ? null : ((await answer.json().catch(() => ({}))).error ?? 'The router rejected the request.');
 }

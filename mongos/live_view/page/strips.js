@@ -67,7 +67,7 @@ export function drawConfig(s, p, c) {
   if (p.moment.config && !leaderless(p.moment, 'config')) return;
   s.box(1, 1, s.width - 2, h - 2, { fill: `${k.ground}aa` });
   s.box(1, 1, s.width - 2, h - 2, { fill: s.hatch(k.orange), stroke: k.orange, width: 2 });
-  s.label('No answer: this is the last known map', s.width / 2, h / 2, k.orange, true);
+  s.label('No response. This is the last known routing table.', s.width / 2, h / 2, k.orange, true);
 }
 
 /** A copy with its own cuts. @param {Space} s @param {Collection} c @param {Range[]} ranges @param {Strip} strip */
@@ -85,7 +85,7 @@ export function drawRouter(s, c, strip) {
   const k = s.colours, { map, old, y, h } = strip;
   if (!map?.known) {
     s.box(1, y + 1, s.width - 2, h - 2, { stroke: k.edge, dash: [3, 3] });
-    s.write('Nobody asked this router yet: it will read the map when it needs it', 12, y + h / 2 + 4, { colour: k.quiet, most: s.width - 20 });
+    s.write('This router loads the routing table when it first needs it.', 12, y + h / 2 + 4, { colour: k.quiet, most: s.width - 20 });
     return;
   }
   const narrow = s.rangeWidth < namedWidth;

@@ -46,7 +46,7 @@ export class TimeLine {
     g.textAlign = 'center';
     g.fillStyle = k.quiet;
     for (let t = Math.ceil((end - spanMs) / 10000) * 10000; t <= end; t += 10000)
-      if (x(t) > 26) g.fillText(new Date(t).toLocaleTimeString('en-GB'), x(t), h - 10);
+      if (x(t) > 26 && (width > 500 || t % 30000 === 0)) g.fillText(new Date(t).toLocaleTimeString('en-GB'), x(t), h - 10);
     const here = Math.max(2, x(at));
     g.fillStyle = k.text;
     g.fillRect(here - 1, 4, 2, floor - 4);

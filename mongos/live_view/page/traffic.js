@@ -42,9 +42,9 @@ export function drawMoves(s, p, c) {
     s.box(x + 2, to.y + 1.5, w - 4, to.h - 3, { stroke: k.blue, width: 2, dash: [5, 3] });
     if (step === 4) s.box(x + 2, from.y + 1, w - 4, from.h - 2, { stroke: k.orange, width: 3 });
     if (step >= 2) drawBeads(s, x + w / 2, from, to, p.still ? 0 : p.at);
-    const text = step < 2 ? 'makes room' : step === 2 ? 'begins to copy' : step === 3 ? (m.commits === null ? `copying ${m.bytes ? size(m.bytes) : ''}` : `copying ${Math.round(share * 100)} %`) : '';
+    const text = step < 2 ? 'recipient' : step === 2 ? 'starts to copy' : step === 3 ? (m.commits === null ? `copying ${m.bytes ? size(m.bytes) : ''}` : `copying ${Math.round(share * 100)} %`) : '';
     if (text) s.label(text, x + w / 2, to.y + Math.min(20, to.h / 2), k.blue, true);
-    else s.label('writes wait', x + w / 2, from.y + Math.min(20, from.h / 2), k.orange, true);
+    else s.label('writes blocked', x + w / 2, from.y + Math.min(20, from.h / 2), k.orange, true);
   }
 }
 
@@ -137,7 +137,7 @@ function drawAsk(s, p, c, r, y0) {
   const [step, t] = stepAt(times, p.at - r.begins), rows = [...new Set(r.legs.filter(l => l[3] === 'ok').map(l => l[0]))].map(name => s.row(name)).filter(row => !!row);
   if (stale && step < 3) {
     const row = s.row(stale[0]);
-    if (row && r.from) drawLine(s, s.xOf(r.from), y0, row.y + 22, step === 0 ? eased(t) : 1, k.orange, step === 0 ? '' : 'StaleConfig: not mine any more', true);
+    if (row && r.from) drawLine(s, s.xOf(r.from), y0, row.y + 22, step === 0 ? eased(t) : 1, k.orange, step === 0 ? '' : 'StaleConfig', true);
     return;
   }
   if (stale && step === 3) return; // the new rows drop from the map to the copy
@@ -149,7 +149,7 @@ function drawAsk(s, p, c, r, y0) {
   }
   const x = s.xOf(r.from, 0), w = s.xOf(r.to, 1) - x;
   for (const row of rows) s.box(x, y0 + (row.y - 2 - y0) * goes - 2, w, 5, { fill: k.blue, round: 1 });
-  s.label(r.from ? rangeText(/** @type {Key} */ (r.from), r.to) : `${text}: any key`, x + w / 2, y0 + 18, k.blue, true);
+  s.label(r.from ? rangeText(/** @type {Key} */ (r.from), r.to) : `${text}: broadcast`, x + w / 2, y0 + 18, k.blue, true);
 }
 
 /** @param {Space} s @param {number} x @param {number} y0 @param {number} y1 @param {number} t @param {string} colour @param {string} text @param {boolean} refused */

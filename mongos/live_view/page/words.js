@@ -1,5 +1,5 @@
-// What happens, in plain words.
-/** @import { Collection, Event, History, Key, Member, Moment, Move, News, Range, Request } from './state.js' */
+// Formats values, and writes the headline that explains the current picture.
+/** @import { Collection, Key, Member, Moment, Move, Request } from './state.js' */
 
 /** @param {number} ms */
 export const duration = ms => (ms < 1000 ? `${Math.round(ms)} ms` : ms < 10000 ? `${(ms / 1000).toFixed(1)} s` : `${Math.round(ms / 1000)} s`);
@@ -29,156 +29,111 @@ export function shell(value) {
   return JSON.stringify(value);
 }
 /** @param {Collection} c */
-const keyNames = c => Object.keys(c.key).join(', ');
+const keyNames = c => Object.entries(c.key).map(([name, kind]) => (kind === 'hashed' ? `the hash of ${name}` : name)).join(', ');
 /** @param {string} set */
-export const setText = set => (set === 'config' ? 'The config servers' : set);
+export const setText = set => (set === 'config' ? 'the config servers' : set);
 
 /** Members of a set. @param {Moment} moment @param {string} set */
 export const membersOf = (moment, set) =>
   Object.values(moment.members).filter(m => m.set === set).sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-/** The highest term counts: one that was cut off may still think that it leads. @param {Moment} moment @param {string} set */
+/** The highest term wins, because a disconnected member may still consider itself primary. @param {Moment} moment @param {string} set */
 export const primaryOf = (moment, set) => membersOf(moment, set).filter(m => m.role === 'primary').sort((a, b) => b.term - a.term)[0];
 /** The shards, by name. @param {Moment} moment */
 export const shardsOf = moment =>
   [...new Set(Object.values(moment.members).map(m => m.set))].filter(s => s !== 'config').sort((a, b) => a.localeCompare(b, 'en', { numeric: true }));
 
-/** Since when a set has no primary, by the clock of its members; 0: it has one. @param {Moment} moment @param {string} set */
+/** Returns since when a set has had no primary, or 0 if it has one. @param {Moment} moment @param {string} set */
 export function leaderless(moment, set) {
   const members = membersOf(moment, set);
   if (!members.length || primaryOf(moment, set)) return 0;
-  return Math.max(...members.map(m => m.ledUntil ?? 0)) || Math.min(...members.map(m => m.since));
+  return Math.max(...members.map(m => (m.fault?.term ? m.fault.at : (m.ledUntil ?? 0)))) || Math.min(...members.map(m => m.since));
 }
 
-const away = ['gone', 'silent', 'cut'];
+/** The roles of a failed member. Only the launcher can tell the first three apart. @type {Record<string, string>} */
+export const faultText = { killed: 'was killed', paused: 'was paused', disconnected: 'was disconnected', unreachable: 'is unreachable', unresponsive: 'does not respond' };
+/** @type {Record<string, string>} */
+const repairs = { killed: 'restart', paused: 'resume', disconnected: 'reconnect', unreachable: 'restart', unresponsive: 'resume' };
 /** @param {string} role */
-export const isAway = role => away.includes(role);
+export const isAway = role => role in faultText;
 
-/** @param {Request} r @param {number} shards */
-function askedText(r, shards) {
-  const stale = r.legs.find(leg => leg[3] === 'stale'), asked = new Set(r.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]));
-  if (stale) return `StaleConfig from ${stale[0]}: the router read its map anew and asked ${[...asked].join(', ')}.`;
-  const by = r.text.replace(/^\{ ?([\w.]+):.*/s, '$1');
-  return `A ${r.op} by ${by} asked ${asked.size} of ${many(shards, 'shard')}.`;
+/** Says how long the failure of a member left its set without a primary. Returns '' if that does not apply yet. @param {Member} m */
+export function outageText({ set, fault }) {
+  if (!fault?.replacedAt) return '';
+  return `There was no primary in ${setText(set)} for ${fault.exact ? '' : 'at most '}${duration(Math.max(1, fault.replacedAt - fault.at))}.`;
 }
-/** @type {Record<string, string>} */
-const demoMarks = { key: 'find by key', range: 'find a range', all: 'find without key', old: 'old map' };
+
+/** @param {Moment} moment @param {string} set @returns {[string, string]} */
+function noPrimarySentence(moment, set) {
+  const members = membersOf(moment, set), away = members.filter(m => isAway(m.role)), left = members.length - away.length;
+  const others = shardsOf(moment).length > 1 ? ' The other shards are not affected.' : '';
+  if (left * 2 > members.length)
+    return [`${set} has no primary`, `${away.map(m => `${m.name} ${faultText[m.role]}. `).join('')}Writes to ${set} wait at the router until an election succeeds.${others}`];
+  const cause = members.length > 1 ? `An election needs a majority, but only ${left} of ${members.length} members can vote.` : 'Its only member has failed.';
+  const repair = away.map(m => `${repairs[m.role]} ${m.name}`).join(' or ');
+  return [`${set} cannot elect a primary`, `${cause} Writes to ${set} wait until you ${repair}.${others}`];
+}
+
+/** @param {Move} move @param {number} step @returns {[string, string]} */
+function moveSentence(move, step) {
+  const range = rangeText(move.min, move.max), blocked = move.steps.length ? ` for ${duration((move.steps[4] ?? 0) + (move.steps[5] ?? 0))}` : '';
+  return [`A chunk migrates from ${move.from} to ${move.to}`, [
+    `The donor ${move.from} accepts the migration of the chunk ${range}.`, `The donor checks that it owns the chunk ${range}.`,
+    `The recipient ${move.to} creates the indexes and starts to copy.`, `The recipient copies the documents. Reads and writes still go to the donor ${move.from}.`,
+    `In the critical section, writes are blocked${blocked} while the recipient applies the last changes.`,
+    `The config servers record ${move.to} as the owner. The donor’s copies are now orphans, and the router is not notified.`,
+  ][step]];
+}
+
+/** @type {Record<string, [string, string]>} */
+const demoSentences = {
+  sample: ['Loading the sample data', 'The collection live_view.orders has the shard key customerId and receives 20,000 orders.'],
+  increasing: ['An increasing shard key overloads one shard', 'Each new customer has the highest ID so far, so every insert goes to the last chunk. The other shards are idle.'],
+  hashed: ['A hashed shard key spreads the writes', 'The IDs still increase, but their hashes are spread over all chunks, so every shard receives inserts.'],
+  fill: ['A chunk grows', 'A split divides the chunk in two. It changes only the routing table, and no document moves.'],
+};
 
 /**
- * The news after an event.
- * @param {Moment} before @param {Moment} after @param {Event} e @param {History} history @returns {News[]}
- */
-export function newsOf(before, after, e, history) {
-  const news = after.news;
-  /** @param {string} text @param {string} mark @param {{at?: number, bad?: boolean, id?: string}} [more] */
-  const add = (text, mark, { at = e.at, bad = false, id = `${e.type}${at}${text}` } = {}) =>
-    [{ id, at, text, mark, bad }, ...news].sort((a, b) => b.at - a.at);
-  if (e.type === 'member') return memberNews(before, after, /** @type {any} */ (e), add, history);
-  if (e.type === 'request' && e.demo) return add(askedText(/** @type {any} */ (e), shardsOf(after).length), demoMarks[e.demo] ?? 'find');
-  if (e.type === 'balancer' && before.balancer !== null && before.balancer !== e.on) return add(`The balancer is ${e.on ? 'on' : 'off'}.`, e.on ? 'balancer on' : 'balancer off');
-  if (e.type !== 'change') return news;
-  const at = e.time, d = e.details ?? {}, range = e.min ? rangeText(e.min, e.max) : '';
-  switch (e.what) {
-    case 'shardCollection.start': return add(`${e.ns} sharded by ${Object.keys(d.shardKey ?? {}).join(', ')}.`, 'sharded', { at });
-    case 'split': case 'multi-split': {
-      if (e.what === 'multi-split' && d.number > 1) return news;
-      const cut = d.right?.min ?? d.chunk?.max ?? {}, by = shell(Object.values(cut)[0] ?? '');
-      return add(`${e.ns} was cut at ${by}. No document moved.`, `cut at ${by}`, { at });
-    }
-    case 'merge': case 'autoMerge': return add(`Neighbouring ranges of ${e.ns} became one.`, 'merged', { at });
-    case 'moveChunk.from': {
-      if (d.note !== 'success') return add(`Moving ${range} from ${d.from} to ${d.to} was given up: ${d.errmsg ?? d.note}`, 'move given up', { at, bad: true });
-      const steps = [1, 2, 3, 4, 5, 6].map(i => d[`step ${i} of 6`] ?? 0), all = steps.reduce((a, b) => a + b, 0);
-      return add(`${range} moved from ${d.from} to ${d.to} in ${duration(all)}. Writes waited ${duration(steps[4] + steps[5])}.`, `move ${range}`, { at });
-    }
-    case 'dropCollection': return add(`${e.ns} was dropped.`, 'dropped', { at });
-    case 'addShard': return add(`Shard ${d.name} joined.`, `${d.name} joined`, { at });
-    case 'removeShard.start': return add(`Shard ${d.shard ?? ''} is being emptied.`, 'shard leaves', { at });
-    default: return news;
-  }
-}
-
-/** @type {Record<string, string>} */
-const lostWords = { gone: 'is gone', silent: 'does not answer', cut: 'is cut off' };
-/** @type {Record<string, string>} */
-const cures = { gone: 'revive', silent: 'continue', cut: 'reconnect' };
-
-/** One line for a member that went, which tells in the end who took over. @param {Moment} before @param {Moment} after @param {Member & {at: number}} e @param {Function} add @param {History} history */
-function memberNews(before, after, e, add, history) {
-  const was = before.members[e.name], news = after.news;
-  e = { ...e, role: after.members[e.name].role };
-  if (!was || was.role === e.role) return news;
-  if (isAway(e.role)) return add(`${e.name} ${lostWords[e.role]}.`, `${e.name} ${e.role}`, { bad: was.role === 'primary', id: `${e.set} lost ${e.name}` });
-  if (e.role === 'primary') {
-    const i = news.findIndex(n => n.id.startsWith(`${e.set} lost`) && n.bad && !n.text.includes(' after ') && e.at - n.at < 120000);
-    if (i < 0) return primaryOf(before, e.set) ? add(`${e.name} leads ${setText(e.set)} now.`, `${e.name} leads`) : add(`${e.name} was elected.`, `${e.name} elected`);
-    const took = duration(e.at - news[i].at), during = history.rates.filter(r => r.at >= news[i].at).map(r => r.shards[e.set]);
-    const most = Math.max(0, ...during.map(f => f?.waiting ?? 0)), failed = during.reduce((sum, f) => sum + (f?.failed ?? 0), 0);
-    const waited = most ? ` ${many(most, 'write')} waited, ${failed ? `${failed} failed` : 'none failed'}.` : '';
-    const again = news[i].id.endsWith(` ${e.name}`) ? 'and back' : `${e.name} elected`, text = `${news[i].text.replace(/\.$/, '')}, ${again} after ${took}.${waited}`;
-    return news.map((n, j) => (j === i ? { ...n, text, mark: `${n.mark}, ${took}` } : n));
-  }
-  return isAway(was.role) ? add(`${e.name} is back.`, `${e.name} back`) : news;
-}
-
-/**
- * What happens now, and why.
+ * Returns the headline and its explanation.
  * @param {{moment: Moment, collection: Collection | null, move: Move | null, step: number, ask: Request | null, askStep: number, lostMs: number, at: number,
  *   showing: string, demo: string | null}} now @returns {[string, string]}
  */
 export function sentence(now) {
-  const { moment, collection: c, move, ask } = now, shards = shardsOf(moment);
-  if (now.lostMs > 1500) return [`No connection for ${duration(now.lostMs)}`, 'The router does not answer. This is what it said last; the page tries again each second.'];
-  for (const set of shards) {
-    if (!leaderless(moment, set)) continue;
-    const members = membersOf(moment, set), here = members.filter(m => !isAway(m.role)), lost = members.filter(m => isAway(m.role)).map(m => m.name);
-    const others = shards.length > 1 ? ' The other shards go on.' : '';
-    if (here.length * 2 <= members.length) {
-      const need = members.length > 1 ? `${here.length} of ${members.length} members is left, a majority is needed.` : 'It has one member only.';
-      const cure = members.filter(m => isAway(m.role)).map(m => `${cures[m.role]} ${m.name}`).join(' or ').replace(/^./, first => first.toUpperCase());
-      return [`${set} cannot elect a primary`, `${need} ${cure}: its writes wait at the router.${others}`];
-    }
-    return [`${set} has no primary`, `${lost.length ? `${lost.join(', ')} ${lost.length > 1 ? 'are' : 'is'} gone. ` : ''}Its writes wait at the router while the other members elect.${others}`];
-  }
+  const { moment, collection: c, move, ask } = now, shards = shardsOf(moment), stopped = shards.find(set => leaderless(moment, set));
+  if (now.lostMs > 1500) return [`No connection for ${duration(now.lostMs)}`, 'The router does not respond. The page shows the last known state and tries to reconnect every second.'];
+  if (stopped) return noPrimarySentence(moment, stopped);
   if (!moment.config && !c)
-    return ['The router finds no config server', `No answer for ${duration(Math.max(0, now.at - (leaderless(moment, 'config') || moment.configSince)))} from ${moment.hello?.config}.`];
+    return ['The router cannot reach the config servers', `${moment.hello?.config} has not responded for ${duration(Math.max(0, now.at - (leaderless(moment, 'config') || moment.configSince)))}.`];
   if (!moment.config || leaderless(moment, 'config'))
-    return ['The config servers are gone', 'Reads and writes go on with the map that the router has. Nothing can be split or moved until a majority is back.'];
-  if (move) {
-    const range = rangeText(move.min, move.max);
-    const why = [
-      `${range} is to go from ${move.from} to ${move.to}.`, `${move.to} makes room for ${range}.`, `${move.to} begins to copy ${range}.`,
-      `${move.to} copies the documents. Reads and writes still go to ${move.from}.`,
-      `The last changes go over. Writes to ${range} wait${move.steps.length ? `: ${duration((move.steps[4] ?? 0) + (move.steps[5] ?? 0))}` : ''}.`,
-      `The config servers know: ${range} is on ${move.to}. Nobody tells the router.`,
-    ];
-    return ['A range moves', why[now.step]];
-  }
+    return ['The config servers have no primary', 'Reads and writes continue with the router’s cached routing table. Splits and migrations must wait.'];
+  if (move) return moveSentence(move, now.step);
   if (ask) return askSentence(ask, now.askStep, c, shards.length);
-  if (now.demo === 'sample' || (!moment.collections.length && now.demo)) return ['Loading the sample data', 'live_view.orders is sharded by customerId and gets 20,000 orders.'];
-  if (now.demo === 'increasing') return ['An increasing key heats one shard', 'Each new customer has the highest id so far, so every insert lands at the right end. The other shards are idle.'];
-  if (now.demo === 'hashed') return ['A hashed key spreads the writes', 'The same growing ids, placed by their hash: neighbours land anywhere, and every shard works.'];
-  if (now.demo === 'fill') return ['A range fills up', 'A split cuts it in two. That changes the map alone: no document moves.'];
+  if (now.demo && !moment.collections.includes('live_view.orders')) return demoSentences.sample;
+  if (now.demo && now.demo !== 'sample' && now.demo in demoSentences) return demoSentences[now.demo];
   if (!c) {
     return moment.collections.length
-      ? [`Reading the map of ${now.showing}`, 'Other collections are in the list at the top.']
-      : ['No collection is sharded yet', 'Shard one with sh.shardCollection("shop.orders", {customerId: 1}), or load the sample data: 20,000 orders.'];
+      ? [`Loading the routing table of ${now.showing}`, 'You can select another collection at the top.']
+      : ['No collection is sharded yet', 'Run sh.shardCollection("shop.orders", {customerId: 1}), or load the sample data.'];
   }
-  const away = Object.values(moment.members).filter(m => isAway(m.role));
-  if (away.length) return [`${away.map(m => m.name).join(', ')} ${away.length > 1 ? 'are' : 'is'} ${away.every(m => m.role === 'silent') ? 'silent' : away.every(m => m.role === 'cut') ? 'cut off' : 'gone'}`, 'The other members are a majority: everything goes on.'];
+  const away = Object.values(moment.members).filter(m => isAway(m.role)), replaced = away.findLast(m => m.fault?.replacedAt);
+  if (away.length) {
+    const outcome = replaced ? `${primaryOf(moment, replaced.set).name} won the election. ${outageText(replaced)}` : 'The remaining members are a majority.';
+    return [away.map(m => `${m.name} ${faultText[m.role]}`).join(', '), `${outcome} Reads and writes continue.`];
+  }
   const on = new Set(c.ranges.map(r => r.shard)).size;
-  return [`${many(c.chunks, 'range')} on ${many(on, 'shard')}, all well`, `Left to right: the shard key, ${keyNames(c)}. Top to bottom: who has it. A block fills with documents; a falling dot is a write.`];
+  return [`${many(c.chunks, 'chunk')} on ${many(on, 'shard')}`,
+    `All members are healthy. The shard key (${keyNames(c)}) increases from left to right. Each row is a shard, and each block is a chunk.`];
 }
 
 /** @param {Request} ask @param {number} step @param {Collection | null} c @param {number} shards @returns {[string, string]} */
 function askSentence(ask, step, c, shards) {
   const text = `${ask.op}(${ask.text.replace(/^\{ /, '{').replace(/ \}$/, '}')})`, stale = ask.legs.find(leg => leg[3] === 'stale');
-  const asked = [...new Set(ask.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]))];
+  const asked = [...new Set(ask.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]))], headline = `The operation is targeted to ${asked.length} of ${many(shards, 'shard')}`;
   if (stale) {
     return step < 3
-      ? ['The router’s map is old, and nobody told it', `${text} goes to ${stale[0]}${step ? ', which answers: not mine any more.' : '.'}`]
-      : ['The router reads the map anew, and asks again', `${text} goes to ${asked.join(', ')}. The client saw nothing but ${duration(ask.us / 1000)}.`];
+      ? ['The router’s routing table is stale', `The router sends ${text} to ${stale[0]}${step ? ', which rejects the outdated version with StaleConfig.' : '.'}`]
+      : ['The router refreshes its routing table and retries', `The router sends ${text} to ${asked.join(', ')}. The client sees no error and waits ${duration(ask.us / 1000)}.`];
   }
-  if (asked.length === 1 && ask.from) return ['One shard works, the others rest', `${text} has the shard key, and the router’s map says where that is: ${asked[0]}.`];
-  if (ask.from) return [`${asked.length} of ${shards} shards work`, `${text} asks for a range of the key, and only ${asked.join(' and ')} have a part of it.`];
-  return ['Every shard works', `${text} has no ${c ? keyNames(c) : 'shard key'}: any range may hold an answer. The router asks all and merges.`];
+  if (ask.from && ask.from[0] === ask.to?.[0]) return [headline, `${text} contains the shard key, and the routing table assigns that value to ${asked.join(', ')}.`];
+  if (ask.from) return [headline, `${text} restricts the shard key to a range, whose chunks are on ${asked.join(' and ')}.`];
+  return ['The operation is broadcast', `${text} does not restrict the shard key${c ? ` (${keyNames(c)})` : ''}, so the router queries every shard that owns a chunk.`];
 }

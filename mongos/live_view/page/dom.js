@@ -1,0 +1,37 @@
+// Helpers that build elements. Text always goes through textContent, so a user's text is never parsed as HTML.
+
+/** @template {HTMLElement} T @param {string} id @returns {T} */
+export const $ = id => /** @type {T} */ (document.getElementById(id));
+
+/** @param {string} name @param {string} [text] @param {string} [kind] the class */
+export function element(name, text = '', kind = '') {
+  const e = document.createElement(name);
+  e.textContent = text;
+  if (kind) e.className = kind;
+  return e;
+}
+
+/** @param {string} text @param {() => void} run @param {string} [kind] @param {boolean} [disabled] */
+export function button(text, run, kind = '', disabled = false) {
+  const b = /** @type {HTMLButtonElement} */ (element('button', text, kind));
+  b.dataset.focus = text;
+  b.disabled = disabled;
+  b.onclick = run;
+  return b;
+}
+
+/** Sets the text if it has changed. @param {HTMLElement} e @param {string} text */
+export function say(e, text) { if (e.textContent !== text) e.textContent = text; }
+
+/**
+ * Replaces the children if `key` has changed. The focus moves to the new child that has the same `data-focus`.
+ * @param {HTMLElement} e @param {unknown} key @param {() => (Node | string)[]} make
+ */
+export function renew(e, key, make) {
+  const text = JSON.stringify(key), active = /** @type {HTMLElement | null} */ (document.activeElement);
+  if (e.dataset.key === text) return;
+  e.dataset.key = text;
+  const focus = e.contains(active) ? active?.dataset.focus : undefined;
+  e.replaceChildren(...make());
+  if (focus) /** @type {HTMLElement | null} */ (e.querySelector(`[data-focus="${CSS.escape(focus)}"]`))?.focus({ preventScroll: true });
+}

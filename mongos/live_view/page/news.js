@@ -1,0 +1,88 @@
+// The lines of the event list.
+import { duration, faultText, isAway, outageText, rangeText, setText, shardsOf, shell } from './words.js';
+/** @import { Event, Moment, News, Request } from './state.js' */
+
+/** @type {Record<string, string>} */
+const reshardingPhases = {
+  initializing: 'has started', cloning: 'copies the documents', applying: 'applies the writes that arrived during the copy',
+  'blocking-writes': 'blocks writes', committing: 'commits', aborting: 'is being aborted',
+};
+
+/** @param {Request} r @param {number} shards */
+function requestText(r, shards) {
+  const stale = r.legs.find(leg => leg[3] === 'stale'), asked = new Set(r.legs.filter(leg => leg[3] === 'ok').map(leg => leg[0]));
+  if (stale) return `${stale[0]} replied StaleConfig. The router refreshed its routing table and retried on ${[...asked].join(', ')}.`;
+  return `The ${r.op} ${r.text} reached ${asked.size} of ${shards} shards.`;
+}
+
+/** Describes a row of config.changelog. @param {Event} e @returns {[text: string, mark: string, bad?: boolean] | null} */
+function changeText(e) {
+  const d = e.details ?? {}, range = e.min ? rangeText(e.min, e.max) : '', ownZone = String(d.zone).startsWith('live view ');
+  switch (e.what) {
+    case 'shardCollection.start': return [`${e.ns} was sharded by ${shell(d.shardKey ?? {})}.`, 'sharded'];
+    case 'split': case 'multi-split': {
+      const at = shell(Object.values(d.right?.min ?? d.chunk?.max ?? {})[0] ?? '');
+      return d.number > 1 ? null : [`A chunk of ${e.ns} was split at ${at}. No document moved.`, `split at ${at}`];
+    }
+    case 'merge': case 'autoMerge': return [`Adjacent chunks of ${e.ns} were merged.`, 'merge'];
+    case 'moveChunk.from': {
+      if (d.note !== 'success') return [`The migration of ${range} from ${d.from} to ${d.to} was aborted: ${d.errmsg ?? d.note}`, 'migration aborted', true];
+      const steps = [1, 2, 3, 4, 5, 6].map(i => d[`step ${i} of 6`] ?? 0), all = steps.reduce((a, b) => a + b, 0);
+      return [`The chunk ${range} migrated from ${d.from} to ${d.to} in ${duration(all)}. Writes were blocked for ${duration(steps[4] + steps[5])}.`, 'migration'];
+    }
+    case 'resharding.coordinator.transition': return d.newState in reshardingPhases ? [`The resharding of ${e.ns} ${reshardingPhases[d.newState]}.`, d.newState] : null;
+    case 'reshardCollection.end': case 'refineCollectionShardKey.end':
+      return [`The shard key of ${e.ns} changed from ${shell(d.oldKey)} to ${shell(d.newKey)}.`, 'new shard key'];
+    case 'unshardCollection.end': return [`${e.ns} is now stored unsharded on one shard.`, 'unsharded'];
+    case 'addShardToZone': return ownZone ? null : [`${d.shard} was added to the zone ${d.zone}.`, 'zone'];
+    case 'removeShardFromZone': return ownZone ? null : [`${d.shard} was removed from the zone ${d.zone}.`, 'zone'];
+    case 'updateZoneKeyRange':
+      if (ownZone || (!d.zone && e.ns.startsWith('live_view.'))) return null;
+      return [`The range ${range} of ${e.ns} ${d.zone ? `was assigned to the zone ${d.zone}` : 'was removed from its zone'}.`, 'zone'];
+    case 'dropCollection': return [`${e.ns} was dropped.`, 'drop'];
+    case 'addShard': return [`The shard ${d.name} was added.`, `${d.name} added`];
+    case 'removeShard.start': return [`The shard ${d.shard} is draining.`, 'draining'];
+    case 'removeShard': return [`The shard ${d.shard} was removed.`, 'shard removed'];
+    default: return null;
+  }
+}
+
+/** Adds a line, or replaces the line that has the same id. @param {News[]} news @param {News} line */
+const withLine = (news, line) => [line, ...news.filter(n => n.id !== line.id)].sort((a, b) => b.at - a.at);
+
+/** A failed member has one line, which is rewritten when the cause or the duration becomes known. @param {Moment} before @param {Moment} after @param {number} at */
+function memberNews(before, after, at) {
+  let { news } = after;
+  for (const m of Object.values(after.members)) {
+    const was = before.members[m.name];
+    if (!was) continue;
+    if (m.fault) {
+      const text = `${m.name} ${faultText[m.role]}. ${outageText(m)}`.trim(), id = `${m.name} ${m.fault.id}`;
+      if (!news.some(n => n.id === id && n.text === text)) news = withLine(news, { id, at: m.fault.at, text, mark: `${m.name} ${m.role}`, bad: true });
+    }
+    if (isAway(was.role) && !isAway(m.role)) news = withLine(news, { id: `${m.name} back ${at}`, at, text: `${m.name} is back.`, mark: `${m.name} back`, bad: false });
+    if (m.role === 'primary' && (was.found !== 'primary' || was.term !== m.term)) {
+      const text = `${m.name} won the election of ${setText(m.set)} for term ${m.term}.`;
+      news = withLine(news, { id: `${m.set} term ${m.term}`, at: m.elected || at, text, mark: 'election', bad: false });
+    }
+  }
+  return news;
+}
+
+/** Returns the event list after an event. @param {Moment} before @param {Moment} after @param {Event} e @returns {News[]} */
+export function newsOf(before, after, e) {
+  /** @param {string} text @param {string} mark @param {boolean} [bad] */
+  const add = (text, mark, bad = false) => withLine(after.news, { id: `${e.time ?? e.at} ${text}`, at: e.time ?? e.at, text, mark, bad });
+  switch (e.type) {
+    case 'member': case 'launcher': return memberNews(before, after, e.at);
+    case 'request': return e.demo ? add(requestText(/** @type {any} */ (e), shardsOf(after).length), e.op) : after.news;
+    case 'balancer':
+      if (before.balancer === null || before.balancer === e.on) return after.news;
+      return add(`The balancer was ${e.on ? 'started' : 'stopped'}.`, e.on ? 'balancer on' : 'balancer off');
+    case 'change': {
+      const line = changeText(e);
+      return line ? add(...line) : after.news;
+    }
+    default: return after.news;
+  }
+}

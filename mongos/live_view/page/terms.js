@@ -1,0 +1,72 @@
+// Explains MongoDB's terms in a tooltip when the pointer or the keyboard focus is on them.
+import { $, element } from './dom.js';
+
+/** A term that starts with another term must come first. @type {Record<string, string>} */
+const terms = {
+  'shard key': 'The fields whose values determine the chunk of a document, and therefore its shard.',
+  'primary shard': 'The shard that stores the unsharded collections of a database.',
+  'config server': 'The config servers are a replica set that stores the authoritative routing table.',
+  'routing table': 'The list of a collection’s chunks and their shards. Each router caches a copy.',
+  'critical section': 'The short phase at the end of a migration or resharding in which writes are blocked.',
+  'two-phase commit': 'The protocol that commits a transaction on several shards. All participants prepare, and then the coordinator decides.',
+  chunk: 'A range of shard key values. One shard owns each chunk.',
+  jumbo: 'A jumbo chunk exceeds the chunk size and cannot be split, because its documents have the same shard key value.',
+  migration: 'The move of a chunk from one shard, the donor, to another shard, the recipient.',
+  donor: 'The shard that gives up a chunk in a migration.',
+  recipient: 'The shard that receives a chunk in a migration.',
+  orphan: 'A document on a shard that does not own its chunk. Queries skip orphans, and the shard deletes them 15 minutes after the migration.',
+  StaleConfig: 'The error with which a shard rejects a request that was routed with an outdated version. The router refreshes its routing table and retries.',
+  stale: 'A routing table is stale if a chunk has migrated since the router loaded it.',
+  version: 'A version is written major|minor. A migration increments the major number, and a split or merge increments the minor number.',
+  router: 'A mongos process. It sends each operation to the shards that own the data, and merges their replies.',
+  targeted: 'A targeted operation goes only to the shards that own the shard key values in its filter.',
+  broadcast: 'A broadcast operation goes to every shard that owns a chunk, because its filter does not restrict the shard key.',
+  primary: 'The member of a replica set that accepts writes.',
+  secondary: 'A member of a replica set that replicates the primary’s writes.',
+  election: 'The vote in which a majority of a replica set chooses a new primary.',
+  term: 'The term counts the elections of a replica set. A primary with a higher term replaces a primary with a lower term.',
+  balancer: 'The balancer migrates chunks until all shards store a similar amount of data.',
+  zone: 'A zone ties ranges of the shard key to a group of shards.',
+  draining: 'A draining shard is being removed. The balancer migrates its chunks to the other shards.',
+  resharding: 'Resharding copies a collection into chunks of a new shard key while reads and writes continue.',
+  coordinator: 'The shard that decides whether a transaction commits. It is the first shard on which the transaction wrote.',
+  participant: 'A shard on which a transaction has read or written.',
+};
+const byLowerCase = new Map(Object.entries(terms).map(([name, text]) => [name.toLowerCase(), text]));
+const pattern = new RegExp(`(?<![\\w.])(${Object.keys(terms).join('|')})s?(?!\\w|\\.\\w)`, 'gi');
+
+/** Returns the text as nodes, in which the first occurrence of each term has a tooltip. @param {string} text @returns {(Node | string)[]} */
+export function explained(text) {
+  /** @type {(Node | string)[]} */
+  const nodes = [];
+  const seen = new Set();
+  let done = 0;
+  for (const match of text.matchAll(pattern)) {
+    const name = match[1].toLowerCase(), term = element('span', match[0], 'term');
+    if (seen.has(name)) continue;
+    seen.add(name);
+    term.tabIndex = 0;
+    term.dataset.focus = term.dataset.term = name;
+    term.setAttribute('aria-describedby', 'tip');
+    nodes.push(text.slice(done, match.index), term);
+    done = match.index + match[0].length;
+  }
+  return [...nodes, text.slice(done)];
+}
+
+/** Shows the explanation of a term below a point, or hides the tooltip. @param {string | undefined} name @param {number} [x] @param {number} [y] */
+export function showTip(name, x = 0, y = 0) {
+  const tip = $('tip');
+  tip.hidden = !name;
+  if (!name) return;
+  tip.textContent = byLowerCase.get(name) ?? '';
+  tip.style.left = `${Math.max(8, Math.min(x, innerWidth - tip.offsetWidth - 8))}px`;
+  tip.style.top = `${Math.min(y + 6, innerHeight - tip.offsetHeight - 8)}px`;
+}
+
+for (const type of ['pointerover', 'focusin']) {
+  document.addEventListener(type, e => {
+    const target = /** @type {HTMLElement} */ (e.target), { left, bottom } = target.getBoundingClientRect();
+    showTip(target.dataset?.term, left, bottom);
+  });
+}
