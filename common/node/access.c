@@ -95,6 +95,7 @@ bool node_writable_namespace(const struct request *r, const char *ns, struct err
                      ns);
   }
   const char *coll = strchr(ns, '.');
+  if (coll && !strcmp(coll, ".system.js")) return true; // stored functions
   if (system_profile_is(ns) ||
       (coll && !strncmp(coll, ".system.", 8) && strncmp(ns, "config.", 7) && strncmp(ns, "admin.", 6))) {
     return error_set(err, ERR_InvalidNamespace, "cannot write to '%s'", ns);

@@ -4,7 +4,7 @@
 //          2/29/2024, 2/29/24                                                                         as in the USA
 //          29-2-2024, 29.2.2024, 29.2.24, 29 Feb 2024, 29-Feb-24, 29/Feb/2024, Feb 29, 2024, Feb 2024
 //          before it the name of a weekday, to which the date then moves on; "Feb 29 10:11:12 2024"; "@1700000000"
-//   time   10:11, 10:11:12.345, 101112, 10 PM, behind a blank, `T` or `:`
+//   time   10:11, 10:11:12.345, 10.11.12, 101112, 10 PM, behind a blank, `T` or `:`
 //   zone   Z, +02:00, +0200, +02, GMT+0200, and the abbreviations below
 #include <ctype.h>
 #include <stddef.h>
@@ -187,9 +187,9 @@ static bool time_of_day(struct reader *r, bool after_t) {
     if (digits(r, 2, &r->parts.minute) != 2) return false;
     return !isdigit((unsigned char)*r->at) || digits(r, 2, &r->parts.second) == 2;
   }
-  if (!take(r, ':')) return half_of_day(r) || after_t;
-  if (digits(r, 2, &r->parts.minute) != 2) return false;
-  if (take(r, ':') && digits(r, 2, &r->parts.second) != 2) return false;
+  if (!take(r, ':') && !take(r, '.')) return half_of_day(r) || after_t;
+  if (!digits(r, 2, &r->parts.minute)) return false;
+  if ((take(r, ':') || take(r, '.')) && !digits(r, 2, &r->parts.second)) return false;
   if (take(r, '.')) {
     int n = digits(r, 3, &fraction);
     if (!n) return false;

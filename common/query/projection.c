@@ -5,8 +5,10 @@
 
 #include "common/base/clock.h"
 #include "common/base/map.h"
+#include "common/base/strict.h"
 #include "common/bson/path.h"
 #include "common/bson/path.h"
+#include "common/query/path_value.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
 #include "common/query/variables.h"
@@ -277,6 +279,11 @@ static bool add_operator(struct parser *p, struct projection_node *from, const c
   return add_computed(p, from, path, full, v);
 }
 
+// In a projection, but not in $addFields, an object may begin with a field of a DBRef.
+static bool names_operator(const struct parser *p, const char *name) {
+  return name[0] == '$' && (p->out->mode == PROJECT_ADD || !path_check(name, NULL));
+}
+
 static bool add_flag(struct parser *p, struct projection_node *from, const char *path, const char *full, bool include) {
   struct projection_node *leaf = leaf_at(p, from, path);
   if (!leaf) return false;
@@ -308,7 +315,7 @@ static bool add_field(struct parser *p, struct projection_node *from, const char
   if (value_is_doc(v)) {
     bson_iter_t it;
     bool empty = !value_iter(v, &it) || !bson_iter_next(&it);
-    if (!empty && bson_iter_key(&it)[0] == '$') return add_operator(p, from, path, full, v);
+    if (!empty && names_operator(p, bson_iter_key(&it))) return add_operator(p, from, path, full, v);
     if (!empty || p->out->mode != PROJECT_ADD) return add_nested(p, from, path, full, v);
   }
   return add_computed(p, from, path, full, v);
@@ -363,6 +370,10 @@ struct projection *projection_parse(struct arena *a, const bson_t *spec, bool fi
   p.options = o;
   p.out->match = m;
   if (!parse_fields(&p, err)) return NULL;
+  if (p.elem_match && p.out->positional && strict_mode()) {
+    error_set(err, 31255, "Cannot specify positional operator and $elemMatch.");
+    return NULL;
+  }
   return p.out;
 }
 
@@ -384,18 +395,23 @@ struct projection *projection_parse_add(struct arena *a, const bson_t *spec, str
   return parse_fields(&p, err) ? p.out : NULL;
 }
 
+static bool add_unset(bson_t *fields, const bson_value_t *path, struct error *err) {
+  if (string_has_nul(path)) return error_set(err, 9527900, "a path of $unset may not contain a NUL byte");
+  return bson_append_int32(fields, path->value.v_utf8.str, -1, 0);
+}
+
 struct projection *projection_parse_unset(struct arena *a, const bson_value_t *spec, struct error *err) {
   bson_t *fields = arena_bson(a);
   bson_iter_t it;
   if (value_is_string(spec)) {
-    bson_append_int32(fields, spec->value.v_utf8.str, -1, 0);
+    if (!add_unset(fields, spec, err)) return NULL;
   } else if (value_is_array(spec)) {
     for (value_iter(spec, &it); bson_iter_next(&it);) {
       if (!BSON_ITER_HOLDS_UTF8(&it)) {
         error_set(err, 31120, "$unset specification must be a string or an array containing only string values");
         return NULL;
       }
-      bson_append_int32(fields, bson_iter_utf8(&it, NULL), -1, 0);
+      if (!add_unset(fields, bson_iter_value(&it), err)) return NULL;
     }
   } else {
     error_set(err, 31002, "$unset specification must be a string or an array");

@@ -12,6 +12,7 @@ struct application {
   struct arena *scratch;
   const bson_t *doc; // what expressions see
   struct error *err;
+  int nested_arrays; // the number of arrays directly inside arrays around the current value; $slice does not enter them
 };
 
 static bool apply_document(struct application *x, const struct projection_node *n, const bson_value_t *doc,
@@ -50,7 +51,10 @@ static bool apply_value(struct application *x, const struct projection_node *n, 
     bson_value_t kept;
     char text[16];
     const char *key;
+    bool nested = BSON_ITER_HOLDS_ARRAY(&it);
+    x->nested_arrays += nested;
     if (!apply_value(x, n, bson_iter_value(&it), &kept)) return false;
+    x->nested_arrays -= nested;
     if (value_is_missing(&kept)) continue;
     bson_uint32_to_string(i++, &key, text, sizeof text);
     doc_append_value(out, key, &kept);
@@ -78,7 +82,7 @@ static bson_value_t elements_from(struct application *x, const bson_value_t *arr
 }
 
 static bson_value_t apply_slice(struct application *x, const struct projection_node *n, const bson_value_t *v) {
-  if (!value_is_array(v)) return *v;
+  if (!value_is_array(v) || x->nested_arrays) return *v;
   bson_iter_t it;
   int64_t size = 0, first = n->skip, count = n->limit;
   for (value_iter(v, &it); bson_iter_next(&it);) size++;

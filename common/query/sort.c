@@ -17,11 +17,12 @@ static bool parse_direction(struct arena *a, const bson_iter_t *at, bool *descen
     if (!value_iter(v, &meta) || !bson_iter_next(&meta) || strcmp(bson_iter_key(&meta), "$meta") != 0)
       return error_set(err, 17312, "$meta is the only expression supported by $sort right now");
     const bson_value_t *what = bson_iter_value(&meta);
-    *kind = value_equals_text(what, "textScore")         ? META_SCORE
-            : value_equals_text(what, "geoNearDistance") ? META_DISTANCE
-                                                         : -1;
+    bool nearest = value_equals_text(what, SORT_NEAREST_FIRST);
+    *kind = value_equals_text(what, "textScore")                    ? META_SCORE
+            : nearest || value_equals_text(what, "geoNearDistance") ? META_DISTANCE
+                                                                    : -1;
     if (*kind < 0) return error_set(err, 31138, "Illegal $meta sort: %s", value_text(a, v));
-    *descending = true; // distances, too
+    *descending = !nearest; // MongoDB also sorts distances in descending order
     return !bson_iter_next(&meta) ||
            error_set(err, ERR_FailedToParse, "Cannot have additional keys in a $meta sort specification");
   }
@@ -176,8 +177,8 @@ static enum sort_key_fault walk_all(const struct sort *s, struct cursor *at, con
   return ambiguous ? SORT_KEY_AMBIGUOUS : parallel ? SORT_KEY_PARALLEL : SORT_KEY_FINE;
 }
 
-// Tries every element of the array that the paths lead into; all that lead into the same one move together. An array
-// within it is not looked through when a path ends there, so `depth` counts how often arrays were entered.
+// Tries every element of the array that the paths lead into; all that lead into the same one move together.
+// is_element[i] means that path i has ended at an element of an array, which is not expanded again.
 static void expand(struct search *x, struct cursor *at, const bool *is_element) {
   const uint8_t *array = NULL;
   bson_value_t entered = value_missing();
@@ -208,7 +209,7 @@ static void expand(struct search *x, struct cursor *at, const bool *is_element) 
       next[i].picked = false;
       // A path that goes on does not look through arrays within the array.
       if (next[i].rest && value_is_array(&next[i].value)) arrive(&next[i], value_null());
-      element[i] = true;
+      element[i] = !next[i].rest; // a path that continues may still end at an array, which is then expanded
     }
     expand(x, next, element);
   }

@@ -7,6 +7,9 @@
 
 enum { SORT_MAX_FIELDS = 32 };
 
+// An internal value of $meta in a sort pattern: the distance of $geoNear in ascending order.
+#define SORT_NEAREST_FIRST "$_nearestFirst"
+
 struct sort_field {
   const char *path;
   bool descending;

@@ -8,14 +8,9 @@
 #include "common/bson/hash.h"
 #include "common/bson/path.h"
 
-// "a..b", ".a", "a." and parts that begin with '$' name no field.
+// A component may begin with '$' only if it is a field of a DBRef, which cannot be at the top of a document.
 static bool path_is_valid(const char *path) {
-  for (const char *part = path;;) {
-    if (*part == '.' || *part == '\0' || *part == '$') return false;
-    const char *dot = strchr(part, '.');
-    if (!dot) return true;
-    part = dot + 1;
-  }
+  return path[0] != '$' && path_check(path, NULL);
 }
 
 static bool parse_field(const bson_t *pattern, bson_iter_t *it, struct shard_key *out, struct arena *a,

@@ -62,6 +62,9 @@ const bson_t **cursor_claim(void *router, int64_t id, struct arena **memory);
 // The cursor that a reply names, if it goes on, belongs to another namespace from now on: of a view.
 void router_cursor_rename(struct router *rt, const bson_t *reply, const char *ns);
 
+// Appends the $currentOp rows of the cursors that no command is using to `array`, which has *n elements.
+void router_cursors_append_idle(const struct router *rt, bson_t *array, uint32_t *n);
+
 enum cursor_kill { CURSOR_KILLED, CURSOR_NOT_FOUND };
 enum cursor_kill cursor_kill(struct router *rt, int64_t id);
 

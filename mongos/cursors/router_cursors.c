@@ -79,6 +79,19 @@ void router_cursor_rename(struct router *rt, const bson_t *reply, const char *ns
   if (c != NULL) c->ns = arena_strdup(c->arena, ns);
 }
 
+// Returns the shard's reply with the namespace of the router's cursor, which differs if the client reads a view.
+static const bson_t *with_namespace(struct arena *a, const bson_t *answer, const char *ns) {
+  bson_t cursor, renamed;
+  if (!doc_doc(answer, "cursor", &cursor) || strcmp(doc_str(&cursor, "ns", ns), ns) == 0) return answer;
+  bson_t *out = arena_bson(a);
+  BSON_APPEND_DOCUMENT_BEGIN(out, "cursor", &renamed);
+  bson_copy_to_excluding_noinit(&cursor, &renamed, "ns", NULL);
+  BSON_APPEND_UTF8(&renamed, "ns", ns);
+  bson_append_document_end(out, &renamed);
+  bson_copy_to_excluding_noinit(answer, out, "cursor", NULL);
+  return out;
+}
+
 static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *reply, bool *more, struct error *err) {
   static const char *const renewed[] = {"getMore", "collection", "lsid", "$readPreference", "readConcern", NULL};
   struct shard_stream *s = c->streams[0];
@@ -102,7 +115,7 @@ static bool get_more_direct(struct request *r, struct router_cursor *c, bson_t *
   note_operation_time(r, answer);
   s->id = reply_cursor_id(answer);
   *more = s->id != 0;
-  forward_reply(reply, answer);
+  forward_reply(reply, with_namespace(r->op->arena, answer, c->ns));
   if (*more) reply_set_cursor_id(reply, c->id);
   return true;
 }
@@ -307,6 +320,31 @@ struct router_cursors *router_cursors_new(struct router *rt) {
   rt->cursor_kills = map_new();
   all->reaper = operation_start(rt->loop, "clientcursormon", reaper_run, all);
   return all;
+}
+
+struct idle_listing {
+  bson_t *array;
+  uint32_t n;
+};
+
+static bool append_idle(void *listing, const void *key, size_t len, void *cursor) {
+  struct idle_listing *l = listing;
+  const struct router_cursor *c = cursor;
+  char text[16];
+  const char *name;
+  if (c->op != NULL) return true;
+  bson_uint32_to_string(l->n++, &name, text, sizeof text);
+  BCON_APPEND(l->array, name, "{", "type", "idleCursor", "host", BCON_UTF8(c->rt->host_port), "ns", BCON_UTF8(c->ns),
+              "cursor", "{", "cursorId", BCON_INT64(c->id), "lastAccessDate",
+              BCON_DATE_TIME(clock_wall_ms() - (clock_mono_ms() - c->last_used_ms)), "noCursorTimeout",
+              BCON_BOOL(c->no_timeout), "awaitData", BCON_BOOL(c->awaits), "}", "}");
+  return true;
+}
+
+void router_cursors_append_idle(const struct router *rt, bson_t *array, uint32_t *n) {
+  struct idle_listing l = {array, *n};
+  map_each(rt->cursors->by_id, append_idle, &l);
+  *n = l.n;
 }
 
 struct open_counts {

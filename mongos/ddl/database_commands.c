@@ -169,7 +169,8 @@ static bool run_list_databases(struct request *r, bson_t *reply, struct error *e
   if (!shard_calls_ok(rt, &none, calls, n, err)) return false;
   struct database_list list = {0};
   for (size_t i = 0; i < n; i++) add_databases(a, &list, &calls[i]);
-  if (list.n > 0) qsort(list.items, list.n, sizeof *list.items, compare_names);
+  (void)size_of(a, &list, "admin"); // MongoDB lists it even before it has a user
+  qsort(list.items, list.n, sizeof *list.items, compare_names);
   reply_databases(&list, filter, doc_bool(r->body, "nameOnly", false), reply);
   free(list.items);
   return filter == NULL || match_ok(filter, err);

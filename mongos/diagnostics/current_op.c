@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "mongos/cursors/router_cursor.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/transactions.h"
@@ -66,6 +67,7 @@ bool current_operations(struct request *r, const bson_t *options, bson_t *array,
     current_op_append(r->op->loop, rt->host_port, doc_bool(options, "idleConnections", false),
                       router_transaction_describe, array, &rows);
     if (doc_bool(options, "idleSessions", true)) router_transactions_append_idle(rt->transactions, array, &rows);
+    if (doc_bool(options, "idleCursors", false)) router_cursors_append_idle(rt, array, &rows);
     return true;
   }
   struct shard_type *shards;

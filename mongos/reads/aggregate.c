@@ -123,6 +123,28 @@ static bool run_explain_flag(struct request *r, bson_t *reply, struct error *err
   return dispatch_local(router_of(r)->dispatcher, r->op, r->db, body, reply, err);
 }
 
+// Plans the pipeline. The router parses it before it knows the collection's default collation, which can change the
+// order of the boundaries of a $bucket. So it looks the collation up if that order is the error.
+static bool plan_job(struct aggregate_job *j, const bson_t *let, struct error *err) {
+  enum { BOUNDARIES_UNSORTED = 40194, DEFAULT_WITHIN_BOUNDARIES = 40199 }; // error codes
+  struct request *r = j->r;
+  struct arena *a = r->op->arena;
+  bson_t own;
+  if (aggregate_plan(a, &j->stages, let, r->body, &j->plan, err)) return true;
+  if (err->code != BOUNDARIES_UNSORTED && err->code != DEFAULT_WITHIN_BOUNDARIES) return false;
+  if (doc_doc(r->body, "collation", &own) && !bson_empty(&own)) return false;
+  bson_t *list = arena_bson(a), *answer = arena_bson(a);
+  bson_iter_t it, options;
+  struct error ignored = {0};
+  BCON_APPEND(list, "listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(r->coll), "}");
+  if (!dispatch_local(router_of(r)->dispatcher, r->op, r->db, list, answer, &ignored) || !bson_iter_init(&it, answer) ||
+      !bson_iter_find_descendant(&it, "cursor.firstBatch.0.options", &options))
+    return false;
+  iter_doc(&own, &options);
+  *err = (struct error){0};
+  return aggregate_plan(a, &j->stages, let, doc_copy(a, &own), &j->plan, err);
+}
+
 bool run_aggregate(struct request *r, bson_t *reply, struct error *err) {
   struct aggregate_job j = {.r = r, .reply = reply, .batch_size = -1};
   if (!request_required_doc(r, "pipeline", &j.stages, err)) return false;
@@ -140,7 +162,7 @@ bool run_aggregate(struct request *r, bson_t *reply, struct error *err) {
   j.has_let = doc_doc(r->body, "let", &j.let);
   const bson_t *let = j.has_let ? &j.let : NULL;
   if (!database_is_on_config(r->db)) {
-    if (!aggregate_plan(r->op->arena, &j.stages, let, r->body, &j.plan, err)) return false;
+    if (!plan_job(&j, let, err)) return false;
   } else { // parsed there, but for what is written elsewhere
     struct pipeline *p = aggregate_parse(r->op->arena, &j.stages, let, r->body, err);
     if (p != NULL) j.plan.writes = pipeline_writes(p);

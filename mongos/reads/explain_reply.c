@@ -78,9 +78,9 @@ static void append_totals(bson_t *to, const struct totals *t, int64_t millis) {
 }
 
 static void append_shard_stats(const struct shard_call *calls, size_t n, bson_t *stages) {
-  static const char *const fields[] = {"executionSuccess",  "nReturned",         "executionTimeMillis",
-                                       "totalKeysExamined", "totalDocsExamined", "executionStages",
-                                       "allPlansExecution"};
+  static const char *const fields[] = {"executionSuccess",  "errorMessage",        "errorCode",
+                                       "nReturned",         "executionTimeMillis", "totalKeysExamined",
+                                       "totalDocsExamined", "executionStages",     "allPlansExecution"};
   bson_t shards;
   bson_append_array_begin(stages, "shards", -1, &shards);
   for (size_t i = 0; i < n; i++) {

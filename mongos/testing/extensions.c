@@ -75,6 +75,23 @@ static bool check_distinct(struct request *r, struct error *err) {
          error_set(err, ERR_VARIABLE_UNAVAILABLE, "The variable '$$NOW' is not available in distinct");
 }
 
+static bool check_rename(struct request *r, struct error *err) {
+  const char *to = doc_str(r->body, "to", ""), *name = strchr(to, '.');
+  if (name == NULL || strncmp(name, ".system.", strlen(".system.")) != 0 || strcmp(name, ".system.js") == 0)
+    return true;
+  return namespace_is_internal(to) || error_set(err, ERR_IllegalOperation, "Invalid system namespace: %s", to);
+}
+
+static bool check_map_reduce(struct request *r, struct error *err) {
+  struct error ignored; // the command reports its own errors
+  if (r->coll == NULL) return true;
+  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(r->coll), "}");
+  const bson_t *reply = own_command(r->op, router_of(r), r->db, body, &ignored);
+  return reply == NULL ||
+         strcmp(doc_str(part_at(r->op->arena, reply, "cursor.firstBatch.0"), "type", ""), "view") != 0 ||
+         error_set(err, ERR_CommandNotSupportedOnView, "mapReduce on a view is not supported");
+}
+
 // --- filters ---
 
 static bool has_index_for(const bson_t *indexes, const bson_t *branch) {
@@ -279,6 +296,8 @@ bool extensions_reject(struct request *r, struct error *err) {
       {"create", check_creation},
       {"createIndexes", check_creation},
       {"collMod", check_coll_mod},
+      {"renameCollection", check_rename},
+      {"mapReduce", check_map_reduce},
       {"listDatabases", check_list_databases},
       {"reshardCollection", check_resharding},
       {"analyzeShardKey", check_analysis},

@@ -97,7 +97,8 @@ static bool coll_stats(struct stage_request *s, struct error *err) {
   struct node *n = request_node(s->r);
   struct access *access;
   if (!needs_collection(s, "$collStats", err) || !node_enter(s->r, s->arena, s->ns, false, &access, err)) return false;
-  if (!namespace_allows(n->store, s->ns, FEATURE_STORAGE, err)) return false;
+  bool reads_storage = bson_count_keys(s->argument) > (doc_has(s->argument, "latencyStats") ? 1U : 0U);
+  if (reads_storage && !namespace_allows(n->store, s->ns, FEATURE_STORAGE, err)) return false;
   const struct collection *c = request_collection(s->r, s->ns);
   bson_t *doc = arena_bson(s->arena);
   BSON_APPEND_UTF8(doc, "ns", s->ns);

@@ -5,6 +5,7 @@
 // catalog.
 #include <string.h>
 
+#include "common/base/map.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/clustered.h"
@@ -23,7 +24,7 @@
 #include "common/sharding/shard_key.h"
 #include "common/store/reads/scan.h"
 
-enum { MAX_VIOLATIONS = 100 };
+enum { MAX_VIOLATIONS = 100, MAX_VIOLATION_BYTES = 8 << 20 };
 
 // --- what is asked for ---
 
@@ -159,22 +160,47 @@ struct duplicates {
   struct collection *c;
   const struct index *index;
   struct scan *scan;
-  bson_t *violations; // [{ids: [_id, _id]}]
+  struct arena *arena;
+  struct map *by_key;             // index key -> an element of `groups`
+  bson_t *groups[MAX_VIOLATIONS]; // arrays of the _ids that have the same key
+  uint32_t sizes[MAX_VIOLATIONS];
   uint32_t n;
+  size_t bytes;
+  bool full; // the reply has no room for more
 };
 
-static void add_violation(struct duplicates *d, const bson_t *one, const bson_t *other) {
+static void add_id(struct duplicates *d, size_t group, const bson_t *doc) {
   char text[16];
   const char *name;
-  bson_t violation, ids;
   bson_value_t id;
-  bson_uint32_to_string(d->n++, &name, text, sizeof text);
-  BSON_APPEND_DOCUMENT_BEGIN(d->violations, name, &violation);
-  BSON_APPEND_ARRAY_BEGIN(&violation, "ids", &ids);
-  if (doc_value(one, "_id", &id)) doc_append_value(&ids, "0", &id);
-  if (doc_value(other, "_id", &id)) doc_append_value(&ids, "1", &id);
-  bson_append_array_end(&violation, &ids);
-  bson_append_document_end(d->violations, &violation);
+  bson_t *ids = d->groups[group];
+  size_t before = ids->len;
+  bson_uint32_to_string(d->sizes[group]++, &name, text, sizeof text);
+  if (doc_value(doc, "_id", &id)) doc_append_value(ids, name, &id);
+  d->bytes += ids->len - before;
+  d->full = d->bytes > MAX_VIOLATION_BYTES;
+}
+
+// Adds `doc` to the group of its key. A new group begins with `first`.
+static void add_violation(struct duplicates *d, struct key key, const bson_t *first, const bson_t *doc) {
+  bson_t **group = map_get(d->by_key, key.data, key.len);
+  if (!group) {
+    d->full = d->n == MAX_VIOLATIONS;
+    if (d->full) return;
+    group = &d->groups[d->n];
+    *group = arena_bson(d->arena);
+    (void)map_put(d->by_key, key.data, key.len, group);
+    add_id(d, d->n++, first);
+  }
+  add_id(d, (size_t)(group - d->groups), doc);
+}
+
+// Returns the groups as [{ids: [_id, ...]}, ...].
+static const bson_t *list_violations(const struct duplicates *d) {
+  bson_t *list = arena_bson(d->arena);
+  for (uint32_t i = 0; i < d->n; i++)
+    BCON_APPEND(list, arena_printf(d->arena, "%u", i), "{", "ids", BCON_ARRAY(d->groups[i]), "}");
+  return list;
 }
 
 // Whether the index knows a document's keys under another one. Of two with the same key it gives one, so that the other
@@ -188,7 +214,7 @@ static bool look_at(struct duplicates *d, struct arena *a, const struct scan_row
     uint32_t file;
     int64_t rid;
     if (!store_find_unique(d->c, d->index, keys.keys[k], &file, &rid) || rid == row->rid) continue;
-    if (store_find_rid(d->c, a, file, rid, &other)) add_violation(d, other, doc);
+    if (store_find_rid(d->c, a, file, rid, &other)) add_violation(d, keys.keys[k], other, doc);
     return true;
   }
   return true;
@@ -197,22 +223,22 @@ static bool look_at(struct duplicates *d, struct arena *a, const struct scan_row
 static bool look_on(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct duplicates *d = ctx;
   struct scan_row row;
-  while (!op_yield_due(op) && d->n < MAX_VIOLATIONS && (*more = scan_next(d->scan, &row, err)))
+  while (!op_yield_due(op) && !d->full && (*more = scan_next(d->scan, &row, err)))
     if (!look_at(d, op->arena, &row, err)) return false;
   scan_save(d->scan);
-  *more = *more && d->n < MAX_VIOLATIONS;
+  *more = *more && !d->full;
   return !err->code && op_yield(op, err);
 }
 
 static bool find_duplicates(struct operation *op, struct collection *c, const struct index *i, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct duplicates d = {.c = collection_hold(a, c), .index = i, .violations = arena_bson(a)};
+  struct duplicates d = {.c = collection_hold(a, c), .index = i, .arena = a, .by_key = map_in_arena(a)};
   d.scan = scan_open(a, c, &(struct scan_spec){.index = i});
   bool ok = op_in_batches(op, look_on, &d, err);
   scan_close(d.scan);
   if (!ok || !d.n) return ok;
   bson_t *extra = arena_bson(op->arena);
-  BSON_APPEND_ARRAY(extra, "violations", d.violations);
+  BSON_APPEND_ARRAY(extra, "violations", list_violations(&d));
   error_set(err, ERR_CannotConvertIndexToUnique,
             "Cannot convert the index to unique. Please resolve conflicting documents before running collMod again.");
   return error_extra(err, op->arena, extra);

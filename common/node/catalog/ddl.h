@@ -56,6 +56,8 @@ bool ddl_drop_indexes(struct ddl *d, const char *ns, const bson_value_t *which, 
 // {v: 2, key, name, unique?...} of what a client wrote. err CannotCreateIndex, BadValue... naming what is not
 // supported.
 bool index_spec_normalise(struct arena *a, const bson_t *spec, const bson_t **out, struct error *err);
+// Returns a copy of the specification without unknown options, for ignoreUnknownIndexOptions.
+const bson_t *index_spec_known_options(struct arena *a, const bson_t *spec);
 const char *index_name_of(struct arena *a, const bson_t *key); // "a_1_b_-1_c_hashed"
 
 // The command's version check, held to its end.

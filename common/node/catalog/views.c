@@ -176,6 +176,8 @@ static bool check_pipeline(struct arena *a, const char *ns, const bson_t *stages
 }
 
 bool view_check(struct arena *a, struct store *s, const char *ns, const bson_t *options, struct error *err) {
+  if (!strcmp(strchr(ns, '.'), ".system.js"))
+    return error_set(err, ERR_InvalidNamespace, "View name cannot start with 'system.', which is reserved");
   struct graph g = {.arena = a, .store = s, .ns = ns, .options = options, .seen = map_in_arena(a), .err = err};
   return collation_of(a, options, &g.collation, err) &&
          check_pipeline(a, ns, pipeline_of(a, options), g.collation, err) && visit(&g, ns, 0);

@@ -25,10 +25,11 @@ static bool evaluate(const struct task *t, struct preparation *out, struct error
   const struct recipe *r = &t->recipe;
   *out = (struct preparation){.modified = true};
   if (r->make && !r->make(r->statement, t->arena, t->before, out, err)) return false;
-  if (!out->modified) return true;
+  if (!out->modified && !out->validated) return true;
   if (out->after && !bson_empty(t->collection.options) && !doc_bool(b->r->body, "bypassDocumentValidation", false))
     out->validity = validation_judge(b->n->own->validators, t->arena, &t->collection, t->before, out->after, r->budget);
-  if (b->retryable || b->takes_moved) out->answer = r->answer(r->statement, t->arena, t->before, out->after);
+  if (out->modified && (b->retryable || b->takes_moved))
+    out->answer = r->answer(r->statement, t->arena, t->before, out->after);
   return true;
 }
 

@@ -13,13 +13,14 @@
 struct preparation {
   const bson_t *after; // NULL: the document is deleted
   bool modified;       // false: nothing is written, and the rest says nothing
+  bool validated;      // `validity` is computed even if the document is not modified
   struct validity validity;
   const bson_t *answer; // NULL: nobody needs a record
 };
 
 // Its functions are given `before` NULL for a new document, and use nothing that others can change.
 struct recipe {
-  // Sets `after`, and `modified` if that may be false. NULL: a delete.
+  // Sets `after`, and `modified` and `validated` if they matter. NULL: a delete.
   bool (*make)(void *statement, struct arena *a, const bson_t *before, struct preparation *out, struct error *err);
   const bson_t *(*answer)(void *statement, struct arena *a, const bson_t *before, const bson_t *after);
   void *statement;

@@ -3,6 +3,7 @@
 
 #include "common/base/invariant.h"
 #include "common/base/map.h"
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
 #include "common/node/crud/orphans.h"
@@ -123,6 +124,8 @@ static bool make_version(void *statement, struct arena *a, const bson_t *before,
   if (!before)
     return update_upsert_document(s->update, a, s->query.match, s->now_ms, &made, err) &&
            document_for_insert(a, made, &out->after, err);
+  // MongoDB recognizes a replacement as unchanged before the validation only if the replacement includes the _id.
+  out->validated = strict_mode() && s->replaces_without_id;
   s->position = -1;
   match_doc_position(s->query.match, before, &s->position);
   return update_apply(s->update, a, before, s->position, s->now_ms, false, &out->after, &out->modified, err);
@@ -156,6 +159,8 @@ enum step update_document(struct batch *b, void *statement, struct collection *c
     else
       add_update(b, s, c, row, to.file, after, p.answer, &to.at);
     s->modified++;
+  } else if (p.validated && !document_is_valid(b, &p, err)) {
+    return STEP_FAILED;
   }
   s->matched++;
   if (!s->multi) {

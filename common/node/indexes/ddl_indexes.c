@@ -50,11 +50,12 @@ static bool is_text(const bson_t *spec) {
   return type && !strcmp(type->name, "text");
 }
 
-// The options that only indexes of their type have.
+// Compares the options that only indexes of their type have. The version of an index's format does not set it apart.
 static bool same_own_options(const bson_t *x, const bson_t *y) {
   const struct index_type *type = type_of(x);
   for (size_t i = 0; type && type->options && type->options[i]; i++) {
     bson_value_t vx, vy;
+    if (strstr(type->options[i], "IndexVersion")) continue;
     bool has = doc_value(x, type->options[i], &vx);
     if (has != doc_value(y, type->options[i], &vy) || (has && !value_equal(&vx, &vy))) return false;
   }
@@ -182,6 +183,8 @@ static bool normalise_all(struct ddl *d, const struct collection *c, const bson_
       return error_set(err, ERR_TypeMismatch, "The elements of the 'indexes' array must be objects");
     }
     const bson_t *spec = iter_child(a, &it);
+    if (d->command && doc_bool(d->command, "ignoreUnknownIndexOptions", false))
+      spec = index_spec_known_options(a, spec);
     if (d->access && c) spec = query_inherit_from(a, c, spec);
     bool ok = doc_has(spec, "name") || !doc_has(spec, "key") ||
               error_set(err, ERR_FailedToParse, "The 'name' field is a required property of an index specification");

@@ -96,10 +96,10 @@ static bool check_key(const bson_t *key, bool *hashed, struct error *err) {
   return fields || error_set(err, ERR_CannotCreateIndex, "Index keys cannot be empty.");
 }
 
-enum value_kind { ANY, FLAG, NUMBER, TEXT, DOCUMENT };
+enum value_kind { ANY, FLAG, NUMBER, TEXT, DOCUMENT, DOCUMENT_OR_TEXT };
 
 static const char *const type_texts[] = {
-    [FLAG] = "bool", [NUMBER] = "number", [TEXT] = "string", [DOCUMENT] = "object"};
+    [FLAG] = "bool", [NUMBER] = "number", [TEXT] = "string", [DOCUMENT] = "object", [DOCUMENT_OR_TEXT] = "object"};
 
 static const struct index_option {
   const char *name;
@@ -119,7 +119,7 @@ static const struct index_option {
     {"collation", DOCUMENT, KEPT},
     {"expireAfterSeconds", ANY, IGNORED},
     {"wildcardProjection", ANY, REFUSED},
-    {"weights", DOCUMENT, REFUSED},
+    {"weights", DOCUMENT_OR_TEXT, REFUSED},
     {"default_language", TEXT, REFUSED},
     {"language_override", TEXT, REFUSED},
     {"textIndexVersion", NUMBER, REFUSED},
@@ -140,12 +140,22 @@ static const struct index_option *find_index_option(const char *name) {
   return NULL;
 }
 
+const bson_t *index_spec_known_options(struct arena *a, const bson_t *spec) {
+  bson_t *known = arena_bson(a);
+  bson_iter_t it;
+  for (bson_iter_init(&it, spec); bson_iter_next(&it);) {
+    if (find_index_option(bson_iter_key(&it))) doc_append_iter(known, NULL, &it);
+  }
+  return known;
+}
+
 static bool has_type(const bson_iter_t *it, enum value_kind type) {
   switch (type) {
   case FLAG: return BSON_ITER_HOLDS_BOOL(it) || iter_is_number(it);
   case NUMBER: return iter_is_number(it);
   case TEXT: return BSON_ITER_HOLDS_UTF8(it);
   case DOCUMENT: return BSON_ITER_HOLDS_DOCUMENT(it);
+  case DOCUMENT_OR_TEXT: return BSON_ITER_HOLDS_DOCUMENT(it) || BSON_ITER_HOLDS_UTF8(it);
   default: return true;
   }
 }

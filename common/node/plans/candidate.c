@@ -79,6 +79,11 @@ static bool filter_implies(struct arena *a, const struct match *m, const struct 
 static bool bound(struct arena *a, const struct match *m, const struct index *index, const bson_t *pattern,
                   const struct plan *p, size_t choice, struct index_bounds *out) {
   const struct collation *c = index->form->collation;
+  if (index_is_text(index)) { // only its words are multikey, because its other fields cannot contain arrays
+    bool bounded = bounds_build_by(a, m, c, pattern, false, out);
+    out->exact = out->covers_filter = false;
+    return bounded;
+  }
   if (!p->plain) return bounds_build_by(a, m, c, pattern, p->multikey, out);
   return bounds_build_for(a, m, &(struct bounds_index){pattern, c, p->arrays, choice}, out);
 }

@@ -1,7 +1,10 @@
 // Runs a plan over the store. See executor.h.
 #include "common/node/plans/executor.h"
 
+#include <string.h>
+
 #include "common/base/clock.h"
+#include "common/base/strict.h"
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/near_rows.h"
@@ -19,6 +22,8 @@ struct executor {
   struct near_rows *near; // rows by distance; NULL: as the scan gives them
   bool in_ring;           // ... one of their rings is being scanned
   bool names_rows;
+  bool saved;          // other operations may have run since the last row
+  const char *ns;      // of the collection when it was opened, in strict mode; otherwise NULL
   struct picks *picks; // of a plan whose keys pick
   bool picked;         // ... all rows were offered
   struct sorter *sorter;
@@ -49,6 +54,7 @@ struct executor *executor_open(struct arena *a, struct node *n, struct collectio
                          .x = {.arena = a, .query = q, .access = x, .view = x ? x->view : NULL, .judge = {q, a}}};
   e->x.scratch = arena_child(a);
   e->x.collection = collection_hold(a, c);
+  if (strict_mode()) e->ns = arena_strdup(a, c->ns);
   if (e->x.view && !view_covers(e->x.view, c->ns, c, err)) return NULL;
   if (p->n_rivals) e->trial = trial_open(&e->x, p, err);
   if (p->n_rivals ? !e->trial : !plan_run_open(e->run, &e->x, p, err)) return NULL;
@@ -115,6 +121,7 @@ static void save_run(struct plan_run *r) {
 }
 
 void executor_save(struct executor *e) {
+  e->saved = true;
   each_run(e, save_run);
 }
 
@@ -290,9 +297,20 @@ static void tell_effort(struct executor *e, struct effort *effort) {
   e->told_docs = now.docs;
 }
 
+// Checks that a read can continue after other operations have run.
+static bool resume(struct executor *e, struct error *err) {
+  const struct collection *c = e->x.collection;
+  e->saved = false;
+  if (e->x.writes || e->x.view) return true;
+  const struct collection *now = e->ns ? store_collection_by_uuid(e->node->store, c->uuid) : NULL;
+  if (now && strcmp(now->ns, e->ns) != 0)
+    return error_set(err, ERR_QueryPlanKilled, "collection renamed from '%s' to '%s'", e->ns, now->ns);
+  return !c->traits->capped || !e->run->rows || e->run->done || plan_rows_keep_position(e->run->rows, err);
+}
+
 enum exec_status executor_next(struct executor *e, const struct operation *op, struct exec_row *row,
                                struct error *err) {
-  if (!executor_alive(e, err)) return EXEC_ERROR;
+  if (!executor_alive(e, err) || (e->saved && !resume(e, err))) return EXEC_ERROR;
   int64_t from = e->x.query->explained ? clock_mono_us() : 0;
   uint64_t unread = store_unread(e->node->store);
   enum exec_status status = e->plan->needs_sort && !e->x.writes ? next_sorted(e, op, row, err)

@@ -32,6 +32,8 @@ struct explaining {
   struct plan_tree tree;
   struct exec_counters counters;
   int64_t begun_us, millis; // millis: of a pipeline
+  bool optimized_pipeline;  // the plan answers a whole pipeline
+  struct error failure;     // of the execution; code 0 if it succeeded
 };
 
 // --- queryPlanner ---
@@ -91,6 +93,7 @@ static void append_planner(struct explaining *x, bson_t *out) {
   BSON_APPEND_BOOL(&doc, "indexFilterSet", false);
   append_hashes(x, parsed, &doc);
   doc_append_num(&doc, "optimizationTimeMillis", x->reading->planning_us / 1000);
+  if (x->optimized_pipeline) BSON_APPEND_BOOL(&doc, "optimizedPipeline", true);
   BSON_APPEND_BOOL(&doc, "maxIndexedOrSolutionsReached", false);
   BSON_APPEND_BOOL(&doc, "maxIndexedAndSolutionsReached", false);
   BSON_APPEND_BOOL(&doc, "maxScansToExplodeReached", false);
@@ -108,7 +111,11 @@ static void append_planner(struct explaining *x, bson_t *out) {
 static void append_execution(struct explaining *x, bson_t *out) {
   bson_t doc, stages;
   BSON_APPEND_DOCUMENT_BEGIN(out, "executionStats", &doc);
-  BSON_APPEND_BOOL(&doc, "executionSuccess", true);
+  BSON_APPEND_BOOL(&doc, "executionSuccess", !x->failure.code);
+  if (x->failure.code) {
+    BSON_APPEND_UTF8(&doc, "errorMessage", x->failure.message);
+    BSON_APPEND_INT32(&doc, "errorCode", x->failure.code);
+  }
   doc_append_num(&doc, "nReturned", x->tree.returned);
   doc_append_num(&doc, "executionTimeMillis", (clock_mono_us() - x->begun_us) / 1000);
   doc_append_num(&doc, "totalKeysExamined", x->counters.keys);
@@ -365,6 +372,7 @@ static bool explain_aggregate(struct explaining *x, struct error *err) {
   plan_tree_make(&x->tree, &x->reading->query, plan_of(x->reading), &shape);
   x->tree.returned = as_find ? returned : pipeline_source_effort(p).returned;
   x->millis = pipeline_source_effort(p).micros / 1000;
+  x->optimized_pipeline = as_find;
   if (as_find)
     append_query_part(x, x->reply);
   else
@@ -411,6 +419,17 @@ static void take_inner_version(struct request *r, const bson_t *command) {
   if (!r->has_database_version) r->has_database_version = doc_doc(command, "databaseVersion", &r->database_version);
 }
 
+// Moves an error of the query's execution into the explanation. Returns false for errors that end the command: those
+// before a plan exists, interruptions, and those after which a router or a driver retries.
+static bool explain_failure(struct explaining *x, struct error *err) {
+  int32_t code = err->code;
+  bool interrupted = code == ERR_Interrupted || code == ERR_MaxTimeMSExpired || code == ERR_QueryPlanKilled;
+  if (!x->tree.n || interrupted || error_is_stale(code) || error_is_retriable(code)) return false;
+  x->failure = *err;
+  *err = (struct error){0};
+  return true;
+}
+
 static bool run_family(struct explaining *x, const bson_iter_t *first, struct error *err) {
   const char *name = bson_iter_key(first);
   if (!strcmp(name, "aggregate")) {
@@ -424,7 +443,8 @@ static bool run_family(struct explaining *x, const bson_iter_t *first, struct er
     }
     x->ns = arena_printf(x->arena, "%s.%s", x->r->db, bson_iter_utf8(first, NULL));
     x->r->ns = x->ns;
-    if (!namespace_valid(x->ns, err) || !families[i].explain(x, err)) return false;
+    if (!namespace_valid(x->ns, err)) return false;
+    if (!families[i].explain(x, err) && !explain_failure(x, err)) return false;
     append_query_part(x, x->reply);
     return true;
   }

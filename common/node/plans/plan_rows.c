@@ -182,6 +182,11 @@ bool plan_rows_tail(struct plan_rows *r, struct error *err) {
   return !r->branches->scan || scan_tail(r->branches->scan, err);
 }
 
+bool plan_rows_keep_position(const struct plan_rows *r, struct error *err) {
+  const struct branch *b = r->branches;
+  return !b->scan || b->plan->index_name || scan_keeps_position(b->scan, err);
+}
+
 void plan_rows_save(struct plan_rows *r) {
   for (const struct branch *b = r->branches; b < r->branches + r->n; b++) {
     if (b->scan) scan_save(b->scan);

@@ -36,6 +36,8 @@ const bson_t *document_again(struct arena *a, const struct collection *c, struct
 // Rows whose keys begin so, as that of the last one, need not be given.
 void plan_rows_skip(struct plan_rows *r, struct arena *a, struct key prefix);
 bool plan_rows_tail(struct plan_rows *r, struct error *err); // scan_tail()
+// Checks that a saved scan of a capped collection was not overtaken (scan_keeps_position()).
+bool plan_rows_keep_position(const struct plan_rows *r, struct error *err);
 void plan_rows_save(struct plan_rows *r);
 void plan_rows_close(struct plan_rows *r);
 // One for each branch, or one.

@@ -82,6 +82,9 @@ static void rank_indexes(const struct planning *g, bool tries, struct ranking *r
     rank_index(g, c->indexes[i], false, tries, r);
 }
 
+static bool plan_alternatives(const struct planning *g, bool sorted, struct plan *out);
+
+// Leaves the ranking empty if the hint is a wildcard index that answers only the branches of an $or.
 static bool rank_hinted(const struct planning *g, bool tries, struct ranking *r, struct error *err) {
   const struct query *q = g->query;
   const struct index *index;
@@ -89,6 +92,8 @@ static bool rank_hinted(const struct planning *g, bool tries, struct ranking *r,
   rank_index(g, index, true, tries, r);
   if (r->n || index->form->type != &wildcard_type) return true;
   if (q->min || q->max) return error_set(err, 51174, "The index chosen is not compatible with min/max");
+  struct plan by_branches;
+  if (plan_alternatives(g, false, &by_branches)) return true;
   error_set(err, ERR_NoQueryExecutionPlans,
             "$hint: refusing to build whole-index solution, because it's a wildcard index");
   return error_prefix(err, "error processing query: ns=%s: planner returned error", g->collection->ns);
@@ -197,11 +202,16 @@ static bool plan_branch(const struct planning *whole, struct match *alternative,
   struct query q = *whole->query;
   struct planning g = *whole;
   struct ranking r;
+  const struct index *hinted;
+  r.n = 0;
   q.match = alternative;
   q.distinct = NULL;
   q.limit = 0; // of all alternatives together
   g.query = &q;
-  rank_indexes(&g, false, &r);
+  if (!q.hint_name && !q.hint_key)
+    rank_indexes(&g, false, &r);
+  else if (hinted_index(g.arena, g.collection, &q, &hinted, NULL))
+    rank_index(&g, hinted, true, false, &r);
   for (struct candidate *c = r.list; c < r.list + r.n && c->constrained; c++) {
     if (sorted && (!c->plan.gives_sort || c->split || !c->plan.plain)) continue;
     if (!narrows(g.arena, bare, c)) continue;
@@ -265,7 +275,7 @@ static size_t make_plans(const struct planning *g, const struct ranking *r, bool
   size_t n = 0;
   if (r->n) plan_use(g->arena, r->list, &out[n++]);
   if (r->n && (!tries || is_clear(q, r->list))) return n;
-  if (!q->hint_name && !q->hint_key && !q->natural) {
+  if ((!r->n || (!q->hint_name && !q->hint_key)) && !q->natural) {
     if (q->sort && plan_alternatives(g, true, &out[n])) n++;
     if ((tries || !n) && plan_alternatives(g, false, &out[n])) n++;
   }

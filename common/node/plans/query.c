@@ -10,6 +10,7 @@
 #include "common/node/transactions/creations.h"
 #include "common/query/expression/expression.h"
 #include "common/query/metadata.h"
+#include "common/query/update/update.h"
 
 // {$natural: 1} or {$natural: -1}: that direction; 0 = something else. `what`: sort or hint, in messages.
 static bool natural_direction(const bson_t *spec, const char *what, int *direction, struct error *err) {
@@ -134,6 +135,9 @@ bool query_parse_statement(struct operation *op, struct arena *a, const bson_t *
       !let_evaluate(a, let, &out->options.let, err)) {
     return false;
   }
+  // An $expr also sees the constants of an update statement.
+  if (memmem(bson_get_data(out->filter), out->filter->len, "$expr", sizeof "$expr"))
+    out->options.let = update_options(a, statement, true, &out->options, err)->let;
   return parse_filter(statement->len > QUERY_LARGE ? op : NULL, a, out, err) &&
          query_parse_hint(a, statement, out, err);
 }

@@ -9,6 +9,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/path.h"
+#include "common/query/path_value.h"
 #include "common/query/type_names.h"
 #include "common/query/variables.h"
 
@@ -213,10 +214,22 @@ static bool document_there(const struct expr_parser *p) {
                    "Expressions run before the query examines any documents.");
 }
 
+// Makes `e` read the innermost variable of this name that an operator has bound. Returns false if there is none.
+static bool read_bound(const struct expr_parser *p, const char *name, struct expression *e) {
+  for (const struct bound_variable *b = p->vars->innermost; b; b = b->outer) {
+    if (strcmp(b->name, name) != 0) continue;
+    e->eval = eval_variable;
+    e->slot = b->slot;
+    e->reads_slot = true;
+    return true;
+  }
+  return false;
+}
+
 static struct expression *parse_field_path(struct expr_parser *p, const char *path) {
   struct expression *e = arena_zalloc(p->arena, sizeof *e);
   e->eval = eval_path;
-  if (!document_there(p)) return NULL;
+  if (!read_bound(p, "CURRENT", e) && !document_there(p)) return NULL;
   if (!*path) {
     error_set(p->err, 16872, "'$' by itself is not a valid FieldPath");
     return NULL;
@@ -228,7 +241,7 @@ static struct expression *parse_field_path(struct expr_parser *p, const char *pa
 
 bool expr_check_variable_name(struct expr_parser *p, const char *name) {
   if (!*name) return error_set(p->err, 16866, "empty variable names are not allowed");
-  // What begins with an upper-case letter is the server's; CURRENT could be bound in MongoDB.
+  // What begins with an upper-case letter is the server's.
   if (!((name[0] >= 'a' && name[0] <= 'z') || (unsigned char)name[0] >= 0x80)) {
     return error_set(p->err, ERR_FailedToParse, "'%s' starts with an invalid character for a user variable name", name);
   }
@@ -290,13 +303,7 @@ static struct expression *parse_variable(struct expr_parser *p, const char *text
     return NULL;
   }
   if (!parse_path(p, e, text[len] ? text + len + 1 : "")) return NULL;
-  for (const struct bound_variable *b = p->vars->innermost; b; b = b->outer) {
-    if (strcmp(b->name, name) != 0) continue;
-    e->eval = eval_variable;
-    e->slot = b->slot;
-    e->reads_slot = true;
-    return e;
-  }
+  if (read_bound(p, name, e)) return e;
   if (p->vars->let && doc_value(p->vars->let, name, &e->constant)) {
     if (p->vars->names_only) {
       e->eval = eval_unknown;
@@ -370,10 +377,7 @@ static struct expression *parse_object(struct expr_parser *p, const bson_value_t
       error_set(p->err, 16412, "FieldPath field names may not contain '.'. Consider using $getField or $setField.");
       return NULL;
     }
-    if (name[0] == '$') {
-      error_set(p->err, 16410, "FieldPath field names may not start with '$'. Consider using $getField or $setField.");
-      return NULL;
-    }
+    if (!path_check(name, p->err)) return NULL;
     e->names[e->n] = arena_strdup(p->arena, name);
     e->args[e->n] = expr_parse(p, bson_iter_value(&it));
     if (!e->args[e->n]) return NULL;
@@ -482,6 +486,7 @@ static struct expression *parse_operator(struct expr_parser *p, const char *name
 struct expression *expr_parse(struct expr_parser *p, const bson_value_t *spec) {
   if (value_is_string(spec) && spec->value.v_utf8.len && spec->value.v_utf8.str[0] == '$') {
     const char *text = spec->value.v_utf8.str + 1;
+    if (!path_value_check(spec, p->err)) return NULL;
     return *text == '$' ? parse_variable(p, text + 1) : parse_field_path(p, text);
   }
   if (value_is_array(spec)) return parse_array(p, spec);

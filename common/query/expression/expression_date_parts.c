@@ -129,9 +129,9 @@ static const struct reader {
   int digits, min, max;
   bool exactly;
 } READERS[] = {
-    {'Y', 4, 0, 9999, true}, {'m', 2, 1, 12},        {'d', 2, 1, 31},        {'G', 4, 1, 9999, true},
-    {'V', 2, 1, 53},         {'u', 1, 1, 7},         {'H', 2, 0, 23},        {'M', 2, 0, 59},
-    {'S', 2, 0, 59},         {'L', 3, 0, 999, true}, {'j', 3, 1, 366, true},
+    {'Y', 4, 0, 9999}, {'m', 2, 1, 12},  {'d', 2, 1, 31},        {'G', 4, 1, 9999, true},
+    {'V', 2, 1, 53},   {'u', 1, 1, 7},   {'H', 2, 0, 23},        {'M', 2, 0, 59},
+    {'S', 2, 0, 59},   {'L', 3, 0, 999}, {'j', 3, 1, 366, true},
 };
 enum { YEAR_DAY = N_PARTS, N_READERS }; // the others in the order of `enum part`
 
@@ -144,6 +144,7 @@ struct reading {
 static bool read_number(const char **at, const struct reader *r, int *out) {
   int n = 0, value = 0;
   for (; n < r->digits && **at >= '0' && **at <= '9'; n++) value = value * 10 + (*(*at)++ - '0');
+  for (int i = n; r->letter == 'L' && i < r->digits; i++) value *= 10; // a fraction of a second
   *out = value;
   return n && (n == r->digits || !r->exactly) && value >= r->min && value <= r->max;
 }

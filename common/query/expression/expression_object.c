@@ -4,6 +4,7 @@
 
 #include "common/bson/hash.h"
 #include "common/query/expression/expression_families.h"
+#include "common/query/path_value.h"
 #include "common/query/type_names.h"
 
 static const char *name_of(const bson_value_t *v) {
@@ -87,6 +88,8 @@ static bool literal_name(struct expr_parser *p, const struct expression *e, cons
     return error_set(p->err, 4161106, "%s requires 'field' to evaluate to a constant, but got a non-constant argument",
                      e->op->name);
   }
+  if (value_is_string(&(*out)->constant) && string_has_nul(&(*out)->constant))
+    return error_set(p->err, 9534700, "%s: 'field' cannot contain an embedded null byte", e->op->name);
   return value_is_string(&(*out)->constant) ||
          error_set(p->err, 4161107, "%s requires 'field' to evaluate to type String, but got %s", e->op->name,
                    type_name((*out)->constant.value_type));
@@ -145,7 +148,7 @@ static bool call_get_field(const struct expr_call *c, bson_value_t *out) {
                      name_of(field));
   }
   *out = value_is_nullish(input) && !value_is_missing(input) ? value_null() : value_missing();
-  if (!value_is_doc(input)) return true;
+  if (!value_is_doc(input) || string_has_nul(field)) return true;
   doc_view(&doc, input->value.v_doc.data, input->value.v_doc.data_len);
   if (!doc_value(&doc, field->value.v_utf8.str, out)) *out = value_missing();
   return true;

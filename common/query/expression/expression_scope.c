@@ -43,13 +43,18 @@ static bool parse_into(struct expr_parser *p, struct expression **to, const bson
   return *to != NULL;
 }
 
+// CURRENT is the only system variable that can be bound. Field paths in the body then start at its value.
+static bool check_bound_name(struct expr_parser *p, const char *name) {
+  return strcmp(name, "CURRENT") == 0 || expr_check_variable_name(p, name);
+}
+
 // The name in `as`, "this" when it is not given.
 static bool variable_of(struct expr_parser *p, const struct named_field *as, const char **name) {
   *name = "this";
   if (value_is_missing(&as->value)) return true;
   if (!value_is_string(&as->value)) return error_set(p->err, ERR_FailedToParse, "'as' must be a string");
   *name = as->value.value.v_utf8.str;
-  return expr_check_variable_name(p, *name);
+  return check_bound_name(p, *name);
 }
 
 // --- the memory of loops: what a round leaves behind goes when it has become much ---
@@ -111,7 +116,7 @@ static bool parse_let(struct expr_parser *p, struct expression *e, const bson_va
   e->args = arena_zalloc(p->arena, e->n * sizeof(struct expression *));
   size_t i = 0;
   for (value_iter(&f[0].value, &it); bson_iter_next(&it); i++) {
-    if (!expr_check_variable_name(p, bson_iter_key(&it))) return false;
+    if (!check_bound_name(p, bson_iter_key(&it))) return false;
     if (!parse_into(p, &e->args[i], bson_iter_value(&it))) return false;
   }
   for (value_iter(&f[0].value, &it); bson_iter_next(&it); bound++) {

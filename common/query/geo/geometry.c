@@ -351,12 +351,20 @@ static bool polygon_has(const struct geometry *polygon, struct lnglat p) {
   return inside;
 }
 
+// A point straight beside the centre is compared without a subtraction, whose rounding could put it outside the edge.
+static bool circle_has(const struct geometry *circle, struct lnglat p) {
+  struct lnglat c = circle->at;
+  if (p.lng == c.lng) return fmin(p.lat, c.lat) + circle->radius >= fmax(p.lat, c.lat);
+  if (p.lat == c.lat) return fmin(p.lng, c.lng) + circle->radius >= fmax(p.lng, c.lng);
+  return hypot(p.lng - c.lng, p.lat - c.lat) <= circle->radius;
+}
+
 static bool flat_contains(const struct geometry *area, struct lnglat p) {
   switch (area->kind) {
   case GEOMETRY_BOX:
     return p.lng >= area->at.lng && p.lng <= area->to.lng && p.lat >= area->at.lat && p.lat <= area->to.lat;
   case GEOMETRY_POLYGON: return polygon_has(area, p);
-  case GEOMETRY_CIRCLE: return hypot(p.lng - area->at.lng, p.lat - area->at.lat) <= area->radius;
+  case GEOMETRY_CIRCLE: return circle_has(area, p);
   default: return false;
   }
 }

@@ -53,6 +53,10 @@ static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, st
   bson_t key, given, *all = arena_bson(a);
   bson_iter_t it;
   bson_value_t one = value_int32(1);
+  const char *word = doc_str(spec, "weights", NULL);
+  if (word && strcmp(word, "$**") != 0)
+    return error_set(err, ERR_CannotCreateIndex, "text index option 'weights' must be an object");
+  if (word) doc_append_value(all, word, &one);
   if (!doc_doc(spec, "weights", &given)) bson_init(&given);
   for (bson_iter_init(&it, &given); bson_iter_next(&it);) {
     if (!add_weight(all, bson_iter_key(&it), bson_iter_value(&it), err)) return false;

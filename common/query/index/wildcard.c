@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/query/match/intervals.h"
 #include "common/query/match/match_internal.h"
+#include "common/query/match/match_part.h"
 #include "common/query/projection.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
@@ -389,6 +390,12 @@ static const bson_t *pattern_for(struct search *s, const char *path) {
   return out;
 }
 
+// A hinted compound index also answers a filter that only requires its first field to exist.
+static bool is_hinted_for_prefix(const struct search *s, const struct index_bounds *b) {
+  const struct wildcard *w = s->form->state;
+  return s->hinted && !bson_empty(w->before) && match_demands_field(s->match, b->fields[0].path);
+}
+
 // Bounds of pattern_for(path), and those of the keys' first field, which says the path.
 static void offer(struct search *s, const char *path, struct interval *paths, size_t n, const struct index_bounds *b) {
   const struct wildcard *w = s->form->state;
@@ -396,7 +403,8 @@ static void offer(struct search *s, const char *path, struct interval *paths, si
   int score = 4 * (int)b->n_constrained + narrowness(&b->fields[place]);
   if (s->found && score <= s->score) return;
   struct interval null = interval_point(value_null());
-  if (place && (!b->n_constrained || meets(s->arena, &b->fields[0], &null, 1))) return; // as MongoDB has it
+  bool open_prefix = place && (!b->n_constrained || meets(s->arena, &b->fields[0], &null, 1));
+  if (open_prefix && !is_hinted_for_prefix(s, b)) return; // as MongoDB has it
   struct field_bounds *fields = arena_alloc(s->arena, (1 + b->n_fields) * sizeof *fields);
   struct interval_set at = intervals_from(s->arena, paths, n);
   fields[0] = (struct field_bounds){"$_path", 1, at.list, at.n, true};
@@ -435,7 +443,7 @@ static void look_at_others(struct search *s, const char *path, struct interval *
   (void)bounds_build_by(s->arena, s->match, s->form->collation, pattern_for(s, path), true, &b);
   b.fields[place] = (struct field_bounds){path, w->direction, all.list, all.n, false};
   if (b.n_constrained > place) b.n_constrained = place;
-  if (*path || b.n_constrained) offer(s, path, paths, n, &b);
+  if (*path || b.n_constrained || is_hinted_for_prefix(s, &b)) offer(s, path, paths, n, &b);
 }
 
 // {path: {$exists: true}}: any key of it, or of a path below it.

@@ -15,7 +15,9 @@ static bool test_geo(const struct match_node *n, const bson_value_t *v) {
   if (on_event_loop && !geometry_check_complexity(v, r->failure.code ? NULL : &r->failure)) return false;
   if (n->geo->kind == GEOMETRY_POLYGON || n->value.value.v_doc.data_len > GEOMETRY_LARGE)
     budget_owe(n->value.value.v_doc.data_len / 256);
-  struct arena *scratch = match_scratch(n->runtime);
+  // The filter of a partial index has no budget. Several threads may use it at once, so they cannot share an arena.
+  struct arena *own __attribute__((cleanup(arena_cleanup))) = r->budget ? NULL : arena_new();
+  struct arena *scratch = own ? own : match_scratch(r);
   bool within = strcmp(n->name, "$geoIntersects") != 0;
   bool matches = geometry_stored(scratch, v, &g, NULL) &&
                  (within ? geometry_contains(n->geo, &g) : geometry_intersects(n->geo, &g));

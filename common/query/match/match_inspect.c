@@ -74,6 +74,7 @@ static bool node_fits_index(const struct match_node *n, struct error *err) {
   case MATCH_GTE:
   case MATCH_IN:
   case MATCH_EXISTS:
+  case MATCH_GEO:
   case MATCH_TYPE: return true;
   case MATCH_EXPR:
     return error_set(err, ERR_QueryFeatureNotAllowed, "$expr is not supported in the filter for a partial index");

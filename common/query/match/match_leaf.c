@@ -187,8 +187,10 @@ static struct match_node *in_node(const struct match_leaf *l) {
     n->in_null |= v->value_type == BSON_TYPE_NULL;
     n->in[n->n_in++] = *v;
   }
-  // One of one is an equality: it shows as that, and an upsert takes it over.
-  if (entries == 1 && n->n_in == 1) return match_parse_equality(l->p, l->path, &n->in[0]);
+  // A single value, even if repeated, is an equality: explain shows it as one, and an upsert sets the field.
+  size_t same = 1;
+  while (same < n->n_in && value_equal(&n->in[0], &n->in[same])) same++;
+  if (n->n_in == entries && same == entries) return match_parse_equality(l->p, l->path, &n->in[0]);
   void *collation = (void *)n->runtime->collation;
   return budget_sort_by(n->runtime->budget, n->in, n->n_in, sizeof *n->in, compare_operands, collation, l->p->err)
              ? n

@@ -62,6 +62,16 @@ static bool join_equalities(struct match_parser *p, struct match_node *list) {
   return true;
 }
 
+// Returns whether two conditions are the same equalities in the same order.
+static bool same_equalities(const struct match_node *x, const struct match_node *y) {
+  if (x->kind != y->kind || x->n != y->n) return false;
+  if (x->kind == MATCH_EQ) return strcmp(x->path, y->path) == 0 && value_equal(&x->value, &y->value);
+  for (size_t i = 0; x->kind == MATCH_AND && i < x->n; i++) {
+    if (!same_equalities(x->children[i], y->children[i])) return false;
+  }
+  return x->kind == MATCH_AND;
+}
+
 static struct match_node *parse_list(struct match_parser *p, const struct pathless *op, const bson_value_t *arg) {
   bson_iter_t it;
   if (!value_is_array(arg)) {
@@ -77,6 +87,8 @@ static struct match_node *parse_list(struct match_parser *p, const struct pathle
     }
     struct match_node *child = match_parse_object(p, bson_iter_value(&it));
     if (!child) return NULL;
+    // An $or of identical branches is that branch, from which an upsert takes its fields.
+    if (op->kind == MATCH_OR && list->n == 1 && same_equalities(list->children[0], child)) continue;
     match_node_add(p, list, child);
   }
   if (entries == 0) {

@@ -50,12 +50,19 @@ static bool compares_values(const char *name, const bson_value_t *operand) {
   return true;
 }
 
+// Returns whether the condition is an $and, or an $or with a single branch.
+static bool is_conjunction(const struct condition *c) {
+  bson_iter_t it;
+  if (strcmp(c->name, "$or") != 0) return strcmp(c->name, "$and") == 0;
+  return value_iter(&c->operand, &it) && bson_iter_next(&it) && !bson_iter_next(&it);
+}
+
 // false: they are too many.
 static bool take_apart(struct arena *a, const bson_value_t *filter, struct conditions *out) {
   bson_iter_t it, part;
   for (value_iter(filter, &it); bson_iter_next(&it);) {
     struct condition c = {.name = bson_iter_key(&it), .operand = *bson_iter_value(&it), .reads.arena = a};
-    if (strcmp(c.name, "$and") == 0) {
+    if (is_conjunction(&c)) {
       for (value_iter(&c.operand, &part); bson_iter_next(&part);) {
         if (!take_apart(a, bson_iter_value(&part), out)) return false;
       }

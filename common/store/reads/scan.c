@@ -3,6 +3,7 @@
 
 #include "common/store/reads/scan_tail.h"
 
+#include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/store/reads/relocation.h"
 #include "common/store/reads/source.h"
@@ -224,16 +225,31 @@ void collection_index_traits(const struct collection *c, const struct index *i, 
   }
 }
 
+static bool has_row(const struct scan *s, const struct source *from, int64_t rid) {
+  return store_find_rid(s->collection, NULL, file_now(from->file)->table.file, rid, NULL);
+}
+
+static bool position_lost(const struct source *from, struct error *err) {
+  return error_set(err, ERR_CappedPositionLost,
+                   "CollectionScan died due to position in capped collection being deleted. Last seen record id: "
+                   "RecordId(%lld)",
+                   (long long)from->rid);
+}
+
+bool scan_keeps_position(const struct scan *s, struct error *err) {
+  for (const struct source *from = s->sources; from < s->sources + s->n_sources; from++) {
+    if (from->ended || !from->rid || has_row(s, from, from->rid)) continue;
+    if (strict_mode() || !has_row(s, from, from->rid + (s->backward ? -1 : 1))) return position_lost(from, err);
+  }
+  return true;
+}
+
 bool scan_tail(struct scan *s, struct error *err) {
   scan_save(s);
   s->at = 0;
   for (size_t i = 0; i < s->n_sources; i++) {
     struct source *from = &s->sources[i];
-    if (from->rid && !store_find_rid(s->collection, NULL, file_now(from->file)->table.file, from->rid, NULL))
-      return error_set(err, ERR_CappedPositionLost,
-                       "CollectionScan died due to position in capped collection being deleted. Last seen record id: "
-                       "RecordId(%lld)",
-                       (long long)from->rid);
+    if (from->rid && !has_row(s, from, from->rid)) return position_lost(from, err);
     if (!from->ended) continue;
     from->ended = false;
     from->range = 0;

@@ -404,6 +404,9 @@ test('strict mode rejects the extensions', async () => {
   await stream.close();
   const resume = name => db.command({ aggregate: name, pipeline: [{ $changeStream: { resumeAfter } }], cursor: {} });
   let n = 0;
+  await db.createCollection('view', { viewOn: 'plain' });
+  await db.collection('checked').insertOne({ _id: 1, qty: -1 });
+  await db.command({ collMod: 'checked', validator: { qty: { $gt: 0 } } });
   const extensions = [
     [263, () => transaction(options => plain.aggregate([{ $unionWith: 'sharded' }], options).toArray())],
     [72, () => transaction(options => db.createCollection(`new${n++}`, options), { readConcern: { level: 'majority' } })],
@@ -416,6 +419,19 @@ test('strict mode rejects the extensions', async () => {
     [291, () => plain.find({ $or: [{ $text: { $search: 'cake' } }, { other: 1 }] }).toArray()],
     [280, () => resume('sharded')],
     [4952606, () => admin.command({ analyzeShardKey: 'strict.sharded', key: { _id: 1 } })],
+    [31255, () => plain.find({ list: 1 }, { projection: { 'list.$': 1, b: { $elemMatch: { k: 1 } } } }).toArray()],
+    [40195, () => plain.aggregate([{ $bucket: { groupBy: '$a', boundaries: [0, 1], default: '$100 and more' } }]).toArray()],
+    [166, () => db.command({ mapReduce: 'view', map: 'function () {}', reduce: 'function () {}', out: { inline: 1 } })],
+    [121, () => db.collection('checked').replaceOne({ _id: 1 }, { qty: -1 })],
+    [20, async () => admin.command({ renameCollection: (await db.createCollection(`new${n++}`)).namespace, to: `strict.system.new${n}` })],
+    [175, async () => {
+      const c = db.collection(`new${n++}`);
+      await c.insertMany([{}, {}, {}]);
+      const cursor = c.find().batchSize(1);
+      await cursor.next();
+      await c.rename(`new${n++}`);
+      await cursor.toArray();
+    }],
   ];
   for (const [, run] of extensions) await run();
   await configure({ strict: true });

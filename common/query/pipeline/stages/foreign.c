@@ -2,6 +2,7 @@
 #include "common/query/pipeline/stages/foreign.h"
 
 #include "common/bson/path.h"
+#include "common/query/path_value.h"
 #include "common/query/type_names.h"
 #include "common/query/variables.h"
 
@@ -48,19 +49,8 @@ bool stage_take_collection(struct stage_parser *p, const char *stage, const char
   return error_set(p->err, ERR_InvalidNamespace, "Invalid namespace specified: the %s of %s is '%s'", name, stage, *to);
 }
 
-bool stage_check_path(const char *path, struct error *err) {
-  if (!*path) return error_set(err, 40352, "FieldPath cannot be constructed with empty string");
-  size_t len = strlen(path);
-  if (path[len - 1] == '.') return error_set(err, 40353, "FieldPath must not end with a '.'.");
-  for (const char *part = path; part; part = strchr(part, '.') ? strchr(part, '.') + 1 : NULL) {
-    if (*part == '.') return error_set(err, 15998, "FieldPath field names may not be empty strings.");
-    if (*part == '$') {
-      return error_set(err, 16410,
-                       "FieldPath field names may not start with '$'. Consider using $getField or "
-                       "$setField.");
-    }
-  }
-  return path_fits(path, err);
+bool stage_check_path(const bson_value_t *path, struct error *err) {
+  return path_value_check(path, err) && path_check(path->value.v_utf8.str, err);
 }
 
 bool stages_make_documents(const bson_t *stages) {

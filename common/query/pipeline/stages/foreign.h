@@ -14,8 +14,8 @@ bool stage_check_sub_pipeline(struct stage_parser *p, const char *stage, const b
 // The name of a collection of the same database, option `name` of `stage`.
 bool stage_take_collection(struct stage_parser *p, const char *stage, const char *name, const bson_value_t *v,
                            const char **to);
-// Whether a dotted path can lead to a field.
-bool stage_check_path(const char *path, struct error *err);
+// Checks that the string `path` is a valid field path. The fields of a DBRef are allowed.
+bool stage_check_path(const bson_value_t *path, struct error *err);
 // Whether a sub-pipeline begins with $documents and needs no collection.
 bool stages_make_documents(const bson_t *stages);
 

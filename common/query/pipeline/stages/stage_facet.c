@@ -7,6 +7,9 @@
 #include "common/query/pipeline/pipeline_internal.h"
 #include "common/query/spill/column.h"
 
+// The limit of all facets' results together. A later stage can reduce them to the size of a document.
+enum { RESULT_MAX_BYTES = 100 * 1024 * 1024 };
+
 struct facet_stage {
   struct facet *first;
   struct columns *kept;
@@ -88,14 +91,16 @@ static bool run_facet(struct facet_stage *f, const struct facet *one, bson_t *ou
   bson_t list;
   const bson_t *doc;
   bool ok = true;
+  size_t earlier = out->len;
   begin_facet(f, one);
   bson_append_array_begin(out, one->name, -1, &list);
   for (uint32_t i = 0; (ok = pipeline_next(one->pipeline, &doc, err)) && doc; i++) {
     char text[16];
     const char *key;
     bson_uint32_to_string(i, &key, text, sizeof text);
-    if (list.len + doc->len > (size_t)DOC_MAX_BYTES) {
-      ok = error_set(err, ERR_BSONObjectTooLarge, "the result of the facet '%s' is larger than 16 MB", one->name);
+    if (earlier + list.len + doc->len > RESULT_MAX_BYTES) {
+      ok =
+          error_set(err, 4031700, "the document constructed by $facet exceeds the limit of %d bytes", RESULT_MAX_BYTES);
       break;
     }
     bson_append_document(&list, key, -1, doc);
@@ -114,8 +119,6 @@ static bool next_facet(struct stage *s, const bson_t **doc, struct error *err) {
   for (const struct facet *one = f->first; one; one = one->next) {
     if (!run_facet(f, one, out, err)) return false;
   }
-  if (out->len > DOC_MAX_BYTES)
-    return error_set(err, ERR_BSONObjectTooLarge, "the result of $facet is larger than 16 MB");
   if (f->described) metadata_forget(pipeline_metadata(s->pipeline));
   *doc = out;
   return true;

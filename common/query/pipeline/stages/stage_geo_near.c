@@ -2,7 +2,10 @@
 #include <string.h>
 
 #include "common/query/geo/near.h"
+#include "common/query/path_value.h"
+#include "common/query/pipeline/dependencies.h"
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/sort_internal.h"
 #include "common/query/type_names.h"
 #include "common/query/variables.h"
 
@@ -20,20 +23,26 @@ struct geo_near {
 static bool take_text(struct stage_parser *p, const bson_value_t *v, int32_t code, const char *what, const char **out) {
   if (!value_is_string(v)) return error_set(p->err, code, "$geoNear requires a '%s' option as a String", what);
   *out = v->value.v_utf8.str;
-  return true;
+  return path_value_check(v, p->err);
 }
 
-// A constant, which may be written as an expression.
-static bool evaluate(struct stage_parser *p, const bson_value_t *spec, bson_value_t *out) {
+// Evaluates an option that may be an expression of variables. Sets *known to false, and leaves *out null, if a
+// sub-pipeline is only being checked and the values of its variables are not available yet.
+static bool evaluate(struct stage_parser *p, const bson_value_t *spec, bson_value_t *out, bool *known) {
   struct expression *e = expression_parse(p->arena, spec, p->vars, p->err);
   bson_t nothing = BSON_INITIALIZER;
-  return e && expression_eval(e, p->arena, &nothing, out, p->err);
+  if (!e) return false;
+  *known = !p->vars->names_only || expression_is_constant(e, out);
+  *out = value_null();
+  return !*known || expression_eval(e, p->arena, &nothing, out, p->err);
 }
 
 static bool take_distance(struct stage_parser *p, const char *name, const bson_value_t *spec,
                           const bson_value_t **out) {
   bson_value_t v;
-  if (!evaluate(p, spec, &v)) return false;
+  bool known;
+  if (!evaluate(p, spec, &v, &known)) return false;
+  if (!known) return true;
   if (!value_is_number(&v)) return error_set(p->err, ERR_TypeMismatch, "$geoNear requires %s to be a number", name);
   if (!(value_double(&v) >= 0)) return error_set(p->err, ERR_BadValue, "%s must be nonnegative", name);
   *out = arena_memdup(p->arena, &v, sizeof v);
@@ -41,12 +50,14 @@ static bool take_distance(struct stage_parser *p, const char *name, const bson_v
 }
 
 static bool take_near(struct stage_parser *p, struct geo_near *g, const bson_value_t *spec) {
+  bool known;
   if (!value_is_doc(spec) && !value_is_array(spec) && !(value_is_string(spec) && spec->value.v_utf8.str[0] == '$'))
     return error_set(p->err, 5860401,
                      "$geoNear requires near argument to be a GeoJSON object or a legacy point(array)");
-  if (!evaluate(p, spec, &g->near)) return false;
-  return value_is_doc(&g->near) || value_is_array(&g->near) ||
-         error_set(p->err, 5860402, "$geoNear requires near to evaluate to an object or an array");
+  if (!evaluate(p, spec, &g->near, &known)) return false;
+  return !known || value_is_doc(&g->near) || value_is_array(&g->near) ||
+         error_set(p->err, value_is_missing(&g->near) ? 5860402 : 5860401,
+                   "$geoNear requires near to evaluate to an object or an array");
 }
 
 static bool take_option(struct stage_parser *p, struct geo_near *g, const char *name, const bson_value_t *v) {
@@ -76,7 +87,8 @@ static bool take_option(struct stage_parser *p, struct geo_near *g, const char *
   if (!strcmp(name, "query")) {
     if (!value_is_doc(v)) return error_set(p->err, ERR_TypeMismatch, "query must be an object");
     g->query = arena_bson_view(p->arena, v->value.v_doc.data, v->value.v_doc.data_len);
-    return match_parse(p->arena, g->query, &(struct match_options){.let = p->vars->let}, p->err);
+    const struct match_options o = {.let = p->vars->let, .names_only = p->vars->names_only};
+    return match_parse(p->arena, g->query, &o, p->err);
   }
   if (strcmp(name, "key") != 0) return error_set(p->err, ERR_BadValue, "Unknown argument to $geoNear: %s", name);
   if (!value_is_string(v))
@@ -84,6 +96,20 @@ static bool take_option(struct stage_parser *p, struct geo_near *g, const char *
                      type_name(v->value_type));
   g->key = v->value.v_utf8.str;
   return g->key[0] || error_set(p->err, ERR_BadValue, "$geoNear parameter 'key' cannot be the empty string");
+}
+
+// Returns the pattern by which a router merges the shards' results. If includeLocs overwrites the distance field, the
+// distance travels as metadata.
+static const bson_t *merge_pattern(struct stage_parser *p, const struct geo_near *g) {
+  bson_t *pattern = arena_bson(p->arena);
+  const char *place = g->place_field;
+  if (place && (path_begins(place, g->distance_field) || path_begins(g->distance_field, place))) {
+    p->vars->metadata->asked[META_DISTANCE] = true;
+    BCON_APPEND(pattern, g->distance_field, "{", "$meta", SORT_NEAREST_FIRST, "}");
+  } else {
+    BSON_APPEND_INT32(pattern, g->distance_field, 1);
+  }
+  return pattern;
 }
 
 static bool parse_geo_near(struct stage_parser *p, struct stage *s, bool *added) {
@@ -99,9 +125,7 @@ static bool parse_geo_near(struct stage_parser *p, struct stage *s, bool *added)
   }
   if (value_is_missing(&g->near)) return error_set(p->err, 5860400, "$geoNear requires a 'near' argument");
   if (!g->distance_field) return error_set(p->err, 25278, "$geoNear requires a 'distanceField' argument");
-  bson_t *pattern = arena_bson(p->arena);
-  BSON_APPEND_INT32(pattern, g->distance_field, 1);
-  g->sort = sort_parse(p->arena, pattern, p->err);
+  g->sort = sort_parse(p->arena, merge_pattern(p, g), p->err);
   struct metadata *m = p->vars->metadata;
   m->given[META_DISTANCE] = m->given[META_PLACE] = true;
   return g->sort != NULL;

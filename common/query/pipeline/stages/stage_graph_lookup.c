@@ -52,7 +52,7 @@ static bool take_path(struct stage_parser *p, const char *name, const bson_value
     return error_set(p->err, 40103, "expected string as argument for %s, found: %s", name, value_text(p->arena, v));
   }
   *to = v->value.v_utf8.str;
-  return stage_check_path(*to, p->err);
+  return stage_check_path(v, p->err);
 }
 
 static bool take_option(struct stage_parser *p, struct graph_lookup *g, const char *name, const bson_value_t *v) {

@@ -90,7 +90,7 @@ static bool take_option(struct stage_parser *p, struct lookup *l, const char *na
   if (!to) return error_set(p->err, ERR_FailedToParse, "unknown argument to $lookup: %s", name);
   if (!*text) return true; // as if it was not there
   *to = text;
-  return stage_check_path(text, p->err);
+  return stage_check_path(v, p->err);
 }
 
 static bool check_options(struct stage_parser *p, const struct lookup *l) {

@@ -3,6 +3,7 @@
 
 #include "common/bson/elements.h"
 #include "common/bson/path.h"
+#include "common/query/path_value.h"
 #include "common/query/pipeline/pipeline_internal.h"
 
 struct unwind {
@@ -37,6 +38,7 @@ static bool take_path(struct stage_parser *p, struct unwind *u, const bson_value
     return error_set(p->err, 28818, "path option to $unwind stage is not a valid field path: %s", path);
   }
   u->path = path + 1;
+  if (string_has_nul(v)) return error_set(p->err, 16419, "field path must not contain embedded null characters");
   return path_fits(u->path, p->err);
 }
 
@@ -58,7 +60,7 @@ static bool take_option(struct stage_parser *p, struct unwind *u, const char *ke
                        value_text(p->arena, v));
     }
     u->index_path = v->value.v_utf8.str;
-    if (!path_fits(u->index_path, p->err)) return false;
+    if (!path_value_check(v, p->err) || !path_fits(u->index_path, p->err)) return false;
     return u->index_path[0] != '$' ||
            error_set(p->err, 28822, "includeArrayIndex option to $unwind stage should not be prefixed with a '$': %s",
                      u->index_path);

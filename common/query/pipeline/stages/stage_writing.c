@@ -54,7 +54,7 @@ static bool take_on(struct stage_parser *p, struct writing_stage *w, const bson_
   w->on = arena_alloc(p->arena, (most + 1) * sizeof *w->on);
   if (value_is_string(v)) {
     w->on[w->n_on++] = v->value.v_utf8.str;
-    return stage_check_path(w->on[0], p->err);
+    return stage_check_path(v, p->err);
   }
   for (value_iter(v, &it); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) {
@@ -66,7 +66,7 @@ static bool take_on(struct stage_parser *p, struct writing_stage *w, const bson_
       if (strcmp(w->on[i], path) == 0) return error_set(p->err, 31465, "Found a duplicate field '%s'", path);
     }
     w->on[w->n_on++] = path;
-    if (!stage_check_path(path, p->err)) return false;
+    if (!stage_check_path(bson_iter_value(&it), p->err)) return false;
   }
   return w->n_on || error_set(p->err, 51187, "If explicitly specifying $merge 'on', must include at least one field");
 }
@@ -193,10 +193,10 @@ static bool take_merge_options(struct stage_parser *p, struct writing_stage *w, 
     } else if (strcmp(name, "whenMatched") == 0) {
       ok = take_matched(p, w, v);
     } else if (strcmp(name, "whenNotMatched") == 0) {
-      ok = take_missing(p, w, v);
+      ok = value_is_nullish(v) || take_missing(p, w, v);
     } else if (strcmp(name, "let") == 0) {
-      has_let = true;
-      ok = value_is_doc(v) ? take_let(p, w, v) : wrong_type(p, "$merge.let", v, "object");
+      has_let = !value_is_nullish(v);
+      ok = !has_let || (value_is_doc(v) ? take_let(p, w, v) : wrong_type(p, "$merge.let", v, "object"));
     } else {
       ok = error_set(p->err, ERR_IDLUnknownField, "BSON field '$merge.%s' is an unknown field.", name);
     }

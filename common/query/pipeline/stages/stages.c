@@ -47,11 +47,27 @@ struct sort_stage {
   struct sorter *sorter;
 };
 
+// Returns whether the pattern begins with {$meta: "randVal"}. Random values have no ties for later fields to break.
+static bool is_random_order(const bson_t *pattern) {
+  bson_iter_t it;
+  bson_t key;
+  if (!bson_iter_init(&it, pattern) || !bson_iter_next(&it) || !BSON_ITER_HOLDS_DOCUMENT(&it)) return false;
+  iter_doc(&key, &it);
+  return bson_count_keys(&key) == 1 && strcmp(doc_str(&key, "$meta", ""), "randVal") == 0;
+}
+
 static bool parse_sort(struct stage_parser *p, struct stage *s, bool *added) {
   if (!value_is_doc(&s->spec)) return error_set(p->err, 15973, "the $sort key specification must be an object");
   bson_t pattern;
   doc_view(&pattern, s->spec.value.v_doc.data, s->spec.value.v_doc.data_len);
   if (bson_empty(&pattern)) return error_set(p->err, 15976, "$sort stage must have at least one sort key");
+  if (is_random_order(&pattern)) {
+    bson_t *sample = arena_bson(p->arena);
+    BSON_APPEND_INT64(sample, "size", INT64_MAX);
+    bson_value_t spec = value_doc(sample);
+    *added = true;
+    return pipeline_add_stage(p, "$sample", &spec);
+  }
   struct sort_stage *state = arena_zalloc(p->arena, sizeof *state);
   state->sort = sort_parse(p->arena, &pattern, p->err);
   s->state = state;

@@ -1,6 +1,7 @@
 // Stages that stand for others: $count, $sortByCount, $bucket.
 #include <string.h>
 
+#include "common/base/strict.h"
 #include "common/bson/compare.h"
 #include "common/query/pipeline/pipeline_internal.h"
 
@@ -88,6 +89,16 @@ static bool read_bucket(struct stage_parser *p, const bson_value_t *spec, struct
   }
   return value_is_missing(&b->output) || value_is_doc(&b->output) ||
          error_set(p->err, 40196, "The $bucket 'output' field must be an object");
+}
+
+// Replaces the default by the value of its constant expression. Outside strict mode, a label such as "$100 and more"
+// stays as it is written, although MongoDB takes it for a field path.
+static bool evaluate_default(struct stage_parser *p, bson_value_t *v) {
+  if (value_is_missing(v)) return true;
+  if (value_is_string(v) && strncmp(v->value.v_utf8.str, "$$", 2) != 0 && !strict_mode()) return true;
+  struct expression *e = expression_parse(p->arena, v, p->vars, p->err);
+  return e && (expression_is_constant(e, v) ||
+               error_set(p->err, 40195, "The $bucket 'default' field must be a constant expression"));
 }
 
 // The boundaries, which must be constants of one type in ascending order.
@@ -179,7 +190,8 @@ static bool parse_bucket(struct stage_parser *p, struct stage *s, bool *added) {
   bson_value_t *bounds;
   size_t n;
   *added = true;
-  if (!read_bucket(p, &s->spec, &b) || !read_boundaries(p, &b, &bounds, &n)) return false;
+  if (!read_bucket(p, &s->spec, &b) || !evaluate_default(p, &b.otherwise) || !read_boundaries(p, &b, &bounds, &n))
+    return false;
   bson_t *group = arena_bson(p->arena), sum, *sort = arena_bson(p->arena);
   append_switch(group, &b, bounds, n);
   if (value_is_missing(&b.output)) {

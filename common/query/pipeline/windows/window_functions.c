@@ -271,7 +271,15 @@ static bool run_moving_average(const struct window_rows *rows, const struct wind
 struct pairs {
   int64_t n, decimals;
   double mean_x, mean_y, products;
+  int64_t nans, positive, negative; // pairs with NaN or an infinity, which are not part of n and the means
 };
+
+// Returns the counter for a pair that is not finite, and NULL for any other pair.
+static int64_t *non_finite_count(struct pairs *p, double x, double y) {
+  if (isfinite(x) && isfinite(y)) return NULL;
+  double sum = x + y;
+  return isnan(sum) ? &p->nans : sum > 0 ? &p->positive : &p->negative;
+}
 
 static bool read_pair(const bson_value_t *v, bson_value_t pair[2]) {
   bson_iter_t it;
@@ -288,7 +296,9 @@ static void add_pair(struct pairs *p, bson_value_t v) {
   bson_value_t pair[2];
   if (!read_pair(&v, pair)) return;
   double x = value_double(&pair[0]), y = value_double(&pair[1]), off = y - p->mean_y;
-  p->n++;
+  int64_t *count = non_finite_count(p, x, y);
+  ++*(count ? count : &p->n);
+  if (count) return;
   p->decimals += is_decimal(&pair[0]) && is_decimal(&pair[1]);
   p->mean_x += (x - p->mean_x) / (double)p->n;
   p->mean_y += off / (double)p->n;
@@ -298,11 +308,14 @@ static void add_pair(struct pairs *p, bson_value_t v) {
 static void remove_pair(struct pairs *p, bson_value_t v) {
   bson_value_t pair[2];
   if (!read_pair(&v, pair)) return;
-  if (--p->n == 0) {
-    *p = (struct pairs){0};
+  double x = value_double(&pair[0]), y = value_double(&pair[1]), off = x - p->mean_x;
+  int64_t *count = non_finite_count(p, x, y);
+  --*(count ? count : &p->n);
+  if (count) return;
+  if (p->n == 0) {
+    *p = (struct pairs){.nans = p->nans, .positive = p->positive, .negative = p->negative};
     return;
   }
-  double x = value_double(&pair[0]), y = value_double(&pair[1]), off = x - p->mean_x;
   p->decimals -= is_decimal(&pair[0]) && is_decimal(&pair[1]);
   p->mean_x -= off / (double)p->n;
   p->mean_y -= (y - p->mean_y) / (double)p->n;
@@ -314,6 +327,8 @@ static bson_value_t covariance(const struct pairs *p, bool sample) {
   if (divisor <= 0) return value_null();
   if (p->n == 1) return value_real(0);
   double c = p->products / (double)divisor;
+  if (p->positive || p->negative) c = p->positive ? INFINITY : -INFINITY;
+  if (p->nans || (p->positive && p->negative)) c = NAN;
   return p->decimals ? value_decimal(decimal_from_double_exact(c)) : value_real(c);
 }
 
