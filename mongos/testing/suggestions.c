@@ -8,7 +8,13 @@
 #include "common/bson/doc.h"
 #include "mongos/testing/internal.h"
 
-enum { MAX_FIELD_CANDIDATES = 12, MAX_SUGGESTIONS = 3, ANALYZED_DOCUMENTS = 1000, MIN_GAIN_PERCENT = 5 };
+enum {
+  MAX_FIELD_CANDIDATES = 12,
+  MAX_SUGGESTIONS = 3,
+  ANALYZED_DOCUMENTS = 1000,
+  MIN_GAIN_PERCENT = 5,
+  MIN_REACH_PERCENT = 20
+};
 
 struct candidate {
   struct shard_key key;
@@ -232,6 +238,7 @@ static bool improves(const struct search *x, const struct candidate *c, const st
   int64_t gain = c->by_reach[REACH_ONE_KEY] - current->by_reach[REACH_ONE_KEY];
   int64_t fewer_broadcasts = current->by_reach[REACH_NO_KEY] - c->by_reach[REACH_NO_KEY];
   if (gain < 0 || x->operations == 0) return false;
+  if (!monotonic && 100 * (x->operations - c->by_reach[REACH_NO_KEY]) < MIN_REACH_PERCENT * x->operations) return false;
   return 100 * (gain > fewer_broadcasts ? gain : fewer_broadcasts) >= MIN_GAIN_PERCENT * x->operations ||
          (monotonic && c->by_reach[REACH_ONE_KEY] > 0);
 }

@@ -337,6 +337,7 @@ test('a rule without effect gets a note, and a key that an updateMany changes mu
   for (const n of range(3)) await orders.findOne({ status: n });
   for (const n of range(6)) await orders.findOne({ total: { $gt: n } });
   await orders.updateMany({ status: 1 }, { $set: { status: 2 } });
+  await orders.findOne({ rare: 1 });
   const { notes, collections } = await report();
   assert.match(notes.join('\n'), /from the rule for advice\.item\. /);
   assert.deepEqual(collections.find(c => c.ns === 'advice.orders').suggestions, []);
