@@ -5,6 +5,7 @@
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/service/profiling/profiler.h"
+#include "common/service/requests/collection_uuid.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/reads/read_find.h"
@@ -71,8 +72,22 @@ static bool run_drop(struct request *r, bson_t *reply, struct error *err) {
   const bson_t *answer;
   bool ok = primary_call(r, r->db, NULL, false, body, &answer, err);
   routing_cache_forget(router_of(r)->cache, r->ns);
+  if (ok && answer == NULL && !collection_uuid_check_absent(r->op->arena, r->body, r->ns, err)) return false;
   if (ok && answer == NULL) bson_append_utf8(reply, "info", -1, "database does not exist", -1);
   return ok;
+}
+
+static bool append_rename_options(const struct request *r, bool same_database, bson_t *body, struct error *err) {
+  uint8_t source[16], target[16];
+  bool has_source = doc_uuid(r->body, COLLECTION_UUID, source), has_target = doc_uuid(r->body, "dropTarget", target);
+  if ((has_source || has_target) && !same_database)
+    return error_set(err, ERR_InvalidOptions, "A rename between databases does not accept an expected collection UUID");
+  if (has_source) doc_append_uuid(body, COLLECTION_UUID, source);
+  if (has_target)
+    doc_append_uuid(body, "dropTarget", target);
+  else
+    BSON_APPEND_BOOL(body, "dropTarget", doc_bool(r->body, "dropTarget", false));
+  return true;
 }
 
 static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
@@ -87,7 +102,7 @@ static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
   bson_t *body = arena_bson(r->op->arena);
   bson_append_utf8(body, "_shardsvrRenameCollection", -1, coll, -1);
   bson_append_utf8(body, "to", -1, to, -1);
-  bson_append_bool(body, "dropTarget", -1, doc_bool(r->body, "dropTarget", false));
+  if (!append_rename_options(r, strcmp(db, to_db) == 0, body, err)) return false;
   bson_t condition;
   if (doc_doc(r->body, "$_condition", &condition)) BSON_APPEND_DOCUMENT(body, "$_condition", &condition);
   append_majority_concern(body, r);
@@ -95,6 +110,7 @@ static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
   bool ok = primary_call(r, db, NULL, false, body, &answer, err);
   routing_cache_forget(router_of(r)->cache, ns);
   routing_cache_forget(router_of(r)->cache, to);
+  if (ok && answer == NULL && !collection_uuid_check_absent(r->op->arena, r->body, ns, err)) return false;
   if (ok && answer == NULL) return error_set(err, ERR_NamespaceNotFound, "database %s not found", db);
   return ok;
 }

@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/requests/collection_uuid.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
 #include "proto/reply.h"
@@ -252,7 +253,9 @@ static bool broadcast_attempt(struct operation *op, struct router *rt, const str
                               struct error *err) {
   struct broadcast_job *j = ctx;
   struct broadcast *b = j->b;
-  if (p->kind == PLACE_NOWHERE) return error_set(err, ERR_NamespaceNotFound, "ns not found %s", p->ns);
+  if (p->kind == PLACE_NOWHERE)
+    return collection_uuid_check_absent(op->arena, j->body, p->ns, err) &&
+           error_set(err, ERR_NamespaceNotFound, "ns not found %s", p->ns);
   if (b->check != NULL && !b->check(b, p, err)) return false;
   struct shard_call *calls = NULL;
   size_t n = call_shards(op, j, p, &calls, err);

@@ -11,7 +11,7 @@
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/forward.h"
 
-// --- fsync, lockInfo: on the primary of every set ---
+// --- fsync, lockInfo, appendOplogNote: on the primary of every set ---
 
 // The lock of a primary that is none any more. A secondary that was locked as such keeps its own.
 static bool unlock_former_primary(struct operation *op, struct router *rt, const char *set, const bson_t **reply) {
@@ -110,7 +110,7 @@ static bool run_unlock(struct request *r, bson_t *reply, struct error *err) {
   return ask_shards(r, raw, ok ? err : &other) && ok && BSON_APPEND_DOCUMENT(reply, "raw", raw);
 }
 
-static bool run_lock_info(struct request *r, bson_t *reply, struct error *err) {
+static bool run_on_shards(struct request *r, bson_t *reply, struct error *err) {
   bson_t *raw = arena_bson(r->op->arena);
   return ask_shards(r, raw, err) && BSON_APPEND_DOCUMENT(reply, "raw", raw);
 }
@@ -232,7 +232,8 @@ static bool run_set_parameter(struct request *r, bson_t *reply, struct error *er
 const struct command router_maintenance_commands[] = {
     {"fsync", NULL, CMD_ADMIN_ONLY, run_fsync, "brings the primaries' files up to date; with lock: true they stay so"},
     {"fsyncUnlock", NULL, CMD_ADMIN_ONLY, run_unlock, "takes one lock of fsync back"},
-    {"lockInfo", NULL, CMD_ADMIN_ONLY, run_lock_info, "which collections are locked by writes"},
+    {"lockInfo", NULL, CMD_ADMIN_ONLY, run_on_shards, "which collections are locked by writes"},
+    {"appendOplogNote", NULL, CMD_ADMIN_ONLY | CMD_WRITE, run_on_shards, "adds an entry to the log of every shard"},
     {"compact", NULL, 0, run_compact, "not for routers"},
     {"checkMetadataConsistency", NULL, CMD_READ, run_check, "compares the catalog with what the shards have"},
     {"getClusterParameter", NULL, CMD_ADMIN_ONLY, run_get_parameter, "settings of the whole cluster"},

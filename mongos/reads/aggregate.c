@@ -5,6 +5,7 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/service/requests/collection_uuid.h"
 #include "common/service/streams/spec.h"
 #include "mongos/reads/read_commands.h"
 #include "mongos/reads/read_find.h"
@@ -93,6 +94,7 @@ static bool aggregate_attempt(struct operation *op, struct router *rt, const str
                               struct error *err) {
   struct aggregate_job *j = ctx;
   if (p->kind == PLACE_NOWHERE) {
+    if (!collection_uuid_check_absent(op->arena, j->r->body, p->ns, err)) return false;
     reply_empty_cursor(j->reply, p->ns, false);
     return true;
   }

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/aggregation/file_md5.h"
+#include "common/service/aggregation/foreign_reads.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/aggregation/map_reduce.h"
 #include "mongos/cursors/router_cursor.h"
@@ -85,6 +87,17 @@ static bool run_map_reduce(struct request *r, bson_t *reply, struct error *err) 
   return map_reduce_run(router_of(r)->dispatcher, r, reply, err);
 }
 
+static void end_cursor(void *daemon, int64_t id) {
+  (void)cursor_kill(daemon, id);
+}
+
+static bool run_file_md5(struct request *r, bson_t *reply, struct error *err) {
+  struct router *rt = router_of(r);
+  const struct foreign_reads_options o = {
+      .dispatcher = rt->dispatcher, .op = &r->op, .end_cursor = end_cursor, .stopping = &rt->stopping};
+  return file_md5_run(r, foreign_reads_new(r->op->arena, r, &o), reply, err);
+}
+
 static bool run_find_at(struct request *r, bson_t *reply, struct error *err) {
   return views_read(r, snapshot_find, reply, err);
 }
@@ -107,6 +120,7 @@ const struct command router_read_commands[] = {
     {"distinct", NULL, READ, run_distinct_at, "the different values of a field"},
     {"aggregate", NULL, READ, run_aggregate_at, "runs a pipeline"},
     {"mapReduce", "mapreduce", CMD_READ, run_map_reduce, "groups documents by JavaScript"},
+    {"filemd5", NULL, CMD_READ, run_file_md5, "computes the checksum of a GridFS file"},
     {"explain", NULL, CMD_READ, run_explain_all, "how a command is routed and planned"},
     {NULL, NULL, 0, NULL, NULL},
 };

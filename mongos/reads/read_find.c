@@ -9,6 +9,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
+#include "common/service/requests/collection_uuid.h"
 #include "common/service/requests/known_fields.h"
 #include "common/query/match/match.h"
 #include "common/query/sort.h"
@@ -176,6 +177,7 @@ static bool find_attempt(struct operation *op, struct router *rt, const struct p
                          struct error *err) {
   struct find_job *j = ctx;
   if (p->kind == PLACE_NOWHERE) {
+    if (!collection_uuid_check_absent(op->arena, j->r->body, p->ns, err)) return false;
     if (!body_filter_check(j->r, &j->filter, err)) return false;
     if (j->window.has_sort && sort_parse(op->arena, &j->window.sort, err) == NULL) return false;
     reply_empty_cursor(j->reply, p->ns, false);

@@ -44,7 +44,7 @@ static bool where_not_allowed(struct error *err) {
 static bool check_provenance(struct request *r, struct error *err) {
   static const char known[] =
       " clientSupplied implicitDefault customDefault getLastErrorDefaults internalWriteDefault ";
-  const bson_t *concern = part_at(r->op->arena, &r->message->body, "readConcern");
+  const bson_t *concern = part_at(r->op->arena, r->sent, "readConcern");
   const char *given = doc_str(concern, "provenance", NULL);
   if (!doc_has(concern, "provenance")) return true;
   if (given == NULL) return error_set(err, ERR_TypeMismatch, "BSON field 'readConcern.provenance' must be a string");

@@ -12,6 +12,7 @@ static const bson_t *base_for(struct bulk *b, const struct bulk_op *op, const ch
   static const char *const own[] = {"bulkWrite", "ops", "nsInfo", "errorsOnly", "cursor", "stmtId", "stmtIds", NULL};
   bson_t *base = arena_bson(b->r->op->arena);
   bson_append_utf8(base, write_command_name(op->kind), -1, coll, -1);
+  bson_concat(base, b->ns_options[op->ns]);
   forward_fields(base, b->r->body, own);
   return base;
 }

@@ -9,6 +9,7 @@
 #include "common/bson/path.h"
 #include "common/net/loop/work.h"
 #include "common/query/sort.h"
+#include "common/service/requests/collection_uuid.h"
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/body.h"
 
@@ -81,6 +82,7 @@ const bson_t *two_phase_find_command(struct arena *a, const struct placement *p,
   if (f->options != NULL && doc_doc(f->options, "collation", &part)) bson_append_document(body, "collation", -1, &part);
   if (f->options != NULL && doc_get(f->options, "hint", &hint)) doc_append_iter(body, NULL, &hint);
   if (f->command != NULL && doc_doc(f->command, "let", &part)) bson_append_document(body, "let", -1, &part);
+  if (f->command != NULL) collection_uuid_copy(f->command, body);
   return body;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/requests/collection_uuid.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/transaction.h"
@@ -120,6 +121,18 @@ static void note_route(struct execution *x, const struct placement *p) {
   x->seen = now;
 }
 
+// Statements on a missing database match nothing, but they fail if the command expects a particular collection.
+static void check_missing_database(struct execution *x) {
+  struct error err;
+  if (collection_uuid_check_absent(x->outer, x->w->base, x->w->ns, &err)) return;
+  for (size_t i = 0; i < x->batch->n; i++) {
+    if (x->batch->ops[i].state >= WRITE_DONE) continue;
+    write_result_error(x->out, i, &err);
+    batch_fail(x->batch, i);
+    if (x->w->ordered || x->r->transaction != NULL) return;
+  }
+}
+
 // One round in the round's own arena. *done: nothing is left.
 static bool run_round(struct execution *x, bool *done, struct error *err) {
   struct router *rt = router_of(x->r);
@@ -127,7 +140,10 @@ static bool run_round(struct execution *x, bool *done, struct error *err) {
   struct placement p;
   if (!placement_get(op, rt, x->w->ns, x->w->creates, &p, err)) return false;
   *done = p.kind == PLACE_NOWHERE;
-  if (*done) return true;
+  if (*done) {
+    check_missing_database(x);
+    return true;
+  }
   x->p = &p;
   note_route(x, &p);
   x->rounds++;

@@ -15,6 +15,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl_retries.h"
+#include "common/node/catalog/expected_uuid.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
@@ -96,14 +97,25 @@ static bool drop_untracked(struct operation *op, struct shard *sh, const char *n
   return ddl_drop(&d, ns, NULL, &existed, &n_indexes, err);
 }
 
+static bool check_uuid(struct operation *op, struct shard *sh, const struct routing *r, const bson_t *command,
+                       struct error *err) {
+  const struct collection *c = store_collection(sh->node.store, r->ns);
+  const uint8_t *local = c ? c->uuid : NULL;
+  return expected_uuid_check(op->arena, sh->node.store, command, COLLECTION_UUID, r->ns,
+                             r->tracked ? r->collection.uuid : local, err);
+}
+
 // Tracked or not, and its zones; nothing when it is not there. of: the command that asks for it, noted as done with it;
 // NULL: it is a part of another one.
 static bool drop_everywhere(struct operation *op, struct shard *sh, const char *ns, const struct request *of,
                             struct error *err) {
   struct routing *r;
   if (!metadata_load(op, sh->metadata, ns, &r, err)) return false;
-  log_drop(op, sh, "dropCollection.start", ns, r);
-  bool ok = r->tracked ? drop_tracked(op, sh, r, of, err) : drop_untracked(op, sh, ns, of, err);
+  bool ok = !of || check_uuid(op, sh, r, of->body, err);
+  if (ok) {
+    log_drop(op, sh, "dropCollection.start", ns, r);
+    ok = r->tracked ? drop_tracked(op, sh, r, of, err) : drop_untracked(op, sh, ns, of, err);
+  }
   routing_unref(r);
   if (ok) log_drop(op, sh, "dropCollection", ns, NULL);
   return ok;

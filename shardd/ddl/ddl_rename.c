@@ -15,6 +15,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl_retries.h"
+#include "common/node/catalog/expected_uuid.h"
 #include "common/node/catalog/rename_condition.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
@@ -60,6 +61,11 @@ static bool check_names(const struct found *source, const struct found *target, 
   if (target->is_view) return error_set(err, ERR_NamespaceExists, "a view already exists with that name");
   if (!source->exists) return error_set(err, ERR_NamespaceNotFound, "Source collection %s does not exist", from);
   return !target->exists || drop_target || error_set(err, ERR_NamespaceExists, "target namespace exists");
+}
+
+static bool check_uuid(struct operation *op, struct shard *sh, const bson_t *command, const char *field, const char *ns,
+                       const struct found *found, struct error *err) {
+  return expected_uuid_check(op->arena, sh->node.store, command, field, ns, found->exists ? found->uuid : NULL, err);
 }
 
 // --- the steps ---
@@ -146,6 +152,7 @@ static bool decide(struct operation *op, struct shard *sh, const char *from, con
   struct found source, target;
   if (!look_up(op, sh, from, &source, err) || !look_up(op, sh, to, &target, err)) return false;
   source.exists = source.exists && !memcmp(source.uuid, uuid, sizeof source.uuid);
+  if (!check_uuid(op, sh, *doc, "expectedTarget", to, &target, refused)) return true;
   if (!check_names(&source, &target, from, doc_bool(*doc, "dropTarget", false), refused)) return true;
   bson_t condition;
   if (doc_doc(*doc, "condition", &condition) &&
@@ -218,13 +225,16 @@ static bool rename_entered(struct request *r, const char *to, struct error *err)
   bool drop = doc_bool(r->body, "dropTarget", false);
   struct found source, target;
   if (!version_check_database(op, sh, r, r->db, err) || !look_up(op, sh, r->ns, &source, err) ||
-      !look_up(op, sh, to, &target, err) || !check_names(&source, &target, r->ns, drop, err) ||
-      !check_databases(op, sh, r->ns, to, source.sharded, err))
+      !look_up(op, sh, to, &target, err) || !check_uuid(op, sh, r->body, COLLECTION_UUID, r->ns, &source, err) ||
+      !check_uuid(op, sh, r->body, "dropTarget", to, &target, err) ||
+      !check_names(&source, &target, r->ns, drop, err) || !check_databases(op, sh, r->ns, to, source.sharded, err))
     return false;
   bson_t *doc = ddl_document(op->arena, r->ns, RENAME);
   BSON_APPEND_UTF8(doc, "to", to);
   doc_append_uuid(doc, "uuid", source.uuid);
   BSON_APPEND_BOOL(doc, "dropTarget", drop);
+  uint8_t expected[16];
+  if (doc_uuid(r->body, "dropTarget", expected)) doc_append_uuid(doc, "expectedTarget", expected);
   bson_t condition;
   if (doc_doc(r->body, RENAME_CONDITION, &condition)) BSON_APPEND_DOCUMENT(doc, "condition", &condition);
   ddl_append_key(doc, r);

@@ -68,7 +68,7 @@ static const struct concern_case concerns[] = {{"{'w':1}", 0},
                                                {"{'w':'nobody'}", UNKNOWN_MODE},
                                                {"{'w':51}", FAILED_TO_PARSE},
                                                {"{'w':-1}", FAILED_TO_PARSE},
-                                               {"{'w':1,'wtimeout':'soon'}", 14},
+                                               {"{'w':1,'wtimeout':'soon'}", 0},
                                                {"{'w':1,'wtimeout':1e18}", FAILED_TO_PARSE},
                                                {"{'w':3,'wtimeut':100}", UNKNOWN_FIELD},
                                                {"{'fsync':true,'j':true}", FAILED_TO_PARSE}};

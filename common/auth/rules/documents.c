@@ -89,6 +89,11 @@ bool check_map_reduce(struct check *c) {
   return fields_differ(c, &out);
 }
 
+bool check_file_md5(struct check *c) {
+  const char *root = *doc_str(c->body, "root", "fs") ? name_in(c, c->body, "root", "fs") : "fs";
+  return root && need(c, collection_resource(c, c->r->db, arena_printf(c->arena, "%s.chunks", root)), "find");
+}
+
 // --- collections ---
 
 // Nobody comes to read through a view what they cannot read without it.

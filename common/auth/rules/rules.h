@@ -32,6 +32,7 @@ bool check_update(struct check *c);
 bool check_find_and_modify(struct check *c);
 bool check_bulk_write(struct check *c);
 bool check_map_reduce(struct check *c);
+bool check_file_md5(struct check *c);
 bool check_create(struct check *c);
 bool check_view(struct check *c);
 bool check_rename(struct check *c);

@@ -6,6 +6,8 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/expected_uuid.h"
+#include "common/service/aggregation/file_md5.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/aggregation/foreign_reads.h"
 #include "common/service/aggregation/spill_files.h"
@@ -95,6 +97,13 @@ static const struct pipeline_host *own_collections(struct request *r, struct are
   return foreign_reads_new(a, r, &o);
 }
 
+bool file_md5_on_member(struct request *r, bson_t *reply, struct error *err) {
+  struct node *n = request_node(r);
+  const struct foreign_reads_options o = {
+      .dispatcher = n->dispatcher, .op = &r->op, .end_cursor = end_cursor, .stopping = &n->own->stopping};
+  return file_md5_run(r, foreign_reads_new(r->op->arena, r, &o), reply, err);
+}
+
 // The documents of $collStats, $currentOp...: all at once, they are few.
 static bool open_initial(struct request *r, struct arena *a, const char *ns, const char *stage,
                          const bson_value_t *argument, struct variables *vars, struct aggregation *g,
@@ -103,7 +112,8 @@ static bool open_initial(struct request *r, struct arena *a, const char *ns, con
   if (r->transaction && strcmp(stage, "$documents") != 0)
     return error_set(err, ERR_OperationNotSupportedInTransaction,
                      "Stage not supported inside of a multi-document transaction: %s", stage);
-  if (!initial_stage_documents(r, a, ns, stage, argument, vars, docs, err)) return false;
+  if (!initial_stage_documents(r, a, ns, stage, argument, vars, docs, err) || !expected_uuid_check_request(r, ns, err))
+    return false;
   g->own_source = true;
   bson_iter_init(&g->made, docs);
   pipeline_start(g->pipeline, (struct doc_source){.next = next_made, .ctx = g});

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/expected_uuid.h"
 #include "common/node/catalog/rename_condition.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/profiler.h"
@@ -16,12 +17,20 @@
 
 bool ddl_begin(struct ddl *d, struct request *r, const char *ns, struct error *err) {
   *d = (struct ddl){.op = r->op, .node = request_node(r), .command = r->body};
-  return node_writable_namespace(r, ns, err) && node_enter(r, r->op->arena, ns, true, &d->access, err);
+  return node_writable_namespace(r, ns, err) && node_enter(r, r->op->arena, ns, true, &d->access, err) &&
+         expected_uuid_check_request(r, ns, err);
+}
+
+static bool check_uuid(const struct ddl *d, const char *field, const char *ns, struct error *err) {
+  const struct collection *c = store_collection(d->node->store, ns);
+  return !d->command ||
+         expected_uuid_check(d->op->arena, d->node->store, d->command, field, ns, c ? c->uuid : NULL, err);
 }
 
 bool ddl_may_act(struct ddl *d, struct error *err) {
   if (!repl_in_office(d->node->repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");
-  return !d->access || node_still(d->node, d->access, true, err);
+  return !d->access ||
+         (node_still(d->node, d->access, true, err) && check_uuid(d, COLLECTION_UUID, d->access->ns, err));
 }
 
 bool ddl_lock(struct ddl *d, struct write *w, const char *ns, struct error *err) {
@@ -182,6 +191,7 @@ bool ddl_drop_database(struct ddl *d, const char *db, struct error *err) {
 
 static bool check_rename(const struct ddl *d, const struct collection *source, const struct collection *target,
                          const char *from, const char *to, bool drop_target, struct error *err) {
+  if (!check_uuid(d, "dropTarget", to, err)) return false;
   if (!source) return error_set(err, ERR_NamespaceNotFound, "Source collection %s does not exist", from);
   if (target && !drop_target) return error_set(err, ERR_NamespaceExists, "target namespace %s exists", to);
   bson_t condition;

@@ -186,7 +186,8 @@ bool list_databases_run(struct request *r, bson_t *reply, struct error *err) {
   }
   struct map *sizes = map_new();
   arena_on_free(a, free_sizes, sizes);
-  store_each_collection(request_node(r)->store, add_size, sizes); // in order of names
+  map_puts(sizes, "admin", object_new(sizeof(struct database_size))); // listed even if it has no collection
+  store_each_collection(request_node(r)->store, add_size, sizes);     // in order of names
   map_each(sizes, list_database, &l);
   if (l.filter && !match_ok(l.filter, err)) return false;
   BSON_APPEND_ARRAY(reply, "databases", l.array);

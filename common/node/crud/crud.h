@@ -12,6 +12,7 @@ bool delete_run(struct request *r, bson_t *reply, struct error *err);
 bool find_and_modify_run(struct request *r, bson_t *reply, struct error *err);
 bool count_run(struct request *r, bson_t *reply, struct error *err);
 bool distinct_run(struct request *r, bson_t *reply, struct error *err);
+bool file_md5_on_member(struct request *r, bson_t *reply, struct error *err);
 bool aggregate_run(struct request *r, bson_t *reply, struct error *err);
 bool explain_run(struct request *r, bson_t *reply, struct error *err);
 

@@ -51,6 +51,7 @@ const struct command node_crud_commands[] = {
      "the different values of a field"},
     {"aggregate", NULL, CMD_READ | CMD_VERSIONED | CMD_TRANSACTION, aggregate_through_views, "runs a pipeline"},
     {"mapReduce", "mapreduce", CMD_READ, map_reduce, "groups documents by JavaScript"},
+    {"filemd5", NULL, CMD_READ, file_md5_on_member, "computes the checksum of a GridFS file"},
     {"explain", NULL, CMD_READ | CMD_VERSIONED, explain_through_views, "how a command is answered"},
     {0},
 };

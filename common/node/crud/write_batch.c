@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/work.h"
+#include "common/node/catalog/expected_uuid.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
 #include "common/node/transactions/creations.h"
@@ -50,6 +51,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   struct arena *a = r->op->arena;
   *b = (struct batch){.r = r, .n = request_node(r), .op = r->op, .ns = ns, .started_us = clock_mono_us()};
   b->ordered = doc_bool(r->body, "ordered", true);
+  b->expects_uuid = doc_has(r->body, COLLECTION_UUID);
   b->transaction = r->transaction;
   b->started_at = b->n->clock.time;
   find_client(b);
@@ -187,6 +189,12 @@ void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer) {
   b->moved = moved;
 }
 
+// If the collection has left this shard since the version check, the router must retry instead of reporting a mismatch.
+static enum step check_uuid(struct batch *b, struct error *err) {
+  if (!b->expects_uuid || expected_uuid_check_request(b->r, b->ns, err)) return STEP_DONE;
+  return node_still(b->n, b->access, true, err) ? STEP_FAILED : STEP_AGAIN;
+}
+
 enum step batch_may_act(struct batch *b, struct error *err) {
   ATOMIC_SECTION();
   if (!use_reservation(b)) return STEP_WAIT;
@@ -202,6 +210,7 @@ enum step batch_may_act(struct batch *b, struct error *err) {
     error_set(err, ERR_NotWritablePrimary, "not primary while writing to %s", b->ns);
     return STEP_FAILED;
   }
+  if ((step = check_uuid(b, err)) != STEP_DONE) return step;
   b->acted = node_still(b->n, b->access, true, err);
   b->partly |= b->acted;
   if (b->acted) write_checked(b->w);
@@ -338,6 +347,8 @@ static bool is_newer_than_snapshot(const struct batch *b, const struct collectio
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err) {
   *out = NULL;
   if (!node_writable_namespace(b->r, b->ns, err)) return STEP_FAILED;
+  enum step checked = check_uuid(b, err);
+  if (checked != STEP_DONE) return checked;
   *out = request_collection(b->r, b->ns);
   b->in_draft = b->transaction && *out && collection_is_draft(*out);
   if (b->transaction && !view_covers(b->access->view, b->ns, *out, err)) return STEP_FAILED;

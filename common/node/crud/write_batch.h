@@ -55,6 +55,7 @@ struct batch {
   const char *ns;
   struct access *access;
   struct transaction *transaction; // that the command is a statement of, or NULL
+  bool expects_uuid;               // the command has the option collectionUUID
   bool in_draft;                   // the collection is one that it creates: the name is not locked
   // Whose retries are answered from records: `r`, or a copy of it with the session of the client for which a router has
   // begun the transaction (common/service/requests/transaction_protocol.h).

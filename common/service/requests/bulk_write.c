@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/requests/collection_uuid.h"
 
 static const char *const kinds[] = {"insert", "update", "delete"};
 
@@ -22,11 +23,15 @@ static bool read_namespaces(struct bulk *b, struct error *err) {
   bson_t doc;
   if (!request_documents(b->r, "nsInfo", &docs, err)) return false;
   b->ns = arena_alloc(b->r->op->arena, (docs.count + 1) * sizeof *b->ns);
+  b->ns_options = arena_alloc(b->arena, (docs.count + 1) * sizeof(const bson_t *));
   while (documents_next(&docs, &doc)) {
     const char *ns = doc_str(&doc, "ns", NULL);
     if (ns == NULL)
       return error_set(err, ERR_IDLFailedToParse, "BSON field 'bulkWrite.nsInfo.ns' is missing but a required field");
     if (!namespace_valid(ns, err)) return false;
+    bson_t *options = arena_bson(b->arena);
+    collection_uuid_copy(&doc, options);
+    b->ns_options[b->n_ns] = options;
     b->ns[b->n_ns++] = arena_strdup(b->r->op->arena, ns);
   }
   return true;

@@ -20,7 +20,8 @@ struct bulk {
   struct request *r;
   struct arena *arena; // the request's, of all that is here
   bool ordered, errors_only;
-  const char **ns; // by number
+  const char **ns;           // by number
+  const bson_t **ns_options; // by number: the fields of nsInfo that each batch repeats
   size_t n_ns;
   struct bulk_op *ops;
   size_t n;

@@ -26,8 +26,8 @@ enum command_counter {
 
 // A list of fields is a string of words separated by spaces. A word is "name", "name:types", or "name:types!" for a
 // required field. The word "*" allows other fields. The types are letters: o object, a array, s string, n number,
-// b bool or number, B bool, l int64, and c {batchSize}. A null value counts as absent unless the types include x. The
-// handler checks the type of a field that has none here.
+// b bool or number, B bool, l int64, u UUID, and c {batchSize}. A null value counts as absent unless the types include
+// x. The handler checks the type of a field that has none here.
 struct command_definition {
   const char *name;
   const char *alias; // a second spelling that explain accepts, or NULL

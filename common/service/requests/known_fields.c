@@ -10,13 +10,14 @@
 #include "common/bson/elements.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/type_names.h"
+#include "common/service/requests/collection_uuid.h"
 
 // Any command may carry these.
 static const char generic[] =
     "$db lsid $clusterTime txnNumber $readPreference readConcern writeConcern maxTimeMS comment shardVersion "
     "databaseVersion apiVersion apiStrict apiDeprecationErrors autocommit startTransaction clientOperationKey "
     "maxTimeMSOpOnly mayBypassWriteBlocking rawData $configTime $topologyTime $audit $client $queryOptions "
-    "$replData $oplogQueryData $_strict help";
+    "$replData $oplogQueryData $_strict help stmtId";
 
 // The word of `name` in a list: NULL when it is not there. `*len`: of the whole word.
 static const char *find_word(const char *words, const char *name, size_t *len) {
@@ -46,6 +47,7 @@ static uint32_t types_of(char letter) {
   case 'a': return type_bit(BSON_TYPE_ARRAY);
   case 's': return type_bit(BSON_TYPE_UTF8);
   case 'l': return type_bit(BSON_TYPE_INT64);
+  case 'u': return type_bit(BSON_TYPE_BINARY);
   case 'x': return 0;
   case 'n': return type_bits_number();
   case 'b': return type_bits_number() | type_bit(BSON_TYPE_BOOL);
@@ -54,8 +56,9 @@ static uint32_t types_of(char letter) {
 }
 
 // As MongoDB lists them.
-static const bson_type_t listed[] = {BSON_TYPE_BOOL,  BSON_TYPE_UTF8,  BSON_TYPE_DOCUMENT,   BSON_TYPE_ARRAY,
-                                     BSON_TYPE_INT64, BSON_TYPE_INT32, BSON_TYPE_DECIMAL128, BSON_TYPE_DOUBLE};
+static const bson_type_t listed[] = {BSON_TYPE_BOOL,       BSON_TYPE_UTF8,   BSON_TYPE_DOCUMENT,
+                                     BSON_TYPE_ARRAY,      BSON_TYPE_INT64,  BSON_TYPE_INT32,
+                                     BSON_TYPE_DECIMAL128, BSON_TYPE_DOUBLE, BSON_TYPE_BINARY};
 
 static bool wrong_type(const char *where, const bson_iter_t *it, uint32_t types, struct error *err) {
   struct buf names = {0};
@@ -93,6 +96,15 @@ static bool check_cursor(const bson_iter_t *at, struct error *err) {
   return true;
 }
 
+static bool check_uuid(const char *where, const bson_iter_t *it, struct error *err) {
+  bson_subtype_t subtype;
+  uint32_t len;
+  const uint8_t *data;
+  bson_iter_binary(it, &subtype, &len, &data);
+  return (subtype == BSON_SUBTYPE_UUID && len == 16) ||
+         error_set(err, ERR_TypeMismatch, "BSON field '%s.%s' must be a UUID", where, bson_iter_key(it));
+}
+
 // Whether the value of a field is of a type that its word allows.
 static bool check_type(const char *where, const char *word, size_t len, const bson_iter_t *it, struct error *err) {
   const char *colon = memchr(word, ':', len);
@@ -103,6 +115,7 @@ static bool check_type(const char *where, const char *word, size_t len, const bs
   if (null && !memchr(colon, 'x', len - (size_t)(colon - word))) return true;
   for (const char *at = colon + 1; at < word + len && *at != '!'; at++) types |= types_of(*at);
   if (!(types & type_bit(type))) return wrong_type(where, it, types, err);
+  if (type == BSON_TYPE_BINARY) return check_uuid(where, it, err);
   return colon[1] != 'c' || check_cursor(it, err);
 }
 
@@ -170,6 +183,7 @@ static const char *called(const struct command_definition *k) {
 
 static bool check_body(const struct command_definition *k, const bson_t *body, struct error *err) {
   if (!check_document(called(k), k->fields, generic, body, err)) return false;
+  if (!strcmp(k->name, "aggregate")) return collection_uuid_check_aggregate(body, err);
   if (!strcmp(k->name, "killCursors")) return check_cursor_ids(body, err);
   return strcmp(k->name, "findAndModify") != 0 || check_modify(body, err);
 }

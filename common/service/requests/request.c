@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/requests/unset_options.h"
 
 enum { QUERY_SECONDARY_OK = 4 };
 
@@ -179,17 +180,26 @@ static const char *join_namespace(struct arena *a, const char *db, const char *c
   return ns;
 }
 
+static bool take_fields(struct request *r, struct error *err) {
+  if (!take_first(r, err)) return false;
+  bson_iter_t it = r->first;
+  if (!take_field(r, &it, err)) return false;
+  while (bson_iter_next(&it)) {
+    if (unset_options_in(&it)) { // happens at most once, because all of them are removed
+      r->body = unset_options_remove(r->op->arena, r->body);
+      return take_fields(r, err);
+    }
+    if (!take_field(r, &it, err)) return false;
+  }
+  return true;
+}
+
 bool request_parse(struct request *r, const struct message *m, const char *db, struct error *err) {
   r->message = m;
   r->body = &m->body;
   r->db = db;
   if (m->opcode == OP_QUERY && !take_query(r, err)) return false;
-  if (!take_first(r, err)) return false;
-  bson_iter_t it;
-  (void)bson_iter_init(&it, r->body);
-  while (bson_iter_next(&it)) {
-    if (!take_field(r, &it, err)) return false;
-  }
+  if (!take_fields(r, err)) return false;
   if (!r->db) return error_set(err, 40571, "OP_MSG requests require a $db argument");
   if (!database_check(r->db, err)) return false;
   if (r->has_txn_number && !r->has_lsid) {
