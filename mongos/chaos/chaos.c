@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "mongos/chaos/aborted.h"
 #include "mongos/chaos/fault.h"
+#include "mongos/live_view/live_view.h"
 #include "mongos/testing/testing.h"
 #include "proto/reply.h"
 
@@ -156,6 +157,7 @@ static void add_lost_reply(struct chaos *c, const struct request *r) {
                                                         .operation = c->faults.schedule.operations,
                                                         .target = r->ns ? r->ns : r->db,
                                                         .detail = r->command->name});
+  view_chaos_injected(c->faults.rt, fault_names[FAULT_LOST_REPLY].action, r->ns ? r->ns : r->db, r->command->name);
 }
 
 static void replace_reply(bson_t *reply, bool retryable) {

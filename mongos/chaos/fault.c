@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "mongos/chaos/inject.h"
+#include "mongos/live_view/live_view.h"
 #include "mongos/routing/placement.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/transactions/transaction.h"
@@ -98,6 +99,7 @@ static void run(struct operation *op, void *arg) {
                      : error_set(&err, ERR_ConflictingOperationInProgress, "another router was busy");
   if (f->succeeded) {
     history_add(&f->history, &f->event);
+    view_chaos_injected(f->rt, fault_names[kind].action, f->event.target, f->event.detail);
     f->backoff[kind] = 0;
   } else {
     note_failure(f, &err);

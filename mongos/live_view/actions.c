@@ -1,4 +1,5 @@
 // What a page may ask for.
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"
@@ -14,22 +15,29 @@ static bool is_launcher_action(const char *what) {
   return false;
 }
 
-static void switch_balancer(struct operation *op, struct view *v, const char *command) {
+struct admin_command {
+  struct view *view;
+  const char *json; // a string literal
+};
+
+static void run_admin_command(struct operation *op, void *arg) {
+  struct admin_command c = *(struct admin_command *)arg;
   struct error err;
-  if (demo_command(op, v, "admin", NULL, &err, "{'%s':1}", command)) return;
-  struct buf *to = journal_event(v->journal, "acted");
+  free(arg);
+  if (demo_command(op, c.view, "admin", NULL, &err, "%s", c.json)) return;
+  struct buf *to = journal_event(c.view->journal, "acted");
   buf_printf(to, ",\"ok\":false,\"text\":");
   json_text(to, err.message);
-  journal_end(v->journal);
-  web_news(v->web);
+  journal_end(c.view->journal);
+  web_news(c.view->web);
 }
 
-static void start_balancer(struct operation *op, void *view) {
-  switch_balancer(op, view, "balancerStart");
-}
-
-static void stop_balancer(struct operation *op, void *view) {
-  switch_balancer(op, view, "balancerStop");
+// Runs a command in the background. A failure becomes an event.
+static bool start_admin_command(struct view *v, const char *json) {
+  struct admin_command *c = object_new(sizeof *c);
+  *c = (struct admin_command){v, json};
+  (void)operation_start(v->rt->loop, "viewCommand", run_admin_command, c);
+  return true;
 }
 
 bool view_act(struct view *v, const bson_t *order, struct error *err) {
@@ -45,9 +53,17 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
     writer_switch(v->writer, doc_bool(order, "on", false));
     return !doc_bool(order, "on", false) || demo_start(v, "sample", err);
   }
-  if (!strcmp(what, "balancer")) {
-    (void)operation_start(v->rt->loop, "viewBalancer", doc_bool(order, "on", false) ? start_balancer : stop_balancer,
-                          v);
+  bool on = doc_bool(order, "on", false);
+  if (!strcmp(what, "balancer")) return start_admin_command(v, on ? "{'balancerStart':1}" : "{'balancerStop':1}");
+  if (!strcmp(what, "record"))
+    return start_admin_command(v,
+                               on ? "{'shardletConfigure':1,'record':true}" : "{'shardletConfigure':1,'record':false}");
+  if (!strcmp(what, "report") || !strcmp(what, "collections")) {
+    lookup_start(v, !strcmp(what, "report") ? LOOKUP_REPORT : LOOKUP_COLLECTIONS);
+    return true;
+  }
+  if (!strcmp(what, "next") || !strcmp(what, "finish")) {
+    v->walk_request = !strcmp(what, "next") ? WALK_NEXT : WALK_FINISH;
     return true;
   }
   if (is_launcher_action(what)) {

@@ -322,13 +322,61 @@ static bool increasing_key(struct operation *op, struct view *v, struct error *e
   return op_sleep(op, CLIMB_MS, err);
 }
 
-static bool hashed_key(struct operation *op, struct view *v, struct error *err) {
+static bool have_hashed(struct operation *op, struct view *v, struct error *err) {
   if (!exists(op, v, VIEW_HASHED) &&
       !RUN("admin", "{'shardCollection':'" VIEW_HASHED "','key':{'customerId':'hashed'}}"))
     return false;
   show(v, VIEW_HASHED);
+  return true;
+}
+
+static bool compare_bulks(struct operation *op, struct view *v, struct error *err) {
+  return have_hashed(op, v, err) && demo_bulk(op, v, err);
+}
+
+static bool hashed_key(struct operation *op, struct view *v, struct error *err) {
+  if (!have_hashed(op, v, err)) return false;
   writer_climb(v->writer, CLIMB_MS, true);
   return op_sleep(op, CLIMB_MS, err);
+}
+
+// The reply does not always reveal the outcome after a failover, so the config servers are asked for the owner.
+static const char *migrate(struct operation *op, struct view *v, const struct walk *walk) {
+  struct error err = {0}, later;
+  struct owned_list l;
+  bool ok = move(op, v, &(struct owned){.min = walk->min, .max = walk->max}, walk->to, &err);
+  const char *outcome =
+      ok ? "The command succeeded." : arena_printf(op->arena, "The command failed with \"%s\".", err.message);
+  if (!read_ranges(op, v, &l, &later)) return outcome;
+  for (size_t i = 0; i < l.n; i++)
+    if (bson_equal(l.ranges[i].min, walk->min))
+      return arena_printf(op->arena, "%s The routing table assigns the chunk to %s.", outcome, l.ranges[i].shard);
+  return outcome;
+}
+
+static bool walk_migration(struct operation *op, struct view *v, struct error *err) {
+  struct owned_list l;
+  const struct owned *range;
+  const char *to;
+  if (!read_ranges(op, v, &l, err) || !choose_move(op, v, &l, &range, &to, err)) return false;
+  struct walk walk = {
+      .kind = "migration", .from = range->shard, .to = to, .min = range->min, .max = range->max, .run = migrate};
+  return walk_run(op, v, &walk, err);
+}
+
+static bool walk_commit(struct operation *op, struct view *v, struct error *err) {
+  struct owned_list l;
+  if (!read_ranges(op, v, &l, err)) return false;
+  for (const struct owned *first = l.ranges, *other = first; other < l.ranges + l.n; other++) {
+    if (!strcmp(other->shard, first->shard)) continue;
+    struct walk walk = {.kind = "commit",
+                        .from = first->shard,
+                        .to = other->shard,
+                        .customers = {(int)first->low, (int)other->low},
+                        .run = demo_commit};
+    return walk_run(op, v, &walk, err);
+  }
+  return error_set(err, ERR_IllegalOperation, "A two-phase commit requires chunks on two shards.");
 }
 
 static bool load_sample(struct operation *op, struct view *v, struct error *err) {
@@ -339,9 +387,18 @@ static const struct demonstration {
   const char *name;
   bool (*run)(struct operation *op, struct view *v, struct error *err);
 } demonstrations[] = {
-    {"sample", load_sample}, {"key", find_by_key}, {"range", find_range}, {"all", find_without_key},
-    {"fill", fill},          {"move", move_one},   {"old", use_old_map},  {"increasing", increasing_key},
+    {"sample", load_sample},
+    {"key", find_by_key},
+    {"range", find_range},
+    {"all", find_without_key},
+    {"fill", fill},
+    {"move", move_one},
+    {"old", use_old_map},
+    {"increasing", increasing_key},
     {"hashed", hashed_key},
+    {"bulk", compare_bulks},
+    {"walk-migration", walk_migration},
+    {"walk-commit", walk_commit},
 };
 
 static void tell(struct view *v, const char *name, const char *state, const char *error) {

@@ -23,6 +23,9 @@ FILE_OF(members, "members.js")
 FILE_OF(dom, "dom.js")
 FILE_OF(terms, "terms.js")
 FILE_OF(news, "news.js")
+FILE_OF(operations, "operations.js")
+FILE_OF(panel, "panel.js")
+FILE_OF(procedures, "procedures.js")
 
 #define SCRIPT(name)                                                                                                   \
   { "/" #name ".js", "text/javascript; charset=utf-8", name##_data, name##_end }
@@ -42,6 +45,9 @@ static const struct view_file files[] = {
     SCRIPT(dom),
     SCRIPT(terms),
     SCRIPT(news),
+    SCRIPT(operations),
+    SCRIPT(panel),
+    SCRIPT(procedures),
 };
 
 const struct view_file *view_file_at(const char *path) {

@@ -7,12 +7,15 @@
 #include "mongos/live_view/live_view.h"
 
 enum {
-  VIEW_WATCHERS = 7,
+  VIEW_WATCHERS = 8,
   VIEW_TICK_MS = 250,           // rates, and looks at the map
   VIEW_KEYFRAME_MS = 60 * 1000, // everything is told again, for pages that open later
   VIEW_COLLECTIONS = 4,         // that are watched at once
   VIEW_LINGER_MS = 5000,        // watching goes on that long without a page: it may be loading anew
 };
+
+enum view_lookup { LOOKUP_REPORT, LOOKUP_COLLECTIONS, LOOKUPS };
+enum walk_request { WALK_STAY, WALK_NEXT, WALK_FINISH };
 
 struct web;
 struct samples;
@@ -26,14 +29,17 @@ struct view {
   struct samples *samples;
   struct map_watch *maps;
   struct writer *writer;
-  bool demonstrates;              // one demonstration at a time
-  size_t pages;                   // that listen to the stream
-  int64_t left_ms;                // when the last one went (loop time)
-  size_t watchers;                // operations that run because somebody looks
-  bool runs[VIEW_WATCHERS];       // which of them
-  uint64_t keyframe;              // grows when everything is to be told again
-  int64_t keyframe_ms;            // when it last did
-  char *chosen[VIEW_COLLECTIONS]; // what pages look at, newest first
+  bool demonstrates;               // one demonstration at a time
+  size_t pages;                    // that listen to the stream
+  int64_t left_ms;                 // when the last one went (loop time)
+  size_t watchers;                 // operations that run because somebody looks
+  bool runs[VIEW_WATCHERS];        // which of them
+  uint64_t keyframe;               // grows when everything is to be told again
+  int64_t keyframe_ms;             // when it last did
+  char *chosen[VIEW_COLLECTIONS];  // what pages look at, newest first
+  bool reshards;                   // a resharding may be running
+  int64_t next_lookup_ms[LOOKUPS]; // the earliest start of the next lookup, on the monotonic clock
+  enum walk_request walk_request;  // a page's request that the step-through has not carried out yet
 };
 
 // --- audience.c ---
@@ -80,6 +86,11 @@ void watch_routers(struct operation *op, struct view *v);
 void watch_sizes(struct operation *op, struct view *v);
 void watch_totals(struct operation *op, struct view *v);
 
+// --- watch_cluster.c, lookups.c ---
+void watch_cluster(struct operation *op, struct view *v);
+// Starts a lookup, whose result becomes an event. Does nothing if the same lookup is running or ran a moment ago.
+void lookup_start(struct view *v, enum view_lookup which);
+
 // --- writer.c: numbered orders, and whether all that were acknowledged are there ---
 #define VIEW_DB "live_view"
 #define VIEW_ORDERS VIEW_DB ".orders"
@@ -96,6 +107,21 @@ bool writer_touches(const struct writer *w); // something that began before is s
 
 // --- demos.c: what there is to try, on the real cluster, in collections of its own ---
 bool demo_start(struct view *v, const char *name, struct error *err);
+
+// --- walk.c, demo_commit.c, demo_bulk.c ---
+struct walk {
+  const char *kind;        // "migration" or "commit", as shardletHold names them
+  const char *from, *to;   // the donor and the recipient, or the coordinator and the other participant
+  const bson_t *min, *max; // the chunk of a migration; NULL for a commit
+  int customers[2];        // for a commit, a shard key value on each of the two shards
+  // Runs the operation to its end, and returns a description of the outcome.
+  const char *(*run)(struct operation *op, struct view *v, const struct walk *walk);
+};
+// Runs the operation under a hold that follows v->walk_request, and returns when it has ended. Fails only if the hold
+// cannot be set.
+bool walk_run(struct operation *op, struct view *v, const struct walk *walk, struct error *err);
+const char *demo_commit(struct operation *op, struct view *v, const struct walk *walk);
+bool demo_bulk(struct operation *op, struct view *v, struct error *err); // VIEW_HASHED must exist
 
 // --- command.c ---
 // Runs a command as a client would; fmt is JSON with printf's placeholders, single quotes standing for double ones.

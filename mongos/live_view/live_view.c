@@ -5,6 +5,7 @@
 
 #include "common/base/log.h"
 #include "mongos/live_view/internal.h"
+#include "mongos/live_view/json.h"
 
 static void start_watching(struct view *v);
 
@@ -37,14 +38,26 @@ void view_free(struct view *v) {
   free(v);
 }
 
+void view_chaos_injected(struct router *rt, const char *action, const char *target, const char *detail) {
+  if (!rt->watched) return;
+  struct buf *to = journal_event(rt->view->journal, "chaos");
+  buf_printf(to, ",\"action\":\"%s\",\"target\":", action);
+  json_text(to, target);
+  buf_printf(to, ",\"detail\":");
+  json_text(to, detail);
+  journal_end(rt->view->journal);
+  web_news(rt->view->web);
+}
+
 // --- watchers ---
 
 static const struct {
   const char *what;
   void (*fn)(struct operation *op, struct view *v);
-} kinds[VIEW_WATCHERS] = {{"viewRequests", samples_tick},  {"viewMap", watch_map},     {"viewMembers", watch_members},
-                          {"viewRouters", watch_routers},  {"viewSizes", watch_sizes}, {"viewTotals", watch_totals},
-                          {"viewLauncher", watch_launcher}};
+} kinds[VIEW_WATCHERS] = {{"viewRequests", samples_tick},   {"viewMap", watch_map},
+                          {"viewMembers", watch_members},   {"viewRouters", watch_routers},
+                          {"viewSizes", watch_sizes},       {"viewTotals", watch_totals},
+                          {"viewLauncher", watch_launcher}, {"viewCluster", watch_cluster}};
 
 struct watcher {
   struct view *view;

@@ -22,4 +22,7 @@ struct view_leg *view_leg_begins(struct view *v, const struct request *r, const 
                                  enum call_kind kind);
 void view_leg_ends(struct view *v, struct view_leg *leg, const struct shard_call *call); // leg may be NULL
 
+// Reports a fault that chaos has injected. Does nothing if no page is open. `detail` may be NULL.
+void view_chaos_injected(struct router *rt, const char *action, const char *target, const char *detail);
+
 #endif

@@ -1,7 +1,8 @@
-// What the router does, as a page shows it: figures four times a second, some requests whole.
+// Counts the router's requests for the rates, and reports a sample of them in full.
 //
-// Told whole are by chance 40 a second, and of the stale, the failed and the slow ones 10 a second; those of a
-// demonstration always. The others are only counted.
+// The sample has about 40 requests per second, and another 10 of the stale, failed and slow ones. Applications have a
+// budget of their own that allows a burst, so that a short script is reported completely. The requests of a
+// demonstration are always reported.
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,12 +12,15 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
+#include "mongos/live_view/describe.h"
+#include "mongos/testing/testing.h"
 
 enum {
   BUCKETS = 256,
   LEGS = 32,
   SAMPLE_US = 25 * 1000,   // between two that are told by chance
   SPECIAL_US = 100 * 1000, // between two of the others
+  BURST_US = 2500 * 1000,  // the unused budget that applications can save up
   SLOW_US = 100 * 1000,
   WAITS_US = 150 * 1000, // a write that takes longer waits for something
   MOST_WAITING = 24,     // whose places are told
@@ -49,7 +53,7 @@ struct samples {
   struct view *view;
   struct running *buckets[BUCKETS];
   struct map *shards; // struct shard_figures *
-  int64_t next_us, next_special_us;
+  int64_t next_us, next_application_us, next_special_us;
 };
 
 struct samples *samples_new(struct view *v) {
@@ -220,6 +224,10 @@ static const char *demonstration(const struct request *r) {
   return strncmp(comment, mark, sizeof mark - 1) ? NULL : comment + sizeof mark - 1;
 }
 
+static bool is_commit(const struct request *r) {
+  return r->transaction && r->conn && !strcmp(r->command->name, "commitTransaction");
+}
+
 static void tell(struct view *v, const struct running *x, int64_t us, const struct error *error) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   const struct request *r = x->r;
@@ -228,7 +236,12 @@ static void tell(struct view *v, const struct running *x, int64_t us, const stru
   json_text(to, r->ns);
   add_text(to, a, r);
   add_place(v, to, a, r);
-  buf_printf(to, ",\"writes\":%s,\"us\":%lld,\"legs\":[", x->legs[0].writes ? "true" : "false", (long long)us);
+  if (is_commit(r))
+    describe_transaction(to, r->transaction);
+  else
+    describe_shape(to, v->rt, r);
+  buf_printf(to, ",\"listed\":%s", demonstration(r) || testing_is_application(r) ? "true" : "false");
+  buf_printf(to, ",\"writes\":%s,\"us\":%lld,\"legs\":[", x->n && x->legs[0].writes ? "true" : "false", (long long)us);
   for (size_t i = 0; i < x->n; i++) {
     const struct view_leg *leg = &x->legs[i];
     buf_printf(to, "%s[", i ? "," : "");
@@ -265,8 +278,9 @@ static bool is_told(struct samples *s, const struct running *x, int64_t now, con
     s->next_special_us = now + SPECIAL_US;
     return true;
   }
-  if (now < s->next_us) return false;
-  s->next_us = now + SAMPLE_US / 2 + (int64_t)(random_u64() % SAMPLE_US);
+  int64_t *next = x->r->conn ? &s->next_application_us : &s->next_us, earliest = x->r->conn ? now - BURST_US : now;
+  if (now < *next) return false;
+  *next = BSON_MAX(*next, earliest) + SAMPLE_US / 2 + (int64_t)(random_u64() % SAMPLE_US);
   return true;
 }
 
@@ -277,7 +291,7 @@ void view_request_ends(struct view *v, const struct request *r, const struct err
   *at = x->next;
   v->rt->watched_requests--;
   int64_t now = clock_mono_us();
-  if (x->n && is_shown(r) && is_told(s, x, now, err)) tell(v, x, now - x->began_us, err);
+  if ((x->n ? is_shown(r) : is_commit(r)) && is_told(s, x, now, err)) tell(v, x, now - x->began_us, err);
   free(x);
 }
 

@@ -280,6 +280,7 @@ static void tell_change(struct view *v, struct arena *a, const bson_t *row) {
     json_doc(to, &details);
   }
   end(v);
+  if (!strcmp(what, "resharding.coordinator.transition")) v->reshards = true;
   if (strncmp(what, "moveChunk.", 10) != 0) return;
   free(v->maps->moving);
   v->maps->moving = strcmp(what, "moveChunk.start") ? NULL : bson_strdup(doc_str(&details, "to", ""));

@@ -19,7 +19,8 @@ struct member_watch {
   struct member_list *list;
   char *set, *name, *host; // name: see name_of()
   int64_t answered_ms;     // the wall time of its last reply
-  bool wanted;
+  int64_t applied_ms;      // the wall time of the last write that it has applied
+  bool wanted, primary;
   struct buf told;
   uint64_t keyframe;
   struct member_watch *next;
@@ -68,6 +69,13 @@ static const char *name_of(struct arena *a, const struct router *rt, const char 
   return port && !strcmp(port, ":27017") ? arena_printf(a, "%.*s", (int)(port - host), host) : host;
 }
 
+// Returns how far a member is behind its primary, in whole seconds.
+static int64_t lag_of(const struct member_watch *m) {
+  for (const struct member_watch *p = m->list->first; p; p = p->next)
+    if (p->primary && !strcmp(p->set, m->set)) return BSON_MAX(p->applied_ms - m->applied_ms, 0) / 1000;
+  return 0;
+}
+
 static void tell(struct member_watch *m, const bson_t *status, bool silent) {
   struct buf text = {0};
   struct view *v = m->view;
@@ -80,6 +88,9 @@ static void tell(struct member_watch *m, const bson_t *status, bool silent) {
   buf_printf(&text, ",\"local\":%s,\"role\":\"%s\"", is_local(v->rt, m->host) ? "true" : "false",
              role_of(status, silent));
   if (status) buf_printf(&text, ",\"term\":%lld", (long long)doc_i64(status, "term", 0));
+  m->primary = status && doc_i64(status, "myState", 0) == 1;
+  if (status) m->applied_ms = own_date(status, "lastAppliedWallTime");
+  buf_printf(&text, ",\"lag\":%lld", status && !m->primary && m->applied_ms ? (long long)lag_of(m) : 0);
   size_t lasting = text.len; // what follows changes all the time
   if (status) {
     buf_printf(&text, ",\"elected\":%lld", (long long)own_date(status, "electionDate"));

@@ -82,6 +82,24 @@ async function order(member, action) {
   await page.getByRole('menuitem', { name: action }).click({ timeout: patience });
 }
 
+const tab = name => page.getByRole('tab', { name }).click({ timeout: patience });
+const admin = command => cluster.client.db('admin').command(command);
+const own = () => cluster.client.db('shop'), ownName = '<img src=x>', ownNs = `shop.${ownName}`;
+
+/** Advances a step-through from its first step. */
+async function stepTo(step, steps) {
+  for (let i = 1; i <= step; i++) {
+    await says('#why', `Step ${i} of ${steps}`);
+    if (i < step) await press('Next step');
+  }
+}
+
+async function restartKilled() {
+  await press('Close');
+  await order('.member.killed', 'Restart');
+  await counts('.member.secondary', 8);
+}
+
 /** Chromium gives up what it is loading whenever an address of the machine changes, as when a container starts. */
 async function load(port) {
   let interrupted;
@@ -194,6 +212,90 @@ const steps = {
     const advice = await page.evaluate(async () => (await import('/members.js')).howTo({ host: 'shardlet-sh2b:27017', local: false, role: 'primary' }));
     assert.match(advice, /docker kill shardlet-sh2b/);
     assert.doesNotMatch(advice, /lsof/);
+  },
+  'bulk inserts are compared': async () => {
+    await press('Bulk inserts');
+    await counts('.bulk', 6);
+    const rounds = (await page.locator('.bulk small').allTextContents()).map(text => Number.parseInt(text, 10));
+    assert.ok(rounds[0] === 1 && rounds[1] > 10 && rounds[2] < 5, `round trips: ${rounds}`);
+    await snap('bulk');
+  },
+  'a migration is stepped through, and its donor is killed': async () => {
+    await press('Step through a migration');
+    await stepTo(4, 7);
+    await snap('step-migration');
+    await press('Kill the donor’s primary');
+    await says('#why', 'The routing table assigns the chunk to');
+    await restartKilled();
+  },
+  'a commit survives its coordinator at 960 pixels': async () => {
+    await page.setViewportSize({ width: 960, height: 900 });
+    await press('Step through a commit');
+    await stepTo(3, 4);
+    await snap('step-commit');
+    await press('Kill the coordinator’s primary');
+    await says('#why', 'The transaction committed. A query finds 2 of its 2 documents.');
+    await restartKilled();
+  },
+  'the user’s operations are explained at 960 pixels': async () => {
+    const orders = own().collection(ownName);
+    await admin({ balancerStop: 1 });
+    await admin({ shardCollection: ownNs, key: { k: 1 } });
+    await admin({ split: ownNs, middle: { k: 50 } });
+    const { primary } = await cluster.client.db('config').collection('databases').findOne({ _id: 'shop' });
+    await admin({ moveChunk: ownNs, find: { k: 50 }, to: primary === 'sh1' ? 'sh2' : 'sh1' });
+    await tab('Report');
+    await press('Start recording');
+    await says('#report', 'have recorded');
+    await orders.insertMany(Array.from({ length: 100 }, (_, k) => ({ k, a: k, b: k })));
+    await orders.findOne({ k: 7 });
+    await orders.updateMany({ a: 1 }, { $set: { b: 1 } });
+    await own().collection('plain').insertOne({});
+    await says('#report', 'broadcast-write');
+    await snap('report');
+    await tab('Collections');
+    await says('#collections', `shop.plainIt is unsharded and is stored on the primary shard ${primary}`);
+    await tab('Operations');
+    await says('#operations', 'one value for the shard key {k: 1}');
+    await tries(`${ownNs}.updateMany({a: ?})`, 'It is broadcast, because the filter does not restrict the shard key {k: 1}', 'own-broadcast', '#why');
+    assert.equal(await page.locator('img').count(), 0);
+  },
+  'a transaction is replayed': async () => {
+    await page.setViewportSize({ width: 1440, height: 900 });
+    await cluster.client.withSession(session => session.withTransaction(() => own().collection(ownName).insertMany([{ k: 1 }, { k: 99 }], { session })));
+    await happened('with a two-phase commit');
+    await page.locator('.operation', { hasText: 'two-phase commit' }).getByRole('button').last().click();
+    await sees('stores the decision', 'own-commit', '#why');
+  },
+  'zones and lag are shown': async () => {
+    await admin({ addShardToZone: 'sh3', zone: 'EU' });
+    await admin({ updateZoneKeyRange: ownNs, min: { k: 50 }, max: { k: 5000 }, zone: 'EU' });
+    await says('#names', 'zone EU');
+    await admin({ shardletLag: 'sh1-secondary', millis: 3000 });
+    await press('Start writer');
+    await says('#names', 'lags by');
+    await admin({ shardletLag: 'sh1', millis: 0 });
+    await press('Stop writer');
+  },
+  'a demonstration announces its collection': async () => {
+    await press(`Return to ${ownNs}`);
+    await says('#facts', 'shard key {k: 1}');
+    await snap('zones');
+  },
+  'a resharding shows both keys': async () => {
+    await admin({ updateZoneKeyRange: ownNs, min: { k: 50 }, max: { k: 5000 }, zone: null });
+    await admin({ shardletHold: 'resharding', step: 'caught-up' });
+    const resharding = admin({ reshardCollection: ownNs, key: { a: 1 }, numInitialChunks: 3 });
+    await sees('Resharding from {k: 1} to {a: 1}', 'resharding');
+    await admin({ shardletRelease: 1 });
+    await resharding;
+    await happened('changed from {k: 1} to {a: 1}');
+  },
+  'chaos is reported': async () => {
+    await admin({ shardletConfigure: 1, chaos: ['lost-replies'] });
+    for (let i = 0; i < 80; i++) await own().collection('plain').insertOne({});
+    await admin({ shardletConfigure: 1, chaos: [], record: false });
+    await happened('Chaos dropped the reply');
   },
   'a shard without a majority': async () => {
     await order('[data-member=sh2-2]', 'Pause');

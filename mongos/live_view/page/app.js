@@ -2,20 +2,25 @@
 import { $, button, element, renew, say } from './dom.js';
 import { Space } from './map.js';
 import { drawNames, howTo, openMenu } from './members.js';
-import { askTimes, History, lastAt, staleTimes } from './state.js';
+import { reason, shapeText, shardsReached, wasRetried } from './operations.js';
+import { drawLookup, lookups, openTab, panel } from './panel.js';
+import { commitProcedure, reshardingProcedure, walkProcedure } from './procedures.js';
+import { askTimes, History, lastAt, staleTimes, storyMs } from './state.js';
 import { listen, order } from './stream.js';
 import { explained, showTip } from './terms.js';
 import { TimeLine } from './timeline.js';
 import { moveStep, stepAt } from './traffic.js';
 import { count, duration, primaryOf, rangeText, sentence, shell, shardsOf, size } from './words.js';
 /** @import { Picture } from './map.js' */
-/** @import { Collection, Event, Moment, Move, News } from './state.js' */
+/** @import { Procedure } from './procedures.js' */
+/** @import { Collection, Event, Moment, Move, News, Request } from './state.js' */
 
 /** The picture is a little behind, so that no event comes late. */
 const behindMs = 300;
 const demos = {
   key: 'Find by key', range: 'Find a range', all: 'Find without key', fill: 'Split a chunk', move: 'Migrate a chunk', old: 'Use a stale router',
-  increasing: 'Increasing key', hashed: 'Hashed key',
+  increasing: 'Increasing key', hashed: 'Hashed key', bulk: 'Bulk inserts', 'walk-migration': 'Step through a migration',
+  'walk-commit': 'Step through a commit',
 };
 const stepNames = ['Accept', 'Check', 'Start copy', 'Copy', 'Block writes', 'Commit'];
 
@@ -26,6 +31,12 @@ let ns = '', chosen = false, connected = false, lostSince = 0;
 
 /** The user's collection, while a demonstration shows another one. */
 let ownNs = '';
+/** The operation whose route the user has selected. @type {Request | null} */
+let selected = null;
+/** The time of the last step-through whose outcome the user has dismissed. */
+let dismissedWalk = 0;
+const outcomeMs = 20000, lingerMs = 3000, panelMs = 250;
+let panelDrawnAt = 0;
 
 let noticeTimer = 0;
 /** @param {string | null} text */
@@ -58,6 +69,7 @@ function onEvent(e) {
   if (e.type === 'show' && Date.now() + time.offset - e.at < 5000) choose(e.ns, true);
   if (e.type === 'acted' && !e.ok && Date.now() + time.offset - e.at < 5000) notice(e.text);
   if (e.type === 'demo' && e.state === 'failed' && Date.now() + time.offset - e.at < 5000) notice(e.error);
+  if (e.type === 'lookup') lookups[e.what] = e;
   if (e.type === 'collections') {
     if (ns && !e.names.includes(ns) && chosen) chosen = false;
     if (!chosen && !e.names.includes(ns)) choose(e.names[0] ?? '');
@@ -106,15 +118,58 @@ function showBar(moment, c) {
   $('live').setAttribute('aria-pressed', String(time.live));
 }
 
-/** @param {Move | null} move @param {number} step */
-function showSteps(move, step) {
-  $('steps').hidden = !move;
-  if (!move) return;
-  renew($('steps'), [step, move.steps], () => stepNames.map((name, i) => {
+/** @param {string[]} names @param {number} step @param {number[]} [durations] in milliseconds */
+function showSteps(names, step, durations = []) {
+  $('steps').hidden = !names.length;
+  renew($('steps'), [names, step, durations], () => names.map((name, i) => {
     const li = element('li', name, i < step ? 'done' : i === step ? 'now' : '');
-    if (i <= step && move.steps[i] !== undefined) li.append(element('br'), duration(move.steps[i]));
+    if (i <= step && durations[i] !== undefined) li.append(element('br'), duration(durations[i]));
     return li;
   }));
+}
+
+/** Returns the step-through that is running or has just ended. @param {Moment} moment @param {number} at */
+const shownWalk = ({ walk }, at) => (walk && (!walk.outcome || (at - walk.at < outcomeMs && walk.at > dismissedWalk)) ? walk : null);
+
+/** @param {Moment} moment */
+function showWalkButtons(moment) {
+  const walk = shownWalk(moment, time.at), roles = walk?.kind === 'migration' ? ['donor', 'recipient'] : ['coordinator', 'participant'];
+  $('walk').hidden = !walk;
+  if (!walk) return;
+  renew($('walk'), [walk.kind, !walk.outcome], () => {
+    if (walk.outcome) return [button('Close', () => { dismissedWalk = walk.at; })];
+    const next = () => { if (history.moment(Infinity).walk?.held) void act({ do: 'next' }); };
+    return [
+      button('Next step', next, 'first'), button('Run to the end', () => act({ do: 'finish' })),
+      ...[walk.from, walk.to].map((shard, i) => button(`Kill the ${roles[i]}’s primary`, () => failPrimaryOf(shard, 'kill'))),
+    ];
+  });
+}
+
+/** Replays the route of an operation on the map of its collection. @param {Request} r */
+function select(r) {
+  goLive();
+  if (r.key) choose(r.ns, true);
+  const begins = Date.now() + time.offset - behindMs;
+  selected = { ...r, begins, ends: begins + storyMs(r) + lingerMs };
+}
+
+/** Returns the multi-step operation to show. A selection has priority. @param {Moment} moment @param {Collection | null} c @param {Request | null} r @returns {Procedure | null} */
+function procedureOf(moment, c, r) {
+  if (r?.participants) return commitProcedure(r, time.at - r.begins);
+  if (r && wasRetried(r)) return null;
+  if (r) return { sentence: [`${shapeText(r)} reached ${shardsReached(r).join(', ')}`, reason(r)], names: [], step: 0, labels: [] };
+  const walk = shownWalk(moment, time.at);
+  return walk ? walkProcedure(walk) : reshardingProcedure(moment, c);
+}
+
+/** @param {Moment} moment @param {number} now */
+function showPanel(moment, now) {
+  if (panel.pressed || now - panelDrawnAt < panelMs) return;
+  panelDrawnAt = now;
+  if (panel.tab === 'operations') history.operations.draw($('operations'), select);
+  else if (panel.tab !== 'news') drawLookup(name => choose(name, true));
+  showNews(moment.news);
 }
 
 /** @param {News[]} news */
@@ -144,10 +199,10 @@ function showButtons() {
   const live = history.moment(Infinity), has = live.collections.length > 0 || !!ns, kill = live.hello?.actions?.length;
   renew($('demos'), [has, live.demo, kill], () => {
     /** @param {string} text @param {() => void} run @param {string} [kind] */
-    const demo = (text, run, kind = '') => button(text, () => { goLive(); run(); }, kind, !!live.demo);
+    const demo = (text, run, kind = '') => button(text, () => { goLive(); selected = null; dismissedWalk = time.at + behindMs; run(); }, kind, !!live.demo);
     if (!has) return [demo('Load sample data', () => act({ do: 'demo', name: 'sample' }), 'first')];
     return [
-      ...Object.entries(demos).map(([name, text]) => demo(text, () => act({ do: 'demo', name }))),
+      ...Object.entries(demos).map(([name, text]) => demo(text, () => { if (name === 'bulk') openTab('operations'); void act({ do: 'demo', name }); })),
       demo('Kill a primary', () => failPrimary('kill')), demo('Pause a primary', () => failPrimary('pause')),
     ];
   });
@@ -178,22 +233,25 @@ function frame(now) {
 function draw(now) {
   const wall = turnClock(now), { at } = time, moment = history.moment(at), collection = history.collection(at, ns);
   const move = history.moves.findLast(m => m.ns === ns && m.begins <= at && (m.ends === null || m.ends > at)) ?? null;
-  const ask = history.asks.findLast(r => r.ns === ns && r.begins <= at && r.ends > at) ?? null;
+  const replayed = selected && selected.begins <= at && selected.ends > at ? selected : null, procedure = procedureOf(moment, collection, replayed);
+  const ask = replayed?.participants ? null : (replayed ?? history.asks.findLast(r => r.ns === ns && r.begins <= at && r.ends > at) ?? null);
   const step = move ? moveStep(move, at)[0] : 0, askStep = ask ? stepAt(ask.legs.some(l => l[3] === 'stale') ? staleTimes : askTimes, at - ask.begins)[0] : 0;
   /** @type {Picture} */
-  const picture = { history, at, clock: at, moment, collection, ns, move, ask, still: still.matches };
+  const picture = { history, at, clock: at, moment, collection, ns, move, ask, still: still.matches, procedure };
   space.layOut(moment, collection);
   space.draw(picture);
   line.draw(history, Math.max(at, time.live ? at : wall), at, moment.news.concat(history.moment(wall).news.filter(n => n.at > at)), space.colours);
   drawNames($('names'), moment, space.rows, space.routers);
   const lostMs = lostSince ? Date.now() - lostSince : 0;
-  const [what, why] = sentence({ moment, collection, move, step, ask, askStep, lostMs, at, showing: ns, demo: moment.demo });
+  const [what, why] = sentence({ moment, collection, move: replayed ? null : move, step, ask, askStep, lostMs, at, showing: ns, demo: moment.demo, procedure: procedure?.sentence });
   renew($('what'), what, () => explained(what));
   renew($('why'), why, () => explained(why));
   document.body.classList.toggle('lost', lostMs > 1500);
   showBar(moment, collection);
-  showSteps(move, step);
-  showNews(moment.news);
+  if (procedure) showSteps(procedure.names, procedure.step);
+  else showSteps(move ? stepNames : [], step, move?.steps);
+  showWalkButtons(moment);
+  showPanel(moment, now);
   showFigures(moment);
   showButtons();
   showTable(collection);
@@ -218,10 +276,14 @@ async function failPrimary(action) {
   const refusal = await order({ do: 'writer', on: true });
   if (refusal) return notice(refusal);
   while (acknowledged() < enough && Date.now() < until) await new Promise(resolve => { setTimeout(resolve, 100); });
-  const moment = history.moment(Infinity), shard = shardsOf(moment)[0], primary = primaryOf(moment, shard);
+  return failPrimaryOf(shardsOf(history.moment(Infinity))[0], action);
+}
+/** @param {string} shard @param {string} action */
+function failPrimaryOf(shard, action) {
+  const moment = history.moment(Infinity), primary = primaryOf(moment, shard);
   if (!primary) return notice(`${shard} has no primary.`);
   if (moment.hello?.actions?.includes(action)) return actOn(action, primary.name);
-  return notice(`The writer is running, and the primary of ${shard} is ${primary.name}. ${howTo(primary)}`);
+  return notice(`The primary of ${shard} is ${primary.name}. ${howTo(primary)}`);
 }
 $('names').onclick = e => {
   const mark = /** @type {HTMLElement | null} */ (/** @type {HTMLElement} */ (e.target).closest('[data-member]')), moment = history.moment(Infinity);

@@ -1,12 +1,15 @@
 // The map: left to right the shard key, top to bottom who has it.
+import { drawProcedure } from './procedures.js';
 import { rangeAt, staleTimes } from './state.js';
 import { drawConfig, drawRouter, layOutRouters, stripHeight } from './strips.js';
-import { drawMoves, drawTraffic } from './traffic.js';
+import { drawAsk, drawMoves, drawTraffic } from './traffic.js';
 import { count, duration, keyText, leaderless, primaryOf, rangeText, shardsOf, size } from './words.js';
+/** @import { Procedure } from './procedures.js' */
 /** @import { Collection, History, Key, Moment, Move, Range, Request } from './state.js' */
 /**
  * @typedef {{ground: string, row: string, text: string, quiet: string, line: string, card: string, empty: string, full: string, edge: string, blue: string, orange: string}} Colours
- * @typedef {{history: History, at: number, moment: Moment, collection: Collection | null, ns: string, move: Move | null, ask: Request | null, still: boolean, clock: number}} Picture
+ * @typedef {{history: History, at: number, moment: Moment, collection: Collection | null, ns: string, move: Move | null, ask: Request | null, still: boolean, clock: number,
+ *   procedure: Procedure | null}} Picture
  * @typedef {{shard: string, y: number, h: number}} Row
  */
 export const slideMs = 600;
@@ -154,6 +157,7 @@ export class Space {
       for (const router of this.routers) drawRouter(this, p.collection, router);
       this.drawOldCopies(p, p.collection);
       this.drawRanges(p, p.collection);
+      this.drawZones(p);
       drawMoves(this, p, p.collection);
       drawTraffic(this, p, p.collection);
       g.restore();
@@ -161,6 +165,8 @@ export class Space {
     } else {
       for (const y of [0, this.routers[0].y]) this.box(1, y + 1, this.width - 2, stripHeight - 2, { stroke: k.line });
     }
+    if (p.ask) drawAsk(this, p, p.ask);
+    if (p.procedure) drawProcedure(this, p.procedure);
     for (const row of this.rows) {
       this.drawLeaderless(p, row);
       this.drawTotals(p, row);
@@ -244,6 +250,17 @@ export class Space {
     for (const r of c?.ranges ?? []) this.shares.set(r.shard, (this.shares.get(r.shard) ?? 0) + 1);
   }
 
+  /** Draws a bracket for each zone range above the first shard. @param {Picture} p */
+  drawZones({ moment: { cluster }, ns }) {
+    if (cluster?.ns !== ns || !this.rows.length) return;
+    const y = this.rows[0].y - 8, colour = this.colours.quiet;
+    for (const [name, min, max] of cluster.zones) {
+      const x = this.xOf(min), w = (max[1] === 'Max' ? this.x(1) : this.xOf(max)) - x;
+      this.box(x + 2, y, Math.max(2, w - 4), 3, { fill: colour });
+      this.write(`zone ${name}`, x + 4, y - 5, { colour, bold: true, most: Math.max(w, 90) });
+    }
+  }
+
   /** @param {Picture} p @param {Collection} c */
   drawOldCopies(p, c) {
     const k = this.colours;
@@ -274,7 +291,7 @@ export class Space {
       return;
     }
     const refused = p.ask?.legs.some(l => l[3] === 'stale') && p.at - p.ask.begins < refusedMs;
-    const asked = p.ask && !refused ? new Set(p.ask.legs.filter(l => l[3] === 'ok').map(l => l[0])) : null;
+    const asked = p.ask?.key && !refused ? new Set(p.ask.legs.filter(l => l[3] === 'ok').map(l => l[0])) : null;
     this.inView().forEach(i => {
       const r = c.ranges[i], row = this.row(r.shard), [x, w] = this.span(i);
       if (!row) return;

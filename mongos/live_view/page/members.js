@@ -35,8 +35,12 @@ function status(moment, set) {
   const primary = primaryOf(moment, set), members = membersOf(moment, set), away = members.filter(m => isAway(m.role));
   /** @type {[string, boolean][]} */
   const lines = [primary ? [`${primary.name}, term ${primary.term}`, false] : [away.length * 2 >= members.length ? 'no majority' : 'election', true]];
+  const shard = moment.cluster?.shards.find((/** @type {any} */ s) => s.name === set), [lagging] = members.filter(m => m.lag && !isAway(m.role)).sort((a, b) => b.lag - a.lag);
+  if (shard?.zones.length) lines.push([`zone ${shard.zones.join(', ')}`, false]);
+  if (shard?.draining) lines.push(['draining', true]);
+  if (lagging) lines.push([`${lagging.name} lags by ${lagging.lag} s`, true]);
   if (away.length) lines.push([`${away[0].name} ${away[0].role}${away.length > 1 ? ` and ${away.length - 1} more` : ''}`, true]);
-  return lines;
+  return lines.sort((a, b) => Number(b[1]) - Number(a[1])); // a low row shows only the first lines
 }
 
 /** @param {Strip} r @param {boolean} flat @param {Moment} moment */

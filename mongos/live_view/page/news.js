@@ -1,4 +1,5 @@
 // The lines of the event list.
+import { writersOf } from './operations.js';
 import { duration, faultText, isAway, outageText, rangeText, setText, shardsOf, shell } from './words.js';
 /** @import { Event, Moment, News, Request } from './state.js' */
 
@@ -6,6 +7,12 @@ import { duration, faultText, isAway, outageText, rangeText, setText, shardsOf, 
 const reshardingPhases = {
   initializing: 'has started', cloning: 'copies the documents', applying: 'applies the writes that arrived during the copy',
   'blocking-writes': 'blocks writes', committing: 'commits', aborting: 'is being aborted',
+};
+
+/** @type {Record<string, string>} */
+const chaosActions = {
+  migration: 'migrated a chunk of', failover: 'stepped down the primary of', pause: 'paused the primary of', 'lost-reply': 'dropped the reply to a write on',
+  'stale-router': 'made the router stale for',
 };
 
 /** @param {Request} r @param {number} shards */
@@ -75,7 +82,14 @@ export function newsOf(before, after, e) {
   const add = (text, mark, bad = false) => withLine(after.news, { id: `${e.time ?? e.at} ${text}`, at: e.time ?? e.at, text, mark, bad });
   switch (e.type) {
     case 'member': case 'launcher': return memberNews(before, after, e.at);
-    case 'request': return e.demo ? add(requestText(/** @type {any} */ (e), shardsOf(after).length), e.op) : after.news;
+    case 'request': {
+      const r = /** @type {Request} */ (/** @type {any} */ (e)), writers = writersOf(r).sort().join(' and ');
+      if (writersOf(r).length < 2 || r.error) return r.demo && !r.demo.startsWith('bulk ') ? add(requestText(r, shardsOf(after).length), r.op) : after.news;
+      const text = `A transaction committed on ${writers} with a two-phase commit in ${duration(r.us / 1000)}. Its coordinator was ${r.coordinator}.`;
+      return withLine(after.news, { id: `commit ${writers}`, at: e.at, text, mark: 'commit', bad: false }); // only the latest one, because there can be many
+    }
+    case 'walk': return e.outcome ? add(`The step-through of a ${e.kind} has ended. ${e.outcome}`, e.kind) : after.news;
+    case 'chaos': return add(`Chaos ${chaosActions[e.action]} ${e.target}.`, 'chaos', true);
     case 'balancer':
       if (before.balancer === null || before.balancer === e.on) return after.news;
       return add(`The balancer was ${e.on ? 'started' : 'stopped'}.`, e.on ? 'balancer on' : 'balancer off');

@@ -15,21 +15,27 @@
  *   previous: Range[], changedAt: number}} Collection
  * @typedef {{id: number, at: number, exact: boolean, term: number, replacedAt: number}} Fault `term` is 0 unless the member was primary.
  * @typedef {{set: string, name: string, host: string, local: boolean, role: string, found: string, term: number, answered?: number, elected?: number,
- *   since: number, ledUntil?: number, fault?: Fault}} Member `found` is the role that the router's own probe found.
+ *   lag: number, since: number, ledUntil?: number, fault?: Fault}} Member `found` is the role that the router's own probe found.
  * @typedef {{reads: number, writes: number, waiting: number, failed: number}} Figures
  * @typedef {{on: boolean, sent: number, acknowledged: number, waiting: number, failed: number, checked: number, lost: number}} Writer
  * @typedef {{id: string, at: number, text: string, mark: string, bad: boolean}} News
  * @typedef {{ns: string, shard: string, from: Key | null, to: Key | null}} Waiting
  * @typedef {{hello: any, collections: string[], members: Record<string, Member>, balancer: boolean | null, config: boolean, configSince: number,
  *   rate: Record<string, Figures>, waiting: Waiting[], writer: Writer | null, demo: string | null, news: News[],
- *   daemons: Record<string, {name: string, state: string}>, order: Event | null}} Moment
+ *   daemons: Record<string, {name: string, state: string}>, order: Event | null, cluster: Event | null, walk: Walk | null}} Moment
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
- *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number}} Request
+ *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number,
+ *   listed: boolean, method?: string, shape?: object, key?: Record<string, unknown>, reach?: string, coordinator?: string | null,
+ *   participants?: [shard: string, wrote: boolean][], bulk?: string, rounds: number}} Request
+ * @typedef {{kind: string, ns: string, from: string, to: string, min?: Key, max?: Key, steps: {name: string, description: string}[], held: boolean,
+ *   reached: number, outcome: string | null, at: number}} Walk A step-through. `reached` is the last step at which it was held.
  * @typedef {{ns: string, min: Key, max: Key | null, from: string, to: string, begins: number, commits: number | null, ends: number | null,
  *   steps: number[], bytes: number, failed: string | null}} Move
  * @typedef {Record<string, any> & {type: string, at: number}} Event
  */
 import { newsOf } from './news.js';
+import { Operations, wasRetried, writersOf } from './operations.js';
+import { commitStepMs } from './procedures.js';
 import { isAway } from './words.js';
 
 /** How long the steps of a move are drawn, in milliseconds: accept, prepare, start copy, copy, writes wait, commit. */
@@ -43,7 +49,7 @@ const tooLate = 10000, justNow = 3000, keptMs = 10 * 60 * 1000, mostNews = 200;
 
 /** @type {Moment} */
 const nothing = { hello: null, collections: [], members: {}, balancer: null, config: true, configSince: 0, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {},
-  order: null };
+  order: null, cluster: null, walk: null };
 
 /** @param {any[]} row @returns {Range} */
 const range = ([min, shard, major, minor, jumbo]) => ({ min, shard, major, minor, jumbo });
@@ -70,7 +76,9 @@ function faultOf(now, before, m, at) {
 
 /** Merges the router's probe of a member with the launcher's knowledge. @param {Moment} now @param {Member} m @param {number} at */
 function withRole(now, m, at) {
-  const before = now.members[m.name], found = m.found ?? m.role, role = launcherRoles[now.daemons[m.host]?.state] ?? found;
+  const before = now.members[m.name], found = m.found ?? m.role;
+  const recovers = isAway(found) && Object.values(launcherRoles).includes(before?.role); // it was repaired, but has not replied yet
+  const role = launcherRoles[now.daemons[m.host]?.state] ?? (recovers ? before.role : found);
   const members = {
     ...now.members,
     [m.name]: {
@@ -86,6 +94,25 @@ function withRole(now, m, at) {
   }
   return members;
 }
+
+/** @param {Walk | null} before @param {Event} e @returns {Walk} */
+function walkAfter(before, e) {
+  const steps = /** @type {Walk['steps']} */ (Object.values(e.steps)), at = steps.findIndex(s => s.name === e.step);
+  return { .../** @type {any} */ (e), steps, held: at >= 0, reached: at >= 0 ? at : (before?.reached ?? 0) };
+}
+
+/** Counts the round trips of a request. Calls that overlap in time belong to one round trip. @param {Request['legs']} legs */
+function roundsOf(legs) {
+  let rounds = 0, end = -1;
+  for (const [, began, took] of legs) {
+    if (began >= end) rounds++;
+    end = Math.max(end, began + took);
+  }
+  return rounds;
+}
+
+/** Returns how long the animation of a request takes. @param {Request} r */
+export const storyMs = r => (writersOf(r).length > 1 ? 4 * commitStepMs : sum(wasRetried(r) ? staleTimes : askTimes));
 
 /** The last entry at or before a time. @template {{at: number}} T @param {T[]} list @param {number} at @returns {number} */
 export function lastAt(list, at) {
@@ -126,6 +153,7 @@ export class History {
     /** Until when the story is told already. */
     this.told = 0;
     this.requestsSeen = 0;
+    this.operations = new Operations();
   }
 
   /** @param {number} at */
@@ -158,7 +186,9 @@ export class History {
       case 'collections': return { ...now, collections: e.names };
       case 'order': return { ...now, order: e };
       case 'balancer': return { ...now, balancer: e.on };
-      case 'demo': return { ...now, demo: e.state === 'begins' ? e.name : null };
+      case 'cluster': return { ...now, cluster: e };
+      case 'walk': return { ...now, walk: walkAfter(now.walk, e) };
+      case 'demo': return { ...now, demo: e.state === 'begins' ? e.name : null, walk: e.state === 'begins' ? null : now.walk };
       case 'config': return { ...now, config: e.answers, configSince: e.at };
       case 'writer': return { ...now, writer: /** @type {any} */ (e) };
       case 'member': return { ...now, members: withRole(now, /** @type {any} */ (e), e.at) };
@@ -184,7 +214,8 @@ export class History {
 
   /** The part of the story that an event is. @param {Event} e */
   tell(e) {
-    const from = Math.max(e.at, this.told), hurry = from - e.at > tooLate ? 0.05 : 1;
+    const { walk } = this.moment(Infinity), walks = !!walk && !walk.outcome && walk.ns === e.ns; // a held migration is drawn as it is
+    const from = Math.max(e.at, this.told), hurry = walks ? 0 : from - e.at > tooLate ? 0.05 : 1;
     const maps = /** @type {{maps: Record<string, Collection>}} */ (this.maps.at(-1)).maps, c = maps[e.ns];
     /** @param {number} at @param {Partial<Collection>} change */
     const put = (at, change) => {
@@ -229,7 +260,7 @@ export class History {
         if (move) move.bytes = e.bytes;
         break;
       }
-      case 'change': if (c) this.tellMove(e, c, from); break;
+      case 'change': if (c && !walks) this.tellMove(e, c, from); break;
       case 'request': this.tellRequest(e, from); break;
     }
   }
@@ -286,6 +317,10 @@ export class History {
   /** @param {Event} e @param {number} from */
   tellRequest(e, from) {
     const r = /** @type {Request} */ (/** @type {any} */ ({ ...e, id: this.requestsSeen++, begins: e.at, ends: e.at + 750 }));
+    r.rounds = roundsOf(r.legs);
+    if (e.demo?.startsWith('bulk ')) r.bulk = e.demo.slice('bulk '.length);
+    this.operations.add(r);
+    if (r.participants || r.bulk) return;
     if (e.demo) {
       const stale = r.legs.some(leg => leg[3] === 'stale');
       r.begins = from;

@@ -49,7 +49,7 @@ function fingerprint(s, c, y, h) {
 
 /** @param {Space} s @param {Range} r @param {number} x @param {number} w @param {number} middle */
 function rangeLabel(s, r, x, w, middle) {
-  const used = s.write(r.shard, x + 10, middle + 4, { bold: true, most: w - 14 });
+  const margin = w < 50 ? 3 : 10, used = s.write(r.shard, x + margin, middle + 4, { bold: true, most: w - margin - 1 });
   s.write(`v ${r.major}|${r.minor}`, x + w - 9, middle + 4, { colour: s.colours.quiet, align: 'right', most: w - used - 30 });
 }
 

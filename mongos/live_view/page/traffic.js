@@ -1,4 +1,5 @@
 // What moves: requests fall from the router, ranges go from one shard to another.
+import { heldMoveSteps } from './procedures.js';
 import { askTimes, lastAt, staleTimes, stepTimes } from './state.js';
 import { rangeText, size } from './words.js';
 /** @import { Picture, Row, Space } from './map.js' */
@@ -27,10 +28,13 @@ const eased = (/** @type {number} */ t) => (t < 0.5 ? 4 * t ** 3 : 1 - (2 - 2 * 
 
 /** @param {Space} s @param {Picture} p @param {Collection} c */
 export function drawMoves(s, p, c) {
-  const { g, colours: k } = s;
-  for (const m of p.history.moves) {
-    if (m.ns !== c.ns || m.begins > p.at || (m.ends !== null && m.ends <= p.at)) continue;
-    const from = s.row(m.from), to = s.row(m.to), [step, t] = moveStep(m, p.at);
+  const { g, colours: k } = s, { walk } = p.moment;
+  /** @type {[Move, number, number][]} */
+  const moves = p.history.moves.filter(m => m.ns === c.ns && m.begins <= p.at && (m.ends === null || m.ends > p.at)).map(m => [m, ...moveStep(m, p.at)]);
+  if (walk?.min && !walk.outcome && walk.ns === c.ns)
+    moves.push([{ ...walk, min: walk.min, max: walk.max ?? null, begins: 0, commits: 0, ends: null, steps: [], bytes: 0, failed: null }, heldMoveSteps[walk.reached], 1]);
+  for (const [m, step, t] of moves) {
+    const from = s.row(m.from), to = s.row(m.to);
     if (!from || !to || step === 5) continue;
     const x = s.xOf(m.min), w = Math.max(4, (m.max ? s.xOf(m.max, 1) : s.x(1)) - x), bytes = c.sizes[m.min[0]] ?? 0;
     const share = step < 3 ? 0 : step > 3 ? 1 : m.commits === null ? Math.min(0.98, m.bytes / Math.max(1, bytes)) : t;
@@ -106,7 +110,6 @@ export function drawTraffic(s, p, c) {
     g.fillStyle = k.orange;
     dot(s, s.xOf(w.from), row.y - 7, 6, false);
   }
-  if (p.ask?.ns === c.ns) drawAsk(s, p, c, p.ask, y0);
 }
 
 /** A request without the key: a line over the whole width, through all rows. @param {Space} s @param {Picture} p @param {Request} r */
@@ -131,13 +134,14 @@ function dot(s, x, y, r, ring) {
   g.fillStyle = colour;
 }
 
-/** A request with its story. @param {Space} s @param {Picture} p @param {Collection} c @param {Request} r @param {number} y0 */
-function drawAsk(s, p, c, r, y0) {
+/** A request with its story. @param {Space} s @param {Picture} p @param {Request} r */
+export function drawAsk(s, p, r) {
+  const y0 = s.fallY;
   const k = s.colours, stale = r.legs.find(l => l[3] === 'stale'), times = stale ? staleTimes : askTimes;
   const [step, t] = stepAt(times, p.at - r.begins), rows = [...new Set(r.legs.filter(l => l[3] === 'ok').map(l => l[0]))].map(name => s.row(name)).filter(row => !!row);
   if (stale && step < 3) {
     const row = s.row(stale[0]);
-    if (row && r.from) drawLine(s, s.xOf(r.from), y0, row.y + 22, step === 0 ? eased(t) : 1, k.orange, step === 0 ? '' : 'StaleConfig', true);
+    if (row) drawLine(s, s.xOf(r.from, 0.5), y0, row.y + 22, step === 0 ? eased(t) : 1, k.orange, step === 0 ? '' : 'StaleConfig', true);
     return;
   }
   if (stale && step === 3) return; // the new rows drop from the map to the copy
@@ -145,6 +149,10 @@ function drawAsk(s, p, c, r, y0) {
   const one = r.from && r.to && r.from[0] === r.to[0], text = r.text.replace(/^\{ | \}$/g, '');
   if (one) {
     for (const row of rows) drawLine(s, s.xOf(r.from), y0, row.y + 22, goes, k.blue, text, false);
+    return;
+  }
+  if (!r.key || !r.from && r.reach !== 'noKey') { // the request has no single place on the map
+    rows.forEach((row, i) => drawLine(s, (s.width * (i + 1)) / (rows.length + 1), y0, row.y + 22, goes, k.blue, r.key ? row.shard : r.ns, false));
     return;
   }
   const x = s.xOf(r.from, 0), w = s.xOf(r.to, 1) - x;

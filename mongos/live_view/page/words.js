@@ -89,13 +89,14 @@ const demoSentences = {
   sample: ['Loading the sample data', 'The collection live_view.orders has the shard key customerId and receives 20,000 orders.'],
   increasing: ['An increasing shard key overloads one shard', 'Each new customer has the highest ID so far, so every insert goes to the last chunk. The other shards are idle.'],
   hashed: ['A hashed shard key spreads the writes', 'The IDs still increase, but their hashes are spread over all chunks, so every shard receives inserts.'],
+  bulk: ['Comparing bulk inserts', 'The same 30 documents are inserted in three ways. The second run delays every reply of one shard by 50 ms.'],
   fill: ['A chunk grows', 'A split divides the chunk in two. It changes only the routing table, and no document moves.'],
 };
 
 /**
  * Returns the headline and its explanation.
  * @param {{moment: Moment, collection: Collection | null, move: Move | null, step: number, ask: Request | null, askStep: number, lostMs: number, at: number,
- *   showing: string, demo: string | null}} now @returns {[string, string]}
+ *   showing: string, demo: string | null, procedure: [string, string] | undefined}} now @returns {[string, string]}
  */
 export function sentence(now) {
   const { moment, collection: c, move, ask } = now, shards = shardsOf(moment), stopped = shards.find(set => leaderless(moment, set));
@@ -105,6 +106,7 @@ export function sentence(now) {
     return ['The router cannot reach the config servers', `${moment.hello?.config} has not responded for ${duration(Math.max(0, now.at - (leaderless(moment, 'config') || moment.configSince)))}.`];
   if (!moment.config || leaderless(moment, 'config'))
     return ['The config servers have no primary', 'Reads and writes continue with the router’s cached routing table. Splits and migrations must wait.'];
+  if (now.procedure) return now.procedure;
   if (move) return moveSentence(move, now.step);
   if (ask) return askSentence(ask, now.askStep, c, shards.length);
   if (now.demo && !moment.collections.includes('live_view.orders')) return demoSentences.sample;
@@ -119,9 +121,12 @@ export function sentence(now) {
     const outcome = replaced ? `${primaryOf(moment, replaced.set).name} won the election. ${outageText(replaced)}` : 'The remaining members are a majority.';
     return [away.map(m => `${m.name} ${faultText[m.role]}`).join(', '), `${outcome} Reads and writes continue.`];
   }
+  const draining = moment.cluster?.shards.find((/** @type {any} */ s) => s.draining)?.name, jumbo = c.ranges.filter(r => r.jumbo).length;
+  if (draining) return [`${draining} is draining`, `It still owns ${many(c.ranges.filter(r => r.shard === draining).length, 'chunk')} of this collection. The balancer migrates its chunks to the other shards.`];
+  const health = jumbo ? `The balancer cannot migrate ${many(jumbo, 'jumbo chunk')}.` : 'All members are healthy.';
   const on = new Set(c.ranges.map(r => r.shard)).size;
   return [`${many(c.chunks, 'chunk')} on ${many(on, 'shard')}`,
-    `All members are healthy. The shard key (${keyNames(c)}) increases from left to right. Each row is a shard, and each block is a chunk.`];
+    `${health} The shard key (${keyNames(c)}) increases from left to right. Each row is a shard, and each block is a chunk.`];
 }
 
 /** @param {Request} ask @param {number} step @param {Collection | null} c @param {number} shards @returns {[string, string]} */

@@ -1,0 +1,67 @@
+// Describes and draws the operations that have several steps: a step-through, a two-phase commit and a resharding.
+import { reason, writersOf } from './operations.js';
+import { count, rangeText, shell } from './words.js';
+/** @import { Space } from './map.js' */
+/** @import { Collection, Moment, Request, Walk } from './state.js' */
+/**
+ * `step` indexes `names`. `labels` has a text for the row of each shard that takes part, and the coordinator comes first.
+ * @typedef {{sentence: [string, string], names: string[], step: number, labels: [shard: string, text: string][]}} Procedure
+ */
+
+export const commitStepMs = 1800;
+const commitSteps = ['Prepare', 'Prepared', 'Decided', 'Committed'];
+const commitStates = [['receives the commit', 'has uncommitted writes'], ['prepared', 'prepared'], ['stored the decision', 'prepared, waits for the decision'], ['committed', 'committed']];
+const commitSentences = [
+  'The coordinator asks every participant to prepare.', 'Every participant has stored its writes durably and can no longer abort on its own.',
+  'The coordinator stores the decision to commit. From here on, the transaction survives any failure.', 'The participants commit, and the client receives the reply.',
+];
+/** The step of the map's animation that corresponds to each step of a held migration. 5 draws nothing. */
+export const heldMoveSteps = [0, 1, 2, 3, 4, 5, 5];
+const reshardingStates = ['initializing', 'cloning', 'applying', 'blocking-writes', 'committing'];
+
+/** @param {string} coordinator @param {string[]} others @param {number} step @returns {Procedure['labels']} */
+const commitLabels = (coordinator, others, step) => [
+  [coordinator, `coordinator: ${commitStates[step][0]}`], ...others.map(shard => /** @type {[string, string]} */ ([shard, `participant: ${commitStates[step][1]}`])),
+];
+
+/** @param {Walk} w @returns {Procedure} */
+export function walkProcedure(w) {
+  const names = w.steps.map(s => s.name.replace('-', ' ')), migrates = w.kind === 'migration';
+  const subject = migrates && w.min ? `The migration of ${rangeText(w.min, w.max ?? null)} from ${w.from} to ${w.to}` : `The two-phase commit on ${w.from} and ${w.to}`;
+  if (w.outcome) return { sentence: [`${subject} has ended`, w.outcome], names, step: -1, labels: [] };
+  if (!w.held) return { sentence: [`${subject} continues`, 'It runs until its next step. After a failover, the new primary completes it or rolls it back.'], names, step: w.reached, labels: [] };
+  const labels = migrates ? [] : commitLabels(w.from, [w.to], w.reached);
+  return { sentence: [`${subject} is held`, `Step ${w.reached + 1} of ${names.length}: ${w.steps[w.reached].description}`], names, step: w.reached, labels };
+}
+
+/** Replays the commit of a transaction. @param {Request} r @param {number} ms since the start of the replay @returns {Procedure} */
+export function commitProcedure(r, ms) {
+  const writers = writersOf(r), step = Math.min(3, Math.floor(ms / commitStepMs));
+  if (r.error) return { sentence: ['The commit failed', r.error], names: [], step: 0, labels: [] };
+  if (writers.length < 2 || !r.coordinator) return { sentence: ['The transaction needs no two-phase commit', reason(r)], names: [], step: 0, labels: writers.map(shard => [shard, 'committed']) };
+  const labels = commitLabels(r.coordinator, writers.filter(shard => shard !== r.coordinator), step);
+  return { sentence: [`A two-phase commit on ${writers.join(' and ')}`, commitSentences[step]], names: commitSteps, step, labels };
+}
+
+/** @param {Moment} moment @param {Collection | null} c @returns {Procedure | null} */
+export function reshardingProcedure(moment, c) {
+  const r = moment.cluster?.resharding;
+  if (!c || r?.ns !== c.ns) return null;
+  const progress = r.approxDocumentsToCopy ? ` The shards have copied ${count(r.documentsCopied)} of about ${count(r.approxDocumentsToCopy)} documents.` : '';
+  const blocked = ['blocking-writes', 'committing'].includes(r.coordinatorState) ? 'Writes are blocked in the critical section.' : 'Reads and writes continue with the old shard key.';
+  return {
+    sentence: [`Resharding from ${shell(c.key)} to ${shell(r.originatingCommand.key)}`, `${blocked}${progress}`],
+    names: ['Initialize', 'Copy', 'Catch up', 'Block writes', 'Commit'], step: reshardingStates.indexOf(r.coordinatorState), labels: [],
+  };
+}
+
+/** Outlines and labels the rows of the shards that take part, and connects them. @param {Space} s @param {Procedure} p */
+export function drawProcedure(s, p) {
+  const rows = p.labels.map(([shard]) => s.row(shard)), middles = rows.flatMap(row => (row ? [row.y + row.h / 2] : [])), { blue } = s.colours;
+  if (middles.length > 1) s.box(s.width / 2 - 1.5, Math.min(...middles), 3, Math.max(...middles) - Math.min(...middles), { fill: blue });
+  rows.forEach((row, i) => {
+    if (!row) return;
+    s.box(1, row.y + 1, s.width - 2, row.h - 2, { stroke: blue, width: 2 });
+    s.label(p.labels[i][1], s.width / 2, row.y + row.h / 2, blue, true);
+  });
+}
