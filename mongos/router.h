@@ -1,7 +1,7 @@
-// A router: what one mongos process is made of, and the command tables of its families.
+// The state of a router process.
 //
-// A router keeps no data and no state that another router would miss: a cache of the catalog, open cursors, counters.
-// Everything belongs to the loop's thread.
+// A router stores no data, and no other router depends on its state. It holds a cache of the catalog, open cursors, the
+// participants of transactions, and counters. Only the event loop's thread accesses this state.
 #ifndef SHARDLET_MONGOS_ROUTER_H
 #define SHARDLET_MONGOS_ROUTER_H
 
@@ -22,12 +22,12 @@ struct transactions;
 struct own_sessions;
 struct view;
 
-// The families of shardingStatistics.numHostsTargeted, and how many of a collection's shards a command went to.
+// The dimensions of shardingStatistics.numHostsTargeted: the kind of command, and the number of shards that it reached.
 enum targeted_family { TARGETED_FIND, TARGETED_INSERT, TARGETED_UPDATE, TARGETED_DELETE, TARGETED_AGGREGATE };
 enum targeted_width { TARGETED_ALL, TARGETED_MANY, TARGETED_ONE, TARGETED_UNSHARDED };
 enum { TARGETED_FAMILIES = 5, TARGETED_WIDTHS = 4 };
 
-// serverStatus.opcounters: statements of writes, commands otherwise.
+// The counters of serverStatus.opcounters. Writes count statements, and the others count commands.
 enum opcounter { OPS_INSERT, OPS_QUERY, OPS_UPDATE, OPS_DELETE, OPS_GETMORE, OPS_COMMAND };
 enum { OPCOUNTERS = 6 };
 
@@ -42,15 +42,15 @@ struct router {
   struct cursor_memory cursor_memory;
   struct map *cursor_kills; // by host (cursors/shard_stream.c)
   struct transactions *transactions;
-  struct own_sessions *own_sessions; // of the transactions that this router begins by itself; NULL: none yet
+  struct own_sessions *own_sessions; // the sessions of internal transactions; NULL until the first one
   struct logical_sessions *sessions;
   struct dispatcher *dispatcher;
   struct auth *auth;
   struct server *server;
   struct cluster_clock clock;
-  struct topology topology; // of hello; never bumped
+  struct topology topology; // the topology version of hello, which never changes
   struct {
-    bson_t *write, *read;    // as a command may carry them; NULL = none
+    bson_t *write, *read;    // the default concerns, in the form of a command's fields; NULL = none
   } defaults;                // rw_defaults.c
   const char *config_string; // --configdb as given
   char *host_port;           // this router's name in config.mongos
@@ -59,31 +59,33 @@ struct router {
   struct parameters parameters;
   int64_t cursor_timeout_ms;   // parameter cursorTimeoutMillis
   int64_t query_stats_rate;    // parameter internalQueryStatsRateLimit
-  int64_t default_max_time_ms; // of reads: the cluster parameter
+  int64_t default_max_time_ms; // the cluster parameter defaultMaxTimeMS, for reads
   struct sampler *sampler;     // analysis/sampler.h
   struct chaos *chaos;         // chaos/chaos.h
   struct testing *testing;     // testing/testing.h
   struct arena *arena;         // lives as long as the router
   bool stopping;
   bool ordered_together;   // parameter orderedWritesTogether (writes/write_ordered.h)
-  struct view *view;       // view/view.h
-  bool watched;            // somebody has the live view open
-  size_t watched_requests; // running ones that began under it
+  struct view *view;       // live_view/live_view.h
+  bool watched;            // a browser has the live view open
+  size_t watched_requests; // running requests that began while it was open
   int64_t ops[OPCOUNTERS];
   int64_t targeted[TARGETED_FAMILIES][TARGETED_WIDTHS];
 };
 
-// The router behind a request.
+// Returns the router that serves the request.
 static inline struct router *router_of(const struct request *r) {
   return r->daemon;
 }
 
-// Starts the fibers that keep this router's row in config.mongos, and the records of its sessions.
+// Starts the fibers that update this router's document in config.mongos and the records of its sessions.
 void uptime_start(struct router *rt);
-// Makes sure that these replica sets (a list that ends with NULL) are shards; waits for those that are not ready.
+// Adds these replica sets as shards unless they already are. The list ends with NULL. Waits for sets that are not
+// ready.
 bool add_shards(struct operation *op, struct router *rt, const char *const *connection_strings, struct error *err);
 
-// One table a family; each ends with name == NULL.
+// Command tables, each of which ends with name == NULL. Other tables are declared in the header of their subject.
+// main.c has the complete list.
 extern const struct command router_read_commands[];        // find getMore killCursors count distinct aggregate explain
 extern const struct command router_write_commands[];       // insert update delete findAndModify bulkWrite
 extern const struct command router_database_commands[];    // enableSharding dropDatabase listDatabases movePrimary ...

@@ -1,7 +1,7 @@
-// A shard: what shardd is besides a member of a replica set.
+// The state that shardd adds to a replica set member.
 //
-// Without a shard identity (before addShard) everything here rests and shardd is a plain replica-set member. All of it
-// belongs to the loop's thread.
+// Until addShard gives it a shard identity, this state is unused and shardd is a plain replica set member. Only the
+// event loop's thread accesses it.
 #ifndef SHARDLET_SHARDD_SHARD_H
 #define SHARDLET_SHARDD_SHARD_H
 
@@ -17,7 +17,7 @@ struct ddl_locks;
 struct change_log;
 struct file_merger;
 
-// Of serverStatus.shardingStatistics, in its order.
+// The counters of serverStatus.shardingStatistics, in the order of that section.
 struct shard_counters {
   int64_t stale_config_errors;
   int64_t donor_started, donor_committed, donor_aborted;
@@ -40,19 +40,20 @@ struct shard_parameters {
   int64_t receive_wait_for_range_deleter_ms;
   int64_t range_deleter_batch_size, range_deleter_batch_delay_ms;
   int64_t max_catch_up_percentage;
-  int64_t range_file_merge_target_mb, range_file_merge_interval_secs; // our own; interval 0: never
+  // Not in MongoDB; an interval of 0 disables merging.
+  int64_t range_file_merge_target_mb, range_file_merge_interval_secs;
 };
 
 struct shard {
   struct loop *loop;
   struct node node;
-  bool started; // node_start() has returned: what follows is complete
+  bool started; // node_start() has returned, and the fields below are initialized
   bool stopping;
-  struct event changed;          // `started`, the identity, the role, `recovered_term` or `background` changed
+  struct event changed; // signalled when `started`, the identity, the role, `recovered_term` or `background` changes
   struct background *background; // background.h
-  int64_t recovered_term;        // the term whose recovery (migrations, DDL, staged files) is over; -1 = none
+  int64_t recovered_term;        // the term whose recovery of migrations, DDL and staged files has finished; -1 = none
 
-  char *name; // of this shard; NULL = no identity yet
+  char *name; // the shard's name; NULL until it has an identity
   bson_oid_t cluster_id;
   char *config_string;
   struct replica_set *config;
@@ -69,24 +70,25 @@ struct shard {
   struct change_log *change_log;
   struct file_merger *file_merger;
   struct auto_split *auto_split;
-  struct mutex cache_writing; // one writer of config.cache.* at a time
+  struct mutex cache_writing; // serializes the writes to config.cache.*
   struct shard_counters counters;
   struct shard_parameters parameters;
 };
 
-// Whether this node is part of a cluster. err ShardingStateNotInitialized (203).
+// Returns true if this node belongs to a cluster.
 static inline bool shard_enabled(const struct shard *sh) {
   return sh->name != NULL;
 }
+// Fails with ShardingStateNotInitialized (203) unless this node belongs to a cluster.
 bool shard_require_identity(const struct shard *sh, struct error *err);
 
-// The shard of a request's daemon.
+// Returns the shard that serves the request.
 struct shard *shard_of(const struct request *r);
 
-// Waits until this member is primary and what an earlier primary left undone was taken up (migration_recovery.h).
+// Waits until this member is primary and has recovered the work of earlier primaries (migration/migration_recovery.h).
 bool shard_wait_recovered(struct operation *op, struct shard *sh, struct error *err);
 
-// The command tables of shardd's families.
+// The command tables of shardd.
 extern const struct command shardd_admin_commands[];
 extern const struct command shardd_split_commands[];
 extern const struct command shardd_merge_commands[];

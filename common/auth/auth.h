@@ -1,8 +1,9 @@
-// Access control of one daemon: who is logged in on a connection, and whether a command is allowed to them.
+// Authentication and authorization in one daemon. The hooks that take an operation may yield, but the functions do not.
 //
-// Invariant: a command is judged once, where it enters the cluster, by all that it names. What daemons then ask of each
-// other or of themselves is not judged again: so a view shows what its reader could not read directly.
-// Whatever has no rule (rules/rules.c) is for the cluster's members only.
+// A command is authorized once, where it enters the cluster, against all resources that it names. The commands that
+// daemons then send to each other or to themselves are not authorized for the user again. A user can therefore read
+// through a view without access to its source. A command without a rule (rules/rules.c) is allowed only for members of
+// the cluster.
 #ifndef SHARDLET_AUTH_AUTH_H
 #define SHARDLET_AUTH_AUTH_H
 
@@ -14,18 +15,23 @@ struct auth;
 struct auth_hooks {
   void *daemon;
   bool routes;
-  // The user with this id (names.h) as usersInfo shows it with all its options, in op's arena; NULL: there is none.
+  // Finds the user with this id (names.h). *user is the document that usersInfo returns with all its options, in op's
+  // arena, or NULL if there is no such user.
   bool (*find_user)(struct operation *op, void *daemon, const char *id, const bson_t **user, struct error *err);
-  bool (*knows_anybody)(struct operation *op, void *daemon, bool *any, struct error *err); // a user or a role
-  // Where a cursor keeps who opened it with which privileges (NULL at first), and its memory. NULL: no such cursor.
+  // Sets *any if a user or a role exists.
+  bool (*knows_anybody)(struct operation *op, void *daemon, bool *any, struct error *err);
+  // Returns the slot in which a cursor stores its owner and privileges, and the cursor's arena in *memory. The slot is
+  // initially NULL. Returns NULL if the cursor does not exist.
   const bson_t **(*cursor_claim)(void *daemon, int64_t id, struct arena **memory);
 };
 
-// Enforces what the loop's security says; users can be made and log in either way. Adds its parameters.
+// Creates the access control of a daemon and registers its parameters. It enforces authorization if the loop's security
+// settings require that. Users can be created and can authenticate in either case.
 struct auth *auth_new(struct loop *l, const struct auth_hooks *hooks, struct parameters *parameters);
-void auth_free(struct auth *a); // NULL is allowed
+void auth_free(struct auth *a); // Accepts NULL.
 struct guard *auth_guard(struct auth *a);
-// Users or roles were changed through this daemon: the next command sees it. Other changes are seen within a second.
+// Reports that this daemon has changed users or roles, so that the next command sees the change. Changes through other
+// daemons become visible within a second.
 void auth_users_changed(struct auth *a);
 
 extern const struct command login_commands[]; // saslStart saslContinue authenticate logout connectionStatus ...

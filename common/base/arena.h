@@ -1,7 +1,8 @@
-// Memory of one command: allocate freely, release all of it at once.
+// Arenas, which allocate memory in pieces and free it all at once. No function here yields.
 //
-// An arena belongs to one operation (or one long-lived object that is replaced as a whole). Nothing allocated from it
-// is freed on its own. Allocation never fails: a process that has no memory left ends with one clear line.
+// An arena belongs to one operation, or to one long-lived object that is replaced as a whole. A single allocation
+// cannot be freed. Allocation never fails: if the system has no memory left, the process logs that and exits. Arenas
+// count toward the memory limit of the running command (memory.h).
 #ifndef SHARDLET_BASE_ARENA_H
 #define SHARDLET_BASE_ARENA_H
 
@@ -13,16 +14,17 @@
 struct arena;
 
 struct arena *arena_new(void);
-void arena_free(struct arena *a);  // runs the cleanups, newest first; NULL is allowed
-void arena_reset(struct arena *a); // as arena_free, but keeps the first block and the arena itself
+void arena_free(struct arena *a);  // Runs the cleanups, newest first, and frees the memory. Accepts NULL.
+void arena_reset(struct arena *a); // Like arena_free(), but keeps the arena and its first block.
 
-// For `__attribute__((cleanup(arena_cleanup)))`.
+// Frees *a. Use it with `__attribute__((cleanup(arena_cleanup)))`.
 void arena_cleanup(struct arena **a);
 
-size_t arena_bytes(const struct arena *a); // that it holds, without what arena_bson()'s documents have of their own
+// Returns the bytes that the arena holds, excluding the buffers of documents from arena_bson().
+size_t arena_bytes(const struct arena *a);
 
-// `size` bytes aligned for any type (128 bytes from that size on: a bson_t needs it), not initialised / all zero. size
-// 0 gives a valid pointer.
+// Allocate `size` bytes, aligned for any type. A size of 128 bytes or more is aligned to 128 bytes, which bson_t
+// requires. Only arena_zalloc() zeroes the memory. A size of 0 gives a valid pointer.
 void *arena_alloc(struct arena *a, size_t size) __attribute__((malloc, alloc_size(2), returns_nonnull));
 void *arena_zalloc(struct arena *a, size_t size) __attribute__((malloc, alloc_size(2), returns_nonnull));
 void *arena_memdup(struct arena *a, const void *src, size_t size) __attribute__((returns_nonnull));
@@ -32,20 +34,20 @@ char *arena_printf(struct arena *a, const char *fmt, ...) __attribute__((format(
 char *arena_vprintf(struct arena *a, const char *fmt, va_list ap)
     __attribute__((format(printf, 2, 0), returns_nonnull));
 
-// An array of n elements of `size` bytes with room for one more: `array` itself while n < *cap, else a copy twice as
-// large (which leaves the old one in the arena; array_grow() of buf.h is for arrays that live long).
+// Makes room for one more element in an array of n elements of `size` bytes. Returns `array` if n < *cap, and otherwise
+// a copy with twice the capacity. The old array stays in the arena, so use array_grow() (buf.h) for long-lived arrays.
 void *arena_grow(struct arena *a, void *array, size_t n, size_t *cap, size_t size) __attribute__((returns_nonnull));
 
-// Runs fn(arg) when the arena is freed or reset.
+// Registers fn(arg) to run when the arena is freed or reset.
 void arena_on_free(struct arena *a, void (*fn)(void *arg), void *arg);
 
-// A new, empty, growable document that the arena destroys.
+// Returns an empty, growable document that is destroyed with the arena.
 bson_t *arena_bson(struct arena *a) __attribute__((returns_nonnull));
 
-// A read-only document over a copy of `len` bytes at `data`, which must be a well-formed document's bytes.
+// Returns a read-only document over a copy of `data`, which must be well-formed BSON.
 const bson_t *arena_bson_copy(struct arena *a, const uint8_t *data, size_t len) __attribute__((returns_nonnull));
 
-// A read-only document over `data` itself, which must outlive the arena's use of it.
+// Returns a read-only document over `data` without copying it. `data` must outlive the document.
 const bson_t *arena_bson_view(struct arena *a, const uint8_t *data, size_t len) __attribute__((returns_nonnull));
 
 #endif

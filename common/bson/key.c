@@ -1,15 +1,19 @@
-// The order-preserving encoding of values.
+// The order-preserving encoding of values. This is a stored format.
 //
-// A value is a type byte (the canonical type, shifted so that it is never 0) and its content:
-//   numbers   one of four type bytes (NaN, negative, zero, positive); then, but for NaN and zero, the magnitude as the
-//   8 bytes of a
-//             double, big-endian, then 1 when that is all, or 2 with the exact decimal digits: 2 bytes of exponent,
-//             digits + 1, 0. All of a negative number's content is inverted.
-//   strings   bytes with 00 written as 00 FF, then 00 00
-//   objects   for each field: its type byte, name, 00, its whole encoding; then 00
-//   arrays    for each element: its whole encoding; then 00
-//   BinData   length (4 bytes, big-endian), subtype, bytes
-// The others are their bytes, big-endian, signed ones with the sign bit flipped.
+// A value is a type byte followed by its content. The type byte is 0x01 for MinKey, 0xF0 for MaxKey, and otherwise the
+// canonical type plus 2, so it is never 0. Integers in the content are big-endian.
+//
+//   number    There are four type bytes: NaN, negative, zero and positive. NaN and zero have no content. Other numbers
+//             have the 8 bytes of their magnitude as a double. The byte 1 follows if that double is exact. Otherwise
+//             the byte 2 follows, then the decimal exponent plus 0x8000 in 2 bytes, each decimal digit plus 1, and 00.
+//             The whole content of a negative number is inverted.
+//   string    The bytes, with 00 written as 00 FF, and then 00 00. Under a collation, the sort key and then 00 00.
+//   object    For each field, its type byte, its name, 00 and its whole encoding. Then 00.
+//   array     The whole encoding of each element. Then 00.
+//   BinData   The length in 4 bytes, the subtype and the bytes.
+//   date      8 bytes with the sign bit flipped.
+//
+// append_content() shows the other types. All bytes of a descending field are inverted.
 #include "common/bson/key.h"
 
 #include <endian.h>

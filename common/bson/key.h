@@ -1,9 +1,10 @@
-// Order-preserving encoding of BSON values: memcmp of two encodings is value_compare() of the values.
+// An order-preserving encoding of BSON values. memcmp() orders two encodings as value_compare() orders the values.
+// key.c specifies the bytes. No function here yields.
 //
-// Used for index keys in SQLite, chunk bounds and interval maps. A descending field is encoded with all bytes inverted.
-// Compound keys are the concatenation of their parts; no encoding is a prefix of a different one. Values that compare
-// equal (1, 1.0, NumberLong(1)) encode to the same bytes, so an encoding cannot be decoded; the value itself is kept
-// beside it where it is needed.
+// Index keys, chunk bounds and the store's intervals use this encoding. A compound key is the concatenation of its
+// fields, and a descending field has all bytes inverted. No encoding of a value is a prefix of another one. Equal
+// values, such as 1, 1.0 and NumberLong(1), have the same encoding. An encoding therefore cannot be decoded, and code
+// that needs the value must keep it separately.
 #ifndef SHARDLET_BSON_KEY_H
 #define SHARDLET_BSON_KEY_H
 
@@ -20,25 +21,27 @@ struct key {
   size_t len;
 };
 
-// A value of a shard key, encoded: the pattern's fields in order, all ascending, hashed ones hashed. Chunks and the
-// store's intervals are ranges of these. A type of its own, because other keys do not compare with them: an index key
-// may descend, or begin with other fields.
+// An encoded shard key value. The fields are in the pattern's order and all ascending, and hashed fields are hashed.
+// Chunks and the store's intervals are ranges of these values. The type is separate because other keys are not
+// comparable with it: an index key can be descending or begin with other fields.
 struct shard_point {
   struct key key;
 };
 
 void key_append(struct buf *to, const bson_value_t *v, bool descending);
-// The same under a collation (collation.h), which may be NULL: memcmp is value_compare_by().
+// key_append_by() encodes under a collation (collation.h), which may be NULL. The order is that of value_compare_by().
 struct collation;
 void key_append_by(const struct collation *c, struct buf *to, const bson_value_t *v, bool descending);
 
-// The values of `doc` in its own order, direction from `pattern` (same number of fields; NULL = all ascending).
+// Appends the values of `doc` in document order. `pattern` has the same number of fields and gives their directions. If
+// it is NULL, all are ascending.
 void key_append_doc(struct buf *to, const bson_t *doc, const bson_t *pattern);
 
-int key_compare(struct key a, struct key b); // memcmp order, a prefix sorts first
+int key_compare(struct key a, struct key b); // Compares like memcmp(). A prefix sorts first.
 struct key key_copy(struct arena *a, const struct buf *from);
 
-// The smallest key greater than every key that starts with k (k with its last byte below 0xff raised); len 0 = none.
+// Returns the smallest key that is greater than every key with the prefix `k`, by incrementing the last byte that is
+// below 0xff. The result has length 0 if there is no such key.
 struct key key_prefix_end(struct arena *a, struct key k);
 
 #endif

@@ -1,20 +1,20 @@
-// Keys of points on the plane, so that a rectangle is a few ranges of them.
+// Index keys for points on the plane, in Z-order, so that a few key ranges cover a rectangle. No function here yields.
 //
-// Both coordinates become whole numbers in the same order, whose bits take turns in the key: a square that halves of
-// halves lead to is one range.
+// Each coordinate is mapped to an integer with the same order, and the key interleaves the bits of both integers. Each
+// square of the resulting quadtree is one range of keys.
 #ifndef SHARDLET_GEO_PLANE_H
 #define SHARDLET_GEO_PLANE_H
 
 #include "common/geo/sphere.h"
 
 int64_t plane_key(struct lnglat p);
-// Ranges that have the key of every point from `low` to `high`, and of some around them; ascending, apart. Infinite
-// corners are fine.
+// plane_ranges() computes ascending, disjoint ranges that contain the key of every point in the rectangle from `low` to
+// `high`. They can include points outside it. The corners may be infinite.
 enum { PLANE_MAX_RANGES = 32 };
 size_t plane_ranges(struct lnglat low, struct lnglat high, struct cell_range out[PLANE_MAX_RANGES]);
 
-// The rectangle of degrees around all that is within this angle of a point. All longitudes where a pole or the edge of
-// the map is near.
+// Computes a rectangle, in degrees, that contains all points within `angle` of the centre. It spans all longitudes if
+// the circle reaches a pole or the antimeridian.
 void plane_around(struct lnglat centre, double angle, struct lnglat *low, struct lnglat *high);
 
 #endif

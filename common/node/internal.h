@@ -1,4 +1,4 @@
-// What the files of the node share among themselves; not for the daemons.
+// Declarations that the source files of the node layer share. The daemons use node.h.
 #ifndef SHARDLET_NODE_INTERNAL_H
 #define SHARDLET_NODE_INTERNAL_H
 
@@ -51,17 +51,21 @@ static inline struct node *request_node(const struct request *r) {
   return r->daemon;
 }
 
-// --- node.c ---
-// Starts background work that node_stop() ends and waits for; fn's operation is killed then.
+// --- background.c ---
+// Starts background work in a fiber of its own. node_stop() kills fn's operation and waits for it.
 void node_background(struct node *n, const char *what, void (*fn)(struct operation *op, void *arg), void *arg);
-void node_end_background(struct operation *op, struct node *n); // interrupts all of them, and waits
+void node_end_background(struct operation *op, struct node *n); // Interrupts all background work and waits for it.
 
-// --- access.c: what surrounds every command on a collection ---
+// --- read_concern.c ---
 
-// Waits for what the read concern asks: afterClusterTime, and a barrier on a primary for majority and linearizable.
+// Waits until the read concern is satisfied. It waits for afterClusterTime, and on a primary for a barrier if the level
+// is majority or linearizable.
 bool node_read_concern(struct request *r, struct error *err);
-bool node_await_times(struct request *r, struct error *err); // the part about times
-// The version check (hooks.enter). What it allows lives in `a` and is left when `a` goes. May yield.
+bool node_await_times(struct request *r, struct error *err); // Performs only the waits for times.
+
+// --- access.c: the checks before and after every command on a collection ---
+
+// Performs the version check (hooks.enter). *out lives in `a`, and the access ends when `a` is freed. May yield.
 bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, struct access **out, struct error *err);
 // The time of a snapshot that a command reads outside of transactions, which its reply names; 0 = none.
 uint64_t node_snapshot_time(const struct request *r, const struct access *x);
@@ -97,7 +101,7 @@ struct arena *arena_child(struct arena *parent);
 bool node_admit(void *daemon, struct request *r, struct error *err);
 void node_finish(void *daemon, struct request *r, bson_t *reply, const struct error *err);
 
-// --- hello.c ---
+// --- replication/hello.c ---
 void node_topology_check(struct node *n); // bumps the topology version when hello says something else now
 
 // --- local.c ---
@@ -105,7 +109,7 @@ void local_role_changed(struct node *n); // forgets creations that were proposed
 void local_applied(struct node *n);      // an entry was: maybe one that creates
 void local_free(struct node *n);
 
-// --- usage.c: how much each collection and index is used ---
+// --- diagnostics/usage.c: usage counters of collections and indexes ---
 enum usage_kind { USAGE_READ, USAGE_WRITE, USAGE_COMMAND };
 void usage_count(struct node *n, const uint8_t uuid[16], enum usage_kind kind, int64_t micros);
 enum {
@@ -117,10 +121,10 @@ void usage_latency_stats(struct node *n, const uint8_t uuid[16], bool histograms
 int64_t usage_index_ops(struct node *n, const uint8_t uuid[16], uint32_t index_id);
 void usage_free(struct node *n);
 
-// --- index_build.c ---
+// --- indexes/index_build.c ---
 void index_builds_resume(struct node *n); // after a step-up: goes on with what an earlier primary left unfinished
 
-// --- server_info in explain, stats ---
+// --- diagnostics/server_status.c ---
 void node_append_server_info(const struct node *n, bson_t *out); // {host, port, version, gitVersion}
 
 #endif

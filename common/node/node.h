@@ -1,5 +1,5 @@
-// What configsvr and shardd share: a replica-set member that serves documents. CRUD, cursors, sessions, diagnostics,
-// replSet*.
+// The code that configsvr and shardd share. A node is a replica set member that serves documents. It implements CRUD,
+// cursors, sessions, diagnostics and the replSet commands. A function or hook may yield only if it takes an operation.
 #ifndef SHARDLET_NODE_NODE_H
 #define SHARDLET_NODE_NODE_H
 
@@ -13,22 +13,23 @@
 
 struct view; // common/store/mvcc/view.h
 
-// What a command may see and do in a collection: the outcome of the version check. Held from the check to the command's
-// (or cursor's) end. On a configsvr, or without a shardVersion, nothing is filtered.
+// The result of the version check, which determines the documents that a command may read and write. It is held until
+// the command or its cursor ends. Nothing is filtered on a config server or without a shardVersion.
 struct access {
   const char *ns;              // set by the node, which keeps it alive
   bool versioned;              // the request carried a shardVersion that was checked
-  bool filtered;               // rows that this shard does not own must be left out
-  struct chunk_map *owner_map; // for the filter, referenced; NULL = none
+  bool filtered;               // the reader must omit documents that this shard does not own
+  struct chunk_map *owner_map; // the routing table for that filter, with a reference; NULL = none
   const char *shard;           // this shard's name in owner_map
-  uint64_t token;              // the checker's own: which metadata this was checked against
-  struct view *view; // the collection as of a time, with a transaction's own changes; NULL: as it is. Set by the node
-  // The command's transaction has the namespace's lock: whatever changes the placement waits for it, so that it must
-  // not wait for that.
+  uint64_t token;              // private to the checker; identifies the metadata that it used
+  struct view *view; // the MVCC view of a snapshot or transaction, set by the node; NULL reads the current data
+  // The command's transaction holds the namespace lock. A change of placement waits for the transaction, so the
+  // transaction must not wait for that change.
   bool inside;
-  bool replaced; // set by the checker: the name is a resharded collection's by now. Who reads the old one goes on
-  int32_t ended; // set by the checker: the command or cursor ends with this code (QueryPlanKilled) at its next step
-  int64_t many_since_ms;      // a statement that changes many documents is at work since then (loop time); 0 = none is
+  bool replaced; // set by the checker if resharding has replaced the collection; readers of the old one continue
+  // Set by the checker to an error code (QueryPlanKilled) that ends the command or cursor at its next step.
+  int32_t ended;
+  int64_t many_since_ms;      // the loop time at which a running multi-document statement began; 0 = none
   struct access *next, *prev; // the checker's list of users of that metadata
 };
 
@@ -38,32 +39,34 @@ enum document_state {
   DOCUMENT_ORPHAN,
 };
 
-struct node_hooks { // of shardd; a configsvr has none (all NULL)
+// The hooks by which a daemon takes part in commands. Each may be NULL. The version check exists only in shardd.
+struct node_hooks {
   void *ctx;
-  // Checks the request's versions for `ns`, waits for a critical section or a refresh where that is the rule (so it may
-  // yield). write: also that the node may write there. out->inside is set. err StaleConfig, StaleDbVersion.
+  // Checks the request's versions for `ns`. It may wait for a critical section or a refresh. If `write` is set, it also
+  // checks that the node may write there. The caller has set out->inside. Fails with StaleConfig or StaleDbVersion.
   bool (*enter)(struct operation *op, void *ctx, const struct request *r, const char *ns, bool write,
                 struct access *out, struct error *err);
-  // In the uninterrupted step that acts: is what enter() said still so? (Same metadata, no critical section.) false:
-  // StaleConfig.
+  // Checks that the result of enter() still holds: the metadata is the same, and there is no critical section. Call it
+  // in the uninterrupted step that acts. Fails with StaleConfig.
   bool (*still)(void *ctx, const struct access *a, bool write, struct error *err);
   void (*leave)(void *ctx, struct access *a);
-  // A statement that changes many documents begins, in the step in which still() held: until it ends, no range leaves
-  // this shard of those that it was let in for, so that it reaches each document once. still() is false for it only
-  // while it has to wait; many_wait() returns when it may begin, or go on. many_begin() false: it may not just now.
+  // many_begin() starts a multi-document statement, in the step in which still() succeeded. It returns false if the
+  // statement may not start now. Until many_end(), none of the statement's ranges leaves this shard, so the statement
+  // reaches each document once. During that time, still() fails only if the statement has to wait. many_wait() returns
+  // when the statement may start or continue.
   bool (*many_begin)(void *ctx, struct access *a);
   void (*many_end)(void *ctx, struct access *a);
   bool (*many_wait)(struct operation *op, void *ctx, const struct access *a, struct error *err);
-  // An insert, update or upsert is about to create this database or collection implicitly.
+  // Checks whether an insert, update or upsert may create this database or collection implicitly.
   bool (*may_create)(struct operation *op, void *ctx, const struct request *r, const char *ns, struct error *err);
   // Classifies a document by the routing table that the shard has now. Does not yield.
   enum document_state (*document_state)(void *ctx, const struct collection *c, struct arena *scratch,
                                         const bson_t *doc);
-  void (*server_status)(void *ctx, bson_t *reply); // sharding, shardingStatistics
-  void (*collection_stats)(void *ctx, const struct collection *c, bson_t *storage_stats); // numOrphanDocs
-  void (*stale_config_seen)(void *ctx); // called by the node for each StaleConfig that goes out in a reply
-  // A client's insert, update or upsert is about to store `doc` in a config.* collection: false refuses it
-  // (DocumentValidationFailure). NULL = anything goes. Does not yield.
+  void (*server_status)(void *ctx, bson_t *reply); // appends sharding and shardingStatistics
+  void (*collection_stats)(void *ctx, const struct collection *c, bson_t *storage_stats); // appends numOrphanDocs
+  void (*stale_config_seen)(void *ctx); // called for each StaleConfig error in a reply
+  // Validates a document that a client is about to store in a config collection. Returns false to reject it with
+  // DocumentValidationFailure. If the hook is NULL, all documents are accepted. Does not yield.
   bool (*validate)(void *ctx, const char *ns, const bson_t *doc, struct error *err);
 };
 
@@ -89,27 +92,27 @@ struct node {
   void *daemon; // struct shard *, struct config_server *
   int64_t started_ms;
   int64_t cursor_timeout_ms; // parameter cursorTimeoutMillis
-  // Parameters storeCacheSizeKB and logSizeKB, for tests: small ones bring every part of a store and a log to work.
+  // The parameters storeCacheSizeKB and logSizeKB. Tests use small values to exercise all parts of the store and the
+  // log.
   int64_t store_cache_kb, log_kb;
-  const char *host_port; // as others reach it
+  const char *host_port; // the address at which other daemons reach this one
 };
 
 struct node_options {
   const char *program;
   const struct options *options;       // from the command line
-  const struct command *const *tables; // the daemon's own, besides the node's
+  const struct command *const *tables; // the daemon's command tables, in addition to the node's
   struct node_hooks hooks;
   struct repl_hooks repl_hooks;
   void *daemon;
 };
 
-// Opens the directory, replays, listens; ready to serve when it returns. node_stop undoes all of it, orderly. *n is all
-// zero before, but for parameters that the daemon has added.
+// Opens the data directory, replays the log and starts to listen. The node is ready when it returns. *n must be zeroed,
+// except for the parameters that the daemon has added. node_stop() shuts the node down cleanly.
 bool node_start(struct operation *op, struct node *n, struct loop *l, const struct node_options *o, struct error *err);
 void node_stop(struct operation *op, struct node *n);
 
-// The commands every node has: crud, ddl (create, drop, createIndexes, ...), diagnostics, replSet*. A daemon's own
-// table comes first in the search, so that it can replace one.
+// The command tables of every node. A daemon's own tables are searched first, so they can override a command.
 extern const struct command node_crud_commands[];  // insert find getMore killCursors update delete findAndModify count
                                                    // distinct aggregate explain
 extern const struct command node_ddl_commands[];   // create drop dropDatabase createIndexes dropIndexes listIndexes

@@ -1,10 +1,16 @@
-// The store from inside: what its source files share.
+// Declarations that the source files of the store share.
 //
-//   db          one SQLite file                 table      a set of documents and indexes in one
-//   ids         _id -> place                    file       a file of a collection: its table, and its database unless
-//   shared catalog     what is written of collections  collection what is in memory of them, and what readers see
-//   (generations) apply       entries                         sessions   retryable-write records scan, find  reading
-//   maintenance commits, checkpoints, snapshots, removal of files
+//   files/db.h              one SQLite database
+//   files/file.c            a file of a collection: its tables, and its database unless it is in internal.sqlite
+//   tables/table.h          the documents and indexes of one file
+//   tables/ids.h            the map from _id to file and record id
+//   catalog/catalog.c       the stored catalog
+//   catalog/collection.c    the catalog in memory, and the immutable versions of it that readers see
+//   apply.c                 applying log entries
+//   sessions.c              records of retryable writes
+//   reads/                  scans and lookups
+//   mvcc/                   snapshots and the views of transactions
+//   maintenance.c           commits, checkpoints, snapshots and the removal of files
 #ifndef SHARDLET_STORE_INTERNAL_H
 #define SHARDLET_STORE_INTERNAL_H
 

@@ -1,23 +1,25 @@
-// A member's data directory: collections, their range files and indexes, in SQLite (a file per chunk range).
+// A member's data directory. It stores collections, their range files and their indexes in SQLite.
 //
-//   <dbpath>/store.lock                 held by the running daemon
-//   <dbpath>/catalog.sqlite             collections, indexes, intervals, files, retryable-write records, local state
-//   <dbpath>/internal.sqlite            the collections of config, admin and local, with their indexes: tables of one
-//   file <dbpath>/<collection uuid>/<file id>.sqlite      documents of one or more ranges of the shard key, and their
-//   indexes <dbpath>/<collection uuid>/ids.sqlite            _id -> (file, rid), where the shard key does not determine
-//   _id's file
+//   store.lock                            locked by the running daemon
+//   catalog.sqlite                        collections, indexes, intervals, files and records of retryable writes
+//   internal.sqlite                       the collections of config, admin and local, with their indexes
+//   <collection uuid>/<file id>.sqlite    the documents of one or more shard key ranges, with their indexes
+//   <collection uuid>/ids.sqlite          _id -> (file, rid), if the _id does not determine the file
 //
-// Data changes only by applying log entries (change.h): store_apply() neither waits, yields nor fails. Everything read
-// is applied state. An SQLite error while applying ends the process with one clear line.
+// A rid is a record id. The Raft log, raft.sqlite, is in the same directory (common/repl/log/log_file.h). After an
+// initial sync, the store's databases are in a subdirectory generation-<n> (files/copy.h).
+//
+// Data changes only when a log entry is applied (change.h), and readers see only applied data. Only the functions that
+// take an operation may yield. If SQLite reports an error while an entry is applied, the process logs it and exits.
 //
 // Invariants
-// - What an entry does to a file depends on that file and the entry alone. Each file has its own applied index (written
-//   in the transaction that changed it) and skips entries it already holds: after a crash files stand at different
-//   indexes.
-// - A file id is never used again; files change state in the catalog (staged, active, dropped), never their name.
-// - A file is unlinked only after the catalog commit that forgets it is durable; unknown files are removed once the
-//   replay is over.
-// - No statement is active while anything else may run: scans are saved before a yield (scan.h).
+// - The effect of an entry on a file depends only on that file and that entry. Each file stores its own applied index
+//   in the transaction that changes it, and it skips the entries that it already has. After a crash, the files can be
+//   at different indexes.
+// - A file id is never reused. A file changes its state in the catalog (staged, active, dropped), but never its name.
+// - A file is unlinked only after the catalog commit that removes it is durable. Files that the catalog does not list
+//   are removed after the replay.
+// - No SQLite statement is active while another fiber can run. Scans are saved before a yield (reads/scan.h).
 #ifndef SHARDLET_STORE_STORE_H
 #define SHARDLET_STORE_STORE_H
 
@@ -36,72 +38,85 @@ struct log_summary;
 
 struct store_options {
   const char *dbpath;
-  const char *role;      // "shardd", "configsvr": refused when the directory belongs to the other
-  size_t cache_bytes;    // over all open files; 0 = 64 MiB
+  const char *role;      // "shardd" or "configsvr"; a directory of the other role is rejected
+  size_t cache_bytes;    // the total for all open files; 0 = 64 MiB
   size_t max_open_files; // 0 = 256
-  // Reads the summary of the replication log (pairing.h); called once the directory is locked. If it is NULL, the first
-  // generation counts and the files are not compared with a log.
+  // Reads the summary of the Raft log (files/pairing.h). It is called after the directory has been locked. If it is
+  // NULL, the store uses the first directory generation and does not compare the files with a log.
   bool (*read_log)(const char *dbpath, struct log_summary *out, struct error *err);
 };
 
-// Opens or creates a directory. err (one line each, with the path and what to do): not there, not writable (with the
-// uid), locked by another process, made by another role, newer format, damaged, files that do not belong together.
+// Opens or creates the store in a directory. Fails if the directory is missing, not writable, locked by another
+// process, made by another role, of a newer format or damaged, or if its files do not belong together. The message
+// names the path and the remedy, and the uid if the directory is not writable.
 struct store *store_open(const struct store_options *o, struct error *err);
-void store_close(struct store *s); // commits everything; NULL allowed
+void store_close(struct store *s); // Commits all open transactions. Accepts NULL.
 
-// --- applying ---
-// entry: as made by change.h. Entries come in order of index; one below what a file has is skipped there.
+// --- Applying entries ---
+//
+// Applies an entry in the format of change.h. Entries must arrive in index order. A file that already has the entry
+// skips it. Never waits, yields or returns an error.
 void store_apply(struct store *s, uint64_t index, const bson_t *entry);
-// The same for a long one (a transaction's): pause(ctx) is called about every millisecond. Until this returns nobody
-// may read or write the store: he would see a part of the entry.
+// Like store_apply(), but calls pause(ctx) about every millisecond. Use it for a large entry, such as a transaction's.
+// No other code may read or write the store until it returns, because that code would see a part of the entry.
 void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void (*pause)(void *ctx), void *ctx);
-// The last index given to store_apply(). After start: the index of the last snapshot (or orderly end), up to which
-// every file surely holds everything. Replay begins with the next one; each file skips what it has already.
+// Returns the index of the last applied entry. After start, this is the index of the last snapshot or clean shutdown,
+// up to which every file is complete. The replay begins with the next entry.
 uint64_t store_applied(const struct store *s);
-uint64_t store_replay_target(const struct store *s); // highest index any file had at start: serve no data before this
-void store_replay_done(struct store *s);             // removes what no entry brought back; called once
-// The time of the last entry applied, where the caller knows it better: after an orderly end none is applied at start.
+// Returns the highest index that any file had at start. The member must not serve data before it has applied that
+// index.
+uint64_t store_replay_target(const struct store *s);
+void store_replay_done(struct store *s); // Removes the files that no replayed entry has restored. Call it once.
+// Sets the time of the last applied entry. The store cannot know it after a clean shutdown, because no entry is
+// replayed.
 void store_set_time(struct store *s, uint64_t ts);
 
-// --- durability ---
-// Commits open transactions that are due (16 MiB of dirty pages, one second), checkpoints WALs past 48 MiB; on a disk
-// that is nearly full also smaller ones, and gives their files back. Called by the daemon's timer every 100 ms. Parts
-// run in the pool.
+// --- Durability ---
+//
+// Commits open transactions that have 16 MiB of dirty pages or are one second old, and checkpoints WALs that exceed 48
+// MiB. If the disk is nearly full, it also checkpoints smaller WALs and releases their space. The daemon calls it every
+// 100 ms. May yield, because parts of the work run in the thread pool.
 struct operation;
 void store_tick(struct operation *op, struct store *s);
-// Everything up to the returned index is in the files, fsynced: the log may be cut there. 0: failed or cancelled.
+// Syncs all files, and returns the index up to which they are durable and the log may be compacted. Returns 0 if it
+// fails or is interrupted. May yield.
 uint64_t store_snapshot(struct operation *op, struct store *s);
-// Whether checkpoints cannot keep up with what is written: whoever proposes, or applies much, should wait (some
-// milliseconds, and ask again), or the WALs grow past their bound and the loop stands still for a checkpoint.
+// Returns true if checkpoints cannot keep up with the writes. This is backpressure: code that proposes entries, or
+// applies many, should sleep a few milliseconds and check again. Otherwise the WALs exceed their limit and a checkpoint
+// blocks the event loop.
 bool store_behind(const struct store *s);
-// Whether nothing should be applied right now: the end of a checkpoint, an fsync or two in the pool. Whoever applies
-// waits some milliseconds and asks again. (What is applied all the same is only copied by the loop itself.)
+// Returns true while a checkpoint makes its last pass, which takes one or two fsync calls in the thread pool. Code that
+// applies entries should sleep a few milliseconds and check again. If it applies an entry anyway, the event loop has to
+// checkpoint that entry itself.
 bool store_holds(const struct store *s);
-// Of the file system, without what checkpoints may still add to the files; below the floor a primary refuses writes
-// (14031).
+// Returns the free space of the file system, less the space that checkpoints may still add to the files. If it is below
+// the minimum, a primary rejects writes with OutOfDiskSpace (14031).
 uint64_t store_free_bytes(struct store *s);
-// Whether there may be more soon, because WALs are given back: whoever lacks space since clock_mono_ms() = since_ms
-// waits some milliseconds and asks again. True for three seconds at most.
+// Returns true if more space may soon be free because WALs are being released. `since_ms` is the clock_mono_ms() at
+// which the caller first lacked space. The caller should sleep a few milliseconds and check again. The result is true
+// for at most three seconds.
 bool store_gives_back(const struct store *s, int64_t since_ms);
 
-// --- files that cannot be opened: no permission, something else in their place, an I/O error ---
-// Reading finds nothing in them, and is counted: who acts on not having found something asks first whether all was read
-// since that count. false: err names the file.
+// --- Files that cannot be opened (no permission, a wrong file type or an I/O error) ---
+//
+// A read of such a file finds nothing and increments the counter that store_unread() returns. Code that acts on the
+// absence of a document must first call store_all_read() with the earlier value of the counter. That function returns
+// false, and names the file in err, if a read has failed since then.
 uint64_t store_unread(const struct store *s);
 bool store_all_read(const struct store *s, uint64_t since, struct error *err);
-// Whether all files can be opened that an entry concerns. One that cannot be applied is not to be proposed: applying
-// neither fails nor leaves anything out, so it would end the process.
+// Returns true if all files that the entry changes can be opened. Do not propose the entry otherwise: applying can
+// neither fail nor skip a change, so it would end the process.
 bool store_can_apply(struct store *s, const bson_t *entry, struct error *err);
 
-// --- catalog ---
+// --- The catalog ---
 enum file_state { FILE_STAGED, FILE_ACTIVE };
 
 struct range_file {
   uint32_t id;
   enum file_state state;
   struct collection *collection;
-  int64_t count, bytes;      // documents and their BSON bytes, as applied
-  struct store_file *handle; // internal
+  int64_t count, bytes;      // the number of applied documents and their BSON size
+  struct store_file *handle; // private to the store
 };
 
 struct index_form; // common/query/index/index_form.h
@@ -109,93 +124,99 @@ struct index_form; // common/query/index/index_form.h
 struct index {
   uint32_t id; // 0 is _id
   const char *name;
-  const bson_t *spec; // as listIndexes shows it: {v: 2, key, name, unique...}
+  const bson_t *spec; // as listIndexes returns it: {v: 2, key, name, unique...}
   const bson_t *key;
-  const struct index_form *form; // which keys documents have in it
+  const struct index_form *form; // determines the keys of a document
   bool unique, sparse, hidden;
-  bool prepare_unique;          // no write may add a duplicate, but some may be there
+  bool prepare_unique;          // writes may not add duplicates, but some may exist
   const bson_t *partial_filter; // NULL = none
-  bool multikey;                // sticky: some file has had an array key
-  bool ready;                   // false while it is being built: maintained by writes, not used by reads
-  bool in_ids_file;             // the _id index, where it lives in ids.sqlite
+  bool multikey;                // some file has had an array key; never reset
+  bool ready;                   // false during the build, when writes maintain the index but reads do not use it
+  bool in_ids_file;             // this is the _id index, and it is stored in ids.sqlite
 };
 
-struct interval_entry { // [min, max) of the shard key's encoding -> where new documents of it go
+struct interval_entry { // maps [min, max) of the encoded shard key to the file for new documents
   struct key min;       // max is the next entry's min
   uint32_t file;
 };
 
-struct collection { // immutable for readers between two applies; referenced across yields
+struct collection { // immutable between two applied entries; use collection_ref() to keep it across a yield
   uint8_t uuid[16];
   const char *ns, *db, *name;
   enum collection_kind kind;              // see catalog/description.h
-  const struct collection_traits *traits; // of the kind
+  const struct collection_traits *traits; // the traits of that kind
   const bson_t *collation_spec;           // the default collation; NULL = simple
-  const bson_t *options;                  // create's options, {} = none
+  const bson_t *options;                  // the options of the create command; {} = none
   const bson_t *shard_key;                // {} = not sharded
-  bool internal;          // a config, admin or local collection: its tables are in internal.sqlite, exactly one "file"
-  bool dropped;           // look here after every yield
-  uint64_t generation;    // changes with every catalog change of this collection (index, file, interval)
+  bool internal;          // in config, admin or local; it has one file, whose tables are in internal.sqlite
+  bool dropped;           // check this after every yield
+  uint64_t generation;    // the catalog version; changes with each change of an index, file or interval
   struct index **indexes; // [0] is _id
   size_t n_indexes;
   struct range_file **files;
   size_t n_files;
-  struct interval_entry *intervals; // sorted, covering everything
+  struct interval_entry *intervals; // sorted; they cover all keys
   size_t n_intervals;
   struct store *store;
 };
 
-// NULL = not there; a view is none.
+// Returns the collection with this namespace. Returns NULL if there is none or if the namespace is a view.
 struct collection *store_collection(struct store *s, const char *ns);
-// One whose options have viewOn: it has neither files nor indexes. NULL = not there, or a collection.
+// Returns the view with this namespace, or NULL. A view has viewOn in its options, and has no files or indexes.
 struct collection *store_view(struct store *s, const char *ns);
 struct collection *store_collection_by_uuid(struct store *s, const uint8_t uuid[16]);
-struct collection *collection_ref(struct collection *c); // keeps the struct (not the data) over yields
+struct collection *collection_ref(struct collection *c); // Keeps the struct, but not the data, valid across yields.
 void collection_unref(struct collection *c);
-void store_each_collection(struct store *s, bool (*fn)(void *ctx, struct collection *c),
-                           void *ctx); // by ns; views, too
+// Calls fn for each collection and view in namespace order, until fn returns false.
+void store_each_collection(struct store *s, bool (*fn)(void *ctx, struct collection *c), void *ctx);
 const struct index *collection_index(const struct collection *c, const char *name);
 const struct index *collection_index_by_key(const struct collection *c, const bson_t *key);
 struct range_file *collection_file(const struct collection *c, uint32_t id);
-// Where documents are now that were in file `id` at some time since this generation: there, or in what it was merged
-// into.
+// Returns the id of the file that now has the documents of file `id`. It differs from `id` if that file has been merged
+// into another one since this version of the collection.
 uint32_t collection_file_now(const struct collection *c, uint32_t id);
-// Whether every document of the file has its keys in all unique indexes: false when one met a key of another (change.h,
-// copies arrive in any order).
+// Returns true if every document of the file has its keys in all unique indexes. Returns false if the file does not
+// exist, or if two documents have had the same key, which can happen because copies arrive in any order (change.h).
 bool collection_file_whole(const struct collection *c, uint32_t id);
-// Where a document with this encoded shard key goes (unsharded: its only file).
+// Returns the file that receives a new document with this shard key. An unsharded collection has only one.
 struct range_file *collection_file_for(const struct collection *c, struct shard_point at);
-// The encoded shard key of a document (hashed parts hashed, missing fields null). err ShardKeyNotFound for arrays.
+// Computes the encoded shard key of a document. Hashed fields are hashed, and missing fields count as null. Fails with
+// ShardKeyNotFound if a field is an array.
 bool collection_point_of(const struct collection *c, struct arena *a, const bson_t *doc, struct shard_point *out,
                          struct error *err);
 
-// Counters that run ahead of what is applied; only a primary uses them, and again from applied state after each
-// step-up.
+// Allocate ids ahead of the applied state. Only a primary uses these functions. After each step-up,
+// store_reset_counters() restarts the counters from the applied state.
 int64_t collection_next_rid(struct collection *c);
 uint32_t store_next_file_id(struct store *s);
 uint32_t collection_next_index_id(struct collection *c);
 void store_reset_counters(struct store *s);
 
-// --- statistics, kept up to date by applying: cost nothing to read ---
+// --- Statistics. Applying keeps them current, so reading them is cheap. ---
 struct collection_stats {
-  int64_t count, bytes;  // of active files, orphans included
-  int64_t storage_bytes; // of the files on disk
-  int64_t index_bytes;   // all
+  int64_t count, bytes;  // in active files, including orphans
+  int64_t storage_bytes; // the size of the files on disk
+  int64_t index_bytes;   // the total of all indexes
 };
 void collection_stats(const struct collection *c, struct collection_stats *out);
 int64_t collection_index_bytes(const struct collection *c, const struct index *i);
 
-// --- retryable-write records ---
-// Finds what statement stmt_id of this transaction number answered. NULL = not executed.
+// --- Records of retryable writes ---
+//
+// Returns the stored reply of a statement, or NULL if the statement has not been executed under this transaction
+// number.
 const bson_t *store_session_statement(struct store *s, struct arena *a, const uint8_t lsid[16], int64_t txn_number,
                                       int32_t stmt_id);
-// The shard key (encoded, copied) of the document that statement touched; false: not recorded, or without one.
+// Copies the encoded shard key of the document that the statement wrote. Returns false if the statement has no record
+// or its record has no key.
 bool store_session_key(struct store *s, struct arena *a, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id,
                        struct shard_point *out);
-int64_t store_session_txn_number(struct store *s, const uint8_t lsid[16]); // highest seen, -1 = none
-// Records whose statements touched [min, max) of the collection: for a chunk's move. Appends documents for
-// change_session(), from `at` on (all zero: from the beginning), and moves it on. false: there are no more. One call
-// looks at a limited number of records; what changes between two calls may be missed, and is for the caller to note.
+// Returns the session's highest transaction number, or -1.
+int64_t store_session_txn_number(struct store *s, const uint8_t lsid[16]);
+// store_sessions_for_range() collects, for a migration, the records of statements that wrote in [min, max) of the
+// collection. It appends documents with the arguments for change_session() to `array`, and advances `at`, which must be
+// zeroed for the first call. It returns false if there are no more records. Each call examines a limited number of
+// records. It can miss a record that changes between two calls, so the caller must track such changes.
 struct session_place {
   uint8_t lsid[16];
   int32_t stmt;

@@ -1,8 +1,8 @@
-// Which chunk the balancer moves, from where to where, and why: pure functions of one collection's state.
+// The balancer's policy, which chooses migrations. These are pure functions of one collection's state.
 //
-// The data-size policy of MongoDB 8.0 and the classic one of chunk counts of before 6.0.3. The
-// reasons in order of priority: a shard is draining; a chunk is on a shard that lacks its zone; the load is uneven. A
-// shard takes part in one move a round.
+// The policy balances either data size, like MongoDB 8.0, or chunk counts, like MongoDB before 6.0.3. It first empties
+// draining shards, then moves chunks that violate their zone, and then evens out the load. A shard takes part in at
+// most one migration in a round.
 #ifndef SHARDLET_CONFIGSVR_BALANCER_POLICY_H
 #define SHARDLET_CONFIGSVR_BALANCER_POLICY_H
 
@@ -15,40 +15,40 @@ struct policy_shard {
   const char *name;
   bool draining;
   const bson_t *tags; // array of zones, or NULL
-  int64_t size;       // of the collection, in bytes, without orphans
-  bool available;     // takes part in no move yet; the policy takes it away from those it chooses
+  int64_t size;       // the collection's bytes on this shard, without orphans
+  bool available;     // it has no migration in this round yet; the policy clears this when it chooses the shard
 };
 
-struct policy_zone { // sorted by min, not overlapping, full keys
+struct policy_zone { // zones are sorted by min, do not overlap, and have full shard keys as bounds
   struct key min, max;
   const char *name;
 };
 
 struct policy_input {
   const struct chunk_map *chunks;
-  struct policy_shard *shards; // in random order: it decides ties
+  struct policy_shard *shards; // in random order, which breaks ties
   size_t n_shards;
   const struct policy_zone *zones;
   size_t n_zones;
   int64_t chunk_bytes;
-  bool attempt_jumbo; // jumbo chunks in the wrong zone are tried too
-  bool classic;       // chunk counts instead of sizes
+  bool attempt_jumbo; // also tries to move jumbo chunks that are in the wrong zone
+  bool classic;       // balances chunk counts instead of sizes
 };
 
 struct policy_move {
   const char *from, *to;
-  struct chunk chunk; // a view into the map
-  bool whole;         // the whole chunk; otherwise the donor takes as much from its lower bound on as a chunk holds
+  struct chunk chunk; // points into the map
+  bool whole;         // moves the whole chunk; otherwise the donor moves up to one chunk size from the lower bound
   int force_jumbo;    // as in move_request.h
   enum move_reason reason;
 };
 
-// Fills moves[], which has room for n_shards / 2, and returns how many. A zone bound inside a chunk makes it return 0
-// with *crossing set to that chunk: it has to be split first (crossing may be NULL).
+// Fills `moves`, which must have room for n_shards / 2 elements, and returns their number. If a zone bound lies inside
+// a chunk, that chunk must be split first. The function then returns 0, and sets *crossing unless `crossing` is NULL.
 size_t policy_balance(const struct policy_input *in, struct policy_move *moves, struct chunk *crossing);
-// The zone bounds inside a chunk, in order; returns how many of at most `limit`.
+// Finds the zone bounds inside a chunk, in order, and returns their number, which is at most `limit`.
 size_t policy_zone_bounds_within(const struct policy_input *in, const struct chunk *c, const struct key **out,
                                  size_t limit);
-const char *move_reason_text(enum move_reason r); // as firstComplianceViolation
+const char *move_reason_text(enum move_reason r); // Returns the reason as firstComplianceViolation reports it.
 
 #endif

@@ -1,40 +1,43 @@
-// What the commands that define databases, collections and indexes share.
+// Helpers for the router's commands on databases, collections and indexes. primary_call() and broadcast_run() may
+// yield.
 #ifndef SHARDLET_MONGOS_DDL_H
 #define SHARDLET_MONGOS_DDL_H
 
 #include "mongos/routing/shard_call.h"
 
-// Sends `body` to the primary shard of database `db`, under the database's version. command_db: the body's $db, NULL =
-// `db`. create: make the database first. *reply NULL: there is no such database (and create is false).
+// Sends `body` to the primary shard of `db`, with the database version. `command_db` is the body's $db, or NULL for
+// `db`. If `create` is set, it creates a missing database first. Otherwise *reply is NULL if the database does not
+// exist.
 bool primary_call(struct request *r, const char *db, const char *command_db, bool create, const bson_t *body,
                   const bson_t **reply, struct error *err);
 
-// The same for every shard that has a part of the collection, with shard versions; the outcome is a `raw` reply.
+// A command for every shard that has a part of the collection. Each call carries its shard version.
 struct broadcast {
   struct request *r;
   const bson_t *body;
   bool create;
-  bool flat_if_single; // a collection that is not sharded: the shard's own fields first
-  bool raw_failure;    // with flat_if_single: a failure is reported with `raw` as well
-  bool plain;          // the answer is one shard's own fields, without `raw`
-  bool also_primary;   // the database's primary shard, which lists the collections, is asked also when it has no part
-  bool led;            // it changes indexes or options: where several shards are concerned, the primary shard leads
-  // Checked before anything is sent; may be NULL.
+  bool flat_if_single; // for an unsharded collection, the reply begins with the shard's own fields
+  bool raw_failure;    // with flat_if_single, a failure also has `raw`
+  bool plain;          // the reply consists of one shard's fields, without `raw`
+  bool also_primary;   // includes the database's primary shard, which lists the collections, even if it has no chunk
+  bool led; // the command changes indexes or options, so the primary shard coordinates it if several shards take part
+  // Runs before any call is sent. May be NULL.
   bool (*check)(struct broadcast *b, const struct placement *p, struct error *err);
 };
-// Appends raw: {<connection string>: reply, ...}; of a failure also code, codeName and errmsg of the first one, with ok
-// 0.
+// Runs the command and appends raw: {<connection string>: reply, ...}. If a shard fails, it also appends ok: 0 with the
+// code, codeName and errmsg of the first failure.
 bool broadcast_run(struct broadcast *b, const char *ns, bson_t *reply, struct error *err);
 
-// Splits "db.coll" as a command's argument. err InvalidNamespace.
+// Splits a command's argument "db.coll". Fails with InvalidNamespace.
 bool split_namespace(struct request *r, const char *ns, const char **db, const char **coll, struct error *err);
-// The command's own value as a namespace "db.coll" (of admin commands). err TypeMismatch, InvalidNamespace.
+// Reads the first field of an admin command as "db.coll". Fails with TypeMismatch or InvalidNamespace.
 bool namespace_argument(struct request *r, const char **ns, const char **db, const char **coll, struct error *err);
 
-// A shard or config server that does not know an internal command: the public one is not supported by it.
+// If a shard or config server does not know an internal command, rewrites err to name the client's command as
+// unsupported.
 void name_unsupported(const struct request *r, struct error *err);
 
-// For commands of MongoDB that this project does not have.
+// Rejects a MongoDB command that shardlet does not implement.
 bool run_not_supported(struct request *r, bson_t *reply, struct error *err);
 
 #endif

@@ -1,19 +1,21 @@
-// Change streams over the whole cluster: what the shards give, in one order.
+// Change streams on a router, which merge the events of all shards into one order.
 //
-// Each shard gives its events in the order of its log, and says up to which time it was read. An event goes out when
-// every other shard has been read beyond it. Those that have nothing to say are asked to get there (_reachTime), which
-// costs an idle one an empty entry: so an event waits for some milliseconds, not for the next write of somebody else.
+// Each shard returns its events in log order, and reports the time up to which it has read. The router emits an event
+// when every other shard has read past the event's time. It asks idle shards to advance with _reachTime, which costs
+// each of them an empty log entry. An event therefore waits a few milliseconds, and not until the next write on those
+// shards.
 //
-// The config servers are one more source, for the list of shards: one that is added is read from that time on, and one
-// that is removed up to it (removed_shards.h).
+// The config servers are another source, which reports changes to the list of shards. A new shard is read from the time
+// of its addition, and a removed shard is read up to the time of its removal (removed_shards.h).
 //
-// invariant: a source is read without a gap and without a repetition, whoever leads it: what follows its last place is
-// asked for anew when its cursor is lost.
+// Invariant: each source is read without gaps or repetitions, even across a failover. If the cursor on a source is
+// lost, the router opens a new one after the last position.
 #ifndef SHARDLET_MONGOS_CHANGE_STREAM_H
 #define SHARDLET_MONGOS_CHANGE_STREAM_H
 
 #include "common/service/requests/command.h"
 
+// Opens a change stream and appends its first batch to the reply. May yield.
 bool run_change_stream(struct request *r, const bson_t *stages, bson_t *reply, struct error *err);
 
 #endif

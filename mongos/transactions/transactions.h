@@ -1,8 +1,8 @@
-// Transactions of clients through this router: one for each session, its last.
+// The clients' transactions on this router. The router keeps the last transaction of each session.
 //
-// A command of a transaction has it in request.transaction, from admission until its reply is made. Whoever sends to a
-// shard for such a request sends a statement of the transaction (shard_call.c and the cursors do that by themselves).
-// Any failure ends the transaction on all shards.
+// request.transaction is set from a command's admission until its reply is complete. Every call to a shard for such a
+// request is a statement of the transaction. shard_call.c and the cursors add the necessary fields. Any error aborts
+// the transaction on all shards.
 #ifndef SHARDLET_MONGOS_TRANSACTIONS_H
 #define SHARDLET_MONGOS_TRANSACTIONS_H
 
@@ -11,31 +11,37 @@
 
 struct transactions;
 struct transactions *router_transactions_new(struct router *rt);
-void router_transactions_free(struct transactions *all); // NULL is allowed
+void router_transactions_free(struct transactions *all); // Accepts NULL.
 
-// Finds or begins the transaction that the request names, waits for its turn, and takes the transaction's fields off
-// the request's body: what is sent on gets its own. err: it cannot go on like that; it stays as it was.
+// Finds or starts the request's transaction, and waits until no other command uses it. Removes the transaction's fields
+// from the request's body, because each call to a shard gets its own. On failure, the transaction is unchanged.
 bool transactions_enter(struct request *r, struct error *err);
-// The request's end: recoveryToken and errorLabels; a transaction that failed is aborted. Nothing without one.
+// Finishes a request. Appends recoveryToken and errorLabels, and aborts the transaction if the request has failed. It
+// sends the abort in the background.
 void transactions_leave(struct request *r, bson_t *reply, const struct error *err);
-// The session (NULL: all of them) has ended, and what it had open with it.
+// Discards the transaction of a session that has ended, or of all sessions if `lsid` is NULL.
 void transactions_forget(struct transactions *all, const uint8_t lsid[16]);
-void router_transactions_status(const struct transactions *all, bson_t *out); // serverStatus.transactions
-void router_transactions_append_idle(const struct transactions *all, bson_t *array, uint32_t *n); // rows of $currentOp
-void router_transaction_describe(const struct request *r, bson_t *doc); // of an operation in one: `transaction`
+void router_transactions_status(const struct transactions *all, bson_t *out); // Appends serverStatus.transactions.
+// Appends the $currentOp documents of idle transactions.
+void router_transactions_append_idle(const struct transactions *all, bson_t *array, uint32_t *n);
+// Appends the field `transaction` for an operation that runs in one.
+void router_transaction_describe(const struct request *r, bson_t *doc);
 
-// Committed or aborted, and counted. cause: of an abort, the error's codeName or "abort"; else NULL.
+// Marks the transaction as committed or aborted, and counts it. For an abort, `cause` is the error's codeName or
+// "abort". Otherwise it is NULL.
 void transaction_set_state(struct router *rt, struct transaction *t, enum transaction_state state, const char *cause);
 struct transaction_counts *transactions_counts(struct transactions *all);
-// commitTransaction of the request's transaction: asks its shards. It may be asked again unless the error is a refusal.
+// Commits the request's transaction on its shards, and waits for them. After a failure, the commit may be retried
+// unless transaction_is_refused() returns true for the error.
 bool transaction_commit(struct request *r, bson_t *reply, struct error *err);
 bool transaction_is_refused(const struct error *err);
-// A commit or an abort, to a shard's primary. They are idempotent: a repeated one is answered from its records.
+// Sends a commit or an abort to a shard's primary and waits for the reply. Both are idempotent, because the shard
+// answers a repetition from its records.
 bool transaction_ask(struct operation *op, struct router *rt, const char *shard, const bson_t *body, int64_t timeout_ms,
                      const bson_t **reply, struct error *err);
-void transaction_abort_now(struct operation *op, struct router *rt,
-                           const struct transaction *t); // waits for the shards
-// Tells all who take part, in the background: who does not hear it ends the transaction by its age.
+// Aborts the transaction on its shards and waits for them.
+void transaction_abort_now(struct operation *op, struct router *rt, const struct transaction *t);
+// Aborts the transaction on its shards in the background. A shard that misses the message aborts it when it expires.
 void transaction_abort_later(struct router *rt, const struct transaction *t);
 
 #endif

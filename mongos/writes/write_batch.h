@@ -1,12 +1,14 @@
-// Which statements of a client's batch go to which shard, round by round.
+// Divides the statements of a client's write into rounds. In each round, a shard receives its statements as a child
+// batch.
 //
-//   ordered     statements are taken while they go to the same single shard; one for another shard ends the round, one
-//               for several shards is a round of its own, to all of them at once
-//   unordered   every statement that is left is routed; a child for each shard, all sent at once
-//   both        a child holds 100,000 statements and 16 MiB at most; a shard gets one version a round
+// - An ordered round takes consecutive statements that target the same single shard. A statement that targets several
+//   shards is a round of its own, and goes to all of them at once.
+// - An unordered round routes all remaining statements, and all children are sent at once.
+// - A child has at most 100,000 statements and 16 MiB. A shard receives only one version in a round.
 //
-// Pure: knows statements by number and size, shards by name. A statement goes ready -> sent -> ready (a stale shard
-// did not execute it) or done or failed.
+// This module does no I/O, and may yield only in the caller's callbacks. It knows statements by index and size, and
+// shards by name. A statement is first ready, then sent, and then done or failed. If a shard rejects it as stale, it
+// becomes ready again.
 #ifndef SHARDLET_MONGOS_WRITE_BATCH_H
 #define SHARDLET_MONGOS_WRITE_BATCH_H
 
@@ -19,11 +21,11 @@ enum { BATCH_CHILD_MAX_OPS = 100000, BATCH_CHILD_MAX_BYTES = 16 * 1024 * 1024 };
 enum write_state { WRITE_READY, WRITE_SENT, WRITE_DONE, WRITE_FAILED };
 
 struct batch_op {
-  uint32_t bytes; // of the statement's document
+  uint32_t bytes; // the size of the statement's document
   enum write_state state;
-  uint32_t awaiting; // children of this round that hold it and have not answered
-  bool again;        // one of them was stale
-  bool only_one;     // at most one shard can have what it names: a match anywhere is all there is
+  uint32_t awaiting; // the children of this round that contain it and have not replied
+  bool again;        // one of these children was rejected as stale
+  bool only_one;     // at most one shard can have its document, so a match on any shard completes it
   bool matched;
 };
 
@@ -32,74 +34,77 @@ struct batch {
   bool ordered, retryable;
   struct batch_op *ops;
   size_t n;
-  size_t first_ready; // no earlier one is ready
-  size_t settled;     // done or failed
+  size_t first_ready; // no earlier statement is ready
+  size_t settled;     // the number of statements that are done or failed
 };
 
-// How one statement is routed; filled by the targeting function.
+// The routing of one statement, which the targeting function fills in.
 struct batch_targeting {
   struct target *targets;
-  const bson_t **only; // what is left to do at each target (coverage.h); NULL, or NULL of one: everything
+  const bson_t **only; // the remaining ranges for each target (coverage.h); a NULL array or element means all
   size_t n;
-  bool alone; // needs a protocol of its own: a round by itself, without children
+  bool alone; // it needs its own protocol, in a round without children
   bool only_one;
   bool many; // it may change many documents
 };
 
 struct batch_child {
   struct target target;
-  size_t *ops; // numbers, ascending
+  size_t *ops; // the indexes of the statements, ascending
   size_t n, cap;
-  const bson_t **only; // of each statement, as in batch_targeting; NULL: none has any
+  const bson_t **only; // for each statement, as in batch_targeting; NULL if no statement is restricted
   size_t bytes;
 };
 
 struct batch_round {
   struct batch_child *children;
   size_t n, cap;
-  bool alone; // then `op` is the one, and there are no children
+  bool alone; // the round consists of statement `op` and has no children
   size_t op;
 };
 
 struct batch *batch_new(struct arena *a, bool ordered, bool retryable, size_t n);
-size_t batch_first(struct batch *b); // the first statement that is not done or failed; n: none is
+size_t batch_first(struct batch *b); // Returns the first statement that is not done or failed, or n if there is none.
 
-// false with err: the statement cannot be routed.
+// Routes a statement. Returns false and sets err if it cannot be routed.
 typedef bool (*batch_target_fn)(void *ctx, size_t op, struct batch_targeting *out, struct error *err);
-// Called for a statement that cannot be routed, when its turn has come. true: it fails. false: the round ends before
-// it, and it is routed again in the next one, from placement that the caller has made anew.
+// Handles a statement that cannot be routed, when its turn comes. Returns true to fail the statement. Returns false to
+// end the round before it, so that the next round routes it with a placement that the caller has refreshed.
 typedef bool (*batch_fail_fn)(void *ctx, size_t op, const struct error *err);
 
-// The next round. false: no statement is ready any more. A round without children and not `alone` only failed some.
-// round's memory comes from `a`, which lives as long as the round.
+// Builds the next round in `a`, which must outlive the round. Returns false if no statement is ready. A round that has
+// no children and is not `alone` has only failed some statements.
 bool batch_next(struct batch *b, struct arena *a, batch_target_fn target, batch_fail_fn fail, void *ctx,
                 struct batch_round *round);
 
-// Ordered statements that are sent to all their shards at once (write_ordered.h): from the first that is left, as long
-// as each goes to one shard and changes one document, and before `end`. *turns: how many rounds they would take one
-// shard after the other.
+// Builds a round that sends ordered statements to all their shards at once (write_ordered.h). It takes the remaining
+// statements before `end` as long as each targets one shard and changes one document. *turns is the number of rounds
+// that they would need otherwise.
 void batch_take_together(struct batch *b, struct arena *a, batch_target_fn target, void *ctx, size_t end,
                          struct batch_round *round, size_t *turns);
-void batch_give_back(struct batch *b, const struct batch_round *round); // they are ready again: nothing was done
+// Makes the round's statements ready again, after a round that had no effect.
+void batch_give_back(struct batch *b, const struct batch_round *round);
 
-// What a child's answer means for one of its statements.
+// The result of one statement in a child's reply.
 enum child_outcome { CHILD_EXECUTED, CHILD_STALE, CHILD_NOT_REACHED, CHILD_ERROR };
-// matched: it was executed and found a document.
+// Records that result. `matched` means that the statement was executed and found a document.
 void batch_child_op(struct batch *b, size_t op, enum child_outcome outcome, bool matched);
-// Whether other shards have to execute the statement, too, in this round or once more.
+// Returns true if other shards still have to execute the statement, in this round or a later one.
 bool batch_others(const struct batch_op *o);
-void batch_alone_done(struct batch *b, size_t op, bool again); // a round of its own ended, or has to be repeated
-void batch_fail(struct batch *b, size_t op);                   // and with an ordered batch all that is not done
+// Ends a round that is `alone`. If `again` is set, the statement must be repeated.
+void batch_alone_done(struct batch *b, size_t op, bool again);
+// Fails the statement. In an ordered batch, it also fails all that are not done.
+void batch_fail(struct batch *b, size_t op);
 
-// How long a batch is tried that does not get on. A round by a placement that nobody had tried yet is progress of a
-// kind: somebody drops, makes or moves the collection faster than its statements arrive, and that is no reason to
-// refuse them, within limits.
+// Limits the retries of a batch that makes no progress. A round with a new placement counts as partial progress. It
+// shows that the collection is being dropped, created or moved faster than the statements arrive, which justifies more
+// retries.
 struct batch_patience {
-  size_t settled; // statements, after the last round
-  int stuck;      // rounds in a row that settled none
-  int same;       // ... and, in a row, had the placement of the one before
+  size_t settled; // the settled statements after the last round
+  int stuck;      // consecutive rounds that settled no statement
+  int same;       // consecutive ones among them that had the same placement as the round before
 };
-// After a round. false: it is enough.
+// Records a round. Returns false if the batch should give up.
 bool batch_patient(struct batch_patience *p, size_t settled, bool new_route);
 
 #endif

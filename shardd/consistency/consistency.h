@@ -1,8 +1,8 @@
-// checkMetadataConsistency of one database, on its primary shard: what the config servers say beside what each shard
-// has.
+// checkMetadataConsistency for one database. The database's primary shard compares the config servers' metadata with
+// the state of each shard.
 //
-// The database's lock keeps drops, renames and their like away. Chunks move and indexes are built meanwhile, which can
-// look wrong for a moment: only what is found several times in a row is told.
+// The database's DDL lock excludes drops, renames and similar operations. Migrations and index builds continue, and can
+// cause transient differences. The command therefore reports only differences that it finds several times in a row.
 #ifndef SHARDLET_SHARDD_CONSISTENCY_CONSISTENCY_H
 #define SHARDLET_SHARDD_CONSISTENCY_CONSISTENCY_H
 

@@ -1,9 +1,11 @@
-// What the DDL operations share: one at a time a database, their steps recorded, taken up again after a crash.
+// The common parts of DDL operations. One operation runs in a database at a time. It records its progress, so that it
+// can resume after a crash. Only the functions that take an operation may yield.
 //
-// An operation that changes what the config server knows writes a document into config.system.sharding_ddl_coordinators
-// before its first step that cannot be undone; from there on it only goes forward, by idempotent steps, on whichever
-// primary. The document is removed with the last step. What changes where documents belong holds the collection's
-// critical section on every concerned shard from before the config commit until that shard's metadata is cleared.
+// An operation that changes the config server's metadata writes a coordinator document to
+// config.system.sharding_ddl_coordinators before its first irreversible step. From then on it only rolls forward, by
+// idempotent steps, on whichever member is primary. Its last step removes the document. An operation that changes the
+// placement of documents holds the collection's critical section on every affected shard. The section begins before the
+// commit on the config server, and ends when that shard's metadata is cleared.
 #ifndef SHARDLET_SHARDD_DDL_COORDINATOR_H
 #define SHARDLET_SHARDD_DDL_COORDINATOR_H
 
@@ -12,17 +14,18 @@
 #include "shardd/metadata/metadata.h"
 
 #define DDL_NS "config.system.sharding_ddl_coordinators"
-#define DEFINITION_CHANGE "changeDefinition" // an operationType in it: of indexes or options
+#define DEFINITION_CHANGE "changeDefinition" // the operationType of a change of indexes or options
 
-// For who has the database's lock: completes what is left of earlier operations on `ns`.
+// Completes unfinished earlier operations on `ns`. The caller must hold the database's lock.
 bool ddl_finish_earlier(struct operation *op, struct shard *sh, const char *ns, struct error *err);
 
-// The database's lock, after what is left of earlier operations on `ns` was completed. Migrations of ns are ended
-// (unless they are in their critical section: then they are waited for) and kept away. ns may be a database's name.
+// Acquires the database's lock and completes unfinished earlier operations on `ns`, which may be a database name. It
+// aborts running migrations of `ns`, or waits for them if they are in their critical section, and it blocks new ones.
 bool ddl_enter(struct operation *op, struct shard *sh, const char *ns, struct error *err);
 void ddl_leave(struct shard *sh, const char *ns);
-void ddl_release(struct shard *sh, const char *ns); // the same by a command that goes on, and may still be joined
-// The same for two names, maybe of two databases; in any order.
+// Like ddl_leave(), but for a command that continues and that identical commands may still join.
+void ddl_release(struct shard *sh, const char *ns);
+// Like ddl_enter() and ddl_leave(), but for two namespaces in any order. They may be in different databases.
 bool ddl_enter_both(struct operation *op, struct shard *sh, const char *a, const char *b, struct error *err);
 void ddl_leave_both(struct shard *sh, const char *a, const char *b);
 
@@ -31,17 +34,18 @@ struct shard_list {
   size_t n;
 };
 
-// {_id: {namespace, operationType}, ...}: begins a coordinator document.
+// Starts a coordinator document with {_id: {namespace, operationType}}.
 bson_t *ddl_document(struct arena *a, const char *ns, const char *type);
-// err: it was not written; or this member ceased to be primary, and the next one may find it.
+// Stores the document. On failure it was not stored, unless this member has stepped down. The next primary may then
+// find it.
 bool ddl_remember(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err);
-// Ends it. The command whose clientOperationKey the document has is noted as done in the same entry.
+// Removes the document. The same log entry marks the command with the document's clientOperationKey as done.
 bool ddl_forget(struct operation *op, struct shard *sh, const bson_t *doc, struct error *err);
 bool ddl_forget_answering(struct operation *op, struct shard *sh, const bson_t *doc, const bson_t *reply,
                           struct error *err);
-// Tells readers of this shard's log what was done on all: "drop", "rename" (to), "dropDatabase" (without uuid). Before
-// anybody is let in again, so that it comes before what is done under the name from then on.
-// invariant: once, however often the step is repeated: the document says so in the same entry.
+// ddl_tell() logs an event that all shards have performed: "drop", "rename" (with `to`) or "dropDatabase" (without
+// `uuid`). Call it before the namespace is unblocked, so that the event precedes later writes under that name. The
+// event is logged once even if the step is repeated, because the same entry marks it in the coordinator document.
 struct ddl_news {
   const char *what;
   const uint8_t *uuid;
@@ -50,61 +54,65 @@ struct ddl_news {
 };
 bool ddl_tell(struct operation *op, struct shard *sh, const bson_t *doc, const struct ddl_news *news,
               struct error *err);
-void ddl_append_key(bson_t *doc, const struct request *r); // r NULL: nobody sends it again
-// Whether the shards answer that an operation will need: asked before it is recorded, for afterwards it waits for them.
-// err FailedToSatisfyReadPreference.
+// Appends the request's clientOperationKey. `r` is NULL if no client will retry.
+void ddl_append_key(bson_t *doc, const struct request *r);
+// Checks that the shards are reachable. Call it before an operation is recorded, because a recorded operation waits for
+// them indefinitely. Fails with FailedToSatisfyReadPreference.
 bool ddl_check_answers(struct operation *op, struct shard *sh, const struct shard_list *shards, struct error *err);
 
-// How one kind of operation goes on from its document, by steps that may be repeated. true: it is over; refused->code
-// is set where it came to nothing. err: not now.
+// Continues one kind of operation from its document, by idempotent steps. Returns true if the operation has ended, and
+// sets refused->code if it ended without effect. Returns false and sets err if it must be tried again.
 typedef bool (*ddl_steps)(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,
                           struct error *refused, struct error *err);
-// Repeats the steps of a recorded one until it is over. Invariant: what is recorded is over before the names (and what
-// blocks them) are free again; otherwise documents that are acknowledged meanwhile would go with it later. err: it came
-// to nothing; or this member is not primary any more, and the next one goes on.
+// Repeats the steps of a recorded operation until it ends. Fails if the operation ended without effect, or if this
+// member has stepped down, in which case the next primary continues.
+//
+// Invariant: a recorded operation ends before its namespaces are unlocked and unblocked. Otherwise a later step could
+// remove documents that were acknowledged in the meantime.
 bool ddl_carry_out(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc, ddl_steps steps,
                    struct error *err);
 
-// At step-up, before anyone is served: blocks here what recorded operations are about.
+// Blocks the namespaces of recorded operations on this shard. Call it at step-up, before any request is served.
 void ddl_restore_blocks(struct shard *sh);
 
-// The primary's worker (ddl_leftovers.c): lets go what a coordinator on another shard has blocked here and forgotten.
+// Runs on a primary (ddl_leftovers.c). It releases the blocks that a coordinator on another shard has left behind here.
 void ddl_end_leftovers(struct operation *op, void *shard);
 
-// After a step-up: takes up what is recorded, in a fiber of its own.
+// Resumes the recorded operations in a new fiber, after a step-up.
 void ddl_resume_soon(struct shard *sh);
 
-// --- the shards ---
+// --- Calls to the shards ---
 bool ddl_all_shards(struct operation *op, struct shard *sh, struct shard_list *out, struct error *err);
-// On every shard concerned, once the database is blocked on its primary shard (metadata_block_database()): requests
-// that were let in before look again, and meet the block. A collection that one of them was just making is there then.
+// Makes the requests that were admitted earlier check again and meet the block. Call it on every affected shard after
+// the database has been blocked on its primary shard (metadata_block_database()). When it returns, any collection that
+// such a request was creating exists.
 bool ddl_turn_away(struct operation *op, struct shard *sh, const char *db, struct error *err);
-// The config server's documents of the database's collections.
+// Reads the config server's documents for the database's collections.
 bool ddl_tracked_of(struct operation *op, struct shard *sh, const char *db, const bson_t ***docs, size_t *n,
                     struct error *err);
-// The ranges of the collection that are in zones, in order.
+// Reads the collection's zone ranges, in order.
 bool ddl_zones_of(struct operation *op, struct shard *sh, const char *ns, struct tag_type **zones, size_t *n,
                   struct error *err);
-// Whether a shard of this name may be given something. err ShardNotFound: there is none, or it is draining.
+// Checks that the shard may receive data. Fails with ShardNotFound if it does not exist or is draining.
 bool ddl_check_target(struct operation *op, struct shard *sh, const char *shard, struct error *err);
-// After a commit on the config server failed: whether it has surely not committed, and will not.
+// Returns true if this error from a commit on the config server proves that the commit has not happened and never will.
 bool ddl_refused(const struct error *err);
-// The same command (on admin) to every one of them at once, this one included; sent again until it answers. err: the
-// first one's.
+// Sends a command on admin to all of these shards in parallel, including this one if it is listed. It retries until
+// each shard replies, and fails with the first error.
 bool ddl_call(struct operation *op, struct shard *sh, const struct shard_list *shards, const bson_t *cmd,
               struct error *err);
-// _shardsvrParticipantBlock on them: reads and writes of ns wait there until the unblocking, which also clears their
-// metadata.
+// Sends _shardsvrParticipantBlock to the shards. While `ns` is blocked, reads and writes wait. Unblocking also clears
+// the shards' metadata.
 bool ddl_block(struct operation *op, struct shard *sh, const struct shard_list *shards, const char *ns,
                const char *owner, bool block, struct error *err);
 
-// "dropCollection/<uuid>": who holds a section.
+// Returns the name of a critical section's owner, such as "dropCollection/<uuid>".
 const char *ddl_owner(struct arena *a, const char *type, const uint8_t uuid[16]);
 
 // A kind of recorded operation. The coordinator reads the table through `struct shard`, because every kind depends on
 // the coordinator.
 struct ddl_kind {
-  const char *type; // operationType in its document
+  const char *type; // the operationType in its document
   ddl_steps resume;
 };
 extern const struct ddl_kind ddl_kinds[]; // ends with a NULL type

@@ -1,37 +1,40 @@
-// What this shard knows of placement: for each namespace its routing table (or that it is untracked), for each database
-// its primary and version.
+// A shard's cache of placement. For each namespace, it holds the routing table or the fact that the collection is
+// untracked. For each database, it holds the primary shard and the version. Only the functions that take an operation
+// may yield.
 //
 // Invariants
-// - Everything is unknown after start and after every step-up. Only a read of the config server behind a barrier makes
-//   it known (on a secondary: what its primary wrote to config.cache.* after such a read).
-// - One refresh at a time a namespace; the others wait for it. A refresh begun before an invalidation satisfies nobody.
-// - That a collection is untracked is known for one version of its database only: its sharding is told to the primary
-//   of then, not to the one that comes next.
-// - It only moves forward: within a generation an older version never replaces a newer one.
-// - Before a refresh makes a namespace known, undecided migrations of an earlier primary are decided
-//   (migration_recovery.h): otherwise a config commit still on its way could give away a range that this shard already
-//   writes to again.
+// - All metadata is unknown after start and after every step-up. A primary learns it only by reading the config server
+//   after a barrier. A secondary reads the copy that its primary has written to config.cache.*.
+// - One refresh runs for a namespace at a time, and other operations wait for it. A refresh that began before an
+//   invalidation satisfies no waiter.
+// - The fact that a collection is untracked holds for only one version of its database. If the collection becomes
+//   sharded, only the primary shard of that time is notified.
+// - Within a collection generation, an older version never replaces a newer one.
+// - A refresh first resolves the undecided migrations of an earlier primary (migration/migration_recovery.h). Otherwise
+//   a delayed commit on the config server could give away a range on which this shard accepts writes again.
 #ifndef SHARDLET_SHARDD_METADATA_H
 #define SHARDLET_SHARDD_METADATA_H
 
 #include "shardd/shard.h"
 
-// One refresh at a time, by tickets: a request takes one, a refresh serves all tickets taken before it began.
+// Serializes refreshes with tickets. Each request takes a ticket, and a refresh serves all tickets taken before it
+// began.
 struct refresh {
-  uint64_t asked, served, begun, floor; // floor: results begun before this ticket are not good enough
+  uint64_t asked, served, begun, floor; // a refresh that began before the ticket `floor` is discarded
   bool running;
   struct event ended;
 };
 
-// Operations that may be in the collection wait here while its placement changes.
+// Blocks operations on a collection while its placement changes.
 struct critical_section {
-  char *owner; // who holds it: a migration's session id, a DDL operation; NULL = nobody
+  char *owner; // a migration's session id or a DDL operation; NULL if the section is not held
   char *reason;
-  bool reads;               // reads wait, too
-  uint64_t entered;         // counts who asked for it, also once more for the same owner
-  int64_t unknown_since_ms; // since when a commit's outcome is unknown (loop time); 0 = it is not
-  size_t near;              // who is about to enter and waits for long writes (long_writes.h)
-  // Before a section on all shards (reshard/README.md): each write waits so long; transactions do not begin to write.
+  bool reads;               // it also blocks reads
+  uint64_t entered;         // counts the requests to enter, including repeated ones by the same owner
+  int64_t unknown_since_ms; // the loop time since which a commit's outcome is unknown; 0 = it is known
+  size_t near;              // operations that are about to enter and wait for long writes (long_writes.h)
+  // These apply before a critical section on all shards (shardd/reshard/README.md). Each write is delayed by brake_ms.
+  // If `closed` is set, transactions may not begin to write.
   int64_t brake_ms;
   bool closed;
   struct event changed;
@@ -40,13 +43,13 @@ struct critical_section {
 struct ns_metadata {
   char *ns;
   struct routing *routing;      // NULL = unknown
-  struct chunk_version version; // this shard's, UNSHARDED when untracked; valid while routing is known
-  uint64_t seq;                 // of `routing`: a number of its own for every table that was installed
-  struct routing *base;         // the last table known, from which the next refresh reads only what changed
+  struct chunk_version version; // this shard's version, or UNSHARDED if untracked; valid while `routing` is set
+  uint64_t seq;                 // a unique number for each table that is installed in `routing`
+  struct routing *base;         // the last known table, which is the base of the next incremental refresh
   struct refresh refresh;
   struct critical_section section;
-  struct access *users; // requests and cursors that were checked against some table of this namespace
-  size_t pins;          // fibers that hold on to this struct over a yield
+  struct access *users; // the requests and cursors that were checked against any table of this namespace
+  size_t pins;          // the fibers that keep this struct across a yield
 };
 
 struct db_metadata {
@@ -54,7 +57,7 @@ struct db_metadata {
   bool known, exists;
   char *primary;
   struct database_version version;
-  bool blocked; // it is being dropped or moved: requests that name its version wait
+  bool blocked; // it is being dropped or moved, so requests with its version wait
   struct event unblocked;
   struct refresh refresh;
   size_t pins;
@@ -72,61 +75,66 @@ struct metadata_hooks {
 
 // Copies `hooks`.
 struct metadata *metadata_new(struct shard *sh, const struct metadata_hooks *hooks);
-void metadata_free(struct metadata *m);       // NULL is allowed
-void metadata_forget_all(struct metadata *m); // at step-up and step-down: all unknown, critical sections left
+void metadata_free(struct metadata *m); // Accepts NULL.
+// Makes all metadata unknown and leaves all critical sections, at step-up and step-down.
+void metadata_forget_all(struct metadata *m);
 
-// The struct of a namespace, made when it is not there. Valid until the next yield unless pinned.
+// Returns the struct of a namespace, and creates it if necessary. It is valid until the next yield unless it is pinned.
 struct ns_metadata *metadata_ns(struct metadata *m, const char *ns);
-struct ns_metadata *metadata_find_ns(struct metadata *m, const char *ns); // NULL = nothing known or held
+// Like metadata_ns(), but returns NULL instead of creating the struct.
+struct ns_metadata *metadata_find_ns(struct metadata *m, const char *ns);
 void metadata_pin(struct ns_metadata *n);
 void metadata_unpin(struct ns_metadata *n);
-void section_end(struct critical_section *s); // whoever owns it; wakes all who wait
+void section_end(struct critical_section *s); // Ends a critical section regardless of its owner, and wakes all waiters.
 
-// Forgets what is known; running refreshes do not count.
+// Makes the namespace's metadata unknown. The results of running refreshes are discarded.
 void metadata_invalidate(struct metadata *m, const char *ns);
-void metadata_invalidate_database(struct metadata *m, const char *db); // and its namespaces
+void metadata_invalidate_database(struct metadata *m, const char *db); // Also invalidates the database's namespaces.
 void metadata_invalidate_everything(struct metadata *m);
 
-// Waits for a refresh begun after this call. err: what the config server (or the network) said.
+// Waits for a refresh that begins after this call. Fails with the error of the config server or the network.
 bool metadata_refresh(struct operation *op, struct metadata *m, const char *ns, struct error *err);
 bool metadata_refresh_database(struct operation *op, struct metadata *m, const char *db, struct error *err);
 
-// After a change on the config server: refreshes; where that fails, forgets, so that who comes next refreshes first.
-// after: what changed, for the log.
+// Refreshes after a change on the config server. If the refresh fails, it invalidates the metadata, so that the next
+// operation refreshes first. `after` describes the change for the server log.
 void metadata_renew(struct operation *op, struct metadata *m, const char *ns, const char *after);
-// Takes over `next`, which a commit that the config server has acknowledged made of exactly the table known now; one
-// reference is taken over. The caller writes the cache. false: that table is not the one known any more, a refresh is
-// needed.
+// Installs `next` without a refresh, and takes over one reference to it. `next` must be the result of applying an
+// acknowledged commit to `from`. The caller must write config.cache.*. Returns false if `from` is no longer the current
+// table, in which case a refresh is needed.
 bool metadata_advance(struct metadata *m, const char *ns, const struct routing *from, struct routing *next);
 
-// Refreshes and gives the table, referenced for the caller (routing_unref). For DDL and migrations.
+// Refreshes and returns the table, for DDL and migrations. Release it with routing_unref().
 bool metadata_load(struct operation *op, struct metadata *m, const char *ns, struct routing **out, struct error *err);
 void metadata_block_database(struct metadata *m, const char *db, bool block);
 bool metadata_database_blocked(const struct metadata *m, const char *db);
 bool metadata_wait_database(struct operation *op, struct metadata *m, const char *db, struct error *err);
-// What is known of a database now; NULL = nothing. Valid until the next yield.
+// Returns the cached metadata of a database, or NULL. It is valid until the next yield.
 const struct db_metadata *metadata_database(struct metadata *m, const char *db);
-// A database's entry after a refresh; the strings live in op's arena. *exists false: not there.
+// Refreshes and returns a database's entry, whose strings live in op's arena. *exists is false if there is no such
+// database.
 bool metadata_load_database(struct operation *op, struct metadata *m, const char *db, struct database_type *out,
                             bool *exists, struct error *err);
 
-// Whether this shard had a part of [min, max) by the table that the user was checked against.
+// Returns true if this shard owns a part of [min, max) in the table against which `u` was checked.
 bool metadata_user_owns_part(const struct access *u, struct key min, struct key max);
-// Whether a reader or writer is still at work with a table in which this shard owns a part of [min, max).
+// Returns true if a reader or writer still uses a table in which this shard owns a part of [min, max).
 bool metadata_has_older_users(struct metadata *m, const char *ns, struct key min, struct key max);
-// Ends them instead (their next step fails with QueryPlanKilled): what a secondary does when deletions reach it.
+// Makes those readers and writers fail with QueryPlanKilled at their next step. A secondary calls it when it receives a
+// range deletion.
 void metadata_end_older_users(struct metadata *m, const char *ns, struct key min, struct key max);
 
-// The namespaces known, for shardingState.
+// Calls fn for each known namespace, for shardingState.
 void metadata_each(struct metadata *m, bool (*fn)(void *ctx, struct ns_metadata *n), void *ctx);
 size_t metadata_count(const struct metadata *m, size_t *databases);
 
-// --- refresh.c: the ticket discipline, without the loading ---
+// --- refresh.c: the tickets, without the loading ---
 uint64_t refresh_ask(struct refresh *f);
 void refresh_invalidate(struct refresh *f);
-// Waits until `ticket` is served. *lead true: the caller is to load now and to call refresh_end().
+// Waits until `ticket` is served. If it sets *lead, the caller must load the metadata and then call refresh_end().
 bool refresh_join(struct operation *op, struct refresh *f, uint64_t ticket, bool *lead, struct error *err);
-// Ends the caller's load. true: its result may be installed (it succeeded and nothing was invalidated since it began).
+// Ends the caller's load. Returns true if the result may be installed, because the load succeeded and no invalidation
+// happened after it began.
 bool refresh_end(struct refresh *f, bool loaded);
 
 #endif

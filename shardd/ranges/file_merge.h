@@ -1,22 +1,21 @@
-// Making one range file of several: their documents are copied, under their rids, into a staged file that takes their
-// place.
+// Merges several range files. Their documents are copied, with their record ids, into a staged file that replaces them.
 //
-//   1 {staged file}                                            the collection's definitions are remembered
-//   2 {documents...}: batches, file by file                    changes are noted from the stream of applied entries
-//   3 {changed documents...}: until few are left
-//   4 the namespace's lock alone: {the rest, merge}            one entry
+//   1. Create the staged file, and remember the collection's definitions.
+//   2. Copy the documents in batches, file by file. Track concurrent changes from the applied entries.
+//   3. Copy the changed documents again, until few are left.
+//   4. Under the exclusive namespace lock, log the remaining documents and the merge in one entry.
 //
 // Invariants
-// - In step 4 nothing is proposed and not applied in the namespace, and nobody can begin: what was noted by then is all
-//   that the copy lacks. It is checked against the counts and bytes of the files: a copy that is not exact is given up.
-// - Who waited for the namespace's lock, or yielded at all, looks for its documents again before it writes: at their
-//   place of now (collection_file_now(), write_targets.c), or from the start. An entry that names a file which the
-//   catalog has forgotten would be left out by every member, and its write be lost.
-// - A task of config.rangeDeletions names a range, and its work the files of that range as they were when it began: a
-//   file that overlaps one is not merged. Migrations register theirs before they begin.
-// - The files of an index build are those of when it began: nothing is merged while an index is not ready, and a staged
-//   file whose definitions are not those of now is thrown away.
-// - Until step 4 is in the log nothing has changed but that there is a staged file, which whoever steps up drops.
+// - In step 4, the namespace has no unapplied proposals and no write can start. The tracked changes are therefore all
+//   that the copy lacks. If the copy's document count or size differs from that of the files, the merge is abandoned.
+// - A write that has waited for the namespace lock, or has yielded at all, locates its documents again, with
+//   collection_file_now() (write_targets.c) or from the start. Every member would skip a change that names a removed
+//   file, and the write would be lost.
+// - A file that overlaps a task of config.rangeDeletions is not merged, because the task works on the files that the
+//   range had when it began. A migration registers its task before it begins.
+// - No files are merged while an index is being built, because the build works on the files that existed when it began.
+//   A staged file whose definitions have become outdated is discarded.
+// - Until step 4 is logged, the only effect is the staged file. A new primary drops that file.
 #ifndef SHARDLET_SHARDD_FILE_MERGE_H
 #define SHARDLET_SHARDD_FILE_MERGE_H
 
@@ -30,29 +29,31 @@ struct file_merge {
   uint8_t collection[16];
   const char *ns;
   struct merge_run run;
-  struct file_changes *changes; // while it runs: is to be told of every entry that is applied (file_changes_entry())
+  struct file_changes *changes; // during the merge, it must receive every applied entry (file_changes_entry())
 
-  uint32_t target; // the staged file; 0 = not made yet
+  uint32_t target; // the staged file; 0 until it is created
   const bson_t *shard_key;
-  uint32_t *indexes; // their ids, when the file was made
+  uint32_t *indexes; // the ids of the indexes when the staged file was created
   size_t n_indexes;
   size_t at;  // the file that is being copied
-  size_t few; // so many changed documents may be left for the last step
+  size_t few; // the maximum number of changed documents that may remain for step 4
   struct scan *scan;
   bool done;
   int64_t batch_began_ms;
-  int64_t documents, bytes; // copied
-  int64_t recopied;         // documents that were changed meanwhile
-  int64_t blocked_us;       // how long writes waited for the last step
+  int64_t documents, bytes; // the amount copied
+  int64_t recopied;         // documents that were copied again because they changed
+  int64_t blocked_us;       // how long step 4 blocked writes
 };
 
-// Whether the collection's files may be merged at all now.
+// Returns true if the collection's files may be merged now. Does not yield.
 bool file_merge_possible(const struct shard *sh, const struct collection *c);
-// Whether this one must stay as it is: a range that overlaps it is about to be deleted, or is moving.
+// Returns true if the file must not be merged, because an overlapping range is migrating or awaits deletion. Does not
+// yield.
 bool file_merge_excluded(const struct shard *sh, const struct collection *c, uint32_t file);
 
-// From step 1 on; m has the first group of members. false: err, and nothing has changed, or (killed, not primary any
-// more) it is the next primary's business. ConflictingOperationInProgress: something else came in between.
+// Runs all steps. The caller sets the first group of m's fields. May yield. On failure nothing has changed, except that
+// the next primary cleans up if the operation was killed or the member stepped down. Fails with
+// ConflictingOperationInProgress if another operation interferes.
 bool file_merge_run(struct operation *op, struct file_merge *m, struct error *err);
 
 #endif

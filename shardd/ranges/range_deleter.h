@@ -1,17 +1,17 @@
-// Deletes the documents of ranges that this shard has given away (or received in vain): the tasks of
-// config.rangeDeletions.
+// The range deleter, which removes the orphans of donated ranges and of aborted incoming migrations. Its tasks are the
+// documents of config.rangeDeletions. Only the functions that take an operation may yield.
 //
-// A task is `pending` while its migration is undecided. Then it is ready: it waits until no query uses metadata in
-// which the range was still owned here, and for orphanCleanupDelaySecs from when it became ready or this member became
-// primary (not with whenToClean "now"). One task is worked on at a time.
+// A task is `pending` while its migration is undecided, and ready afterwards. A ready task waits until no query uses a
+// routing table in which this shard owned the range. Unless whenToClean is "now", it also waits for
+// orphanCleanupDelaySecs, counted from when it became ready or this member became primary. One task runs at a time.
 //
 // Invariants
-// - The registry below mirrors the documents as applied, on every member: it changes only with the log.
-// - On the primary nothing of a range is deleted while a reader with older metadata is at work. On a secondary such
-//   readers are ended when the task's `processing` mark arrives, which precedes the first deletion in the log.
-// - A range whose task is registered is not received again (migration_destination.c waits, then refuses), whether its
-//   collection is here or not. Tasks end with their collection.
-// - What this shard owns is never deleted, whatever a task says (range_ownership.c).
+// - On every member, the registry of tasks mirrors the applied documents. Only log entries change it.
+// - A primary deletes nothing from a range while a reader with older metadata is running. A secondary kills such
+//   readers when it applies the task's `processing` mark, which precedes the first deletion in the log.
+// - The shard does not receive a range that overlaps a task, even if the collection does not exist here.
+//   migration_destination.c waits and then rejects the migration. Dropping a collection ends its tasks.
+// - The deleter never removes a document that this shard owns, regardless of the task (range_ownership.c).
 #ifndef SHARDLET_SHARDD_RANGE_DELETER_H
 #define SHARDLET_SHARDD_RANGE_DELETER_H
 
@@ -19,32 +19,36 @@
 #include "shardd/shard.h"
 
 struct range_deleter *range_deleter_new(struct shard *sh);
-void range_deleter_free(struct range_deleter *d); // NULL is allowed
+void range_deleter_free(struct range_deleter *d); // Accepts NULL.
 
-// From the documents as applied: at start and at every step-up. Delays begin anew.
+// Loads the tasks from the applied documents, at start and at every step-up. All delays start again.
 void range_deleter_load(struct range_deleter *d);
-void range_deleter_reread(struct range_deleter *d); // a shard key has changed, and with it the bounds; delays go on
-// A document of config.rangeDeletions was put or (doc NULL) deleted by a log entry.
+// Reloads the bounds after a shard key has changed. The delays continue.
+void range_deleter_reread(struct range_deleter *d);
+// Reports that a log entry has written a document of config.rangeDeletions. `doc` is NULL for a delete.
 void range_deleter_applied(struct range_deleter *d, const bson_value_t *id, const bson_t *doc);
-void range_deleter_wake(struct range_deleter *d); // something a task may wait for has changed
+void range_deleter_wake(struct range_deleter *d); // Makes waiting tasks check their conditions again.
 
-// The primary's worker, in a fiber of its own; it ends when its operation is killed.
+// Runs the tasks on a primary, in its own fiber, until its operation is killed.
 void range_deleter_run(struct operation *op, void *deleter);
 
-// Waits until no task overlaps the range; false with *timed_out after ms.
+// Waits until no task overlaps the range. After `ms`, it sets *timed_out and returns false.
 bool range_deleter_wait_clear(struct operation *op, struct range_deleter *d, const uint8_t collection[16],
                               struct key min, struct key max, int64_t ms, bool *timed_out, struct error *err);
-// Whether one does now (besides the one with this id, when given).
+// Returns true if a task overlaps the range. It ignores the task with the id `but`, which may be NULL.
 bool range_deleter_overlaps(struct range_deleter *d, const uint8_t collection[16], struct key min, struct key max,
                             const uint8_t *but);
-// Waits until the task is done and its document is gone.
+// Waits until the task has finished and its document is deleted.
 bool range_deleter_wait_task(struct operation *op, struct range_deleter *d, const uint8_t id[16], struct error *err);
-bool range_deleter_wait_change(struct operation *op, struct range_deleter *d, struct error *err); // of any task
-// The task's document as it is now; false: no such task. Documents and strings live in `a`.
+// Waits until any task changes.
+bool range_deleter_wait_change(struct operation *op, struct range_deleter *d, struct error *err);
+// Copies the task's current document into `a`. Returns false if there is no such task.
 bool range_deleter_task(struct range_deleter *d, struct arena *a, const uint8_t id[16], struct range_deletion_doc *out);
-bool range_deleter_has_any(struct range_deleter *d, const uint8_t collection[16]); // whatever its name was then
+// Returns true if the collection has a task, even under an earlier name.
+bool range_deleter_has_any(struct range_deleter *d, const uint8_t collection[16]);
 
-int64_t range_deleter_orphans(const struct range_deleter *d, const uint8_t collection[16]); // documents, all tasks
+// Returns the number of orphans in all tasks of the collection.
+int64_t range_deleter_orphans(const struct range_deleter *d, const uint8_t collection[16]);
 size_t range_deleter_count(const struct range_deleter *d);
 
 #endif

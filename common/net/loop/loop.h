@@ -25,34 +25,36 @@
 struct loop;
 struct fiber;
 
-// Twice what the deepest recursion takes: documents, expressions and paths of DOC_MAX_DEPTH levels (common/bson/doc.h).
+// This is twice the need of the deepest recursion, over documents, expressions and paths with DOC_MAX_DEPTH levels
+// (common/bson/doc.h).
 enum { FIBER_STACK_BYTES = 512 * 1024 };
 
 struct loop *loop_new(void);
-void loop_run(struct loop *l);  // until loop_stop() and until no fiber is left
-void loop_stop(struct loop *l); // from the loop's own thread
+void loop_run(struct loop *l);  // Runs until loop_stop() has been called and no fiber is left.
+void loop_stop(struct loop *l); // Call it only from the loop's thread.
 void loop_free(struct loop *l);
 uv_loop_t *loop_uv(struct loop *l);
-int64_t loop_now_ms(const struct loop *l); // monotonic, as of this turn
+int64_t loop_now_ms(const struct loop *l); // Returns the monotonic time, as of this iteration.
 
 // Runs fn(arg) in the loop's thread; may be called from any thread.
 void loop_post(struct loop *l, void (*fn)(void *arg), void *arg);
-// Runs fn(arg) in this turn, after the ready fibers: for what a callback must not do itself.
+// Runs fn(arg) in this iteration, after the ready fibers. Use it for work that a callback must not do itself.
 void loop_defer(struct loop *l, void (*fn)(void *arg), void *arg);
 
-// Starts a fiber (it runs in this turn or the next, never inside this call). name: for the log's "ctx"; copied.
+// Starts a fiber, which runs in this iteration or the next but never inside this call. `name` is copied, and appears as
+// "ctx" in the server log.
 struct fiber *fiber_start(struct loop *l, const char *name, void (*fn)(void *arg), void *arg);
-struct fiber *fiber_current(struct loop *l); // NULL outside of fibers
-size_t loop_fibers(const struct loop *l);    // alive
+struct fiber *fiber_current(struct loop *l); // Returns NULL outside a fiber.
+size_t loop_fibers(const struct loop *l);    // Returns the number of live fibers.
 
-// The two primitives; everything else is made of them. fiber_park() returns when fiber_ready() was called for it since
-// it parked or just before (one token is remembered). Use the waits of operation.h instead, which know deadlines and
-// kills.
+// The primitives on which all waits are built. fiber_park() yields until fiber_ready() is called for the fiber. One
+// earlier call of fiber_ready() is remembered. Prefer the waits in operation.h, which observe deadlines and kills.
 void fiber_park(struct loop *l);
 void fiber_ready(struct fiber *f);
 
-// In the middle of a long step that no other fiber may see half done: libuv's callbacks run once, so that the network
-// and the clock go on, and then this fiber again, before any other. What callbacks do must not concern the step.
+// Runs libuv's callbacks once and then resumes this fiber before any other. Use it in a long step whose partial result
+// no other fiber may see, so that the network and the clock keep working. The step must not depend on state that the
+// callbacks change.
 void fiber_breathe(struct loop *l);
 
 #endif

@@ -1,7 +1,7 @@
-// An operation: what a fiber works on, with its memory, its deadline and its cancellation.
+// Operations. An operation is the unit of work of a fiber, with an arena, a deadline and a kill flag.
 //
-// Every command has one; internal work (migration, refresh, range deleter) makes its own. A function that can reach an
-// operation may yield (see loop.h).
+// Every command has an operation. Internal work, such as a migration, a refresh or the range deleter, starts its own. A
+// function that can reach an operation may yield (see loop.h).
 #ifndef SHARDLET_NET_OPERATION_H
 #define SHARDLET_NET_OPERATION_H
 
@@ -18,85 +18,91 @@ struct operation {
   struct loop *loop;
   struct fiber *fiber;
   struct arena *arena;
-  int64_t deadline_ms;   // loop_now_ms() when it ends with deadline_code; OPERATION_NO_DEADLINE
-  int32_t deadline_code; // ERR_MaxTimeMSExpired for clients
-  int32_t killed; // error code that ends it (Interrupted, InterruptedAtShutdown, NotWritablePrimary...), 0 = goes on
-  int64_t slice_start_us;   // when the fiber last got the thread, for op_yield_if_due()
+  int64_t deadline_ms;   // in loop_now_ms() time, or OPERATION_NO_DEADLINE
+  int32_t deadline_code; // the error at the deadline; ERR_MaxTimeMSExpired for clients
+  int32_t killed; // the error code with which it was killed, such as Interrupted or InterruptedAtShutdown; 0 = none
+  int64_t slice_start_us;   // when the fiber was last resumed, for op_yield_if_due()
   uint64_t id;              // opid, for currentOp and killOp
-  const char *what;         // command name or job, for the log
-  struct operation *parent; // of a parallel branch
-  struct wait *waiting;     // internal: what it is parked on
-  size_t branches;          // internal: parallel branches that run now
-  // Of a job that users see and may end: its fields for currentOp, which live as long as it or are taken back. NULL for
-  // internal work, which is no operation of theirs.
+  const char *what;         // the name of the command or job, for the server log
+  struct operation *parent; // set in a parallel branch
+  struct wait *waiting;     // internal: the wait in which it is parked
+  size_t branches;          // internal: the number of running parallel branches
+  // The currentOp fields of a job that users can see and kill. The document must outlive the operation, or this field
+  // must be reset first. It is NULL for internal work that is hidden from users.
   const bson_t *about;
-  // A member's own work, which its end has to end. Unlike `what` this stays while it gives a command, and that command
-  // is none of users' either.
+  // This is a member's background work, which shutdown must end. Unlike `what`, the flag stays set while the operation
+  // runs a command, and that command does not count as a user's.
   bool background;
   void *next, *prev; // internal: the loop's list of operations
 };
 
-// What a command took so far.
+// The metrics of a running command.
 struct effort {
-  int64_t keys, docs; // examined
-  int64_t returned;   // by the cursors of a member
+  int64_t keys, docs; // the numbers examined
+  int64_t returned;   // documents returned by a member's cursors
   int64_t yields;
-  bool sorted;         // in memory, for want of an index
-  bool waits_for_lock; // just now
+  bool sorted;         // it sorted in memory because no index provided the order
+  bool waits_for_lock; // it is waiting for a lock now
 };
 
-// The effort of the command that the operation runs, or is a branch of, to add to. NULL: it runs none.
+// Returns the metrics of the command that the operation or its parent runs, or NULL if there is none. Does not yield.
 struct effort *operation_effort(const struct operation *op);
-void operation_waits_for_lock(const struct operation *op, bool waits); // for currentOp
+void operation_waits_for_lock(const struct operation *op, bool waits); // Sets waits_for_lock, for currentOp.
 
-// Starts a fiber with a fresh operation and arena; both are freed when fn returns. Deadline: none. `what` is copied. A
-// job that goes on for ever calls arena_reset(op->arena) between its rounds: the operation itself is not in there.
+// Starts a fiber with a new operation and arena, which are freed when fn returns. There is no deadline. `what` is
+// copied. A permanent job should call arena_reset(op->arena) between rounds, which is safe because the operation is not
+// in the arena. Does not yield.
 struct operation *operation_start(struct loop *l, const char *what, void (*fn)(struct operation *op, void *arg),
                                   void *arg);
 
-// Ends the operation at its next wait (or wakes the one it is in) with this code. Children are killed with it.
+// Makes the current or next wait of the operation and of its branches fail with `code`. Does not yield.
 void operation_kill(struct operation *op, int32_t code);
-// Kills all operations of the loop for which pick() is true (NULL: all).
+// Kills all operations of the loop for which pick() returns true, or all of them if pick is NULL.
 void operations_kill(struct loop *l, int32_t code, bool (*pick)(void *ctx, const struct operation *op), void *ctx);
 void operations_each(struct loop *l, bool (*fn)(void *ctx, struct operation *op), void *ctx);
 struct operation *operation_find(struct loop *l, uint64_t id);
 
-// Deadlines only get nearer. ms is relative; restores nothing.
+// Sets the deadline to `ms` from now, unless the current deadline is earlier. The old deadline is never restored.
 void op_deadline_in(struct operation *op, int64_t ms, int32_t code);
-bool op_check(struct operation *op, struct error *err); // false: killed or past the deadline. Does not yield.
+// Fails if the operation was killed or its deadline has passed. Does not yield.
+bool op_check(struct operation *op, struct error *err);
 
-// Waits. Each returns false with the error when the operation is killed or its deadline passes.
+// The following waits fail if the operation is killed or its deadline passes.
 bool op_sleep(struct operation *op, int64_t ms, struct error *err);
-bool op_yield(struct operation *op, struct error *err);        // lets the others run once
-bool op_yield_if_due(struct operation *op, struct error *err); // when this slice is over a millisecond old
-bool op_yield_due(const struct operation *op);                 // whether it is: the caller saves its cursors first
+// Lets the other fibers run once. Also fails if the command has exceeded its memory limit.
+bool op_yield(struct operation *op, struct error *err);
+// Yields if the fiber has run for more than a millisecond.
+bool op_yield_if_due(struct operation *op, struct error *err);
+// Returns true if a yield is due, so that the caller can save its scans first. Does not yield.
+bool op_yield_due(const struct operation *op);
 
-// Runs job(arg) in libuv's thread pool and waits for it. Not cancelled by a kill: the job always ends first.
+// Runs job(arg) in libuv's thread pool and waits for it. A kill does not cancel the job or end the wait.
 void op_run_in_pool(struct operation *op, void (*job)(void *arg), void *arg);
 
-// Runs fn for i in 0..n-1, each in a fiber and operation of its own that share this one's deadline and kill; waits for
-// all. Results are fn's own business. n == 1 runs in this fiber.
+// Runs fn for each i from 0 to n - 1 and waits for all calls. Each call has its own fiber and operation, which shares
+// this operation's deadline and kill. fn must store its own results. If n is 1, fn runs in this fiber.
 void op_parallel(struct operation *op, size_t n, void (*fn)(struct operation *op, size_t i, void *ctx), void *ctx);
-// In a branch: what the others do is not needed any more. They end with CallbackCanceled.
+// Kills the other branches of the same op_parallel() with CallbackCanceled. Does not yield.
 void op_end_siblings(const struct operation *op);
 
-// Runs step() until it fails or sets *more to false (it is true before each call), every time with an op->arena of its
-// own: what a long loop allocates does not add up, and locks that a failed step holds are freed. err's extra fields are
-// copied out.
+// Calls step() until it fails or sets *more to false. *more is true before each call. Each call gets a new op->arena,
+// so the memory of a long loop does not accumulate, and the locks of a failed step are released. The extra fields of
+// err are copied to the original arena.
 bool op_in_batches(struct operation *op, bool (*step)(struct operation *op, void *ctx, bool *more, struct error *err),
                    void *ctx, struct error *err);
 
-// A condition: fibers wait, anyone signals. No state is remembered: check the world, wait, check again. It must stay at
-// its address while somebody waits.
+// A condition variable for fibers. A signal is not remembered, so check the condition, wait, and check it again. The
+// event must stay at its address while a fiber waits on it.
 struct event {
   struct wait *first;
 };
 bool event_wait(struct operation *op, struct event *e, struct error *err);
-// false without error when `ms` passed first (*timed_out true).
+// Like event_wait(), but after `ms` it sets *timed_out and returns false without an error.
 bool event_wait_for(struct operation *op, struct event *e, int64_t ms, bool *timed_out, struct error *err);
-void event_signal(struct event *e); // wakes all that wait now
+void event_signal(struct event *e); // Wakes all current waiters. Does not yield.
 
-// A lock that fibers queue for, in order. For long critical work (one refresh at a time), not for data.
+// A lock that fibers acquire in order of arrival. Use it to serialize long work, such as refreshes, and not to protect
+// data.
 struct mutex {
   bool held;
   struct event freed;

@@ -1,24 +1,31 @@
-// Chooses a plan.
+// The query planner, which ranks indexes by fixed rules. In order, it prefers:
 //
-// Rules, in this order: the hint; a unique index all of whose fields are fixed (_id first); the index with most leading
-// fields fixed to points; then most constrained fields; then one whose keys say all; then one that gives the sort; then
-// the one with fewer fields. An index that nothing constrains is used only for its order. An $or may have an index for
-// each alternative. Otherwise all documents are scanned.
+//   1. the hinted index
+//   2. a unique index whose fields all have equality conditions (_id first)
+//   3. the index with the most leading fields that are restricted to points
+//   4. the index with the most constrained fields
+//   5. an index that covers the query
+//   6. an index that provides the sort
+//   7. the index with fewer fields
 //
-// The rules know nothing of the data. Unless their choice reads nothing but what it gives, the next ones are its
-// rivals. A plan is never wrong: whatever the bounds leave open is decided by the filter.
+// An index without a constraint is used only for its order. An $or can use an index for each branch. If no index
+// applies, the plan is a collection scan.
+//
+// The rules use no statistics. Unless the best plan reads only documents that it returns, the next plans become its
+// rivals in a trial (trial.h). Every plan gives correct results, because the filter tests the conditions that the
+// bounds do not.
 #ifndef SHARDLET_NODE_PLANNER_H
 #define SHARDLET_NODE_PLANNER_H
 
 #include "common/node/plans/plan.h"
 
-// Everything in *out lives in `a`. x NULL: a read of the member's own, which has no rivals.
-// err BadValue for a hint that names no index; NoQueryExecutionPlans, Location51174, 51175: the query's min
-// and max do not go with it; NoQueryExecutionPlans also for $near without a geo index.
+// Chooses a plan, which lives in `a`. `x` is NULL for the member's internal reads, which get no rival plans. Fails with
+// BadValue if the hint names no index. Fails with NoQueryExecutionPlans, 51174 or 51175 if the query's min and max do
+// not fit the index, and with NoQueryExecutionPlans if $near has no geospatial index.
 bool plan_choose(struct arena *a, const struct collection *c, const struct query *q, const struct access *x,
                  struct plan *out, struct error *err);
 
-// Another index with the same key, set apart by an option; NULL = none.
+// Returns another index with the same key pattern, which differs in an option, or NULL. Does not yield.
 const struct index *index_beside(const struct collection *c, const struct index *index);
 
 #endif

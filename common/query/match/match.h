@@ -1,4 +1,5 @@
-// The query language's filters: parse once, match many documents.
+// Query filters. A filter is parsed once and then matched against many documents. Parsing and matching may yield only
+// through the work budget in the options.
 #ifndef SHARDLET_QUERY_MATCH_H
 #define SHARDLET_QUERY_MATCH_H
 
@@ -11,79 +12,83 @@
 
 struct collation;
 struct metadata;
-struct match; // an immutable tree; belongs to the arena it was parsed into
+struct match; // an immutable tree that lives in the arena into which it was parsed
 
-// What $expr and `let` may refer to, and where a filter is used. All zero is fine.
+// The context of a filter, including the variables of $expr. A zeroed struct is valid.
 struct match_options {
-  const bson_t *let;                 // values of variables ($$name; let_evaluate()), may be NULL
-  int64_t now_ms;                    // $$NOW; 0 = the time of parsing
-  bool no_expr;                      // $expr is refused (224): the filter is not of a whole document
-  bool names_only;                   // the filter is only checked: the values in `let` stand for others
-  struct metadata *metadata;         // for projections of the query: what $meta gives; NULL = nothing
-  const struct collation *collation; // of strings (common/bson/collation.h); NULL = simple
-  struct budget
-      *budget; // what parsing and matching spend from, and whatever else is parsed with these options; NULL: no limit
+  const bson_t *let;         // the values of the variables, from let_evaluate(); may be NULL
+  int64_t now_ms;            // $$NOW; 0 = the time of parsing
+  bool no_expr;              // rejects $expr with QueryFeatureNotAllowed (224), if the input is not a whole document
+  bool names_only;           // the filter is only validated, and the values in `let` are placeholders
+  struct metadata *metadata; // the values of $meta for the query's projection; may be NULL
+  const struct collation *collation; // see common/bson/collation.h; NULL = simple
+  // The work budget for parsing and matching, shared by everything that is parsed with these options. NULL means no
+  // limit.
+  struct budget *budget;
 };
 
-// err as MongoDB's: BadValue "unknown operator: $foo", FailedToParse... An operator that MongoDB has and this project
-// has not is refused by name. The tree borrows from nothing: `filter` may go away.
+// Parses a filter. The result does not point into `filter`. Errors are MongoDB's, such as BadValue for an unknown
+// operator. If shardlet lacks an operator that MongoDB has, the error names it.
 struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err);
-// For filters that are not the query of a read or write: $where is BadValue.
+// Like match_parse(), but rejects $where with BadValue. Use it for filters that are not the query of a read or write.
 struct match *match_parse_without_where(struct arena *a, const bson_t *filter, const struct match_options *o,
                                         struct error *err);
 
-bool match_runs_scripts(const struct match *m); // $where, $function
+bool match_runs_scripts(const struct match *m); // Returns true if the filter contains $where or $function.
 bool match_always_true(const struct match *m);
-struct budget *match_budget(const struct match *m); // of its options
+struct budget *match_budget(const struct match *m); // Returns the budget of the filter's options.
 
-// Matching allocates nothing, but for $expr. One match must not be used by two threads at once.
+// Returns true if the document matches. Only $expr allocates memory. Two threads must not use one filter at the same
+// time.
 bool match_doc(const struct match *m, const bson_t *doc);
 
-// As match_doc; `position` receives the index of the array element that matched (for the positional `$`), -1 = none.
+// Like match_doc(). Sets *position to the index of the matching array element for the positional operator $, or to -1.
 bool match_doc_position(const struct match *m, const bson_t *doc, int *position);
 
-// An evaluation can fail ($expr dividing by zero, a budget that is at its end). Matching then says false and remembers
-// the first failure; whoever ran a scan asks afterwards. false: there was one, err is set. A regular expression that
-// cannot be decided within PCRE2's limits is such a failure. What the budget ended may be tried again.
+// Returns false and sets err if an evaluation has failed. A failed evaluation counts as no match and stores its first
+// error, so call this function after a scan. Examples are a division by zero in $expr, an exhausted budget, and a
+// regular expression that exceeds PCRE2's limits. An evaluation that the budget has stopped may be repeated.
 bool match_ok(const struct match *m, struct error *err);
 
-// Whether $expr is anywhere in it.
+// Returns true if the filter contains $expr at any depth.
 bool match_has_expr(const struct match *m);
 
-// The filter's $near, which also says the order of what is found; NULL = none. It belongs to the match.
+// match_near() returns the filter's $near, which also determines the order of the results, or NULL. The filter owns it.
 struct near;
 const struct near *match_near(const struct match *m);
 
-// Its $text, which has to be told of an index first (text_query_bind()); NULL = none. in_or: others may match without.
+// match_text() returns the filter's $text, or NULL. The caller must bind it to an index with text_query_bind(). *in_or
+// is set if a document can match without it.
 struct text_query;
 struct text_query *match_text(const struct match *m, bool *in_or);
 
-// Fills options.metadata, which the filter was parsed with, for a document that matches; what nobody asks for is left
-// out. The values live in `a` or in the document.
+// Computes the metadata of a matching document, for the options.metadata with which the filter was parsed. It omits
+// values that the query does not use. The values live in `a` or in the document.
 void match_tell(const struct match *m, struct arena *a, const bson_t *doc, struct metadata *out);
 
-// An array filter ({"x.y": {$gt: 1}} for arrayFilters) or a condition over one value: the first component of every
-// path stands for the value, whatever it is called.
+// Matches a single value, for arrayFilters such as {"x.y": {$gt: 1}} or a condition on one value. The first component
+// of every path refers to the value, whatever its name is.
 bool match_value(const struct match *m, const bson_value_t *v);
 
-// The alternatives of its $or (at the top level or under $and), each as a filter that says all else, too: what matches
-// the filter matches one of them. NULL: there is no $or. They live as long as `a` and the filter.
-// NULL also for more than `most`. Behind these *n come the same alternatives alone.
+// Splits the filter at an $or that is at the top level or under $and. Returns an array of 2 * *n filters. The first *n
+// are the branches, each combined with the rest of the filter, so a document that matches the filter matches one of
+// them. The others are the same branches alone. They live as long as both `a` and the filter. Returns NULL if there is
+// no such $or or if it has more than `most` branches.
 struct match **match_alternatives(struct arena *a, const struct match *m, size_t most, size_t *n);
-bool match_is_or(const struct match *m); // it says nothing else
+bool match_is_or(const struct match *m); // Returns true if the filter consists only of an $or.
 
-// The value that the filter fixes a dotted path to by equality at the top level or under $and; not from $in, regex,
-// null tests with $exists. Used by upserts and to target by shard key.
+// Finds the value of an equality condition on a dotted path, at the top level or under $and. $in, regular expressions
+// and $exists do not count. Upserts and shard key targeting use it.
 bool match_equality(const struct match *m, const char *path, bson_value_t *out);
-// Every such pair, for building the document that an upsert inserts.
+// Calls fn for each such equality. An upsert builds its new document from them.
 void match_each_equality(const struct match *m, bool (*fn)(void *ctx, const char *path, const bson_value_t *v),
                          void *ctx);
 
-// Whether it can be a partial index's: equalities, comparisons, $in, $type, $exists: true under $and and $or. err
-// CannotCreateIndex, QueryFeatureNotAllowed ($expr).
+// Checks that a partial index can use the filter. It may contain equalities, comparisons, $in, $type and $exists: true,
+// under $and and $or. Fails with CannotCreateIndex, or with QueryFeatureNotAllowed for $expr.
 bool match_fits_index(const struct match *m, struct error *err);
 
-// The filter in MongoDB's normal form, as explain's parsedQuery.
+// Appends the filter in MongoDB's normal form, for parsedQuery in explain.
 void match_describe(const struct match *m, bson_t *out);
 
 #endif

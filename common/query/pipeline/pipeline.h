@@ -1,8 +1,8 @@
-// Aggregation pipelines: pull-based stages over a source of documents.
+// Aggregation pipelines. Each stage pulls documents from the stage before it, and the first stage pulls from a source.
 //
-// Pure: a pipeline knows documents, not storage or network. Whoever runs it gives a source and, for stages that need
-// more than documents ($collStats, $lookup, $out, $currentOp...), a set of hooks. A source may yield; stages keep no
-// state that a yield could invalidate.
+// A pipeline has no access to storage or the network. The caller supplies the source, and hooks for stages that need
+// more than documents, such as $lookup. A running pipeline may yield in its source, its hooks and its work budget.
+// Stages keep no state that a yield could invalidate.
 #ifndef SHARDLET_QUERY_PIPELINE_H
 #define SHARDLET_QUERY_PIPELINE_H
 
@@ -10,7 +10,7 @@
 #include "common/query/match/match.h"
 #include "common/query/sort.h"
 
-// Gives the next document (valid until the next call) or sets *doc to NULL at the end. ctx is the source's own.
+// A source of documents. next() returns a document that is valid until the next call, or sets *doc to NULL at the end.
 struct doc_source {
   bool (*next)(void *ctx, const bson_t **doc, struct error *err);
   void *ctx;
@@ -18,100 +18,106 @@ struct doc_source {
 
 struct pipeline;
 
-// What $lookup, $unionWith and $graphLookup ask of whoever runs the pipeline: to read other collections of its
-// database.
-struct foreign_read; // the host's own
+// The hooks through which $lookup, $unionWith and $graphLookup read other collections of the database.
+struct foreign_read; // defined by the host
 struct pipeline_host {
   void *ctx;
-  // The results of `stages` over a collection, which sees the variables `let` (values, may be NULL). collection NULL:
-  // the stages make their own documents. May yield.
+  // Starts `stages` on a collection, with the variable values in `let`, which may be NULL. `collection` is NULL if the
+  // stages produce their own documents. May yield.
   bool (*open)(void *ctx, const char *collection, const bson_t *stages, const bson_t *let, struct foreign_read **out,
                struct error *err);
-  // The next one (valid until the next call), NULL at the end. May yield.
+  // Returns the next document, which is valid until the next call, or NULL at the end. May yield.
   bool (*next)(struct foreign_read *f, const bson_t **doc, struct error *err);
-  void (*end)(struct foreign_read *f); // at any time; never yields
+  void (*end)(struct foreign_read *f); // Closes the read at any time. Never yields.
 };
 
-// Parses `stages` (an array). err: 40324 "Unrecognized pipeline stage name: '$foo'", or a stage's own.
-// Stages that only the caller can produce documents for ($collStats, $indexStats, $currentOp, $listSessions,
-// $shardedDataDistribution, $documents, $changeStream...) are recognised as `initial`: see below.
+// Parses an array of stages. Fails with error 40324 for an unknown stage, or with a stage's own error. For some first
+// stages the caller must produce the documents (pipeline_initial_stage()). Examples are $collStats, $indexStats,
+// $currentOp, $listSessions, $shardedDataDistribution, $documents and $changeStream.
 struct pipeline *pipeline_parse(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err);
 
-// Moves $match, $skip and $limit forward where the results stay the same. Before anything else is asked of it.
+// Moves $match, $skip and $limit earlier if the results stay the same. Call it before any other function on the
+// pipeline.
 bool pipeline_optimize(struct pipeline *p, struct error *err);
 
-bool pipeline_knows_stage(const char *name); // also one that is refused by name
+bool pipeline_knows_stage(const char *name); // Returns true for a known stage, even if it is not supported.
 
-// The first stage when it produces its own documents, e.g. "$collStats" with its argument; NULL when the source is a
-// collection.
+// Returns the name and the argument of the first stage if that produces its own documents, such as "$collStats".
+// Returns NULL if the source is a collection.
 const char *pipeline_initial_stage(const struct pipeline *p, bson_value_t *argument);
-// The last stage when it writes ("$out", "$merge"); NULL otherwise.
+// Returns the name and the argument of the last stage if it is $out or $merge, and NULL otherwise.
 const char *pipeline_writing_stage(const struct pipeline *p, bson_value_t *argument);
 
-// Whether the first stage is $geoNear. The caller then chooses the field (*key, if it is not NULL), reads what the
-// filter for it finds, nearest first, and hands over the filter as it was parsed.
+// pipeline_is_near() returns true if the first stage is $geoNear. The caller then chooses the field, which is *key
+// unless that is NULL. It gets the filter from pipeline_near_filter(), passes the parsed filter to pipeline_measure(),
+// and supplies the matching documents, nearest first.
 bool pipeline_is_near(const struct pipeline *p, const char **key);
 const bson_t *pipeline_near_filter(struct pipeline *p, const char *key);
 void pipeline_measure(struct pipeline *p, const struct match *m);
 
-// Whether a stage reads other collections: the pipeline then needs a host.
+// Returns true if a stage reads other collections. The pipeline then needs a host.
 bool pipeline_reads_others(const struct pipeline *p);
-void pipeline_set_host(struct pipeline *p, const struct pipeline_host *host); // which lives as long
+void pipeline_set_host(struct pipeline *p, const struct pipeline_host *host); // `host` must outlive the pipeline.
 
-// Leading $match stages joined, which the caller answers from an index; the pipeline then skips them. May be empty.
+// Removes the leading $match stages and returns their conjunction, which may be empty. The caller must apply it, and
+// can use an index to do so.
 const bson_t *pipeline_take_match(struct pipeline *p);
-// A leading $sort (after the matches), with the limit that follows it (0 = none), which the caller may answer from an
-// index.
+// Returns true if a $sort follows the leading $match stages. *limit is the limit after it, or 0. The caller may provide
+// this order from an index.
 bool pipeline_leading_sort(const struct pipeline *p, const bson_t **sort, int64_t *limit);
-// ... when it did. Returns a $project's specification of the fields that it has to keep; NULL: all.
+// Removes that $sort after the caller has taken it over. Returns a $project specification of the fields that the caller
+// must keep, or NULL for all fields.
 const bson_t *pipeline_drop_leading_sort(struct pipeline *p);
 
-// Of a $sample, which gives the documents with the least lots. A source that draws them itself may leave the others
-// out.
+// The state of a $sample, which returns the documents with the smallest random sort keys (lots). A source that
+// generates these keys itself may omit the other documents.
 struct sample_lots {
   int64_t size;
-  bool drawn;   // by the source, which says ...
-  uint64_t lot; // ... that of the document that it gave last
+  bool drawn;   // the source generates the keys
+  uint64_t lot; // the key of the source's last document
 };
-struct sample_lots *pipeline_leading_sample(const struct pipeline *p); // NULL: another stage is the first
+// Returns NULL unless the first stage is $sample.
+struct sample_lots *pipeline_leading_sample(const struct pipeline *p);
 
-// Splits for a sharded collection: `shards` runs on every shard, `merger` on the router
-// over the shards' results. merge_sort: the pattern by which the shards' streams are to be merged first, or NULL. Both
-// are arrays of stages, made from the parsed form. A pipeline that needs no merging has an empty merger.
+// A pipeline that is split for a sharded collection. `shards` runs on every shard, and `merger` runs on the router over
+// their results. Both are arrays of stages, serialized from the parsed form. `merger` is empty if no merging stage is
+// needed. `merge_sort` is the sort pattern by which the router first merges the shards' streams, or NULL.
 struct pipeline_split {
   const bson_t *shards, *merger;
   const bson_t *merge_sort;
 };
 void pipeline_split(struct arena *a, const struct pipeline *p, struct pipeline_split *out);
 
-// What running it spends from: whoever pulls says in it what a long stage does.
+// Returns the pipeline's work budget. The caller uses it to decide whether a long stage yields.
 struct budget *pipeline_budget(const struct pipeline *p);
 
-struct metadata *pipeline_metadata(const struct pipeline *p); // what $meta gives; the source fills it
+struct metadata *pipeline_metadata(const struct pipeline *p); // Returns the values of $meta, which the source fills in.
 
-// How much memory each stage may hold, and where it may put more. Without this: 100 MiB, and nowhere.
+// Sets the memory limit of each stage and the place to which it may spill. The default is 100 MiB without spilling.
 void pipeline_set_spilling(struct pipeline *p, struct spill_options o);
 
-// Runs: pull documents until *doc is NULL.
+// Connects the source. Then call pipeline_next() until *doc is NULL.
 void pipeline_start(struct pipeline *p, struct doc_source source);
 bool pipeline_next(struct pipeline *p, const bson_t **doc, struct error *err);
 
-// --- explain (pipeline_explain.c) ---
+// --- Explain (pipeline_explain.c) ---
 
-void pipeline_watch(struct pipeline *p); // before it runs: the description is to tell what each stage did
-// The stages that the caller has not taken over, as an array, in MongoDB's serialised form.
+// Collects execution statistics for pipeline_describe(). Call it before the pipeline runs.
+void pipeline_watch(struct pipeline *p);
+// Appends the stages that the caller has not taken over, in MongoDB's serialized form.
 void pipeline_describe(const struct pipeline *p, bson_t *array);
 
 struct stage_effort {
-  int64_t returned, micros; // the time includes that of the stages before
+  int64_t returned, micros; // the time includes the earlier stages
 };
 struct stage_effort pipeline_source_effort(const struct pipeline *p);
 
-// Whether those stages are no more than a find can do besides filter and sort: $skip, $limit, $project, in this order.
+// pipeline_is_find() returns true if the remaining stages are at most $skip, $limit and $project, in this order. A find
+// can then replace the pipeline.
 struct pipeline_as_find {
   int64_t skip, limit;      // 0: none
   const bson_t *projection; // NULL: none
-  bool simple;              // it only chooses fields
+  bool simple;              // the projection only selects fields
 };
 bool pipeline_is_find(const struct pipeline *p, struct pipeline_as_find *out);
 

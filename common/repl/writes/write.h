@@ -1,92 +1,98 @@
-// Writing on a primary: evaluate on applied data under locks, propose the effects, wait until they are applied.
+// Writes on a primary. A write evaluates statements on applied data under locks, proposes their effects, and waits
+// until they are applied. Only the functions that take an operation may yield.
 //
-// Locks belong to the proposal, not the fiber: from the read to the apply (or failure) of its entry. A fiber waits only
-// with nothing held that is not proposed: when it meets a lock it proposes what it has, waits, and evaluates that
-// statement again from its read. So whoever holds a lock waits only for the log, and no deadlock is possible.
+// Locks belong to the proposal and not to the fiber. They are held from the read until the entry is applied or fails.
+// If a lock is not available, the fiber proposes its changes, waits, and evaluates the statement again from its read.
+// The holder of a lock therefore waits only for the log, and no deadlock is possible.
 //
 //   again:
-//     find the document (applied state)                      -- may yield; then check primary/version/filter again
+//     find the document in the applied state    -- may yield; then check the role, the version and the filter again
 //     if (!write_lock_document(w, c, rid)) { if (!write_wait(op, w, err)) return false; goto again; }
 //     ... the same for each unique key ...
-//     change_put(write_changes(w), ...)                      -- no yield since the read
+//     change_put(write_changes(w), ...)         -- no yield since the read
 //   if (!write_commit(op, w, err)) return false;
 //
-// The write of a transaction is held (write_begin_held()): it keeps its locks from command to command, and waits for
-// none, or there could be a deadlock. Whoever waits for one of its locks waits for a transaction that ends by itself.
+// A transaction uses a held write (write_begin_held()), which keeps its locks between commands. A held write does not
+// wait for the lock of a document or key, because that could deadlock. Other writes may wait for its locks, because
+// every transaction eventually ends.
 #ifndef SHARDLET_REPL_WRITE_H
 #define SHARDLET_REPL_WRITE_H
 
 #include "common/repl/repl.h"
 
-struct write; // one fiber's batch of changes; belongs to the operation's arena, which releases what is still held
-              // unproposed
+// One fiber's batch of changes. It lives in the operation's arena, which releases the locks of unproposed changes.
+struct write;
 
 struct write *write_begin(struct operation *op, struct repl *r);
 
-// A write that lives in `a`, over many commands. Nothing of it is proposed before write_release(), by none of the
-// functions below; then all of it in one entry, or nothing. Later statements have the locks of earlier ones, whose
-// changes they see by other means (store/mvcc/view.h). A lock that somebody else has is an error: WriteConflict from
-// write_wait(); only for a namespace it waits, for a second (LockTimeout).
+// Begins a held write, which lives in `a` across commands. Nothing is proposed before write_release(), and then all
+// changes form one entry. Later statements share the locks of earlier ones, and see their changes through a view
+// (common/store/mvcc/view.h). If another write holds a lock, write_wait() fails with WriteConflict. For a namespace
+// lock it waits up to one second and then fails with LockTimeout.
 struct write *write_begin_held(struct arena *a, struct repl *r);
-void write_release(struct write *w); // it is like any other from here on: write_commit()
-// Somebody has waited too long for a namespace that the write has: its transaction is to end.
+void write_release(struct write *w); // Turns a held write into an ordinary one, ready for write_commit().
+// Returns true if another write has waited too long for a namespace lock of this write. Its transaction must then
+// abort.
 bool write_is_unwanted(const struct write *w);
-size_t write_bytes(const struct write *w, uint32_t *changes); // unproposed
-// What a held write is, for a document by which a later primary makes it again: {ns: [namespaces], locks, c: changes}.
-// write_restore() takes the same locks, before anybody else can. false: somebody has one of them.
+// Returns the size of the unproposed changes, and their number in *changes.
+size_t write_bytes(const struct write *w, uint32_t *changes);
+// write_save() serializes a held write as {ns: [namespaces], locks, c: changes}. A later primary passes the document to
+// write_restore() before any other write runs. That function takes the same locks, and returns false if one is held.
 void write_save(const struct write *w, bson_t *out);
 bool write_restore(struct write *w, const bson_t *saved);
 // Sets the commit time of a cross-shard transaction, from which on snapshots contain the changes. `prepared_at` is the
 // time at which this shard prepared the transaction, or 0 on the coordinator.
 void write_at(struct write *w, uint64_t time, uint64_t prepared_at);
 bool write_has_namespace(const struct write *w, const char *ns);
-// Of the entry that is being filled: no two in a process have the same number, and it is another one as soon as what
-// there was is proposed or forgotten, and its locks with it.
+// Returns a number for the entry that is being filled, unique within the process. The number changes when the entry is
+// proposed or abandoned, which also ends this write's hold on its locks.
 uint64_t write_entry(struct write *w);
 
-// Each takes a lock for this write, or finds that this statement has it already (true). false: somebody else has it, or
-// this very write has it from an earlier statement, whose changes cannot be read before they are applied; write_wait()
-// knows which one. The session, and a namespace shared, are had by all statements of a write together. Statements end
-// with write_changes().
+// Each of these functions returns true if it takes the lock or if the current statement already has it. It returns
+// false if another write holds the lock. It also returns false if an earlier statement of this write holds it, because
+// that statement's changes cannot be read before they are applied. Call write_wait() in both cases. All statements of a
+// write share the session lock and a shared namespace lock. A statement ends with write_changes().
 bool write_lock_document(struct write *w, const struct collection *c, int64_t rid);
 bool write_lock_unique(struct write *w, const struct collection *c, uint32_t index_id, struct key key);
 bool write_lock_session(struct write *w, const uint8_t lsid[16]);
 bool write_lock_namespace(struct write *w, const char *ns, bool exclusive);
-bool write_lock_name(struct write *w, const char *name); // any other: "config.chunks/<uuid>"
-// write_lock_namespace() and write_wait() until this write has the lock. It is a statement's first one: a wait frees
-// what was locked before without a change.
+bool write_lock_name(struct write *w, const char *name); // Locks any other name, such as "config.chunks/<uuid>".
+// Repeats write_lock_namespace() and write_wait() until the write has the lock. It must be the statement's first lock,
+// because a wait releases the locks that have no change yet.
 bool write_await_namespace(struct operation *op, struct write *w, const char *ns, bool exclusive, struct error *err);
-// For who would rather do without an exclusive namespace than end the transactions that have it: write_wait() gives up
-// after half a second, with LockTimeout.
+// Makes write_wait() fail with LockTimeout after half a second, instead of aborting the transactions that block an
+// exclusive namespace lock.
 void write_yields_to_transactions(struct write *w);
-// For work that nobody has asked for and that can take its time: transactions live as long as they like, and others are
-// seldom kept out meanwhile.
+// Marks background work that is not urgent. Its wait for a namespace aborts no transaction and rarely blocks other
+// writes.
 void write_is_patient(struct write *w);
 
-// The list to add a statement's changes to: one call a statement, after its locks. Each call starts a new entry when
-// the present one is full (ENTRY_TARGET_BYTES), unless `atomic` was asked for with write_atomic(): then everything up
-// to the commit is one entry.
+// Returns the list to which a statement adds its changes. Call it once for each statement, after taking the locks. It
+// starts a new entry if the current one has reached ENTRY_TARGET_BYTES. After write_atomic(), all changes up to the
+// commit form one entry.
 struct change_list *write_changes(struct write *w);
 void write_atomic(struct write *w);
 // Records that the caller has checked a condition, such as the shard version, that must still hold when the changes are
 // proposed. Builds with SLOW_INVARIANTS abort if the fiber yields in between. Has no effect on a transaction's write.
 void write_checked(struct write *w);
-void write_of_move(struct write *w);        // all that it changes is marked fromMigrate in local.oplog.rs
-bool write_is_empty(const struct write *w); // nothing unproposed
+void write_of_move(struct write *w);        // Marks all changes as fromMigrate in local.oplog.rs.
+bool write_is_empty(const struct write *w); // Returns true if there are no unproposed changes.
 
-// Proposes what there is; waits until all of it is applied; then, if a lock was refused, until that one is free.
+// Proposes the changes and waits until they are applied. If a lock was not available, it then waits until that is free.
 bool write_wait(struct operation *op, struct write *w, struct error *err);
-// Proposes what there is and waits until all of it is applied. Locks are gone afterwards, the write can be used again.
-// err: NotWritablePrimary (nothing of the unproposed part was written), InterruptedDueToReplStateChange (unknown).
-// A command must not answer the former when an earlier part of it was proposed (write_last_index()): routers send it
-// again then.
+// Proposes the changes and waits until they are applied. The locks are then released, and the write can be reused.
+// Fails with NotWritablePrimary if the unproposed changes were not written, and with InterruptedDueToReplStateChange if
+// the outcome is unknown. A command must not reply NotWritablePrimary if an earlier part of it was proposed
+// (write_last_index()), because a router would send the whole command again.
 bool write_commit(struct operation *op, struct write *w, struct error *err);
-// Proposes without waiting; write_commit() later waits for all.
+// Proposes the changes without waiting. A later write_commit() waits for all proposals.
 bool write_propose(struct write *w, struct error *err);
-void write_abandon(struct write *w);              // forgets what is unproposed and frees its locks
-uint64_t write_last_index(const struct write *w); // of the last entry proposed, for write concern and operationTime
+void write_abandon(struct write *w); // Discards the unproposed changes and releases their locks.
+// Returns the index of the last proposed entry, for the write concern and operationTime.
+uint64_t write_last_index(const struct write *w);
 
-// Bytes proposed and not yet applied are limited (32 MiB): evaluation waits here first.
+// Applies backpressure before a statement is evaluated. Waits while 32 MiB of entries are proposed but not applied,
+// while checkpoints are behind, and while writes are paused. Fails with OutOfDiskSpace if the disk is nearly full.
 bool write_admit(struct operation *op, struct repl *r, struct error *err);
 
 #endif

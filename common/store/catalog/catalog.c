@@ -1,11 +1,16 @@
-// catalog.sqlite: what is written of collections, indexes, files and intervals.
+// catalog.sqlite, the stored catalog of collections, indexes, files and intervals.
 //
-//   collections(uuid, ns, options, shard_key, next_index, ids_since)     indexes(uuid, id, spec, ready)
-//   files(id, uuid, state, created, definitions, min, max)               intervals(uuid, min, file)
-//   stale_ids(n, uuid, file): ids_purge.c    statements(...): sessions.c    local(name, value): store.c          meta:
-//   format, role, applied, snapshot, next_file; member, manifest, copied (pairing.h)
+//   collections(uuid, ns, options, shard_key, next_index, ids_since)
+//   indexes(uuid, id, spec, ready)
+//   files(id, uuid, state, created, definitions, min, max)
+//   intervals(uuid, min, file)                             each interval ends at the next one's min
+//   statements(lsid, stmt, txn, wall, reply, uuid, key)    records of retryable writes (sessions.c)
+//   stale_ids(n, uuid, file)                               removed files that ids.sqlite still names (ids_purge.c)
+//   meta(name, value)                                      format, role, applied, snapshot, next_file,
+//                                                          sessions_expired, and the values of files/pairing.h
 //
-// definitions is what a file was made with (file.c says why); min and max are those of the range it was staged for.
+// `definitions` holds the definitions with which a file was created, so that a replay can create it again
+// (files/file.c). A file's `min` and `max` are the bounds of the range for which it was staged.
 #include <string.h>
 
 #include "common/store/internal.h"

@@ -1,12 +1,14 @@
-// Reading documents: by _id, by index range, or all of a collection; over several files, in order.
+// Reading documents by _id, by index range or by collection scan, across the files of a collection. No function here
+// yields.
 //
-// No SQLite statement stays active over a yield: call scan_save() first (the position is kept as key and rid, the next
-// scan_next() seeks again). Rows appear as of the moment they are read: a document changed meanwhile is seen in its
-// new state, one whose key moved behind the scan is not seen again... nothing that was there all the time is missed.
+// No SQLite statement may stay active across a yield, so call scan_save() first. It stores the position as a key and a
+// record id, and the next scan_next() seeks to it. A scan is not a snapshot, and returns each row in its state at the
+// time of the read. It does not return a document whose key has moved to a position that the scan has passed. It never
+// misses a document whose key stays the same throughout.
 //
-// Files that are merged under a scan: its rows stay those of the files that it was opened on, as of the merge;
-// documents are read where they are now, and a row's file is that place. So what a scan gives can be written to in the
-// same step, as always; a document that is changed after the merge may stand where its old key was.
+// If files are merged during a scan, the scan continues on the rows that the old files had at the time of the merge. It
+// reads each document from its current file, and reports that file in the row. The caller can therefore write to the
+// document in the same step. A document that changes after the merge can appear at the position of its old key.
 #ifndef SHARDLET_STORE_SCAN_H
 #define SHARDLET_STORE_SCAN_H
 
@@ -18,48 +20,51 @@ struct sieve;      // common/query/match/bounds_checker.h
 struct key_traits; // common/bson/key_fields.h
 
 struct scan_spec {
-  const struct index *index;      // NULL: the documents in insertion order
-  const struct key_range *ranges; // of index keys, ascending and apart; n_ranges 0 = everything
+  const struct index *index;      // NULL scans the documents in insertion order
+  const struct key_range *ranges; // ascending, disjoint ranges of index keys; n_ranges 0 = all keys
   size_t n_ranges;
   bool backward;
-  bool by_order;             // several files: merge by key (or rid); otherwise file after file
-  uint32_t only_file;        // 0 = all active files; else this one, even when it is staged
-  const struct sieve *sieve; // NULL: all keys of the ranges; it lives as long as the scan
-  bool every_key;            // of a document with several
+  bool by_order;             // merge the files by key or record id, instead of reading one after another
+  uint32_t only_file;        // 0 = all active files; otherwise only this file, even if it is staged
+  const struct sieve *sieve; // a bounds checker that must outlive the scan; NULL accepts all keys in the ranges
+  bool every_key;            // return a row for each key of a multikey document
 };
 
 struct scan_row {
   uint32_t file;
   int64_t rid;
-  struct key key; // the index entry's key, len 0 without an index; valid until the next call
-  // Of the index in the row's file, valid as long. NULL: nothing may be concluded from the key, read the document.
+  struct key key; // the index key, with length 0 in a collection scan; valid until the next call
+  // The traits of the index in the row's file, valid until the next call. If it is NULL, the caller must read the
+  // document instead of relying on the key.
   const struct key_traits *traits;
-  bool sifted; // no row: the sieve did not pass this key. It is given so that whoever reads can yield
+  bool sifted; // the bounds checker rejected this key; it is returned only so that the caller can yield
 };
 
 struct scan *scan_open(struct arena *a, struct collection *c, const struct scan_spec *spec);
-// false: the end (err->code 0), or the collection/index was dropped or a file the scan needs is gone (QueryPlanKilled
-// 175). A multikey index gives each document once a file.
+// Advances to the next row. Returns false with err->code 0 at the end. Fails with QueryPlanKilled (175) if the
+// collection, the index or a needed file has been dropped. Unless every_key is set, a multikey index returns a document
+// once per file.
 bool scan_next(struct scan *s, struct scan_row *row, struct error *err);
-// The row's document; NULL when it went away since (index scans, and files that were merged). Valid until the next
-// call.
+// Returns the row's document, which is valid until the next call. Returns NULL if the document has been deleted since
+// the row was read, which can happen in index scans and after a merge.
 const bson_t *scan_document(struct scan *s, const struct scan_row *row);
-// Over an index: rows before this key (backward: from it on) need not be given any more; the last row was one of them.
+// Allows an index scan to skip the rows before `to`, or the rows from `to` on in a backward scan. The last returned row
+// must be one of them.
 void scan_skip(struct scan *s, struct key to);
 void scan_save(struct scan *s);
-void scan_close(struct scan *s); // also when its arena goes
+void scan_close(struct scan *s); // Freeing the scan's arena also closes it.
 int64_t scan_keys_examined(const struct scan *s);
 int64_t scan_seeks(const struct scan *s);
-// Adds those of the index in all files.
+// Adds the traits that the index has in each file to *to.
 void collection_index_traits(const struct collection *c, const struct index *i, struct key_traits *to);
 
-// One document by _id, through the _id index or the ids file. false: not there. Reads active files only; with sharded
-// collections at most one of the shard's documents has an _id.
+// Finds a document by _id in the active files, using the _id index or the ids file. Returns false if there is none. An
+// _id is unique within a shard's part of a collection.
 bool store_find_id(struct collection *c, struct arena *a, const bson_value_t *id, uint32_t *file, int64_t *rid,
                    const bson_t **doc);
-// One document by place.
+// Finds a document by its file and record id.
 bool store_find_rid(struct collection *c, struct arena *a, uint32_t file, int64_t rid, const bson_t **doc);
-// Whether a unique index has this key already, and on which document.
+// Returns true, and the document's location, if the unique index contains the key.
 bool store_find_unique(struct collection *c, const struct index *i, struct key key, uint32_t *file, int64_t *rid);
 
 #endif
