@@ -77,8 +77,10 @@ static bool check_distinct(struct request *r, struct error *err) {
 
 static bool check_rename(struct request *r, struct error *err) {
   const char *to = doc_str(r->body, "to", ""), *name = strchr(to, '.');
-  if (name == NULL || strncmp(name, ".system.", strlen(".system.")) != 0 || strcmp(name, ".system.js") == 0)
-    return true;
+  const char *source = r->coll != NULL ? strchr(r->coll, '.') : NULL;
+  if (source != NULL && strcmp(source, ".system.js") == 0)
+    return error_set(err, ERR_IllegalOperation, "system.js cannot be renamed");
+  if (name == NULL || strncmp(name, ".system.", strlen(".system.")) != 0) return true;
   return namespace_is_internal(to) || error_set(err, ERR_IllegalOperation, "Invalid system namespace: %s", to);
 }
 

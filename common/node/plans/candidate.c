@@ -134,6 +134,25 @@ const char *special_path(const struct match *m) {
   return match_text(m, &in_or) && !in_or ? "_fts" : NULL;
 }
 
+// If a multikey index has an earlier field under the same parent as the field of a $near, the parent may be an array
+// whose elements meet the two conditions separately. Only one of the fields can then be bounded. The $near cannot run
+// without its bounds, so this function gives them back and widens the earlier field instead.
+static void prefer_near(struct arena *a, const struct match *m, const struct index *index, struct index_bounds *b) {
+  const char *path = match_near(m)->path;
+  size_t parent = strcspn(path, ".") + 1; // with the dot
+  struct index_bounds together;
+  struct interval_set all = intervals_all(a);
+  if (!bounds_build_by(a, m, index->form->collation, index->key, false, &together) ||
+      !bounds_special(index, &together, path))
+    return;
+  size_t i = 0;
+  for (; strcmp(b->fields[i].path, path) != 0; i++) {
+    struct field_bounds *f = &b->fields[i];
+    if (strncmp(f->path, path, parent) == 0) *f = (struct field_bounds){f->path, f->direction, all.list, all.n, false};
+  }
+  b->fields[i] = together.fields[i];
+}
+
 // The fields before the words have to be given.
 static bool leads_to_words(const struct index *index, const struct index_bounds *b) {
   for (size_t i = 0; i < b->n_fields && strcmp(b->fields[i].path, "_fts") != 0; i++) {
@@ -228,6 +247,8 @@ bool candidate_consider(const struct planning *g, const struct index *index, boo
   bool bounded = bound(g->arena, q->match, index, index->key, p, choice, &p->bounds);
   out->constrained = p->bounds.n_constrained;
   const char *must = special_path(q->match);
+  if (bounded && match_near(q->match) && p->multikey && is_special(index) && !bounds_special(index, &p->bounds, must))
+    prefer_near(g->arena, q->match, index, &p->bounds);
   if (must && !(bounded && is_special(index) && bounds_special(index, &p->bounds, must))) return false;
   if (!hinted && !is_complete(g, out)) return false;
   p->all_points = p->bounds.all_points;

@@ -438,6 +438,8 @@ test('strict mode rejects the extensions', async () => {
   await configure({ strict: true });
   for (const [code, run] of extensions) await fails(run(), code);
   await resume('plain');
+  await db.createCollection('system.js');
+  await fails(admin.command({ renameCollection: 'strict.system.js', to: 'strict.functions' }), 20);
   await fails(db.command({ aggregate: 'plain', pipeline: [{ $out: 'copy' }], cursor: {}, readConcern: { level: 'linearizable' } }), 72);
   await fails(db.command({ find: 'plain', readConcern: { level: 'local', provenance: 'unknown' } }), 2);
   await fails(plain.distinct('a', { $expr: { $lt: ['$a', '$$NOW'] } }), 51144);

@@ -149,3 +149,12 @@ aggregate([{$setWindowFields: {sortBy: {_id: 1}, output: {p: {$covariancePop: ['
 //= [{_id: 1, y: -Infinity, p: null}, {_id: 2, y: 4, p: Double(0)}, {_id: 3, y: 6, p: -Infinity}, {_id: 4, y: 9, p: -Infinity}, {_id: 5, y: Infinity, p: NaN}, {_id: 6, y: NaN, p: NaN}]
 aggregate([{$setWindowFields: {sortBy: {_id: 1}, output: {s: {$covarianceSamp: ['$_id', '$y'], window: {documents: [-2, 0]}}}}}])
 //= [{_id: 1, y: -Infinity, s: null}, {_id: 2, y: 4, s: null}, {_id: 3, y: 6, s: -Infinity}, {_id: 4, y: 9, s: 2.5}, {_id: 5, y: Infinity, s: Infinity}, {_id: 6, y: NaN, s: null}]
+
+documents({_id: 1, o: {id: 1, at: {type: 'LineString', coordinates: [[5, 5], [9, 9]]}}}, {_id: 2, o: {id: 1, at: {type: 'Point', coordinates: [2, 2]}}},
+  {_id: 3, o: {id: 2, at: {type: 'Point', coordinates: [1, 1]}}}, {_id: 4, o: [{id: 1, at: {type: 'Point', coordinates: [40, 40]}}, {id: 2, at: {type: 'Point', coordinates: [30, 30]}}]})
+index({'o.id': 1, 'o.at': '2dsphere'})
+on('unsharded', 'range')
+aggregate([{$geoNear: {near: {type: 'Point', coordinates: [1, 1]}, query: {'o.id': 1}, distanceField: 'd'}}, {$group: {_id: null, ids: {$push: '$_id'}}}])
+//= [{_id: null, ids: [2, 1, 4]}]
+find({'o.id': 1, 'o.at': {$near: {$geometry: {type: 'Point', coordinates: [1, 1]}, $maxDistance: 200000}}}, {projection: {_id: 1}})
+//= [{_id: 2}]
