@@ -64,3 +64,14 @@ test('explain describes a query that fails, and a pipeline that became a query',
 test('listDatabases has admin in a cluster without users', async () => {
   assert.equal((await admin.command({ listDatabases: 1, filter: { name: 'admin' } })).databases.length, 1);
 });
+
+test('stored functions move with their database and are dropped with it', async () => {
+  const stored = router.db('functions').collection('system.js');
+  await stored.insertOne({ _id: 'one', value: 'function () { return 1 }' });
+  const { primary } = await router.db('config').collection('databases').findOne({ _id: 'functions' });
+  await admin.command({ movePrimary: 'functions', to: primary === 'sh1' ? 'sh2' : 'sh1' });
+  await stored.insertOne({ _id: 'two' });
+  assert.deepEqual(await stored.distinct('_id'), ['one', 'two']);
+  await router.db('functions').dropDatabase();
+  assert.equal(await stored.countDocuments(), 0);
+});
