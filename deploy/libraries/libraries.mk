@@ -94,10 +94,11 @@ $(ABSEIL_ROOT)/packages.txt:
 endif
 $(S2_SOURCE)/packages.txt:
 	$(Q)$(call fetch,source,bookworm,s2geometry)
+# The standard headers of GCC 13 and newer no longer include <cstdint> for older code.
 # An object is renamed when it is complete, because the cache outlives an interrupted build.
 $(CACHE)/s2/%.o: | $(S2_SOURCE)/packages.txt $(FETCHED)
 	$(call announce,CC,s2/$*.cc)
-	$(Q)$(CC) -std=gnu++17 -DNDEBUG -DABSL_MIN_LOG_LEVEL=1 -I$(S2_SOURCE)/src $(ABSEIL_CFLAGS) $(LIBRARY_CFLAGS_ALL) \
+	$(Q)$(CC) -std=gnu++17 -include cstdint -DNDEBUG -DABSL_MIN_LOG_LEVEL=1 -I$(S2_SOURCE)/src $(ABSEIL_CFLAGS) $(LIBRARY_CFLAGS_ALL) \
 	  -c $(S2_SOURCE)/src/s2/$*.cc -o $@.new && mv $@.new $@
 $(S2_ARCHIVE): $(S2_FILES:%=$(CACHE)/s2/%.o)
 	$(archive)
