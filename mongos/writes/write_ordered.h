@@ -1,28 +1,28 @@
-// Ordered statements in a handful of round trips.
+// Executes ordered statements on several shards in a few round trips.
 //
-// One shard after the other, 1,000 ordered documents over 5 shards with a hashed key take some 800 rounds. Here each
-// shard gets its part of a run at once, in a transaction of this router's own, and all parts are committed together or
-// not at all. So at any time a prefix of the statements is written, as with single rounds; only that it grows by runs.
+// If the router visits one shard at a time, 1,000 ordered documents on 5 shards with a hashed key need about 800
+// rounds. This module instead sends a run of statements to all their shards at once, in an internal transaction. The
+// written statements are therefore always a prefix of the batch, which grows by whole runs.
 //
-//   a statement fails       nothing of the run is written. What comes before that statement is sent again, and then it
-//                           alone: it fails there in its turn, with its own error, or it does not.
-//   conflicts with others   the run is tried again, and goes one shard after the other in the end
-//   few rounds would do     they are taken
+// - If a statement fails, nothing of the run is written. The router sends the preceding statements again, and then that
+//   statement alone. It then either succeeds or fails with its own error.
+// - If a run conflicts with other writes, the router retries it, and eventually falls back to ordinary rounds.
+// - If a few ordinary rounds suffice, the router uses those.
 //
-// In a client's transaction, which an error ends anyway, inserts go to all their shards at once as statements of that
-// one.
+// Any error aborts a client's transaction, so its inserts go to all their shards at once as statements of that
+// transaction.
 //
-// The parameter orderedWritesTogether = false chooses MongoDB's way, one shard after the other, for all.
+// The parameter orderedWritesTogether=false selects MongoDB's behaviour, which visits one shard at a time.
 #ifndef SHARDLET_MONGOS_WRITE_ORDERED_H
 #define SHARDLET_MONGOS_WRITE_ORDERED_H
 
 #include "mongos/writes/write_execution.h"
 
-// Sends the next run, if the execution's next statements are one. *shards: how many had a part in it; 0: nothing was
-// tried, an ordinary round is to be made. The run may be left to do, by newer placement or otherwise. false: the
-// command fails.
+// Sends the next statements as a run if they qualify, and sets *shards to the number of shards that took part. If that
+// is 0, the caller must execute an ordinary round. The statements can remain unexecuted, for example after a stale
+// version. Returns false if the whole command fails. May yield.
 bool write_together(struct execution *x, size_t *shards, struct error *err);
-// The next run of inserts in a client's transaction, to be sent as any round's children. false: there is none.
+// Builds a round from the next run of inserts in a client's transaction. Returns false if there is no such run.
 bool write_together_inside(struct execution *x, struct batch_round *round);
 
 #endif

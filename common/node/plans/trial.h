@@ -1,11 +1,11 @@
-// Finds out which of several plans is best, by running them.
+// The multi-planner, which chooses among candidate plans by running them.
 //
-// The turn is always with the plan that has read least in vain, so that one which gives all that it reads is never
-// interrupted, and trying costs nothing then. The first one wins that ends, or has as many rows as are wanted at first.
-// Where some give the sort and others do not, all that the latter read counts as in vain until they end. The winner's
-// rows are kept, and it goes on where it stands.
+// The candidate with the least wasted work always runs next. A plan that returns every document that it reads is
+// therefore never interrupted, and its trial costs nothing. The first candidate that finishes, or that produces the
+// wanted number of rows, wins. If only some candidates provide the sort, all work of the others counts as wasted until
+// they finish. The winner keeps its rows and continues from its position.
 //
-// Nothing is remembered for the next query: its values may be others, and with them its best plan.
+// There is no plan cache, because the next query can have other values and a different best plan.
 #ifndef SHARDLET_NODE_TRIAL_H
 #define SHARDLET_NODE_TRIAL_H
 
@@ -14,29 +14,31 @@
 struct entrant {
   struct plan plan;
   struct plan_run run;
-  bool blocks;           // its rows are of no use before it has ended
-  int64_t wasted;        // steps
-  struct exec_row *kept; // doc NULL: there was no room for it
+  bool blocks;           // it needs a blocking sort, so its rows are useless until it finishes
+  int64_t wasted;        // the number of wasted steps
+  struct exec_row *kept; // its rows; `doc` is NULL if the document did not fit into memory
   size_t n_kept, room;
-  struct exec_counters tried; // as of the trial's end
+  struct exec_counters tried; // the counters at the end of the trial
 };
 
 struct trial {
   struct run_context *x;
   struct entrant *entrants, *turn;
   size_t n;
-  struct entrant *winner; // NULL: it goes on
-  size_t wanted;          // rows
-  int64_t most_wasted;    // when all have wasted so much, the one with most rows wins
+  struct entrant *winner; // NULL while the trial runs
+  size_t wanted;          // the number of rows that wins
+  int64_t most_wasted;    // when every candidate has wasted this much, the one with the most rows wins
   size_t kept_bytes, taken;
-  uint64_t applied; // store_applied() at its beginning
+  uint64_t applied; // store_applied() at the start of the trial
 };
 
-// Of a plan and its rivals. It lives in the context's arena.
+// Starts a trial of a plan and its rivals. The trial lives in the context's arena.
 struct trial *trial_open(struct run_context *x, const struct plan *p, struct error *err);
-// EXEC_END: there is a winner, and the others are closed. Does not yield: EXEC_PAUSE.
+// Runs the trial. Returns EXEC_END when a candidate has won and the others are closed. It returns EXEC_PAUSE instead of
+// yielding.
 enum exec_status trial_run(struct trial *t, const struct operation *op, struct error *err);
-// The next of the rows that the winner gave meanwhile. false: take the next step of its run instead, and ask again.
+// Returns the next row that the winner produced during the trial. If it returns false, the caller must advance the
+// winner's run by a step and call it again.
 bool trial_take(struct trial *t, struct exec_row *row);
 bool trial_has_rows(const struct trial *t);
 

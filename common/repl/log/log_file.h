@@ -1,19 +1,21 @@
-// raft.sqlite: the replicated log on disk. Blocking functions, for the thread pool (and for start).
+// raft.sqlite, the Raft log on disk. These functions block, so call them in the thread pool or at start.
 //
-//   entries(idx INTEGER PRIMARY KEY, term, type, data BLOB)
-//   state: one row: term and vote; what the last snapshot ends with and the members then
-//   notes(name PRIMARY KEY, value BLOB): small documents about this member (identity, configuration that was asked for)
+//   entries(idx INTEGER PRIMARY KEY, term, type, data BLOB)    the log; entry.h defines the types
+//   state(id, term, vote, snapshot_index, snapshot_term,       one row with the Raft state, and with the end of the
+//         members, members_index)                              last snapshot and its configuration
+//   notes(name PRIMARY KEY, value BLOB)                        small BSON documents about this member
 //
-// Rows before the log's beginning (the note "begins") are old entries: kept for readers of local.oplog.rs and change
-// streams as long as there is room, and not looked at when a member starts.
+// The notes include the member's identity and a requested configuration. The note "begins" has the first index of the
+// Raft log. Earlier rows are kept for local.oplog.rs and change streams while space allows, and a starting member
+// ignores them.
 //
-// WAL mode, synchronous=FULL: a commit is one write of its pages and one fdatasync, as long as it overwrites what the
-// WAL file already has. (Measured: 230 us against 222 us for a bare fdatasync of 4 KiB; 410 us while the file grows.)
-// So the WAL is filled once when it is made, never truncated, kept over restarts, and begun again after each
-// checkpoint.
+// The database uses WAL mode with synchronous=FULL. A commit costs one write and one fdatasync if it overwrites
+// existing space in the WAL file. It was measured at 230 us, compared with 222 us for a bare fdatasync of 4 KiB and 410
+// us while the file grows. The WAL is therefore filled once when it is created. It is never truncated, it is kept
+// across restarts, and it is reused from its start after each checkpoint.
 //
-// A write waits for room on a full disk. Any other error while writing ends the process with one line: what was
-// promised as durable must be. A crash leaves whole batches or none of them.
+// If the disk is full, a write waits for space. After any other write error the process logs it and exits, because it
+// can no longer guarantee durability. A crash leaves each batch either complete or absent.
 #ifndef SHARDLET_REPL_LOG_FILE_H
 #define SHARDLET_REPL_LOG_FILE_H
 
@@ -26,45 +28,47 @@ enum log_op_kind { LOG_PUT_NOTHING, LOG_PUT_VOTE, LOG_PUT_ENTRIES, LOG_PUT_SNAPS
 struct log_op {
   enum log_op_kind kind;
   uint64_t term, voted_for; // LOG_PUT_VOTE
-  uint64_t first;           // LOG_PUT_ENTRIES; LOG_PUT_MARK: what is before it may be removed once the mark is durable
-  bool replaces;            // there are entries from `first` on, which these take the place of
-  struct entry **entries;   // references
+  // The first index for LOG_PUT_ENTRIES; for LOG_PUT_MARK, earlier entries may be removed once the mark is durable.
+  uint64_t first;
+  bool replaces;          // the new entries replace existing ones from `first` on
+  struct entry **entries; // holds a reference to each
   size_t n;
-  struct snapshot_mark mark; // LOG_PUT_SNAPSHOT: removes all entries; LOG_PUT_MARK: keeps them
-  char *name;                // LOG_PUT_NOTE; LOG_PUT_SNAPSHOT: a note that changes with it, NULL = none
+  struct snapshot_mark mark; // LOG_PUT_SNAPSHOT also removes all entries, and LOG_PUT_MARK keeps them
+  char *name; // the note for LOG_PUT_NOTE; for LOG_PUT_SNAPSHOT, a note to write atomically with it, or NULL
   bson_t *doc;
-  void (*done)(void *ctx); // once it is durable, in the loop's thread; may be NULL
+  void (*done)(void *ctx); // called in the loop's thread when the write is durable; may be NULL
   void *ctx;
 };
 
-// err: not readable or writable (with the path), damaged, of a newer format.
+// Opens or creates the log. Fails if the file is not readable, not writable, damaged or of a newer format.
 struct log_file *log_file_open(const char *dbpath, struct error *err);
-void log_file_close(struct log_file *f); // checkpoints; NULL allowed
+void log_file_close(struct log_file *f); // Checkpoints and closes the log. Accepts NULL.
 bool log_file_exists(const char *dbpath);
 
-// What was durable when the file was opened. heads and sizes are malloc'd for the caller, changes of members are
-// references.
+// The durable state at the time when the file was opened. The caller owns `heads`, `lengths` and the references to
+// membership changes, and releases them with log_found_free().
 struct log_found {
   struct consensus_state state;
   struct log_head *heads;
-  uint32_t *lengths; // of each entry's data
-  uint64_t oldest;   // index of the first row; 0 = there is none
+  uint32_t *lengths; // the length of each entry's data
+  uint64_t oldest;   // the index of the first row; 0 = none
 };
-void log_file_load(struct log_file *f, struct log_found *out); // a damaged row ends the process
+void log_file_load(struct log_file *f, struct log_found *out); // Reads that state. A damaged row ends the process.
 void log_found_free(struct log_found *found);
 // Reads the index of the last snapshot and the highest index that the log has reached. Both are 0 for a new log.
 void log_file_extent(struct log_file *f, uint64_t *snapshot, uint64_t *last);
 
-void log_file_write(struct log_file *f, struct log_op *const *ops, size_t n); // in one transaction: a batch
-// Removes a slice of the entries before `below`, while the file has more than `keep` bytes in use. true: more are to
-// go. *oldest: the first one that is left, if any was removed.
+void log_file_write(struct log_file *f, struct log_op *const *ops, size_t n); // Writes a batch in one transaction.
+// Removes some of the entries before `below` if more than `keep` bytes of the file are in use. Returns true if more
+// should be removed. If it removes any, it sets *oldest to the first remaining index.
 bool log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *oldest);
 bool log_file_checkpoint_due(const struct log_file *f);
 void log_file_checkpoint(struct log_file *f);
 
-// Up to `max` entries from `from` on, as many as fit max_bytes (at least one, if it is there); new references. Any
-// thread, beside a writer. Returns how many.
+// Reads up to `max` entries from index `from` on, within `max_bytes` but at least one if it exists. Returns their
+// number, and the caller owns the references. Any thread may call it, concurrently with a writer.
 size_t log_file_read(struct log_file *f, uint64_t from, size_t max, size_t max_bytes, struct entry **out);
-bool log_file_note(struct log_file *f, const char *name, bson_t **out); // *out is the caller's; false: not there
+// Reads a note, which the caller owns. Returns false if there is none.
+bool log_file_note(struct log_file *f, const char *name, bson_t **out);
 
 #endif

@@ -1,15 +1,15 @@
-// Copies of a data directory: taking one from a running store, and putting a store on one (initial sync).
+// Copying a data directory for an initial sync. The source copies a running store, and the receiver switches to the
+// copy.
 //
-// A data directory has generations: the first lies in the directory itself, each later one in generation-<n> within it.
-// Which one counts is said elsewhere (store_options.read_log), in one place and one write, so that a crash at any
-// point leaves the old or the new one; what belongs to no generation that counts is removed at the next start.
+// A data directory has generations. The first is in the directory itself, and each later one is in a subdirectory
+// generation-<n>. The Raft log records the current generation in a single write (store_options.read_log), so a crash
+// leaves either the old or the new one. The next start removes all other generations.
 //
-// A copy is taken file by file while entries are applied, so its files stand at different indexes, as after a crash:
-// none below the store's last snapshot, and each consistent in itself. With every entry after that snapshot it becomes
-// the state at the highest of them; the rules of store.h hold for it as they do for a crashed directory. One more is
-// needed: the catalog is copied LAST. So a file that it knows and that is older than the snapshot was there when the
-// list was made, and was copied; one that is younger is made anew by the log; one that it does not know any more is
-// removed after the replay.
+// The source copies file by file while it applies entries. As after a crash, each file is consistent in itself, and the
+// files are at different indexes, none of which is below the last snapshot. Replaying the entries after that snapshot
+// brings all files to the same state, under the invariants of store.h. In addition, the catalog must be copied last. A
+// file that the copied catalog lists has then either been copied, because it is older than the snapshot, or the replay
+// creates it. A copied file that the catalog no longer lists is removed after the replay.
 #ifndef SHARDLET_STORE_COPY_H
 #define SHARDLET_STORE_COPY_H
 
@@ -18,32 +18,36 @@
 
 struct copy_item {
   const char *name; // relative to the directory
-  int64_t bytes;    // about
+  int64_t bytes;    // an estimate
 };
 
-// The files a copy needs, the catalog last; names in `a`.
+// Lists the files to copy, with the catalog last. The result lives in `a`.
 struct copy_item *store_copy_list(struct store *s, struct arena *a, size_t *n);
-// An image of one of them as it is committed now, in a temporary file without a name that the caller closes. -1: err,
-// or err->code 0 when the file was dropped since. Needs as much free space as the file is large.
+// Copies the committed state of a file to an unnamed temporary file, and returns a descriptor that the caller must
+// close. It needs as much free space as the file's size. Returns -1 on failure, with err->code 0 if the file has been
+// dropped. May yield.
 int store_copy_file(struct operation *op, struct store *s, const char *name, int64_t *bytes, struct error *err);
 
-// --- on the side that receives; each blocks (for the pool) ---
-char *store_generation_path(const char *dbpath, uint64_t generation); // malloc'd
-// Makes an empty generation; what is left of an earlier attempt is removed.
+// --- The receiver's side. The functions that access the disk block, so call them in the thread pool. ---
+char *store_generation_path(const char *dbpath, uint64_t generation); // The caller frees the result.
+// Creates an empty generation, and removes the remains of an earlier attempt.
 bool store_generation_begin(const char *dbpath, uint64_t generation, struct error *err);
-// Whether a name from a copy's list is one that a store would give. Its directory is made.
+// Checks that a name from the source's list is a valid name of a store file, and creates its directory.
 bool store_generation_admit(const char *dbpath, uint64_t generation, const char *name, struct error *err);
-// All files are there: makes the generation say that it holds everything up to `snapshot` and belongs to `member` (store_member()), and makes all of it durable.
+// Completes a generation after all files have arrived. It records that the generation has all entries up to `snapshot`
+// and belongs to `member` (store_member()), and it syncs all files.
 bool store_generation_finish(const char *dbpath, uint64_t generation, uint64_t snapshot, uint64_t member,
                              struct error *err);
-// Removes all generations but this one.
+// Removes all generations except this one.
 void store_generation_keep(const char *dbpath, uint64_t generation);
 
-// Whether a finished generation can be opened as a store of the same role. In the loop; does not yield.
+// Checks that a finished generation can be opened as a store of the same role. Runs in the event loop, and does not
+// yield.
 bool store_generation_check(struct store *s, uint64_t generation, struct error *err);
-// Puts the store on a finished generation: collections that readers hold are dropped, and every scan ends with
-// QueryPlanKilled. Afterwards it is as after store_open(). Waits only for maintenance, before anything is changed;
-// false: killed then. A generation that cannot be opened ends the process: it was checked.
+// Switches the store to a finished generation, as if by store_open(). The collections that readers hold are marked as
+// dropped, and every scan fails with QueryPlanKilled. It yields only to wait for maintenance, before it changes
+// anything, and it fails if it is killed during that wait. The generation must have been checked, because a failure to
+// open it ends the process.
 bool store_switch(struct operation *op, struct store *s, uint64_t generation, struct error *err);
 
 #endif

@@ -1,10 +1,11 @@
-// Documents as of a time, with one's own changes: the files as they are, but for the documents that changed since,
-// which are replaced by their old versions (history.h) or by what the view's owner has put in their place.
+// MVCC read views, for snapshot reads and transactions. A view shows the documents as of a time, with its owner's own
+// writes. It reads the current files, and substitutes an old version (history.h) for each document that has changed
+// since that time. No function here yields.
 //
-// invariant: what a view gives depends on its time and its own writes only, whatever is applied, merged or saved
-// meanwhile: before each row it learns of all that was applied.
+// Invariant: a view's results depend only on its time and its own writes, regardless of concurrent entries, file merges
+// and saved scans. Before it returns a row, it takes all newly applied changes into account.
 //
-// Internal collections, but for users' own in `admin`, have no history: they are read as they are.
+// Internal collections have no history and are read in their current state, except for users' collections in `admin`.
 #ifndef SHARDLET_STORE_VIEW_H
 #define SHARDLET_STORE_VIEW_H
 
@@ -12,24 +13,24 @@
 
 struct view;
 
-// Everything that is applied up to `time`, and nothing later; 0: all that is applied now, and the transactions that are
-// prepared now once they commit. err SnapshotTooOld. Lives in
-// `a`, with the versions that it needs.
+// Begins a view of the changes up to `time`. If `time` is 0, the view contains all applied changes, and also the
+// currently prepared transactions once they commit. The view and its versions live in `a`. Fails with SnapshotTooOld.
 struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct error *err);
-void view_end(struct view *v);            // also when its arena goes
-void view_of_transaction(struct view *v); // see view_covers()
+void view_end(struct view *v);            // Freeing the view's arena also ends it.
+void view_of_transaction(struct view *v); // Marks the view as a transaction's. See view_covers().
 uint64_t view_time(const struct view *v);
-size_t view_bytes(const struct view *v); // of the documents that it keeps
+size_t view_bytes(const struct view *v); // Returns the size of the documents that the view holds.
 
-// Whether the view can say what `ns` was: asked by each statement that begins, and after each wait. c: the collection
-// of that name now, NULL = there is none. err SnapshotTooOld when the old versions are gone; SnapshotUnavailable when
-// they are elsewhere: a range arrived since (to a transaction: MigrationConflict), or another collection had the name.
+// Checks that the view can reconstruct `ns`. Call it at the start of each statement and after each wait. `c` is the
+// current collection with that name, or NULL. Fails with SnapshotTooOld if the old versions have been discarded. Fails
+// with SnapshotUnavailable if another collection had the name, or if a range has arrived since the view's time. In the
+// latter case a transaction gets MigrationConflict.
 bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err);
 
 // Returns whether the collection was created after the view's time.
 bool view_predates(const struct view *v, const struct collection *c);
 
-// --- reading; as scan.h, but that rows always come by order ---
+// --- Reading. These work as in reads/scan.h, except that rows are always merged in order. ---
 struct view_scan;
 struct view_scan *view_scan_open(struct arena *a, struct view *v, struct collection *c, const struct scan_spec *spec);
 bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err);
@@ -44,16 +45,19 @@ bool view_find_id(struct view *v, struct collection *c, struct arena *a, const b
 bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t file, int64_t rid,
                    const bson_t **doc);
 bool view_find_unique(struct view *v, struct collection *c, const struct index *i, struct key key, int64_t *rid);
-// Whether a document that the view has, or the index, makes the index one of arrays.
+// Returns true if the index is multikey, or if a version in the view would make it so.
 bool view_multikey(struct view *v, const struct collection *c, const struct index *i);
-// Adds those of the versions that the view has beside the files.
+// Adds the key traits of the versions that the view holds in addition to the files.
 void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to);
 
-// --- own writes ---
-// Others have changed the document since: to change it as well is a conflict.
+// --- The owner's writes ---
+//
+// Returns true if another write has changed the document since the view's time. Changing it is then a write conflict.
 bool view_changed(struct view *v, struct collection *c, int64_t rid);
-bool view_wrote(struct view *v, const struct collection *c, int64_t rid); // the view's owner did
-// The new version of a document that nobody else can change before it is applied; NULL: it is deleted. Copied.
+// Returns true if the view's owner has written the document.
+bool view_wrote(struct view *v, const struct collection *c, int64_t rid);
+// Stores a copy of the document's new version, or a deletion if `doc` is NULL. The caller must hold the document's
+// lock.
 void view_put(struct view *v, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc);
 
 #endif

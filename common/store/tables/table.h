@@ -1,8 +1,15 @@
-// The documents of one file and their indexes: tables of a database. A range file holds one such set (documents,
-// index_<n>); internal.sqlite one for each internal collection (documents_<file>, index_<file>_<n>).
+// The SQL tables that hold the documents and indexes of one file. No function here yields.
 //
-// A set carries everything that decides what an entry does to it: index definitions, shard key, counters. They are kept
-// in memory, also while the database is closed, and written before each commit.
+//   documents(rid INTEGER PRIMARY KEY, doc BLOB)    the BSON documents
+//   index_<n>(key BLOB, rid)                        the encoded keys of index n, WITHOUT ROWID
+//
+// The primary key of an index is `key` if it is unique, and (key, rid) if it can hold duplicates. A range file has one
+// such set of tables. internal.sqlite has one for each internal collection, named documents_<file> and
+// index_<file>_<n>.
+//
+// A set includes all state that determines the effect of a log entry on it: the index definitions, the shard key and
+// the counters. This state stays in memory even while the database is closed, and it is written to the table `meta`
+// before each commit.
 #ifndef SHARDLET_STORE_TABLE_H
 #define SHARDLET_STORE_TABLE_H
 
@@ -14,15 +21,15 @@
 #include "common/store/change.h"
 #include "common/store/files/db.h"
 
-// Statements of a scan that are not in use; a scan takes one out and puts it back when it is saved.
+// The kinds of cached scan statements. A scan takes a statement from the cache and returns it when the scan is saved.
 enum cursor_kind { CURSOR_FORWARD, CURSOR_BACKWARD, CURSOR_GET, CURSOR_AHEAD /* of documents only */, CURSOR_KINDS };
 
-// Greater than every key: no encoding begins with FF.
+// A key that is greater than all others, because no encoding begins with FF.
 #define KEY_ABOVE_ALL ((struct key){.data = (const uint8_t *)"\xff", .len = 1})
 
 struct table_index {
   uint32_t id;
-  struct arena *arena; // everything below that points
+  struct arena *arena; // holds the data to which the fields below point
   const bson_t *spec;
   struct index_form form;
   bool unique;
@@ -30,117 +37,121 @@ struct table_index {
   const char *key_version;     // index_form_key_version()
   int64_t rebuild_conflicts;   // documents that the last rebuild found to violate the index
   bool ready;                  // the primary says that the build is complete
-  bool multikey;               // sticky: a document had an array here
-  bool multikey_shown;         // readers know
-  bool conflict;               // a put met a key that another document has: the index is not complete
-  struct key_traits traits;    // sticky, too
-  struct build_progress built; // since the process began: not stored
+  bool multikey;               // a document has had an array here; never reset
+  bool multikey_shown;         // readers have been shown that flag
+  bool conflict;               // a put has met another document's key, so the index is incomplete
+  struct key_traits traits;    // these only accumulate
+  struct build_progress built; // the progress since the process started; not stored
   int64_t entries, key_bytes;
-  double dirty_pages; // since the last commit, estimated
-  struct buf highest; // the highest key put since the file was opened: keys above it go to the last page
-  bool highest_known; // it is the highest of all keys, or one that is gone was
+  double dirty_pages; // an estimate since the last commit
+  struct buf highest; // the highest key written since the file was opened; higher keys go to the last page
+  bool highest_known; // no key in the index is above `highest`
   sqlite3_stmt *insert, *insert_rows, *erase;
-  sqlite3_stmt *idle[CURSOR_KINDS]; // GET: the document of a unique key
+  sqlite3_stmt *idle[CURSOR_KINDS]; // CURSOR_GET finds the document of a unique key
 };
 
 struct table {
   struct db *db;
   uint32_t file;
-  bool prefixed; // one of several in its database
-  bool exists;   // its SQL tables do
-  bool changed;  // since they were written: definitions or counters
+  bool prefixed; // the database has several sets of tables
+  bool exists;   // the SQL tables exist
+  bool changed;  // the definitions or counters have changed since they were written
   uint8_t uuid[16];
-  bool own_id; // has an _id index (index 0)
+  bool own_id; // it has an _id index, which is index 0
   bson_t *shard_key;
   struct table_index **indexes; // by id
   size_t n_indexes;
-  int64_t count, bytes, next_rid; // next_rid is above every rid that was ever put here
-  double dirty_pages;             // of the documents, as above
+  int64_t count, bytes, next_rid; // next_rid is above every record id that was ever used here
+  double dirty_pages;             // the same estimate for the documents
   sqlite3_stmt *insert, *replace, *erase;
   sqlite3_stmt *idle[CURSOR_KINDS];
 };
 
-// The definitions of a new file, as the catalog keeps them: {u, ownId, sk, x: [{id, spec, ready}]}.
+// Appends the definitions of a new file in the catalog's format: {u, ownId, sk, x: [{id, spec, ready}]}.
 void table_definitions(bson_t *out, const uint8_t uuid[16], bool own_id, const bson_t *shard_key);
 
-void table_define(struct table *t, const bson_t *definitions); // in memory
+void table_define(struct table *t, const bson_t *definitions); // Sets the definitions in memory only.
 void table_create(struct table *t, const bson_t *definitions);
-bool table_load(struct table *t, struct error *err); // from meta; err: damaged
-void table_save(struct table *t);                    // if changed
+bool table_load(struct table *t, struct error *err); // Loads the state from `meta`. Fails if it is damaged.
+void table_save(struct table *t);                    // Writes the state if it has changed.
 void table_drop(struct table *t);
-void table_finalize(struct table *t); // its statements: the database is about to be closed
-void table_free(struct table *t);     // its memory, not the struct
+void table_finalize(struct table *t); // Finalizes the statements before the database is closed.
+void table_free(struct table *t);     // Frees the table's memory, but not the struct.
 
-// --- definitions; each in a write transaction ---
-struct table_index *table_index(const struct table *t, uint32_t id); // NULL = not there
+// --- Definitions. Changes require a write transaction. ---
+struct table_index *table_index(const struct table *t, uint32_t id); // Returns NULL if there is no such index.
 void table_add_index(struct table *t, uint32_t id, const bson_t *spec);
 void table_remove_index(struct table *t, uint32_t id);
 void table_index_ready(struct table *t, uint32_t id);
 void table_set_shard_key(struct table *t, const bson_t *key);
-// The index that has the documents of a range of the shard key together; NULL = none.
+// Returns an index in which the documents of a shard key range are adjacent, or NULL.
 struct table_index *table_shard_key_index(const struct table *t);
 
-// Whether an index is outdated, and what is to be done then before anything else.
+// table_outdated() returns true if an index is outdated. table_renew() must then rebuild it before any other use.
 bool table_outdated(const struct table *t);
 void table_renew(struct table *t);
 // Replaces the rows of an index with an empty table. If `duplicates` is true, several documents can have the same key
 // even if the index is unique.
 void table_reset_index(struct table *t, struct table_index *i, bool duplicates);
 
-// --- documents; each in a write transaction, `a` for what is needed meanwhile ---
-enum { TABLE_KEPT_KEY_BYTES = 1 << 20 }; // of index keys that may stay in `a` after they are written
-// Inserts or replaces. Returns whether the rid was there. changed() sees what was there before, or NULL.
+// --- Documents. These require a write transaction, and use `a` for temporary memory. ---
+enum { TABLE_KEPT_KEY_BYTES = 1 << 20 }; // the size of written index keys that may remain in `a`
+// Inserts or replaces a document. Returns true if the record existed. changed() receives the old document, or NULL.
 bool table_put(struct table *t, struct arena *a, int64_t rid, const bson_t *doc,
                void (*changed)(void *ctx, int64_t rid, const bson_t *old), void *ctx);
-// Deletes the document and returns its size; 0: it is not there. gone() sees it before.
+// Deletes a document and returns its size, or 0 if it does not exist. It calls gone() with the document first.
 size_t table_remove(struct table *t, struct arena *a, int64_t rid,
                     void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx);
-// Rows for one index, which go in by one statement: that takes half the time of one each.
+// A batch of rows for one index. Inserting them with one statement takes half the time of inserting them singly.
 enum { INDEX_ROWS = 25 };
 struct index_rows {
   struct table_index *index;
   struct key keys[INDEX_ROWS];
   int64_t rids[INDEX_ROWS];
   size_t n;
-  int64_t duplicate_rid; // the first whose key in a unique index belongs to another document, which keeps it; 0 = none
+  int64_t duplicate_rid; // the first record whose unique key belongs to another document, which keeps the key; 0 = none
 };
-// The keys' bytes have to stay until table_flush_rows(), after which all are in the index.
+// Adds rows to the batch. The keys must stay valid until table_flush_rows(), after which all rows are in the index.
 void table_add_rows(struct table *t, struct index_rows *r, const struct index_keys *keys, int64_t rid);
 void table_flush_rows(struct table *t, struct index_rows *r);
-// The keys a document has in the index: none when it is sparse or partial and leaves the document out, or when the keys
-// cannot be made (*failed receives the code). The size of the keys is limited only while the index is being built: the
-// primary has checked every document of a ready index.
+// Computes a document's keys in the index. There are none if a sparse or partial index omits the document. There are
+// also none if the keys cannot be computed, and *failed then receives the error code. The size of the keys is limited
+// only during a build, because the primary has checked every document of a ready index.
 void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
                 int32_t *failed);
 
-// --- slices ---
+// --- Slices of index builds and range deletions ---
 enum { MAX_SLICE = 100000 }; // documents
 void table_build(struct table *t, uint32_t index_id, int64_t after_rid, int64_t n);
-// Deletes up to n documents whose shard key is in [min, max), calling gone() for each. len 0 = without bound.
+// Deletes up to n documents whose shard key is in [min, max), and calls gone() for each. A key of length 0 is
+// unbounded.
 void table_delete_range(struct table *t, struct arena *a, struct key min, struct key max, int64_t n,
                         void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx, struct slice_result *out);
-// The rids that it would delete: how many.
+// Finds the record ids that table_delete_range() would delete, and returns their number.
 size_t table_range_rids(struct table *t, struct key min, struct key max, size_t n, int64_t *rids);
 
-// --- reading; the database is open and in a transaction ---
-// false: not there. The bytes are valid until the statement is given back.
+// --- Reading. The database must be open and in a transaction. ---
+//
+// Reads a document, or returns false if it does not exist. The bytes are valid until the statement *held is returned.
 bool table_get(struct table *t, int64_t rid, sqlite3_stmt **held, struct key *doc);
 sqlite3_stmt *table_cursor(struct table *t, enum cursor_kind kind);
 void table_cursor_back(struct table *t, enum cursor_kind kind, sqlite3_stmt *s);
 sqlite3_stmt *index_cursor(struct table *t, struct table_index *i, enum cursor_kind kind);
 void index_cursor_back(struct table_index *i, enum cursor_kind kind, sqlite3_stmt *s);
-// The document that has this key in a unique index (or any of those that have it in another).
-// false: the key is above all that the index has; no need to look.
+// index_may_have() returns false if the key is above all keys of the index, so that no lookup is needed. index_get()
+// finds a document with the key, which is any one of them if the index is not unique.
 bool index_may_have(struct table *t, struct table_index *i, struct key key);
 bool index_get(struct table *t, struct table_index *i, struct key key, int64_t *rid);
 
-// What writing somewhere into `bytes` of a B-tree adds to the transaction's dirty pages, as an expected value.
+// Returns the expected increase of the transaction's dirty pages from a random write into a B-tree of this size.
 size_t dirty_estimate(double *dirty_pages, int64_t bytes);
 
-// --- keys ---
-// Whether documents with one _id have one shard key: {_id: 1} or {_id: "hashed"}; or no shard key at all.
+// --- Keys ---
+//
+// Returns true if the _id determines the shard key. That holds for {_id: 1}, {_id: "hashed"} and an empty pattern.
 bool shard_key_determines_id(const bson_t *pattern);
-// A bound that stands for everything becomes len 0: MinKey in every field as a lower one, MaxKey as an upper one.
+// Sets a bound to length 0 if it is unbounded: a `min` with MinKey in every field, or a `max` with MaxKey in every
+// field.
 void shard_key_normalize_range(const bson_t *pattern, struct key *min, struct key *max);
 
 #endif
