@@ -1,30 +1,32 @@
-// What each command asks of its user. Internal to common/auth.
+// The privileges that each command requires. This header is internal to common/auth.
 #ifndef SHARDLET_AUTH_RULES_H
 #define SHARDLET_AUTH_RULES_H
 
 #include "common/auth/rules/check.h"
 
-// The resource that a command is about.
+// The resource on which a command acts.
 enum scope {
-  OPEN, // none, and strangers may ask
+  OPEN, // no resource; unauthenticated clients may run the command
   CLUSTER,
-  DATABASE,   // that it is sent to
-  COLLECTION, // that its first field names in there
-  NAMESPACE,  // its first field is "db.collection" or "db"
+  DATABASE,   // the database to which the command is sent
+  COLLECTION, // the collection that the first field names in that database
+  NAMESPACE,  // the "db.collection" or "db" that the first field names
   SETTINGS,   // config.settings
 };
 
 struct rule {
   const char *command;
   enum scope scope;
-  const char *actions;           // on that resource; NULL: the one that is named as the command; "": none
-  bool (*more)(struct check *c); // what depends on its other fields; may be NULL
-  bool first_step;               // the localhost exception may allow it
+  const char *actions; // the actions required on that resource; NULL = the action with the command's name; "" = none
+  bool (*more)(struct check *c); // checks privileges that depend on other fields; may be NULL
+  bool first_step;               // the localhost exception may allow the command
 };
 
-struct map *rules_new(void); // by command; the caller's to map_free(), without the values
-const struct rule *rule_of(const struct map *rules, const struct command *command); // NULL: none
-bool rule_check(struct check *c, const struct rule *rule);                          // rule may be NULL
+// Returns the rules by command name. The caller frees the map with map_free(), but not its values.
+struct map *rules_new(void);
+// Returns NULL if the command has no rule.
+const struct rule *rule_of(const struct map *rules, const struct command *command);
+bool rule_check(struct check *c, const struct rule *rule); // `rule` may be NULL.
 
 // documents.c
 bool check_insert(struct check *c);
@@ -41,12 +43,13 @@ bool check_zones(struct check *c);
 
 // pipelines.c
 bool check_aggregate(struct check *c);
-// Of a view or a sub-pipeline: the stages in spec's `pipeline`, on the collection that spec's field `from` names.
+// Checks the stages in spec.pipeline of a view or sub-pipeline. `from` is the field of `spec` that names the
+// collection.
 bool check_reading(struct check *c, const bson_t *spec, const char *from);
 
-// own.c: cursors, sessions, operations and lists, of which users have their own
+// own.c: commands on cursors, sessions, operations and lists, which users may run on the objects that they own
 void claim_begin(struct check *c);
-void own_session(const struct check *c, const bson_t *lsid); // changes its id in place
+void own_session(const struct check *c, const bson_t *lsid); // Modifies the session id in place.
 const bson_t *own_sessions_filter(struct check *c, const char *path);
 const bson_t *own_operations_filter(struct check *c);
 bool check_get_more(struct check *c);

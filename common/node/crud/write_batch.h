@@ -1,19 +1,21 @@
-// What insert, update, delete and findAndModify have in common: statements that are evaluated one after another, whose
-// effects are gathered into log entries, and the errors of single statements.
+// The execution of insert, update, delete and findAndModify. A batch evaluates statements one after another, collects
+// their effects in log entries, and records the errors of single statements.
+//
+// Assume that a function that takes a batch may yield, unless its contract says otherwise.
 //
 // Invariants
-// - A statement's effects are added in one uninterrupted step with its last read, under the locks of what it reads and
-//   changes, after batch_may_act() has said that this member is primary, the version check still holds and the
-//   statement has not been executed before.
-// - Nothing unproposed is kept over a yield: whatever yields proposes first. So what batch_may_act() said is true until
-//   the proposal, and a critical section that drains the namespace lock sees every effect.
-// - A statement that has changed something is never refused as stale: the router would send all of it again.
-// - In a transaction nothing is proposed before its commit: its statements see earlier ones by the view of `access`, a
-//   lock that somebody else has or a document that changed since the view's time is a WriteConflict, and any error ends
-//   the transaction.
-// - Elsewhere evaluation sees applied data only. A statement that concerns effects of earlier ones of the batch waits
-// until they
-//   are applied: it meets their locks, or its filter matches one of the `pending` new versions.
+// - A statement adds its effects in the same uninterrupted step as its last read. It holds the locks of the data that
+//   it reads and changes. batch_may_act() has confirmed that this member is primary, that the version check still
+//   holds, and that the statement has not been executed before.
+// - A batch proposes its changes before it yields. The result of batch_may_act() therefore holds until the proposal,
+//   and a critical section that drains the namespace lock sees every effect.
+// - A statement that has changed a document is never rejected as stale, because the router would send all of it again.
+// - A transaction proposes nothing before its commit. Its statements see earlier ones through the view of `access`. If
+//   another write holds a lock, or a document has changed since the view's time, the statement fails with
+//   WriteConflict. Any error aborts the transaction.
+// - Outside a transaction, evaluation sees only applied data. If a statement depends on earlier statements of the
+//   batch, it waits until they are applied. It detects this when it meets their locks, or when its filter matches one
+//   of the `pending` versions.
 #ifndef SHARDLET_NODE_WRITE_BATCH_H
 #define SHARDLET_NODE_WRITE_BATCH_H
 
@@ -25,26 +27,26 @@
 struct match;
 
 enum step {
-  STEP_DONE,   // evaluated: its effects are in the list
-  STEP_WAIT,   // a lock is taken by somebody: wait, then evaluate again from its read
-  STEP_LONG,   // the evaluation takes long: do the batch's `work` where others may run, then evaluate again
-  STEP_AGAIN,  // the version check does not hold any more: check again, then evaluate again
-  STEP_FAILED, // err says why
+  STEP_DONE,   // the statement is evaluated, and its effects are in the change list
+  STEP_WAIT,   // a lock is not available; wait, then evaluate again from the read
+  STEP_LONG,   // the evaluation is slow; run the batch's `work`, which may yield, then evaluate again
+  STEP_AGAIN,  // the version check no longer holds; repeat it, then evaluate again
+  STEP_FAILED, // err is set
 };
 
-// What was done ahead for the document at hand; in the batch's `ahead_arena`.
+// Results that were computed in advance for the current document. They live in the batch's `ahead_arena`.
 struct document_work {
   struct ahead *ahead;    // preparation.c
-  struct taking *takings; // what indexes said of its new version (unique.c)
-  int in_vain;            // how often the document was another one afterwards
+  struct taking *takings; // the index keys of the new version (unique.c)
+  int in_vain;            // how often a concurrent write has invalidated the results
 };
 
-// batch_reserve()
+// The state of batch_reserve().
 struct reservation {
   enum { RESERVATION_NONE, RESERVATION_WANTED, RESERVATION_HELD } state;
   uint8_t collection[16];
   int64_t rid;
-  struct write *lock; // has the document's lock, and never a change
+  struct write *lock; // holds the document's lock and never has changes
 };
 
 struct batch {
@@ -54,169 +56,185 @@ struct batch {
   struct write *w;
   const char *ns;
   struct access *access;
-  struct transaction *transaction; // that the command is a statement of, or NULL
+  struct transaction *transaction; // the transaction that the command belongs to, or NULL
   bool expects_uuid;               // the command has the option collectionUUID
-  bool in_draft;                   // the collection is one that it creates: the name is not locked
-  // Whose retries are answered from records: `r`, or a copy of it with the session of the client for which a router has
-  // begun the transaction (common/service/requests/transaction_protocol.h).
+  bool in_draft;                   // the transaction creates the collection, so the namespace is not locked
+  // The request whose session owns the records for retries. It is `r`, except in a router's internal transaction. There
+  // it is a copy of `r` with the client's session (common/service/requests/transaction_protocol.h).
   const struct request *client;
-  bool for_client;       // the transaction is such a one
-  bool takes_moved;      // the router inserts a document that belongs to another shard now
-  const bson_t *moved;   // {document, answer} of such a one; NULL: there is none
-  struct arena *plans;   // one attempt's: plan and scan
-  struct arena *scratch; // one document's
+  bool for_client;       // the transaction is a router's internal transaction
+  bool takes_moved;      // the router will insert a document that now belongs to another shard
+  const bson_t *moved;   // {document, answer} for such a document, or NULL
+  struct arena *plans;   // holds the plan and the scan of one attempt
+  struct arena *scratch; // holds the data for one document
   struct arena *pending_arena;
   const bson_t **pending; // new versions that are not applied yet
   size_t n_pending;
   bool ordered, retryable;
   struct statement_ids ids;
   struct attempt attempt;
-  size_t statement;     // the one being evaluated
-  bool acted;           // and whether batch_may_act() has let it, at this attempt
-  uint8_t changing[16]; // the collection that a statement which changes many documents began with
-  bool many, partly;    // it changes many documents; it has changed some at an earlier attempt or at this one
-  void (*work)(struct operation *op, void *ctx); // of STEP_LONG: evaluates a copy ahead. May yield.
+  size_t statement;                              // the index of the current statement
+  bool acted;                                    // batch_may_act() has succeeded in this attempt
+  uint8_t changing[16];                          // the UUID of the collection on which a multi-document statement began
+  bool many, partly;                             // the statement may change many documents; it has changed at least one
+  void (*work)(struct operation *op, void *ctx); // Evaluates a copy in advance, after STEP_LONG. May yield.
   void *work_ctx;
   struct document_work document;
-  struct arena *ahead_arena; // NULL: never needed
+  struct arena *ahead_arena; // NULL until it is needed
   struct reservation reserved;
-  struct capped_room *capped; // of a capped collection (crud/capped.h); NULL: nothing was added to one
+  struct capped_room *capped; // see crud/capped.h; NULL until a capped collection is written
   bool unkeyed_record;        // the statement's record for retries migrates with every chunk
   int64_t started_us;
   uint64_t started_at;   // the cluster time at which the command began
   bool prepared_checked; // batch_await_prepared() has been called for the current statement
-  // --- the reply ---
+  // --- The reply ---
   bson_t *write_errors, *retried;
   uint32_t n_errors, n_retried;
-  uint8_t *matched; // a bit for each statement that found a document, for a router that asked; else NULL
+  uint8_t *matched; // a bit for each statement that matched, if the router has requested it; else NULL
   size_t matched_bytes;
-  bson_t *repeated; // with it, of those answered from records: {place in the command: whether it modified}; or NULL
-  bool stale;       // a StaleConfig is among the errors
-  bool refused;     // the last statement, as stale: it changed nothing, and will be sent again
+  // Accompanies `matched` for statements that were answered from records: {position: whether it modified}. May be NULL.
+  bson_t *repeated;
+  bool stale;   // the errors include StaleConfig
+  bool refused; // the last statement was rejected as stale without changes, and will be sent again
 };
 
-// Checks namespace, transaction number and versions. Everything lives in r->op's arena.
+// Initializes the batch and checks the namespace, the transaction number and the versions. The batch's memory is in
+// r->op's arena.
 bool batch_begin(struct batch *b, struct request *r, const char *ns, struct error *err);
 
-// The first thing that a statement does which changes many documents (node_hooks.many_begin). c: the collection now,
-// NULL = there is none. err QueryPlanKilled when it is not the one that the statement has begun to change.
+// Starts a multi-document statement (node_hooks.many_begin). Call it first in each attempt. `c` is the current
+// collection, or NULL. Fails with QueryPlanKilled if the statement began on a different collection.
 enum step batch_many(struct batch *b, const struct collection *c, struct error *err);
 
-// One statement: evaluates until it is done or fails. evaluate() may yield only through the batch_ functions.
+// Evaluates one attempt of a statement. It may yield only through the batch_ functions.
 typedef enum step (*batch_evaluate)(struct batch *b, void *statement, struct error *err);
 enum outcome {
   OUTCOME_DONE,
-  OUTCOME_ANSWERED, // it was executed before: *answer is what it answered then
-  OUTCOME_FAILED,   // recorded in writeErrors, the next statement may follow
-  OUTCOME_STOP,     // recorded, no more statements: ordered, or the versions are stale (then for all of `total`)
+  OUTCOME_ANSWERED, // the statement was executed before, and *answer is its stored reply
+  OUTCOME_FAILED,   // the error is in writeErrors, and the next statement may run
+  OUTCOME_STOP,     // the error is recorded, and the batch stops because it is ordered or the versions are stale
   OUTCOME_ABORT,    // the whole command fails with err
 };
+// Calls evaluate() until statement `i` of `total` is done or fails. If the versions are stale, the error applies to all
+// remaining statements.
 enum outcome batch_run(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                        const bson_t **answer, struct error *err);
-// A statement that cannot even be parsed.
+// Records err for a statement that could not be parsed.
 enum outcome batch_refuse(struct batch *b, size_t i, size_t total, struct error *err);
 
-// The collection, as it is applied. create: made when it is not there (may yield; STEP_WAIT then means: look again).
+// Returns the applied state of the collection in *out. If `create` is set, it creates a missing collection. It may then
+// yield, and STEP_WAIT means that the caller must look up the collection again.
 enum step batch_collection(struct batch *b, bool create, struct collection **out, struct error *err);
-// Lets others run: proposes, yields, waits until evaluation is admitted again.
+// Proposes the changes, yields, and waits until write_admit() allows further evaluation.
 bool batch_pause(struct batch *b, struct error *err);
-// Proposes and waits for the lock that was refused. batch_run() does so for STEP_WAIT.
+// Proposes the changes and waits for the lock that was not available. batch_run() calls it after STEP_WAIT.
 bool batch_wait(struct batch *b, struct error *err);
 
-// Does the `work` of STEP_LONG, with nothing unproposed and no lock held but a reservation.
+// Runs `work` after STEP_LONG. At that time the batch has no unproposed changes, and no lock except a reservation.
 bool batch_work(struct batch *b, struct error *err);
-// From the next batch_pause() on other writers of this one document wait, so that a long evaluation of it comes to an
-// end. That lasts until the statement acts, ends, or waits for a lock itself: so there is no deadlock.
+// Reserves a document, so that a slow evaluation of it can finish. Other writers of the document wait from the next
+// batch_pause() on. The reservation ends when the statement acts, finishes or waits for a lock, so it cannot cause a
+// deadlock. Does not yield.
 void batch_reserve(struct batch *b, const struct collection *c, int64_t rid);
-void batch_next_document(struct batch *b); // forgets what was done ahead and reserved
+void batch_next_document(struct batch *b); // Discards the advance results and the reservation. Does not yield.
 
 struct query;
-// Whether the filter matches a new version that an earlier statement made and that cannot be read yet: STEP_WAIT.
+// Returns true if the filter may match a version that an earlier statement has written and that is not applied yet. The
+// caller must then return STEP_WAIT. Does not yield.
 bool batch_concerns_pending(const struct batch *b, const struct query *q);
 // Applies the rule of transactions/prepared_wait.h before a statement searches. Returns STEP_WAIT if it has yielded.
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err);
+// Adds a new version to `pending`. Does not yield.
 void batch_remember(struct batch *b, const bson_t *after);
-// The last thing before effects are added: session and namespace lock, primary, versions.
+// Performs the last checks before a statement adds its effects. It takes the session and namespace locks, and checks
+// the primary role and the versions. Does not yield.
 enum step batch_may_act(struct batch *b, struct error *err);
-// Adds the statement's record for retries to the entry. at NULL: it belongs to no place.
+// Adds the statement's record for retries to the entry. `at` is the document's shard key, or NULL. Does not yield.
 void batch_record(struct batch *b, struct change_list *l, const bson_t *answer, const struct collection *c,
                   const struct shard_point *at);
 
-// The statement's new document is for the router to insert. answer: the statement's record.
+// Returns the new document to the router, which inserts it on another shard. `answer` is the statement's record for
+// retries. Does not yield.
 void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer);
 
-// Locks a document that was read, to change it. STEP_FAILED: WriteConflict.
+// Locks a document that the statement has read and will change. STEP_FAILED means WriteConflict. Does not yield.
 enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid, struct error *err);
-// A change was added to the entry: a transaction's next statements see it. doc NULL: the document is deleted.
+// Makes a change that was added to the entry visible to the transaction's later statements. `doc` is NULL for a delete.
+// Does not yield.
 void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc);
 
-// What the statement found, for `matched`. Only of one that was carried out.
+// Records in `matched` whether an executed statement found a document. Does not yield.
 void batch_matched(struct batch *b, size_t i, bool found);
 
-// Waits until everything is applied.
+// Proposes the remaining changes and waits until all of them are applied.
 bool batch_commit(struct batch *b, struct error *err);
-// writeErrors, writeConcernError, retriedStmtIds: the tail of every write's reply.
+// Waits for the write concern, and appends writeErrors, writeConcernError and retriedStmtIds to the reply.
 void batch_reply(struct batch *b, bson_t *reply);
 
-// --- documents.c: documents on their way into a collection ---
+// --- documents.c: preparing documents for storage. These functions do not yield. ---
 
-// The document as it is stored: `_id` first, made when missing. err BadValue for an _id that cannot be one,
-// BSONObjectTooLarge.
+// Returns the document as it is stored, with `_id` first. Generates a missing `_id`. Fails with BadValue if the `_id`
+// is invalid, or with BSONObjectTooLarge.
 bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err);
-// The document with the present time for each top-level Timestamp(0, 0) but an _id: what clients insert or replace
-// with, unless their command says bypassEmptyTsReplacement.
+// Replaces each top-level Timestamp(0, 0), except in `_id`, with the current time. This applies to a client's inserts
+// and replacements, unless the command has bypassEmptyTsReplacement.
 const bson_t *document_with_times(struct request *r, struct arena *a, const bson_t *doc);
-bool document_id(const bson_t *doc, bson_value_t *id); // false: no _id
+bool document_id(const bson_t *doc, bson_value_t *id); // Returns false if there is no _id.
 
 // --- unique.c: unique indexes ---
 
-// The keys of `doc` in the index; none when it does not belong there (partial, sparse) or doc is NULL.
+// Computes the keys of `doc` in the index. There are none if `doc` is NULL, or if a partial or sparse index omits it.
 bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
                    struct error *err);
 // Checks that the keys of a document fit INDEX_KEYS_MAX_BYTES in every index. Code that proposes a document without
 // unique_check(), such as a migration, must call this. Fails with CannotBuildIndexKeys.
 bool indexes_check_key_sizes(const struct collection *c, const bson_t *doc, struct error *err);
-// {field: value} that this one of the document's keys was made of. false: none of them, or by a hash.
+// index_values_of_key() appends the {field: value} pairs from which `key` was computed. It returns false if `key` is
+// not one of the document's keys or is hashed.
 struct collation;
 bool index_values_of_key(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
                          struct key key, bson_t *out);
-// Locks and checks the unique keys of a document on its way from `before` (NULL: an insert) to `after` (NULL: a
-// delete); also that every index can hold it. rid: its own, for an update. STEP_FAILED: E11000.
+// Locks and checks the unique keys of a document that changes from `before` to `after`. `before` is NULL for an insert,
+// and `after` is NULL for a delete. It also checks that every index can hold the document. For an update, `rid` is the
+// document's record id. A duplicate gives STEP_FAILED with DuplicateKey (11000).
 enum step unique_check(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after, int64_t rid,
                        struct error *err);
-// Whether that will ask for STEP_LONG; `after` must have been prepared ahead then (preparation.h).
+// Returns true if unique_check() will return STEP_LONG. `after` must then be prepared in advance (preparation.h).
 bool unique_check_takes_long(const struct collection *c, const bson_t *after);
-// Fills err as MongoDB words a duplicate: message, keyPattern, keyValue.
+// Fills err with MongoDB's duplicate key error, including keyPattern and keyValue.
 bool duplicate_error(struct error *err, struct arena *a, const char *ns, const struct index *i, const bson_t *doc,
                      struct key key);
 
 // --- insert_step.c ---
 
 struct preparation;
-// Adds a new document: keys, ownership, place. Used by insert and by upserts.
+// Checks the ownership and the keys of a new document, chooses its file, and adds it. Inserts and upserts use it.
 enum step insert_step(struct batch *b, struct collection *c, const struct preparation *p, struct error *err);
-// What the collection's validator, and of config.* the daemon, say of the new version; part of the step that acts.
+// Checks the new version with the collection's validator, and with the daemon's hook for config collections. Call it in
+// the step that acts.
 bool document_is_valid(struct batch *b, const struct preparation *p, struct error *err);
-// Whether this shard may hold the document under the checked metadata; err StaleConfig. at: its place in `c`.
+// Checks that this shard owns the document under the checked metadata. `at` is its shard key in `c`. Fails with
+// StaleConfig.
 bool document_is_owned(struct batch *b, const struct collection *c, const bson_t *doc, struct shard_point at,
                        struct error *err);
 
-// --- write_targets.c: the documents that a statement changes ---
+// --- write_targets.c: finding the documents that a statement changes ---
 
 struct exec_row;
-// Changes one document: acts in the step in which it is called. STEP_WAIT: a lock is taken.
+// Changes one document, in the uninterrupted step in which it is called. Returns STEP_WAIT if a lock is not available.
 typedef enum step (*act_on)(struct batch *b, void *ctx, struct collection *c, const struct exec_row *row,
                             struct error *err);
-// The first document in the query's order. *found false: there is none. May yield, but not after it has read the row;
-// *c is then the collection as it is now.
+// Finds the first document in the query's order, and sets *found. May yield, but not after it has read the row. Sets *c
+// to the current version of the collection.
 enum step target_first(struct batch *b, struct collection **c, const struct query *q, struct exec_row *row, bool *found,
                        struct error *err);
-// Parts of the shard key's range, as a router names them that has the rest of the statement done.
+// The shard key ranges to which a router restricts a statement that has already been executed on the other ranges.
 struct key_ranges;
-// {onlyRanges: [{min, max}]} in encoded keys, a missing max has no end; NULL = everything. An element {key, done:
-// [{min, max}]} leaves out ranges of an earlier shard key. Lives in `a`, refers to spec.
+// Parses {onlyRanges: [{min, max}]}, whose bounds are encoded keys. A range without `max` is unbounded. An element
+// {key, done: [{min, max}]} excludes ranges of an earlier shard key. A NULL result means all ranges. The result lives
+// in `a` and points into `spec`.
 struct key_ranges *key_ranges_parse(struct arena *a, const bson_t *spec);
-// All documents (in `only`), each once: `done` remembers those that were acted on, also over a second evaluation.
+// Calls act() once for each matching document in `only`. `done` records these documents, also across attempts.
 enum step target_each(struct batch *b, struct collection *c, const struct query *q, const struct key_ranges *only,
                       struct map *done, act_on act, void *ctx, struct error *err);
 
