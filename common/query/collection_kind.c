@@ -13,6 +13,9 @@ struct rejection {
 
 #define IS_VIEW                                                                                                        \
   { ERR_CommandNotSupportedOnView, "Namespace ", " is a view, not a collection" }
+// MongoDB implements a time series collection as a view, which explains the code.
+#define TIME_SERIES_LACKS(feature)                                                                                     \
+  { ERR_CommandNotSupportedOnView, feature " is not supported on the time-series collection ", "" }
 #define NO_TAILING                                                                                                     \
   [FEATURE_TAILABLE_CURSORS] = {ERR_BadValue, "error processing query: ns=",                                           \
                                 " planner returned error :: caused by :: tailable cursor requested on non capped "     \
@@ -54,10 +57,25 @@ static const struct {
                              NO_TAILING,
                              NO_EXPIRY,
                          }},
+    [COLLECTION_TIME_SERIES] =
+        {{.type = "timeseries", .stored = true},
+         {
+             [FEATURE_TRANSACTION_WRITES] =
+                 {ERR_OperationNotSupportedInTransaction,
+                  "Cannot write to a time-series collection in a multi-document transaction: ", ""},
+             [FEATURE_TRANSACTION_CREATE] = {ERR_OperationNotSupportedInTransaction,
+                                             "Cannot create a time-series collection in a multi-document transaction."},
+             [FEATURE_RENAME] = TIME_SERIES_LACKS("renameCollection"),
+             [FEATURE_CONVERT_TO_CAPPED] = TIME_SERIES_LACKS("convertToCapped"),
+             [FEATURE_MERGE_TARGET] = {ERR_InvalidOptions, "$merge cannot write to the time-series collection ", ""},
+             [FEATURE_CHANGE_STREAMS] = TIME_SERIES_LACKS("$changeStream"),
+             NO_TAILING,
+         }},
 };
 
 enum collection_kind collection_kind_of(const bson_t *options) {
   if (doc_has(options, "viewOn")) return COLLECTION_VIEW;
+  if (doc_has(options, "timeseries")) return COLLECTION_TIME_SERIES;
   bool clustered = doc_has(options, "clusteredIndex");
   if (doc_bool(options, "capped", false)) return clustered ? COLLECTION_CAPPED_CLUSTERED : COLLECTION_CAPPED;
   return clustered ? COLLECTION_CLUSTERED : COLLECTION_ORDINARY;

@@ -13,6 +13,7 @@ enum collection_kind {
   COLLECTION_CLUSTERED,
   COLLECTION_CAPPED_CLUSTERED, // the result of convertToCapped on a clustered collection
   COLLECTION_VIEW,
+  COLLECTION_TIME_SERIES,
   COLLECTION_KINDS
 };
 

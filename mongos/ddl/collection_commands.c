@@ -20,9 +20,6 @@ static bool run_shard_collection(struct request *r, bson_t *reply, struct error 
   bson_t key;
   if (!namespace_argument(r, &ns, &db, &coll, err) || !request_required_doc(r, "key", &key, err)) return false;
   if (database_is_on_config(db)) return error_set(err, ERR_IllegalOperation, "can't shard system namespaces");
-  if (doc_has(r->body, "timeseries")) {
-    return error_set(err, ERR_CommandNotSupported, "time-series collections are not supported by shardlet");
-  }
   bson_t *body = arena_bson(r->op->arena);
   bson_append_utf8(body, "_shardsvrCreateCollection", -1, coll, -1);
   bson_append_document(body, "shardKey", -1, &key);

@@ -1,6 +1,8 @@
 // insert, update and delete: the commands themselves, and the table of the writing commands.
 #include "mongos/writes/write_commands.h"
 
+#include "common/query/buckets.h"
+#include "common/service/requests/bucket_insert.h"
 #include "mongos/routing/forward.h"
 #include "mongos/writes/write_command.h"
 #include "mongos/routing/shard_call.h"
@@ -17,6 +19,9 @@ static bool run_write(struct request *r, enum write_kind kind, bson_t *reply, st
 }
 
 static bool run_insert(struct request *r, bson_t *reply, struct error *err) {
+  const char *series = r->coll ? buckets_owner(r->coll) : NULL;
+  if (series && !database_is_on_config(r->db))
+    return bucket_insert_run(r, router_of(r)->dispatcher, series, reply, err);
   return run_write(r, WRITE_INSERT, reply, err);
 }
 

@@ -17,6 +17,7 @@
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/catalog/rename_condition.h"
+#include "common/store/catalog/description.h"
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
@@ -219,6 +220,15 @@ static void log_rename(struct operation *op, struct shard *sh, const char *what,
   log_change(op, sh, what, from, details);
 }
 
+// Only $out may rename or replace a time series collection.
+static bool check_kinds(struct request *r, const char *to, struct error *err) {
+  struct store *s = shard_of(r)->node.store;
+  if (doc_has(r->body, RENAME_CONDITION)) return true;
+  return namespace_allows(s, r->ns, FEATURE_RENAME, err) &&
+         (namespace_allows(s, to, FEATURE_RENAME, err) ||
+          error_set(err, ERR_NamespaceExists, "a time-series collection already exists with that name: %s", to));
+}
+
 static bool rename_entered(struct request *r, const char *to, struct error *err) {
   struct operation *op = r->op;
   struct shard *sh = shard_of(r);
@@ -227,7 +237,8 @@ static bool rename_entered(struct request *r, const char *to, struct error *err)
   if (!version_check_database(op, sh, r, r->db, err) || !look_up(op, sh, r->ns, &source, err) ||
       !look_up(op, sh, to, &target, err) || !check_uuid(op, sh, r->body, COLLECTION_UUID, r->ns, &source, err) ||
       !check_uuid(op, sh, r->body, "dropTarget", to, &target, err) ||
-      !check_names(&source, &target, r->ns, drop, err) || !check_databases(op, sh, r->ns, to, source.sharded, err))
+      !check_names(&source, &target, r->ns, drop, err) || !check_databases(op, sh, r->ns, to, source.sharded, err) ||
+      !check_kinds(r, to, err))
     return false;
   bson_t *doc = ddl_document(op->arena, r->ns, RENAME);
   BSON_APPEND_UTF8(doc, "to", to);

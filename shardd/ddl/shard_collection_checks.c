@@ -5,6 +5,7 @@
 
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/query/index/index_form.h"
 #include "common/store/catalog/description.h"
 #include "shardd/ddl/local_collection.h"
@@ -33,7 +34,8 @@ bool shard_collection_parse(struct request *r, struct shard_collection *out, str
   bson_t key;
   *out = (struct shard_collection){.ns = r->ns};
   if (!may_be_sharded(r, err) || !request_required_doc(r, "shardKey", &key, err) ||
-      !shard_key_parse(a, &key, &out->key, err) || !collation_is_simple(r, err))
+      !shard_key_parse(a, &key, &out->key, err) || !collation_is_simple(r, err) ||
+      !time_series_parse(a, "shardCollection", r->body, &out->time_series, err))
     return false;
   out->simple_collation = doc_has(r->body, "collation");
   out->unique = doc_bool(r->body, "unique", false);
@@ -49,6 +51,18 @@ bool shard_collection_parse(struct request *r, struct shard_collection *out, str
                      "uniqueness on the hashed field by declaring an additional (non-hashed) "
                      "unique index on the field.");
   return true;
+}
+
+// Checks the request against the options that the collection has or will have.
+static bool check_time_series(const struct shard_collection *x, const bson_t *options, struct error *err) {
+  struct time_series series;
+  if (x->time_series && !time_series_matches(options, x->time_series))
+    return error_set(err, ERR_InvalidOptions,
+                     "The `timeseries` options provided must match the ones of the existing collection.");
+  if (!time_series_of(options, &series)) return true;
+  if (x->unique)
+    return error_set(err, ERR_InvalidOptions, "The shard key of a time-series collection cannot be unique");
+  return time_series_check_shard_key(&series, x->key.pattern, err);
 }
 
 // --- what is tracked already ---
@@ -68,6 +82,8 @@ bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, str
     return error_set(err, ERR_AlreadyInitialized,
                      "Collection '%s' already exists with a differnt shard key. Requested %s but found %s", x->ns,
                      doc_text(a, x->key.pattern), doc_text(a, r->collection.key));
+  const struct collection *here = store_collection(sh->node.store, x->ns);
+  if (here && !check_time_series(x, here->options, err)) return false;
   *done = true;
   x->version = chunk_map_version(r->chunks);
   memcpy(x->uuid, r->collection.uuid, 16);
@@ -93,6 +109,7 @@ static bool check_collation(struct arena *a, const struct shard_collection *x, c
 }
 
 static bool check_options(const struct shard_collection *x, const struct collection *c, struct error *err) {
+  if (!check_time_series(x, c->options, err)) return false;
   if (!collection_allows(c, FEATURE_SHARDING, err)) return false;
   if (x->has_expected_uuid && memcmp(x->expected_uuid, c->uuid, 16) != 0)
     return error_set(err, ERR_CollectionUUIDMismatch, "Collection UUID does not match that specified");
@@ -116,6 +133,9 @@ static bool check_unique_indexes(struct arena *a, const struct shard_collection 
 
 bool shard_collection_check_key(struct arena *a, const struct shard_collection *x, const struct collection *c,
                                 struct error *err) {
+  // moveCollection and unshardCollection give any collection the key {_id: 1}.
+  if (!shard_key_equal_patterns(x->key.pattern, c->indexes[0]->key) && !check_time_series(x, c->options, err))
+    return false;
   return check_collation(a, x, c, err) && check_unique_indexes(a, x, c, err);
 }
 
@@ -163,7 +183,11 @@ bool shard_collection_prepare(struct operation *op, struct shard *sh, struct sha
     struct ddl d = {.op = op, .node = &sh->node};
     if (x->has_expected_uuid)
       return error_set(err, ERR_CollectionUUIDMismatch, "Collection UUID does not match that specified");
-    if (!ddl_create(&d, &(struct collection_spec){.ns = x->ns, .uuid = x->uuid}, err)) return false;
+    bson_t *options = arena_bson(op->arena);
+    if (x->time_series) BSON_APPEND_DOCUMENT(options, "timeseries", x->time_series);
+    struct collection_spec spec = {
+        .ns = x->ns, .uuid = x->uuid, .options = options, .indexes = time_series_first_indexes(op->arena, options)};
+    if (!check_time_series(x, options, err) || !ddl_create(&d, &spec, err)) return false;
     x->created = true;
     c = store_collection(sh->node.store, x->ns);
   }

@@ -14,6 +14,7 @@ struct shard_collection { // one shardCollection
   struct database_version db_version;
   bool has_expected_uuid;
   uint8_t expected_uuid[16];
+  const bson_t *time_series; // the normalized `timeseries` option, or NULL
 
   uint8_t uuid[16];             // the collection's, or the one it gets
   const bson_t *key_before;     // {} = none; one that was moved as an unsharded collection has {_id: 1}

@@ -120,7 +120,6 @@ static void a_missing_geo_index_is_told_by_its_field(void **state) {
 
 static void indexes_and_collections(void **state) {
   static const struct refusal table[] = {
-      {"shop", "{'create':'x','timeseries':{'timeField':'t'}}", 115, "timeseries"},
       {"shop", "{'create':'x','storageEngine':{'wiredTiger':{}}}", 115, "storageEngine"},
       {"shop", "{'createIndexes':'c','indexes':[{'key':{'b':1},'name':'b','bits':3}]}", 67, "bits"},
   };

@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/transactions/creations.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/profiling/current_op.h"
@@ -123,6 +124,7 @@ static bool index_stats(struct stage_request *s, struct error *err) {
   const struct collection *c = request_collection(s->r, s->ns);
   for (size_t i = 0; c && i < c->n_indexes; i++) {
     const struct index *x = c->indexes[i];
+    if (index_is_internal(c, x)) continue;
     bson_t *doc = arena_bson(s->arena), accesses;
     BSON_APPEND_UTF8(doc, "name", x->name);
     BSON_APPEND_DOCUMENT(doc, "key", x->key);

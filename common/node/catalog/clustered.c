@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/indexes/ttl.h"
 #include "common/store/catalog/description.h"
 
@@ -100,6 +101,10 @@ bool clustered_modify(struct arena *a, const struct collection *c, const bson_t 
   if (!collection_allows(c, FEATURE_COLLECTION_EXPIRY, err)) return false;
   if (strcmp(doc_str(command, "expireAfterSeconds", ""), "off") != 0 && !ttl_seconds(&v, false, &seconds, err))
     return false;
+  if (c->kind == COLLECTION_TIME_SERIES) {
+    *options = time_series_with_expiry(a, *options, seconds);
+    return true;
+  }
   *options = with_expiry(a, *options, NULL, seconds);
   *index = clustered_id_index(a, c, *options);
   return true;

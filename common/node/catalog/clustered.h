@@ -12,7 +12,7 @@ void clustered_append(struct arena *a, const bson_t *command, bson_t *options);
 const bson_t *clustered_id_index(struct arena *a, const struct collection *c, const bson_t *options);
 
 // collMod's expireAfterSeconds: a number or "off". *options and *index (the _id index's spec) as they will be;
-// untouched where nothing changes. err InvalidOptions: not a clustered collection.
+// untouched where nothing changes. err InvalidOptions: not a clustered or time series collection.
 bool clustered_modify(struct arena *a, const struct collection *c, const bson_t *command, const bson_t **options,
                       const bson_t **index, struct error *err);
 

@@ -12,6 +12,7 @@
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/images.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/catalog/views.h"
 #include "common/node/commands.h"
 #include "common/node/crud/capped.h"
@@ -333,7 +334,9 @@ static bool add_options(struct ddl *d, struct write *w, const struct collection 
   const bson_t *id_index = c->indexes[0]->spec;
   const bson_t *options = validation_options(d->op->arena, c->options, command, true);
   options = images_options(d->op->arena, capped_options(d->op->arena, options, command), command);
-  if (!clustered_modify(d->op->arena, c, command, &options, &id_index, err)) return false;
+  if (!clustered_modify(d->op->arena, c, command, &options, &id_index, err) ||
+      !time_series_modify(d->op->arena, command, &options, err))
+    return false;
   if (!doc_equal_bytes(options, c->options)) change_options(write_changes(w), c->uuid, options);
   if (!doc_equal_bytes(id_index, c->indexes[0]->spec)) change_respec(write_changes(w), c->uuid, 0, id_index);
   return true;
@@ -344,6 +347,10 @@ static bool add_index_change(struct ddl *d, struct write *w, const struct collec
   const struct index *i = find_index(d->op->arena, c, m, err);
   if (!i || !check_index(d, c, i, m, err)) return false;
   const bson_t *spec = changed_spec(d->op->arena, i, m, reply);
+  struct time_series series;
+  if (index_is_internal(c, i))
+    return error_set(err, ERR_IndexNotFound, "cannot find index %s for ns %s", i->name, c->ns);
+  if (spec && collection_time_series(c, &series) && !time_series_check_index(&series, spec, err)) return false;
   if (spec) change_respec(write_changes(w), c->uuid, i->id, spec);
   announce(d, w, c, i, command);
   return true;
@@ -374,7 +381,7 @@ static bool change_all(struct ddl *d, const char *ns, const struct coll_mod *m, 
   bool before = ddl_was_done(d, &done);
   if (before) bson_concat(reply, done);
   *again = !before && checked && c && c->generation != checked;
-  if (c && !before && !check_capped(c, m->body, err)) {
+  if (c && !before && (!check_capped(c, m->body, err) || !time_series_check_coll_mod(c, m->body, err))) {
     write_abandon(w);
     return false;
   }
@@ -397,7 +404,6 @@ static bool refuse_others(const bson_t *body, struct error *err) {
   } others[] = {
       {"viewOn", "option only supported on a view: viewOn", ERR_InvalidOptions},
       {"pipeline", "option only supported on a view: pipeline", ERR_InvalidOptions},
-      {"timeseries", "option only supported on a time-series collection: timeseries", ERR_InvalidOptions},
   };
   for (size_t i = 0; i < sizeof others / sizeof *others; i++)
     if (doc_has(body, others[i].option)) return error_set(err, others[i].code, "%s", others[i].why);
@@ -407,8 +413,8 @@ static bool refuse_others(const bson_t *body, struct error *err) {
 // --- views ---
 
 static bool check_view_options(const bson_t *body, struct error *err) {
-  static const char *const others[] = {"index",      "validator", "validationLevel",   "validationAction",
-                                       "cappedSize", "cappedMax", "expireAfterSeconds"};
+  static const char *const others[] = {"index",      "validator", "validationLevel",    "validationAction",
+                                       "cappedSize", "cappedMax", "expireAfterSeconds", "timeseries"};
   for (size_t i = 0; i < sizeof others / sizeof *others; i++)
     if (doc_has(body, others[i]))
       return error_set(err, ERR_InvalidOptions, "option not supported on a view: %s", others[i]);

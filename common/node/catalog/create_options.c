@@ -7,12 +7,13 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/clustered.h"
 #include "common/node/catalog/images.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/commands.h"
 #include "common/node/crud/capped.h"
 #include "common/node/crud/validation.h"
 #include "common/node/internal.h"
 
-static const char *const refused_options[] = {"timeseries", "encryptedFields", "storageEngine", NULL};
+static const char *const refused_options[] = {"encryptedFields", "storageEngine", NULL};
 
 static bool check_view(const bson_t *body, struct error *err) {
   const char *target = doc_str(body, "viewOn", NULL);
@@ -22,6 +23,9 @@ static bool check_view(const bson_t *body, struct error *err) {
 }
 
 bool create_options_check(struct arena *a, const char *ns, const bson_t *body, struct error *err) {
+  const bson_t *options;
+  bool time_series = doc_bool(body, "timeseries", false);
+  if (time_series && !time_series_create_options(a, body, &options, err)) return false;
   if (!check_view(body, err)) return false;
   if (doc_has(body, "viewOn")) return collation_append(a, body, arena_bson(a), err); // and it has no other options
   for (size_t i = 0; refused_options[i]; i++) {
@@ -31,6 +35,7 @@ bool create_options_check(struct arena *a, const char *ns, const bson_t *body, s
     if (BSON_ITER_HOLDS_DOCUMENT(&it) && (!bson_iter_recurse(&it, &it) || !bson_iter_next(&it))) continue; // {}
     return error_set(err, ERR_CommandNotSupported, "create option '%s' is not supported", refused_options[i]);
   }
+  if (time_series) return true;
   return capped_check(body, err) && clustered_check(body, err) && collation_append(a, body, arena_bson(a), err) &&
          validation_check(a, ns, body, err) && images_check("create", body, err);
 }
@@ -43,6 +48,8 @@ bool collation_append(struct arena *a, const bson_t *holder, bson_t *to, struct 
 }
 
 const bson_t *create_options(struct arena *a, const bson_t *command) {
+  const bson_t *options;
+  if (doc_bool(command, "timeseries", false) && time_series_create_options(a, command, &options, NULL)) return options;
   bson_t *out = arena_bson(a), stages = BSON_INITIALIZER;
   const char *view_on = doc_str(command, "viewOn", NULL);
   if (view_on) {

@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/catalog/rename_condition.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/profiler.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -170,7 +171,7 @@ bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed,
     return true;
   }
   *existed = true;
-  *n_indexes = (int32_t)c->n_indexes;
+  *n_indexes = collection_public_indexes(c);
   (c->n_indexes ? change_drop : change_drop_view)(write_changes(w), c->uuid, ns);
   if (!ddl_note_done(d, w, NULL, err) || !ddl_commit(d, w, err)) return false;
   log_info("STORAGE", "Collection dropped", "namespace:s", ns);
@@ -200,6 +201,14 @@ static bool check_rename(const struct ddl *d, const struct collection *source, c
          rename_condition_check_target(&condition, to, target, err);
 }
 
+// $out replaces a time series collection by a rename. The participant of a rename has no command, and its coordinator
+// has made the check.
+static bool may_rename(const struct ddl *d, const char *ns, struct error *err) {
+  const struct collection *c = store_collection(d->node->store, ns);
+  if (c && c->kind == COLLECTION_TIME_SERIES && (!d->command || doc_has(d->command, RENAME_CONDITION))) return true;
+  return namespace_allows(d->node->store, ns, FEATURE_RENAME, err);
+}
+
 bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_target, struct error *err) {
   if (!strcmp(from, to)) return error_set(err, ERR_IllegalOperation, "Can't rename a collection to itself");
   struct write *w = write_begin(d->op, d->node->repl);
@@ -209,8 +218,7 @@ bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_targe
     if (!write_wait(d->op, w, err)) return false;
   }
   struct collection *source = store_collection(d->node->store, from), *target = store_collection(d->node->store, to);
-  if (!ddl_may_act(d, err) || !namespace_allows(d->node->store, from, FEATURE_RENAME, err) ||
-      !namespace_allows(d->node->store, to, FEATURE_RENAME, err) ||
+  if (!ddl_may_act(d, err) || !may_rename(d, from, err) || !may_rename(d, to, err) ||
       !check_rename(d, source, target, from, to, drop_target, err)) {
     write_abandon(w);
     return false;

@@ -5,6 +5,7 @@
 #include "common/node/catalog/create_options.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/ddl_retries.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/catalog/views.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
@@ -23,7 +24,8 @@ static bool create_unless_there(struct ddl *d, const char *ns, const bson_t *com
                                 struct error *err) {
   struct arena *a = d->op->arena;
   const bson_t *options = create_options(a, command);
-  *created = ddl_create(d, &(struct collection_spec){.ns = ns, .options = options}, err);
+  struct collection_spec spec = {.ns = ns, .options = options, .indexes = time_series_first_indexes(a, options)};
+  *created = ddl_create(d, &spec, err);
   if (*created || err->code != ERR_NamespaceExists) return *created;
   const struct collection *there = ddl_namespace(d->node->store, ns);
   *err = (struct error){0};

@@ -4,6 +4,7 @@
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/internal.h"
@@ -35,7 +36,8 @@ bool list_indexes_run(struct request *r, bson_t *reply, struct error *err) {
   bson_t *docs = arena_bson(cursor->arena);
   uint32_t listed = 0;
   for (size_t i = 0; c && i < c->n_indexes; i++) {
-    if (c->indexes[i]->ready) append_element(docs, listed++, c->indexes[i]->spec);
+    if (c->indexes[i]->ready && !index_is_internal(c, c->indexes[i]))
+      append_element(docs, listed++, c->indexes[i]->spec);
   }
   cursor_from_array(cursor, docs);
   return cursor_reply(r, cursor, batch_size, false, reply, err);
@@ -62,7 +64,7 @@ static void describe(const struct collections *l, const struct collection *c, bs
   BSON_APPEND_BOOL(&info, "readOnly", is_view);
   if (!is_view) doc_append_uuid(&info, "uuid", c->uuid);
   bson_append_document_end(doc, &info);
-  if (!is_view) BSON_APPEND_DOCUMENT(doc, "idIndex", c->indexes[0]->spec);
+  if (!is_view && !index_is_internal(c, c->indexes[0])) BSON_APPEND_DOCUMENT(doc, "idIndex", c->indexes[0]->spec);
 }
 
 static bool list_one(void *ctx, struct collection *c) {

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 
 bool rename_condition_check_names(const bson_t *condition, const uint8_t source[16], const char *to,
                                   bool target_sharded, struct error *err) {
@@ -29,7 +30,7 @@ static bool has_same_indexes(const bson_t *condition, const struct collection *c
     iter_doc(&spec, &it);
     if (!has_index(c, &spec)) return false;
   }
-  for (size_t i = 0; c && i < c->n_indexes; i++) ready += c->indexes[i]->ready;
+  for (size_t i = 0; c && i < c->n_indexes; i++) ready += c->indexes[i]->ready && !index_is_internal(c, c->indexes[i]);
   return ready == bson_count_keys(&indexes);
 }
 

@@ -9,6 +9,7 @@
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
+#include "common/query/buckets.h"
 #include "common/query/expression/expression.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/variables.h"
@@ -60,8 +61,19 @@ bool view_resolve(struct arena *a, struct store *s, const char *ns, struct resol
   return true;
 }
 
+// system.buckets.NAME is read as a view on the time series collection NAME.
+static bool resolve_buckets(struct arena *a, struct store *s, const char *ns, struct resolved_view *out) {
+  const char *dot = strchr(ns, '.'), *name = dot ? buckets_owner(dot + 1) : NULL;
+  const struct collection *c =
+      name ? store_collection(s, arena_printf(a, "%s.%s", namespace_database(a, ns), name)) : NULL;
+  if (!c || c->kind != COLLECTION_TIME_SERIES) return false;
+  *out = (struct resolved_view){.ns = arena_strdup(a, c->ns), .pipeline = buckets_pipeline(a, c->options)};
+  return true;
+}
+
 bool views_redirect(struct arena *a, struct store *s, const char *ns, struct error *err) {
   struct resolved_view v;
+  if (resolve_buckets(a, s, ns, &v)) return view_error(err, a, ns, &v);
   return !store_view(s, ns) || (view_resolve(a, s, ns, &v, err) && view_error(err, a, ns, &v));
 }
 

@@ -8,6 +8,8 @@
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
+#include "common/query/buckets.h"
+#include "common/service/requests/bucket_insert.h"
 #include "common/store/mvcc/view.h"
 
 struct insert_statement {
@@ -74,6 +76,9 @@ bool insert_run(struct request *r, bson_t *reply, struct error *err) {
                      MESSAGE_MAX_STATEMENTS);
   }
   if (virtual_is_own(request_node(r), r->ns)) return own_insert(r, &docs, reply, err);
+  const char *series = buckets_owner(r->coll);
+  if (series && !store_collection(request_node(r)->store, r->ns))
+    return bucket_insert_run(r, request_node(r)->dispatcher, series, reply, err);
   struct batch *b = arena_alloc(r->op->arena, sizeof *b);
   int32_t n = 0;
   if (!batch_begin(b, r, r->ns, err) || !insert_all(b, &docs, &n, err) || !batch_commit(b, err)) return false;

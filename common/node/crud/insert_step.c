@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/crud/capped.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
@@ -45,6 +46,8 @@ static enum step claim_keys(struct batch *b, struct collection *c, const bson_t 
 enum step insert_step(struct batch *b, struct collection *c, const struct preparation *p, struct error *err) {
   const bson_t *doc = p->after;
   struct shard_point at = {0};
+  struct time_series series;
+  if (collection_time_series(c, &series) && !time_series_check_measurement(&series, doc, err)) return STEP_FAILED;
   if (!collection_point_of(c, b->scratch, doc, &at, err) || !document_is_owned(b, c, doc, at, err)) return STEP_FAILED;
   enum step step = claim_keys(b, c, doc, err);
   if (step == STEP_DONE) step = batch_may_act(b, err);

@@ -19,6 +19,7 @@ bool update_modification_parse(struct request *r, struct arena *a, const bson_t 
   const struct match_options *o = update_options(a, spec, pipeline, &s->query.options, err);
   s->update = o ? update_parse(a, u, pipeline, filters, o, err) : NULL;
   s->replaces_without_id = s->update && update_is_replacement(s->update) && !doc_has(u, "_id");
+  s->change = pipeline ? NULL : u;
   return s->update != NULL;
 }
 

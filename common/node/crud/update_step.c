@@ -6,6 +6,7 @@
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/crud/orphans.h"
 #include "common/node/crud/preparation.h"
 #include "common/node/internal.h"
@@ -248,6 +249,10 @@ enum step update_evaluate(struct batch *b, void *statement, struct error *err) {
   if (step == STEP_DONE) step = batch_collection(b, false, &c, err);
   if (step == STEP_DONE && s->multi) step = batch_many(b, c, err);
   if (step != STEP_DONE) return step;
+  struct time_series series;
+  if (collection_time_series(c, &series) &&
+      !time_series_check_update(&series, s->query.filter, s->change, s->multi, s->upsert, err))
+    return STEP_FAILED;
   if (batch_concerns_pending(b, &s->query)) return STEP_WAIT;
   if (!c) {
     if (!s->upsert) return STEP_DONE;

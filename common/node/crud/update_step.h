@@ -10,6 +10,7 @@ struct update_statement {
   struct query query;
   struct update *update;
   bool replaces_without_id; // the update is a replacement that has no _id
+  const bson_t *change;     // the update as the client wrote it, or NULL if it is a pipeline
   bool multi, upsert;
   struct map *done;              // of a multi update: documents that were changed already
   const struct key_ranges *only; // ... and what it is about; NULL = everything

@@ -6,6 +6,7 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/transactions/creations.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/commands.h"
@@ -39,13 +40,22 @@ static void append_index_sizes(const struct collection *c, int64_t scale, bson_t
   }
   bson_append_array_end(out, &building);
   BSON_APPEND_DOCUMENT_BEGIN(out, "indexDetails", &sizes);
-  for (size_t i = 0; i < c->n_indexes; i++) BCON_APPEND(&sizes, c->indexes[i]->name, "{", "type", "sqlite", "}");
+  for (size_t i = 0; i < c->n_indexes; i++)
+    if (!index_is_internal(c, c->indexes[i])) BCON_APPEND(&sizes, c->indexes[i]->name, "{", "type", "sqlite", "}");
   bson_append_document_end(out, &sizes);
   BSON_APPEND_DOCUMENT_BEGIN(out, "indexSizes", &sizes);
   for (size_t i = 0; i < c->n_indexes; i++) {
+    if (index_is_internal(c, c->indexes[i])) continue;
     doc_append_num(&sizes, c->indexes[i]->name, collection_index_bytes(c, c->indexes[i]) / scale);
   }
   bson_append_document_end(out, &sizes);
+}
+
+// Tools recognize a time series collection by this section. There are no buckets to count.
+static void append_time_series(const struct collection *c, bson_t *out) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  BCON_APPEND(out, "timeseries", "{", "bucketsNs", BCON_UTF8(arena_printf(a, "%s.system.buckets.%s", c->db, c->name)),
+              "}");
 }
 
 void storage_stats_append(struct node *n, const struct collection *c, int64_t scale, bson_t *out) {
@@ -68,7 +78,8 @@ void storage_stats_append(struct node *n, const struct collection *c, int64_t sc
     doc_append_num(out, "max", most.documents == INT64_MAX ? 0 : most.documents);
     doc_append_num(out, "maxSize", most.bytes / scale);
   }
-  BSON_APPEND_INT32(out, "nindexes", c ? (int32_t)c->n_indexes : 0);
+  if (c && c->kind == COLLECTION_TIME_SERIES) append_time_series(c, out);
+  BSON_APPEND_INT32(out, "nindexes", c ? collection_public_indexes(c) : 0);
   if (c) {
     append_index_sizes(c, scale, out);
   } else {
@@ -116,7 +127,7 @@ static bool add_collection(void *ctx, struct collection *c) {
   t->objects += s.count;
   t->bytes += s.bytes;
   t->storage += s.storage_bytes;
-  t->indexes += (int64_t)c->n_indexes;
+  t->indexes += collection_public_indexes(c);
   t->index_bytes += s.index_bytes;
   return true;
 }

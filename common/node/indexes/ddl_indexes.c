@@ -5,6 +5,7 @@
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
 #include "common/node/plans/planner.h"
 #include "common/query/index/index_form.h"
@@ -155,7 +156,7 @@ static bool check_id_collation(struct arena *a, const struct collection *c, cons
 
 // That of a clustered collection is none that it has besides its documents.
 static int32_t count_indexes(const struct collection *c) {
-  return (int32_t)c->n_indexes - c->traits->clustered;
+  return collection_public_indexes(c) - c->traits->clustered;
 }
 
 static bool is_empty(const struct collection *c) {
@@ -191,6 +192,8 @@ static bool normalise_all(struct ddl *d, const struct collection *c, const bson_
     if (!ok || !index_spec_normalise(a, spec, &out->specs[out->n_specs++], err)) {
       return error_prefix(err, "Error in specification %s", doc_text(a, spec));
     }
+    struct time_series series;
+    if (collection_time_series(c, &series) && !time_series_check_index(&series, spec, err)) return false;
   }
   return out->n_specs || error_set(err, ERR_BadValue, "Must specify at least one index to create");
 }
@@ -307,6 +310,7 @@ static bool drop_one(struct drops *d, const bson_value_t *which, struct error *e
   bool by_name = which->value_type == BSON_TYPE_UTF8;
   const struct index *x =
       by_name ? collection_index(c, which->value.v_utf8.str) : collection_index_by_key(c, value_child(d->arena, which));
+  if (x && index_is_internal(c, x)) x = NULL;
   if (!x && by_name) {
     return error_set(err, ERR_IndexNotFound, "index not found with name [%s]", which->value.v_utf8.str);
   }
@@ -323,7 +327,8 @@ static bool drop_one(struct drops *d, const bson_value_t *which, struct error *e
 }
 
 static void drop_all(struct drops *d) {
-  for (size_t i = 1; i < d->c->n_indexes; i++) d->gone[i] = !serves_shard_key(d, d->c->indexes[i]);
+  for (size_t i = 1; i < d->c->n_indexes; i++)
+    d->gone[i] = !serves_shard_key(d, d->c->indexes[i]) && !index_is_internal(d->c, d->c->indexes[i]);
 }
 
 // A collection cannot do without its _id index, nor a sharded one without an index that its shard key leads.

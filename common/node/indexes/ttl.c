@@ -7,6 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/sharding/version.h"
@@ -86,7 +87,7 @@ static struct collection *find_index(const struct ttl_monitor *m, const struct t
   struct collection *c = store_collection_by_uuid(m->node->store, t->uuid);
   *out = NULL;
   for (size_t i = 0; c && i < c->n_indexes; i++)
-    if (c->indexes[i]->id == t->id && doc_has(c->indexes[i]->spec, "expireAfterSeconds")) *out = c->indexes[i];
+    if (c->indexes[i]->id == t->id && index_expiry_seconds(c, c->indexes[i]) >= 0) *out = c->indexes[i];
   return *out ? c : NULL;
 }
 
@@ -186,7 +187,7 @@ static bool expire_index(struct operation *op, struct ttl_monitor *m, const stru
   struct collection *c = find_index(m, t, &i);
   if (!c) return true;
   struct expiry e = {.m = m, .c = collection_hold(a, c), .index = i};
-  e.until = clock_wall_ms() - doc_i64(i->spec, "expireAfterSeconds", 0) * 1000;
+  e.until = clock_wall_ms() - index_expiry_seconds(c, i) * 1000;
   struct key_range range = dates_until(a, i, e.until);
   e.scan = scan_open(a, c, &(struct scan_spec){.index = i, .ranges = &range, .n_ranges = 1});
   bool ok = op_in_batches(op, delete_batch, &e, err);
@@ -203,7 +204,7 @@ static bool collect(void *ctx, struct collection *c) {
   if (!strcmp(c->db, "local") || namespace_is_aside(c->ns)) return true;
   for (size_t i = 0; i < c->n_indexes; i++) { // the first one, of _id, expires in clustered collections
     const struct index *x = c->indexes[i];
-    if (!x->ready || !doc_has(x->spec, "expireAfterSeconds")) continue;
+    if (!x->ready || index_expiry_seconds(c, x) < 0) continue;
     bson_iter_t field;
     if (!bson_iter_init(&field, x->key) || !bson_iter_next(&field) || BSON_ITER_HOLDS_UTF8(&field)) {
       p->m->skipped++; // the hash of a date does not tell when it was

@@ -173,6 +173,8 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
   }
   if (!taken) return STEP_DONE;
   duplicate_error(err, b->scratch, c->ns, c->indexes[0], after, key);
+  if (c->kind == COLLECTION_TIME_SERIES)
+    error_prefix(err, "Unlike MongoDB, shardlet requires a unique _id in a time series collection");
   return STEP_FAILED;
 }
 

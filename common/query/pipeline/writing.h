@@ -17,6 +17,7 @@ struct writing_stage {
   const bson_t *update; // the pipeline of MATCHED_PIPELINE
   struct writing_let *let;
   size_t n_let;
+  const bson_t *time_series; // the normalized `timeseries` option of $out, or NULL
 };
 
 // The pipeline's last stage; NULL when it does not write.

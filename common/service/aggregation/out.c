@@ -7,9 +7,16 @@
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "common/bson/with_id.h"
+#include "common/query/time_series.h"
 #include "common/service/aggregation/target.h"
 
-enum { ERR_SPECIAL = 17385, ERR_INTERNAL_DATABASE = 31321, DROP_TIMEOUT_MS = 60000 };
+enum {
+  ERR_SPECIAL = 17385,
+  ERR_INTERNAL_DATABASE = 31321,
+  ERR_NOT_TIME_SERIES = 7268700,
+  ERR_OTHER_TIME_SERIES = 7406103,
+  DROP_TIMEOUT_MS = 60000
+};
 
 struct replacement {
   struct pipeline_output *o;
@@ -28,9 +35,18 @@ static bool create(struct replacement *x, struct error *err) {
   struct target_state made;
   BSON_APPEND_UTF8(body, "create", x->name);
   bson_concat(body, x->original.options);
+  if (o->w->time_series && !x->original.exists) BSON_APPEND_DOCUMENT(body, "timeseries", o->w->time_series);
   if (!output_command(o, o->db, body, &reply, err) || !target_read_options(o, o->db, x->name, &made, err)) return false;
   memcpy(x->uuid, made.uuid, sizeof x->uuid);
   return true;
+}
+
+// The target may have lost the index that a new time series collection has, or may have it under another name.
+static bool drop_automatic_index(const struct replacement *x, struct error *err) {
+  bson_t *body = arena_bson(x->o->r->op->arena);
+  const bson_t *reply;
+  BCON_APPEND(body, "dropIndexes", BCON_UTF8(x->name), "index", "*");
+  return output_command(x->o, x->o->db, body, &reply, err);
 }
 
 static bool copy_indexes(const struct replacement *x, struct error *err) {
@@ -39,6 +55,7 @@ static bool copy_indexes(const struct replacement *x, struct error *err) {
   bson_t *body = arena_bson(o->r->op->arena), index;
   bson_iter_t it;
   const bson_t *reply;
+  if (x->original.kind == COLLECTION_TIME_SERIES && !drop_automatic_index(x, err)) return false;
   for (bson_iter_init(&it, x->original.indexes); bson_iter_next(&it);) {
     iter_doc(&index, &it);
     if (!strcmp(doc_str(&index, "name", ""), "_id_") || doc_has(&index, "clustered")) continue;
@@ -109,6 +126,16 @@ static void drop_later(const struct replacement *x) {
   d->by->background(d->daemon, "drop what $out left", drop_run, d);
 }
 
+static bool check_time_series(const struct replacement *x, struct error *err) {
+  const bson_t *wanted = x->o->w->time_series;
+  if (!wanted || !x->original.exists || time_series_matches(x->original.options, wanted)) return true;
+  if (x->original.kind != COLLECTION_TIME_SERIES)
+    return error_set(err, ERR_NOT_TIME_SERIES,
+                     "Cannot create a time-series collection from a non time-series collection or view.");
+  return error_set(err, ERR_OTHER_TIME_SERIES,
+                   "The time-series options of $out must match those of the existing collection %s", x->o->ns);
+}
+
 bool output_replace(struct pipeline_output *o, struct error *err) {
   struct replacement x = {.o = o};
   if (strncmp(o->collection, "system.", strlen("system.")) == 0) {
@@ -117,7 +144,7 @@ bool output_replace(struct pipeline_output *o, struct error *err) {
   if (strcmp(o->db, "admin") == 0 || strcmp(o->db, "config") == 0 || strcmp(o->db, "local") == 0) {
     return error_set(err, ERR_INTERNAL_DATABASE, "Can't $out to internal database: %s", o->db);
   }
-  if (!target_read(o, &x.original, err)) return false;
+  if (!target_read(o, &x.original, err) || !check_time_series(&x, err)) return false;
   // Outside strict mode, $out can replace a capped collection and keeps its limits.
   bool tolerated = collection_kind_traits(x.original.kind)->capped && !strict_mode();
   if (!tolerated && !collection_kind_allows(x.original.kind, FEATURE_OUT_TARGET, o->ns, err)) return false;

@@ -3,6 +3,7 @@
 
 #include "common/query/pipeline/stages/foreign.h"
 #include "common/query/pipeline/writing.h"
+#include "common/query/time_series.h"
 #include "common/query/transform.h"
 #include "common/query/type_names.h"
 #include "common/query/variables.h"
@@ -26,6 +27,7 @@ static bool take_names(struct stage_parser *p, const char *stage, const bson_val
     const char *name = bson_iter_key(&it), **to = strcmp(name, "db") == 0     ? &w->db
                                                   : strcmp(name, "coll") == 0 ? &w->collection
                                                                               : NULL;
+    if (w->replaces && !strcmp(name, "timeseries")) continue;
     if (!to) return error_set(p->err, ERR_IDLUnknownField, "BSON field '%s.%s' is an unknown field.", stage, name);
     if (!BSON_ITER_HOLDS_UTF8(&it)) {
       return wrong_type(p, arena_printf(p->arena, "%s.%s", stage, name), bson_iter_value(&it), "string");
@@ -225,7 +227,10 @@ static bool parse_merge(struct stage_parser *p, struct stage *s, bool *added) {
 // --- $out ---
 
 static bool take_out_names(struct stage_parser *p, struct writing_stage *w, const bson_value_t *v) {
-  if (!take_names(p, "$out", v, w)) return false;
+  bson_t spec;
+  doc_view(&spec, v->value.v_doc.data, v->value.v_doc.data_len);
+  if (!take_names(p, "$out", v, w) || !time_series_parse(p->arena, "$out", &spec, &w->time_series, p->err))
+    return false;
   return (w->collection && w->db) ||
          error_set(p->err, ERR_IDLFailedToParse, "BSON field '$out.%s' is missing but a required field",
                    w->collection ? "db" : "coll");

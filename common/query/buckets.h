@@ -1,0 +1,18 @@
+// Conversion between measurements and MongoDB's time series buckets. shardlet does not store buckets, but mongodump
+// reads them from system.buckets.NAME and mongorestore inserts them there. None of these functions yields.
+#ifndef SHARDLET_QUERY_BUCKETS_H
+#define SHARDLET_QUERY_BUCKETS_H
+
+#include "common/query/time_series.h"
+
+// Returns NAME if the collection's name is system.buckets.NAME, and otherwise NULL. The result points into the argument.
+const char *buckets_owner(const char *collection);
+// Returns a pipeline, allocated in `a`, that turns each measurement into an uncompressed bucket of its own. `options`
+// are those of a time series collection.
+const bson_t *buckets_pipeline(struct arena *a, const bson_t *options);
+// Sets *docs to the *n measurements of an uncompressed or compressed bucket, allocated in `a`. Fails with BadValue if
+// the bucket is malformed or too large.
+bool bucket_unpack(struct arena *a, const struct time_series *t, const bson_t *bucket, bson_t ***docs, size_t *n,
+                   struct error *err);
+
+#endif

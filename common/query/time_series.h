@@ -1,0 +1,41 @@
+// The options of time series collections, and the rules that follow from them.
+//
+// A time series collection stores each measurement as an ordinary document. The bucketing options are validated and
+// reported, but they do not affect storage. None of these functions yields, and each error is MongoDB's.
+#ifndef SHARDLET_QUERY_TIME_SERIES_H
+#define SHARDLET_QUERY_TIME_SERIES_H
+
+#include "common/base/arena.h"
+#include "common/base/error.h"
+
+struct time_series {
+  const char *time_field;
+  const char *meta_field; // NULL if there is none
+};
+
+// Reads the field names from a collection's options, into which they point. Returns false for other kinds of collection.
+bool time_series_of(const bson_t *options, struct time_series *out);
+// Returns whether the dotted path is the meta field or lies within it.
+bool time_series_is_meta(const struct time_series *t, const char *path);
+
+// Validates the field `timeseries` of a command or stage, which messages call `where`. Sets *out to the option with its
+// defaults, allocated in `a`, or to NULL if the field is missing or null.
+bool time_series_parse(struct arena *a, const char *where, const bson_t *holder, const bson_t **out, struct error *err);
+// Applies the field `timeseries` of a collMod command to *options, which are those of a time series collection.
+bool time_series_modify(struct arena *a, const bson_t *command, const bson_t **options, struct error *err);
+// Returns the interval to which MongoDB rounds the start of a bucket. `options` are those of a time series collection.
+int64_t time_series_rounding_seconds(const bson_t *options);
+// Returns whether a collection's options contain exactly this result of time_series_parse().
+bool time_series_matches(const bson_t *options, const bson_t *parsed);
+
+// Checks that a document has a date in its time field.
+bool time_series_check_measurement(const struct time_series *t, const bson_t *doc, struct error *err);
+// Checks that an update selects and changes only the meta field. `change` is NULL for a pipeline.
+bool time_series_check_update(const struct time_series *t, const bson_t *filter, const bson_t *change, bool multi,
+                              bool upsert, struct error *err);
+// Checks the type and the options of an index specification.
+bool time_series_check_index(const struct time_series *t, const bson_t *spec, struct error *err);
+// Checks that a shard key consists of meta fields, optionally followed by the time field.
+bool time_series_check_shard_key(const struct time_series *t, const bson_t *key, struct error *err);
+
+#endif

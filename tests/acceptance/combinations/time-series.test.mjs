@@ -1,0 +1,140 @@
+// Time series collections: plans, expiry, $out, sharding, and the restrictions that tests/oracle cannot express.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { BSON } from 'mongodb';
+import { range, start, until } from '../operating/cluster.mjs';
+
+const { router, admin, member } = await start({ shards: 2, members: 1, setParameter: { enableTestCommands: true } });
+const shards = [await member('sh1'), await member('sh2')], db = router.db('weather');
+await admin.command({ enableSharding: 'weather', primaryShard: 'sh1' });
+
+const timeseries = { timeField: 't', metaField: 'm' }, now = Date.now();
+const hoursAgo = hours => new Date(now - hours * 3600e3);
+const measurements = () => range(200).map(v => ({ t: hoursAgo(Math.floor(v / 10)), m: { sensor: v % 10 }, v }));
+const indexNames = async c => (await c.indexes()).map(i => i.name).sort();
+const buckets = name => db.collection(`system.buckets.${name}`);
+const describe = name => db.listCollections({ name }).next();
+
+async function filled(name, options) {
+  const c = await db.createCollection(name, { timeseries, ...options });
+  await c.insertMany(measurements());
+  return c;
+}
+
+async function examined(c, filter) {
+  const { executionStats } = await c.find(filter).explain('executionStats');
+  return [executionStats.nReturned, executionStats.totalDocsExamined];
+}
+
+test('listCollections and collStats describe the collection', async () => {
+  await filled('described', { expireAfterSeconds: 1e6 });
+  const { type, options, idIndex } = await describe('described');
+  assert.deepEqual([type, idIndex], ['timeseries', undefined]);
+  assert.deepEqual(options, { expireAfterSeconds: 1e6, timeseries: { ...timeseries, granularity: 'seconds', bucketMaxSpanSeconds: 3600 } });
+  const stats = await db.command({ collStats: 'described' });
+  assert.deepEqual([stats.nindexes, Object.keys(stats.indexSizes), stats.timeseries.bucketsNs], [1, ['m_1_t_1'], 'weather.system.buckets.described']);
+});
+
+test('a time range is read through an index', async () => {
+  const c = await filled('planned'), t = { $gt: hoursAgo(3) };
+  assert.deepEqual(await examined(c, { m: { sensor: 4 }, t }), [3, 3]);
+  assert.deepEqual(await examined(c, { t }), [30, 30]);
+  await c.dropIndexes();
+  assert.deepEqual(await examined(c, { 'm.sensor': 4, t }), [3, 30]);
+});
+
+test('unsupported uses fail and change nothing', async () => {
+  const c = await filled('restricted'), plain = await db.createCollection('plain'), { _id } = await c.findOne();
+  await assert.rejects(c.insertOne({ _id, t: new Date() }), { code: 11000, message: /time series/ });
+  await assert.rejects(c.rename('other'), { code: 166 });
+  await assert.rejects(plain.rename('restricted', { dropTarget: true }), { code: 48 });
+  for (const write of [session => c.insertOne({ t: new Date() }, { session }), session => c.deleteMany({}, { session }),
+    session => db.createCollection('other', { timeseries, session })])
+    await router.withSession(session => assert.rejects(session.withTransaction(write), { code: 263 }));
+  assert.equal(await router.withSession(session => session.withTransaction(() => c.countDocuments({}, { session }))), 200);
+});
+
+test('a change stream on the database skips measurements', async () => {
+  const { operationTime } = await db.command({ insert: 'watched', documents: [{ _id: 1 }] });
+  await filled('unwatched');
+  await db.collection('watched').insertOne({ _id: 2 });
+  const stream = db.watch([], { startAtOperationTime: operationTime });
+  const keys = [(await stream.next()).documentKey, (await stream.next()).documentKey];
+  await stream.close();
+  assert.deepEqual(keys, [{ _id: 1 }, { _id: 2 }]);
+});
+
+test('$out creates and replaces a time series collection', async () => {
+  const source = await filled('source'), copy = db.collection('copy');
+  const out = (coll, option, filter = {}) => source.aggregate([{ $match: filter }, { $out: { db: 'weather', coll, timeseries: option } }]).toArray();
+  await out('copy', timeseries);
+  assert.deepEqual([(await describe('copy')).type, await indexNames(copy), await copy.countDocuments()], ['timeseries', ['m_1_t_1'], 200]);
+  await out('copy', timeseries, { v: { $lt: 5 } });
+  await assert.rejects(out('copy', { timeField: 't' }), { code: 7406103 });
+  await db.createCollection('ordinary');
+  await assert.rejects(out('ordinary', timeseries), { code: 7268700 });
+  assert.equal(await copy.countDocuments(), 5);
+});
+
+test('buckets carry the measurements to another collection, as mongodump and mongorestore need', async () => {
+  const c = await filled('dumped'), restored = await db.createCollection('restored', { timeseries });
+  await c.insertOne({ _id: 'odd', t: new Date(-1), v: 200, '$a.b': [{}], n: null });
+  assert.equal(await buckets('dumped').estimatedDocumentCount(), 201);
+  const dump = await buckets('dumped').find().toArray();
+  assert.equal(new Set(dump.map(b => b._id.toString())).size, 201);
+  assert.equal((await buckets('restored').insertMany(dump)).insertedCount, 201);
+  assert.deepEqual(await restored.find().sort({ v: 1 }).toArray(), await c.find().sort({ v: 1 }).toArray());
+  await assert.rejects(buckets('restored').insertOne(dump[0]), { code: 96, message: /unique _id/ });
+  await assert.rejects(buckets('missing').insertOne(dump[0]), { code: 73 });
+});
+
+// The file contains a bucket of MongoDB 8.0.23 and the measurements that MongoDB reads from it.
+test('a compressed bucket of MongoDB is restored, and a truncated one is rejected', async () => {
+  const { bucket, expected } = BSON.EJSON.parse(readFileSync(new URL('time-series-bucket.json', import.meta.url), 'utf8'), { relaxed: false });
+  const c = await db.createCollection('imported', { timeseries });
+  for (const [field, column] of Object.entries(bucket.data)) {
+    const data = { ...bucket.data, [field]: new BSON.Binary(column.buffer.subarray(0, column.length() >> 1), 7) };
+    await assert.rejects(buckets('imported').insertOne({ ...bucket, data }), { code: 2 });
+  }
+  await buckets('imported').insertOne(bucket);
+  assert.deepEqual(await c.find({}, { promoteValues: false }).sort({ t: 1 }).toArray(), expected);
+});
+
+test('shardCollection accepts only the meta and time fields', async () => {
+  const shard = (key, more) => admin.command({ shardCollection: 'weather.keyed', key, timeseries, ...more });
+  for (const [key, code] of [[{ v: 1 }, 5914001], [{ _id: 1 }, 5914001], [{ t: 1, m: 1 }, 5914000], [{ t: 'hashed' }, 880031]])
+    await assert.rejects(shard(key), { code });
+  await assert.rejects(shard({ m: 1 }, { unique: true }), { code: 72 });
+  assert.equal(await describe('keyed'), null);
+  await shard({ m: 'hashed' });
+  await db.collection('keyed').insertMany(measurements());
+  await assert.rejects(db.collection('keyed').insertOne({ m: 1 }), { code: 2 });
+  await assert.rejects(shard({ m: 'hashed' }, { timeseries: { timeField: 'u', metaField: 'm' } }), { code: 72 });
+  assert.equal(await db.collection('keyed').countDocuments(), 200);
+});
+
+test('a sharded collection migrates, changes, expires and is resharded', async () => {
+  const c = db.collection('spread'), middle = { 'm.sensor': 5, t: new Date(0) };
+  await admin.command({ shardCollection: c.namespace, key: { 'm.sensor': 1, t: 1 }, timeseries });
+  await c.insertMany(measurements());
+  await admin.command({ split: c.namespace, middle });
+  await admin.command({ moveChunk: c.namespace, find: middle, to: 'sh2', _waitForDelete: true });
+  assert.equal(await shards[1].db('weather').collection('spread').countDocuments(), 100);
+  assert.deepEqual(await indexNames(shards[1].db('weather').collection('spread')), ['m.sensor_1_t_1', 'm_1_t_1']);
+  assert.equal((await c.updateMany({}, { $set: { 'm.unit': 'K' } })).modifiedCount, 200);
+  await assert.rejects(c.updateOne({ v: 1 }, { $set: { v: 2 } }), { code: 72 });
+  assert.equal((await c.deleteOne({ v: 7 })).deletedCount, 1);
+  assert.equal((await c.findOneAndDelete({ v: 2 })).v, 2);
+
+  await db.command({ collMod: 'spread', expireAfterSeconds: 4.5 * 3600 });
+  for (const shard of shards) await shard.db('admin').command({ setParameter: 1, ttlMonitorSleepSecs: 1 });
+  await until(async () => await c.countDocuments() === 48);
+
+  await assert.rejects(admin.command({ reshardCollection: c.namespace, key: { v: 1 }, numInitialChunks: 2 }), { code: 5914001 });
+  await admin.command({ reshardCollection: c.namespace, key: { m: 1 }, numInitialChunks: 2 });
+  await admin.command({ unshardCollection: c.namespace, toShard: 'sh2' });
+  assert.deepEqual([(await describe('spread')).type, await c.countDocuments()], ['timeseries', 48]);
+  await assert.rejects(c.rename('other'), { code: 166 });
+  assert.equal((await buckets('spread').find().toArray()).length, 48);
+});
