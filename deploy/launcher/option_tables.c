@@ -78,6 +78,7 @@ static const struct option selection_options[] = {
     STRING("data", "DIR", "Select the cluster that uses this data directory."),
     NUMBER("port", "N", 0, 65535, "Select the cluster whose first router has this port."),
     FLAG("json", "Print the result as JSON."),
+    {"follow", 'f', OPTION_FLAG}, // only logs uses it, but released versions accept it in every such command
     {0},
 };
 
