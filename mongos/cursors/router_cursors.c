@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
@@ -313,8 +314,7 @@ static void reaper_run(struct operation *op, void *arg) {
 }
 
 struct router_cursors *router_cursors_new(struct router *rt) {
-  struct router_cursors *all = calloc(1, sizeof *all);
-  if (all == NULL) abort();
+  struct router_cursors *all = object_new(sizeof *all);
   all->rt = rt;
   all->by_id = map_new();
   rt->cursor_kills = map_new();

@@ -7,6 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/memory.h"
+#include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
@@ -56,8 +58,7 @@ struct routing_cache {
 };
 
 struct routing_cache *routing_cache_new(struct loop *l, struct replica_set *config) {
-  struct routing_cache *c = calloc(1, sizeof *c);
-  if (c == NULL) abort();
+  struct routing_cache *c = object_new(sizeof *c);
   c->loop = l;
   c->config = config;
   c->collections = map_new();
@@ -113,8 +114,7 @@ static void *entry_of(struct map *m, bool collections, const char *name) {
     struct sweep s = {.map = m, .collections = collections};
     map_each(m, sweep_one, &s);
   }
-  e = calloc(1, collections ? sizeof(struct collection_entry) : sizeof(struct database_entry));
-  if (e == NULL) abort();
+  e = object_new(collections ? sizeof(struct collection_entry) : sizeof(struct database_entry));
   map_puts(m, name, e);
   return e;
 }
@@ -283,8 +283,7 @@ static bool database_refresh(struct operation *op, struct routing_cache *c, cons
   e->primary = NULL;
   e->known = *exists;
   if (*exists) {
-    e->primary = strdup(found.primary);
-    if (e->primary == NULL) abort();
+    e->primary = string_new("%s", found.primary);
     e->version = found.version;
     if (e->marks == marks) e->marked = false;
   }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "mongos/routing/placement.h"
@@ -35,20 +36,14 @@ void own_sessions_free(struct own_sessions *s) {
   free(s);
 }
 
-static void *zeroed(size_t size) {
-  void *p = calloc(1, size);
-  if (p == NULL) abort();
-  return p;
-}
-
 static struct own_session *take_session(struct router *rt) {
-  if (rt->own_sessions == NULL) rt->own_sessions = zeroed(sizeof *rt->own_sessions);
+  if (rt->own_sessions == NULL) rt->own_sessions = object_new(sizeof *rt->own_sessions);
   struct own_session *s = rt->own_sessions->idle;
   if (s != NULL) {
     rt->own_sessions->idle = s->next;
     return s;
   }
-  s = zeroed(sizeof *s);
+  s = object_new(sizeof *s);
   uuid_new(s->id);
   return s;
 }
@@ -64,7 +59,7 @@ static const bson_t *client_of(struct arena *a, const struct request *r, bool to
 }
 
 struct own_transaction *own_transaction_begin(struct request *r, bool told) {
-  struct own_transaction *o = zeroed(sizeof *o);
+  struct own_transaction *o = object_new(sizeof *o);
   *o = (struct own_transaction){.r = r, .session = take_session(router_of(r)), .t = {.arena = arena_new()}};
   bson_t lsid = BSON_INITIALIZER;
   doc_append_uuid(&lsid, "id", o->session->id);

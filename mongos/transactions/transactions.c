@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
@@ -24,8 +25,7 @@ struct transactions {
 };
 
 struct transactions *router_transactions_new(struct router *rt) {
-  struct transactions *all = calloc(1, sizeof *all);
-  if (all == NULL) abort();
+  struct transactions *all = object_new(sizeof *all);
   *all = (struct transactions){.rt = rt, .by_session = map_new(), .sweep_at = SWEEP_FROM};
   return all;
 }
@@ -85,8 +85,7 @@ static struct transaction *of_session(struct transactions *all, const uint8_t ls
   struct transaction *t = map_get(all->by_session, lsid, sizeof(session_id));
   if (t != NULL) return t;
   sweep(all);
-  t = calloc(1, sizeof *t);
-  if (t == NULL) abort();
+  t = object_new(sizeof *t);
   t->arena = arena_new();
   t->number = -1;
   map_put(all->by_session, lsid, sizeof(session_id), t);

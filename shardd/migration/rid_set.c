@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "common/base/memory.h"
+
 // Where rid is, or the free slot where it would go. cap > 0.
 static size_t slot_of(const struct rid_set *s, int64_t rid) {
   size_t at = (size_t)((uint64_t)rid * 0x9e3779b97f4a7c15u >> 20) & (s->cap - 1); // Fibonacci hashing
@@ -13,7 +15,7 @@ static size_t slot_of(const struct rid_set *s, int64_t rid) {
 static void grow(struct rid_set *s) {
   struct rid_set bigger = {.n = s->n, .cap = s->cap ? s->cap * 2 : 64};
   bigger.slots = calloc(bigger.cap, sizeof *bigger.slots);
-  if (!bigger.slots) abort(); // no memory left
+  if (!bigger.slots) memory_exhausted(bigger.cap * sizeof *bigger.slots);
   for (size_t i = 0; i < s->cap; i++)
     if (s->slots[i]) bigger.slots[slot_of(&bigger, s->slots[i])] = s->slots[i];
   free(s->slots);

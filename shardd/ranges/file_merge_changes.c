@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 
@@ -24,8 +25,7 @@ struct file_changes {
 };
 
 struct file_changes *file_changes_new(const uint8_t collection[16], const uint32_t *files, size_t n) {
-  struct file_changes *c = calloc(1, sizeof *c);
-  if (!c) abort();
+  struct file_changes *c = object_new(sizeof *c);
   memcpy(c->collection, collection, 16);
   c->files = files;
   c->n = n;
@@ -64,8 +64,7 @@ static void note(struct file_changes *c, const struct change *ch) {
     c->lost = true;
     return;
   }
-  struct noted *d = calloc(1, sizeof *d);
-  if (!d) abort();
+  struct noted *d = object_new(sizeof *d);
   *d = (struct noted){.rid = ch->rid, .file = ch->file, .id = bson_new()};
   doc_append_value(d->id, "_id", &ch->id);
   (void)map_put(c->changed, &d->rid, sizeof d->rid, d);

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/strict.h"
 #include "common/bson/array.h"
@@ -120,8 +121,7 @@ static void drop_run(struct operation *op, void *arg) {
 }
 
 static void drop_later(const struct replacement *x) {
-  struct drop *d = calloc(1, sizeof *d);
-  if (d == NULL) abort();
+  struct drop *d = object_new(sizeof *d);
   *d = (struct drop){.by = x->o->by, .daemon = x->o->r->daemon, .db = strdup(x->o->db), .name = strdup(x->name)};
   d->by->background(d->daemon, "drop what $out left", drop_run, d);
 }

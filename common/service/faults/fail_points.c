@@ -5,8 +5,6 @@
 #include "common/bson/doc.h"
 #include "common/service/faults/holds.h"
 
-enum { ERR_FailPointSetFailed = 266 };
-
 struct definition {
   const char *name, *alias;
   unsigned roles;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/base/buf.h"
 
 enum { SEGMENT = 1 << 20, USUAL_BYTES = 32 << 20, MOST_BYTES = 128 << 20 };
@@ -63,7 +64,7 @@ static struct history_segment *add_segment(struct history *h, size_t need) {
   }
   if (!s) {
     s = malloc(sizeof *s + cap);
-    if (!s) abort();
+    if (!s) memory_exhausted(sizeof *s + cap);
     s->cap = cap;
   }
   s->used = 0;
