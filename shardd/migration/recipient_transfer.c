@@ -10,8 +10,10 @@
 #include "common/store/catalog/description.h"
 #include "shardd/migration/migration_destination.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/base/id_set.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/node/crud/write_batch.h"
@@ -85,8 +87,9 @@ struct writer {
   struct reception *r;
   struct collection *c; // referenced
   struct write *w;
-  struct arena *scratch; // of one document
-  struct map *unique;    // keys that unproposed and unapplied documents of this writer have in unique indexes -> rid
+  struct arena *scratch;  // of one document
+  struct map *unique;     // keys that unproposed and unapplied documents of this writer have in unique indexes -> rid
+  struct id_set replaced; // documents whose new version may not be applied yet; `unique` has all of their keys
   int64_t n, bytes;
 };
 
@@ -119,6 +122,7 @@ static bool writer_end(struct writer *x, bool ok, struct error *err) {
   if (!x->c) return false;
   ok = ok && write_commit(x->op, x->w, err);
   map_free(x->unique, NULL);
+  id_set_free(&x->replaced);
   arena_free(x->scratch);
   collection_unref(x->c);
   return ok;
@@ -131,41 +135,71 @@ static bool writer_pause(struct writer *x, struct error *err) {
          lock_namespace(x, err);
 }
 
-// A document that the staged file has under a key of `doc` has lost it on the donor since: it comes again with the
-// changes, and is taken out until then.
-static bool displace(struct writer *x, const struct index *i, struct key key, int64_t rid, struct error *err) {
-  struct buf name __attribute__((cleanup(buf_cleanup))) = {0};
-  buf_add(&name, &i->id, sizeof i->id);
-  buf_add(&name, key.data, key.len);
-  if (map_get(x->unique, name.data, name.len)) {
-    // The other one is not applied yet: wait for it, then look it up as any other.
-    if (!write_commit(x->op, x->w, err) || !lock_namespace(x, err)) return false;
-    map_free(x->unique, NULL);
-    x->unique = map_new();
-  }
-  if (!still_staged(x, err)) return false;
-  int64_t other = reception_staged_rid(x->r, x->c, i, x->scratch, key);
-  const bson_t *doc;
-  bson_value_t id;
-  if (other && other != rid && store_find_rid(x->c, x->scratch, x->r->file, other, &doc) && doc_value(doc, "_id", &id))
-    change_delete(write_changes(x->w), x->c, x->r->file, other, &id);
-  map_put(x->unique, name.data, name.len, x);
+enum put { PUT_DONE, PUT_AGAIN, PUT_FAILED };
+
+// Waits until the staged file has everything that this writer has added.
+static bool writer_settle(struct writer *x, struct error *err) {
+  if (!write_commit(x->op, x->w, err) || !lock_namespace(x, err)) return false;
+  map_free(x->unique, NULL);
+  x->unique = map_new();
+  id_set_free(&x->replaced);
   return true;
 }
 
-static bool displace_all(struct writer *x, const bson_t *doc, int64_t rid, struct error *err) {
+// Sets the record id that a document of a capped collection gets back when it returns. A rid of 0 forgets it.
+static void keep_position(struct writer *x, const bson_value_t *id, int64_t rid) {
+  struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
+  struct reception *r = x->r;
+  if (!x->c->traits->capped || (!rid && !r->positions)) return;
+  if (!r->positions) r->positions = map_new();
+  collection_id_key(x->c, &key, id);
+  free(map_remove(r->positions, key.data, key.len));
+  if (!rid) return;
+  int64_t *kept = object_new(sizeof *kept);
+  *kept = rid;
+  map_put(r->positions, key.data, key.len, kept);
+}
+
+static int64_t kept_position(const struct writer *x, const bson_value_t *id) {
+  struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
+  if (!x->r->positions) return 0;
+  collection_id_key(x->c, &key, id);
+  const int64_t *kept = map_get(x->r->positions, key.data, key.len);
+  return kept ? *kept : 0;
+}
+
+// Frees a unique key for the document `rid`. A staged document with that key has lost it on the donor since it was sent.
+// The donor will therefore send it again, and it is deleted until then. Returns false if the staged file cannot tell
+// who has the key, because this writer has given it to a document that may not be applied yet.
+static bool displace(struct writer *x, const struct index *i, struct key key, int64_t rid) {
+  struct buf name __attribute__((cleanup(buf_cleanup))) = {0};
+  buf_add(&name, &i->id, sizeof i->id);
+  buf_add(&name, key.data, key.len);
+  if (map_put(x->unique, name.data, name.len, x)) return false;
+  int64_t other = reception_staged_rid(x->r, x->c, i, x->scratch, key);
+  // A replaced document has already been sent again, without the key. Deleting it would lose it.
+  if (!other || other == rid || id_set_has(&x->replaced, other)) return true;
+  const bson_t *doc;
+  bson_value_t id;
+  if (store_find_rid(x->c, x->scratch, x->r->file, other, &doc) && doc_value(doc, "_id", &id)) {
+    change_delete(write_changes(x->w), x->c, x->r->file, other, &id);
+    keep_position(x, &id, other);
+  }
+  return true;
+}
+
+// Returns PUT_AGAIN if the caller must call writer_settle() first.
+static enum put displace_all(struct writer *x, const bson_t *doc, int64_t rid, struct error *err) {
   for (size_t n = 1; n < x->c->n_indexes; n++) {
     const struct index *i = x->c->indexes[n];
     struct index_keys keys;
     if (!i->unique) continue;
-    if (!index_keys_in(i, x->scratch, doc, &keys, err)) return false;
+    if (!index_keys_in(i, x->scratch, doc, &keys, err)) return PUT_FAILED;
     for (size_t k = 0; k < keys.n; k++)
-      if (!displace(x, i, keys.keys[k], rid, err)) return false;
+      if (!displace(x, i, keys.keys[k], rid)) return PUT_AGAIN;
   }
-  return true;
+  return PUT_DONE;
 }
-
-enum put { PUT_DONE, PUT_AGAIN, PUT_FAILED };
 
 // A document that the staged file does not have yet: what it needs to know of others with its `_id` (recipient_ids.c).
 static bool meet_others(struct writer *x, const bson_value_t *id) {
@@ -189,13 +223,19 @@ static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t 
   if (!still_staged(x, err)) return PUT_FAILED;
   INVARIANT_SLOW(!shard_key_equal_patterns(x->c->shard_key, r->key_pattern) || is_in_range(x, doc));
   int64_t rid = may_exist ? reception_staged_rid_of_id(r, x->c, x->scratch, id) : 0;
+  if (!rid && may_exist) rid = kept_position(x, id);
   if (!indexes_check_key_sizes(x->c, doc, err)) return PUT_FAILED;
-  if (!displace_all(x, doc, rid, err)) return PUT_FAILED; // may wait, so before the lock
+  enum put displaced;
+  while ((displaced = displace_all(x, doc, rid, err)) == PUT_AGAIN) // waits, so it comes before the lock
+    if (!writer_settle(x, err) || !still_staged(x, err)) return PUT_FAILED;
+  if (displaced == PUT_FAILED) return PUT_FAILED;
   if (!rid && !meet_others(x, id)) return PUT_AGAIN;
-  if (rid)
+  if (rid) {
     change_replace(write_changes(x->w), x->c, r->file, rid, doc);
-  else
+    (void)id_set_add(&x->replaced, rid);
+  } else {
     change_put(write_changes(x->w), x->c, r->file, collection_next_rid(x->c), doc);
+  }
   return PUT_DONE;
 }
 
@@ -293,6 +333,7 @@ static bool delete_array(struct writer *x, const bson_t *array, struct error *er
     if (!doc_value(&doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A deleted document has no _id");
     int64_t rid = reception_staged_rid_of_id(x->r, x->c, x->scratch, &id); // in another file it is another document
     if (rid) change_delete(write_changes(x->w), x->c, x->r->file, rid, &id);
+    keep_position(x, &id, 0);
     x->n++;
     arena_reset(x->scratch);
     if (!writer_pause(x, err)) return false;

@@ -106,6 +106,25 @@ test('a capped collection keeps its order when it moves', async () => {
   assert.deepEqual(await ids(c.find()), expected);
 });
 
+test('a migration keeps documents that pass a unique key to each other', async () => {
+  const db = await database();
+  // The padding puts the second document into a batch of its own.
+  for (const [i, [options, pad]] of [[{}, ''], [{ capped: true, size: 1e8 }, ''], [{ capped: true, size: 1e8 }, 'x'.repeat(1 << 21)]].entries()) {
+    const c = await db.createCollection(`c${i}`, options), byId = options.capped ? {} : { _id: 1 };
+    const read = () => c.find({}, { projection: { pad: 0 } }).sort(byId).toArray();
+    await c.createIndex({ u: 1 }, { unique: true });
+    await c.insertMany(range(5).map(_id => ({ _id, u: _id, pad: _id === 1 ? pad : '' })));
+    let expected;
+    await afterClone(moveCollection(c, 'sh2'), async () => {
+      for (const [_id, u] of [[1, 9], [2, 1], [1, 2], [3, 30]]) await c.updateOne({ _id }, { $set: { u } });
+      await c.insertOne({ _id: 5, u: 3 });
+      expected = await read();
+    });
+    assert.deepEqual(await read(), expected);
+    assert.deepEqual(await ids(c.find().hint('u_1')), [0, 2, 1, 5, 4, 3]);
+  }
+});
+
 test('a clone sends a document once even if its shard key changes', async () => {
   const c = (await database()).collection('c');
   await admin.command({ shardCollection: c.namespace, key: { k: 1 } });
