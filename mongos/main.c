@@ -24,6 +24,7 @@
 #include "mongos/chaos/fault_commands.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/maintenance.h"
+#include "mongos/load_balancer.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/testing/testing.h"
@@ -122,6 +123,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
   bool gone = err != NULL ? err->code == ERR_ClientDisconnect : !fail_command_after(r, reply);
   if (err == NULL) sampler_take(rt->sampler, r);
   testing_finish(r, reply, err);
+  load_balancer_pin(r, reply);
   transactions_leave(r, reply, err);
   if (!chaos_finish(r, reply, err)) gone = true;
   if (retry_helps(r, reply, err)) {
@@ -165,7 +167,7 @@ static bool listen_to_clients(struct router *rt, const struct options *o, struct
                              .what = "mongos"};
   while (addresses[s.n_bind_ips] != NULL) s.n_bind_ips++;
   rt->server = server_listen(rt->loop, &s, handle, rt, err);
-  return rt->server != NULL;
+  return rt->server != NULL && load_balancer_listen(rt, err);
 }
 
 static bool wait_for_config_servers(struct operation *op, struct router *rt, struct error *err) {
@@ -262,6 +264,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   rt->spill_files = spill_files_new(rt->arena, rt->loop, NULL, &rt->parameters);
   rt->ordered_together = true;
   parameters_add_bool(&rt->parameters, "orderedWritesTogether", &rt->ordered_together, true);
+  parameters_add_int(&rt->parameters, "loadBalancerPort", &rt->load_balancer_port, 0, UINT16_MAX, false);
   rt->sessions = logical_sessions_new(&rt->parameters);
   rt->auth = router_auth_new(rt);
   rt->testing = testing_new(rt);

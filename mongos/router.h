@@ -58,6 +58,7 @@ struct router {
   const struct options *command_line;
   struct parameters parameters;
   int64_t cursor_timeout_ms;   // parameter cursorTimeoutMillis
+  int64_t load_balancer_port;  // parameter loadBalancerPort; 0 = none
   int64_t query_stats_rate;    // parameter internalQueryStatsRateLimit
   int64_t default_max_time_ms; // the cluster parameter defaultMaxTimeMS, for reads
   struct sampler *sampler;     // analysis/sampler.h

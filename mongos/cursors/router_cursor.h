@@ -79,5 +79,8 @@ void router_cursors_free(struct router_cursors *all);
 // Kills the cursors of a session that has ended or was killed, or of all sessions if `lsid` is NULL.
 void router_cursors_kill_session(struct router_cursors *all, const uint8_t lsid[16]);
 void router_cursors_status(const struct router_cursors *all, bson_t *out); // Appends metrics.cursor of serverStatus.
+// Ties the cursor of a reply, if it has an open one, to a connection (load_balancer.h).
+void router_cursor_pin(struct router *rt, const bson_t *reply, uint64_t connection);
+void router_cursors_kill_pinned(struct router_cursors *all, uint64_t connection);
 
 #endif

@@ -27,6 +27,7 @@ struct router_cursor {
   const bson_t *claim; // access control's (common/auth/auth.h)
   bool has_lsid;
   uint8_t lsid[16];
+  uint64_t pinned_to; // the connection whose end closes it (load_balancer.h); 0 = none
   int64_t txn_number; // of the transaction that it was made in; -1 = none
 
   struct shard_stream **streams;

@@ -242,6 +242,22 @@ void router_cursors_kill_session(struct router_cursors *all, const uint8_t lsid[
   map_each(all->by_id, kill_chosen, &x);
 }
 
+void router_cursor_pin(struct router *rt, const bson_t *reply, uint64_t connection) {
+  int64_t id = reply_cursor_id(reply);
+  struct router_cursor *c = id ? map_get(rt->cursors->by_id, &id, sizeof id) : NULL;
+  if (c != NULL) c->pinned_to = connection;
+}
+
+static bool kill_pinned(void *connection, const void *key, size_t len, void *value) {
+  const struct router_cursor *c = value;
+  if (c->pinned_to == *(const uint64_t *)connection) cursor_kill(c->rt, c->id);
+  return true;
+}
+
+void router_cursors_kill_pinned(struct router_cursors *all, uint64_t connection) {
+  map_each(all->by_id, kill_pinned, &connection);
+}
+
 // --- the shards' halves of living cursors ---
 
 // A sorted merge may take nothing from a shard for long, and the client's commands may all go elsewhere: the shard is

@@ -8,6 +8,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "mongos/load_balancer.h"
 
 enum { SESSION_TIMEOUT_MINUTES = 30 };
 
@@ -37,7 +38,7 @@ static void agree_on_compression(struct request *r, bson_t *reply) {
 
 static bool answer(struct request *r, const char *primary_field, bson_t *reply, struct error *err) {
   struct topology *topology = &router_of(r)->topology;
-  if (!topology_await(r, topology, err)) return false;
+  if (!topology_await(r, topology, err) || !load_balancer_hello(r, reply, err)) return false;
   bson_append_bool(reply, primary_field, -1, true);
   bson_append_utf8(reply, "msg", -1, "isdbgrid", -1);
   topology_append(topology, reply);

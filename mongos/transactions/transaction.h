@@ -38,6 +38,7 @@ struct transaction {
   int64_t contacted, requests; // shards that joined and statements sent, which the router has not counted yet
   struct transaction_times times;
   const char *recovery_shard; // the first that wrote: it coordinates, and knows the outcome; NULL = none wrote
+  uint64_t pinned_to;         // the connection whose end aborts it (load_balancer.h); 0 = none
   struct mutex turn;          // one command at a time
   size_t users;               // commands that have their turn or wait for it
 };

@@ -121,6 +121,25 @@ void transaction_set_state(struct router *rt, struct transaction *t, enum transa
   t->state = state;
 }
 
+struct closed_connection {
+  struct router *rt;
+  uint64_t id;
+};
+
+// A commit that has begun is left alone, because the driver retries it on another connection.
+static bool abort_pinned(void *ctx, const void *key, size_t len, void *value) {
+  const struct closed_connection *c = ctx;
+  struct transaction *t = value;
+  if (t->pinned_to != c->id || t->state != TRANSACTION_OPEN || t->users > 0) return true;
+  transaction_set_state(c->rt, t, TRANSACTION_ABORTED, "ClientDisconnect");
+  transaction_abort_later(c->rt, t);
+  return true;
+}
+
+void transactions_abort_pinned(struct transactions *all, uint64_t connection) {
+  map_each(all->by_session, abort_pinned, &(struct closed_connection){all->rt, connection});
+}
+
 // --- beginning and going on ---
 
 static bool check_place(const struct request *r, struct error *err) {

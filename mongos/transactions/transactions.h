@@ -26,6 +26,8 @@ void router_transactions_status(const struct transactions *all, bson_t *out); //
 void router_transactions_append_idle(const struct transactions *all, bson_t *array, uint32_t *n);
 // Appends the field `transaction` for an operation that runs in one.
 void router_transaction_describe(const struct request *r, bson_t *doc);
+// Aborts the open transactions that are tied to a connection that has ended.
+void transactions_abort_pinned(struct transactions *all, uint64_t connection);
 
 // Marks the transaction as committed or aborted, and counts it. For an abort, `cause` is the error's codeName or
 // "abort". Otherwise it is NULL.

@@ -5,8 +5,10 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/service/requests/oplog_operation.h"
 
 static bool check_explain(struct check *c);
+static bool check_apply_ops(struct check *c);
 
 static const struct rule table[] = {
 #define NEEDS(...) __VA_ARGS__
@@ -97,4 +99,28 @@ static bool check_explain(struct check *c) {
   struct check inner = *c;
   inner.body = &command;
   return rule_check(&inner, rule);
+}
+
+// Requires the privileges of every command that the operations stand for.
+static bool check_apply_ops(struct check *c) {
+  struct oplog_operations operations;
+  if (!oplog_operations_parse(c->arena, c->body, &operations, c->err)) return false;
+  for (size_t i = 0; i < operations.n; i++) {
+    const struct oplog_operation *o = &operations.items[i];
+    if (!o->command) continue;
+    const struct command command = {.name = command_name(o->command)};
+    const struct message without_sequences = {.opcode = OP_MSG};
+    struct request request = {.op = c->r->op,
+                              .daemon = c->r->daemon,
+                              .message = &without_sequences,
+                              .command = &command,
+                              .body = o->command,
+                              .name = command.name,
+                              .db = o->db};
+    struct check inner = *c;
+    inner.r = &request;
+    inner.body = o->command;
+    if (!rule_check(&inner, map_gets(c->rules, command.name))) return false;
+  }
+  return true;
 }

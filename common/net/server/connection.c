@@ -14,6 +14,7 @@
 #include "common/base/memory.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/security/security.h"
+#include "common/net/server/balanced.h"
 #include "proto/reply.h"
 
 enum {
@@ -78,6 +79,7 @@ static void connection_free(struct connection *c) {
     s->connections = c->next;
   s->n_connections--;
   if (c->on_close) c->on_close(c->upgrade_ctx);
+  if (c->balanced && !s->closing) s->on_balanced_close(s->ctx, c->id);
   log_info("NETWORK", "Connection ended", "remote:s connectionId:l connectionCount:l", c->remote, (int64_t)c->id,
            (int64_t)s->n_connections);
   bson_destroy(c->client);
@@ -86,6 +88,7 @@ static void connection_free(struct connection *c) {
   buf_free(&c->early);
   buf_free(&c->request);
   buf_free(&c->held);
+  buf_free(&c->opening);
   tls_session_free(c->tls);
   if (c->login) c->free_login(c->login);
   free(c);
@@ -374,7 +377,7 @@ static void give_to_http(struct connection *c) {
 static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *to) {
   struct connection *c = handle->data;
   size_t room = 0;
-  if (!c->began && c->server->on_http && begins_as_http(c)) {
+  if (!c->began && !c->balanced && c->server->on_http && begins_as_http(c)) {
     *to = uv_buf_init(NULL, 0); // on_read() hears of it as UV_ENOBUFS, with nothing read
     return;
   }
@@ -413,6 +416,27 @@ static void take_encrypted(struct connection *c, const uint8_t *data, size_t len
   if (over) lost(c);
 }
 
+static void take_input(struct connection *c, const uint8_t *data, size_t len) {
+  if (!c->greeted && len) {
+    const struct tls *tls = loop_security(c->server->loop)->tls;
+    c->greeted = true;
+    if (tls && tls_begins(data, len)) c->tls = tls_accept(tls);
+  }
+  if (c->tls)
+    take_encrypted(c, data, len);
+  else
+    take_bytes(c, data, len);
+}
+
+static void take_opening(struct connection *c, const uint8_t *data, size_t len) {
+  size_t header;
+  if (len) buf_add(&c->opening, data, len);
+  if (!proxy_header_find(c->opening.data, c->opening.len, &header)) return;
+  c->may_be_proxied = false;
+  take_input(c, c->opening.data + header, c->opening.len - header);
+  buf_free(&c->opening);
+}
+
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
   struct connection *c = stream->data;
   const uint8_t *data = (const uint8_t *)from->base;
@@ -431,15 +455,7 @@ static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *from) {
     frame_grew(c);
     return;
   }
-  if (!c->greeted && len) {
-    const struct tls *tls = loop_security(c->server->loop)->tls;
-    c->greeted = true;
-    if (tls && tls_begins(data, len)) c->tls = tls_accept(tls);
-  }
-  if (c->tls)
-    take_encrypted(c, data, len);
-  else
-    take_bytes(c, data, len);
+  (c->may_be_proxied ? take_opening : take_input)(c, data, len);
 }
 
 static void read_when_due(struct connection *c) {
@@ -541,10 +557,15 @@ const char *connection_subject(const struct connection *c, struct arena *a) {
   return c->tls ? tls_peer_subject(c->tls, a) : NULL;
 }
 
+bool connection_is_balanced(const struct connection *c) {
+  return c->balanced;
+}
+
 bool connection_addresses(const struct connection *c, struct sockaddr_storage *client,
                           struct sockaddr_storage *server) {
   int client_len = sizeof *client, server_len = sizeof *server;
-  return uv_tcp_getpeername(&c->tcp, (struct sockaddr *)client, &client_len) == 0 &&
+  *client = (struct sockaddr_storage){.ss_family = AF_UNSPEC}; // behind a load balancer it is unknown, and in no range
+  return (c->balanced || uv_tcp_getpeername(&c->tcp, (struct sockaddr *)client, &client_len) == 0) &&
          uv_tcp_getsockname(&c->tcp, (struct sockaddr *)server, &server_len) == 0;
 }
 

@@ -16,6 +16,7 @@ struct server {
   struct listener *listeners;
   size_t n_listeners;
   int port;
+  void (*on_balanced_close)(void *ctx, uint64_t connection); // balanced.h
   struct connection *connections;
   size_t n_connections, n_created;
   bool closing;
@@ -57,6 +58,10 @@ struct connection {
   bool closed;
 
   enum compressor compressor;
+
+  bool balanced;       // it came through the port for a load balancer
+  bool may_be_proxied; // a PROXY header may still arrive
+  struct buf opening;  // the first bytes, until that is known
 
   bool greeted;            // its first bytes have told whether it speaks TLS
   struct tls_session *tls; // NULL: it does not

@@ -5,16 +5,18 @@
 #include <sys/resource.h>
 
 #include "common/base/log.h"
+#include "common/net/server/balanced.h"
 #include "common/net/server/connection.h"
 #include "common/net/server/cut.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/security/security.h"
 
-enum { BACKLOG = 1024, MAX_LISTENERS = 16 };
+enum { BACKLOG = 1024, MAX_LISTENERS = 32 };
 
 struct listener {
   uv_tcp_t tcp;
   struct server *server;
+  bool balanced;
 };
 
 // The last descriptors are for the daemon's own files and connections. A new one is the lowest number that is free, so
@@ -39,6 +41,7 @@ static void on_connection(uv_stream_t *stream, int status) {
     return;
   }
   struct connection *c = connection_new(s);
+  c->balanced = c->may_be_proxied = ((struct listener *)stream->data)->balanced;
   if (uv_accept(stream, (uv_stream_t *)&c->tcp) != 0) {
     connection_abort(c, ERR_ClientDisconnect);
   } else if (s->n_connections > s->options.max_connections) {
@@ -54,23 +57,23 @@ static void on_connection(uv_stream_t *stream, int status) {
   }
 }
 
-static bool listen_error(struct server *s, const char *where, int rc, struct error *err) {
+static bool listen_error(int port, const char *option, const char *where, int rc, struct error *err) {
   if (rc == UV_EADDRINUSE) {
     return error_set(err, ERR_SocketException,
-                     "cannot listen on %s:%d: address already in use: port %d is taken, choose another with --port",
-                     where, s->options.port, s->options.port);
+                     "cannot listen on %s:%d: address already in use: port %d is taken, choose another with %s", where,
+                     port, port, option);
   }
   if (rc == UV_EACCES) {
     return error_set(err, ERR_SocketException,
-                     "cannot listen on %s:%d: ports below 1024 need special rights, choose another with --port", where,
-                     s->options.port);
+                     "cannot listen on %s:%d: ports below 1024 need special rights, choose another with %s", where,
+                     port, option);
   }
   if (rc == UV_EADDRNOTAVAIL) {
     return error_set(err, ERR_SocketException,
                      "cannot listen on %s:%d: this machine has no such address, choose another with --bind_ip", where,
-                     s->options.port);
+                     port);
   }
-  return error_set(err, ERR_SocketException, "cannot listen on %s:%d: %s", where, s->options.port, uv_strerror(rc));
+  return error_set(err, ERR_SocketException, "cannot listen on %s:%d: %s", where, port, uv_strerror(rc));
 }
 
 static void set_port(struct sockaddr *address, int port) {
@@ -102,22 +105,24 @@ static bool listens_already(const struct server *s, const struct sockaddr *addre
 }
 
 // An IPv4 socket may listen beside an IPv6 one on the same port, so the latter must not take both.
-static int listen_on(struct server *s, struct sockaddr *address) {
+static int listen_on(struct server *s, struct sockaddr *address, int *port, bool balanced) {
   struct listener *l = &s->listeners[s->n_listeners];
-  set_port(address, s->port);
+  set_port(address, *port);
   if (listens_already(s, address)) return 0;
   int rc = uv_tcp_init(loop_uv(s->loop), &l->tcp);
   if (rc) return rc;
   l->tcp.data = l;
   l->server = s;
+  l->balanced = balanced;
   s->n_listeners++;
   rc = uv_tcp_bind(&l->tcp, address, address->sa_family == AF_INET6 ? UV_TCP_IPV6ONLY : 0);
   if (!rc) rc = uv_listen((uv_stream_t *)&l->tcp, BACKLOG, on_connection);
-  if (!rc) s->port = bound_port(&l->tcp); // further addresses share the port that the first one got
+  if (!rc) *port = bound_port(&l->tcp); // further addresses share the port that the first one got
   return rc;
 }
 
-static bool listen_on_name(struct server *s, const char *name, struct error *err) {
+static bool listen_on_name(struct server *s, const char *name, int *port, bool balanced, struct error *err) {
+  const char *option = balanced ? "loadBalancerPort" : "--port";
   uv_getaddrinfo_t lookup;
   struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_PASSIVE};
   int rc = uv_getaddrinfo(loop_uv(s->loop), &lookup, NULL, name, NULL, &hints); // waits: before anybody is served
@@ -125,17 +130,17 @@ static bool listen_on_name(struct server *s, const char *name, struct error *err
   size_t listening = 0;
   for (struct addrinfo *a = lookup.addrinfo; a; a = a->ai_next) {
     if (s->n_listeners == MAX_LISTENERS) break;
-    int one = listen_on(s, a->ai_addr);
+    int one = listen_on(s, a->ai_addr, port, balanced);
     if (!one) listening++;
     // A name like "localhost" may have an IPv6 address on a machine without IPv6; a taken port is never passed over.
     if (one && (one != UV_EADDRNOTAVAIL && one != UV_EAFNOSUPPORT)) {
       uv_freeaddrinfo(lookup.addrinfo);
-      return listen_error(s, name, one, err);
+      return listen_error(*port, option, name, one, err);
     }
     rc = one ? one : rc;
   }
   uv_freeaddrinfo(lookup.addrinfo);
-  return listening || listen_error(s, name, rc, err);
+  return listening || listen_error(*port, option, name, rc, err);
 }
 
 static void close_listeners(struct server *s) {
@@ -167,7 +172,7 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
   buffers_init(&s->buffers, l, &connection_buffer_hooks);
   loop_at_free(l, free_server, s);
   for (size_t i = 0; i < o->n_bind_ips; i++) {
-    if (listen_on_name(s, o->bind_ips[i], err)) continue;
+    if (listen_on_name(s, o->bind_ips[i], &s->port, false, err)) continue;
     close_listeners(s);
     log_error("NETWORK", "Failed to set up listener", "error:e", err);
     return NULL;
@@ -176,6 +181,15 @@ struct server *server_listen(struct loop *l, const struct server_options *o, ser
   const char *ssl = loop_security(l)->tls ? "on" : "off";
   log_info("NETWORK", "Waiting for connections", "port:d ssl:s", s->port, ssl); // which tools wait for
   return s;
+}
+
+bool server_listen_balanced(struct server *s, int port, void (*on_close)(void *ctx, uint64_t connection),
+                            struct error *err) {
+  s->on_balanced_close = on_close;
+  for (size_t i = 0; i < s->options.n_bind_ips; i++)
+    if (!listen_on_name(s, s->options.bind_ips[i], &port, true, err)) return false;
+  log_info("NETWORK", "Listening for a load balancer", "port:d", port);
+  return true;
 }
 
 void server_on_http(struct server *s, void (*fn)(void *ctx, int socket), void *ctx) {

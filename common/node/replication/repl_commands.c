@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
+#include "common/node/replication/apply_ops.h"
 #include "common/node/replication/initiation.h"
 #include "common/query/type_names.h"
 #include "common/repl/members/config.h"
@@ -202,6 +203,7 @@ const struct command node_repl_commands[] = {
      "how much of the log is kept for members that are behind"},
     {"replSetGetRBID", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, rbid_run, "always 1: nothing is ever rolled back"},
     {"appendOplogNote", NULL, CMD_ADMIN_ONLY | CMD_WRITE, oplog_note_run, "makes the log reach a cluster time"},
+    {"applyOps", NULL, CMD_WRITE, apply_ops_run, "applies the operations of an oplog"},
     {"_isSelf", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, is_self_run, "which member answers here"},
     {"_raftBootstrap", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, bootstrap_run,
      "joins this member to a set"},

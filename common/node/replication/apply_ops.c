@@ -1,0 +1,124 @@
+// See apply_ops.h.
+#include "common/node/replication/apply_ops.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/node/internal.h"
+#include "common/query/update/diff.h"
+#include "common/service/requests/oplog_operation.h"
+
+enum { MAX_CONFLICTS = 1000 }; // of one operation
+
+struct replay {
+  struct request *r;
+  struct oplog_operations operations;
+  size_t at;       // the next operation
+  int conflicts;   // of that operation
+  int32_t applied; // the entries of the request that were begun
+};
+
+// Reports a write error as the command's error. *reply is allocated from the operation's arena.
+static bool run_command(struct request *r, const char *db, const bson_t *command, bson_t **reply, struct error *err) {
+  bson_t errors, first;
+  *reply = arena_bson(r->op->arena);
+  if (!dispatch_local(request_node(r)->dispatcher, r->op, db, command, *reply, err)) return false;
+  if (!doc_doc(*reply, "writeErrors", &errors) || !doc_doc(&errors, "0", &first)) return true;
+  bson_t *extra = arena_bson(r->op->arena);
+  bson_copy_to_excluding_noinit(&first, extra, "index", "code", "errmsg", NULL);
+  error_set(err, (int32_t)doc_i64(&first, "code", ERR_UnknownError), "%s", doc_str(&first, "errmsg", ""));
+  return error_extra(err, r->op->arena, extra);
+}
+
+// Sets *doc to NULL if the document does not exist.
+static bool find_document(struct request *r, const struct oplog_operation *o, const bson_t **doc, struct error *err) {
+  bson_t *find = arena_bson(r->op->arena), *equal = arena_bson(r->op->arena), *reply, cursor, batch, found;
+  doc_append_value(equal, "$eq", &o->id);
+  BCON_APPEND(find, "find", BCON_UTF8(strchr(o->ns, '.') + 1), "filter", "{", "_id", BCON_DOCUMENT(equal), "}",
+              "singleBatch", BCON_BOOL(true), "readConcern", "{", "level", "local", "}");
+  if (!run_command(r, o->db, find, &reply, err)) return false;
+  bool exists =
+      doc_doc(reply, "cursor", &cursor) && doc_doc(&cursor, "firstBatch", &batch) && doc_doc(&batch, "0", &found);
+  *doc = exists ? doc_copy(r->op->arena, &found) : NULL;
+  return true;
+}
+
+// Sets *again if another client changed the document between the read and the write.
+static bool apply_write(struct request *r, const struct oplog_operation *o, bool *again, struct error *err) {
+  struct arena *a = r->op->arena;
+  const bson_t *command = o->command, *before = NULL;
+  bson_t *reply;
+  if (!store_collection(request_node(r)->store, o->ns))
+    return o->action == OPLOG_DELETE ||
+           error_set(err, ERR_NamespaceNotFound, "applyOps cannot write to %s, which does not exist", o->ns);
+  if (o->diff) {
+    bson_t *only_id = arena_bson(a);
+    doc_append_value(only_id, "_id", &o->id);
+    if (!find_document(r, o, &before, err)) return false;
+    const bson_t *after = diff_apply(a, before ? before : only_id, o->diff, err);
+    if (!after) return false;
+    command = oplog_operation_replacement(a, r->body, o, before, after);
+  }
+  if (!run_command(r, o->db, command, &reply, err)) return false;
+  if (o->action == OPLOG_DELETE || doc_i64(reply, "n", 0) > 0) return true;
+  *again = before != NULL;
+  return *again || error_set(err, ERR_UnknownError, "applyOps found no document to update in %s", o->ns);
+}
+
+// These errors mean that the data already has the effect of this entry or of a later one.
+static bool is_outdated(const bson_t *command, int32_t code) {
+  return code == ERR_NamespaceNotFound || code == ERR_IndexNotFound ||
+         (code == ERR_NamespaceExists && !doc_has(command, "renameCollection"));
+}
+
+static bool apply_command(struct request *r, const struct oplog_operation *o, struct error *err) {
+  bson_t *reply;
+  if (o->action == OPLOG_VIEW && store_collection(request_node(r)->store, o->ns)) return true; // it replaced the view
+  return run_command(r, o->db, o->command, &reply, err) || is_outdated(o->command, err->code);
+}
+
+static bool apply_next(struct operation *op, void *ctx, bool *more, struct error *err) {
+  struct replay *x = ctx;
+  *more = x->at < x->operations.n;
+  if (!*more) return true;
+  const struct oplog_operation *o = &x->operations.items[x->at];
+  bool again = false, ok = true;
+  if (o->action == OPLOG_COMMAND || o->action == OPLOG_VIEW)
+    ok = apply_command(x->r, o, err);
+  else if (o->action != OPLOG_NOTHING)
+    ok = apply_write(x->r, o, &again, err);
+  if (again && ++x->conflicts < MAX_CONFLICTS) return op_yield(op, err);
+  if (again)
+    ok = error_set(err, ERR_WriteConflict, "Other clients keep changing a document that applyOps updates in %s", o->ns);
+  x->conflicts = 0;
+  x->applied += x->at == 0 || x->operations.items[x->at - 1].position != o->position;
+  x->at++;
+  return ok && op_yield_if_due(op, err);
+}
+
+static void append_results(int32_t applied, bool ok, bson_t *to) {
+  bson_t results;
+  BSON_APPEND_INT32(to, "applied", applied);
+  BSON_APPEND_ARRAY_BEGIN(to, "results", &results);
+  for (int32_t i = 0; i < applied; i++) {
+    char text[16];
+    const char *key;
+    (void)bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+    BSON_APPEND_BOOL(&results, key, ok || i + 1 < applied);
+  }
+  bson_append_array_end(to, &results);
+}
+
+bool apply_ops_run(struct request *r, bson_t *reply, struct error *err) {
+  struct replay x = {.r = r};
+  if (!oplog_operations_parse(r->op->arena, r->body, &x.operations, err)) return false;
+  if (!op_in_batches(r->op, apply_next, &x, err)) {
+    bson_t *extra = arena_bson(r->op->arena);
+    if (err->extra) bson_concat(extra, err->extra);
+    append_results(x.applied, false, extra);
+    return error_extra(err, r->op->arena, extra);
+  }
+  append_results(x.applied, true, reply);
+  node_write_concern(r, repl_last_applied(request_node(r)->repl).index, reply);
+  return true;
+}

@@ -1,0 +1,96 @@
+// applyOps on a member. The expected replies are those of MongoDB 8.0.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import fs from 'node:fs';
+import os from 'node:os';
+import { after, test } from 'node:test';
+import { Double, MongoClient, Timestamp, UUID } from 'mongodb';
+import { newMember } from '../limits/member.mjs';
+import { fails, has, range } from '../operating/cluster.mjs';
+
+const folder = fs.mkdtempSync(`${os.tmpdir()}/shardlet-apply-ops.`), clients = [];
+fs.writeFileSync(`${folder}/key`, randomBytes(24).toString('hex'), { mode: 0o600 });
+after(async () => {
+  await Promise.all(clients.map(client => client.close()));
+  fs.rmSync(folder, { recursive: true });
+});
+const m = await newMember('--keyFile', `${folder}/key`);
+const login = username => clients[clients.push(new MongoClient(`mongodb://${username}:p@${m.host}/`, { directConnection: true })) - 1];
+await m.client.db('admin').command({ createUser: 'root', pwd: 'p', roles: ['root'] });
+const root = login('root'), admin = root.db('admin');
+
+const apply = (applyOps, options) => admin.command({ applyOps, ...options });
+const command = (db, o) => ({ op: 'c', ns: `${db}.$cmd`, o });
+
+test('operations on documents', async () => {
+  const ns = 'one.c', update = (_id, o) => ({ op: 'u', ns, o2: { _id }, o }), zero = new Timestamp({ t: 0, i: 0 });
+  await assert.rejects(apply([{ op: 'd', ns, o: { _id: 1 } }, { op: 'i', ns, o: { _id: 1 } }]),
+    e => has(e.errorResponse, { code: 26, applied: 2, results: [true, false] }) ?? true);
+  has(await apply([command('one', { create: 'c' }), command('one', { create: 'c', capped: true, size: 9999 }), { op: 'n', ns: '', o: {} }]),
+    { applied: 2, results: [true, true] });
+  await apply([{ op: 'i', ns, o: { _id: 1, a: 1 } }, { op: 'i', ns, o: { _id: 1, b: 1, c: [1, 2, 3], d: 5 } },
+    update(1, { $v: 2, diff: { u: { n: 1 }, i: { b: 2 }, sc: { a: true, l: 5, u1: 9, s2: { u: { x: 1 } } }, sd: { u: { x: 1 } }, se: { u: { x: 1 } } } }),
+    update(1, { $set: { q: 1 } }), update(2, { $v: 2, diff: { u: { a: 1 } } }), update(3, { _id: 3, zero, 'a.b': '$c' })]);
+  assert.equal(JSON.stringify(await root.db('one').collection('c').find().toArray()),
+    JSON.stringify([{ _id: 1, c: [1, 9, null, null, null], d: null, n: 1, b: 2, q: 1 }, { _id: 2, a: 1 }, { _id: 3, zero, 'a.b': '$c' }]));
+  await apply([update(2, { $v: 2, diff: { u: { a: new Double(1) } } })]);
+  assert.equal(await root.db('one').collection('c').countDocuments({ a: { $type: 'double' } }), 1);
+  await fails(apply([update(4, { _id: 4 })], { alwaysUpsert: false }), 8);
+  for (const [entry, code] of [[{ op: 'x', ns, o: {} }, 2], [{ op: 'i', ns, o: {} }, 4], [command('one', { ping: 1 }), 2], [1, 2], [{ op: 'i', ns: 'one', o: { _id: 1 } }, 73],
+    [{ op: 'd', ns, ui: new UUID(), o: { _id: 1 } }, 361], [{ ...command('one', { create: 'd' }), ui: new UUID() }, 115],
+    [command('one', { drop: 'c', lsid: { id: new UUID() } }), 72], [update(1, { $v: 2, diff: { x: {} } }), 9],
+    [update(1, { $v: 2, diff: { sc: { a: true, u99999999999: 1 } } }), 10334]])
+    await fails(apply([entry]), code);
+});
+
+test('concurrent diffs lose no change', async () => {
+  const c = root.db('race').collection('c');
+  await c.insertOne({ _id: 1 });
+  await Promise.all(range(8).map(i => apply(range(5).map(k => ({ op: 'u', ns: 'race.c', o2: { _id: 1 }, o: { $v: 2, diff: { i: { [`f${i}${k}`]: 1 } } } })))));
+  assert.equal(Object.keys(await c.findOne()).length, 41);
+});
+
+test('replaying an oplog reproduces the database, also over its final state', async () => {
+  const db = root.db('source'), c = db.collection('c'), { operationTime } = await admin.command({ ping: 1 });
+  await c.insertMany(range(20).map(_id => ({ _id, list: [1, { a: 1 }, 3], nested: { a: { b: 1 } }, text: 'x'.repeat(200) })));
+  await c.createIndexes([{ key: { x: 1 } }, { key: { y: 1 } }]);
+  await c.dropIndex('x_1');
+  for (const change of [{ $set: { 'list.1.b': 2, 'list.5': 0 } }, { $pop: { list: 1 } }, { $unset: { 'nested.a.b': 1 }, $inc: { n: 1 } }, { $rename: { nested: 'moved' } }])
+    await c.updateMany({ _id: { $lt: 10 } }, change);
+  await root.withSession(session => session.withTransaction(async () => {
+    await c.replaceOne({ _id: 1 }, { list: 'text' }, { session });
+    await c.deleteOne({ _id: 2 }, { session });
+  }));
+  await db.command({ collMod: 'c', validator: { never: null } });
+  for (const name of ['view', 'gone']) await db.createCollection(name, { viewOn: 'c' });
+  await db.command({ collMod: 'view', viewOn: 'c', pipeline: [{ $limit: 1 }] });
+  await db.dropCollection('gone');
+  for (const name of ['old', 'new']) await db.collection(name).insertOne({ _id: name });
+  await db.renameCollection('old', 'new', { dropTarget: true });
+  const state = async () => JSON.stringify([await c.find().sort({ _id: 1 }).toArray(), await c.indexes(), await db.collection('new').find().toArray(),
+    (await db.listCollections().toArray()).map(one => [one.name, one.options]).sort()]);
+  const withoutUuid = entry => ({ op: entry.op, ns: entry.ns, o2: entry.o2, o: entry.o.applyOps ? { applyOps: entry.o.applyOps.map(withoutUuid) } : entry.o });
+  const expected = await state(), entries = await root.db('local').collection('oplog.rs').find({ ts: { $gt: operationTime } }).map(withoutUuid).toArray();
+  await apply(entries);
+  assert.equal(await state(), expected);
+  await apply([command('source', { dropDatabase: 1 })]);
+  assert.deepEqual(await db.listCollections().toArray(), []);
+  await apply(entries);
+  assert.equal(await state(), expected);
+});
+
+test('every operation needs the privileges of its command', async () => {
+  await admin.command({ createRole: 'replay', roles: [], privileges: [{ resource: { cluster: true }, actions: ['applyOps'] }] });
+  await admin.command({ createUser: 'writer', pwd: 'p', roles: [{ role: 'readWrite', db: 'own' }] });
+  await admin.command({ createUser: 'replayer', pwd: 'p', roles: [{ role: 'readWrite', db: 'own' }, 'replay'] });
+  const allowed = [command('own', { create: 'c' }), { op: 'i', ns: 'own.c', o: { _id: 1 } }], replayer = login('replayer').db('own');
+  await fails(login('writer').db('own').command({ applyOps: allowed }), 13);
+  for (const entry of [{ op: 'i', ns: 'one.c', o: { _id: 9 } }, { op: 'd', ns: 'one.c', o: { _id: 1 } }, { op: 'u', ns: 'one.c', o2: { _id: 1 }, o: { $v: 2, diff: {} } },
+    { op: 'i', ns: 'admin.system.users', o: { _id: 'admin.x' } }, { op: 'i', ns: 'one.system.views', o: { _id: 'one.v', viewOn: 'c', pipeline: [] } },
+    command('one', { drop: 'c' }), command('own', { dropDatabase: 1 }), command('own', { renameCollection: 'one.c', to: 'one.d' }),
+    command('one', { createIndexes: 'c', key: { a: 1 }, name: 'a' })])
+    for (const form of [entry, command('admin', { applyOps: [entry] })]) await fails(replayer.command({ applyOps: [...allowed, form] }), 13);
+  await fails(replayer.command({ applyOps: allowed, bypassDocumentValidation: true }), 13);
+  assert.deepEqual(await replayer.listCollections().toArray(), []);
+  has(await replayer.command({ applyOps: allowed }), { applied: 2 });
+});
