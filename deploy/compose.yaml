@@ -8,6 +8,8 @@
 #
 #   CLUSTER=two PORT=27117 PORT2=27118 docker compose -p two -f deploy/compose.yaml up -d
 #
+# FAULTS=1 enables the test commands, and with them the fault buttons of the live view.
+#
 # Everything starts at once, in any order: --initiate and --addShards wait for whom they need and say for whom. Clients
 # outside see the routers only, so the members' names need to be known nowhere but in here. They are the containers'
 # own names, so that after a `docker network connect` the others find a member again.
@@ -35,7 +37,7 @@ services:
     container_name: ${CLUSTER:-shardlet}-cfg1
     hostname: ${CLUSTER:-shardlet}-cfg1
     command: &cfg >-
-      configsvr --replSet cfg --dbpath /data --port 27017 --bind_ip_all
+      configsvr --replSet cfg --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-0}
       --initiate ${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
     volumes: ["cfg1:/data"]
 
@@ -58,7 +60,7 @@ services:
     container_name: ${CLUSTER:-shardlet}-sh1a
     hostname: ${CLUSTER:-shardlet}-sh1a
     command: &sh1 >-
-      shardd --replSet sh1 --dbpath /data --port 27017 --bind_ip_all
+      shardd --replSet sh1 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-0}
       --initiate ${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017
     volumes: ["sh1a:/data"]
 
@@ -81,7 +83,7 @@ services:
     container_name: ${CLUSTER:-shardlet}-sh2a
     hostname: ${CLUSTER:-shardlet}-sh2a
     command: &sh2 >-
-      shardd --replSet sh2 --dbpath /data --port 27017 --bind_ip_all
+      shardd --replSet sh2 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-0}
       --initiate ${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017
     volumes: ["sh2a:/data"]
 
@@ -104,7 +106,7 @@ services:
     container_name: ${CLUSTER:-shardlet}-mongos1
     hostname: ${CLUSTER:-shardlet}-mongos1
     command: &mongos >-
-      mongos --port 27017 --bind_ip_all --liveViewForwarded
+      mongos --port 27017 --bind_ip_all --liveViewForwarded --setParameter enableTestCommands=${FAULTS:-0}
       --configdb cfg/${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
       --addShards "sh1/${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017;sh2/${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017"
     ports: ["127.0.0.1:${PORT:-27017}:27017"]

@@ -40,6 +40,26 @@ static bool start_admin_command(struct view *v, const char *json) {
   return true;
 }
 
+static bool is_available(const char *action) {
+  return launcher_there() || (direct_faults_enabled() && (!strcmp(action, "kill") || !strcmp(action, "pause")));
+}
+
+static bool start_fault(struct view *v, const char *action, const char *member, struct error *err) {
+  if (!is_available(action))
+    return error_set(err, ERR_IllegalOperation, "This action requires a cluster that the launcher started.");
+  if (!*member) return error_set(err, ERR_BadValue, "The action names no member.");
+  struct buf *to = journal_event(v->journal, "order"); // its time is the start of the fault
+  buf_printf(to, ",\"action\":\"%s\",\"member\":", action);
+  json_text(to, member);
+  journal_end(v->journal);
+  web_news(v->web);
+  if (launcher_there())
+    launcher_order(v, action, member);
+  else
+    direct_fault_start(v, !strcmp(action, "kill"), member);
+  return true;
+}
+
 bool view_act(struct view *v, const bson_t *order, struct error *err) {
   const char *what = doc_str(order, "do", "");
   if (!strcmp(what, "choose")) {
@@ -51,7 +71,7 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
   if (!strcmp(what, "demo")) return demo_start(v, doc_str(order, "name", ""), err);
   if (!strcmp(what, "writer")) {
     writer_switch(v->writer, doc_bool(order, "on", false));
-    return !doc_bool(order, "on", false) || demo_start(v, "sample", err);
+    return !doc_bool(order, "on", false) || v->demonstrates || demo_start(v, "sample", err);
   }
   bool on = doc_bool(order, "on", false);
   if (!strcmp(what, "balancer")) return start_admin_command(v, on ? "{'balancerStart':1}" : "{'balancerStop':1}");
@@ -66,20 +86,13 @@ bool view_act(struct view *v, const bson_t *order, struct error *err) {
     v->walk_request = !strcmp(what, "next") ? WALK_NEXT : WALK_FINISH;
     return true;
   }
-  if (is_launcher_action(what)) {
-    const char *member = doc_str(order, "member", "");
-    if (!launcher_there())
-      return error_set(err, ERR_IllegalOperation, "This action requires a cluster that the launcher started.");
-    if (!*member) return error_set(err, ERR_BadValue, "The action names no member.");
-    launcher_order(v, what, member);
-    return true;
-  }
+  if (is_launcher_action(what)) return start_fault(v, what, doc_str(order, "member", ""), err);
   return error_set(err, ERR_BadValue, "Unknown action: %s", what);
 }
 
 void view_actions(struct view *v, struct buf *to) {
   buf_printf(to, "[");
-  for (size_t i = 0; i < LAUNCHER_ACTIONS && launcher_there(); i++)
-    buf_printf(to, "%s\"%s\"", i ? "," : "", launcher_actions[i]);
+  for (size_t i = 0, n = 0; i < LAUNCHER_ACTIONS; i++)
+    if (is_available(launcher_actions[i])) buf_printf(to, "%s\"%s\"", n++ ? "," : "", launcher_actions[i]);
   buf_printf(to, "]");
 }

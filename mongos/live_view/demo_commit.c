@@ -47,7 +47,7 @@ const char *demo_commit(struct operation *op, struct view *v, const struct walk 
   bool ok = insert(op, v, id, walk->customers[0], true, session, &err) &&
             insert(op, v, id + 1, walk->customers[1], false, session, &err) && commit(op, v, session, &err);
   const char *outcome =
-      ok ? "The transaction committed." : arena_printf(op->arena, "The client received the error \"%s\".", err.message);
+      ok ? "The transaction committed." : arena_printf(op->arena, "The client received an error (%s).", err.message);
   if (!demo_command(op, v, VIEW_DB, &reply, &count_err, "{'count':'orders','query':{'_id':{'$in':[%lld,%lld]}}}",
                     (long long)id, (long long)id + 1))
     return outcome;

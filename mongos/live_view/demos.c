@@ -346,7 +346,7 @@ static const char *migrate(struct operation *op, struct view *v, const struct wa
   struct owned_list l;
   bool ok = move(op, v, &(struct owned){.min = walk->min, .max = walk->max}, walk->to, &err);
   const char *outcome =
-      ok ? "The command succeeded." : arena_printf(op->arena, "The command failed with \"%s\".", err.message);
+      ok ? "The command succeeded." : arena_printf(op->arena, "The command failed (%s).", err.message);
   if (!read_ranges(op, v, &l, &later)) return outcome;
   for (size_t i = 0; i < l.n; i++)
     if (bson_equal(l.ranges[i].min, walk->min))
@@ -379,6 +379,11 @@ static bool walk_commit(struct operation *op, struct view *v, struct error *err)
   return error_set(err, ERR_IllegalOperation, "A two-phase commit requires chunks on two shards.");
 }
 
+static bool restart_secondary(struct operation *op, struct view *v, struct error *err) {
+  struct owned_list l;
+  return read_ranges(op, v, &l, err) && demo_secondary(op, v, l.ranges[0].shard, (int)l.ranges[0].low, err);
+}
+
 static bool load_sample(struct operation *op, struct view *v, struct error *err) {
   return true; // have_orders() did it
 }
@@ -397,6 +402,7 @@ static const struct demonstration {
     {"increasing", increasing_key},
     {"hashed", hashed_key},
     {"bulk", compare_bulks},
+    {"secondary", restart_secondary},
     {"walk-migration", walk_migration},
     {"walk-commit", walk_commit},
 };

@@ -108,7 +108,7 @@ bool writer_touches(const struct writer *w); // something that began before is s
 // --- demos.c: what there is to try, on the real cluster, in collections of its own ---
 bool demo_start(struct view *v, const char *name, struct error *err);
 
-// --- walk.c, demo_commit.c, demo_bulk.c ---
+// --- walk.c, demo_*.c ---
 struct walk {
   const char *kind;        // "migration" or "commit", as shardletHold names them
   const char *from, *to;   // the donor and the recipient, or the coordinator and the other participant
@@ -122,6 +122,8 @@ struct walk {
 bool walk_run(struct operation *op, struct view *v, const struct walk *walk, struct error *err);
 const char *demo_commit(struct operation *op, struct view *v, const struct walk *walk);
 bool demo_bulk(struct operation *op, struct view *v, struct error *err); // VIEW_HASHED must exist
+// `shard` must own the shard key value `customer`. Repairs the members that it has stopped.
+bool demo_secondary(struct operation *op, struct view *v, const char *shard, int customer, struct error *err);
 
 // --- command.c ---
 // Runs a command as a client would; fmt is JSON with printf's placeholders, single quotes standing for double ones.
@@ -130,8 +132,15 @@ bool demo_command(struct operation *op, struct view *v, const char *db, const bs
 
 // --- launcher.c: who started this cluster, when it can be asked ---
 bool launcher_there(void);
+// Sends a request and waits. Returns the reply in op's arena, or NULL if the launcher does not respond.
+const bson_t *launcher_call(struct operation *op, const char *what, const char *member);
 void launcher_order(struct view *v, const char *what, const char *member); // its answer becomes an event
 void watch_launcher(struct operation *op, struct view *v);
+
+// --- direct_faults.c: faults without a launcher ---
+bool direct_faults_enabled(void);
+// Kills the member at `host`, or pauses it for five seconds. A failure becomes an event.
+void direct_fault_start(struct view *v, bool kills, const char *host);
 
 // --- actions.c: what a page may ask for ---
 // err: why not. What comes of it is told by events.

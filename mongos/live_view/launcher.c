@@ -79,36 +79,36 @@ bool launcher_there(void) {
 
 struct launcher_order {
   struct view *view;
-  char *text;
+  char *what, *member;
 };
 
-static void run_order(struct operation *op, void *arg) {
-  struct launcher_order *o = arg;
-  struct view *v = o->view;
-  const bson_t *answer = ask(op, o->text);
-  struct buf *to = journal_event(v->journal, "acted");
-  buf_printf(to, ",\"ok\":%s,\"text\":", answer && doc_bool(answer, "ok", false) ? "true" : "false");
-  json_text(to, answer ? doc_str(answer, "text", "") : "The launcher does not respond.");
-  journal_end(v->journal);
-  web_news(v->web);
-  free(o->text);
-  free(o);
-}
-
-void launcher_order(struct view *v, const char *what, const char *member) {
-  struct launcher_order *o = object_new(sizeof *o);
-  struct buf text = {0};
+const bson_t *launcher_call(struct operation *op, const char *what, const char *member) {
+  struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
   buf_printf(&text, "{\"do\":");
   json_text(&text, what);
   buf_printf(&text, ",\"what\":");
   json_text(&text, member);
   buf_printf(&text, "}");
-  struct buf *event = journal_event(v->journal, "order"); // its time is the start of the fault
-  buf_printf(event, ",\"member\":");
-  json_text(event, member);
+  return ask(op, buf_str(&text));
+}
+
+static void run_order(struct operation *op, void *arg) {
+  struct launcher_order *o = arg;
+  struct view *v = o->view;
+  const bson_t *answer = launcher_call(op, o->what, o->member);
+  struct buf *to = journal_event(v->journal, "acted");
+  buf_printf(to, ",\"ok\":%s,\"text\":", answer && doc_bool(answer, "ok", false) ? "true" : "false");
+  json_text(to, answer ? doc_str(answer, "text", "") : "The launcher does not respond.");
   journal_end(v->journal);
-  o->view = v;
-  o->text = (char *)text.data;
+  web_news(v->web);
+  free(o->what);
+  free(o->member);
+  free(o);
+}
+
+void launcher_order(struct view *v, const char *what, const char *member) {
+  struct launcher_order *o = object_new(sizeof *o);
+  *o = (struct launcher_order){v, bson_strdup(what), bson_strdup(member)};
   (void)operation_start(v->rt->loop, "viewOrder", run_order, o);
 }
 

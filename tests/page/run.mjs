@@ -297,6 +297,11 @@ const steps = {
     await admin({ shardletConfigure: 1, chaos: [], record: false });
     await happened('Chaos dropped the reply');
   },
+  'a restarted secondary needs its primary': async () => {
+    await tries('Restart a secondary', 'The restarted secondary cannot serve reads', 'secondary');
+    await happened('The running secondary serves reads');
+    await counts('.member.secondary', 8);
+  },
   'a shard without a majority': async () => {
     await order('[data-member=sh2-2]', 'Pause');
     await order('[data-member=sh2-1]', 'Disconnect');

@@ -2,13 +2,14 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/service/faults/holds.h"
 #include "common/service/profiling/client.h"
 
-enum { STALL_MAX_MS = 1000 };
+enum { STALL_MAX_MS = 5000 };
 
 static int64_t delay_ms, lag_ms;
 static struct event delay_changed;
@@ -77,7 +78,7 @@ static bool lag_command(struct request *r, bson_t *reply, struct error *err) {
   return faults_check_allowed(r, err) && faults_read_millis(r, r->name, &lag_ms, err);
 }
 
-// --- stalls ---
+// --- stalls and crashes ---
 
 // Blocks the event loop, as SIGSTOP or a long pause of the machine does. The process always resumes by itself.
 static bool stall_command(struct request *r, bson_t *reply, struct error *err) {
@@ -86,6 +87,16 @@ static bool stall_command(struct request *r, bson_t *reply, struct error *err) {
   uv_sleep((unsigned)BSON_MIN(ms, STALL_MAX_MS));
   r->waited = true;
   return true;
+}
+
+// Exits without any cleanup. The first process of a container cannot send SIGKILL to itself, so this only imitates the
+// exit status of that signal.
+static bool crash_command(struct request *r, bson_t *reply, struct error *err) {
+  enum { KILLED_STATUS = 137 };
+  if (!faults_check_allowed(r, err)) return false;
+  if (!r->coll || strcmp(r->coll, "now") != 0)
+    return error_set(err, ERR_BadValue, "%s takes the string 'now'", r->name);
+  _exit(KILLED_STATUS);
 }
 
 static bool hold_command(struct request *r, bson_t *reply, struct error *err) {
@@ -99,6 +110,8 @@ const struct command fault_commands[] = {
      "Makes this member apply its log late while it is a secondary."},
     {"_shardletStall", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, stall_command,
      "Stops this process for a moment."},
+    {"_shardletCrash", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, crash_command,
+     "Ends this process at once, as in a crash."},
     {"_shardletHold", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, hold_command,
      "Sets, advances, releases or reports the hold of this process."},
     {0},

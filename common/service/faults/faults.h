@@ -1,7 +1,7 @@
-// Faults that a daemon injects into itself on request: delayed replies, replication lag, stalls and holds.
+// Faults that a daemon injects into itself on request: delayed replies, replication lag, stalls, crashes and holds.
 //
 // Routers and the launcher request them with the internal commands in `fault_commands`. Each command takes a number of
-// milliseconds, except _shardletHold (holds.h). The state belongs to the process and ends with it.
+// milliseconds, except _shardletCrash and _shardletHold (holds.h). The state belongs to the process and ends with it.
 #ifndef SHARDLET_SERVICE_FAULTS_H
 #define SHARDLET_SERVICE_FAULTS_H
 
@@ -9,7 +9,7 @@
 
 enum { FAULT_MAX_MS = 3600000 };
 
-extern const struct command fault_commands[]; // _shardletDelay, _shardletLag, _shardletStall and _shardletHold
+extern const struct command fault_commands[];
 
 // Checks that the process accepts faults. It does if enableTestCommands is set or if the launcher started it.
 bool faults_check_allowed(const struct request *r, struct error *err);

@@ -20,7 +20,7 @@ const behindMs = 300;
 const demos = {
   key: 'Find by key', range: 'Find a range', all: 'Find without key', fill: 'Split a chunk', move: 'Migrate a chunk', old: 'Use a stale router',
   increasing: 'Increasing key', hashed: 'Hashed key', bulk: 'Bulk inserts', 'walk-migration': 'Step through a migration',
-  'walk-commit': 'Step through a commit',
+  'walk-commit': 'Step through a commit', secondary: 'Restart a secondary',
 };
 const stepNames = ['Accept', 'Check', 'Start copy', 'Copy', 'Block writes', 'Commit'];
 
@@ -35,7 +35,7 @@ let ownNs = '';
 let selected = null;
 /** The time of the last step-through whose outcome the user has dismissed. */
 let dismissedWalk = 0;
-const outcomeMs = 20000, lingerMs = 3000, panelMs = 250;
+const outcomeMs = 20000, lingerMs = 3000, panelMs = 250, mapLoadMs = 700;
 let panelDrawnAt = 0;
 
 let noticeTimer = 0;
@@ -150,7 +150,7 @@ function showWalkButtons(moment) {
 function select(r) {
   goLive();
   if (r.key) choose(r.ns, true);
-  const begins = Date.now() + time.offset - behindMs;
+  const begins = Date.now() + time.offset + (history.collection(time.at, ns) ? -behindMs : mapLoadMs);
   selected = { ...r, begins, ends: begins + storyMs(r) + lingerMs };
 }
 
@@ -268,7 +268,9 @@ function closeMenu() {
 function actOn(action, member) {
   closeMenu();
   const m = history.moment(Infinity).members[member];
-  void act({ do: action, member: history.moment(Infinity).daemons[m?.host]?.name ?? member });
+  void act({ do: action, member: history.moment(Infinity).daemons[m?.host]?.name ?? m.host });
+  if (!history.moment(Infinity).hello.actions.includes('revive'))
+    notice(action === 'kill' ? `${member} exits now. If its container has a restart policy, Docker restarts it.` : `${member} is paused for five seconds.`);
 }
 /** Starts the writer, waits until its writes arrive, and then fails the first shard's primary. @param {string} action */
 async function failPrimary(action) {

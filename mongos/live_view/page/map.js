@@ -15,7 +15,7 @@ import { count, duration, keyText, leaderless, primaryOf, rangeText, shardsOf, s
 export const slideMs = 600;
 /** Until then a request with an old map has not reached the right shard. */
 const refusedMs = staleTimes.slice(0, 4).reduce((a, b) => a + b);
-const totalsWidth = 126, leastWidthForTotals = 480, leastLevel = 0.1, leastRow = 16, leastBlock = 6, axis = 22, sparkMs = 15000;
+const totalsWidth = 126, leastWidthForTotals = 480, leastLevel = 0.06, leastRow = 16, leastBlock = 6, axis = 22, sparkMs = 15000;
 
 /** Where keys are: each range as wide as the others; a new cut opens within a moment. */
 export class Places {

@@ -46,6 +46,7 @@ function status(moment, set) {
 /** @param {Strip} r @param {boolean} flat @param {Moment} moment */
 function routerName(r, flat, moment) {
   const div = element('div', '', flat ? 'router flat' : 'router'), stale = r.old.length > 0, [host, port] = r.name.split(':');
+  div.title = r.name;
   div.style.top = `${r.y}px`;
   div.style.height = `${r.h}px`;
   const name = r.own ? r.name : moment.hello?.router.startsWith(`${host}:`) ? `Router :${port}` : host;
@@ -87,7 +88,8 @@ export function openMenu(menu, beside, m, allowed, act) {
   const about = element('small', `${m.host}\n${m.role}, term ${m.term ?? 'unknown'}`);
   const buttons = (repairs[m.role] ?? ['kill', 'pause', 'cut']).filter(a => allowed.includes(a)).map(a => button(actionNames[a], () => act(a, m.name)));
   for (const b of buttons) b.role = 'menuitem';
-  if (!allowed.includes('kill')) about.textContent += `\n\n${howTo(m)}`;
+  if (!buttons.length) about.textContent += `\n\n${howTo(m)}`;
+  if (!allowed.length) about.textContent += '\n\nTo get buttons here, start every daemon with enableTestCommands=1.';
   menu.replaceChildren(element('b', m.name), about, ...buttons);
   menu.hidden = false;
   const at = beside.getBoundingClientRect();
@@ -104,8 +106,8 @@ export function openMenu(menu, beside, m, allowed, act) {
 export function howTo(m) {
   const colon = m.host.lastIndexOf(':'), host = m.host.slice(0, colon), pid = `$(lsof -t -i :${Number(m.host.slice(colon + 1))} -s TCP:LISTEN)`;
   if (m.local) {
-    if (m.role === 'unreachable') return 'Start the daemon again with its original command.';
-    return m.role === 'unresponsive' ? `To resume it, run:\nkill -CONT ${pid}` : `To kill or pause it, run one of:\nkill -KILL ${pid}\nkill -STOP ${pid}`;
+    if (m.role === 'unreachable' || m.role === 'killed') return 'Start the daemon again with its original command.';
+    return isAway(m.role) ? `To resume it, run:\nkill -CONT ${pid}` : `To kill or pause it, run one of:\nkill -KILL ${pid}\nkill -STOP ${pid}`;
   }
   const name = /^[a-z][\w.-]*$/i.test(host) ? host : 'CONTAINER';
   if (isAway(m.role)) return `If it is a container, run one of:\ndocker start ${name}\ndocker unpause ${name}\ndocker network connect NETWORK ${name}`;

@@ -89,6 +89,7 @@ export function newsOf(before, after, e) {
       return withLine(after.news, { id: `commit ${writers}`, at: e.at, text, mark: 'commit', bad: false }); // only the latest one, because there can be many
     }
     case 'walk': return e.outcome ? add(`The step-through of a ${e.kind} has ended. ${e.outcome}`, e.kind) : after.news;
+    case 'narration': return add(`${e.headline}. ${e.text}`, 'secondary');
     case 'chaos': return add(`Chaos ${chaosActions[e.action]} ${e.target}.`, 'chaos', true);
     case 'balancer':
       if (before.balancer === null || before.balancer === e.on) return after.news;

@@ -27,7 +27,8 @@ export function reason(r) {
     if (writers.length > 1) return `The transaction wrote on ${writers.join(' and ')}, so it needs a two-phase commit with the coordinator ${r.coordinator}.`;
     return writers.length ? `The transaction wrote only on ${writers[0]}, so it commits there in one step.` : 'The transaction only read, so it has nothing to prepare.';
   }
-  if (!r.key) return 'The collection is not sharded, so one shard stores all of it.';
+  if (!r.key && shardsReached(r).length > 1) return 'It reads a view or joins another collection, whose data is on several shards.';
+  if (!r.key) return `${r.ns} is not a sharded collection, so the operation needs only one shard.`;
   if (r.op === 'insert') return `It is targeted, because each document goes to the shard that owns its value of the shard key ${key}.`;
   if (r.reach === 'oneKey') return `It is targeted, because the filter has one value for the shard key ${key}.`;
   if (r.reach === 'severalKeys') {

@@ -13,7 +13,7 @@ const commitSteps = ['Prepare', 'Prepared', 'Decided', 'Committed'];
 const commitStates = [['receives the commit', 'has uncommitted writes'], ['prepared', 'prepared'], ['stored the decision', 'prepared, waits for the decision'], ['committed', 'committed']];
 const commitSentences = [
   'The coordinator asks every participant to prepare.', 'Every participant has stored its writes durably and can no longer abort on its own.',
-  'The coordinator stores the decision to commit. From here on, the transaction survives any failure.', 'The participants commit, and the client receives the reply.',
+  'The coordinator stores the decision to commit. From here on, the transaction commits even if a primary fails.', 'The participants commit, and the client receives the reply.',
 ];
 /** The step of the map's animation that corresponds to each step of a held migration. 5 draws nothing. */
 export const heldMoveSteps = [0, 1, 2, 3, 4, 5, 5];
@@ -29,7 +29,7 @@ export function walkProcedure(w) {
   const names = w.steps.map(s => s.name.replace('-', ' ')), migrates = w.kind === 'migration';
   const subject = migrates && w.min ? `The migration of ${rangeText(w.min, w.max ?? null)} from ${w.from} to ${w.to}` : `The two-phase commit on ${w.from} and ${w.to}`;
   if (w.outcome) return { sentence: [`${subject} has ended`, w.outcome], names, step: -1, labels: [] };
-  if (!w.held) return { sentence: [`${subject} continues`, 'It runs until its next step. After a failover, the new primary completes it or rolls it back.'], names, step: w.reached, labels: [] };
+  if (!w.held) return { sentence: [`${subject} continues`, `It runs until its next step. After a failover, the new primary completes it or rolls it back.${migrates ? ' The config servers may then retry it.' : ''}`], names, step: w.reached, labels: [] };
   const labels = migrates ? [] : commitLabels(w.from, [w.to], w.reached);
   return { sentence: [`${subject} is held`, `Step ${w.reached + 1} of ${names.length}: ${w.steps[w.reached].description}`], names, step: w.reached, labels };
 }

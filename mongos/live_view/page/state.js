@@ -22,7 +22,8 @@
  * @typedef {{ns: string, shard: string, from: Key | null, to: Key | null}} Waiting
  * @typedef {{hello: any, collections: string[], members: Record<string, Member>, balancer: boolean | null, config: boolean, configSince: number,
  *   rate: Record<string, Figures>, waiting: Waiting[], writer: Writer | null, demo: string | null, news: News[],
- *   daemons: Record<string, {name: string, state: string}>, order: Event | null, cluster: Event | null, walk: Walk | null}} Moment
+ *   daemons: Record<string, {name: string, state: string}>, order: Event | null, cluster: Event | null, walk: Walk | null,
+ *   narration: [string, string] | null}} Moment
  * @typedef {{id: number, ns: string, op: string, text: string, from: Key | null, to: Key | null, writes: boolean, us: number,
  *   legs: [string, number, number, string][], demo: string | null, error: string | null, at: number, begins: number, ends: number,
  *   listed: boolean, method?: string, shape?: object, key?: Record<string, unknown>, reach?: string, coordinator?: string | null,
@@ -49,7 +50,7 @@ const tooLate = 10000, justNow = 3000, keptMs = 10 * 60 * 1000, mostNews = 200;
 
 /** @type {Moment} */
 const nothing = { hello: null, collections: [], members: {}, balancer: null, config: true, configSince: 0, rate: {}, waiting: [], writer: null, demo: null, news: [], daemons: {},
-  order: null, cluster: null, walk: null };
+  order: null, cluster: null, walk: null, narration: null };
 
 /** @param {any[]} row @returns {Range} */
 const range = ([min, shard, major, minor, jumbo]) => ({ min, shard, major, minor, jumbo });
@@ -64,21 +65,30 @@ function changed(ranges, e) {
 /** @type {Record<string, string>} */
 const launcherRoles = { killed: 'killed', paused: 'paused', 'cut off': 'disconnected' };
 
+/** @type {Record<string, string>} */
+const orderedRoles = { kill: 'killed', pause: 'paused', cut: 'disconnected' };
+
+/** Returns the fault that a page has just requested for a member. @param {Moment} now @param {Member | undefined} m @param {number} at */
+function orderFor({ order, daemons }, m, at) {
+  if (!order || !m || order.member !== (daemons[m.host]?.name ?? m.host)) return null;
+  return order.action in orderedRoles && at - order.at < 10000 && order.at > m.since ? order : null;
+}
+
 /**
  * Returns when a member failed. The time is exact if a page requested the fault. Otherwise it is the member's last reply.
  * @param {Moment} now @param {Member | undefined} before @param {Member} m @param {number} at @returns {Fault}
  */
 function faultOf(now, before, m, at) {
   if (before?.fault) return before.fault.exact || !m.answered ? before.fault : { ...before.fault, at: m.answered };
-  const { order } = now, exact = !!order && order.member === now.daemons[m.host]?.name && at - order.at < 10000 && order.at > (before?.since ?? 0);
-  return { id: at, at: exact ? order.at : m.answered || at, exact, term: before?.role === 'primary' ? before.term : 0, replacedAt: 0 };
+  const order = orderFor(now, before, at);
+  return { id: at, at: order?.at ?? (m.answered || at), exact: !!order, term: before?.role === 'primary' ? before.term : 0, replacedAt: 0 };
 }
 
 /** Merges the router's probe of a member with the launcher's knowledge. @param {Moment} now @param {Member} m @param {number} at */
 function withRole(now, m, at) {
   const before = now.members[m.name], found = m.found ?? m.role;
   const recovers = isAway(found) && Object.values(launcherRoles).includes(before?.role); // it was repaired, but has not replied yet
-  const role = launcherRoles[now.daemons[m.host]?.state] ?? (recovers ? before.role : found);
+  const role = launcherRoles[now.daemons[m.host]?.state] ?? (recovers ? before.role : (isAway(found) && orderedRoles[orderFor(now, before, at)?.action]) || found);
   const members = {
     ...now.members,
     [m.name]: {
@@ -186,9 +196,10 @@ export class History {
       case 'collections': return { ...now, collections: e.names };
       case 'order': return { ...now, order: e };
       case 'balancer': return { ...now, balancer: e.on };
+      case 'narration': return { ...now, narration: [e.headline, e.text] };
       case 'cluster': return { ...now, cluster: e };
       case 'walk': return { ...now, walk: walkAfter(now.walk, e) };
-      case 'demo': return { ...now, demo: e.state === 'begins' ? e.name : null, walk: e.state === 'begins' ? null : now.walk };
+      case 'demo': return { ...now, demo: e.state === 'begins' ? e.name : null, narration: null, walk: e.state === 'begins' ? null : now.walk };
       case 'config': return { ...now, config: e.answers, configSince: e.at };
       case 'writer': return { ...now, writer: /** @type {any} */ (e) };
       case 'member': return { ...now, members: withRole(now, /** @type {any} */ (e), e.at) };

@@ -157,7 +157,7 @@ export function drawAsk(s, p, r) {
   }
   const x = s.xOf(r.from, 0), w = s.xOf(r.to, 1) - x;
   for (const row of rows) s.box(x, y0 + (row.y - 2 - y0) * goes - 2, w, 5, { fill: k.blue, round: 1 });
-  s.label(r.from ? rangeText(/** @type {Key} */ (r.from), r.to) : `${text}: broadcast`, x + w / 2, y0 + 18, k.blue, true);
+  s.label(r.from ? rangeText(/** @type {Key} */ (r.from), r.to) : `broadcast of {${text}}`, x + w / 2, y0 + 18, k.blue, true);
 }
 
 /** @param {Space} s @param {number} x @param {number} y0 @param {number} y1 @param {number} t @param {string} colour @param {string} text @param {boolean} refused */

@@ -49,7 +49,7 @@ export function leaderless(moment, set) {
   return Math.max(...members.map(m => (m.fault?.term ? m.fault.at : (m.ledUntil ?? 0)))) || Math.min(...members.map(m => m.since));
 }
 
-/** The roles of a failed member. Only the launcher can tell the first three apart. @type {Record<string, string>} */
+/** The roles of a failed member. The router's own probe can tell only the last two apart. @type {Record<string, string>} */
 export const faultText = { killed: 'was killed', paused: 'was paused', disconnected: 'was disconnected', unreachable: 'is unreachable', unresponsive: 'does not respond' };
 /** @type {Record<string, string>} */
 const repairs = { killed: 'restart', paused: 'resume', disconnected: 'reconnect', unreachable: 'restart', unresponsive: 'resume' };
@@ -101,6 +101,7 @@ const demoSentences = {
 export function sentence(now) {
   const { moment, collection: c, move, ask } = now, shards = shardsOf(moment), stopped = shards.find(set => leaderless(moment, set));
   if (now.lostMs > 1500) return [`No connection for ${duration(now.lostMs)}`, 'The router does not respond. The page shows the last known state and tries to reconnect every second.'];
+  if (moment.narration) return moment.narration;
   if (stopped) return noPrimarySentence(moment, stopped);
   if (!moment.config && !c)
     return ['The router cannot reach the config servers', `${moment.hello?.config} has not responded for ${duration(Math.max(0, now.at - (leaderless(moment, 'config') || moment.configSince)))}.`];
