@@ -62,7 +62,8 @@ enum result run_move_collection(struct actor *a, struct collection *c) {
 }
 
 enum result run_reshard(struct actor *a, struct collection *c) {
-  bool other = !atomic_load(&c->resharded) && rng_chance(&a->rng, 60);
+  // The other key contains u, which is neither the meta field nor the time field.
+  bool other = !collection_has(c, TRAIT_TIME_SERIES) && !atomic_load(&c->resharded) && rng_chance(&a->rng, 60);
   atomic_store(&c->resharded, other);
   const struct property *key = c->description.key;
   return run(a, "admin",

@@ -90,7 +90,9 @@ static const char *mutable_fields(struct actor *a, const struct collection *c, i
       payload = actor_join(a, payload, template_fill(a->arena, p->payload, value));
   }
   const char *expires = d->expires_ms ? TEXT(a, "{'$date':{'$numberLong':'%lld'}}", (long long)d->expires_ms) : "null";
-  return TEXT(a, "'order':%d,'expires':%s,'p':{%s}", d->order, expires, payload);
+  const char *fields = TEXT(a, "'order':%d,'expires':%s,'p':{%s}", d->order, expires, payload);
+  if (!collection_has(c, TRAIT_TIME_SERIES)) return fields;
+  return TEXT(a, "%s,'t':{'$date':{'$numberLong':'%d000'}}", fields, number + d->version);
 }
 
 static const char *key_json(struct actor *a, const struct collection *c, const struct document *d) {

@@ -18,24 +18,24 @@ struct operation_kind {
 };
 
 static const struct operation_kind kinds[] = {
-    {"change stream", ROLE_WATCHER}, // first; stream.c runs it
+    {"change stream", ROLE_WATCHER, .forbids = TRAIT_TIME_SERIES}, // first; stream.c runs it
     {"insert", ROLE_CLIENT, 8, run_insert},
-    {"update", ROLE_CLIENT, 14, run_update},
-    {"findAndModify", ROLE_CLIENT, 6, run_find_and_modify},
+    {"update", ROLE_CLIENT, 14, run_update, 0, TRAIT_TIME_SERIES},
+    {"findAndModify", ROLE_CLIENT, 6, run_find_and_modify, 0, TRAIT_TIME_SERIES},
     {"delete", ROLE_CLIENT, 12, run_delete},
-    {"shard key update", ROLE_CLIENT, 8, run_key_update, TRAIT_KEY_K},
-    {"retry", ROLE_CLIENT, 6, run_retry},
+    {"shard key update", ROLE_CLIENT, 8, run_key_update, TRAIT_KEY_K, TRAIT_TIME_SERIES},
+    {"retry", ROLE_CLIENT, 6, run_retry, 0, TRAIT_TIME_SERIES},
     {"ordered insert", ROLE_CLIENT, 4, run_ordered_insert},
-    {"ordered update", ROLE_CLIENT, 3, run_ordered_update},
-    {"bulkWrite", ROLE_CLIENT, 3, run_bulk_write},
-    {"updateMany", ROLE_CLIENT, 3, run_update_many},
+    {"ordered update", ROLE_CLIENT, 3, run_ordered_update, 0, TRAIT_TIME_SERIES},
+    {"bulkWrite", ROLE_CLIENT, 3, run_bulk_write, 0, TRAIT_TIME_SERIES},
+    {"updateMany", ROLE_CLIENT, 3, run_update_many, 0, TRAIT_TIME_SERIES},
     {"deleteMany", ROLE_CLIENT, 3, run_delete_many},
-    {"$merge", ROLE_CLIENT, 3, run_merge},
+    {"$merge", ROLE_CLIENT, 3, run_merge, 0, TRAIT_TIME_SERIES},
     {"$out", ROLE_CLIENT, 1, run_out},
     {"invalid write", ROLE_CLIENT, 3, run_invalid_write, TRAIT_VALIDATOR},
     {"expiry", ROLE_CLIENT, 8, run_expire, TRAIT_TTL},
-    {"duplicate key", ROLE_CLIENT, 3, run_duplicate_key},
-    {"transaction", ROLE_CLIENT, 16, run_transaction, 0, TRAIT_CAPPED},
+    {"duplicate key", ROLE_CLIENT, 3, run_duplicate_key, 0, TRAIT_TIME_SERIES},
+    {"transaction", ROLE_CLIENT, 16, run_transaction, 0, TRAIT_CAPPED | TRAIT_TIME_SERIES},
     {"snapshot read", ROLE_CLIENT, 5, run_snapshot_read, 0, TRAIT_CAPPED},
     {"point read", ROLE_CLIENT, 30, run_point_read},
     {"scan", ROLE_CLIENT, 5, run_scan},
@@ -45,7 +45,7 @@ static const struct operation_kind kinds[] = {
     {"moveCollection", ROLE_PLACER, 3, run_move_collection, 0, TRAIT_SHARDED},
     {"resharding", ROLE_PLACER, 2, run_reshard, TRAIT_SHARDED},
     {"index build", ROLE_INDEXER, 1, run_index_build},
-    {"unique build", ROLE_INDEXER, 2, run_unique_build, 0, TRAIT_KEY_ID | TRAIT_UNIQUE},
+    {"unique build", ROLE_INDEXER, 2, run_unique_build, 0, TRAIT_KEY_ID | TRAIT_UNIQUE | TRAIT_TIME_SERIES},
 };
 enum { KINDS = sizeof kinds / sizeof *kinds, STREAM_KIND = 0 };
 

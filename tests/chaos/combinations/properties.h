@@ -19,7 +19,8 @@ enum trait {
   TRAIT_VALIDATOR = 1 << 6,
   TRAIT_UNIQUE = 1 << 7, // {k, u} has a unique index
   TRAIT_PRE_IMAGES = 1 << 8,
-  TRAIT_CASELESS = 1 << 9, // the default collation ignores case
+  TRAIT_CASELESS = 1 << 9,     // the default collation ignores case
+  TRAIT_TIME_SERIES = 1 << 10, // k is the meta field, and documents have the time field t
 };
 
 // A collection has exactly one property of each group before GROUP_OPTIONAL, and any number of the optional ones.

@@ -106,6 +106,7 @@ static void take_event(struct watcher *w, struct stream *s, const bson_t *event)
   int number = number_at(a, event, "documentKey._id");
   uint64_t time = 0;
   (void)doc_timestamp(event, "clusterTime", &time);
+  if (collection_has(&collections[i], TRAIT_TIME_SERIES)) number = -1; // its writes are not events
   if (number < 0 || time < s->time) {
     violation(a, &collections[i], VIOLATION_STREAM, "%s: %s", number < 0 ? "unexpected event" : "time goes back",
               doc_text(a->arena, event));
@@ -166,7 +167,10 @@ static void follow(struct watcher *w, struct stream *s) {
 }
 
 void watcher_turn(struct watcher *w) {
-  for (int i = 0; i < w->n_streams; i++) follow(w, &w->streams[i]);
+  for (int i = 0; i < w->n_streams; i++) {
+    const struct collection *c = w->streams[i].collection;
+    if (!c || !collection_has(c, TRAIT_TIME_SERIES)) follow(w, &w->streams[i]);
+  }
   arena_reset(w->actor.arena);
 }
 
@@ -175,6 +179,7 @@ static bool compare(struct watcher *w, bool report) {
   bool complete = true;
   for (int i = 0; i < COLLECTIONS; i++) {
     const struct collection *c = &model_of(&w->actor)->collections[i];
+    if (collection_has(c, TRAIT_TIME_SERIES)) continue;
     for (int number = 0; number < NUMBERS; number++) {
       const struct document *d = &c->documents[number];
       const struct replayed *r = &w->replayed[i][number];

@@ -63,7 +63,8 @@ static bool transact(struct actor *a, const struct change *changes, int n, int h
 // Plans an insert, an update, a shard key update or a delete. Returns the number of changes, 0 or 1.
 static int plan_any_write(struct actor *a, struct collection *c, struct change *change) {
   int number, choice = rng_below(&a->rng, 4);
-  if (collection_has(c, TRAIT_CAPPED) || !model_pick(a, c, choice != 0, 1, &number)) return 0;
+  if (c->description.traits & (TRAIT_CAPPED | TRAIT_TIME_SERIES) || !model_pick(a, c, choice != 0, 1, &number))
+    return 0;
   *change = choice == 1 ? change_delete(c, number) : change_write(a, c, number);
   if (choice == 2 && collection_has(c, TRAIT_KEY_K)) change->next.key = rng_below(&a->rng, KEY_VALUES);
   return 1;

@@ -62,7 +62,7 @@ bool write_one(struct actor *a, const struct change *change, const char *filter)
 enum result run_insert(struct actor *a, struct collection *c) {
   struct change change;
   if (!plan_writes(a, c, false, 1, &change)) return RESULT_SKIPPED;
-  if (rng_chance(&a->rng, 60)) return result_of(a, write_one(a, &change, NULL));
+  if (collection_has(c, TRAIT_TIME_SERIES) || rng_chance(&a->rng, 60)) return result_of(a, write_one(a, &change, NULL));
   const char *upsert = TEXT(a, "'update':'%s','updates':[{'q':%s,'u':%s,'upsert':true}]", c->name,
                             exact_filter(a, c, change.number), next_json(a, &change));
   return result_of(a, write_counted(a, upsert, &change, 1));
