@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/query/buckets.h"
 
 bool refuse(struct check *c, const char *why) {
   return error_set(c->err, ERR_Unauthorized, "not authorized on %s to execute command %s: %s", c->r->db,
@@ -73,6 +74,9 @@ const char *namespace_resource(struct check *c, const char *ns) {
 
 const char *collection_resource(struct check *c, const char *db, const char *collection) {
   if (!db || !collection) return NULL;
+  // The buckets of a time series collection are another form of its measurements, and need the same privileges.
+  const char *series = buckets_owner(collection);
+  if (series && *series && strcmp(db, "admin") != 0 && strcmp(db, "config") != 0) collection = series;
   if (db == c->r->db && collection == c->r->coll) return c->r->ns;
   return namespace_resource(c, arena_printf(c->arena, "%s.%s", db, collection));
 }

@@ -40,6 +40,27 @@ test('a daemon announces its authorities, and accepts an IP address as a common 
   await started;
 });
 
+test('the buckets of a time series collection need the privileges on the collection', async t => {
+  const clients = [];
+  t.after(() => Promise.all(clients.map(c => c.close()))); // before the member stops, or closing waits for a server
+  const m = await newMember('--keyFile', file('keyFile'));
+  const connect = user => {
+    clients.push(new MongoClient(`mongodb://${user}:p@${m.host}/`, { directConnection: true }));
+    return clients.at(-1).db('test');
+  };
+  await m.client.db('admin').command({ createUser: 'root', pwd: 'p', roles: ['root'] });
+  const root = connect('root'), buckets = user => connect(user).collection('system.buckets.c');
+  for (const role of ['backup', 'restore']) await root.admin().command({ createUser: role, pwd: 'p', roles: [role] });
+  const c = await root.createCollection('c', { timeseries: { timeField: 't' } });
+  await c.insertOne({ t: new Date() });
+  const bucket = await buckets('backup').findOne();
+  await c.deleteMany();
+  await fails(buckets('restore').findOne(), 13);
+  await fails(buckets('backup').insertOne(bucket), 13);
+  await buckets('restore').insertOne(bucket);
+  assert.equal(await c.countDocuments(), 1);
+});
+
 test('a waiting getMore fails if its user is dropped', async t => {
   const m = await newMember('--keyFile', file('keyFile'));
   const connect = user => {
