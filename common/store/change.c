@@ -113,6 +113,7 @@ static void append_name(struct change_list *l, bson_t *change, const struct coll
   if (!c->ns || c->internal || (l->has_named && !memcmp(l->named, c->uuid, sizeof l->named))) return;
   BSON_APPEND_UTF8(change, "ns", c->ns);
   if (!is_id_only(c->shard_key)) BSON_APPEND_DOCUMENT(change, "sk", c->shard_key);
+  if (c->kind == COLLECTION_TIME_SERIES) BSON_APPEND_BOOL(change, "series", true);
   memcpy(l->named, c->uuid, sizeof l->named);
   l->has_named = true;
 }

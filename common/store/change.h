@@ -21,6 +21,7 @@
 //
 // In user collections, these two kinds have more fields for change streams and local.oplog.rs:
 //
+//   series    true, beside ns, for a time series collection. Change streams skip its documents.
 //   ns, sk    The namespace, and the shard key pattern unless it is _id or empty. They are omitted if they are the last
 //             ones that the entry has named. Old entries can lack them (change_names.h).
 //   w         The outline of an update (common/query/update/outline.h). Without it, the document was replaced.

@@ -11,6 +11,7 @@ bool change_names_find(struct change_names *n, struct store *s, struct arena *a,
   if (!ns && n->ns && !memcmp(n->uuid, c->uuid, sizeof n->uuid)) return true;
   memcpy(n->uuid, c->uuid, sizeof n->uuid);
   n->ns = ns;
+  n->time_series = doc_bool(&c->raw, "series", false);
   n->keyed = ns && doc_doc(&c->raw, "sk", &n->shard_key);
   if (ns) return true;
   const struct collection *there = store_collection_by_uuid(s, c->uuid);
@@ -19,6 +20,7 @@ bool change_names_find(struct change_names *n, struct store *s, struct arena *a,
   const bson_t *key = doc_copy(a, there->shard_key);
   doc_view(&n->shard_key, bson_get_data(key), key->len);
   n->keyed = true;
+  n->time_series = there->kind == COLLECTION_TIME_SERIES;
   return true;
 }
 

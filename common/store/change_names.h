@@ -8,6 +8,7 @@
 struct change_names { // of the collection that was named last in this entry; zero before it. Not to be copied
   uint8_t uuid[16];
   const char *ns;
+  bool time_series;
   bool keyed;
   bson_t shard_key; // a view, when `keyed`; else it is _id, or there is none
 };

@@ -237,19 +237,13 @@ static bool is_of_system(const char *kind, bool of_move) {
          !strcmp(kind, "migrateLastChunkFromShard");
 }
 
-// Change streams do not report writes to time series collections.
-static bool is_measurement(const struct reading *r, const struct change *c) {
-  const struct collection *written = store_collection_by_uuid(r->x->store, c->uuid);
-  return written && written->kind == COLLECTION_TIME_SERIES;
-}
-
 static void add_change(struct reading *r, const struct change *c) {
   const struct stream_spec *s = r->x->spec;
   const char *kind = doc_str(&c->raw, "e", c->kind), *from = doc_str(&c->raw, "from", "");
   bool put = !strcmp(kind, "p"), of_move = doc_bool(&c->raw, "m", false);
   if (put || !strcmp(kind, "d")) {
     if (!find_collection(r, c) || (of_move && !s->migrations) || doc_bool(&c->raw, "q", false)) return;
-    if (stream_spec_watches(s, r->names.ns) && !is_measurement(r, c)) add_write(r, c, put);
+    if (stream_spec_watches(s, r->names.ns) && !r->names.time_series) add_write(r, c, put);
     return;
   }
   if (is_of_system(kind, of_move) ? !s->system : of_move) return;

@@ -58,8 +58,9 @@ test('unsupported uses fail and change nothing', async () => {
 test('a change stream on the database skips measurements', async () => {
   const { operationTime } = await db.command({ insert: 'watched', documents: [{ _id: 1 }] });
   await filled('unwatched');
+  await (await filled('dropped')).drop();
   await db.collection('watched').insertOne({ _id: 2 });
-  const stream = db.watch([], { startAtOperationTime: operationTime });
+  const stream = db.watch([{ $match: { operationType: 'insert' } }], { startAtOperationTime: operationTime });
   const keys = [(await stream.next()).documentKey, (await stream.next()).documentKey];
   await stream.close();
   assert.deepEqual(keys, [{ _id: 1 }, { _id: 2 }]);
