@@ -228,6 +228,11 @@ const steps = {
     await says('#why', 'The routing table assigns the chunk to');
     await restartKilled();
   },
+  'a StaleConfig retry is replayed': async () => {
+    await tab('Operations');
+    await Promise.all([sees('refreshes its routing table'), page.getByRole('button', { name: 'Show the StaleConfig retry' }).first().click({ timeout: patience })]);
+    await tab('Events');
+  },
   'a commit survives its coordinator at 960 pixels': async () => {
     await page.setViewportSize({ width: 960, height: 900 });
     await press('Step through a commit');
@@ -312,6 +317,11 @@ const steps = {
     await order('[data-member=sh2-2]', 'Resume');
     await order('.member.disconnected', 'Reconnect');
     await says('#why', 'All members are healthy');
+  },
+  'a shard drains': async () => {
+    await admin({ removeShard: 'sh2' });
+    await says('#names', 'draining');
+    await sees('sh2 is draining');
   },
   'the router is lost': async () => {
     await cluster.stop();
