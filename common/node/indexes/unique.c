@@ -10,6 +10,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/node/transactions/prepared_wait.h"
 #include "common/query/index/index_form.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view.h"
@@ -153,6 +154,15 @@ static enum step find_owner(struct batch *b, struct collection *c, const struct 
   return STEP_FAILED;
 }
 
+// A delete does not lock the _id that it frees. If a prepared transaction changes the document that has the _id, that
+// document's lock is awaited instead.
+static enum step await_prepared_owner(struct batch *b, struct collection *c, const bson_value_t *id,
+                                      struct error *err) {
+  int64_t rid;
+  if (!store_find_id(c, b->scratch, id, NULL, &rid, NULL) || !prepared_changes_document(b->n, c, rid)) return STEP_DONE;
+  return batch_lock_document(b, c, rid, err);
+}
+
 // _id: taken by an insert only, since it never changes.
 static enum step check_id(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after,
                           struct error *err) {
@@ -172,6 +182,8 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
     taken = store_find_id(c, b->scratch, &id, NULL, NULL, NULL);
   }
   if (!taken) return STEP_DONE;
+  enum step awaited = await_prepared_owner(b, c, &id, err);
+  if (awaited != STEP_DONE) return awaited;
   duplicate_error(err, b->scratch, c->ns, c->indexes[0], after, key);
   if (c->kind == COLLECTION_TIME_SERIES)
     error_prefix(err, "Unlike MongoDB, shardlet requires a unique _id in a time series collection");

@@ -13,8 +13,8 @@
 //   committed version if the transaction is undecided or the coordinator does not answer.
 // - Any other read on a secondary reads the committed version, because a secondary may be behind in any case.
 //
-// Inserts and unique checks need no search: they wait for the transaction's lock on the key. No wait can cause a deadlock,
-// because a prepared transaction takes no further locks.
+// Inserts and unique checks need no search: they wait for the transaction's lock on the key, or on the document that
+// has the _id. No wait can cause a deadlock, because a prepared transaction takes no further locks.
 #ifndef SHARDLET_NODE_PREPARED_WAIT_H
 #define SHARDLET_NODE_PREPARED_WAIT_H
 

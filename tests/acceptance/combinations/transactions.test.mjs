@@ -68,6 +68,27 @@ test('a client that has seen one half of a transaction sees the other half', asy
   await finish();
 });
 
+test('an _id that a prepared transaction deletes is not reported as a duplicate', async t => {
+  const c = await cluster.sharded('freed', accounts), session = router.startSession(), other = router.startSession();
+  const hold = mode => sh1.db('admin').command({ configureFailPoint: 'hangBeforeSendingCommit', mode });
+  await hold('alwaysOn');
+  t.after(() => hold('off'));
+  session.startTransaction();
+  for (const _id of [1, 101]) await c.deleteOne({ _id }, { session });
+  const committed = session.commitTransaction();
+  await until(async () => !await c.findOne({ _id: 1 }));
+  other.startTransaction();
+  assert.equal(await outcome(c.insertOne({ _id: 101 }, { session: other })), 'WriteConflict');
+  await other.endSession();
+  const inserted = outcome(c.insertOne({ _id: 101, balance: 0 }));
+  await Promise.race([inserted, sleep(200)]);
+  await hold('off');
+  await committed;
+  await session.endSession();
+  assert.equal(await inserted, 'ok');
+  assert.deepEqual(await c.findOne({ _id: 101 }), { _id: 101, balance: 0 });
+});
+
 test('a unique index build fails if a transaction commits a duplicate behind it', async () => {
   const c = router.db('built').collection('c'), size = 10000;
   await c.insertMany(range(size).map(_id => ({ _id, email: `user${_id}` })));
