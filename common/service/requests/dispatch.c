@@ -16,6 +16,8 @@
 
 enum {
   REPLY_MAX_BYTES = DOC_MAX_BYTES + 16 * 1024, // what clients accept for a reply
+  // A batch of a migration can end with a document of the maximum size, and can repeat that document's _id.
+  INTERNAL_REPLY_MAX_BYTES = 2 * DOC_MAX_BYTES + 2 * 1024 * 1024,
 };
 
 struct entry {
@@ -116,10 +118,11 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
   if ((inside && !known_fields_check(e->command.definition, r, err)) || !request_check_statement(r, err)) return false;
   if (!e->command.run(r, reply, err)) return false;
   if (r->guard && !r->guard->answered(r, reply, err)) return false;
+  uint32_t limit = e->command.flags & CMD_INTERNAL ? INTERNAL_REPLY_MAX_BYTES : REPLY_MAX_BYTES;
   // A router takes the moved document out of the reply (transaction_protocol.h).
-  if (reply->len <= REPLY_MAX_BYTES || (r->has_shard_version && doc_has(reply, "moved"))) return true;
-  return error_set(err, ERR_BSONObjectTooLarge, "The reply of %s has %u bytes, more than the limit of %d",
-                   e->command.name, reply->len, REPLY_MAX_BYTES);
+  if (reply->len <= limit || (r->has_shard_version && doc_has(reply, "moved"))) return true;
+  return error_set(err, ERR_BSONObjectTooLarge, "The reply of %s has %u bytes, more than the limit of %u",
+                   e->command.name, reply->len, limit);
 }
 
 static bool unknown_command(const struct dispatcher *d, const struct request *r, struct error *err) {

@@ -125,6 +125,13 @@ test('a migration keeps documents that pass a unique key to each other', async (
   }
 });
 
+test('a migration carries a document of the maximum size behind a smaller one', async () => {
+  const c = (await database()).collection('c');
+  await c.insertMany([{ _id: 1, pad: 'x'.repeat(150000) }, { _id: 2, pad: 'x'.repeat(16777000) }]);
+  await afterClone(moveCollection(c, 'sh2'), () => c.updateMany({}, { $set: { a: 1 } }));
+  assert.deepEqual(await c.find({}, { projection: { pad: 0 } }).toArray(), [{ _id: 1, a: 1 }, { _id: 2, a: 1 }]);
+});
+
 test('a clone sends a document once even if its shard key changes', async () => {
   const c = (await database()).collection('c');
   await admin.command({ shardCollection: c.namespace, key: { k: 1 } });
