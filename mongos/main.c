@@ -35,11 +35,11 @@
 enum { DEFAULT_PORT = 27017, DEFAULT_CONNECTIONS = 65536, STOP_GRACE_MS = 3000, STOP_POLL_MS = 5 };
 
 static const struct option own_options[] = {
-    {.name = "liveViewForwarded", .type = OPTION_FLAG, .help = "the live view also through a forwarded port"},
+    {.name = "liveViewForwarded", .type = OPTION_FLAG, .help = "Serve the live view through a forwarded port too."},
     {.name = "addShards",
      .type = OPTION_STRING,
      .argument = "LIST",
-     .help = "shards to add: \"sh1/host:port;sh2/host:port\""},
+     .help = "Shards to add, such as \"sh1/host:port;sh2/host:port\"."},
     {.name = NULL},
 };
 

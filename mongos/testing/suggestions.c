@@ -218,6 +218,8 @@ static void append_suggestion(const struct search *x, const struct candidate *c,
   } else if (t->updates > 0) {
     append_text(warnings, "Some updates write this key. A change of its value can move the document to another shard.");
   }
+  if (x->c->sharded && key_has_few_values(x->c, x->c->key))
+    append_text(warnings, "The current key has too few values to distribute the data, however well it targets.");
   const struct field_record *field = c->key.n == 1 ? map_gets(x->c->fields, c->key.paths[0]) : NULL;
   if (field != NULL && field->distinct <= FEW_VALUES && x->c->most_documents > 2 * (int64_t)FEW_VALUES &&
       field->samples > 2 * (int64_t)FEW_VALUES)
@@ -228,11 +230,19 @@ static void append_suggestion(const struct search *x, const struct candidate *c,
   bson_array_add(list, doc);
 }
 
+static bool is_proper_prefix(const struct shard_key *prefix, const struct shard_key *key) {
+  size_t n = 0;
+  while (n < prefix->n && n < key->n && strcmp(prefix->paths[n], key->paths[n]) == 0) n++;
+  return n == prefix->n && n < key->n;
+}
+
 // A key that targets as much as the current one is an improvement only if the current key distributes badly.
 static bool improves(const struct search *x, const struct candidate *c, const struct candidate *current) {
   if (current == NULL) return c->by_reach[REACH_NO_KEY] < x->operations || x->c->n_unique > 0;
   const struct shard_key *key = &current->key;
   if (shard_key_equal_patterns(c->key.pattern, key->pattern)) return false;
+  // A filter on a prefix of the current key already goes only to the shards that own that prefix.
+  if (is_proper_prefix(&c->key, key)) return false;
   if (key_has_few_values(x->c, key)) return c->by_reach[REACH_ONE_KEY] > 0;
   bool monotonic = key->hashed != 0 && field_is_monotonic(x->c, map_gets(x->c->fields, key->paths[0]));
   int64_t gain = c->by_reach[REACH_ONE_KEY] - current->by_reach[REACH_ONE_KEY];

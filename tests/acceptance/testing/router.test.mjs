@@ -315,6 +315,14 @@ test('the distribution of a key is judged only with enough documents', async () 
   assert.match(all.notes.join(), /too little data .* values\.small /);
 });
 
+test('a prefix of a compound shard key is not suggested', async () => {
+  await rules({ 'tenants.c': { tenant: 1, _id: 1 } });
+  const c = router.db('tenants').collection('c');
+  await c.insertMany(range(200).map(n => ({ tenant: n * 7 % 40 })));
+  for (const tenant of range(10)) await c.findOne({ tenant });
+  assert.deepEqual((await collectionReport('tenants.c')).suggestions, []);
+});
+
 test('suggestions leave out arrays, few values and conflicts with unique indexes', async () => {
   const db = router.db('advice'), orders = db.collection('orders'), objects = db.collection('objects');
   await orders.insertMany(range(200).map(n => ({ customer: n * 7 % 40, tags: [n], status: n % 2 })));
