@@ -62,10 +62,13 @@ test('the buckets of a time series collection need the privileges on the collect
 });
 
 test('a waiting getMore fails if its user is dropped', async t => {
+  // The clients close before the member stops, because closing waits for a server.
+  const clients = [];
+  t.after(() => Promise.all(clients.map(client => client.close())));
   const m = await newMember('--keyFile', file('keyFile'));
   const connect = user => {
     const client = new MongoClient(`mongodb://${user}:p@${m.host}/`, { directConnection: true });
-    t.after(() => client.close());
+    clients.push(client);
     return client;
   };
   await m.client.db('admin').command({ createUser: 'root', pwd: 'p', roles: ['root'] });
