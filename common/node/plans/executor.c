@@ -22,6 +22,7 @@ struct executor {
   struct near_rows *near; // rows by distance; NULL: as the scan gives them
   bool in_ring;           // ... one of their rings is being scanned
   bool names_rows;
+  bool resumed;        // no row was read since the last pause
   bool saved;          // other operations may have run since the last row
   const char *ns;      // of the collection when it was opened, in strict mode; otherwise NULL
   struct picks *picks; // of a plan whose keys pick
@@ -184,7 +185,9 @@ static bool has_more(const struct executor *e) {
 static enum exec_status next_from_scan(struct executor *e, const struct operation *op, struct exec_row *row,
                                        struct error *err) {
   while (has_more(e)) {
-    if (op && e->run->rows && !e->run->held && op_yield_due(op)) return EXEC_PAUSE;
+    // Resuming can use up a whole time slice, so a scan that paused again at once would never advance.
+    if (op && !e->resumed && e->run->rows && !e->run->held && op_yield_due(op)) return EXEC_PAUSE;
+    e->resumed = false;
     enum exec_status status = e->trial && trial_take(e->trial, row) ? EXEC_ROW : plan_run_step(e->run, op, row, err);
     if (status == EXEC_ROW && e->names_rows) row->doc = with_name(e, row);
     if (status != EXEC_END) return status;
@@ -301,6 +304,7 @@ static void tell_effort(struct executor *e, struct effort *effort) {
 static bool resume(struct executor *e, struct error *err) {
   const struct collection *c = e->x.collection;
   e->saved = false;
+  e->resumed = true;
   if (e->x.writes || e->x.view) return true;
   const struct collection *now = e->ns ? store_collection_by_uuid(e->node->store, c->uuid) : NULL;
   if (now && strcmp(now->ns, e->ns) != 0)
