@@ -65,8 +65,8 @@ static void age(struct fixture *f) {
   memcpy(blob, sqlite3_column_blob(s, 0), (size_t)size);
   sqlite3_finalize(s);
   size_t found = 0;
-  for (uint8_t *at = blob; (at = memmem(at, (size_t)(blob + size - at), "icu\0", 4)); found++) {
-    at += 4 + 4;
+  for (uint8_t *at = blob; (at = memmem(at, (size_t)(blob + size - at), "ICU ", 4)); found++) {
+    at += 4;
     *at = 'x';
   }
   assert_int_equal(found, 2); // _id's, too
