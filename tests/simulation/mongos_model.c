@@ -2,6 +2,7 @@
 #include "common/bson/doc.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
+#include "mongos/testing/testing.h"
 #include "tests/simulation/simulation.h"
 
 struct model {
@@ -13,6 +14,12 @@ struct statement {
   int from, to;
   bool write;
 };
+
+// Replaces the real function: a simulated router has no shard key rules and records nothing.
+const struct testing_settings *testing_settings(const struct router *rt) {
+  static const struct testing_settings none;
+  return &none;
+}
 
 static bool attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx, struct error *err) {
   const struct statement *s = ctx;
