@@ -88,7 +88,13 @@ static void expire(struct sessions *t) {
 
 static void put_record(struct sessions *t, const uint8_t lsid[16], int64_t txn, int32_t stmt, const bson_t *change) {
   struct db *d = &t->store->catalog;
-  if (!t->put) t->put = db_prepare(d, "INSERT OR REPLACE INTO statements VALUES (?, ?, ?, ?, ?, ?, ?)");
+  // A statement that moved a document to another shard has a record under the old key and another under the new key. If
+  // a migration brings them together, the record loses its key, so that it stays valid for both ranges.
+  static const char put[] =
+      "INSERT INTO statements VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (lsid, stmt) DO UPDATE SET "
+      "txn = excluded.txn, wall = excluded.wall, reply = excluded.reply, uuid = excluded.uuid, "
+      "key = CASE WHEN txn = excluded.txn AND key IS NOT excluded.key THEN NULL ELSE excluded.key END";
+  if (!t->put) t->put = db_prepare(d, put);
   sqlite3_clear_bindings(t->put);
   bind_blob(t->put, 1, lsid, 16);
   sqlite3_bind_int(t->put, 2, stmt);

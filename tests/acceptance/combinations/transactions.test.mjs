@@ -119,6 +119,24 @@ test('a retry is answered after the chunk of the old or the new shard key has mo
   }
 });
 
+test('a retry is answered after the chunks of the old and the new shard key have shared a shard', async () => {
+  await admin.command({ enableSharding: 'relay', primaryShard: 'sh1' });
+  const db = router.db('relay');
+  for (const [name, ...moves] of [['a', ['taken', 'sh1'], ['taken', 'sh2']], ['b', ['new', 'sh2'], ['taken', 'sh1']]]) {
+    const ns = `relay.${name}`, session = router.startSession(), txnNumber = Long.fromNumber(2000 + name.charCodeAt(0));
+    const move = (state, to) => admin.command({ moveChunk: ns, find: { state }, to, _waitForDelete: true });
+    await admin.command({ shardCollection: ns, key: { state: 1 } });
+    await admin.command({ split: ns, middle: { state: 's' } });
+    await move('taken', 'sh2');
+    await db.collection(name).insertMany([1, 2].map(_id => ({ _id, state: 'new' })));
+    const take = () => db.command({ findAndModify: name, query: { state: 'new' }, update: { $set: { state: 'taken' } }, new: true, txnNumber }, { session });
+    const first = await take();
+    for (const [state, to] of moves) await move(state, to);
+    assert.deepEqual((await take()).value, first.value);
+    assert.equal(await db.collection(name).countDocuments({ state: 'taken' }), 1);
+  }
+});
+
 test('a scan returns a document once when its shard key moves it to another file', async () => {
   const c = await inTwoFiles('scans'), ids = range(12);
   await c.createIndex({ n: 1 });
