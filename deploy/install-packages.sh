@@ -23,7 +23,7 @@ lint=(git clang-format clang-tidy shellcheck nodejs libcmocka-dev libmongoc-dev)
 case ${1:-} in
   '') ;;
   --lint) wanted+=("${lint[@]}") ;;
-  --tests) wanted+=("${lint[@]}" clang libclang-rt-dev sqlite3 chromium openssl python3-pymongo) ;;
+  --tests) wanted+=("${lint[@]}" clang libclang-rt-dev sqlite3 chromium openssl python3-pymongo xz-utils) ;;
   --cross)
     [[ $suite != noble ]] || { echo "A cross build needs Debian. Use ARCHITECTURES=$(dpkg --print-architecture)." >&2; exit 1; }
     wanted+=("gcc-${2//_/-}" "g++-${2//_/-}")
