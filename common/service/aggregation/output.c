@@ -1,6 +1,7 @@
 // See output.h.
 #include "common/service/aggregation/output.h"
 
+#include "common/bson/array.h"
 #include "common/bson/doc.h"
 
 enum { BATCH_DOCUMENTS = 1000, BATCH_BYTES = 8 * 1024 * 1024 };
@@ -58,12 +59,8 @@ bool output_insert(struct pipeline_output *o, const char *collection, const bson
   bson_t *body = arena_bson(o->r->op->arena), list;
   bson_append_utf8(body, "insert", -1, collection, -1);
   bson_append_array_begin(body, "documents", -1, &list);
-  for (size_t i = 0; i < n; i++) {
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document(&list, key, (int)len, docs[i]);
-  }
+  struct bson_array array = {.bson = &list};
+  for (size_t i = 0; i < n; i++) bson_array_add(&array, docs[i]);
   bson_append_array_end(body, &list);
   bson_append_bool(body, "ordered", -1, false);
   const bson_t *reply;
