@@ -19,7 +19,7 @@ enum {
   REMOVED_MS = 5000,    // for the first answer of a shard that may be switched off for good
   PLACES_BYTES = 16384, // of tokens for each feed, after which their memory is renewed
   PAUSE_MS = 100,       // before it is tried again
-  BEHIND_S = 10,        // what an idle shard's time may be behind: its log is to reach back to where a stream goes on
+  BEHIND_S = 10, // the maximum lag of an idle shard's time, so that its log still contains a stream's resume point
 };
 
 static const char config_source[] = "config";

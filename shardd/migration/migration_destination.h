@@ -132,7 +132,8 @@ bool reception_unstage(struct operation *op, struct shard *sh, const char *ns, c
 // Whether a range that this migration brought waits here for its donor's word.
 bool migration_is_adopted(struct operation *op, struct shard *sh, const uint8_t id[16]);
 
-// recipient_decision.c: for who waits in vain for the donor's word. Sets r->decision where nobody will say it any more.
+// Queries the donor, and then the config servers if needed, for a decision that has not arrived (recipient_decision.c).
+// Sets r->decision if the donor will no longer send the decision.
 void reception_seek_word(struct operation *op, struct reception *r);
 
 #endif

@@ -199,8 +199,8 @@ static void await_comment(struct raw *on, const char *comment) {
   }
 }
 
-// A snapshot's first statement waits for what is prepared, and its client goes on without it. The transaction
-// must end then, because nobody else would free its locks.
+// The first statement of a snapshot transaction waits for a prepared transaction, and the client continues without the
+// reply. The waiting transaction must then end, because nothing else would release its locks.
 static void test_overtaken_while_it_begins(void **state) {
   struct raw late = raw_dial(&cluster.shards[1]);
   bson_t reply;

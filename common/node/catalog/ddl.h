@@ -15,7 +15,7 @@ struct ddl {
   struct access *access; // NULL: no version check
   const bson_t
       *command;   // whose clientOperationKey is noted with the change (ddl_retries.h); NULL: nobody sends it again
-  bool quiet;     // a part of what is done on several shards: whoever leads that tells readers of the log of it
+  bool quiet;     // the change is part of an operation on several shards, whose coordinator reports the change event
   bson_t *builds; // index builds are described in here instead of waited for; NULL: they are waited for
   uint64_t index; // out: log position of the last change, for the write concern
 };

@@ -1,6 +1,6 @@
 // What sorts, groups and windows do with more than they may keep in memory: they write it to temporary files.
 //
-// The query language knows no files and no threads: whoever runs a query hands it a disk (service/aggregation/spill_files.h).
+// The query layer does not use files or threads. The caller provides the disk (service/aggregation/spill_files.h).
 // Waiting for the disk lets others run, so it is done only where the budget may yield (net/loop/work.h).
 #ifndef SHARDLET_QUERY_SPILL_H
 #define SHARDLET_QUERY_SPILL_H

@@ -16,9 +16,9 @@
 // and every later leader has it too. The member serves nothing and says STARTUP2 until it also has what the leader had
 // when the copy was complete.
 //
-// Why disk stays bounded: a leader keeps entries for a member from the snapshot on until it has caught up, up to a part
-// of the free space (compaction.c); a copy that takes longer than that much of writing begins anew. Nothing is spooled on
-// the member. An image of one file at a time lies beside the leader's data while it is sent.
+// Disk use is bounded. The leader keeps the entries after the snapshot until the member has caught up, but only up to a
+// fraction of the free space (compaction.c). If the entries exceed that limit, the copy restarts. The member spools
+// nothing. The leader stores an image of one file at a time beside its data while it sends that file.
 //
 // Whenever the leader changes, the source refuses, or anything is lost, the copy begins anew, if the next leader still
 // sends a snapshot. What is left of it on disk is removed by the next attempt or start.

@@ -4,8 +4,8 @@
 // The daemon also replaces the expressions of `let` by their values, so that all shards and all statements of the
 // command see the same values.
 //
-// The times are those of the daemon that the client has asked. The roles are written anew by each, whatever `let` says:
-// views hide documents by them.
+// The times come from the daemon that received the client's command. Each daemon sets the roles itself and ignores
+// roles in `let`, because views use the roles to hide documents.
 #ifndef SHARDLET_SERVICE_SYSTEM_VARIABLES_H
 #define SHARDLET_SERVICE_SYSTEM_VARIABLES_H
 
