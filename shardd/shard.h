@@ -96,6 +96,7 @@ extern const struct command shardd_donor_commands[];
 extern const struct command shardd_recipient_commands[];
 extern const struct command shardd_create_commands[];
 extern const struct command shardd_definition_commands[];
+extern const struct command shardd_range_use_commands[];
 extern const struct command shardd_drop_commands[];
 extern const struct command shardd_rename_commands[];
 extern const struct command shardd_participant_commands[];

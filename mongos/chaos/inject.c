@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "mongos/chaos/orphans.h"
 #include "mongos/chaos/schedule.h"
 #include "mongos/routing/shard_call.h"
 
@@ -41,26 +42,6 @@ static void halve(struct arena *a, const struct shard_key *key, struct range *r)
   r->min = shard_key_extend(key, a, prefix, false);
 }
 
-// A shard cannot receive a range while it has orphans in it. A migration would wait for their deletion.
-static bool has_orphans(struct operation *op, struct router *rt, const char *ns, const struct range *r) {
-  bson_t *find = arena_bson(op->arena), cursor, batch, task, bounds, min, max;
-  const bson_t *reply;
-  struct error err;
-  bson_iter_t it;
-  BCON_APPEND(find, "find", "rangeDeletions", "filter", "{", "nss", BCON_UTF8(ns), "}", "singleBatch", BCON_BOOL(true));
-  struct replica_set *set = shard_registry_get(op, rt->shards, r->recipient, &err);
-  if (!set || !replica_set_call_primary(op, set, "config", find, CALL_MS, true, &reply, &err)) return true;
-  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
-  for (bson_iter_init(&it, &batch); bson_iter_next(&it);) {
-    iter_doc(&task, &it);
-    if (!doc_doc(&task, "range", &bounds) || !doc_doc(&bounds, "min", &min) || !doc_doc(&bounds, "max", &max)) continue;
-    if (key_compare(bound_key(op->arena, &min), bound_end(op->arena, r->max)) < 0 &&
-        key_compare(bound_key(op->arena, r->min), bound_end(op->arena, &max)) < 0)
-      return true;
-  }
-  return false;
-}
-
 static bool choose_range(struct operation *op, struct router *rt, const struct routing *routing, uint64_t *random,
                          struct range *r, struct error *err) {
   struct shard_type *shards;
@@ -77,22 +58,12 @@ static bool choose_range(struct operation *op, struct router *rt, const struct r
     for (size_t j = 0; j < n; j++) {
       const struct shard_type *to = &shards[(first_shard + j) % n];
       r->recipient = to->name;
-      if (!to->draining && strcmp(to->name, r->donor) != 0 && !has_orphans(op, rt, routing->ns, r)) return true;
+      if (!to->draining && strcmp(to->name, r->donor) != 0 &&
+          !orphans_overlap(op, rt, to->name, routing->ns, r->min, r->max))
+        return true;
     }
   }
   return error_set(err, ERR_ShardNotFound, "no other shard can receive a range of the collection");
-}
-
-// The donor would keep the orphans for orphanCleanupDelaySecs, and the range could not return until then. waitForDelete
-// is no alternative, because it blocks the donor's next migration while the application keeps a cursor open.
-static void hurry_deletions(struct operation *op, struct router *rt, const char *ns, const char *donor) {
-  bson_t *update = arena_bson(op->arena);
-  struct error ignored; // the orphans are then deleted at the usual time
-  BCON_APPEND(update, "update", "rangeDeletions", "updates", "[", "{", "q", "{", "nss", BCON_UTF8(ns), "whenToClean",
-              "delayed", "}", "u", "{", "$set", "{", "whenToClean", "now", "}", "}", "multi", BCON_BOOL(true), "}",
-              "]");
-  struct replica_set *set = shard_registry_get(op, rt->shards, donor, &ignored);
-  if (set) (void)replica_set_call_primary(op, set, "config", update, CALL_MS, true, NULL, &ignored);
 }
 
 bool inject_migration(struct operation *op, struct router *rt, const char *ns, uint64_t *random, bool keep_orphans,
@@ -100,6 +71,7 @@ bool inject_migration(struct operation *op, struct router *rt, const char *ns, u
   struct routing *routing;
   struct range r = {0};
   bool incremental;
+  if (!keep_orphans) orphans_release(op, rt, ns); // the cursors that kept them may have ended
   if (!catalog_load_routing(op, rt->config, ns, NULL, &routing, &incremental, err)) return false;
   bool ok = routing->tracked && !routing->collection.unsplittable
                 ? choose_range(op, rt, routing, random, &r, err)
@@ -113,7 +85,7 @@ bool inject_migration(struct operation *op, struct router *rt, const char *ns, u
   append_majority(move);
   const bson_t *reply;
   if (!ok || !config_call(op, rt, "admin", move, false, &reply, err)) return false;
-  if (!keep_orphans) hurry_deletions(op, rt, ns, r.donor);
+  if (!keep_orphans) orphans_release(op, rt, ns);
   *route = arena_printf(op->arena, "%s to %s", r.donor, r.recipient);
   return true;
 }

@@ -5,7 +5,7 @@
 #include "mongos/router.h"
 
 // Moves a range of a sharded collection to another shard, without telling this router's routing cache. `random` is the
-// state for random_below(). Unless `keep_orphans` is set, the donor deletes its copies as soon as no cursor reads them.
+// state for random_below(). Unless `keep_orphans` is set, the shards delete the collection's orphans that no cursor reads.
 // Sets *route to a text such as "sh1 to sh2", in the operation's arena.
 bool inject_migration(struct operation *op, struct router *rt, const char *ns, uint64_t *random, bool keep_orphans,
                       const char **route, struct error *err);

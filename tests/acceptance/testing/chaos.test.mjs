@@ -6,7 +6,7 @@ import { carelessApplication, correctApplication, selfRetryingApplication } from
 import { startCluster } from './fault-cluster.mjs';
 
 const allKinds = ['migrations', 'failovers', 'lost-replies', 'stale-routers', 'pauses'];
-const { cluster, connect, stop } = await startCluster({ members: 3, shardAll: true, record: true });
+const { cluster, connect, member, stop } = await startCluster({ members: 3, shardAll: true, record: true });
 after(stop);
 const admin = connect(cluster.uri).db('admin');
 
@@ -24,19 +24,39 @@ const terms = async () => {
   const statuses = await Promise.all(primaries.map(m => connect(`mongodb://${m.host}/`, { directConnection: true }).db('admin').command({ replSetGetStatus: 1 })));
   return statuses.reduce((sum, status) => sum + status.term, 0);
 };
-const distinct = values => [...new Set(values)].sort();
+const missingIn = events => ['failover', 'lost-reply', 'migration', 'pause', 'stale-router', 'before-reply', 'between-batches', 'in-transaction']
+  .filter(name => !events.some(e => e.action === name || e.moment === name));
 
 for (const [seed, workers, rounds] of [[1, 1, 5], [2, 3, 2]]) {
   test(`a correct application with ${workers} workers meets every kind of fault and sees no error (seed ${seed})`, async () => {
     const before = await terms();
-    const { events, errors, findings } = await underChaos(allKinds, seed, client => correctApplication(client, `correct${seed}`, workers, rounds));
-    assert.deepEqual([errors, findings], [0, []]);
-    assert.deepEqual(distinct(events.map(e => e.action)), ['failover', 'lost-reply', 'migration', 'pause', 'stale-router']);
-    for (const moment of ['before-reply', 'between-batches', 'in-transaction']) assert.ok(events.some(e => e.moment === moment), moment);
+    // No fault starts while another one runs, so a single run can miss a kind or a moment.
+    const { events, errors, findings } = await underChaos(allKinds, seed, async client => {
+      let run = 0;
+      do await correctApplication(client, `correct${seed}-${run}`, workers, rounds);
+      while (missingIn((await cluster.report()).chaos.events).length && ++run < 30);
+    });
+    assert.deepEqual([errors, findings, missingIn(events)], [0, [], []]);
     assert.ok(await terms() > before);
     assert.ok(await admin.client.db('config').collection('changelog').findOne({ what: 'moveChunk.commit', ns: new RegExp(`^correct${seed}`) }));
   });
 }
+
+test('a cursor survives the migration of its range after its member has stepped down', async () => {
+  const client = connect(cluster.uri), items = client.db('survivor').collection('items');
+  await items.insertMany(Array.from({ length: 500 }, (_, _id) => ({ _id })));
+  const cursor = items.aggregate([], { batchSize: 2 });
+  await cursor.next();
+  for (const { host } of (await cluster.status()).filter(m => m.state === 'primary' && m.set !== 'cfg'))
+    await connect(`mongodb://${host}/`, { directConnection: true }).db('admin').command({ replSetStepDown: 1, secondaryCatchUpPeriodSecs: 1, force: true });
+  await underChaos(['migrations'], 8, async () => {
+    for (let i = 0; !(await cluster.report()).chaos.events.length; i++) await items.findOne({ _id: i });
+  });
+  const deletions = await Promise.all(['sh1', 'sh2'].map(async set =>
+    (await member(set, 'primary')).db('config').collection('rangeDeletions').find({ nss: 'survivor.items' }).toArray()));
+  assert.equal(deletions.flat()[0]?.whenToClean, 'delayed');
+  assert.equal((await cursor.toArray()).length, 499);
+});
 
 for (const kind of ['lost-replies', 'failovers']) {
   test(`an application that retries updateMany by itself is caught with ${kind}`, async () => {
