@@ -44,7 +44,7 @@ LAYERS := common/base common/geo common/bson common/query proto common/net commo
 DAEMONS := mongos configsvr shardd deploy/launcher deploy/mongod
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(notdir $(1)))
-PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1 duktape
+PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1
 include deploy/libraries/libraries.mk
 
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
@@ -64,7 +64,7 @@ CFLAGS_ALL := -std=gnu17 -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(W
 	-Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer $(NO_PLT) -ffp-contract=off \
 	-D_GNU_SOURCE -I. $(FETCHED_CFLAGS) $(shell $(PKG_CONFIG) --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') $(CFLAGS)
 # Libraries that have no pkg-config file.
-OTHER_LIBS := -lstemmer -lsnappy -lmpfr -lgmp -lm -lpthread
+OTHER_LIBS := $(QUICKJS_ARCHIVE) -lstemmer -lsnappy -lmpfr -lgmp -lm -lpthread
 LDLIBS_ALL := $(RAFT_LIBS) $(shell $(PKG_CONFIG) --libs $(PACKAGES) 2>/dev/null) $(S2_LIBS) $(OTHER_LIBS)
 # A request calls libbson and SQLite hundreds of times, and a point read takes 3 % longer if they are shared libraries.
 # The tests share libbson with the C driver.

@@ -13,7 +13,7 @@ export default [
       'prefer-const': ['error', { destructuring: 'all' }],
     },
   },
-  { files: ['common/query/script/library/*.js'], languageOptions: { ecmaVersion: 5, sourceType: 'script', globals: globals.es2020 } },
+  { files: ['common/query/script/library/*.js'], languageOptions: { sourceType: 'script', globals: globals.es2020 } },
   { files: ['**/*.cjs'], languageOptions: { sourceType: 'commonjs' } },
   { files: ['mongos/live_view/page/*.js', 'tests/page/*.mjs'], languageOptions: { globals: globals.browser } },
 ];

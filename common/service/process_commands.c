@@ -100,7 +100,7 @@ static bool build_info_run(struct request *r, bson_t *reply, struct error *err) 
   BSON_APPEND_UTF8(reply, "gitVersion", shardlet_own_version);
   BSON_APPEND_ARRAY(reply, "modules", modules);
   BSON_APPEND_UTF8(reply, "allocator", "system");
-  BSON_APPEND_UTF8(reply, "javascriptEngine", "duktape");
+  BSON_APPEND_UTF8(reply, "javascriptEngine", "quickjs");
   BSON_APPEND_UTF8(reply, "sysInfo", "deprecated");
   append_version_array(reply);
   BSON_APPEND_INT32(reply, "bits", 64);

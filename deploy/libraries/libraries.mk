@@ -103,12 +103,22 @@ $(CACHE)/s2/%.o: | $(S2_SOURCE)/packages.txt $(FETCHED)
 $(S2_ARCHIVE): $(S2_FILES:%=$(CACHE)/s2/%.o)
 	$(archive)
 
-# --- Duktape, for the static program: Debian has no static archive, but duktape-dev contains the source ---
-DUKTAPE_ARCHIVE := $(CACHE)/libduktape.a
-$(CACHE)/duktape/duktape.o: | $(FETCHED)
-	$(call announce,CC,duktape.c)
-	$(Q)$(CC) $(LIBRARY_CFLAGS_ALL) -c $(SYSROOT)/usr/share/duktape/duktape.c -o $@.new && mv $@.new $@
-$(DUKTAPE_ARCHIVE): $(CACHE)/duktape/duktape.o
+# --- QuickJS, which Debian 12 lacks ---
+# quickjs-libc is left out, because it would give scripts access to files and processes.
+QUICKJS_FILES := quickjs cutils dtoa libregexp libunicode
+QUICKJS_SOURCE := $(LIBRARY_CACHE)/source/quickjs
+QUICKJS_ARCHIVE := $(CACHE)/libquickjs.a
+FETCHED += $(QUICKJS_SOURCE)/packages.txt
+FETCHED_CFLAGS += -isystem $(LIBRARY_CACHE)/source
+FETCHED_ARCHIVES += $(QUICKJS_ARCHIVE)
+$(QUICKJS_SOURCE)/packages.txt:
+	$(Q)$(call fetch,source,trixie,quickjs)
+# Without NDEBUG, an object that QuickJS leaks when memory runs out would end the process during a later command.
+$(CACHE)/quickjs/%.o: | $(FETCHED)
+	$(call announce,CC,quickjs/$*.c)
+	$(Q)$(CC) -std=gnu17 -fwrapv -D_GNU_SOURCE -DNDEBUG -DCONFIG_VERSION='""' $(LIBRARY_CFLAGS_ALL) \
+	  -c $(QUICKJS_SOURCE)/$*.c -o $@.new && mv $@.new $@
+$(QUICKJS_ARCHIVE): $(QUICKJS_FILES:%=$(CACHE)/quickjs/%.o)
 	$(archive)
 
 .PHONY: fetch

@@ -28,13 +28,13 @@ WITHOUT_GNUTLS = $$($(TOOL_PREFIX)nm --quiet --undefined-only $(SYSROOT)/usr/lib
 	awk '$$2 ~ /^_?gnutls_/ && !seen[$$2]++ { print "-Wl,--defsym=" $$2 "=release_without_gnutls" }')
 # Debian 12 calls libuv's archive libuv_a.a.
 STATIC_UV = $(if $(wildcard $(SYSROOT)/usr/lib/$(TRIPLET)/libuv_a.a),-luv_a,-luv)
-STATIC_LIBS = $(RAFT_LIBS) $(S2_STATIC_LIBS) $(DUKTAPE_ARCHIVE) $(LIBS_mongos) $(patsubst -luv,$(STATIC_UV),\
-	$(patsubst -lbson-1.0,-lbson-static-1.0,$(filter-out -lduktape,$(shell $(PKG_CONFIG) --libs $(PACKAGES))))) \
+STATIC_LIBS = $(RAFT_LIBS) $(S2_STATIC_LIBS) $(LIBS_mongos) $(patsubst -luv,$(STATIC_UV),\
+	$(patsubst -lbson-1.0,-lbson-static-1.0,$(shell $(PKG_CONFIG) --libs $(PACKAGES)))) \
 	-licudata $(OTHER_LIBS) -lstdc++
 # The linker warns about each glibc function that could load a shared library, which main.c prevents. Its output is
 # therefore shown only if it fails.
 $(STATIC)/shardlet: $(BUILD)/obj/deploy/release/main.o $(patsubst %,$(STATIC_OBJECTS)/%.o,zones shardlet $(DAEMON_NAMES)) $(LINK) \
-	$(S2_ARCHIVE) $(DUKTAPE_ARCHIVE)
+	$(S2_ARCHIVE)
 	$(call announce,LD,$@)
 	$(Q)$(CC) $(SYSROOT_FLAGS) $(LDFLAGS) -static-pie -s -o $@ $(filter $(BUILD)/obj/%,$^) $(LINK) $(WITHOUT_GNUTLS) \
 	  $(STATIC_LIBS) 2>$(STATIC_OBJECTS)/link.log || { cat $(STATIC_OBJECTS)/link.log >&2; exit 1; }

@@ -161,18 +161,14 @@ static void errors_say_what_was_too_much(void **state) {
     int code;
     const char *text;
   } cases[] = {
-      {"function f() { return 1 + f() }", 139, "RangeError"},
-      {"function f() { return [1].map(f) }", 139, "RangeError"},
+      {"function f() { return 1 + f() }", 139, "stack overflow"},
+      {"function f() { return [1].map(f) }", 139, "stack overflow"},
       {"for (var l = []; l.length < 9;) l.push(new Uint8Array(1e8))", 139, "Out of memory"},
       {"String(1).repeat(17e6)", 10334, "16 MB"},
-      {"[1].map(x => arguments[0])", 139, "ECMAScript 5"},
-      {"function() { let [x] = [1]; return x }", 139, "destructuring is not supported"},
-      {"String.raw`a`", 139, "tagged template"},
-      {"let x = 1; eval(x)", 139, "beside let and const: eval"},
-      {"for (let i = 0; i < 2;) [1].map(x => i++)", 139, "both changes its variable"},
-      {"for (let i = 0; [1].some(x => x > i); i++);", 139, "head of a loop"},
-      {"for (let i of [1]) { function f() { return i } }", 139, "function declaration"},
-      {"function() { return function() {} }", 139, "cannot be returned"},
+      {"for (var l = [];;) l.push({a: [String(l.length).repeat(1000)]})", 139, "Out of memory"},
+      {"function f() { return {get a() { return Object.bsonsize(f()) }} }", 139, "stack overflow"},
+      {"function f() { return eval(String.fromCharCode(91).repeat(1e6)) }", 139, "stack overflow"},
+      {"function() { function f(n) { return n && f(n - 1) } f(10000); throw Error(`deep`) }", 139, "deep"},
   };
   for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
     char json[256];

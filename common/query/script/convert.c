@@ -1,160 +1,160 @@
 // See convert.h.
 #include "common/query/script/convert.h"
 
-#include <unicode/utf16.h>
-#include <unicode/utf8.h>
-
 #include "common/bson/compare.h"
 #include "common/query/values.h"
 
-#define ORIGINAL DUK_HIDDEN_SYMBOL("original") // of an object: the document that it was made of
-#define FINISHED DUK_HIDDEN_SYMBOL("finished")
-#define HOOKS DUK_HIDDEN_SYMBOL("hooks")
+enum { MAX_DEPTH = 150, MAX_BYTES = DOC_MAX_BYTES + 16 * 1024 };
+static const int64_t MAX_DATE_MS = 8640000000000000;
 
-enum { MAX_DEPTH = 150, MAX_BYTES = DOC_MAX_BYTES + 16 * 1024, LEVEL_SLOTS = 16, REPLACEMENT = 0xfffd };
+// The objects of both classes own a copy of the BSON document from which they were made.
+static JSClassID document_class, sealed_class;
 
-void convert_begin(duk_context *js) {
-  duk_put_global_literal(js, HOOKS);
+static void free_original(JSRuntime *runtime, JSValue object) {
+  js_free_rt(runtime, JS_GetOpaque(object, JS_GetClassID(object)));
 }
 
-void convert_push_hook(duk_context *js, const char *name) {
-  duk_get_global_literal(js, HOOKS);
-  duk_get_prop_string(js, -1, name);
-  duk_remove(js, -2);
+void convert_begin(JSContext *js, JSValue *hooks) {
+  static const JSClassDef definition = {.class_name = "Object", .finalizer = free_original};
+  JS_NewClass(JS_GetRuntime(js), JS_NewClassID(&document_class), &definition);
+  JS_NewClass(JS_GetRuntime(js), JS_NewClassID(&sealed_class), &definition);
+  LOCAL_VALUE(plain, JS_NewObject(js));
+  JS_SetClassProto(js, document_class, JS_GetPrototype(js, plain));
+  JS_SetContextOpaque(js, hooks);
 }
 
-static void fail(duk_context *js, int code, const char *message) {
-  convert_push_hook(js, "fail");
-  duk_push_int(js, code);
-  duk_push_string(js, message);
-  duk_call(js, 2);
-}
-
-static bool is_ascii(const char *s, size_t len) {
-  for (size_t i = 0; i < len; i++) {
-    if (s[i] & 0x80) return false;
+JSValue convert_call_hook(JSContext *js, const char *name, int argc, JSValue *argv) {
+  for (int i = 0; i < argc; i++) {
+    if (JS_IsException(argv[i])) return JS_EXCEPTION;
   }
-  return true;
+  LOCAL_VALUE(hook, JS_GetPropertyStr(js, *(JSValue *)JS_GetContextOpaque(js), name));
+  return JS_IsException(hook) ? hook : JS_Call(js, hook, JS_UNDEFINED, argc, argv);
 }
 
-static size_t encode(uint8_t *to, uint32_t c) {
-  size_t n = 0;
-  U8_APPEND_UNSAFE(to, n, c);
-  return n;
+// Throws an error with one of MongoDB's codes, and returns false.
+static bool fail(JSContext *js, int code, const char *message) {
+  LOCAL_VALUE(text, JS_NewString(js, message));
+  JS_FreeValue(js, convert_call_hook(js, "fail", 2, (JSValue[]){JS_NewInt32(js, code), text}));
+  return false;
 }
 
 // --- into JavaScript ---
 
-// Duktape has each half of a surrogate pair as a character, and takes bytes that are no UTF-8 for its own symbols.
-static void push_text(duk_context *js, const char *s, size_t len) {
-  if (is_ascii(s, len)) {
-    duk_push_lstring(js, s, len);
-    return;
-  }
-  uint8_t *to = duk_push_fixed_buffer(js, 3 * len);
-  size_t n = 0;
-  for (size_t i = 0; i < len;) {
-    UChar32 c;
-    U8_NEXT_OR_FFFD((const uint8_t *)s, i, len, c);
-    if (!U_IS_BMP(c)) n += encode(to + n, U16_LEAD(c));
-    n += encode(to + n, U_IS_BMP(c) ? (uint32_t)c : U16_TRAIL(c));
-  }
-  duk_push_lstring(js, (const char *)to, n);
-  duk_remove(js, -2);
+static JSValue new_object_of(JSContext *js, JSClassID class, const bson_value_t *doc) {
+  LOCAL_VALUE(object, JS_NewObjectClass(js, (int)class));
+  void *copy = JS_IsException(object) ? NULL : js_malloc(js, doc->value.v_doc.data_len);
+  if (!copy) return JS_EXCEPTION;
+  JS_SetOpaque(object, memcpy(copy, doc->value.v_doc.data, doc->value.v_doc.data_len));
+  return JS_DupValue(js, object);
 }
 
-static void attach(duk_context *js, const char *as, const bson_value_t *doc) {
-  memcpy(duk_push_fixed_buffer(js, doc->value.v_doc.data_len), doc->value.v_doc.data, doc->value.v_doc.data_len);
-  duk_put_prop_string(js, -2, as);
+static bool original_of(JSValue object, JSClassID class, bson_value_t *doc) {
+  const uint8_t *data = JS_GetOpaque(object, class);
+  uint32_t len;
+  if (!data) return false;
+  memcpy(&len, data, sizeof len);
+  *doc = value_raw(BSON_TYPE_DOCUMENT, data, BSON_UINT32_FROM_LE(len));
+  return true;
 }
 
-void convert_push_finished(duk_context *js, const bson_value_t *doc) {
-  if (!value_is_doc(doc)) fail(js, ERR_BadValue, "an object was expected");
-  duk_push_bare_object(js);
-  attach(js, FINISHED, doc);
+JSValue convert_to_sealed(JSContext *js, const bson_value_t *doc) {
+  if (value_is_doc(doc)) return new_object_of(js, sealed_class, doc);
+  fail(js, ERR_BadValue, "an object was expected");
+  return JS_EXCEPTION;
 }
 
-static void push_document(duk_context *js, const bson_value_t *v) {
+static JSAtom name_of(JSContext *js, const bson_iter_t *it) {
+  return JS_NewAtomLen(js, bson_iter_key(it), bson_iter_key_len(it));
+}
+
+// Takes ownership of the value. The property is defined and not assigned, because its name may be __proto__.
+static bool define(JSContext *js, JSValue object, JSAtom name, JSValue value) {
+  return !JS_IsException(value) && JS_DefinePropertyValue(js, object, name, value, JS_PROP_C_W_E) >= 0;
+}
+
+static JSValue container_to_js(JSContext *js, const bson_value_t *v) {
+  bool array = value_is_array(v);
+  LOCAL_VALUE(object, array ? JS_NewArray(js) : new_object_of(js, document_class, v));
+  bool ok = !JS_IsException(object);
   bson_iter_t it;
-  duk_push_object(js);
-  attach(js, ORIGINAL, v);
-  for (value_iter(v, &it); bson_iter_next(&it);) {
-    push_text(js, bson_iter_key(&it), bson_iter_key_len(&it));
-    convert_push(js, bson_iter_value(&it));
-    duk_def_prop(js, -3, DUK_DEFPROP_HAVE_VALUE | DUK_DEFPROP_SET_WEC); // not assigned: it may be __proto__
+  uint32_t n = 0;
+  for (value_iter(v, &it); ok && bson_iter_next(&it);) {
+    JSAtom name = array ? JS_NewAtomUInt32(js, n++) : name_of(js, &it);
+    ok = name != JS_ATOM_NULL && define(js, object, name, convert_to_js(js, bson_iter_value(&it)));
+    JS_FreeAtom(js, name);
   }
+  return ok ? JS_DupValue(js, object) : JS_EXCEPTION;
 }
 
-static void push_array(duk_context *js, const bson_value_t *v) {
-  bson_iter_t it;
-  duk_uarridx_t n = 0;
-  duk_push_array(js);
-  for (value_iter(v, &it); bson_iter_next(&it);) {
-    convert_push(js, bson_iter_value(&it));
-    duk_put_prop_index(js, -2, n++);
-  }
+// Nearly every document has an ObjectId, so it bypasses Extended JSON.
+static JSValue object_id_to_js(JSContext *js, const bson_oid_t *id) {
+  char digits[2 * sizeof *id + 1];
+  bson_oid_to_string(id, digits);
+  LOCAL_VALUE(hex, JS_NewString(js, digits));
+  return convert_call_hook(js, "objectId", 1, (JSValue[]){hex});
 }
 
-static duk_ret_t push_json(duk_context *js, void *json) {
-  push_text(js, json, strlen(json));
-  duk_json_decode(js, -1);
-  duk_get_prop_literal(js, -1, "v");
-  return 1;
-}
-
-static void push_revived(duk_context *js, const bson_value_t *v) {
+static JSValue revive(JSContext *js, const bson_value_t *v) {
   bson_t holder = BSON_INITIALIZER;
-  convert_push_hook(js, "revive");
+  size_t len;
   doc_append_value(&holder, "v", v);
-  char *json = bson_as_canonical_extended_json(&holder, NULL);
+  char *json = bson_as_canonical_extended_json(&holder, &len);
   bson_destroy(&holder);
-  bool ok = json && duk_safe_call(js, push_json, json, 0, 1) == DUK_EXEC_SUCCESS;
+  if (!json) {
+    fail(js, ERR_BadValue, "a value cannot be given to JavaScript");
+    return JS_EXCEPTION;
+  }
+  LOCAL_VALUE(parsed, JS_ParseJSON(js, json, len, "value"));
   bson_free(json);
-  if (!ok) fail(js, ERR_BadValue, "a value cannot be given to JavaScript");
-  duk_call(js, 1);
+  return convert_call_hook(js, "revive", 1, (JSValue[]){parsed});
 }
 
-void convert_push(duk_context *js, const bson_value_t *v) {
-  duk_require_stack(js, LEVEL_SLOTS);
+JSValue convert_to_js(JSContext *js, const bson_value_t *v) {
   switch (v->value_type) {
-  case BSON_TYPE_UNDEFINED: duk_push_undefined(js); break;
-  case BSON_TYPE_NULL: duk_push_null(js); break;
-  case BSON_TYPE_BOOL: duk_push_boolean(js, v->value.v_bool); break;
+  case BSON_TYPE_UNDEFINED: return JS_UNDEFINED;
+  case BSON_TYPE_NULL: return JS_NULL;
+  case BSON_TYPE_BOOL: return JS_NewBool(js, v->value.v_bool);
   case BSON_TYPE_INT32:
-  case BSON_TYPE_DOUBLE: duk_push_number(js, value_double(v)); break;
-  case BSON_TYPE_UTF8: push_text(js, v->value.v_utf8.str, v->value.v_utf8.len); break;
-  case BSON_TYPE_DOCUMENT: push_document(js, v); break;
-  case BSON_TYPE_ARRAY: push_array(js, v); break;
-  default: push_revived(js, v);
+  case BSON_TYPE_DOUBLE: return JS_NewFloat64(js, value_double(v));
+  case BSON_TYPE_UTF8: return JS_NewStringLen(js, v->value.v_utf8.str, v->value.v_utf8.len);
+  case BSON_TYPE_DOCUMENT:
+  case BSON_TYPE_ARRAY: return container_to_js(js, v);
+  case BSON_TYPE_OID: return object_id_to_js(js, &v->value.v_oid);
+  case BSON_TYPE_DATE_TIME:
+    if (v->value.v_datetime < -MAX_DATE_MS || v->value.v_datetime > MAX_DATE_MS) return revive(js, v);
+    return JS_NewDate(js, (double)v->value.v_datetime);
+  default: return revive(js, v);
   }
 }
 
 // --- into BSON ---
 
-// Writes into a buffer of the heap, not with libbson: a getter may throw in the middle of a document.
+// The buffer counts against the limit of the heap, because a getter can start another conversion.
 struct writer {
-  duk_context *js;
-  duk_idx_t buffer;
+  JSContext *js;
   uint8_t *data;
   size_t len, cap;
   int depth;
-  uint32_t lead; // of a surrogate pair whose other half may come next; 0 = none
 };
 
-static void put(struct writer *w, const void *bytes, size_t n) {
-  if (w->len + n > MAX_BYTES) fail(w->js, ERR_BSONObjectTooLarge, "the result of a script is larger than 16 MB");
+static bool put(struct writer *w, const void *bytes, size_t n) {
+  enum { MIN_CAPACITY = 256 };
+  if (w->len + n > MAX_BYTES) return fail(w->js, ERR_BSONObjectTooLarge, "the result of a script is larger than 16 MB");
   if (w->len + n > w->cap) {
-    w->cap = 2 * (w->len + n);
-    w->data = duk_resize_buffer(w->js, w->buffer, w->cap);
+    size_t cap = 2 * (w->len + n) + MIN_CAPACITY;
+    uint8_t *data = js_realloc(w->js, w->data, cap);
+    if (!data) return false;
+    w->data = data;
+    w->cap = cap;
   }
   memcpy(w->data + w->len, bytes, n);
   w->len += n;
+  return true;
 }
 
-static size_t put_int32(struct writer *w, int32_t n) {
+static bool put_int32(struct writer *w, int32_t n) {
   uint32_t bytes = BSON_UINT32_TO_LE((uint32_t)n);
-  put(w, &bytes, sizeof bytes);
-  return w->len - sizeof bytes;
+  return put(w, &bytes, sizeof bytes);
 }
 
 static void set_length(struct writer *w, size_t at, size_t length) {
@@ -162,66 +162,104 @@ static void set_length(struct writer *w, size_t at, size_t length) {
   memcpy(w->data + at, &bytes, sizeof bytes);
 }
 
-static void put_character(void *ctx, duk_codepoint_t character) {
-  uint32_t c = (uint32_t)character;
-  struct writer *w = ctx;
-  uint8_t bytes[U8_MAX_LENGTH];
-  if (w->lead && U16_IS_TRAIL(c))
-    c = (uint32_t)U16_GET_SUPPLEMENTARY(w->lead, c);
-  else if (w->lead)
-    put(w, bytes, encode(bytes, REPLACEMENT));
-  w->lead = U16_IS_LEAD(c) ? c : 0;
-  if (!w->lead) put(w, bytes, encode(bytes, U16_IS_TRAIL(c) || c > 0x10ffff ? REPLACEMENT : c));
-}
-
-// With a zero behind it.
-static void put_text(struct writer *w, duk_idx_t at) {
-  size_t len;
-  const char *s = duk_require_lstring(w->js, at, &len);
-  if (is_ascii(s, len))
-    put(w, s, len);
-  else
-    duk_decode_string(w->js, at, put_character, w);
-  put_character(w, 0);
-}
-
-static bson_type_t put_value(struct writer *w, bool was_int);
-
-// Takes a name and its value from the stack.
-static void put_field(struct writer *w, bool was_int) {
-  size_t at = w->len;
-  put(w, "", 1);
-  put_text(w, -2);
-  if (memchr(w->data + at + 1, 0, w->len - at - 2)) fail(w->js, 16985, "a field's name must not contain a zero");
-  duk_idx_t below = duk_get_top(w->js) - 2;
-  bson_type_t type = put_value(w, was_int);
-  w->data[at] = (uint8_t)type;
-  duk_set_top(w->js, below);
-}
-
-static bool attached(duk_context *js, duk_idx_t object, const char *as, bson_value_t *doc) {
-  size_t len;
-  duk_get_prop_string(js, object, as); // stays on the stack, and so alive
-  const uint8_t *data = duk_get_buffer(js, -1, &len);
-  *doc = value_raw(BSON_TYPE_DOCUMENT, data, len);
-  return data != NULL;
-}
-
-// Writes the fields that the original has too, in its order, and pushes an object of the others.
-static void put_original_fields(struct writer *w, duk_idx_t object, const bson_value_t *original) {
-  duk_context *js = w->js;
-  duk_idx_t rest = duk_push_bare_object(js);
-  for (duk_enum(js, object, DUK_ENUM_OWN_PROPERTIES_ONLY); duk_next(js, -1, true);) duk_put_prop(js, rest);
-  bson_iter_t it;
-  for (value_iter(original, &it); bson_iter_next(&it); duk_set_top(js, rest + 1)) {
-    push_text(js, bson_iter_key(&it), bson_iter_key_len(&it));
-    duk_dup_top(js);
-    if (!duk_get_prop(js, rest)) continue;
-    duk_dup(js, -2);
-    duk_del_prop(js, rest);
-    put_field(w, BSON_ITER_HOLDS_INT32(&it));
+// Writes a string and its terminating zero. QuickJS encodes an unpaired surrogate as three bytes that are not valid
+// UTF-8, and U+FFFD replaces them.
+static bool put_text(struct writer *w, JSValue string) {
+  static const uint8_t replacement[] = {0xef, 0xbf, 0xbd};
+  size_t len, at = w->len;
+  const char *text = JS_IsException(string) ? NULL : JS_ToCStringLen(w->js, &len, string);
+  bool ok = text && put(w, text, len + 1);
+  JS_FreeCString(w->js, text);
+  for (; ok && at + sizeof replacement < w->len; at++) {
+    if (w->data[at] == 0xed && w->data[at + 1] >= 0xa0) memcpy(w->data + at, replacement, sizeof replacement);
   }
-  duk_set_top(js, rest + 1);
+  return ok;
+}
+
+static bool put_name(struct writer *w, JSAtom name) {
+  JSContext *js = w->js;
+  size_t at = w->len;
+  LOCAL_VALUE(text, JS_AtomToString(js, name));
+  if (!put_text(w, text)) return false;
+  return !memchr(w->data + at, 0, w->len - at - 1) || fail(js, 16985, "a field's name must not contain a zero");
+}
+
+// Writes the bytes of a value and returns its type, or BSON_TYPE_EOD if it fails.
+static bson_type_t put_value(struct writer *w, JSValue value, bool was_int);
+
+// Writes the property `name` of the object as a field. If `index` is not NULL, it replaces the name.
+static bool put_field(struct writer *w, JSValue object, JSAtom name, const char *index, bool was_int) {
+  JSContext *js = w->js;
+  size_t at = w->len;
+  if (!put(w, "", 1) || !(index ? put(w, index, strlen(index) + 1) : put_name(w, name))) return false;
+  LOCAL_VALUE(value, JS_GetProperty(js, object, name));
+  bson_type_t type = put_value(w, value, was_int);
+  w->data[at] = (uint8_t)type;
+  return type != BSON_TYPE_EOD;
+}
+
+// The names of an object's own enumerable properties. Array indexes come first, in ascending order.
+struct names {
+  JSContext *js;
+  JSPropertyEnum *all;
+  uint32_t n;
+};
+
+static bool names_read(struct names *names, JSValue object) {
+  return JS_GetOwnPropertyNames(names->js, &names->all, &names->n, object, JS_GPN_STRING_MASK | JS_GPN_ENUM_ONLY) == 0;
+}
+
+static void names_cleanup(struct names *names) {
+  for (uint32_t i = 0; i < names->n; i++) JS_FreeAtom(names->js, names->all[i].atom);
+  js_free(names->js, names->all);
+}
+
+static bool is_index(JSContext *js, JSAtom name, uint32_t position) {
+  JSAtom expected = JS_NewAtomUInt32(js, position);
+  JS_FreeAtom(js, expected);
+  if (name == expected) return true;
+  const char *text = JS_AtomToCString(js, name);
+  bool digits = text && *text && !text[strspn(text, "0123456789")];
+  JS_FreeCString(js, text);
+  return digits;
+}
+
+// Writes an object's properties. An array loses its holes and its named properties.
+static bool put_properties(struct writer *w, JSValue object, bool array) {
+  struct names names __attribute__((cleanup(names_cleanup))) = {.js = w->js};
+  bool ok = names_read(&names, object);
+  for (uint32_t i = 0; ok && i < names.n; i++) {
+    char digits[16];
+    const char *index = NULL;
+    if (array && !is_index(w->js, names.all[i].atom, i)) break;
+    if (array) bson_uint32_to_string(i, &index, digits, sizeof digits);
+    ok = put_field(w, object, names.all[i].atom, index, false);
+  }
+  return ok;
+}
+
+static bool copy_properties(JSContext *js, JSValue from, JSValue to) {
+  struct names names __attribute__((cleanup(names_cleanup))) = {.js = js};
+  bool ok = names_read(&names, from);
+  for (uint32_t i = 0; ok && i < names.n; i++)
+    ok = define(js, to, names.all[i].atom, JS_GetProperty(js, from, names.all[i].atom));
+  return ok;
+}
+
+// Writes the properties that the original document also has, in its order, and then the others.
+static bool put_in_original_order(struct writer *w, JSValue object, const bson_value_t *original) {
+  JSContext *js = w->js;
+  LOCAL_VALUE(rest, JS_NewObjectProto(js, JS_NULL));
+  bool ok = !JS_IsException(rest) && copy_properties(js, object, rest);
+  bson_iter_t it;
+  for (value_iter(original, &it); ok && bson_iter_next(&it);) {
+    JSAtom name = name_of(js, &it);
+    ok = name != JS_ATOM_NULL;
+    if (ok && JS_HasProperty(js, rest, name) > 0)
+      ok = put_field(w, rest, name, NULL, BSON_ITER_HOLDS_INT32(&it)) && JS_DeleteProperty(js, rest, name, 0) >= 0;
+    JS_FreeAtom(js, name);
+  }
+  return ok && put_properties(w, rest, false);
 }
 
 // Equal, but for ints that have become doubles.
@@ -238,110 +276,101 @@ static bool is_unchanged(const bson_value_t *was, const bson_value_t *is) {
   return !bson_iter_next(&b);
 }
 
-static void put_fields(struct writer *w, duk_idx_t object, bool array) {
-  duk_context *js = w->js;
+static bool put_container(struct writer *w, JSValue object, bool array) {
   bson_value_t original;
-  if (++w->depth > MAX_DEPTH) fail(js, 17279, "the result of a script is nested too deeply, or contains itself");
-  size_t at = put_int32(w, 0);
-  bool given = !array && attached(js, object, ORIGINAL, &original);
-  if (given) put_original_fields(w, object, &original);
-  duk_enum(js, given ? -1 : object, DUK_ENUM_OWN_PROPERTIES_ONLY | (array ? DUK_ENUM_ARRAY_INDICES_ONLY : 0));
-  for (unsigned n = 0; duk_next(js, -1, true); n++) {
-    if (array) { // holes are closed
-      duk_push_sprintf(js, "%u", n);
-      duk_replace(js, -3);
-    }
-    put_field(w, false);
-  }
-  put(w, "", 1);
+  size_t at = w->len;
+  if (++w->depth > MAX_DEPTH)
+    return fail(w->js, 17279, "the result of a script is nested too deeply, or contains itself");
+  bool received = original_of(object, document_class, &original);
+  if (!put_int32(w, 0) ||
+      !(received ? put_in_original_order(w, object, &original) : put_properties(w, object, array)) || !put(w, "", 1))
+    return false;
   set_length(w, at, w->len - at);
   w->depth--;
   bson_value_t written = value_raw(BSON_TYPE_DOCUMENT, w->data + at, w->len - at);
-  if (!given || !is_unchanged(&original, &written)) return;
+  if (!received || !is_unchanged(&original, &written)) return true;
   w->len = at;
-  put(w, original.value.v_doc.data, original.value.v_doc.data_len);
+  return put(w, original.value.v_doc.data, original.value.v_doc.data_len);
 }
 
-// The top is {"": value} in Extended JSON.
-static bson_type_t put_described(struct writer *w) {
+// `json` is the text of {"": value} in Extended JSON.
+static bson_type_t put_described(struct writer *w, JSValue json) {
   enum { TYPE_AT = 4, VALUE_AT = 6 };
   size_t at = w->len;
-  put_text(w, -1);
+  if (!put_text(w, json)) return BSON_TYPE_EOD;
   bson_t *holder = bson_new_from_json(w->data + at, -1, NULL);
   bson_type_t type = BSON_TYPE_EOD;
-  if (holder && holder->len > VALUE_AT && holder->len <= w->len - at + VALUE_AT) { // it fits where its text was
-    type = bson_get_data(holder)[TYPE_AT];
+  if (holder && holder->len > VALUE_AT) {
     w->len = at;
-    put(w, bson_get_data(holder) + VALUE_AT, holder->len - VALUE_AT - 1);
+    if (put(w, bson_get_data(holder) + VALUE_AT, holder->len - VALUE_AT - 1)) type = bson_get_data(holder)[TYPE_AT];
+  } else {
+    char message[256];
+    (void)snprintf(message, sizeof message, "no value of BSON: %.200s", (const char *)w->data + at);
+    fail(w->js, ERR_BadValue, message);
   }
   bson_destroy(holder);
-  if (!type) fail(w->js, ERR_BadValue, duk_push_sprintf(w->js, "no value of BSON: %.200s", duk_get_string(w->js, -1)));
   return type;
 }
 
-static bson_type_t put_object(struct writer *w) {
-  duk_context *js = w->js;
-  duk_idx_t object = duk_get_top_index(js);
-  bson_value_t finished;
-  if (duk_is_array(js, object)) {
-    put_fields(w, object, true);
-    return BSON_TYPE_ARRAY;
-  }
-  if (attached(js, object, FINISHED, &finished)) {
-    put(w, finished.value.v_doc.data, finished.value.v_doc.data_len);
-    return BSON_TYPE_DOCUMENT;
-  }
-  convert_push_hook(js, "describe");
-  duk_dup(js, object);
-  duk_call(js, 1);
-  if (duk_is_string(js, -1)) return put_described(w);
-  put_fields(w, object, false);
-  return BSON_TYPE_DOCUMENT;
+static bson_type_t type_if(bool ok, bson_type_t type) {
+  return ok ? type : BSON_TYPE_EOD;
 }
 
-static bson_type_t put_number(struct writer *w, double d, bool was_int) {
-  if (was_int && d >= INT32_MIN && d <= INT32_MAX && d == (int32_t)d) {
-    put_int32(w, (int32_t)d);
-    return BSON_TYPE_INT32;
-  }
+static bson_type_t put_object(struct writer *w, JSValue object) {
+  JSContext *js = w->js;
+  bson_value_t sealed;
+  int array = JS_IsArray(js, object);
+  if (array) return type_if(array > 0 && put_container(w, object, true), BSON_TYPE_ARRAY);
+  if (original_of(object, sealed_class, &sealed))
+    return type_if(put(w, sealed.value.v_doc.data, sealed.value.v_doc.data_len), BSON_TYPE_DOCUMENT);
+  LOCAL_VALUE(json, convert_call_hook(js, "describe", 1, &object));
+  if (JS_IsString(json)) return put_described(w, json);
+  return type_if(!JS_IsException(json) && put_container(w, object, false), BSON_TYPE_DOCUMENT);
+}
+
+static bson_type_t put_number(struct writer *w, JSValue number, bool was_int) {
+  double d;
+  (void)JS_ToFloat64(w->js, &d, number);
+  if (was_int && d >= INT32_MIN && d <= INT32_MAX && d == (int32_t)d)
+    return type_if(put_int32(w, (int32_t)d), BSON_TYPE_INT32);
   d = BSON_DOUBLE_TO_LE(d);
-  put(w, &d, sizeof d);
-  return BSON_TYPE_DOUBLE;
+  return type_if(put(w, &d, sizeof d), BSON_TYPE_DOUBLE);
 }
 
-// The top's bytes. May leave more on the stack.
-static bson_type_t put_value(struct writer *w, bool was_int) {
-  duk_context *js = w->js;
-  duk_require_stack(js, LEVEL_SLOTS);
-  switch (duk_get_type(js, -1)) {
-  case DUK_TYPE_UNDEFINED: return BSON_TYPE_UNDEFINED;
-  case DUK_TYPE_NULL: return BSON_TYPE_NULL;
-  case DUK_TYPE_BOOLEAN: put(w, &(uint8_t){duk_get_boolean(js, -1) != 0}, 1); return BSON_TYPE_BOOL;
-  case DUK_TYPE_NUMBER: return put_number(w, duk_get_number(js, -1), was_int);
-  case DUK_TYPE_STRING: {
-    if (duk_is_symbol(js, -1)) fail(js, ERR_BadValue, "a Symbol is no value of BSON");
-    size_t at = put_int32(w, 0);
-    put_text(w, -1);
-    set_length(w, at, w->len - at - sizeof(int32_t));
-    return BSON_TYPE_UTF8;
-  }
-  default: return put_object(w);
-  }
+static bson_type_t put_string(struct writer *w, JSValue string) {
+  size_t at = w->len;
+  if (!put_int32(w, 0) || !put_text(w, string)) return BSON_TYPE_EOD;
+  set_length(w, at, w->len - at - sizeof(int32_t));
+  return BSON_TYPE_UTF8;
 }
 
-bson_value_t convert_value(duk_context *js, duk_idx_t at) {
-  struct writer w = {.js = js, .buffer = duk_get_top(js), .cap = 256};
+static bson_type_t put_value(struct writer *w, JSValue value, bool was_int) {
+  if (JS_IsException(value)) return BSON_TYPE_EOD;
+  if (JS_IsUndefined(value)) return BSON_TYPE_UNDEFINED;
+  if (JS_IsNull(value)) return BSON_TYPE_NULL;
+  if (JS_IsBool(value)) return type_if(put(w, &(uint8_t){JS_ToBool(w->js, value) != 0}, 1), BSON_TYPE_BOOL);
+  if (JS_IsNumber(value)) return put_number(w, value, was_int);
+  if (JS_IsString(value)) return put_string(w, value);
+  if (JS_IsObject(value)) return put_object(w, value);
+  fail(w->js, ERR_BadValue, "a Symbol or a BigInt cannot be converted to BSON");
+  return BSON_TYPE_EOD;
+}
+
+bool convert_to_bson(JSContext *js, JSValue value, struct converted *out) {
+  static const uint8_t head[] = {0, 0, 0, 0, BSON_TYPE_EOD, 'v', 0}; // of the document {v: value}
+  struct writer w = {.js = js};
   bson_t holder;
-  bson_value_t v = value_missing();
-  at = duk_require_normalize_index(js, at);
-  w.data = duk_push_dynamic_buffer(js, w.cap);
-  put_int32(&w, 0);
-  duk_push_literal(js, "v");
-  duk_dup(js, at);
-  put_field(&w, false);
-  put(&w, "", 1);
+  bson_type_t type = put(&w, head, sizeof head) ? put_value(&w, value, false) : BSON_TYPE_EOD;
+  bool ok = type != BSON_TYPE_EOD && put(&w, "", 1);
+  *out = (struct converted){.value = value_missing(), .js = js, .data = w.data};
+  if (!ok) return false;
+  w.data[sizeof(int32_t)] = (uint8_t)type;
   set_length(&w, 0, w.len);
   doc_view(&holder, w.data, w.len);
-  (void)doc_value(&holder, "v", &v);
-  return v;
+  (void)doc_value(&holder, "v", &out->value);
+  return true;
+}
+
+void converted_cleanup(struct converted *c) {
+  if (c->data) js_free(c->js, c->data);
 }

@@ -13,10 +13,9 @@
 #include "common/bson/compare.h"
 #include "common/query/dates.h"
 #include "common/query/script/convert.h"
-#include "common/query/script/syntax/rewrite.h"
 #include "common/query/values.h"
 
-enum { HEAP_MB = 256 };
+enum { HEAP_MB = 256, STACK_MB = 16 };
 
 // One program, which finds the natives in the global `internal` and whose value is the hooks (convert.h).
 __asm__(".pushsection .rodata\nengine_library:\n"
@@ -28,8 +27,9 @@ __asm__(".pushsection .rodata\nengine_library:\n"
 extern const char engine_library[] __attribute__((visibility("hidden")));
 
 struct engine {
-  duk_context *js;
-  size_t bytes;        // of the heap
+  JSContext *js;
+  JSValue hooks;
+  size_t stack_bytes;  // the part of the stack that scripts may use
   bool exhausted;      // memory was refused during this call
   struct buf compiled; // the library
   bson_t setup, call;
@@ -37,127 +37,155 @@ struct engine {
 
 // --- memory ---
 
-static void release(void *ctx, void *p) {
-  ((struct engine *)ctx)->bytes -= malloc_usable_size(p);
+static size_t usable_size(const void *p) {
+  return malloc_usable_size((void *)p);
+}
+
+static void release(JSMallocState *heap, void *p) {
+  heap->malloc_size -= usable_size(p);
   free(p);
 }
 
-static void *resize(void *ctx, void *p, size_t size) {
-  struct engine *e = ctx;
+static void *resize(JSMallocState *heap, void *p, size_t size) {
+  const size_t limit = (size_t)HEAP_MB << 20;
   if (!size) {
-    release(e, p);
+    release(heap, p);
     return NULL;
   }
-  size_t others = e->bytes - malloc_usable_size(p);
-  void *moved = others + size <= (size_t)HEAP_MB << 20 ? realloc(p, size) : NULL;
-  if (moved) e->bytes = others + malloc_usable_size(moved);
-  e->exhausted |= !moved;
+  size_t others = heap->malloc_size - usable_size(p);
+  void *moved = size <= limit && others + size <= limit ? realloc(p, size) : NULL;
+  if (moved) heap->malloc_size = others + usable_size(moved);
+  ((struct engine *)heap->opaque)->exhausted |= !moved;
   return moved;
 }
 
-static void *allocate(void *ctx, size_t size) {
-  return resize(ctx, NULL, size);
+static void *allocate(JSMallocState *heap, size_t size) {
+  return resize(heap, NULL, size ?: 1);
 }
 
 // --- natives ---
 
-static duk_ret_t native_size(duk_context *js) {
-  bson_value_t v = convert_value(js, 0);
-  duk_push_uint(js, value_is_doc(&v) || value_is_array(&v) ? v.value.v_doc.data_len : 0);
-  return 1;
+#define CONVERTED(name) struct converted name __attribute__((cleanup(converted_cleanup))) = {0}
+
+static JSValue native_size(JSContext *js, JSValue self, int argc, JSValue *argv) {
+  CONVERTED(c);
+  if (!convert_to_bson(js, argv[0], &c)) return JS_EXCEPTION;
+  return JS_NewUint32(js, value_is_doc(&c.value) || value_is_array(&c.value) ? c.value.value.v_doc.data_len : 0);
 }
 
-static duk_ret_t native_copy(duk_context *js) {
-  bson_value_t v = convert_value(js, 0);
-  convert_push_finished(js, &v);
-  return 1;
+static JSValue native_copy(JSContext *js, JSValue self, int argc, JSValue *argv) {
+  CONVERTED(c);
+  return convert_to_bson(js, argv[0], &c) ? convert_to_sealed(js, &c.value) : JS_EXCEPTION;
 }
 
-static duk_ret_t native_compare(duk_context *js) {
-  bson_value_t a = convert_value(js, 0), b = convert_value(js, 1);
-  int order = value_compare(&a, &b);
-  duk_push_int(js, (order > 0) - (order < 0));
-  return 1;
+static JSValue native_compare(JSContext *js, JSValue self, int argc, JSValue *argv) {
+  CONVERTED(a);
+  CONVERTED(b);
+  if (!convert_to_bson(js, argv[0], &a) || !convert_to_bson(js, argv[1], &b)) return JS_EXCEPTION;
+  int order = value_compare(&a.value, &b.value);
+  return JS_NewInt32(js, (order > 0) - (order < 0));
 }
 
-static duk_ret_t native_md5(duk_context *js) {
+static bool string_argument(JSContext *js, JSValue argument, struct converted *out) {
+  if (JS_IsString(argument)) return convert_to_bson(js, argument, out);
+  JS_ThrowTypeError(js, "the argument must be a string");
+  return false;
+}
+
+static JSValue native_md5(JSContext *js, JSValue self, int argc, JSValue *argv) {
   enum { MD5_BYTES = 16 };
-  duk_require_string(js, 0);
-  bson_value_t v = convert_value(js, 0);
-  if (!value_is_string(&v) ||
-      !EVP_Digest(v.value.v_utf8.str, v.value.v_utf8.len, duk_push_fixed_buffer(js, MD5_BYTES), NULL, EVP_md5(), NULL))
-    return DUK_RET_ERROR;
-  duk_hex_encode(js, -1);
-  return 1;
+  CONVERTED(text);
+  uint8_t digest[MD5_BYTES];
+  char hex[2 * MD5_BYTES + 1];
+  if (!string_argument(js, argv[0], &text)) return JS_EXCEPTION;
+  if (!EVP_Digest(text.value.value.v_utf8.str, text.value.value.v_utf8.len, digest, NULL, EVP_md5(), NULL))
+    return JS_ThrowInternalError(js, "MD5 is not available");
+  for (size_t i = 0; i < MD5_BYTES; i++) (void)snprintf(hex + 2 * i, 3, "%02x", digest[i]);
+  return JS_NewString(js, hex);
 }
 
-static duk_ret_t native_new_id(duk_context *js) {
-  bson_oid_init(duk_push_fixed_buffer(js, sizeof(bson_oid_t)), NULL);
-  duk_hex_encode(js, -1);
-  return 1;
+static JSValue native_new_id(JSContext *js, JSValue self, int argc, JSValue *argv) {
+  bson_oid_t id;
+  char hex[2 * sizeof id + 1];
+  bson_oid_init(&id, NULL);
+  bson_oid_to_string(&id, hex);
+  return JS_NewString(js, hex);
 }
 
-// {ms, zoned}, or nothing.
-static duk_ret_t native_date(duk_context *js) {
+// Parses a date as $toDate does. Returns {ms, zoned}, or undefined.
+static JSValue native_date(JSContext *js, JSValue self, int argc, JSValue *argv) {
+  CONVERTED(text);
   int64_t ms;
   bool zoned;
-  if (!date_parse(duk_require_string(js, 0), &ms, &zoned)) return 0;
-  duk_push_object(js);
-  duk_push_number(js, (double)ms);
-  duk_put_prop_literal(js, -2, "ms");
-  duk_push_boolean(js, zoned);
-  duk_put_prop_literal(js, -2, "zoned");
-  return 1;
+  if (!string_argument(js, argv[0], &text)) return JS_EXCEPTION;
+  if (!date_parse(text.value.value.v_utf8.str, &ms, &zoned)) return JS_UNDEFINED;
+  LOCAL_VALUE(date, JS_NewObjectProto(js, JS_NULL));
+  if (JS_IsException(date) || JS_SetPropertyStr(js, date, "ms", JS_NewInt64(js, ms)) < 0 ||
+      JS_SetPropertyStr(js, date, "zoned", JS_NewBool(js, zoned)) < 0)
+    return JS_EXCEPTION;
+  return JS_DupValue(js, date);
 }
 
-static duk_ret_t native_sleep(duk_context *js) {
-  long ms = duk_require_uint(js, 0);
-  (void)nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000}, NULL);
-  return 0;
+static JSValue native_sleep(JSContext *js, JSValue self, int argc, JSValue *argv) {
+  int64_t ms;
+  if (!JS_IsNumber(argv[0]) || JS_ToInt64(js, &ms, argv[0]) < 0)
+    return JS_ThrowTypeError(js, "the argument must be a number");
+  if (ms > 0) (void)nanosleep(&(struct timespec){ms / 1000, ms % 1000 * 1000000}, NULL);
+  return JS_UNDEFINED;
 }
 
-static duk_ret_t native_rewrite(duk_context *js) {
-  size_t len;
-  const char *source = duk_require_lstring(js, 0, &len);
-  struct buf plain = {0};
-  struct error err;
-  if (!script_rewrite(source, len, &plain, &err)) return duk_syntax_error(js, "%s", err.message);
-  duk_push_lstring(js, (const char *)plain.data, plain.len);
-  buf_free(&plain);
-  return 1;
-}
-
-static const duk_function_list_entry NATIVES[] = {
-    {"size", native_size, 1},   {"copy", native_copy, 1},       {"compare", native_compare, 2},
-    {"md5", native_md5, 1},     {"date", native_date, 1},       {"newId", native_new_id, 0},
-    {"sleep", native_sleep, 1}, {"rewrite", native_rewrite, 1}, {NULL},
+// QuickJS fills `argv` with undefined up to the declared number of arguments.
+static const JSCFunctionListEntry NATIVES[] = {
+    JS_CFUNC_DEF("size", 1, native_size),       JS_CFUNC_DEF("copy", 1, native_copy),
+    JS_CFUNC_DEF("compare", 2, native_compare), JS_CFUNC_DEF("md5", 1, native_md5),
+    JS_CFUNC_DEF("date", 1, native_date),       JS_CFUNC_DEF("newId", 0, native_new_id),
+    JS_CFUNC_DEF("sleep", 1, native_sleep),
 };
+
+// --- the heap ---
+
+// Compiles the library once. Every heap then loads the bytecode.
+static void compile_library(struct engine *e) {
+  JSContext *js = e->js;
+  size_t len;
+  JS_SetStripInfo(JS_GetRuntime(js), JS_STRIP_DEBUG);
+  LOCAL_VALUE(program, JS_Eval(js, engine_library, strlen(engine_library), "library", JS_EVAL_FLAG_COMPILE_ONLY));
+  JS_SetStripInfo(JS_GetRuntime(js), 0);
+  uint8_t *bytes = JS_IsException(program) ? NULL : JS_WriteObject(js, &len, program, JS_WRITE_OBJ_BYTECODE);
+  if (!bytes) _exit(1);
+  buf_add(&e->compiled, bytes, len);
+  js_free(js, bytes);
+}
+
+static void free_heap(struct engine *e) {
+  JSRuntime *runtime = JS_GetRuntime(e->js);
+  JS_FreeValue(e->js, e->hooks);
+  JS_FreeContext(e->js);
+  JS_FreeRuntime(runtime);
+}
+
+static void new_heap(struct engine *e) {
+  static const JSMallocFunctions allocator = {allocate, release, resize, usable_size};
+  if (e->js) free_heap(e);
+  JSRuntime *runtime = JS_NewRuntime2(&allocator, e);
+  JSContext *js = e->js = runtime ? JS_NewContext(runtime) : NULL;
+  if (!js) _exit(1);
+  JS_SetMaxStackSize(runtime, e->stack_bytes);
+  convert_begin(js, &e->hooks);
+  if (!e->compiled.len) compile_library(e);
+  LOCAL_VALUE(global, JS_GetGlobalObject(js));
+  JSValue internal = JS_NewObject(js);
+  JS_SetPropertyFunctionList(js, internal, NATIVES, sizeof NATIVES / sizeof *NATIVES);
+  JS_SetPropertyStr(js, global, "internal", internal);
+  e->hooks = JS_EvalFunction(js, JS_ReadObject(js, e->compiled.data, e->compiled.len, JS_READ_OBJ_BYTECODE));
+  if (JS_IsException(e->hooks)) _exit(1);
+}
 
 // --- calls ---
 
-static void new_heap(struct engine *e) {
-  if (e->js) duk_destroy_heap(e->js);
-  duk_context *js = e->js = duk_create_heap(allocate, resize, release, e, NULL);
-  if (!js) _exit(1);
-  if (e->compiled.len) {
-    memcpy(duk_push_fixed_buffer(js, e->compiled.len), e->compiled.data, e->compiled.len);
-  } else {
-    duk_compile_string(js, 0, engine_library);
-    duk_dump_function(js);
-    buf_add(&e->compiled, duk_get_buffer(js, -1, NULL), duk_get_length(js, -1));
-  }
-  duk_load_function(js);
-  duk_push_object(js);
-  duk_put_function_list(js, -1, NATIVES);
-  duk_put_global_literal(js, "internal");
-  duk_call(js, 0);
-  convert_begin(js);
-}
-
-static void push_field(duk_context *js, const bson_t *doc, const char *name) {
-  bson_value_t v = {.value_type = BSON_TYPE_UNDEFINED};
-  (void)doc_value(doc, name, &v);
-  convert_push(js, &v);
+static JSValue field_to_js(JSContext *js, const bson_t *doc, const char *name) {
+  bson_value_t v;
+  return doc_value(doc, name, &v) ? convert_to_js(js, &v) : JS_UNDEFINED;
 }
 
 static void send_answer(const uint8_t *data, size_t len) {
@@ -169,39 +197,33 @@ static void send_answer(const uint8_t *data, size_t len) {
   }
 }
 
-// Of the object at the top.
-static duk_ret_t answer(duk_context *js) {
-  bson_value_t v = convert_value(js, -1);
-  if (!value_is_doc(&v)) return DUK_RET_TYPE_ERROR;
-  send_answer(v.value.v_doc.data, v.value.v_doc.data_len);
-  return 0;
+// Calls a hook and sends its result. Returns false if an exception is pending instead.
+static bool answer_with(JSContext *js, const char *hook, int argc, JSValue *argv) {
+  CONVERTED(answer);
+  LOCAL_VALUE(result, convert_call_hook(js, hook, argc, argv));
+  if (!convert_to_bson(js, result, &answer) || !value_is_doc(&answer.value)) return false;
+  send_answer(answer.value.value.v_doc.data, answer.value.value.v_doc.data_len);
+  return true;
 }
 
-static duk_ret_t answer_call(duk_context *js, void *ctx) {
-  struct engine *e = ctx;
-  convert_push_hook(js, "run");
-  push_field(js, &e->call, "code");
-  push_field(js, &e->call, "use");
-  push_field(js, &e->call, "subject");
-  push_field(js, &e->call, "args");
-  push_field(js, &e->setup, "scope");
-  duk_call(js, 5);
-  return answer(js);
-}
-
-static duk_ret_t answer_thrown(duk_context *js, void *ctx) {
-  convert_push_hook(js, "explain");
-  duk_dup(js, -2);
-  duk_call(js, 1);
-  return answer(js);
+static bool answer_call(struct engine *e) {
+  JSContext *js = e->js;
+  LOCAL_VALUE(code, field_to_js(js, &e->call, "code"));
+  LOCAL_VALUE(use, field_to_js(js, &e->call, "use"));
+  LOCAL_VALUE(subject, field_to_js(js, &e->call, "subject"));
+  LOCAL_VALUE(args, field_to_js(js, &e->call, "args"));
+  LOCAL_VALUE(scope, field_to_js(js, &e->setup, "scope"));
+  return answer_with(js, "run", 5, (JSValue[]){code, use, subject, args, scope});
 }
 
 static void serve(struct engine *e) {
   if (!e->js || doc_bool(&e->setup, "fresh", false)) new_heap(e);
-  duk_set_top(e->js, 0);
+  JSContext *js = e->js;
   e->exhausted = false;
-  if (duk_safe_call(e->js, answer_call, e, 0, 1) == DUK_EXEC_SUCCESS) return;
-  if (!e->exhausted && duk_safe_call(e->js, answer_thrown, NULL, 1, 1) == DUK_EXEC_SUCCESS) return;
+  if (answer_call(e)) return;
+  LOCAL_VALUE(thrown, JS_HasException(js) ? JS_GetException(js) : JS_UNDEFINED);
+  if (!e->exhausted && answer_with(js, "explain", 1, (JSValue[]){thrown})) return;
+  JS_FreeValue(js, JS_GetException(js));
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   bson_t *failure = arena_bson(a);
   const char *why = e->exhausted ? arena_printf(a, "Out of memory: scripts have %d MB", HEAP_MB) : "uncaught exception";
@@ -231,8 +253,17 @@ static void confine(void) {
   (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0});
 }
 
+// Sets the size of the stack and returns the part that scripts may use. The rest is for the natives.
+static size_t limit_stack(void) {
+  struct rlimit limit;
+  if (getrlimit(RLIMIT_STACK, &limit) != 0) _exit(1);
+  limit.rlim_cur = BSON_MIN((rlim_t)STACK_MB << 20, limit.rlim_max);
+  if (setrlimit(RLIMIT_STACK, &limit) != 0) _exit(1);
+  return limit.rlim_cur / 4 * 3;
+}
+
 void engine_main(void) {
-  struct engine e = {0};
+  struct engine e = {.stack_bytes = limit_stack()};
   struct buf setup = {0}, call = {0};
   confine();
   for (;;) {

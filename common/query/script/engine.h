@@ -1,7 +1,7 @@
-// The process that runs scripts, with Duktape. It is a daemon's own program, started with ENGINE_ARGUMENT alone.
+// The process that runs scripts, with QuickJS. It is a daemon's own program, started with ENGINE_ARGUMENT alone.
 //
-// Duktape can be stopped neither in a loop nor in a regular expression, and recurses deeper than a fiber may. A
-// process can be killed, and ends alone.
+// A script can run for any time and recurses deeper than a fiber's stack allows. A separate process can be killed at any
+// point, and its crash does not affect the daemon.
 //
 // Standard input is a socket. Over it come two documents for each call,
 //   {fresh: forget what earlier calls left, scope: global variables} {code, use, subject, args}   (script.h)

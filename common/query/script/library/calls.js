@@ -2,9 +2,7 @@
 (function (internal) {
   'use strict';
   var UNKNOWN_ERROR = 8, INTERPRETER_FAILURE = 139, CODE = Symbol('code');
-  var LANGUAGE = ' (scripts run on Duktape, which has the syntax of ECMAScript 5, with let, const, for...of, template strings ' +
-    'and arrow functions: no classes, destructuring, spread, default parameters, ?? or ?.)';
-  var NEWER = /\b(let|const|of)\b|=>|`/;
+  var LAST_MATCH = /\bRegExp\s*(\[|\.\s*(\$|input|last|left|right))/;
   var FUNCTION = /^(\s|\/\/.*\n|\/\*[\s\S]*?\*\/)*function\b/;
   var compiled = Object.create(null);
 
@@ -45,12 +43,9 @@
   }
 
   internal.compile = function (text) {
-    try {
-      return compiled[text] || (compiled[text] = ofText(NEWER.test(text) ? internal.rewrite(text) : text));
-    } catch (error) {
-      if (error instanceof SyntaxError) error.message += LANGUAGE;
-      throw error;
-    }
+    if (compiled[text]) return compiled[text];
+    if (LAST_MATCH.test(text)) internal.rememberMatches();
+    return (compiled[text] = ofText(text));
   };
 
   var uses = [
@@ -77,12 +72,12 @@
   };
 
   internal.explain = function (thrown) {
-    if (!(thrown instanceof Error)) return { code: UNKNOWN_ERROR, errmsg: 'uncaught exception: ' + String(thrown) };
+    if (!(thrown instanceof Error)) {
+      return { code: Object(thrown) === thrown ? INTERPRETER_FAILURE : UNKNOWN_ERROR, errmsg: 'uncaught exception: ' + String(thrown) };
+    }
     return { code: thrown[CODE] || INTERPRETER_FAILURE, errmsg: thrown[CODE] ? thrown.message : String(thrown) };
   };
 
-  // Duktape's own has finalizers, which would run when the next operation has the process.
-  delete globalThis.Duktape;
   delete globalThis.internal;
   return internal;
 })(globalThis.internal);

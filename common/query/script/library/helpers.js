@@ -21,6 +21,43 @@
 
   function doassert(message) { throw new Error(message); }
 
+  function assert(holds, message) { if (!holds) doassert('assert failed' + (message ? ' : ' + message : '')); }
+
+  // eslint-disable-next-line eqeqeq -- NumberLong(1) equals 1
+  function isEqual(a, b) { return a == b || tojson(a) === tojson(b); }
+
+  /** Returns an assertion that takes two values and an optional message. */
+  function comparison(relation, holds) {
+    return function (a, b, message) {
+      if (!holds(a, b)) assert(false, `expected ${tojson(a)} ${relation} ${tojson(b)}` + (message ? ' : ' + message : ''));
+    };
+  }
+
+  internal.define(assert, {
+    eq: comparison('==', isEqual),
+    neq: comparison('!=', (a, b) => !isEqual(a, b)),
+    lt: comparison('<', (a, b) => a < b),
+    lte: comparison('<=', (a, b) => a <= b),
+    gt: comparison('>', (a, b) => a > b),
+    gte: comparison('>=', (a, b) => a >= b),
+    contains: comparison('in', (x, list) => list.some((each) => isEqual(each, x))),
+    isnull: function (x, message) { assert.eq(x, null, message); },
+    between: function (low, x, high, message) {
+      assert.lte(low, x, message);
+      assert.lte(x, high, message);
+    },
+    close: function (a, b, message, places = 4) { assert.lt(Math.abs(a - b), 0.5 / 10 ** places, message); },
+    doesNotThrow: function (f, args) { return f.apply(null, args); },
+    throws: function (f, args, message) {
+      try {
+        f.apply(null, args);
+      } catch (error) {
+        return error;
+      }
+      return assert(false, 'the function did not throw' + (message ? ' : ' + message : ''));
+    }
+  });
+
   // Scripts have nowhere to write to; one that was debugged with print() still has to run.
   function discard() {}
 
@@ -31,7 +68,7 @@
     printjson: discard,
     printjsononeline: discard,
     doassert: doassert,
-    assert: function (holds, message) { if (!holds) doassert('assert failed' + (message ? ' : ' + message : '')); },
+    assert: assert,
     isNumber: function (x) { return typeof x === 'number'; },
     isString: function (x) { return typeof x === 'string'; },
     isObject: isObject,
@@ -40,7 +77,11 @@
     sleep: internal.sleep
   });
 
+  internal.define(String.prototype, { ltrim: String.prototype.trimStart, rtrim: String.prototype.trimEnd });
+  internal.define(RegExp, { escape: function (text) { return text.replace(/[\s#$()*+,\-.?[\\\]^{|}]/g, '\\$&'); } });
+
   internal.define(Array, {
+    tojson: function (list, indent, oneLine) { return tojson(list, indent, oneLine || false); },
     sum: function (list) { return list.length ? list.reduce(function (sum, x) { return sum + x; }) : null; },
     avg: function (list) { return list.length ? Array.sum(list) / list.length : null; },
     stdDev: function (list) {
@@ -56,6 +97,7 @@
 
   internal.define(Object, {
     bsonsize: internal.size,
+    keySet: Object.keys,
     extend: function (to, from, deep) {
       for (var name in from) {
         var x = from[name];

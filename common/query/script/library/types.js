@@ -1,7 +1,8 @@
 // BSON's types as scripts know them, from Extended JSON (revive) and into it (describe).
-(function (internal, duktape) {
+(function (internal) {
   'use strict';
-  var BAD_VALUE = 2, WORD = 4294967296, define = internal.define;
+  var BAD_VALUE = 2, FAILED_TO_PARSE = 9, WORD = 4294967296, define = internal.define;
+  var ENCODED = Symbol('base64');
   var AS_JSON = Symbol('json'); // the method of a value that is no document
 
   /** A global constructor that works without `new`, too. */
@@ -88,13 +89,39 @@
     toJSON: function () { return { $timestamp: { t: this.t, i: this.i } }; }
   });
 
+  var BASE64 = 'ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/';
+
+  // Four characters of base64 and six hexadecimal digits both encode three bytes.
+  function hexOfBase64(text) {
+    return text.replace(/=/g, '').replace(/.{1,4}/g, function (group) {
+      var bits = 0;
+      for (var character of group.padEnd(4, 'A')) bits = bits << 6 | BASE64.indexOf(character);
+      return bits.toString(16).padStart(6, '0').slice(0, 2 * (group.length - 1));
+    });
+  }
+
+  function base64OfHex(hex) {
+    return hex.replace(/.{2,6}/g, function (group) {
+      var bits = parseInt(group.padEnd(6, '0'), 16);
+      return [18, 12, 6, 0].slice(0, group.length / 2 + 1).map((shift) => BASE64[bits >> shift & 63]).join('').padEnd(4, '=');
+    });
+  }
+
+  /** Fills a BinData from padded base64. */
+  function setBinary(binary, subtype, base64) {
+    binary[ENCODED] = base64;
+    binary.type = subtype;
+    binary.len = base64.length / 4 * 3 - base64.endsWith('=') - base64.endsWith('==');
+    return binary;
+  }
+
   var BinData = type('BinData', function (subtype, base64) {
-    define(this, { bytes: duktape.dec('base64', base64) });
-    this.type = subtype;
-    this.len = this.bytes.length;
+    var text = String(base64).replace(/\s|=+\s*$/g, '');
+    if (/[^A-Za-z0-9+/]/.test(text) || text.length % 4 === 1) internal.fail(10270, 'invalid base64');
+    setBinary(this, subtype, base64OfHex(hexOfBase64(text)));
   }, {
-    base64: function () { return duktape.enc('base64', this.bytes); },
-    hex: function () { return duktape.enc('hex', this.bytes); },
+    base64: function () { return this[ENCODED]; },
+    hex: function () { return hexOfBase64(this[ENCODED]); },
     length: function () { return this.len; },
     subtype: function () { return this.type; },
     toString: function () {
@@ -104,7 +131,11 @@
     toJSON: function () { return { $binary: this.base64(), $type: this.type.toString(16).padStart(2, '0') }; }
   });
 
-  function HexData(subtype, hex) { return BinData(subtype, duktape.enc('base64', duktape.dec('hex', hex))); }
+  function HexData(subtype, hex) {
+    hex = String(hex);
+    if (/[^0-9a-f]/i.test(hex) || hex.length % 2) internal.fail(FAILED_TO_PARSE, 'the data must be pairs of hexadecimal digits');
+    return setBinary(Object.create(BinData.prototype), subtype, base64OfHex(hex));
+  }
 
   function UUID(text) {
     if (text === undefined) text = internal.md5(internal.newId() + Math.random()).replace(/(.{12}).(...)./, '$1-4$2-a');
@@ -133,26 +164,21 @@
   Date.prototype[AS_JSON] = function () { return { $date: { $numberLong: String(this.getTime() || 0) } }; };
   define(RegExp.prototype, { toJSON: function () { return { $regex: this.source, $options: this.flags }; } });
   RegExp.prototype[AS_JSON] = RegExp.prototype.toJSON;
-  Function.prototype[AS_JSON] = function () { throw new TypeError('a function cannot be returned: Duktape does not keep its text'); };
+  Function.prototype[AS_JSON] = function () { return { $code: Function.prototype.toString.call(this) }; };
 
   // Each gives nothing for a value that JavaScript cannot have: it must not hinder scripts that do not look at it.
   var revivers = {
-    $oid: function (hex) { // unchecked: nearly every document has one
-      var id = Object.create(ObjectId.prototype);
-      id.str = hex;
-      return id;
-    },
     $numberLong: NumberLong,
     $numberDecimal: NumberDecimal,
     $symbol: String,
     $minKey: MinKey,
     $maxKey: MaxKey,
     $timestamp: function (v) { return Timestamp(v.t, v.i); },
-    $binary: function (v) { return BinData(parseInt(v.subType, 16), v.base64); },
-    $code: function (code, json) { return standingFor(json, function () { return internal.compile(code).apply(this, arguments); }); },
-    $date: function (v) {
-      var date = new Date(Number(v.$numberLong));
-      return isNaN(date.getTime()) ? undefined : date;
+    $binary: function (v) { return setBinary(Object.create(BinData.prototype), parseInt(v.subType, 16), v.base64); },
+    $code: function (code, json) {
+      function compiledOnCall() { return internal.compile(code).apply(this, arguments); }
+      define(compiledOnCall, { toString: function () { return code; } });
+      return standingFor(json, compiledOnCall);
     },
     $regularExpression: function (v, json) {
       try {
@@ -163,8 +189,10 @@
     }
   };
 
-  internal.revive = function (json) {
-    var name = Object.keys(json)[0], value = revivers[name] && revivers[name](json[name], json);
+  internal.objectId = function (hex) { return { __proto__: ObjectId.prototype, str: hex }; };
+
+  internal.revive = function (holder) {
+    var json = holder.v, name = Object.keys(json)[0], value = revivers[name] && revivers[name](json[name], json);
     return value === undefined ? standingFor(json, {}) : value;
   };
 
@@ -172,4 +200,4 @@
   internal.describe = function (value) {
     return value[AS_JSON] && '{"": ' + JSON.stringify(value[AS_JSON]()) + '}';
   };
-})(globalThis.internal, globalThis.Duktape);
+})(globalThis.internal);
