@@ -11,7 +11,7 @@ struct entry *entry_new(enum entry_type type, uint64_t term, const void *data, s
   struct entry *e = malloc(sizeof *e + len);
   if (!e) log_fatal("REPL", "Out of memory for a log entry", "bytes:l", (int64_t)len);
   *e = (struct entry){.refs = 1, .len = (uint32_t)len, .term = term, .type = (uint8_t)type};
-  if (len) memcpy(e->data, data, len);
+  if (data) memcpy(e->data, data, len);
   return e;
 }
 

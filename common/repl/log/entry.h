@@ -26,7 +26,8 @@ struct entry {
   _Alignas(8) uint8_t data[];
 };
 
-struct entry *entry_new(enum entry_type type, uint64_t term, const void *data, size_t len); // copies data
+// Copies the data. If `data` is NULL, the caller fills the entry.
+struct entry *entry_new(enum entry_type type, uint64_t term, const void *data, size_t len);
 struct entry *entry_ref(struct entry *e);
 void entry_unref(struct entry *e);                   // NULL allowed
 void entry_doc(const struct entry *e, bson_t *view); // of an ENTRY_COMMAND

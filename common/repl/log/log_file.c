@@ -12,6 +12,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/repl/log/compression.h"
 #include "common/store/files/wal_vfs.h"
 
 enum {
@@ -24,22 +25,38 @@ enum {
   CUT_BYTES = 12 << 20,
   BUSY_MS = 10000, // somebody looks at the file with a tool
   PAGE_BYTES = 4096,
+  TYPE_BITS = 8, // of the column `type`; the higher bits are the original length of a compressed entry
 };
 
 static const char BEGINS[] = "begins"; // a note: {index}
+static const char SAVED[] = "saved";   // a note: {bytes}
 
-enum statement { HOLD, BEGIN, COMMIT, DELETE_FROM, INSERT, SET_VOTE, SET_MARK, SET_NOTE, CUT_SIZES, CUT, N_STATEMENTS };
+enum statement {
+  HOLD,
+  BEGIN,
+  COMMIT,
+  SAVED_FROM,
+  DELETE_FROM,
+  INSERT,
+  SET_VOTE,
+  SET_MARK,
+  SET_NOTE,
+  CUT_SIZES,
+  CUT,
+  N_STATEMENTS
+};
 
 static const char *const statement_text[N_STATEMENTS] = {
     [HOLD] = "SELECT id FROM state",
     [BEGIN] = "BEGIN IMMEDIATE",
     [COMMIT] = "COMMIT",
+    [SAVED_FROM] = "SELECT sum((type >> 8) - length(data)) FROM entries WHERE idx >= ?1 AND type >> 8",
     [DELETE_FROM] = "DELETE FROM entries WHERE idx >= ?1",
     [INSERT] = "INSERT INTO entries(idx, term, type, data) VALUES (?1, ?2, ?3, ?4)",
     [SET_VOTE] = "UPDATE state SET term = ?1, vote = ?2",
     [SET_MARK] = "UPDATE state SET snapshot_index = ?1, snapshot_term = ?2, members = ?3, members_index = ?4",
     [SET_NOTE] = "INSERT OR REPLACE INTO notes(name, value) VALUES (?1, ?2)",
-    [CUT_SIZES] = "SELECT idx, length(data) FROM entries WHERE idx < ?1 ORDER BY idx LIMIT ?2",
+    [CUT_SIZES] = "SELECT idx, length(data), type FROM entries WHERE idx < ?1 ORDER BY idx LIMIT ?2",
     [CUT] = "DELETE FROM entries WHERE idx <= ?1",
 };
 
@@ -51,6 +68,8 @@ struct log_file {
   sqlite3_stmt *select;
   int wal_pages; // after the last commit
   bool holds;    // HOLD is active
+  struct compressor compressor;
+  int64_t saved, noted_saved; // the bytes that compression has saved, and the value in the note SAVED
 };
 
 __attribute__((noreturn)) static void fail(const struct log_file *f, sqlite3 *db, const char *what) {
@@ -152,6 +171,13 @@ static bool open_both(struct log_file *f, struct error *err) {
   return true;
 }
 
+static int64_t noted_number(struct log_file *f, const char *note, const char *field) {
+  bson_t *doc;
+  int64_t n = log_file_note(f, note, &doc) ? doc_i64(doc, field, 0) : 0;
+  bson_destroy(doc);
+  return n;
+}
+
 bool log_file_exists(const char *dbpath) {
   char *path = string_new("%s/raft.sqlite", dbpath);
   bool there = access(path, F_OK) == 0;
@@ -174,6 +200,7 @@ void log_file_close(struct log_file *f) {
   (void)sqlite3_finalize(f->select);
   (void)sqlite3_close(f->read);
   (void)sqlite3_close(f->write);
+  compressor_free(&f->compressor);
   uv_mutex_destroy(&f->read_lock);
   free(f->path);
   free(f);
@@ -181,9 +208,22 @@ void log_file_close(struct log_file *f) {
 
 // --- loading ---
 
-static struct entry *row_entry(sqlite3_stmt *s) {
-  return entry_new((enum entry_type)sqlite3_column_int(s, 2), (uint64_t)sqlite3_column_int64(s, 1),
-                   sqlite3_column_blob(s, 3), (size_t)sqlite3_column_bytes(s, 3));
+// Returns the length of an entry, given the numbers of the columns that have its type and its stored length.
+static int64_t row_length(sqlite3_stmt *s, int type, int stored) {
+  int64_t original = sqlite3_column_int64(s, type) >> TYPE_BITS;
+  return original ? original : sqlite3_column_int64(s, stored);
+}
+
+static struct entry *row_entry(const struct log_file *f, sqlite3_stmt *s) {
+  uint64_t term = (uint64_t)sqlite3_column_int64(s, 1), type = (uint64_t)sqlite3_column_int64(s, 2);
+  const void *data = sqlite3_column_blob(s, 3);
+  size_t len = (size_t)sqlite3_column_bytes(s, 3);
+  if (!(type >> TYPE_BITS)) return entry_new((enum entry_type)type, term, data, len);
+  struct entry *e = entry_decompress(term, data, len, (uint32_t)(type >> TYPE_BITS));
+  if (!e)
+    log_fatal("REPL", "An entry of the Raft log cannot be decompressed: the directory is damaged", "path:s index:l",
+              f->path, (int64_t)sqlite3_column_int64(s, 0));
+  return e;
 }
 
 static void load_state(struct log_file *f, struct consensus_state *st) {
@@ -204,24 +244,6 @@ static void load_state(struct log_file *f, struct consensus_state *st) {
   (void)sqlite3_finalize(s);
 }
 
-static void set_note(struct log_file *f, const char *name, const bson_t *doc);
-
-// Where the log begins for its members: what is before is for readers.
-static void write_beginning(struct log_file *f, uint64_t index) {
-  bson_t doc = BSON_INITIALIZER;
-  BSON_APPEND_INT64(&doc, "index", (int64_t)index);
-  set_note(f, BEGINS, &doc);
-  bson_destroy(&doc);
-}
-
-static uint64_t beginning(struct log_file *f) {
-  bson_t *doc;
-  uint64_t index = 0;
-  if (log_file_note(f, BEGINS, &doc)) index = (uint64_t)doc_i64(doc, "index", 0);
-  bson_destroy(doc);
-  return index;
-}
-
 static uint64_t bytes_in_use(const struct log_file *f) {
   int64_t pages = single_number(f->write, "PRAGMA page_count"),
           unused = single_number(f->write, "PRAGMA freelist_count");
@@ -232,6 +254,7 @@ void log_file_load(struct log_file *f, struct log_found *out) {
   *out = (struct log_found){0};
   struct consensus_state *st = &out->state;
   load_state(f, st);
+  f->saved = f->noted_saved = noted_number(f, SAVED, "bytes");
   st->first = st->snapshot.index + 1;
   sqlite3_stmt *s = NULL;
   int64_t oldest = single_number(f->write, "SELECT min(idx) FROM entries");
@@ -240,7 +263,7 @@ void log_file_load(struct log_file *f, struct log_found *out) {
                          "SELECT idx, term, type, CASE type WHEN 3 THEN data END, length(data) FROM entries WHERE idx "
                          ">= ?1 ORDER BY idx",
                          -1, &s, NULL) != SQLITE_OK ||
-      sqlite3_bind_int64(s, 1, (int64_t)beginning(f)) != SQLITE_OK)
+      sqlite3_bind_int64(s, 1, noted_number(f, BEGINS, "index")) != SQLITE_OK)
     fail(f, f->write, "reading it");
   size_t cap = 0, cap_lengths = 0;
   int rc;
@@ -253,9 +276,9 @@ void log_file_load(struct log_file *f, struct log_found *out) {
     out->heads = array_grow(out->heads, &cap, st->n + 1, sizeof *out->heads);
     out->lengths = array_grow(out->lengths, &cap_lengths, st->n + 1, sizeof *out->lengths);
     out->heads[st->n] =
-        (struct log_head){(uint64_t)sqlite3_column_int64(s, 1), (uint8_t)sqlite3_column_int(s, 2), NULL};
-    if (out->heads[st->n].type == ENTRY_CHANGE) out->heads[st->n].change = row_entry(s);
-    out->lengths[st->n++] = (uint32_t)sqlite3_column_int64(s, 4);
+        (struct log_head){(uint64_t)sqlite3_column_int64(s, 1), (uint8_t)sqlite3_column_int64(s, 2), NULL};
+    if (out->heads[st->n].type == ENTRY_CHANGE) out->heads[st->n].change = row_entry(f, s);
+    out->lengths[st->n++] = (uint32_t)row_length(s, 2, 4);
   }
   if (rc != SQLITE_DONE) fail(f, f->write, "reading it");
   (void)sqlite3_finalize(s);
@@ -290,19 +313,32 @@ static void bind_u64(struct log_file *f, enum statement which, int at, uint64_t 
   (void)sqlite3_bind_int64(f->statements[which], at, (int64_t)v);
 }
 
+static void delete_from(struct log_file *f, uint64_t first) {
+  sqlite3_stmt *s = f->statements[SAVED_FROM];
+  bind_u64(f, SAVED_FROM, 1, first);
+  if (sqlite3_step(s) != SQLITE_ROW) fail(f, f->write, statement_text[SAVED_FROM]);
+  f->saved -= sqlite3_column_int64(s, 0);
+  (void)sqlite3_reset(s);
+  bind_u64(f, DELETE_FROM, 1, first);
+  step(f, DELETE_FROM);
+}
+
+static void write_entry(struct log_file *f, uint64_t index, const struct entry *e) {
+  size_t len;
+  void *compressed = entry_compress(&f->compressor, e, &len);
+  if (!compressed) len = e->len;
+  bind_u64(f, INSERT, 1, index);
+  bind_u64(f, INSERT, 2, e->term);
+  bind_u64(f, INSERT, 3, e->type | (compressed ? (uint64_t)e->len << TYPE_BITS : 0));
+  (void)sqlite3_bind_blob(f->statements[INSERT], 4, compressed ? compressed : e->data, (int)len, SQLITE_STATIC);
+  step(f, INSERT);
+  f->saved += (int64_t)(e->len - len);
+  free(compressed);
+}
+
 static void write_append(struct log_file *f, const struct log_op *o) {
-  if (o->replaces) {
-    bind_u64(f, DELETE_FROM, 1, o->first);
-    step(f, DELETE_FROM);
-  }
-  for (size_t i = 0; i < o->n; i++) {
-    const struct entry *e = o->entries[i];
-    bind_u64(f, INSERT, 1, o->first + i);
-    bind_u64(f, INSERT, 2, e->term);
-    (void)sqlite3_bind_int(f->statements[INSERT], 3, e->type);
-    (void)sqlite3_bind_blob(f->statements[INSERT], 4, e->data, (int)e->len, SQLITE_STATIC);
-    step(f, INSERT);
-  }
+  if (o->replaces) delete_from(f, o->first);
+  for (size_t i = 0; i < o->n; i++) write_entry(f, o->first + i, o->entries[i]);
 }
 
 static void write_mark(struct log_file *f, const struct log_op *o) {
@@ -320,6 +356,24 @@ static void set_note(struct log_file *f, const char *name, const bson_t *doc) {
   step(f, SET_NOTE);
 }
 
+static void note_number(struct log_file *f, const char *note, const char *field, int64_t n) {
+  bson_t doc = BSON_INITIALIZER;
+  BSON_APPEND_INT64(&doc, field, n);
+  set_note(f, note, &doc);
+  bson_destroy(&doc);
+}
+
+// Records where the log begins for its members. Earlier entries are only for readers.
+static void write_beginning(struct log_file *f, uint64_t index) {
+  note_number(f, BEGINS, "index", (int64_t)index);
+}
+
+static void commit(struct log_file *f) {
+  if (f->saved != f->noted_saved) note_number(f, SAVED, "bytes", f->saved);
+  f->noted_saved = f->saved;
+  step(f, COMMIT);
+}
+
 static void write_op(struct log_file *f, const struct log_op *o) {
   switch (o->kind) {
   case LOG_PUT_NOTHING: return;
@@ -330,8 +384,7 @@ static void write_op(struct log_file *f, const struct log_op *o) {
     return;
   case LOG_PUT_ENTRIES: write_append(f, o); return;
   case LOG_PUT_SNAPSHOT:
-    bind_u64(f, DELETE_FROM, 1, 0);
-    step(f, DELETE_FROM);
+    delete_from(f, 0);
     write_mark(f, o);
     write_beginning(f, o->mark.index + 1);
     if (o->name) set_note(f, o->name, o->doc);
@@ -361,11 +414,11 @@ void log_file_write(struct log_file *f, struct log_op *const *ops, size_t n) {
   hold_place(f);
   step(f, BEGIN);
   for (size_t i = 0; i < n; i++) write_op(f, ops[i]);
-  step(f, COMMIT);
+  commit(f);
 }
 
 bool log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *oldest) {
-  if (keep && bytes_in_use(f) <= keep) return false;
+  if (keep && bytes_in_use(f) + (uint64_t)f->saved <= keep) return false;
   sqlite3_stmt *s = f->statements[CUT_SIZES];
   int64_t bytes = 0, last = 0;
   int rows = 0, rc = SQLITE_DONE;
@@ -374,7 +427,8 @@ bool log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *o
   while (rows <= CUT_ROWS && bytes < CUT_BYTES && (rc = sqlite3_step(s)) == SQLITE_ROW) {
     if (++rows > CUT_ROWS) break;
     last = sqlite3_column_int64(s, 0);
-    bytes += sqlite3_column_int64(s, 1);
+    bytes += row_length(s, 2, 1);
+    f->saved -= row_length(s, 2, 1) - sqlite3_column_int64(s, 1);
   }
   if (rc != SQLITE_ROW && rc != SQLITE_DONE) fail(f, f->write, "looking for old entries");
   (void)sqlite3_reset(s);
@@ -382,7 +436,7 @@ bool log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *o
   step(f, BEGIN);
   bind_u64(f, CUT, 1, (uint64_t)last);
   step(f, CUT);
-  step(f, COMMIT);
+  commit(f);
   *oldest = (uint64_t)last + 1;
   return rc == SQLITE_ROW;
 }
@@ -412,7 +466,7 @@ size_t log_file_read(struct log_file *f, uint64_t from, size_t max, size_t max_b
   int rc = SQLITE_DONE;
   while (n < max && (!n || bytes < max_bytes) && (rc = sqlite3_step(f->select)) == SQLITE_ROW) {
     if ((uint64_t)sqlite3_column_int64(f->select, 0) != from + n) break; // cut meanwhile
-    out[n] = row_entry(f->select);
+    out[n] = row_entry(f, f->select);
     bytes += out[n++]->len;
   }
   if (rc != SQLITE_ROW && rc != SQLITE_DONE) fail(f, f->read, "reading entries");

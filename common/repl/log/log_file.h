@@ -5,6 +5,9 @@
 //         members, members_index)                              last snapshot and its configuration
 //   notes(name PRIMARY KEY, value BLOB)                        small BSON documents about this member
 //
+// If the data of an entry is compressed (compression.h), its `type` also contains the original length, times 256. The
+// note "saved" has the total number of bytes that compression has saved in the present rows.
+//
 // The notes include the member's identity and a requested configuration. The note "begins" has the first index of the
 // Raft log. Earlier rows are kept for local.oplog.rs and change streams while space allows, and a starting member
 // ignores them.
@@ -59,8 +62,7 @@ void log_found_free(struct log_found *found);
 void log_file_extent(struct log_file *f, uint64_t *snapshot, uint64_t *last);
 
 void log_file_write(struct log_file *f, struct log_op *const *ops, size_t n); // Writes a batch in one transaction.
-// Removes some of the entries before `below` if more than `keep` bytes of the file are in use. Returns true if more
-// should be removed. If it removes any, it sets *oldest to the first remaining index.
+// Removes some of the entries before `below` if more than `keep` bytes of the file would be in use without compression. Returns true if more should be removed. If it removes any, it sets *oldest to the first remaining index.
 bool log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *oldest);
 bool log_file_checkpoint_due(const struct log_file *f);
 void log_file_checkpoint(struct log_file *f);
