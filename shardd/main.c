@@ -148,7 +148,7 @@ static bool change_applied(void *ctx, const struct change *c) {
   struct reception *r = a->sh->migrations->reception;
   if (coll && r && put) reception_put_applied(r, coll, c);
   if (coll && put && !coll->internal && repl_is_primary(a->sh->node.repl))
-    auto_split_wrote(a->sh->auto_split, coll, &c->doc);
+    auto_split_wrote(a->sh->auto_split, coll, &c->doc, c->patch.data ? patch_new_size(c->patch) : c->doc.len);
   if (!coll || !coll->internal) return true;
   if (!strcmp(coll->ns, RANGE_DELETIONS_NS))
     range_deleter_applied(a->sh->deleter, &c->id, put ? &c->doc : NULL);

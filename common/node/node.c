@@ -34,8 +34,9 @@ enum {
   TICK_MS = 100,
   CURSOR_SWEEP_TICKS = 40, // every four seconds
   DEFAULTS_TICKS = 10,
-  SHUTDOWN_GRACE_MS = 5000, // for replies on their way out
-  MAX_SIZE_KB = 16 << 20,   // of storeCacheSizeKB and logSizeKB
+  SHUTDOWN_GRACE_MS = 5000,       // for replies on their way out
+  DEFAULT_PATCH_MIN_BYTES = 4096, // a commit writes at least a page of the log, so smaller documents gain little
+  MAX_SIZE_KB = 16 << 20,         // of storeCacheSizeKB and logSizeKB
   OPLOG_MB = 256,
   RECORDS_TIMEOUT_MS = 60000,
 };
@@ -236,6 +237,8 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   n->log_kb = 32 * 1024;
   parameters_add_int(&n->parameters, "storeCacheSizeKB", &n->store_cache_kb, 256, MAX_SIZE_KB, false);
   parameters_add_int(&n->parameters, "logSizeKB", &n->log_kb, 128, MAX_SIZE_KB, false);
+  n->patch_min_bytes = DEFAULT_PATCH_MIN_BYTES;
+  parameters_add_int(&n->parameters, "logPatchMinDocumentBytes", &n->patch_min_bytes, 0, INT32_MAX, true);
   n->host_port = node_host_port(n->own->arena, n->program, o->options);
   if (!parameters_from_options(&n->parameters, o->options, err) || !open_data(op, n, o, err)) return false;
   if (node_is_standalone(o->options) && !stand_alone(op, n, err)) return false;

@@ -95,7 +95,8 @@ struct node {
   // The parameters storeCacheSizeKB and logSizeKB. Tests use small values to exercise all parts of the store and the
   // log.
   int64_t store_cache_kb, log_kb;
-  const char *host_port; // the address at which other daemons reach this one
+  int64_t patch_min_bytes; // updates of smaller documents are logged whole; 0 = log a patch even if it saves nothing
+  const char *host_port;   // the address at which other daemons reach this one
 };
 
 struct node_options {

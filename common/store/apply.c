@@ -61,6 +61,17 @@ static void apply_put(struct store *s, const struct change *c) {
     ids_put(f->core->ids, id_key(s->arena, &c->id), c->file, c->rid);
 }
 
+// The ids file needs no change, because the document keeps its _id and its place.
+static void apply_patch(struct store *s, const struct change *c) {
+  struct store_file *f = file_find(s, c->file);
+  if (!f || !file_touch(f)) return;
+  if (!table_patch(&f->table, s->arena, c->rid, c->patch, has_history(f, c) ? remember : NULL, f))
+    log_fatal("STORAGE", "A stored document is not the version that the Raft log updates; exiting",
+              "path:s rid:l index:l advice:s", f->table.db->path, c->rid, (int64_t)s->entry,
+              "the file is damaged: restore the data directory, or empty it and let this member sync from its set");
+  show_changes(f);
+}
+
 static void apply_delete(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f) return;
@@ -139,7 +150,9 @@ bool store_can_apply(struct store *s, const bson_t *entry, struct error *err) {
 // --- entries ---
 
 static void apply_change(struct store *s, const struct change *c) {
-  if (strcmp(c->kind, "p") == 0 || strcmp(c->kind, "copy") == 0) {
+  if (c->patch.data) {
+    apply_patch(s, c);
+  } else if (strcmp(c->kind, "p") == 0 || strcmp(c->kind, "copy") == 0) {
     apply_put(s, c);
   } else if (strcmp(c->kind, "d") == 0 || strcmp(c->kind, "uncopy") == 0) {
     apply_delete(s, c);

@@ -31,6 +31,7 @@ static void close_entry(struct change_list *l) {
 void changes_clear(struct change_list *l) {
   close_entry(l);
   l->n = 0;
+  l->patched_bytes = 0;
   l->bytes = ENTRY_OVERHEAD;
 }
 
@@ -185,6 +186,24 @@ void change_update(struct change_list *l, const struct collection *c, struct doc
   if (outline) BSON_APPEND_DOCUMENT(&change, "w", outline);
   if (!has_same_key(c->shard_key, before, after)) append_document_key(&change, c->shard_key, before);
   if (keeps_images(c)) BSON_APPEND_DOCUMENT(&change, "b", before);
+  append_name(l, &change, c);
+  end(l, &change);
+}
+
+bool change_may_patch(const struct collection *c) {
+  return !c->internal && !keeps_images(c);
+}
+
+void change_patch(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before,
+                  const bson_t *excerpt, const bson_t *outline, struct patch patch) {
+  bson_t change;
+  begin_document(l, &change, "patch", c, at);
+  BSON_APPEND_DOCUMENT(&change, "d", excerpt);
+  BSON_APPEND_BOOL(&change, "o", true);
+  BSON_APPEND_DOCUMENT(&change, "w", outline);
+  BSON_APPEND_BINARY(&change, "p", BSON_SUBTYPE_BINARY, patch.data, (uint32_t)patch.len);
+  l->patched_bytes += patch_new_size(patch);
+  if (!has_same_key(c->shard_key, before, excerpt)) append_document_key(&change, c->shard_key, before);
   append_name(l, &change, c);
   end(l, &change);
 }
@@ -455,6 +474,11 @@ static void read_field(struct change *c, const struct elements *e) {
   case 'd':
     if (type == BSON_TYPE_DOCUMENT) doc_view(&c->doc, value, len);
     (void)doc_value(&c->doc, "_id", &c->id);
+    break;
+  case 'p':
+    if (type != BSON_TYPE_BINARY || len < BINARY_HEAD || strcmp(c->kind, "patch") != 0) break;
+    c->kind = "p";
+    c->patch = (struct patch){value + BINARY_HEAD, len - BINARY_HEAD};
     break;
   default: break;
   }

@@ -18,8 +18,12 @@
 //
 //   p         {u, f, r, d: document, o?}  Inserts or replaces a document. `o: true` marks a replacement.
 //   d         {u, f, r, i: _id}           Deletes a document.
+//   patch     {u, f, r, d, o, w, p}       Updates a document with the patch `p` (common/bson/patch.h). `d` is an excerpt
+//                                         of the new version: the _id, the top-level fields that contain the shard key,
+//                                         and the values that `w` names. Readers receive the change as a put. It has
+//                                         no effect if a range deletion has removed the document, which takes no lock.
 //
-// In user collections, these two kinds have more fields for change streams and local.oplog.rs:
+// In user collections, these kinds have more fields for change streams and local.oplog.rs:
 //
 //   series    true, beside ns, for a time series collection. Change streams skip its documents.
 //   ns, sk    The namespace, and the shard key pattern unless it is _id or empty. They are omitted if they are the last
@@ -72,12 +76,15 @@
 #ifndef SHARDLET_STORE_CHANGE_H
 #define SHARDLET_STORE_CHANGE_H
 
+#include "common/bson/patch.h"
 #include "common/store/store.h"
 
 struct change_list {   // an entry under construction; it must stay at its address
   bson_t doc, changes; // `changes` is built in place in `doc`; the first change initializes both
   uint32_t n;
   size_t bytes; // the current size of the entry
+  size_t
+      patched_bytes; // the total size of the documents that its patches produce, which measures the work to apply them
   bool made, open;
   uint64_t at;          // the field `at`; 0 = none
   uint64_t prepared_at; // when this shard prepared the transaction that the entry commits; 0 = it did not
@@ -110,6 +117,10 @@ struct document_place {
 };
 void change_update(struct change_list *l, const struct collection *c, struct document_place to, const bson_t *before,
                    const bson_t *after, const bson_t *outline, const struct document_place *from);
+// Returns false if readers of the log need the whole documents of this collection, which excludes change_patch().
+bool change_may_patch(const struct collection *c);
+void change_patch(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before,
+                  const bson_t *excerpt, const bson_t *outline, struct patch patch);
 // Adds a user's delete, with the document key and pre-image that change streams need.
 void change_remove(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before);
 // Adds the creation of a collection. `indexes` is an array of {id, spec} without the _id index.
@@ -158,9 +169,10 @@ struct change {
   uint8_t uuid[16];
   uint32_t file;
   int64_t rid;
-  bson_t doc;      // the field `d` of a put
-  bson_value_t id; // the _id of a put or a delete
-  bson_t raw;      // the whole change
+  struct patch patch; // if a put has a patch, `doc` is only an excerpt
+  bson_t doc;         // the field `d` of a put
+  bson_value_t id;    // the _id of a put or a delete
+  bson_t raw;         // the whole change
 };
 // Calls fn for each change of the entry, until fn returns false.
 void changes_each(const bson_t *entry, bool (*fn)(void *ctx, const struct change *c), void *ctx);

@@ -85,8 +85,8 @@ static void note(struct auto_split *s, const char *ns, struct key min, int64_t b
   event_signal(&s->wrote);
 }
 
-void auto_split_wrote(struct auto_split *s, const struct collection *c, const bson_t *doc) {
-  s->unnoted += doc->len;
+void auto_split_wrote(struct auto_split *s, const struct collection *c, const bson_t *doc, size_t size) {
+  s->unnoted += (int64_t)size;
   if (s->unnoted < SAMPLE_BYTES) return;
   int64_t bytes = s->unnoted;
   s->unnoted = 0;

@@ -10,7 +10,8 @@ struct auto_split *auto_split_new(struct shard *sh);
 void auto_split_free(struct auto_split *s); // NULL is allowed
 
 // A document was put into a collection of this primary. Cheap, and does not yield.
-void auto_split_wrote(struct auto_split *s, const struct collection *c, const bson_t *doc);
+// `doc` needs only the shard key, and `size` is that of the whole document.
+void auto_split_wrote(struct auto_split *s, const struct collection *c, const bson_t *doc, size_t size);
 // In a fiber of its own, while this member is primary; it ends when its operation is killed.
 void auto_split_run(struct operation *op, void *auto_split);
 

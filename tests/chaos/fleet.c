@@ -335,7 +335,7 @@ static bool add_set(struct fleet *f, int set) {
     if (f->plan.tiny) {
       (void)snprintf(d->process.arguments + n, sizeof d->process.arguments - n,
                      " --setParameter storeCacheSizeKB=256 --setParameter logSizeKB=128%s",
-                     set ? " --setParameter orphanCleanupDelaySecs=1" : "");
+                     set ? " --setParameter orphanCleanupDelaySecs=1 --setParameter logPatchMinDocumentBytes=0" : "");
     }
     n = strlen(d->process.arguments);
     if (set && f->plan.shard_arguments)

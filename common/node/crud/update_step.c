@@ -9,6 +9,7 @@
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/crud/orphans.h"
 #include "common/node/crud/preparation.h"
+#include "common/node/crud/update_patch.h"
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
 #include "common/query/update/outline.h"
@@ -107,7 +108,8 @@ static void add_update(struct batch *b, const struct update_statement *s, struct
   INVARIANT_SLOW(access_owns(b->access, b->scratch, row->doc)); // a routed write never changes an orphan
   l->of_move = orphan_is_written(b, c, row->doc) && orphan_is_written(b, c, after);
   if (file == row->file) {
-    change_update(l, c, from, row->doc, after, outline, NULL);
+    if (!update_log_patch(b, l, c, from, row->doc, after, outline))
+      change_update(l, c, from, row->doc, after, outline, NULL);
   } else {
     change_update(l, c, (struct document_place){file, row->rid}, row->doc, after, outline, &from);
   }
@@ -164,7 +166,7 @@ enum step update_document(struct batch *b, void *statement, struct collection *c
     return STEP_FAILED;
   }
   s->matched++;
-  if (!s->multi) {
+  if (s->answer) {
     s->before = copy_doc(s->arena, row->doc);
     s->after = copy_doc(s->arena, after);
   }

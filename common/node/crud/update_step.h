@@ -24,7 +24,7 @@ struct update_statement {
   int32_t matched, modified;
   bool upserted;
   bson_value_t upserted_id;     // in `arena`
-  const bson_t *before, *after; // of a single update, in `arena`
+  const bson_t *before, *after; // of a statement that has `answer`, in `arena`
   struct arena *arena;          // lives as long as the command
 };
 

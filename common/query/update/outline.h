@@ -17,6 +17,9 @@ const bson_t *update_outline(const struct update *u, struct arena *a, const bson
 // ... of any two versions.
 const bson_t *outline_of_difference(struct arena *a, const bson_t *before, const bson_t *after);
 
+// Appends the parts of `after` that the outline names. The two functions below accept the result in place of `after`.
+// An array of which only some elements are named becomes a document.
+void outline_excerpt(const bson_t *outline, const bson_t *after, bson_t *out);
 // The form with values.
 void outline_diff(struct arena *a, const bson_t *outline, const bson_t *after, bson_t *out);
 // The fields of a change event's updateDescription. expanded: also disambiguatedPaths.

@@ -62,6 +62,36 @@ void outline_diff(struct arena *a, const bson_t *outline, const bson_t *after, b
   fill(a, outline, after, out);
 }
 
+// --- the values alone ---
+
+static void copy_field(struct field_finder *after, const char *name, bson_t *out) {
+  bson_iter_t value;
+  if (field_find(after, name, &value)) doc_append_iter(out, NULL, &value);
+}
+
+void outline_excerpt(const bson_t *outline, const bson_t *after, bson_t *out) {
+  bson_iter_t it, field;
+  struct field_finder fields = {0};
+  if (!bson_iter_init(&it, outline) || !bson_iter_init(&fields.begin, after)) return;
+  while (bson_iter_next(&it)) {
+    const char *name = bson_iter_key(&it);
+    bson_t below, value, part;
+    if (name[0] == 's') {
+      if (!find_below(&fields, name + 1, &value)) continue;
+      iter_doc(&below, &it);
+      BSON_APPEND_DOCUMENT_BEGIN(out, name + 1, &part);
+      outline_excerpt(&below, &value, &part);
+      bson_append_document_end(out, &part);
+    } else if (BSON_ITER_HOLDS_DOCUMENT(&it) && name[0] != 'd') {
+      for (bool more = bson_iter_recurse(&it, &field); more && bson_iter_next(&field);)
+        copy_field(&fields, bson_iter_key(&field), out);
+    } else if (BSON_ITER_HOLDS_NULL(&it)) {
+      copy_field(&fields, name + 1, out);
+    }
+  }
+  field_finder_free(&fields);
+}
+
 // --- as change events have it ---
 
 struct path {

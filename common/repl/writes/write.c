@@ -226,7 +226,7 @@ static void continue_in_new_entry(struct write *w) {
 struct change_list *write_changes(struct write *w) {
   open_proposal(w);
   size_t full = w->n_sent ? ENTRY_TARGET_BYTES : FIRST_ENTRY_BYTES;
-  if (!w->atomic && w->list.n && w->list.bytes >= full) continue_in_new_entry(w);
+  if (!w->atomic && w->list.n && w->list.bytes + w->list.patched_bytes >= full) continue_in_new_entry(w);
   if (!w->held) w->open->owner.mark = w->ps->locks.next_hold; // what is locked from now on is for the next statement
   return &w->list;
 }

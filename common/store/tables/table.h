@@ -99,6 +99,9 @@ enum { TABLE_KEPT_KEY_BYTES = 1 << 20 }; // the size of written index keys that 
 // Inserts or replaces a document. Returns true if the record existed. changed() receives the old document, or NULL.
 bool table_put(struct table *t, struct arena *a, int64_t rid, const bson_t *doc,
                void (*changed)(void *ctx, int64_t rid, const bson_t *old), void *ctx);
+// Applies a patch to a document, if the document exists. Returns false, and changes nothing, if the patch does not fit.
+bool table_patch(struct table *t, struct arena *a, int64_t rid, struct patch patch,
+                 void (*changed)(void *ctx, int64_t rid, const bson_t *old), void *ctx);
 // Deletes a document and returns its size, or 0 if it does not exist. It calls gone() with the document first.
 size_t table_remove(struct table *t, struct arena *a, int64_t rid,
                     void (*gone)(void *ctx, int64_t rid, const bson_t *doc), void *ctx);

@@ -212,7 +212,7 @@ static void insert_document(struct table *t, struct arena *a, int64_t rid, const
   if (rid >= t->next_rid) t->next_rid = rid + 1;
 }
 
-static void replace_document(struct table *t, struct arena *a, int64_t rid, const bson_t *old, const bson_t *doc) {
+static void replace_keys(struct table *t, struct arena *a, int64_t rid, const bson_t *old, const bson_t *doc) {
   struct arena *own __attribute__((cleanup(arena_cleanup))) = NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct table_index *i = t->indexes[n];
@@ -225,6 +225,10 @@ static void replace_document(struct table *t, struct arena *a, int64_t rid, cons
     table_keys(i, memory, doc, &after, &failed);
     change_keys(t, i, &before, &after, rid);
   }
+}
+
+static void replace_document(struct table *t, struct arena *a, int64_t rid, const bson_t *old, const bson_t *doc) {
+  replace_keys(t, a, rid, old, doc);
   sqlite3_stmt *s = replacing(t);
   sqlite3_bind_int64(s, 1, rid);
   bind_blob(s, 2, bson_get_data(doc), doc->len);
@@ -251,6 +255,46 @@ bool table_put(struct table *t, struct arena *a, int64_t rid, const bson_t *doc,
   replace_document(t, a, rid, &old, doc);
   table_cursor_back(t, CURSOR_GET, held);
   return true;
+}
+
+// Writes only the edited bytes of a document whose other bytes keep their offsets.
+static void overwrite_document(struct table *t, struct arena *a, int64_t rid, struct patch patch) {
+  const char *name = t->prefixed ? arena_printf(a, "documents_%u", t->file) : "documents";
+  sqlite3_blob *blob;
+  int rc = sqlite3_blob_open(t->db->sql, "main", name, "doc", rid, 1, &blob);
+  size_t last_page = SIZE_MAX;
+  for (struct patch_edit e = {0}; rc == SQLITE_OK && patch_next(patch, &e); last_page = e.at / PAGE) {
+    rc = sqlite3_blob_write(blob, e.bytes, (int)e.added, (int)e.at);
+    t->db->dirty_bytes += e.added + (e.at / PAGE == last_page ? 0 : dirty_estimate(&t->dirty_pages, t->bytes));
+  }
+  if (rc != SQLITE_OK || sqlite3_blob_close(blob) != SQLITE_OK) db_fatal(t->db, "overwriting a part of a document");
+}
+
+static void patch_document(struct table *t, struct arena *a, int64_t rid, const bson_t *old, struct patch patch) {
+  if (!patch_is_in_place(patch)) {
+    replace_document(t, a, rid, old, patch_apply(a, patch, old));
+    return;
+  }
+  if (t->n_indexes > (t->own_id ? 1U : 0U)) replace_keys(t, a, rid, old, patch_apply(a, patch, old));
+  overwrite_document(t, a, rid, patch);
+}
+
+bool table_patch(struct table *t, struct arena *a, int64_t rid, struct patch patch,
+                 void (*changed)(void *ctx, int64_t rid, const bson_t *old), void *ctx) {
+  INVARIANT(t->exists && t->db->txn == DB_WRITE);
+  sqlite3_stmt *held;
+  struct key bytes;
+  if (!table_get(t, rid, &held, &bytes)) return true;
+  bson_t old;
+  doc_view(&old, bytes.data, bytes.len);
+  bool fits = patch_fits(patch, &old);
+  if (fits) {
+    t->changed = true;
+    if (changed) changed(ctx, rid, &old);
+    patch_document(t, a, rid, &old, patch);
+  }
+  table_cursor_back(t, CURSOR_GET, held);
+  return fits;
 }
 
 size_t table_remove(struct table *t, struct arena *a, int64_t rid,

@@ -144,21 +144,23 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
 }
 
 int main(int argc, char **argv) {
-  struct settings s = {.rounds = {.what = "combinations",
-                                  .prefix = "combinations",
-                                  .size = sizeof(struct model),
-                                  .work = work,
-                                  .ctx = &s,
-                                  .seconds = 60,
-                                  .round = ROUND_S,
-                                  .least = LEAST_ROUND_S,
-                                  .seed = 1,
-                                  .plan = {.shards = 2,
-                                           .members = 3,
-                                           .config_members = 1,
-                                           .lone_last_shard = true,
-                                           .shard_arguments = "--setParameter ttlMonitorSleepSecs=1"},
-                                  .folder = "build/chaos-runs"}};
+  struct settings s = {
+      .rounds = {
+          .what = "combinations",
+          .prefix = "combinations",
+          .size = sizeof(struct model),
+          .work = work,
+          .ctx = &s,
+          .seconds = 60,
+          .round = ROUND_S,
+          .least = LEAST_ROUND_S,
+          .seed = 1,
+          .plan = {.shards = 2,
+                   .members = 3,
+                   .config_members = 1,
+                   .lone_last_shard = true,
+                   .shard_arguments = "--setParameter ttlMonitorSleepSecs=1 --setParameter logPatchMinDocumentBytes=0"},
+          .folder = "build/chaos-runs"}};
   if (!read_settings(argc, argv, &s)) {
     (void)fprintf(stderr, "combinations " ROUNDS_USAGE " [--round N] [--calm] [--every-pair]\n");
     return 2;
