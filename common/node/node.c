@@ -6,6 +6,7 @@
 #include "common/node/node.h"
 
 #include "common/base/clock.h"
+#include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
@@ -226,6 +227,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   n->daemon = o->daemon;
   make_private(n, o);
   if (!node_options_check(n->program, o->options, err)) return false;
+  parameters_add_bool(&n->parameters, "syncFiles", &sync_files, false);
   parameters_add_cursor_timeout(&n->parameters, &n->cursor_timeout_ms);
   fail_points_init(&n->parameters, !strcmp(o->program, "configsvr") ? ON_CONFIG : ON_SHARD);
   query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);

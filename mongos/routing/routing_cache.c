@@ -186,7 +186,9 @@ static bool refresh_once(struct operation *op, struct routing_cache *c, const ch
     c->full_started++;
   }
   ++*active;
-  bool ok = catalog_load_routing(op, c->config, ns, before, &now, &incremental, err) && reload_shards(op, c, err);
+  // An untracked collection is on the primary shard, and loading its database has updated the list of shards.
+  bool ok = catalog_load_routing(op, c->config, ns, before, &now, &incremental, err) &&
+            (!now->tracked || reload_shards(op, c, err));
   --*active;
   if (ok) {
     log_refresh(op, ns, before, now, started);

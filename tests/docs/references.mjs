@@ -40,7 +40,7 @@ const DESCRIBED_DEFAULTS = /^(idleCursorMemoryLimitMB|commandMemoryLimitMB|logCo
 
 async function parameters(before) {
   process.env.SHARDLET = `${bin}/shardlet`;
-  const cluster = await Cluster.start({ shards: 1 }), all = new Map();
+  const cluster = await Cluster.start({ shards: 1, setParameter: { syncFiles: true } }), all = new Map();
   try {
     const daemons = await cluster.status();
     for (const [prefix, role] of [['mongos', 'routers'], ['sh1', 'shards'], ['cfg', 'config servers']]) {

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/durability.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 
@@ -12,7 +13,8 @@ enum {
   CACHE_BYTES = 2 << 20, // of applied entries kept, for members that are a little behind
   BATCH_BYTES = 8 << 20, // of one transaction: what a commit can be made to wait for
   BATCH_OPS = 1024,
-  SIZE_STEP = 64, // entries a size mark, at most
+  UNSYNCED_BYTES = 32 << 10, // up to this size, a write without a sync costs less than passing it to a thread
+  SIZE_STEP = 64,            // entries a size mark, at most
   SIZE_STEP_BYTES = 1 << 20,
 };
 
@@ -191,6 +193,21 @@ static void take_batch(struct raft_log *log) {
 
 static void job_done(uv_work_t *work, int status);
 
+static bool is_quick_write(const struct raft_log *log) {
+  if (sync_files || log->kind != JOB_WRITE) return false;
+  size_t bytes = 0;
+  for (size_t i = 0; i < log->n_batch; i++) {
+    if (log->batch[i]->kind != LOG_PUT_ENTRIES || log->batch[i]->replaces) return false;
+    bytes += op_bytes(log->batch[i]);
+  }
+  return bytes <= UNSYNCED_BYTES;
+}
+
+static void run_in_loop(void *work) {
+  run_job(work);
+  job_done(work, 0);
+}
+
 // Starts the next job, if none runs. After a write comes what keeps the files small, so that a steady stream of writes
 // cannot keep it waiting.
 static void kick(struct raft_log *log) {
@@ -212,7 +229,10 @@ static void kick(struct raft_log *log) {
     return;
   }
   log->busy = true;
-  (void)uv_queue_work(loop_uv(log->loop), &log->work, run_job, job_done); // fails only without a job
+  if (is_quick_write(log))
+    loop_defer(log->loop, run_in_loop, &log->work);
+  else
+    (void)uv_queue_work(loop_uv(log->loop), &log->work, run_job, job_done); // fails only without a job
 }
 
 // What these will replace on the disk is not the log's any more.

@@ -3,7 +3,8 @@
 //
 // What is put is written in order. One job runs at a time; all that is put meanwhile goes into the next one's
 // transaction, so a commit (one fdatasync) is shared by everybody who waits. The job starts inside the call that puts
-// something, when none runs: not in the loop's next turn.
+// something, when none runs: not in the loop's next turn. Without syncFiles, the loop writes a small batch itself, after
+// its ready fibers.
 #ifndef SHARDLET_REPL_LOG_H
 #define SHARDLET_REPL_LOG_H
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/store/files/disk_space.h"
@@ -424,6 +425,7 @@ bool file_no_descriptors(void) {
 }
 
 void file_sync(const char *path) {
+  if (!sync_files) return;
   int fd = open(path, O_RDONLY | O_CLOEXEC);
   // Clients' connections may have all descriptors for a moment. What is to be durable waits for one.
   for (int ms = 0; fd < 0 && (errno == EMFILE || errno == ENFILE) && ms < BUSY_MS; ms += 10) {

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/store/internal.h"
@@ -43,6 +44,7 @@ static int try_sync_database(const char *path) {
 }
 
 static void sync_database(const char *path) {
+  if (!sync_files) return;
   int rc = try_sync_database(path);
   for (int ms = 0; (rc & 0xff) == SQLITE_CANTOPEN && file_no_descriptors() && ms < WAIT_MS; ms += 10) {
     (void)usleep(10000); // as file_sync()

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/durability.h"
 #include "common/store/files/disk_space.h"
 
 enum { WAL_HEADER = 32, FRAME_HEADER = 24, MOST_PAGE = 4096 };
@@ -175,12 +176,17 @@ static int patient_map(sqlite3_file *file, int region, int bytes, int extend, vo
   return room_await(patience_of(file)->path, try_map, &(struct mapping){file, region, bytes, extend, out});
 }
 
+static int skip_sync(sqlite3_file *file, int flags) {
+  return SQLITE_OK;
+}
+
 static int open_patient(sqlite3_vfs *lower, const char *path, sqlite3_file *file, int flags, int *out_flags) {
   int rc = lower->xOpen(lower, path, file, flags, out_flags);
   if (rc != SQLITE_OK) return rc;
   struct patience *p = (struct patience *)((char *)file + lower->szOsFile);
   *p = (struct patience){*file->pMethods, file->pMethods, path};
   p->methods.xWrite = patient_write;
+  if (!sync_files) p->methods.xSync = skip_sync;
   if (p->own->xShmMap) p->methods.xShmMap = patient_map;
   file->pMethods = &p->methods;
   return rc;

@@ -1,0 +1,3 @@
+#include "common/base/durability.h"
+
+bool sync_files = true;
