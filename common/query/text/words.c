@@ -3,6 +3,7 @@
 
 #include <libstemmer.h>
 #include <pthread.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,7 +13,6 @@
 
 #include "common/base/budget.h"
 #include "common/base/log.h"
-#include "common/base/map.h"
 #include "common/base/memory.h"
 #include "common/query/text/stop_words.h"
 
@@ -40,14 +40,24 @@ static const struct language LANGUAGES[] = {
     {"turkish", "tr", STOP_TURKISH},
 };
 
+enum { N_LANGUAGES = sizeof LANGUAGES / sizeof *LANGUAGES };
+
 const struct language *language_named(const char *name) {
-  for (size_t i = 0; i < sizeof LANGUAGES / sizeof *LANGUAGES; i++) {
+  for (size_t i = 0; i < N_LANGUAGES; i++) {
     if (strcasecmp(LANGUAGES[i].name, name) == 0 || strcasecmp(LANGUAGES[i].code, name) == 0) return &LANGUAGES[i];
   }
   return NULL;
 }
 
 // --- characters ---
+
+static UChar32 character_at(const char *at) {
+  return (uint8_t)*at < 0x80 ? *at : (UChar32)bson_utf8_get_char(at);
+}
+
+static const char *next_character(const char *at) {
+  return (uint8_t)*at < 0x80 ? at + 1 : bson_utf8_next_char(at);
+}
 
 // In English an apostrophe belongs to its word.
 static bool is_delimiter(const struct language *l, UChar32 c) {
@@ -79,9 +89,13 @@ static UChar32 without_diacritic(UChar32 c) {
 
 void text_fold(const char *text, size_t len, int form, struct buf *out) {
   // Documents are valid UTF-8.
-  for (const char *at = text; at < text + len; at = bson_utf8_next_char(at)) {
-    UChar32 c = (UChar32)bson_utf8_get_char(at);
-    if (!(form & WORDS_DIACRITICS) && c >= 0x80) {
+  for (const char *at = text; at < text + len; at = next_character(at)) {
+    UChar32 c = character_at(at);
+    if (c < 0x80) {
+      buf_add_byte(out, (uint8_t)(!(form & WORDS_CASE) && c >= 'A' && c <= 'Z' ? c | 32 : c));
+      continue;
+    }
+    if (!(form & WORDS_DIACRITICS)) {
       c = without_diacritic(c);
       if (u_charType(c) == U_NON_SPACING_MARK) continue;
     }
@@ -89,31 +103,80 @@ void text_fold(const char *text, size_t len, int form, struct buf *out) {
   }
 }
 
-// --- words ---
+// --- stop words ---
 
-static bool is_stop_word(const struct language *l, const char *word, size_t len) {
-  for (const char *at = l->stop_words; at && (at = memmem(at, strlen(at), word, len)); at++) {
-    if (at[-1] == ' ' && at[len] == ' ') return true; // the list begins and ends with a blank
-  }
-  return false;
+static uint32_t hash_word(const char *word, size_t len) {
+  uint32_t hash = UINT32_C(2166136261);
+  for (size_t i = 0; i < len; i++) hash = (hash ^ (uint8_t)word[i]) * UINT32_C(16777619); // FNV-1a
+  return hash ^ hash >> 16;
 }
 
-// A long text has most of its words many times, and an index reads it while nobody else runs.
-enum { LONG_TEXT = 4096, MOST_KNOWN = 100000 };
+// For each language, a hash table of offsets into its list of stop words. The offset 0 marks a free slot.
+enum { STOP_SLOTS = 1024 };
+static uint16_t stop_slots[N_LANGUAGES][STOP_SLOTS];
 
-struct known_word {
-  bool counts; // it is no stop word
-  size_t len;
-  char stem[];
+// Returns the slot of the word, or the free slot at which its search ends.
+static uint16_t *stop_slot(const struct language *l, const char *word, size_t len) {
+  for (uint32_t i = hash_word(word, len);; i++) {
+    uint16_t *slot = &stop_slots[l - LANGUAGES][i % STOP_SLOTS];
+    const char *listed = l->stop_words + *slot;
+    if (!*slot || (strncmp(listed, word, len) == 0 && listed[len] == ' ')) return slot;
+  }
+}
+
+static void hash_stop_words(void) {
+  for (const struct language *l = LANGUAGES; l < LANGUAGES + N_LANGUAGES; l++) {
+    size_t len;
+    for (const char *at = l->stop_words; at && *(at += strspn(at, " ")); at += len) {
+      len = strcspn(at, " ");
+      *stop_slot(l, at, len) = (uint16_t)(at - l->stop_words);
+    }
+  }
+}
+
+static bool is_stop_word(const struct language *l, const char *word, size_t len) {
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  if (!l->stop_words) return false;
+  (void)pthread_once(&once, hash_stop_words);
+  return *stop_slot(l, word, len) != 0;
+}
+
+// --- words ---
+
+enum { CACHED_BYTES = 27, CACHE_SETS = 8192, LONG_TEXT = 16384 };
+
+struct cached_stem {
+  uint32_t hash;
+  uint8_t language, form;
+  uint8_t word_len, stem_len; // word_len 0: the entry is free
+  bool counts;                // it is no stop word
+  char word[CACHED_BYTES], stem[CACHED_BYTES];
 };
+
+// Recently stemmed words. A new word replaces the older of the two entries in its set, so colliding words cost no more
+// than uncached ones.
+struct stem_cache {
+  struct cached_stem sets[CACHE_SETS][2];
+};
+
+// Texts are also read in the thread pool. A thread that finds the process's cache in use works without it.
+static struct stem_cache shared_cache;
+static atomic_flag shared_cache_in_use = ATOMIC_FLAG_INIT;
 
 struct reader {
   const struct language *language;
-  struct sb_stemmer *stemmer; // NULL: words stay as they are
+  struct sb_stemmer *stemmer; // is created for the first word that needs it
   int form;
   struct buf lower, given;
-  struct map *known; // word -> struct known_word; NULL: the text is short
+  struct stem_cache *cache; // may be NULL
 };
+
+// Words without stems would silently differ from the stored ones, so the process cannot continue without a stemmer.
+static struct sb_stemmer *new_stemmer(const struct language *l) {
+  struct sb_stemmer *stemmer = sb_stemmer_new(l->name, NULL);
+  if (!stemmer) log_fatal("INDEX", "The Snowball library cannot provide a stemmer", "language:s", l->name);
+  return stemmer;
+}
 
 // Leaves the word as it is to be given in r->given. false: it does not count.
 static bool make_stem(struct reader *r, const char *word, size_t len) {
@@ -123,7 +186,8 @@ static bool make_stem(struct reader *r, const char *word, size_t len) {
   if (!r->lower.len || is_stop_word(r->language, buf_str(&r->lower), r->lower.len)) return false;
   const char *stem = r->form & WORDS_CASE ? word : buf_str(&r->lower);
   size_t n = r->form & WORDS_CASE ? len : r->lower.len;
-  if (r->stemmer && n < 1000) {
+  if (r->language->stop_words && n < 1000) {
+    if (!r->stemmer) r->stemmer = new_stemmer(r->language);
     const sb_symbol *stemmed = sb_stemmer_stem(r->stemmer, (const sb_symbol *)stem, (int)n);
     if (!stemmed) memory_exhausted(0);
     stem = (const char *)stemmed;
@@ -133,47 +197,55 @@ static bool make_stem(struct reader *r, const char *word, size_t len) {
   return true;
 }
 
-static void remember(struct reader *r, const char *word, size_t len, bool counts) {
-  struct known_word *k = object_new(sizeof *k + r->given.len);
-  *k = (struct known_word){.counts = counts, .len = r->given.len};
-  if (k->len) memcpy(k->stem, r->given.data, k->len);
-  map_put(r->known, word, len, k);
+static bool is_entry_of(const struct cached_stem *e, const struct reader *r, uint32_t hash, const char *word,
+                        size_t len) {
+  return e->hash == hash && e->word_len == len && e->language == r->language - LANGUAGES && e->form == r->form &&
+         memcmp(e->word, word, len) == 0;
 }
 
 static void give(struct reader *r, const char *word, size_t len, void (*fn)(void *ctx, const char *word, size_t len),
                  void *ctx) {
-  const struct known_word *k = r->known ? map_get(r->known, word, len) : NULL;
-  if (k) {
-    if (k->counts) fn(ctx, k->stem, k->len);
+  bool cached = r->cache && len <= CACHED_BYTES;
+  uint32_t hash = cached ? hash_word(word, len) : 0;
+  struct cached_stem *set = cached ? r->cache->sets[hash % CACHE_SETS] : NULL;
+  for (int i = 0; set && i < 2; i++) {
+    if (!is_entry_of(&set[i], r, hash, word, len)) continue;
+    if (set[i].counts) fn(ctx, set[i].stem, set[i].stem_len);
     return;
   }
   bool counts = make_stem(r, word, len);
-  if (r->known && map_count(r->known) < MOST_KNOWN) remember(r, word, len, counts);
+  if (set && r->given.len <= CACHED_BYTES) {
+    set[1] = set[0];
+    set[0] = (struct cached_stem){.hash = hash,
+                                  .language = (uint8_t)(r->language - LANGUAGES),
+                                  .form = (uint8_t)r->form,
+                                  .word_len = (uint8_t)len,
+                                  .stem_len = (uint8_t)r->given.len,
+                                  .counts = counts};
+    memcpy(set->word, word, len);
+    memcpy(set->stem, buf_str(&r->given), r->given.len);
+  }
   if (counts) fn(ctx, buf_str(&r->given), r->given.len);
-}
-
-// Words without stems would silently differ from the stored ones, so the process cannot continue without a stemmer.
-static struct sb_stemmer *new_stemmer(const struct language *l) {
-  struct sb_stemmer *stemmer = sb_stemmer_new(l->name, NULL);
-  if (!stemmer) log_fatal("INDEX", "The Snowball library cannot provide a stemmer", "language:s", l->name);
-  return stemmer;
 }
 
 void words_each(const struct language *l, const char *text, size_t len, int form,
                 void (*fn)(void *ctx, const char *word, size_t len), void *ctx) {
   struct reader r = {.language = l, .form = form};
-  if (l->stop_words) r.stemmer = new_stemmer(l);
+  bool shared = !atomic_flag_test_and_set_explicit(&shared_cache_in_use, memory_order_acquire);
+  r.cache = shared ? &shared_cache : len >= LONG_TEXT ? object_new(sizeof *r.cache) : NULL;
   budget_owe(len / 2);
-  if (len >= LONG_TEXT) r.known = map_new();
   const char *begun = NULL;
-  for (const char *at = text; at < text + len; at = bson_utf8_next_char(at)) {
-    bool between = is_delimiter(l, (UChar32)bson_utf8_get_char(at));
+  for (const char *at = text; at < text + len; at = next_character(at)) {
+    bool between = is_delimiter(l, character_at(at));
     if (between && begun) give(&r, begun, (size_t)(at - begun), fn, ctx);
     begun = between ? NULL : begun ? begun : at;
   }
   if (begun) give(&r, begun, (size_t)(text + len - begun), fn, ctx);
+  if (shared)
+    atomic_flag_clear_explicit(&shared_cache_in_use, memory_order_release);
+  else
+    free(r.cache);
   if (r.stemmer) sb_stemmer_delete(r.stemmer);
-  map_free(r.known, free);
   buf_free(&r.lower);
   buf_free(&r.given);
 }
@@ -204,7 +276,7 @@ static uint64_t hash_stems(uint64_t hash, struct sb_stemmer *stemmer, const char
 
 static void compute_version(void) {
   uint64_t hash = 1;
-  for (size_t i = 0; i < sizeof LANGUAGES / sizeof *LANGUAGES; i++) {
+  for (size_t i = 0; i < N_LANGUAGES; i++) {
     if (!LANGUAGES[i].stop_words) continue;
     struct sb_stemmer *stemmer = new_stemmer(&LANGUAGES[i]);
     hash = hash_stems(hash_stems(hash, stemmer, PROBES), stemmer, LANGUAGES[i].stop_words);

@@ -17,7 +17,8 @@ enum word_form { // what of a word's writing is kept
   WORDS_DIACRITICS = 2,
 };
 
-// Calls fn for each word of a text; it is valid until fn returns.
+// Calls fn for each word of a text. The word is not terminated, and it is valid until fn returns. Any thread may call
+// this function.
 void words_each(const struct language *l, const char *text, size_t len, int form,
                 void (*fn)(void *ctx, const char *word, size_t len), void *ctx);
 
