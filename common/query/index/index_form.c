@@ -105,7 +105,9 @@ const char *index_form_key_version(struct arena *a, const struct index_form *f) 
 }
 
 bool index_form_untouched(const struct index_form *f, const bson_t *before, const bson_t *after) {
-  return f->plain && !f->partial && index_fields_same(f->pattern, before, after);
+  if (f->partial) return false;
+  if (f->plain) return index_fields_same(f->pattern, before, after);
+  return f->type && f->type->untouched && f->type->untouched(f, before, after);
 }
 
 bool index_form_takes(const struct index_form *f, const bson_t *doc, struct error *err) {

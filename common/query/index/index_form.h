@@ -35,6 +35,8 @@ struct index_type {
   // asked. NULL: whatever has keys.
   bool (*takes)(const bson_t *pattern, const bson_t *doc, struct error *err);
   bool takes_long; // ... to say that of a large document
+  // Returns true if two versions of a document are certain to have the same keys. NULL if the type cannot tell.
+  bool (*untouched)(const struct index_form *form, const bson_t *before, const bson_t *after);
   // Returns a text that changes whenever a library makes other keys. NULL if the keys depend on no library.
   const char *(*key_version)(void);
 };

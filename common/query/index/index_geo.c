@@ -230,6 +230,10 @@ static bool plane_keys(struct arena *a, const struct index_form *f, const bson_t
   return keys_with(a, f, doc, out, add_places, err);
 }
 
+static bool geo_untouched(const struct index_form *f, const bson_t *before, const bson_t *after) {
+  return index_fields_same(f->pattern, before, after);
+}
+
 static bool take_number(const bson_t *spec, const char *name, bson_value_t *v, bool *there, struct error *err) {
   *there = doc_value(spec, name, v);
   return !*there || value_is_number(v) || error_set(err, ERR_TypeMismatch, "The field '%s' must be a number", name);
@@ -298,8 +302,13 @@ const struct index_type INDEX_2DSPHERE = {.name = "2dsphere",
                                           .complete = complete_sphere,
                                           .open = open_sphere,
                                           .keys = sphere_keys,
+                                          .untouched = geo_untouched,
                                           .key_version = sphere_version,
                                           .takes = sphere_takes,
                                           .takes_long = true};
-const struct index_type INDEX_2D = {
-    .name = "2d", .options = plane_options, .complete = complete_plane, .open = open_plane, .keys = plane_keys};
+const struct index_type INDEX_2D = {.name = "2d",
+                                    .options = plane_options,
+                                    .complete = complete_plane,
+                                    .open = open_plane,
+                                    .keys = plane_keys,
+                                    .untouched = geo_untouched};

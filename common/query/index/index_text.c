@@ -145,6 +145,10 @@ static bool text_keys(struct arena *a, const struct index_form *f, const bson_t 
   return true;
 }
 
+static bool text_untouched(const struct index_form *f, const bson_t *before, const bson_t *after) {
+  return text_fields_unchanged(f->state, before, after) && index_fields_same(f->pattern, before, after);
+}
+
 static const char *const options[] = {"weights", "default_language", "language_override", "textIndexVersion", NULL};
 
 const struct index_type INDEX_TEXT = {.name = "text",
@@ -153,4 +157,5 @@ const struct index_type INDEX_TEXT = {.name = "text",
                                       .complete = complete,
                                       .open = open_text,
                                       .keys = text_keys,
+                                      .untouched = text_untouched,
                                       .key_version = words_version};

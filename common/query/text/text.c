@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/map.h"
+#include "common/bson/key.h"
 #include "common/query/type_names.h"
 #include "common/query/values.h"
 
@@ -58,6 +59,27 @@ static bool leads_on(const struct text_fields *f, const char *path) {
     if (strncmp(bson_iter_key(&it), path, len) == 0 && bson_iter_key(&it)[len] == '.') return true;
   }
   return false;
+}
+
+// Returns the next top-level element that can affect the words, or a length of 0 at the end.
+static struct key next_relevant(const struct text_fields *f, bson_iter_t *it) {
+  while (bson_iter_next(it)) {
+    const char *name = bson_iter_key(it);
+    if (strcmp(name, f->language_field) == 0 || leads_on(f, name) || weight_of(f, name) > 0)
+      return (struct key){it->raw + it->off, it->next_off - it->off};
+  }
+  return (struct key){0};
+}
+
+// The order of the fields matters too, because it can change the rounding of a score.
+bool text_fields_unchanged(const struct text_fields *f, const bson_t *before, const bson_t *after) {
+  bson_iter_t x, y;
+  if (!bson_iter_init(&x, before) || !bson_iter_init(&y, after)) return false;
+  for (;;) {
+    struct key element = next_relevant(f, &x);
+    if (key_compare(element, next_relevant(f, &y)) != 0) return false;
+    if (!element.len) return true;
+  }
 }
 
 static bool language_of(const struct walk *w, const bson_t *doc, const struct language **language) {
@@ -120,23 +142,38 @@ struct counted {
   struct counted *next; // in this text
 };
 
+enum { FEW_WORDS = 32 }; // A linear search of this many words is faster than building a map.
+
 struct scoring {
   struct arena *arena;
-  struct map *words;
+  struct counted *first; // the first FEW_WORDS words
+  struct map *all;       // all words; NULL until there are more
   size_t n;
   struct counted *here; // words of the present text
   double tokens;
 };
 
+static struct counted *find_or_add(struct scoring *s, const char *word, size_t len) {
+  for (struct counted *c = s->first; !s->all && c < s->first + s->n; c++) {
+    if (c->word.len == len && (!len || c->word.word[len - 1] == word[len - 1]) && memcmp(c->word.word, word, len) == 0)
+      return c;
+  }
+  if (s->n == FEW_WORDS && !s->all) {
+    s->all = map_new();
+    for (struct counted *c = s->first; c < s->first + s->n; c++) map_put(s->all, c->word.word, c->word.len, c);
+  }
+  struct counted *c = s->all ? map_get(s->all, word, len) : NULL;
+  if (c) return c;
+  c = s->all ? arena_alloc(s->arena, sizeof *c) : &s->first[s->n];
+  *c = (struct counted){.word = {arena_strndup(s->arena, word, len), len, 0}};
+  if (s->all) map_put(s->all, word, len, c);
+  s->n++;
+  return c;
+}
+
 static void count_word(void *ctx, const char *word, size_t len) {
   struct scoring *s = ctx;
-  struct counted *c = map_get(s->words, word, len);
-  if (!c) {
-    c = arena_zalloc(s->arena, sizeof *c);
-    c->word = (struct text_word){arena_strndup(s->arena, word, len), len, 0};
-    map_put(s->words, word, len, c);
-    s->n++;
-  }
+  struct counted *c = find_or_add(s, word, len);
   if (c->count == 0) {
     c->next = s->here;
     s->here = c;
@@ -179,11 +216,13 @@ static bool list_word(void *ctx, const void *key, size_t len, void *value) {
 
 bool text_words(const struct text_fields *f, struct arena *a, const bson_t *doc, struct text_word **out, size_t *n,
                 struct error *err) {
-  struct scoring s = {.arena = a, .words = map_new()};
+  struct counted first[FEW_WORDS];
+  struct scoring s = {.arena = a, .first = first};
   bool ok = each_text(f, a, doc, score_text, &s, err);
   struct listing l = {.list = arena_alloc(a, s.n * sizeof *l.list)};
-  map_each(s.words, list_word, &l);
-  map_free(s.words, NULL);
+  if (s.all) map_each(s.all, list_word, &l);
+  for (; l.n < s.n; l.n++) l.list[l.n] = first[l.n].word;
+  map_free(s.all, NULL);
   qsort(l.list, l.n, sizeof *l.list, by_bytes);
   *out = l.list;
   *n = ok ? l.n : 0;

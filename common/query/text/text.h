@@ -10,6 +10,8 @@
 // Which fields count how much, and which language they have: from the spec of a text index.
 struct text_fields;
 const struct text_fields *text_fields_read(struct arena *a, const bson_t *spec);
+// Returns true if two versions of a document are certain to have the same words and scores.
+bool text_fields_unchanged(const struct text_fields *f, const bson_t *before, const bson_t *after);
 
 struct text_word {
   const char *word;

@@ -100,11 +100,36 @@ static void random_searches(void **state) {
   assert_true(matched > 500 && outside > 500); // the test tests something
 }
 
+static void unchanged_keys(void **state) {
+  static const struct {
+    const char *after;
+    bool untouched;
+  } cases[] = {
+      {"{'x': 2, 'k': 1, 's': 'dogs', 't': {'u': 'cats'}, 'y': 'birds'}", true},
+      {"{'k': 2, 's': 'dogs', 't': {'u': 'cats'}}", false},
+      {"{'k': 1, 's': 'dogs', 't': {'u': 'mice'}}", false},
+      {"{'k': 1, 't': {'u': 'cats'}, 's': 'dogs'}", false},
+      {"{'k': 1, 's': 'dogs', 't': {'u': 'cats'}, 'language': 'none'}", false},
+      {"{'k': 1, 's': 'dogs', 't': {'u': 'cats'}, 't.u': 'mice'}", false},
+      {"{'k': 1, 's': 'dogs'}", false},
+  };
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct index_form named, all;
+  assert_true(index_form_read(
+      a, json(a, "{'key': {'k': 1, '_fts': 'text', '_ftsx': 1}, 'weights': {'s': 2, 't.u': 1}}"), &named, NULL));
+  assert_true(index_form_read(a, json(a, "{'key': {'_fts': 'text', '_ftsx': 1}, 'weights': {'$**': 1}}"), &all, NULL));
+  const bson_t *before = json(a, "{'k': 1, 's': 'dogs', 't': {'u': 'cats'}}");
+  for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
+    assert_int_equal(index_form_untouched(&named, before, json(a, cases[i].after)), cases[i].untouched);
+  assert_false(index_form_untouched(&all, before, json(a, cases[0].after)));
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(words),
       cmocka_unit_test(long_texts),
       cmocka_unit_test(random_searches),
+      cmocka_unit_test(unchanged_keys),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
