@@ -61,6 +61,10 @@ const bson_t *sort_pattern(const struct sort *s) {
   return s->pattern;
 }
 
+bool sort_begins_with_score(const struct sort *s) {
+  return s->n && s->fields[0].meta == META_SCORE;
+}
+
 bool sort_by_metadata(const struct sort *s) {
   for (size_t i = 0; i < s->n; i++) {
     if (s->fields[i].meta >= 0) return true;

@@ -22,6 +22,7 @@ const bson_t *sort_pattern(const struct sort *s);
 // the documents (metadata_write()).
 struct metadata;
 bool sort_describe_by(struct sort *s, struct metadata *m, struct error *err);
+bool sort_begins_with_score(const struct sort *s);            // whether its first field is the text score
 bool sort_by_metadata(const struct sort *s);                  // whether it has such a field
 void sort_collate(struct sort *s, const struct collation *c); // how it compares strings (common/bson/collation.h)
 
@@ -49,6 +50,8 @@ void sorter_keep_metadata(struct sorter *x, struct metadata *m);
 bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err);
 // By a key of the caller's; such a sorter needs no `s`.
 bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct error *err);
+// Returns true if a sorter with a limit is full and would drop every document whose key begins with `prefix`.
+bool sorter_excludes(const struct sorter *x, struct key prefix);
 bool sorter_finish(struct sorter *x, struct budget *b, struct error *err); // b NULL: no limit
 const bson_t *sorter_next(struct sorter *x);   // NULL at the end; stable for equal keys; valid until the next call
 struct key sorter_key(const struct sorter *x); // of that document

@@ -144,11 +144,16 @@ bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err) {
   return make_key(x, doc, err) && sorter_add_by(x, (struct key){x->key.data, x->key.len}, doc, err);
 }
 
+bool sorter_excludes(const struct sorter *x, struct key prefix) {
+  // What arrives later than an equal one is behind it.
+  return x->limit && x->n == x->limit &&
+         compare_bytes(prefix.data, prefix.len, x->entries->bytes, x->entries->key_len) >= 0;
+}
+
 bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct error *err) {
+  if (sorter_excludes(x, key)) return true;
   if (x->limit && x->n == x->limit) {
     struct entry *last = &x->entries[0];
-    // What arrives later than an equal one is behind it.
-    if (compare_bytes(key.data, key.len, last->bytes, last->key_len) >= 0) return true;
     x->bytes -= entry_bytes(last);
     memory_free(last->bytes);
     swap(last, &x->entries[--x->n]);

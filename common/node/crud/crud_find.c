@@ -283,7 +283,8 @@ static bool shape(struct operation *op, struct find *f, const bson_t **doc, stru
   const bson_t *original = *doc;
   bson_iter_t record;
   bool named = f->record_id && doc_get(original, EXECUTOR_ROW, &record);
-  match_tell(f->reading.query.match, f->scratch, original, f->reading.query.options.metadata);
+  if (f->return_key || !f->projection || !projection_evaluates(f->projection)) // otherwise project() does it
+    match_tell(f->reading.query.match, f->scratch, original, f->reading.query.options.metadata);
   if (f->return_key)
     *doc = key_of_row(f, original);
   else if (f->projection && !project(op, f, &original, doc, err))

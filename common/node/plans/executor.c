@@ -8,6 +8,7 @@
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/near_rows.h"
+#include "common/node/plans/text_ranking.h"
 #include "common/node/plans/top_k.h"
 #include "common/node/plans/trial.h"
 #include "common/query/projection.h"
@@ -22,11 +23,12 @@ struct executor {
   struct near_rows *near; // rows by distance; NULL: as the scan gives them
   bool in_ring;           // ... one of their rings is being scanned
   bool names_rows;
-  bool resumed;        // no row was read since the last pause
-  bool saved;          // other operations may have run since the last row
-  const char *ns;      // of the collection when it was opened, in strict mode; otherwise NULL
-  struct picks *picks; // of a plan whose keys pick
-  bool picked;         // ... all rows were offered
+  bool resumed;                 // no row was read since the last pause
+  bool saved;                   // other operations may have run since the last row
+  const char *ns;               // of the collection when it was opened, in strict mode; otherwise NULL
+  struct picks *picks;          // of a plan whose keys pick
+  bool picked;                  // ... all rows were offered
+  struct text_ranking *ranking; // NULL unless the best text scores are chosen by the keys
   struct sorter *sorter;
   bool sorted;  // the sorter has everything
   bool to_sort; // it has, but sorting takes long
@@ -241,11 +243,33 @@ static enum exec_status next_picked(struct executor *e, const struct operation *
   return changed ? give_up_picks(e, op, row, err) : status;
 }
 
+// Returns the matching documents by descending text score, until no other document can be among the first of the sort.
+static enum exec_status next_ranked(struct executor *e, const struct operation *op, struct exec_row *row,
+                                    struct error *err) {
+  for (;;) {
+    enum exec_status status = e->run->held ? next_from_scan(e, op, row, err) : EXEC_END;
+    if (status != EXEC_END) return status;
+    if (op && !e->resumed && op_yield_due(op)) return EXEC_PAUSE;
+    e->resumed = false;
+    enum rows_step got = text_ranking_step(e->ranking, e->sorter, err);
+    if (got == ROWS_END || got == ROWS_ERROR) return got == ROWS_END ? EXEC_END : EXEC_ERROR;
+  }
+}
+
+static enum exec_status next_to_sort(struct executor *e, const struct operation *op, struct exec_row *row,
+                                     struct error *err) {
+  if (e->ranking) return next_ranked(e, op, row, err);
+  return (e->plan->keys.picks ? next_picked : next_from_scan)(e, op, row, err);
+}
+
 static enum exec_status next_sorted(struct executor *e, const struct operation *op, struct exec_row *row,
                                     struct error *err) {
-  if (!e->sorter) begin_sort(e);
+  if (!e->sorter) {
+    begin_sort(e);
+    if (e->sort_limit && !e->trial) e->ranking = text_ranking_open(e->run);
+  }
   while (!e->sorted) {
-    enum exec_status status = (e->plan->keys.picks ? next_picked : next_from_scan)(e, op, row, err);
+    enum exec_status status = next_to_sort(e, op, row, err);
     if (status == EXEC_PAUSE || status == EXEC_ERROR) return status;
     if (status == EXEC_ROW) {
       if (!add_to_sort(e, row->doc, err)) return EXEC_ERROR;

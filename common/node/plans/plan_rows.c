@@ -177,6 +177,10 @@ void plan_rows_skip(struct plan_rows *r, struct arena *a, struct key prefix) {
   if (b->scan) scan_skip(b->scan, b->plan->backward ? prefix : key_prefix_end(a, prefix));
 }
 
+struct scan *plan_rows_scan(const struct plan_rows *r) {
+  return r->branches->scan;
+}
+
 bool plan_rows_tail(struct plan_rows *r, struct error *err) {
   r->at = 0;
   return !r->branches->scan || scan_tail(r->branches->scan, err);

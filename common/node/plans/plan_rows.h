@@ -35,6 +35,8 @@ const bson_t *plan_rows_document(struct plan_rows *r, struct arena *a, const str
 const bson_t *document_again(struct arena *a, const struct collection *c, struct view *v, uint32_t *file, int64_t rid);
 // Rows whose keys begin so, as that of the last one, need not be given.
 void plan_rows_skip(struct plan_rows *r, struct arena *a, struct key prefix);
+// Returns the scan of a plan without branches, or NULL if the plan reads a view.
+struct scan *plan_rows_scan(const struct plan_rows *r);
 bool plan_rows_tail(struct plan_rows *r, struct error *err); // scan_tail()
 // Checks that a saved scan of a capped collection was not overtaken (scan_keeps_position()).
 bool plan_rows_keep_position(const struct plan_rows *r, struct error *err);

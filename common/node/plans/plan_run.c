@@ -62,6 +62,12 @@ void plan_run_again(struct plan_run *r, const struct exec_row *row) {
   r->counters.docs++;
 }
 
+void plan_run_fetch(struct plan_run *r, const struct exec_row *row) {
+  hold(r, row);
+  r->counters.scanned_rows++;
+  r->counters.docs++;
+}
+
 static void give_lot(struct plan_run *r, const struct exec_row *row) {
   struct sample_lots *lots = r->x->query->sample;
   lots->drawn = true;

@@ -61,6 +61,8 @@ bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan 
 enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row, struct error *err);
 // Takes back a row that was given: the next step looks at it as it is then.
 void plan_run_again(struct plan_run *r, const struct exec_row *row);
+// Makes the next step fetch and test a row that the caller has read from r->rows itself.
+void plan_run_fetch(struct plan_run *r, const struct exec_row *row);
 // Begins the one scan of an index again; p takes the place of the plan, from which it differs in its use of keys.
 bool plan_run_anew(struct plan_run *r, const struct plan *p, struct error *err);
 void plan_run_counters(const struct plan_run *r, struct exec_counters *out);

@@ -29,6 +29,10 @@ void relocation_end(struct scan *s) {
   s->follower = NULL;
 }
 
+bool scan_met_relocation(const struct scan *s) {
+  return s->follower && s->follower->hidden.n;
+}
+
 bool relocation_hides(const struct scan *s, int64_t rid) {
   return s->follower && id_set_has(&s->follower->hidden, rid);
 }

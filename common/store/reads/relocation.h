@@ -15,6 +15,8 @@ struct store_file;
 
 // Makes a scan follow relocations until it is closed. Must be called before its first row.
 void scan_follow_relocations(struct scan *s);
+// Returns true if a document has moved during the scan. The scan may then have returned only some of its keys.
+bool scan_met_relocation(const struct scan *s);
 // Reads a document by its record id, like store_find_rid(). If the document has moved, also sets *file to its new file.
 bool store_follow_rid(struct collection *c, struct arena *a, uint32_t *file, int64_t rid, const bson_t **doc);
 

@@ -189,6 +189,10 @@ void scan_skip(struct scan *s, struct key to) {
     source_skip(s->heap[0], to);
 }
 
+void scan_every_key(struct scan *s) {
+  s->every_key = true;
+}
+
 // --- documents ---
 
 const bson_t *scan_document(struct scan *s, const struct scan_row *row) {

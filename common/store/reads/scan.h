@@ -51,6 +51,8 @@ const bson_t *scan_document(struct scan *s, const struct scan_row *row);
 // Allows an index scan to skip the rows before `to`, or the rows from `to` on in a backward scan. The last returned row
 // must be one of them.
 void scan_skip(struct scan *s, struct key to);
+// Sets every_key of a scan that has not returned a row yet.
+void scan_every_key(struct scan *s);
 void scan_save(struct scan *s);
 void scan_close(struct scan *s); // Freeing the scan's arena also closes it.
 int64_t scan_keys_examined(const struct scan *s);

@@ -380,3 +380,42 @@ all(run({createIndexes: 'c', indexes: [{key: {a: 'text'}, name: 'x', default_lan
 //= {numIndexesBefore: 1, numIndexesAfter: 2, createdCollectionAutomatically: false, commitQuorum: 'votingMembers'}; {n: 1}; [{_id: 2, s: 1.5}]; []; {nIndexesWas: 2} leaves {_id: 2, a: 'husen och jaktkarlarnes'}
 all(run({createIndexes: 'c', indexes: [{key: {a: 'text'}, name: 'x', default_language: 'turkish'}]}), insert({_id: 2, a: 'evlerimizden ve kitaplar'}), find({$text: {$search: 'evlerimizden ve kitaplar'}}, {projection: {_id: 1, s: {$meta: 'textScore'}}}), find({$text: {$search: 'evlerimizden ve kitaplar', $language: 'none'}}, {projection: {_id: 1, s: {$meta: 'textScore'}}}), run({dropIndexes: 'c', index: 'x'}))
 //= {numIndexesBefore: 1, numIndexesAfter: 2, createdCollectionAutomatically: false, commitQuorum: 'votingMembers'}; {n: 1}; [{_id: 2, s: 1.5}]; []; {nIndexesWas: 2} leaves {_id: 2, a: 'evlerimizden ve kitaplar'}
+
+// The best scores, which are chosen by the keys of the index.
+documents(
+  {_id: 1, s: 'red apple', k: 1},
+  {_id: 2, s: 'red apple', k: 2},
+  {_id: 3, s: 'red red red wine', k: 1},
+  {_id: 4, s: 'an apple pie with cream and sugar', k: 2},
+  {_id: 5, s: 'Apple', k: 1},
+  {_id: 6, s: 'apple red', k: 2},
+  {_id: 7, s: 'red', k: 1},
+  {_id: 8, s: 'green pear', k: 2},
+  {_id: 9, s: 'red apple', k: 1},
+  {_id: 10, s: 'a red door in a long white wall', k: 2})
+index({s: 'text'})
+on('unsharded', 'range')
+
+find({$text: {$search: 'red apple'}}, {projection: {v: {$meta: 'textScore'}}, sort: {v: {$meta: 'textScore'}, _id: -1}, limit: 2})
+//= [{_id: 3, s: 'red red red wine', k: 1, v: 1.53125}, {_id: 9, s: 'red apple', k: 1, v: 1.5}]
+find({$text: {$search: 'red apple'}}, {projection: {v: {$meta: 'textScore'}}, sort: {v: {$meta: 'textScore'}, _id: 1}, skip: 3, limit: 3})
+//= [{_id: 6, s: 'apple red', k: 2, v: 1.5}, {_id: 9, s: 'red apple', k: 1, v: 1.5}, {_id: 7, s: 'red', k: 1, v: 1.1}]
+find({$text: {$search: 'red apple'}}, {projection: {_id: 0, v: {$meta: 'textScore'}}, sort: {v: {$meta: 'textScore'}}, limit: 5})
+//= unsharded: [{s: 'red red red wine', k: 1, v: 1.53125}, {s: 'apple red', k: 2, v: 1.5}, {s: 'red apple', k: 2, v: 1.5}, {s: 'red apple', k: 1, v: 1.5}, {s: 'red apple', k: 1, v: 1.5}]
+//= range: [{s: 'red red red wine', k: 1, v: 1.53125}, {s: 'red apple', k: 1, v: 1.5}, {s: 'red apple', k: 2, v: 1.5}, {s: 'red apple', k: 1, v: 1.5}, {s: 'apple red', k: 2, v: 1.5}]
+find({$text: {$search: 'red apple'}}, {projection: {_id: 1}, sort: {v: {$meta: 'textScore'}, _id: 1}, limit: 50})
+//= [{_id: 3}, {_id: 1}, {_id: 2}, {_id: 6}, {_id: 9}, {_id: 7}, {_id: 5}, {_id: 4}, {_id: 10}]
+find({$text: {$search: 'red apple'}}, {projection: {_id: 1}, sort: {k: -1, v: {$meta: 'textScore'}, _id: 1}, limit: 4})
+//= [{_id: 2}, {_id: 6}, {_id: 4}, {_id: 10}]
+find({$text: {$search: 'red -apple'}}, {projection: {v: {$meta: 'textScore'}}, sort: {v: {$meta: 'textScore'}}, limit: 2})
+//= [{_id: 3, s: 'red red red wine', k: 1, v: 1.53125}, {_id: 7, s: 'red', k: 1, v: 1.1}]
+find({$text: {$search: 'red "apple pie"'}}, {projection: {v: {$meta: 'textScore'}}, sort: {v: {$meta: 'textScore'}}, limit: 1})
+//= [{_id: 4, s: 'an apple pie with cream and sugar', k: 2, v: 1.25}]
+find({$text: {$search: 'wine Apple', $caseSensitive: true}}, {projection: {_id: 1}, sort: {v: {$meta: 'textScore'}}, limit: 2})
+//= [{_id: 5}, {_id: 3}]
+find({$text: {$search: 'red apple'}, k: 2}, {projection: {_id: 1}, sort: {v: {$meta: 'textScore'}, _id: 1}, limit: 3})
+//= [{_id: 2}, {_id: 6}, {_id: 4}]
+aggregate([{$match: {$text: {$search: 'red apple'}}}, {$sort: {v: {$meta: 'textScore'}, _id: -1}}, {$limit: 3}, {$project: {v: {$meta: 'textScore'}}}])
+//= [{_id: 3, v: 1.53125}, {_id: 9, v: 1.5}, {_id: 6, v: 1.5}]
+all(update({_id: 8}, {$set: {k: 3}}), update({_id: 8}, {$set: {s: 'red pears'}}), update({_id: 8}, {$set: {language: 'none'}}), find({$text: {$search: 'pears', $language: 'none'}}), find({$text: {$search: 'pear green'}}))
+//= {nModified: 1, n: 1}; {nModified: 1, n: 1}; {nModified: 1, n: 1}; [{_id: 8, s: 'red pears', k: 3, language: 'none'}]; [] leaves {_id: 8, s: 'red pears', k: 3, language: 'none'}
