@@ -44,7 +44,8 @@
 // Indexes
 //
 //   index     {u, id, x: spec}            Declares an index. Writes maintain it, but it is not ready.
-//   build     {u, id, f, a: rid, n}       Adds the next n records after `a` in file f to the index.
+//   build     {u, id, f, a: rid, n}       Adds the next n records after `a` in file f to the index. If n is 0, writes
+//                                         rows that earlier slices have buffered (table_build.c).
 //   ready     {u, id}                     Makes the index available to reads.
 //   respec    {u, id, x: spec}            Changes the specification in the catalog (collMod). The files keep theirs,
 //                                         because the change does not affect the keys.

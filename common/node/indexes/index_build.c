@@ -82,15 +82,17 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
 }
 
 // Proposes the next slices and waits until they are applied.
-static bool build_slices(struct operation *op, struct index_build *b, const struct range_file *f, int64_t after,
-                         struct error *err) {
-  int64_t starts[SLICES_AT_ONCE] = {after};
+static bool build_slices(struct operation *op, struct index_build *b, const struct range_file *f,
+                         const struct build_progress *p, struct error *err) {
+  int64_t after = p->up_to, starts[SLICES_AT_ONCE] = {after};
+  int32_t rids = p->rows_to_write ? 0 : SLICE_RIDS;
   size_t n = 1;
   uint32_t file = f->id;
-  while (n < SLICES_AT_ONCE && build_slice_end(f, SLICE_RIDS, &after)) starts[n++] = after;
+  while (n < SLICES_AT_ONCE && (rids ? build_slice_end(f, rids, &after) : n * BUILD_WRITE_ROWS < p->rows_to_write))
+    starts[n++] = after;
   struct write *w = write_begin(op, b->node->repl);
   for (size_t k = 0; k < n; k++) {
-    change_index_build(write_changes(w), b->key.uuid, b->key.id, file, starts[k], SLICE_RIDS);
+    change_index_build(write_changes(w), b->key.uuid, b->key.id, file, starts[k], rids);
     if (!write_propose(w, err)) return false;
   }
   return write_commit(op, w, err);
@@ -109,7 +111,7 @@ static bool build_file(struct operation *op, struct index_build *b, uint32_t fil
     if (p->failed) return report_failure(b, p->failed, err);
     if (p->duplicate) return report_duplicate(b, file, p->duplicate_rid, err);
     if (p->done && !first) return true; // a new primary learns by one more slice of duplicates that came since
-    if (!build_slices(op, b, f, p->up_to, err)) return false;
+    if (!build_slices(op, b, f, p, err)) return false;
   }
 }
 

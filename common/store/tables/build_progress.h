@@ -7,9 +7,13 @@
 
 #include "common/store/store.h"
 
+enum { BUILD_WRITE_ROWS = 2000 }; // A slice of zero documents writes at most this many buffered rows.
+
 struct build_progress {
-  int64_t up_to; // invariant: all documents up to this rid have their keys
-  bool done;     // ... and all others
+  int64_t up_to;        // invariant: all documents up to this rid have their keys in the index or in its buffer
+  bool read_all;        // the same holds for all other documents
+  bool done;            // all keys are in the index
+  size_t rows_to_write; // buffered rows that should be written before more documents are read
   bool duplicate;
   int64_t duplicate_rid; // 0: it is not known which document it was
   int32_t failed;        // a document's keys could not be made: the code of index_keys_of(), 0 = none

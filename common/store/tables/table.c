@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/store/tables/build_buffer.h"
 
 // --- names of its SQL tables and meta rows ---
 
@@ -68,8 +69,15 @@ static void index_finalize(struct table_index *i) {
   i->highest_known = false;
 }
 
+void table_drop_buffer(struct table_index *i) {
+  build_buffer_free(i->buffer);
+  i->buffer = NULL;
+  i->buffered = (struct rid_span){0};
+}
+
 static void index_free(struct table_index *i) {
   index_finalize(i);
+  table_drop_buffer(i);
   buf_free(&i->highest);
   arena_free(i->arena);
 }
@@ -112,13 +120,6 @@ void table_remove_index(struct table *t, uint32_t id) {
     t->changed = true;
     return;
   }
-}
-
-void table_index_ready(struct table *t, uint32_t id) {
-  struct table_index *i = table_index(t, id);
-  if (!i) return;
-  i->ready = true;
-  t->changed = true;
 }
 
 void table_set_shard_key(struct table *t, const bson_t *key) {
@@ -167,6 +168,7 @@ static void read_index(struct table *t, const bson_t *row) {
   // A row of the catalog has no entries: the file is about to be made. A row of format 1 has no key version.
   i->outdated = doc_has(row, "entries") && strcmp(doc_str(row, "keyVersion", ""), i->key_version) != 0;
   i->rebuild_conflicts = doc_i64(row, "rebuildConflicts", 0);
+  i->buffered = (struct rid_span){doc_i64(row, "firstBuffered", 0), doc_i64(row, "lastBuffered", 0)};
   i->entries = doc_i64(row, "entries", 0);
   i->key_bytes = doc_i64(row, "bytes", 0);
   read_traits(i, row);
@@ -207,6 +209,10 @@ static void write_definitions(const struct table *t, bson_t *out) {
     BSON_APPEND_INT64(&row, "bytes", i->key_bytes);
     if (*i->key_version) BSON_APPEND_UTF8(&row, "keyVersion", i->key_version);
     if (i->rebuild_conflicts) BSON_APPEND_INT64(&row, "rebuildConflicts", i->rebuild_conflicts);
+    if (i->buffered.last) {
+      BSON_APPEND_INT64(&row, "firstBuffered", i->buffered.first);
+      BSON_APPEND_INT64(&row, "lastBuffered", i->buffered.last);
+    }
     bson_append_document_end(&rows, &row);
   }
   bson_append_array_end(out, &rows);
@@ -303,6 +309,7 @@ void table_reset_index(struct table *t, struct table_index *i, bool duplicates) 
   char name[40];
   index_name(t, i->id, name);
   index_finalize(i);
+  table_drop_buffer(i);
   db_execf(t->db, "DROP TABLE %s", name);
   create_index_table(t, i, duplicates);
   i->outdated = i->conflict = false;

@@ -27,6 +27,10 @@ enum cursor_kind { CURSOR_FORWARD, CURSOR_BACKWARD, CURSOR_GET, CURSOR_AHEAD /* 
 // A key that is greater than all others, because no encoding begins with FF.
 #define KEY_ABOVE_ALL ((struct key){.data = (const uint8_t *)"\xff", .len = 1})
 
+struct rid_span {
+  int64_t first, last; // inclusive; both are 0 if the span is empty
+};
+
 struct table_index {
   uint32_t id;
   struct arena *arena; // holds the data to which the fields below point
@@ -42,6 +46,8 @@ struct table_index {
   bool conflict;               // a put has met another document's key, so the index is incomplete
   struct key_traits traits;    // these only accumulate
   struct build_progress built; // the progress since the process started; not stored
+  struct build_buffer *buffer; // the rows that the build has not written yet; NULL if there are none or they are lost
+  struct rid_span buffered;    // includes the documents of these rows; stored
   int64_t entries, key_bytes;
   double dirty_pages; // an estimate since the last commit
   struct buf highest; // the highest key written since the file was opened; higher keys go to the last page
@@ -82,7 +88,7 @@ void table_free(struct table *t);     // Frees the table's memory, but not the s
 struct table_index *table_index(const struct table *t, uint32_t id); // Returns NULL if there is no such index.
 void table_add_index(struct table *t, uint32_t id, const bson_t *spec);
 void table_remove_index(struct table *t, uint32_t id);
-void table_index_ready(struct table *t, uint32_t id);
+void table_index_ready(struct table *t, uint32_t id); // Also writes all rows that the build has buffered.
 void table_set_shard_key(struct table *t, const bson_t *key);
 // Returns an index in which the documents of a shard key range are adjacent, or NULL.
 struct table_index *table_shard_key_index(const struct table *t);
@@ -117,6 +123,7 @@ struct index_rows {
 // Adds rows to the batch. The keys must stay valid until table_flush_rows(), after which all rows are in the index.
 void table_add_rows(struct table *t, struct index_rows *r, const struct index_keys *keys, int64_t rid);
 void table_flush_rows(struct table *t, struct index_rows *r);
+void table_note_traits(struct table_index *i, const struct index_keys *keys); // Records arrays and numeric types.
 // Computes a document's keys in the index. There are none if a sparse or partial index omits the document. There are
 // also none if the keys cannot be computed, and *failed then receives the error code. The size of the keys is limited
 // only during a build, because the primary has checked every document of a ready index.
@@ -125,7 +132,9 @@ void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc,
 
 // --- Slices of index builds and range deletions ---
 enum { MAX_SLICE = 100000 }; // documents
+// Makes the index rows of the n documents after `after_rid`. If n is 0, writes some of the buffered rows instead.
 void table_build(struct table *t, uint32_t index_id, int64_t after_rid, int64_t n);
+void table_drop_buffer(struct table_index *i); // Discards the buffered rows.
 // Deletes up to n documents whose shard key is in [min, max), and calls gone() for each. A key of length 0 is
 // unbounded.
 void table_delete_range(struct table *t, struct arena *a, struct key min, struct key max, int64_t n,

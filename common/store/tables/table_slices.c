@@ -1,54 +1,9 @@
-// Long work in slices: each is an entry of the log, and what it does is a function of the file alone.
+// Deletes a range of the shard key in slices. Each slice is a log entry whose effect depends only on the file.
 #include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/store/tables/table.h"
-
-// --- building an index ---
-
-static void build_document(struct table *t, struct arena *a, struct index_rows *rows, int64_t rid, const bson_t *doc) {
-  struct table_index *i = rows->index;
-  struct index_keys keys;
-  int32_t failed;
-  struct error refused;
-  table_keys(i, a, doc, &keys, &failed);
-  if (!failed && keys.n && !index_form_takes(&i->form, doc, &refused))
-    failed = refused.code; // the keys are added anyway
-  if (!i->built.failed) i->built.failed = failed;
-  table_add_rows(t, rows, &keys, rid);
-}
-
-void table_build(struct table *t, uint32_t index_id, int64_t after_rid, int64_t n) {
-  struct table_index *i = table_index(t, index_id);
-  if (!i) return;
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct index_rows rows = {.index = i, .duplicate_rid = i->built.duplicate_rid};
-  int64_t last = after_rid;
-  sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
-  sqlite3_bind_int64(s, 1, after_rid);
-  for (; n > 0 && db_step(t->db, s); n--) {
-    struct key bytes = column_key(s, 1);
-    bson_t doc;
-    doc_view(&doc, bytes.data, bytes.len);
-    last = sqlite3_column_int64(s, 0);
-    build_document(t, a, &rows, last, &doc);
-    if (arena_bytes(a) <= TABLE_KEPT_KEY_BYTES) continue;
-    table_flush_rows(t, &rows);
-    arena_reset(a);
-  }
-  table_cursor_back(t, CURSOR_FORWARD, s);
-  table_flush_rows(t, &rows);
-  i->built.duplicate_rid = rows.duplicate_rid;
-  t->changed = true;
-  // Also of a document that was put meanwhile, behind the slices, with a key that one of them had added.
-  i->built.duplicate = i->conflict;
-  if (after_rid > i->built.up_to) return;
-  if (last > i->built.up_to) i->built.up_to = last;
-  i->built.done |= n > 0;
-}
-
-// --- deleting a range of the shard key ---
 
 static bool same_direction(const bson_iter_t *a, const bson_iter_t *b) {
   if (BSON_ITER_HOLDS_UTF8(a) || BSON_ITER_HOLDS_UTF8(b)) return BSON_ITER_HOLDS_UTF8(a) && BSON_ITER_HOLDS_UTF8(b);

@@ -4,6 +4,7 @@
 // unique index be there already nevertheless, the row that is there stays, and the index is marked (conflict).
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
+#include "common/store/tables/build_buffer.h"
 #include "common/store/tables/table.h"
 
 enum { PAGE = 4096, ROW_OVERHEAD = 16 };
@@ -97,13 +98,13 @@ static void erase_key(struct table *t, struct table_index *i, struct key k, int6
   INVARIANT(i->entries >= 0);
 }
 
-static void note_traits(struct table_index *i, const struct index_keys *keys) {
+void table_note_traits(struct table_index *i, const struct index_keys *keys) {
   if (keys->multikey) i->multikey = true;
   key_traits_add(&i->traits, &keys->traits);
 }
 
 static void add_keys(struct table *t, struct table_index *i, const struct index_keys *keys, int64_t rid) {
-  note_traits(i, keys);
+  table_note_traits(i, keys);
   for (size_t n = 0; n < keys->n; n++) {
     if (!insert_key(t, i, keys->keys[n], rid)) i->conflict = true;
   }
@@ -148,7 +149,7 @@ void table_flush_rows(struct table *t, struct index_rows *r) {
 }
 
 void table_add_rows(struct table *t, struct index_rows *r, const struct index_keys *keys, int64_t rid) {
-  note_traits(r->index, keys);
+  table_note_traits(r->index, keys);
   for (size_t n = 0; n < keys->n; n++) {
     r->keys[r->n] = keys->keys[n];
     r->rids[r->n++] = rid;
@@ -167,7 +168,7 @@ static bool is_ascending(const struct index_keys *keys) {
 static void change_keys(struct table *t, struct table_index *i, const struct index_keys *old,
                         const struct index_keys *new, int64_t rid) {
   INVARIANT_SLOW(is_ascending(old) && is_ascending(new));
-  note_traits(i, new);
+  table_note_traits(i, new);
   size_t o = 0, n = 0;
   while (o < old->n || n < new->n) {
     int order = o == old->n ? 1 : n == new->n ? -1 : key_compare(old->keys[o], new->keys[n]);
@@ -180,6 +181,14 @@ static void change_keys(struct table *t, struct table_index *i, const struct ind
       n++;
     }
   }
+}
+
+// Discards the rows that a build has buffered for a document that changes. If it returns true, the index may lack any of
+// the document's keys, and the caller must write all keys of the new version.
+static bool unbuffer(struct table_index *i, int64_t rid) {
+  if (!i->buffer || rid < i->buffered.first || rid > i->buffered.last) return false;
+  build_buffer_omit(i->buffer, rid);
+  return true;
 }
 
 // --- documents ---
@@ -224,6 +233,7 @@ static void replace_keys(struct table *t, struct arena *a, int64_t rid, const bs
     table_keys(i, memory, old, &before, &failed);
     table_keys(i, memory, doc, &after, &failed);
     change_keys(t, i, &before, &after, rid);
+    if (unbuffer(i, rid)) add_keys(t, i, &after, rid);
   }
 }
 
@@ -311,6 +321,7 @@ size_t table_remove(struct table *t, struct arena *a, int64_t rid,
     int32_t failed;
     table_keys(t->indexes[n], arena_for_keys(a, &own), &doc, &keys, &failed);
     for (size_t k = 0; k < keys.n; k++) erase_key(t, t->indexes[n], keys.keys[k], rid);
+    (void)unbuffer(t->indexes[n], rid);
   }
   if (gone) gone(ctx, rid, &doc);
   size_t size = doc.len;

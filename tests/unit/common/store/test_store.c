@@ -192,6 +192,55 @@ static void test_index_build(void **state) {
   assert_int_equal(collection_next_index_id(coll(f, UUID_A)), 5);
 }
 
+static void put_pair(struct fixture *f, int rid, int first, int second) {
+  put(f, UUID_A, 1, rid, arena_printf(f->a, "{\"_id\": %d, \"y\": [%d, %d]}", rid, first, second));
+}
+
+static void assert_same_rows(struct collection *c, size_t first, size_t second) {
+  struct arena *a = arena_new();
+  struct scan *x = scan_open(a, c, &(struct scan_spec){.index = c->indexes[first], .every_key = true});
+  struct scan *y = scan_open(a, c, &(struct scan_spec){.index = c->indexes[second], .every_key = true});
+  struct scan_row expected, row;
+  while (scan_next(x, &expected, NULL)) {
+    assert_true(scan_next(y, &row, NULL));
+    assert_int_equal(row.rid, expected.rid);
+    assert_int_equal(key_compare(row.key, expected.key), 0);
+  }
+  assert_false(scan_next(y, &row, NULL));
+  arena_free(a);
+}
+
+// Index 1 is maintained by the writes alone, so the built index must end up with the same rows.
+static void test_buffered_build(void **state) {
+  enum { N = BUILD_WRITE_ROWS + 100, SLICE = 300 };
+  enum { PACED, NOT_PACED, RESTART_WHILE_READING, RESTART_WHILE_WRITING, WAYS };
+  struct fixture *f = *state;
+  create(f, UUID_A, "db.a", 1, "{}", arena_printf(f->a, "[{\"id\": 1, \"spec\": %s}]", SPEC_Y));
+  for (int i = 1; i <= N; i++) put_pair(f, i, i * 7919 % 1000, -i);
+  for (int way = 0; way < WAYS; way++) {
+    change_index(f->list, UUID_A, 4, json(f, SPEC_Y));
+    apply(f);
+    struct build_progress r = {0};
+    for (int64_t after = 0; after < N + WAYS; after += SLICE) {
+      r = build(f, after, SLICE);
+      int rid = (int)after + 10 * way + 1;
+      put_pair(f, rid, 5000 + way, -rid); // keeps one of its keys
+      del(f, UUID_A, 1, rid + 1, rid + 1);
+      if (way != PACED) put_pair(f, rid + 1, 1, 2);
+      if (way == RESTART_WHILE_READING && after == SLICE) reopen(f);
+    }
+    if (way == PACED) assert_true(r.read_all && !r.done && r.rows_to_write > BUILD_WRITE_ROWS);
+    while (way == PACED && r.rows_to_write) r = build(f, r.up_to, 0);
+    assert_int_equal(r.done, way == PACED);
+    if (way == RESTART_WHILE_WRITING) reopen(f);
+    change_index_ready(f->list, UUID_A, 4);
+    apply(f);
+    assert_same_rows(coll(f, UUID_A), 1, 2);
+    change_unindex(f->list, UUID_A, 4, "db.a", "y_1");
+    apply(f);
+  }
+}
+
 static void test_unique_build_meets_duplicates(void **state) {
   struct fixture *f = *state;
   create(f, UUID_A, "db.a", 1, "{}", "[]");
@@ -389,6 +438,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(test_sparse_partial_hashed, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_unique, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_index_build, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_buffered_build, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_unique_build_meets_duplicates, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_build_of_many_rows, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_keys_that_cannot_be_made, fixture_setup, fixture_teardown),

@@ -1,0 +1,34 @@
+// Index rows that a build holds in memory, so that it can insert them in key order. No function here yields.
+//
+// Each slice of the build adds one sorted run, and taking rows merges the runs. No call therefore sorts more than the
+// rows of one slice. Only the event loop's thread may use these functions.
+#ifndef SHARDLET_STORE_BUILD_BUFFER_H
+#define SHARDLET_STORE_BUILD_BUFFER_H
+
+#include "common/bson/index_keys.h"
+
+struct build_buffer;
+
+struct build_buffer *build_buffer_new(void);
+void build_buffer_free(struct build_buffer *b); // Accepts NULL.
+
+// Adds the rows of a document of `doc_bytes`. The keys must stay valid until build_buffer_end_run().
+void build_buffer_add(struct build_buffer *b, const struct index_keys *keys, int64_t rid, size_t doc_bytes);
+// Sorts and copies the rows that were added since the last call.
+void build_buffer_end_run(struct build_buffer *b);
+// Makes build_buffer_take() omit all present and future rows of a document.
+void build_buffer_omit(struct build_buffer *b, int64_t rid);
+// Removes the lowest row, which must exist and belong to an ended run. Returns false if the row is omitted. The key is
+// valid until the buffer is freed.
+bool build_buffer_take(struct build_buffer *b, struct key *key, int64_t *rid);
+// Returns the number of rows that have not been taken, including the omitted ones.
+size_t build_buffer_rows(const struct build_buffer *b);
+
+// Taking rows releases no memory, so these two results change only when rows are added or a buffer is freed.
+//
+// Returns true if the buffer, or all buffers together, are so large that this one should be emptied and freed.
+bool build_buffer_is_large(const struct build_buffer *b);
+// Returns true if no more rows may be added. `b` is NULL for a buffer that has not been created yet.
+bool build_buffer_is_full(const struct build_buffer *b);
+
+#endif
