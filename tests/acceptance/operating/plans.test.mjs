@@ -161,3 +161,15 @@ test('a $sample that finds too little by drawing reads the rest, and is as even'
   assert.deepEqual((await examined(c, 8)).map(stats => stats.totalDocsExamined).sort((x, y) => x - y), [8, 200]);
   await assertEven(c, all.filter(kept), 8);
 });
+
+test('a text search for the best scores fetches only those documents, and keeps the order of ties', async () => {
+  const words = i => range(1 + (i % 7)).map(k => ['red', 'green', 'blue', 'pale', 'dark'][(i * k + (i >> 3)) % 5]).join(' ');
+  const c = await indexed('scores', range(1500).map(i => ({ _id: i, s: words(i), k: i % 10 })), { s: 'text' });
+  const score = { v: { $meta: 'textScore' } }, filter = { $text: { $search: 'red green blue' } };
+  has((await c.find(filter).sort(score).limit(10).explain('executionStats')).executionStats, { nReturned: 10, totalDocsExamined: 10 });
+  for (const f of [filter, { ...filter, k: 3 }, { $text: { $search: 'red blue -dark' } }, { $text: { $search: 'green "pale dark"' } }]) {
+    const all = await c.find(f, { projection: score }).sort(score).toArray();
+    assert.ok(all.length > 30);
+    assert.deepEqual(await c.find(f, { projection: score }).sort(score).skip(5).limit(25).toArray(), all.slice(5, 30));
+  }
+});

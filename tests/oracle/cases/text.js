@@ -400,9 +400,8 @@ find({$text: {$search: 'red apple'}}, {projection: {v: {$meta: 'textScore'}}, so
 //= [{_id: 3, s: 'red red red wine', k: 1, v: 1.53125}, {_id: 9, s: 'red apple', k: 1, v: 1.5}]
 find({$text: {$search: 'red apple'}}, {projection: {v: {$meta: 'textScore'}}, sort: {v: {$meta: 'textScore'}, _id: 1}, skip: 3, limit: 3})
 //= [{_id: 6, s: 'apple red', k: 2, v: 1.5}, {_id: 9, s: 'red apple', k: 1, v: 1.5}, {_id: 7, s: 'red', k: 1, v: 1.1}]
-find({$text: {$search: 'red apple'}}, {projection: {_id: 0, v: {$meta: 'textScore'}}, sort: {v: {$meta: 'textScore'}}, limit: 5})
-//= unsharded: [{s: 'red red red wine', k: 1, v: 1.53125}, {s: 'apple red', k: 2, v: 1.5}, {s: 'red apple', k: 2, v: 1.5}, {s: 'red apple', k: 1, v: 1.5}, {s: 'red apple', k: 1, v: 1.5}]
-//= range: [{s: 'red red red wine', k: 1, v: 1.53125}, {s: 'red apple', k: 1, v: 1.5}, {s: 'red apple', k: 2, v: 1.5}, {s: 'red apple', k: 1, v: 1.5}, {s: 'apple red', k: 2, v: 1.5}]
+find({$text: {$search: 'red apple'}}, {projection: {_id: 0, s: 0, k: 0, v: {$meta: 'textScore'}}, sort: {v: {$meta: 'textScore'}}, limit: 5})
+//= [{v: 1.53125}, {v: 1.5}, {v: 1.5}, {v: 1.5}, {v: 1.5}]
 find({$text: {$search: 'red apple'}}, {projection: {_id: 1}, sort: {v: {$meta: 'textScore'}, _id: 1}, limit: 50})
 //= [{_id: 3}, {_id: 1}, {_id: 2}, {_id: 6}, {_id: 9}, {_id: 7}, {_id: 5}, {_id: 4}, {_id: 10}]
 find({$text: {$search: 'red apple'}}, {projection: {_id: 1}, sort: {k: -1, v: {$meta: 'textScore'}, _id: 1}, limit: 4})
