@@ -58,6 +58,7 @@ const struct command config_commands[] = {
      "gives a range to the recipient of a migration"},
     {"_configsvrEnsureChunkVersionIsGreaterThan", NULL, WRITE, config_ensure_chunk_version_is_greater_than,
      "raises a chunk's version, so that an older commit cannot succeed"},
+    {"_configsvrGetChunkMoves", NULL, WRITE, config_get_chunk_moves, "lists a collection's migrations since a time"},
     {"_configsvrClearJumboFlag", NULL, WRITE, config_clear_jumbo_flag, "takes the jumbo flag from a chunk"},
     {"_configsvrMoveRange", NULL, WRITE, config_move_range, "has a range moved to another shard"},
     {"_configsvrSetShardHosts", NULL, WRITE, config_set_shard_hosts, "a shard's members are others now"},

@@ -31,6 +31,8 @@ bool config_commit_merge_all_chunks_on_shard(struct request *r, bson_t *reply, s
 bool config_commit_chunk_migration(struct request *r, bson_t *reply, struct error *err);
 bool config_ensure_chunk_version_is_greater_than(struct request *r, bson_t *reply, struct error *err);
 bool config_clear_jumbo_flag(struct request *r, bson_t *reply, struct error *err);
+// move_history.c
+bool config_get_chunk_moves(struct request *r, bson_t *reply, struct error *err);
 // move_range.c
 bool config_move_range(struct request *r, bson_t *reply, struct error *err);
 // zones.c

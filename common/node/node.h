@@ -23,6 +23,7 @@ struct access {
   const char *shard;           // this shard's name in owner_map
   uint64_t token;              // private to the checker; identifies the metadata that it used
   struct view *view; // the MVCC view of a snapshot or transaction, set by the node; NULL reads the current data
+  bool of_snapshot;  // owner_map has the owners at the time of the view
   // The command's transaction holds the namespace lock. A change of placement waits for the transaction, so the
   // transaction must not wait for that change.
   bool inside;

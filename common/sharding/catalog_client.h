@@ -12,7 +12,8 @@ struct routing {
   struct collection_type collection; // valid when `tracked`; its pointers live as long as the routing
   bool tracked;                      // false: unsharded and untracked, on the database's primary shard
   struct chunk_map *chunks;          // NULL when not tracked
-  uint64_t placed_at; // cluster time since which all chunks are where they are; set by catalog_load_routing()
+  uint64_t placed_at;       // cluster time since which all chunks are where they are; set by catalog_load_routing()
+  struct past_tables *past; // a router's cache of the tables of earlier times; NULL = none
   struct arena *arena;
   size_t refs;
 };

@@ -43,6 +43,11 @@ static bool has_history(const struct store_file *f, const struct change *c) {
   return f->store->history.on && f->state == FILE_ACTIVE && f->core && core_has_history(f->core) && !c->kind[1];
 }
 
+// Returns true if a migration brings the document, and a view must be told that it did not exist here before.
+static bool may_be_returning(const struct store_file *f, const struct change *c) {
+  return f->state == FILE_STAGED && !c->kind[1] && f->core && departure_is_readable(f->core);
+}
+
 static void remember(void *file, int64_t rid, const bson_t *old) {
   const struct store_file *f = file;
   history_add(&f->store->history, f->store->entry_at, f->core->number, rid, old);
@@ -53,7 +58,8 @@ static void apply_put(struct store *s, const struct change *c) {
   if (!f) return;
   bool was_there = false;
   if (file_touch(f)) {
-    was_there = table_put(&f->table, s->arena, c->rid, &c->doc, has_history(f, c) ? remember : NULL, f);
+    bool recorded = has_history(f, c) || may_be_returning(f, c);
+    was_there = table_put(&f->table, s->arena, c->rid, &c->doc, recorded ? remember : NULL, f);
     show_changes(f);
   }
   // A document that was there has its row: the ids file has had the entry that put it, too.
@@ -92,9 +98,15 @@ static void apply_build(struct store *s, const struct change *c) {
   show_changes(f);
 }
 
-static void forget_id(void *ctx, int64_t rid, const bson_t *doc) {
+static void forget_orphan(void *ctx, int64_t rid, const bson_t *doc) {
+  const struct store_file *f = ctx;
+  departure_remove_document(f->core, rid, doc);
+}
+
+static void forget_orphan_and_id(void *ctx, int64_t rid, const bson_t *doc) {
   struct store_file *f = ctx;
   bson_value_t id;
+  forget_orphan(f, rid, doc);
   if (doc_value(doc, "_id", &id)) ids_erase(f->core->ids, id_key(f->store->arena, &id), f->table.file, rid);
 }
 
@@ -111,7 +123,7 @@ static void apply_range(struct store *s, const struct change *c) {
   bool with_ids = !f->table.own_id && ids_touch(f->core);
   struct slice_result r;
   table_delete_range(&f->table, s->arena, bound(c, "min"), bound(c, "max"), doc_i64(&c->raw, "n", 0),
-                     with_ids ? forget_id : NULL, f, &r);
+                     with_ids ? forget_orphan_and_id : forget_orphan, f, &r);
   core_show_counters(f);
   f->core->slice = r;
   f->core->has_slice = true;
@@ -160,6 +172,8 @@ static void apply_change(struct store *s, const struct change *c) {
     apply_build(s, c);
   } else if (strcmp(c->kind, "range") == 0) {
     apply_range(s, c);
+  } else if (strcmp(c->kind, "depart") == 0) {
+    departure_apply(s, c);
   } else if (strcmp(c->kind, "session") == 0) {
     sessions_apply(s, c);
   } else if (strcmp(c->kind, "noop") != 0 && !apply_catalog_change(s, c)) {

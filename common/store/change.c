@@ -391,6 +391,13 @@ void change_range_delete(struct change_list *l, const uint8_t uuid[16], uint32_t
   end(l, &change);
 }
 
+void change_depart(struct change_list *l, const uint8_t uuid[16], uint64_t left_at) {
+  bson_t change;
+  begin_of(l, &change, "depart", uuid);
+  doc_append_ts(&change, "left", left_at);
+  end(l, &change);
+}
+
 void change_orphans(struct change_list *l, const struct collection *c, const bson_t *ids) {
   bson_t change;
   begin_of(l, &change, "noop", c->uuid);

@@ -63,6 +63,8 @@
 //   unfile    {u, f}                      Removes a staged or active file, and unlinks it once that is durable.
 //                                         Its intervals go to the collection's active file with the lowest id.
 //   range     {u, f, min, max, n}         Deletes up to n documents of the file in [min, max).
+//   depart    {u, left: Timestamp}        States that the entry's `range` or `unfile` deletes a range that this shard
+//                                         owned until `left` at the latest (mvcc/departure.h).
 //
 // Records of retryable writes
 //
@@ -152,6 +154,7 @@ void change_merge(struct change_list *l, const uint8_t uuid[16], uint32_t file, 
 void change_unfile(struct change_list *l, const uint8_t uuid[16], uint32_t file);
 void change_range_delete(struct change_list *l, const uint8_t uuid[16], uint32_t file, struct key min, struct key max,
                          int32_t n);
+void change_depart(struct change_list *l, const uint8_t uuid[16], uint64_t left_at);
 // Lists the documents that a range deletion removes. It must be the last change of its entry, because readers count
 // each document as a change.
 void change_orphans(struct change_list *l, const struct collection *c, const bson_t *ids);

@@ -18,6 +18,7 @@
 #include "common/net/loop/operation.h"
 #include "common/store/change.h"
 #include "common/store/files/pairing.h"
+#include "common/store/mvcc/departure.h"
 #include "common/store/mvcc/history.h"
 #include "common/store/tables/ids.h"
 #include "common/store/reads/scan.h"
@@ -74,8 +75,9 @@ struct generation {        // what readers see: an immutable copy of a core's st
 struct collection_core { // one collection as it is now
   struct store *store;
   uint8_t uuid[16];
-  uint32_t number;            // in this process; none is used again
-  uint64_t adopted;           // the time at which a range arrived last
+  uint32_t number;  // in this process; none is used again
+  uint64_t adopted; // the time at which a range arrived last
+  struct departures departures;
   uint64_t created;           // the time of its creation; 0 = before this process began
   struct follower *followers; // open scans that follow relocations (reads/relocation.h)
   bool relocated;             // a document has moved between its files in this process

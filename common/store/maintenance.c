@@ -19,7 +19,6 @@
 #include "common/store/internal.h"
 
 enum {
-  HISTORY_S = 60,  // how old the versions are that views can be asked for
   POOL_PASSES = 3, // of the pool over one WAL, while much comes in; writers are held back during the last one
   FREE_MS = 10,    // how old the free space may be that a write goes by: its reserve is more than comes in meanwhile
   ROOM_MS = 100,   // how often a snapshot looks whether there is room again
@@ -230,7 +229,7 @@ void store_tick(struct operation *op, struct store *s) {
   count_uncopied(s);
   run_removals(op, s);
   ids_purge(s);
-  history_trim(&s->history, (uint64_t)(clock_wall_ms() / 1000 - HISTORY_S) << 32);
+  history_trim(&s->history, (uint64_t)(clock_wall_ms() / 1000 - HISTORY_SECONDS) << 32);
   mutex_unlock(&s->maintenance);
 }
 

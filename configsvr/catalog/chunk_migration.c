@@ -11,6 +11,7 @@
 
 #include "common/bson/doc.h"
 #include "configsvr/catalog/chunk_commands.h"
+#include "configsvr/catalog/move_history.h"
 #include "configsvr/commands.h"
 
 enum { MOST_CHANGED = 4 }; // the moved one, two remainders, one other of the donor
@@ -135,7 +136,7 @@ static bool move(struct commit *c, struct migration *m, const struct collection_
   if (!put_changed(c, m, &moved, err) || !put_donors_part(c, m, coll, was, &v, err)) return false;
   bool donor_keeps = v.minor > 0;
   m->donor_version = donor_keeps ? v : version_of(coll, 0, 0);
-  return record_placement(c, m, coll, donor_keeps, err);
+  return record_placement(c, m, coll, donor_keeps, err) && move_history_add(c, &moved, m->from, err);
 }
 
 static bool commit_migration(struct commit *c, void *args, struct error *err) {
@@ -197,8 +198,8 @@ bool config_commit_chunk_migration(struct request *r, bson_t *reply, struct erro
       !request_version(r, r->body, "fromShardCollectionVersion", &m.collection, err)) {
     return false;
   }
-  static const char *const namespaces[] = {"config.chunks", "config.collections", "config.shards"};
-  if (!commit_run(r->op, config_of(r), namespaces, 3, commit_migration, &m, err)) return false;
+  static const char *const namespaces[] = {"config.chunks", "config.collections", "config.shards", MOVE_HISTORY_NS};
+  if (!commit_run(r->op, config_of(r), namespaces, 4, commit_migration, &m, err)) return false;
   chunk_version_append(reply, "shardVersion", &m.donor_version);
   append_changed(r->op->arena, &m, reply);
   return true;

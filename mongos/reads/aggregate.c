@@ -12,6 +12,7 @@
 #include "mongos/routing/body.h"
 #include "mongos/streams/change_stream.h"
 #include "mongos/routing/forward.h"
+#include "mongos/routing/snapshot.h"
 #include "mongos/writes/writing_pipeline.h"
 
 struct aggregate_job {
@@ -170,5 +171,5 @@ bool run_aggregate(struct request *r, bson_t *reply, struct error *err) {
     if (p != NULL) j.plan.writes = pipeline_writes(p);
   }
   if (j.plan.writes != NULL) return run_writing_pipeline(r, j.plan.writes, reply, err);
-  return routed_run(r->op, router_of(r), r->ns, "aggregate", false, aggregate_attempt, &j, err);
+  return snapshot_routed_run(r, "aggregate", aggregate_attempt, &j, err);
 }

@@ -6,6 +6,7 @@
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
+#include "mongos/routing/snapshot.h"
 #include "mongos/routing/shard_call.h"
 
 #include <stdlib.h>
@@ -148,5 +149,5 @@ bool run_distinct(struct request *r, bson_t *reply, struct error *err) {
   const char *key;
   if (!request_needs_collection(r, err) || !request_required_str(r, "key", &key, err)) return false;
   if (!body_document(r, "query", &j.filter, err)) return false;
-  return routed_run(r->op, router_of(r), r->ns, "distinct", false, distinct_attempt, &j, err);
+  return snapshot_routed_run(r, "distinct", distinct_attempt, &j, err);
 }

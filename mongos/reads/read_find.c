@@ -16,6 +16,7 @@
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
+#include "mongos/routing/snapshot.h"
 
 static bool not_negative(const bson_value_t *v, const char *field, int64_t *out, struct error *err) {
   *out = value_is_number(v) ? value_i64(v) : 0;
@@ -201,5 +202,5 @@ bool run_find(struct request *r, bson_t *reply, struct error *err) {
       !find_window_parse(r->body, &j.window, err)) {
     return false;
   }
-  return routed_run(r->op, router_of(r), r->ns, "find", false, find_attempt, &j, err);
+  return snapshot_routed_run(r, "find", find_attempt, &j, err);
 }

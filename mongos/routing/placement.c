@@ -98,6 +98,10 @@ static const bson_t *effective_collation(struct arena *a, const struct placement
 
 // --- targets ---
 
+static const struct chunk_map *owners_of(const struct placement *p) {
+  return p->past != NULL ? p->past->chunks : p->routing->chunks;
+}
+
 // A value that a filter may give for equality in its plainest form: {field: value}.
 static bool plain_value(const bson_value_t *v, bool simple) {
   switch (v->value_type) {
@@ -129,7 +133,7 @@ static bool plain_key(struct arena *a, const struct placement *p, const bson_t *
   struct shard_point at;
   struct error ignored;
   if (!path_shard_point(a, filter, k->pattern, &at, &ignored)) return false;
-  chunk_map_find(p->routing->chunks, at, out);
+  chunk_map_find(owners_of(p), at, out);
   return true;
 }
 
@@ -163,7 +167,7 @@ bool placement_targets(struct arena *a, const struct placement *p, const struct 
   const struct match *match = match_parse(a, f->filter, &o, err);
   if (match == NULL) return false;
   struct targets found;
-  if (!target_filter(a, p->routing->chunks, match, simple, &found, err)) return false;
+  if (!target_filter(a, owners_of(p), match, simple, &found, err)) return false;
   *exact = found.exact_key;
   *n = found.n;
   *out = arena_alloc(a, found.n * sizeof **out);
@@ -196,7 +200,7 @@ size_t placement_all(struct arena *a, const struct placement *p, struct target *
     return n;
   }
   struct gather_shards g = {.arena = a, .p = p};
-  if (p->kind == PLACE_CHUNKS) chunk_map_shards(p->routing->chunks, gather_shard, &g);
+  if (p->kind == PLACE_CHUNKS) chunk_map_shards(owners_of(p), gather_shard, &g);
   *out = g.targets;
   return g.n;
 }
@@ -210,7 +214,7 @@ void placement_count(struct router *rt, enum targeted_family family, const struc
   enum targeted_width width = TARGETED_UNSHARDED;
   if (placement_sharded(p)) {
     size_t owners = 0;
-    chunk_map_shards(p->routing->chunks, count_shard, &owners);
+    chunk_map_shards(owners_of(p), count_shard, &owners);
     width = n_targets == 1 ? TARGETED_ONE : n_targets >= owners ? TARGETED_ALL : TARGETED_MANY;
   }
   rt->targeted[family][width]++;

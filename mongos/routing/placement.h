@@ -5,6 +5,7 @@
 
 #include "common/query/match/match.h"
 #include "mongos/router.h"
+#include "mongos/routing/past_table.h"
 
 enum placement_kind {
   PLACE_NOWHERE, // the database does not exist
@@ -18,7 +19,8 @@ struct placement {
   const char *ns, *db;
   const char *primary; // the database's primary shard; NULL for PLACE_NOWHERE and PLACE_CONFIG
   struct database_version db_version;
-  struct routing *routing; // set for PLACE_PRIMARY and PLACE_CHUNKS; lives as long as the operation's arena
+  struct routing *routing;       // set for PLACE_PRIMARY and PLACE_CHUNKS; lives as long as the operation's arena
+  const struct past_table *past; // the table that routes a snapshot read; NULL = the current one
 };
 
 // The destination of a request, with the versions that the request carries.
@@ -27,7 +29,9 @@ struct target {
   bool versioned, db_versioned;
   struct chunk_version version;
   struct database_version db_version;
-  uint64_t placed_at; // the placement time of the routing table that chose the shard; 0 = no table did
+  uint64_t placed_at;      // the placement time of the routing table that chose the shard; 0 = no table did
+  struct routing *routing; // that table, if the collection is tracked
+  const bson_t *moves;     // the moves since the time of a snapshot read; NULL = it was routed by the current table
 };
 
 enum { STALE_RETRIES = 10 };

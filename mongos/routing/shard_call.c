@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/service/profiling/client.h"
 #include "mongos/routing/forward.h"
+#include "mongos/routing/snapshot.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/testing/testing.h"
 #include "mongos/transactions/transaction.h"
@@ -96,7 +97,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   struct error err;
   err.code = 0; // and not its kilobyte of text, with every call
   if (r->transaction != NULL && !transaction_allows(r, call)) return;
-  struct replica_set *set = set_of(op, rt, call->target.shard, &err);
+  bool allowed = r->transaction == NULL || snapshot_may_write(r, op, &call->target, &err);
+  struct replica_set *set = allowed ? set_of(op, rt, call->target.shard, &err) : NULL;
   if (set == NULL) {
     error_copy(&call->err, &err, keep);
     return;

@@ -1,6 +1,8 @@
 // Whom a command is sent to, and with which versions.
 #include "mongos/routing/placement.h"
 
+#include "common/sharding/chunk_moves.h"
+
 struct target target_config(void) {
   return (struct target){0};
 }
@@ -27,10 +29,13 @@ struct target target_shard(const struct placement *p, const char *shard) {
   return (struct target){.shard = shard,
                          .versioned = true,
                          .version = chunk_map_shard_version(p->routing->chunks, shard),
-                         .placed_at = p->routing->placed_at};
+                         .placed_at = p->routing->placed_at,
+                         .routing = p->routing,
+                         .moves = p->past != NULL ? p->past->moves : NULL};
 }
 
 void target_append_versions(const struct target *t, bson_t *body) {
   if (t->versioned) chunk_version_append(body, "shardVersion", &t->version);
   if (t->db_versioned) database_version_append(body, "databaseVersion", &t->db_version);
+  if (t->moves != NULL) chunk_moves_append_for(t->moves, t->shard, body);
 }

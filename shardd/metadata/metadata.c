@@ -445,7 +445,7 @@ bool metadata_has_older_users(struct metadata *m, const char *ns, struct key min
 void metadata_end_older_users(struct metadata *m, const char *ns, struct key min, struct key max) {
   struct ns_metadata *n = metadata_find_ns(m, ns);
   for (struct access *u = n ? n->users : NULL; u; u = u->next)
-    if (metadata_user_owns_part(u, min, max)) u->ended = ERR_QueryPlanKilled;
+    if (!u->of_snapshot && metadata_user_owns_part(u, min, max)) u->ended = ERR_QueryPlanKilled;
 }
 
 struct each {

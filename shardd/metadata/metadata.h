@@ -121,7 +121,7 @@ bool metadata_user_owns_part(const struct access *u, struct key min, struct key 
 // Returns true if a reader or writer still uses a table in which this shard owns a part of [min, max).
 bool metadata_has_older_users(struct metadata *m, const char *ns, struct key min, struct key max);
 // Makes those readers and writers fail with QueryPlanKilled at their next step. A secondary calls it when it receives a
-// range deletion.
+// range deletion. Snapshot reads continue, because their views supply the deleted documents or fail.
 void metadata_end_older_users(struct metadata *m, const char *ns, struct key min, struct key max);
 
 // Calls fn for each known namespace, for shardingState.

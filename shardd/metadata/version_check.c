@@ -3,8 +3,10 @@
 
 #include <string.h>
 
+#include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/net/loop/atomic.h"
+#include "common/sharding/chunk_moves.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/long_writes.h"
 #include "common/service/faults/fail_points.h"
@@ -74,6 +76,27 @@ static void grant(struct shard *sh, struct ns_metadata *n, struct access *out) {
   n->users = out;
 }
 
+// Makes a snapshot read filter by the owners at its time. The router's moves fit this shard's table, because both have
+// the same shard version.
+static bool use_past_owners(const struct request *r, struct access *x, struct error *err) {
+  bson_t moves;
+  if (!x->owner_map || !doc_doc(r->body, MOVES_FIELD, &moves)) return true;
+  struct chunk_map *past = chunk_moves_undo(x->owner_map, &moves, err);
+  if (!past) return false;
+  chunk_map_unref(x->owner_map);
+  x->owner_map = past;
+  x->filtered |= !bson_empty(&moves);
+  // A filter that accepts all keys does not hide the ranges that have arrived since.
+  x->of_snapshot = !chunk_moves_predate_sharding(&moves);
+  return true;
+}
+
+// Returns true if this secondary may not know yet that its primary has given a range away before the snapshot's time.
+static bool may_miss_migration(const struct shard *sh, const struct request *r, const char *ns) {
+  return r->read_level == LEVEL_SNAPSHOT && !repl_is_primary(sh->node.repl) &&
+         range_deleter_is_donating(sh->deleter, ns);
+}
+
 // One look at the namespace: *decided when it is granted (true) or refused (false); otherwise something was waited for.
 static bool look(struct operation *op, struct shard *sh, const struct request *r, struct ns_metadata *n,
                  const struct chunk_version *received, bool write, bool *refreshed, bool *decided, struct access *out,
@@ -106,6 +129,7 @@ static bool enter(struct operation *op, void *ctx, const struct request *r, cons
   struct chunk_version received;
   if (!chunk_version_parse(&r->shard_version, &received, err)) return false;
   if (write && test_commands_enabled() && !fail_point_pause(op, FAIL_hangBeforeVersionCheckOfWrite, err)) return false;
+  if (may_miss_migration(sh, r, ns) && !metadata_refresh(op, sh->metadata, ns, err)) return false;
   struct ns_metadata *n = metadata_ns(sh->metadata, ns);
   metadata_pin(n);
   bool refreshed = false, decided = false, ok = true;
@@ -199,21 +223,23 @@ static void stale_config_seen(void *ctx) {
   sh->counters.stale_config_errors++;
 }
 
-// A test can hold a write that has been let in, as a long search for its document does.
-static bool enter_and_hang(struct operation *op, void *ctx, const struct request *r, const char *ns, bool write,
-                           struct access *out, struct error *err) {
+// Checks the versions and completes the access. A test can hold a write here, as a long search for its document does.
+static bool admit(struct operation *op, void *ctx, const struct request *r, const char *ns, bool write,
+                  struct access *out, struct error *err) {
   struct shard *sh = ctx;
   if (!enter(op, sh, r, ns, write, out, err)) return false;
-  if (!write || !out->versioned || !test_commands_enabled() ||
-      fail_point_pause(op, FAIL_hangAfterVersionCheckOfWrite, err))
-    return true;
-  leave(sh, out);
-  return false;
+  bool ok = true;
+  if (!write && (r->read_level == LEVEL_SNAPSHOT || r->transaction))
+    ok = use_past_owners(r, out, err);
+  else if (write && out->versioned && test_commands_enabled())
+    ok = fail_point_pause(op, FAIL_hangAfterVersionCheckOfWrite, err);
+  if (!ok) leave(sh, out);
+  return ok;
 }
 
 void version_check_hooks(struct shard *sh, struct node_hooks *hooks) {
   hooks->ctx = sh;
-  hooks->enter = enter_and_hang;
+  hooks->enter = admit;
   hooks->still = still;
   hooks->leave = leave;
   hooks->document_state = document_state;

@@ -52,6 +52,7 @@ struct range_deletion_doc {
   uint64_t timestamp;
   int64_t orphans;
   const bson_t *key; // the shard key pattern, NULL = not known
+  uint64_t left_at;  // not stored; a cluster time at which this shard had donated the range; 0 = it never owned it
 };
 const bson_t *range_deletion_doc_make(struct arena *a, const struct range_deletion_doc *d);
 bool range_deletion_doc_parse(struct arena *a, const bson_t *doc, struct range_deletion_doc *out, struct error *err);

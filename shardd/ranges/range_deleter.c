@@ -19,7 +19,8 @@ struct range_task {
   struct arena *arena; // of doc and the keys; replaced when the document changes
   struct range_deletion_doc doc;
   struct key min, max;
-  int64_t ready_ms; // since when it is not pending, here (loop time)
+  int64_t ready_ms;  // since when it is not pending, here (loop time)
+  uint64_t ready_at; // the same moment as the time of the last applied entry
 };
 
 struct range_deleter {
@@ -86,7 +87,13 @@ static void register_doc(struct range_deleter *d, const bson_t *doc) {
   t->doc = parsed;
   t->min = bound_key(a, parsed.min);
   t->max = bound_end(a, parsed.max);
-  if (!was_ready && !parsed.pending) t->ready_ms = loop_now_ms(d->sh->loop);
+  if (was_ready || parsed.pending) return;
+  t->ready_ms = loop_now_ms(d->sh->loop);
+  t->ready_at = repl_last_applied(d->sh->node.repl).ts;
+}
+
+static bool is_donated(const struct range_deleter *d, const struct range_task *t) {
+  return d->sh->name && !strcmp(t->doc.donor, d->sh->name);
 }
 
 void range_deleter_reread(struct range_deleter *d) {
@@ -183,7 +190,27 @@ bool range_deleter_task(struct range_deleter *d, struct arena *a, const uint8_t 
   out->min = doc_copy(a, t->doc.min);
   out->max = doc_copy(a, t->doc.max);
   out->key = t->doc.key ? doc_copy(a, t->doc.key) : NULL;
+  out->left_at = is_donated(d, t) ? t->ready_at : 0;
   return true;
+}
+
+struct donating {
+  const struct range_deleter *d;
+  const char *ns;
+  bool found;
+};
+
+static bool is_undecided_donation(void *ctx, const void *key, size_t len, void *value) {
+  struct donating *s = ctx;
+  const struct range_task *t = value;
+  s->found = t->doc.pending && is_donated(s->d, t) && !strcmp(t->doc.ns, s->ns);
+  return !s->found;
+}
+
+bool range_deleter_is_donating(struct range_deleter *d, const char *ns) {
+  struct donating s = {.d = d, .ns = ns};
+  map_each(d->tasks, is_undecided_donation, &s);
+  return s.found;
 }
 
 static bool is_of(void *ctx, const void *key, size_t len, void *value) {

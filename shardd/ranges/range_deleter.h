@@ -9,6 +9,8 @@
 // - On every member, the registry of tasks mirrors the applied documents. Only log entries change it.
 // - A primary deletes nothing from a range while a reader with older metadata is running. A secondary kills such
 //   readers when it applies the task's `processing` mark, which precedes the first deletion in the log.
+// - A snapshot from before the migration reads the deleted documents from the history, or it fails
+//   (common/store/mvcc/departure.h).
 // - The shard does not receive a range that overlaps a task, even if the collection does not exist here.
 //   migration_destination.c waits and then rejects the migration. Dropping a collection ends its tasks.
 // - The deleter never removes a document that this shard owns, regardless of the task (range_ownership.c).
@@ -44,6 +46,8 @@ bool range_deleter_wait_task(struct operation *op, struct range_deleter *d, cons
 bool range_deleter_wait_change(struct operation *op, struct range_deleter *d, struct error *err);
 // Copies the task's current document into `a`. Returns false if there is no such task.
 bool range_deleter_task(struct range_deleter *d, struct arena *a, const uint8_t id[16], struct range_deletion_doc *out);
+// Returns true if this shard is the donor of an undecided migration of the collection.
+bool range_deleter_is_donating(struct range_deleter *d, const char *ns);
 // Returns true if the collection has a task, even under an earlier name.
 bool range_deleter_has_any(struct range_deleter *d, const uint8_t collection[16]);
 

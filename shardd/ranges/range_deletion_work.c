@@ -74,6 +74,7 @@ static bool delete_slice(struct operation *op, struct shard *sh, const struct ra
   bson_t *ids = arena_bson(op->arena);
   int32_t n = c ? store_next_slice(c, file, r->min, r->max, SLICE_DOCUMENTS, ids) : SLICE_DOCUMENTS;
   write_of_move(w);
+  if (t->left_at) change_depart(write_changes(w), t->collection, t->left_at);
   change_range_delete(write_changes(w), t->collection, file, r->min, r->max, n);
   if (!bson_empty(ids)) change_orphans(write_changes(w), c, ids);
   if (!write_commit(op, w, err)) return false;
@@ -163,6 +164,7 @@ static bool finish(struct operation *op, struct shard *sh, const struct range_de
   if (!write_await_namespace(op, w, t->ns, true, err)) return false; // files go: a change of the catalog
   struct collection *c = store_collection_by_uuid(sh->node.store, t->collection);
   write_atomic(w);
+  if (c && t->left_at) change_depart(write_changes(w), t->collection, t->left_at);
   if (c && all_go(c, plans, n)) { // somebody has to take the intervals
     struct key min = bound_key(op->arena, t->min), max = bound_key(op->arena, t->max);
     uint32_t file = store_next_file_id(sh->node.store);

@@ -5,6 +5,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "configsvr/catalog/chunk_commands.h"
+#include "configsvr/catalog/move_history.h"
 #include "configsvr/commands.h"
 #include "tests/simulation/simulation.h"
 
@@ -136,6 +137,10 @@ bool chunk_put(struct commit *c, const struct chunk_type *chunk, struct error *e
 bool commit_placement(struct commit *c, const char *ns, const uint8_t *uuid, const char *const *shards, size_t n,
                       struct error *err) {
   return true; // nobody here reads the past
+}
+
+bool move_history_add(struct commit *c, const struct chunk_type *moved, const char *from, struct error *err) {
+  return true; // the simulation has no snapshot reads
 }
 
 bool chunk_containing(struct config_server *cs, struct arena *a, const uint8_t uuid[16], const bson_t *key,

@@ -58,7 +58,7 @@ struct executor *executor_open(struct arena *a, struct node *n, struct collectio
   e->x.scratch = arena_child(a);
   e->x.collection = collection_hold(a, c);
   if (strict_mode()) e->ns = arena_strdup(a, c->ns);
-  if (e->x.view && !view_covers(e->x.view, c->ns, c, err)) return NULL;
+  if (x && x->view && !(x->of_snapshot ? view_covers_owned : view_covers)(x->view, c->ns, c, err)) return NULL;
   if (p->n_rivals) e->trial = trial_open(&e->x, p, err);
   if (p->n_rivals ? !e->trial : !plan_run_open(e->run, &e->x, p, err)) return NULL;
   if (!e->trial) count_use(e, p);

@@ -349,6 +349,7 @@ static void unfile(struct store *s, const struct change *ch) {
     ignored(ch, "it is the collection's only active file");
     return;
   }
+  if (active) departure_remove_file(f);
   if (heir) intervals_replace(&c->intervals, f->table.file, heir->table.file);
   catalog_remove_file(f);
   if (c->ids && !f->table.own_id) catalog_add_stale_ids(c, f->table.file);

@@ -3,7 +3,7 @@
 // invariant: whoever sees an applied change finds its record here. Both happen in one step of store_apply().
 //
 // Kept for 60 seconds, or 32 MiB; while a reader needs more, up to 128 MiB: then that reader is lost. Nothing is kept
-// of files that are not active, and of internal collections.
+// of internal collections. Nothing is kept of files that are not active, except as departure.h describes.
 #ifndef SHARDLET_STORE_HISTORY_H
 #define SHARDLET_STORE_HISTORY_H
 
@@ -11,6 +11,8 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+enum { HISTORY_SECONDS = 60 };
 
 struct old_version {
   uint64_t ts;          // of the change that ended it

@@ -64,13 +64,24 @@ bool view_lost(struct view *v, struct error *err) {
   return v->reader.lost && !too_old(err);
 }
 
+// Makes the view fail if the orphans of a range that the shard owned at the view's time were deleted without history.
+// A view of the present is exempt, because its reads use a routing table that keeps the orphans from being deleted.
+static void check_departures(struct view *v, const struct collection *c) {
+  if (!v->of_now && core_of(c)->departures.lost_at > v->time) v->reader.lost = true;
+}
+
 bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err) {
-  if (view_lost(v, err)) return false;
-  uint64_t changed = (uint64_t)(uintptr_t)map_gets(v->store->names, ns);
-  if (c && core_of(c)->adopted > v->time)
+  if (c && core_of(c)->adopted > v->time && !v->reader.lost)
     return error_set(err, v->of_transaction ? ERR_MigrationConflict : ERR_SnapshotUnavailable,
                      "A chunk of %s has moved since timestamp: Timestamp(%u, %u)", ns, (unsigned)(v->time >> 32),
                      (unsigned)v->time);
+  return view_covers_owned(v, ns, c, err);
+}
+
+bool view_covers_owned(struct view *v, const char *ns, const struct collection *c, struct error *err) {
+  if (c) check_departures(v, c);
+  if (view_lost(v, err)) return false;
+  uint64_t changed = (uint64_t)(uintptr_t)map_gets(v->store->names, ns);
   if (changed <= v->time) return true;
   return error_set(err, ERR_SnapshotUnavailable,
                    "Unable to read from a snapshot due to pending collection catalog changes to collection '%s'; "
@@ -109,6 +120,7 @@ static void catch_up(struct view *v, struct view_collection *p) {
 
 struct view_collection *view_part(struct view *v, const struct collection *c) {
   uint32_t number = core_of(c)->number;
+  check_departures(v, c);
   if (!core_has_history(core_of(c)) || v->reader.lost) return NULL;
   struct view_collection *p = map_get(v->collections, &number, sizeof number);
   if (!p) {

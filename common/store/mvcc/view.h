@@ -26,6 +26,9 @@ size_t view_bytes(const struct view *v); // Returns the size of the documents th
 // with SnapshotUnavailable if another collection had the name, or if a range has arrived since the view's time. In the
 // latter case a transaction gets MigrationConflict.
 bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err);
+// Like view_covers(), but for a reader that omits the ranges that the shard did not own at the view's time. It accepts
+// ranges that have arrived since then.
+bool view_covers_owned(struct view *v, const char *ns, const struct collection *c, struct error *err);
 
 // Returns whether the collection was created after the view's time.
 bool view_predates(const struct view *v, const struct collection *c);

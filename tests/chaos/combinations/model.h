@@ -48,6 +48,12 @@ struct document {
   int64_t expires_ms; // wall clock, or 0; the TTL monitor may delete the document from then on
 };
 
+struct past_snapshot { // an earlier read of a whole collection, which all clients repeat until it fails
+  uint64_t time;       // 0 if there is none
+  size_t count;
+  uint64_t digest; // of the documents, in any order
+};
+
 struct collection {
   char db[8], name[8], ns[16];
   struct description description;
@@ -57,6 +63,7 @@ struct collection {
   int used[CLIENTS + 1];     // how many of its numbers each owner has taken
   atomic_bool resharded;     // the last resharding asked for the other key
   atomic_bool moved;         // the placement has changed since the second router was last used
+  struct past_snapshot snapshot;
 };
 
 // A write that the model has not applied yet.

@@ -37,6 +37,7 @@ static const struct operation_kind kinds[] = {
     {"duplicate key", ROLE_CLIENT, 3, run_duplicate_key, 0, TRAIT_TIME_SERIES},
     {"transaction", ROLE_CLIENT, 16, run_transaction, 0, TRAIT_CAPPED | TRAIT_TIME_SERIES},
     {"snapshot read", ROLE_CLIENT, 5, run_snapshot_read, 0, TRAIT_CAPPED},
+    {"old snapshot", ROLE_CLIENT, 15, run_old_snapshot, 0, TRAIT_CAPPED},
     {"point read", ROLE_CLIENT, 30, run_point_read},
     {"scan", ROLE_CLIENT, 5, run_scan},
     {"index read", ROLE_CLIENT, 20, run_index_read},

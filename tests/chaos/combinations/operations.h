@@ -47,7 +47,7 @@ void renew_expiring(struct actor *a, struct collection *c);
 operation_fn run_transaction, run_snapshot_read, run_duplicate_key;
 
 // --- reads.c ---
-operation_fn run_point_read, run_scan, run_index_read, run_out;
+operation_fn run_point_read, run_scan, run_index_read, run_old_snapshot, run_out;
 // Records the indexes and options of a new collection. Returns false if they cannot be read.
 bool remember_catalog(struct actor *a, struct collection *c);
 // Checks all documents, indexes and options of a collection that no client is writing.

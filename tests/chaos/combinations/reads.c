@@ -60,6 +60,60 @@ enum result run_index_read(struct actor *a, struct collection *c) {
   return RESULT_SKIPPED;
 }
 
+// --- old snapshots ---
+
+static pthread_mutex_t snapshots_mutex = PTHREAD_MUTEX_INITIALIZER;
+
+static struct past_snapshot snapshot_get(const struct collection *c) {
+  (void)pthread_mutex_lock(&snapshots_mutex);
+  struct past_snapshot s = c->snapshot;
+  (void)pthread_mutex_unlock(&snapshots_mutex);
+  return s;
+}
+
+static void snapshot_set(struct collection *c, struct past_snapshot s) {
+  (void)pthread_mutex_lock(&snapshots_mutex);
+  c->snapshot = s;
+  (void)pthread_mutex_unlock(&snapshots_mutex);
+}
+
+static uint64_t digest_of(const struct documents *found) {
+  static const uint64_t fnv_basis = 14695981039346656037ULL, fnv_prime = 1099511628211ULL;
+  uint64_t sum = 0;
+  for (size_t i = 0; i < found->n; i++) {
+    uint64_t hash = fnv_basis;
+    for (uint32_t at = 0; at < found->list[i]->len; at++) hash = (hash ^ bson_get_data(found->list[i])[at]) * fnv_prime;
+    sum += hash;
+  }
+  return sum;
+}
+
+// Reads the whole collection at the time of an earlier read. The result must be the same, whatever has moved since.
+enum result run_old_snapshot(struct actor *a, struct collection *c) {
+  struct past_snapshot known = snapshot_get(c);
+  uint64_t time = known.time ? known.time : a->operation_time;
+  if (!time) return RESULT_SKIPPED;
+  if (a->cluster_time < time) a->cluster_time = time;
+  const char *read = rng_chance(&a->rng, 50)
+                         ? TEXT(a, "'find':'%s','batchSize':100", c->name)
+                         : TEXT(a, "'aggregate':'%s','pipeline':[{'$sort':{'_id':1}}],'cursor':{}", c->name);
+  const char *command =
+      TEXT(a, "%s,'readConcern':{'level':'snapshot','atClusterTime':%s},'$readPreference':{'mode':'%s'}", read,
+           timestamp_json(a, time), rng_chance(&a->rng, PERCENT_SECONDARY) ? "secondaryPreferred" : "primary");
+  struct documents found;
+  if (actor_read(a, c->db, command, &found)) {
+    snapshot_set(c, (struct past_snapshot){0});
+    return RESULT_FAILED;
+  }
+  struct past_snapshot seen = {.time = time, .count = found.n, .digest = digest_of(&found)};
+  if (known.time && (seen.count != known.count || seen.digest != known.digest)) {
+    violation(a, c, VIOLATION_CONTENT, "%s returned %zu documents that differ from the %zu of the first read", command,
+              seen.count, known.count);
+  }
+  snapshot_set(c, seen);
+  return RESULT_DONE;
+}
+
 // --- the catalog ---
 
 // Returns the property's index specification or option as JSON, or "" if the collection does not have it.

@@ -268,6 +268,40 @@ static void test_says_what_it_does_not_know(void **state) {
   view_end(v);
 }
 
+// Removes a new file with one document of `size` bytes as the orphans of a range that left `age` seconds earlier.
+// Returns the error of a view from before the departure.
+static int32_t read_after_departure(struct fixture *f, uint32_t file, int size, uint64_t age) {
+  struct error err = {0};
+  change_file(f->list, UUID_A, file, num(f, 1), num(f, 2));
+  change_adopt(f->list, UUID_A, file, num(f, 1), num(f, 2));
+  apply(f);
+  const bson_t *doc = json(f, "{\"_id\": 1, \"k\": 1, \"a\": \"%0*d\"}", size, 0);
+  change_put(f->list, store_collection(f->s, "db.a"), file, file, doc);
+  apply(f);
+  struct view *v = view_begin(f->a, f->s, f->s->last_ts, &err);
+  uint64_t left_at = f->s->last_ts + 1;
+  for (uint64_t i = 0; i < age; i++) {
+    change_noop(f->list);
+    apply(f);
+  }
+  change_depart(f->list, UUID_A, left_at);
+  change_unfile(f->list, UUID_A, file);
+  apply(f);
+  struct collection *c = store_collection(f->s, "db.a");
+  if (view_covers_owned(v, "db.a", c, &err)) assert_true(view_find_rid(v, c, f->a, file, file, NULL));
+  view_end(v);
+  return err.code;
+}
+
+static void test_reads_deleted_orphans_or_fails(void **state) {
+  struct fixture *f = *state;
+  create(f, UUID_A, "db.a", 1, "{\"k\": 1}", "[]");
+  assert_int_equal(read_after_departure(f, 2, 10, 0), 0);
+  assert_int_equal(read_after_departure(f, 3, 10, HISTORY_SECONDS + 1), ERR_SnapshotTooOld);
+  assert_int_equal(read_after_departure(f, 4, (16 << 20) - 40, 0), ERR_SnapshotTooOld);
+  assert_int_equal(read_after_departure(f, 5, 10, 0), 0);
+}
+
 // The memory for old versions is bounded: whoever needs more of them than that is told.
 static void test_too_old(void **state) {
   struct fixture *f = *state;
@@ -298,6 +332,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(test_shows_its_time, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_unique_keys, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_says_what_it_does_not_know, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_reads_deleted_orphans_or_fails, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_too_old, fixture_setup, fixture_teardown),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
