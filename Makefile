@@ -18,6 +18,7 @@
 #   make combinations  SECONDS=60 SEED=1: run all operations on collections with random properties, under faults
 #   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and migrations under faults, in one process
 #   make bench         measure speed and footprint against this machine's limits;  AGAINST=DIR: compare with other daemons
+#   make bench-mongodb MONGODB=DIR: run application workloads and YCSB on shardlet and on the MongoDB in DIR
 #   make               build/mongos, build/configsvr, build/shardd, build/shardlet, build/mongod
 #   make deps          only install the packages for building;  make test-deps: also those for testing
 #   make BUILD=DIR     build in another folder;  SAN=1: with ASan and UBSan;  TSAN=1: with TSan;  CC=clang: with clang
@@ -145,7 +146,7 @@ include deploy/release/release.mk
 help:
 	@sed -n '3,/^#$$/s/^# \{0,1\}//p' Makefile
 
-.PHONY: deps test-deps lint-deps run stop revive install uninstall test lint format bench clean compile_commands.json
+.PHONY: deps test-deps lint-deps run stop revive install uninstall test lint format bench bench-mongodb clean compile_commands.json
 deps:
 	$(Q)deploy/install-packages.sh
 test-deps:
@@ -193,6 +194,10 @@ format:
 bench: deps
 	$(Q)$(MAKE) $(USER_BUILD) all
 	$(Q)BIN=$(BUILD) tests/bench/run.sh
+
+bench-mongodb: deps
+	$(Q)$(MAKE) $(USER_BUILD) all
+	$(Q)BIN=$(BUILD) "$$(tests/node.sh --dev)" tests/bench/mongodb/run.mjs
 
 # The flags with which a tool can parse any source file.
 TOOL_FLAGS = -D_GNU_SOURCE -DSHARDLET_VERSION=\"$(VERSION)\" -I. $(FETCHED_CFLAGS) \

@@ -82,7 +82,7 @@ static double median_ms(struct bench *b, double (*once)(struct bench *b)) {
   return median(times, RUNS);
 }
 
-// Their bound is MongoDB's time, which beside.mjs measures.
+// Their bound is MongoDB's time, which `make bench-mongodb` measures.
 static void scans(struct bench *b) {
   enum { ROWS = 100000 };
   double scan, index;

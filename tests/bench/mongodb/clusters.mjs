@@ -1,0 +1,114 @@
+// Starts a shardlet cluster or a MongoDB cluster of the same shape on loopback, and reads its use of resources from /proc.
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import net from 'node:net';
+import os from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cluster } from '../../../deploy/npm/index.mjs';
+import { Connection } from './wire.mjs';
+
+const TICK_MS = 1000 / Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
+
+/** Creates a data directory that is also removed if the benchmark is interrupted. */
+function newFolder() {
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-bench.'));
+  folders.push(folder);
+  return folder;
+}
+const folders = [];
+process.once('exit', () => folders.forEach(folder => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 5 })));
+
+/** Runs a command on a new connection. */
+export async function command(port, body) {
+  const connection = await Connection.open(port);
+  return connection.run(body).finally(() => connection.close());
+}
+
+/** Repeats an action until it succeeds, for at most a minute. */
+export async function eventually(action) {
+  for (const end = Date.now() + 60000; ; await sleep(5)) {
+    try {
+      return await action();
+    } catch (error) {
+      if (Date.now() > end) throw error;
+    }
+  }
+}
+
+async function freePort() {
+  const server = net.createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address();
+  await once(server.close(), 'close');
+  return port;
+}
+
+// Both functions return {port, folder, daemons: [{set, port, pid}], stop}.
+
+export async function startShardlet({ shards, members, temporary }) {
+  const folder = temporary ? undefined : newFolder();
+  const cluster = await Cluster.start({ shards, members, data: folder });
+  const daemons = (await cluster.status()).map(({ set, host, pid }) => ({ set, port: Number(host.split(':')[1]), pid }));
+  const stop = () => cluster.stop().then(() => folder && fs.rmSync(folder, { recursive: true }));
+  return { port: daemons.find(daemon => daemon.set === 'mongos').port, folder, daemons, stop };
+}
+
+/** `programs` is the directory with mongod and mongos. */
+export async function startMongoDB(programs, { shards, members }) {
+  const folder = newFolder(), daemons = [], children = [];
+  const kill = () => children.forEach(child => child.kill('SIGKILL'));
+  process.prependOnceListener('exit', kill);
+
+  async function start(program, set, ...options) {
+    const port = await freePort(), data = `${folder}/${port}`;
+    if (program === 'mongod') options.push('--replSet', set, '--dbpath', fs.mkdirSync(data, { recursive: true }));
+    const child = spawn(path.join(programs, program), ['--port', port, '--bind_ip', '127.0.0.1', '--logpath', `${data}.log`, '--nounixsocket', ...options], { stdio: 'ignore' });
+    await once(child, 'spawn');
+    children.push(child);
+    daemons.push({ set, port, pid: child.pid });
+    await eventually(() => command(port, { hello: 1 }));
+    return port;
+  }
+
+  async function startSet(set, role) {
+    const ports = await Promise.all(Array.from({ length: members }, () => start('mongod', set, role, '--wiredTigerCacheSizeGB', '1')));
+    const hosts = ports.map(port => `127.0.0.1:${port}`);
+    await command(ports[0], { replSetInitiate: { _id: set, configsvr: set === 'cfg', members: hosts.map((host, _id) => ({ _id, host })) }, $db: 'admin' });
+    return `${set}/${hosts}`;
+  }
+
+  const [config, ...sets] = await Promise.all([startSet('cfg', '--configsvr'), ...Array.from({ length: shards }, (_, i) => startSet(`sh${i + 1}`, '--shardsvr'))]);
+  const port = await start('mongos', 'mongos', '--configdb', config);
+  for (const addShard of sets) await eventually(() => command(port, { addShard, $db: 'admin' }));
+
+  async function stop() {
+    const ended = children.filter(child => child.exitCode === null && !child.signalCode).map(child => once(child, 'exit'));
+    process.off('exit', kill);
+    kill();
+    await Promise.all(ended);
+    fs.rmSync(folder, { recursive: true });
+  }
+  return { port, folder, daemons, stop };
+}
+
+/** Returns the daemons' processor time and bytes written so far, and their resident memory. */
+export function resources(cluster) {
+  const total = { processorMs: 0, writtenBytes: 0, residentBytes: 0 };
+  for (const { pid } of cluster.daemons) {
+    const read = name => fs.readFileSync(`/proc/${pid}/${name}`, 'utf8');
+    const [user, system] = read('stat').split(') ').at(-1).split(' ').slice(11, 13).map(Number);
+    total.processorMs += (user + system) * TICK_MS;
+    total.writtenBytes += Number(/^write_bytes: (\d+)/m.exec(read('io'))[1]);
+    total.residentBytes += 1024 * Number(/^VmRSS:\s+(\d+)/m.exec(read('status'))[1]);
+  }
+  return total;
+}
+
+/** Makes the members write the changes that they hold in memory, so that a workload pays for its deferred work. */
+export const flush = cluster => command(cluster.port, { fsync: 1, $db: 'admin' });
+
+/** Returns the disk space of the data directories, without the daemons' log files. */
+export const diskBytes = cluster => fs.readdirSync(cluster.folder, { recursive: true }).filter(name => !name.endsWith('.log'))
+  .reduce((sum, name) => sum + 512 * (fs.statSync(path.join(cluster.folder, name), { throwIfNoEntry: false })?.blocks ?? 0), 0);
