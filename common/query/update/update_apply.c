@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/base/memory.h"
+#include "common/bson/array_key.h"
 #include "common/query/update/update_internal.h"
 
 enum { MAX_PADDING = 1500000 }; // nulls that setting a far array element may create
@@ -137,9 +138,9 @@ static bool apply_element(const struct update_node *n, const struct element_step
 }
 
 static void append_element(bson_t *out, int64_t i, const bson_value_t *v) {
-  char text[16];
+  char text[ARRAY_KEY_BYTES];
   const char *key;
-  bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+  (void)array_key((uint32_t)i, &key, text);
   doc_append_value(out, key, v);
 }
 
@@ -156,7 +157,10 @@ static bool append_new_elements(const struct update_node *n, struct update_run *
       return error_set(r->err, ERR_BadValue, "the update at '%s' would fill an array with more than %d nulls",
                        child->path, MAX_PADDING);
     }
-    for (; size < index; size++) append_element(out, size, &null);
+    for (; size < index; size++) {
+      append_element(out, size, &null);
+      if (!budget_spend(r->budget, 1, r->err)) return false;
+    }
     append_element(out, size++, &v);
     if (!may_grow(r, out)) return false;
   }

@@ -5,6 +5,7 @@
 
 #include "common/base/budget.h"
 #include "common/base/map.h"
+#include "common/bson/array_key.h"
 #include "common/bson/path.h"
 
 struct update_node *update_tree_child(const struct update_node *n, const char *name, size_t len) {
@@ -222,9 +223,9 @@ static bool speaks_of(const struct update_node *child, const struct update_run *
 
 size_t update_element_speakers(const struct element_steps *s, const struct update_node *n, const struct update_run *r,
                                uint32_t i, const bson_value_t *v) {
-  char text[16];
+  char text[ARRAY_KEY_BYTES];
   const char *name;
-  size_t len = bson_uint32_to_string(i, &name, text, sizeof text), count = 0;
+  size_t len = array_key(i, &name, text), count = 0;
   for (size_t k = 0; k < s->n; k++) {
     if (speaks_of(s->list[k], r, i, v)) s->of[count++] = s->list[k];
   }
