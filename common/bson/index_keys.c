@@ -7,10 +7,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
 #include "common/bson/hash.h"
+#include "common/bson/key_order.h"
 #include "common/bson/path.h"
 
 struct field {
@@ -26,6 +28,7 @@ struct extraction {
   struct index_keys *out;
   size_t n_fields;
   bool any_present;
+  struct buf key; // the one that is being made
 };
 
 // Walks a field on through documents until its end, a dead end, or an array that has to be expanded.
@@ -84,16 +87,16 @@ static void append_field(struct arena *a, const struct collation *c, struct buf 
 }
 
 static bool add_key(struct extraction *x, const struct field *fields, struct error *err) {
-  __attribute__((cleanup(buf_cleanup))) struct buf key = {0};
+  buf_clear(&x->key);
   for (size_t i = 0; i < x->n_fields; i++) {
     const struct field *f = &fields[i];
     bson_value_t v = f->value.value_type == BSON_TYPE_EOD ? value_null() : f->value;
     if (f->value.value_type != BSON_TYPE_EOD) x->any_present = true;
     x->out->traits.types[i] |= key_type_bit(&v);
-    append_field(x->arena, x->collation, &key, v, f->hashed, f->descending);
-    if (key.len > INDEX_KEYS_MAX_BYTES && !x->out->unlimited) break;
+    append_field(x->arena, x->collation, &x->key, v, f->hashed, f->descending);
+    if (x->key.len > INDEX_KEYS_MAX_BYTES && !x->out->unlimited) break;
   }
-  return index_keys_add(x->arena, x->out, &key, err);
+  return index_keys_add(x->arena, x->out, &x->key, err);
 }
 
 static bool extract(struct extraction *x, const struct field *from, int depth, struct error *err) {
@@ -149,18 +152,25 @@ static bool extract(struct extraction *x, const struct field *from, int depth, s
   return add_key(x, fields, err);
 }
 
-static int by_key(const void *a, const void *b) {
-  return key_compare(*(const struct key *)a, *(const struct key *)b);
+static bool is_ascending(const struct index_keys *k) {
+  for (size_t i = 1; i < k->n; i++) {
+    if (key_compare(k->keys[i - 1], k->keys[i]) >= 0) return false;
+  }
+  return true;
 }
 
 void index_keys_sort(struct index_keys *k) {
-  if (k->n < 2) return;
-  qsort(k->keys, k->n, sizeof *k->keys, by_key);
-  size_t n = 1;
-  for (size_t i = 1; i < k->n; i++) {
-    if (key_compare(k->keys[i], k->keys[n - 1]) != 0) k->keys[n++] = k->keys[i];
+  if (is_ascending(k)) return;
+  struct ordered_key *order = keys_order(k->keys, k->n);
+  struct key *given = memcpy(memory_resize(NULL, k->n * sizeof *given), k->keys, k->n * sizeof *given);
+  size_t n = 0;
+  for (size_t i = 0; i < k->n; i++) {
+    struct key key = given[order[i].position];
+    if (!n || order[i].prefix != order[i - 1].prefix || key_compare(key, k->keys[n - 1]) != 0) k->keys[n++] = key;
   }
   k->n = n;
+  memory_free(given);
+  memory_free(order);
 }
 
 // Most documents: no path meets an array, so there is one key. false: some path does.
@@ -213,7 +223,9 @@ bool index_keys_add_fields(struct arena *a, const struct collation *c, const bso
     f->hashed = BSON_ITER_HOLDS_UTF8(&it);
     f->descending = iter_is_number(&it) && iter_i64(&it) < 0;
   }
-  if (!extract(&x, fields, 0, err)) return false;
+  bool ok = extract(&x, fields, 0, err);
+  buf_free(&x.key);
+  if (!ok) return false;
   out->all_missing = !x.any_present;
   index_keys_sort(out);
   return true;

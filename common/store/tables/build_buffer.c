@@ -1,11 +1,12 @@
 // See build_buffer.h.
 #include "common/store/tables/build_buffer.h"
 
-#include <endian.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/id_set.h"
+#include "common/base/memory.h"
+#include "common/bson/key_order.h"
 
 enum {
   LARGE_BYTES = 32 << 20, // of one buffer; all buffers together may have twice as much
@@ -33,8 +34,9 @@ struct run {
 
 struct build_buffer {
   struct arena *arena; // holds the bytes of the runs
-  struct row *added;   // since the last run
-  size_t n_added, cap_added;
+  struct key *keys;    // of the rows that were added since the last run, in ascending order of their record ids
+  int64_t *rids;
+  size_t n_added, cap_keys, cap_rids;
   struct run *heap; // has the run with the lowest row first
   size_t n_runs, cap_runs;
   size_t rows, bytes;
@@ -54,7 +56,8 @@ void build_buffer_free(struct build_buffer *b) {
   bytes_of_all -= b->bytes;
   arena_free(b->arena);
   id_set_free(&b->omitted);
-  free(b->added);
+  free(b->keys);
+  free(b->rids);
   free(b->heap);
   free(b);
 }
@@ -77,19 +80,11 @@ void build_buffer_omit(struct build_buffer *b, int64_t rid) {
 
 // --- rows ---
 
-static struct row row_of(struct key key, int64_t rid) {
-  uint64_t prefix = 0;
-  if (key.len >= sizeof prefix)
-    memcpy(&prefix, key.data, sizeof prefix);
-  else if (key.len)
-    memcpy(&prefix, key.data, key.len);
-  return (struct row){be64toh(prefix), key, rid};
-}
-
 static struct row unpack(const uint8_t *at) {
   struct packed header;
   memcpy(&header, at, sizeof header);
-  return row_of((struct key){at + sizeof header, header.len}, header.rid);
+  struct key key = {at + sizeof header, header.len};
+  return (struct row){key_prefix(key), key, header.rid};
 }
 
 static inline bool is_before(const struct row *x, const struct row *y) {
@@ -100,9 +95,11 @@ static inline bool is_before(const struct row *x, const struct row *y) {
 
 void build_buffer_add(struct build_buffer *b, const struct index_keys *keys, int64_t rid, size_t doc_bytes) {
   size_t bytes = doc_bytes / DOCUMENT_SHARE;
-  b->added = array_grow(b->added, &b->cap_added, b->n_added + keys->n, sizeof *b->added);
+  b->keys = array_grow(b->keys, &b->cap_keys, b->n_added + keys->n, sizeof *b->keys);
+  b->rids = array_grow(b->rids, &b->cap_rids, b->n_added + keys->n, sizeof *b->rids);
   for (size_t i = 0; i < keys->n; i++) {
-    b->added[b->n_added++] = row_of(keys->keys[i], rid);
+    b->keys[b->n_added] = keys->keys[i];
+    b->rids[b->n_added++] = rid;
     bytes += sizeof(struct packed) + keys->keys[i].len;
   }
   b->rows += keys->n;
@@ -111,11 +108,6 @@ void build_buffer_add(struct build_buffer *b, const struct index_keys *keys, int
 }
 
 // --- runs ---
-
-// No two rows of a run are equal.
-static int compare_rows(const void *x, const void *y) {
-  return is_before(x, y) ? -1 : x != y;
-}
 
 static void push_run(struct build_buffer *b, struct run run) {
   b->heap = array_grow(b->heap, &b->cap_runs, b->n_runs + 1, sizeof *b->heap);
@@ -127,14 +119,16 @@ static void push_run(struct build_buffer *b, struct run run) {
 
 void build_buffer_end_run(struct build_buffer *b) {
   if (!b->n_added) return;
-  qsort(b->added, b->n_added, sizeof *b->added, compare_rows);
+  struct ordered_key *order = keys_order(b->keys, b->n_added);
   size_t size = b->n_added * sizeof(struct packed);
-  for (size_t i = 0; i < b->n_added; i++) size += b->added[i].key.len;
+  for (size_t i = 0; i < b->n_added; i++) size += b->keys[i].len;
   uint8_t *start = arena_alloc(b->arena, size), *at = start;
-  for (const struct row *r = b->added; r < b->added + b->n_added; r++) {
-    struct packed header = {r->rid, (uint32_t)r->key.len};
-    at = mempcpy(mempcpy(at, &header, sizeof header), r->key.data, r->key.len);
+  for (size_t i = 0; i < b->n_added; i++) {
+    struct key key = b->keys[order[i].position];
+    struct packed header = {b->rids[order[i].position], (uint32_t)key.len};
+    at = mempcpy(mempcpy(at, &header, sizeof header), key.data, key.len);
   }
+  memory_free(order);
   b->n_added = 0;
   push_run(b, (struct run){unpack(start), at});
 }

@@ -103,13 +103,6 @@ void table_note_traits(struct table_index *i, const struct index_keys *keys) {
   key_traits_add(&i->traits, &keys->traits);
 }
 
-static void add_keys(struct table *t, struct table_index *i, const struct index_keys *keys, int64_t rid) {
-  table_note_traits(i, keys);
-  for (size_t n = 0; n < keys->n; n++) {
-    if (!insert_key(t, i, keys->keys[n], rid)) i->conflict = true;
-  }
-}
-
 // OR FAIL: it ends at a row that is there, and keeps those before.
 static sqlite3_stmt *inserting_rows(struct table *t, struct table_index *i) {
   static const char one[] = ",(?,?)";
@@ -155,6 +148,15 @@ void table_add_rows(struct table *t, struct index_rows *r, const struct index_ke
     r->rids[r->n++] = rid;
     if (r->n == INDEX_ROWS) table_flush_rows(t, r);
   }
+}
+
+static void add_keys(struct table *t, struct table_index *i, const struct index_keys *keys, int64_t rid) {
+  struct index_rows rows; // not zeroed, because most documents have only one key
+  rows.index = i;
+  rows.n = 0;
+  rows.duplicate_rid = 0;
+  table_add_rows(t, &rows, keys, rid);
+  table_flush_rows(t, &rows);
 }
 
 static bool is_ascending(const struct index_keys *keys) {
