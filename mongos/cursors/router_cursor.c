@@ -6,6 +6,7 @@
 #include "common/base/arena_held.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
+#include "common/bson/array_key.h"
 #include "common/bson/doc.h"
 #include "common/service/aggregation/foreign_reads.h"
 #include "common/service/aggregation/spill_files.h"
@@ -320,9 +321,9 @@ struct batch {
 };
 
 static void batch_add(struct batch *b, const bson_t *doc) {
-  char text[16];
+  char text[ARRAY_KEY_BYTES];
   const char *key;
-  size_t len = bson_uint32_to_string(b->n++, &key, text, sizeof text);
+  size_t len = array_key(b->n++, &key, text);
   bson_append_document(&b->array, key, (int)len, doc);
 }
 

@@ -195,7 +195,9 @@ static enum exec_status accept_row(struct plan_run *r, const struct operation *o
   if (!by_key) row->doc = plan_rows_document(r->rows, r->x->scratch, at);
   if (!row->doc) return EXEC_END;
   r->counters.docs += !by_key;
-  enum exec_status status = by_key ? accept_match(r, row, owned) : accept_document(r, op, row, owned, err);
+  // The rows of merged branches wait across yields, so their documents may no longer have the key that was tested.
+  bool proved = by_key || (verdict == VERDICT_YES && !r->plan->n_branches && !r->x->view && !r->x->writes);
+  enum exec_status status = proved ? accept_match(r, row, owned) : accept_document(r, op, row, owned, err);
   if (status == EXEC_ROW && trusted && r->plan->keys.value_fields) note_value(r, at->at.key, row->doc);
   return status;
 }

@@ -6,6 +6,7 @@
 #include "common/base/arena_held.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
+#include "common/bson/array_key.h"
 #include "common/bson/doc.h"
 #include "common/service/cursors/cursor_memory.h"
 #include "common/service/requests/known_fields.h"
@@ -134,9 +135,9 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
       c->unread = doc_copy(c->held, doc);
       return true;
     }
-    char text[16];
+    char text[ARRAY_KEY_BYTES];
     const char *key;
-    size_t len = bson_uint32_to_string(i, &key, text, sizeof text);
+    size_t len = array_key(i, &key, text);
     bson_append_document(batch, key, (int)len, doc);
     c->unread = NULL;
     c->returned++;

@@ -97,6 +97,7 @@ void scan_close(struct scan *s) {
   s->closed = true;
   relocation_end(s);
   scan_release_document(s);
+  buf_free(&s->doc_copy);
   for (size_t i = 0; i < s->n_sources; i++) source_free(&s->sources[i]);
   deactivate(s);
   const struct collection *c = s->collection;
@@ -208,7 +209,7 @@ const bson_t *scan_document(struct scan *s, const struct scan_row *row) {
   } else {
     struct store_file *f = scan_file(s, row->file);
     if (!f || !scan_fetch(s, f, row->rid)) return NULL;
-    bytes = column_key(s->doc_stmt, 1);
+    bytes = s->doc_bytes;
   }
   doc_view(s->doc, bytes.data, bytes.len);
   return s->doc;

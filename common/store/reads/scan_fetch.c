@@ -14,8 +14,15 @@ void scan_activate(struct scan *s) {
   s->store->active = s;
 }
 
+static void close_blob(struct scan *s) {
+  (void)sqlite3_blob_close(s->doc_blob);
+  s->doc_blob = NULL;
+  s->fetches = 0;
+}
+
 void scan_release_document(struct scan *s) {
   if (!s->doc_stmt) return;
+  close_blob(s);
   table_cursor_back(&s->doc_file->table, CURSOR_GET, s->doc_stmt);
   s->doc_file->table.db->pins--;
   s->doc_stmt = NULL;
@@ -34,10 +41,29 @@ struct store_file *scan_file(const struct scan *s, uint32_t id) {
   return NULL;
 }
 
+// A blob handle keeps its B-tree cursor from row to row, whereas the statement opens a new one each time. Returns false
+// if the row is missing or cannot be read. The statement then finds out which it is.
+static bool fetch_by_blob(struct scan *s, int64_t rid) {
+  enum { FETCHES_BEFORE_BLOB = 8, MAX_BYTES = 64 << 10 }; // Opening a handle costs as much as a few fetches.
+  const struct table *t = &s->doc_file->table;
+  if (!s->doc_blob && (t->prefixed || ++s->fetches <= FETCHES_BEFORE_BLOB)) return false;
+  int rc = s->doc_blob ? sqlite3_blob_reopen(s->doc_blob, rid)
+                       : sqlite3_blob_open(t->db->sql, "main", "documents", "doc", rid, 0, &s->doc_blob);
+  int len = rc == SQLITE_OK ? sqlite3_blob_bytes(s->doc_blob) : 0;
+  // An idle cursor keeps the copy's memory, so large documents are left to the statement.
+  if (len > 0 && len <= MAX_BYTES &&
+      sqlite3_blob_read(s->doc_blob, buf_reserve(&s->doc_copy, (size_t)len), len, 0) == SQLITE_OK) {
+    s->doc_bytes = (struct key){s->doc_copy.data, (size_t)len};
+    return true;
+  }
+  close_blob(s);
+  return false;
+}
+
 bool scan_fetch(struct scan *s, struct store_file *f, int64_t rid) {
   if (s->doc_stmt && s->doc_file == f) {
     if (s->doc_rid == rid) return true;
-    sqlite3_reset(s->doc_stmt);
+    if (!s->doc_blob) sqlite3_reset(s->doc_stmt);
   } else {
     scan_release_document(s);
     uint64_t before = s->store->unread;
@@ -51,8 +77,12 @@ bool scan_fetch(struct scan *s, struct store_file *f, int64_t rid) {
     scan_activate(s);
   }
   s->doc_rid = rid;
+  if (fetch_by_blob(s, rid)) return true;
   sqlite3_bind_int64(s->doc_stmt, 1, rid);
-  if (db_step(f->table.db, s->doc_stmt)) return true;
+  if (db_step(f->table.db, s->doc_stmt)) {
+    s->doc_bytes = column_key(s->doc_stmt, 1);
+    return true;
+  }
   scan_release_document(s);
   return false;
 }

@@ -47,10 +47,15 @@ struct scan {
   struct source **heap; // by_order: those that stand on a row, the next one first
   size_t n_heap;
   bool heap_ready;
-  size_t at;              // otherwise: the source in turn
-  sqlite3_stmt *doc_stmt; // of the last document that was fetched, from doc_file
+  size_t at; // otherwise: the source in turn
+  // The last document that was fetched. If doc_file is set, the scan holds doc_stmt and pins the file.
   struct store_file *doc_file;
+  sqlite3_stmt *doc_stmt;
+  sqlite3_blob *doc_blob; // replaces the statement after several fetches from the same file; may be NULL
   int64_t doc_rid;
+  struct key doc_bytes; // in the statement's row or in doc_copy
+  struct buf doc_copy;
+  int fetches; // from doc_file, with the statement
   bson_t *doc;
   struct follower *follower; // relocation.h; NULL = the scan does not follow relocations
   int64_t keys, seeks;
