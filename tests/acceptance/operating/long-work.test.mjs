@@ -77,3 +77,10 @@ test('a document that changes all the time is read and written all the same, and
   }
   has(await c.findOne(), { k: added + 4 });
 });
+
+test('the nulls that fill an array up to distant positions', async () => {
+  await db.collection('padded').insertOne({ _id: 1, a: [] });
+  const $set = Object.fromEntries(range(500).map(i => [`a.${(i + 1) * 1000000}`, 1]));
+  await fails(own.command({ update: 'padded', updates: [{ q: {}, u: { $set } }], maxTimeMS: 5 }), 50);
+  assert.deepEqual(await db.collection('padded').findOne(), { _id: 1, a: [] });
+});
