@@ -1,4 +1,4 @@
-// Frames of a write-ahead log written with one call. See wal_vfs.h.
+// Consecutive frames of a write-ahead log written with one call. See wal_vfs.h.
 #include "common/store/files/wal_vfs.h"
 
 #include <sqlite3.h>
@@ -9,15 +9,22 @@
 #include "common/base/durability.h"
 #include "common/store/files/disk_space.h"
 
-enum { WAL_HEADER = 32, FRAME_HEADER = 24, MOST_PAGE = 4096 };
+enum {
+  WAL_HEADER = 32,
+  FRAME_HEADER = 24,
+  COMMIT_FIELD = 4, // the offset of a frame header's field that is not zero if the frame ends a transaction
+  MOST_PAGE = 4096,
+  BUFFER_BYTES = 30 * (FRAME_HEADER + MOST_PAGE), // SQLite's own VFS writes less than 128 KiB at a time
+};
 
 struct wal_file {
-  sqlite3_file file; // what SQLite sees; must be first
-  bool waiting;      // frame[0..FRAME_HEADER) is not written yet
-  sqlite3_int64 at;  // its place
-  sqlite3_int64 end; // what this connection has written since the log last began ends here
-  unsigned char frame[FRAME_HEADER + MOST_PAGE];
-  sqlite3_file *real; // behind this struct, in the same memory
+  sqlite3_file file;      // what SQLite sees; must be first
+  unsigned char *waiting; // appended frames that are not written yet; NULL = none
+  int n_waiting;          // their bytes
+  bool lacks_page;        // the last of them has only its header so far
+  sqlite3_int64 at;       // their place
+  sqlite3_int64 end;      // what this connection has written since the log last began ends here
+  sqlite3_file *real;     // behind this struct, in the same memory
 };
 
 static struct wal_file *wal_of(sqlite3_file *file) {
@@ -32,16 +39,33 @@ static int write_through(struct wal_file *w, const void *data, int n, sqlite3_in
 
 static int write_waiting(struct wal_file *w) {
   if (!w->waiting) return SQLITE_OK;
-  w->waiting = false;
-  return write_through(w, w->frame, FRAME_HEADER, w->at);
+  int rc = write_through(w, w->waiting, w->n_waiting, w->at);
+  free(w->waiting);
+  w->waiting = NULL;
+  w->n_waiting = 0;
+  return rc;
+}
+
+static void add_waiting(struct wal_file *w, const void *data, int n, bool is_header) {
+  memcpy(w->waiting + w->n_waiting, data, (size_t)n);
+  w->n_waiting += n;
+  w->lacks_page = is_header;
+}
+
+static int add_page(struct wal_file *w, const void *data, int n) {
+  static const unsigned char zero[4];
+  bool commits = memcmp(w->waiting + w->n_waiting - FRAME_HEADER + COMMIT_FIELD, zero, sizeof zero) != 0;
+  add_waiting(w, data, n, false);
+  return commits || w->n_waiting + FRAME_HEADER + MOST_PAGE > BUFFER_BYTES ? write_waiting(w) : SQLITE_OK;
 }
 
 static int wal_write(sqlite3_file *file, const void *data, int n, sqlite3_int64 at) {
   struct wal_file *w = wal_of(file);
-  if (w->waiting && at == w->at + FRAME_HEADER && n <= MOST_PAGE) {
-    memcpy(w->frame + FRAME_HEADER, data, (size_t)n);
-    w->waiting = false;
-    return write_through(w, w->frame, FRAME_HEADER + n, w->at);
+  bool follows = w->waiting && at == w->at + w->n_waiting;
+  if (follows && w->lacks_page && n <= MOST_PAGE) return add_page(w, data, n);
+  if (follows && !w->lacks_page && n == FRAME_HEADER) {
+    add_waiting(w, data, n, true);
+    return SQLITE_OK;
   }
   int rc = write_waiting(w);
   if (rc != SQLITE_OK) return rc;
@@ -49,9 +73,10 @@ static int wal_write(sqlite3_file *file, const void *data, int n, sqlite3_int64 
   // a page was written before the end of its transaction and changed again, SQLite ends the commit by writing the
   // checksums of the frames from there on anew. Those it counts as written, and nothing else may follow them.
   if (n != FRAME_HEADER || at < WAL_HEADER || at < w->end) return write_through(w, data, n, at);
-  memcpy(w->frame, data, FRAME_HEADER);
+  w->waiting = malloc(BUFFER_BYTES);
+  if (!w->waiting) return write_through(w, data, n, at);
   w->at = at;
-  w->waiting = true;
+  add_waiting(w, data, n, true);
   return SQLITE_OK;
 }
 

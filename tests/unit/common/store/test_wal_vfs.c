@@ -77,6 +77,21 @@ static void frames_are_written_when_their_page_is(void **state) {
   }
 }
 
+static void frames_wait_for_the_end_of_their_transaction(void **state) {
+  enum { FRAMES = 35 };
+  struct fixture *f = *state;
+  static unsigned char got[FIRST + FRAMES * FRAME + 1];
+  const unsigned char inner[HEADER] = {1};
+  for (int i = 0; i < FRAMES; i++) {
+    assert_int_equal(seen(f, got, sizeof got), i < 30 ? 0 : FIRST + 30 * FRAME);
+    f->page[0] = (unsigned char)i;
+    put(f, i < FRAMES - 1 ? inner : f->header, HEADER, FIRST + i * FRAME);
+    put(f, f->page, PAGE, FIRST + i * FRAME + HEADER);
+  }
+  assert_int_equal(seen(f, got, sizeof got), FIRST + FRAMES * FRAME);
+  for (int i = 0; i < FRAMES; i++) assert_int_equal(got[FIRST + i * FRAME + HEADER], i);
+}
+
 static void headers_do_not_wait_for_anything_else(void **state) {
   struct fixture *f = *state;
   unsigned char got[FIRST + 3 * FRAME];
@@ -220,6 +235,7 @@ static void commits_survive_a_kill(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(frames_are_written_when_their_page_is, setup, teardown),
+      cmocka_unit_test_setup_teardown(frames_wait_for_the_end_of_their_transaction, setup, teardown),
       cmocka_unit_test_setup_teardown(headers_do_not_wait_for_anything_else, setup, teardown),
       cmocka_unit_test_setup_teardown(other_writes_go_through, setup, teardown),
       cmocka_unit_test_setup_teardown(a_database_is_the_same_for_everybody, setup, teardown),
