@@ -195,3 +195,15 @@ uint64_t memory_of_process(void) {
   if (f) (void)fclose(f);
   return limit;
 }
+
+// When glibc frees a block that it has mapped separately, it raises its mmap threshold to the block's size and its trim
+// threshold to twice that (mallopt(3)). Setting the thresholds directly would end this adaptation for larger blocks.
+void memory_expect_copies(size_t bytes) {
+  enum { COPIES = 4, LEAST_BYTES = 128 << 10, MOST_BYTES = 8 << 20 };
+  static size_t announced = LEAST_BYTES;
+  size_t wanted = bytes < MOST_BYTES / COPIES ? COPIES * bytes : MOST_BYTES;
+  if (wanted <= announced) return;
+  announced = wanted;
+  void *volatile block = malloc(wanted);
+  free(block);
+}

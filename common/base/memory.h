@@ -28,6 +28,11 @@ void memory_free(void *block);
 // Makes libbson allocate with memory_resize(). Call it before the process starts a second thread.
 void memory_count_bson(void);
 
+// Announces that commands are about to make a few temporary copies of this size. The allocator then keeps that much
+// free memory, instead of returning it to the system after each command and faulting it in again for the next one.
+// Only the event loop's thread may call it.
+void memory_expect_copies(size_t bytes);
+
 // The server parameter commandMemoryLimitMB. A change applies to the commands that start afterwards.
 extern int64_t memory_command_limit_mb;
 

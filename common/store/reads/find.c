@@ -1,6 +1,7 @@
 // Finding single documents: by _id, by place, by a unique key.
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
 #include "common/store/catalog/description.h"
@@ -11,6 +12,7 @@ static bool fetch(struct store_file *f, struct arena *a, int64_t rid, const bson
   sqlite3_stmt *held;
   struct key bytes;
   if (!table_get(&f->table, rid, &held, &bytes)) return false;
+  memory_expect_copies(bytes.len);
   if (doc) *doc = arena_bson_copy(a, bytes.data, bytes.len);
   table_cursor_back(&f->table, CURSOR_GET, held);
   return true;
