@@ -235,7 +235,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   n->own->ttl = ttl_monitor_new(n);
   table_scans_add_parameter(&n->parameters);
   n->auth = node_auth_new(n);
-  n->store_cache_kb = 64 * 1024;
+  n->store_cache_kb = 0; // the store chooses the size
   n->log_kb = 32 * 1024;
   parameters_add_int(&n->parameters, "storeCacheSizeKB", &n->store_cache_kb, 256, MAX_SIZE_KB, false);
   parameters_add_int(&n->parameters, "logSizeKB", &n->log_kb, 128, MAX_SIZE_KB, false);

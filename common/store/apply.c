@@ -56,6 +56,7 @@ static void remember(void *file, int64_t rid, const bson_t *old) {
 static void apply_put(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f) return;
+  s->policy.entry_documents += !f->table.prefixed;
   bool was_there = false;
   if (file_touch(f)) {
     bool recorded = has_history(f, c) || may_be_returning(f, c);
@@ -81,6 +82,7 @@ static void apply_patch(struct store *s, const struct change *c) {
 static void apply_delete(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f) return;
+  s->policy.entry_documents += !f->table.prefixed;
   if (file_touch(f)) {
     if (f->core && doc_bool(&c->raw, "q", false)) relocation_begins(f, c->rid);
     (void)table_remove(&f->table, s->arena, c->rid, has_history(f, c) ? remember : NULL, f);
@@ -221,9 +223,14 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   bson_iter_t wall;
   s->entry_wall = doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall) ? bson_iter_date_time(&wall) : 0;
   bson_t list;
-  struct application a = {.store = s, .pause = pause, .ctx = ctx, .since_us = pause ? clock_mono_us() : 0};
+  int64_t start_us = clock_mono_us();
+  struct application a = {.store = s, .pause = pause, .ctx = ctx, .since_us = start_us};
+  s->policy.entry_bytes = entry->len;
+  s->policy.entry_documents = 0;
   if (doc_doc(entry, "c", &list)) a.end = bson_get_data(&list) + list.len - 1;
   changes_each(entry, apply_next, &a);
+  s->policy.apply_us += clock_mono_us() - start_us;
+  s->policy.single_writes += s->policy.entry_documents == 1;
   store_end_entry(s);
   memory_charge_to(account);
 }

@@ -17,6 +17,7 @@
 #include "common/base/map.h"
 #include "common/net/loop/operation.h"
 #include "common/store/change.h"
+#include "common/store/files/commit_policy.h"
 #include "common/store/files/pairing.h"
 #include "common/store/mvcc/departure.h"
 #include "common/store/mvcc/history.h"
@@ -122,6 +123,7 @@ struct store {
   int lock_fd;
   struct pairing pairing;
   struct db_limits limits;
+  struct commit_policy policy;
   uint64_t uncopied_bytes; // of all WALs, as of the last tick: what checkpoints may add to the files
   uint64_t free_bytes;     // of the file system, as of free_ms
   int64_t free_ms;
@@ -130,7 +132,7 @@ struct store {
   struct db catalog, internal;
   struct db *all;             // every database, open or not
   struct db *newest, *oldest; // open range and ids files, by last use
-  size_t n_open, max_open, cache_bytes;
+  size_t n_open, max_open;
   size_t n_known;                      // databases in `all`
   uint64_t unread;                     // reads of files that could not be opened
   struct error unread_why;             // of the last one
@@ -143,7 +145,8 @@ struct store {
   uint64_t applied, replay_target;
   uint64_t snapshot; // all of this and before is durable
   bool replayed;
-  bool holds; // the last pass of a checkpoint
+  bool holds;       // the last pass of a checkpoint, or the commit of a deferred transaction
+  bool delays_bulk; // a WAL with an allowance is being checkpointed
   uint64_t generation;
   struct history history;
   struct map *names; // of collections that were dropped or renamed since history.since -> when
@@ -162,7 +165,6 @@ struct store {
   // Maintenance.
   struct mutex maintenance; // one of store_tick() and store_snapshot() at a time
   struct removal *removals, **removals_end;
-  int64_t cache_tuned_ms;
   uint64_t copies;     // temporary files made
   bool stale_ids;      // the catalog has rows of them
   struct purge *purge; // the pass that is on its way
@@ -183,7 +185,6 @@ void store_used(struct store *s, struct db *d);
 void store_trim_open(struct store *s);
 // After a database could not be opened: whether that was for want of descriptors, and another one is closed for it.
 bool store_free_descriptors(struct store *s);
-void store_tune_caches(struct store *s);
 
 // --- files (file.c) ---
 struct store_file *file_find(struct store *s, uint32_t id);
@@ -313,6 +314,8 @@ uint64_t unknown_files_applied(struct store *s); // the highest index any file t
 
 // --- maintenance.c ---
 void store_checkpoint(struct operation *op, struct store *s, struct db *d); // for who has the mutex `maintenance`
+// Checkpoints and truncates the WAL of one file that is no longer being written. The caller must hold that mutex.
+void store_release_idle_wal(struct operation *op, struct store *s, int64_t now_ms);
 
 // --- durability (sync.c) ---
 struct sync_job { // what the pool is to fsync

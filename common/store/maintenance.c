@@ -6,14 +6,18 @@
 // more pass (store_holds()). Then the loop ends its transaction and finds nothing left to copy: it never waits for the
 // disk, whose fsync takes 10 ms at best and half a second when others keep it busy.
 //
-// A WAL's file stays as large as it was once, to be written again. On a disk that is nearly full it is given back: a
-// member that refuses writes for want of space would otherwise keep that space itself, and refuse for ever.
+// A WAL's file keeps its size while the database is being written, because overwriting is faster than extending. It is
+// truncated when the database is idle. It is also truncated if the disk is nearly full, because a member that rejects
+// writes for lack of space would otherwise keep that space itself.
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/files/wal_vfs.h"
 #include "common/store/internal.h"
@@ -26,6 +30,8 @@ enum {
   WORTH_WAITING = 1 << 20, // of all WALs
   GIVE_BACK_MS = 1000,     // how often, while the disk is nearly full
   GIVING_BACK_MS = 3000,   // who writes waits for it no longer
+  IDLE_MS = 3000,          // a file that has not been written for this long releases its WAL
+  IDLE_WAL = 1 << 20,      // a smaller WAL is not worth the fsync calls
   LAST_PASS = 2 << 20, // what may be left for the pass during which nothing is applied: some milliseconds, and an fsync
 };
 
@@ -79,9 +85,10 @@ static void check_job(const struct db *d, const struct checkpoint_job *j) {
             sqlite3_errstr(j->rc), "check the disk's space and health and start again, nothing acknowledged is lost");
 }
 
-// A pass of the pool; returns how much was committed meanwhile.
-static size_t pool_pass(struct operation *op, struct db *d) {
-  db_commit(d); // so that it may copy all there is
+// A pass of the pool; returns how much was written meanwhile.
+static size_t pool_pass(struct operation *op, struct store *s, struct db *d) {
+  policy_commit(op, s, d); // so that it may copy all there is
+  if (!d->sql) return 0;
   // SQLite up to 3.51.2 can damage a file if a checkpoint starts on a fully copied WAL while another connection commits.
   if (!d->wal_bytes) return 0;
   size_t before = d->wal_bytes;
@@ -89,19 +96,19 @@ static size_t pool_pass(struct operation *op, struct db *d) {
   op_run_in_pool(op, run_checkpoint, &j);
   if (j.new_names) d->named = true;
   check_job(d, &j);
-  return d->wal_bytes > before ? d->wal_bytes - before : 0;
+  return (d->wal_bytes > before ? d->wal_bytes - before : 0) + d->dirty_bytes;
 }
 
 static void checkpoint_open(struct operation *op, struct store *s, struct db *d) {
   for (int pass = 0; pass < POOL_PASSES && d->sql; pass++) {
     d->last_pass = pass == POOL_PASSES - 1;
-    if (pool_pass(op, d) <= LAST_PASS) break;
+    if (pool_pass(op, s, d) <= LAST_PASS) break;
   }
   d->last_pass = false;
   scans_save_all(s);
   if (!d->sql) return; // dropped meanwhile
   s->holds = true;
-  (void)pool_pass(op, d);
+  (void)pool_pass(op, s, d);
   s->holds = false;
   scans_save_all(s);
   if (!d->sql) return;
@@ -126,7 +133,9 @@ void store_checkpoint(struct operation *op, struct store *s, struct db *d) {
   d->pins++;
   d->checkpointing = true;
   if (d->sql) {
+    s->delays_bulk = d->wal_allowance > 0;
     checkpoint_open(op, s, d);
+    s->delays_bulk = false;
   } else {
     checkpoint_closed(op, d);
   }
@@ -159,7 +168,7 @@ static bool fits(const struct store *s, const struct db *d) {
 }
 
 static bool needs_checkpoint(const struct store *s, const struct db *d) {
-  return (d->sql ? db_wal_past(d, d->limits->checkpoint_wal) : d->wal_bytes > 0) && fits(s, d);
+  return (d->sql ? db_wal_past(d, d->limits->checkpoint_wal + d->wal_allowance) : d->wal_bytes > 0) && fits(s, d);
 }
 
 static void run_checkpoints(struct operation *op, struct store *s) {
@@ -190,6 +199,45 @@ static void give_wals_back(struct operation *op, struct store *s) {
   s->gave_back_ms = now;
 }
 
+// Frees the kernel's cached pages of a WAL, which is most of the work of truncating it.
+static void forget_cached_wal(void *path) {
+  char *name = string_new("%s-wal", (const char *)path);
+  int fd = open(name, O_RDONLY | O_CLOEXEC);
+  free(name);
+  if (fd < 0) return;
+  (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
+  (void)close(fd);
+}
+
+static bool is_idle(const struct db *d, int64_t now_ms) {
+  return d->sql && d->written_ms && !d->written && now_ms - d->written_ms >= IDLE_MS;
+}
+
+void store_release_idle_wal(struct operation *op, struct store *s, int64_t now_ms) {
+  struct db *d = s->all;
+  for (; d; d = d->next) {
+    if (!is_idle(d, now_ms)) continue;
+    d->written_ms = 0; // one attempt for each idle period
+    if (db_wal_file_bytes(d) > IDLE_WAL && fits(s, d)) break;
+    db_allow_wal(d, 0);
+  }
+  if (!d) return;
+  d->pins++;
+  // The file is idle, so one pass normally copies everything, and no write has to be held.
+  d->checkpointing = true;
+  (void)pool_pass(op, s, d);
+  op_run_in_pool(op, forget_cached_wal, d->path);
+  d->checkpointing = false;
+  scans_save_all(s);
+  if (d->sql && !d->written && d->txn != DB_WRITE) {
+    db_commit(d);
+    if (d->wal_bytes) db_checkpoint(d);
+    db_truncate_wal(d);
+    db_allow_wal(d, 0);
+  }
+  d->pins--;
+}
+
 // --- removal ---
 
 static void unlink_job(void *arg) {
@@ -218,18 +266,33 @@ static void run_removals(struct operation *op, struct store *s) {
 
 // --- the timer's and the log's calls ---
 
+// Checkpoints follow each commit at once, before the next transaction has collected pages that they would have to commit.
+static void commit_deferred(struct operation *op, struct store *s) {
+  int64_t start = clock_mono_ms();
+  for (size_t n = s->n_known; n; n--) { // bounded, because other maintenance is waiting
+    struct db *d = policy_next_due(s, start);
+    if (!d) return;
+    d->pins++;
+    policy_commit(op, s, d);
+    if (needs_checkpoint(s, d) && d->sql) store_checkpoint(op, s, d);
+    d->pins--;
+  }
+}
+
 void store_tick(struct operation *op, struct store *s) {
   struct error err = {0};
   if (s->maintenance.held || !store_may_commit(s) || !mutex_lock(op, &s->maintenance, &err)) return;
   store_commit_due(s, clock_mono_ms());
-  store_tune_caches(s);
+  commit_deferred(op, s);
   run_checkpoints(op, s);
+  store_release_idle_wal(op, s, clock_mono_ms());
   count_uncopied(s);
   give_wals_back(op, s);
   count_uncopied(s);
   run_removals(op, s);
   ids_purge(s);
   history_trim(&s->history, (uint64_t)(clock_wall_ms() / 1000 - HISTORY_SECONDS) << 32);
+  policy_release_memory(op, s, clock_mono_ms());
   mutex_unlock(&s->maintenance);
 }
 
@@ -258,8 +321,7 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
   bson_t manifest = BSON_INITIALIZER;
   bool all = true;
   for (size_t i = 0; i < n && all; i++) {
-    scans_save_all(s);
-    if (list[i]->sql && db_has_transaction(list[i])) db_commit(list[i]);
+    policy_commit(op, s, list[i]);
     sync_add_database(list[i], &j);
     pairing_list_file(s, list[i], &manifest);
     all = op_yield_if_due(op, &err);
@@ -280,9 +342,13 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
 
 bool store_behind(const struct store *s) {
   for (const struct db *d = s->all; d; d = d->next) {
-    if (d->last_pass || (d->checkpointing && d->wal_bytes > d->limits->wal)) return true;
+    if (d->last_pass || (d->checkpointing && d->wal_bytes > db_wal_limit(d))) return true;
   }
   return false;
+}
+
+bool store_delays_bulk(const struct store *s) {
+  return s->delays_bulk;
 }
 
 bool store_holds(const struct store *s) {

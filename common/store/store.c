@@ -15,9 +15,10 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/store/files/copy.h"
+#include "common/store/files/page_cache.h"
 #include "common/store/internal.h"
 
-enum { DEFAULT_CACHE = 64 << 20, DEFAULT_OPEN_FILES = 256, LEAST_OPEN_FILES = 4 };
+enum { DEFAULT_OPEN_FILES = 256, LEAST_OPEN_FILES = 4 };
 
 // --- the directory ---
 
@@ -200,7 +201,6 @@ struct store *store_alloc(const char *base, uint64_t generation, const char *rol
   s->role = string_new("%s", role);
   s->lock_fd = -1;
   s->limits = db_default_limits;
-  s->cache_bytes = DEFAULT_CACHE;
   s->max_open = DEFAULT_OPEN_FILES;
   s->by_ns = map_new();
   s->by_uuid = map_new();
@@ -237,8 +237,9 @@ struct store *store_open(const struct store_options *o, struct error *err) {
   // SQLite's counters of memory, which nobody reads, cost a mutex of the process at every allocation. Refused without
   // harm when SQLite is in use already.
   (void)sqlite3_config(SQLITE_CONFIG_MEMSTATUS, 0);
+  page_cache_install();
   struct store *s = store_alloc(o->dbpath, 0, o->role);
-  if (o->cache_bytes) s->cache_bytes = o->cache_bytes;
+  policy_start(s, o->cache_bytes);
   if (o->max_open_files) s->max_open = o->max_open_files;
   if (s->max_open < LEAST_OPEN_FILES) s->max_open = LEAST_OPEN_FILES;
   if (lock_directory(s, err) && load_generation(s, o, err)) return s;

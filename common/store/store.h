@@ -39,7 +39,7 @@ struct log_summary;
 struct store_options {
   const char *dbpath;
   const char *role;      // "shardd" or "configsvr"; a directory of the other role is rejected
-  size_t cache_bytes;    // the total for all open files; 0 = 64 MiB
+  size_t cache_bytes;    // the total for all open files; 0 = it adapts to the load and the memory
   size_t max_open_files; // 0 = 256
   // Reads the summary of the Raft log (files/pairing.h). It is called after the directory has been locked. If it is
   // NULL, the store uses the first directory generation and does not compare the files with a log.
@@ -73,9 +73,9 @@ void store_set_time(struct store *s, uint64_t ts);
 
 // --- Durability ---
 //
-// Commits open transactions that have 16 MiB of dirty pages or are one second old, and checkpoints WALs that exceed 48
-// MiB. If the disk is nearly full, it also checkpoints smaller WALs and releases their space. The daemon calls it every
-// 100 ms. May yield, because parts of the work run in the thread pool.
+// Commits the transactions that are due (files/commit_policy.h), and checkpoints WALs that exceed their limit. It
+// releases the WALs of idle files, and all WALs if the disk is nearly full. The daemon calls it every 100 ms. May yield,
+// because parts of the work run in the thread pool.
 struct operation;
 void store_tick(struct operation *op, struct store *s);
 // Syncs all files, and returns the index up to which they are durable and the log may be compacted. Returns 0 if it
@@ -85,9 +85,14 @@ uint64_t store_snapshot(struct operation *op, struct store *s);
 // applies many, should sleep a few milliseconds and check again. Otherwise the WALs exceed their limit and a checkpoint
 // blocks the event loop.
 bool store_behind(const struct store *s);
-// Returns true while a checkpoint makes its last pass, which takes one or two fsync calls in the thread pool. Code that
-// applies entries should sleep a few milliseconds and check again. If it applies an entry anyway, the event loop has to
-// checkpoint that entry itself.
+// Returns true while a large WAL is being checkpointed. Bulk writes should wait, so that the checkpoint can reach the
+// end of the WAL while small writes continue.
+bool store_delays_bulk(const struct store *s);
+// Returns true if a bulk load is deferring commits. A snapshot would force a large commit, so it should be postponed.
+bool store_defers_commits(const struct store *s);
+// Returns true while a large transaction is being committed, and while a checkpoint makes its last pass, which takes
+// one or two fsync calls in the thread pool. Code that applies entries should sleep a few milliseconds and check again.
+// If it applies an entry anyway, the event loop has to finish the commit or the checkpoint in one step.
 bool store_holds(const struct store *s);
 // Returns the free space of the file system, less the space that checkpoints may still add to the files. If it is below
 // the minimum, a primary rejects writes with OutOfDiskSpace (14031).

@@ -8,6 +8,7 @@ bool store_touch(struct store *s, struct db *d) {
   if (d->entry == s->entry) return true;
   if (s->entry <= d->applied) return false;
   INVARIANT(d->sql && !d->entry);
+  if (d->txn != DB_WRITE) policy_transaction_begins(s, d);
   db_write(d);
   d->entry = s->entry;
   s->touched = array_grow(s->touched, &s->touched_cap, s->n_touched + 1, sizeof(*s->touched));
@@ -15,17 +16,17 @@ bool store_touch(struct store *s, struct db *d) {
   return true;
 }
 
-static void complete(struct db *d) {
+static void complete(struct store *s, struct db *d) {
   if (!d->entry) return;
   INVARIANT(d->entry > d->applied && d->txn == DB_WRITE);
   d->applied = d->entry;
   d->entry = 0;
-  if (d->dirty_bytes >= d->limits->commit_dirty) db_commit(d);
+  policy_entry_applied(s, d);
 }
 
 void store_end_file(struct store *s, struct db *d) {
   if (!s->last_change || d == &s->internal) return;
-  complete(d);
+  complete(s, d);
   store_trim_open(s);
 }
 
@@ -47,7 +48,7 @@ void core_mark_stale(struct collection_core *c) {
 }
 
 void store_end_entry(struct store *s) {
-  for (size_t i = 0; i < s->n_touched; i++) complete(s->touched[i]);
+  for (size_t i = 0; i < s->n_touched; i++) complete(s, s->touched[i]);
   s->n_touched = 0;
   while (s->stale) {
     struct collection_core *c = s->stale;

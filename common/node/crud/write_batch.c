@@ -258,7 +258,7 @@ void batch_record(struct batch *b, struct change_list *l, const bson_t *answer, 
 bool batch_pause(struct batch *b, struct error *err) {
   // Proposing frees the locks of a statement that failed.
   return write_propose(b->w, err) && await_reservation(b, err) && op_yield(b->op, err) &&
-         write_admit(b->op, b->n->repl, err);
+         write_admit_bulk(b->op, b->n->repl, err);
 }
 
 bool batch_work(struct batch *b, struct error *err) {

@@ -15,6 +15,7 @@ enum {
   LOOK_BACK = 64, // entries of other types between documents
   UNWRITTEN = 64, // entries that a member may have applied before they are on its disk
   ANSWERS_MS = 60000,
+  BULK_FACTOR = 4, // for the log between two snapshots of a bulk load; a replay skips committed entries quickly
 };
 
 // A snapshot is taken after so much (repl_options.log_bytes): what is not in one is applied again after a crash, 32 MiB
@@ -147,7 +148,8 @@ static void pacing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep(op, CHECK_MS, NULL)) {
     uint64_t since = raft_log_bytes_after(r->log, consensus_last_snapshot(r->consensus)->index);
-    if (since > r->retention.log_bytes && !r->apply.replay_target) (void)pacing_snapshot(op, r);
+    if (since <= r->retention.log_bytes || r->apply.replay_target) continue;
+    if (since > BULK_FACTOR * r->retention.log_bytes || !store_defers_commits(r->store)) (void)pacing_snapshot(op, r);
   }
   if (!r->shutdown.stopping) pacing_start(r); // somebody killed the operation
 }

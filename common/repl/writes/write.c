@@ -466,3 +466,9 @@ bool write_admit(struct operation *op, struct repl *r, struct error *err) {
     if (!op_sleep(op, BEHIND_MS, err)) return false;
   return repl_await_resume(op, r, err) && op_check(op, err);
 }
+
+bool write_admit_bulk(struct operation *op, struct repl *r, struct error *err) {
+  while (store_delays_bulk(r->store))
+    if (!op_sleep(op, BEHIND_MS, err)) return false;
+  return write_admit(op, r, err);
+}

@@ -94,5 +94,7 @@ uint64_t write_last_index(const struct write *w);
 // Applies backpressure before a statement is evaluated. Waits while 32 MiB of entries are proposed but not applied,
 // while checkpoints are behind, and while writes are paused. Fails with OutOfDiskSpace if the disk is nearly full.
 bool write_admit(struct operation *op, struct repl *r, struct error *err);
+// Like write_admit(), for a command that has already worked for a time slice. It also waits during a large checkpoint.
+bool write_admit_bulk(struct operation *op, struct repl *r, struct error *err);
 
 #endif

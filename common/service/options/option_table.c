@@ -40,7 +40,7 @@ static const struct {
       "Size of the Raft log kept for change streams (default: 256).", .min = 1, .max = 1 << 20}},
     {MEMBER,
      {"wiredTigerCacheSizeGB", 0, OPTION_STRING, "storage.wiredTiger.engineConfig.cacheSizeGB", "GB",
-      "Size of the store's page cache (default: 64 MB)."}},
+      "Size of the store's page cache (default: it adapts to the load)."}},
     {MEMBER,
      {"wiredTigerCacheSizePct", 0, OPTION_STRING, "storage.wiredTiger.engineConfig.cacheSizePct", "FRACTION",
       "Size of the store's page cache as a fraction of memory.", .unlisted = true}},

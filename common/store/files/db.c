@@ -14,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/store/files/disk_space.h"
+#include "common/store/files/page_cache.h"
 #include "common/store/files/wal_vfs.h"
 
 enum {
@@ -21,8 +22,7 @@ enum {
   // one row
   // a page. In small batches and in scans the larger pages are 5 % faster.
   PAGE_BYTES = 4096,
-  BUSY_MS = 10000,       // for another process's sqlite3 that writes, or closes while we open
-  FIRST_CACHE = 1 << 20, // until the store distributes its budget
+  BUSY_MS = 10000, // for another process's sqlite3 that writes, or closes while we open
 };
 
 const struct db_limits db_default_limits = {
@@ -31,6 +31,7 @@ const struct db_limits db_default_limits = {
     .wal = 72 << 20,
     .checkpoint_again = 16 << 20,
     .scarce = 128 << 20,
+    .defer_from = 4 << 20,
 };
 
 static const char *advice(int code) {
@@ -77,6 +78,7 @@ static bool prepare_all(struct db *d) {
       {&d->set_meta, "INSERT OR REPLACE INTO meta VALUES (?, ?)"},
       {&d->get_meta, "SELECT value FROM meta WHERE name = ?"},
       {&d->page_count, "PRAGMA page_count"},
+      {&d->first_meta, "SELECT 1 FROM meta LIMIT 1"},
   };
   for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++) {
     if (sqlite3_prepare_v3(d->sql, wanted[i].sql, -1, SQLITE_PREPARE_PERSISTENT, wanted[i].to, NULL) != SQLITE_OK)
@@ -152,16 +154,22 @@ static bool has_meta(struct db *d, bool *has) {
          (!*has || has_row(d, "SELECT count(*) FROM meta", &counted));
 }
 
+static void end_transaction(struct db *d) {
+  d->txn = DB_IDLE;
+  d->dirty_bytes = d->entry_bytes = 0;
+  d->deferred = d->prepared = false;
+}
+
 static void drop_connection(struct db *d) {
-  sqlite3_stmt **all[] = {&d->begin, &d->commit, &d->set_meta, &d->get_meta, &d->page_count};
+  sqlite3_stmt **all[] = {&d->begin, &d->commit, &d->set_meta, &d->get_meta, &d->page_count, &d->first_meta};
   for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
     sqlite3_finalize(*all[i]);
     *all[i] = NULL;
   }
   sqlite3_close_v2(d->sql);
   d->sql = NULL;
-  d->txn = DB_IDLE;
-  d->dirty_bytes = 0;
+  d->wal_allowance = 0;
+  end_transaction(d);
 }
 
 static bool open_failed(struct db *d, struct error *err) {
@@ -181,8 +189,10 @@ bool db_open(struct db *d, bool create, struct error *err) {
   }
   bool new = create &&is_new(d);
   int flags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | (create ? SQLITE_OPEN_CREATE : 0);
-  if (sqlite3_open_v2(d->path, &d->sql, flags, wal_vfs()) != SQLITE_OK || !set_up(d, create, new))
-    return open_failed(d, err);
+  page_cache_share(true);
+  bool opened = sqlite3_open_v2(d->path, &d->sql, flags, wal_vfs()) == SQLITE_OK && set_up(d, create, new);
+  page_cache_share(false);
+  if (!opened) return open_failed(d, err);
   bool has = false;
   if (!has_meta(d, &has)) return open_failed(d, err);
   if (!has) {
@@ -194,8 +204,6 @@ bool db_open(struct db *d, bool create, struct error *err) {
   d->committed = (uint64_t)db_meta_i64(d, "applied", 0);
   d->identity = (uint64_t)db_meta_i64(d, "identity", 0);
   read_wal_size(d);
-  d->cache_bytes = 0;
-  db_set_cache(d, FIRST_CACHE);
   read_size(d);
   return true;
 }
@@ -234,12 +242,11 @@ static void begin(struct db *d) {
 }
 
 void db_read(struct db *d) {
-  d->uses++;
   if (d->txn == DB_IDLE) begin(d);
 }
 
 void db_write(struct db *d) {
-  d->uses++;
+  d->prepared = false;
   if (d->txn == DB_WRITE) return;
   // A transaction that has read may stand on a state that another process has changed since (somebody's sqlite3);
   // SQLite would not let it write. So writing begins in a new one.
@@ -249,22 +256,32 @@ void db_write(struct db *d) {
   d->since_ms = clock_mono_ms();
 }
 
+void db_prepare_commit(struct db *d) {
+  if (d->prepared) return;
+  if (d->owner_ops) d->owner_ops->before_commit(d->owner);
+  if (d->stamp) d->stamp(d->store, d);
+  db_meta_set_i64(d, "applied", (int64_t)d->applied);
+  d->prepared = true;
+}
+
 void db_commit(struct db *d) {
   if (d->txn == DB_IDLE) return;
   bool wrote = d->txn == DB_WRITE;
   if (wrote) {
-    if (d->owner_ops) d->owner_ops->before_commit(d->owner);
-    if (d->stamp) d->stamp(d->store, d);
-    db_meta_set_i64(d, "applied", (int64_t)d->applied);
+    db_prepare_commit(d);
     d->committed = d->applied;
     read_size(d);
   }
   db_run(d, d->commit);
-  d->txn = DB_IDLE;
-  d->dirty_bytes = 0;
+  end_transaction(d);
   if (!wrote) return;
   d->unsynced = true;
-  if (db_wal_past(d, d->limits->wal) && !d->checkpointing && d->wal_bytes <= room_left(d->path)) db_checkpoint(d);
+  if (db_wal_past(d, db_wal_limit(d)) && !d->checkpointing && d->wal_bytes <= room_left(d->path)) db_checkpoint(d);
+}
+
+// The WAL reaches its allowance before a checkpoint begins, and the commit that exceeds it can be twice as large.
+size_t db_wal_limit(const struct db *d) {
+  return d->limits->wal + 3 * d->wal_allowance;
 }
 
 bool db_wal_past(const struct db *d, size_t limit) {
@@ -272,6 +289,7 @@ bool db_wal_past(const struct db *d, size_t limit) {
 }
 
 bool db_due(const struct db *d, int64_t now_ms) {
+  if (d->deferred) return false; // policy_next_due() decides
   if (d->txn == DB_WRITE) return d->dirty_bytes >= d->limits->commit_dirty || now_ms - d->since_ms >= DB_COMMIT_MS;
   return d->txn == DB_READ; // nothing to lose, and it keeps the WAL from starting anew
 }
@@ -294,10 +312,14 @@ void db_truncate_wal(struct db *d) {
   if (rc != SQLITE_OK && (rc & 0xff) != SQLITE_BUSY) db_fatal(d, "truncating the WAL");
 }
 
-void db_set_cache(struct db *d, size_t bytes) {
-  if (d->cache_bytes == bytes) return;
-  d->cache_bytes = bytes;
-  db_execf(d, "PRAGMA cache_size = -%ld", (long)(bytes / 1024)); // SQLite's own printf: no %zu
+void db_allow_wal(struct db *d, size_t bytes) {
+  if (d->wal_allowance == bytes) return;
+  d->wal_allowance = bytes;
+  db_execf(d, "PRAGMA journal_size_limit = %lld", (long long)db_wal_limit(d));
+}
+
+void db_access_page(struct db *d) {
+  db_run(d, d->first_meta);
 }
 
 // --- statements ---

@@ -33,6 +33,8 @@ struct db_limits {     // bytes
   size_t wal;              // past this, the loop checkpoints by itself right after a commit, however long that takes
   size_t checkpoint_again; // after a checkpoint that could not copy all, when the WAL has grown by this
   size_t scarce;           // with less than this free in the file system, files of WALs are given back to it
+  size_t defer_from;       // a transaction with fewer dirty bytes is not deferred (commit_policy.h)
+  size_t defer_until;      // the limit for the dirty bytes of all deferred transactions; 0 = none is deferred
 };
 extern const struct db_limits db_default_limits;
 
@@ -62,9 +64,16 @@ struct db {
   bool last_pass;     // the checkpoint is about to end, if nothing much comes in
   bool checkpointing; // a thread of the pool is at it
   unsigned pins;      // may not be closed: a job in the pool, an active scan
-  uint64_t uses;      // since the cache was last distributed; halved then
-  size_t cache_bytes; // its share
-  sqlite3_stmt *begin, *commit, *set_meta, *get_meta, *page_count;
+  bool prepared;      // db_prepare_commit() has run, and nothing has been written since
+  // The state of the commit policy (commit_policy.h).
+  bool deferred;                // the open transaction may exceed the usual age and size
+  bool written;                 // an entry has been applied since the last tick
+  int64_t written_ms;           // the last tick that found `written` set
+  size_t entry_bytes;           // the size of the entries in the open transaction
+  int64_t began_apply_us;       // commit_policy.apply_us when the transaction began
+  uint64_t began_single_writes; // commit_policy.single_writes at that time
+  size_t wal_allowance;         // raises the limits of the WAL while commits are deferred
+  sqlite3_stmt *begin, *commit, *set_meta, *get_meta, *page_count, *first_meta;
   const struct db_limits *limits;
   const struct db_owner *owner_ops;
   void *owner;
@@ -83,6 +92,8 @@ void db_free(struct db *d);    // of a closed one: what it owns, not the struct
 
 void db_read(struct db *d);
 void db_write(struct db *d);
+// Writes the owner's state and the applied index into the write transaction, so that db_commit() changes no page.
+void db_prepare_commit(struct db *d);
 void db_commit(struct db *d); // ends the transaction, if one is open
 bool db_due(const struct db *d, int64_t now_ms);
 // Copies the WAL into the file, as far as it goes; with no transaction open, and no reader outside, that is all of it.
@@ -91,7 +102,9 @@ bool db_wal_past(const struct db *d, size_t limit);
 size_t db_wal_file_bytes(const struct db *d); // of the file as it is on the disk, whatever of it is in use
 // Makes the file of a WAL empty that was copied to its end; one that somebody reads stays as it is. No fsync.
 void db_truncate_wal(struct db *d);
-void db_set_cache(struct db *d, size_t bytes);
+void db_allow_wal(struct db *d, size_t bytes); // Sets `wal_allowance` of an open database.
+size_t db_wal_limit(const struct db *d);       // Returns the size at which a commit runs a checkpoint itself.
+void db_access_page(struct db *d);             // Makes SQLite request a page from its cache.
 
 // Statements live until the connection is closed. The text is trusted.
 sqlite3_stmt *db_prepare(struct db *d, const char *sql) __attribute__((nonnull));

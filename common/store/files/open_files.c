@@ -1,15 +1,9 @@
-// The open databases: a bounded number of them, and one cache budget.
+// The open databases: a bounded number of them.
 //
 // The catalog and internal.sqlite stay open. Range and ids files are opened when they are used; past the limit the one
 // that was used longest ago is closed, unless a scan stands in it, an entry is being applied to it or a job of the pool
 // works on it.
-#include "common/base/clock.h"
 #include "common/store/internal.h"
-
-enum {
-  CACHE_TUNE_MS = 500, // how often the budget is distributed anew
-  CACHE_SHARES = 4,    // one part of the budget of so many is shared out evenly, the rest by use
-};
 
 void store_add_db(struct store *s, struct db *d) {
   d->limits = &s->limits;
@@ -96,32 +90,7 @@ bool store_all_read(const struct store *s, uint64_t since, struct error *err) {
 void store_opened(struct store *s, struct db *d) {
   link_open(s, d);
   s->n_open++;
-  d->uses = 1;
-  store_tune_caches(s);
   d->pins++; // not the one that is about to be used
   store_trim_open(s);
   d->pins--;
-}
-
-static size_t share(size_t budget, size_t n, uint64_t uses, uint64_t all_uses) {
-  size_t even = budget / CACHE_SHARES / n;
-  double by_use = (double)(budget - budget / CACHE_SHARES) * (double)uses / (double)all_uses;
-  // In steps, so that small shifts change nothing: 256 KiB of the usual budget.
-  size_t step = budget / 256 > 4096 ? budget / 256 : 4096;
-  return (even + (size_t)by_use) / step * step + step;
-}
-
-void store_tune_caches(struct store *s) {
-  uint64_t uses = s->catalog.uses + s->internal.uses + 1;
-  for (struct db *d = s->newest; d; d = d->older) uses += d->uses;
-  size_t n = s->n_open + 2;
-  struct db *fixed[] = {&s->catalog, &s->internal};
-  for (size_t i = 0; i < 2; i++) db_set_cache(fixed[i], share(s->cache_bytes, n, fixed[i]->uses, uses));
-  for (struct db *d = s->newest; d; d = d->older) db_set_cache(d, share(s->cache_bytes, n, d->uses, uses));
-  int64_t now = clock_mono_ms();
-  if (now - s->cache_tuned_ms < CACHE_TUNE_MS) return;
-  s->cache_tuned_ms = now;
-  s->catalog.uses /= 2;
-  s->internal.uses /= 2;
-  for (struct db *d = s->newest; d; d = d->older) d->uses /= 2;
 }

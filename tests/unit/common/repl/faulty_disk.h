@@ -20,6 +20,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/store/files/page_cache.h"
+
 enum disk_event_kind {
   DISK_CREATE, // name, inode
   DISK_WRITE,  // inode, offset, data
@@ -259,6 +261,7 @@ static int disk_open(sqlite3_vfs *vfs, const char *path, sqlite3_file *file, int
 // default then.
 static bool disk_install(void) {
   static sqlite3_vfs vfs;
+  page_cache_install(); // must precede any other use of SQLite
   real_vfs = sqlite3_vfs_find(NULL);
   if (!real_vfs) return false;
   vfs = *real_vfs;

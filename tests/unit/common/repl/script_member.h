@@ -108,6 +108,7 @@ static void member_open(struct operation *op, struct member_run *m) {
   if (!m->store) member_fails("the store", &err);
   m->store->limits = (struct db_limits){
       .commit_dirty = 64 << 10, .checkpoint_wal = 100 << 10, .wal = 400 << 10, .checkpoint_again = 100 << 10};
+  if (m->seed % 3) m->store->limits.defer_until = 80 << 10; // such runs defer and spill their transactions
   struct repl_options o = {.set_name = "rs0",
                            .dbpath = m->dir,
                            .role = "shardd",

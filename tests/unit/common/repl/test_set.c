@@ -86,6 +86,7 @@ static bool hello_run(struct request *r, bson_t *reply, struct error *err) {
 
 static bool get_config_run(struct request *r, bson_t *reply, struct error *err) {
   const bson_t *config = repl_config(((struct member_process *)r->daemon)->r);
+  if (!config) return error_set(err, ERR_NotYetInitialized, "the member has no configuration yet");
   return BSON_APPEND_DOCUMENT(reply, "config", config);
 }
 

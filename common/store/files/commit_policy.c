@@ -1,0 +1,169 @@
+// See commit_policy.h.
+#include "common/store/files/commit_policy.h"
+
+#include <malloc.h>
+
+#include "common/base/clock.h"
+#include "common/base/log.h"
+#include "common/base/memory.h"
+#include "common/store/files/page_cache.h"
+#include "common/store/internal.h"
+
+enum {
+  CLEAN_CACHE_BYTES = 64 << 20,
+  MOST_CACHE_BYTES = 1 << 30,
+  IDLE_CACHE_BYTES = 2 << 20,
+  REPLAY_US = 2000000,
+  MOST_REPLAY_US = 3000000, // applies if the tick is late because it waits for the disk
+  OLDEST_MS = 30000,
+  INTERACTIVE_WRITES = 32, // single writes during one transaction
+  INTERACTIVE_BYTES = 48 << 20,
+  WAL_COMMITS = 4,            // a checkpoint copies a page once, however many of these commits have written it
+  MOST_WAL_BYTES = 512 << 20, // recovery reads the whole WAL
+  SPILL_PAGES = 32,
+  WINDOW_MS = 10000,
+  QUIET_ACCESSES = 10000, // in one window; background tasks stay below this
+  QUIET_WINDOWS = 8,      // longer than old versions of documents are kept
+};
+
+static size_t smaller(size_t a, size_t b) {
+  return a < b ? a : b;
+}
+
+static void adapt_to_disk(struct store *s) {
+  s->policy.disk_share = store_free_bytes(s) / 16;
+}
+
+static size_t deferrable_bytes(const struct store *s) {
+  return smaller(s->limits.defer_until, s->policy.disk_share);
+}
+
+void policy_start(struct store *s, size_t cache_bytes) {
+  size_t clean = cache_bytes, total = cache_bytes;
+  if (!cache_bytes) {
+    // The share is small because a cluster on one machine has many members.
+    size_t memory = memory_of_process();
+    clean = smaller(CLEAN_CACHE_BYTES, memory / 8);
+    total = memory / 16 > clean ? smaller(memory / 16, MOST_CACHE_BYTES) : clean;
+  }
+  page_cache_set_limits(clean, total);
+  s->policy.clean_cache_bytes = clean;
+  s->limits.defer_until = total / 4 * 3;
+  adapt_to_disk(s);
+}
+
+// --- commits ---
+
+void policy_transaction_begins(const struct store *s, struct db *d) {
+  d->began_apply_us = s->policy.apply_us;
+  d->began_single_writes = s->policy.single_writes;
+}
+
+static bool is_amplified(const struct db *d) {
+  return d->dirty_bytes > 2 * d->entry_bytes;
+}
+
+static bool is_interactive(const struct store *s, const struct db *d) {
+  return s->policy.single_writes - d->began_single_writes >= INTERACTIVE_WRITES;
+}
+
+static int64_t replay_us(const struct store *s, const struct db *d) {
+  return s->policy.apply_us - d->began_apply_us;
+}
+
+void policy_entry_applied(struct store *s, struct db *d) {
+  size_t most = deferrable_bytes(s);
+  d->entry_bytes += s->policy.entry_bytes;
+  d->written = true;
+  if (most > d->limits->commit_dirty && d->dirty_bytes >= d->limits->defer_from && is_amplified(d)) d->deferred = true;
+  if (d->dirty_bytes < d->limits->commit_dirty) return;
+  if (!d->deferred || d->dirty_bytes >= 2 * most || replay_us(s, d) >= MOST_REPLAY_US) db_commit(d);
+}
+
+static bool is_due(const struct store *s, const struct db *d, int64_t now_ms) {
+  return replay_us(s, d) >= REPLAY_US || (!is_amplified(d) && d->dirty_bytes >= d->limits->commit_dirty) ||
+         (is_interactive(s, d) && d->dirty_bytes >= INTERACTIVE_BYTES) || now_ms - d->written_ms >= DB_COMMIT_MS ||
+         now_ms - d->since_ms >= OLDEST_MS;
+}
+
+struct db *policy_next_due(struct store *s, int64_t now_ms) {
+  struct db *largest = NULL, *due = NULL;
+  size_t bytes = 0;
+  adapt_to_disk(s);
+  for (struct db *d = s->all; d; d = d->next) {
+    if (d->written) d->written_ms = now_ms;
+    d->written = false;
+    if (!d->deferred || !db_has_transaction(d)) continue;
+    s->policy.deferred_ms = now_ms;
+    bytes += d->dirty_bytes;
+    if (!largest || d->dirty_bytes > largest->dirty_bytes) largest = d;
+    if (is_due(s, d, now_ms) && (!due || d->since_ms < due->since_ms)) due = d;
+  }
+  return due ? due : bytes >= deferrable_bytes(s) ? largest : NULL;
+}
+
+// Writes some dirty pages to the WAL. Returns false if none was left.
+static bool spill_some(struct db *d) {
+  size_t pinned = page_cache_stats().pinned_pages;
+  page_cache_force_spills(true);
+  for (int i = 0; i < SPILL_PAGES; i++) db_access_page(d);
+  page_cache_force_spills(false);
+  return page_cache_stats().pinned_pages < pinned;
+}
+
+// If a page changes after it was spilled, the commit must compute the checksums of the WAL again, in one step. Entries
+// are therefore held, and the table `meta` is written first.
+static void spill_all(struct operation *op, struct store *s, struct db *d) {
+  struct error err;
+  bool held = s->holds;
+  s->holds = true;
+  db_prepare_commit(d);
+  while (db_has_transaction(d) && d->prepared && spill_some(d) && op_yield_if_due(op, &err)) scans_save_all(s);
+  s->holds = held;
+}
+
+void policy_commit(struct operation *op, struct store *s, struct db *d) {
+  scans_save_all(s);
+  if (db_has_transaction(d) && d->deferred) {
+    int64_t start = clock_mono_ms(), replay_ms = replay_us(s, d) / 1000, bytes = (int64_t)d->dirty_bytes;
+    size_t wanted = is_interactive(s, d) ? 0 : smaller(WAL_COMMITS * d->dirty_bytes, MOST_WAL_BYTES);
+    if (wanted > d->wal_allowance) db_allow_wal(d, smaller(wanted, store_free_bytes(s) / 8));
+    spill_all(op, s, d);
+    scans_save_all(s);
+    log_debug("STORAGE", "Committing a deferred transaction", "path:s dirtyBytes:l applyMillis:l millis:l", d->path,
+              bytes, replay_ms, clock_mono_ms() - start);
+  }
+  if (db_has_transaction(d)) db_commit(d);
+}
+
+bool store_defers_commits(const struct store *s) {
+  for (const struct db *d = s->all; d; d = d->next) {
+    if ((d->deferred || d->wal_allowance) && !is_interactive(s, d)) return true;
+  }
+  return false;
+}
+
+// --- memory ---
+
+static void shrink_cache(struct operation *op, size_t bytes) {
+  struct error err;
+  while (page_cache_release_slab(bytes) && op_yield_if_due(op, &err)) continue;
+}
+
+void policy_release_memory(struct operation *op, struct store *s, int64_t now_ms) {
+  struct commit_policy *p = &s->policy;
+  if (now_ms - p->window_ms < WINDOW_MS) return;
+  size_t accesses = page_cache_stats().accesses;
+  bool quiet = accesses - p->window_accesses < QUIET_ACCESSES;
+  p->window_ms = now_ms;
+  p->window_accesses = accesses;
+  if (!quiet) {
+    p->quiet_windows_left = QUIET_WINDOWS;
+    if (now_ms - p->deferred_ms >= WINDOW_MS) shrink_cache(op, p->clean_cache_bytes + p->clean_cache_bytes / 2);
+    return;
+  }
+  shrink_cache(op, IDLE_CACHE_BYTES);
+  if (!p->quiet_windows_left) return;
+  p->quiet_windows_left--;
+  (void)malloc_trim(0);
+}

@@ -1,0 +1,52 @@
+// Decides when the store commits a file, and how much memory its page cache may use.
+//
+// The Raft log makes a write durable, so a commit only limits the memory for dirty pages and the replay after a crash.
+// A transaction is normally committed after one second or at 16 MiB. That is wasteful for random writes into large
+// indexes, because each commit then writes a whole page for each changed row. The commit of such a transaction is
+// deferred, so that its pages collect many rows. A deferred transaction is committed when the first of these holds:
+//
+// - Replaying it would take two seconds, judged by the time that the store has spent applying entries.
+// - The deferred transactions fill three quarters of the page cache, or a sixteenth of the free disk space.
+// - Its entries are half as large as its dirty pages, so that further waiting would save little.
+// - It has 48 MiB of dirty pages and clients are writing single documents, because writes wait during a commit.
+// - The file has not been written for one second, or the transaction is 30 seconds old.
+//
+// A deferred transaction is written to the WAL in slices of a millisecond. Reads and Raft messages are served between
+// the slices, but no entry is applied.
+#ifndef SHARDLET_STORE_COMMIT_POLICY_H
+#define SHARDLET_STORE_COMMIT_POLICY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct db;
+struct operation;
+struct store;
+
+struct commit_policy {
+  size_t clean_cache_bytes;    // the size to which the cache returns when no commit is deferred
+  size_t disk_share;           // the disk space that deferred transactions may need, as of the last tick
+  int64_t apply_us;            // the total time spent applying entries
+  uint64_t single_writes;      // the total number of entries that changed exactly one document of a user's collection
+  size_t entry_bytes;          // the size of the entry that is being applied
+  size_t entry_documents;      // the number of users' documents that it has changed so far
+  int64_t deferred_ms;         // when a transaction was last seen to be deferred
+  int64_t window_ms;           // when the current period of observing the cache began
+  size_t window_accesses;      // page_cache_stats().accesses at that time
+  unsigned quiet_windows_left; // the number of quiet periods after which memory is still returned
+};
+
+// Sizes the page cache. If `cache_bytes` is 0, the size depends on the memory of the machine or the container.
+void policy_start(struct store *s, size_t cache_bytes);
+void policy_transaction_begins(const struct store *s, struct db *d);
+// Accounts for an entry that has been completely applied to the file, and commits if that cannot wait for a tick.
+void policy_entry_applied(struct store *s, struct db *d);
+// Returns a deferred transaction that should be committed now, or NULL.
+struct db *policy_next_due(struct store *s, int64_t now_ms);
+// Commits the transaction of a pinned database. May yield. The caller must hold the mutex `maintenance`.
+void policy_commit(struct operation *op, struct store *s, struct db *d);
+// Returns memory that the recent load has not needed to the system. May yield.
+void policy_release_memory(struct operation *op, struct store *s, int64_t now_ms);
+
+#endif

@@ -1,0 +1,342 @@
+// See page_cache.h.
+#include "common/store/files/page_cache.h"
+
+#include <sqlite3.h>
+#include <stdint.h>
+#include <stdlib.h>
+#include <sys/mman.h>
+
+#include "common/base/buf.h"
+#include "common/base/invariant.h"
+#include "common/base/memory.h"
+
+enum {
+  PAGE_BYTES = 4096,
+  EXTRA_BYTES = 256,    // for SQLite's own header of a page
+  SLAB_BYTES = 2 << 20, // the size of a huge page
+  SMALL_SLABS = 4,      // the first slabs use ordinary pages, so that an idle process stays small
+  FIRST_BUCKETS = 16,
+  LOCK_PAGE = (1 << 30) / PAGE_BYTES + 1, // SQLite gives a page this number briefly while it reorders pages
+};
+
+struct page {
+  sqlite3_pcache_page handle; // must be first
+  struct page *next;          // in its hash bucket, or in the free list of its slab
+  unsigned key;
+  bool pinned;
+  struct cache *cache; // NULL = free
+  struct slab *slab;
+  struct page *newer, *older; // in the LRU list, if it is not pinned
+  _Alignas(8) uint8_t extra[EXTRA_BYTES];
+  uint8_t data[PAGE_BYTES];
+};
+
+// The remainder of a slab is not empty, which matters because SQLite may read a few bytes beyond a damaged page.
+enum { SLAB_PAGES = (SLAB_BYTES - 1) / sizeof(struct page) };
+
+struct slab {
+  struct page *pages, *free;
+  size_t touched; // the pages from here on have never been used
+  size_t position;
+};
+
+struct cache {         // of one connection
+  sqlite3_pcache *own; // SQLite's cache, if the connection does not share ours
+  struct page **buckets;
+  unsigned n_buckets, n_pages;
+  unsigned highest; // no key is higher, except LOCK_PAGE
+};
+
+static struct {
+  struct slab **slabs;
+  size_t n_slabs, slabs_cap;
+  size_t first_free; // the slabs before this one are full
+  struct page *newest, *oldest;
+  size_t pinned, clean, most_clean, most, accesses; // numbers of pages
+  bool forces_spills;
+} pool;
+
+static sqlite3_pcache_methods2 standard;
+static _Thread_local bool sharing;
+
+// --- slabs ---
+
+static void add_slab(void) {
+  // Twice the size is mapped, because a huge page must be aligned.
+  uint8_t *mapped = mmap(NULL, 2 * (size_t)SLAB_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (mapped == MAP_FAILED) memory_exhausted(SLAB_BYTES);
+  size_t before = -(uintptr_t)mapped % SLAB_BYTES;
+  if (before) (void)munmap(mapped, before);
+  (void)munmap(mapped + before + SLAB_BYTES, SLAB_BYTES - before);
+  (void)madvise(mapped + before, SLAB_BYTES, pool.n_slabs < SMALL_SLABS ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
+  struct memory_account *account = memory_charge_to(NULL);
+  struct slab *s = object_new(sizeof *s);
+  *s = (struct slab){.pages = (struct page *)(mapped + before), .position = pool.n_slabs};
+  pool.slabs = array_grow(pool.slabs, &pool.slabs_cap, pool.n_slabs + 1, sizeof(struct slab *));
+  pool.slabs[pool.n_slabs++] = s;
+  memory_charge_to(account);
+}
+
+// Takes a free page from the oldest slab that has one, so that the newer slabs can be released.
+static struct page *take_free_page(void) {
+  for (;; pool.first_free++) {
+    if (pool.first_free == pool.n_slabs) add_slab();
+    struct slab *s = pool.slabs[pool.first_free];
+    struct page *p = s->free;
+    if (p)
+      s->free = p->next;
+    else if (s->touched < SLAB_PAGES)
+      p = &s->pages[s->touched++];
+    else
+      continue;
+    p->slab = s;
+    return p;
+  }
+}
+
+// --- the LRU list ---
+
+static void pin(struct page *p) {
+  if (p->pinned) return;
+  *(p->newer ? &p->newer->older : &pool.newest) = p->older;
+  *(p->older ? &p->older->newer : &pool.oldest) = p->newer;
+  p->pinned = true;
+  pool.clean--;
+  pool.pinned++;
+}
+
+static void unpin(struct page *p) {
+  p->newer = NULL;
+  p->older = pool.newest;
+  *(pool.newest ? &pool.newest->newer : &pool.oldest) = p;
+  pool.newest = p;
+  p->pinned = false;
+  pool.pinned--;
+  pool.clean++;
+}
+
+// --- the hash table of a connection ---
+
+static struct page **bucket(const struct cache *c, unsigned key) {
+  return &c->buckets[key & (c->n_buckets - 1)];
+}
+
+static struct page *find(const struct cache *c, unsigned key) {
+  struct page *p = *bucket(c, key);
+  while (p && p->key != key) p = p->next;
+  return p;
+}
+
+static void link_page(struct cache *c, struct page *p) {
+  p->next = *bucket(c, p->key);
+  *bucket(c, p->key) = p;
+  if (p->key > c->highest && p->key != LOCK_PAGE) c->highest = p->key;
+}
+
+static void unlink_page(struct page *p) {
+  struct page **at = bucket(p->cache, p->key);
+  while (*at != p) at = &(*at)->next;
+  *at = p->next;
+}
+
+static void resize(struct cache *c, unsigned n_buckets) {
+  struct page **old = c->buckets;
+  unsigned n_old = c->n_buckets;
+  c->buckets = calloc(n_buckets, sizeof(struct page *));
+  if (!c->buckets) memory_exhausted(n_buckets * sizeof(struct page *));
+  c->n_buckets = n_buckets;
+  for (unsigned i = 0; i < n_old; i++) {
+    for (struct page *p = old[i], *next; p; p = next) {
+      next = p->next;
+      link_page(c, p);
+    }
+  }
+  free(old);
+}
+
+static void discard(struct page *p) {
+  pin(p);
+  pool.pinned--;
+  unlink_page(p);
+  p->cache->n_pages--;
+  p->cache = NULL;
+  p->next = p->slab->free;
+  p->slab->free = p;
+  if (p->slab->position < pool.first_free) pool.first_free = p->slab->position;
+}
+
+static void discard_from(struct cache *c, unsigned limit) {
+  struct page *moved = limit <= LOCK_PAGE ? find(c, LOCK_PAGE) : NULL;
+  if (moved) discard(moved);
+  if (limit > c->highest) return;
+  for (unsigned i = 0; i < c->n_buckets; i++) {
+    for (struct page *p = c->buckets[i], *next; p; p = next) {
+      next = p->next;
+      if (p->key >= limit) discard(p);
+    }
+  }
+  c->highest = limit ? limit - 1 : 0;
+}
+
+static struct page *add_page(struct cache *c, unsigned key) {
+  size_t used = pool.pinned + pool.clean;
+  bool must_grow = used >= pool.n_slabs * SLAB_PAGES;
+  if (pool.oldest && (used >= pool.most || (must_grow && pool.clean >= pool.most_clean))) discard(pool.oldest);
+  if (c->n_pages >= c->n_buckets) resize(c, 2 * c->n_buckets);
+  struct page *p = take_free_page();
+  p->handle = (sqlite3_pcache_page){.pBuf = p->data, .pExtra = p->extra};
+  *(void **)p->extra = NULL; // tells SQLite that the page is new
+  p->key = key;
+  p->cache = c;
+  p->pinned = true;
+  pool.pinned++;
+  c->n_pages++;
+  link_page(c, p);
+  return p;
+}
+
+// --- SQLite's interface ---
+
+static struct cache *cache_of(sqlite3_pcache *handle) {
+  return (struct cache *)handle;
+}
+
+static sqlite3_pcache *on_create(int page_bytes, int extra_bytes, int purgeable) {
+  struct cache *c = calloc(1, sizeof *c);
+  if (!c) return NULL;
+  if (sharing && purgeable && page_bytes == PAGE_BYTES && extra_bytes <= EXTRA_BYTES) {
+    resize(c, FIRST_BUCKETS);
+    return (sqlite3_pcache *)c;
+  }
+  c->own = standard.xCreate(page_bytes, extra_bytes, purgeable);
+  if (c->own) return (sqlite3_pcache *)c;
+  free(c);
+  return NULL;
+}
+
+static void on_size(sqlite3_pcache *handle, int pages) {
+  if (cache_of(handle)->own) standard.xCachesize(cache_of(handle)->own, pages);
+}
+
+static int on_count(sqlite3_pcache *handle) {
+  struct cache *c = cache_of(handle);
+  return c->own ? standard.xPagecount(c->own) : (int)c->n_pages;
+}
+
+// If `create` is IF_EASY and the result is NULL, SQLite spills a dirty page and calls again with ALWAYS.
+static sqlite3_pcache_page *on_fetch(sqlite3_pcache *handle, unsigned key, int create) {
+  enum { NEVER, IF_EASY, ALWAYS };
+  struct cache *c = cache_of(handle);
+  if (c->own) return standard.xFetch(c->own, key, create);
+  if (create == IF_EASY && pool.forces_spills) return NULL;
+  pool.accesses++;
+  struct page *p = find(c, key);
+  if (p) {
+    pin(p);
+    return &p->handle;
+  }
+  if (create == NEVER || (create == IF_EASY && pool.pinned >= pool.most - pool.most / 16)) return NULL;
+  return &add_page(c, key)->handle;
+}
+
+static void on_unpin(sqlite3_pcache *handle, sqlite3_pcache_page *page, int unwanted) {
+  if (cache_of(handle)->own)
+    standard.xUnpin(cache_of(handle)->own, page, unwanted);
+  else if (unwanted || pool.pinned + pool.clean > pool.most)
+    discard((struct page *)page);
+  else
+    unpin((struct page *)page);
+}
+
+static void on_rekey(sqlite3_pcache *handle, sqlite3_pcache_page *page, unsigned from, unsigned to) {
+  struct cache *c = cache_of(handle);
+  if (c->own) {
+    standard.xRekey(c->own, page, from, to);
+    return;
+  }
+  struct page *p = (struct page *)page, *replaced = find(c, to);
+  if (replaced && replaced != p) discard(replaced);
+  unlink_page(p);
+  p->key = to;
+  link_page(c, p);
+}
+
+static void on_truncate(sqlite3_pcache *handle, unsigned limit) {
+  if (cache_of(handle)->own)
+    standard.xTruncate(cache_of(handle)->own, limit);
+  else
+    discard_from(cache_of(handle), limit);
+}
+
+static void on_destroy(sqlite3_pcache *handle) {
+  struct cache *c = cache_of(handle);
+  if (c->own)
+    standard.xDestroy(c->own);
+  else
+    discard_from(c, 0);
+  INVARIANT(!c->n_pages);
+  free(c->buckets);
+  free(c);
+}
+
+static void on_shrink(sqlite3_pcache *handle) {
+  if (cache_of(handle)->own) standard.xShrink(cache_of(handle)->own);
+}
+
+// --- the store's interface ---
+
+void page_cache_install(void) {
+  if (standard.xCreate || sqlite3_config(SQLITE_CONFIG_GETPCACHE2, &standard) != SQLITE_OK) return;
+  sqlite3_pcache_methods2 methods = standard;
+  methods.xCreate = on_create;
+  methods.xCachesize = on_size;
+  methods.xPagecount = on_count;
+  methods.xFetch = on_fetch;
+  methods.xUnpin = on_unpin;
+  methods.xRekey = on_rekey;
+  methods.xTruncate = on_truncate;
+  methods.xDestroy = on_destroy;
+  methods.xShrink = on_shrink;
+  (void)sqlite3_config(SQLITE_CONFIG_PCACHE2, &methods);
+}
+
+void page_cache_set_limits(size_t clean_bytes, size_t total_bytes) {
+  pool.most_clean = clean_bytes / sizeof(struct page);
+  pool.most = total_bytes / sizeof(struct page);
+}
+
+void page_cache_share(bool share) {
+  sharing = share;
+}
+
+void page_cache_force_spills(bool force) {
+  pool.forces_spills = force;
+}
+
+static bool has_pinned_page(const struct slab *s) {
+  for (size_t i = 0; i < s->touched; i++) {
+    if (s->pages[i].cache && s->pages[i].pinned) return true;
+  }
+  return false;
+}
+
+bool page_cache_release_slab(size_t bytes) {
+  size_t at = pool.n_slabs, kept = (bytes + SLAB_BYTES - 1) / SLAB_BYTES;
+  while (at > kept && has_pinned_page(pool.slabs[at - 1])) at--;
+  if (at <= kept) return false;
+  struct slab *s = pool.slabs[--at];
+  for (size_t i = 0; i < s->touched; i++) {
+    if (s->pages[i].cache) discard(&s->pages[i]);
+  }
+  pool.slabs[at] = pool.slabs[--pool.n_slabs];
+  pool.slabs[at]->position = at;
+  if (at < pool.first_free) pool.first_free = at;
+  (void)munmap(s->pages, SLAB_BYTES);
+  free(s);
+  return true;
+}
+
+struct page_cache_stats page_cache_stats(void) {
+  return (struct page_cache_stats){
+      .bytes = pool.n_slabs * SLAB_BYTES, .pinned_pages = pool.pinned, .accesses = pool.accesses};
+}

@@ -1,0 +1,35 @@
+// One page cache for all databases of the store, installed as SQLite's page cache module.
+//
+// SQLite's own cache has a fixed size for each connection and allocates each page with malloc(). This cache has one
+// budget and one LRU list, so the busy files get the memory. It takes memory in slabs that it can return to the system.
+//
+// SQLite pins a page while it is in use or dirty. The cache grows for pinned pages up to its total limit, but it grows
+// for clean pages only up to a lower limit. At the total limit, SQLite spills dirty pages to the WAL.
+//
+// The cache has no lock. The connections that share it must be opened, used and closed on the event loop's thread. All
+// other connections get SQLite's own cache.
+#ifndef SHARDLET_STORE_PAGE_CACHE_H
+#define SHARDLET_STORE_PAGE_CACHE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+// Installs the module. Has no effect if the process has already used SQLite; every connection then has its own cache.
+void page_cache_install(void);
+void page_cache_set_limits(size_t clean_bytes, size_t total_bytes);
+// Sets whether the connections that this thread opens from now on share the cache.
+void page_cache_share(bool share);
+// Sets whether the cache reports that it is full. If it does, each page access spills one dirty page of its connection.
+void page_cache_force_spills(bool force);
+// Returns the newest slab to the system if the cache exceeds `bytes`. Returns false if the cache is small enough or if
+// every slab that it could return has a pinned page.
+bool page_cache_release_slab(size_t bytes);
+
+struct page_cache_stats {
+  size_t bytes;        // of all slabs
+  size_t pinned_pages; // dirty or in use
+  size_t accesses;     // since the process started
+};
+struct page_cache_stats page_cache_stats(void);
+
+#endif
