@@ -240,7 +240,7 @@ static struct expression *parse_field_path(struct expr_parser *p, const char *pa
 // --- variables ---
 
 bool expr_check_variable_name(struct expr_parser *p, const char *name) {
-  if (!*name) return error_set(p->err, 16866, "empty variable names are not allowed");
+  if (!*name) return error_set(p->err, ERR_FailedToParse, "empty variable names are not allowed");
   // What begins with an upper-case letter is the server's.
   if (!((name[0] >= 'a' && name[0] <= 'z') || (unsigned char)name[0] >= 0x80)) {
     return error_set(p->err, ERR_FailedToParse, "'%s' starts with an invalid character for a user variable name", name);
@@ -295,7 +295,7 @@ static struct expression *parse_variable(struct expr_parser *p, const char *text
   size_t len = strcspn(text, ".");
   const char *name = arena_strndup(p->arena, text, len);
   if (!len) {
-    error_set(p->err, 16866, "empty variable names are not allowed");
+    error_set(p->err, ERR_FailedToParse, "empty variable names are not allowed");
     return NULL;
   }
   if (text[len] == '.' && !text[len + 1]) {

@@ -249,6 +249,7 @@ static bool call_rand(const struct expr_call *c, bson_value_t *out) {
 static bool parse_rand(struct expr_parser *p, struct expression *e, const bson_value_t *spec) {
   bson_iter_t it;
   if ((value_is_doc(spec) || value_is_array(spec)) && value_iter(spec, &it) && !bson_iter_next(&it)) return true;
+  if (!value_is_doc(spec) && !value_is_array(spec)) return error_set(p->err, 10065, "$rand takes an empty object");
   return error_set(p->err, 3040501, "$rand does not currently accept arguments");
 }
 

@@ -55,8 +55,9 @@ static bool take_max_time(struct request *r, const bson_iter_t *it, struct error
   bson_iter_t copy = *it;
   int64_t ms;
   if (!iter_is_number(it)) {
-    bool aggregate = r->name && !strcmp(r->name, "aggregate"); // MongoDB reads this one's otherwise
-    return error_set(err, aggregate ? ERR_TypeMismatch : ERR_BadValue, "maxTimeMS must be a number");
+    bool typed =
+        r->name && (!strcmp(r->name, "aggregate") || !strcmp(r->name, "getMore")); // MongoDB checks these first
+    return error_set(err, typed ? ERR_TypeMismatch : ERR_BadValue, "maxTimeMS must be a number");
   }
   if (!value_is_integral(bson_iter_value(&copy), &ms)) {
     return error_set(err, ERR_BadValue, "maxTimeMS has non-integral value");
