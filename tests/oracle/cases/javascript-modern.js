@@ -105,3 +105,9 @@ aggregate([{$group: {_id: 1, v: {$accumulator: {init: 'function () { return [] }
 run({mapReduce: 'c', map: 'function () { for (const [i, t] of this.tags.entries()) emit(1, add(i, n)) }', reduce: 'function (k, v) { return Math.max(...v) }',
   scope: {n: NumberLong(5), add: Code('function (a, b) { return a + b }')}, out: {inline: 1}})
 //= [{_id: Double(1), value: Double(7)}]
+expression({$function: {body: 'function () { return [new Date(2024, 0, 2, 13).toLocaleString(), new Date(2024, 0, 2, 13).toLocaleTimeString(), new Date(2024, 0, 2).toLocaleDateString()] }', args: [], lang: 'js'}})
+//= [{_id: 1, v: ['Tue Jan  2 13:00:00 2024', '13:00:00', '01/02/2024']}]
+expression({$function: {body: 'function () { return ["a1".match(/[0-9]/), Object.assign([1], {x: 2})] }', args: [], lang: 'js'}})
+//= [{_id: 1, v: [['1'], [Double(1)]]}]
+expression({$function: {body: 'function () { return [ObjectId().constructor.name, ObjectId.fromDate(new Date(5000)), new DBRef("a", 1), "5".pad(3, false, "0"), "5".pad(2, true), (5).zeroPad(3)] }', args: [], lang: 'js'}})
+//= [{_id: 1, v: ['ObjectId', ObjectId('000000050000000000000000'), {$ref: 'a', $id: Double(1)}, '005', '5 ', '005']}]

@@ -77,7 +77,12 @@
     sleep: internal.sleep
   });
 
-  internal.define(String.prototype, { ltrim: String.prototype.trimStart, rtrim: String.prototype.trimEnd });
+  internal.define(String.prototype, {
+    ltrim: String.prototype.trimStart,
+    rtrim: String.prototype.trimEnd,
+    pad: function (length, atEnd, by) { return atEnd ? this.padEnd(length, by) : this.padStart(length, by); }
+  });
+  internal.define(Number.prototype, { zeroPad: function (length) { return String(this).padStart(length, '0'); } });
   internal.define(RegExp, { escape: function (text) { return text.replace(/[\s#$()*+,\-.?[\\\]^{|}]/g, '\\$&'); } });
 
   internal.define(Array, {

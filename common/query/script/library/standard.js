@@ -70,9 +70,18 @@
     return function () { return method.call(this).replace(/GMT\+0000$/, '$& (UTC)'); };
   }
 
+  var nativeToString = Date.prototype.toString;
+
+  /** Returns a method that rearranges the local weekday, month, day, year and time of its date. */
+  function localText(arrange) {
+    return function () { return isNaN(this) ? 'Invalid Date' : arrange(nativeToString.call(this).split(' ')); };
+  }
+
   define(Date.prototype, {
     constructor: Date,
-    toString: withZoneName(Date.prototype.toString),
+    toLocaleString: localText(([weekday, month, day, year, time]) => [weekday, month, day.replace(/^0/, ' '), time, year].join(' ')),
+    toLocaleTimeString: localText((parts) => parts[4]),
+    toString: withZoneName(nativeToString),
     toTimeString: withZoneName(Date.prototype.toTimeString)
   });
 })(globalThis.internal);

@@ -12,6 +12,7 @@
       init.call(self, a, b, c);
       return self;
     }
+    Object.defineProperty(Type, 'name', { value: name });
     define(Type.prototype, methods);
     define(Type.prototype, { tojson: methods.toString });
     Type.prototype[AS_JSON] = methods.toJSON;
@@ -36,6 +37,8 @@
     toString: function () { return 'ObjectId("' + this.str + '")'; },
     toJSON: function () { return { $oid: this.str }; }
   });
+
+  ObjectId.fromDate = function (date) { return ObjectId(Math.floor(date / 1000).toString(16).padStart(8, '0').padEnd(24, '0')); };
 
   function exactNumber() { return Number(this.exactValueString); }
 
@@ -150,6 +153,8 @@
     return new Date(read.ms);
   }
 
+  function DBRef(collection, id, db) { return db === undefined ? { $ref: collection, $id: id } : { $ref: collection, $id: id, $db: db }; }
+
   /** MinKey, which MinKey() is too. */
   function extreme(json) {
     function key() { return key; }
@@ -158,7 +163,7 @@
   }
 
   var MinKey = extreme({ $minKey: 1 }), MaxKey = extreme({ $maxKey: 1 });
-  define(globalThis, { HexData: HexData, UUID: UUID, MD5: HexData.bind(null, 5), ISODate: ISODate, MinKey: MinKey, MaxKey: MaxKey });
+  define(globalThis, { DBRef: DBRef, HexData: HexData, UUID: UUID, MD5: HexData.bind(null, 5), ISODate: ISODate, MinKey: MinKey, MaxKey: MaxKey });
 
   define(Date.prototype, { tojson: function () { return 'ISODate("' + this.toISOString().replace('.000', '') + '")'; } });
   Date.prototype[AS_JSON] = function () { return { $date: { $numberLong: String(this.getTime() || 0) } }; };
