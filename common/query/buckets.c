@@ -17,11 +17,12 @@ const char *buckets_owner(const char *collection) {
 
 // --- packing ---
 
-// The expression for a bucket. Its ObjectId consists of the start in seconds and 64 bits that derive from the _id.
+// The expression for a bucket. Its ObjectId consists of the start in seconds, 32 bits that derive from the _id,
+// and 32 random bits, because MongoDB requires different ObjectIds even for equal measurements.
 static const char bucket_json[] =
     "{'_id': {'$toObjectId': {'$reduce': {"
     "   'input': [{'$toLong': {'$divide': [{'$toLong': '$$start'}, 1000]}}, {'$toHashedIndexKey': '$_id'},"
-    "             {'$toHashedIndexKey': {'again': '$_id'}}],"
+    "             {'$toLong': {'$multiply': [{'$rand': {}}, 4294967295]}}],"
     "   'initialValue': '',"
     "   'in': {'$let': {'vars': {'word': {'$bitAnd': ['$$this', 4294967295]}}, 'in': {'$reduce': {"
     "     'input': [268435456, 16777216, 1048576, 65536, 4096, 256, 16, 1],"

@@ -21,6 +21,23 @@ bool time_series_of(const bson_t *options, struct time_series *out) {
   return true;
 }
 
+int64_t time_series_hash(const struct time_series *t, const bson_t *doc) {
+  static const uint64_t fnv_basis = 14695981039346656037ULL, fnv_prime = 1099511628211ULL;
+  const uint8_t *bytes = bson_get_data(doc);
+  uint64_t sum = 0;
+  bson_iter_t it;
+  for (bool more = bson_iter_init(&it, doc) && bson_iter_next(&it); more;) {
+    bool is_meta = t->meta_field && !strcmp(bson_iter_key(&it), t->meta_field);
+    uint32_t at = bson_iter_offset(&it);
+    more = bson_iter_next(&it);
+    uint64_t hash = fnv_basis;
+    for (uint32_t end = more ? bson_iter_offset(&it) : doc->len - 1; at < end; at++)
+      hash = (hash ^ bytes[at]) * fnv_prime;
+    if (!is_meta) sum += hash ^ hash >> 32;
+  }
+  return (int64_t)sum;
+}
+
 bool time_series_is_meta(const struct time_series *t, const char *path) {
   if (!t->meta_field) return false;
   size_t n = strlen(t->meta_field);

@@ -18,6 +18,11 @@ bool time_series_of(const bson_t *options, struct time_series *out);
 // Returns whether the dotted path is the meta field or lies within it.
 bool time_series_is_meta(const struct time_series *t, const char *path);
 
+#define MEASUREMENT_HASH "measurementHash"
+// Returns a hash of the measurement's fields in any order. It leaves out the meta field, which is the only one that an
+// update can change. Oplog entries store the hash as MEASUREMENT_HASH, so the function must never change.
+int64_t time_series_hash(const struct time_series *t, const bson_t *doc);
+
 // Validates the field `timeseries` of a command or stage, which messages call `where`. Sets *out to the option with its
 // defaults, allocated in `a`, or to NULL if the field is missing or null.
 bool time_series_parse(struct arena *a, const char *where, const bson_t *holder, const bson_t **out, struct error *err);

@@ -124,6 +124,7 @@ static void read_collection_options(struct arena *a, const bson_t *doc, struct c
     if (!bson_empty(c)) out->default_collation = c;
   }
   if (doc_get(doc, "lastmod", &it) && BSON_ITER_HOLDS_DATE_TIME(&it)) out->lastmod_ms = bson_iter_date_time(&it);
+  if (doc_get(doc, "timeseriesFields", &it) && BSON_ITER_HOLDS_DOCUMENT(&it)) out->time_series = copy_of(a, &it);
   out->unique = doc_bool(doc, "unique", false);
   out->max_chunk_size_bytes = doc_i64(doc, "maxChunkSizeBytes", 0);
   out->no_balance = doc_bool(doc, "noBalance", false);
@@ -155,6 +156,7 @@ const bson_t *collection_type_doc(struct arena *a, const struct collection_type 
   doc_append_uuid(d, "uuid", t->uuid);
   bson_append_document(d, "key", -1, t->key);
   if (t->default_collation) bson_append_document(d, "defaultCollation", -1, t->default_collation);
+  if (t->time_series) bson_append_document(d, "timeseriesFields", -1, t->time_series);
   bson_append_bool(d, "unique", -1, t->unique);
   if (t->max_chunk_size_bytes > 0) bson_append_int64(d, "maxChunkSizeBytes", -1, t->max_chunk_size_bytes);
   if (t->defragment) bson_append_bool(d, "defragmentCollection", -1, true);

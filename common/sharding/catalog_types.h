@@ -32,6 +32,7 @@ struct collection_type {
   bool has_enable_auto_merge, enable_auto_merge;
   bool defragment;
   bool unsplittable;
+  const bson_t *time_series; // the option `timeseries` when the collection was sharded; NULL for other collections
 };
 
 struct chunk_history {

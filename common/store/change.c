@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
 #include "common/bson/path.h"
+#include "common/query/time_series.h"
 
 enum {
   ENTRY_OVERHEAD = 64,
@@ -155,6 +156,20 @@ static void leave_place(struct change_list *l, const struct collection *c, struc
   end(l, &change);
 }
 
+// Appends the key of a measurement if `c` is a time series collection, and returns whether it is.
+static bool append_measurement_key(bson_t *change, const struct collection *c, const bson_t *doc) {
+  struct time_series series;
+  bson_t key;
+  bson_value_t v;
+  if (c->kind != COLLECTION_TIME_SERIES || !time_series_of(c->options, &series)) return false;
+  BSON_APPEND_DOCUMENT_BEGIN(change, "key", &key);
+  if (doc_value(doc, "_id", &v)) doc_append_value(&key, "_id", &v);
+  if (strcmp(series.time_field, "_id") != 0 && doc_value(doc, series.time_field, &v))
+    doc_append_value(&key, series.time_field, &v);
+  BSON_APPEND_INT64(&key, MEASUREMENT_HASH, time_series_hash(&series, doc));
+  return bson_append_document_end(change, &key);
+}
+
 static void append_document_key(bson_t *change, const bson_t *shard_key, const bson_t *doc) {
   bson_t key;
   bson_iter_t it;
@@ -184,7 +199,8 @@ void change_update(struct change_list *l, const struct collection *c, struct doc
   BSON_APPEND_DOCUMENT(&change, "d", after);
   BSON_APPEND_BOOL(&change, "o", true);
   if (outline) BSON_APPEND_DOCUMENT(&change, "w", outline);
-  if (!has_same_key(c->shard_key, before, after)) append_document_key(&change, c->shard_key, before);
+  if (!append_measurement_key(&change, c, before) && !has_same_key(c->shard_key, before, after))
+    append_document_key(&change, c->shard_key, before);
   if (keeps_images(c)) BSON_APPEND_DOCUMENT(&change, "b", before);
   append_name(l, &change, c);
   end(l, &change);
@@ -203,7 +219,8 @@ void change_patch(struct change_list *l, const struct collection *c, struct docu
   BSON_APPEND_DOCUMENT(&change, "w", outline);
   BSON_APPEND_BINARY(&change, "p", BSON_SUBTYPE_BINARY, patch.data, (uint32_t)patch.len);
   l->patched_bytes += patch_new_size(patch);
-  if (!has_same_key(c->shard_key, before, excerpt)) append_document_key(&change, c->shard_key, before);
+  if (!append_measurement_key(&change, c, before) && !has_same_key(c->shard_key, before, excerpt))
+    append_document_key(&change, c->shard_key, before);
   append_name(l, &change, c);
   end(l, &change);
 }
@@ -216,7 +233,8 @@ void change_remove(struct change_list *l, const struct collection *c, struct doc
     doc_append_value(&change, "i", &id);
   else
     BSON_APPEND_NULL(&change, "i");
-  if (!is_id_only(c->shard_key)) append_document_key(&change, c->shard_key, before);
+  if (!append_measurement_key(&change, c, before) && !is_id_only(c->shard_key))
+    append_document_key(&change, c->shard_key, before);
   if (keeps_images(c)) BSON_APPEND_DOCUMENT(&change, "b", before);
   append_name(l, &change, c);
   end(l, &change);

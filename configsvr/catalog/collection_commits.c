@@ -37,6 +37,7 @@ static bool parse_create(struct request *r, struct create *x, struct error *err)
   if (doc_doc(r->body, "defaultCollation", &view) && !bson_empty(&view)) {
     x->coll.default_collation = doc_copy(a, &view);
   }
+  if (doc_doc(r->body, "timeseriesFields", &view)) x->coll.time_series = doc_copy(a, &view);
   if (doc_doc(r->body, "dbVersion", &view)) {
     x->has_db_version = true;
     if (!database_version_parse(&view, &x->db_version, err)) return false;

@@ -3,7 +3,8 @@
 //   insert                           the shard that owns the document's key
 //   multi update, multi delete       every shard that the filter concerns
 //   single, full key or one shard    there (an upsert only with the full key: it might belong elsewhere)
-//   single, by _id                   every shard that the filter concerns: at most one of them has it
+//   single, by _id                   every shard that the filter concerns: at most one of them has it (except in
+//                                    a time series collection, which takes the next path)
 //   single, otherwise                alone: find one document first, then write to its shard (two_phase.h)
 #include "mongos/writes/write_target.h"
 
@@ -124,7 +125,7 @@ static bool target_query(struct write_targeter *t, const struct write_query *q, 
                      "Failed to target upsert by query :: could not extract exact shard key");
   }
   if (exact || (out->n == 1 && !q->upsert)) return true;
-  if (!q->upsert && names_one_id(q)) {
+  if (!q->upsert && names_one_id(q) && t->p->routing->collection.time_series == NULL) {
     out->only_one = true;
     return true;
   }

@@ -88,6 +88,7 @@ static bool tell_config(struct operation *op, struct shard *sh, const char *ns, 
   BSON_APPEND_BOOL(cmd, "unique", doc_bool(doc, "unique", false));
   const struct collection *c = store_collection_by_uuid(sh->node.store, uuid);
   if (c && c->collation_spec) BSON_APPEND_DOCUMENT(cmd, "defaultCollation", c->collation_spec);
+  if (c && doc_doc(c->options, "timeseries", &view)) BSON_APPEND_DOCUMENT(cmd, "timeseriesFields", &view);
   if (doc_doc(doc, "chunks", &view)) doc_append_array(cmd, "chunks", &view);
   if (doc_doc(doc, "dbVersion", &view)) BSON_APPEND_DOCUMENT(cmd, "dbVersion", &view);
   append_majority(cmd);

@@ -46,7 +46,7 @@ static const bson_t *id_key(struct arena *a, bson_type_t type) {
 
 static bool tell_config(struct operation *op, const struct move *m, const struct collection *c, struct error *err) {
   struct arena *a = op->arena;
-  bson_t *cmd = arena_bson(a), chunks, chunk, version;
+  bson_t *cmd = arena_bson(a), chunks, chunk, version, series;
   const bson_t *reply;
   struct chunk_version v;
   struct collection_stats stats;
@@ -58,6 +58,7 @@ static bool tell_config(struct operation *op, const struct move *m, const struct
   BSON_APPEND_DOCUMENT(cmd, "key", id_key(a, BSON_TYPE_INT32));
   BSON_APPEND_BOOL(cmd, "unsplittable", true);
   if (c->collation_spec) BSON_APPEND_DOCUMENT(cmd, "defaultCollation", c->collation_spec);
+  if (doc_doc(c->options, "timeseries", &series)) BSON_APPEND_DOCUMENT(cmd, "timeseriesFields", &series);
   BSON_APPEND_ARRAY_BEGIN(cmd, "chunks", &chunks);
   BSON_APPEND_DOCUMENT_BEGIN(&chunks, "0", &chunk);
   BSON_APPEND_DOCUMENT(&chunk, "min", id_key(a, BSON_TYPE_MINKEY));

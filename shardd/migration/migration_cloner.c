@@ -5,6 +5,7 @@
 
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/store/catalog/description.h"
 #include "common/store/reads/scan.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/ranges/shard_index.h"
@@ -15,6 +16,9 @@ enum {
   CLONE_BATCH_MIN_BYTES = 192 * 1024,
   CLONE_BATCH_MAX_BYTES = 1024 * 1024,
   MODS_BATCH_BYTES = 1024 * 1024, // small, because the last ones go while writes wait
+  // The limits for the documents that share a changed _id. They are read without yielding and sent in one reply.
+  GROUP_DOCUMENTS = 10000,
+  GROUP_BYTES = 8 << 20,
   RECORDS_BATCH_BYTES = 256 * 1024,
 };
 
@@ -123,15 +127,43 @@ static bool document_in_range(struct cloner *c, struct arena *a, const bson_t *d
          key_compare(at.key, c->max) < 0;
 }
 
-// Takes one changed `_id` and reads its document in the same step: a later change is captured again.
-static bool next_mod(struct cloner *c, struct arena *a, struct bson_array *deleted, struct bson_array *reload) {
+// Adds all documents of the range with this `_id`, in a collection where it is not unique.
+static bool reload_group(struct cloner *c, struct arena *a, const bson_value_t *id, struct bson_array *reload,
+                         struct error *err) {
+  struct scan *s = collection_scan_id(a, c->collection, id, 0);
+  struct scan_row row;
+  size_t examined = 0, sent = 0, start = reload->bytes;
+  while (scan_next(s, &row, err)) {
+    const bson_t *doc = scan_document(s, &row);
+    bool wanted = doc && document_in_range(c, a, doc);
+    if (++examined > GROUP_DOCUMENTS || (wanted && sent && reload->bytes - start + doc->len > GROUP_BYTES)) {
+      error_set(err, ERR_OperationFailed, "Too many measurements of %s have the _id %s, and they are changing",
+                c->collection->ns, value_text(a, id));
+      break;
+    }
+    if (!wanted) continue;
+    capture_sent(c->capture, row.rid);
+    bson_array_add(reload, doc);
+    sent++;
+  }
+  scan_close(s);
+  return !scan_failed(err);
+}
+
+// Takes one changed `_id` and reads its document in the same step: a later change is captured again. If the `_id` is not
+// unique, the recipient deletes all documents with it and inserts the current ones. Returns false at the end, or with an
+// error.
+static bool next_mod(struct cloner *c, struct arena *a, struct bson_array *deleted, struct bson_array *reload,
+                     struct error *err) {
   bson_value_t id;
   bool appended;
   if (!capture_take(c->capture, a, &id, &appended)) return false;
   uint32_t file;
   int64_t rid;
   const bson_t *doc;
-  if (store_find_id(c->collection, a, &id, &file, &rid, &doc) && document_in_range(c, a, doc)) {
+  if (!collection_id_is_unique(c->collection)) {
+    if (!reload_group(c, a, &id, reload, err)) return false;
+  } else if (store_find_id(c->collection, a, &id, &file, &rid, &doc) && document_in_range(c, a, doc)) {
     capture_sent(c->capture, rid);
     bson_array_add(reload, doc);
     if (!appended) return true; // otherwise the recipient first deletes an earlier document with this `_id`
@@ -148,13 +180,15 @@ static bool fill_mods(struct operation *op, struct cloner *c, bson_t *reply, str
   struct bson_array deleted = {.bson = deleted_docs}, reload = {.bson = reload_docs};
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   capture_begin_batch(c->capture);
+  err->code = 0;
   for (;;) {
     uint64_t unread = store_unread(c->collection->store);
-    if (deleted.bytes + reload.bytes >= MODS_BATCH_BYTES || !next_mod(c, a, &deleted, &reload)) break;
+    if (deleted.bytes + reload.bytes >= MODS_BATCH_BYTES || !next_mod(c, a, &deleted, &reload, err)) break;
     if (!store_all_read(c->collection->store, unread, err)) return false; // it was not deleted
     arena_reset(a);
     if (!op_yield_if_due(op, err)) return false;
   }
+  if (err->code) return false;
   BSON_APPEND_ARRAY(reply, "deleted", deleted_docs);
   BSON_APPEND_ARRAY(reply, "reload", reload_docs);
   BSON_APPEND_INT64(reply, "size", (int64_t)(deleted.bytes + reload.bytes));

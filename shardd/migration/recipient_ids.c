@@ -57,7 +57,7 @@ int64_t reception_staged_rid_of_id(const struct reception *r, struct collection 
 
 void reception_put_applied(struct reception *r, struct collection *c, const struct change *put) {
   if (!r->file || put->file == r->file || r->state >= RECEPTION_IN_SECTION) return;
-  if (memcmp(put->uuid, r->collection, 16) != 0 || collection_id_fixes_range(c)) return;
+  if (memcmp(put->uuid, r->collection, 16) != 0 || collection_id_fixes_range(c) || !collection_id_is_unique(c)) return;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   if (reception_staged_rid_of_id(r, c, a, &put->id)) reception_ids_note(r, c, &put->id);
 }

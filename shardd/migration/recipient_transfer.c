@@ -204,7 +204,7 @@ static enum put displace_all(struct writer *x, const bson_t *doc, int64_t rid, s
 // A document that the staged file does not have yet: what it needs to know of others with its `_id` (recipient_ids.c).
 static bool meet_others(struct writer *x, const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  if (collection_id_fixes_range(x->c)) return true;
+  if (collection_id_fixes_range(x->c) || !collection_id_is_unique(x->c)) return true;
   collection_id_key(x->c, &key, id);
   if (!write_lock_unique(x->w, x->c, 0, (struct key){key.data, key.len})) return false;
   if (store_find_id(x->c, x->scratch, id, NULL, NULL, NULL)) reception_ids_note(x->r, x->c, id);
@@ -322,6 +322,15 @@ bool reception_clone(struct operation *op, struct reception *r, struct error *er
 
 // --- changes ---
 
+// Deletes the staged documents with this `_id`. In another file, the `_id` belongs to another document.
+static bool delete_staged(struct writer *x, const bson_value_t *id, struct error *err) {
+  struct scan *s = collection_scan_id(x->scratch, x->c, id, x->r->file);
+  struct scan_row row;
+  while (scan_next(s, &row, err)) change_delete(write_changes(x->w), x->c, x->r->file, row.rid, id);
+  scan_close(s);
+  return !err->code;
+}
+
 static bool delete_array(struct writer *x, const bson_t *array, struct error *err) {
   bson_iter_t it;
   bson_iter_init(&it, array);
@@ -331,8 +340,7 @@ static bool delete_array(struct writer *x, const bson_t *array, struct error *er
     iter_doc(&doc, &it);
     if (!still_staged(x, err)) return false;
     if (!doc_value(&doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A deleted document has no _id");
-    int64_t rid = reception_staged_rid_of_id(x->r, x->c, x->scratch, &id); // in another file it is another document
-    if (rid) change_delete(write_changes(x->w), x->c, x->r->file, rid, &id);
+    if (!delete_staged(x, &id, err)) return false;
     keep_position(x, &id, 0);
     x->n++;
     arena_reset(x->scratch);
@@ -352,7 +360,7 @@ static bool write_mods(struct operation *op, struct reception *r, const bson_t *
     return error_set(err, ERR_NoSuchKey, "_transferMods answered no deleted or reload");
   struct writer x;
   bool ok = writer_begin(&x, op, r, err) && delete_array(&x, &deleted, err) && apply_deletions(&x, err) &&
-            write_array(&x, &reload, true, err);
+            write_array(&x, &reload, collection_id_is_unique(x.c), err);
   if (!writer_end(&x, ok, err)) return false;
   *n += x.n;
   r->sh->counters.docs_caught_up_on_recipient += x.n;

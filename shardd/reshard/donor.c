@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/store/catalog/description.h"
 #include "common/bson/array.h"
 #include "shardd/reshard/outbox.h"
 #include "shardd/reshard/walk.h"
@@ -94,11 +95,42 @@ static bool make_room(struct operation *op, struct donor *d, size_t bytes, struc
   return !outbox_is_full(d->outbox, bytes) || flush(op, d, err);
 }
 
+// Finds the owned document with this _id; *doc is NULL if there is none. Fails if there are several, as a time series
+// collection allows, because a recipient would keep only one of them.
+static bool find_only(struct donor *d, const bson_value_t *id, const bson_t **doc, struct error *err) {
+  struct collection *c = walk_collection(&d->clone, err);
+  if (!c) return false;
+  if (collection_id_is_unique(c)) {
+    if (!store_find_id(c, d->scratch, id, NULL, NULL, doc) || !walk_owns(&d->clone, d->scratch, *doc)) *doc = NULL;
+    return true;
+  }
+  struct scan *s = collection_scan_id(d->scratch, c, id, 0);
+  struct scan_row row;
+  int owned = 0;
+  for (*doc = NULL; owned < 2 && scan_next(s, &row, err);) {
+    const bson_t *found = scan_document(s, &row);
+    if (found && walk_owns(&d->clone, d->scratch, found) && !owned++) *doc = doc_copy(d->scratch, found);
+  }
+  scan_close(s);
+  if (owned < 2) return !err->code;
+  return error_set(err, ERR_DuplicateKey,
+                   "Resharding requires unique _id values, but several measurements of %s have the _id %s", c->ns,
+                   value_text(d->scratch, id));
+}
+
+static bool check_only(struct donor *d, const bson_t *doc, struct error *err) {
+  const struct collection *c = walk_collection(&d->clone, err);
+  const bson_t *ignored;
+  bson_value_t id;
+  return c && (collection_id_is_unique(c) || !doc_value(doc, "_id", &id) || find_only(d, &id, &ignored, err));
+}
+
 static bool send_clone(struct operation *op, struct donor *d, struct error *err) {
   while (!d->clone.over && goes_on(d)) {
     const bson_t *doc;
     if (!walk_next(op, &d->clone, 1, d->scratch, &doc, err)) return false;
     if (!doc) continue;
+    if (!check_only(d, doc, err)) return false;
     if (!make_room(op, d, doc->len, err) || !outbox_document(d->outbox, d->scratch, doc, false, err)) return false;
     d->documents++;
     d->bytes += doc->len;
@@ -137,14 +169,12 @@ static bool send_old_records(struct operation *op, struct donor *d, struct error
 }
 
 static bool send_change(struct operation *op, struct donor *d, const bson_value_t *id, struct error *err) {
-  struct collection *c = walk_collection(&d->clone, err);
   uint64_t unread = store_unread(d->store);
   const bson_t *doc;
-  if (!c) return false;
-  bool there = store_find_id(c, d->scratch, id, NULL, NULL, &doc) && walk_owns(&d->clone, d->scratch, doc);
-  if (!store_all_read(d->store, unread, err) || !make_room(op, d, there ? doc->len : 0, err)) return false;
+  if (!find_only(d, id, &doc, err)) return false;
+  if (!store_all_read(d->store, unread, err) || !make_room(op, d, doc ? doc->len : 0, err)) return false;
   d->changes++;
-  if (there) return outbox_document(d->outbox, d->scratch, doc, true, err);
+  if (doc) return outbox_document(d->outbox, d->scratch, doc, true, err);
   outbox_deletion(d->outbox, d->scratch, id);
   return true;
 }

@@ -308,8 +308,9 @@ static const bson_t *describe_index(struct arena *a, const struct index *i, cons
 // For change streams: what the command asks for, and what there was.
 static void announce(struct ddl *d, struct write *w, const struct collection *c, const struct index *i,
                      const bson_t *command) {
-  static const char *const fields[] = {"validator", "validationLevel", "validationAction", "expireAfterSeconds",
-                                       "changeStreamPreAndPostImages"};
+  static const char *const fields[] = {
+      "validator", "validationLevel", "validationAction", "expireAfterSeconds", "changeStreamPreAndPostImages",
+      "timeseries"};
   bson_t part, inner, *about = arena_bson(d->op->arena);
   bson_iter_t it;
   BSON_APPEND_DOCUMENT_BEGIN(about, "operationDescription", &part);

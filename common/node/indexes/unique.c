@@ -172,6 +172,7 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
   struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
   collection_id_key(c, &encoded, &id);
   if (encoded.len > DOC_MAX_BYTES && !indexes_check_key_sizes(c, after, err)) return STEP_FAILED;
+  if (!collection_id_is_unique(c)) return STEP_DONE;
   struct key key = {encoded.data, encoded.len};
   if (!write_lock_unique(b->w, c, 0, key)) return STEP_WAIT;
   bool taken;
@@ -185,8 +186,6 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
   enum step awaited = await_prepared_owner(b, c, &id, err);
   if (awaited != STEP_DONE) return awaited;
   duplicate_error(err, b->scratch, c->ns, c->indexes[0], after, key);
-  if (c->kind == COLLECTION_TIME_SERIES)
-    error_prefix(err, "Unlike MongoDB, shardlet requires a unique _id in a time series collection");
   return STEP_FAILED;
 }
 

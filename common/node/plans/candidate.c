@@ -254,7 +254,7 @@ bool candidate_consider(const struct planning *g, const struct index *index, boo
   p->all_points = p->bounds.all_points;
   p->covers_filter = p->plain ? p->bounds.exact : p->bounds.covers_filter;
   out->points = leading_points(&p->bounds, 0);
-  out->unique_point = (index->unique || index->id == 0) && out->points == p->bounds.n_fields;
+  out->unique_point = index->unique && out->points == p->bounds.n_fields;
   consider_order(g, out);
   // An index that leaves documents out is narrow by itself.
   bool selects = (p->sparse || p->partial) && p->plain && match_demands_field(q->match, p->bounds.fields[0].path);

@@ -40,8 +40,8 @@ static void push(struct plan_tree *t, enum stage_kind kind) {
 }
 
 static bool is_express(const struct plan *p, const struct tree_shape *s) {
-  return p->index_name && p->index_id == 0 && p->all_points && p->n_ranges == 1 && p->covers_filter && !s->sharded &&
-         s->root == STAGE_EOF && !s->skip && !s->limit && !p->needs_sort && !p->gives_sort;
+  return p->index_name && p->index_id == 0 && p->unique && p->all_points && p->n_ranges == 1 && p->covers_filter &&
+         !s->sharded && s->root == STAGE_EOF && !s->skip && !s->limit && !p->needs_sort && !p->gives_sort;
 }
 
 static bool is_sphere(const struct plan *p) {

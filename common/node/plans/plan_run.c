@@ -11,7 +11,7 @@
 
 // A query for one _id needs no scan: the store finds it directly.
 static bool is_id_lookup(const struct plan *p) {
-  return p->index_name && p->index_id == 0 && !p->collated && p->bounds.all_points && p->n_ranges == 1 &&
+  return p->index_name && p->index_id == 0 && p->unique && !p->collated && p->bounds.all_points && p->n_ranges == 1 &&
          !p->needs_sort;
 }
 

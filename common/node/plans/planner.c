@@ -296,7 +296,8 @@ static bool check_query(const struct query *q, struct error *err) {
 // {_id: value} finds one document at most, which MongoDB does not sort: so it is not refused for its sort key either.
 static bool is_lookup_by_id(const struct query *q, const struct plan *p) {
   bson_iter_t it, first;
-  if (!p->index_name || p->index_id || !p->all_points || q->skip || q->hint_name || q->hint_key) return false;
+  if (!p->index_name || p->index_id || !p->unique || !p->all_points || q->skip || q->hint_name || q->hint_key)
+    return false;
   if (bson_count_keys(q->filter) != 1 || !doc_get(q->filter, "_id", &it) || BSON_ITER_HOLDS_REGEX(&it)) return false;
   return !BSON_ITER_HOLDS_DOCUMENT(&it) || !bson_iter_recurse(&it, &first) || !bson_iter_next(&first) ||
          bson_iter_key(&first)[0] != '$';

@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
+#include "common/node/replication/apply_measurement.h"
 #include "common/query/update/diff.h"
 #include "common/service/requests/oplog_operation.h"
 
@@ -48,7 +50,10 @@ static bool apply_write(struct request *r, const struct oplog_operation *o, bool
   struct arena *a = r->op->arena;
   const bson_t *command = o->command, *before = NULL;
   bson_t *reply;
-  if (!store_collection(request_node(r)->store, o->ns))
+  const struct collection *c = store_collection(request_node(r)->store, o->ns);
+  struct time_series series;
+  if (collection_time_series(c, &series)) return apply_measurement(r, o, &series, run_command, again, err);
+  if (!c)
     return o->action == OPLOG_DELETE ||
            error_set(err, ERR_NamespaceNotFound, "applyOps cannot write to %s, which does not exist", o->ns);
   if (o->diff) {

@@ -163,6 +163,8 @@ static bool translate_command(struct parser *p, struct oplog_operation *o, const
     o->db = "admin";
   } else if (!strcmp(name, "create") && doc_has(o->entry, "ui")) {
     return error_set(p->err, ERR_CommandNotSupported, "applyOps cannot create a collection with a given UUID");
+  } else if (!strcmp(name, "create") && doc_has(object, "timeseries")) {
+    bson_copy_to_excluding_noinit(object, command, "idIndex", NULL);
   } else if (known_fields_contain("create collMod drop dropIndexes dropDatabase", name)) {
     bson_concat(command, object);
   } else {

@@ -72,7 +72,9 @@ static void need_ids(struct collection_core *c) {
 static void new_file(struct collection_core *c, uint32_t id, enum file_state state, struct key min, struct key max) {
   struct store *s = c->store;
   // Under a collation keys depend on ICU's version: they are kept where they can be made anew, with the documents.
-  bool own_id = c->internal || doc_has(c->options, "collation") || shard_key_determines_id(c->shard_key);
+  // The ids file requires unique values, which a time series collection does not have.
+  bool own_id = c->internal || doc_has(c->options, "collation") || doc_has(c->options, "timeseries") ||
+                shard_key_determines_id(c->shard_key);
   struct store_file *f = file_new(c, id, state, s->entry);
   core_add_file(c, f);
   bson_t definitions;

@@ -104,6 +104,7 @@ void core_add_id_index(struct collection_core *c) {
   bool is_clustered = doc_doc(c->options, "clusteredIndex", &clustered);
   const char *name = is_clustered ? doc_str(&clustered, "name", "_id_") : "_id_";
   bson_t *id_index = BCON_NEW("v", BCON_INT32(2), "key", "{", "_id", BCON_INT32(1), "}", "name", BCON_UTF8(name));
+  if (collection_kind_of(c->options) == COLLECTION_TIME_SERIES) BSON_APPEND_BOOL(id_index, "unique", false);
   if (is_clustered) {
     BSON_APPEND_BOOL(id_index, "unique", true);
     if (doc_has(c->options, "expireAfterSeconds"))
@@ -183,7 +184,7 @@ static struct index *show_index(const struct collection_core *c, const struct in
   (void)index_form_read(a, i->spec, form, NULL);
   i->form = form;
   i->name = doc_str(i->spec, "name", "");
-  i->unique = d->id == 0 || doc_bool(i->spec, "unique", false);
+  i->unique = doc_bool(i->spec, "unique", d->id == 0);
   i->sparse = doc_bool(i->spec, "sparse", false);
   i->prepare_unique = doc_bool(i->spec, "prepareUnique", false);
   i->hidden = doc_bool(i->spec, "hidden", false);

@@ -61,7 +61,7 @@ int64_t scan_seeks(const struct scan *s);
 void collection_index_traits(const struct collection *c, const struct index *i, struct key_traits *to);
 
 // Finds a document by _id in the active files, using the _id index or the ids file. Returns false if there is none. An
-// _id is unique within a shard's part of a collection.
+// _id is unique within a shard's part of a collection, unless collection_id_is_unique() is false.
 bool store_find_id(struct collection *c, struct arena *a, const bson_value_t *id, uint32_t *file, int64_t *rid,
                    const bson_t **doc);
 // Finds a document by its file and record id.

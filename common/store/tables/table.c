@@ -51,8 +51,8 @@ static struct table_index *index_new(uint32_t id, const bson_t *spec) {
   if (!index_form_read(a, i->spec, &i->form, &err))
     log_error("STORAGE", "The specification of an index cannot be read completely", "index:b error:e", i->spec, &err);
   i->key_version = index_form_key_version(a, &i->form);
-  i->unique = id != 0 && doc_bool(i->spec, "unique", false);
-  if (id == 0) i->unique = i->ready = true;
+  i->unique = doc_bool(i->spec, "unique", id == 0);
+  i->ready = id == 0;
   return i;
 }
 

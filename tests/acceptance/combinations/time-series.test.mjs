@@ -45,8 +45,7 @@ test('a time range is read through an index', async () => {
 });
 
 test('unsupported uses fail and change nothing', async () => {
-  const c = await filled('restricted'), plain = await db.createCollection('plain'), { _id } = await c.findOne();
-  await assert.rejects(c.insertOne({ _id, t: new Date() }), { code: 11000, message: /time series/ });
+  const c = await filled('restricted'), plain = await db.createCollection('plain');
   await assert.rejects(c.rename('other'), { code: 166 });
   await assert.rejects(plain.rename('restricted', { dropTarget: true }), { code: 48 });
   for (const write of [session => c.insertOne({ t: new Date() }, { session }), session => c.deleteMany({}, { session }),
@@ -80,13 +79,12 @@ test('$out creates and replaces a time series collection', async () => {
 
 test('buckets carry the measurements to another collection, as mongodump and mongorestore need', async () => {
   const c = await filled('dumped'), restored = await db.createCollection('restored', { timeseries });
-  await c.insertOne({ _id: 'odd', t: new Date(-1), v: 200, '$a.b': [{}], n: null });
-  assert.equal(await buckets('dumped').estimatedDocumentCount(), 201);
+  await c.insertMany(range(2).map(() => ({ _id: 'odd', t: new Date(-1), v: 200, '$a.b': [{}], n: null })));
+  assert.equal(await buckets('dumped').estimatedDocumentCount(), 202);
   const dump = await buckets('dumped').find().toArray();
-  assert.equal(new Set(dump.map(b => b._id.toString())).size, 201);
-  assert.equal((await buckets('restored').insertMany(dump)).insertedCount, 201);
+  assert.equal(new Set(dump.map(b => b._id.toString())).size, 202);
+  assert.equal((await buckets('restored').insertMany(dump)).insertedCount, 202);
   assert.deepEqual(await restored.find().sort({ v: 1 }).toArray(), await c.find().sort({ v: 1 }).toArray());
-  await assert.rejects(buckets('restored').insertOne(dump[0]), { code: 96, message: /unique _id/ });
   await assert.rejects(buckets('missing').insertOne(dump[0]), { code: 73 });
 });
 
@@ -138,4 +136,49 @@ test('a sharded collection migrates, changes, expires and is resharded', async (
   assert.deepEqual([(await describe('spread')).type, await c.countDocuments()], ['timeseries', 48]);
   await assert.rejects(c.rename('other'), { code: 166 });
   assert.equal((await buckets('spread').find().toArray()).length, 48);
+});
+
+const values = async (c, filter = {}) => (await c.find(filter).toArray()).map(d => d.v).sort((a, b) => a - b);
+const withFewIds = () => measurements().map(d => ({ _id: d.v % 3, ...d }));
+
+test('measurements can have the same _id', async () => {
+  const c = await db.createCollection('twins', { timeseries }), ones = range(200).filter(v => v % 3 === 1);
+  await c.insertMany(withFewIds());
+  assert.deepEqual(await values(c, { _id: 1 }), ones);
+  assert.deepEqual((await c.find({ _id: 1 }).sort({ v: -1 }).toArray()).map(d => d.v), ones.toReversed());
+  assert.equal((await c.updateMany({ 'm.sensor': 1 }, { $set: { 'm.unit': 'K' } })).modifiedCount, 20);
+  assert.equal((await c.bulkWrite(range(3).map(() => ({ deleteOne: { filter: { _id: 1 } } })))).deletedCount, 3);
+  assert.equal((await c.deleteMany({ _id: 1 })).deletedCount, ones.length - 3);
+  for (const toShard of ['sh2', 'sh1']) await admin.command({ moveCollection: c.namespace, toShard });
+  assert.deepEqual(await values(c), range(200).filter(v => v % 3 !== 1));
+  assert.equal((await db.command({ validate: 'twins' })).valid, true);
+  await db.command({ collMod: 'twins', expireAfterSeconds: 4.5 * 3600 });
+  await shards[0].db('admin').command({ setParameter: 1, ttlMonitorSleepSecs: 1 });
+  const recent = range(50).filter(v => v % 3 !== 1);
+  await until(async () => await c.countDocuments() <= recent.length);
+  assert.deepEqual(await values(c), recent);
+});
+
+test('measurements with the same _id change while their chunk migrates', async t => {
+  const c = db.collection('moving'), middle = { 'm.sensor': 5 }, donor = shards[0].db('admin');
+  await admin.command({ shardCollection: c.namespace, key: { 'm.sensor': 1 }, timeseries });
+  await c.insertMany(withFewIds());
+  await admin.command({ split: c.namespace, middle });
+  const hold = mode => donor.command({ configureFailPoint: 'moveChunkHangAtStep4', mode });
+  const { count } = await hold('alwaysOn');
+  t.after(() => hold('off'));
+  const moved = admin.command({ moveChunk: c.namespace, find: middle, to: 'sh2', _waitForDelete: true });
+  await donor.command({ waitForFailPoint: 'moveChunkHangAtStep4', timesEntered: count + 1, maxTimeMS: 60000 });
+  await c.deleteMany({ v: { $in: [5, 6] } });
+  await c.insertMany(range(2).map(() => ({ _id: 0, t: hoursAgo(0), m: { sensor: 9 }, v: 200 })));
+  await c.updateMany({ 'm.sensor': 7 }, { $set: { 'm.unit': 'K' } });
+  await hold('off');
+  await moved;
+  const expected = [...range(200).filter(v => v !== 5 && v !== 6), 200, 200];
+  assert.deepEqual(await values(c), expected);
+  assert.equal(await c.countDocuments({ 'm.unit': 'K' }), 20);
+  await assert.rejects(admin.command({ reshardCollection: c.namespace, key: { m: 1 }, numInitialChunks: 1 }), { code: 11000 });
+  assert.deepEqual(await values(c), expected);
+  assert.equal((await c.deleteOne({ _id: 1 })).deletedCount, 1);
+  assert.equal(await c.countDocuments(), expected.length - 1);
 });

@@ -94,3 +94,23 @@ test('every operation needs the privileges of its command', async () => {
   assert.deepEqual(await replayer.listCollections().toArray(), []);
   has(await replayer.command({ applyOps: allowed }), { applied: 2 });
 });
+
+test('the oplog of a time series collection replays over any of its states', async () => {
+  const db = root.db('series'), t = new Date(0), all = () => db.collection('c').find().sort({ v: 1 }).toArray();
+  const c = await db.createCollection('c', { timeseries: { timeField: 't', metaField: 'm' } });
+  await db.command({ collMod: 'c', timeseries: { granularity: 'hours' } });
+  await c.insertMany(range(4).map(v => ({ _id: 1, t, m: { sensor: v }, v })));
+  await c.updateMany({ 'm.sensor': 2 }, { $set: { 'm.unit': 'K' } });
+  await c.deleteMany({ v: 1 });
+  const expected = await all();
+  const entries = (await root.db('local').collection('oplog.rs').find().toArray())
+    .flatMap(e => e.o.applyOps ?? e).filter(e => e.ns.startsWith('series.')).map(({ op, ns, o, o2 }) => ({ op, ns, o, ...o2 && { o2 } }));
+  await c.drop();
+  for (const replayed of [entries, entries, entries.slice(-2)]) {
+    await apply(replayed);
+    assert.deepEqual(await all(), expected);
+  }
+  assert.equal((await db.listCollections({ name: 'c' }).next()).options.timeseries.granularity, 'hours');
+  await fails(apply([{ op: 'u', ns: 'series.c', o2: { _id: 1 }, o: { $v: 2, diff: { d: { t: false } } } }]), 2);
+  assert.deepEqual(await all(), expected);
+});

@@ -1,0 +1,110 @@
+// See apply_measurement.h.
+#include "common/node/replication/apply_measurement.h"
+
+#include <string.h>
+
+#include "common/bson/compare.h"
+#include "common/bson/doc.h"
+#include "common/query/update/diff.h"
+#include "common/service/requests/collection_uuid.h"
+
+enum { MOST_CANDIDATES = 1000 }; // measurements with the same _id and time
+
+struct replay {
+  struct request *r;
+  struct arena *arena;
+  const struct oplog_operation *o;
+  struct time_series series;
+  replay_command_fn run;
+  struct error *err;
+};
+
+static bson_t *begin_command(const struct replay *x, const char *name) {
+  bson_t *command = arena_bson(x->arena);
+  BSON_APPEND_UTF8(command, name, strchr(x->o->ns, '.') + 1);
+  collection_uuid_copy(x->o->command, command);
+  return command;
+}
+
+static bson_t *filter_of(const struct replay *x, const bson_t *key) {
+  const char *fields[] = {"_id", x->series.time_field};
+  bson_t *filter = arena_bson(x->arena), equal;
+  bson_value_t v;
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) {
+    if (!doc_value(key, fields[i], &v) || doc_has(filter, fields[i])) continue;
+    BSON_APPEND_DOCUMENT_BEGIN(filter, fields[i], &equal);
+    doc_append_value(&equal, "$eq", &v);
+    bson_append_document_end(filter, &equal);
+  }
+  return filter;
+}
+
+// Finds a measurement with the _id and the time of `key`, and with `hash` unless that is NULL. *found is NULL if there
+// is none.
+static bool find(const struct replay *x, const bson_t *key, const int64_t *hash, const bson_t **found) {
+  bson_t *command = begin_command(x, "find"), *reply, cursor, batch, doc;
+  bson_iter_t it;
+  BCON_APPEND(command, "filter", BCON_DOCUMENT(filter_of(x, key)), "batchSize", BCON_INT32(MOST_CANDIDATES + 1),
+              "singleBatch", BCON_BOOL(true), "readConcern", "{", "level", "local", "}");
+  *found = NULL;
+  if (!x->run(x->r, x->o->db, command, &reply, x->err)) return false;
+  if (!doc_doc(reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
+  for (bson_iter_init(&it, &batch); !*found && bson_iter_next(&it);) {
+    iter_doc(&doc, &it);
+    if (!hash || time_series_hash(&x->series, &doc) == *hash) *found = doc_copy(x->arena, &doc);
+  }
+  return *found || bson_count_keys(&batch) <= MOST_CANDIDATES ||
+         error_set(x->err, ERR_OperationFailed,
+                   "applyOps cannot choose among more than %d measurements of %s with the same _id and time",
+                   MOST_CANDIDATES, x->o->ns);
+}
+
+static bool insert(const struct replay *x, const bson_t *doc) {
+  bson_t *command = begin_command(x, "insert"), *reply;
+  BCON_APPEND(command, "documents", "[", BCON_DOCUMENT(doc), "]", "bypassEmptyTsReplacement", BCON_BOOL(true));
+  return x->run(x->r, x->o->db, command, &reply, x->err);
+}
+
+// Deletes one measurement that equals `doc`. Sets *missed if there is none.
+static bool delete_one(const struct replay *x, const bson_t *doc, bool *missed) {
+  bson_t *command = begin_command(x, "delete"), *filter = filter_of(x, doc), *reply;
+  BCON_APPEND(filter, "$expr", "{", "$eq", "[", "$$ROOT", "{", "$literal", BCON_DOCUMENT(doc), "}", "]", "}");
+  BCON_APPEND(command, "deletes", "[", "{", "q", BCON_DOCUMENT(filter), "limit", BCON_INT32(1), "collation", "{",
+              "locale", "simple", "}", "}", "]");
+  if (!x->run(x->r, x->o->db, command, &reply, x->err)) return false;
+  *missed = doc_i64(reply, "n", 0) == 0;
+  return true;
+}
+
+// The command `update` cannot address one measurement, so the new version is inserted and the old one is deleted. In
+// this order, an interruption loses nothing.
+static bool update(const struct replay *x, const bson_t *before, const bson_t *change, bool *again) {
+  const bson_t *after = x->o->diff ? diff_apply(x->arena, before, x->o->diff, x->err) : change;
+  bson_value_t id;
+  bool missed;
+  if (!after) return false;
+  if (!doc_value(after, "_id", &id) || value_compare(&id, &x->o->id) != 0)
+    return error_set(x->err, ERR_BadValue, "An update of a measurement needs a diff or a document with the same _id");
+  if (doc_equal_bytes(before, after)) return true;
+  return insert(x, after) && delete_one(x, before, again) && (!*again || delete_one(x, after, &missed));
+}
+
+bool apply_measurement(struct request *r, const struct oplog_operation *o, const struct time_series *series,
+                       replay_command_fn run, bool *again, struct error *err) {
+  struct arena *a = r->op->arena;
+  // The names belong to the catalog, which can change during a yield.
+  struct replay x = {r, a, o, {arena_strdup(a, series->time_field), NULL}, run, err};
+  if (series->meta_field) x.series.meta_field = arena_strdup(a, series->meta_field);
+  bson_t object, key;
+  const bson_t *found;
+  (void)doc_doc(o->entry, "o", &object);
+  (void)doc_doc(o->entry, o->action == OPLOG_UPDATE ? "o2" : "o", &key);
+  if (o->action == OPLOG_INSERT) {
+    int64_t hash = time_series_hash(&x.series, &object);
+    return find(&x, &object, &hash, &found) && (found || insert(&x, &object));
+  }
+  int64_t hash = doc_i64(&key, MEASUREMENT_HASH, 0);
+  if (!find(&x, &key, doc_has(&key, MEASUREMENT_HASH) ? &hash : NULL, &found)) return false;
+  if (!found) return true;
+  return o->action == OPLOG_DELETE ? delete_one(&x, found, again) : update(&x, found, &object, again);
+}

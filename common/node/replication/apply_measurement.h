@@ -1,0 +1,20 @@
+// The operations of applyOps on a time series collection.
+//
+// An _id does not identify a measurement. The oplog entry of an update or a delete therefore also has the measurement's
+// time and its time_series_hash(). Measurements that agree in all three count as one.
+#ifndef SHARDLET_NODE_APPLY_MEASUREMENT_H
+#define SHARDLET_NODE_APPLY_MEASUREMENT_H
+
+#include "common/query/time_series.h"
+#include "common/service/requests/oplog_operation.h"
+
+// Runs a command of applyOps, and reports a write error as the command's error. *reply lives in the operation's arena.
+typedef bool (*replay_command_fn)(struct request *r, const char *db, const bson_t *command, bson_t **reply,
+                                  struct error *err);
+
+// Applies an insert, an update or a delete. It does nothing if the collection already has the inserted measurement, or
+// lacks the updated or deleted one. Sets *again if another client has changed the measurement meanwhile. May yield.
+bool apply_measurement(struct request *r, const struct oplog_operation *o, const struct time_series *series,
+                       replay_command_fn run, bool *again, struct error *err);
+
+#endif
