@@ -271,6 +271,13 @@ void consensus_set_now(struct consensus *c, uint64_t now) {
 
 void consensus_timeout(struct consensus *c, uint64_t now) {
   consensus_set_now(c, now);
+  // A follower that stood still, for example to apply a large entry, reads the leader's waiting messages first. All
+  // followers apply that entry at the same time, so they would otherwise elect one of themselves.
+  if (c->raft.state == RAFT_FOLLOWER && consensus_leader(c) && c->last_timeout <= c->leader_heard &&
+      c->now > filter_timer(c) + c->raft.heartbeat_timeout / 5) {
+    c->last_timeout = c->now; // filter_timer() is now a fifth of a heartbeat later
+    return;
+  }
   // A leader that stood still has not read what the others answered meanwhile: their time to answer begins anew. Not
   // twice in a row, so that a slow one that is cut off still steps down. No read relies on this timer.
   c->excused = !c->excused && c->raft.state == RAFT_LEADER && c->now > filter_timer(c) + c->raft.election_timeout / 4;

@@ -152,6 +152,9 @@ void consensus_timeout(struct consensus *c, uint64_t now); // Call it at the tim
 // pre-votes, and its election timer expires in `delay_ms` at the latest. Any message from a leader undoes both. Safety
 // does not depend on the report being true.
 void consensus_leader_exited(struct consensus *c, uint64_t now, uint32_t delay_ms);
+// Fills in an append that the known leader could have sent as a heartbeat, and that tells this follower nothing new.
+// Returns false if `peer` is not this follower's leader. The caller sets the address.
+bool consensus_implied_heartbeat(const struct consensus *c, uint64_t peer, struct consensus_message *m);
 void consensus_receive(struct consensus *c, uint64_t now, const struct consensus_message *m);
 // Reports that the `writes` oldest appends are durable.
 void consensus_persisted(struct consensus *c, uint64_t now, size_t writes);

@@ -126,6 +126,19 @@ static void end_term(struct consensus *c, const struct consensus_message *m) {
   consensus_step_or_die(c, &e);
 }
 
+// Applied entries are committed, so the leader's log has them.
+bool consensus_implied_heartbeat(const struct consensus *c, uint64_t peer, struct consensus_message *m) {
+  if (c->raft.state != RAFT_FOLLOWER || consensus_leader(c) != peer || consensus_installing(c) || !c->applied)
+    return false;
+  *m = (struct consensus_message){.kind = RAFT_MSG_APPEND,
+                                  .peer = peer,
+                                  .term = consensus_term(c),
+                                  .index = c->applied,
+                                  .index_term = trail_term(&c->trail, c->applied),
+                                  .commit = c->applied};
+  return true;
+}
+
 // Version 2: the layout of 0.22. With less, libraft would take a granted pre-vote for a vote.
 void consensus_receive(struct consensus *c, uint64_t now, const struct consensus_message *m) {
   consensus_set_now(c, now);

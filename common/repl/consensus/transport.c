@@ -380,6 +380,19 @@ static bool take_message(struct incoming *in, struct peer *p, const uint8_t *dat
   return ok;
 }
 
+// Heartbeats wait behind a large append, whose transfer can take longer than the election timeout. Its arriving bytes
+// therefore count as heartbeats, and the replies also keep the leader from stepping down.
+static void hear_partial_append(struct incoming *in) {
+  struct repl *r = in->t->r;
+  struct consensus_message m;
+  if (in->data.len <= 4 || in->data.data[4] != RAFT_MSG_APPEND) return;
+  if (loop_now_ms(r->loop) - r->role.led_ms < HEARTBEAT_MS) return;
+  if (!r->consensus || !consensus_implied_heartbeat(r->consensus, in->id, &m)) return;
+  m.address = in->host;
+  r->role.led_ms = loop_now_ms(r->loop);
+  in->t->receive(r, &m);
+}
+
 static void on_incoming_data(void *ctx, const uint8_t *data, size_t len) {
   struct incoming *in = ctx;
   if (in->closed || !in->t) return;
@@ -403,9 +416,9 @@ static void on_incoming_data(void *ctx, const uint8_t *data, size_t len) {
     connection_close(in->c);
     return;
   }
-  if (!at) return;
   in->data.len -= at;
-  memmove(in->data.data, in->data.data + at, in->data.len);
+  if (at) memmove(in->data.data, in->data.data + at, in->data.len);
+  if (in->t) hear_partial_append(in);
 }
 
 bool repl_accept(struct repl *r, struct connection *c, const bson_t *hello, struct error *err) {

@@ -370,6 +370,16 @@ static void sim_copy(struct simulation *s, struct node *n, const struct happenin
   buf_add(&done->bytes, h->bytes.data, h->bytes.len);
 }
 
+static void sim_deliver_part(struct simulation *s, struct node *n, const struct happening *h, const char *address) {
+  struct consensus_message m;
+  struct happening *rest = sim_schedule(s, s->now + HEARTBEAT_MS, EVENT_MESSAGE, n->id);
+  rest->from = h->from;
+  buf_add(&rest->bytes, h->bytes.data, h->bytes.len);
+  if (!consensus_implied_heartbeat(n->c, (uint64_t)h->from, &m)) return;
+  m.address = address;
+  consensus_receive(n->c, s->now, &m);
+}
+
 static void sim_deliver(struct simulation *s, struct node *n, const struct happening *h) {
   struct consensus_message m;
   char address[16];
@@ -385,6 +395,8 @@ static void sim_deliver(struct simulation *s, struct node *n, const struct happe
     if (consensus_leader(n->c) == m.peer && !consensus_installing(n->c)) consensus_receive(n->c, s->now, &m);
   } else if (s->plan.copy_ms && m.kind == RAFT_MSG_SNAPSHOT && m.index > n->applied) {
     sim_copy(s, n, h);
+  } else if (s->plan.slow_appends && !s->quiet && m.n_entries && sim_below(s, 3)) {
+    sim_deliver_part(s, n, h, address);
   } else {
     consensus_receive(n->c, s->now, &m);
   }

@@ -25,6 +25,7 @@ struct plan {                      // what happens in a run
   int snapshot_every; // entries, 0 = never
   int copy_ms;        // an install begins up to so long after the message: with what the leader had then
   int ineligible;     // the last node never stands, but as caretaker
+  bool slow_appends;  // entries arrive late, and their first bytes count as heartbeats
   int hostile_ms, quiet_ms;
 };
 

@@ -256,6 +256,23 @@ static void still_script(struct simulation *s) {
     if (i == 3) sim_break(s, "a leader that hears nobody stays");
 }
 
+// A follower that stood still gets one chance to read the leader's messages before it stands for election.
+static void still_follower_script(struct simulation *s) {
+  struct node *leader = elected(s), *follower = &s->nodes[leader->id % s->plan.nodes + 1];
+  struct consensus_message heartbeat;
+  sim_run(s, s->now + ELECTION_MS);
+  s->now += 3 * ELECTION_MS;
+  consensus_timeout(follower->c, s->now);
+  if (consensus_role(follower->c) != CONSENSUS_FOLLOWER) sim_break(s, "a follower took its own pause for silence");
+  if (consensus_implied_heartbeat(follower->c, (uint64_t)follower->id, &heartbeat) ||
+      !consensus_implied_heartbeat(follower->c, (uint64_t)leader->id, &heartbeat))
+    sim_break(s, "only the leader's bytes may count as heartbeats");
+  s->now += 3 * ELECTION_MS;
+  consensus_timeout(follower->c, s->now);
+  if (consensus_role(follower->c) != CONSENSUS_CANDIDATE) sim_break(s, "a follower that hears nobody does not stand");
+  node_settle(s, follower);
+}
+
 // --- a majority is lost for good ---
 
 static bool is_newer(const struct node *a, const struct node *b) {
@@ -477,6 +494,16 @@ static void test_idle_promotion(void **state) {
 
 static void test_standing_still(void **state) {
   run_plan("a leader stands still", &base, 100, still_script);
+  struct plan p = base;
+  p.drop = 0;
+  run_plan("a follower stands still", &p, 20, still_follower_script);
+}
+
+static void test_slow_appends(void **state) {
+  struct plan p = base;
+  p.slow_appends = true;
+  p.snapshot_every = 20;
+  run_plan("three members, slow appends", &p, 50, NULL);
 }
 
 static void test_trail(void **state) {
@@ -608,6 +635,7 @@ int main(void) {
       cmocka_unit_test(test_tail_of_an_earlier_term),
       cmocka_unit_test(test_idle_promotion),
       cmocka_unit_test(test_standing_still),
+      cmocka_unit_test(test_slow_appends),
       cmocka_unit_test(test_trail),
       cmocka_unit_test(test_message_damage),
       cmocka_unit_test(test_damaged_state),
