@@ -18,6 +18,7 @@
 #include "common/service/faults/faults.h"
 #include "common/node/crud/local_database.h"
 #include "common/node/crud/validation.h"
+#include "common/node/crud/where.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/plans/table_scans.h"
@@ -245,6 +246,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   if (!parameters_from_options(&n->parameters, o->options, err) || !open_data(op, n, o, err)) return false;
   if (node_is_standalone(o->options) && !stand_alone(op, n, err)) return false;
   n->dispatcher = make_dispatcher(n, o);
+  where_use_stored_functions(n);
   struct server_options listen = {.port = node_port(n->program, o->options), .what = n->program};
   listen.bind_ips = node_bind_ips(n->own->arena, o->options, &listen.n_bind_ips);
   listen.max_connections = (size_t)options_int(o->options, "maxConns", 20000);

@@ -80,7 +80,7 @@ static bool run_count_all(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool run_explain_all(struct request *r, bson_t *reply, struct error *err) {
-  return map_reduce_explained(r, err) && views_read(r, run_explain, reply, err);
+  return map_reduce_explained(router_of(r)->dispatcher, r, err) && views_read(r, run_explain, reply, err);
 }
 
 static bool run_map_reduce(struct request *r, bson_t *reply, struct error *err) {

@@ -218,6 +218,15 @@ static void map_reduce_writes_into_a_sharded_collection(void **state) {
       0);
 }
 
+static void map_reduce_has_the_stored_functions_on_every_shard(void **state) {
+#define WITH_STORED                                                                                                    \
+  "{'mapReduce':'many','map':'emit(1, twice(1))','reduce':'Array.sum(arguments[1])','out':{'inline':1}}"
+  must(router, "js",
+       "{'insert':'system.js','documents':[{'_id':'twice','value':{'$code':'function(x) { return 2 * x }'}}]}");
+  assert_int_equal(number(WITH_STORED, "results.0.value"), 2 * DOCUMENTS);
+  assert_int_equal(outcome(router, "{'explain':" WITH_STORED "}", "winningPlan"), 0);
+}
+
 static void noscripting_refuses_all_of_it(void **state) {
   struct process *p = &the_cluster.routers[0];
   mongoc_client_destroy(router);
@@ -245,6 +254,7 @@ int main(void) {
       cmocka_unit_test(more_clients_than_workers_change_one_document),
       cmocka_unit_test(groups_take_their_values_in_several_calls),
       cmocka_unit_test(map_reduce_writes_into_a_sharded_collection),
+      cmocka_unit_test(map_reduce_has_the_stored_functions_on_every_shard),
       cmocka_unit_test(noscripting_refuses_all_of_it),
   };
   return cmocka_run_group_tests_name("integration/scripts", tests, set_up, tear_down);

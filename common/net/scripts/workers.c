@@ -14,6 +14,7 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/query/script/engine.h"
+#include "common/query/script/script.h"
 
 enum {
   MAX_WORKERS = 16,
@@ -37,6 +38,7 @@ struct worker {
   int64_t since_ms; // when the last call began or ended
   bool fresh;       // the owner has not called yet
   bool scoped;      // ... has given its scope
+  bool has_stored;  // ... has given its stored functions
   bool busy;        // a call's answer was not taken yet
   bool awaited;     // ... and the owner waits for it
   bool broken;      // the process is gone
@@ -51,6 +53,8 @@ struct workers {
   size_t n;
   struct mutex queue;
   uv_timer_t timer;
+  workers_stored_reader *read_stored; // NULL = the daemon stores nothing
+  void *stored_ctx;
 };
 
 // --- processes ---
@@ -131,6 +135,12 @@ void workers_open(struct loop *l) {
   (void)uv_timer_init(loop_uv(l), &p->timer);
 }
 
+void workers_set_stored_reader(struct loop *l, workers_stored_reader *read, void *ctx) {
+  if (!l->workers) return;
+  l->workers->read_stored = read;
+  l->workers->stored_ctx = ctx;
+}
+
 static void free_pool(uv_handle_t *timer) {
   free(timer->data);
 }
@@ -180,16 +190,21 @@ static struct worker *acquire(struct operation *op, struct error *err) {
   if (!w) return NULL;
   w->owner = op->id;
   w->fresh = true;
-  w->scoped = false;
+  w->scoped = w->has_stored = false;
   return w;
 }
 
 // --- calls ---
 
-static void begin_call(struct worker *w, const bson_t *call, const bson_t *scope) {
+static bool lacks_stored(const struct workers *p, const struct worker *w, const bson_t *call) {
+  return p && p->read_stored && !(w && w->has_stored) && doc_i64(call, "use", SCRIPT_CALL) == SCRIPT_TEST;
+}
+
+static void begin_call(struct worker *w, const bson_t *call, const bson_t *scope, const bson_t *stored) {
   bson_t setup = BSON_INITIALIZER;
   if (w->fresh) BSON_APPEND_BOOL(&setup, "fresh", true);
   if (scope && !w->scoped) BSON_APPEND_DOCUMENT(&setup, "scope", scope);
+  if (stored) BSON_APPEND_DOCUMENT(&setup, "stored", stored);
   buf_clear(&w->in);
   buf_clear(&w->out);
   buf_add(&w->out, bson_get_data(&setup), setup.len);
@@ -198,6 +213,7 @@ static void begin_call(struct worker *w, const bson_t *call, const bson_t *scope
   w->sent = 0;
   w->fresh = false;
   w->scoped |= scope != NULL;
+  w->has_stored |= stored != NULL;
   w->busy = true;
   w->since_ms = (int64_t)uv_now(w->poll.loop);
   bson_destroy(&setup);
@@ -223,9 +239,10 @@ static bool transfer(struct worker *w) {
 }
 
 // Takes the call as far as it goes without waiting; another one that was given up is finished first.
-static const bson_t *advance(struct worker *w, const bson_t *call, const bson_t *scope, struct arena *a) {
+static const bson_t *advance(struct worker *w, const bson_t *call, const bson_t *scope, const bson_t *stored,
+                             struct arena *a) {
   for (;;) {
-    if (!w->busy) begin_call(w, call, scope);
+    if (!w->busy) begin_call(w, call, scope, stored);
     if (!transfer(w)) return NULL;
     w->busy = false;
     w->since_ms = (int64_t)uv_now(w->poll.loop);
@@ -237,9 +254,10 @@ static const bson_t *advance(struct worker *w, const bson_t *call, const bson_t 
 const bson_t *workers_try(const struct operation *op, const bson_t *call, const bson_t *scope, int64_t patience_us,
                           struct arena *a) {
   struct worker *w = worker_of(op);
+  if (lacks_stored(op->loop->workers, w, call)) return NULL;
   int64_t end_us = clock_mono_us() + patience_us;
   while (w) {
-    const bson_t *answer = advance(w, call, scope, a);
+    const bson_t *answer = advance(w, call, scope, NULL, a);
     int64_t left_us = end_us - clock_mono_us();
     if (answer || w->broken || left_us <= 0) return answer;
     (void)ppoll(&(struct pollfd){w->fd, is_sending(w) ? POLLOUT : POLLIN}, 1,
@@ -266,10 +284,13 @@ static bool wait_until_ready(struct operation *op, struct worker *w, struct erro
 
 const bson_t *workers_call(struct operation *op, const bson_t *call, const bson_t *scope, struct arena *a,
                            struct error *err) {
+  const struct workers *p = op->loop->workers;
+  bson_t *stored = lacks_stored(p, worker_of(op), call) ? arena_bson(op->arena) : NULL;
+  if (stored && !p->read_stored(p->stored_ctx, op, stored, err)) return NULL;
   struct worker *w = worker_of(op) ?: acquire(op, err);
   if (!w) return NULL;
   do {
-    const bson_t *answer = advance(w, call, scope, a);
+    const bson_t *answer = advance(w, call, scope, stored, a);
     if (answer) return answer;
   } while (wait_until_ready(op, w, err));
   end_worker(op->loop->workers, w);

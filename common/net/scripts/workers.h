@@ -11,6 +11,11 @@
 void workers_open(struct loop *l);
 void workers_close(struct loop *l);
 
+// Sets the function that appends the stored functions of an operation's database to *out. It may yield. It is called
+// before the operation's first $where.
+typedef bool workers_stored_reader(void *ctx, struct operation *op, bson_t *out, struct error *err);
+void workers_set_stored_reader(struct loop *l, workers_stored_reader *read, void *ctx);
+
 // The answer to a call, in `a`, if it comes within patience_us, for which the thread blocks. NULL: it did not. The call
 // then goes on, and is not made twice if it is the operation's next one, too.
 const bson_t *workers_try(const struct operation *op, const bson_t *call, const bson_t *scope, int64_t patience_us,

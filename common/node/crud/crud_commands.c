@@ -29,7 +29,7 @@ static bool aggregate_through_views(struct request *r, bson_t *reply, struct err
 }
 
 static bool explain_through_views(struct request *r, bson_t *reply, struct error *err) {
-  return map_reduce_explained(r, err) && views_run(r, reply, err, explain_run);
+  return map_reduce_explained(request_node(r)->dispatcher, r, err) && views_run(r, reply, err, explain_run);
 }
 
 static bool map_reduce(struct request *r, bson_t *reply, struct error *err) {

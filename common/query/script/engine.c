@@ -213,7 +213,8 @@ static bool answer_call(struct engine *e) {
   LOCAL_VALUE(subject, field_to_js(js, &e->call, "subject"));
   LOCAL_VALUE(args, field_to_js(js, &e->call, "args"));
   LOCAL_VALUE(scope, field_to_js(js, &e->setup, "scope"));
-  return answer_with(js, "run", 5, (JSValue[]){code, use, subject, args, scope});
+  LOCAL_VALUE(stored, field_to_js(js, &e->setup, "stored"));
+  return answer_with(js, "run", 6, (JSValue[]){code, use, subject, args, scope, stored});
 }
 
 static void serve(struct engine *e) {

@@ -4,7 +4,8 @@
 // point, and its crash does not affect the daemon.
 //
 // Standard input is a socket. Over it come two documents for each call,
-//   {fresh: forget what earlier calls left, scope: global variables} {code, use, subject, args}   (script.h)
+//   {fresh: forget what earlier calls left, scope and stored: global variables}
+//   {code, use, subject, args}   (script.h)
 // and one goes back: {value} or {code, errmsg}.
 #ifndef SHARDLET_QUERY_SCRIPT_ENGINE_H
 #define SHARDLET_QUERY_SCRIPT_ENGINE_H

@@ -4,6 +4,7 @@
 #include "common/base/strict.h"
 #include "common/query/script/script.h"
 #include "common/query/values.h"
+#include "common/service/aggregation/stored_functions.h"
 
 struct job {
   struct arena *arena;
@@ -140,11 +141,11 @@ static void add_stages(struct job *j, const char *db) {
     add(j->stages, BCON_NEW("$group", "{", "_id", BCON_NULL, "results", "{", "$push", "$$ROOT", "}", "}"));
 }
 
-static bson_t *as_aggregate(struct job *j, const char *db, struct error *err) {
+static bson_t *as_aggregate(struct job *j, const char *db) {
   static const char *const kept[] = {
       "collation", "bypassDocumentValidation", "readConcern", "$readPreference", "lsid", "maxTimeMS", "comment", NULL};
   bson_iter_t it;
-  if (!read_job(j, db, err) || !bson_iter_init(&it, j->command) || !bson_iter_next(&it)) return NULL;
+  if (!bson_iter_init(&it, j->command) || !bson_iter_next(&it)) return NULL;
   add_stages(j, db);
   bson_t *body = arena_bson(j->arena);
   BCON_APPEND(body, "aggregate", BCON_ITER(&it), "pipeline", BCON_ARRAY(j->stages), "cursor", "{", "}");
@@ -170,23 +171,35 @@ static void append_result(const struct job *j, const bson_t *answer, bson_t *rep
   if (doc_get(answer, "writeConcernError", &it)) doc_append_iter(reply, NULL, &it);
 }
 
+// The stored functions travel in the scope, so that every daemon that takes part has them. As in MongoDB, they replace
+// variables of the same name.
+static bool add_stored_functions(struct job *j, struct dispatcher *d, struct request *r, struct error *err) {
+  bson_t *scope = arena_bson(j->arena);
+  bson_concat(scope, j->scope);
+  j->scope = scope;
+  return stored_functions_read(d, r->op, r->db, scope, err);
+}
+
 bool map_reduce_run(struct dispatcher *d, struct request *r, bson_t *reply, struct error *err) {
   struct job j = {.arena = r->op->arena, .command = r->body};
   bson_t *answer = arena_bson(j.arena);
-  const bson_t *body = request_needs_collection(r, err) ? as_aggregate(&j, r->db, err) : NULL;
+  if (!request_needs_collection(r, err) || !read_job(&j, r->db, err) || !add_stored_functions(&j, d, r, err))
+    return false;
+  const bson_t *body = as_aggregate(&j, r->db);
   if (!body || !dispatch_local(d, r->op, r->db, body, answer, err)) return false;
   append_result(&j, answer, reply);
   return true;
 }
 
-bool map_reduce_explained(struct request *r, struct error *err) {
+bool map_reduce_explained(struct dispatcher *d, struct request *r, struct error *err) {
   bson_t explained;
   bson_iter_t it;
   if (!doc_doc(r->body, "explain", &explained) || !bson_iter_init(&it, &explained) || !bson_iter_next(&it) ||
       !is_one_of(bson_iter_key(&it), (const char *[]){"mapReduce", "mapreduce", NULL}))
     return true;
   struct job j = {.arena = r->op->arena, .command = &explained};
-  bson_t *aggregate = as_aggregate(&j, r->db, err), *body = arena_bson(j.arena);
+  if (!read_job(&j, r->db, err) || !add_stored_functions(&j, d, r, err)) return false;
+  bson_t *aggregate = as_aggregate(&j, r->db), *body = arena_bson(j.arena);
   if (!aggregate) return false;
   BSON_APPEND_DOCUMENT(body, "explain", aggregate);
   bson_copy_to_excluding_noinit(r->body, body, "explain", NULL);

@@ -5,7 +5,7 @@
 #include "common/service/requests/command.h"
 
 // An explain of a mapReduce becomes one of that aggregate; others stay as they are.
-bool map_reduce_explained(struct request *r, struct error *err);
+bool map_reduce_explained(struct dispatcher *d, struct request *r, struct error *err);
 
 bool map_reduce_run(struct dispatcher *d, struct request *r, bson_t *reply, struct error *err);
 

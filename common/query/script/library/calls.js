@@ -66,8 +66,8 @@
     }
   ];
 
-  internal.run = function (text, use, subject, args, scope) {
-    if (scope) Object.assign(globalThis, scope);
+  internal.run = function (text, use, subject, args, scope, stored) {
+    if (scope || stored) Object.assign(globalThis, scope, stored);
     return { value: uses[use](internal.compile(text), subject, args) };
   };
 

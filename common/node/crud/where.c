@@ -1,0 +1,19 @@
+// See where.h.
+#include "common/node/crud/where.h"
+
+#include "common/net/loop/operation_internal.h"
+#include "common/net/scripts/workers.h"
+#include "common/service/aggregation/stored_functions.h"
+
+static bool read_stored(void *ctx, struct operation *op, bson_t *out, struct error *err) {
+  struct node *n = ctx;
+  const struct operation *owner = op;
+  while (owner && !operation_request(owner)) owner = owner->parent;
+  const struct request *r = owner ? operation_request(owner) : NULL;
+  if (!r || !store_collection(n->store, arena_printf(op->arena, "%s.system.js", r->db))) return true;
+  return stored_functions_read(n->dispatcher, op, r->db, out, err);
+}
+
+void where_use_stored_functions(struct node *n) {
+  workers_set_stored_reader(n->loop, read_stored, n);
+}
