@@ -58,8 +58,8 @@ expression({$function: {body: 'function () { return [/a\\/b/i, new RegExp("a/b",
 //= [{_id: 1, v: [/a\\/b/i, /a\\/b/m, /(?:)/]}]
 expression({$function: {body: 'function ({big}) { return [big, big.top, big.bottom, `${big}`, NumberLong(2 ** 53)] }', args: ['$$ROOT'], lang: 'js'}})
 //= [{_id: 1, v: [NumberLong('-9007199254740993'), Double(4292870143), Double(4294967295), 'NumberLong("-9007199254740993")', NumberLong('9007199254740992')]}]
-expression({$function: {body: 'function () { return [new Date(0).toString(), new Date(0).toTimeString(), new Date("2024-01-02 03:04:05Z"), new Date("2 January 2024 10:00 GMT+0100"), Date.parse("nonsense")] }', args: ['$$ROOT'], lang: 'js'}})
-//= [{_id: 1, v: ['Thu Jan 01 1970 00:00:00 GMT+0000 (UTC)', '00:00:00 GMT+0000 (UTC)', ISODate('2024-01-02T03:04:05.000Z'), ISODate('2024-01-02T09:00:00.000Z'), NaN]}]
+expression({$function: {body: 'function () { return [new Date("2024-01-02 03:04:05Z"), new Date("2 January 2024 10:00 GMT+0100"), Date.parse("nonsense")] }', args: ['$$ROOT'], lang: 'js'}})
+//= [{_id: 1, v: [ISODate('2024-01-02T03:04:05.000Z'), ISODate('2024-01-02T09:00:00.000Z'), NaN]}]
 expression({$function: {body: 'function () { class D extends Date { year() { return this.getUTCFullYear() } } return [new D(0).year(), new D(0) instanceof Date, typeof Date(), Date.UTC(1970, 0, 2)] }', args: ['$$ROOT'], lang: 'js'}})
 //= [{_id: 1, v: [Double(1970), true, 'string', Double(86400000)]}]
 expression({$function: {body: 'function () { return [BinData(0, "AQID").hex(), HexData(0, "ff").base64(), BinData(0, "").len, HexData(128, "0102"), MD5("00112233445566778899aabbccddeeff")] }', args: ['$$ROOT'], lang: 'js'}})

@@ -18,27 +18,22 @@ aggregate([{$out: 'system.js'}])
 //= error 17385 Location17385
 //: Can't $out to special collection: system.js
 
-// $where and mapReduce load the stored functions.
+// $where and mapReduce load the stored functions. Each case drops system.js, because other cases reuse the database.
 documents({_id: 1}, {_id: 2})
-other('system.js', {_id: 'twice', value: Code('function (x) { return 2 * x }')}, {_id: 'k', value: 5}, {_id: 'unused', value: Code('function ( {')})
 on('unsharded')
-find({$where: 'twice(this._id) + k == 7'})
-//= [{_id: 1}]
-updateMany({$where: 'twice(this._id) == 4'}, {$set: {a: 1}})
-//= {nModified: 1, n: 1} leaves {_id: 2, a: 1}
-remove({$where: 'this._id < k'})
-//= {n: 2} without 1, 2
-findAndModify({query: {$where: 'twice(this._id) == 4'}, update: {$set: {a: 1}}})
-//= {lastErrorObject: {n: 1, updatedExisting: true}, value: {_id: 2}} leaves {_id: 2, a: 1}
-expression({$function: {body: 'function () { return typeof twice }', args: [], lang: 'js'}})
-//= [{_id: 1, v: 'undefined'}, {_id: 2, v: 'undefined'}]
-run({mapReduce: 'c', map: 'function () { emit(1, twice(k)) }', reduce: 'function (key, v) { return twice(Array.sum(v)) }', finalize: 'function (key, v) { return v + k }', out: {inline: 1}})
-//= [{_id: Double(1), value: Double(45)}]
-run({mapReduce: 'c', map: 'function () { emit(1, k + n) }', reduce: 'function (key, v) { return Array.sum(v) }', scope: {k: 1, n: 100}, out: {inline: 1}})
-//= [{_id: Double(1), value: Double(210)}]
-all(run({insert: 'system.js', documents: [{_id: 1, value: 1}]}), count({$where: 'true'}), run({delete: 'system.js', deletes: [{q: {_id: 1}, limit: 1}]}))
-//= {n: 1}; error 10209 Location10209; {n: 1}
-//: failed on: sh2 :: caused by :: name has to be a string: _id: 1
-all(run({insert: 'system.js', documents: [{_id: 'x'}]}), count({$where: 'true'}), run({delete: 'system.js', deletes: [{q: {_id: 'x'}, limit: 1}]}))
-//= {n: 1}; error 10210 Location10210; {n: 1}
-//: failed on: sh2 :: caused by :: value has to be set
+all(run({insert: 'system.js', documents: [{_id: 'twice', value: Code('function (x) { return 2 * x }')}, {_id: 'k', value: 5}, {_id: 'unused', value: Code('function ( {')}]}),
+  find({$where: 'twice(this._id) + k == 7'}),
+  expression({$function: {body: 'function () { return typeof twice }', args: [], lang: 'js'}}),
+  run({mapReduce: 'c', map: 'function () { emit(1, twice(k)) }', reduce: 'function (key, v) { return twice(Array.sum(v)) }', finalize: 'function (key, v) { return v + k }', out: {inline: 1}}),
+  run({mapReduce: 'c', map: 'function () { emit(1, k + n) }', reduce: 'function (key, v) { return Array.sum(v) }', scope: {k: 1, n: 100}, out: {inline: 1}}),
+  updateMany({$where: 'twice(this._id) == 4'}, {$set: {a: 1}}),
+  findAndModify({query: {$where: 'twice(this._id) == 4'}, update: {$inc: {a: 1}}}),
+  remove({$where: 'twice(this._id) == 2'}),
+  run({drop: 'system.js'}))
+//= {n: 3}; [{_id: 1}]; [{_id: 1, v: 'undefined'}, {_id: 2, v: 'undefined'}]; [{_id: Double(1), value: Double(45)}]; [{_id: Double(1), value: Double(210)}]; {nModified: 1, n: 1}; {lastErrorObject: {n: 1, updatedExisting: true}, value: {_id: 2, a: 1}}; {n: 1}; {} leaves {_id: 2, a: 2} without 1
+all(run({insert: 'system.js', documents: [{_id: 1, value: 1}]}), count({$where: 'true'}), run({drop: 'system.js'}))
+//= {n: 1}; error 10209 Location10209; {}
+//: failed on: sh1 :: caused by :: name has to be a string: _id: 1
+all(run({insert: 'system.js', documents: [{_id: 'x'}]}), count({$where: 'true'}), run({drop: 'system.js'}))
+//= {n: 1}; error 10210 Location10210; {}
+//: failed on: sh1 :: caused by :: value has to be set
