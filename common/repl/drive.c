@@ -12,6 +12,7 @@
 #include "common/base/log.h"
 #include "common/net/loop/atomic.h"
 #include "common/repl/full_disk.h"
+#include "common/repl/log/groups.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
@@ -67,7 +68,7 @@ struct consensus_output drive_output(struct repl *r) {
 
 // Only the applier's fiber takes such an entry.
 static bool is_long(const struct entry *e) {
-  return e->len > LONG_BYTES;
+  return e->len > LONG_BYTES || group_is_part(e, NULL);
 }
 
 // The others of the set are heard and answered while a large transaction is applied: it can take as long as an
@@ -127,6 +128,49 @@ static void apply_next(struct repl *r, struct entry *e) {
   consensus_applied(r->consensus, drive_now(), index, e);
 }
 
+// Applies the parts of a complete group in one step, so that no fiber sees only some of them. A snapshot of the store
+// is taken by a fiber, so it never ends inside the group either.
+static void apply_parts(struct repl *r, struct entry *const *parts, size_t n) {
+  ATOMIC_SECTION();
+  uint64_t bytes = 0;
+  for (size_t i = 0; i < n; i++) {
+    apply_next(r, parts[i]);
+    bytes += parts[i]->len;
+    breathe(r);
+  }
+  pacing_note_group(r, bytes);
+}
+
+// Continues with `part`, which is the next entry. May yield, and may return without having applied anything.
+static void apply_group(struct operation *op, struct repl *r, const struct entry *part) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  uint64_t index = r->apply.index + 1, commit = consensus_commit(r->consensus);
+  uint32_t left;
+  (void)group_is_part(part, &left);
+  enum group_state state = group_state(op, r->log, part, index, commit);
+  if (state == GROUP_PENDING) r->apply.pending_at = commit;
+  if (state == GROUP_INCOMPLETE) {
+    struct entry *empty = group_empty_part(part);
+    apply_next(r, empty);
+    entry_unref(empty);
+  }
+  struct entry **parts = state == GROUP_COMPLETE ? group_read(op, r->log, a, index, (size_t)left + 1) : NULL;
+  // A pause or the last pass of a checkpoint may have begun during the reads.
+  if (parts && !repl_holds_changes(r) && !store_holds(r->store)) apply_parts(r, parts, (size_t)left + 1);
+}
+
+static void apply_entry_or_group(struct operation *op, struct repl *r, struct entry *e) {
+  if (group_is_part(e, NULL))
+    apply_group(op, r, e);
+  else
+    apply_next(r, e);
+}
+
+static bool has_committed_work(const struct repl *r) {
+  uint64_t commit = consensus_commit(r->consensus);
+  return r->apply.index < commit && r->apply.pending_at != commit;
+}
+
 // Tells everybody about what was applied since the last time. Locks are freed before anyone runs.
 static void announce(struct repl *r) {
   ATOMIC_SECTION();
@@ -143,7 +187,7 @@ static void applier(struct operation *op, void *arg) {
   struct repl *r = arg;
   struct entry **entries = arena_alloc(op->arena, READ_ENTRIES * sizeof(struct entry *));
   struct error err;
-  while (r->apply.index < consensus_commit(r->consensus) && op_check(op, &err)) {
+  while (has_committed_work(r) && op_check(op, &err)) {
     if (store_holds(r->store)) {
       announce(r);
       if (!op_sleep(op, HELD_MS, &err)) break;
@@ -158,16 +202,18 @@ static void applier(struct operation *op, void *arg) {
       if (!op_sleep(op, LAG_POLL_MS, &err)) break;
     } else if (e) {
       (void)entry_ref(e);
-      apply_next(r, e);
+      apply_entry_or_group(op, r, e);
       entry_unref(e);
     } else {
-      uint64_t left = consensus_commit(r->consensus) - r->apply.index;
-      size_t n = raft_log_read(op, r->log, r->apply.index + 1, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES,
-                               READ_BYTES, entries);
+      uint64_t first = r->apply.index + 1, left = consensus_commit(r->consensus) - r->apply.index;
+      size_t n =
+          raft_log_read(op, r->log, first, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES, READ_BYTES, entries);
       bool deferred = false;
       for (size_t i = 0; i < n; i++) {
         deferred = deferred || is_deferred(r, entries[i]);
-        if (!repl_holds_changes(r) && !deferred) apply_next(r, entries[i]); // a pause may have begun during the read
+        // A pause may have begun during the read, and a group advances the index by all of its parts or not at all.
+        if (!repl_holds_changes(r) && !deferred && r->apply.index + 1 == first + i)
+          apply_entry_or_group(op, r, entries[i]);
         entry_unref(entries[i]);
       }
       if (deferred && !op_sleep(op, LAG_POLL_MS, &err)) break;
@@ -187,7 +233,7 @@ static void apply_committed(struct repl *r) {
     raft_log_release(r->log, repl_confirmed(r));
     event_signal(&r->progressed);
   }
-  if (r->apply.fiber_runs || initial_sync_holds_apply(r) || r->apply.index >= consensus_commit(r->consensus)) return;
+  if (r->apply.fiber_runs || initial_sync_holds_apply(r) || !has_committed_work(r)) return;
   int64_t start = clock_mono_us();
   bool all = r->shutdown.stopping || !store_holds(r->store);
   while (all && r->apply.index < consensus_commit(r->consensus)) {

@@ -48,6 +48,7 @@ struct repl_apply {
   uint64_t replay_target; // the member serves nothing until this index is applied; 0 once it is
   bool fiber_runs;        // the applier fiber is applying entries that the fast path left
   bool mid_entry;         // the applier is inside a large entry, so nothing may read or write the store
+  uint64_t pending_at;    // a commit index that lies inside an entry group, which has to wait for a higher one
   uint64_t asked_for;     // time of the last entry whose commit this secondary requested for a waiting reader
   uint64_t news;          // counts the wake-ups of readers that no applied entry caused
 };
@@ -103,6 +104,8 @@ struct repl_retention {
   uint64_t log_bytes;     // see struct repl_options
   uint64_t readers_bytes; // see struct repl_options
   uint64_t kept_bytes;    // kept for lagging members; 0 selects the default
+  uint64_t group_bytes;   // the size of the largest recent entry group
+  int64_t group_ms;       // loop_now_ms() at which that group was applied
 };
 
 // Conditions that suspend writes (pause.h, full_disk.h).
@@ -283,6 +286,7 @@ void failover_connection_closed(struct repl *r, uint64_t id); // a transport_clo
 
 // --- compaction.c ---
 void pacing_start(struct repl *r);
+void pacing_note_group(struct repl *r, uint64_t bytes);     // Keeps more of the log for a while after an entry group.
 bool pacing_snapshot(struct operation *op, struct repl *r); // now; false: nothing new, or not possible
 struct log_position { // the last document at or before an index, which optime.index is
   struct optime optime;

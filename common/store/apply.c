@@ -220,6 +220,9 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   s->last_ts = entry_ts(entry);
   if (!doc_timestamp(entry, "at", &s->entry_at)) s->entry_at = s->last_ts;
   if (!doc_timestamp(entry, "prepared", &s->history.prepared_at)) s->history.prepared_at = 0;
+  s->in_group = pause && doc_has(entry, "part");
+  s->pause = pause;
+  s->pause_ctx = ctx;
   bson_iter_t wall;
   s->entry_wall = doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall) ? bson_iter_date_time(&wall) : 0;
   bson_t list;

@@ -3,10 +3,11 @@
 // An entry contains effects on files, not requests. The primary builds it, and every member applies it in the same way.
 // Field names are short because they are repeated for every written document. Below, "?" marks an optional field.
 //
-//   {ts: Timestamp, wall: Date, c: [change, ...], at?: Timestamp, prepared?: Timestamp}
+//   {ts: Timestamp, wall: Date, c: [change, ...], at?: Timestamp, prepared?: Timestamp, part?}
 //
 // `at` is the commit time of a cross-shard transaction. Snapshots contain the changes from that time on, although it
 // can be earlier than `ts`. `prepared` is the time at which this shard prepared the transaction that the entry commits.
+// `part` links the entries of a large transaction (entry_group.h).
 //
 // A change is {k: kind, ...}. In most kinds, `u` is the collection's UUID, `f` is a file id, and `r` is a record id
 // (rid). `min` and `max` are encoded shard keys. Any change can have these fields:

@@ -157,7 +157,10 @@ struct store {
   // The entry that is being applied.
   uint64_t entry;
   int64_t entry_wall;
-  bool last_change; // the change being applied is its last
+  bool last_change;         // the change being applied is its last
+  bool in_group;            // it is a part of an entry group (entry_group.h)
+  void (*pause)(void *ctx); // as passed to store_apply_long()
+  void *pause_ctx;
   struct db **touched;
   size_t n_touched, touched_cap;
   struct collection_core *stale;

@@ -11,6 +11,7 @@ bool store_touch(struct store *s, struct db *d) {
   if (d->txn != DB_WRITE) policy_transaction_begins(s, d);
   db_write(d);
   d->entry = s->entry;
+  if (s->in_group) d->awaits_pool = true;
   s->touched = array_grow(s->touched, &s->touched_cap, s->n_touched + 1, sizeof(*s->touched));
   s->touched[s->n_touched++] = d;
   return true;

@@ -59,7 +59,7 @@ void forward_reply(bson_t *to, const bson_t *reply) {
     const char *name = elements_name(&e);
     if (name[0] == '$' || strcmp(name, "ok") == 0 || strcmp(name, "operationTime") == 0 ||
         strcmp(name, "electionId") == 0 || strcmp(name, "opTime") == 0 || strcmp(name, "readOnly") == 0 ||
-        strcmp(name, "moved") == 0) {
+        strcmp(name, "moved") == 0 || strcmp(name, "writtenMB") == 0) {
       continue;
     }
     if (elements_iter(&e, &it)) doc_append_iter(to, name, &it);

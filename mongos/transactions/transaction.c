@@ -81,6 +81,7 @@ void transaction_answered(struct transaction *t, const char *shard, const bson_t
   p->statements++;
   if (doc_bool(reply, "readOnly", true)) return; // not said of what cannot write
   p->wrote = true;
+  p->written_mb = doc_i64(reply, "writtenMB", p->written_mb);
   if (t->recovery_shard == NULL) t->recovery_shard = p->shard;
 }
 
@@ -119,6 +120,7 @@ static void append_writers(const struct transaction *t, bson_t *body) {
     bson_append_document_begin(&list, key, (int)len, &one);
     bson_append_utf8(&one, "shardId", -1, p->shard, -1);
     bson_append_int64(&one, "statements", -1, p->statements);
+    if (p->written_mb) bson_append_int64(&one, "writtenMB", -1, p->written_mb);
     bson_append_document_end(&list, &one);
   }
   bson_append_array_end(body, &list);

@@ -21,6 +21,7 @@ enum transaction_state {
 struct participant {
   const char *shard;
   int64_t statements; // that it has answered with ok: 1
+  int64_t written_mb; // the size of its changes, if it has reported one
   bool wrote;
   bool confirmed; // it only read, and has said since that all of it holds
 };

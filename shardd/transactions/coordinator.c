@@ -13,14 +13,16 @@
 #include "shardd/peer.h"
 
 enum {
-  PREPARE_MS = 10000, // then the transaction is aborted
-  TELL_MS = 2000,     // the client's answer waits no longer for those that have to hear the decision; nor does who asks
+  PREPARE_MS = 10000,      // then the transaction is aborted
+  PREPARE_MS_PER_MB = 250, // a large participant gets this much more time
+  TELL_MS = 2000, // the client's answer waits no longer for those that have to hear the decision; nor does who asks
   ROUND_MS = 1000,
 };
 
 struct member { // a shard that wrote
   const char *shard;
   int64_t statements;
+  uint16_t written_mb;
   bool ok;
   char why[256];
   int32_t code; // of the error in `why`
@@ -66,7 +68,8 @@ static void prepare_one(struct operation *op, size_t i, void *ctx) {
   bson_t *body = command_of(op->arena, c, "prepareTransaction");
   BSON_APPEND_UTF8(body, "coordinator", c->sh->name);
   if (m->statements >= 0) BSON_APPEND_INT64(body, "statements", m->statements);
-  m->ok = peer_call(op, c->sh, m->shard, "admin", body, PREPARE_MS, true, NULL, &err);
+  m->ok =
+      peer_call(op, c->sh, m->shard, "admin", body, PREPARE_MS + m->written_mb * PREPARE_MS_PER_MB, true, NULL, &err);
   (void)snprintf(m->why, sizeof m->why, "%s", err.message);
   m->code = err.code;
 }
@@ -123,8 +126,9 @@ static bool read_participants(struct request *r, struct coordination *c, const b
     const char *shard = doc_str(&one, "shardId", NULL);
     if (!shard) return error_set(err, ERR_IDLFailedToParse, "BSON field 'participants.shardId' is missing");
     if (strcmp(shard, c->sh->name) != 0)
-      c->others[c->n++] =
-          (struct member){.shard = arena_strdup(r->op->arena, shard), .statements = doc_i64(&one, "statements", -1)};
+      c->others[c->n++] = (struct member){.shard = arena_strdup(r->op->arena, shard),
+                                          .statements = doc_i64(&one, "statements", -1),
+                                          .written_mb = (uint16_t)doc_i64(&one, "writtenMB", 0)};
   }
   return true;
 }

@@ -338,6 +338,9 @@ static bool add_set(struct fleet *f, int set) {
                      set ? " --setParameter orphanCleanupDelaySecs=1 --setParameter logPatchMinDocumentBytes=0" : "");
     }
     n = strlen(d->process.arguments);
+    if (set == 1) // the first shard logs nearly every transaction as an entry group
+      n += (size_t)snprintf(d->process.arguments + n, sizeof d->process.arguments - n,
+                            " --setParameter transactionPartSizeBytes=100");
     if (set && f->plan.shard_arguments)
       (void)snprintf(d->process.arguments + n, sizeof d->process.arguments - n, " %s", f->plan.shard_arguments);
     if (f->plan.small_disks && set == f->plan.shards) d->small_disk = mount_small_disk(d);

@@ -20,7 +20,7 @@ enum {
   UNAVAILABLE = 246,
   NO_SUCH = 251,
   COMMITTED = 256,
-  TOO_LARGE = 257,
+  TOO_LARGE = 388,
   EXCEEDED_LIFETIME = 290,
 };
 
@@ -203,6 +203,7 @@ static void test_limits(void **state) {
   assert_int_equal(raw_code(&r, "db", "{'delete':'c','deletes':[{'q':{'_id':1},'limit':1}]}"), 0); // waits for its end
   assert_int_equal(raw_code(&r, "admin", "{'commitTransaction':1,%s}", of(a, 1, 0)), NO_SUCH);
   assert_int_equal(raw_code(&r, "admin", "{'setParameter':1,'transactionLifetimeLimitSeconds':60}"), 0);
+  assert_int_equal(raw_code(&r, "admin", "{'setParameter':1,'transactionMemoryLimitMB':16}"), 0);
   bson_t *command = bson_new_from_json((const uint8_t *)"{\"insert\":\"big\"}", -1, NULL), list, doc, reply;
   char *pad = calloc(1, (4 << 20) + 1);
   memset(pad, 'x', 4 << 20);
@@ -224,6 +225,7 @@ static void test_limits(void **state) {
     bson_destroy(all);
   }
   assert_int_equal(code, TOO_LARGE);
+  assert_int_equal(raw_code(&r, "admin", "{'setParameter':1,'transactionMemoryLimitMB':256}"), 0);
   bson_destroy(command);
   free(pad);
 }

@@ -63,6 +63,7 @@ static bool not_the_clusters_own(const char *ns, struct error *err) {
                                     "config.version",
                                     "config.rangeDeletions",
                                     "config.preparedTransactions",
+                                    "config.preparedTransactionParts",
                                     "config.transactionCoordinators",
                                     "config.migrationCoordinators",
                                     "config.migrationRecipients",

@@ -58,6 +58,7 @@ enum step insert_step(struct batch *b, struct collection *c, const struct prepar
   if (step != STEP_DONE) return step;
   int64_t rid = collection_next_rid(c);
   struct range_file *file = collection_file_for(c, at);
+  write_expect(b->w, doc->len);
   struct change_list *l = write_changes(b->w);
   l->of_move = orphan_is_written(b, c, doc);
   change_put(l, c, file->id, rid, doc);

@@ -102,6 +102,7 @@ static void add_departure(struct batch *b, struct collection *c, const struct ex
 static void add_update(struct batch *b, const struct update_statement *s, struct collection *c,
                        const struct exec_row *row, uint32_t file, const bson_t *after, const bson_t *answer,
                        const struct shard_point *at) {
+  write_expect(b->w, after->len);
   struct change_list *l = write_changes(b->w);
   const bson_t *outline = update_outline(s->update, b->scratch, row->doc, after, s->position);
   struct document_place from = {row->file, row->rid};

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/memory.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/atomic.h"
@@ -178,7 +179,10 @@ enum step batch_lock_document(struct batch *b, struct collection *c, int64_t rid
 }
 
 void batch_wrote(struct batch *b, struct collection *c, uint32_t file, int64_t rid, const bson_t *doc) {
-  if (b->transaction) view_put(b->access->view, c, file, rid, doc);
+  if (!b->transaction) return;
+  struct memory_account *account = memory_charge_to(NULL); // transactionMemoryLimitMB applies instead
+  view_put(b->access->view, c, file, rid, doc);
+  memory_charge_to(account);
 }
 
 void batch_moved(struct batch *b, const bson_t *doc, const bson_t *answer) {
@@ -374,7 +378,8 @@ enum step batch_collection(struct batch *b, bool create, struct collection **out
 // Errors that are not the statement's but the whole command's: not primary, killed, out of time, no space.
 static bool fails_command(const struct error *err) {
   if (err->code == ERR_WriteConflict || err->code == ERR_SnapshotTooOld || err->code == ERR_SnapshotUnavailable ||
-      err->code == ERR_MigrationConflict || err->code == ERR_TransactionTooLarge)
+      err->code == ERR_MigrationConflict || err->code == ERR_TransactionTooLarge ||
+      err->code == ERR_TransactionTooLargeForCache)
     return true;
   return error_is_not_primary(err->code) || error_is_interruption(err->code) || error_is_network(err->code) ||
          err->code == ERR_MaxTimeMSExpired || err->code == ERR_OutOfDiskSpace || err->code == ERR_TransactionTooOld;

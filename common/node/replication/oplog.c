@@ -6,8 +6,10 @@
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
 #include "common/node/catalog/ddl_retries.h"
+#include "common/node/transactions/prepared.h"
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
+#include "common/store/entry_group.h"
 
 enum { VERSION = 2 };
 
@@ -27,6 +29,8 @@ struct conversion {
   const char *other; // kind of the last change that is not shown as an operation; NULL = none
   bool of_move;      // the entry has changes of a move
   bool has_session, in_transaction;
+  bool grouped;           // the entry is a part of an entry group
+  struct entry_part part; // zero otherwise
   uint8_t lsid[16];
   int64_t txn_number;
 };
@@ -219,7 +223,9 @@ static bool add_change(void *ctx, const struct change *change) {
   const char *kind = doc_str(&change->raw, "e", change->kind);
   bool put = !strcmp(kind, "p"), write = put || !strcmp(kind, "d");
   if (c && !strcmp(c->ns, DONE_NS)) return true; // it tells of the change beside it
-  if (!strcmp(kind, "session"))
+  if (c && !strcmp(c->ns, PREPARED_PARTS_NS))
+    x->other = "prepare";
+  else if (!strcmp(kind, "session"))
     add_session(x, change);
   else if (!strcmp(kind, "create"))
     add_create(x, change);
@@ -260,6 +266,7 @@ static const char *message_of(const char *kind) {
                   {"merge", "files of neighbouring ranges became one"},
                   {"unfile", "a range's file was given up"},
                   {"range", "documents of a range that moved away were deleted"},
+                  {"prepare", "a part of a prepared transaction was stored or deleted"},
                   {"noop", "nothing: a time is reached"}};
   for (size_t i = 0; kind && i < sizeof messages / sizeof *messages; i++)
     if (!strcmp(messages[i].kind, kind)) return messages[i].message;
@@ -287,6 +294,7 @@ static void append_apply_ops(const struct conversion *x, bson_t *out) {
     bson_append_document_end(&list, &one);
   }
   bson_append_array_end(&o, &list);
+  if (x->in_transaction && x->part.left) BSON_APPEND_BOOL(&o, "partialTxn", true);
   bson_append_document_end(out, &o);
   if (x->of_move) BSON_APPEND_BOOL(out, "fromMigrate", true);
 }
@@ -309,7 +317,8 @@ static bool is_of_daemons(const struct operation_doc *d) {
 static void leave_notes_out(struct conversion *x) {
   const struct operation_doc *users = x->first;
   while (users && is_of_daemons(users)) users = users->next;
-  for (struct operation_doc **d = &x->first; users && *d;) {
+  bool chained = x->grouped && x->in_transaction; // the users' operations may be in other parts
+  for (struct operation_doc **d = &x->first; (users || chained) && *d;) {
     if (is_of_daemons(*d)) {
       *d = (*d)->next;
       x->n--;
@@ -322,6 +331,8 @@ static void leave_notes_out(struct conversion *x) {
 const bson_t *oplog_document(struct arena *a, struct store *s, int64_t term, const bson_t *entry) {
   struct conversion x = {.arena = a, .store = s};
   x.end = &x.first;
+  x.grouped = entry_part_read(entry, &x.part);
+  entry_part_each_record(entry, add_change, &x);
   changes_each_told(entry, add_change, &x);
   bson_t *out = arena_bson(a);
   leave_notes_out(&x);
@@ -329,7 +340,7 @@ const bson_t *oplog_document(struct arena *a, struct store *s, int64_t term, con
     session_append_id(out, "lsid", x.lsid);
     BSON_APPEND_INT64(out, "txnNumber", x.txn_number);
   }
-  if (!x.first) {
+  if (!x.first && !(x.grouped && x.in_transaction)) {
     append_nothing(&x, out);
   } else if (x.n > 1 || x.in_transaction) {
     append_apply_ops(&x, out);
@@ -343,8 +354,9 @@ const bson_t *oplog_document(struct arena *a, struct store *s, int64_t term, con
   if (doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall))
     BSON_APPEND_DATE_TIME(out, "wall", bson_iter_date_time(&wall));
   if (!x.has_session) return out;
-  // No entry continues another one: a transaction is a single entry.
-  BCON_APPEND(out, "prevOpTime", "{", "ts", BCON_TIMESTAMP(0, 0), "t", BCON_INT64(-1), "}");
+  uint64_t previous = x.part.previous;
+  BCON_APPEND(out, "prevOpTime", "{", "ts", BCON_TIMESTAMP((int32_t)(previous >> 32), (int32_t)previous), "t",
+              BCON_INT64(previous ? term : -1), "}");
   if (x.n > 1 && !x.in_transaction) BSON_APPEND_INT32(out, "multiOpType", 1);
   return out;
 }

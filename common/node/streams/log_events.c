@@ -11,6 +11,7 @@
 #include "common/node/replication/oplog.h"
 #include "common/query/update/outline.h"
 #include "common/store/change_names.h"
+#include "common/store/entry_group.h"
 
 // The layout of a txnOpIndex. It has 53 bits, so that JavaScript can represent it.
 enum { COORDINATOR_BITS = 16, PARTICIPANT_BITS = 13, NUMBER_BITS = 24, POSITION_BITS = 17 };
@@ -307,9 +308,16 @@ static uint64_t hash_name(const char *name, int bits) {
   return h % ((1U << bits) - 1) + 1;
 }
 
+static void read_transaction(struct reading *r, const bson_t *entry) {
+  (doc_has(entry, "part") ? entry_part_each_record : changes_each)(entry, find_transaction, r);
+}
+
 // Sets the place of the entry, of which `r` knows the transaction. Returns whether the entry is a late commit.
 static bool place_entry(struct reading *r, const struct stream_spec *s, const bson_t *entry) {
-  r->place = (struct stream_place){.ts = entry_ts(entry), .event = true, .identity = ""};
+  struct entry_part part;
+  uint64_t ts = entry_part_read(entry, &part) ? part.first : entry_ts(entry);
+  r->place = (struct stream_place){.ts = ts, .index = part.before, .event = true, .identity = ""};
+  r->number = part.before;
   if (!s->shard) r->decided_by = NULL;
   if (!s->shard) r->by_position = false;
   if (!s->shard || (!r->in_transaction && !r->decided_by)) return false;
@@ -317,13 +325,13 @@ static bool place_entry(struct reading *r, const struct stream_spec *s, const bs
   if (r->decided_by) (void)doc_timestamp(entry, "at", &r->place.ts);
   r->first_index = hash_name(late ? r->decided_by : s->shard, COORDINATOR_BITS) << (PARTICIPANT_BITS + NUMBER_BITS);
   if (late && !r->by_position) r->first_index += hash_name(s->shard, PARTICIPANT_BITS) << NUMBER_BITS;
-  r->place.index = r->first_index;
+  r->place.index += r->first_index;
   return late;
 }
 
 struct stream_place log_events_place(const struct stream_spec *s, const bson_t *entry, bool *late) {
   struct reading r = {0};
-  if (s->shard) changes_each(entry, find_transaction, &r);
+  if (s->shard) read_transaction(&r, entry);
   *late = place_entry(&r, s, entry);
   return r.place;
 }
@@ -331,7 +339,7 @@ struct stream_place log_events_place(const struct stream_spec *s, const bson_t *
 void log_events_add(struct log_events *x, const bson_t *entry) {
   struct reading r = {.x = x};
   bson_iter_t wall;
-  changes_each(entry, find_transaction, &r);
+  read_transaction(&r, entry);
   (void)place_entry(&r, x->spec, entry);
   if (r.place.ts < x->spec->start.ts) return;
   if (doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall)) r.wall_ms = bson_iter_date_time(&wall);

@@ -34,6 +34,9 @@ struct transaction {
   uint64_t prepared_at;       // the time in its prepare record
   bool confirmed;             // it has ended, and only read here: others may have written, and committed or not
   struct view *view;          // NULL before the first statement that reads or writes
+  struct arena *view_arena;   // a child of `arena`; set while there is a view
+  size_t counted_bytes;       // its memory when transaction_has_room() last added up all transactions
+  int32_t n_parts;            // its documents in config.preparedTransactionParts (prepared_parts.h)
   struct write *write;        // NULL before the first one that writes
   bool given_up;              // somebody was told that it is aborted: nothing may begin under its number any more
   bool replaced;              // by what a new term restored; its command, which still runs, frees it
@@ -50,6 +53,8 @@ struct transaction {
 struct transactions {
   struct map *by_lsid;
   int64_t lifetime_s;                // parameter transactionLifetimeLimitSeconds
+  int64_t memory_limit_mb;           // parameter transactionMemoryLimitMB
+  int64_t part_bytes;                // parameter transactionPartSizeBytes
   struct prepared_set *prepared_set; // prepared_set.h
   decision_query ask_coordinator;    // NULL on a config server
   int64_t started, committed, aborted;
@@ -65,6 +70,9 @@ void transaction_give_back(struct transaction *t);
 // Lets go of its locks, cursors and memory.
 void transaction_end(struct transaction *t, enum transaction_state state);
 bool transaction_wrote(const struct transaction *t);
+// Frees the cursors and the view of a transaction that takes no more statements.
+void transaction_drop_view(struct transaction *t);
+void transactions_add_size_parameters(struct transactions *all, struct parameters *to);
 // One that an earlier primary had prepared, as it was.
 struct transaction *transaction_restore(struct node *n, const uint8_t lsid[16], int64_t txn_number);
 // invariant: whoever was told that the request's transaction is aborted can rely on it: a late copy of its first

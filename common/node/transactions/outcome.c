@@ -13,6 +13,8 @@ void transaction_record(struct transaction *t, uint64_t time) {
   if (t->for_client) BSON_APPEND_BOOL(&answer, "own", true); // a router's: its events name no transaction
   if (t->for_client && time) BSON_APPEND_BOOL(&answer, "atDecision", true); // they have the time of the decision
   if (t->told) BSON_APPEND_DOCUMENT(&answer, "told", t->told);
+  // Readers of the log fetch the last part of a group to see that the group is complete, so it holds only this record.
+  if (write_has_parts(t->write)) write_end_part(t->write);
   change_session(write_changes(t->write), t->lsid, t->txn_number, -1, &answer, NULL, NULL);
   bson_destroy(&answer);
 }
@@ -20,6 +22,7 @@ void transaction_record(struct transaction *t, uint64_t time) {
 bool transaction_propose(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
   bool prepared = t->state == TRANSACTION_PREPARED;
   INVARIANT(t->user == r->op && (prepared || t->state == TRANSACTION_OPEN));
+  if (write_has_parts(t->write)) transaction_drop_view(t);
   write_release(t->write);
   bool ok = write_commit(r->op, t->write, err);
   *index = write_last_index(t->write);

@@ -7,12 +7,14 @@
 #include "common/node/local.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
+#include "common/node/transactions/prepared_parts.h"
 
 static bool delete_document(struct operation *op, struct transaction *t, struct write *w, struct error *err) {
   bson_t *doc = arena_bson(op->arena);
   bson_value_t id;
   prepared_append_id(doc, t->lsid, t->txn_number);
-  return doc_value(doc, "_id", &id) && local_delete(t->node, w, PREPARED_NS, &id, err);
+  return prepared_parts_delete(t, w, err) && doc_value(doc, "_id", &id) &&
+         local_delete(t->node, w, PREPARED_NS, &id, err);
 }
 
 // --- a participant ---
@@ -21,12 +23,19 @@ static bool write_document(struct request *r, struct transaction *t, const char 
                            struct error *err) {
   struct write *w = write_begin(r->op, t->node->repl);
   bson_t *doc = arena_bson(r->op->arena);
+  *proposed = false;
+  write_atomic(w);
+  if (write_has_parts(t->write)) {
+    transaction_drop_view(t); // its memory makes room for the copy of the changes
+    if (!prepared_parts_put(r->op, t, w, err)) return false;
+  }
   prepared_append_id(doc, t->lsid, t->txn_number);
   BSON_APPEND_UTF8(doc, "coordinator", coordinator);
   t->prepared_at = cluster_clock_tick(&t->node->clock);
   doc_append_ts(doc, "time", t->prepared_at);
   if (t->for_client) BSON_APPEND_BOOL(doc, "forClient", true);
   if (t->told) BSON_APPEND_DOCUMENT(doc, "told", t->told);
+  if (t->n_parts) BSON_APPEND_INT32(doc, "parts", t->n_parts);
   write_save(t->write, doc);
   bool ok = local_put(t->node, w, PREPARED_NS, doc, err) && write_commit(r->op, w, err);
   *proposed = write_last_index(w) != 0;
@@ -86,8 +95,9 @@ bool transaction_abort_prepared(struct request *r, struct transaction *t, struct
   bson_value_t id;
   prepared_append_id(doc, t->lsid, t->txn_number);
   // It may be on its way into the log yet: who prepared may have ended before it was there.
-  bool ok = doc_value(doc, "_id", &id) && local_lock(r->op, t->node, w, PREPARED_NS, &id, err) &&
-            local_delete(t->node, w, PREPARED_NS, &id, err) && write_commit(r->op, w, err);
+  bool ok = doc_value(doc, "_id", &id) && local_lock(r->op, t->node, w, PREPARED_NS, &id, err);
+  write_atomic(w);
+  ok = ok && delete_document(r->op, t, w, err) && write_commit(r->op, w, err);
   // invariant: it ends with its document, for which alone the coordinator is asked: also when this command is ended
   // before the entry is applied. If the entry is lost, so is what others write after it.
   if (ok || write_last_index(w)) transaction_give_up(t);

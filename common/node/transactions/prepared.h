@@ -5,12 +5,15 @@
 // serves anything. prepared_wait.h has the rule for operations that meet a prepared transaction.
 //
 //   config.preparedTransactions {_id: {lsid: UUID, txnNumber}, coordinator: shard, time, ns, locks, c}
+//
+// A large transaction has the field `parts` instead of `locks` and `c` (prepared_parts.h).
 #ifndef SHARDLET_NODE_PREPARED_H
 #define SHARDLET_NODE_PREPARED_H
 
 #include "common/node/node.h"
 
 #define PREPARED_NS "config.preparedTransactions"
+#define PREPARED_PARTS_NS "config.preparedTransactionParts"
 
 // While the member steps up, before anybody else may take a lock.
 void prepared_restore(struct operation *op, struct node *n);

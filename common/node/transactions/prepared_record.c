@@ -6,6 +6,7 @@
 #include "common/node/local.h"
 #include "common/node/transactions/internal.h"
 #include "common/node/transactions/prepared.h"
+#include "common/node/transactions/prepared_parts.h"
 
 enum { AWAIT_MS = 5 };
 
@@ -30,9 +31,26 @@ static bool keep_numbers(void *ctx, const struct change *c) {
   return true;
 }
 
+// Returns false if the operation is interrupted. The transaction may have been freed in that case.
+static bool restore_saved(struct operation *op, struct transaction *t, const bson_t *saved) {
+  while (!write_restore(transaction_write(t), saved))
+    if (!op_sleep(op, AWAIT_MS, NULL)) return false;
+  changes_each(saved, keep_numbers, t->node->store);
+  return true;
+}
+
+static bool restore_part(struct operation *op, struct transaction *t, int32_t number) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  const bson_t *saved = prepared_parts_get(t, a, number);
+  if (saved && !restore_saved(op, t, saved)) return false;
+  write_end_part(transaction_write(t));
+  return true;
+}
+
+// Yields between the parts of a large transaction only if `stepping_up` is set, because no other write can run then.
 // invariant: it has all of its locks again before this member is primary. Commands of an earlier term that are in the
 // way have been killed.
-static void restore_one(struct operation *op, struct node *n, const bson_t *doc) {
+static void restore_one(struct operation *op, struct node *n, const bson_t *doc, bool stepping_up) {
   bson_t id;
   uint8_t lsid[16];
   if (!doc_doc(doc, "_id", &id) || !doc_uuid(&id, "lsid", lsid)) return;
@@ -42,15 +60,16 @@ static void restore_one(struct operation *op, struct node *n, const bson_t *doc)
   (void)doc_timestamp(doc, "time", &t->prepared_at);
   bson_t told;
   if (doc_doc(doc, "told", &told)) t->told = doc_copy(t->arena, &told);
-  while (!write_restore(transaction_write(t), doc))
-    if (!op_sleep(op, AWAIT_MS, NULL)) return;
-  changes_each(doc, keep_numbers, n->store);
+  t->n_parts = (int32_t)doc_i64(doc, "parts", 0);
+  if (!restore_saved(op, t, doc)) return;
+  for (int32_t i = 0; i < t->n_parts; i++)
+    if (!restore_part(op, t, i) || (stepping_up && !op_yield_if_due(op, NULL))) return;
 }
 
 void prepared_restore(struct operation *op, struct node *n) {
   const bson_t **docs;
   size_t found = local_find(n, op->arena, PREPARED_NS, arena_bson(op->arena), NULL, 0, &docs);
-  for (size_t i = 0; i < found && op_check(op, NULL); i++) restore_one(op, n, docs[i]);
+  for (size_t i = 0; i < found && op_check(op, NULL); i++) restore_one(op, n, docs[i], true);
 }
 
 static const bson_t *record_of(const struct request *r) {
@@ -71,6 +90,6 @@ bool transaction_recover_prepared(struct request *r) {
   const bson_t *doc = record_of(r);
   const struct transaction *t = transaction_find(n, r->lsid);
   bool in_memory = t && t->txn_number == r->txn_number && t->state == TRANSACTION_PREPARED;
-  if (doc && !in_memory && repl_in_office(n->repl)) restore_one(r->op, n, doc);
+  if (doc && !in_memory && repl_in_office(n->repl)) restore_one(r->op, n, doc, false);
   return doc != NULL;
 }

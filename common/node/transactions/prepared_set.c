@@ -83,6 +83,7 @@ static struct cached *load(const bson_t *stored) {
   if (doc_doc(record, "_id", &id) && doc_uuid(&id, "lsid", p->lsid)) p->txn_number = doc_i64(&id, "txnNumber", 0);
   (void)doc_timestamp(record, "time", &p->time);
   p->coordinator = doc_str(record, "coordinator", "");
+  p->large = doc_has(record, "parts");
   p->namespaces = doc_doc(record, "ns", &list) ? doc_copy(a, &list) : arena_bson(a);
   struct parser parser = {.arena = a, .names = map_new()};
   changes_each(record, parse_change, &parser);

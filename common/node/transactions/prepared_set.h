@@ -25,6 +25,7 @@ struct prepared {
   const bson_t *namespaces; // array of the names that it has locked
   const struct prepared_change *changes;
   size_t n_changes;
+  bool large;           // its changes are not listed, so it may change any document of its namespaces
   bool ended;           // the log has committed or aborted it
   int64_t silent_at_ms; // when the coordinator last failed to answer a reader; 0 = never
 };

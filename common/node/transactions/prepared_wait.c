@@ -51,12 +51,15 @@ struct search {
   struct budget budget;
 };
 
-static bool is_relevant(const struct search *s, const struct prepared *p) {
+static bool has_namespace(const struct prepared *p, const char *ns) {
   bson_iter_t it;
-  if (p->ended || (p->time > s->horizon.waits && p->time > s->horizon.asks)) return false;
   for (bool more = bson_iter_init(&it, p->namespaces); more && bson_iter_next(&it);)
-    if (BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), s->ns)) return true;
+    if (BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), ns)) return true;
   return false;
+}
+
+static bool is_relevant(const struct search *s, const struct prepared *p) {
+  return !p->ended && (p->time <= s->horizon.waits || p->time <= s->horizon.asks) && has_namespace(p, s->ns);
 }
 
 // A failed evaluation stays in its match. The search parses a copy, so that a version that the query never reads cannot
@@ -93,6 +96,7 @@ static bool change_conflicts(struct search *s, const struct prepared_change *cha
 // Also returns true if the search cannot finish, because it may not yield or because the operation was interrupted.
 static bool conflicts(struct search *s, const struct prepared *p) {
   if (!is_relevant(s, p)) return false;
+  if (p->large) return true;
   if (!s->row) parse_filter(s);
   for (size_t i = 0; i < p->n_changes && !p->ended; i++) {
     if (change_conflicts(s, &p->changes[i])) return true;
@@ -119,7 +123,7 @@ bool prepared_changes_document(struct node *n, const struct collection *c, int64
   struct prepared **list;
   size_t count = prepared_set_list(prepared_set_of(n), a, &list);
   for (size_t i = 0; i < count; i++)
-    if (prepared_changes(list[i], c->uuid, rid)) return true;
+    if (list[i]->large ? has_namespace(list[i], c->ns) : prepared_changes(list[i], c->uuid, rid)) return true;
   return false;
 }
 

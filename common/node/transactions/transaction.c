@@ -21,8 +21,6 @@ enum {
   // Of a router's own: without its connection (which may be closed for other reasons), and without a word.
   ABANDONED_MS = 1000,
   SILENT_MS = 10000,
-  MOST_BYTES = 16 << 20,      // of its changes: others wait while the entry is applied
-  MOST_BYTES_ALL = 256 << 20, // of what all open ones keep in memory
 };
 
 struct transactions *transactions_new(struct node *n) {
@@ -31,6 +29,7 @@ struct transactions *transactions_new(struct node *n) {
   all->prepared_set = prepared_set_new(n);
   all->lifetime_s = LIFETIME_S;
   parameters_add_int(&n->parameters, "transactionLifetimeLimitSeconds", &all->lifetime_s, 1, INT32_MAX, true);
+  transactions_add_size_parameters(all, &n->parameters);
   return all;
 }
 
@@ -71,6 +70,13 @@ void transaction_end(struct transaction *t, enum transaction_state state) {
   all->committed += state == TRANSACTION_COMMITTED;
   all->prepared_aborted += t->prepared && state == TRANSACTION_ABORTED;
   all->prepared_committed += t->prepared && state == TRANSACTION_COMMITTED;
+}
+
+void transaction_drop_view(struct transaction *t) {
+  if (!t->view) return;
+  cursors_kill_transaction(t->node, t->lsid, t->txn_number);
+  arena_reset(t->view_arena);
+  t->view = NULL;
 }
 
 static void use(struct transaction *t, const struct request *r) {
@@ -203,7 +209,8 @@ static void open_anew(struct transaction *t, int64_t txn_number) {
   t->read_concern = t->told = NULL;
   t->coordinator = NULL;
   t->failed = t->given_up = t->prepared = t->confirmed = t->for_client = false;
-  t->statements = 0;
+  t->statements = t->n_parts = 0;
+  t->counted_bytes = 0;
 }
 
 // Waits while the session's transaction is prepared: the client may have heard of a decision that has yet to come here.
@@ -329,6 +336,10 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
   // Config servers, which check no versions, get none from a router.
   if (!err && (r->has_shard_version || r->has_database_version || !t->node->hooks.enter))
     BSON_APPEND_BOOL(reply, "readOnly", !transaction_wrote(t));
+  uint32_t changes;
+  bool routed_write = (r->has_shard_version || r->has_database_version) && r->command->flags & CMD_WRITE;
+  if (!err && routed_write && t->write && write_has_parts(t->write))
+    BSON_APPEND_INT32(reply, "writtenMB", (int32_t)(write_bytes(t->write, &changes) >> 20));
   // What is a view comes back as a statement on its collection.
   bool is_view = err && err->code == ERR_CommandOnShardedViewNotSupportedOnMongod && t->statements;
   if ((err && !is_view) || t->failed)
@@ -341,7 +352,10 @@ void transaction_leave(struct request *r, bson_t *reply, const struct error *err
 // --- what a statement needs ---
 
 struct view *transaction_view(struct transaction *t, struct request *r, struct error *err) {
-  if (!t->view) t->view = view_begin(t->arena, t->node->store, r->at_cluster_time, err);
+  if (!t->view) {
+    t->view_arena = arena_child(t->arena);
+    t->view = view_begin(t->view_arena, t->node->store, r->at_cluster_time, err);
+  }
   if (t->view) view_of_transaction(t->view);
   return t->view;
 }
@@ -352,7 +366,10 @@ bool transaction_reads_snapshot(const struct transaction *t) {
 
 struct write *transaction_write(struct transaction *t) {
   INVARIANT(t->state == TRANSACTION_OPEN || t->state == TRANSACTION_PREPARED);
-  if (!t->write) t->write = write_begin_held(t->arena, t->node->repl);
+  if (t->write) return t->write;
+  t->write = write_begin_held(t->arena, t->node->repl);
+  // The change events of an internal transaction are numbered by statement, which needs all of its changes at once.
+  if (!t->for_client) write_split_at(t->write, (size_t)t->node->own->transactions->part_bytes);
   return t->write;
 }
 
@@ -377,33 +394,6 @@ bool transactions_have_namespace(const struct node *n, const char *ns, int64_t b
   struct holder_search s = {.ns = ns, .by_ms = by_ms};
   map_each(n->own->transactions->by_lsid, find_holder, &s);
   return s.found;
-}
-
-static size_t memory_of(const struct transaction *t) {
-  uint32_t changes;
-  return (t->view ? view_bytes(t->view) : 0) + (t->write ? write_bytes(t->write, &changes) : 0);
-}
-
-static bool add_memory(void *ctx, const void *key, size_t len, void *value) {
-  const struct transaction *t = value;
-  if (t->state == TRANSACTION_OPEN) *(size_t *)ctx += memory_of(t);
-  return true;
-}
-
-bool transaction_has_room(const struct transaction *t, struct error *err) {
-  uint32_t changes;
-  size_t bytes = write_bytes(t->write, &changes), all = 0;
-  if (bytes >= MOST_BYTES)
-    return error_set(err, ERR_TransactionTooLarge,
-                     "Total size of all transaction operations must be less than %d. Actual size is %zu", MOST_BYTES,
-                     bytes);
-  if (changes % 64) return true; // it takes a look at all of them
-  map_each(t->node->own->transactions->by_lsid, add_memory, &all);
-  return all < MOST_BYTES_ALL ||
-         error_set(err, ERR_WriteConflict,
-                   "The open transactions take more than %d MiB of memory. :: Please retry your "
-                   "operation or multi-document transaction.",
-                   MOST_BYTES_ALL >> 20);
 }
 
 // --- those that nobody ends ---

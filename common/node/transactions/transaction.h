@@ -1,5 +1,5 @@
 // Transactions on this member: statements of a session that read through one view and whose changes are proposed
-// together, as one entry, or not at all.
+// together or not at all. They form one entry, or an entry group (common/store/entry_group.h) if they are large.
 //
 // A transaction is a proposal that is not sent yet: its changes are in its write, with their locks; its own statements
 // see them by its view. Committing sends the entry, which also has the session's record "committed", by which a
@@ -35,8 +35,10 @@ struct write *transaction_write(struct transaction *t);
 bool transaction_has_namespace(const struct transaction *t, const char *ns);
 // Any of them, open or prepared, that began by then (loop time).
 bool transactions_have_namespace(const struct node *n, const char *ns, int64_t by_ms);
-// Whether another change fits. err TransactionTooLarge.
-bool transaction_has_room(const struct transaction *t, struct error *err);
+// Checks that the transaction may add a change. Fails with TransactionTooLargeForCache if it has reached the memory limit
+// alone, and with WriteConflict if all transactions together have. Can also fail with OutOfDiskSpace, and with
+// TransactionTooLarge in a router's internal transaction.
+bool transaction_has_room(struct transaction *t, struct error *err);
 // A statement's error that is in the reply of a command which succeeds (writeErrors) ends the transaction, too.
 void transaction_fail(struct transaction *t);
 

@@ -4,6 +4,7 @@
 // for a tail that members which are a little behind, change capture and local.oplog.rs still read.
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/repl/log/groups.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
@@ -16,6 +17,8 @@ enum {
   UNWRITTEN = 64, // entries that a member may have applied before they are on its disk
   ANSWERS_MS = 60000,
   BULK_FACTOR = 4, // for the log between two snapshots of a bulk load; a replay skips committed entries quickly
+  GROUP_COPIES = 3,
+  GROUP_KEPT_MS = 3600 * 1000,
 };
 
 // A snapshot is taken after so much (repl_options.log_bytes): what is not in one is applied again after a crash, 32 MiB
@@ -24,11 +27,23 @@ static uint64_t tail_bytes(const struct repl *r) {
   return r->consensus && consensus_alone(r->consensus) ? r->retention.log_bytes / 4 : r->retention.log_bytes;
 }
 
+// A transaction can be larger than the log. It must not push itself out before change streams and slow members have read
+// it. A prepared transaction is in the log twice, and a failover can add an incomplete copy.
+static uint64_t group_allowance(const struct repl *r) {
+  return loop_now_ms(r->loop) - r->retention.group_ms < GROUP_KEPT_MS ? GROUP_COPIES * r->retention.group_bytes : 0;
+}
+
+void pacing_note_group(struct repl *r, uint64_t bytes) {
+  if (GROUP_COPIES * bytes < group_allowance(r)) return;
+  r->retention.group_bytes = bytes;
+  r->retention.group_ms = loop_now_ms(r->loop);
+}
+
 // Four times as much is kept at most for members that are behind, or what replSetResizeOplog says. For one that copies
 // all data as much as the disk has room for: it has to come to its end however long it takes. A member that falls back
 // further begins an initial sync (anew).
 static uint64_t behind_bytes(const struct repl *r) {
-  return r->retention.kept_bytes ? r->retention.kept_bytes : r->retention.log_bytes * 4;
+  return (r->retention.kept_bytes ? r->retention.kept_bytes : r->retention.log_bytes * 4) + group_allowance(r);
 }
 
 // ... and for readers of local.oplog.rs and change streams, that may go on where they were. Not on a disk that is
@@ -36,6 +51,7 @@ static uint64_t behind_bytes(const struct repl *r) {
 static uint64_t readers_bytes(const struct repl *r) {
   uint64_t bytes = r->retention.kept_bytes ? r->retention.kept_bytes : r->retention.readers_bytes,
            room = store_free_bytes(r->store) / 4;
+  if (bytes) bytes += group_allowance(r);
   return bytes < room ? bytes : room;
 }
 
@@ -189,6 +205,18 @@ static bool give(const struct entry *e, uint64_t index,
   return fn(ctx, index, (int64_t)e->term, &doc);
 }
 
+// Replaces *e, the applied entry at `index`, with an empty one if it is a part of an incomplete group. Returns false if
+// the log has been cut too far to tell.
+static bool resolve_part(struct operation *op, struct repl *r, uint64_t index, struct entry **e) {
+  if (!group_is_part(*e, NULL)) return true;
+  enum group_state state = group_state(op, r->log, *e, index, consensus_commit(r->consensus));
+  if (state != GROUP_INCOMPLETE) return state == GROUP_COMPLETE;
+  struct entry *empty = group_empty_part(*e);
+  entry_unref(*e);
+  *e = empty;
+  return true;
+}
+
 // The time of the first document in [from, below). *at: its index; false: there is none.
 static bool time_from(struct operation *op, struct repl *r, uint64_t from, uint64_t below, uint64_t *at, uint64_t *ts) {
   for (*at = from; *at < below; (*at)++) {
@@ -230,11 +258,12 @@ bool repl_read_entry(struct operation *op, struct repl *r, uint64_t index,
   if (e)
     (void)entry_ref(e);
   else if (!raft_log_read(op, r->log, index, 1, READ_BYTES, &e))
-    return error_set(err, ERR_ChangeStreamHistoryLost, "the log does not reach back to entry %llu any more",
-                     (unsigned long long)index);
-  (void)give(e, index, fn, ctx);
+    e = NULL;
+  bool found = e && resolve_part(op, r, index, &e);
+  if (found) (void)give(e, index, fn, ctx);
   entry_unref(e);
-  return true;
+  return found || error_set(err, ERR_ChangeStreamHistoryLost, "the log does not reach back to entry %llu any more",
+                            (unsigned long long)index);
 }
 
 bool repl_read_log(struct operation *op, struct repl *r, uint64_t from,
@@ -254,13 +283,15 @@ bool repl_read_log(struct operation *op, struct repl *r, uint64_t from,
       n = raft_log_read(op, r->log, at,
                         r->apply.index - at < READ_ENTRIES ? (size_t)(r->apply.index - at) + 1 : READ_ENTRIES,
                         READ_BYTES, entries);
-    if (!n)
-      return error_set(err, ERR_OperationFailed, "the log was cut while it was read, at entry %llu",
-                       (unsigned long long)at);
+    bool cut = !n;
     for (size_t i = 0; i < n; i++, at++) {
-      more = more && give(entries[i], at, fn, ctx);
+      cut = cut || (more && !resolve_part(op, r, at, &entries[i]));
+      more = more && !cut && give(entries[i], at, fn, ctx);
       entry_unref(entries[i]);
     }
+    if (cut)
+      return error_set(err, ERR_OperationFailed, "the log was cut while it was read, at entry %llu",
+                       (unsigned long long)at);
     if (!op_yield_if_due(op, err)) return false;
   }
   return true;

@@ -76,16 +76,21 @@ bool proposals_resume(struct proposals *ps) {
 
 bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, uint64_t ts) {
   struct entry *e = entry_new(ENTRY_COMMAND, 0, bson_get_data(doc), doc->len);
+  bool sent = proposal_send_entry(ps, p, e, ts);
+  entry_unref(e);
+  return sent;
+}
+
+bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry *e, uint64_t ts) {
   uint64_t index = ps->next_deferred ? 0 : ps->submit(ps->ctx, e);
   if (index) add_sent(ps, p, index);
   if (ps->next_deferred) add_deferred(ps, p, e);
-  entry_unref(e);
   if (p->state == PROPOSAL_OPEN) {
     lock_release_all(&ps->locks, &p->owner);
     return false;
   }
   p->ts = ts;
-  p->bytes = doc->len;
+  p->bytes = e->len;
   p->refs++;
   ps->bytes += p->bytes;
   return true;

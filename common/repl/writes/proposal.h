@@ -62,6 +62,8 @@ bool proposals_resume(struct proposals *ps);
 // Sends or defers `doc` as the proposal's entry. false: refused, nothing of it was or will be written; its locks are
 // free.
 bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, uint64_t ts);
+// Like proposal_send(), but takes a reference to an existing entry instead of copying a document.
+bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry *e, uint64_t ts);
 void proposals_applied(struct proposals *ps,
                        uint64_t index); // everything up to `index` is applied: locks are freed, then all are woken
 // Ends the term: sent proposals are lost with `code`, and deferred ones are refused.

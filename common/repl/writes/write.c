@@ -15,6 +15,7 @@
 #include "common/net/loop/wait_reason.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/writes/write_parts.h"
 
 enum {
   IN_FLIGHT_BYTES = 32 << 20,   // proposed and not applied
@@ -23,11 +24,15 @@ enum {
   HELD_WAIT_MS = 1000, // of a transaction for a namespace: who has it may wait for the transaction, over other shards
   ALONE_MS = 500,      // who wants a namespace alone keeps others out so long, while transactions have it,
   LEAST_FREE_BYTES = 64 << 20, // of the file system: below that a primary takes no more writes
+  LOCK_BYTES = 144,            // the memory of a lock, without its key
 };
 
 struct write {
   struct repl *repl;
-  struct change_list list; // of the open proposal
+  struct change_list list;  // of the open proposal
+  struct write_parts parts; // the changes before those in `list`, if the proposal is an entry group
+  size_t part_bytes;        // see write_split_at(); 0 = never
+  size_t lock_bytes;
   struct proposals *ps;
   uint64_t writer;
   struct proposal *open;  // NULL = nothing locked or changed since the last one
@@ -58,7 +63,9 @@ static void drop_open(struct write *w) {
   if (w->open) proposal_unref(w->ps, w->open);
   w->open = NULL;
   w->checked_in = 0;
+  w->lock_bytes = 0;
   changes_clear(&w->list);
+  write_parts_clear(&w->parts);
 }
 
 static void write_cleanup(void *arg) {
@@ -109,8 +116,12 @@ bool write_is_unwanted(const struct write *w) {
 }
 
 size_t write_bytes(const struct write *w, uint32_t *changes) {
-  *changes = w->list.n;
-  return w->list.bytes;
+  *changes = w->parts.changes + w->list.n;
+  return w->parts.bytes + w->list.bytes;
+}
+
+size_t write_lock_bytes(const struct write *w) {
+  return w->lock_bytes;
 }
 
 bool write_has_namespace(const struct write *w, const char *ns) {
@@ -130,7 +141,9 @@ static bool take(struct write *w, enum lock_kind kind, const void *key, size_t l
   if (!w->failed && w->held && w->term != w->ps->term) w->failed = ERR_NotWritablePrimary; // its locks may be another's
   if (w->failed) return false;                                                             // write_wait() says why
   open_proposal(w);
+  const struct hold *newest = w->open->owner.holds;
   if (lock_take(&w->ps->locks, &w->open->owner, kind, key, len, mode, &lock)) {
+    if (w->open->owner.holds != newest) w->lock_bytes += LOCK_BYTES + len;
     if (w->refused == lock) drop_refused(w);
     return true;
   }
@@ -177,6 +190,38 @@ static void fail_open(struct write *w, int32_t code) {
   drop_open(w);
 }
 
+// Returns 0 if the entry may be proposed, and an error code otherwise.
+static int32_t check_entry(const struct write *w, const bson_t *doc) {
+  struct error why;
+  if (doc->len > ENTRY_MOST_BYTES) return ERR_BSONObjectTooLarge;
+  // invariant: what was not found was not there
+  if (!store_all_read(w->repl->store, w->unread, &why) || !store_can_apply(w->repl->store, doc, &why)) return why.code;
+  return 0;
+}
+
+// send_entry() and send_group() return 0 and set *ts to the time of the last entry, or return an error code.
+static int32_t send_entry(struct write *w, uint64_t *ts) {
+  *ts = cluster_clock_tick(w->ps->clock);
+  const bson_t *doc = changes_finish(&w->list, *ts, clock_wall_ms());
+  int32_t code = check_entry(w, doc);
+  return code ? code : proposal_send(w->ps, w->open, doc, *ts) ? 0 : ERR_NotWritablePrimary;
+}
+
+static int32_t send_group(struct write *w, uint64_t *ts) {
+  uint64_t at = w->list.at, prepared_at = w->list.prepared_at;
+  write_at(w, 0, 0);
+  write_parts_add(&w->parts, &w->list);
+  for (size_t i = 0; i < w->parts.n; i++) {
+    bson_t doc;
+    entry_doc(w->parts.list[i].entry, &doc);
+    int32_t code = check_entry(w, &doc);
+    if (code) return code;
+  }
+  *ts = write_parts_send(&w->parts, w->ps, w->open, at, prepared_at);
+  write_parts_clear(&w->parts);
+  return *ts ? 0 : ERR_NotWritablePrimary;
+}
+
 // Sends the open proposal, which has changes.
 static void send_open(struct write *w) {
   ATOMIC_SECTION();
@@ -186,20 +231,10 @@ static void send_open(struct write *w) {
     fail_open(w, ps->term ? ERR_NotWritablePrimary : ps->refusal);
     return;
   }
-  uint64_t ts = cluster_clock_tick(ps->clock);
-  const bson_t *doc = changes_finish(&w->list, ts, clock_wall_ms());
-  if (doc->len > ENTRY_MOST_BYTES) {
-    fail_open(w, ERR_BSONObjectTooLarge);
-    return;
-  }
-  // invariant: what was not found was not there
-  struct error why;
-  if (!store_all_read(w->repl->store, w->unread, &why) || !store_can_apply(w->repl->store, doc, &why)) {
-    fail_open(w, why.code);
-    return;
-  }
-  if (!proposal_send(ps, w->open, doc, ts)) {
-    fail_open(w, ERR_NotWritablePrimary);
+  uint64_t ts = 0;
+  int32_t refusal = w->parts.n ? send_group(w, &ts) : send_entry(w, &ts);
+  if (refusal) {
+    fail_open(w, refusal);
     return;
   }
   if (!w->n_sent) w->awaited_index = w->last_index;
@@ -225,15 +260,33 @@ static void continue_in_new_entry(struct write *w) {
 
 struct change_list *write_changes(struct write *w) {
   open_proposal(w);
+  write_expect(w, 0);
   size_t full = w->n_sent ? ENTRY_TARGET_BYTES : FIRST_ENTRY_BYTES;
   if (!w->atomic && w->list.n && w->list.bytes + w->list.patched_bytes >= full) continue_in_new_entry(w);
   if (!w->held) w->open->owner.mark = w->ps->locks.next_hold; // what is locked from now on is for the next statement
   return &w->list;
 }
 
+void write_split_at(struct write *w, size_t bytes) {
+  w->part_bytes = bytes;
+}
+
+void write_expect(struct write *w, size_t bytes) {
+  if (w->part_bytes && w->list.bytes + bytes >= w->part_bytes) write_end_part(w);
+}
+
+void write_end_part(struct write *w) {
+  INVARIANT(w->atomic);
+  write_parts_add(&w->parts, &w->list);
+}
+
+bool write_has_parts(const struct write *w) {
+  return w->parts.n != 0;
+}
+
 struct saving {
-  bson_t *namespaces, *locks;
-  uint32_t n_namespaces, n_locks;
+  bson_t *array;
+  uint32_t n;
 };
 
 static void save_lock(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
@@ -244,40 +297,85 @@ static void save_lock(void *ctx, enum lock_kind kind, enum lock_mode mode, const
   buf_add_byte(&b, (uint8_t)kind);
   buf_add_byte(&b, (uint8_t)mode);
   buf_add(&b, key, len);
-  bson_uint32_to_string(s->n_locks++, &name, text, sizeof text);
-  BSON_APPEND_BINARY(s->locks, name, BSON_SUBTYPE_BINARY, b.data, (uint32_t)b.len);
+  bson_uint32_to_string(s->n++, &name, text, sizeof text);
+  BSON_APPEND_BINARY(s->array, name, BSON_SUBTYPE_BINARY, b.data, (uint32_t)b.len);
+}
+
+static void save_namespace(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
+  struct saving *s = ctx;
+  char text[16];
+  const char *name;
   if (kind != LOCK_NAMESPACE) return;
-  bson_uint32_to_string(s->n_namespaces++, &name, text, sizeof text);
-  bson_append_utf8(s->namespaces, name, -1, (const char *)key, (int)len);
+  bson_uint32_to_string(s->n++, &name, text, sizeof text);
+  bson_append_utf8(s->array, name, -1, (const char *)key, (int)len);
 }
 
 void write_save(const struct write *w, bson_t *out) {
-  bson_t namespaces = BSON_INITIALIZER, locks = BSON_INITIALIZER;
-  struct saving s = {.namespaces = &namespaces, .locks = &locks};
-  if (w->open) lock_each(&w->open->owner, save_lock, &s);
-  BSON_APPEND_ARRAY(out, "ns", &namespaces);
-  BSON_APPEND_ARRAY(out, "locks", &locks);
+  bson_t array;
+  BSON_APPEND_ARRAY_BEGIN(out, "ns", &array);
+  if (w->open) lock_each(&w->open->owner, save_namespace, &(struct saving){.array = &array});
+  bson_append_array_end(out, &array);
+  if (w->parts.n) return;
+  BSON_APPEND_ARRAY_BEGIN(out, "locks", &array);
+  if (w->open) lock_each(&w->open->owner, save_lock, &(struct saving){.array = &array});
+  bson_append_array_end(out, &array);
   if (w->list.n) BSON_APPEND_ARRAY(out, "c", &w->list.changes);
-  bson_destroy(&namespaces);
+}
+
+struct part_saving {
+  struct saving locks; // those that fn has not received yet
+  size_t part_bytes;
+  bool (*fn)(void *ctx, const bson_t *saved);
+  void *ctx;
+  bool ok;
+};
+
+static void save_part(struct part_saving *s, const char *field, const bson_t *array) {
+  bson_t saved = BSON_INITIALIZER;
+  BSON_APPEND_ARRAY(&saved, field, array);
+  s->ok = s->fn(s->ctx, &saved);
+  bson_destroy(&saved);
+}
+
+static void save_lock_in_part(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
+  struct part_saving *s = ctx;
+  if (!s->ok) return;
+  save_lock(&s->locks, kind, mode, key, len);
+  if (s->locks.array->len < s->part_bytes) return;
+  save_part(s, "locks", s->locks.array);
+  bson_reinit(s->locks.array);
+  s->locks.n = 0;
+}
+
+bool write_save_parts(struct write *w, bool (*fn)(void *ctx, const bson_t *saved), void *ctx) {
+  bson_t locks = BSON_INITIALIZER, doc, changes;
+  struct part_saving s = {.locks.array = &locks, .part_bytes = w->part_bytes, .fn = fn, .ctx = ctx, .ok = true};
+  write_end_part(w);
+  lock_each(&w->open->owner, save_lock_in_part, &s);
+  if (s.ok && s.locks.n) save_part(&s, "locks", &locks);
   bson_destroy(&locks);
+  for (size_t i = 0; s.ok && i < w->parts.n; i++) {
+    entry_doc(w->parts.list[i].entry, &doc);
+    if (doc_doc(&doc, "c", &changes)) save_part(&s, "c", &changes);
+  }
+  return s.ok;
 }
 
 static bool again(void *ctx, const struct change *c) {
-  change_again(write_changes(ctx), &c->raw);
+  change_again(ctx, &c->raw);
   return true;
 }
 
 bool write_restore(struct write *w, const bson_t *saved) {
   bson_t locks;
   bson_iter_t it;
-  if (!doc_doc(saved, "locks", &locks) || !bson_iter_init(&it, &locks)) return false;
-  while (bson_iter_next(&it)) {
+  for (bool more = doc_doc(saved, "locks", &locks) && bson_iter_init(&it, &locks); more && bson_iter_next(&it);) {
     const uint8_t *b;
     uint32_t len;
     bson_iter_binary(&it, NULL, &len, &b);
     if (len < 2 || !take(w, (enum lock_kind)b[0], b + 2, len - 2, (enum lock_mode)b[1])) return false;
   }
-  changes_each(saved, again, w);
+  changes_each(saved, again, &w->list); // not split, because a change can depend on the names in the preceding ones
   return true;
 }
 
@@ -299,7 +397,7 @@ void write_of_move(struct write *w) {
 }
 
 bool write_is_empty(const struct write *w) {
-  return !w->list.n;
+  return !w->list.n && !w->parts.n;
 }
 
 void write_yields_to_transactions(struct write *w) {
@@ -330,7 +428,7 @@ static bool say_failed(struct write *w, struct error *err) {
 
 bool write_propose(struct write *w, struct error *err) {
   if (w->held) return !w->failed || say_failed(w, err);
-  if (!w->failed && w->open && w->list.n) send_open(w);
+  if (!w->failed && w->open && !write_is_empty(w)) send_open(w);
   drop_open(w); // locks without changes
   return w->failed ? say_failed(w, err) : true;
 }

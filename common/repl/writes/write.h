@@ -26,7 +26,7 @@ struct write;
 struct write *write_begin(struct operation *op, struct repl *r);
 
 // Begins a held write, which lives in `a` across commands. Nothing is proposed before write_release(), and then all
-// changes form one entry. Later statements share the locks of earlier ones, and see their changes through a view
+// changes take effect together. Later statements share the locks of earlier ones, and see their changes through a view
 // (common/store/mvcc/view.h). If another write holds a lock, write_wait() fails with WriteConflict. For a namespace
 // lock it waits up to one second and then fails with LockTimeout.
 struct write *write_begin_held(struct arena *a, struct repl *r);
@@ -36,10 +36,15 @@ void write_release(struct write *w); // Turns a held write into an ordinary one,
 bool write_is_unwanted(const struct write *w);
 // Returns the size of the unproposed changes, and their number in *changes.
 size_t write_bytes(const struct write *w, uint32_t *changes);
+size_t write_lock_bytes(const struct write *w); // Returns the approximate memory of a held write's locks.
 // write_save() serializes a held write as {ns: [namespaces], locks, c: changes}. A later primary passes the document to
 // write_restore() before any other write runs. That function takes the same locks, and returns false if one is held.
 void write_save(const struct write *w, bson_t *out);
 bool write_restore(struct write *w, const bson_t *saved);
+// If the write has parts, write_save() stores only `ns`, and write_save_parts() passes the rest to fn as a series of
+// documents {locks} and {c}. fn may yield. If it returns false, so does write_save_parts(). To restore the write, call
+// write_restore() and write_end_part() for each document in order.
+bool write_save_parts(struct write *w, bool (*fn)(void *ctx, const bson_t *saved), void *ctx);
 // Sets the commit time of a cross-shard transaction, from which on snapshots contain the changes. `prepared_at` is the
 // time at which this shard prepared the transaction, or 0 on the coordinator.
 void write_at(struct write *w, uint64_t time, uint64_t prepared_at);
@@ -72,6 +77,14 @@ void write_is_patient(struct write *w);
 // commit form one entry.
 struct change_list *write_changes(struct write *w);
 void write_atomic(struct write *w);
+// An atomic or held write can be divided into parts, which it proposes as an entry group (common/store/entry_group.h).
+// write_end_part() ends the current part unless it is empty. After write_split_at(), write_changes() does so when the
+// part has reached `bytes`. Call write_expect() before write_changes() with the size of a large document, so that it
+// begins a new part. A part then fits into a document of local.oplog.rs.
+void write_end_part(struct write *w);
+void write_split_at(struct write *w, size_t bytes);
+void write_expect(struct write *w, size_t bytes);
+bool write_has_parts(const struct write *w);
 // Records that the caller has checked a condition, such as the shard version, that must still hold when the changes are
 // proposed. Builds with SLOW_INVARIANTS abort if the fiber yields in between. Has no effect on a transaction's write.
 void write_checked(struct write *w);

@@ -2,7 +2,9 @@
 //
 // Every statement carries {lsid, txnNumber, autocommit: false}; the first one that a member gets also startTransaction:
 // true and, if the client gave one, readConcern {level, afterClusterTime | atClusterTime}. A member's reply says
-// readOnly: true as long as the transaction wrote nothing there. On `admin`, with the same fields:
+// readOnly: true as long as the transaction wrote nothing there. For a large transaction, it also has writtenMB. The
+// router copies that field into `participants`, and the coordinator allows the participant more time to prepare.
+// On `admin`, with the same fields:
 //
 //   {commitTransaction: 1, statements: n}    where at most one member wrote. With statements: 0 it asks the one that
 //                                            coordinates for the outcome: an open transaction has some, and ends by it

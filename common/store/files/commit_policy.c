@@ -71,13 +71,31 @@ static int64_t replay_us(const struct store *s, const struct db *d) {
   return s->policy.apply_us - d->began_apply_us;
 }
 
+// Writes some dirty pages to the WAL. Returns false if none was left.
+static bool spill_some(struct db *d) {
+  size_t pinned = page_cache_stats().pinned_pages;
+  page_cache_force_spills(true);
+  for (int i = 0; i < SPILL_PAGES; i++) db_access_page(d);
+  page_cache_force_spills(false);
+  return page_cache_stats().pinned_pages < pinned;
+}
+
+// Commits while an entry is being applied, when no fiber may run. If the entry is a long one, its pauses continue.
+static void commit_in_entry(struct store *s, struct db *d) {
+  if (s->pause && d->deferred) {
+    db_prepare_commit(d);
+    while (spill_some(d)) s->pause(s->pause_ctx);
+  }
+  db_commit(d);
+}
+
 void policy_entry_applied(struct store *s, struct db *d) {
   size_t most = deferrable_bytes(s);
   d->entry_bytes += s->policy.entry_bytes;
   d->written = true;
   if (most > d->limits->commit_dirty && d->dirty_bytes >= d->limits->defer_from && is_amplified(d)) d->deferred = true;
   if (d->dirty_bytes < d->limits->commit_dirty) return;
-  if (!d->deferred || d->dirty_bytes >= 2 * most || replay_us(s, d) >= MOST_REPLAY_US) db_commit(d);
+  if (!d->deferred || d->dirty_bytes >= 2 * most || replay_us(s, d) >= MOST_REPLAY_US) commit_in_entry(s, d);
 }
 
 static bool is_due(const struct store *s, const struct db *d, int64_t now_ms) {
@@ -100,15 +118,6 @@ struct db *policy_next_due(struct store *s, int64_t now_ms) {
     if (is_due(s, d, now_ms) && (!due || d->since_ms < due->since_ms)) due = d;
   }
   return due ? due : bytes >= deferrable_bytes(s) ? largest : NULL;
-}
-
-// Writes some dirty pages to the WAL. Returns false if none was left.
-static bool spill_some(struct db *d) {
-  size_t pinned = page_cache_stats().pinned_pages;
-  page_cache_force_spills(true);
-  for (int i = 0; i < SPILL_PAGES; i++) db_access_page(d);
-  page_cache_force_spills(false);
-  return page_cache_stats().pinned_pages < pinned;
 }
 
 // If a page changes after it was spilled, the commit must compute the checksums of the WAL again, in one step. Entries

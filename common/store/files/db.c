@@ -276,6 +276,8 @@ void db_commit(struct db *d) {
   end_transaction(d);
   if (!wrote) return;
   d->unsynced = true;
+  // No fiber can start a checkpoint while an entry group is applied, and one in the event loop could cause an election.
+  if (d->awaits_pool) return;
   if (db_wal_past(d, db_wal_limit(d)) && !d->checkpointing && d->wal_bytes <= room_left(d->path)) db_checkpoint(d);
 }
 
@@ -296,6 +298,7 @@ bool db_due(const struct db *d, int64_t now_ms) {
 
 void db_checkpoint(struct db *d) {
   int frames = 0, copied = 0;
+  d->awaits_pool = false;
   db_sync_names(d);
   int rc = sqlite3_wal_checkpoint_v2(d->sql, NULL, SQLITE_CHECKPOINT_PASSIVE, &frames, &copied);
   if (rc != SQLITE_OK && (rc & 0xff) != SQLITE_BUSY) db_fatal(d, "checkpoint");

@@ -63,6 +63,7 @@ struct db {
   bool named;         // the directory was fsynced since the file and its WAL were made
   bool last_pass;     // the checkpoint is about to end, if nothing much comes in
   bool checkpointing; // a thread of the pool is at it
+  bool awaits_pool;   // an entry group has written it since its last checkpoint, so a commit must not run one
   unsigned pins;      // may not be closed: a job in the pool, an active scan
   bool prepared;      // db_prepare_commit() has run, and nothing has been written since
   // The state of the commit policy (commit_policy.h).

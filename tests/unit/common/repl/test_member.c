@@ -17,6 +17,7 @@
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
+#include "common/store/entry_group.h"
 #include "common/store/reads/scan.h"
 
 enum { KILLS = 100, WRITERS = 4, MOST = 100000 };
@@ -485,6 +486,85 @@ static void life(struct operation *op) {
   remove_dir(&f);
 }
 
+// --- entry groups ---
+
+static void put_id(struct change_list *l, struct member_fixture *f, int64_t id) {
+  struct collection *c = store_collection(f->store, "db.c");
+  bson_t doc = BSON_INITIALIZER;
+  BSON_APPEND_INT64(&doc, "_id", id);
+  change_put(l, c, c->files[0]->id, collection_next_rid(c), &doc);
+  bson_destroy(&doc);
+}
+
+// Logs one part of a group, which inserts a document, and waits until the part is committed.
+static void log_part(struct operation *op, struct member_fixture *f, uint64_t first, uint32_t left, int64_t id) {
+  struct change_list list;
+  changes_init(&list);
+  put_id(&list, f, id);
+  bson_t *doc = arena_bson(op->arena);
+  bson_concat(doc, changes_finish(&list, cluster_clock_tick(&f->clock), clock_wall_ms()));
+  entry_part_append(&(struct entry_part){.first = first, .left = left}, arena_bson(op->arena), doc);
+  struct entry *e = entry_new(ENTRY_COMMAND, 0, bson_get_data(doc), doc->len);
+  uint64_t index = drive_propose(f->r, e);
+  entry_unref(e);
+  changes_cleanup(&list);
+  while (consensus_commit(f->r->consensus) < index || f->r->apply.fiber_runs) assert_true(op_sleep(op, 1, NULL));
+}
+
+static bool count_put(void *ctx, const struct change *c) {
+  *(int *)ctx += !strcmp(c->kind, "p") && !memcmp(c->uuid, uuid, sizeof uuid);
+  return true;
+}
+
+static bool count_puts(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {
+  changes_each(entry, count_put, ctx);
+  return true;
+}
+
+static void complete_and_pending_groups(struct operation *op, struct member_fixture *f) {
+  create_collection(op, f);
+  log_part(op, f, 1, 2, 1);
+  log_part(op, f, 1, 1, 2);
+  assert_false(is_there(op, f, 1) || is_there(op, f, 2));
+  log_part(op, f, 1, 0, 3);
+  assert_true(is_there(op, f, 1) && is_there(op, f, 2) && is_there(op, f, 3));
+  log_part(op, f, 2, 3, 4); // the member stops before it has logged the last two parts
+  log_part(op, f, 2, 2, 5);
+}
+
+// A part of this group takes the index that the last part of the incomplete group would have had.
+static void group_after_incomplete_one(struct operation *op, struct member_fixture *f) {
+  struct write *w = write_begin(op, f->r);
+  write_atomic(w);
+  write_split_at(w, 1);
+  for (int64_t id = 6; id <= 8; id++) put_id(write_changes(w), f, id);
+  assert_true(write_has_parts(w) && write_commit(op, w, NULL));
+  for (int64_t id = 1; id <= 8; id++) assert_int_equal(is_there(op, f, id), id != 4 && id != 5);
+  int puts = 0;
+  assert_true(repl_read_log(op, f->r, 1, count_puts, &puts, NULL));
+  assert_int_equal(puts, 6);
+}
+
+static void groups(struct operation *op) {
+  struct member_fixture f = {0};
+  struct error err = {0};
+  make_dir(&f);
+  must_open(op, &f);
+  assert_true(repl_initiate(op, f.r, NULL, &err));
+  wait_primary(op, &f);
+  in_piece(op, &f, complete_and_pending_groups);
+  close_member(op, &f);
+  must_open(op, &f);
+  wait_primary(op, &f);
+  in_piece(op, &f, group_after_incomplete_one);
+  close_member(op, &f);
+  remove_dir(&f);
+}
+
+static void test_groups(void **state) {
+  in_fiber(groups);
+}
+
 static void test_life(void **state) {
   in_fiber(life);
 }
@@ -556,9 +636,8 @@ int main(void) {
   (void)log_open("/dev/null", true, NULL);
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_killed), // forks: before this process has a thread pool
-      cmocka_unit_test(test_life),
-      cmocka_unit_test(test_stopping),
-      cmocka_unit_test(test_times_of_the_log),
+      cmocka_unit_test(test_life),     cmocka_unit_test(test_groups),
+      cmocka_unit_test(test_stopping), cmocka_unit_test(test_times_of_the_log),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
