@@ -16,6 +16,8 @@ enum {
   SLAB_BYTES = 2 << 20, // the size of a huge page
   SMALL_SLABS = 4,      // the first slabs use ordinary pages, so that an idle process stays small
   FIRST_BUCKETS = 16,
+  CACHE_LINE = 64,
+  PREFETCH_BYTES = 10 * CACHE_LINE,
   LOCK_PAGE = (1 << 30) / PAGE_BYTES + 1, // SQLite gives a page this number briefly while it reorders pages
 };
 
@@ -230,7 +232,10 @@ static sqlite3_pcache_page *on_fetch(sqlite3_pcache *handle, unsigned key, int c
   if (c->own) return standard.xFetch(c->own, key, create);
   if (create == IF_EASY && pool.forces_spills) return NULL;
   pool.accesses++;
-  struct page *p = find(c, key);
+  struct page *p = *bucket(c, key);
+  // SQLite reads its header and the page's cell pointers next. Prefetching them overlaps several cache misses.
+  for (size_t at = 0; p && at < PREFETCH_BYTES; at += CACHE_LINE) __builtin_prefetch((const uint8_t *)p + at);
+  p = find(c, key);
   if (p) {
     pin(p);
     return &p->handle;

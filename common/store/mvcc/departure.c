@@ -48,7 +48,7 @@ void departure_remove_file(struct store_file *f) {
   sqlite3_stmt *rows = table_cursor(t, CURSOR_FORWARD);
   sqlite3_bind_int64(rows, 1, 0);
   while (db_step(t->db, rows)) {
-    struct key stored = column_key(rows, 1);
+    struct key stored = column_document(t->db, rows);
     bson_t doc;
     doc_view(&doc, stored.data, stored.len);
     departure_remove_document(c, sqlite3_column_int64(rows, 0), &doc);

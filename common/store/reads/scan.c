@@ -205,7 +205,7 @@ const bson_t *scan_document(struct scan *s, const struct scan_row *row) {
   }
   struct key bytes;
   if (from && !s->indexed && from->stmt && from->rid == row->rid && !from->file->heir && from->file_id == row->file) {
-    bytes = column_key(from->stmt, 1); // the very row the source stands on
+    bytes = column_document(from->file->table.db, from->stmt); // the very row the source stands on
   } else {
     struct store_file *f = scan_file(s, row->file);
     if (!f || !scan_fetch(s, f, row->rid)) return NULL;

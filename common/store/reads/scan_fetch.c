@@ -53,7 +53,7 @@ static bool fetch_by_blob(struct scan *s, int64_t rid) {
   // An idle cursor keeps the copy's memory, so large documents are left to the statement.
   if (len > 0 && len <= MAX_BYTES &&
       sqlite3_blob_read(s->doc_blob, buf_reserve(&s->doc_copy, (size_t)len), len, 0) == SQLITE_OK) {
-    s->doc_bytes = (struct key){s->doc_copy.data, (size_t)len};
+    s->doc_bytes = stored_document_decode(t->db, s->doc_stmt, rid, (struct key){s->doc_copy.data, (size_t)len});
     return true;
   }
   close_blob(s);
@@ -80,7 +80,7 @@ bool scan_fetch(struct scan *s, struct store_file *f, int64_t rid) {
   if (fetch_by_blob(s, rid)) return true;
   sqlite3_bind_int64(s->doc_stmt, 1, rid);
   if (db_step(f->table.db, s->doc_stmt)) {
-    s->doc_bytes = column_key(s->doc_stmt, 1);
+    s->doc_bytes = column_document(f->table.db, s->doc_stmt);
     return true;
   }
   scan_release_document(s);

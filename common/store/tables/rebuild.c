@@ -27,7 +27,7 @@ static int64_t fill(struct table *t, struct table_index *i, bool report) {
   sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
   sqlite3_bind_int64(s, 1, INT64_MIN);
   while (db_step(t->db, s)) {
-    struct key bytes = column_key(s, 1);
+    struct key bytes = column_document(t->db, s);
     struct index_rows rows = {.index = i};
     struct index_keys keys;
     int32_t failed;

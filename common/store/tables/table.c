@@ -350,6 +350,7 @@ sqlite3_stmt *table_cursor(struct table *t, enum cursor_kind kind) {
 }
 
 void table_cursor_back(struct table *t, enum cursor_kind kind, sqlite3_stmt *s) {
+  stored_document_release(s);
   give_back(&t->idle[kind], s);
 }
 
@@ -380,7 +381,7 @@ bool table_get(struct table *t, int64_t rid, sqlite3_stmt **held, struct key *do
     *held = NULL;
     return false;
   }
-  *doc = column_key(*held, 1);
+  *doc = column_document(t->db, *held);
   return true;
 }
 

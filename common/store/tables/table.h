@@ -1,6 +1,6 @@
 // The SQL tables that hold the documents and indexes of one file. No function here yields.
 //
-//   documents(rid INTEGER PRIMARY KEY, doc BLOB)    the BSON documents
+//   documents(rid INTEGER PRIMARY KEY, doc BLOB)    the documents (stored_document.h)
 //   index_<n>(key BLOB, rid)                        the encoded keys of index n, WITHOUT ROWID
 //
 // The primary key of an index is `key` if it is unique, and (key, rid) if it can hold duplicates. A range file has one
@@ -20,6 +20,7 @@
 #include "common/store/tables/build_progress.h"
 #include "common/store/change.h"
 #include "common/store/files/db.h"
+#include "common/store/tables/stored_document.h"
 
 // The kinds of cached scan statements. A scan takes a statement from the cache and returns it when the scan is saved.
 enum cursor_kind { CURSOR_FORWARD, CURSOR_BACKWARD, CURSOR_GET, CURSOR_AHEAD /* of documents only */, CURSOR_KINDS };

@@ -55,7 +55,7 @@ static int64_t build_documents(struct table *t, struct table_index *i, int64_t *
   sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
   sqlite3_bind_int64(s, 1, *rid);
   for (; count < n && *rid < last && db_step(t->db, s); count++) {
-    struct key bytes = column_key(s, 1);
+    struct key bytes = column_document(t->db, s);
     bson_t doc;
     doc_view(&doc, bytes.data, bytes.len);
     *rid = sqlite3_column_int64(s, 0);

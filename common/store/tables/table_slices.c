@@ -52,7 +52,7 @@ static size_t rids_by_scan(struct table *t, struct key min, struct key max, size
   size_t found = 0;
   while (found < n && db_step(t->db, s)) {
     arena_reset(scratch);
-    struct key bytes = column_key(s, 1);
+    struct key bytes = column_document(t->db, s);
     struct shard_point at;
     bson_t doc;
     doc_view(&doc, bytes.data, bytes.len);

@@ -206,9 +206,10 @@ static struct arena *arena_for_keys(struct arena *a, struct arena **own) {
 }
 
 static void insert_document(struct table *t, struct arena *a, int64_t rid, const bson_t *doc) {
+  struct key stored = stored_document_encode(a, doc);
   sqlite3_stmt *s = inserting(t);
   sqlite3_bind_int64(s, 1, rid);
-  bind_blob(s, 2, bson_get_data(doc), doc->len);
+  bind_key(s, 2, stored);
   db_run(t->db, s);
   struct arena *own __attribute__((cleanup(arena_cleanup))) = NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
@@ -219,7 +220,7 @@ static void insert_document(struct table *t, struct arena *a, int64_t rid, const
   }
   t->count++;
   t->bytes += doc->len;
-  t->db->dirty_bytes += doc->len + ROW_OVERHEAD;
+  t->db->dirty_bytes += stored.len + ROW_OVERHEAD;
   if (rid >= t->next_rid) t->next_rid = rid + 1;
 }
 
@@ -282,8 +283,9 @@ static void overwrite_document(struct table *t, struct arena *a, int64_t rid, st
   if (rc != SQLITE_OK || sqlite3_blob_close(blob) != SQLITE_OK) db_fatal(t->db, "overwriting a part of a document");
 }
 
-static void patch_document(struct table *t, struct arena *a, int64_t rid, const bson_t *old, struct patch patch) {
-  if (!patch_is_in_place(patch)) {
+static void patch_document(struct table *t, struct arena *a, int64_t rid, const bson_t *old, bool compressed,
+                           struct patch patch) {
+  if (compressed || !patch_is_in_place(patch)) {
     replace_document(t, a, rid, old, patch_apply(a, patch, old));
     return;
   }
@@ -303,7 +305,7 @@ bool table_patch(struct table *t, struct arena *a, int64_t rid, struct patch pat
   if (fits) {
     t->changed = true;
     if (changed) changed(ctx, rid, &old);
-    patch_document(t, a, rid, &old, patch);
+    patch_document(t, a, rid, &old, stored_document_is_compressed(column_key(held, 1)), patch);
   }
   table_cursor_back(t, CURSOR_GET, held);
   return fits;

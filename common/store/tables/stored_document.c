@@ -1,0 +1,92 @@
+// See stored_document.h.
+#include "common/store/tables/stored_document.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <zstd.h>
+
+#include "common/base/log.h"
+#include "common/base/memory.h"
+
+enum {
+  MIN_BYTES = 128 << 10, // smaller documents are often scanned, and expanding them would slow that down
+  MAX_BYTES = 4 << 20,   // a larger document would block the event loop for more than about ten milliseconds
+  SAMPLE_BYTES = 16 << 10,
+  LEVEL = -1, // the fastest level that still finds most repetitions
+};
+
+struct expansion {
+  struct expansion *next;
+  const sqlite3_stmt *cursor;
+  int64_t rid;
+  size_t len;
+  uint8_t data[];
+};
+
+static struct expansion *expansions; // at most one for each active cursor; only the event loop's thread uses them
+
+// Returns the compressed size, or 0 if that is more than `capacity`.
+static size_t compress(void *to, size_t capacity, const uint8_t *data, size_t len) {
+  size_t compressed = ZSTD_compress(to, capacity, data, len, LEVEL);
+  return ZSTD_isError(compressed) ? 0 : compressed;
+}
+
+struct key stored_document_encode(struct arena *a, const bson_t *doc) {
+  struct key plain = {bson_get_data(doc), doc->len};
+  if (plain.len < MIN_BYTES || plain.len > MAX_BYTES) return plain;
+  uint8_t *to = arena_alloc(a, plain.len / 2);
+  // A sample avoids most of the work for data that is already compressed, such as images.
+  if (!compress(to, SAMPLE_BYTES - SAMPLE_BYTES / 4, plain.data + plain.len / 2, SAMPLE_BYTES)) return plain;
+  size_t len = compress(to, plain.len / 2, plain.data, plain.len);
+  return len ? (struct key){to, len} : plain;
+}
+
+bool stored_document_is_compressed(struct key stored) {
+  static const uint8_t magic[] = {0x28, 0xb5, 0x2f, 0xfd};
+  return stored.len >= sizeof magic && memcmp(stored.data, magic, sizeof magic) == 0;
+}
+
+static struct expansion **expansion_of(const sqlite3_stmt *cursor) {
+  struct expansion **at = &expansions;
+  while (*at && (*at)->cursor != cursor) at = &(*at)->next;
+  return at;
+}
+
+void stored_document_release(const sqlite3_stmt *cursor) {
+  struct expansion **at = expansion_of(cursor), *e = *at;
+  if (!e) return;
+  *at = e->next;
+  free(e);
+}
+
+static struct expansion *expand(const struct db *d, int64_t rid, struct key stored) {
+  unsigned long long len = ZSTD_getFrameContentSize(stored.data, stored.len);
+  if (len <= MAX_BYTES) {
+    struct expansion *e = malloc(sizeof *e + len);
+    if (!e) memory_exhausted(len);
+    *e = (struct expansion){.rid = rid, .len = len};
+    if (ZSTD_decompress(e->data, len, stored.data, stored.len) == len) return e;
+    free(e);
+  }
+  log_fatal("STORAGE", "A compressed document cannot be expanded; exiting", "path:s rid:l advice:s", d->path, rid,
+            "the file is damaged: restore the data directory, or empty it and let this member sync from its set");
+}
+
+struct key stored_document_decode(const struct db *d, sqlite3_stmt *cursor, int64_t rid, struct key stored) {
+  if (!stored_document_is_compressed(stored)) return stored;
+  struct expansion *e = *expansion_of(cursor);
+  if (!e || e->rid != rid) {
+    stored_document_release(cursor);
+    e = expand(d, rid, stored);
+    e->cursor = cursor;
+    e->next = expansions;
+    expansions = e;
+  }
+  return (struct key){e->data, e->len};
+}
+
+struct key column_document(const struct db *d, sqlite3_stmt *cursor) {
+  struct key stored = column_key(cursor, 1);
+  if (!stored_document_is_compressed(stored)) return stored;
+  return stored_document_decode(d, cursor, sqlite3_column_int64(cursor, 0), stored);
+}
