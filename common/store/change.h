@@ -30,7 +30,8 @@
 //   ns, sk    The namespace, and the shard key pattern unless it is _id or empty. They are omitted if they are the last
 //             ones that the entry has named. Old entries can lack them (change_names.h).
 //   w         The outline of an update (common/query/update/outline.h). Without it, the document was replaced.
-//   key       The old document key, if the other fields do not determine it.
+//   key       The old document key, if the other fields do not determine it. For a measurement, it is always present and
+//             has the _id, the time and a hash (common/node/replication/apply_measurement.h).
 //   b         The old version of the document, if the collection keeps pre-images.
 //   q: true   The delete belongs to the next put, which stores the document in another file (reads/relocation.h).
 //
