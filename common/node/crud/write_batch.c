@@ -10,6 +10,7 @@
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/work.h"
 #include "common/node/catalog/expected_uuid.h"
+#include "common/node/crud/pending_versions.h"
 #include "common/node/internal.h"
 #include "common/node/plans/query.h"
 #include "common/node/transactions/creations.h"
@@ -23,9 +24,6 @@
 enum {
   // A version check stops to hold only when metadata changes, which takes a migration or a DDL step.
   MAX_RECHECKS = 20,
-  // Each further statement is matched against all of them; beyond this the batch waits.
-  MAX_PENDING = 200,
-  MAX_PENDING_BYTES = 4 << 20,
 };
 
 static bool enter(struct batch *b, struct error *err) {
@@ -60,8 +58,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
   b->retried = arena_bson(a);
   b->scratch = arena_child(a);
   b->plans = arena_child(a);
-  b->pending_arena = arena_child(a);
-  b->pending = arena_alloc(a, MAX_PENDING * sizeof *b->pending);
+  b->pending = pending_new(a);
   session_statement_ids(a, r->body, &b->ids);
   b->attempt = attempt_of(r);
   b->matched_bytes = (size_t)doc_i64(r->body, "matchedOf", 0) / 8 + 1;
@@ -74,15 +71,7 @@ bool batch_begin(struct batch *b, struct request *r, const char *ns, struct erro
 // --- locks ---
 
 bool batch_concerns_pending(const struct batch *b, const struct query *q) {
-  if (b->n_pending == MAX_PENDING) return true;
-  if (b->n_pending == 0) return false;
-  bool concerns = false;
-  work_pauses(b->op, q->options.budget); // what takes long to say is waited for
-  for (size_t i = 0; i < b->n_pending && !concerns; i++) {
-    concerns = match_doc(q->match, b->pending[i]) || q->options.budget->paused;
-  }
-  work_rests(q->options.budget);
-  return concerns;
+  return pending_may_match(b->pending, b->op, q);
 }
 
 enum step batch_await_prepared(struct batch *b, const struct query *q, struct error *err) {
@@ -97,17 +86,7 @@ enum step batch_await_prepared(struct batch *b, const struct query *q, struct er
 }
 
 void batch_remember(struct batch *b, const bson_t *after) {
-  if (b->transaction) return;              // its view has it
-  if (b->n_pending == MAX_PENDING) return; // a multi update's: full, so the next statement waits whatever it is
-  if (arena_bytes(b->pending_arena) + after->len > MAX_PENDING_BYTES)
-    b->n_pending = MAX_PENDING; // the list is not read any more
-  else
-    b->pending[b->n_pending++] = doc_copy(b->pending_arena, after);
-}
-
-static void forget_pending(struct batch *b) {
-  b->n_pending = 0;
-  arena_reset(b->pending_arena);
+  if (!b->transaction) pending_add(b->pending, after); // a transaction's view has it
 }
 
 // A command of the same session may have executed the statement since it was looked for: under the lock that is sure.
@@ -274,7 +253,7 @@ bool batch_work(struct batch *b, struct error *err) {
 bool batch_wait(struct batch *b, struct error *err) {
   end_reservation(b);
   if (!write_wait(b->op, b->w, err)) return false;
-  forget_pending(b);
+  pending_clear(b->pending);
   return true;
 }
 
@@ -295,7 +274,7 @@ bool batch_commit(struct batch *b, struct error *err) {
   if (!write_commit(b->op, b->w, err) ||
       (barrier && write_last_index(b->w) == before && !repl_barrier(b->op, b->n->repl, err)))
     return fail_command(b, err);
-  forget_pending(b);
+  pending_clear(b->pending);
   return true;
 }
 

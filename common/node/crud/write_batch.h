@@ -62,14 +62,12 @@ struct batch {
   // The request whose session owns the records for retries. It is `r`, except in a router's internal transaction. There
   // it is a copy of `r` with the client's session (common/service/requests/transaction_protocol.h).
   const struct request *client;
-  bool for_client;       // the transaction is a router's internal transaction
-  bool takes_moved;      // the router will insert a document that now belongs to another shard
-  const bson_t *moved;   // {document, answer} for such a document, or NULL
-  struct arena *plans;   // holds the plan and the scan of one attempt
-  struct arena *scratch; // holds the data for one document
-  struct arena *pending_arena;
-  const bson_t **pending; // new versions that are not applied yet
-  size_t n_pending;
+  bool for_client;                  // the transaction is a router's internal transaction
+  bool takes_moved;                 // the router will insert a document that now belongs to another shard
+  const bson_t *moved;              // {document, answer} for such a document, or NULL
+  struct arena *plans;              // holds the plan and the scan of one attempt
+  struct arena *scratch;            // holds the data for one document
+  struct pending_versions *pending; // new versions that are not applied yet
   bool ordered, retryable;
   struct statement_ids ids;
   struct attempt attempt;

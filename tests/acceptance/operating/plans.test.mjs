@@ -173,3 +173,9 @@ test('a text search for the best scores fetches only those documents, and keeps 
     assert.deepEqual(await c.find(f, { projection: score }).sort(score).skip(5).limit(25).toArray(), all.slice(5, 30));
   }
 });
+
+test('a long batch of upserts sees all of its own earlier statements', async () => {
+  const c = await indexed('upserts', [{ k: -1 }], { k: 1 });
+  const upserts = range(1000).map(i => ({ updateOne: { filter: { k: i % 500 }, update: { $inc: { n: 1 } }, upsert: true } }));
+  has(await c.bulkWrite([...upserts, { updateMany: { filter: { n: { $gt: 1 } }, update: { $set: { twice: true } } } }]), { upsertedCount: 500, modifiedCount: 1000 });
+});

@@ -272,3 +272,17 @@ on('range')
 updateMany({}, {$mul: {x: -1}, $push: {a: 1}})
 //= {nModified: 0, n: 0} error 65 at 0 because of 14, 2
 //:  :: and :: The field 'a' must be an array but is of type int in document {_id: 2}Cannot apply $mul to a value of non-numeric type. {_id: 1} has the field 'x' of non-numeric type bool
+
+// Each statement of a batch sees the results of the earlier ones, however its filter spells their values.
+documents({_id: 1, k: 1})
+on('unsharded')
+run({update: 'c', updates: [{q: {_id: 2}, u: {$set: {k: 2}}, upsert: true}, {q: {_id: 3}, u: {$set: {k: 3}}, upsert: true}, {q: {_id: Double(3)}, u: {$inc: {k: 1}}, upsert: true}, {q: {_id: 4}, u: {$set: {k: 7}}, upsert: true}, {q: {k: 7}, u: {$inc: {k: 1}}}]})
+//= {nModified: 2, n: 5, upserted: [{index: 0, _id: 2}, {index: 1, _id: 3}, {index: 3, _id: 4}]} leaves {_id: 2, k: 2}, {_id: 3, k: 4}, {_id: 4, k: 8}
+run({update: 'c', updates: [{q: {k: 1}, u: {$set: {k: [5, 6]}}}, {q: {k: 6}, u: {$set: {found: true}}}]})
+//= {nModified: 2, n: 2} leaves {_id: 1, k: [5, 6], found: true}
+run({update: 'c', updates: [{q: {k: 1}, u: {$unset: {k: 1}}}, {q: {k: 9}, u: {$set: {wrong: true}}}, {q: {k: null}, u: {$set: {found: true}}}]})
+//= {nModified: 2, n: 2} leaves {_id: 1, found: true}
+run({update: 'c', updates: [{q: {k: 1}, u: {$set: {k: 'a'}}}, {q: {k: 'b'}, u: {$set: {wrong: true}}}, {q: {k: 'A'}, u: {$set: {found: true}}, collation: {locale: 'en', strength: 2}}]})
+//= {nModified: 2, n: 2} leaves {_id: 1, k: 'a', found: true}
+run({update: 'c', updates: [{q: {k: 1}, u: {$set: {k: {a: 1}, t: 1}}}, {q: {'k.a': 2, t: 1}, u: {$set: {wrong: true}}}, {q: {t: NumberLong(1), k: {a: 1}}, u: {$set: {found: true}}}]})
+//= {nModified: 2, n: 2} leaves {_id: 1, k: {a: 1}, t: 1, found: true}
