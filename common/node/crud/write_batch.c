@@ -86,6 +86,7 @@ enum step batch_await_prepared(struct batch *b, const struct query *q, struct er
 }
 
 void batch_remember(struct batch *b, const bson_t *after) {
+  if (b->is_last && !b->many) return;                  // no statement follows that could depend on it
   if (!b->transaction) pending_add(b->pending, after); // a transaction's view has it
 }
 
@@ -426,6 +427,7 @@ static const bson_t *find_answer(struct batch *b) {
 static enum outcome run_statement(struct batch *b, size_t i, size_t total, batch_evaluate evaluate, void *statement,
                                   const bson_t **answer, struct error *err) {
   b->statement = i;
+  b->is_last = i + 1 == total;
   if (b->for_client) write_changes(b->w)->position = (uint32_t)session_statement_id(&b->ids, i);
   if (op_yield_due(b->op) && !batch_pause(b, err)) return OUTCOME_ABORT;
   for (int rechecks = 0;;) {

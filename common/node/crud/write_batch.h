@@ -72,6 +72,7 @@ struct batch {
   struct statement_ids ids;
   struct attempt attempt;
   size_t statement;                              // the index of the current statement
+  bool is_last;                                  // it is the last one of the batch
   bool acted;                                    // batch_may_act() has succeeded in this attempt
   uint8_t changing[16];                          // the UUID of the collection on which a multi-document statement began
   bool many, partly;                             // the statement may change many documents; it has changed at least one
