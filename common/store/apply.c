@@ -72,6 +72,8 @@ static void apply_put(struct store *s, const struct change *c) {
 static void apply_patch(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f || !file_touch(f)) return;
+  s->policy.entry_documents++;
+  s->patched_bytes += patch_new_size(c->patch);
   if (!table_patch(&f->table, s->arena, c->rid, c->patch, has_history(f, c) ? remember : NULL, f))
     log_fatal("STORAGE", "A stored document is not the version that the Raft log updates; exiting",
               "path:s rid:l index:l advice:s", f->table.db->path, c->rid, (int64_t)s->entry,
@@ -240,6 +242,10 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
 
 uint64_t store_applied(const struct store *s) {
   return s->applied;
+}
+
+uint64_t store_patched_bytes(const struct store *s) {
+  return s->patched_bytes;
 }
 
 uint64_t store_replay_target(const struct store *s) {

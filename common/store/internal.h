@@ -124,6 +124,7 @@ struct store {
   struct pairing pairing;
   struct db_limits limits;
   struct commit_policy policy;
+  uint64_t patched_bytes;  // see store_patched_bytes()
   uint64_t uncopied_bytes; // of all WALs, as of the last tick: what checkpoints may add to the files
   uint64_t free_bytes;     // of the file system, as of free_ms
   int64_t free_ms;

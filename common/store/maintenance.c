@@ -315,6 +315,7 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
     if (!op_sleep(op, ROOM_MS, &err)) return 0;
   if (!mutex_lock(op, &s->maintenance, &err)) return 0;
   uint64_t index = s->applied;
+  s->patched_bytes = 0;
   size_t n;
   struct db **list = pin_all(s, &n);
   struct sync_job j = {0};

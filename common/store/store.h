@@ -81,6 +81,8 @@ void store_tick(struct operation *op, struct store *s);
 // Syncs all files, and returns the index up to which they are durable and the log may be compacted. Returns 0 if it
 // fails or is interrupted. May yield.
 uint64_t store_snapshot(struct operation *op, struct store *s);
+// Returns the total size of the documents that were patched since the last snapshot began. A replay reads them again.
+uint64_t store_patched_bytes(const struct store *s);
 // Returns true if checkpoints cannot keep up with the writes. This is backpressure: code that proposes entries, or
 // applies many, should sleep a few milliseconds and check again. Otherwise the WALs exceed their limit and a checkpoint
 // blocks the event loop.

@@ -16,7 +16,8 @@ enum {
   LOOK_BACK = 64, // entries of other types between documents
   UNWRITTEN = 64, // entries that a member may have applied before they are on its disk
   ANSWERS_MS = 60000,
-  BULK_FACTOR = 4, // for the log between two snapshots of a bulk load; a replay skips committed entries quickly
+  PATCH_FACTOR = 32, // patching this many bytes of documents takes at most as long as replaying one byte of the log
+  BULK_FACTOR = 4,   // for the log between two snapshots of a bulk load; a replay skips committed entries quickly
   GROUP_COPIES = 3,
   GROUP_KEPT_MS = 3600 * 1000,
 };
@@ -164,6 +165,7 @@ static void pacing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep(op, CHECK_MS, NULL)) {
     uint64_t since = raft_log_bytes_after(r->log, consensus_last_snapshot(r->consensus)->index);
+    since += store_patched_bytes(r->store) / PATCH_FACTOR;
     if (since <= r->retention.log_bytes || r->apply.replay_target) continue;
     if (since > BULK_FACTOR * r->retention.log_bytes || !store_defers_commits(r->store)) (void)pacing_snapshot(op, r);
   }
