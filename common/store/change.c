@@ -206,10 +206,6 @@ void change_update(struct change_list *l, const struct collection *c, struct doc
   end(l, &change);
 }
 
-bool change_may_patch(const struct collection *c) {
-  return !c->internal && !keeps_images(c);
-}
-
 void change_patch(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before,
                   const bson_t *excerpt, const bson_t *outline, struct patch patch) {
   bson_t change;
@@ -221,6 +217,7 @@ void change_patch(struct change_list *l, const struct collection *c, struct docu
   l->patched_bytes += patch_new_size(patch);
   if (!append_measurement_key(&change, c, before) && !has_same_key(c->shard_key, before, excerpt))
     append_document_key(&change, c->shard_key, before);
+  if (keeps_images(c)) BSON_APPEND_DOCUMENT(&change, "b", before);
   append_name(l, &change, c);
   end(l, &change);
 }

@@ -87,9 +87,8 @@
 struct change_list {   // an entry under construction; it must stay at its address
   bson_t doc, changes; // `changes` is built in place in `doc`; the first change initializes both
   uint32_t n;
-  size_t bytes; // the current size of the entry
-  size_t
-      patched_bytes; // the total size of the documents that its patches produce, which measures the work to apply them
+  size_t bytes;         // the current size of the entry
+  size_t patched_bytes; // the total size of the documents that its patches produce
   bool made, open;
   uint64_t at;          // the field `at`; 0 = none
   uint64_t prepared_at; // when this shard prepared the transaction that the entry commits; 0 = it did not
@@ -122,8 +121,7 @@ struct document_place {
 };
 void change_update(struct change_list *l, const struct collection *c, struct document_place to, const bson_t *before,
                    const bson_t *after, const bson_t *outline, const struct document_place *from);
-// Returns false if readers of the log need the whole documents of this collection, which excludes change_patch().
-bool change_may_patch(const struct collection *c);
+// Adds a user's update as a patch. The collection must not be internal, because the daemons read those changes whole.
 void change_patch(struct change_list *l, const struct collection *c, struct document_place at, const bson_t *before,
                   const bson_t *excerpt, const bson_t *outline, struct patch patch);
 // Adds a user's delete, with the document key and pre-image that change streams need.

@@ -31,7 +31,7 @@ bool update_log_patch(struct batch *b, struct change_list *l, const struct colle
                       const bson_t *before, const bson_t *after, const bson_t *outline) {
   int64_t min_bytes = b->n->patch_min_bytes;
   // A transaction's changes are also read from its prepare record, where the old version is not at hand.
-  if (after->len < min_bytes || !outline || b->transaction || !change_may_patch(c)) return false;
+  if (after->len < min_bytes || !outline || b->transaction || c->internal) return false;
   size_t max_bytes = min_bytes ? after->len / 2 : DOC_MAX_BYTES;
   const bson_t *excerpt = excerpt_of(b->scratch, c, after, outline);
   struct patch patch;

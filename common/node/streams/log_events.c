@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/streams/images.h"
@@ -131,6 +132,15 @@ static void add(struct reading *r, bson_t *event) {
     put(r->x, event);
 }
 
+// Returns the new version of a document whose change has the pre-image `before`, if the stream wants it.
+static const bson_t *post_image(const struct reading *r, const struct change *c, const bson_t *before) {
+  enum stream_images mode = r->x->spec->after;
+  if (!before || (mode != IMAGES_AVAILABLE && mode != IMAGES_REQUIRED)) return NULL;
+  if (!c->patch.data) return &c->doc;
+  INVARIANT(patch_fits(c->patch, before));
+  return patch_apply(r->x->arena, c->patch, before);
+}
+
 static void add_write(struct reading *r, const struct change *c, bool put) {
   const struct stream_spec *s = r->x->spec;
   bson_t before, outline, part, *event = arena_bson(r->x->arena);
@@ -149,7 +159,7 @@ static void add_write(struct reading *r, const struct change *c, bool put) {
   if (put && !updates)
     BSON_APPEND_DOCUMENT(event, "fullDocument", &c->doc);
   else if (put)
-    append_image(event, false, s->after, kept ? &c->doc : NULL);
+    append_image(event, false, s->after, post_image(r, c, kept));
   append_ns(event, "ns", r->names.ns);
   change_names_append_key(&r->names, c, "documentKey", event);
   if (updates && s->raw_updates) {

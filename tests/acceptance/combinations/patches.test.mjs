@@ -69,6 +69,7 @@ test('pre-images and post-images are whole documents', async () => {
   const { events } = (await observe('images', { changeStreamPreAndPostImages: { enabled: true } })).results;
   assert.deepEqual(events[0].fullDocumentBeforeChange, large(1));
   assert.deepEqual(events[0].fullDocument, large(1, { n: 1, last: 1 }));
+  assert.deepEqual(events.slice(0, -1).map(e => e.fullDocument), events.slice(1).map(e => e.fullDocumentBeforeChange));
 });
 
 test('a migration transfers the documents that are patched after the clone', async () => {
