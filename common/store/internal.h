@@ -147,7 +147,7 @@ struct store {
   uint64_t snapshot; // all of this and before is durable
   bool replayed;
   bool holds;       // the last pass of a checkpoint, or the commit of a deferred transaction
-  bool delays_bulk; // a WAL with an allowance is being checkpointed
+  bool delays_bulk; // a file with scattered writes is being checkpointed
   uint64_t generation;
   struct history history;
   struct map *names; // of collections that were dropped or renamed since history.since -> when

@@ -133,7 +133,7 @@ void store_checkpoint(struct operation *op, struct store *s, struct db *d) {
   d->pins++;
   d->checkpointing = true;
   if (d->sql) {
-    s->delays_bulk = d->wal_allowance > 0;
+    s->delays_bulk = d->deferred || d->was_deferred;
     checkpoint_open(op, s, d);
     s->delays_bulk = false;
   } else {
@@ -168,7 +168,7 @@ static bool fits(const struct store *s, const struct db *d) {
 }
 
 static bool needs_checkpoint(const struct store *s, const struct db *d) {
-  return (d->sql ? db_wal_past(d, d->limits->checkpoint_wal + d->wal_allowance) : d->wal_bytes > 0) && fits(s, d);
+  return (d->sql ? db_wal_past(d, policy_checkpoint_bytes(d)) : d->wal_bytes > 0) && fits(s, d);
 }
 
 static void run_checkpoints(struct operation *op, struct store *s) {
@@ -275,6 +275,7 @@ static void commit_deferred(struct operation *op, struct store *s) {
     d->pins++;
     policy_commit(op, s, d);
     if (needs_checkpoint(s, d) && d->sql) store_checkpoint(op, s, d);
+    policy_start_writeback(op, d);
     d->pins--;
   }
 }
@@ -323,6 +324,7 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
   bool all = true;
   for (size_t i = 0; i < n && all; i++) {
     policy_commit(op, s, list[i]);
+    if (list[i]->bulk_load && needs_checkpoint(s, list[i])) store_checkpoint(op, s, list[i]);
     sync_add_database(list[i], &j);
     pairing_list_file(s, list[i], &manifest);
     all = op_yield_if_due(op, &err);
@@ -353,7 +355,7 @@ bool store_delays_bulk(const struct store *s) {
 }
 
 bool store_holds(const struct store *s) {
-  return s->holds;
+  return s->holds || (s->maintenance.held && policy_holds(s));
 }
 
 bool store_gives_back(const struct store *s, int64_t since_ms) {

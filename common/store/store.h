@@ -87,10 +87,10 @@ uint64_t store_patched_bytes(const struct store *s);
 // applies many, should sleep a few milliseconds and check again. Otherwise the WALs exceed their limit and a checkpoint
 // blocks the event loop.
 bool store_behind(const struct store *s);
-// Returns true while a large WAL is being checkpointed. Bulk writes should wait, so that the checkpoint can reach the
+// Returns true while a file with scattered writes is being checkpointed. Bulk writes should wait, so that the checkpoint can reach the
 // end of the WAL while small writes continue.
 bool store_delays_bulk(const struct store *s);
-// Returns true if a bulk load is deferring commits. A snapshot would force a large commit, so it should be postponed.
+// Returns true if a snapshot would force a large commit that is not nearly due. The snapshot should then be postponed.
 bool store_defers_commits(const struct store *s);
 // Returns true while a large transaction is being committed, and while a checkpoint makes its last pass, which takes
 // one or two fsync calls in the thread pool. Code that applies entries should sleep a few milliseconds and check again.

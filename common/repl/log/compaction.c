@@ -17,7 +17,7 @@ enum {
   UNWRITTEN = 64, // entries that a member may have applied before they are on its disk
   ANSWERS_MS = 60000,
   PATCH_FACTOR = 32, // patching this many bytes of documents takes at most as long as replaying one byte of the log
-  BULK_FACTOR = 4,   // for the log between two snapshots of a bulk load; a replay skips committed entries quickly
+  BULK_FACTOR = 6,   // for the log between two snapshots of a bulk load; a replay skips committed entries quickly
   GROUP_COPIES = 3,
   GROUP_KEPT_MS = 3600 * 1000,
 };

@@ -1,9 +1,13 @@
 // See commit_policy.h.
 #include "common/store/files/commit_policy.h"
 
+#include <fcntl.h>
 #include <malloc.h>
+#include <stdlib.h>
+#include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/store/files/page_cache.h"
@@ -14,12 +18,15 @@ enum {
   MOST_CACHE_BYTES = 1 << 30,
   IDLE_CACHE_BYTES = 2 << 20,
   REPLAY_US = 2000000,
-  MOST_REPLAY_US = 3000000, // applies if the tick is late because it waits for the disk
+  NEARLY_DUE_US = 1500000,  // a snapshot may take the place of the next commit
+  OVERDUE_US = 2400000,     // entries wait if the tick cannot commit because it waits for the disk
+  MOST_REPLAY_US = 3000000, // the transaction is committed without a tick
   OLDEST_MS = 30000,
   INTERACTIVE_WRITES = 32, // single writes during one transaction
   INTERACTIVE_BYTES = 48 << 20,
-  WAL_COMMITS = 4,            // a checkpoint copies a page once, however many of these commits have written it
-  MOST_WAL_BYTES = 512 << 20, // recovery reads the whole WAL
+  WAL_COMMITS = 4,          // a checkpoint copies a page once, however many of these commits have written it
+  MOST_WAL_BYTES = 1 << 30, // recovery reads the whole WAL
+  PASS_BYTES = 64 << 20,    // of pages that may be dirtied during one pass over the WAL of a bulk load
   SPILL_PAGES = 32,
   WINDOW_MS = 10000,
   QUIET_ACCESSES = 10000, // in one window; background tasks stay below this
@@ -93,6 +100,7 @@ void policy_entry_applied(struct store *s, struct db *d) {
   size_t most = deferrable_bytes(s);
   d->entry_bytes += s->policy.entry_bytes;
   d->written = true;
+  if (is_interactive(s, d)) d->bulk_load = false;
   if (most > d->limits->commit_dirty && d->dirty_bytes >= d->limits->defer_from && is_amplified(d)) d->deferred = true;
   if (d->dirty_bytes < d->limits->commit_dirty) return;
   if (!d->deferred || d->dirty_bytes >= 2 * most || replay_us(s, d) >= MOST_REPLAY_US) commit_in_entry(s, d);
@@ -131,11 +139,26 @@ static void spill_all(struct operation *op, struct store *s, struct db *d) {
   s->holds = held;
 }
 
+// Starts to write a WAL to the disk without waiting, so that the next checkpoint has little left to sync.
+static void start_writeback(void *path) {
+  char *name = string_new("%s-wal", (const char *)path);
+  int fd = open(name, O_RDONLY | O_CLOEXEC);
+  free(name);
+  if (fd < 0) return;
+  (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+  (void)close(fd);
+}
+
+void policy_start_writeback(struct operation *op, struct db *d) {
+  if (sync_files && d->sql && d->bulk_load && d->wal_bytes) op_run_in_pool(op, start_writeback, d->path);
+}
+
 void policy_commit(struct operation *op, struct store *s, struct db *d) {
   scans_save_all(s);
   if (db_has_transaction(d) && d->deferred) {
     int64_t start = clock_mono_ms(), replay_ms = replay_us(s, d) / 1000, bytes = (int64_t)d->dirty_bytes;
-    size_t wanted = is_interactive(s, d) ? 0 : smaller(WAL_COMMITS * d->dirty_bytes, MOST_WAL_BYTES);
+    if (!d->checkpointing) d->bulk_load = !is_interactive(s, d);
+    size_t wanted = d->bulk_load ? smaller(WAL_COMMITS * d->dirty_bytes, MOST_WAL_BYTES) : 0;
     if (wanted > d->wal_allowance) db_allow_wal(d, smaller(wanted, store_free_bytes(s) / 8));
     spill_all(op, s, d);
     scans_save_all(s);
@@ -147,9 +170,21 @@ void policy_commit(struct operation *op, struct store *s, struct db *d) {
 
 bool store_defers_commits(const struct store *s) {
   for (const struct db *d = s->all; d; d = d->next) {
-    if ((d->deferred || d->wal_allowance) && !is_interactive(s, d)) return true;
+    if (d->deferred && !is_interactive(s, d) && replay_us(s, d) < NEARLY_DUE_US) return true;
   }
   return false;
+}
+
+bool policy_holds(const struct store *s) {
+  for (const struct db *d = s->all; d; d = d->next) {
+    if (!d->deferred) continue;
+    if (replay_us(s, d) >= OVERDUE_US || (d->checkpointing && d->bulk_load && d->dirty_bytes > PASS_BYTES)) return true;
+  }
+  return false;
+}
+
+size_t policy_checkpoint_bytes(const struct db *d) {
+  return d->limits->checkpoint_wal + (d->bulk_load ? d->wal_allowance : 0);
 }
 
 // --- memory ---

@@ -8,11 +8,14 @@
 // - Replaying it would take two seconds, judged by the time that the store has spent applying entries.
 // - The deferred transactions fill three quarters of the page cache, or a sixteenth of the free disk space.
 // - Its entries are half as large as its dirty pages, so that further waiting would save little.
-// - It has 48 MiB of dirty pages and clients are writing single documents, because writes wait during a commit.
+// - It has 48 MiB of dirty pages and has lasted for 32 writes of single documents, because writes wait for a commit.
 // - The file has not been written for one second, or the transaction is 30 seconds old.
 //
 // A deferred transaction is written to the WAL in slices of a millisecond. Reads and Raft messages are served between
 // the slices, but no entry is applied.
+//
+// A checkpoint can finish only while little is being written. Bulk writes therefore wait for the checkpoint of a file
+// with deferred commits. If there are few other writes, the WAL first collects several commits.
 #ifndef SHARDLET_STORE_COMMIT_POLICY_H
 #define SHARDLET_STORE_COMMIT_POLICY_H
 
@@ -46,6 +49,10 @@ void policy_entry_applied(struct store *s, struct db *d);
 struct db *policy_next_due(struct store *s, int64_t now_ms);
 // Commits the transaction of a pinned database. May yield. The caller must hold the mutex `maintenance`.
 void policy_commit(struct operation *op, struct store *s, struct db *d);
+void policy_start_writeback(struct operation *op, struct db *d); // Call it after such a commit. May yield.
+// Returns true if a deferred transaction must not grow until the running maintenance has finished.
+bool policy_holds(const struct store *s);
+size_t policy_checkpoint_bytes(const struct db *d); // Returns the size of the WAL from which a checkpoint is due.
 // Returns memory that the recent load has not needed to the system. May yield.
 void policy_release_memory(struct operation *op, struct store *s, int64_t now_ms);
 

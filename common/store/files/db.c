@@ -133,6 +133,10 @@ static void read_wal_size(struct db *d) {
   // What a killed process has committed may never have been fsynced.
   if (d->wal_bytes) d->unsynced = true;
   if (!d->wal_bytes) d->named = false; // it is about to be made
+  if (d->wal_bytes <= d->limits->wal || !d->limits->defer_until) return;
+  // A bulk load has left this WAL. The replay must not wait for its checkpoint, which follows when the file is idle.
+  db_allow_wal(d, d->wal_bytes);
+  d->bulk_load = d->written = true;
 }
 
 static bool has_row(struct db *d, const char *sql, bool *has) {
@@ -169,6 +173,7 @@ static void drop_connection(struct db *d) {
   sqlite3_close_v2(d->sql);
   d->sql = NULL;
   d->wal_allowance = 0;
+  d->bulk_load = false;
   end_transaction(d);
 }
 
@@ -270,6 +275,7 @@ void db_commit(struct db *d) {
   if (wrote) {
     db_prepare_commit(d);
     d->committed = d->applied;
+    d->was_deferred = d->deferred;
     read_size(d);
   }
   db_run(d, d->commit);

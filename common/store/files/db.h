@@ -68,11 +68,13 @@ struct db {
   bool prepared;      // db_prepare_commit() has run, and nothing has been written since
   // The state of the commit policy (commit_policy.h).
   bool deferred;                // the open transaction may exceed the usual age and size
+  bool was_deferred;            // the last committed transaction was deferred
   bool written;                 // an entry has been applied since the last tick
   int64_t written_ms;           // the last tick that found `written` set
   size_t entry_bytes;           // the size of the entries in the open transaction
   int64_t began_apply_us;       // commit_policy.apply_us when the transaction began
   uint64_t began_single_writes; // commit_policy.single_writes at that time
+  bool bulk_load;               // the last deferred transaction had few writes of single documents
   size_t wal_allowance;         // raises the limits of the WAL while commits are deferred
   sqlite3_stmt *begin, *commit, *set_meta, *get_meta, *page_count, *first_meta;
   const struct db_limits *limits;

@@ -270,6 +270,8 @@ void file_forget(struct store_file *f, bool dropped) {
   f->forgotten = true;
   f->own_db.entry = 0;
   removal_add(s, f->table.uuid, f, NULL, NULL); // takes the reference
+  // A large commit would block the event loop. After a crash, the log restores whatever the catalog still needs.
+  if (dropped && f->own_db.deferred) db_discard(&f->own_db);
   if (!f->kept_open) close_forgotten(f);
 }
 

@@ -75,7 +75,11 @@ static void test_reasons_to_commit(void **state) {
   d->written = true;
   d->began_apply_us -= 2000000;
   assert_ptr_equal(policy_next_due(f->s, now), d); // the replay would be long
-  d->began_apply_us += 2000000;
+  assert_false(store_defers_commits(f->s) || policy_holds(f->s));
+  d->began_apply_us -= 500000;
+  assert_true(policy_holds(f->s));
+  d->began_apply_us += 2500000;
+  assert_true(store_defers_commits(f->s));
   assert_null(policy_next_due(f->s, now));
 
   f->s->limits.defer_until = MIB;
