@@ -25,7 +25,7 @@ enum {
   HELD_BYTES = 16 << 20,    // while a vote is being written
   FRAME_BYTES = 1 << 30,    // largest message: MAX_INFLIGHT entries are cut to APPEND_BYTES, one entry may be larger
   APPEND_BYTES = 4 << 20,   // of entries in one message, unless the first alone is more
-  BUSY_BYTES = 1 << 20,     // a follower that has this much to receive or to write repeats its last acknowledgement
+  BUSY_BYTES = 1 << 20,     // a follower that has this much to write repeats its last acknowledgement
   RETRY_MS = 200,
   FORGET_MS = 30000,
   NOTE_BYTES = 16,
@@ -271,13 +271,13 @@ void transport_send(struct transport *t, const struct consensus_message *m) {
 
 // A follower answers an append when it has synced the entries. With a large transaction, that can take so long that the
 // leader steps down for lack of answers. The follower therefore repeats its last answer, which Raft treats as a
-// duplicate. `arriving` is the size of the incomplete message from this peer.
-static void acknowledge_if_busy(struct peer *p, size_t arriving) {
+// duplicate.
+static void acknowledge_if_busy(struct peer *p) {
   const struct repl *r = p->t->r;
   if (!p->acknowledged.term || loop_now_ms(r->loop) - p->answered < 2 * HEARTBEAT_MS) return;
   if (!r->consensus || r->shutdown.stopping || r->pause.disk_full) return;
   if (p->acknowledged.term != consensus_term(r->consensus) || p->id != consensus_leader(r->consensus)) return;
-  if (arriving + raft_log_bytes_after(r->log, raft_log_durable(r->log)) < BUSY_BYTES) return;
+  if (raft_log_bytes_after(r->log, raft_log_durable(r->log)) < BUSY_BYTES) return;
   p->answered = loop_now_ms(r->loop);
   send_encoded(p, &p->acknowledged);
 }
@@ -436,7 +436,7 @@ static void on_incoming_data(void *ctx, const uint8_t *data, size_t len) {
     connection_close(in->c);
     return;
   }
-  acknowledge_if_busy(p, in->data.len - at);
+  acknowledge_if_busy(p);
   in->data.len -= at;
   if (at) memmove(in->data.data, in->data.data + at, in->data.len);
   if (in->t) hear_partial_append(in);
