@@ -138,6 +138,7 @@ static void apply_parts(struct repl *r, struct entry *const *parts, size_t n) {
     bytes += parts[i]->len;
     breathe(r);
   }
+  while (proposals_release_some(&r->proposals, r->apply.index)) breathe(r);
   pacing_note_group(r, bytes);
 }
 

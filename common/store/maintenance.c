@@ -62,6 +62,7 @@ struct checkpoint_job {
   const char *path;
   bool last;      // no other connection is open: the WAL is to go
   bool new_names; // of the file or its WAL: db_sync_names()
+  int mode;       // of sqlite3_wal_checkpoint_v2(); 0 is PASSIVE
   int rc, wal_frames, copied_frames;
 };
 
@@ -72,8 +73,7 @@ static void run_checkpoint(void *arg) {
   j->rc = sqlite3_open_v2(j->path, &sql, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, wal_vfs());
   if (j->rc == SQLITE_OK)
     j->rc = sqlite3_exec(sql, "PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0", NULL, NULL, NULL);
-  if (j->rc == SQLITE_OK)
-    j->rc = sqlite3_wal_checkpoint_v2(sql, NULL, SQLITE_CHECKPOINT_PASSIVE, &j->wal_frames, &j->copied_frames);
+  if (j->rc == SQLITE_OK) j->rc = sqlite3_wal_checkpoint_v2(sql, NULL, j->mode, &j->wal_frames, &j->copied_frames);
   if ((j->rc & 0xff) == SQLITE_CANTOPEN && file_no_descriptors()) j->rc = SQLITE_BUSY; // another time
   if (!j->last && sql) sqlite3_db_config(sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
   sqlite3_close_v2(sql);
@@ -99,6 +99,17 @@ static size_t pool_pass(struct operation *op, struct store *s, struct db *d) {
   return (d->wal_bytes > before ? d->wal_bytes - before : 0) + d->dirty_bytes;
 }
 
+// An entry group can grow a WAL far beyond its limit. The next commit would truncate the file in the event loop, which
+// takes up to a millisecond for each megabyte. Entries must be held, and the WAL must have been copied.
+static void truncate_oversized_wal(struct operation *op, struct store *s, struct db *d) {
+  if (!d->sql || !d->awaits_pool || db_wal_file_bytes(d) <= db_wal_limit(d)) return;
+  scans_save_all(s);
+  db_commit(d); // ends a read transaction, which would keep the WAL in use
+  struct checkpoint_job j = {.path = d->path, .mode = SQLITE_CHECKPOINT_TRUNCATE};
+  op_run_in_pool(op, run_checkpoint, &j);
+  check_job(d, &j);
+}
+
 static void checkpoint_open(struct operation *op, struct store *s, struct db *d) {
   for (int pass = 0; pass < POOL_PASSES && d->sql; pass++) {
     d->last_pass = pass == POOL_PASSES - 1;
@@ -109,6 +120,7 @@ static void checkpoint_open(struct operation *op, struct store *s, struct db *d)
   if (!d->sql) return; // dropped meanwhile
   s->holds = true;
   (void)pool_pass(op, s, d);
+  truncate_oversized_wal(op, s, d);
   s->holds = false;
   scans_save_all(s);
   if (!d->sql) return;

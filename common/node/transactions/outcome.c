@@ -22,7 +22,7 @@ void transaction_record(struct transaction *t, uint64_t time) {
 bool transaction_propose(struct request *r, struct transaction *t, uint64_t *index, struct error *err) {
   bool prepared = t->state == TRANSACTION_PREPARED;
   INVARIANT(t->user == r->op && (prepared || t->state == TRANSACTION_OPEN));
-  if (write_has_parts(t->write)) transaction_drop_view(t);
+  if (t->view) view_end(t->view); // it would make the history keep the versions that this commit replaces
   write_release(t->write);
   bool ok = write_commit(r->op, t->write, err);
   *index = write_last_index(t->write);

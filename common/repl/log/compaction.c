@@ -28,14 +28,19 @@ static uint64_t tail_bytes(const struct repl *r) {
   return r->consensus && consensus_alone(r->consensus) ? r->retention.log_bytes / 4 : r->retention.log_bytes;
 }
 
+static uint64_t recent_group_bytes(const struct repl *r) {
+  return loop_now_ms(r->loop) - r->retention.group_ms < GROUP_KEPT_MS ? r->retention.group_bytes : 0;
+}
+
 // A transaction can be larger than the log. It must not push itself out before change streams and slow members have read
 // it. A prepared transaction is in the log twice, and a failover can add an incomplete copy.
 static uint64_t group_allowance(const struct repl *r) {
-  return loop_now_ms(r->loop) - r->retention.group_ms < GROUP_KEPT_MS ? GROUP_COPIES * r->retention.group_bytes : 0;
+  uint64_t applied = recent_group_bytes(r), arriving = raft_log_bytes_after(r->log, r->apply.index);
+  return GROUP_COPIES * (applied > arriving ? applied : arriving);
 }
 
 void pacing_note_group(struct repl *r, uint64_t bytes) {
-  if (GROUP_COPIES * bytes < group_allowance(r)) return;
+  if (bytes < recent_group_bytes(r)) return;
   r->retention.group_bytes = bytes;
   r->retention.group_ms = loop_now_ms(r->loop);
 }

@@ -199,7 +199,11 @@ bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, 
 }
 
 void lock_release_all(struct lock_table *t, struct lock_owner *o) {
-  for (struct hold *h; (h = o->holds);) {
+  lock_release_some(t, o, SIZE_MAX);
+}
+
+void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most) {
+  for (struct hold *h; most && (h = o->holds); most--) {
     struct lock *l = h->lock;
     o->holds = h->next_of_owner;
     *h->back_of_lock = h->next_of_lock;

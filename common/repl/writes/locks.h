@@ -44,6 +44,7 @@ void lock_table_free(struct lock_table *t);
 bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, const void *key, size_t len,
                enum lock_mode mode, struct lock **lock);
 void lock_release_all(struct lock_table *t, struct lock_owner *o); // wakes who waits
+void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most);
 // An entry is full and the writer goes on in another: holds numbered from `since` on go to `to`; those on sessions,
 // namespaces and names, which the writer took for all of its statements, are held by both.
 void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to, uint64_t since);

@@ -6,7 +6,7 @@
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 
-enum { PATIENCE_MS = 5000 };
+enum { PATIENCE_MS = 5000, RELEASED_AT_ONCE = 8192 };
 
 void proposals_init(struct proposals *ps, struct cluster_clock *clock, uint64_t (*submit)(void *ctx, struct entry *e),
                     void *ctx) {
@@ -119,6 +119,15 @@ void proposals_applied(struct proposals *ps, uint64_t index) {
   bool any = false;
   for (; ps->first && ps->first->index <= index; any = true) finish_first(ps, PROPOSAL_APPLIED, 0);
   if (any) event_signal(&ps->room);
+}
+
+bool proposals_release_some(struct proposals *ps, uint64_t index) {
+  for (struct proposal *p = ps->first; p && p->index <= index; p = p->next) {
+    if (!p->owner.holds) continue;
+    lock_release_some(&ps->locks, &p->owner, RELEASED_AT_ONCE);
+    return true;
+  }
+  return false;
 }
 
 void proposals_lose(struct proposals *ps, int32_t code) {

@@ -66,6 +66,9 @@ bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, 
 bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry *e, uint64_t ts);
 void proposals_applied(struct proposals *ps,
                        uint64_t index); // everything up to `index` is applied: locks are freed, then all are woken
+// Releases a few thousand locks of the proposals up to `index`, which must be applied. Returns false if they had none.
+// It divides the work of proposals_applied() for a large transaction.
+bool proposals_release_some(struct proposals *ps, uint64_t index);
 // Ends the term: sent proposals are lost with `code`, and deferred ones are refused.
 void proposals_lose(struct proposals *ps, int32_t code);
 
