@@ -18,7 +18,7 @@ enum {
   MOST_CACHE_BYTES = 1 << 30,
   IDLE_CACHE_BYTES = 2 << 20,
   REPLAY_US = 2000000,
-  NEARLY_DUE_US = 1500000,  // a snapshot may take the place of the next commit
+  NEARLY_DUE_US = 1750000,  // a snapshot may take the place of the next commit
   OVERDUE_US = 2400000,     // entries wait if the tick cannot commit because it waits for the disk
   MOST_REPLAY_US = 3000000, // the transaction is committed without a tick
   OLDEST_MS = 30000,
