@@ -109,8 +109,19 @@ void map_each(struct map *m, bool (*fn)(void *ctx, const void *key, size_t len, 
   }
 }
 
+// Frees the pairs without unlinking each from its bucket, which would cost several cache misses a pair in a large map.
+static void free_pairs(struct map *m) {
+  struct pair *p = m->pairs;
+  HASH_CLEAR(hh, m->pairs);
+  for (struct pair *next; p; p = next) {
+    next = p->hh.next;
+    memory_free(p);
+  }
+}
+
 void map_free(struct map *m, void (*free_value)(void *)) {
   if (!m) return;
+  if (!free_value) free_pairs(m);
   while (m->pairs) {
     struct pair *p = m->pairs;
     HASH_DEL(m->pairs, p);
