@@ -178,6 +178,18 @@ static void errors_say_what_was_too_much(void **state) {
   assert_int_equal(outcome(router, "{'find':'one','let':{'x':" FUNCTION("1", "") "}}", "JavaScript"), 115);
 }
 
+static void a_script_cannot_choose_its_error_code(void **state) {
+  static const int codes[] = {ERR_NotWritablePrimary, ERR_StaleConfig, ERR_WriteConflict};
+  for (size_t i = 0; i < sizeof codes / sizeof *codes; i++) {
+    char json[256];
+    snprintf(json, sizeof json,
+             "{'find':'one','filter':{'$where':'function() { try { ObjectId(`1`) } catch (e) {"
+             " e[Object.getOwnPropertySymbols(e)[0]] = %d; throw e } }'}}",
+             codes[i]);
+    assert_int_equal(outcome(router, json, "24 digits"), ERR_JSInterpreterFailure);
+  }
+}
+
 static void no_operation_sees_what_another_left(void **state) {
   for (int i = 0; i < 3; i++)
     assert_int_equal(number("{'count':'one','query':{'$where':'!Object.seen && (Object.seen = true)'}}", "n"), 1);
@@ -250,6 +262,7 @@ int main(void) {
       cmocka_unit_test(a_worker_dies_alone),
       cmocka_unit_test(deadlines_are_seen),
       cmocka_unit_test(errors_say_what_was_too_much),
+      cmocka_unit_test(a_script_cannot_choose_its_error_code),
       cmocka_unit_test(no_operation_sees_what_another_left),
       cmocka_unit_test(more_clients_than_workers_change_one_document),
       cmocka_unit_test(groups_take_their_values_in_several_calls),

@@ -22,6 +22,18 @@ bool script_of(struct arena *a, const bson_value_t *v, struct script *out) {
   return true;
 }
 
+// Returns the code of a failed call. A script can change the code of an error that it catches, and routers act on codes
+// such as NotWritablePrimary. Only the codes that the engine itself raises are therefore accepted.
+static int32_t failure_code(const bson_t *answer) {
+  static const int32_t raised[] = {
+      ERR_BadValue, ERR_UnknownError, ERR_FailedToParse, ERR_BSONObjectTooLarge, 10270, 10430, 10448, 16985, 17279,
+      31220};
+  int64_t code = doc_i64(answer, "code", 0);
+  for (size_t i = 0; i < sizeof raised / sizeof *raised; i++)
+    if (code == raised[i]) return raised[i];
+  return ERR_JSInterpreterFailure;
+}
+
 bool script_run(const struct script *s, enum script_use use, const bson_value_t *subject, const bson_value_t *args,
                 struct budget *b, struct arena *a, bson_value_t *out, struct error *err) {
   if (!b || !b->run_script) return error_set(err, ERR_CommandNotSupported, "JavaScript is not supported in this place");
@@ -34,8 +46,7 @@ bool script_run(const struct script *s, enum script_use use, const bson_value_t 
   bson_destroy(&call);
   if (!answer) return false;
   if (!doc_value(answer, "value", out))
-    return error_set(err, (int32_t)doc_i64(answer, "code", 0) ?: ERR_JSInterpreterFailure, "%s",
-                     doc_str(answer, "errmsg", ""));
+    return error_set(err, failure_code(answer), "%s", doc_str(answer, "errmsg", ""));
   if (value_is_nullish(out)) *out = value_null();
   return true;
 }

@@ -6,6 +6,7 @@
   var FUNCTION = /^(\s|\/\/.*\n|\/\*[\s\S]*?\*\/)*function\b/;
   var compiled = Object.create(null);
 
+  // The daemon accepts only the codes that failure_code() in script.c lists.
   internal.fail = function (code, message) {
     var error = new Error(message);
     error[CODE] = code;
