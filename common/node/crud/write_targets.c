@@ -17,7 +17,8 @@
 
 // After others ran: the collection as it is now, with the indexes and files that it has now. false: it is gone.
 static bool look_again(struct batch *b, const struct executor *e, struct collection **c, struct error *err) {
-  if (!executor_alive(e, err)) return false;
+  struct view *v = b->access->view;
+  if (!executor_alive(e, err) || (v && !view_has_history(v, executor_collection(e), err))) return false;
   *c = store_collection_by_uuid(b->n->store, executor_collection(e)->uuid);
   return (*c && !strcmp((*c)->ns, b->ns)) ||
          error_set(err, ERR_QueryPlanKilled, "collection %s was dropped or renamed", b->ns);

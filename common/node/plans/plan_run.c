@@ -213,8 +213,9 @@ enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, s
                                struct error *err) {
   struct plan_row at;
   arena_reset(r->x->scratch);
+  if (r->done && !r->held) return EXEC_END;
+  if (r->x->view && !view_has_history(r->x->view, r->x->collection, err)) return EXEC_ERROR;
   if (r->held) return accept_held(r, op, row, err);
-  if (r->done) return EXEC_END;
   if (!r->rows) return lookup_id(r, op, row, err);
   if (r->draws && draws_next(r->draws, &row->file, &row->rid)) return accept_drawn(r, op, row, err);
   if (r->leaps) plan_rows_skip(r->rows, r->x->scratch, (struct key){r->value.data, r->value.len});

@@ -70,6 +70,11 @@ static void check_departures(struct view *v, const struct collection *c) {
   if (!v->of_now && core_of(c)->departures.lost_at > v->time) v->reader.lost = true;
 }
 
+bool view_has_history(struct view *v, const struct collection *c, struct error *err) {
+  if (c) check_departures(v, c);
+  return !view_lost(v, err);
+}
+
 bool view_covers(struct view *v, const char *ns, const struct collection *c, struct error *err) {
   if (c && core_of(c)->adopted > v->time && !v->reader.lost)
     return error_set(err, v->of_transaction ? ERR_MigrationConflict : ERR_SnapshotUnavailable,
@@ -79,8 +84,7 @@ bool view_covers(struct view *v, const char *ns, const struct collection *c, str
 }
 
 bool view_covers_owned(struct view *v, const char *ns, const struct collection *c, struct error *err) {
-  if (c) check_departures(v, c);
-  if (view_lost(v, err)) return false;
+  if (!view_has_history(v, c, err)) return false;
   uint64_t changed = (uint64_t)(uintptr_t)map_gets(v->store->names, ns);
   if (changed <= v->time) return true;
   return error_set(err, ERR_SnapshotUnavailable,

@@ -29,6 +29,9 @@ bool view_covers(struct view *v, const char *ns, const struct collection *c, str
 // Like view_covers(), but for a reader that omits the ranges that the shard did not own at the view's time. It accepts
 // ranges that have arrived since then.
 bool view_covers_owned(struct view *v, const char *ns, const struct collection *c, struct error *err);
+// Checks only that the old versions of `c`, which may be NULL, are still available. Fails with SnapshotTooOld. A reader
+// must call it after a yield and before it finds a single document, because those functions cannot report an error.
+bool view_has_history(struct view *v, const struct collection *c, struct error *err);
 
 // Returns whether the collection was created after the view's time.
 bool view_predates(const struct view *v, const struct collection *c);

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { MaxKey, MinKey } from 'mongodb';
 import { fails, range, start, until } from '../operating/cluster.mjs';
 
-const STALE_CHUNK_HISTORY = 250, SNAPSHOT_UNAVAILABLE = 246, MIGRATION_CONFLICT = 272;
+const SNAPSHOT_TOO_OLD = 239, STALE_CHUNK_HISTORY = 250, SNAPSHOT_UNAVAILABLE = 246, MIGRATION_CONFLICT = 272;
 const { router, admin, member } = await start({ shards: 2, members: 2 });
 const db = router.db('past'), documents = range(20).map(i => ({ _id: i, k: i, v: 0 }));
 await admin.command({ enableSharding: 'past', primaryShard: 'sh1' });
@@ -93,6 +93,30 @@ test('open cursors continue across a migration', async t => {
   const copy = (await member('sh1', 'secondary')).db('past').collection('cursors');
   await until(async () => await copy.countDocuments({ k: { $gte: 10 } }) === 0);
   assert.deepEqual(byId([head, ...await onSecondary.toArray()]), documents);
+});
+
+test('open cursors fail if a secondary deletes a range that is too large for the history', async t => {
+  const c = await sharded('large'), session = router.startSession({ causalConsistency: false });
+  const copy = (await member('sh1', 'secondary')).db('past').collection('large');
+  t.after(() => session.endSession());
+  const large = range(17).map(i => ({ _id: 100 + i, k: 100 + i, text: 'x'.repeat(1 << 20) }));
+  await c.insertMany(large.slice(0, 9));
+  const { operationTime: atClusterTime } = await db.command({ insert: 'large', documents: large.slice(9) });
+  const queries = [
+    { filter: { k: { $gte: 10 } }, hint: { k: 1 }, batchSize: 1 },
+    { filter: { _id: 12 }, batchSize: 0 },
+    { filter: { k: { $gte: 10 }, _id: { $gte: 10 } }, batchSize: 1 }, // the trial of two plans keeps only the record ids of large documents
+  ];
+  const ids = [];
+  for (const query of queries) {
+    const find = { find: 'large', ...query, readConcern: { level: 'snapshot', atClusterTime } };
+    ids.push((await db.command(find, { session, readPreference: 'secondary', promoteLongs: false })).cursor.id);
+  }
+  await move(c, 10, 'sh2');
+  await until(async () => await copy.countDocuments({ k: { $gte: 10 } }) === 0);
+  const codes = [];
+  for (const getMore of ids) codes.push(await db.command({ getMore, collection: 'large' }, { session }).then(() => 0, e => e.code));
+  assert.deepEqual(codes, queries.map(() => SNAPSHOT_TOO_OLD));
 });
 
 test('a transaction reads a moved chunk, and conflicts if it writes there', async t => {
