@@ -35,7 +35,11 @@ static bool write_document(struct request *r, struct transaction *t, const char 
   doc_append_ts(doc, "time", t->prepared_at);
   if (t->for_client) BSON_APPEND_BOOL(doc, "forClient", true);
   if (t->told) BSON_APPEND_DOCUMENT(doc, "told", t->told);
-  if (t->n_parts) BSON_APPEND_INT32(doc, "parts", t->n_parts);
+  if (t->n_parts) {
+    uint32_t changes;
+    BSON_APPEND_INT32(doc, "parts", t->n_parts);
+    BSON_APPEND_INT64(doc, "bytes", (int64_t)write_bytes(t->write, &changes));
+  }
   write_save(t->write, doc);
   bool ok = local_put(t->node, w, PREPARED_NS, doc, err) && write_commit(r->op, w, err);
   *proposed = write_last_index(w) != 0;

@@ -6,7 +6,7 @@
 //
 //   config.preparedTransactions {_id: {lsid: UUID, txnNumber}, coordinator: shard, time, ns, locks, c}
 //
-// A large transaction has the field `parts` instead of `locks` and `c` (prepared_parts.h).
+// A large transaction has the fields `parts` and `bytes` instead of `locks` and `c` (prepared_parts.h).
 #ifndef SHARDLET_NODE_PREPARED_H
 #define SHARDLET_NODE_PREPARED_H
 

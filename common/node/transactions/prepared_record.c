@@ -41,7 +41,7 @@ static bool restore_saved(struct operation *op, struct transaction *t, const bso
 
 static bool restore_part(struct operation *op, struct transaction *t, int32_t number) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  const bson_t *saved = prepared_parts_get(t, a, number);
+  const bson_t *saved = prepared_parts_get(t->node, a, t->lsid, t->txn_number, number);
   if (saved && !restore_saved(op, t, saved)) return false;
   write_end_part(transaction_write(t));
   return true;

@@ -7,6 +7,10 @@
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "common/node/transactions/prepared.h"
+#include "common/node/transactions/prepared_parts.h"
+
+// The changes of a larger transaction are not listed, because they are copied in one step of the event loop.
+enum { MOST_LISTED_BYTES = 16 << 20 };
 
 struct cached {
   struct prepared prepared; // first, so that a pointer to it is a pointer to the whole
@@ -72,7 +76,20 @@ static bool parse_change(void *ctx, const struct change *c) {
   return true;
 }
 
-static struct cached *load(const bson_t *stored) {
+// Lists the changes that are stored outside the record. Returns false if they are too large or if a part is missing.
+static bool parse_parts(struct node *n, const struct prepared *p, const bson_t *record, struct parser *parser) {
+  int32_t n_parts = (int32_t)doc_i64(record, "parts", 0);
+  if (doc_i64(record, "bytes", 0) > MOST_LISTED_BYTES) return false;
+  for (int32_t i = 0; i < n_parts; i++) {
+    struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+    const bson_t *part = prepared_parts_get(n, a, p->lsid, p->txn_number, i);
+    if (!part) return false;
+    if (doc_has(part, "c")) changes_each(doc_copy(parser->arena, part), parse_change, parser);
+  }
+  return true;
+}
+
+static struct cached *load(struct node *n, const bson_t *stored) {
   struct arena *a = arena_new();
   struct cached *c = arena_zalloc(a, sizeof *c);
   struct prepared *p = &c->prepared;
@@ -83,10 +100,10 @@ static struct cached *load(const bson_t *stored) {
   if (doc_doc(record, "_id", &id) && doc_uuid(&id, "lsid", p->lsid)) p->txn_number = doc_i64(&id, "txnNumber", 0);
   (void)doc_timestamp(record, "time", &p->time);
   p->coordinator = doc_str(record, "coordinator", "");
-  p->large = doc_has(record, "parts");
   p->namespaces = doc_doc(record, "ns", &list) ? doc_copy(a, &list) : arena_bson(a);
   struct parser parser = {.arena = a, .names = map_new()};
   changes_each(record, parse_change, &parser);
+  p->large = !parse_parts(n, p, record, &parser);
   map_free(parser.names, NULL);
   p->changes = parser.list;
   p->n_changes = parser.n;
@@ -119,7 +136,7 @@ static void visit_records(struct prepared_set *s, struct collection *c, bool loa
     struct cached *found = map_get(s->by_record, key.data, key.len);
     const bson_t *record = found || !loads ? NULL : scan_document(scan, &row);
     if (record) {
-      found = load(record);
+      found = load(s->node, record);
       (void)map_put(s->by_record, key.data, key.len, found);
     }
     if (found) found->round = s->round;

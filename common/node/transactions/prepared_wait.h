@@ -2,8 +2,8 @@
 //
 // A prepared transaction may already be committed, and visible, on its coordinator. An operation conflicts with it if the
 // operation's filter matches the committed version or the prepared version of a document that the transaction changes.
-// A large transaction (prepared_parts.h) conflicts with every operation on its collections, because comparing each filter
-// with all of its changes would take longer than the wait.
+// A transaction with more than 16 MiB of changes conflicts with every operation on its collections, because comparing each
+// filter with all of its changes would take longer than the wait.
 // An operation that has no conflict never waits. A conflict is resolved as follows:
 //
 // - A snapshot read, or a statement of a transaction, waits for the decision if the transaction was prepared at or before

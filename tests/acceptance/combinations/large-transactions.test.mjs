@@ -111,6 +111,15 @@ test('a prepared transaction survives a failover of its participant', async t =>
   await nothingIsLeft();
 });
 
+test('a prepared transaction in several parts blocks only the operations on its documents', async t => {
+  const c = await cluster.sharded('unrelated', [{ _id: 0 }, { _id: 200 }]), { outcome, release } = await prepare(t, c);
+  const update = (_id, maxTimeMS) => c.updateOne({ _id }, { $set: { changed: true } }, { maxTimeMS });
+  assert.equal((await update(200, 30000)).modifiedCount, 1);
+  for (const _id of [101, 120]) await fails(update(_id, 100), 50); // they are in the first and the last part
+  await release();
+  assert.equal(await outcome, 'committed');
+});
+
 test('a prepared transaction leaves nothing if its coordinator fails before the decision', async t => {
   const c = await cluster.sharded('aborted', [{ _id: 0 }]), { outcome, release } = await prepare(t, c);
   await replacePrimary('sh1');
