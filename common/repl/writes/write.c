@@ -25,6 +25,7 @@ enum {
   ALONE_MS = 500,      // who wants a namespace alone keeps others out so long, while transactions have it,
   LEAST_FREE_BYTES = 64 << 20, // of the file system: below that a primary takes no more writes
   LOCK_BYTES = 144,            // the memory of a lock, without its key
+  NAME_BYTES = 256,            // local.oplog.rs repeats the namespace, which can be this long, in every operation
 };
 
 struct write {
@@ -272,7 +273,8 @@ void write_split_at(struct write *w, size_t bytes) {
 }
 
 void write_expect(struct write *w, size_t bytes) {
-  if (w->part_bytes && w->list.bytes + bytes >= w->part_bytes) write_end_part(w);
+  if (!w->part_bytes) return;
+  if (w->list.bytes + bytes >= w->part_bytes || (size_t)w->list.n * NAME_BYTES >= w->part_bytes) write_end_part(w);
 }
 
 void write_end_part(struct write *w) {

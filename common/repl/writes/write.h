@@ -79,8 +79,8 @@ struct change_list *write_changes(struct write *w);
 void write_atomic(struct write *w);
 // An atomic or held write can be divided into parts, which it proposes as an entry group (common/store/entry_group.h).
 // write_end_part() ends the current part unless it is empty. After write_split_at(), write_changes() does so when the
-// part has reached `bytes`. Call write_expect() before write_changes() with the size of a large document, so that it
-// begins a new part. A part then fits into a document of local.oplog.rs.
+// part has reached `bytes`, or one change for every 256 of `bytes`. Call write_expect() before write_changes() with the
+// size of a large document, so that it begins a new part. A part then fits into a document of local.oplog.rs.
 void write_end_part(struct write *w);
 void write_split_at(struct write *w, size_t bytes);
 void write_expect(struct write *w, size_t bytes);

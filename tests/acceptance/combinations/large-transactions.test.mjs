@@ -84,6 +84,18 @@ test('a transaction on one shard reads its own writes and commits as a whole', a
   assert.deepEqual(chain.slice(1).map(entry => entry.prevOpTime.ts), chain.slice(0, -1).map(entry => entry.ts));
 });
 
+test('the part size bounds the oplog entries of small changes in a collection with a long name', async t => {
+  const c = cluster.router.db('single').collection('n'.repeat(240));
+  await c.insertMany(range(100).map(_id => ({ _id })));
+  const session = begin(t);
+  await c.deleteMany({}, { session });
+  await session.commitTransaction();
+  const oplog = (await cluster.member('sh1')).db('local').collection('oplog.rs');
+  const chain = await oplog.find({ 'o.applyOps': { $elemMatch: { op: 'd', ns: c.namespace } } }).toArray();
+  assert.equal(chain.flatMap(entry => entry.o.applyOps).length, 100);
+  for (const entry of chain) assert.ok(JSON.stringify(entry.o.applyOps).length < 2000);
+});
+
 /** Commits 20 inserts on each shard, and returns when sh2 has prepared them. The coordinator waits for release(). */
 async function prepare(t, c) {
   const coordinator = await cluster.member('sh1'), participant = await cluster.member('sh2'), session = begin(t);
