@@ -45,7 +45,7 @@ static int setup(void **state) {
   f->a = arena_new();
   f->c = (struct collection){.ns = "d.c", .db = "d", .name = "c", .options = json(f->a, "{}"), .indexes = f->list};
   f->c.traits = collection_kind_traits(COLLECTION_ORDINARY);
-  add_index(f, "_id_", "{\"_id\": 1}");
+  add_index(f, "_id_", "{\"_id\": 1}")->unique = true;
   *state = f;
   return 0;
 }
