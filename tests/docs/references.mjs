@@ -36,7 +36,7 @@ function options() {
 }
 
 // These defaults depend on the machine, on the launcher or are too long for a table, so the description gives them.
-const DESCRIBED_DEFAULTS = /^(idleCursorMemoryLimitMB|commandMemoryLimitMB|logComponentVerbosity|featureCompatibilityVersion|authenticationMechanisms)$/;
+const DESCRIBED_DEFAULTS = /^(idleCursorMemoryLimitMB|commandMemoryLimitMB|transactionMemoryLimitMB|logComponentVerbosity|featureCompatibilityVersion|authenticationMechanisms)$/;
 
 async function parameters(before) {
   process.env.SHARDLET = `${bin}/shardlet`;
