@@ -9,7 +9,7 @@ import { MaxKey, MinKey, MongoClient } from 'mongodb';
 
 export const bin = path.resolve(import.meta.dirname, '..', process.env.BIN ?? 'build');
 
-async function freePort() {
+export async function freePort() {
   const server = net.createServer().listen(0, '127.0.0.1');
   await once(server, 'listening');
   const { port } = server.address();
