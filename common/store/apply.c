@@ -13,7 +13,7 @@
 #include "common/store/internal.h"
 #include "common/store/reads/relocation.h"
 
-enum { PAUSE_US = 1000 };
+enum { PAUSE_US = 1000, BULK_CHANGES = 16 };
 
 // --- documents ---
 
@@ -60,6 +60,8 @@ static void apply_put(struct store *s, const struct change *c) {
   bool was_there = false;
   if (file_touch(f)) {
     bool recorded = has_history(f, c) || may_be_returning(f, c);
+    f->table.bulk = s->policy.bulk_entry && !s->policy.completions && !f->table.prefixed;
+    if (f->table.bulk && c->rid >= f->table.next_rid) f->loaded_ms = s->entry_ms;
     was_there = table_put(&f->table, s->arena, c->rid, &c->doc, recorded ? remember : NULL, f);
     show_changes(f);
   }
@@ -209,6 +211,13 @@ static bool apply_next(void *ctx, const struct change *c) {
   return true;
 }
 
+static bool is_bulk(const bson_t *list) {
+  bson_iter_t it;
+  size_t n = 0;
+  for (bool valid = bson_iter_init(&it, list); valid && n < BULK_CHANGES && bson_iter_next(&it);) n++;
+  return n == BULK_CHANGES;
+}
+
 void store_apply(struct store *s, uint64_t index, const bson_t *entry) {
   store_apply_long(s, index, entry, NULL, NULL);
 }
@@ -232,7 +241,9 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   struct application a = {.store = s, .pause = pause, .ctx = ctx, .since_us = start_us};
   s->policy.entry_bytes = entry->len;
   s->policy.entry_documents = 0;
+  s->entry_ms = start_us / 1000;
   if (doc_doc(entry, "c", &list)) a.end = bson_get_data(&list) + list.len - 1;
+  s->policy.bulk_entry = a.end && is_bulk(&list);
   changes_each(entry, apply_next, &a);
   s->policy.apply_us += clock_mono_us() - start_us;
   s->policy.single_writes += s->policy.entry_documents == 1;

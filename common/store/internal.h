@@ -40,6 +40,7 @@ struct store_file {   // lives while the catalog knows the file or a scan has it
   struct collection_core *core;
   enum file_state state;
   uint64_t created;         // the entry that made it
+  int64_t loaded_ms;        // when an entry of a bulk load last put a document into it
   size_t refs;              // generations, scans, and one while the catalog knows it or it waits for removal
   size_t scans;             // open ones that read it: its connection stays until they end
   bool forgotten;           // by the catalog
@@ -158,6 +159,7 @@ struct store {
   // The entry that is being applied.
   uint64_t entry;
   int64_t entry_wall;
+  int64_t entry_ms;         // clock_mono_ms() when its application began
   bool last_change;         // the change being applied is its last
   bool in_group;            // it is a part of an entry group (entry_group.h)
   void (*pause)(void *ctx); // as passed to store_apply_long()
@@ -320,6 +322,11 @@ uint64_t unknown_files_applied(struct store *s); // the highest index any file t
 void store_checkpoint(struct operation *op, struct store *s, struct db *d); // for who has the mutex `maintenance`
 // Checkpoints and truncates the WAL of one file that is no longer being written. The caller must hold that mutex.
 void store_release_idle_wal(struct operation *op, struct store *s, int64_t now_ms);
+
+// --- pending index rows (pending_upkeep.c) ---
+// Writes and commits some pending rows of a file that is no longer being loaded. Returns false if there is no such file.
+// May yield. The caller must hold the mutex `maintenance`.
+bool store_write_pending(struct operation *op, struct store *s, int64_t now_ms);
 
 // --- durability (sync.c) ---
 struct sync_job { // what the pool is to fsync

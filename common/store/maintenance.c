@@ -213,9 +213,7 @@ static void give_wals_back(struct operation *op, struct store *s) {
 
 // Frees the kernel's cached pages of a WAL, which is most of the work of truncating it.
 static void forget_cached_wal(void *path) {
-  char *name = string_new("%s-wal", (const char *)path);
-  int fd = open(name, O_RDONLY | O_CLOEXEC);
-  free(name);
+  int fd = file_open_wal(path);
   if (fd < 0) return;
   (void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
   (void)close(fd);
@@ -297,6 +295,7 @@ void store_tick(struct operation *op, struct store *s) {
   if (s->maintenance.held || !store_may_commit(s) || !mutex_lock(op, &s->maintenance, &err)) return;
   store_commit_due(s, clock_mono_ms());
   commit_deferred(op, s);
+  (void)store_write_pending(op, s, clock_mono_ms());
   run_checkpoints(op, s);
   store_release_idle_wal(op, s, clock_mono_ms());
   count_uncopied(s);
@@ -307,6 +306,17 @@ void store_tick(struct operation *op, struct store *s) {
   history_trim(&s->history, (uint64_t)(clock_wall_ms() / 1000 - HISTORY_SECONDS) << 32);
   policy_release_memory(op, s, clock_mono_ms());
   mutex_unlock(&s->maintenance);
+}
+
+void store_complete_indexes(struct operation *op, struct store *s) {
+  struct error err = {0};
+  s->policy.completions++;
+  for (bool more = true; more && op_check(op, &err) && mutex_lock(op, &s->maintenance, &err);) {
+    more = store_write_pending(op, s, clock_mono_ms());
+    if (more) run_checkpoints(op, s);
+    mutex_unlock(&s->maintenance);
+  }
+  s->policy.completions--;
 }
 
 // Makes the catalog say durably that all files have everything up to `index`, before the log says so (pairing.h).

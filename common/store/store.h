@@ -78,6 +78,9 @@ void store_set_time(struct store *s, uint64_t ts);
 // because parts of the work run in the thread pool.
 struct operation;
 void store_tick(struct operation *op, struct store *s);
+// Writes the index rows that bulk loads have left in memory, so that a restart need not compute them again. Returns early
+// if it is interrupted or the disk is full. May yield.
+void store_complete_indexes(struct operation *op, struct store *s);
 // Syncs all files, and returns the index up to which they are durable and the log may be compacted. Returns 0 if it
 // fails or is interrupted. May yield.
 uint64_t store_snapshot(struct operation *op, struct store *s);

@@ -42,7 +42,10 @@ static bool lock(struct request *r, struct error *err) {
 static bool flush(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   if (!mutex_lock(r->op, &n->own->fsync_locking, err)) return false;
-  if (!n->own->fsync_locks) (void)store_snapshot(r->op, n->store); // fails only with its operation
+  if (!n->own->fsync_locks) {
+    store_complete_indexes(r->op, n->store);
+    (void)store_snapshot(r->op, n->store); // fails only with its operation
+  }
   mutex_unlock(&n->own->fsync_locking);
   return op_check(r->op, err);
 }

@@ -3,7 +3,6 @@
 
 #include <fcntl.h>
 #include <malloc.h>
-#include <stdlib.h>
 #include <unistd.h>
 
 #include "common/base/clock.h"
@@ -16,6 +15,8 @@
 enum {
   CLEAN_CACHE_BYTES = 64 << 20,
   MOST_CACHE_BYTES = 1 << 30,
+  MOST_PENDING_COST = 160 << 20, // about two seconds of a restart
+  PENDING_FROM_BYTES = 256 << 10,
   IDLE_CACHE_BYTES = 2 << 20,
   REPLAY_US = 2000000,
   NEARLY_DUE_US = 1750000,  // a snapshot may take the place of the next commit
@@ -56,6 +57,8 @@ void policy_start(struct store *s, size_t cache_bytes) {
   page_cache_set_limits(clean, total);
   s->policy.clean_cache_bytes = clean;
   s->limits.defer_until = total / 4 * 3;
+  s->limits.pending_from = PENDING_FROM_BYTES;
+  s->limits.pending_cost = smaller(total / 2, MOST_PENDING_COST);
   adapt_to_disk(s);
 }
 
@@ -66,8 +69,9 @@ void policy_transaction_begins(const struct store *s, struct db *d) {
   d->began_single_writes = s->policy.single_writes;
 }
 
+// The estimate of dirty bytes is far too high for keys that arrive almost in order, so the cache must confirm it.
 static bool is_amplified(const struct db *d) {
-  return d->dirty_bytes > 2 * d->entry_bytes;
+  return smaller(d->dirty_bytes, page_cache_stats().pinned_pages * DB_PAGE) > 2 * d->entry_bytes;
 }
 
 static bool is_interactive(const struct store *s, const struct db *d) {
@@ -75,7 +79,9 @@ static bool is_interactive(const struct store *s, const struct db *d) {
 }
 
 static int64_t replay_us(const struct store *s, const struct db *d) {
-  return s->policy.apply_us - d->began_apply_us;
+  // A restart first computes the pending index rows, so they take up to half of the time that a replay may need.
+  int64_t pending_us = (int64_t)(smaller(pending_rows_cost(), MOST_PENDING_COST) * (REPLAY_US / 2) / MOST_PENDING_COST);
+  return s->policy.apply_us - d->began_apply_us + pending_us;
 }
 
 // Writes some dirty pages to the WAL. Returns false if none was left.
@@ -141,9 +147,7 @@ static void spill_all(struct operation *op, struct store *s, struct db *d) {
 
 // Starts to write a WAL to the disk without waiting, so that the next checkpoint has little left to sync.
 static void start_writeback(void *path) {
-  char *name = string_new("%s-wal", (const char *)path);
-  int fd = open(name, O_RDONLY | O_CLOEXEC);
-  free(name);
+  int fd = file_open_wal(path);
   if (fd < 0) return;
   (void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
   (void)close(fd);

@@ -5,7 +5,8 @@
 // indexes, because each commit then writes a whole page for each changed row. The commit of such a transaction is
 // deferred, so that its pages collect many rows. A deferred transaction is committed when the first of these holds:
 //
-// - Replaying it would take two seconds, judged by the time that the store has spent applying entries.
+// - Replaying it would take two seconds, judged by the time that the store has spent applying entries. Pending index
+//   rows (tables/pending_rows.h) reduce this to as little as one second, because a restart must also compute them.
 // - The deferred transactions fill three quarters of the page cache, or a sixteenth of the free disk space.
 // - Its entries are half as large as its dirty pages, so that further waiting would save little.
 // - It has 48 MiB of dirty pages and has lasted for 32 writes of single documents, because writes wait for a commit.
@@ -34,6 +35,8 @@ struct commit_policy {
   uint64_t single_writes;      // the total number of entries that changed exactly one document of a user's collection
   size_t entry_bytes;          // the size of the entry that is being applied
   size_t entry_documents;      // the number of users' documents that it has changed so far
+  bool bulk_entry;             // that entry has many changes
+  unsigned completions;        // running calls of store_complete_indexes()
   int64_t deferred_ms;         // when a transaction was last seen to be deferred
   int64_t window_ms;           // when the current period of observing the cache began
   size_t window_accesses;      // page_cache_stats().accesses at that time

@@ -18,10 +18,6 @@
 #include "common/store/files/wal_vfs.h"
 
 enum {
-  // With one index of random keys over a million documents 26 us a document, 52 with 8192: what is written is mostly
-  // one row
-  // a page. In small batches and in scans the larger pages are 5 % faster.
-  PAGE_BYTES = 4096,
   BUSY_MS = 10000, // for another process's sqlite3 that writes, or closes while we open
 };
 
@@ -59,7 +55,7 @@ void db_fatal(const struct db *d, const char *operation) {
 
 static int on_wal(void *arg, sqlite3 *sql, const char *name, int pages) {
   struct db *d = arg;
-  d->wal_bytes = (size_t)pages * (PAGE_BYTES + 24);
+  d->wal_bytes = (size_t)pages * (DB_PAGE + 24);
   return SQLITE_OK;
 }
 
@@ -88,7 +84,7 @@ static bool prepare_all(struct db *d) {
 }
 
 static void read_size(struct db *d) {
-  if (db_step(d, d->page_count)) d->file_bytes = sqlite3_column_int64(d->page_count, 0) * PAGE_BYTES;
+  if (db_step(d, d->page_count)) d->file_bytes = sqlite3_column_int64(d->page_count, 0) * DB_PAGE;
   sqlite3_reset(d->page_count);
 }
 
@@ -453,6 +449,13 @@ bool file_no_descriptors(void) {
   bool none = n < 3 && (errno == EMFILE || errno == ENFILE);
   while (n) (void)close(fds[--n]);
   return none;
+}
+
+int file_open_wal(const char *path) {
+  char *name = string_new("%s-wal", path);
+  int fd = open(name, O_RDONLY | O_CLOEXEC);
+  free(name);
+  return fd;
 }
 
 void file_sync(const char *path) {

@@ -23,6 +23,8 @@
 
 enum db_transaction { DB_IDLE, DB_READ, DB_WRITE };
 
+// The bytes of a page. Pages of 8 KiB make scans 5% faster, but scattered writes to a large index half as fast.
+enum { DB_PAGE = 4096 };
 enum { DB_COMMIT_MS = 1000 }; // a transaction as old as this is committed
 
 struct db_limits {     // bytes
@@ -35,6 +37,8 @@ struct db_limits {     // bytes
   size_t scarce;           // with less than this free in the file system, files of WALs are given back to it
   size_t defer_from;       // a transaction with fewer dirty bytes is not deferred (commit_policy.h)
   size_t defer_until;      // the limit for the dirty bytes of all deferred transactions; 0 = none is deferred
+  size_t pending_from;     // a smaller index has no pending rows (tables/pending_rows.h)
+  size_t pending_cost;     // the limit for the pending rows of all indexes; 0 = no row is pending
 };
 extern const struct db_limits db_default_limits;
 
@@ -138,6 +142,8 @@ void db_fatal(const struct db *d, const char *operation) __attribute__((noreturn
 
 // Whether the process has too few descriptors left to open a database: it needs three.
 bool file_no_descriptors(void);
+// Opens the WAL of a database for reading, on any thread. Returns the descriptor, which the caller closes, or -1.
+int file_open_wal(const char *path);
 // fsyncs a file that is not a database (a WAL, a directory) or ends the process. Not there = nothing to do.
 void file_sync(const char *path);
 void file_sync_directory(const char *path); // in which this is

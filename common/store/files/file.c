@@ -141,6 +141,7 @@ static bool load_range(struct store_file *f, struct error *err) {
     db_discard(d);
     return false;
   }
+  pending_rows_restore(&f->table);
   renew_indexes(f);
   note_applied(f->store, d);
   store_opened(f->store, d);
@@ -186,6 +187,7 @@ static bool follow_wal(struct store_file *f, struct error *err) {
   uint64_t applied = (uint64_t)db_meta_i64(d, "applied", 0);
   if (applied <= d->applied) return true;
   if (!table_load(&f->table, err)) return false;
+  pending_rows_restore(&f->table);
   d->applied = applied;
   core_show_counters(f);
   return true;

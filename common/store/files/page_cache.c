@@ -4,17 +4,15 @@
 #include <sqlite3.h>
 #include <stdint.h>
 #include <stdlib.h>
-#include <sys/mman.h>
 
 #include "common/base/buf.h"
 #include "common/base/invariant.h"
 #include "common/base/memory.h"
+#include "common/store/files/slab.h"
 
 enum {
   PAGE_BYTES = 4096,
-  EXTRA_BYTES = 256,    // for SQLite's own header of a page
-  SLAB_BYTES = 2 << 20, // the size of a huge page
-  SMALL_SLABS = 4,      // the first slabs use ordinary pages, so that an idle process stays small
+  EXTRA_BYTES = 256, // for SQLite's own header of a page
   FIRST_BUCKETS = 16,
   CACHE_LINE = 64,
   PREFETCH_BYTES = 10 * CACHE_LINE,
@@ -64,16 +62,9 @@ static _Thread_local bool sharing;
 // --- slabs ---
 
 static void add_slab(void) {
-  // Twice the size is mapped, because a huge page must be aligned.
-  uint8_t *mapped = mmap(NULL, 2 * (size_t)SLAB_BYTES, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
-  if (mapped == MAP_FAILED) memory_exhausted(SLAB_BYTES);
-  size_t before = -(uintptr_t)mapped % SLAB_BYTES;
-  if (before) (void)munmap(mapped, before);
-  (void)munmap(mapped + before + SLAB_BYTES, SLAB_BYTES - before);
-  (void)madvise(mapped + before, SLAB_BYTES, pool.n_slabs < SMALL_SLABS ? MADV_NOHUGEPAGE : MADV_HUGEPAGE);
   struct memory_account *account = memory_charge_to(NULL);
   struct slab *s = object_new(sizeof *s);
-  *s = (struct slab){.pages = (struct page *)(mapped + before), .position = pool.n_slabs};
+  *s = (struct slab){.pages = slab_map(pool.n_slabs), .position = pool.n_slabs};
   pool.slabs = array_grow(pool.slabs, &pool.slabs_cap, pool.n_slabs + 1, sizeof(struct slab *));
   pool.slabs[pool.n_slabs++] = s;
   memory_charge_to(account);
@@ -336,7 +327,7 @@ bool page_cache_release_slab(size_t bytes) {
   pool.slabs[at] = pool.slabs[--pool.n_slabs];
   pool.slabs[at]->position = at;
   if (at < pool.first_free) pool.first_free = at;
-  (void)munmap(s->pages, SLAB_BYTES);
+  slab_unmap(s->pages);
   free(s);
   return true;
 }

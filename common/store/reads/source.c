@@ -55,16 +55,20 @@ static void start_of(const struct source *s, struct key *key, uint32_t *file, in
   *rid = 0;
 }
 
-static void bind_index_range(struct source *s, int rid_at) {
+static struct key end_of(const struct source *s) {
   const struct key_range *r = range_of(s);
+  return s->scan->backward ? r->low : r->high.len ? r->high : KEY_ABOVE_ALL;
+}
+
+static void bind_ids_range(struct source *s) {
   struct key key;
   uint32_t file;
   int64_t rid;
   start_of(s, &key, &file, &rid);
   bind_key(s->stmt, 1, key);
-  if (rid_at == 3) sqlite3_bind_int64(s->stmt, 2, file);
-  sqlite3_bind_int64(s->stmt, rid_at, rid);
-  bind_key(s->stmt, rid_at + 1, s->scan->backward ? r->low : r->high.len ? r->high : KEY_ABOVE_ALL);
+  sqlite3_bind_int64(s->stmt, 2, file);
+  sqlite3_bind_int64(s->stmt, 3, rid);
+  bind_key(s->stmt, 4, end_of(s));
 }
 
 static void pin(struct source *s, struct db *d) {
@@ -78,7 +82,7 @@ static enum step seek_ids(struct source *s) {
   if (!ids_read(scan->core)) return STEP_END;
   s->stmt = ids_cursor(scan->core->ids, scan->backward ? IDS_BACKWARD : IDS_FORWARD);
   pin(s, &scan->core->ids->db);
-  bind_index_range(s, 3);
+  bind_ids_range(s);
   return STEP_ROW;
 }
 
@@ -103,28 +107,33 @@ static enum step seek(struct source *s, struct error *err) {
     killed(err, scan, "an index");
     return STEP_KILLED;
   }
-  s->stmt = index_cursor(t, i, direction(s));
+  struct index_row start;
+  uint32_t file;
+  start_of(s, &start.key, &file, &start.rid);
+  s->stmt = index_reader_open(&s->reader, t, i, start, end_of(s), scan->backward);
   pin(s, t->db);
-  bind_index_range(s, 2);
   return STEP_ROW;
 }
 
 // --- rows ---
 
-static void read_row(struct source *s) {
-  if (!s->file) {
-    s->key = column_key(s->stmt, 0);
-    s->file_id = (uint32_t)sqlite3_column_int64(s->stmt, 1);
-    s->rid = sqlite3_column_int64(s->stmt, 2);
-    return;
-  }
-  s->file_id = file_now(s->file)->table.file;
-  if (s->scan->indexed) {
-    s->key = column_key(s->stmt, 0);
-    s->rid = sqlite3_column_int64(s->stmt, 1);
-  } else {
+// Returns false at the end of the range.
+static bool read_row(struct source *s) {
+  if (s->file && s->scan->indexed) {
+    struct index_row row;
+    if (!index_reader_next(&s->reader, s->pinned, s->stmt, &row)) return false;
+    s->key = row.key;
+    s->rid = row.rid;
+  } else if (!db_step(s->pinned, s->stmt)) {
+    return false;
+  } else if (s->file) {
     s->rid = sqlite3_column_int64(s->stmt, 0);
+  } else {
+    s->key = column_key(s->stmt, 0);
+    s->rid = sqlite3_column_int64(s->stmt, 2);
   }
+  s->file_id = s->file ? file_now(s->file)->table.file : (uint32_t)sqlite3_column_int64(s->stmt, 1);
+  return true;
 }
 
 // Whether another source of the scan gives the document: a file with an _id index of its own, and its rows as of when
@@ -180,12 +189,11 @@ enum step source_next(struct source *s, struct error *err) {
       if (found == STEP_END) s->ended = true;
       continue;
     }
-    if (!db_step(s->pinned, s->stmt)) {
+    if (!read_row(s)) {
       (void)next_range(s);
       continue;
     }
     s->scan->keys++;
-    read_row(s);
     if (wanted(s)) return STEP_ROW;
   }
   return STEP_END;

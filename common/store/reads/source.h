@@ -8,16 +8,18 @@
 #include "common/base/buf.h"
 #include "common/base/id_set.h"
 #include "common/store/internal.h"
+#include "common/store/tables/index_reader.h"
 
 struct source {
   struct scan *scan;
-  struct store_file *file; // NULL: the ids file
-  sqlite3_stmt *stmt;      // NULL: not standing anywhere
-  struct db *pinned;       // the database of stmt
-  size_t range;            // in the scan's direction
+  struct store_file *file;    // NULL: the ids file
+  sqlite3_stmt *stmt;         // NULL: not standing anywhere
+  struct db *pinned;          // the database of stmt
+  struct index_reader reader; // with stmt, if the source is an index of a file
+  size_t range;               // in the scan's direction
   bool ended;
   // The row it stands on.
-  struct key key; // belongs to the statement
+  struct key key; // belongs to the statement or the pending rows
   uint32_t file_id;
   int64_t rid;
   const struct key_traits *traits;

@@ -78,6 +78,7 @@ void table_drop_buffer(struct table_index *i) {
 static void index_free(struct table_index *i) {
   index_finalize(i);
   table_drop_buffer(i);
+  pending_rows_free(&i->pending);
   buf_free(&i->highest);
   arena_free(i->arena);
 }
@@ -169,6 +170,7 @@ static void read_index(struct table *t, const bson_t *row) {
   i->outdated = doc_has(row, "entries") && strcmp(doc_str(row, "keyVersion", ""), i->key_version) != 0;
   i->rebuild_conflicts = doc_i64(row, "rebuildConflicts", 0);
   i->buffered = (struct rid_span){doc_i64(row, "firstBuffered", 0), doc_i64(row, "lastBuffered", 0)};
+  i->pending.first_rid = doc_i64(row, "firstPending", 0);
   i->entries = doc_i64(row, "entries", 0);
   i->key_bytes = doc_i64(row, "bytes", 0);
   read_traits(i, row);
@@ -209,6 +211,7 @@ static void write_definitions(const struct table *t, bson_t *out) {
     BSON_APPEND_INT64(&row, "bytes", i->key_bytes);
     if (*i->key_version) BSON_APPEND_UTF8(&row, "keyVersion", i->key_version);
     if (i->rebuild_conflicts) BSON_APPEND_INT64(&row, "rebuildConflicts", i->rebuild_conflicts);
+    if (i->pending.first_rid) BSON_APPEND_INT64(&row, "firstPending", i->pending.first_rid);
     if (i->buffered.last) {
       BSON_APPEND_INT64(&row, "firstBuffered", i->buffered.first);
       BSON_APPEND_INT64(&row, "lastBuffered", i->buffered.last);
@@ -310,6 +313,7 @@ void table_reset_index(struct table *t, struct table_index *i, bool duplicates) 
   index_name(t, i->id, name);
   index_finalize(i);
   table_drop_buffer(i);
+  pending_rows_free(&i->pending);
   db_execf(t->db, "DROP TABLE %s", name);
   create_index_table(t, i, duplicates);
   i->outdated = i->conflict = false;
@@ -403,7 +407,17 @@ bool index_may_have(struct table *t, struct table_index *i, struct key key) {
   return key_compare(key, (struct key){i->highest.data, i->highest.len}) <= 0;
 }
 
+// An index that collMod has made unique keeps its SQL table, so it can have pending rows.
+static bool pending_get(const struct row_set *set, struct key key, int64_t *rid) {
+  struct row_cursor c = row_set_seek(set, (struct index_row){key, 0}, false);
+  struct index_row row;
+  if (!row_cursor_next(&c, &row) || key_compare(row.key, key) != 0) return false;
+  *rid = row.rid;
+  return true;
+}
+
 bool index_get(struct table *t, struct table_index *i, struct key key, int64_t *rid) {
+  if (i->pending.set && pending_get(i->pending.set, key, rid)) return true;
   sqlite3_stmt *s = index_cursor(t, i, CURSOR_GET);
   bind_key(s, 1, key);
   bool found = db_step(t->db, s);

@@ -20,6 +20,7 @@
 #include "common/store/tables/build_progress.h"
 #include "common/store/change.h"
 #include "common/store/files/db.h"
+#include "common/store/tables/pending_rows.h"
 #include "common/store/tables/stored_document.h"
 
 // The kinds of cached scan statements. A scan takes a statement from the cache and returns it when the scan is saved.
@@ -49,10 +50,11 @@ struct table_index {
   struct build_progress built; // the progress since the process started; not stored
   struct build_buffer *buffer; // the rows that the build has not written yet; NULL if there are none or they are lost
   struct rid_span buffered;    // includes the documents of these rows; stored
-  int64_t entries, key_bytes;
-  double dirty_pages; // an estimate since the last commit
-  struct buf highest; // the highest key written since the file was opened; higher keys go to the last page
-  bool highest_known; // no key in the index is above `highest`
+  struct pending_rows pending;
+  int64_t entries, key_bytes; // include the pending rows
+  double dirty_pages;         // an estimate since the last commit
+  struct buf highest;         // the highest key written since the file was opened; higher keys go to the last page
+  bool highest_known;         // no key in the index is above `highest`
   sqlite3_stmt *insert, *insert_rows, *erase;
   sqlite3_stmt *idle[CURSOR_KINDS]; // CURSOR_GET finds the document of a unique key
 };
@@ -63,6 +65,7 @@ struct table {
   bool prefixed; // the database has several sets of tables
   bool exists;   // the SQL tables exist
   bool changed;  // the definitions or counters have changed since they were written
+  bool bulk;     // the current change is a part of a bulk load, so its index rows may wait (pending_rows.h)
   uint8_t uuid[16];
   bool own_id; // it has an _id index, which is index 0
   bson_t *shard_key;
@@ -124,6 +127,9 @@ struct index_rows {
 // Adds rows to the batch. The keys must stay valid until table_flush_rows(), after which all rows are in the index.
 void table_add_rows(struct table *t, struct index_rows *r, const struct index_keys *keys, int64_t rid);
 void table_flush_rows(struct table *t, struct index_rows *r);
+// Writes rows that are already counted into the SQL table, except those that it has.
+void table_write_sorted(struct table *t, struct table_index *i, const struct index_row *rows, size_t n);
+size_t index_rows_bytes(const struct table_index *i);                         // Returns the estimated size of the rows.
 void table_note_traits(struct table_index *i, const struct index_keys *keys); // Records arrays and numeric types.
 // Computes a document's keys in the index. There are none if a sparse or partial index omits the document. There are
 // also none if the keys cannot be computed, and *failed then receives the error code. The size of the keys is limited
@@ -149,6 +155,7 @@ size_t table_range_rids(struct table *t, struct key min, struct key max, size_t 
 bool table_get(struct table *t, int64_t rid, sqlite3_stmt **held, struct key *doc);
 sqlite3_stmt *table_cursor(struct table *t, enum cursor_kind kind);
 void table_cursor_back(struct table *t, enum cursor_kind kind, sqlite3_stmt *s);
+// Returns a statement that does not see pending rows. Use index_reader.h unless the index is unique.
 sqlite3_stmt *index_cursor(struct table *t, struct table_index *i, enum cursor_kind kind);
 void index_cursor_back(struct table_index *i, enum cursor_kind kind, sqlite3_stmt *s);
 // index_may_have() returns false if the key is above all keys of the index, so that no lookup is needed. index_get()

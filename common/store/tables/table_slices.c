@@ -3,7 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
-#include "common/store/tables/table.h"
+#include "common/store/tables/index_reader.h"
 
 static bool same_direction(const bson_iter_t *a, const bson_iter_t *b) {
   if (BSON_ITER_HOLDS_UTF8(a) || BSON_ITER_HOLDS_UTF8(b)) return BSON_ITER_HOLDS_UTF8(a) && BSON_ITER_HOLDS_UTF8(b);
@@ -34,12 +34,11 @@ struct table_index *table_shard_key_index(const struct table *t) {
 // The first n rids of the range by the index; a document with several keys may come twice.
 static size_t rids_by_index(struct table *t, struct table_index *i, struct key min, struct key max, size_t n,
                             int64_t *rids) {
-  sqlite3_stmt *s = index_cursor(t, i, CURSOR_FORWARD);
-  bind_key(s, 1, min);
-  sqlite3_bind_int64(s, 2, 0); // rids begin at 1
-  bind_key(s, 3, max.len ? max : KEY_ABOVE_ALL);
+  struct index_reader reader;
+  struct index_row row = {min, 0}; // rids begin at 1
+  sqlite3_stmt *s = index_reader_open(&reader, t, i, row, max.len ? max : KEY_ABOVE_ALL, false);
   size_t found = 0;
-  while (found < n && db_step(t->db, s)) rids[found++] = sqlite3_column_int64(s, 1);
+  while (found < n && index_reader_next(&reader, t->db, s, &row)) rids[found++] = row.rid;
   index_cursor_back(i, CURSOR_FORWARD, s);
   return found;
 }

@@ -26,6 +26,7 @@ static void insert_random(struct fixture *f, int n) {
 
 // Loads an index of about 3 MiB and commits it.
 static struct db *load(struct fixture *f) {
+  f->s->limits.pending_cost = 0;
   f->s->limits.commit_dirty = MIB / 2;
   f->s->limits.defer_from = MIB / 8;
   create(f, UUID_A, "db.a", 1, "{}", "[{\"id\": 1, \"spec\": {\"v\": 2, \"key\": {\"k\": 1}, \"name\": \"k_1\"}}]");
