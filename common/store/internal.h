@@ -135,6 +135,7 @@ struct store {
   struct db *all;             // every database, open or not
   struct db *newest, *oldest; // open range and ids files, by last use
   size_t n_open, max_open;
+  struct memory_pool spare_dbs;
   size_t n_known;                      // databases in `all`
   uint64_t unread;                     // reads of files that could not be opened
   struct error unread_why;             // of the last one

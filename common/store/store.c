@@ -175,6 +175,7 @@ void store_free(struct store *s) {
   if (s->by_uuid) map_each(s->by_uuid, free_core, NULL);
   struct removal *rest = removal_take(s, UINT64_MAX);
   removal_free(rest);
+  memory_pool_trim(&s->spare_dbs, INT64_MAX);
   db_close(&s->internal, false);
   db_close(&s->catalog, false);
   sessions_free(s->sessions);

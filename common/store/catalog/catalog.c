@@ -74,7 +74,7 @@ void catalog_remove_file(const struct store_file *f) {
 void catalog_put_intervals(const struct collection_core *c) {
   struct db *d = &c->store->catalog;
   db_do(d, "DELETE FROM intervals WHERE uuid = ?", "k", uuid_key(c->uuid));
-  sqlite3_stmt *put = db_prepare(d, "INSERT INTO intervals VALUES (?, ?, ?)");
+  sqlite3_stmt *put = db_cached(d, "INSERT INTO intervals VALUES (?, ?, ?)");
   for (size_t i = 0; i < c->intervals.n; i++) {
     const struct owned_interval *o = &c->intervals.list[i];
     bind_blob(put, 1, c->uuid, 16);
@@ -82,7 +82,6 @@ void catalog_put_intervals(const struct collection_core *c) {
     sqlite3_bind_int64(put, 3, o->file);
     db_run(d, put);
   }
-  sqlite3_finalize(put);
 }
 
 void catalog_put_next_file(struct store *s) {
@@ -95,7 +94,7 @@ void catalog_add_stale_ids(const struct collection_core *c, uint32_t file) {
 }
 
 const bson_t *catalog_file_definitions(struct store *s, uint32_t id, struct arena *a) {
-  sqlite3_stmt *q = db_prepare(&s->catalog, "SELECT definitions FROM files WHERE id = ?");
+  sqlite3_stmt *q = db_cached(&s->catalog, "SELECT definitions FROM files WHERE id = ?");
   sqlite3_bind_int64(q, 1, id);
   db_read(&s->catalog);
   const bson_t *found = NULL;
@@ -103,7 +102,7 @@ const bson_t *catalog_file_definitions(struct store *s, uint32_t id, struct aren
     struct key blob = column_key(q, 0);
     found = arena_bson_copy(a, blob.data, blob.len);
   }
-  sqlite3_finalize(q);
+  sqlite3_reset(q);
   return found ? found : arena_bson(a);
 }
 

@@ -1,9 +1,8 @@
-// One SQLite database file: opening, transactions, statements, errors.
+// One SQLite database file: opening and transactions.
 #include "common/store/files/db.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -18,8 +17,12 @@
 #include "common/store/files/wal_vfs.h"
 
 enum {
-  BUSY_MS = 10000, // for another process's sqlite3 that writes, or closes while we open
+  BUSY_MS = 10000,           // for another process's sqlite3 that writes, or closes while we open
+  EMPTY_BYTES = 2 * DB_PAGE, // of a database that has only its meta table
+  NEW_FILE_BYTES = 64 << 10, // of disk space for a new database, its WAL and the WAL's index
 };
+
+static const char create_meta[] = "CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value) WITHOUT ROWID";
 
 const struct db_limits db_default_limits = {
     .commit_dirty = 16 << 20,
@@ -29,29 +32,6 @@ const struct db_limits db_default_limits = {
     .scarce = 128 << 20,
     .defer_from = 4 << 20,
 };
-
-static const char *advice(int code) {
-  switch (code & 0xff) {
-  case SQLITE_FULL: return "the disk is full: free some space and start again, nothing acknowledged is lost";
-  case SQLITE_IOERR: return "the device fails: check it (dmesg) and start again, nothing acknowledged is lost";
-  case SQLITE_CORRUPT:
-  case SQLITE_NOTADB:
-    return "the file is damaged: restore the data directory, or empty it and let this member sync from its set";
-  case SQLITE_BUSY:
-  case SQLITE_LOCKED: return "another process keeps the file locked: stop it and start again";
-  case SQLITE_READONLY:
-  case SQLITE_PERM:
-  case SQLITE_CANTOPEN: return "make the file and its directory writable for this process's user and start again";
-  case SQLITE_NOMEM: return "no memory left: give the process more, or less cache";
-  default: return "this is a fault in the program: please report it with this line";
-  }
-}
-
-void db_fatal(const struct db *d, const char *operation) {
-  int code = d->sql ? sqlite3_extended_errcode(d->sql) : SQLITE_CANTOPEN;
-  log_fatal("STORAGE", "SQLite failed; exiting", "path:s operation:s code:d error:s advice:s", d->path, operation, code,
-            d->sql ? sqlite3_errmsg(d->sql) : "not open", advice(code));
-}
 
 static int on_wal(void *arg, sqlite3 *sql, const char *name, int pages) {
   struct db *d = arg;
@@ -77,6 +57,7 @@ static bool prepare_all(struct db *d) {
       {&d->first_meta, "SELECT 1 FROM meta LIMIT 1"},
   };
   for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++) {
+    if (*wanted[i].to) continue;
     if (sqlite3_prepare_v3(d->sql, wanted[i].sql, -1, SQLITE_PREPARE_PERSISTENT, wanted[i].to, NULL) != SQLITE_OK)
       return false;
   }
@@ -103,8 +84,7 @@ static bool set_up(struct db *d, bool create, bool new) {
   if (!try_exec(d, "PRAGMA locking_mode = NORMAL; PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0;"
                    "PRAGMA secure_delete = OFF; PRAGMA temp_store = MEMORY; PRAGMA foreign_keys = OFF"))
     return false;
-  if (create && !try_exec(d, "CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value) WITHOUT ROWID"))
-    return false;
+  if (create && !try_exec(d, create_meta)) return false;
   if (!try_exec(d, "PRAGMA synchronous = NORMAL")) return false;
   // What a long reader outside has held up is given back to the disk when the WAL begins anew.
   char limit[60];
@@ -160,15 +140,55 @@ static void end_transaction(struct db *d) {
   d->deferred = d->prepared = false;
 }
 
-static void drop_connection(struct db *d) {
+// --- descriptors ---
+
+// Opens as many descriptors as a database needs. Returns false, with none open and errno set, if it cannot.
+static bool take_descriptors(int fds[DB_DESCRIPTORS]) {
+  int n = 0;
+  while (n < DB_DESCRIPTORS && (fds[n] = n ? fcntl(fds[0], F_DUPFD_CLOEXEC, 0) : open("/", O_PATH | O_CLOEXEC)) >= 0)
+    n++;
+  if (n == DB_DESCRIPTORS) return true;
+  int code = errno;
+  while (n) (void)close(fds[--n]);
+  errno = code;
+  return false;
+}
+
+static void release_descriptors(const int fds[DB_DESCRIPTORS]) {
+  for (int n = 0; n < DB_DESCRIPTORS; n++) (void)close(fds[n]);
+}
+
+bool file_no_descriptors(void) {
+  int fds[DB_DESCRIPTORS];
+  if (!take_descriptors(fds)) return errno == EMFILE || errno == ENFILE;
+  release_descriptors(fds);
+  return false;
+}
+
+// --- opening and closing ---
+
+// Separates the connection from `d` without closing it.
+static void detach_connection(struct db *d) {
   sqlite3_stmt **all[] = {&d->begin, &d->commit, &d->set_meta, &d->get_meta, &d->page_count, &d->first_meta};
   for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
     sqlite3_finalize(*all[i]);
     *all[i] = NULL;
   }
-  sqlite3_close_v2(d->sql);
+  db_finalize_cached(d);
+  if (d->in_memory) release_descriptors(d->reserved);
+  d->in_memory = NULL;
   d->sql = NULL;
   d->wal_allowance = 0;
+}
+
+static void drop_connection(struct db *d) {
+  sqlite3 *sql = d->sql;
+  struct memory_db *memory = d->in_memory;
+  detach_connection(d);
+  if (memory)
+    memory_db_release(memory);
+  else
+    sqlite3_close_v2(sql);
   d->bulk_load = false;
   end_transaction(d);
 }
@@ -176,7 +196,7 @@ static void drop_connection(struct db *d) {
 static bool open_failed(struct db *d, struct error *err) {
   int code = d->sql ? sqlite3_errcode(d->sql) : SQLITE_NOMEM;
   error_set(err, code == SQLITE_CORRUPT || code == SQLITE_NOTADB ? ERR_UserDataInconsistent : ERR_InvalidPath,
-            "%s: %s; %s", d->path, d->sql ? sqlite3_errmsg(d->sql) : "no memory", advice(code));
+            "%s: %s; %s", d->path, d->sql ? sqlite3_errmsg(d->sql) : "no memory", db_advice(code));
   drop_connection(d);
   return false;
 }
@@ -207,6 +227,40 @@ bool db_open(struct db *d, bool create, struct error *err) {
   read_wal_size(d);
   read_size(d);
   return true;
+}
+
+bool db_open_in_memory(struct db *d, struct memory_pool *pool) {
+  if (!take_descriptors(d->reserved)) return false;
+  d->in_memory = memory_db_take(pool);
+  d->sql = memory_db_connection(d->in_memory);
+  d->missing = false;
+  d->begin = db_prepare(d, "BEGIN");
+  d->file_bytes = EMPTY_BYTES;
+  d->dirty_bytes = NEW_FILE_BYTES;
+  return true;
+}
+
+// Replaces a committed database in memory with a file. The pages go through the WAL in one transaction, so a crash leaves
+// either all of them or an empty database.
+static void create_file(struct db *d) {
+  struct error err = {0};
+  d->owner_ops->before_create(d->owner);
+  d->owner_ops->closing(d->owner);
+  struct memory_db *memory = d->in_memory;
+  detach_connection(d);
+  for (int ms = 0; !db_open(d, true, &err); ms += 10) {
+    if (!file_no_descriptors() || ms >= BUSY_MS)
+      log_fatal("STORAGE", "Failed to open a data file; exiting", "error:e", &err);
+    (void)usleep(10000); // a thread of the pool has taken a reserved descriptor for a moment
+  }
+  sqlite3_backup *copy = sqlite3_backup_init(d->sql, "main", memory_db_connection(memory), "main");
+  int rc = copy ? sqlite3_backup_step(copy, -1) : SQLITE_ERROR;
+  if (sqlite3_backup_finish(copy) != SQLITE_OK || rc != SQLITE_DONE) db_fatal(d, "writing a new file");
+  memory_db_release(memory);
+  d->committed = d->applied;
+  d->identity = (uint64_t)db_meta_i64(d, "identity", 0);
+  d->wal_bytes = db_wal_file_bytes(d);
+  read_size(d);
 }
 
 void db_close(struct db *d, bool checkpoint) {
@@ -259,6 +313,8 @@ void db_write(struct db *d) {
 
 void db_prepare_commit(struct db *d) {
   if (d->prepared) return;
+  if (d->in_memory && !(memory_db_finish(d->in_memory) && try_exec(d, create_meta) && prepare_all(d)))
+    db_fatal(d, "completing a new file");
   if (d->owner_ops) d->owner_ops->before_commit(d->owner);
   if (d->stamp) d->stamp(d->store, d);
   db_meta_set_i64(d, "applied", (int64_t)d->applied);
@@ -277,6 +333,7 @@ void db_commit(struct db *d) {
   db_run(d, d->commit);
   end_transaction(d);
   if (!wrote) return;
+  if (d->in_memory) create_file(d);
   d->unsynced = true;
   // No fiber can start a checkpoint while an entry group is applied, and one in the event loop could cause an election.
   if (d->awaits_pool) return;
@@ -327,129 +384,7 @@ void db_access_page(struct db *d) {
   db_run(d, d->first_meta);
 }
 
-// --- statements ---
-
-sqlite3_stmt *db_prepare(struct db *d, const char *sql) {
-  sqlite3_stmt *s = NULL;
-  if (sqlite3_prepare_v3(d->sql, sql, -1, SQLITE_PREPARE_PERSISTENT, &s, NULL) != SQLITE_OK) db_fatal(d, sql);
-  return s;
-}
-
-sqlite3_stmt *db_preparef(struct db *d, const char *fmt, ...) {
-  va_list ap;
-  va_start(ap, fmt);
-  char *sql = sqlite3_vmprintf(fmt, ap);
-  va_end(ap);
-  sqlite3_stmt *s = db_prepare(d, sql ? sql : "");
-  sqlite3_free(sql);
-  return s;
-}
-
-void db_exec(struct db *d, const char *sql) {
-  if (sqlite3_exec(d->sql, sql, NULL, NULL, NULL) != SQLITE_OK) db_fatal(d, sql);
-}
-
-void db_execf(struct db *d, const char *fmt, ...) {
-  va_list ap;
-  va_start(ap, fmt);
-  char *sql = sqlite3_vmprintf(fmt, ap);
-  va_end(ap);
-  db_exec(d, sql ? sql : "");
-  sqlite3_free(sql);
-}
-
-void db_do(struct db *d, const char *sql, const char *types, ...) {
-  sqlite3_stmt *s = db_prepare(d, sql);
-  va_list ap;
-  va_start(ap, types);
-  for (int n = 1; types[n - 1]; n++) {
-    switch (types[n - 1]) {
-    case 'i': sqlite3_bind_int64(s, n, va_arg(ap, int64_t)); break;
-    case 't': sqlite3_bind_text(s, n, va_arg(ap, const char *), -1, SQLITE_STATIC); break;
-    case 'k': bind_key(s, n, va_arg(ap, struct key)); break;
-    default: {
-      const bson_t *doc = va_arg(ap, const bson_t *);
-      bind_blob(s, n, bson_get_data(doc), doc->len);
-    }
-    }
-  }
-  va_end(ap);
-  db_run(d, s);
-  sqlite3_finalize(s);
-}
-
-bool db_step(struct db *d, sqlite3_stmt *s) {
-  int rc = sqlite3_step(s);
-  if (rc == SQLITE_ROW) return true;
-  if (rc != SQLITE_DONE) db_fatal(d, sqlite3_sql(s));
-  return false;
-}
-
-void db_run(struct db *d, sqlite3_stmt *s) {
-  while (db_step(d, s)) continue;
-  sqlite3_reset(s);
-}
-
-bool db_run_unique(struct db *d, sqlite3_stmt *s) {
-  int rc = sqlite3_step(s);
-  if (rc != SQLITE_DONE && (rc & 0xff) != SQLITE_CONSTRAINT) db_fatal(d, sqlite3_sql(s));
-  sqlite3_reset(s);
-  return rc == SQLITE_DONE;
-}
-
-void bind_blob(sqlite3_stmt *s, int n, const void *data, size_t len) {
-  // A NULL pointer would bind NULL instead of a blob of no bytes.
-  sqlite3_bind_blob64(s, n, data ? data : "", len, SQLITE_STATIC);
-}
-
-void bind_key(sqlite3_stmt *s, int n, struct key k) {
-  bind_blob(s, n, k.data, k.len);
-}
-
-struct key column_key(sqlite3_stmt *s, int n) {
-  const void *data = sqlite3_column_blob(s, n);
-  return (struct key){.data = data ? data : "", .len = (size_t)sqlite3_column_bytes(s, n)};
-}
-
-// --- meta ---
-
-int64_t db_meta_i64(struct db *d, const char *name, int64_t otherwise) {
-  sqlite3_reset(d->get_meta);
-  sqlite3_bind_text(d->get_meta, 1, name, -1, SQLITE_TRANSIENT);
-  int64_t value = db_step(d, d->get_meta) ? sqlite3_column_int64(d->get_meta, 0) : otherwise;
-  sqlite3_reset(d->get_meta);
-  return value;
-}
-
-struct key db_meta_blob(struct db *d, const char *name) {
-  sqlite3_reset(d->get_meta);
-  sqlite3_bind_text(d->get_meta, 1, name, -1, SQLITE_TRANSIENT);
-  return db_step(d, d->get_meta) ? column_key(d->get_meta, 0) : (struct key){0};
-}
-
-void db_meta_set_i64(struct db *d, const char *name, int64_t value) {
-  sqlite3_bind_text(d->set_meta, 1, name, -1, SQLITE_STATIC);
-  sqlite3_bind_int64(d->set_meta, 2, value);
-  db_run(d, d->set_meta);
-}
-
-void db_meta_set_blob(struct db *d, const char *name, const void *data, size_t len) {
-  sqlite3_bind_text(d->set_meta, 1, name, -1, SQLITE_STATIC);
-  bind_blob(d->set_meta, 2, data, len);
-  db_run(d, d->set_meta);
-}
-
-void db_meta_remove(struct db *d, const char *name) {
-  db_do(d, "DELETE FROM meta WHERE name = ?", "t", name);
-}
-
-bool file_no_descriptors(void) {
-  int fds[3], n = 0;
-  while (n < 3 && (fds[n] = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC)) >= 0) n++;
-  bool none = n < 3 && (errno == EMFILE || errno == ENFILE);
-  while (n) (void)close(fds[--n]);
-  return none;
-}
+// --- fsync ---
 
 int file_open_wal(const char *path) {
   char *name = string_new("%s-wal", path);

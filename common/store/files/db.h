@@ -20,12 +20,16 @@
 
 #include "common/base/error.h"
 #include "common/bson/key.h"
+#include "common/store/files/memory_db.h"
 
 enum db_transaction { DB_IDLE, DB_READ, DB_WRITE };
 
 // The bytes of a page. Pages of 8 KiB make scans 5% faster, but scattered writes to a large index half as fast.
 enum { DB_PAGE = 4096 };
-enum { DB_COMMIT_MS = 1000 }; // a transaction as old as this is committed
+enum {
+  DB_COMMIT_MS = 1000, // a transaction as old as this is committed
+  DB_DESCRIPTORS = 3,  // of an open database: the file, its WAL and the WAL's index
+};
 
 struct db_limits {     // bytes
   size_t commit_dirty; // a transaction with as much of changes is committed
@@ -46,6 +50,7 @@ struct db;
 struct db_owner {
   void (*before_commit)(void *owner); // writes what it keeps in memory (counters, definitions)
   void (*closing)(void *owner);       // finalizes its statements
+  void (*before_create)(void *owner); // creates the directory for a database that has been in memory
 };
 
 struct db {
@@ -80,6 +85,10 @@ struct db {
   uint64_t began_single_writes; // commit_policy.single_writes at that time
   bool bulk_load;               // the last deferred transaction had few writes of single documents
   size_t wal_allowance;         // raises the limits of the WAL while commits are deferred
+  // The connection.
+  struct memory_db *in_memory;     // not NULL while the file is not created yet (db_open_in_memory())
+  int reserved[DB_DESCRIPTORS];    // descriptors that are held for that file
+  struct cached_statement *cached; // those of db_do()
   sqlite3_stmt *begin, *commit, *set_meta, *get_meta, *page_count, *first_meta;
   const struct db_limits *limits;
   const struct db_owner *owner_ops;
@@ -93,6 +102,10 @@ struct db {
 // false: err says what is wrong with the path; `missing` is set instead when the file is not there and create is false,
 // or when it has no meta table (a creation that a crash ended). With create the file and its meta table are made.
 bool db_open(struct db *d, bool create, struct error *err);
+// Opens a new database in memory and reserves the descriptors for its file. The caller must call db_write() next. The
+// first commit creates the file and replaces the connection, so only the owner may hold statements at that time.
+// Returns false if the process has too few descriptors.
+bool db_open_in_memory(struct db *d, struct memory_pool *pool);
 void db_close(struct db *d, bool checkpoint); // commits; without checkpoint the WAL stays beside the file
 void db_discard(struct db *d); // closes a file that is not needed any more: without what was not committed
 void db_free(struct db *d);    // of a closed one: what it owns, not the struct
@@ -118,7 +131,14 @@ sqlite3_stmt *db_prepare(struct db *d, const char *sql) __attribute__((nonnull))
 sqlite3_stmt *db_preparef(struct db *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 void db_exec(struct db *d, const char *sql);
 void db_execf(struct db *d, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
-// Prepares, binds and runs a statement once. types: i int64_t, t const char *, k struct key, d const bson_t *.
+// Create and drop a table in a write transaction. `definition` is the text after the table's name.
+void db_create_table(struct db *d, const char *name, const char *definition);
+void db_drop_table(struct db *d, const char *name);
+// Returns a statement that the connection keeps for later calls. `sql` must be a string constant. The caller must reset
+// the statement and must not finalize it.
+sqlite3_stmt *db_cached(struct db *d, const char *sql);
+void db_finalize_cached(struct db *d); // Finalizes those statements before the connection is closed.
+// Binds and runs the statement of db_cached(). types: i int64_t, t const char *, k struct key, d const bson_t *.
 void db_do(struct db *d, const char *sql, const char *types, ...);
 bool db_step(struct db *d, sqlite3_stmt *s); // true: a row
 void db_run(struct db *d, sqlite3_stmt *s);  // to its end, then resets it
@@ -139,6 +159,7 @@ void db_meta_remove(struct db *d, const char *name);
 
 // Ends the process with a line that names the file, what was being done, SQLite's message and what to do about it.
 void db_fatal(const struct db *d, const char *operation) __attribute__((noreturn));
+const char *db_advice(int code); // Returns what a user can do about an error code of SQLite.
 
 // Whether the process has too few descriptors left to open a database: it needs three.
 bool file_no_descriptors(void);

@@ -4,6 +4,9 @@
 // machine lost power before its creation was durable) but the catalog knows is made again, as it was when it was made:
 // the catalog keeps the definitions of that moment, and the log has every entry since, because a snapshot makes all
 // files durable first.
+//
+// For the same reason, a new collection keeps its first file in memory until the first commit, which is due after a
+// second. A collection that is dropped sooner, as in a test suite, never reaches the disk.
 #include <stdlib.h>
 #include <string.h>
 
@@ -15,6 +18,7 @@
 #include "common/store/internal.h"
 
 enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 }; // forgotten files, three descriptors each
+enum { MAX_IN_MEMORY_BYTES = 256 << 10 };         // of a new file's changes
 
 char *file_path(const struct store *s, const uint8_t uuid[16], const char *name) {
   char text[37];
@@ -30,8 +34,25 @@ static void range_closing(void *owner) {
   table_finalize(&((struct store_file *)owner)->table);
 }
 
+static void must_make_directory(const struct store *s, const uint8_t uuid[16]) {
+  char *path = file_path(s, uuid, "");
+  struct error err = {0};
+  if (!make_directory(path, &err)) {
+    log_fatal("STORAGE", "Failed to create a data file; exiting", "error:e advice:s", &err,
+              "make the data directory writable, with free space, and start again");
+  }
+  free(path);
+}
+
+static void range_before_create(void *owner) {
+  struct store_file *f = owner;
+  if (f->core) f->core->new_files = true;
+  must_make_directory(f->store, f->table.uuid);
+}
+
 struct store_file *file_new(struct collection_core *c, uint32_t id, enum file_state state, uint64_t created) {
-  static const struct db_owner range_ops = {.before_commit = range_before_commit, .closing = range_closing};
+  static const struct db_owner range_ops = {
+      .before_commit = range_before_commit, .closing = range_closing, .before_create = range_before_create};
   struct store_file *f = object_new(sizeof *f);
   f->store = c->store;
   f->core = c;
@@ -72,17 +93,6 @@ static int try_mkdir(void *path) {
 bool make_directory(const char *path, struct error *err) {
   if (room_await(path, try_mkdir, (void *)path) == 0 || errno == EEXIST) return true;
   return error_set(err, ERR_InvalidPath, "%s: cannot create the directory: %s", path, strerror(errno));
-}
-
-static void must_make_directory(struct collection_core *c) {
-  char *path = file_path(c->store, c->uuid, "");
-  c->new_files = true;
-  struct error err = {0};
-  if (!make_directory(path, &err)) {
-    log_fatal("STORAGE", "Failed to create a data file; exiting", "error:e advice:s", &err,
-              "make the data directory writable, with free space, and start again");
-  }
-  free(path);
 }
 
 static bool is_newer_than_snapshot(const struct store *s, uint64_t created) {
@@ -213,16 +223,31 @@ bool file_read(struct store_file *f) {
   return true;
 }
 
+static bool fits_in_memory(const struct store *s, const struct db *d) {
+  return d->dirty_bytes + s->policy.entry_bytes <= MAX_IN_MEMORY_BYTES;
+}
+
+// A staged file is created on disk at once, because a migration or a merge is about to fill it.
+static void open_new_range(struct store_file *f) {
+  struct db *d = &f->own_db;
+  if (f->state == FILE_ACTIVE && fits_in_memory(f->store, d) && db_open_in_memory(d, &f->store->spare_dbs)) {
+    store_opened(f->store, d);
+    return;
+  }
+  range_before_create(f);
+  (void)open_range(f, true);
+}
+
 bool file_touch(struct store_file *f) {
   struct store *s = f->store;
   struct db *d = f->table.db;
   if (d->entry != s->entry && s->entry <= d->applied) return false;
   if (f->table.exists) {
+    if (d->in_memory && !d->entry && !fits_in_memory(s, d)) db_commit(d);
     (void)open_range(f, true);
     return store_touch(s, d);
   }
-  if (!f->table.prefixed) must_make_directory(f->core);
-  (void)open_range(f, true);
+  if (!f->table.prefixed) open_new_range(f);
   (void)store_touch(s, d);
   const bson_t *definitions = catalog_file_definitions(s, f->table.file, s->arena);
   table_create(&f->table, definitions);
@@ -232,7 +257,8 @@ bool file_touch(struct store_file *f) {
 // --- its end ---
 
 static void close_forgotten(struct store_file *f) {
-  if (f->own_db.sql) db_close(&f->own_db, false); // with a commit: the catalog that forgot it may not be durable yet
+  if (f->own_db.in_memory) db_discard(&f->own_db); // its removal may have run already
+  if (f->own_db.sql) db_close(&f->own_db, false);  // with a commit: the catalog that forgot it may not be durable yet
   f->store->n_kept -= f->kept_open;
   f->kept_open = false;
 }
@@ -272,8 +298,8 @@ void file_forget(struct store_file *f, bool dropped) {
   f->forgotten = true;
   f->own_db.entry = 0;
   removal_add(s, f->table.uuid, f, NULL, NULL); // takes the reference
-  // A large commit would block the event loop. After a crash, the log restores whatever the catalog still needs.
-  if (dropped && f->own_db.deferred) db_discard(&f->own_db);
+  // After a crash, the log restores whatever the catalog still needs. A later snapshot includes the drop.
+  if (dropped) db_discard(&f->own_db);
   if (!f->kept_open) close_forgotten(f);
 }
 
@@ -313,7 +339,10 @@ static bool open_ids(struct collection_core *c, bool applying) {
   }
   bool there = access(d->path, F_OK) == 0;
   if (!there && !applying) return false;
-  if (applying) must_make_directory(c);
+  if (applying) {
+    c->new_files = true;
+    must_make_directory(c->store, c->uuid);
+  }
   if (!open_db(c->store, d, applying, c->ids, &err)) return cannot_open(c->store, d, applying, &err);
   uint64_t applied = (uint64_t)db_meta_i64(d, "applied", 0); // as follow_wal()
   if (applied > d->applied) d->applied = applied;

@@ -14,10 +14,14 @@ bool db_has_transaction(const struct db *d) {
 }
 
 void store_commit_due(struct store *s, int64_t now_ms) {
+  enum { NEW_FILES_AT_ONCE = 16 }; // creating a file blocks the event loop for up to a millisecond
+  size_t new_files = 0;
   scans_save_all(s);
   for (struct db *d = s->all; d; d = d->next) {
-    if (db_has_transaction(d) && db_due(d, now_ms)) db_commit(d);
+    if (!db_has_transaction(d) || !db_due(d, now_ms)) continue;
+    if (!d->in_memory || ++new_files <= NEW_FILES_AT_ONCE) db_commit(d);
   }
+  memory_pool_trim(&s->spare_dbs, now_ms);
 }
 
 void store_commit_all(struct store *s) {

@@ -99,8 +99,10 @@ static struct table_index *attach(struct table *t, uint32_t id, const bson_t *sp
 static void create_index_table(struct table *t, const struct table_index *i, bool duplicates) {
   char name[40];
   index_name(t, i->id, name);
-  db_execf(t->db, "CREATE TABLE %s (key BLOB NOT NULL, rid INTEGER NOT NULL, PRIMARY KEY (%s)) WITHOUT ROWID", name,
-           i->unique && !duplicates ? "key" : "key, rid");
+  db_create_table(t->db, name,
+                  i->unique && !duplicates
+                      ? "(key BLOB NOT NULL, rid INTEGER NOT NULL, PRIMARY KEY (key)) WITHOUT ROWID"
+                      : "(key BLOB NOT NULL, rid INTEGER NOT NULL, PRIMARY KEY (key, rid)) WITHOUT ROWID");
 }
 
 void table_add_index(struct table *t, uint32_t id, const bson_t *spec) {
@@ -117,7 +119,7 @@ void table_remove_index(struct table *t, uint32_t id) {
     t->n_indexes--;
     char name[40];
     index_name(t, id, name);
-    db_execf(t->db, "DROP TABLE %s", name);
+    db_drop_table(t->db, name);
     t->changed = true;
     return;
   }
@@ -225,7 +227,7 @@ void table_create(struct table *t, const bson_t *definitions) {
   table_define(t, definitions);
   char name[40];
   documents_name(t, name);
-  db_execf(t->db, "CREATE TABLE %s (rid INTEGER PRIMARY KEY, doc BLOB NOT NULL)", name);
+  db_create_table(t->db, name, "(rid INTEGER PRIMARY KEY, doc BLOB NOT NULL)");
   for (size_t i = 0; i < t->n_indexes; i++) create_index_table(t, t->indexes[i], false);
   t->count = t->bytes = 0;
   t->next_rid = 1;
@@ -279,10 +281,10 @@ void table_drop(struct table *t) {
   table_finalize(t);
   char name[40];
   documents_name(t, name);
-  db_execf(t->db, "DROP TABLE %s", name);
+  db_drop_table(t->db, name);
   for (size_t i = 0; i < t->n_indexes; i++) {
     index_name(t, t->indexes[i]->id, name);
-    db_execf(t->db, "DROP TABLE %s", name);
+    db_drop_table(t->db, name);
   }
   static const char *const rows[] = {"definitions", "count", "bytes", "next_rid"};
   for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
@@ -314,7 +316,7 @@ void table_reset_index(struct table *t, struct table_index *i, bool duplicates) 
   index_finalize(i);
   table_drop_buffer(i);
   pending_rows_free(&i->pending);
-  db_execf(t->db, "DROP TABLE %s", name);
+  db_drop_table(t->db, name);
   create_index_table(t, i, duplicates);
   i->outdated = i->conflict = false;
   i->entries = i->key_bytes = 0;

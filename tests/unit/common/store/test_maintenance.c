@@ -155,6 +155,7 @@ static void removes_files(struct operation *op, void *arg) {
   struct fixture *f = arg;
   create(f, UUID_A, "db.a", 1, "{}", "[]");
   put(f, UUID_A, 1, 1, "{\"_id\": 1}");
+  store_commit_all(f->s);
   char *path = file_path(f->s, UUID_A, "1.sqlite"), *folder = file_path(f->s, UUID_A, "");
   change_drop(f->list, UUID_A, "db.a");
   apply(f);
