@@ -35,7 +35,7 @@ static bool run_drop_database(struct request *r, bson_t *reply, struct error *er
   append_majority_concern(body, r);
   const bson_t *answer;
   bool ok = primary_call(r, r->db, NULL, false, body, &answer, err);
-  routing_cache_forget_database(rt->cache, r->db);
+  routing_cache_drop_database(rt->cache, r->db);
   return ok;
 }
 

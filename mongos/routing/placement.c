@@ -21,7 +21,7 @@ bool database_is_on_config(const char *db) {
   return strcmp(db, "config") == 0 || strcmp(db, "admin") == 0;
 }
 
-static bool create_database(struct operation *op, struct router *rt, const char *db, struct error *err) {
+static bool create_database(struct operation *op, void *rt, const char *db, struct error *err) {
   bson_t *body = arena_bson(op->arena);
   bson_append_utf8(body, "_configsvrCreateDatabase", -1, db, -1);
   append_majority(body);
@@ -44,9 +44,7 @@ bool placement_get_database(struct operation *op, struct router *rt, const char 
   bool exists;
   if (!routing_cache_database(op, rt->cache, db, &found, &exists, err)) return false;
   if (!exists && create) {
-    if (!create_database(op, rt, db, err)) return false;
-    routing_cache_invalidate_database(rt->cache, db, NULL);
-    if (!routing_cache_database(op, rt->cache, db, &found, &exists, err)) return false;
+    if (!routing_cache_create_database(op, rt->cache, db, create_database, rt, &found, &exists, err)) return false;
     if (!exists) return error_set(err, ERR_NamespaceNotFound, "database %s not found", db); // dropped at once
   }
   if (!exists) return true;

@@ -20,6 +20,8 @@
 enum { CACHE_MAX_ENTRIES = 50000 };
 // A refresh whose result was invalidated while it ran is made again, this many times at most.
 enum { CACHE_REFRESH_TRIES = 10 };
+// A request waits this long for another one that creates its database. If that is stuck, they fail side by side.
+enum { CREATION_WAIT_MS = 100 };
 
 // Refreshes of one entry: one at a time, the rest wait for it.
 struct refreshes {
@@ -44,6 +46,9 @@ struct database_entry {
   char *primary;
   struct database_version version;
   struct refreshes refreshes;
+  uint64_t absent;      // the number of the last refresh that did not find the database
+  size_t creators;      // fibers that are creating it
+  struct event created; // one of them has finished
   size_t users;
 };
 
@@ -277,13 +282,14 @@ static bool database_refresh(struct operation *op, struct routing_cache *c, cons
                              bool *exists, struct error *err) {
   uint64_t marks = e->marks;
   struct database_type found;
-  if (!catalog_load_database(op, c->config, db, &found, exists, err) || !reload_shards(op, c, err)) {
+  if (!catalog_load_database(op, c->config, db, &found, exists, err) || (*exists && !reload_shards(op, c, err))) {
     note_failure(c, &e->refreshes, err);
     return false;
   }
   free(e->primary);
   e->primary = NULL;
   e->known = *exists;
+  if (!*exists) e->absent = e->refreshes.begun;
   if (*exists) {
     e->primary = string_new("%s", found.primary);
     e->version = found.version;
@@ -302,7 +308,9 @@ bool routing_cache_database(struct operation *op, struct routing_cache *c, const
   for (int tries = 0; ok && *exists && (!e->known || e->marked) && tries < CACHE_REFRESH_TRIES; tries++) {
     ok = mutex_lock(op, &e->refreshes.mutex, err);
     if (!ok) break;
-    if (!e->known || e->marked)
+    if (!e->known && e->absent > came)
+      *exists = false; // that refresh began after this request, so another one would be no more current
+    else if (!e->known || e->marked)
       ok = begin_refresh(c, &e->refreshes, came, err) && database_refresh(op, c, db, e, exists, err);
     mutex_unlock(&e->refreshes.mutex);
   }
@@ -316,6 +324,29 @@ bool routing_cache_database(struct operation *op, struct routing_cache *c, const
   *out = (struct database_type){
       .name = arena_strdup(op->arena, db), .primary = arena_strdup(op->arena, e->primary), .version = e->version};
   return true;
+}
+
+bool routing_cache_create_database(struct operation *op, struct routing_cache *c, const char *db,
+                                   bool (*create)(struct operation *op, void *ctx, const char *db, struct error *err),
+                                   void *ctx, struct database_type *out, bool *exists, struct error *err) {
+  struct database_entry *e = entry_of(c->databases, false, db);
+  bool timed_out = false;
+  e->users++;
+  bool ok = !e->creators || event_wait_for(op, &e->created, CREATION_WAIT_MS, &timed_out, err) || timed_out ||
+            wait_failed(op, err, "the creation of database %s", db);
+  bool creates = ok && (!e->known || e->marked);
+  if (creates) {
+    e->creators++;
+    ok = create(op, ctx, db, err);
+    routing_cache_invalidate_database(c, db, NULL);
+  }
+  ok = ok && routing_cache_database(op, c, db, out, exists, err);
+  if (creates) {
+    e->creators--;
+    event_signal(&e->created);
+  }
+  e->users--;
+  return ok;
 }
 
 void routing_cache_invalidate_database(struct routing_cache *c, const char *db, const struct database_version *seen) {
@@ -340,11 +371,25 @@ void routing_cache_forget(struct routing_cache *c, const char *ns) {
   if (e != NULL) collection_forget(e);
 }
 
-static bool forget_in_database(void *ctx, const void *key, size_t len, void *value) {
-  const char *db = ctx;
+static bool is_in_database(const char *ns, size_t len, const char *db) {
   size_t n = strlen(db);
-  if (len > n && memcmp(key, db, n) == 0 && ((const char *)key)[n] == '.') collection_forget(value);
+  return len > n && memcmp(ns, db, n) == 0 && ns[n] == '.';
+}
+
+static bool forget_in_database(void *db, const void *key, size_t len, void *value) {
+  if (is_in_database(key, len, db)) collection_forget(value);
   return true;
+}
+
+static bool forget_unless_untracked(void *db, const void *key, size_t len, void *value) {
+  const struct collection_entry *e = value;
+  bool untracked = e->routing != NULL && !e->routing->tracked && !e->marked;
+  return untracked || forget_in_database(db, key, len, value);
+}
+
+void routing_cache_drop_database(struct routing_cache *c, const char *db) {
+  map_each(c->collections, forget_unless_untracked, (void *)db);
+  routing_cache_invalidate_database(c, db, NULL);
 }
 
 void routing_cache_forget_database(struct routing_cache *c, const char *db) {

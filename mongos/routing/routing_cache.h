@@ -32,12 +32,19 @@ void routing_cache_invalidate(struct routing_cache *c, const char *ns, const str
 // Copies the database's primary shard and version into op's arena. *exists is false if the database does not exist.
 bool routing_cache_database(struct operation *op, struct routing_cache *c, const char *db, struct database_type *out,
                             bool *exists, struct error *err);
+// Like routing_cache_database(), for a database that was just found not to exist. Calls create() and reads the result.
+// If another fiber is already creating the database, waits briefly for its result first.
+bool routing_cache_create_database(struct operation *op, struct routing_cache *c, const char *db,
+                                   bool (*create)(struct operation *op, void *ctx, const char *db, struct error *err),
+                                   void *ctx, struct database_type *out, bool *exists, struct error *err);
 void routing_cache_invalidate_database(struct routing_cache *c, const char *db, const struct database_version *seen);
 
 // Remove a collection, a database with its collections, or all entries from the cache (flushRouterConfig).
 void routing_cache_forget(struct routing_cache *c, const char *ns);
 void routing_cache_forget_database(struct routing_cache *c, const char *db);
 void routing_cache_forget_all(struct routing_cache *c);
+// Like routing_cache_forget_database(), but keeps the entries of untracked collections, which a drop does not change.
+void routing_cache_drop_database(struct routing_cache *c, const char *db);
 
 void routing_cache_count_stale(struct routing_cache *c); // Counts a StaleConfig error.
 // Appends the catalogCache section of serverStatus.

@@ -70,15 +70,14 @@ static bool drop_tracked(struct operation *op, struct shard *sh, const struct ro
          ddl_carry_out(op, sh, r->ns, doc, ddl_resume_drop, err);
 }
 
-static void log_drop(struct operation *op, struct shard *sh, const char *what, const char *ns,
-                     const struct routing *r) {
+static void log_start(struct operation *op, struct shard *sh, const struct routing *r) {
   bson_t *details = arena_bson(op->arena), uuid;
-  if (r && r->tracked) {
+  if (r->tracked) {
     BSON_APPEND_DOCUMENT_BEGIN(details, "collectionUUID", &uuid);
     doc_append_uuid(&uuid, "uuid", r->collection.uuid);
     bson_append_document_end(details, &uuid);
   }
-  log_change(op, sh, what, ns, details);
+  log_change_soon(op, sh, "dropCollection.start", r->ns, details);
 }
 
 static bool drop_untracked(struct operation *op, struct shard *sh, const char *ns, const struct request *of,
@@ -113,11 +112,11 @@ static bool drop_everywhere(struct operation *op, struct shard *sh, const char *
   if (!metadata_load(op, sh->metadata, ns, &r, err)) return false;
   bool ok = !of || check_uuid(op, sh, r, of->body, err);
   if (ok) {
-    log_drop(op, sh, "dropCollection.start", ns, r);
+    log_start(op, sh, r);
     ok = r->tracked ? drop_tracked(op, sh, r, of, err) : drop_untracked(op, sh, ns, of, err);
   }
   routing_unref(r);
-  if (ok) log_drop(op, sh, "dropCollection", ns, NULL);
+  if (ok) log_change(op, sh, "dropCollection", ns, arena_bson(op->arena));
   return ok;
 }
 
@@ -206,7 +205,7 @@ static bool drop_whole(struct request *r, struct error *err) {
   if (!exists) return true;
   bson_t *doc = ddl_document(op->arena, db, DROP_DATABASE), *none = arena_bson(op->arena);
   database_version_append(doc, "dbVersion", &t.version);
-  log_change(op, sh, "dropDatabase.start", db, none);
+  log_change_soon(op, sh, "dropDatabase.start", db, none);
   ddl_append_key(doc, r);
   struct shard_list all;
   if (!ddl_all_shards(op, sh, &all, err) || !ddl_check_answers(op, sh, &all, err) || !ddl_remember(op, sh, doc, err) ||

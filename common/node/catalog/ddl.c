@@ -157,6 +157,10 @@ static bool drop_views(struct ddl *d, const char *db, bool *existed, struct erro
   return true;
 }
 
+static void add_drop(struct write *w, const struct collection *c) {
+  (c->n_indexes ? change_drop : change_drop_view)(write_changes(w), c->uuid, c->ns);
+}
+
 bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed, int32_t *n_indexes,
               struct error *err) {
   if (views_is_list(ns)) return drop_views(d, namespace_database(d->op->arena, ns), existed, err);
@@ -172,21 +176,31 @@ bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed,
   }
   *existed = true;
   *n_indexes = collection_public_indexes(c);
-  (c->n_indexes ? change_drop : change_drop_view)(write_changes(w), c->uuid, ns);
+  add_drop(w, c);
   if (!ddl_note_done(d, w, NULL, err) || !ddl_commit(d, w, err)) return false;
   log_info("STORAGE", "Collection dropped", "namespace:s", ns);
   return true;
 }
 
+// Each drop is an entry of its own, as readers of the log expect. The entries are awaited together, so that they share
+// the log's syncs.
 bool ddl_drop_database(struct ddl *d, const char *db, struct error *err) {
   profiler_forget(dispatcher_profile(d->node->dispatcher)->profiler, db);
   struct names l = {.arena = d->op->arena, .db = db};
   store_each_collection(d->node->store, collect_name, &l);
+  struct write *w = write_begin(d->op, d->node->repl);
+  size_t dropped = 0;
   for (size_t i = 0; i < l.n; i++) {
-    bool existed;
-    int32_t n;
-    if (!ddl_drop(d, l.ns[i], NULL, &existed, &n, err)) return false;
+    if (!ddl_lock(d, w, l.ns[i], err)) return false;
+    const struct collection *c = ddl_namespace(d->node->store, l.ns[i]);
+    if (c) {
+      add_drop(w, c);
+      l.ns[dropped++] = l.ns[i];
+    }
+    if (!write_propose(w, err) || !op_yield_if_due(d->op, err)) return false;
   }
+  if (dropped && !ddl_commit(d, w, err)) return false;
+  for (size_t i = 0; i < dropped; i++) log_info("STORAGE", "Collection dropped", "namespace:s", l.ns[i]);
   return true;
 }
 
