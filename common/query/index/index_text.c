@@ -107,22 +107,40 @@ static bool open_text(struct arena *a, const bson_t *spec, struct index_form *fo
 
 // --- keys ---
 
-static bool append_field(const bson_iter_t *field, const bson_t *doc, const struct text_word *word, struct buf *key,
-                         struct error *err) {
-  const char *path = bson_iter_key(field);
-  bson_value_t v = value_null();
-  bool array = false;
-  if (strcmp(path, "_fts") == 0) {
-    v = value_strn(word->word, word->len);
-  } else if (strcmp(path, "_ftsx") == 0) {
-    v = value_real(word->score);
-  } else if (!path_get_single(doc, path, &v, &array)) {
-    v = value_null();
+struct key_field {
+  enum { FIELD_WORD, FIELD_SCORE, FIELD_OF_DOCUMENT } kind;
+  bool descending;
+  bson_value_t value; // of the document
+};
+
+// Resolves the fields of the pattern once for all words of a document.
+static bool read_fields(struct arena *a, const bson_t *pattern, const bson_t *doc, struct key_field **out, size_t *n,
+                        struct error *err) {
+  bson_iter_t it;
+  size_t cap = 0;
+  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
+    const char *path = bson_iter_key(&it);
+    struct key_field field = {.kind = FIELD_OF_DOCUMENT, .descending = iter_is_number(&it) && iter_i64(&it) < 0};
+    bool array = false;
+    if (strcmp(path, "_fts") == 0)
+      field.kind = FIELD_WORD;
+    else if (strcmp(path, "_ftsx") == 0)
+      field.kind = FIELD_SCORE;
+    else if (!path_get_single(doc, path, &field.value, &array))
+      field.value = value_null();
+    if (array)
+      return error_set(err, INDEX_ARRAY_BESIDE_TEXT, "Field '%s' of text index contains an array in document", path);
+    *out = arena_grow(a, *out, *n, &cap, sizeof field);
+    (*out)[(*n)++] = field;
   }
-  if (array)
-    return error_set(err, INDEX_ARRAY_BESIDE_TEXT, "Field '%s' of text index contains an array in document", path);
-  key_append(key, &v, iter_is_number(field) && iter_i64(field) < 0);
   return true;
+}
+
+static void append_field(const struct key_field *field, const struct text_word *word, struct buf *key) {
+  bson_value_t v = field->kind == FIELD_WORD    ? value_strn(word->word, word->len)
+                   : field->kind == FIELD_SCORE ? value_real(word->score)
+                                                : field->value;
+  key_append(key, &v, field->descending);
 }
 
 static bool text_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
@@ -132,13 +150,13 @@ static bool text_keys(struct arena *a, const struct index_form *f, const bson_t 
   if (!text_words(f->state, a, doc, &words, &n, err)) return false;
   out->all_missing = n == 0;
   out->multikey = n > 1;
+  struct key_field *fields = NULL;
+  size_t n_fields = 0;
+  if (n && !read_fields(a, f->pattern, doc, &fields, &n_fields, err)) return false;
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   for (size_t i = 0; i < n; i++) {
-    bson_iter_t field;
     buf_clear(&key);
-    for (bson_iter_init(&field, f->pattern); bson_iter_next(&field);) {
-      if (!append_field(&field, doc, &words[i], &key, err)) return false;
-    }
+    for (size_t k = 0; k < n_fields; k++) append_field(&fields[k], &words[i], &key);
     if (!index_keys_add(a, out, &key, err)) return false;
   }
   index_keys_sort(out);
