@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/base/budget.h"
+#include "common/base/cgroup.h"
 #include "common/base/clock.h"
 #include "common/base/error.h"
 
@@ -161,39 +162,9 @@ void memory_count_bson(void) {
 
 // --- the memory of the process ---
 
-// Lowers *limit to the number in a file of a control group. A missing file and the word "max" set no limit.
-static void lower_to_file(const char *root, const char *group, const char *name, uint64_t *limit) {
-  char *path = string_new("%s%s/%s", root, group, name), text[32];
-  FILE *f = fopen(path, "re");
-  uint64_t bytes = f && fgets(text, sizeof text, f) ? strtoull(text, NULL, 10) : 0;
-  if (bytes && bytes < *limit) *limit = bytes;
-  if (f) (void)fclose(f);
-  free(path);
-}
-
-// Applies the limits of a group and of all its ancestors. Shortens `group` in place.
-static void lower_to_group(const char *root, char *group, const char *name, uint64_t *limit) {
-  for (;;) {
-    lower_to_file(root, group, name, limit);
-    char *slash = strrchr(group, '/');
-    if (!slash) return;
-    *slash = 0;
-  }
-}
-
-// uv_get_constrained_memory() is not used, because libuv 1.44 reads only cgroup v1.
 uint64_t memory_of_process(void) {
-  uint64_t limit = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE);
-  FILE *f = fopen("/proc/self/cgroup", "re");
-  char line[4096];
-  while (f && fgets(line, sizeof line, f)) {
-    line[strcspn(line, "\n")] = 0;
-    char *v1 = strstr(line, ":memory:");
-    if (v1) lower_to_group("/sys/fs/cgroup/memory", v1 + strlen(":memory:"), "memory.limit_in_bytes", &limit);
-    if (!strncmp(line, "0::", 3)) lower_to_group("/sys/fs/cgroup", line + 3, "memory.max", &limit);
-  }
-  if (f) (void)fclose(f);
-  return limit;
+  uint64_t machine = (uint64_t)sysconf(_SC_PHYS_PAGES) * (uint64_t)sysconf(_SC_PAGESIZE), group = cgroup_memory_bytes();
+  return group < machine ? group : machine;
 }
 
 // When glibc frees a block that it has mapped separately, it raises its mmap threshold to the block's size and its trim

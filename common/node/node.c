@@ -7,6 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/durability.h"
+#include "common/base/compute.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
@@ -242,6 +243,8 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   parameters_add_int(&n->parameters, "logSizeKB", &n->log_kb, 128, MAX_SIZE_KB, false);
   n->patch_min_bytes = DEFAULT_PATCH_MIN_BYTES;
   parameters_add_int(&n->parameters, "logPatchMinDocumentBytes", &n->patch_min_bytes, 0, INT32_MAX, true);
+  parameters_add_int(&n->parameters, "indexBuildThreads", &compute_thread_setting, COMPUTE_AUTOMATIC,
+                     COMPUTE_MAX_THREADS, true);
   n->host_port = node_host_port(n->own->arena, n->program, o->options);
   if (!parameters_from_options(&n->parameters, o->options, err) || !open_data(op, n, o, err)) return false;
   if (node_is_standalone(o->options) && !stand_alone(op, n, err)) return false;

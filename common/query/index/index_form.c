@@ -85,6 +85,19 @@ bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *
   return add_keys(a, f, doc, out, err);
 }
 
+bool index_form_keys_within(struct arena *a, const struct index_form *f, const bson_t *doc, size_t *allowance,
+                            struct index_keys *out, struct error *err) {
+  *out = (struct index_keys){.bytes = INDEX_KEYS_MAX_BYTES - *allowance};
+  if (!add_keys(a, f, doc, out, err)) return false;
+  if (out->n) *allowance = INDEX_KEYS_MAX_BYTES - out->bytes;
+  return true;
+}
+
+// A filter stores the state of its evaluation. Collators and the states of the index types are only read.
+bool index_form_is_thread_safe(const struct index_form *f) {
+  return !f->partial;
+}
+
 bool index_form_stored_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                             struct error *err) {
   *out = (struct index_keys){.unlimited = true};

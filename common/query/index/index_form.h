@@ -29,6 +29,7 @@ struct index_type {
   // Reads into form->state what the keys depend on besides the pattern. NULL: nothing.
   bool (*open)(struct arena *a, const bson_t *spec, struct index_form *form, struct error *err);
   // The document's keys, sorted and each once (index_keys_sort()). all_missing: a sparse index leaves it out.
+  // This function and takes() also run on compute threads, so they must not modify the form or any static data.
   bool (*keys)(struct arena *a, const struct index_form *form, const bson_t *doc, struct index_keys *out,
                struct error *err);
   // Whether it takes a new version of a document (index_takes()); keys() has to do with what was stored before it was
@@ -54,6 +55,12 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
 // None for a document that a partial or sparse index leaves out. err: CannotIndexParallelArrays...
 bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                      struct error *err);
+// Works like index_form_keys() with the lower limit *allowance, and subtracts the size of the keys from it. A single key
+// of an ordinary index does not count. out->bytes has no meaning afterwards.
+bool index_form_keys_within(struct arena *a, const struct index_form *f, const bson_t *doc, size_t *allowance,
+                            struct index_keys *out, struct error *err);
+// Returns true if several threads may compute keys and call index_form_takes() with this form at the same time.
+bool index_form_is_thread_safe(const struct index_form *f);
 // Makes the keys of a document that a ready index already has. INDEX_KEYS_MAX_BYTES does not apply, because the
 // document was either checked when it was written, or stored by a version without that limit.
 bool index_form_stored_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,

@@ -12,6 +12,7 @@
 #include <unicode/utf16.h>
 
 #include "common/base/budget.h"
+#include "common/base/compute.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/query/text/stop_words.h"
@@ -163,6 +164,23 @@ struct stem_cache {
 static struct stem_cache shared_cache;
 static atomic_flag shared_cache_in_use = ATOMIC_FLAG_INIT;
 
+// A compute thread reads many texts in a row, so it has a cache of its own. The cache is freed when the thread ends.
+static pthread_key_t thread_cache_key;
+
+static void create_thread_cache_key(void) {
+  if (pthread_key_create(&thread_cache_key, free) != 0) memory_exhausted(0);
+}
+
+static struct stem_cache *thread_cache(void) {
+  static pthread_once_t once = PTHREAD_ONCE_INIT;
+  (void)pthread_once(&once, create_thread_cache_key);
+  struct stem_cache *cache = pthread_getspecific(thread_cache_key);
+  if (cache) return cache;
+  cache = object_new(sizeof *cache);
+  if (pthread_setspecific(thread_cache_key, cache) != 0) memory_exhausted(0);
+  return cache;
+}
+
 struct reader {
   const struct language *language;
   struct sb_stemmer *stemmer; // is created for the first word that needs it
@@ -231,8 +249,9 @@ static void give(struct reader *r, const char *word, size_t len, void (*fn)(void
 void words_each(const struct language *l, const char *text, size_t len, int form,
                 void (*fn)(void *ctx, const char *word, size_t len), void *ctx) {
   struct reader r = {.language = l, .form = form};
-  bool shared = !atomic_flag_test_and_set_explicit(&shared_cache_in_use, memory_order_acquire);
-  r.cache = shared ? &shared_cache : len >= LONG_TEXT ? object_new(sizeof *r.cache) : NULL;
+  bool own = compute_is_current_thread();
+  bool shared = !own && !atomic_flag_test_and_set_explicit(&shared_cache_in_use, memory_order_acquire);
+  r.cache = own ? thread_cache() : shared ? &shared_cache : len >= LONG_TEXT ? object_new(sizeof *r.cache) : NULL;
   budget_owe(len / 2);
   const char *begun = NULL;
   for (const char *at = text; at < text + len; at = next_character(at)) {
@@ -243,7 +262,7 @@ void words_each(const struct language *l, const char *text, size_t len, int form
   if (begun) give(&r, begun, (size_t)(text + len - begun), fn, ctx);
   if (shared)
     atomic_flag_clear_explicit(&shared_cache_in_use, memory_order_release);
-  else
+  else if (!own)
     free(r.cache);
   if (r.stemmer) sb_stemmer_delete(r.stemmer);
   buf_free(&r.lower);

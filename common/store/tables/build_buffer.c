@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/compute.h"
 #include "common/base/id_set.h"
 #include "common/base/memory.h"
 #include "common/bson/key_order.h"
@@ -13,6 +14,8 @@ enum {
   FULL_BYTES = 48 << 20,
   // A member that restarts has to read the buffered documents again, so this fraction of their size counts too.
   DOCUMENT_SHARE = 8,
+  BLOCK_ROWS = 4096, // that one job merges
+  PREFETCH_ROWS = 8,
 };
 
 struct row {
@@ -32,13 +35,29 @@ struct run {
   const uint8_t *end; // of the run's bytes
 };
 
+struct run_heap {
+  struct run *runs; // has the run with the lowest row first
+  size_t n, cap;
+};
+
+struct block {
+  size_t n;
+  struct row rows[BLOCK_ROWS];
+};
+
+// The caller takes rows from one block while a job fills the other one. The job owns the heap until it has finished.
+struct merge {
+  struct compute_job job;
+  struct block *current, *next;
+  size_t taken; // from `current`
+  struct block blocks[2];
+};
+
 struct build_buffer {
-  struct arena *arena; // holds the bytes of the runs
-  struct key *keys;    // of the rows that were added since the last run, in ascending order of their record ids
-  int64_t *rids;
-  size_t n_added, cap_keys, cap_rids;
-  struct run *heap; // has the run with the lowest row first
-  size_t n_runs, cap_runs;
+  struct arena *arena;    // holds the bytes of the runs
+  struct build_run added; // the rows that were added since the last run
+  struct run_heap heap;
+  struct merge *merge; // NULL before build_buffer_merge_ahead()
   size_t rows, bytes;
   struct id_set omitted;
 };
@@ -53,12 +72,13 @@ struct build_buffer *build_buffer_new(void) {
 
 void build_buffer_free(struct build_buffer *b) {
   if (!b) return;
+  if (b->merge) compute_cancel(&b->merge->job);
   bytes_of_all -= b->bytes;
   arena_free(b->arena);
   id_set_free(&b->omitted);
-  free(b->keys);
-  free(b->rids);
-  free(b->heap);
+  build_run_free(&b->added);
+  free(b->heap.runs);
+  free(b->merge);
   free(b);
 }
 
@@ -93,62 +113,152 @@ static inline bool is_before(const struct row *x, const struct row *y) {
   return order ? order < 0 : x->rid < y->rid;
 }
 
-void build_buffer_add(struct build_buffer *b, const struct index_keys *keys, int64_t rid, size_t doc_bytes) {
-  size_t bytes = doc_bytes / DOCUMENT_SHARE;
-  b->keys = array_grow(b->keys, &b->cap_keys, b->n_added + keys->n, sizeof *b->keys);
-  b->rids = array_grow(b->rids, &b->cap_rids, b->n_added + keys->n, sizeof *b->rids);
+// --- runs ---
+
+void build_run_add(struct build_run *r, const struct index_keys *keys, int64_t rid, size_t doc_bytes) {
+  r->keys = array_grow(r->keys, &r->cap_keys, r->rows + keys->n, sizeof *r->keys);
+  r->rids = array_grow(r->rids, &r->cap_rids, r->rows + keys->n, sizeof *r->rids);
   for (size_t i = 0; i < keys->n; i++) {
-    b->keys[b->n_added] = keys->keys[i];
-    b->rids[b->n_added++] = rid;
-    bytes += sizeof(struct packed) + keys->keys[i].len;
+    r->keys[r->rows] = keys->keys[i];
+    r->rids[r->rows++] = rid;
+    r->key_bytes += keys->keys[i].len;
   }
-  b->rows += keys->n;
+  r->doc_bytes += doc_bytes;
+}
+
+static size_t packed_bytes(const struct build_run *r) {
+  return r->rows * sizeof(struct packed) + r->key_bytes;
+}
+
+static size_t counted_bytes(const struct build_run *r) {
+  return packed_bytes(r) + r->doc_bytes / DOCUMENT_SHARE;
+}
+
+// Writes the rows in ascending order to `to`, which has packed_bytes(), and returns `to`.
+static uint8_t *pack_sorted(const struct build_run *r, uint8_t *to) {
+  struct ordered_key *order = keys_order(r->keys, r->rows);
+  uint8_t *at = to;
+  for (size_t i = 0; i < r->rows; i++) {
+    struct key key = r->keys[order[i].position];
+    struct packed header = {r->rids[order[i].position], (uint32_t)key.len};
+    at = mempcpy(mempcpy(at, &header, sizeof header), key.data, key.len);
+  }
+  memory_free(order);
+  return to;
+}
+
+void build_run_sort(struct build_run *r) {
+  r->sorted = pack_sorted(r, memory_resize(NULL, packed_bytes(r)));
+}
+
+void build_run_free(struct build_run *r) {
+  free(r->keys);
+  free(r->rids);
+  memory_free(r->sorted);
+}
+
+// --- the heap of runs ---
+
+static void push_run(struct run_heap *h, struct run run) {
+  h->runs = array_grow(h->runs, &h->cap, h->n + 1, sizeof *h->runs);
+  size_t at = h->n++;
+  for (; at && is_before(&run.first, &h->runs[(at - 1) / 2].first); at = (at - 1) / 2)
+    h->runs[at] = h->runs[(at - 1) / 2];
+  h->runs[at] = run;
+}
+
+static void replace_first_run(struct run_heap *h, struct run run) {
+  size_t at = 0;
+  for (size_t child; (child = 2 * at + 1) < h->n; at = child) {
+    child += child + 1 < h->n && is_before(&h->runs[child + 1].first, &h->runs[child].first);
+    if (!is_before(&h->runs[child].first, &run.first)) break;
+    h->runs[at] = h->runs[child];
+  }
+  h->runs[at] = run;
+}
+
+static struct row pop_row(struct run_heap *h) {
+  struct run run = h->runs[0];
+  const uint8_t *next = run.first.key.data + run.first.key.len;
+  replace_first_run(h, next < run.end ? (struct run){unpack(next), run.end} : h->runs[--h->n]);
+  return run.first;
+}
+
+// --- adding ---
+
+static void count_added(struct build_buffer *b, size_t rows, size_t bytes) {
+  b->rows += rows;
   b->bytes += bytes;
   bytes_of_all += bytes;
 }
 
-// --- runs ---
+static void add_packed(struct build_buffer *b, const uint8_t *rows, size_t bytes) {
+  if (b->merge) compute_finish(&b->merge->job);
+  push_run(&b->heap, (struct run){unpack(rows), rows + bytes});
+}
 
-static void push_run(struct build_buffer *b, struct run run) {
-  b->heap = array_grow(b->heap, &b->cap_runs, b->n_runs + 1, sizeof *b->heap);
-  size_t at = b->n_runs++;
-  for (; at && is_before(&run.first, &b->heap[(at - 1) / 2].first); at = (at - 1) / 2)
-    b->heap[at] = b->heap[(at - 1) / 2];
-  b->heap[at] = run;
+void build_buffer_add(struct build_buffer *b, const struct index_keys *keys, int64_t rid, size_t doc_bytes) {
+  size_t before = counted_bytes(&b->added);
+  build_run_add(&b->added, keys, rid, doc_bytes);
+  count_added(b, keys->n, counted_bytes(&b->added) - before);
 }
 
 void build_buffer_end_run(struct build_buffer *b) {
-  if (!b->n_added) return;
-  struct ordered_key *order = keys_order(b->keys, b->n_added);
-  size_t size = b->n_added * sizeof(struct packed);
-  for (size_t i = 0; i < b->n_added; i++) size += b->keys[i].len;
-  uint8_t *start = arena_alloc(b->arena, size), *at = start;
-  for (size_t i = 0; i < b->n_added; i++) {
-    struct key key = b->keys[order[i].position];
-    struct packed header = {b->rids[order[i].position], (uint32_t)key.len};
-    at = mempcpy(mempcpy(at, &header, sizeof header), key.data, key.len);
-  }
-  memory_free(order);
-  b->n_added = 0;
-  push_run(b, (struct run){unpack(start), at});
+  struct build_run *r = &b->added;
+  size_t bytes = packed_bytes(r);
+  if (r->rows) add_packed(b, pack_sorted(r, arena_alloc(b->arena, bytes)), bytes);
+  r->rows = r->key_bytes = r->doc_bytes = 0;
 }
 
-static void replace_first_run(struct build_buffer *b, struct run run) {
-  size_t at = 0;
-  for (size_t child; (child = 2 * at + 1) < b->n_runs; at = child) {
-    child += child + 1 < b->n_runs && is_before(&b->heap[child + 1].first, &b->heap[child].first);
-    if (!is_before(&b->heap[child].first, &run.first)) break;
-    b->heap[at] = b->heap[child];
-  }
-  b->heap[at] = run;
+// The copy keeps the buffer out of the heap of the compute threads, from which glibc returns less memory to the system.
+void build_buffer_add_run(struct build_buffer *b, const struct build_run *r) {
+  size_t bytes = packed_bytes(r);
+  count_added(b, r->rows, counted_bytes(r));
+  if (r->rows) add_packed(b, arena_memdup(b->arena, r->sorted, bytes), bytes);
+}
+
+// --- taking ---
+
+static void fill_next_block(void *arg) {
+  struct build_buffer *b = arg;
+  struct run_heap heap = b->heap; // a copy, because the event loop writes to the same cache line for each row
+  struct block *block = b->merge->next;
+  size_t n = 0;
+  while (n < BLOCK_ROWS && heap.n) block->rows[n++] = pop_row(&heap);
+  block->n = n;
+  b->heap.n = heap.n;
+}
+
+void build_buffer_merge_ahead(struct build_buffer *b) {
+  if (b->merge || b->rows <= BLOCK_ROWS) return;
+  b->merge = object_new(sizeof *b->merge);
+  b->merge->current = &b->merge->blocks[0];
+  b->merge->next = &b->merge->blocks[1];
+}
+
+static void switch_blocks(struct build_buffer *b) {
+  struct merge *m = b->merge;
+  struct block *used = m->current;
+  compute_finish(&m->job);
+  if (!m->next->n) fill_next_block(b);
+  m->current = m->next;
+  m->taken = 0;
+  m->next = used;
+  used->n = 0;
+  if (b->heap.n) compute_start(&m->job, fill_next_block, b);
+}
+
+static struct row next_merged(struct build_buffer *b) {
+  struct merge *m = b->merge;
+  if (m->taken == m->current->n) switch_blocks(b);
+  if (m->taken + PREFETCH_ROWS < m->current->n) __builtin_prefetch(m->current->rows[m->taken + PREFETCH_ROWS].key.data);
+  return m->current->rows[m->taken++];
 }
 
 bool build_buffer_take(struct build_buffer *b, struct key *key, int64_t *rid) {
-  struct run run = b->heap[0];
-  *key = run.first.key;
-  *rid = run.first.rid;
-  const uint8_t *next = key->data + key->len;
-  replace_first_run(b, next < run.end ? (struct run){unpack(next), run.end} : b->heap[--b->n_runs]);
+  struct row row = b->merge ? next_merged(b) : pop_row(&b->heap);
+  *key = row.key;
+  *rid = row.rid;
   b->rows--;
   return !id_set_has(&b->omitted, *rid);
 }

@@ -70,6 +70,7 @@ static void index_finalize(struct table_index *i) {
 }
 
 void table_drop_buffer(struct table_index *i) {
+  key_batches_discard(&i->batches);
   build_buffer_free(i->buffer);
   i->buffer = NULL;
   i->buffered = (struct rid_span){0};

@@ -18,6 +18,7 @@
 #include "common/bson/index_keys.h"
 #include "common/query/index/index_form.h"
 #include "common/store/tables/build_progress.h"
+#include "common/store/tables/key_batch.h"
 #include "common/store/change.h"
 #include "common/store/files/db.h"
 #include "common/store/tables/pending_rows.h"
@@ -47,6 +48,7 @@ struct table_index {
   bool multikey_shown;         // readers have been shown that flag
   bool conflict;               // a put has met another document's key, so the index is incomplete
   struct key_traits traits;    // these only accumulate
+  struct key_batches batches;  // the part of `buffer` that is still being computed; empty if that is NULL
   struct build_progress built; // the progress since the process started; not stored
   struct build_buffer *buffer; // the rows that the build has not written yet; NULL if there are none or they are lost
   struct rid_span buffered;    // includes the documents of these rows; stored

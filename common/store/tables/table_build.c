@@ -7,19 +7,28 @@
 // The buffer is local to the member and is lost in a restart. The file stores the span of record ids that the buffer
 // covers, and the member reads these documents again before it continues. A member writes any remaining rows when the
 // index becomes ready, so the result does not depend on the primary's pacing.
+//
+// In a large table, a slice only copies its documents into batches, and compute threads turn these into sorted runs. A
+// pending batch counts as a part of the buffer: the span covers its documents, and a write to one of them omits its
+// rows. All batches are collected before any buffered row is written, and thus before the build can end.
 #include "common/bson/doc.h"
 #include "common/store/tables/build_buffer.h"
 #include "common/store/tables/table.h"
 
 enum { WRITE_SLICE_BYTES = 1 << 20 };
 
-static void buffer_document(struct table_index *i, const struct index_keys *keys, int64_t rid, const bson_t *doc) {
+// Creates the buffer if necessary, and extends its span.
+static void cover_in_buffer(struct table_index *i, int64_t rid) {
   if (!i->buffer) {
     i->buffer = build_buffer_new();
     i->buffered = (struct rid_span){rid, rid};
   }
   if (rid < i->buffered.first) i->buffered.first = rid;
   if (rid > i->buffered.last) i->buffered.last = rid;
+}
+
+static void buffer_document(struct table_index *i, const struct index_keys *keys, int64_t rid, const bson_t *doc) {
+  cover_in_buffer(i, rid);
   table_note_traits(i, keys);
   build_buffer_add(i->buffer, keys, rid, doc->len);
 }
@@ -68,6 +77,59 @@ static int64_t build_documents(struct table *t, struct table_index *i, int64_t *
   return count;
 }
 
+// --- batches for the compute threads ---
+
+static void collect_batch(struct table *t, struct table_index *i) {
+  struct key_batch *b = key_batches_take(&i->batches);
+  if (!i->built.failed) i->built.failed = b->failed;
+  table_note_traits(i, &b->summary);
+  build_buffer_add_run(i->buffer, &b->run);
+  if (b->done_rid < b->last_rid) (void)build_documents(t, i, &b->done_rid, b->last_rid, INT64_MAX);
+  key_batch_free(b);
+}
+
+static void collect_all_batches(struct table *t, struct table_index *i) {
+  while (i->batches.n) collect_batch(t, i);
+}
+
+// Starts a batch of up to n documents that follow *rid. Advances *rid to the last of them, and returns their number.
+static int64_t start_batch(struct table *t, struct table_index *i, int64_t *rid, int64_t n) {
+  struct key_batch *b = key_batch_new(&i->form, *rid);
+  int64_t count = 0;
+  sqlite3_stmt *s = table_cursor(t, CURSOR_FORWARD);
+  sqlite3_bind_int64(s, 1, *rid);
+  for (; count < n && !b->full && db_step(t->db, s); count++) {
+    *rid = sqlite3_column_int64(s, 0);
+    cover_in_buffer(i, *rid);
+    key_batch_add(b, *rid, column_document(t->db, s));
+  }
+  table_cursor_back(t, CURSOR_FORWARD, s);
+  if (count)
+    key_batches_start(&i->batches, b);
+  else
+    key_batch_free(b);
+  return count;
+}
+
+static bool uses_batches(const struct table *t, const struct table_index *i) {
+  return !i->unique && !i->ready && !build_buffer_is_full(i->buffer) && key_batch_suits(&i->form, t->count, t->bytes);
+}
+
+// Processes up to n documents that follow *rid, and advances *rid. Returns true if the table has fewer of them.
+static bool read_slice(struct table *t, struct table_index *i, int64_t *rid, int64_t n) {
+  while (n > 0 && uses_batches(t, i)) {
+    int64_t count = start_batch(t, i, rid, n);
+    if (!count) return true;
+    n -= count;
+    while (key_batches_are_many(&i->batches)) collect_batch(t, i);
+  }
+  if (n <= 0) return false;
+  collect_all_batches(t, i); // an earlier document's error takes precedence
+  return build_documents(t, i, rid, INT64_MAX, n) < n;
+}
+
+// --- writing the buffer ---
+
 static void restore_lost_buffer(struct table *t, struct table_index *i) {
   struct rid_span lost = i->buffered;
   if (i->buffer || !lost.last) return;
@@ -80,6 +142,8 @@ static void restore_lost_buffer(struct table *t, struct table_index *i) {
 static void write_buffered(struct table *t, struct table_index *i) {
   struct index_rows rows = {.index = i};
   size_t bytes = 0;
+  collect_all_batches(t, i);
+  if (compute_threads()) build_buffer_merge_ahead(i->buffer);
   for (size_t n = 0; n < BUILD_WRITE_ROWS && bytes < WRITE_SLICE_BYTES && build_buffer_rows(i->buffer); n++) {
     if (!build_buffer_take(i->buffer, &rows.keys[rows.n], &rows.rids[rows.n])) continue;
     bytes += rows.keys[rows.n].len;
@@ -104,7 +168,7 @@ void table_build(struct table *t, uint32_t index_id, int64_t after_rid, int64_t 
   struct build_progress *p = &i->built;
   int64_t last = after_rid;
   restore_lost_buffer(t, i);
-  bool at_end = n > 0 && build_documents(t, i, &last, INT64_MAX, n) < n;
+  bool at_end = read_slice(t, i, &last, n);
   if (after_rid <= p->up_to) {
     if (last > p->up_to) p->up_to = last;
     p->read_all |= at_end;

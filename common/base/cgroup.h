@@ -1,0 +1,11 @@
+// The limits that Linux control groups set for this process. Versions 1 and 2 are supported.
+#ifndef SHARDLET_BASE_CGROUP_H
+#define SHARDLET_BASE_CGROUP_H
+
+#include <stdint.h>
+
+// Both functions return the lowest limit of the process's group and its ancestors, or UINT64_MAX if there is none.
+uint64_t cgroup_memory_bytes(void);
+uint64_t cgroup_processors(void); // The quota is rounded down, so the result can be 0.
+
+#endif
