@@ -10,12 +10,11 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
-#include "common/bson/doc.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
-#include "common/repl/writes/write_parts.h"
+#include "common/repl/writes/write_internal.h"
 
 enum {
   IN_FLIGHT_BYTES = 32 << 20,   // proposed and not applied
@@ -26,28 +25,6 @@ enum {
   LEAST_FREE_BYTES = 64 << 20, // of the file system: below that a primary takes no more writes
   LOCK_BYTES = 144,            // the memory of a lock, without its key
   NAME_BYTES = 256,            // local.oplog.rs repeats the namespace, which can be this long, in every operation
-};
-
-struct write {
-  struct repl *repl;
-  struct change_list list;  // of the open proposal
-  struct write_parts parts; // the changes before those in `list`, if the proposal is an entry group
-  size_t part_bytes;        // see write_split_at(); 0 = never
-  size_t lock_bytes;
-  struct proposals *ps;
-  uint64_t writer;
-  struct proposal *open;  // NULL = nothing locked or changed since the last one
-  uint64_t term, entry;   // of the open proposal; entry: write_entry()
-  uint64_t unread;        // store_unread() when it was opened
-  uint64_t checked_in;    // loop_step() of the first write_checked() for the open proposal, or 0
-  struct proposal **sent; // waited for by the next commit
-  size_t n_sent, cap_sent;
-  bool atomic, held, yields, patient;
-  int32_t failed; // an entry in between was refused: the code. Nothing more is proposed before the commit that says so
-  struct lock *refused; // what write_wait() waits for
-  enum lock_mode refused_mode;
-  uint64_t last_index, last_ts;
-  uint64_t awaited_index; // last_index before the first proposal in `sent`
 };
 
 static void drop_sent(struct write *w) {
@@ -136,7 +113,7 @@ uint64_t write_entry(struct write *w) {
 
 // --- locks ---
 
-static bool take(struct write *w, enum lock_kind kind, const void *key, size_t len, enum lock_mode mode) {
+bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size_t len, enum lock_mode mode) {
   struct lock *lock;
   if (!w->failed && !w->ps->term) w->failed = w->ps->refusal;
   if (!w->failed && w->held && w->term != w->ps->term) w->failed = ERR_NotWritablePrimary; // its locks may be another's
@@ -161,7 +138,7 @@ bool write_lock_document(struct write *w, const struct collection *c, int64_t ri
   uint8_t key[24];
   memcpy(key, c->uuid, 16);
   memcpy(key + 16, &rid, 8);
-  return take(w, LOCK_DOCUMENT, key, sizeof key, LOCK_EXCLUSIVE);
+  return write_take_lock(w, LOCK_DOCUMENT, key, sizeof key, LOCK_EXCLUSIVE);
 }
 
 bool write_lock_unique(struct write *w, const struct collection *c, uint32_t index_id, struct key key) {
@@ -169,19 +146,19 @@ bool write_lock_unique(struct write *w, const struct collection *c, uint32_t ind
   buf_add(&b, c->uuid, 16);
   buf_add_u32le(&b, index_id);
   buf_add(&b, key.data, key.len);
-  return take(w, LOCK_UNIQUE, b.data, b.len, LOCK_EXCLUSIVE);
+  return write_take_lock(w, LOCK_UNIQUE, b.data, b.len, LOCK_EXCLUSIVE);
 }
 
 bool write_lock_session(struct write *w, const uint8_t lsid[16]) {
-  return take(w, LOCK_SESSION, lsid, 16, LOCK_OWN);
+  return write_take_lock(w, LOCK_SESSION, lsid, 16, LOCK_OWN);
 }
 
 bool write_lock_namespace(struct write *w, const char *ns, bool exclusive) {
-  return take(w, LOCK_NAMESPACE, ns, strlen(ns), exclusive ? LOCK_EXCLUSIVE : LOCK_SHARED);
+  return write_take_lock(w, LOCK_NAMESPACE, ns, strlen(ns), exclusive ? LOCK_EXCLUSIVE : LOCK_SHARED);
 }
 
 bool write_lock_name(struct write *w, const char *name) {
-  return take(w, LOCK_NAME, name, strlen(name), LOCK_EXCLUSIVE);
+  return write_take_lock(w, LOCK_NAME, name, strlen(name), LOCK_EXCLUSIVE);
 }
 
 // --- changes ---
@@ -284,101 +261,6 @@ void write_end_part(struct write *w) {
 
 bool write_has_parts(const struct write *w) {
   return w->parts.n != 0;
-}
-
-struct saving {
-  bson_t *array;
-  uint32_t n;
-};
-
-static void save_lock(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
-  struct saving *s = ctx;
-  char text[16];
-  const char *name;
-  struct buf b __attribute__((cleanup(buf_cleanup))) = {0};
-  buf_add_byte(&b, (uint8_t)kind);
-  buf_add_byte(&b, (uint8_t)mode);
-  buf_add(&b, key, len);
-  bson_uint32_to_string(s->n++, &name, text, sizeof text);
-  BSON_APPEND_BINARY(s->array, name, BSON_SUBTYPE_BINARY, b.data, (uint32_t)b.len);
-}
-
-static void save_namespace(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
-  struct saving *s = ctx;
-  char text[16];
-  const char *name;
-  if (kind != LOCK_NAMESPACE) return;
-  bson_uint32_to_string(s->n++, &name, text, sizeof text);
-  bson_append_utf8(s->array, name, -1, (const char *)key, (int)len);
-}
-
-void write_save(const struct write *w, bson_t *out) {
-  bson_t array;
-  BSON_APPEND_ARRAY_BEGIN(out, "ns", &array);
-  if (w->open) lock_each(&w->open->owner, save_namespace, &(struct saving){.array = &array});
-  bson_append_array_end(out, &array);
-  if (w->parts.n) return;
-  BSON_APPEND_ARRAY_BEGIN(out, "locks", &array);
-  if (w->open) lock_each(&w->open->owner, save_lock, &(struct saving){.array = &array});
-  bson_append_array_end(out, &array);
-  if (w->list.n) BSON_APPEND_ARRAY(out, "c", &w->list.changes);
-}
-
-struct part_saving {
-  struct saving locks; // those that fn has not received yet
-  size_t part_bytes;
-  bool (*fn)(void *ctx, const bson_t *saved);
-  void *ctx;
-  bool ok;
-};
-
-static void save_part(struct part_saving *s, const char *field, const bson_t *array) {
-  bson_t saved = BSON_INITIALIZER;
-  BSON_APPEND_ARRAY(&saved, field, array);
-  s->ok = s->fn(s->ctx, &saved);
-  bson_destroy(&saved);
-}
-
-static void save_lock_in_part(void *ctx, enum lock_kind kind, enum lock_mode mode, const uint8_t *key, size_t len) {
-  struct part_saving *s = ctx;
-  if (!s->ok) return;
-  save_lock(&s->locks, kind, mode, key, len);
-  if (s->locks.array->len < s->part_bytes) return;
-  save_part(s, "locks", s->locks.array);
-  bson_reinit(s->locks.array);
-  s->locks.n = 0;
-}
-
-bool write_save_parts(struct write *w, bool (*fn)(void *ctx, const bson_t *saved), void *ctx) {
-  bson_t locks = BSON_INITIALIZER, doc, changes;
-  struct part_saving s = {.locks.array = &locks, .part_bytes = w->part_bytes, .fn = fn, .ctx = ctx, .ok = true};
-  write_end_part(w);
-  lock_each(&w->open->owner, save_lock_in_part, &s);
-  if (s.ok && s.locks.n) save_part(&s, "locks", &locks);
-  bson_destroy(&locks);
-  for (size_t i = 0; s.ok && i < w->parts.n; i++) {
-    entry_doc(w->parts.list[i].entry, &doc);
-    if (doc_doc(&doc, "c", &changes)) save_part(&s, "c", &changes);
-  }
-  return s.ok;
-}
-
-static bool again(void *ctx, const struct change *c) {
-  change_again(ctx, &c->raw);
-  return true;
-}
-
-bool write_restore(struct write *w, const bson_t *saved) {
-  bson_t locks;
-  bson_iter_t it;
-  for (bool more = doc_doc(saved, "locks", &locks) && bson_iter_init(&it, &locks); more && bson_iter_next(&it);) {
-    const uint8_t *b;
-    uint32_t len;
-    bson_iter_binary(&it, NULL, &len, &b);
-    if (len < 2 || !take(w, (enum lock_kind)b[0], b + 2, len - 2, (enum lock_mode)b[1])) return false;
-  }
-  changes_each(saved, again, &w->list); // not split, because a change can depend on the names in the preceding ones
-  return true;
 }
 
 void write_at(struct write *w, uint64_t time, uint64_t prepared_at) {

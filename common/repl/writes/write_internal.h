@@ -1,0 +1,33 @@
+// The state of a write, which write.c and write_save.c share.
+#ifndef SHARDLET_REPL_WRITE_INTERNAL_H
+#define SHARDLET_REPL_WRITE_INTERNAL_H
+
+#include "common/repl/writes/write.h"
+#include "common/repl/writes/write_parts.h"
+
+struct write {
+  struct repl *repl;
+  struct change_list list;  // of the open proposal
+  struct write_parts parts; // the changes before those in `list`, if the proposal is an entry group
+  size_t part_bytes;        // see write_split_at(); 0 = never
+  size_t lock_bytes;
+  struct proposals *ps;
+  uint64_t writer;
+  struct proposal *open;  // NULL = nothing locked or changed since the last one
+  uint64_t term, entry;   // of the open proposal; entry: write_entry()
+  uint64_t unread;        // store_unread() when it was opened
+  uint64_t checked_in;    // loop_step() of the first write_checked() for the open proposal, or 0
+  struct proposal **sent; // waited for by the next commit
+  size_t n_sent, cap_sent;
+  bool atomic, held, yields, patient;
+  int32_t failed; // an entry in between was refused: the code. Nothing more is proposed before the commit that says so
+  struct lock *refused; // what write_wait() waits for
+  enum lock_mode refused_mode;
+  uint64_t last_index, last_ts;
+  uint64_t awaited_index; // last_index before the first proposal in `sent`
+};
+
+// Takes a lock for the open proposal. Returns false if the lock is held or the write has failed. Does not yield.
+bool write_take_lock(struct write *w, enum lock_kind kind, const void *key, size_t len, enum lock_mode mode);
+
+#endif
