@@ -70,6 +70,11 @@ LDLIBS_ALL := $(RAFT_LIBS) $(shell $(PKG_CONFIG) --libs $(PACKAGES) 2>/dev/null)
 # A request calls libbson and SQLite hundreds of times, and a point read takes 3 % longer if they are shared libraries.
 # The tests share libbson with the C driver.
 PROGRAM_LIBS := $(patsubst -lbson-1.0,-l:libbson-static-1.0.a,$(patsubst -lsqlite3,-l:libsqlite3.a,$(LDLIBS_ALL)))
+# Packed relocations save 200 KB of resident memory in each process. The loader reads them from glibc 2.36 on.
+GLIBC_MINOR := $(shell getconf GNU_LIBC_VERSION 2>/dev/null | cut -d. -f2)
+ifeq ($(ARCHITECTURE) $(shell [ "$(GLIBC_MINOR)" -ge 36 ] 2>/dev/null && echo new),amd64 new)
+PROGRAM_LDFLAGS := -Wl,-z,pack-relative-relocs
+endif
 CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=gnu++17 -DNDEBUG -Wno-psabi,$(CFLAGS_ALL)))
 ifeq ($(SAN),1)
 CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined -DSLOW_INVARIANTS=1
@@ -133,7 +138,7 @@ daemon_link = $(if $(filter mongos deploy/%,$(1)),$(call link_upto,common/shardi
 define daemon_rule
 $(call program,$(1)): $(call objects,$(1)) $(call daemon_link,$(1))
 	$$(call announce,LD,$$@)
-	$(Q)$(CC) $(LDFLAGS) -o $$@ $(call objects,$(1)) $(call daemon_link,$(1)) $(PROGRAM_LIBS) $(LIBS_$(1))
+	$(Q)$(CC) $(LDFLAGS) $(PROGRAM_LDFLAGS) -o $$@ $(call objects,$(1)) $(call daemon_link,$(1)) $(PROGRAM_LIBS) $(LIBS_$(1))
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon_rule,$(d))))
 
