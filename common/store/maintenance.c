@@ -35,23 +35,24 @@ enum {
   LAST_PASS = 2 << 20, // what may be left for the pass during which nothing is applied: some milliseconds, and an fsync
 };
 
-// A copy of the list of databases that stays valid over yields: each is pinned.
-static struct db **pin_all(struct store *s, size_t *n) {
+// Returns a copy of the list of databases that stays valid over yields. They are not pinned, because the number of open
+// files would otherwise grow without a limit during a long pass.
+static struct db **list_all(struct store *s, size_t *n) {
   *n = 0;
   for (struct db *d = s->all; d; d = d->next) ++*n;
   struct db **list = object_new((*n + 1) * sizeof(*list));
   size_t at = 0;
   for (struct db *d = s->all; d; d = d->next) {
-    d->pins++;
+    d->lists++;
     list[at++] = d;
   }
   return list;
 }
 
-static void unpin_all(struct db **list, size_t n) {
+static void release_list(struct db **list, size_t n) {
   for (size_t i = 0; i < n; i++) {
-    INVARIANT(list[i]->pins > 0);
-    list[i]->pins--;
+    INVARIANT(list[i]->lists > 0);
+    list[i]->lists--;
   }
   free(list);
 }
@@ -188,11 +189,11 @@ static void run_checkpoints(struct operation *op, struct store *s) {
   while (first && !needs_checkpoint(s, first)) first = first->next;
   if (!first) return;
   size_t n;
-  struct db **list = pin_all(s, &n);
+  struct db **list = list_all(s, &n);
   for (size_t i = 0; i < n; i++) {
     if (needs_checkpoint(s, list[i])) store_checkpoint(op, s, list[i]);
   }
-  unpin_all(list, n);
+  release_list(list, n);
 }
 
 static void give_wals_back(struct operation *op, struct store *s) {
@@ -200,14 +201,14 @@ static void give_wals_back(struct operation *op, struct store *s) {
   if (now < s->give_back_ms || store_free_bytes(s) >= s->limits.scarce) return;
   s->give_back_ms = now + GIVE_BACK_MS;
   size_t n;
-  struct db **list = pin_all(s, &n);
+  struct db **list = list_all(s, &n);
   for (size_t i = 0; i < n; i++) {
     struct db *d = list[i];
     if (!d->sql || db_wal_file_bytes(d) <= GIVE_BACK || !fits(s, d)) continue;
     store_checkpoint(op, s, d);
     if (d->sql) db_truncate_wal(d);
   }
-  unpin_all(list, n);
+  release_list(list, n);
   s->gave_back_ms = now;
 }
 
@@ -340,13 +341,15 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
   uint64_t index = s->applied;
   s->patched_bytes = 0;
   size_t n;
-  struct db **list = pin_all(s, &n);
+  struct db **list = list_all(s, &n);
   struct sync_job j = {0};
   bson_t manifest = BSON_INITIALIZER;
   bool all = true;
   for (size_t i = 0; i < n && all; i++) {
+    list[i]->pins++;
     policy_commit(op, s, list[i]);
     if (list[i]->bulk_load && needs_checkpoint(s, list[i])) store_checkpoint(op, s, list[i]);
+    list[i]->pins--;
     sync_add_database(list[i], &j);
     pairing_list_file(s, list[i], &manifest);
     all = op_yield_if_due(op, &err);
@@ -358,7 +361,7 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
   } else {
     for (size_t i = 0; i < n; i++) list[i]->fresh = list[i]->unsynced = true; // as if nothing had been
   }
-  unpin_all(list, n);
+  release_list(list, n);
   bson_destroy(&manifest);
   sync_free(&j);
   mutex_unlock(&s->maintenance);

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -196,13 +197,20 @@ void store_free(struct store *s) {
   free(s);
 }
 
+// The open files may take a third of the descriptors. Connections and the jobs of the thread pool need the others.
+static size_t default_open_files(void) {
+  struct rlimit limit;
+  size_t files = getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur / 3 / DB_DESCRIPTORS : SIZE_MAX;
+  return files < DEFAULT_OPEN_FILES ? files : DEFAULT_OPEN_FILES;
+}
+
 struct store *store_alloc(const char *base, uint64_t generation, const char *role) {
   struct store *s = object_new(sizeof *s);
   s->base = string_new("%s", base);
   s->role = string_new("%s", role);
   s->lock_fd = -1;
   s->limits = db_default_limits;
-  s->max_open = DEFAULT_OPEN_FILES;
+  s->max_open = default_open_files();
   s->by_ns = map_new();
   s->by_uuid = map_new();
   s->files = map_new();

@@ -74,6 +74,7 @@ struct db {
   bool checkpointing; // a thread of the pool is at it
   bool awaits_pool;   // an entry group has written it since its last checkpoint, so a commit must not run one
   unsigned pins;      // may not be closed: a job in the pool, an active scan
+  unsigned lists;     // may be closed but not freed, because maintenance has it in a list
   bool prepared;      // db_prepare_commit() has run, and nothing has been written since
   // The state of the commit policy (commit_policy.h).
   bool deferred;                // the open transaction may exceed the usual age and size

@@ -29,8 +29,12 @@ void removal_add(struct store *s, const uint8_t uuid[16], struct store_file *f, 
   s->removals_end = &r->next;
 }
 
+static bool is_held(const struct db *d) {
+  return d->pins || d->lists;
+}
+
 static bool in_use(const struct removal *r) {
-  return (r->file && r->file->own_db.pins) || (r->ids && r->ids->db.pins);
+  return (r->file && is_held(&r->file->own_db)) || (r->ids && is_held(&r->ids->db));
 }
 
 struct removal *removal_take(struct store *s, uint64_t durable) {
