@@ -261,6 +261,11 @@ static void close_forgotten(struct store_file *f) {
   if (f->own_db.sql) db_close(&f->own_db, false);  // with a commit: the catalog that forgot it may not be durable yet
   f->store->n_kept -= f->kept_open;
   f->kept_open = false;
+  // An idle cursor can refer to the file for minutes, and these rows count against limits that all files share.
+  for (size_t n = 0; n < f->table.n_indexes; n++) {
+    pending_rows_free(&f->table.indexes[n]->pending);
+    table_drop_buffer(f->table.indexes[n]);
+  }
 }
 
 // Once it is unlinked it cannot be opened again, so it is opened for the scans that stand in it and go on later. One

@@ -242,12 +242,29 @@ static void test_single_inserts_are_not_postponed(void **state) {
   assert_true(is_complete(w));
 }
 
+static void test_idle_cursor_keeps_no_rows_after_a_drop(void **state) {
+  struct twins *w = *state;
+  struct fixture *f = w->postponing;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct scan_row row;
+  load(w);
+  struct scan *scan = scan_open(a, coll(f, UUID_A), &(struct scan_spec){.index = coll(f, UUID_A)->indexes[1]});
+  assert_true(scan_next(scan, &row, NULL));
+  change_drop(f->list, UUID_A, "db.a");
+  apply(f);
+  assert_int_equal(pending_rows_cost(), 0);
+  struct error err = {0};
+  assert_false(scan_next(scan, &row, &err));
+  assert_int_equal(err.code, ERR_QueryPlanKilled);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(test_random_changes, setup, teardown),
       cmocka_unit_test_setup_teardown(test_rows_are_written_after_a_load, setup, teardown),
       cmocka_unit_test_setup_teardown(test_completion_on_request, setup, teardown),
       cmocka_unit_test_setup_teardown(test_single_inserts_are_not_postponed, setup, teardown),
+      cmocka_unit_test_setup_teardown(test_idle_cursor_keeps_no_rows_after_a_drop, setup, teardown),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
