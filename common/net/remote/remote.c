@@ -40,6 +40,7 @@ static bool close_pool(void *ctx, const void *key, size_t len, void *value) {
 void remotes_close(struct remotes *r) {
   if (r->closed) return;
   r->closed = true;
+  remotes_set_gossip(r, NULL, NULL, NULL); // a call that resumes later can outlive the context of the hooks
   streams_close(r);
   map_each(r->pools, close_pool, NULL);
   map_each(r->probes, close_pool, NULL);

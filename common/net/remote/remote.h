@@ -10,7 +10,7 @@ struct remotes; // all pools of a loop
 // app_name: sent in the handshake, for the other side's log. The memory goes with the loop.
 struct remotes *remotes_new(struct loop *l, const char *app_name);
 // Closes connections and streams, fails running and later calls (InterruptedAtShutdown), ends the monitors of replica
-// sets.
+// sets. The gossip hooks are not called afterwards.
 void remotes_close(struct remotes *r);
 
 struct remote_command {
