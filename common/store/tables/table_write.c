@@ -70,11 +70,17 @@ static void insert_document(struct table *t, struct arena *a, int64_t rid, const
   pending_rows_pace(t);
 }
 
+// A restart would read the document as it is now, so its growth adds to the cost of the index's pending rows.
+static void charge_growth(struct table_index *i, int64_t rid, const struct index_keys *keys, size_t bytes) {
+  if (i->pending.set && rid >= i->pending.first_rid) pending_rows_charge(&i->pending, keys, bytes);
+}
+
 static void replace_keys(struct table *t, struct arena *a, int64_t rid, const bson_t *old, const bson_t *doc) {
   struct arena *own __attribute__((cleanup(arena_cleanup))) = NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct table_index *i = t->indexes[n];
     if (i->id == 0) continue; // the _id of a document never changes
+    if (doc->len > old->len) charge_growth(i, rid, &(struct index_keys){0}, doc->len - old->len);
     if (index_form_untouched(&i->form, old, doc)) continue;
     struct index_keys before, after;
     int32_t failed;
@@ -82,6 +88,7 @@ static void replace_keys(struct table *t, struct arena *a, int64_t rid, const bs
     table_keys(i, memory, old, &before, &failed);
     table_keys(i, memory, doc, &after, &failed);
     index_change_keys(t, i, &before, &after, rid);
+    if (after.n > before.n) charge_growth(i, rid, &(struct index_keys){.keys = after.keys, .n = after.n - before.n}, 0);
     if (unbuffer(i, rid)) index_add_keys(t, i, &after, rid);
   }
 }

@@ -233,6 +233,15 @@ static void test_completion_on_request(void **state) {
   assert_true(is_complete(*state));
 }
 
+static void test_growth_is_charged(void **state) {
+  struct twins *w = *state;
+  struct fixture *f = w->postponing;
+  load(w);
+  size_t before = pending_rows_cost();
+  put(f, UUID_A, 1, w->rids, arena_printf(f->a, "{\"_id\": %d, \"pad\": \"%0*d\"}", w->rids, 100000, 0));
+  assert_true(pending_rows_cost() > before + 20000);
+}
+
 static void test_single_inserts_are_not_postponed(void **state) {
   struct twins *w = *state;
   while (w->rids < 200) {
@@ -263,6 +272,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(test_random_changes, setup, teardown),
       cmocka_unit_test_setup_teardown(test_rows_are_written_after_a_load, setup, teardown),
       cmocka_unit_test_setup_teardown(test_completion_on_request, setup, teardown),
+      cmocka_unit_test_setup_teardown(test_growth_is_charged, setup, teardown),
       cmocka_unit_test_setup_teardown(test_single_inserts_are_not_postponed, setup, teardown),
       cmocka_unit_test_setup_teardown(test_idle_cursor_keeps_no_rows_after_a_drop, setup, teardown),
   };
