@@ -366,13 +366,20 @@ static void fail(struct operation *op, struct donation *d, const struct error *e
   if (d->documents_written && outcome_known) abort_migration(op, d);
 }
 
+// The recipient fails if it requests changes after the donor's capture has ended. The client must get that cause, with its
+// code, whichever of the two shards notices it first. Returns false.
+static bool step_failed(const struct donation *d, struct error *err) {
+  if (d->cloner && !d->commit_begun) (void)capture_ok(cloner_capture(d->cloner), err);
+  return false;
+}
+
 static bool run_steps(struct operation *op, struct donation *d, struct error *err) {
   static bool (*const steps[MOVE_STEPS])(struct operation *, struct donation *, struct error *) = {
       accept_request, prepare, start_clone, donation_catch_up, commit_on_recipient, commit_on_config};
   for (int i = 0; i < MOVE_STEPS; i++) {
     donation_show(op, d);
     d->step_began_ms = loop_now_ms(op->loop);
-    if (!steps[i](op, d, err)) return false;
+    if (!steps[i](op, d, err)) return step_failed(d, err);
     d->step_ms[i] = (int32_t)(loop_now_ms(op->loop) - d->step_began_ms);
     d->steps = i + 1;
     if (!fail_point_pause(op, (enum fail_point)(FAIL_moveChunkHangAtStep1 + i), err)) return false;

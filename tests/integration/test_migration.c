@@ -155,8 +155,13 @@ static void index_during_move(void **state) {
   struct mover m;
   mover_start_until(&m, &cluster.routers[0], 1 - owner, donor, "moveChunkHangAtStep4");
   must(router, "test", "{'createIndexes':'moving','indexes':[{'key':{'extra':1},'name':'extra_1'}]}");
+  // These changes make the recipient send another request to the donor, so the recipient notices the index first.
+  must(router, "test", "{'insert':'moving','documents':[{'_id':'late','customerId':500}]}");
+  must(router, "test", "{'delete':'moving','deletes':[{'q':{'_id':'late','customerId':500},'limit':1}]}");
   (void)point_set(donor, "moveChunkHangAtStep4", "off");
   mover_join(&m);
+  assert_non_null(strstr(m.error, "indexes or options were changed"));
+  assert_null(strstr(m.error, "recipient"));
   assert_int_equal(moves_owner(router), owner);
   mongoc_client_t *c = client_of(donor);
   bson_t reply;
