@@ -356,5 +356,7 @@ static bool read_items(struct decoder *d) {
 bool column_decode(const uint8_t *data, size_t len, struct column_limits *limits, bson_t *out, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct decoder d = {.arena = a, .at = data, .end = data + len, .out = out, .limits = limits};
-  return (len && read_items(&d)) || error_set(err, ERR_BadValue, "a compressed column is malformed or too large");
+  // The literals are valid, but a difference can turn a string into bytes that are not UTF-8.
+  bool ok = len && read_items(&d) && doc_validate(bson_get_data(out), out->len, NULL);
+  return ok || error_set(err, ERR_BadValue, "a compressed column is malformed or too large");
 }
