@@ -173,6 +173,21 @@ __attribute__((unused)) static const char *ids_of(struct fixture *f, const uint8
   return text;
 }
 
+// Asserts that the indexes at two positions of c->indexes have the same rows.
+__attribute__((unused)) static void assert_same_rows(struct collection *c, size_t first, size_t second) {
+  struct arena *a = arena_new();
+  struct scan *x = scan_open(a, c, &(struct scan_spec){.index = c->indexes[first], .every_key = true});
+  struct scan *y = scan_open(a, c, &(struct scan_spec){.index = c->indexes[second], .every_key = true});
+  struct scan_row expected, row;
+  while (scan_next(x, &expected, NULL)) {
+    assert_true(scan_next(y, &row, NULL));
+    assert_int_equal(row.rid, expected.rid);
+    assert_int_equal(key_compare(row.key, expected.key), 0);
+  }
+  assert_false(scan_next(y, &row, NULL));
+  arena_free(a);
+}
+
 __attribute__((unused)) static bool has_id(struct fixture *f, const uint8_t uuid[16], int32_t id, uint32_t file,
                                            int64_t rid) {
   bson_value_t v = value_int32(id);

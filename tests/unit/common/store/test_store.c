@@ -196,20 +196,6 @@ static void put_pair(struct fixture *f, int rid, int first, int second) {
   put(f, UUID_A, 1, rid, arena_printf(f->a, "{\"_id\": %d, \"y\": [%d, %d]}", rid, first, second));
 }
 
-static void assert_same_rows(struct collection *c, size_t first, size_t second) {
-  struct arena *a = arena_new();
-  struct scan *x = scan_open(a, c, &(struct scan_spec){.index = c->indexes[first], .every_key = true});
-  struct scan *y = scan_open(a, c, &(struct scan_spec){.index = c->indexes[second], .every_key = true});
-  struct scan_row expected, row;
-  while (scan_next(x, &expected, NULL)) {
-    assert_true(scan_next(y, &row, NULL));
-    assert_int_equal(row.rid, expected.rid);
-    assert_int_equal(key_compare(row.key, expected.key), 0);
-  }
-  assert_false(scan_next(y, &row, NULL));
-  arena_free(a);
-}
-
 // Index 1 is maintained by the writes alone, so the built index must end up with the same rows.
 static void test_buffered_build(void **state) {
   enum { N = BUILD_WRITE_ROWS + 100, SLICE = 300 };

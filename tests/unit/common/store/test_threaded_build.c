@@ -78,17 +78,7 @@ static void finish(struct fixture *f) {
 }
 
 static void assert_same_indexes(struct fixture *f) {
-  struct collection *c = coll(f, UUID_A);
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct scan *x = scan_open(a, c, &(struct scan_spec){.index = c->indexes[SINGLE], .every_key = true});
-  struct scan *y = scan_open(a, c, &(struct scan_spec){.index = c->indexes[THREADED], .every_key = true});
-  struct scan_row expected, row;
-  while (scan_next(x, &expected, NULL)) {
-    assert_true(scan_next(y, &row, NULL));
-    assert_int_equal(row.rid, expected.rid);
-    assert_int_equal(key_compare(row.key, expected.key), 0);
-  }
-  assert_false(scan_next(y, &row, NULL));
+  assert_same_rows(coll(f, UUID_A), SINGLE, THREADED);
   const struct table_index *single = index_of(f, SINGLE), *threaded = index_of(f, THREADED);
   assert_true(single->entries > 0);
   assert_int_equal(threaded->entries, single->entries);
