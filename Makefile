@@ -41,7 +41,7 @@ archive = $(Q)mkdir -p $(@D) && rm -f $@ && $(TOOL_PREFIX)ar rcsD $@ $^
 ifeq ($(origin CC),default)
 CC := gcc
 endif
-LAYERS := common/base common/geo common/bson common/query proto common/net common/service common/auth common/sharding common/store common/repl common/node
+LAYERS := common/base common/geo common/bson common/query proto common/net common/service common/auth common/sharding common/workload common/store common/repl common/node
 DAEMONS := mongos configsvr shardd deploy/launcher deploy/mongod
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(notdir $(1)))
@@ -133,7 +133,7 @@ $(foreach l,$(LAYERS),$(eval $(call layer_rule,$(l))))
 upto = $(if $(filter $(1),$(firstword $(2))),$(firstword $(2)),$(firstword $(2)) $(call upto,$(1),$(wordlist 2,$(words $(2)),$(2))))
 link_upto = $(foreach l,$(call reverse,$(call upto,$(1),$(LAYERS))),$(call library,$(l)))
 # The router and the launcher store nothing, so they are linked without store, repl and node.
-daemon_link = $(if $(filter mongos deploy/%,$(1)),$(call link_upto,common/sharding),$(LINK))
+daemon_link = $(if $(filter mongos deploy/%,$(1)),$(call link_upto,common/workload),$(LINK))
 
 define daemon_rule
 $(call program,$(1)): $(call objects,$(1)) $(call daemon_link,$(1))

@@ -15,13 +15,6 @@ const bson_t *own_command(struct operation *op, struct router *rt, const char *d
   return ok ? reply : NULL;
 }
 
-const bson_t *part_at(struct arena *a, const bson_t *doc, const char *path) {
-  bson_value_t v;
-  if (!path_get(doc, path, &v) || (v.value_type != BSON_TYPE_DOCUMENT && v.value_type != BSON_TYPE_ARRAY))
-    return arena_bson(a);
-  return arena_bson_view(a, v.value.v_doc.data, v.value.v_doc.data_len);
-}
-
 bool subject_find(struct operation *op, struct router *rt, const char *ns, struct subject *out, struct error *err) {
   struct arena *a = op->arena;
   *out = (struct subject){.ns = ns, .db = namespace_database(a, ns), .coll = strchr(ns, '.') + 1};

@@ -2,6 +2,7 @@
 #ifndef SHARDLET_MONGOS_ANALYSIS_SUBJECT_H
 #define SHARDLET_MONGOS_ANALYSIS_SUBJECT_H
 
+#include "common/workload/statements.h"
 #include "mongos/router.h"
 
 struct subject {
@@ -17,7 +18,5 @@ bool subject_find(struct operation *op, struct router *rt, const char *ns, struc
 // Runs a command as a client's. body: from BCON_NEW(), destroyed here. The reply is in the operation's arena; NULL:
 // err.
 const bson_t *own_command(struct operation *op, struct router *rt, const char *db, bson_t *body, struct error *err);
-// The document or array at a dotted path, as a view; an empty one if there is none.
-const bson_t *part_at(struct arena *a, const bson_t *doc, const char *path);
 
 #endif

@@ -5,7 +5,7 @@
 #include "common/bson/doc.h"
 #include "mongos/live_view/json.h"
 #include "mongos/routing/routing_cache.h"
-#include "mongos/testing/shape.h"
+#include "common/workload/shape.h"
 #include "mongos/testing/statements.h"
 #include "mongos/transactions/transaction.h"
 
@@ -16,12 +16,6 @@ struct description {
   const struct routing *routing; // NULL if the collection is not sharded
 };
 
-static bool is_collated(const struct statement *s) {
-  bson_t collation;
-  return s->options && doc_doc(s->options, "collation", &collation) &&
-         strcmp(doc_str(&collation, "locale", "simple"), "simple") != 0;
-}
-
 static bool add_first_statement(void *ctx, const struct statement *s) {
   static const char *const reaches[REACHES] = {"noKey", "severalKeys", "oneKey"};
   const struct description *d = ctx;
@@ -29,7 +23,8 @@ static bool add_first_statement(void *ctx, const struct statement *s) {
   bson_t shape;
   buf_printf(d->to, ",\"method\":\"%s\"", method_name(s->method));
   if (s->method == METHOD_INSERT || !s->filter || s->filter->len > MAX_FILTER_BYTES) return false;
-  shape_append(&bytes, s->filter, is_collated(s));
+  shape_append(&bytes, s->filter,
+               is_collated(s->options, d->routing ? d->routing->collection.default_collation : NULL));
   if (!bson_init_static(&shape, bytes.data, bytes.len)) return false;
   if (d->routing)
     buf_printf(d->to, ",\"reach\":\"%s\"", reaches[shape_reach(&shape, chunk_map_key(d->routing->chunks))]);

@@ -58,10 +58,3 @@ bool key_is_only_id(const struct shard_key *key) {
   }
   return true;
 }
-
-bool is_collated(const bson_t *options, const bson_t *default_collation) {
-  bson_t own;
-  bool has_own = options != NULL && doc_doc(options, "collation", &own) && !bson_empty(&own);
-  const bson_t *collation = has_own ? &own : default_collation;
-  return collation != NULL && strcmp(doc_str(collation, "locale", "simple"), "simple") != 0;
-}

@@ -52,7 +52,6 @@ static inline bool is_command(const struct request *r, const char *name) {
 // requests.c
 const char *app_name_of(const struct request *r);  // NULL if the client has none
 bool is_from_application(const struct request *r); // like testing_is_application(), but on any database
-bool namespace_is_internal(const char *ns);        // in admin, config or local
 bool request_is_exempt(const struct request *r);   // its comment contains shardlet:allow
 static inline bool is_rejected(const struct testing *t, enum finding_kind kind) {
   return t->settings.reject & 1U << kind;
@@ -77,7 +76,6 @@ void note_unique_indexes(struct records *all, const char *ns, const bson_t *inde
 int64_t count_duplicate_ids(struct operation *op, struct router *rt, const char *ns);
 enum reach statement_reach(const struct statement *s, const struct placement *p); // of a sharded collection
 bool key_is_only_id(const struct shard_key *key);
-bool is_collated(const bson_t *options, const bson_t *default_collation); // either argument may be NULL
 
 // findings.c: the wording of findings. The descriptions are allocated from the arena.
 struct finding describe_broadcast(struct arena *a, const struct statement *s, const bson_t *shape,

@@ -4,7 +4,7 @@
 #define SHARDLET_MONGOS_TESTING_RECORDS_H
 
 #include "common/base/map.h"
-#include "mongos/testing/shape.h"
+#include "common/workload/shape.h"
 #include "mongos/testing/testing.h"
 
 enum {

@@ -5,10 +5,6 @@
 #include "common/service/profiling/client.h"
 #include "mongos/testing/internal.h"
 
-bool namespace_is_internal(const char *ns) {
-  return path_starts_with(ns, "admin") || path_starts_with(ns, "config") || path_starts_with(ns, "local");
-}
-
 // Reading the client's metadata would be a third of the cost of recording. A connection sets its metadata only once.
 static const struct known_client *client_of(const struct request *r) {
   uint64_t id = connection_id(r->conn);

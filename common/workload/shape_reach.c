@@ -3,7 +3,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
-#include "mongos/testing/shape.h"
+#include "common/workload/shape.h"
 
 enum { MAX_KEY_FIELDS = 32 };
 

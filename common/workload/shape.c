@@ -1,5 +1,5 @@
 // Building shapes. The recorder does this for every operation, so the BSON is written directly into a buffer.
-#include "mongos/testing/shape.h"
+#include "common/workload/shape.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -220,4 +220,11 @@ void shape_append(struct buf *to, const bson_t *filter, bool collated) {
   size_t start = begin_document(to);
   put_conditions(&(struct writer){to, collated}, elements_of(filter));
   end_document(to, start);
+}
+
+bool is_collated(const bson_t *options, const bson_t *default_collation) {
+  bson_t own;
+  bool has_own = options != NULL && doc_doc(options, "collation", &own) && !bson_empty(&own);
+  const bson_t *collation = has_own ? &own : default_collation;
+  return collation != NULL && strcmp(doc_str(collation, "locale", "simple"), "simple") != 0;
 }

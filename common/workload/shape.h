@@ -4,8 +4,8 @@
 //   "?"         any value                    "?collated"   a value that is compared under a collation
 //   "/^?/"      a regex with a fixed prefix  "/?/"         any other regex
 //   "[?]"       an array                     ["?", "..."]  a list of two or more values
-#ifndef SHARDLET_MONGOS_TESTING_SHAPE_H
-#define SHARDLET_MONGOS_TESTING_SHAPE_H
+#ifndef SHARDLET_WORKLOAD_SHAPE_H
+#define SHARDLET_WORKLOAD_SHAPE_H
 
 #include "common/base/buf.h"
 #include "common/sharding/shard_key.h"
@@ -18,6 +18,9 @@ void shape_append(struct buf *to, const bson_t *filter, bool collated);
 enum reach shape_reach(const bson_t *shape, const struct shard_key *key);
 // Calls fn for every path that the shape compares for equality with one value or with a list of values.
 void shape_each_equality(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx);
+// Returns whether an operation compares strings under a collation other than the simple one. `options` is the document
+// that may have the field `collation`. Either argument may be NULL.
+bool is_collated(const bson_t *options, const bson_t *default_collation);
 
 // Finds the single value that a filter (not a shape) requires at a path. Returns false if there is none.
 bool filter_equality(const bson_t *filter, const char *path, bson_value_t *out);
