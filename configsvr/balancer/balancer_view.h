@@ -4,7 +4,7 @@
 
 #include "common/base/map.h"
 #include "common/sharding/catalog_client.h"
-#include "configsvr/balancer/balancer_policy.h"
+#include "common/sharding/balancer_policy.h"
 #include "configsvr/balancer/balancer_thread.h"
 #include "configsvr/catalog/settings.h"
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "configsvr/balancer/balancer_policy.h"
+#include "common/sharding/balancer_policy.h"
 
 enum { MIB = 1024 * 1024, KEYS = 1000 };
 

@@ -1,5 +1,5 @@
 // Which chunk the balancer moves: the data-size policy of 8.0 and the classic one of chunk counts.
-#include "configsvr/balancer/balancer_policy.h"
+#include "common/sharding/balancer_policy.h"
 
 #include <string.h>
 

@@ -3,8 +3,8 @@
 // The policy balances either data size, like MongoDB 8.0, or chunk counts, like MongoDB before 6.0.3. It first empties
 // draining shards, then moves chunks that violate their zone, and then evens out the load. A shard takes part in at
 // most one migration in a round.
-#ifndef SHARDLET_CONFIGSVR_BALANCER_POLICY_H
-#define SHARDLET_CONFIGSVR_BALANCER_POLICY_H
+#ifndef SHARDLET_SHARDING_BALANCER_POLICY_H
+#define SHARDLET_SHARDING_BALANCER_POLICY_H
 
 #include "common/sharding/catalog_types.h"
 #include "common/sharding/chunk_map.h"
