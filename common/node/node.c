@@ -9,6 +9,7 @@
 #include "common/base/durability.h"
 #include "common/base/compute.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/process_commands.h"
@@ -37,9 +38,7 @@ enum {
   TICK_MS = 100,
   CURSOR_SWEEP_TICKS = 40, // every four seconds
   DEFAULTS_TICKS = 10,
-  SHUTDOWN_GRACE_MS = 5000,       // for replies on their way out
-  DEFAULT_PATCH_MIN_BYTES = 4096, // a commit writes at least a page of the log, so smaller documents gain little
-  MAX_SIZE_KB = 16 << 20,         // of storeCacheSizeKB and logSizeKB
+  SHUTDOWN_GRACE_MS = 5000, // for replies on their way out
   OPLOG_MB = 256,
   RECORDS_TIMEOUT_MS = 60000,
 };
@@ -237,12 +236,14 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   n->own->ttl = ttl_monitor_new(n);
   table_scans_add_parameter(&n->parameters);
   n->auth = node_auth_new(n);
-  n->store_cache_kb = 0; // the store chooses the size
-  n->log_kb = 32 * 1024;
-  parameters_add_int(&n->parameters, "storeCacheSizeKB", &n->store_cache_kb, 256, MAX_SIZE_KB, false);
-  parameters_add_int(&n->parameters, "logSizeKB", &n->log_kb, 128, MAX_SIZE_KB, false);
-  n->patch_min_bytes = DEFAULT_PATCH_MIN_BYTES;
-  parameters_add_int(&n->parameters, "logPatchMinDocumentBytes", &n->patch_min_bytes, 0, INT32_MAX, true);
+  n->store_cache_kb = STORE_CACHE_KB_DEFAULT;
+  n->log_kb = LOG_KB_DEFAULT;
+  parameters_add_int(&n->parameters, "storeCacheSizeKB", &n->store_cache_kb, STORE_CACHE_KB_MIN, STORE_CACHE_KB_MAX,
+                     false);
+  parameters_add_int(&n->parameters, "logSizeKB", &n->log_kb, LOG_KB_MIN, LOG_KB_MAX, false);
+  n->patch_min_bytes = PATCH_BYTES_DEFAULT;
+  parameters_add_int(&n->parameters, "logPatchMinDocumentBytes", &n->patch_min_bytes, PATCH_BYTES_MIN, PATCH_BYTES_MAX,
+                     true);
   parameters_add_int(&n->parameters, "indexBuildThreads", &compute_thread_setting, COMPUTE_AUTOMATIC,
                      COMPUTE_MAX_THREADS, true);
   n->host_port = node_host_port(n->own->arena, n->program, o->options);

@@ -10,6 +10,7 @@
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/log/groups.h"
@@ -19,13 +20,11 @@
 #include "common/service/faults/faults.h"
 
 enum {
-  SLICE_US = 2000,
   READ_ENTRIES = 256,
   READ_BYTES = 1 << 20,
   BEHIND_MS = 5,
   HELD_MS = 1,
   LAG_POLL_MS = 10,
-  LONG_BYTES = 1 << 20
 };
 
 uint64_t drive_now(void) {
@@ -68,7 +67,7 @@ struct consensus_output drive_output(struct repl *r) {
 
 // Only the applier's fiber takes such an entry.
 static bool is_long(const struct entry *e) {
-  return e->len > LONG_BYTES || group_is_part(e, NULL);
+  return e->len > (size_t)tunables.long_entry_bytes || group_is_part(e, NULL);
 }
 
 // The others of the set are heard and answered while a large transaction is applied: it can take as long as an
@@ -239,7 +238,7 @@ static void apply_committed(struct repl *r) {
   bool all = r->shutdown.stopping || !store_holds(r->store);
   while (all && r->apply.index < consensus_commit(r->consensus)) {
     struct entry *e = raft_log_get(r->log, r->apply.index + 1);
-    all = e && !is_long(e) && !is_held(r, e) && !is_deferred(r, e) && clock_mono_us() - start < SLICE_US;
+    all = e && !is_long(e) && !is_held(r, e) && !is_deferred(r, e) && clock_mono_us() - start < tunables.apply_slice_us;
     if (all) apply_next(r, e);
   }
   if (!all) r->apply.fiber_runs = repl_job(r, "applier", applier, r) != NULL;

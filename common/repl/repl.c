@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
@@ -16,7 +17,6 @@
 enum {
   DRAIN_MS = 2000, // for proposals that are under way when the process is told to end
   HAND_OVER_MS = 1500,
-  DEFAULT_LOG_BYTES = 32 << 20,
 };
 
 // --- start ---
@@ -82,7 +82,7 @@ static struct repl *repl_new(struct loop *l, const struct repl_options *o, const
   if (h) r->hooks = *h;
   r->set_name = copy(o->set_name);
   r->program = copy(o->role);
-  r->retention.log_bytes = o->log_bytes ? o->log_bytes : DEFAULT_LOG_BYTES;
+  r->retention.log_bytes = o->log_bytes ? o->log_bytes : (uint64_t)LOG_KB_DEFAULT * 1024;
   r->retention.readers_bytes = o->readers_bytes;
   r->self = copy(o->self);
   r->dbpath = copy(o->dbpath);

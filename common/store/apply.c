@@ -9,11 +9,10 @@
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 #include "common/store/reads/relocation.h"
-
-enum { PAUSE_US = 1000, BULK_CHANGES = 16 };
 
 // --- documents ---
 
@@ -197,7 +196,7 @@ struct application {
 };
 
 static void pause_if_due(struct application *a) {
-  if (!a->pause || clock_mono_us() - a->since_us < PAUSE_US) return;
+  if (!a->pause || clock_mono_us() - a->since_us < tunables.apply_pause_us) return;
   a->pause(a->ctx);
   a->since_us = clock_mono_us();
 }
@@ -214,8 +213,8 @@ static bool apply_next(void *ctx, const struct change *c) {
 static bool is_bulk(const bson_t *list) {
   bson_iter_t it;
   size_t n = 0;
-  for (bool valid = bson_iter_init(&it, list); valid && n < BULK_CHANGES && bson_iter_next(&it);) n++;
-  return n == BULK_CHANGES;
+  for (bool valid = bson_iter_init(&it, list); valid && n < (size_t)tunables.bulk_changes && bson_iter_next(&it);) n++;
+  return n == (size_t)tunables.bulk_changes;
 }
 
 void store_apply(struct store *s, uint64_t index, const bson_t *entry) {

@@ -98,9 +98,6 @@ struct change_list {   // an entry under construction; it must stay at its addre
   bool of_move; // the changes belong to a migration, and each gets `m: true`
 };
 
-// An entry is larger only if it holds a large document or an atomic write, such as a transaction or a catalog commit.
-enum { ENTRY_TARGET_BYTES = 256 * 1024 };
-
 void changes_init(struct change_list *l);
 void changes_clear(struct change_list *l);
 void changes_cleanup(struct change_list *l);

@@ -18,6 +18,7 @@
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/files/wal_vfs.h"
 #include "common/store/internal.h"
@@ -31,7 +32,6 @@ enum {
   GIVE_BACK_MS = 1000,     // how often, while the disk is nearly full
   GIVING_BACK_MS = 3000,   // who writes waits for it no longer
   IDLE_MS = 3000,          // a file that has not been written for this long releases its WAL
-  IDLE_WAL = 1 << 20,      // a smaller WAL is not worth the fsync calls
   LAST_PASS = 2 << 20, // what may be left for the pass during which nothing is applied: some milliseconds, and an fsync
 };
 
@@ -229,7 +229,7 @@ void store_release_idle_wal(struct operation *op, struct store *s, int64_t now_m
   for (; d; d = d->next) {
     if (!is_idle(d, now_ms)) continue;
     d->written_ms = 0; // one attempt for each idle period
-    if (db_wal_file_bytes(d) > IDLE_WAL && fits(s, d)) break;
+    if (db_wal_file_bytes(d) > (size_t)tunables.idle_wal_bytes && fits(s, d)) break;
     db_allow_wal(d, 0);
   }
   if (!d) return;

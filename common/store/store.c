@@ -1,5 +1,6 @@
 // Opening and closing a member's data directory; its local state.
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/store.h"
 
@@ -19,7 +20,7 @@
 #include "common/store/files/page_cache.h"
 #include "common/store/internal.h"
 
-enum { DEFAULT_OPEN_FILES = 256, LEAST_OPEN_FILES = 4 };
+enum { LEAST_OPEN_FILES = 4 };
 
 // --- the directory ---
 
@@ -201,7 +202,7 @@ void store_free(struct store *s) {
 static size_t default_open_files(void) {
   struct rlimit limit;
   size_t files = getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur / 3 / DB_DESCRIPTORS : SIZE_MAX;
-  return files < DEFAULT_OPEN_FILES ? files : DEFAULT_OPEN_FILES;
+  return files < (size_t)tunables.open_files ? files : (size_t)tunables.open_files;
 }
 
 struct store *store_alloc(const char *base, uint64_t generation, const char *role) {
@@ -209,7 +210,7 @@ struct store *store_alloc(const char *base, uint64_t generation, const char *rol
   s->base = string_new("%s", base);
   s->role = string_new("%s", role);
   s->lock_fd = -1;
-  s->limits = db_default_limits;
+  s->limits = *db_default_limits();
   s->max_open = default_open_files();
   s->by_ns = map_new();
   s->by_uuid = map_new();

@@ -3,12 +3,14 @@
 
 #include <string.h>
 
+#include "common/base/tunables.h"
+
 // What a statement takes in a child besides its own bytes: an array element's type and key, with a retryable write also
 // that of its stmtId. An unordered child's reply may hold an error for each of its statements.
 enum { ELEMENT_BYTES = 7, STMT_ID_BYTES = 4 + 7, ERROR_BYTES = 272 };
 
 // Of one transaction: the shards apply each one's part without a break.
-enum { TOGETHER_MOST = 1000, TOGETHER_BYTES = 1024 * 1024 };
+enum { TOGETHER_BYTES = 1024 * 1024 };
 
 enum {
   ROUNDS_WITHOUT_PROGRESS = 5, // in a row, by a placement that was tried before
@@ -159,7 +161,8 @@ void batch_take_together(struct batch *b, struct arena *a, batch_target_fn targe
   *round = (struct batch_round){0};
   *turns = 0;
   (void)batch_first(b);
-  if (end > b->first_ready + TOGETHER_MOST) end = b->first_ready + TOGETHER_MOST;
+  if (end > b->first_ready + (size_t)tunables.ordered_statements)
+    end = b->first_ready + (size_t)tunables.ordered_statements;
   for (size_t op = b->first_ready; op < end && b->ops[op].state == WRITE_READY; op++) {
     struct batch_targeting t = {0};
     struct error ignored; // it is routed again when its turn comes

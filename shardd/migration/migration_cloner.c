@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/tunables.h"
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
@@ -14,8 +15,6 @@ enum {
   // A reply of the clone. They grow with what was sent, so that both sides of a small range work at the same time and a
   // round trip does not matter to a large one.
   CLONE_BATCH_MIN_BYTES = 192 * 1024,
-  CLONE_BATCH_MAX_BYTES = 1024 * 1024,
-  MODS_BATCH_BYTES = 1024 * 1024, // small, because the last ones go while writes wait
   // The limits for the documents that share a changed _id. They are read without yielding and sent in one reply.
   GROUP_DOCUMENTS = 10000,
   GROUP_BYTES = 8 << 20,
@@ -78,8 +77,8 @@ static bool scan_failed(const struct error *err) {
 }
 
 static int64_t batch_bytes(const struct cloner *c) {
-  int64_t n = c->bytes / 4;
-  return n < CLONE_BATCH_MIN_BYTES ? CLONE_BATCH_MIN_BYTES : n > CLONE_BATCH_MAX_BYTES ? CLONE_BATCH_MAX_BYTES : n;
+  int64_t n = c->bytes / 4 < CLONE_BATCH_MIN_BYTES ? CLONE_BATCH_MIN_BYTES : c->bytes / 4;
+  return n < tunables.migration_batch_bytes ? n : tunables.migration_batch_bytes;
 }
 
 static bool fill_clone(struct operation *op, struct cloner *c, struct bson_array *out, struct error *err) {
@@ -183,7 +182,9 @@ static bool fill_mods(struct operation *op, struct cloner *c, bson_t *reply, str
   err->code = 0;
   for (;;) {
     uint64_t unread = store_unread(c->collection->store);
-    if (deleted.bytes + reload.bytes >= MODS_BATCH_BYTES || !next_mod(c, a, &deleted, &reload, err)) break;
+    if (deleted.bytes + reload.bytes >= (size_t)tunables.migration_batch_bytes ||
+        !next_mod(c, a, &deleted, &reload, err))
+      break;
     if (!store_all_read(c->collection->store, unread, err)) return false; // it was not deleted
     arena_reset(a);
     if (!op_yield_if_due(op, err)) return false;

@@ -4,11 +4,10 @@
 // shard, and tells that one the truth.
 #include <stdlib.h>
 
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "shardd/migration/migration_destination.h"
 #include "shardd/peer.h"
-
-enum { RECORDS_IN_ENTRY_BYTES = 4 * 1024 * 1024 }; // that go with the adoption in one entry
 
 void records_cleanup(struct record_list *l) {
   free(l->docs);
@@ -79,7 +78,7 @@ bool records_collect(struct operation *op, struct reception *r, struct record_li
   if (r->records) keep(op->arena, r->records, l);
   for (bool more = r->more_records; more;) {
     if (!fetch(op, r, l, &more, err)) return false;
-    if (l->bytes >= RECORDS_IN_ENTRY_BYTES && !write_now(op, r, l, err)) return false;
+    if (l->bytes >= (size_t)tunables.adopted_records_bytes && !write_now(op, r, l, err)) return false;
   }
   return true;
 }

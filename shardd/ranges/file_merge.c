@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/store/reads/scan.h"
 #include "common/service/faults/fail_points.h"
@@ -13,8 +14,7 @@
 
 enum {
   BATCH_BYTES = 64 * 1024, // of one entry: about a millisecond of applying, on every member
-  BATCH_DOCUMENTS = 200,
-  PAUSE_MIN_MS = 3, // after each entry: clients go first
+  PAUSE_MIN_MS = 3,        // after each entry: clients go first
   PAUSE_MAX_MS = 100,
   QUIET_MS = 200,      // between looks whether a migration is over
   REST_DOCUMENTS = 50, // copied while writes wait
@@ -171,7 +171,7 @@ static bool catch_up_step(struct operation *op, void *ctx, bool *more, struct er
   struct collection *c = begin_batch(op, m, &w, err);
   if (!c) return false;
   size_t bytes = 0, n = 0;
-  while (n < BATCH_DOCUMENTS && bytes < BATCH_BYTES && !op_yield_due(op) &&
+  while (n < (size_t)tunables.merge_batch_documents && bytes < BATCH_BYTES && !op_yield_due(op) &&
          file_changes_take(m->changes, op->arena, &d)) {
     // Read in the step that takes it: a later change is noted again, and comes later in the log.
     if (store_find_rid(c, op->arena, d.file, d.rid, &doc)) {

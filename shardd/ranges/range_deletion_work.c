@@ -7,11 +7,11 @@
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/repl/pause.h"
 #include "common/service/faults/fail_points.h"
 
-enum { SLICE_DOCUMENTS = 200 };  // about 3 ms of applying
 enum { NAMED_DOCUMENTS = 2000 }; // in one entry, of a file that is unlinked
 
 struct range {
@@ -59,7 +59,7 @@ static size_t plan_files(struct arena *a, const struct collection *c, const stru
   return n;
 }
 
-// One entry: up to SLICE_DOCUMENTS documents of one file, and the count as of the slices before.
+// One entry: a slice of the documents of one file, and the count as of the slices before.
 static bool delete_slice(struct operation *op, struct shard *sh, const struct range_deletion_doc *t,
                          const struct range *r, uint32_t file, struct slice_result *result, struct error *err) {
   char uuid[37];
@@ -72,7 +72,8 @@ static bool delete_slice(struct operation *op, struct shard *sh, const struct ra
   if (!local_put(&sh->node, w, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, t), err)) return false;
   struct collection *c = store_collection_by_uuid(sh->node.store, t->collection);
   bson_t *ids = arena_bson(op->arena);
-  int32_t n = c ? store_next_slice(c, file, r->min, r->max, SLICE_DOCUMENTS, ids) : SLICE_DOCUMENTS;
+  int32_t limit = (int32_t)tunables.deletion_slice_documents;
+  int32_t n = c ? store_next_slice(c, file, r->min, r->max, limit, ids) : limit;
   write_of_move(w);
   if (t->left_at) change_depart(write_changes(w), t->collection, t->left_at);
   change_range_delete(write_changes(w), t->collection, file, r->min, r->max, n);
@@ -124,7 +125,7 @@ static bool name_some(struct operation *op, void *ctx, bool *more, struct error 
   bson_t *ids = arena_bson(op->arena);
   struct scan_row row;
   bson_value_t id;
-  for (int n = 0; n < NAMED_DOCUMENTS && ids->len < ENTRY_TARGET_BYTES && (*more = scan_next(x->scan, &row, err));) {
+  for (int n = 0; n < NAMED_DOCUMENTS && ids->len < tunables.entry_bytes && (*more = scan_next(x->scan, &row, err));) {
     const bson_t *doc = scan_document(x->scan, &row);
     if (doc && doc_value(doc, "_id", &id)) doc_append_value(ids, arena_printf(op->arena, "%d", n++), &id);
     if (!op_yield_due(op)) continue;

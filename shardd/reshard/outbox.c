@@ -3,13 +3,14 @@
 
 #include <string.h>
 
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/bson/array.h"
 #include "shardd/peer.h"
 
 // For all recipients together. A client's write stands in a recipient's log behind a batch of every donor.
-enum { BATCH_BYTES = 512 * 1024, BATCH_DOCUMENTS = 1000 };
+enum { BATCH_BYTES = 512 * 1024 };
 
 enum list { DELETED, DOCUMENTS, RECORDS, LISTS };
 
@@ -86,7 +87,7 @@ struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *cap
 // --- filling ---
 
 bool outbox_is_full(const struct outbox *o, size_t bytes) {
-  return o->documents >= BATCH_DOCUMENTS || (o->bytes && o->bytes + bytes > BATCH_BYTES);
+  return o->documents >= (size_t)tunables.reshard_batch_documents || (o->bytes && o->bytes + bytes > BATCH_BYTES);
 }
 
 static void add(struct outbox *o, size_t parcel, enum list list, const bson_t *doc) {

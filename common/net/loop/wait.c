@@ -2,11 +2,10 @@
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/timers.h"
-
-enum { SLICE_US = 1000 };
 
 static void event_add(struct event *e, struct wait *w) {
   struct wait *first = e->first;
@@ -52,7 +51,7 @@ bool op_yield(struct operation *op, struct error *err) {
 }
 
 bool op_yield_due(const struct operation *op) {
-  return clock_mono_us() - op->slice_start_us >= SLICE_US;
+  return clock_mono_us() - op->slice_start_us >= tunables.slice_us;
 }
 
 bool op_yield_if_due(struct operation *op, struct error *err) {

@@ -10,6 +10,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -22,7 +23,6 @@
 
 enum {
   RETRY_MS = 1000,     // between attempts after an error that the documents did not cause
-  SLICE_RIDS = 400,    // less than a millisecond of applying: no reader waits longer for it
   SLICES_AT_ONCE = 10, // they share a sync of the log; a write may have to wait for them all
 };
 
@@ -85,7 +85,7 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
 static bool build_slices(struct operation *op, struct index_build *b, const struct range_file *f,
                          const struct build_progress *p, struct error *err) {
   int64_t after = p->up_to, starts[SLICES_AT_ONCE] = {after};
-  int32_t rids = p->rows_to_write ? 0 : SLICE_RIDS;
+  int32_t rids = p->rows_to_write ? 0 : (int32_t)tunables.build_slice_rids;
   size_t n = 1;
   uint32_t file = f->id;
   while (n < SLICES_AT_ONCE && (rids ? build_slice_end(f, rids, &after) : n * BUILD_WRITE_ROWS < p->rows_to_write))

@@ -5,14 +5,13 @@
 #include <utlist.h>
 
 #include "common/base/buf.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/node/streams/late_index.h"
 #include "common/node/streams/log_events.h"
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/prepared_set.h"
-
-enum { WINDOW_ENTRIES = 1024 }; // a stream that is behind settles this many entries at a time
 
 struct late_commit {
   struct late_commit *next, *prev;
@@ -107,7 +106,7 @@ bool late_commits_find(struct operation *op, struct late_commits *l, uint64_t fr
   *settled = decided_up_to(l, applied.ts);
   if (l->next < from) l->next = from;
   if (from >= l->window_end) {
-    if (!look_up_to(op, l, l->next + WINDOW_ENTRIES, err)) return false;
+    if (!look_up_to(op, l, l->next + (uint64_t)tunables.stream_window_entries, err)) return false;
     l->window_end = l->next;
     l->window_ts = l->next > applied.index && applied.ts > l->last_ts ? applied.ts : l->last_ts;
   }

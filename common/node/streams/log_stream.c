@@ -1,11 +1,12 @@
 // Reading the log for a change stream. See log_stream.h.
 #include "common/node/streams/log_stream.h"
 
+#include "common/base/tunables.h"
 #include "common/node/internal.h"
 #include "common/node/streams/late_commits.h"
 #include "common/node/streams/log_events.h"
 
-enum { MOST_EVENTS = 256, MOST_BYTES = 1 << 20 };
+enum { MOST_BYTES = 1 << 20 };
 
 struct log_stream {
   struct node *node;
@@ -66,7 +67,7 @@ struct filling {
 };
 
 static bool has_room(const struct filling *f) {
-  return f->ok && (!f->s->events.n || (f->s->events.n < MOST_EVENTS && f->bytes < MOST_BYTES));
+  return f->ok && (!f->s->events.n || (f->s->events.n < (size_t)tunables.stream_events && f->bytes < MOST_BYTES));
 }
 
 static bool add_entry(void *ctx, uint64_t index, int64_t term, const bson_t *entry) {

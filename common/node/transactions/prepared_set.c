@@ -5,12 +5,12 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/node/transactions/prepared.h"
 #include "common/node/transactions/prepared_parts.h"
 
 // The changes of a larger transaction are not listed, because they are copied in one step of the event loop.
-enum { MOST_LISTED_BYTES = 16 << 20 };
 
 struct cached {
   struct prepared prepared; // first, so that a pointer to it is a pointer to the whole
@@ -79,7 +79,7 @@ static bool parse_change(void *ctx, const struct change *c) {
 // Lists the changes that are stored outside the record. Returns false if they are too large or if a part is missing.
 static bool parse_parts(struct node *n, const struct prepared *p, const bson_t *record, struct parser *parser) {
   int32_t n_parts = (int32_t)doc_i64(record, "parts", 0);
-  if (doc_i64(record, "bytes", 0) > MOST_LISTED_BYTES) return false;
+  if (doc_i64(record, "bytes", 0) > tunables.prepared_listed_bytes) return false;
   for (int32_t i = 0; i < n_parts; i++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
     const bson_t *part = prepared_parts_get(n, a, p->lsid, p->txn_number, i);

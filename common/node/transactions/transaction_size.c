@@ -1,11 +1,10 @@
 // The limits on the size of transactions. See transaction_has_room().
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/internal.h"
 
 enum {
-  PART_BYTES = 4 << 20,
-  MOST_PART_BYTES = 8 << 20,
   DEFAULT_MEMORY_MB = 2048,
   LEAST_DEFAULT_MEMORY_MB = 256,
   INTERNAL_BYTES = 16 << 20, // the limit for a router's internal transaction, which is always one entry
@@ -19,10 +18,10 @@ void transactions_add_size_parameters(struct transactions *all, struct parameter
   int64_t half = (int64_t)(memory_of_process() >> 21);
   all->memory_limit_mb = half < LEAST_DEFAULT_MEMORY_MB ? LEAST_DEFAULT_MEMORY_MB : half;
   if (all->memory_limit_mb > DEFAULT_MEMORY_MB) all->memory_limit_mb = DEFAULT_MEMORY_MB;
-  all->part_bytes = PART_BYTES;
+  all->part_bytes = PART_BYTES_DEFAULT;
   // The upper bound keeps the number of changes within the 24 bits that a resume token has for it.
   parameters_add_int(to, "transactionMemoryLimitMB", &all->memory_limit_mb, 1, 4096, true);
-  parameters_add_int(to, "transactionPartSizeBytes", &all->part_bytes, 1, MOST_PART_BYTES, true);
+  parameters_add_int(to, "transactionPartSizeBytes", &all->part_bytes, PART_BYTES_MIN, PART_BYTES_MAX, true);
 }
 
 static size_t memory_of(const struct transaction *t) {

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
@@ -23,8 +24,7 @@ enum {
   PENDING_BYTES = 1 << 20,  // for a connection that is being opened
   BACKLOG_BYTES = 32 << 20, // a member that does not read: what is more is dropped
   HELD_BYTES = 16 << 20,    // while a vote is being written
-  FRAME_BYTES = 1 << 30,    // largest message: MAX_INFLIGHT entries are cut to APPEND_BYTES, one entry may be larger
-  APPEND_BYTES = 4 << 20,   // of entries in one message, unless the first alone is more
+  FRAME_BYTES = 1 << 30,    // largest message: MAX_INFLIGHT entries are cut to append_bytes, one entry may be larger
   BUSY_BYTES = 1 << 20,     // a follower that has this much to write repeats its last acknowledgement
   RETRY_MS = 200,
   FORGET_MS = 30000,
@@ -199,7 +199,8 @@ static void send_append(struct peer *p, const struct consensus_message *m, struc
   struct consensus_message part = *m;
   for (size_t at = 0; at < n && takes_entries(p);) {
     size_t k = 0, bytes = 0;
-    while (at + k < n && (!k || bytes + entries[at + k]->len <= APPEND_BYTES)) bytes += entries[at + k++]->len;
+    while (at + k < n && (!k || bytes + entries[at + k]->len <= (size_t)tunables.append_bytes))
+      bytes += entries[at + k++]->len;
     part.entries = entries + at;
     part.n_entries = (uint32_t)k;
     send_encoded(p, &part);
@@ -221,7 +222,7 @@ static void fetch_entries(struct operation *op, void *arg) {
   struct fetch f = *(struct fetch *)arg;
   free(arg);
   struct entry **entries = arena_alloc(op->arena, f.m.n_entries * sizeof(struct entry *));
-  size_t n = raft_log_read(op, f.p->t->r->log, f.m.index + 1, f.m.n_entries, APPEND_BYTES, entries);
+  size_t n = raft_log_read(op, f.p->t->r->log, f.m.index + 1, f.m.n_entries, (size_t)tunables.append_bytes, entries);
   f.p->reading = false;
   if (n && consensus_term(f.p->t->r->consensus) == f.m.term) send_append(f.p, &f.m, entries, n);
   for (size_t i = 0; i < n; i++) entry_unref(entries[i]);

@@ -4,10 +4,11 @@
 #include <stdlib.h>
 #include <zstd.h>
 
+#include "common/base/tunables.h"
+
 enum {
-  MIN_BYTES = 16 << 10, // a smaller entry would save too few pages
-  LEVEL = -1,           // negative levels omit the entropy coding of literals, which is the slowest step
-  MIN_SAVING = 8,       // an entry must shrink by an eighth
+  LEVEL = -1,     // negative levels omit the entropy coding of literals, which is the slowest step
+  MIN_SAVING = 8, // an entry must shrink by an eighth
 };
 
 void compressor_free(struct compressor *c) {
@@ -16,7 +17,7 @@ void compressor_free(struct compressor *c) {
 }
 
 void *entry_compress(struct compressor *c, const struct entry *e, size_t *len) {
-  if (e->type != ENTRY_COMMAND || e->len < MIN_BYTES) return NULL;
+  if (e->type != ENTRY_COMMAND || e->len < (size_t)tunables.log_compress_bytes) return NULL;
   if (!c->context) c->context = ZSTD_createCCtx();
   size_t capacity = e->len - e->len / MIN_SAVING;
   void *data = c->context ? malloc(capacity) : NULL;

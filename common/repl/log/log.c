@@ -8,10 +8,9 @@
 #include "common/base/durability.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 
 enum {
-  CACHE_BYTES = 2 << 20, // of applied entries kept, for members that are a little behind
-  BATCH_BYTES = 8 << 20, // of one transaction: what a commit can be made to wait for
   BATCH_OPS = 1024,
   UNSYNCED_BYTES = 32 << 10, // up to this size, a write without a sync costs less than passing it to a thread
   SIZE_STEP = 64,            // entries a size mark, at most
@@ -141,7 +140,8 @@ struct entry *raft_log_get(const struct raft_log *log, uint64_t index) {
 }
 
 void raft_log_release(struct raft_log *log, uint64_t applied) {
-  while (log->ring_bytes > CACHE_BYTES && log->base <= applied && log->base <= log->durable && log->base <= log->last)
+  while (log->ring_bytes > (size_t)tunables.log_cache_bytes && log->base <= applied && log->base <= log->durable &&
+         log->base <= log->last)
     ring_drop_first(log);
 }
 
@@ -179,7 +179,7 @@ static size_t op_bytes(const struct log_op *o) {
 static void take_batch(struct raft_log *log) {
   size_t n = 0, bytes = 0;
   bool last = false;
-  while (n < log->n_queue && n < BATCH_OPS && bytes < BATCH_BYTES && !last) {
+  while (n < log->n_queue && n < BATCH_OPS && bytes < (size_t)tunables.log_batch_bytes && !last) {
     last = log->queue[n]->kind == LOG_PUT_SNAPSHOT;
     bytes += op_bytes(log->queue[n++]);
   }

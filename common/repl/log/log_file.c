@@ -11,17 +11,16 @@
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/repl/log/compression.h"
 #include "common/store/files/wal_vfs.h"
 
 enum {
   FORMAT = 1,
-  WAL_BYTES = 4 << 20,     // filled once, so that commits overwrite
-  CHECKPOINT_PAGES = 1000, // of 4 KiB: just below that
+  WAL_BYTES = 4 << 20, // filled once, so that commits overwrite
   // A slice of what is removed, one after each batch that is written: more than the batches of steady writes bring, or
   // the file would grow without end; and not so much that the next commit waits longer than for a large batch.
-  CUT_ROWS = 2048,
   CUT_BYTES = 12 << 20,
   BUSY_MS = 10000, // somebody looks at the file with a tool
   PAGE_BYTES = 4096,
@@ -421,11 +420,11 @@ bool log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *o
   if (keep && bytes_in_use(f) + (uint64_t)f->saved <= keep) return false;
   sqlite3_stmt *s = f->statements[CUT_SIZES];
   int64_t bytes = 0, last = 0;
-  int rows = 0, rc = SQLITE_DONE;
+  int rows = 0, max_rows = (int)tunables.log_cut_rows, rc = SQLITE_DONE;
   (void)sqlite3_bind_int64(s, 1, (int64_t)below);
-  (void)sqlite3_bind_int(s, 2, CUT_ROWS + 1);
-  while (rows <= CUT_ROWS && bytes < CUT_BYTES && (rc = sqlite3_step(s)) == SQLITE_ROW) {
-    if (++rows > CUT_ROWS) break;
+  (void)sqlite3_bind_int(s, 2, max_rows + 1);
+  while (rows <= max_rows && bytes < CUT_BYTES && (rc = sqlite3_step(s)) == SQLITE_ROW) {
+    if (++rows > max_rows) break;
     last = sqlite3_column_int64(s, 0);
     bytes += row_length(s, 2, 1);
     f->saved -= row_length(s, 2, 1) - sqlite3_column_int64(s, 1);
@@ -442,7 +441,7 @@ bool log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *o
 }
 
 bool log_file_checkpoint_due(const struct log_file *f) {
-  return f->wal_pages >= CHECKPOINT_PAGES;
+  return f->wal_pages >= tunables.log_checkpoint_pages;
 }
 
 void log_file_checkpoint(struct log_file *f) {

@@ -13,6 +13,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
@@ -211,7 +212,7 @@ struct read_job {
 
 static void run_read(void *arg) {
   struct read_job *j = arg;
-  j->n = pread(j->fd, j->data, COPY_CHUNK_BYTES, j->at);
+  j->n = pread(j->fd, j->data, (size_t)tunables.copy_chunk_bytes, j->at);
 }
 
 static bool read_part(struct operation *op, struct repl *r, struct copy_session *s, size_t file, int64_t at,
@@ -223,7 +224,7 @@ static bool read_part(struct operation *op, struct repl *r, struct copy_session 
     if (s->fd < 0 && err->code) return false;
     if (s->fd < 0) return BSON_APPEND_BOOL(reply, "gone", true);
   }
-  struct read_job j = {.fd = s->fd, .at = at, .data = arena_alloc(op->arena, COPY_CHUNK_BYTES)};
+  struct read_job j = {.fd = s->fd, .at = at, .data = arena_alloc(op->arena, (size_t)tunables.copy_chunk_bytes)};
   op_run_in_pool(op, run_read, &j);
   if (j.n < 0) return error_set(err, ERR_OperationFailed, "%s cannot be read", s->items[file].name);
   BSON_APPEND_INT64(reply, "size", s->size);

@@ -28,8 +28,6 @@
 #include "common/repl/consensus/consensus.h"
 #include "common/repl/repl.h"
 
-enum { COPY_CHUNK_BYTES = 1 << 20 };
-
 // --- the member that copies (initial_sync.c) ---
 struct initial_sync;
 

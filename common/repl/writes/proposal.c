@@ -5,8 +5,9 @@
 
 #include "common/base/invariant.h"
 #include "common/base/log.h"
+#include "common/base/tunables.h"
 
-enum { PATIENCE_MS = 5000, RELEASED_AT_ONCE = 8192 };
+enum { PATIENCE_MS = 5000 };
 
 void proposals_init(struct proposals *ps, struct cluster_clock *clock, uint64_t (*submit)(void *ctx, struct entry *e),
                     void *ctx) {
@@ -124,7 +125,7 @@ void proposals_applied(struct proposals *ps, uint64_t index) {
 bool proposals_release_some(struct proposals *ps, uint64_t index) {
   for (struct proposal *p = ps->first; p && p->index <= index; p = p->next) {
     if (!p->owner.holds) continue;
-    lock_release_some(&ps->locks, &p->owner, RELEASED_AT_ONCE);
+    lock_release_some(&ps->locks, &p->owner, (size_t)tunables.released_locks);
     return true;
   }
   return false;

@@ -10,6 +10,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
+#include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/repl/pause.h"
@@ -17,8 +18,6 @@
 #include "common/repl/writes/write_internal.h"
 
 enum {
-  IN_FLIGHT_BYTES = 32 << 20,   // proposed and not applied
-  FIRST_ENTRY_BYTES = 64 << 10, // the log writes a batch's first entry while the rest is evaluated
   BEHIND_MS = 5,
   HELD_WAIT_MS = 1000, // of a transaction for a namespace: who has it may wait for the transaction, over other shards
   ALONE_MS = 500,      // who wants a namespace alone keeps others out so long, while transactions have it,
@@ -239,7 +238,8 @@ static void continue_in_new_entry(struct write *w) {
 struct change_list *write_changes(struct write *w) {
   open_proposal(w);
   write_expect(w, 0);
-  size_t full = w->n_sent ? ENTRY_TARGET_BYTES : FIRST_ENTRY_BYTES;
+  // The first entry is smaller, so that the log writes it while the rest of the batch is evaluated.
+  size_t full = (size_t)tunables.entry_bytes / (w->n_sent ? 1 : 4);
   if (!w->atomic && w->list.n && w->list.bytes + w->list.patched_bytes >= full) continue_in_new_entry(w);
   if (!w->held) w->open->owner.mark = w->ps->locks.next_hold; // what is locked from now on is for the next statement
   return &w->list;
@@ -442,7 +442,7 @@ bool write_admit(struct operation *op, struct repl *r, struct error *err) {
     return error_set(err, ERR_OutOfDiskSpace,
                      "less than %d MiB are free in the file system of the data directory: writes are refused",
                      LEAST_FREE_BYTES >> 20);
-  while (ps->bytes >= IN_FLIGHT_BYTES)
+  while (ps->bytes >= (size_t)tunables.in_flight_bytes)
     if (!event_wait(op, &ps->room, err)) return wait_failed(op, err, "earlier writes to be replicated");
   while (store_behind(r->store)) // a checkpoint does not keep up with the writing
     if (!op_sleep(op, BEHIND_MS, err)) return false;

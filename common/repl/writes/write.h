@@ -73,7 +73,7 @@ void write_yields_to_transactions(struct write *w);
 void write_is_patient(struct write *w);
 
 // Returns the list to which a statement adds its changes. Call it once for each statement, after taking the locks. It
-// starts a new entry if the current one has reached ENTRY_TARGET_BYTES. After write_atomic(), all changes up to the
+// starts a new entry if the current one has reached tunables.entry_bytes. After write_atomic(), all changes up to the
 // commit form one entry.
 struct change_list *write_changes(struct write *w);
 void write_atomic(struct write *w);

@@ -9,6 +9,7 @@
 
 #include "common/base/log.h"
 #include "common/base/map.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/parameters/ignored_parameters.h"
@@ -20,6 +21,7 @@ struct parameter {
   struct name_set *list;
   int64_t min, max;
   bool settable;
+  bool unlisted; // is omitted from the list of all parameters
 };
 
 static void add(struct parameters *all, const char *name, const struct parameter *p) {
@@ -160,8 +162,16 @@ static bool print_accepted(struct parameters *p, const char *const *assignments,
   _exit(0);
 }
 
+static void add_tunables(struct parameters *p) {
+  for (const struct tunable *t = tunable_table; t->name; t++) {
+    if (t->value)
+      add(p, t->name, &(struct parameter){.number = t->value, .min = t->min, .max = t->max, .unlisted = true});
+  }
+}
+
 bool parameters_from_options(struct parameters *p, const struct options *o, struct error *err) {
   size_t n;
+  add_tunables(p);
   const char *const *list = options_list(o, "setParameter", &n);
   if (options_has(o, "checkParameters")) return print_accepted(p, list, err);
   for (size_t i = 0; i < n; i++)
@@ -180,7 +190,7 @@ static void append_feature_version(bson_t *to) {
 
 static bool append_one(void *ctx, const void *key, size_t len, void *value) {
   char name[128];
-  if (len >= sizeof name) return true;
+  if (len >= sizeof name || ((const struct parameter *)value)->unlisted) return true;
   memcpy(name, key, len);
   name[len] = '\0';
   append_value(ctx, name, value);

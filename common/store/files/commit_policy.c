@@ -9,19 +9,18 @@
 #include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/store/files/page_cache.h"
 #include "common/store/internal.h"
 
 enum {
   CLEAN_CACHE_BYTES = 64 << 20,
   MOST_CACHE_BYTES = 1 << 30,
-  MOST_PENDING_COST = 160 << 20, // about two seconds of a restart
-  PENDING_FROM_BYTES = 256 << 10,
   IDLE_CACHE_BYTES = 2 << 20,
-  REPLAY_US = 2000000,
-  NEARLY_DUE_US = 1750000,  // a snapshot may take the place of the next commit
-  OVERDUE_US = 2400000,     // entries wait if the tick cannot commit because it waits for the disk
-  MOST_REPLAY_US = 3000000, // the transaction is committed without a tick
+  // The following three are percentages of tunables.replay_us.
+  NEARLY_DUE = 88,   // a snapshot may take the place of the next commit
+  OVERDUE = 120,     // entries wait if the tick cannot commit because it waits for the disk
+  MOST_REPLAY = 150, // the transaction is committed without a tick
   OLDEST_MS = 30000,
   INTERACTIVE_WRITES = 32, // single writes during one transaction
   INTERACTIVE_BYTES = 48 << 20,
@@ -57,8 +56,8 @@ void policy_start(struct store *s, size_t cache_bytes) {
   page_cache_set_limits(clean, total);
   s->policy.clean_cache_bytes = clean;
   s->limits.defer_until = total / 4 * 3;
-  s->limits.pending_from = PENDING_FROM_BYTES;
-  s->limits.pending_cost = smaller(total / 2, MOST_PENDING_COST);
+  s->limits.pending_from = (size_t)tunables.pending_from_bytes;
+  s->limits.pending_cost = smaller(total / 2, (size_t)tunables.pending_cost);
   adapt_to_disk(s);
 }
 
@@ -80,8 +79,13 @@ static bool is_interactive(const struct store *s, const struct db *d) {
 
 static int64_t replay_us(const struct store *s, const struct db *d) {
   // A restart first computes the pending index rows, so they take up to half of the time that a replay may need.
-  int64_t pending_us = (int64_t)(smaller(pending_rows_cost(), MOST_PENDING_COST) * (REPLAY_US / 2) / MOST_PENDING_COST);
+  int64_t cost = (int64_t)smaller(pending_rows_cost(), (size_t)tunables.pending_cost);
+  int64_t pending_us = cost * (tunables.replay_us / 2) / tunables.pending_cost;
   return s->policy.apply_us - d->began_apply_us + pending_us;
+}
+
+static bool replay_reaches(const struct store *s, const struct db *d, int percent) {
+  return replay_us(s, d) >= tunables.replay_us * percent / 100;
 }
 
 // Writes some dirty pages to the WAL. Returns false if none was left.
@@ -109,13 +113,13 @@ void policy_entry_applied(struct store *s, struct db *d) {
   if (is_interactive(s, d)) d->bulk_load = false;
   if (most > d->limits->commit_dirty && d->dirty_bytes >= d->limits->defer_from && is_amplified(d)) d->deferred = true;
   if (d->dirty_bytes < d->limits->commit_dirty) return;
-  if (!d->deferred || d->dirty_bytes >= 2 * most || replay_us(s, d) >= MOST_REPLAY_US) commit_in_entry(s, d);
+  if (!d->deferred || d->dirty_bytes >= 2 * most || replay_reaches(s, d, MOST_REPLAY)) commit_in_entry(s, d);
 }
 
 static bool is_due(const struct store *s, const struct db *d, int64_t now_ms) {
-  return replay_us(s, d) >= REPLAY_US || (!is_amplified(d) && d->dirty_bytes >= d->limits->commit_dirty) ||
-         (is_interactive(s, d) && d->dirty_bytes >= INTERACTIVE_BYTES) || now_ms - d->written_ms >= DB_COMMIT_MS ||
-         now_ms - d->since_ms >= OLDEST_MS;
+  return replay_us(s, d) >= tunables.replay_us || (!is_amplified(d) && d->dirty_bytes >= d->limits->commit_dirty) ||
+         (is_interactive(s, d) && d->dirty_bytes >= INTERACTIVE_BYTES) ||
+         now_ms - d->written_ms >= tunables.commit_ms || now_ms - d->since_ms >= OLDEST_MS;
 }
 
 struct db *policy_next_due(struct store *s, int64_t now_ms) {
@@ -174,7 +178,7 @@ void policy_commit(struct operation *op, struct store *s, struct db *d) {
 
 bool store_defers_commits(const struct store *s) {
   for (const struct db *d = s->all; d; d = d->next) {
-    if (d->deferred && !is_interactive(s, d) && replay_us(s, d) < NEARLY_DUE_US) return true;
+    if (d->deferred && !is_interactive(s, d) && !replay_reaches(s, d, NEARLY_DUE)) return true;
   }
   return false;
 }
@@ -182,7 +186,7 @@ bool store_defers_commits(const struct store *s) {
 bool policy_holds(const struct store *s) {
   for (const struct db *d = s->all; d; d = d->next) {
     if (!d->deferred) continue;
-    if (replay_us(s, d) >= OVERDUE_US || (d->checkpointing && d->bulk_load && d->dirty_bytes > PASS_BYTES)) return true;
+    if (replay_reaches(s, d, OVERDUE) || (d->checkpointing && d->bulk_load && d->dirty_bytes > PASS_BYTES)) return true;
   }
   return false;
 }

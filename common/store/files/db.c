@@ -12,6 +12,7 @@
 #include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/files/page_cache.h"
 #include "common/store/files/wal_vfs.h"
@@ -24,14 +25,17 @@ enum {
 
 static const char create_meta[] = "CREATE TABLE IF NOT EXISTS meta (name TEXT PRIMARY KEY, value) WITHOUT ROWID";
 
-const struct db_limits db_default_limits = {
-    .commit_dirty = 16 << 20,
-    .checkpoint_wal = 48 << 20,
-    .wal = 72 << 20,
-    .checkpoint_again = 16 << 20,
-    .scarce = 128 << 20,
-    .defer_from = 4 << 20,
-};
+const struct db_limits *db_default_limits(void) {
+  static struct db_limits limits;
+  size_t dirty = (size_t)tunables.commit_dirty_bytes, wal = (size_t)tunables.checkpoint_wal_bytes;
+  limits = (struct db_limits){.commit_dirty = dirty,
+                              .checkpoint_wal = wal,
+                              .wal = wal + wal / 2,
+                              .checkpoint_again = wal / 3,
+                              .scarce = 128 << 20,
+                              .defer_from = dirty / 4};
+  return &limits;
+}
 
 static int on_wal(void *arg, sqlite3 *sql, const char *name, int pages) {
   struct db *d = arg;
@@ -203,7 +207,7 @@ static bool open_failed(struct db *d, struct error *err) {
 
 bool db_open(struct db *d, bool create, struct error *err) {
   d->missing = false;
-  if (!d->limits) d->limits = &db_default_limits;
+  if (!d->limits) d->limits = db_default_limits();
   if (!create && access(d->path, F_OK) != 0 && errno == ENOENT) {
     d->missing = true;
     return error_set(err, ERR_NonExistentPath, "%s: there is no such file", d->path);
@@ -351,7 +355,8 @@ bool db_wal_past(const struct db *d, size_t limit) {
 
 bool db_due(const struct db *d, int64_t now_ms) {
   if (d->deferred) return false; // policy_next_due() decides
-  if (d->txn == DB_WRITE) return d->dirty_bytes >= d->limits->commit_dirty || now_ms - d->since_ms >= DB_COMMIT_MS;
+  if (d->txn == DB_WRITE)
+    return d->dirty_bytes >= d->limits->commit_dirty || now_ms - d->since_ms >= tunables.commit_ms;
   return d->txn == DB_READ; // nothing to lose, and it keeps the WAL from starting anew
 }
 

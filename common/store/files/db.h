@@ -27,14 +27,12 @@ enum db_transaction { DB_IDLE, DB_READ, DB_WRITE };
 // The bytes of a page. Pages of 8 KiB make scans 5% faster, but scattered writes to a large index half as fast.
 enum { DB_PAGE = 4096 };
 enum {
-  DB_COMMIT_MS = 1000, // a transaction as old as this is committed
-  DB_DESCRIPTORS = 3,  // of an open database: the file, its WAL and the WAL's index
+  DB_DESCRIPTORS = 3, // of an open database: the file, its WAL and the WAL's index
 };
 
 struct db_limits {     // bytes
   size_t commit_dirty; // a transaction with as much of changes is committed
-  // A checkpoint begins when the WAL is this large. What is written while the pool copies it (up to 50 MB in the second
-  // that may take) has to fit below 100 MB with it.
+  // A checkpoint begins when the WAL is this large. A bulk load has an allowance beyond it (commit_policy.h).
   size_t checkpoint_wal;
   size_t wal;              // past this, the loop checkpoints by itself right after a commit, however long that takes
   size_t checkpoint_again; // after a checkpoint that could not copy all, when the WAL has grown by this
@@ -44,7 +42,8 @@ struct db_limits {     // bytes
   size_t pending_from;     // a smaller index has no pending rows (tables/pending_rows.h)
   size_t pending_cost;     // the limit for the pending rows of all indexes; 0 = no row is pending
 };
-extern const struct db_limits db_default_limits;
+// Returns the limits that follow from the tunables. The result is static.
+const struct db_limits *db_default_limits(void);
 
 struct db;
 struct db_owner {

@@ -14,11 +14,11 @@
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/internal.h"
 
 enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 }; // forgotten files, three descriptors each
-enum { MAX_IN_MEMORY_BYTES = 256 << 10 };         // of a new file's changes
 
 char *file_path(const struct store *s, const uint8_t uuid[16], const char *name) {
   char text[37];
@@ -224,7 +224,7 @@ bool file_read(struct store_file *f) {
 }
 
 static bool fits_in_memory(const struct store *s, const struct db *d) {
-  return d->dirty_bytes + s->policy.entry_bytes <= MAX_IN_MEMORY_BYTES;
+  return d->dirty_bytes + s->policy.entry_bytes <= (size_t)tunables.memory_file_bytes;
 }
 
 // A staged file is created on disk at once, because a migration or a merge is about to fill it.

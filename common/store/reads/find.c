@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
 #include "common/store/catalog/description.h"
@@ -103,7 +104,7 @@ int32_t store_next_slice(struct collection *c, uint32_t file, struct key min, st
   for (size_t i = 0, named = 0; i < found; i++, arena_reset(row)) {
     const bson_t *doc;
     bson_value_t id;
-    if (ids->len >= ENTRY_TARGET_BYTES) return (int32_t)i;
+    if (ids->len >= tunables.entry_bytes) return (int32_t)i;
     if (fetch(f, row, rids[i], &doc) && doc_value(doc, "_id", &id))
       doc_append_value(ids, arena_printf(row, "%zu", named++), &id);
   }

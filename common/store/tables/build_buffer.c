@@ -7,11 +7,10 @@
 #include "common/base/compute.h"
 #include "common/base/id_set.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 #include "common/bson/key_order.h"
 
 enum {
-  LARGE_BYTES = 32 << 20, // of one buffer; all buffers together may have twice as much
-  FULL_BYTES = 48 << 20,
   // A member that restarts has to read the buffered documents again, so this fraction of their size counts too.
   DOCUMENT_SHARE = 8,
   BLOCK_ROWS = 4096, // that one job merges
@@ -87,11 +86,13 @@ size_t build_buffer_rows(const struct build_buffer *b) {
 }
 
 bool build_buffer_is_large(const struct build_buffer *b) {
-  return b->bytes >= LARGE_BYTES || bytes_of_all / 2 >= LARGE_BYTES;
+  size_t large = (size_t)tunables.build_buffer_bytes;
+  return b->bytes >= large || bytes_of_all / 2 >= large;
 }
 
 bool build_buffer_is_full(const struct build_buffer *b) {
-  return (b && b->bytes >= FULL_BYTES) || bytes_of_all / 2 >= FULL_BYTES;
+  size_t full = (size_t)tunables.build_buffer_bytes / 2 * 3;
+  return (b && b->bytes >= full) || bytes_of_all / 2 >= full;
 }
 
 void build_buffer_omit(struct build_buffer *b, int64_t rid) {

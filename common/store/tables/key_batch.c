@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/tunables.h"
 #include "common/bson/doc.h"
 
 enum {
-  MIN_TABLE_BYTES = 1 << 20, // a smaller table is indexed before a new thread is of use
-  BATCH_BYTES = 128 << 10,   // of documents; the last one may exceed it
+  BATCH_BYTES = 128 << 10, // of documents; the last one may exceed it
   MAX_DOCUMENT_BYTES = 256 << 10,
   MAX_KEY_BYTES = 4 << 20, // of a batch, counted like index_keys.bytes
   MAX_PENDING = 16,        // batches of all builds together
@@ -17,8 +17,8 @@ enum {
 static size_t pending_of_all;
 
 bool key_batch_suits(const struct index_form *form, int64_t documents, int64_t bytes) {
-  return bytes >= MIN_TABLE_BYTES && bytes <= documents * BATCH_BYTES && index_form_is_thread_safe(form) &&
-         compute_threads() > 0;
+  return bytes >= tunables.threaded_build_bytes && bytes <= documents * BATCH_BYTES &&
+         index_form_is_thread_safe(form) && compute_threads() > 0;
 }
 
 struct key_batch *key_batch_new(const struct index_form *form, int64_t after_rid) {

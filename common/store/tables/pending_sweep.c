@@ -1,10 +1,11 @@
 // Decides which new rows wait, and writes them in sweeps. See pending_rows.h.
 #include "common/base/invariant.h"
+#include "common/base/tunables.h"
 #include "common/store/tables/table.h"
 
 enum {
-  SWEEP_SPEED = 8,              // the rows that a sweep writes for each new row
-  SWEEP_ROWS = 20 * INDEX_ROWS, // are written at once, which takes about half a millisecond
+  SWEEP_CAPACITY = 20 * INDEX_ROWS, // the maximum of tunables.sweep_rows
+  SWEEP_SPEED = 8,                  // the rows that a sweep writes for each new row
 };
 
 // --- new documents ---
@@ -78,10 +79,10 @@ static void complete_sweep(struct table *t, struct pending_rows *p) {
 static void advance_sweep(struct table *t, struct table_index *i) {
   struct pending_rows *p = &i->pending;
   struct sweep *w = &p->sweep;
-  struct index_row rows[SWEEP_ROWS];
+  struct index_row rows[SWEEP_CAPACITY];
   struct row_cursor c = row_set_seek(p->set, (struct index_row){{w->key.data, w->key.len}, w->rid}, false);
   size_t n = 0;
-  while (n < SWEEP_ROWS && row_cursor_next(&c, &rows[n])) n++;
+  while (n < (size_t)tunables.sweep_rows && row_cursor_next(&c, &rows[n])) n++;
   table_write_sorted(t, i, rows, n);
   // A later commit would write these pages no less often, so they must not make the transaction look amplified.
   t->db->dirty_bytes += n * w->page_share;
@@ -93,7 +94,7 @@ static void advance_sweep(struct table *t, struct table_index *i) {
   }
   for (size_t k = 0; k < n; k++) (void)row_set_remove(p->set, rows[k]);
   w->owed_rows -= w->owed_rows < n ? w->owed_rows : n;
-  if (n < SWEEP_ROWS) complete_sweep(t, p);
+  if (n < (size_t)tunables.sweep_rows) complete_sweep(t, p);
 }
 
 // Returns true if the sets have reached their limit, and this one is no smaller than their average.
@@ -107,7 +108,7 @@ void pending_rows_pace(struct table *t) {
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct table_index *i = t->indexes[n];
     struct pending_rows *p = &i->pending;
-    while (p->sweep.owed_rows >= SWEEP_ROWS) advance_sweep(t, i);
+    while (p->sweep.owed_rows >= (size_t)tunables.sweep_rows) advance_sweep(t, i);
     if (!p->set) continue;
     if (!p->sweep.end_rid && (int64_t)row_set_count(p->set) > i->entries / 2) begin_sweep(t, i);
     sweeping |= p->sweep.end_rid != 0;

@@ -7,10 +7,10 @@
 
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/tunables.h"
 
 enum {
-  MIN_BYTES = 128 << 10, // smaller documents are often scanned, and expanding them would slow that down
-  MAX_BYTES = 4 << 20,   // a larger document would block the event loop for more than about ten milliseconds
+  MAX_BYTES = 4 << 20, // a larger document would block the event loop for more than about ten milliseconds
   SAMPLE_BYTES = 16 << 10,
   LEVEL = -1, // the fastest level that still finds most repetitions
 };
@@ -33,10 +33,11 @@ static size_t compress(void *to, size_t capacity, const uint8_t *data, size_t le
 
 struct key stored_document_encode(struct arena *a, const bson_t *doc) {
   struct key plain = {bson_get_data(doc), doc->len};
-  if (plain.len < MIN_BYTES || plain.len > MAX_BYTES) return plain;
+  if (plain.len < (size_t)tunables.compress_document_bytes || plain.len > MAX_BYTES) return plain;
   uint8_t *to = arena_alloc(a, plain.len / 2);
   // A sample avoids most of the work for data that is already compressed, such as images.
-  if (!compress(to, SAMPLE_BYTES - SAMPLE_BYTES / 4, plain.data + plain.len / 2, SAMPLE_BYTES)) return plain;
+  size_t sample = plain.len / 2 < SAMPLE_BYTES ? plain.len / 2 : SAMPLE_BYTES;
+  if (!compress(to, sample - sample / 4, plain.data + plain.len / 2, sample)) return plain;
   size_t len = compress(to, plain.len / 2, plain.data, plain.len);
   return len ? (struct key){to, len} : plain;
 }

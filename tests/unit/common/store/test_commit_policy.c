@@ -1,5 +1,6 @@
 // Deferred commits, the shared page cache, and the release of memory and WAL space. The tests pass the time to the
 // policy, so they do not depend on the machine's speed.
+#include "common/base/tunables.h"
 #include "common/store/files/page_cache.h"
 #include "tests/unit/common/net/net_test.h"
 #include "tests/unit/common/store/fixture.h"
@@ -63,13 +64,13 @@ static void test_reasons_to_commit(void **state) {
   scatter(f);
   int64_t now = d->since_ms;
   assert_true(d->dirty_bytes > 2 * f->s->limits.commit_dirty);
-  store_commit_due(f->s, now + DB_COMMIT_MS);
+  store_commit_due(f->s, now + tunables.commit_ms);
   assert_int_equal(d->committed, committed);
   assert_null(policy_next_due(f->s, now));
 
-  assert_ptr_equal(policy_next_due(f->s, now + DB_COMMIT_MS), d); // the file is idle
+  assert_ptr_equal(policy_next_due(f->s, now + tunables.commit_ms), d); // the file is idle
   d->written = true;
-  assert_null(policy_next_due(f->s, now + DB_COMMIT_MS));
+  assert_null(policy_next_due(f->s, now + tunables.commit_ms));
   d->written = true;
   assert_ptr_equal(policy_next_due(f->s, now + 30000), d); // the transaction is old
 

@@ -2,6 +2,7 @@
 // durable.
 #include <sys/wait.h>
 
+#include "common/base/tunables.h"
 #include "tests/unit/common/net/net_test.h"
 #include "tests/unit/common/store/fixture.h"
 
@@ -139,7 +140,7 @@ static void commits_by_time(struct operation *op, void *arg) {
   EXPECT(d->txn == DB_WRITE);
   store_commit_due(f->s, clock_mono_ms());
   EXPECT(d->txn == DB_WRITE); // not yet
-  store_commit_due(f->s, clock_mono_ms() + DB_COMMIT_MS);
+  store_commit_due(f->s, clock_mono_ms() + tunables.commit_ms);
   EXPECT(d->txn == DB_IDLE);
   EXPECT(has_id(f, UUID_A, 1, 1, 1)); // reading begins a transaction, too
   EXPECT(d->txn == DB_READ);

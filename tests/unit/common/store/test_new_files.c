@@ -3,6 +3,7 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
+#include "common/base/tunables.h"
 #include "tests/unit/common/net/net_test.h"
 #include "tests/unit/common/store/fixture.h"
 
@@ -49,7 +50,7 @@ static void test_scan_continues_in_the_file(void **state) {
   struct scan *scan = idle_scan(f, a);
   struct scan_row row;
   assert_false(is_on_disk(f, UUID_A));
-  store_commit_due(f->s, clock_mono_ms() + DB_COMMIT_MS);
+  store_commit_due(f->s, clock_mono_ms() + tunables.commit_ms);
   assert_true(is_on_disk(f, UUID_A));
   assert_true(scan_next(scan, &row, NULL));
   assert_int_equal(doc_i64(scan_document(scan, &row), "_id", 0), 5001);
@@ -105,7 +106,7 @@ static void test_spare_connections_are_closed(void **state) {
   create(f, UUID_A, "db.a", 1, "{}", "[]");
   drop(f, UUID_A);
   assert_int_equal(f->s->spare_dbs.n, 1);
-  store_commit_due(f->s, clock_mono_ms() + DB_COMMIT_MS);
+  store_commit_due(f->s, clock_mono_ms() + tunables.commit_ms);
   assert_int_equal(f->s->spare_dbs.n, 0);
 }
 
