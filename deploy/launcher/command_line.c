@@ -57,6 +57,18 @@ static bool value_is_optional(const struct option *x) {
   return x->argument && x->argument[0] == '[';
 }
 
+static bool is_off(const struct option *x, const char *text) {
+  return (x->type == OPTION_FLAG || value_is_optional(x)) && !strcmp(text, "false");
+}
+
+static void forget_settings(struct command_line *line, const char *name) {
+  size_t kept = 0;
+  for (size_t i = 0; i < line->n_settings; i++) {
+    if (strcmp(line->settings[i].name, name) != 0) line->settings[kept++] = line->settings[i];
+  }
+  line->n_settings = kept;
+}
+
 // Returns whether a source of higher precedence has already supplied this value.
 static bool is_overridden(const struct reader *r, const struct option *x, const char *text) {
   bool by_name = !strcmp(x->name, "setParameter");
@@ -75,10 +87,18 @@ static bool add_value(struct reader *r, const struct option *x, const char *text
     return error_set(err, ERR_BadValue, "%s: the value must be true or false, not '%s'.", place, text);
   if ((x->type == OPTION_FLAG || value_is_optional(x)) && boolean_of(text)) text = boolean_of(text);
   if (is_overridden(r, x, text)) return true;
+  if (is_off(x, text)) forget_settings(line, x->name);
   append_setting(line, (struct setting){x->name, text, place, r->source});
-  bool off = (x->type == OPTION_FLAG || value_is_optional(x)) && !strcmp(text, "false");
-  if (!off) options_set(line->options, x->name, text);
   return true;
+}
+
+// Puts the settings of a source into force once it has been read, because a later word can undo an earlier one.
+static void apply_settings(const struct reader *r) {
+  const struct command_line *line = r->line;
+  for (const struct setting *s = line->settings; s && s < line->settings + line->n_settings; s++) {
+    if (s->source == r->source && !is_off(option_find(r->groups, s->name), s->text))
+      options_set(line->options, s->name, s->text);
+  }
 }
 
 // Returns whether two names differ only in case, hyphens, underscores and a final "s".
@@ -243,10 +263,14 @@ bool command_line_read(struct arena *a, const struct option_group *const *groups
   for (const struct option_group *const *g = groups; *g; g++) table = options_join(a, table, (*g)->options);
   line->options = options_parse(a, table, 1, argv, err); // an empty set of values
   if (!read_arguments(&r, argc, argv, err)) return false;
+  apply_settings(&r);
   if (options_has(line->options, "help")) return true;
   start_source(&r, FROM_ENVIRONMENT);
   if (!read_environment(&r, err)) return false;
+  apply_settings(&r);
   start_source(&r, FROM_FILE);
   const char *path = options_string(line->options, "config", NULL);
-  return !path || read_file(&r, path, err);
+  if (path && !read_file(&r, path, err)) return false;
+  apply_settings(&r);
+  return true;
 }
