@@ -2,7 +2,6 @@
 #include "deploy/launcher/access.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,11 +14,8 @@
 #include "deploy/launcher/folder.h"
 
 static bool write_private(const char *path, const struct buf *text, struct error *err) {
-  int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  bool ok = fd >= 0 && write(fd, text->data, text->len) == (ssize_t)text->len && fsync(fd) == 0;
-  if (!ok) (void)error_set(err, ERR_OperationFailed, "Cannot write %s: %s.", path, strerror(errno));
-  if (fd >= 0) (void)close(fd);
-  return ok;
+  return file_replace(path, text->data, text->len, true) ||
+         error_set(err, ERR_OperationFailed, "Cannot write %s: %s.", path, strerror(errno));
 }
 
 // The folder's own key is made beside a given one as well: that it is there keeps access control on.

@@ -14,6 +14,7 @@
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "deploy/launcher/folder.h"
+#include "deploy/launcher/shape.h"
 #include "deploy/launcher/text.h"
 
 enum { DOWN_MS = 120000, POLL_MS = 20, MAX_RUNNING = 256 };
@@ -21,8 +22,8 @@ enum { DOWN_MS = 120000, POLL_MS = 20, MAX_RUNNING = 256 };
 // --- which cluster ---
 
 static bool has_port(struct arena *a, const char *folder, long port) {
-  int its_port, members, shards;
-  return !port || (folder_shape(a, folder, &its_port, &members, &shards) && its_port == port);
+  struct cluster_shape shape;
+  return !port || (shape_read(a, folder, &shape) && shape.port == port);
 }
 
 // A launcher works in its data directory, so /proc shows where the clusters run.

@@ -164,27 +164,21 @@ struct set *fleet_add_shard(struct fleet *f, const char **address, struct error 
 
 // Writes the command line to NAME.command, so that a user can read it or start the daemon by hand.
 static void write_command(struct fleet *f, const struct member *m) {
-  FILE *out = file_create_private(arena_printf(f->arena, "%s.command", m->name));
-  if (!out) return;
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   for (const char *const *word = m->argv; *word; word++) {
-    (void)fputc('\'', out);
-    for (const char *c = *word; *c; c++) {
-      if (*c == '\'')
-        (void)fputs("'\\''", out);
-      else
-        (void)fputc(*c, out);
-    }
-    (void)fputs("' ", out);
+    buf_printf(&text, "'");
+    for (const char *c = *word; *c; c++) buf_printf(&text, *c == '\'' ? "'\\'%c" : "%c", *c);
+    buf_printf(&text, "' ");
   }
-  (void)fclose(out);
+  (void)file_replace(arena_printf(f->arena, "%s.command", m->name), text.data, text.len, false);
 }
 
 // Runs in the child after fork(), so it may make only system calls.
 static _Noreturn void become(const struct member *m, int out, pid_t launcher, char *const *environment) {
   sigset_t none;
   (void)sigemptyset(&none);
+  for (int number = 1; number <= SIGTERM; number++) (void)signal(number, SIG_DFL);
   (void)sigprocmask(SIG_SETMASK, &none, NULL);
-  (void)signal(SIGPIPE, SIG_DFL);
   (void)setsid(); // only the launcher gets Ctrl-C, and it stops the daemons in order
   // A paused process would not handle SIGTERM. SIGKILL is safe, because acknowledged writes are on disk.
   (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -201,13 +195,18 @@ static _Noreturn void become(const struct member *m, int out, pid_t launcher, ch
 
 bool member_start(struct fleet *f, struct member *m, struct error *err) {
   if (f->stopping) return error_set(err, ERR_ShutdownInProgress, "The cluster is shutting down.");
-  if (!is_router(m)) (void)mkdir(m->name, 0700);
+  if (!is_router(m) && mkdir(m->name, 0700) == 0) m->created = true;
   write_command(f, m);
   int out = open(arena_printf(f->arena, "%s.out", m->name), O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
   if (out < 0) return error_set(err, ERR_OperationFailed, "Cannot write to %s.", f->settings.shown);
   (void)setenv("SHARDLET_CONTROL", "control.sock", 1); // see control.h
+  // The child inherits the launcher's signal handlers, which would swallow a SIGTERM that arrives before execve().
+  sigset_t all, before;
+  (void)sigfillset(&all);
+  (void)sigprocmask(SIG_SETMASK, &all, &before);
   pid_t launcher = getpid(), pid = fork();
   if (pid == 0) become(m, out, launcher, environ);
+  (void)sigprocmask(SIG_SETMASK, &before, NULL);
   (void)close(out);
   if (pid < 0) return error_set(err, ERR_OperationFailed, "Cannot start %s: no process can be created.", m->name);
   m->pid = pid;
@@ -229,15 +228,7 @@ void fleet_reap(struct fleet *f, void (*on_end)(struct fleet *f, struct member *
 }
 
 bool member_paused(const struct member *m) {
-  char path[64], text[256];
-  if (!m->pid) return false;
-  (void)snprintf(path, sizeof path, "/proc/%ld/stat", (long)m->pid);
-  int fd = open(path, O_RDONLY | O_CLOEXEC);
-  ssize_t n = fd < 0 ? 0 : read(fd, text, sizeof text - 1);
-  if (fd >= 0) (void)close(fd);
-  text[n > 0 ? n : 0] = 0;
-  const char *state = strrchr(text, ')'); // behind the program's name
-  return state && state[1] == ' ' && state[2] == 'T';
+  return m->pid && process_state(m->pid) == 'T';
 }
 
 bool member_reachable(const struct member *m) {

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
+#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdio.h>
@@ -28,11 +29,34 @@ bool folder_make(const char *path) {
   return mkdir(path, 0700) == 0 || errno == EEXIST;
 }
 
-FILE *file_create_private(const char *path) {
-  int fd = open(path, O_CREAT | O_TRUNC | O_WRONLY | O_CLOEXEC, 0600);
-  FILE *f = fd >= 0 ? fdopen(fd, "w") : NULL;
-  if (fd >= 0 && !f) (void)close(fd);
-  return f;
+static void sync_parent(const char *path) {
+  char parent[PATH_MAX];
+  (void)snprintf(parent, sizeof parent, "%s", path);
+  int fd = open(dirname(parent), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  if (fd < 0) return;
+  (void)fsync(fd); // some file systems cannot sync a directory
+  (void)close(fd);
+}
+
+static bool write_all(int fd, const char *data, size_t len) {
+  for (ssize_t n; len; data += n, len -= (size_t)n) {
+    if ((n = write(fd, data, len)) < 0) return false;
+  }
+  return true;
+}
+
+bool file_replace(const char *path, const void *data, size_t len, bool durable) {
+  char fresh[PATH_MAX + sizeof ".new"];
+  (void)snprintf(fresh, sizeof fresh, "%s.new", path);
+  int fd = open(fresh, O_CREAT | O_TRUNC | O_WRONLY | O_NOFOLLOW | O_CLOEXEC, 0600);
+  if (fd < 0) return false;
+  bool ok = write_all(fd, data, len) && (!durable || fsync(fd) == 0) && rename(fresh, path) == 0;
+  int cause = errno;
+  (void)close(fd);
+  if (!ok) (void)unlink(fresh);
+  if (ok && durable) sync_parent(path);
+  errno = cause;
+  return ok;
 }
 
 static int remove_one(const char *path, const struct stat *about, int type, struct FTW *where) {
@@ -103,10 +127,15 @@ const char *folder_of_launcher(struct arena *a, long pid) {
   return folder_launcher(a, path) == pid && folder_in_use(path) ? arena_strdup(a, path) : NULL;
 }
 
-bool folder_shape(struct arena *a, const char *path, int *port, int *members, int *shards) {
-  const char *text = file_text(a, arena_printf(a, "%s/cluster.shape", path));
-  // NOLINTNEXTLINE(bugprone-unchecked-string-to-number-conversion): numbers that this program has written
-  return text && sscanf(text, "PORT=%d MEMBERS=%d SHARDS=%d", port, members, shards) == 3;
+char process_state(pid_t pid) {
+  char path[64], text[256];
+  (void)snprintf(path, sizeof path, "/proc/%ld/stat", (long)pid);
+  int fd = open(path, O_RDONLY | O_CLOEXEC);
+  ssize_t n = fd < 0 ? 0 : read(fd, text, sizeof text - 1);
+  if (fd >= 0) (void)close(fd);
+  text[n > 0 ? n : 0] = 0;
+  const char *name_end = strrchr(text, ')');
+  return name_end && name_end[1] == ' ' ? name_end[2] : 0;
 }
 
 // A pid file may be left by one that was killed, or be a copy: the process of that number is then somebody else's.
@@ -169,8 +198,8 @@ int daemons_end(struct arena *a, const char *folder) {
 // Left by a launcher that was killed: nobody holds its lock. A new one may not have taken its folder yet.
 static bool is_left(const char *path) {
   struct stat about;
-  return stat(path, &about) == 0 && about.st_uid == geteuid() && about.st_mtime < time(NULL) - NEW_SECONDS &&
-         access(path, W_OK) == 0 && !folder_in_use(path);
+  return lstat(path, &about) == 0 && S_ISDIR(about.st_mode) && about.st_uid == geteuid() &&
+         about.st_mtime < time(NULL) - NEW_SECONDS && access(path, W_OK) == 0 && !folder_in_use(path);
 }
 
 static void remove_left(struct arena *a, const char *below) {

@@ -10,8 +10,9 @@
 #include "common/base/error.h"
 
 bool folder_make(const char *path); // with those above it
-// Creates or empties a file that only its owner can read. Returns NULL and sets errno if that fails.
-FILE *file_create_private(const char *path);
+// Replaces a file by renaming, so that a full disk or a crash leaves its old or its new content. Only the owner can read
+// it. If `durable` is false, a power cut can still leave it empty. Returns false and sets errno if that fails.
+bool file_replace(const char *path, const void *data, size_t len, bool durable);
 void folder_remove(const char *path);
 // A new one below TMPDIR. Removes those that killed launchers have left there. NULL: err.
 const char *folder_temporary(struct arena *a, struct error *err);
@@ -20,12 +21,13 @@ const char *folder_temporary(struct arena *a, struct error *err);
 int folder_lock(const char *path);
 bool folder_in_use(const char *path);                    // by a launcher that lives
 long folder_launcher(struct arena *a, const char *path); // its pid; 0 = none is written there
-bool folder_shape(struct arena *a, const char *path, int *port, int *members, int *shards);
 // The folder in which a process works that is a launcher; NULL: it is none, or not ours to see.
 const char *folder_of_launcher(struct arena *a, long pid);
 
 // Text of a small file, without its last line's end; NULL: not there.
 const char *file_text(struct arena *a, const char *path);
+// Returns the letter of a process's state, such as T for stopped and Z for a zombie, or 0 if it cannot be read.
+char process_state(pid_t pid);
 // Whether the process in NAME.pid is really one of a cluster's daemons: pids are used again.
 pid_t daemon_pid(struct arena *a, const char *folder, const char *name); // 0 = it does not run
 // Ends the daemons that pid files in there name: started by hand, or by a launcher of an earlier version that is gone.

@@ -2,7 +2,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 
 #include "common/base/clock.h"
@@ -14,6 +13,7 @@
 #include "deploy/launcher/events.h"
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/leaders.h"
+#include "deploy/launcher/process_watch.h"
 #include "deploy/launcher/testing/publish.h"
 #include "deploy/launcher/testing/router_requests.h"
 #include "deploy/launcher/text.h"
@@ -23,8 +23,7 @@ enum { START_MS = 60000, LOOK_AGAIN_MS = 5, N_SIGNALS = 4 };
 struct launcher {
   struct fleet fleet;
   uv_signal_t signals[N_SIGNALS];
-  uv_poll_t with;                       // the process that the cluster ends with
-  int with_fd;                          // -1 = none
+  struct process_watch *with;           // the process that the cluster ends with, or NULL
   int ready_fd;                         // of --detach: the parent waits for a byte; -1
   const struct report_settings *report; // NULL if no report is wanted when the cluster stops
   bool failed;
@@ -34,14 +33,14 @@ struct launcher {
 
 static void close_handles(struct launcher *l) {
   for (size_t i = 0; i < N_SIGNALS; i++) uv_close((uv_handle_t *)&l->signals[i], NULL);
-  if (l->with_fd >= 0) uv_close((uv_handle_t *)&l->with, NULL);
+  process_watch_close(l->with);
   control_close(&l->fleet);
 }
 
 // A first start that fails binds nobody to its ports.
 static void forget_cluster(struct fleet *f) {
   for (size_t i = 0; i < f->n; i++) {
-    if (!is_router(&f->members[i])) folder_remove(f->members[i].name);
+    if (f->members[i].created) folder_remove(f->members[i].name);
   }
   (void)unlink("cluster.shape");
 }
@@ -135,20 +134,8 @@ static void watch_signals(struct launcher *l) {
   }
 }
 
-static void on_with_ended(uv_poll_t *poll, int status, int events) {
-  (void)uv_poll_stop(poll);
-  launcher_stop(poll->data);
-}
-
-static void watch_with(struct launcher *l) {
-  if (!l->fleet.settings.with) return;
-  l->with_fd = (int)syscall(SYS_pidfd_open, (pid_t)l->fleet.settings.with, 0);
-  l->with.data = &l->fleet;
-  if (l->with_fd < 0 || uv_poll_init(loop_uv(l->fleet.loop), &l->with, l->with_fd) != 0) {
-    launcher_stop(&l->fleet); // it has ended already
-    return;
-  }
-  (void)uv_poll_start(&l->with, UV_READABLE, on_with_ended);
+static void on_with_ended(void *fleet) {
+  launcher_stop(fleet);
 }
 
 // --- the beginning ---
@@ -271,7 +258,7 @@ static void start(struct operation *op, void *arg) {
   struct error err = {0};
   if (f->stopping) return;
   const bson_t *in_force;
-  if (start_all(op, f, &err) && router_configure(op, f, &in_force, &err)) {
+  if (start_all(op, f, &err) && settings_keep_shape(&f->settings, &err) && router_configure(op, f, &in_force, &err)) {
     if (f->stopping) return;
     f->up = true;
     const char **states = arena_zalloc(op->arena, f->n * sizeof *states);
@@ -296,7 +283,7 @@ static bool prepare(struct launcher *l, struct options *o, struct error *err) {
   if (!settings_read(f->arena, o, &f->settings, err)) return false;
   if (chdir(f->settings.data) != 0)
     return error_set(err, ERR_InvalidPath, "Cannot enter the directory %s.", f->settings.shown);
-  return settings_keep_shape(&f->settings, err);
+  return f->settings.inferred || settings_keep_shape(&f->settings, err);
 }
 
 // Returns in the child, with the descriptor on which it says that it is up. The parent ends here, as the child's start
@@ -318,7 +305,7 @@ static int detach(void) {
 }
 
 int launcher_run(struct arena *a, const struct launch *launch) {
-  struct launcher l = {.fleet.arena = a, .with_fd = -1, .ready_fd = launch->ready_fd, .report = launch->report};
+  struct launcher l = {.fleet.arena = a, .ready_fd = launch->ready_fd, .report = launch->report};
   struct fleet *f = &l.fleet;
   struct error err = {0};
   if (!log_open("/dev/null", true, &err) || !prepare(&l, launch->options, &err)) {
@@ -333,7 +320,7 @@ int launcher_run(struct arena *a, const struct launch *launch) {
   watch_signals(&l);
   f->stop = launcher_stop;
   control_listen(f);
-  watch_with(&l);
+  if (f->settings.with) l.with = process_watch_start(loop_uv(f->loop), (pid_t)f->settings.with, on_with_ended, f);
   (void)operation_start(f->loop, "start", start, &l);
   loop_run(f->loop);
   loop_free(f->loop);

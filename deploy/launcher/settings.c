@@ -11,6 +11,7 @@
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/ports.h"
 #include "deploy/launcher/programs.h"
+#include "deploy/launcher/shape.h"
 
 int settings_ports(const struct settings *s) {
   return (s->shards + 1) * s->members + s->routers;
@@ -45,27 +46,36 @@ static bool take_folder(struct arena *a, struct settings *s, struct error *err) 
 // The members of a set know each other by their ports, and the cluster its shards: another number of either needs
 // another folder.
 static bool check_shape(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
-  int port, members, shards;
-  s->first = false;
-  if (!folder_shape(a, s->data, &port, &members, &shards)) {
-    s->first = access(arena_printf(a, "%s/cfg", s->data), F_OK) != 0;
-    port = s->port, members = s->first ? s->members : 1, shards = 1;
+  struct cluster_shape kept;
+  if (!shape_read(a, s->data, &kept)) {
+    s->inferred = shape_infer(a, s->data, &kept);
+    s->first = !s->inferred;
+    if (s->first) return true;
+    if (!kept.port && !s->port)
+      return error_set(err, ERR_BadValue,
+                       "%s/cluster.shape is missing or damaged. Give the cluster's former port with --port N.",
+                       s->shown);
+    if (!kept.port) kept.port = s->port;
+    // The directory of a set's last member may be lost too.
+    if (kept.members > 1 && options_has(o, "members") && s->members > kept.members) kept.members = s->members;
   }
   // What was not asked for is as it was.
-  if (!options_has(o, "port") || s->port == 0) s->port = port;
-  if (!options_has(o, "members")) s->members = members;
-  if (!options_has(o, "shards") && shards > s->shards) s->shards = shards;
-  if (s->port == port && s->members == members && s->shards >= shards) return true;
+  if (!options_has(o, "port") || s->port == 0) s->port = kept.port;
+  if (!options_has(o, "members")) s->members = kept.members;
+  if (!options_has(o, "shards") && kept.shards > s->shards) s->shards = kept.shards;
+  if (s->port == kept.port && s->members == kept.members && s->shards >= kept.shards) return true;
   return error_set(err, ERR_BadValue,
                    "The cluster in %s was created with --port %d --members %d --shards %d, which cannot be changed "
                    "except by adding shards. Use these values, or choose another directory with --data DIR.",
-                   s->shown, port, members, shards);
+                   s->shown, kept.port, kept.members, kept.shards);
 }
 
 bool settings_keep_shape(const struct settings *s, struct error *err) {
-  FILE *f = file_create_private("cluster.shape");
-  if (f) (void)fprintf(f, "PORT=%d MEMBERS=%d SHARDS=%d\n", s->port, s->members, s->shards);
-  return (f && fclose(f) == 0) ||
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  struct cluster_shape kept, shape = {s->port, s->members, s->shards};
+  // An unchanged cluster must start on a full disk too.
+  if (shape_read(a, ".", &kept) && !memcmp(&kept, &shape, sizeof shape)) return true;
+  return shape_write(&shape, !s->temporary) ||
          error_set(err, ERR_OperationFailed, "Cannot write to %s: %s.", s->shown, strerror(errno));
 }
 
