@@ -18,6 +18,7 @@
 #include "common/node/crud/capped.h"
 #include "common/node/crud/validation.h"
 #include "common/node/crud/write_batch.h"
+#include "common/node/indexes/key_owners.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
 #include "common/node/plans/planner.h"
@@ -162,6 +163,7 @@ struct duplicates {
   const struct index *index;
   struct scan *scan;
   struct arena *arena;
+  struct buf previous;            // the key of the previous row
   struct map *by_key;             // index key -> an element of `groups`
   bson_t *groups[MAX_VIOLATIONS]; // arrays of the _ids that have the same key
   uint32_t sizes[MAX_VIOLATIONS];
@@ -204,28 +206,23 @@ static const bson_t *list_violations(const struct duplicates *d) {
   return list;
 }
 
-// Whether the index knows a document's keys under another one. Of two with the same key it gives one, so that the other
-// notices.
-static bool look_at(struct duplicates *d, struct arena *a, const struct scan_row *row, struct error *err) {
+// The scan returns the rows of all files in key order, so duplicates are adjacent. The previous document may have lost
+// the key during a yield, so the index is consulted again before a duplicate is reported.
+static void look_at(struct duplicates *d, struct arena *a, const struct scan_row *row) {
+  bool repeated = key_compare(row->key, (struct key){d->previous.data, d->previous.len}) == 0;
+  buf_clear(&d->previous);
+  buf_add(&d->previous, row->key.data, row->key.len);
+  struct key key = {d->previous.data, d->previous.len};
+  struct document_place at;
+  if (!repeated || !key_is_duplicated(d->c, d->index, key, row->rid, &at)) return;
   const bson_t *doc = scan_document(d->scan, row), *other;
-  struct index_keys keys;
-  if (!doc) return true;
-  if (!index_keys_in(d->index, a, doc, &keys, err)) return false;
-  for (size_t k = 0; k < keys.n; k++) {
-    uint32_t file;
-    int64_t rid;
-    if (!store_find_unique(d->c, d->index, keys.keys[k], &file, &rid) || rid == row->rid) continue;
-    if (store_find_rid(d->c, a, file, rid, &other)) add_violation(d, keys.keys[k], other, doc);
-    return true;
-  }
-  return true;
+  if (doc && store_find_rid(d->c, a, at.file, at.rid, &other)) add_violation(d, key, other, doc);
 }
 
 static bool look_on(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct duplicates *d = ctx;
   struct scan_row row;
-  while (!op_yield_due(op) && !d->full && (*more = scan_next(d->scan, &row, err)))
-    if (!look_at(d, op->arena, &row, err)) return false;
+  while (!op_yield_due(op) && !d->full && (*more = scan_next(d->scan, &row, err))) look_at(d, op->arena, &row);
   scan_save(d->scan);
   *more = *more && !d->full;
   return !err->code && op_yield(op, err);
@@ -234,8 +231,9 @@ static bool look_on(struct operation *op, void *ctx, bool *more, struct error *e
 static bool find_duplicates(struct operation *op, struct collection *c, const struct index *i, struct error *err) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct duplicates d = {.c = collection_hold(a, c), .index = i, .arena = a, .by_key = map_in_arena(a)};
-  d.scan = scan_open(a, c, &(struct scan_spec){.index = i});
+  d.scan = scan_open(a, c, &(struct scan_spec){.index = i, .by_order = true, .every_key = true});
   bool ok = op_in_batches(op, look_on, &d, err);
+  buf_free(&d.previous);
   scan_close(d.scan);
   if (!ok || !d.n) return ok;
   bson_t *extra = arena_bson(op->arena);

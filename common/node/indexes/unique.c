@@ -10,6 +10,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/node/indexes/key_owners.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/query/index/index_form.h"
 #include "common/store/catalog/description.h"
@@ -130,6 +131,20 @@ bool duplicate_error(struct error *err, struct arena *a, const char *ns, const s
   return error_extra(err, a, extra);
 }
 
+// Finds a stored document with the key that the transaction has not written. An index with prepareUnique can have several
+// documents with one key, and a single lookup may return one that the transaction has changed or deleted.
+static bool find_unwritten_owner(struct batch *b, struct collection *c, const struct index *i, struct key key,
+                                 int64_t *rid) {
+  struct scan *s = key_owners_scan(b->scratch, c, i, key);
+  struct scan_row row;
+  struct error ignored; // as in store_find_unique(), an unreadable file has no rows
+  bool found = false;
+  while (!found && scan_next(s, &row, &ignored)) found = !view_wrote(b->access->view, c, row.rid);
+  if (found) *rid = row.rid;
+  scan_close(s);
+  return found;
+}
+
 // Whether another document than `rid` has the key, under its lock. STEP_FAILED: a conflict with what others did since a
 // transaction's view; *taken: the caller says which key.
 static enum step find_owner(struct batch *b, struct collection *c, const struct index *i, struct key key, int64_t rid,
@@ -143,6 +158,10 @@ static enum step find_owner(struct batch *b, struct collection *c, const struct 
     return STEP_DONE;
   }
   bool then = view_find_unique(v, c, i, key, &seen);
+  if (!then && now && !i->unique && find_unwritten_owner(b, c, i, key, &applied)) {
+    seen = applied;
+    then = true;
+  }
   // Its own writes count: they take keys, and free them.
   bool conflict = then ? view_changed(v, c, seen) : now && !view_wrote(v, c, applied);
   *taken = then && seen != rid;
