@@ -49,7 +49,7 @@ struct reception { // counted references: the running operation's, and one of ea
   uint8_t collection[16];
   uint32_t file;             // the staged file; 0 = not made yet
   struct map *met_ids;       // recipient_ids.c; NULL = none
-  struct map *positions;     // _id key -> int64_t record id of a displaced document of a capped collection; NULL = none
+  struct map *displaced;     // _id key -> int64_t record id of a document that the donor must send again; NULL = none
   const bson_t *first_batch; // of the clone, fetched while the file was staged; in the operation's arena
   int64_t documents;         // in it, when it was adopted
   int64_t cloned, cloned_bytes, catchup, steady;

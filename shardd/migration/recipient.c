@@ -14,7 +14,7 @@ struct reception *reception_new(struct shard *sh) {
 void reception_unref(struct reception *r) {
   if (!r || --r->refs > 0) return;
   reception_ids_free(r);
-  map_free(r->positions, free);
+  map_free(r->displaced, free);
   arena_free(r->arena);
   free(r);
 }

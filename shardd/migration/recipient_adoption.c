@@ -41,6 +41,15 @@ static bool put_documents(struct operation *op, struct reception *r, struct writ
          local_put(n, w, RANGE_DELETIONS_NS, range_deletion_doc_make(a, &task), err);
 }
 
+// A document that was deleted to free a unique key must have been sent again, or reported as deleted.
+static bool check_none_displaced(const struct reception *r, struct error *err) {
+  if (!r->displaced || !map_count(r->displaced)) return true;
+  return error_set(err, ERR_DuplicateKey,
+                   "%zu documents of the range have the same key as another document in a unique index of %s; run "
+                   "validate with full: true on shard %s to find them",
+                   map_count(r->displaced), r->ns, r->from_shard);
+}
+
 static bool write_adoption(struct operation *op, struct reception *r, const struct record_list *l, struct error *err) {
   struct write *w = write_begin(op, r->sh->node.repl);
   while (!write_lock_namespace(w, r->ns, true))
@@ -62,8 +71,8 @@ bool reception_adopt(struct operation *op, struct reception *r, struct error *er
   r->section_began_ms = loop_now_ms(op->loop);
   int64_t fetched = 0;
   struct record_list records __attribute__((cleanup(records_cleanup))) = {0};
-  bool ok = (!r->more_changes || reception_mods(op, r, &fetched, err)) && records_collect(op, r, &records, err) &&
-            write_adoption(op, r, &records, err);
+  bool ok = (!r->more_changes || reception_mods(op, r, &fetched, err)) && check_none_displaced(r, err) &&
+            records_collect(op, r, &records, err) && write_adoption(op, r, &records, err);
   r->steady += fetched;
   if (!ok) section_leave(r->sh, r->ns, r->session_id);
   return ok;

@@ -89,7 +89,7 @@ struct writer {
   struct write *w;
   struct arena *scratch;  // of one document
   struct map *unique;     // keys that unproposed and unapplied documents of this writer have in unique indexes -> rid
-  struct id_set replaced; // documents whose new version may not be applied yet; `unique` has all of their keys
+  struct id_set replaced; // documents whose new version or deletion may not be applied yet; `unique` has their keys
   int64_t n, bytes;
 };
 
@@ -146,31 +146,33 @@ static bool writer_settle(struct writer *x, struct error *err) {
   return true;
 }
 
-// Sets the record id that a document of a capped collection gets back when it returns. A rid of 0 forgets it.
-static void keep_position(struct writer *x, const bson_value_t *id, int64_t rid) {
+// Records that the document with this `_id` and record id has been displaced. A rid of 0 removes the record.
+static void set_displaced(struct writer *x, const bson_value_t *id, int64_t rid) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   struct reception *r = x->r;
-  if (!x->c->traits->capped || (!rid && !r->positions)) return;
-  if (!r->positions) r->positions = map_new();
+  if (!rid && !r->displaced) return;
+  if (!r->displaced) r->displaced = map_new();
   collection_id_key(x->c, &key, id);
-  free(map_remove(r->positions, key.data, key.len));
+  free(map_remove(r->displaced, key.data, key.len));
   if (!rid) return;
   int64_t *kept = object_new(sizeof *kept);
   *kept = rid;
-  map_put(r->positions, key.data, key.len, kept);
+  map_put(r->displaced, key.data, key.len, kept);
 }
 
+// Returns the record id that a displaced document of a capped collection gets back, or 0.
 static int64_t kept_position(const struct writer *x, const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  if (!x->r->positions) return 0;
+  if (!x->r->displaced || !x->c->traits->capped) return 0;
   collection_id_key(x->c, &key, id);
-  const int64_t *kept = map_get(x->r->positions, key.data, key.len);
+  const int64_t *kept = map_get(x->r->displaced, key.data, key.len);
   return kept ? *kept : 0;
 }
 
 // Frees a unique key for the document `rid`. A staged document with that key has lost it on the donor since it was sent.
-// The donor will therefore send it again, and it is deleted until then. Returns false if the staged file cannot tell
-// who has the key, because this writer has given it to a document that may not be applied yet.
+// The donor will therefore send it again, and it is deleted until then. If the donor does not, its index has a duplicate,
+// and the adoption fails. Returns false if the staged file cannot tell which document has the key, because this writer
+// has given it to a document that may not be applied yet.
 static bool displace(struct writer *x, const struct index *i, struct key key, int64_t rid) {
   struct buf name __attribute__((cleanup(buf_cleanup))) = {0};
   buf_add(&name, &i->id, sizeof i->id);
@@ -183,7 +185,7 @@ static bool displace(struct writer *x, const struct index *i, struct key key, in
   bson_value_t id;
   if (store_find_rid(x->c, x->scratch, x->r->file, other, &doc) && doc_value(doc, "_id", &id)) {
     change_delete(write_changes(x->w), x->c, x->r->file, other, &id);
-    keep_position(x, &id, other);
+    set_displaced(x, &id, other);
   }
   return true;
 }
@@ -236,6 +238,7 @@ static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t 
   } else {
     change_put(write_changes(x->w), x->c, r->file, collection_next_rid(x->c), doc);
   }
+  set_displaced(x, id, 0);
   return PUT_DONE;
 }
 
@@ -326,7 +329,10 @@ bool reception_clone(struct operation *op, struct reception *r, struct error *er
 static bool delete_staged(struct writer *x, const bson_value_t *id, struct error *err) {
   struct scan *s = collection_scan_id(x->scratch, x->c, id, x->r->file);
   struct scan_row row;
-  while (scan_next(s, &row, err)) change_delete(write_changes(x->w), x->c, x->r->file, row.rid, id);
+  while (scan_next(s, &row, err)) {
+    change_delete(write_changes(x->w), x->c, x->r->file, row.rid, id);
+    (void)id_set_add(&x->replaced, row.rid);
+  }
   scan_close(s);
   return !err->code;
 }
@@ -341,7 +347,7 @@ static bool delete_array(struct writer *x, const bson_t *array, struct error *er
     if (!still_staged(x, err)) return false;
     if (!doc_value(&doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A deleted document has no _id");
     if (!delete_staged(x, &id, err)) return false;
-    keep_position(x, &id, 0);
+    set_displaced(x, &id, 0);
     x->n++;
     arena_reset(x->scratch);
     if (!writer_pause(x, err)) return false;
