@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/sharding/chunk_map_internal.h"
@@ -14,6 +15,7 @@ enum {
   // A new block below this takes its neighbour in (both become about half full), so that repeated small changes leave
   // no crumbs.
   BLOCK_CHUNKS_MIN = 64,
+  CHECKED_CHUNKS = 4000,   // checking a larger table after each update would slow down the tests
   SHARDS_MAX = UINT16_MAX, // a block has 16 bits for a shard
 };
 
@@ -250,13 +252,46 @@ static bool build(struct builder *b, const struct chunk_map *old, struct error *
   return true;
 }
 
+// Returns whether the bounds ascend, and whether the summaries that updates maintain agree with the chunks.
+static bool is_consistent(const struct chunk_map *m) {
+  struct map_shard *shards = allocate(m->n_shards, sizeof *shards);
+  struct key at = m->common->min;
+  bool ok = true;
+  for (size_t i = 0; i < m->n_blocks; i++) {
+    for (size_t j = 0; j < m->blocks[i]->n; j++) {
+      struct block_item it = block_item_at(m->blocks[i], j);
+      struct map_shard *s = &shards[it.shard];
+      ok &= key_compare(at, it.max) < 0;
+      at = it.max;
+      s->count++;
+      if (newer(it.major, it.minor, s->major, s->minor)) s->major = it.major, s->minor = it.minor;
+    }
+    ok &= m->prefixes[i] == key_prefix8(at);
+  }
+  for (size_t i = 0; i < m->n_shards; i++) {
+    const struct map_shard *s = &m->shards[i];
+    ok &= s->count == shards[i].count && s->major == shards[i].major && s->minor == shards[i].minor;
+  }
+  free(shards);
+  return ok;
+}
+
+static void check_map(const struct chunk_map *m) {
+  INVARIANT(m->n_owners > 0 && m->n_owners <= m->count && m->n_blocks <= m->count);
+  INVARIANT(key_compare(block_min(m, m->n_blocks), m->common->max) == 0);
+  INVARIANT_SLOW(m->count > CHECKED_CHUNKS || is_consistent(m));
+}
+
 static struct chunk_map *build_map(struct chunk_map *m, const struct chunk_map *old, const struct chunk *chunks,
                                    size_t n, struct error *err) {
   struct sortable *changed = sorted(chunks, n);
   struct builder b = {.m = m, .scratch = arena_new(), .changed = changed, .n = n};
   b.pending = allocate(PENDING_MAX, sizeof *b.pending);
   bool ok = build(&b, old, err);
-  if (ok) finish(m);
+  if (ok) {
+    finish(m);
+    check_map(m);
+  }
   free(b.pending);
   free(changed);
   arena_free(b.scratch);

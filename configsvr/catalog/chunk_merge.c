@@ -4,6 +4,7 @@
 // history becomes one entry.
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/commands.h"
@@ -38,6 +39,7 @@ static bool replace_by_one(struct commit *c, const struct collection_type *coll,
   one.history[0] = (struct chunk_history){since, one.shard};
   one.n_history = 1;
   for (size_t i = 1; i < n; i++) {
+    INVARIANT_SLOW(!strcmp(list[i].shard, one.shard) && chunk_bound_compare(list[i - 1].max, list[i].min) == 0);
     if (!commit_delete_oid(c, "config.chunks", &list[i].id, err)) return false;
   }
   if (!chunk_put(c, &one, err)) return false;

@@ -9,6 +9,7 @@
 // otherwise meanwhile (a donor that recovers raises it first), and the commit is refused.
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/catalog/move_history.h"
@@ -28,6 +29,7 @@ struct migration {
 };
 
 static bool put_changed(struct commit *c, struct migration *m, const struct chunk_type *chunk, struct error *err) {
+  INVARIANT(m->n_changed < MOST_CHANGED && chunk->major > m->previous.major);
   m->changed[m->n_changed++] = *chunk;
   return chunk_put(c, chunk, err);
 }
@@ -116,6 +118,18 @@ static bool record_placement(struct commit *c, const struct migration *m, const 
   return commit_placement(c, m->ns, coll->uuid, names, owners, err);
 }
 
+// Returns whether the changed chunks that lie in the former chunk cover it without a gap or an overlap.
+static bool covers(const struct migration *m, const struct chunk_type *was) {
+  const bson_t *at = was->min;
+  for (size_t step = 0; step < m->n_changed && chunk_bound_compare(at, was->max) < 0; step++) {
+    const struct chunk_type *next = m->changed;
+    while (next < m->changed + m->n_changed && chunk_bound_compare(next->min, at) != 0) next++;
+    if (next == m->changed + m->n_changed) return false;
+    at = next->max;
+  }
+  return chunk_bound_compare(at, was->max) == 0;
+}
+
 static bool move(struct commit *c, struct migration *m, const struct collection_type *coll,
                  const struct chunk_type *was, struct error *err) {
   struct chunk_version v = collection_version(c->cs, c->arena, coll);
@@ -134,6 +148,7 @@ static bool move(struct commit *c, struct migration *m, const struct collection_
   new_history(c, &moved, m->to);
   // The moved range first: its chunk document may give its lower bound to the left remainder.
   if (!put_changed(c, m, &moved, err) || !put_donors_part(c, m, coll, was, &v, err)) return false;
+  INVARIANT_SLOW(covers(m, was));
   bool donor_keeps = v.minor > 0;
   m->donor_version = donor_keeps ? v : version_of(coll, 0, 0);
   return record_placement(c, m, coll, donor_keeps, err) && move_history_add(c, &moved, m->from, err);

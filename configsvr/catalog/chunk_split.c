@@ -4,6 +4,7 @@
 // chunk that is cut exactly so already is answered as if it had been done now.
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "configsvr/catalog/chunk_commands.h"
 #include "configsvr/commands.h"
@@ -119,6 +120,7 @@ static bool cut(struct commit *c, struct split *s, const struct collection_type 
     p->jumbo = false;
     p->major = v.major;
     p->minor = ++v.minor;
+    INVARIANT_SLOW(chunk_bound_compare(p->min, p->max) < 0);
     if (!chunk_put(c, p, err)) return false;
   }
   s->collection_version = s->shard_version = v;

@@ -2,6 +2,7 @@
 #include "configsvr/catalog/commit.h"
 
 #include "common/bson/doc.h"
+#include "common/net/loop/atomic.h"
 #include "common/repl/pause.h"
 #include "common/repl/writes/write.h"
 #include "common/sharding/changelog.h"
@@ -20,6 +21,7 @@ static bool lock_all(struct write *w, const char *const *namespaces, size_t n) {
 // Locks are there, nothing yields until the commit. *again is set when a lock was refused.
 static bool evaluate(struct commit *c, const char *const *namespaces, size_t n, commit_fn fn, void *args, bool *again,
                      struct error *err) {
+  ATOMIC_SECTION();
   *again = !lock_all(c->write, namespaces, n);
   if (*again) return true;
   if (!repl_in_office(c->cs->node.repl)) return error_set(err, ERR_NotWritablePrimary, "not primary");

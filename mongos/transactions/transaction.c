@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 
 void transaction_reset(struct transaction *t, const bson_t *lsid, int64_t number, enum transaction_state state,
@@ -129,6 +130,9 @@ static void append_writers(const struct transaction *t, bson_t *body) {
 // invariant: nothing is committed but what was answered. Each shard is told how many statements it has answered and
 // refuses another number: else a late copy of the first one, executed after a failover, would be committed alone.
 void transaction_append_commit(const struct transaction *t, const struct participant *p, bson_t *body) {
+  INVARIANT(t->state == TRANSACTION_OPEN || t->state == TRANSACTION_COMMITTING);
+  // Only the coordinator is sent the commit of the writes, because the recovery token names it.
+  INVARIANT(!p->wrote || (t->recovery_shard != NULL && strcmp(p->shard, t->recovery_shard) == 0));
   bool several = p->wrote && transaction_writers(t) > 1;
   bson_append_int32(body, several ? "coordinateCommitTransaction" : "commitTransaction", -1, 1);
   bson_append_int64(body, "statements", -1, p->statements);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
@@ -85,6 +86,7 @@ static bool commit_writes(struct request *r, bson_t *reply, struct error *err) {
     transaction_append_commit(t, p, body);
     return ask_for_client(r, p->shard, body, reply, err);
   }
+  INVARIANT(transaction_writers(t) == 0);
   return true;
 }
 

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
@@ -113,6 +114,9 @@ struct transaction_counts *transactions_counts(struct transactions *all) {
 
 void transaction_set_state(struct router *rt, struct transaction *t, enum transaction_state state, const char *cause) {
   struct transaction_counts *counts = &rt->transactions->counts;
+  // An outcome is final, and an open transaction commits only through the state COMMITTING.
+  INVARIANT(t->state != TRANSACTION_COMMITTED && t->state != TRANSACTION_ABORTED);
+  INVARIANT(state == TRANSACTION_ABORTED || (state == TRANSACTION_COMMITTED && t->state != TRANSACTION_OPEN));
   if (t->state == TRANSACTION_OPEN || t->state == TRANSACTION_COMMITTING) log_end(t, state);
   counts->committed += state == TRANSACTION_COMMITTED;
   counts->aborted += state == TRANSACTION_ABORTED;
@@ -211,6 +215,7 @@ static bool take_up(struct request *r, struct transaction *t, struct error *err)
 static void let_go(struct transaction *t) {
   transaction_times_rest(&t->times);
   mutex_unlock(&t->turn);
+  INVARIANT(t->users > 0);
   t->users--;
 }
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
@@ -173,6 +174,7 @@ static bool prepare_all(struct request *r, struct coordination *c, struct error 
 
 static void tell_all(struct operation *op, struct coordination *c) {
   struct error ignored;
+  INVARIANT(!c->unknown);
   if (c->commit && !fail_point_pause(op, FAIL_hangBeforeSendingCommit, &ignored)) return;
   op_parallel(op, c->n, tell_one, c);
   if (c->commit && fail_point_pause(op, FAIL_hangBeforeDeletingCoordinatorDoc, &ignored)) forget(op, c);
@@ -189,12 +191,11 @@ static void tell_in_background(struct operation *op, void *arg) {
   bson_t *answer = arena_bson(op->arena);
   struct error err = {0};
   const bson_t *question = command_of(op->arena, c, "coordinateCommitTransaction");
-  bool known = !c->unknown;
-  if (!known) {
+  if (c->unknown) {
     bool committed = dispatch_local(c->sh->node.dispatcher, op, "admin", question, answer, &err);
-    known = take_outcome(c, committed, answer, &err);
+    c->unknown = !take_outcome(c, committed, answer, &err);
   }
-  if (known) tell_all(op, c); // else they will ask
+  if (!c->unknown) tell_all(op, c); // else they will ask
   arena_free(c->arena);
 }
 
@@ -216,11 +217,13 @@ static bool decide(struct request *r, struct coordination *c, struct transaction
   if (prepare_all(r, c, err)) {
     // invariant: later than all times at which the others prepared, which their replies carried; and no entry between
     // it and the one that is proposed in this very step.
+    INVARIANT(!failed_one(c));
     c->time = cluster_clock_tick(&c->sh->node.clock);
     c->commit = transaction_decide(r, t, DECISIONS_NS, decision_document(r->op->arena, c), c->time, &c->unknown, err);
   } else {
     transaction_give_up(t);
   }
+  INVARIANT(!c->commit || !c->unknown);
   transaction_coordinated(t);
   c->sh->counters.two_phase_committed += c->commit;
   c->sh->counters.two_phase_aborted += !c->commit && !c->unknown;
