@@ -182,6 +182,23 @@ static void announce(struct repl *r) {
   if (!r->role.leading) transport_tell(r->transport, r->role.known_leader);
 }
 
+// Reads the next entries from the disk into `entries`, and applies them until one has to wait. May yield.
+static void apply_from_disk(struct operation *op, struct repl *r, struct entry **entries) {
+  uint64_t first = r->apply.index + 1;
+  uint64_t left = consensus_commit(r->consensus) - r->apply.index;
+  size_t n = raft_log_read(op, r->log, first, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES, READ_BYTES, entries);
+  // The first entry is kept during an injected lag, so that it is not read again after each sleep.
+  while (n && is_deferred(r, entries[0]) && op_sleep(op, LAG_POLL_MS, NULL)) continue;
+  for (size_t i = 0; i < n; i++) {
+    // A group advances the index by all of its parts or not at all.
+    bool next = r->apply.index + 1 == first + i && !is_deferred(r, entries[i]);
+    // These conditions may have changed during the read.
+    bool held = repl_holds_changes(r);
+    if (next && !held) apply_entry_or_group(op, r, entries[i]);
+    entry_unref(entries[i]);
+  }
+}
+
 // Applies what could not be done at once. Reads from the log what is not in memory any more.
 static void applier(struct operation *op, void *arg) {
   struct repl *r = arg;
@@ -205,18 +222,7 @@ static void applier(struct operation *op, void *arg) {
       apply_entry_or_group(op, r, e);
       entry_unref(e);
     } else {
-      uint64_t first = r->apply.index + 1, left = consensus_commit(r->consensus) - r->apply.index;
-      size_t n =
-          raft_log_read(op, r->log, first, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES, READ_BYTES, entries);
-      bool deferred = false;
-      for (size_t i = 0; i < n; i++) {
-        deferred = deferred || is_deferred(r, entries[i]);
-        // A pause may have begun during the read, and a group advances the index by all of its parts or not at all.
-        if (!repl_holds_changes(r) && !deferred && r->apply.index + 1 == first + i)
-          apply_entry_or_group(op, r, entries[i]);
-        entry_unref(entries[i]);
-      }
-      if (deferred && !op_sleep(op, LAG_POLL_MS, &err)) break;
+      apply_from_disk(op, r, entries);
     }
     bool behind = store_behind(r->store);
     if (!behind && !op_yield_due(op)) continue;
