@@ -124,6 +124,7 @@ static void apply_next(struct repl *r, struct entry *e) {
   INVARIANT_SLOW(e->term == consensus_term_of(r->consensus, index));
   if (e->type == ENTRY_COMMAND) apply_document(r, index, e);
   r->apply.index = index;
+  r->apply.term = e->term;
   consensus_applied(r->consensus, drive_now(), index, e);
 }
 
@@ -164,6 +165,12 @@ static void apply_entry_or_group(struct operation *op, struct repl *r, struct en
     apply_group(op, r, e);
   else
     apply_next(r, e);
+  if (!r->apply.unsettled) return;
+  // The member may have lost its leadership during the entry. Its role must follow before the next entry is applied and
+  // before any fiber runs, because the successor's entries have the indexes of this member's proposals and barriers.
+  r->apply.unsettled = false;
+  proposals_applied(&r->proposals, r->apply.index, r->apply.term);
+  drive_settle(r);
 }
 
 static bool has_committed_work(const struct repl *r) {
@@ -174,7 +181,7 @@ static bool has_committed_work(const struct repl *r) {
 // Tells everybody about what was applied since the last time. Locks are freed before anyone runs.
 static void announce(struct repl *r) {
   ATOMIC_SECTION();
-  proposals_applied(&r->proposals, r->apply.index);
+  proposals_applied(&r->proposals, r->apply.index, r->apply.term);
   initial_sync_applied(r);
   raft_log_release(r->log, repl_confirmed(r));
   roles_applied(r);
@@ -275,7 +282,9 @@ static void set_timer(struct repl *r) {
 
 void drive_settle(struct repl *r) {
   if (!r->consensus || r->shutdown.stopping) return;
-  if (!r->apply.mid_entry) {
+  if (r->apply.mid_entry) {
+    r->apply.unsettled = true;
+  } else {
     ATOMIC_SECTION();
     elections_follow(r);
     roles_follow(r);

@@ -67,6 +67,7 @@ static void step_up(struct operation *op, void *arg) {
 }
 
 static bool can_step_up(const struct repl *r) {
+  if (r->role.leading != consensus_term(r->consensus)) return false; // first_of_term may be another leader's index
   return r->role.leading && r->role.first_of_term && r->apply.index >= r->role.first_of_term &&
          !r->apply.replay_target && !r->role.stepping_up && !r->shutdown.stopping && r->role.state != MEMBER_PRIMARY;
 }

@@ -36,9 +36,10 @@ void proposal_unref(struct proposals *ps, struct proposal *p) {
   free(p);
 }
 
-static void add_sent(struct proposals *ps, struct proposal *p, uint64_t index) {
+static void add_sent(struct proposals *ps, struct proposal *p, uint64_t index, uint64_t term) {
   p->state = PROPOSAL_SENT;
   p->index = index;
+  p->term = term;
   *ps->end = p;
   ps->end = &p->next;
 }
@@ -69,7 +70,8 @@ bool proposals_resume(struct proposals *ps) {
   while (ps->deferred) {
     uint64_t index = ps->submit(ps->ctx, ps->deferred->entry);
     if (!index) return false;
-    add_sent(ps, take_deferred(ps), index);
+    uint64_t term = ps->deferred->entry->term;
+    add_sent(ps, take_deferred(ps), index, term);
   }
   ps->next_deferred = 0;
   return true;
@@ -84,7 +86,7 @@ bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, 
 
 bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry *e, uint64_t ts) {
   uint64_t index = ps->next_deferred ? 0 : ps->submit(ps->ctx, e);
-  if (index) add_sent(ps, p, index);
+  if (index) add_sent(ps, p, index, e->term);
   if (ps->next_deferred) add_deferred(ps, p, e);
   if (p->state == PROPOSAL_OPEN) {
     lock_release_all(&ps->locks, &p->owner);
@@ -116,9 +118,14 @@ static void finish_first(struct proposals *ps, enum proposal_state state, int32_
   finish(ps, p, state, code);
 }
 
-void proposals_applied(struct proposals *ps, uint64_t index) {
+void proposals_applied(struct proposals *ps, uint64_t index, uint64_t term) {
   bool any = false;
-  for (; ps->first && ps->first->index <= index; any = true) finish_first(ps, PROPOSAL_APPLIED, 0);
+  for (; ps->first && ps->first->index <= index; any = true) {
+    if (ps->first->term == term)
+      finish_first(ps, PROPOSAL_APPLIED, 0);
+    else
+      finish_first(ps, PROPOSAL_LOST, ERR_InterruptedDueToReplStateChange);
+  }
   if (any) event_signal(&ps->room);
 }
 

@@ -22,6 +22,7 @@ struct proposal {
   enum proposal_state state;
   int32_t lost_code;
   uint64_t index, ts;  // the index of a deferred proposal is the one that it will get
+  uint64_t term;       // of its entry, once it is sent
   struct entry *entry; // while it is deferred
   size_t bytes;
   struct lock_owner owner;
@@ -64,8 +65,9 @@ bool proposals_resume(struct proposals *ps);
 bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, uint64_t ts);
 // Like proposal_send(), but takes a reference to an existing entry instead of copying a document.
 bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry *e, uint64_t ts);
-void proposals_applied(struct proposals *ps,
-                       uint64_t index); // everything up to `index` is applied: locks are freed, then all are woken
+// Completes the proposals up to `index`, frees their locks and wakes their writers. `term` is the term of the applied
+// entry at `index`. A proposal of another term is lost, because another leader's entry may have replaced it.
+void proposals_applied(struct proposals *ps, uint64_t index, uint64_t term);
 // Releases a few thousand locks of the proposals up to `index`, which must be applied. Returns false if they had none.
 // It divides the work of proposals_applied() for a large transaction.
 bool proposals_release_some(struct proposals *ps, uint64_t index);

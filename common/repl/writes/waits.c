@@ -32,6 +32,7 @@ static bool begin_barrier(struct repl *r) {
 
 static void finish_barrier(struct repl *r) {
   if (!r->barriers.index || repl_confirmed(r) < r->barriers.index) return;
+  if (consensus_term(r->consensus) != r->role.leading) return; // another leader's entry may have that index
   r->barriers.index = 0;
   r->barriers.finished = r->barriers.begun;
 }

@@ -67,7 +67,7 @@ static void apply_up_to(struct world *w, uint64_t index) {
     entry_doc(w->log[++w->applied], &doc);
     changes_each(&doc, apply_change, w);
   }
-  proposals_applied(&w->r->proposals, index);
+  proposals_applied(&w->r->proposals, index, 0);
 }
 
 // The log: late, in groups; now and then leadership is lost, and a part of what was under way with it.
