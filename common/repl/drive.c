@@ -200,7 +200,7 @@ static void apply_from_disk(struct operation *op, struct repl *r, struct entry *
     // A group advances the index by all of its parts or not at all.
     bool next = r->apply.index + 1 == first + i && !is_deferred(r, entries[i]);
     // These conditions may have changed during the read.
-    bool held = repl_holds_changes(r);
+    bool held = repl_holds_changes(r) || store_holds(r->store);
     if (next && !held) apply_entry_or_group(op, r, entries[i]);
     entry_unref(entries[i]);
   }
@@ -248,7 +248,7 @@ static void apply_committed(struct repl *r) {
   }
   if (r->apply.fiber_runs || initial_sync_holds_apply(r) || !has_committed_work(r)) return;
   int64_t start = clock_mono_us();
-  bool all = r->shutdown.stopping || !store_holds(r->store);
+  bool all = !store_holds(r->store);
   while (all && r->apply.index < consensus_commit(r->consensus)) {
     struct entry *e = raft_log_get(r->log, r->apply.index + 1);
     all = e && !is_long(e) && !is_held(r, e) && !is_deferred(r, e) && clock_mono_us() - start < tunables.apply_slice_us;

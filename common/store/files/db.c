@@ -295,13 +295,10 @@ void db_free(struct db *d) {
 
 // --- transactions ---
 
-static void begin(struct db *d) {
+void db_read(struct db *d) {
+  if (d->txn != DB_IDLE) return;
   db_run(d, d->begin);
   d->txn = DB_READ;
-}
-
-void db_read(struct db *d) {
-  if (d->txn == DB_IDLE) begin(d);
 }
 
 void db_write(struct db *d) {
@@ -310,7 +307,8 @@ void db_write(struct db *d) {
   // A transaction that has read may stand on a state that another process has changed since (somebody's sqlite3);
   // SQLite would not let it write. So writing begins in a new one.
   if (d->txn == DB_READ) db_run(d, d->commit);
-  begin(d);
+  // SQLite waits for the write lock only at the start of a transaction, and not if a read transaction begins to write.
+  db_run(d, db_cached(d, "BEGIN IMMEDIATE"));
   d->txn = DB_WRITE;
   d->since_ms = clock_mono_ms();
 }
