@@ -65,6 +65,13 @@ struct consensus_output drive_output(struct repl *r) {
 
 // --- applying ---
 
+// Returns the last index that may be applied. Other members can commit an entry before this member has stored it. If
+// it reached a data file first, a crash would leave data that no entry of this member's log explains.
+static uint64_t last_applicable(const struct repl *r) {
+  uint64_t commit = consensus_commit(r->consensus), durable = raft_log_durable(r->log);
+  return commit < durable ? commit : durable;
+}
+
 // Only the applier's fiber takes such an entry.
 static bool is_long(const struct entry *e) {
   return e->len > (size_t)tunables.long_entry_bytes || group_is_part(e, NULL);
@@ -145,7 +152,7 @@ static void apply_parts(struct repl *r, struct entry *const *parts, size_t n) {
 // Continues with `part`, which is the next entry. May yield, and may return without having applied anything.
 static void apply_group(struct operation *op, struct repl *r, const struct entry *part) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  uint64_t index = r->apply.index + 1, commit = consensus_commit(r->consensus);
+  uint64_t index = r->apply.index + 1, commit = last_applicable(r);
   uint32_t left;
   (void)group_is_part(part, &left);
   enum group_state state = group_state(op, r->log, part, index, commit);
@@ -174,7 +181,7 @@ static void apply_entry_or_group(struct operation *op, struct repl *r, struct en
 }
 
 static bool has_committed_work(const struct repl *r) {
-  uint64_t commit = consensus_commit(r->consensus);
+  uint64_t commit = last_applicable(r);
   return r->apply.index < commit && r->apply.pending_at != commit;
 }
 
@@ -192,7 +199,7 @@ static void announce(struct repl *r) {
 // Reads the next entries from the disk into `entries`, and applies them until one has to wait. May yield.
 static void apply_from_disk(struct operation *op, struct repl *r, struct entry **entries) {
   uint64_t first = r->apply.index + 1;
-  uint64_t left = consensus_commit(r->consensus) - r->apply.index;
+  uint64_t left = last_applicable(r) - r->apply.index;
   size_t n = raft_log_read(op, r->log, first, left < READ_ENTRIES ? (size_t)left : READ_ENTRIES, READ_BYTES, entries);
   // The first entry is kept during an injected lag, so that it is not read again after each sleep.
   while (n && is_deferred(r, entries[0]) && op_sleep(op, LAG_POLL_MS, NULL)) continue;
@@ -249,7 +256,7 @@ static void apply_committed(struct repl *r) {
   if (r->apply.fiber_runs || initial_sync_holds_apply(r) || !has_committed_work(r)) return;
   int64_t start = clock_mono_us();
   bool all = !store_holds(r->store);
-  while (all && r->apply.index < consensus_commit(r->consensus)) {
+  while (all && r->apply.index < last_applicable(r)) {
     struct entry *e = raft_log_get(r->log, r->apply.index + 1);
     all = e && !is_long(e) && !is_held(r, e) && !is_deferred(r, e) && clock_mono_us() - start < tunables.apply_slice_us;
     if (all) apply_next(r, e);
