@@ -57,9 +57,16 @@ static struct position take_position(const bson_t *from, const char *name) {
   return (struct position){(uint64_t)doc_i64(&sub, "index", 0), (uint64_t)doc_i64(&sub, "term", 0)};
 }
 
+// Returns the highest index that this member knows to be committed. After a start, its data files can have entries that
+// Raft has not reported as committed yet.
+static uint64_t known_commit(const struct repl *r) {
+  uint64_t commit = consensus_commit(r->consensus);
+  return commit > r->apply.replay_target ? commit : r->apply.replay_target;
+}
+
 void survivors_describe(const struct repl *r, bson_t *reply) {
   const struct consensus *c = r->consensus;
-  uint64_t last = consensus_last(c), commit = consensus_commit(c);
+  uint64_t last = consensus_last(c), commit = known_commit(r);
   append_position(reply, "last", last, consensus_term_of(c, last));
   append_position(reply, "commit", commit, consensus_term_of(c, commit));
   BSON_APPEND_INT64(reply, "term", (int64_t)consensus_term(c));
@@ -199,6 +206,13 @@ static bool go_on(struct operation *op, struct repl *r, bson_t *config, const st
   uint64_t term = consensus_term(r->consensus);
   struct members members = {0};
   if (is_led(r)) return error_set(err, ERR_ConfigurationInProgress, "the set has a primary again");
+  if (r->apply.replay_target > consensus_last(r->consensus))
+    return error_set(err, ERR_UserDataInconsistent,
+                     "the data files of %s have changes up to entry %llu, but its Raft log ends at entry %llu, so it "
+                     "cannot make them consistent. Start a member that has these entries and add it to the "
+                     "configuration, force a configuration without this member on another one, or restore a backup",
+                     r->self, (unsigned long long)r->apply.replay_target,
+                     (unsigned long long)consensus_last(r->consensus));
   members_add(&members, r->id, r->self, ROLE_VOTER);
   for (size_t i = 0; i < n; i++) {
     if (others[i].term > term) term = others[i].term;
@@ -278,7 +292,7 @@ bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, 
   struct position commit = take_position(told, "commit");
   if (!survivors_left_behind(r, told)) return true; // nothing new
   // Nothing was committed here since the other one compared.
-  if (consensus_commit(r->consensus) != commit.index)
+  if (known_commit(r) != commit.index)
     return error_set(err, ERR_ConflictingOperationInProgress, "this member has accepted newer writes");
   log_warn("REPL", "Accepted a forced configuration", "config:b", config);
   r->forced.has_former = config_set_id(r->config, &r->forced.former);
