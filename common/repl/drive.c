@@ -309,6 +309,8 @@ void drive_durable(void *ctx, size_t votes, size_t appends, bool installed) {
   if (votes) transport_release(r->transport, votes);
   if (appends) consensus_persisted(r->consensus, drive_now(), appends);
   if (installed) initial_sync_durable(r);
+  // A leader still has to send its unapplied entries, and write_admit() limits them.
+  if (!r->role.leading) raft_log_limit_backlog(r->log);
   if (!r->shutdown.stopping)
     drive_settle(r);
   else

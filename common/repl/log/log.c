@@ -145,6 +145,10 @@ void raft_log_release(struct raft_log *log, uint64_t applied) {
     ring_drop_first(log);
 }
 
+void raft_log_limit_backlog(struct raft_log *log) {
+  while (log->ring_bytes > (size_t)tunables.log_backlog_bytes && log->base <= log->durable) ring_drop_first(log);
+}
+
 void raft_log_defer_checkpoints(struct raft_log *log, bool defer) {
   log->defers_checkpoints = defer;
 }

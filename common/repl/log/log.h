@@ -55,6 +55,8 @@ size_t raft_log_read(struct operation *op, struct raft_log *log, uint64_t from, 
                      struct entry **out);
 // Entries up to `applied` are kept in memory only as a cache from now on.
 void raft_log_release(struct raft_log *log, uint64_t applied);
+// Frees the oldest durable entries, even if they are not applied, until the entries in memory are within a fixed limit.
+void raft_log_limit_backlog(struct raft_log *log);
 
 // --- sizes, for pacing; exact to within 64 entries or 1 MiB and an entry, whichever is less ---
 uint64_t raft_log_bytes_after(const struct raft_log *log, uint64_t index); // of data in the entries after it
