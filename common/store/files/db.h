@@ -27,7 +27,9 @@ enum db_transaction { DB_IDLE, DB_READ, DB_WRITE };
 // The bytes of a page. Pages of 8 KiB make scans 5% faster, but scattered writes to a large index half as fast.
 enum { DB_PAGE = 4096 };
 enum {
-  DB_DESCRIPTORS = 3, // of an open database: the file, its WAL and the WAL's index
+  // An open database has descriptors for the file, its WAL and the WAL's index. SQLite also keeps the descriptor of a
+  // closed second connection, such as a checkpoint's, because closing it would release the first connection's locks.
+  DB_DESCRIPTORS = 4,
 };
 
 struct db_limits {     // bytes
@@ -161,7 +163,7 @@ void db_meta_remove(struct db *d, const char *name);
 void db_fatal(const struct db *d, const char *operation) __attribute__((noreturn));
 const char *db_advice(int code); // Returns what a user can do about an error code of SQLite.
 
-// Whether the process has too few descriptors left to open a database: it needs three.
+// Whether the process has too few descriptors left to open a database.
 bool file_no_descriptors(void);
 // Opens the WAL of a database for reading, on any thread. Returns the descriptor, which the caller closes, or -1.
 int file_open_wal(const char *path);
