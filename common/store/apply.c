@@ -1,8 +1,8 @@
 // Applying entries of the log.
 //
 // Each database an entry concerns decides by its own applied index whether it has the entry already (store_touch), is
-// written in its open transaction, and stands at the entry when the entry is complete. It is never committed in
-// between.
+// written in its open transaction, and stands at the entry when the entry is complete. It is committed in between only
+// if its descriptors are needed for another file (touched.c).
 #include <string.h>
 
 #include "common/base/clock.h"
@@ -204,6 +204,7 @@ static void pause_if_due(struct application *a) {
 static bool apply_next(void *ctx, const struct change *c) {
   struct application *a = ctx;
   a->store->last_change = bson_get_data(&c->raw) + c->raw.len >= a->end;
+  a->store->change++;
   apply_change(a->store, c);
   arena_reset(a->store->arena);
   pause_if_due(a);
@@ -227,6 +228,7 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   struct memory_account *account = memory_charge_to(NULL);
   if (s->active) scans_save_all(s);
   s->entry = index;
+  s->change = 0;
   s->last_ts = entry_ts(entry);
   if (!doc_timestamp(entry, "at", &s->entry_at)) s->entry_at = s->last_ts;
   if (!doc_timestamp(entry, "prepared", &s->history.prepared_at)) s->history.prepared_at = 0;

@@ -135,6 +135,7 @@ struct store {
   struct db *all;             // every database, open or not
   struct db *newest, *oldest; // open range and ids files, by last use
   size_t n_open, max_open;
+  size_t most_open; // the limit while an entry needs more than max_open; it follows the limit on descriptors
   struct memory_pool spare_dbs;
   size_t n_known;                      // databases in `all`
   uint64_t unread;                     // reads of files that could not be opened
@@ -161,6 +162,7 @@ struct store {
   uint64_t entry;
   int64_t entry_wall;
   int64_t entry_ms;         // clock_mono_ms() when its application began
+  uint32_t change;          // the number of the change that is being applied, from 1
   bool last_change;         // the change being applied is its last
   bool in_group;            // it is a part of an entry group (entry_group.h)
   void (*pause)(void *ctx); // as passed to store_apply_long()
@@ -224,8 +226,11 @@ void file_destroy(struct store_file *f);
 // --- the entry being applied (touched.c) ---
 bool store_touch(struct store *s,
                  struct db *d); // whether the open database needs the entry; then in a write transaction
-// The database needs nothing more of this entry: if the change being applied is the last one, it need not stay open for
-// the rest.
+// Returns true if the database already has the change that is being applied. It need not be open.
+bool store_has_change(const struct store *s, const struct db *d);
+// Lets a database be committed and closed in the middle of the entry. Its last change must be complete.
+void store_suspend_file(struct db *d);
+// Reports that the database needs nothing more of the change that is being applied, so that it can be closed.
 void store_end_file(struct store *s, struct db *d);
 void core_mark_stale(struct collection_core *c);
 // A collection of this name is gone, with this entry: views of earlier times cannot say what it was.

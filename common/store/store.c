@@ -199,10 +199,10 @@ void store_free(struct store *s) {
 }
 
 // The open files may take a third of the descriptors. Connections and the jobs of the thread pool need the others.
-static size_t default_open_files(void) {
+static size_t affordable_files(void) {
   struct rlimit limit;
   size_t files = getrlimit(RLIMIT_NOFILE, &limit) == 0 ? limit.rlim_cur / 3 / DB_DESCRIPTORS : SIZE_MAX;
-  return files < (size_t)tunables.open_files ? files : (size_t)tunables.open_files;
+  return files > LEAST_OPEN_FILES ? files : LEAST_OPEN_FILES;
 }
 
 struct store *store_alloc(const char *base, uint64_t generation, const char *role) {
@@ -211,7 +211,8 @@ struct store *store_alloc(const char *base, uint64_t generation, const char *rol
   s->role = string_new("%s", role);
   s->lock_fd = -1;
   s->limits = *db_default_limits();
-  s->max_open = default_open_files();
+  s->most_open = affordable_files();
+  s->max_open = s->most_open < (size_t)tunables.open_files ? s->most_open : (size_t)tunables.open_files;
   s->by_ns = map_new();
   s->by_uuid = map_new();
   s->files = map_new();
@@ -252,6 +253,7 @@ struct store *store_open(const struct store_options *o, struct error *err) {
   policy_start(s, o->cache_bytes);
   if (o->max_open_files) s->max_open = o->max_open_files;
   if (s->max_open < LEAST_OPEN_FILES) s->max_open = LEAST_OPEN_FILES;
+  if (s->most_open < s->max_open) s->most_open = s->max_open;
   if (lock_directory(s, err) && load_generation(s, o, err)) return s;
   store_free(s);
   return NULL;

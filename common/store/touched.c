@@ -1,12 +1,22 @@
 // What the entry that is being applied has touched, and what becomes of that at its end.
+//
+// An entry can write to more files than the process may have open. A file is then committed and closed between two
+// changes. It stores how many changes of the entry it has, so that a replay skips exactly those.
 #include "common/base/invariant.h"
 #include "common/store/internal.h"
 
 enum { MAX_NAMES = 10000 };
 
+bool store_has_change(const struct store *s, const struct db *d) {
+  if (d->entry == s->entry) return false;
+  return s->entry <= d->applied || s->entry < d->partial.entry ||
+         (s->entry == d->partial.entry && s->change <= d->partial.changes);
+}
+
 bool store_touch(struct store *s, struct db *d) {
+  if (store_has_change(s, d)) return false;
+  d->change = s->change;
   if (d->entry == s->entry) return true;
-  if (s->entry <= d->applied) return false;
   INVARIANT(d->sql && !d->entry);
   if (d->txn != DB_WRITE) policy_transaction_begins(s, d);
   db_write(d);
@@ -17,7 +27,14 @@ bool store_touch(struct store *s, struct db *d) {
   return true;
 }
 
+void store_suspend_file(struct db *d) {
+  d->partial = (struct entry_prefix){d->entry, d->change};
+  d->entry = 0;
+}
+
 static void complete(struct store *s, struct db *d) {
+  // No later change has named a file that is still suspended, so the prefix that it stores stands for the whole entry.
+  if (!d->entry && d->partial.entry == s->entry) d->applied = s->entry;
   if (!d->entry) return;
   INVARIANT(d->entry > d->applied && d->txn == DB_WRITE);
   d->applied = d->entry;
@@ -26,8 +43,11 @@ static void complete(struct store *s, struct db *d) {
 }
 
 void store_end_file(struct store *s, struct db *d) {
-  if (!s->last_change || d == &s->internal) return;
-  complete(s, d);
+  if (d == &s->internal) return;
+  if (s->last_change)
+    complete(s, d);
+  else if (s->n_open >= s->most_open)
+    store_suspend_file(d);
   store_trim_open(s);
 }
 

@@ -66,7 +66,7 @@ static void need_ids(struct collection_core *c) {
     log_fatal("STORAGE", "Failed to open a data file; exiting", "error:e", &err);
   }
   // One that is there, and has not come to this entry, is of an earlier life of the collection (removal.c).
-  if (c->ids->db.sql && c->ids->db.applied < c->store->entry) catalog_add_stale_ids(c, 0);
+  if (c->ids->db.sql && db_newest_entry(&c->ids->db) < c->store->entry) catalog_add_stale_ids(c, 0);
 }
 
 static void new_file(struct collection_core *c, uint32_t id, enum file_state state, struct key min, struct key max) {

@@ -293,6 +293,24 @@ void db_free(struct db *d) {
   d->path = NULL;
 }
 
+// --- the position in the log ---
+
+bool db_follow_position(struct db *d) {
+  uint64_t applied = (uint64_t)db_meta_i64(d, "applied", 0);
+  struct entry_prefix stored = {(uint64_t)db_meta_i64(d, "partialEntry", 0),
+                                (uint32_t)db_meta_i64(d, "partialChanges", 0)};
+  bool further = applied > d->applied;
+  if (further) d->applied = applied;
+  if (stored.entry <= d->applied || stored.entry < d->partial.entry) return further;
+  if (stored.entry == d->partial.entry && stored.changes <= d->partial.changes) return further;
+  d->partial = stored;
+  return true;
+}
+
+uint64_t db_newest_entry(const struct db *d) {
+  return d->partial.entry > d->applied ? d->partial.entry : d->applied;
+}
+
 // --- transactions ---
 
 void db_read(struct db *d) {
@@ -320,6 +338,10 @@ void db_prepare_commit(struct db *d) {
   if (d->owner_ops) d->owner_ops->before_commit(d->owner);
   if (d->stamp) d->stamp(d->store, d);
   db_meta_set_i64(d, "applied", (int64_t)d->applied);
+  if (d->partial.entry > d->applied) {
+    db_meta_set_i64(d, "partialEntry", (int64_t)d->partial.entry);
+    db_meta_set_i64(d, "partialChanges", d->partial.changes);
+  }
   d->prepared = true;
 }
 

@@ -54,14 +54,22 @@ struct db_owner {
   void (*before_create)(void *owner); // creates the directory for a database that has been in memory
 };
 
+// The first changes of a log entry. A file stores this if it is committed in the middle of that entry (touched.c).
+struct entry_prefix {
+  uint64_t entry;   // it has no meaning unless it is above the file's applied index
+  uint32_t changes; // the file has the effects of this many changes
+};
+
 struct db {
   char *path;
-  sqlite3 *sql;       // NULL = closed
-  bool missing;       // there is no such file (yet)
-  uint64_t applied;   // the last entry that is in it, the open transaction included
-  uint64_t entry;     // the entry that is being applied to it (0 = none): `applied` once that is complete
-  uint64_t committed; // `applied` as of the last commit
-  uint64_t identity;  // as stored in the file (pairing.h); 0 = none
+  sqlite3 *sql;                // NULL = closed
+  bool missing;                // there is no such file (yet)
+  uint64_t applied;            // the last entry that is in it, the open transaction included
+  uint64_t entry;              // the entry that is being applied to it (0 = none): `applied` once that is complete
+  uint32_t change;             // the number of the last change of that entry that has written to it
+  struct entry_prefix partial; // the part that it has of an entry after `applied`
+  uint64_t committed;          // `applied` as of the last commit
+  uint64_t identity;           // as stored in the file (pairing.h); 0 = none
   enum db_transaction txn;
   int64_t since_ms;   // when the transaction began to write
   size_t dirty_bytes; // what it wrote, estimated
@@ -111,6 +119,10 @@ bool db_open_in_memory(struct db *d, struct memory_pool *pool);
 void db_close(struct db *d, bool checkpoint); // commits; without checkpoint the WAL stays beside the file
 void db_discard(struct db *d); // closes a file that is not needed any more: without what was not committed
 void db_free(struct db *d);    // of a closed one: what it owns, not the struct
+
+// Advances `applied` and `partial` to the values that an open file stores. Returns false if these are not further on.
+bool db_follow_position(struct db *d);
+uint64_t db_newest_entry(const struct db *d); // Returns the last entry of which the file has any change.
 
 void db_read(struct db *d);
 void db_write(struct db *d);

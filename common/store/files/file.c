@@ -18,7 +18,7 @@
 #include "common/store/files/disk_space.h"
 #include "common/store/internal.h"
 
-enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 }; // forgotten files, three descriptors each
+enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 }; // forgotten files, if the limit on descriptors allows it
 
 char *file_path(const struct store *s, const uint8_t uuid[16], const char *name) {
   char text[37];
@@ -118,7 +118,7 @@ static bool can_be_made_anew(struct store *s, struct db *d, uint64_t created, st
 }
 
 static void note_applied(struct store *s, const struct db *d) {
-  if (d->applied > s->replay_target) s->replay_target = d->applied;
+  if (db_newest_entry(d) > s->replay_target) s->replay_target = db_newest_entry(d);
 }
 
 // After an upgrade of a library, or on a copy of another member's file.
@@ -135,14 +135,15 @@ static void renew_indexes(struct store_file *f) {
 static bool load_range(struct store_file *f, struct error *err) {
   struct db *d = &f->own_db;
   if (!db_open(d, false, err)) return can_be_made_anew(f->store, d, f->created, err);
-  d->applied = (uint64_t)db_meta_i64(d, "applied", 0);
+  d->applied = 0;
+  (void)db_follow_position(d);
   if (!table_load(&f->table, err)) {
     bool anew = is_newer_than_snapshot(f->store, f->created);
     db_close(d, true);
     if (!anew) return false;
     unlink_database(d->path);
     d->applied = f->created - 1;
-    d->committed = d->identity = 0;
+    d->committed = d->identity = d->partial.entry = 0;
     *err = (struct error){0};
     return true;
   }
@@ -193,12 +194,9 @@ static bool cannot_open(struct store *s, struct db *d, bool applying, const stru
 // the transactions that stood behind it are valid again once the WAL is read anew, which is when the file is opened.
 // They are effects of entries that the log has: the file just stands further on than it did when it was closed.
 static bool follow_wal(struct store_file *f, struct error *err) {
-  struct db *d = f->table.db;
-  uint64_t applied = (uint64_t)db_meta_i64(d, "applied", 0);
-  if (applied <= d->applied) return true;
+  if (!db_follow_position(f->table.db)) return true;
   if (!table_load(&f->table, err)) return false;
   pending_rows_restore(&f->table);
-  d->applied = applied;
   core_show_counters(f);
   return true;
 }
@@ -241,7 +239,7 @@ static void open_new_range(struct store_file *f) {
 bool file_touch(struct store_file *f) {
   struct store *s = f->store;
   struct db *d = f->table.db;
-  if (d->entry != s->entry && s->entry <= d->applied) return false;
+  if (store_has_change(s, d)) return false;
   if (f->table.exists) {
     if (d->in_memory && !d->entry && !fits_in_memory(s, d)) db_commit(d);
     (void)open_range(f, true);
@@ -273,8 +271,9 @@ static void close_forgotten(struct store_file *f) {
 // files while writes wait. Not any number of them: what is past the limit is closed, and its scans end with an error
 // (QueryPlanKilled).
 static void keep_open(struct store_file *f) {
-  f->kept_open = f->scans ? f->store->n_kept < MAX_KEPT_OPEN && file_read(f)
-                          : f->store->n_kept < MAX_KEPT_IDLE && f->own_db.sql != NULL;
+  size_t kept = f->store->n_kept, most = f->store->most_open / 2;
+  f->kept_open = f->scans ? kept < MAX_KEPT_OPEN && kept < most && file_read(f)
+                          : kept < MAX_KEPT_IDLE && kept < most / 4 && f->own_db.sql != NULL;
   f->store->n_kept += f->kept_open;
 }
 
@@ -324,7 +323,8 @@ bool ids_load(struct collection_core *c, struct error *err) {
   d->applied = c->ids_since - 1;
   store_add_db(c->store, d);
   if (!ids_open(c->ids, false, err)) return can_be_made_anew(c->store, d, c->ids_since, err);
-  d->applied = (uint64_t)db_meta_i64(d, "applied", 0);
+  d->applied = 0;
+  (void)db_follow_position(d);
   d->fresh = is_newer_than_snapshot(c->store, c->ids_since);
   if (!pairing_check_file(c->store, d, err)) {
     db_discard(d);
@@ -349,8 +349,7 @@ static bool open_ids(struct collection_core *c, bool applying) {
     must_make_directory(c->store, c->uuid);
   }
   if (!open_db(c->store, d, applying, c->ids, &err)) return cannot_open(c->store, d, applying, &err);
-  uint64_t applied = (uint64_t)db_meta_i64(d, "applied", 0); // as follow_wal()
-  if (applied > d->applied) d->applied = applied;
+  (void)db_follow_position(d); // as follow_wal()
   store_opened(c->store, d);
   return true;
 }
@@ -363,7 +362,7 @@ bool ids_read(struct collection_core *c) {
 
 bool ids_touch(struct collection_core *c) {
   struct store *s = c->store;
-  if (!c->ids || (c->ids->db.entry != s->entry && s->entry <= c->ids->db.applied)) return false;
+  if (!c->ids || store_has_change(s, &c->ids->db)) return false;
   (void)open_ids(c, true);
   return store_touch(s, &c->ids->db);
 }

@@ -1,8 +1,8 @@
 // The open databases: a bounded number of them.
 //
 // The catalog and internal.sqlite stay open. Range and ids files are opened when they are used; past the limit the one
-// that was used longest ago is closed, unless a scan stands in it, an entry is being applied to it or a job of the pool
-// works on it.
+// that was used longest ago is closed, unless a scan stands in it or a job of the pool works on it. The files of the
+// entry that is being applied are closed only if the descriptors run short.
 #include "common/store/internal.h"
 
 void store_add_db(struct store *s, struct db *d) {
@@ -51,12 +51,14 @@ void store_closed(struct store *s, struct db *d) {
   s->n_open--;
 }
 
-// Closes those that were used longest ago until no more than `most` are open, as far as they can be closed.
-static void close_oldest(struct store *s, size_t most) {
+// Closes those that were used longest ago until no more than `most` are open, as far as they can be closed. If
+// `in_entry` is true, that includes the files that earlier changes of the current entry have written.
+static void close_oldest(struct store *s, size_t most, bool in_entry) {
   struct db *d = s->oldest;
   while (s->n_open > most && d) {
     struct db *newer = d->newer;
-    if (!d->pins && !d->entry && !d->checkpointing) {
+    if (!d->pins && !d->checkpointing && (!d->entry || (in_entry && d->change < s->change))) {
+      if (d->entry) store_suspend_file(d);
       // Without a checkpoint where there is something to copy, which could take long; store_tick() does that later.
       db_commit(d);
       db_close(d, d->wal_bytes == 0);
@@ -67,13 +69,15 @@ static void close_oldest(struct store *s, size_t most) {
 }
 
 void store_trim_open(struct store *s) {
-  close_oldest(s, s->max_open);
+  close_oldest(s, s->max_open, false);
+  close_oldest(s, s->most_open, true);
 }
 
 bool store_free_descriptors(struct store *s) {
   size_t open = s->n_open;
   if (!open || !file_no_descriptors()) return false;
-  close_oldest(s, open - 1);
+  close_oldest(s, open - 1, false);
+  close_oldest(s, open - 1, true);
   return s->n_open < open;
 }
 

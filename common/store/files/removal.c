@@ -235,8 +235,8 @@ static void note_applied(struct walk *w, const uint8_t uuid[16], uint32_t id, bo
   struct db d = {.path = (char *)path};
   struct error err = {0};
   if (!db_open(&d, false, &err)) return; // the replay makes it again, or it is removed
-  uint64_t applied = (uint64_t)db_meta_i64(&d, "applied", 0);
-  if (applied > w->applied) w->applied = applied;
+  (void)db_follow_position(&d);
+  if (db_newest_entry(&d) > w->applied) w->applied = db_newest_entry(&d);
   db_close(&d, true);
 }
 
