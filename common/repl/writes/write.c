@@ -439,9 +439,10 @@ bool write_admit(struct operation *op, struct repl *r, struct error *err) {
   while (store_free_bytes(r->store) < LEAST_FREE_BYTES && store_gives_back(r->store, since))
     if (!op_sleep(op, BEHIND_MS, err)) return false;
   if (store_free_bytes(r->store) < LEAST_FREE_BYTES)
-    return error_set(err, ERR_OutOfDiskSpace,
-                     "less than %d MiB are free in the file system of the data directory: writes are refused",
-                     LEAST_FREE_BYTES >> 20);
+    return error_set(
+        err, ERR_OutOfDiskSpace,
+        "less than %d MiB or %d inodes are free in the file system of the data directory: writes are refused",
+        LEAST_FREE_BYTES >> 20, LEAST_FREE_BYTES >> 20);
   while (ps->bytes >= (size_t)tunables.in_flight_bytes)
     if (!event_wait(op, &ps->room, err)) return wait_failed(op, err, "earlier writes to be replicated");
   while (store_behind(r->store)) // a checkpoint does not keep up with the writing

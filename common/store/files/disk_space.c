@@ -8,11 +8,15 @@
 
 #include "common/base/log.h"
 
-enum { AGAIN_US = 100000 };
+enum { AGAIN_US = 100000, FEW_INODES = 128, INODE_BYTES = 1 << 20 };
 
 uint64_t room_left(const char *path) {
   struct statvfs v;
-  return statvfs(path, &v) == 0 ? (uint64_t)v.f_bavail * v.f_frsize : UINT64_MAX;
+  if (statvfs(path, &v) != 0) return UINT64_MAX;
+  uint64_t bytes = (uint64_t)v.f_bavail * v.f_frsize;
+  if (!v.f_files || v.f_favail >= FEW_INODES) return bytes; // f_files is 0 if the file system has no such limit
+  uint64_t by_inodes = (uint64_t)v.f_favail * INODE_BYTES;
+  return by_inodes < bytes ? by_inodes : bytes;
 }
 
 static bool finds_no_room(int (*attempt)(void *arg), void *arg, int *result) {

@@ -10,7 +10,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-uint64_t room_left(const char *path); // bytes, in its file system; UINT64_MAX: not known
+// Returns the free bytes of the path's file system, or UINT64_MAX if they are unknown. If few inodes are free, it returns
+// at most 1 MiB for each, so that every threshold of free space also applies to inodes.
+uint64_t room_left(const char *path);
 // Runs attempt(arg) until it gives 0, or fails with another errno than that of a full disk; returns what it gave.
 int room_await(const char *path, int (*attempt)(void *arg), void *arg);
 

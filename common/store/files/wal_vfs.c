@@ -5,8 +5,10 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "common/base/durability.h"
+#include "common/base/memory.h"
 #include "common/store/files/disk_space.h"
 
 enum {
@@ -186,6 +188,20 @@ static int patient_write(sqlite3_file *file, const void *data, int n, sqlite3_in
   return room_await(patience_of(file)->path, try_write, &(struct writing){file, data, n, at});
 }
 
+// Creates the file without a descriptor, because closing one would release the locks of another thread's connection.
+static int try_create(void *path) {
+  return mknod(path, S_IFREG | 0600, 0);
+}
+
+// Creates a file that SQLite has failed to open, and waits if the disk has no room or no inode for it. SQLite's errno does
+// not show that cause, because it tries to open the file read-only afterwards. Returns true if it created the file.
+static bool create_patiently(const char *path, const char *suffix) {
+  char *name = string_new("%s%s", path, suffix);
+  bool created = room_await(name, try_create, name) == 0;
+  free(name);
+  return created;
+}
+
 struct mapping {
   sqlite3_file *file;
   int region, bytes, extend;
@@ -198,7 +214,10 @@ static int try_map(void *arg) {
 }
 
 static int patient_map(sqlite3_file *file, int region, int bytes, int extend, volatile void **out) {
-  return room_await(patience_of(file)->path, try_map, &(struct mapping){file, region, bytes, extend, out});
+  const char *path = patience_of(file)->path;
+  struct mapping m = {file, region, bytes, extend, out};
+  int rc = room_await(path, try_map, &m);
+  return (rc & 0xff) == SQLITE_CANTOPEN && create_patiently(path, "-shm") ? room_await(path, try_map, &m) : rc;
 }
 
 static int skip_sync(sqlite3_file *file, int flags) {
@@ -207,6 +226,8 @@ static int skip_sync(sqlite3_file *file, int flags) {
 
 static int open_patient(sqlite3_vfs *lower, const char *path, sqlite3_file *file, int flags, int *out_flags) {
   int rc = lower->xOpen(lower, path, file, flags, out_flags);
+  if ((rc & 0xff) == SQLITE_CANTOPEN && path && flags & SQLITE_OPEN_CREATE && create_patiently(path, ""))
+    rc = lower->xOpen(lower, path, file, flags, out_flags);
   if (rc != SQLITE_OK) return rc;
   struct patience *p = (struct patience *)((char *)file + lower->szOsFile);
   *p = (struct patience){*file->pMethods, file->pMethods, path};
