@@ -409,9 +409,19 @@ static void free_place(struct log_file *f) {
   f->holds = false;
 }
 
+// A reader can hold the write lock for a moment, and SQLite does not wait for it while this connection holds its place.
+static void begin(struct log_file *f) {
+  int rc = sqlite3_step(f->statements[BEGIN]);
+  if (rc != SQLITE_DONE && (!f->holds || (rc & 0xff) != SQLITE_BUSY)) fail(f, f->write, statement_text[BEGIN]);
+  (void)sqlite3_reset(f->statements[BEGIN]);
+  if (rc == SQLITE_DONE) return;
+  free_place(f);
+  step(f, BEGIN);
+}
+
 void log_file_write(struct log_file *f, struct log_op *const *ops, size_t n) {
   hold_place(f);
-  step(f, BEGIN);
+  begin(f);
   for (size_t i = 0; i < n; i++) write_op(f, ops[i]);
   commit(f);
 }
@@ -432,7 +442,7 @@ bool log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *o
   if (rc != SQLITE_ROW && rc != SQLITE_DONE) fail(f, f->write, "looking for old entries");
   (void)sqlite3_reset(s);
   if (!rows) return false;
-  step(f, BEGIN);
+  begin(f);
   bind_u64(f, CUT, 1, (uint64_t)last);
   step(f, CUT);
   commit(f);
