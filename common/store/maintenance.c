@@ -63,19 +63,31 @@ struct checkpoint_job {
   const char *path;
   bool last;      // no other connection is open: the WAL is to go
   bool new_names; // of the file or its WAL: db_sync_names()
+  bool guarded;   // the WAL may be fully copied, and the event loop may commit during the job
   int mode;       // of sqlite3_wal_checkpoint_v2(); 0 is PASSIVE
   int rc, wal_frames, copied_frames;
 };
 
+// SQLite up to 3.51.2 can damage a file if a checkpoint starts on a fully copied WAL while another connection's commit
+// resets that WAL. A reader prevents this. If the WAL is fully copied, the reader keeps the checkpoint from writing to the
+// file. Otherwise, it keeps the WAL from being reset.
+static int open_guard(const char *path, sqlite3 **guard) {
+  int rc = sqlite3_open_v2(path, guard, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, wal_vfs());
+  if (rc == SQLITE_OK) rc = sqlite3_db_config(*guard, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
+  return rc == SQLITE_OK ? sqlite3_exec(*guard, "BEGIN; PRAGMA schema_version", NULL, NULL, NULL) : rc;
+}
+
 static void run_checkpoint(void *arg) {
   struct checkpoint_job *j = arg;
-  sqlite3 *sql = NULL;
+  sqlite3 *sql = NULL, *guard = NULL;
   if (j->new_names) file_sync_directory(j->path);
   j->rc = sqlite3_open_v2(j->path, &sql, SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, wal_vfs());
   if (j->rc == SQLITE_OK)
     j->rc = sqlite3_exec(sql, "PRAGMA synchronous = NORMAL; PRAGMA wal_autocheckpoint = 0", NULL, NULL, NULL);
+  if (j->rc == SQLITE_OK && j->guarded) j->rc = open_guard(j->path, &guard);
   if (j->rc == SQLITE_OK) j->rc = sqlite3_wal_checkpoint_v2(sql, NULL, j->mode, &j->wal_frames, &j->copied_frames);
   if ((j->rc & 0xff) == SQLITE_CANTOPEN && file_no_descriptors()) j->rc = SQLITE_BUSY; // another time
+  sqlite3_close_v2(guard);
   if (!j->last && sql) sqlite3_db_config(sql, SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, NULL);
   sqlite3_close_v2(sql);
 }
@@ -89,12 +101,11 @@ static void check_job(const struct db *d, const struct checkpoint_job *j) {
 // A pass of the pool; returns how much was written meanwhile.
 static size_t pool_pass(struct operation *op, struct store *s, struct db *d) {
   policy_commit(op, s, d); // so that it may copy all there is
-  if (!d->sql) return 0;
-  // SQLite up to 3.51.2 can damage a file if a checkpoint starts on a fully copied WAL while another connection commits.
-  if (!d->wal_bytes) return 0;
+  if (!d->sql || !d->wal_bytes) return 0;
   size_t before = d->wal_bytes;
-  struct checkpoint_job j = {.path = d->path, .new_names = !d->named};
+  struct checkpoint_job j = {.path = d->path, .new_names = !d->named, .guarded = !d->wal_uncopied && !s->holds};
   op_run_in_pool(op, run_checkpoint, &j);
+  if (j.copied_frames >= 0 && (size_t)j.copied_frames * DB_FRAME >= d->wal_bytes) d->wal_uncopied = false;
   if (j.new_names) d->named = true;
   check_job(d, &j);
   return (d->wal_bytes > before ? d->wal_bytes - before : 0) + d->dirty_bytes;
@@ -131,8 +142,9 @@ static void checkpoint_open(struct operation *op, struct store *s, struct db *d)
 
 // One that was closed with its WAL beside it.
 static void checkpoint_closed(struct operation *op, struct db *d) {
-  struct checkpoint_job j = {.path = d->path, .last = true, .new_names = true};
+  struct checkpoint_job j = {.path = d->path, .last = true, .new_names = true, .guarded = true};
   op_run_in_pool(op, run_checkpoint, &j);
+  d->wal_uncopied = false;
   check_job(d, &j);
   if (d->sql || j.rc != SQLITE_OK) return; // opened again meanwhile: then its WAL is that one's business
   d->wal_bytes = 0;

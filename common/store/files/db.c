@@ -39,7 +39,8 @@ const struct db_limits *db_default_limits(void) {
 
 static int on_wal(void *arg, sqlite3 *sql, const char *name, int pages) {
   struct db *d = arg;
-  d->wal_bytes = (size_t)pages * (DB_PAGE + 24);
+  d->wal_bytes = (size_t)pages * DB_FRAME;
+  d->wal_uncopied = true;
   return SQLITE_OK;
 }
 
@@ -110,6 +111,7 @@ size_t db_wal_file_bytes(const struct db *d) {
 static void read_wal_size(struct db *d) {
   d->wal_bytes = db_wal_file_bytes(d);
   d->wal_tried = 0;
+  d->wal_uncopied = false;
   // What a killed process has committed may never have been fsynced.
   if (d->wal_bytes) d->unsynced = true;
   if (!d->wal_bytes) d->named = false; // it is about to be made
@@ -382,7 +384,7 @@ bool db_due(const struct db *d, int64_t now_ms) {
 
 void db_checkpoint(struct db *d) {
   int frames = 0, copied = 0;
-  d->awaits_pool = false;
+  d->awaits_pool = d->wal_uncopied = false;
   db_sync_names(d);
   int rc = sqlite3_wal_checkpoint_v2(d->sql, NULL, SQLITE_CHECKPOINT_PASSIVE, &frames, &copied);
   if (rc != SQLITE_OK && (rc & 0xff) != SQLITE_BUSY) db_fatal(d, "checkpoint");

@@ -25,7 +25,7 @@
 enum db_transaction { DB_IDLE, DB_READ, DB_WRITE };
 
 // The bytes of a page. Pages of 8 KiB make scans 5% faster, but scattered writes to a large index half as fast.
-enum { DB_PAGE = 4096 };
+enum { DB_PAGE = 4096, DB_FRAME = DB_PAGE + 24 }; // a frame of a WAL is a header and a page
 enum {
   // An open database has descriptors for the file, its WAL and the WAL's index. SQLite also keeps the descriptor of a
   // closed second connection, such as a checkpoint's, because closing it would release the first connection's locks.
@@ -74,6 +74,7 @@ struct db {
   int64_t since_ms;   // when the transaction began to write
   size_t dirty_bytes; // what it wrote, estimated
   size_t wal_bytes;   // what of the WAL is not known to be in the file, as of the last commit
+  bool wal_uncopied;  // the WAL certainly has a frame that no checkpoint has copied
   size_t wal_tried;   // what it was when a checkpoint could not copy all (somebody outside reads); 0 = it could
   int64_t file_bytes; // as of the last commit: pages of the database, WAL included
   bool fresh;         // made, and never fsynced itself: the next snapshot does (sync.c)
