@@ -127,6 +127,7 @@ struct store {
   struct commit_policy policy;
   uint64_t patched_bytes;  // see store_patched_bytes()
   uint64_t uncopied_bytes; // of all WALs, as of the last tick: what checkpoints may add to the files
+  uint64_t wal_bytes;      // the size of all WALs and open transactions at that tick
   uint64_t free_bytes;     // of the file system, as of free_ms
   int64_t free_ms;
   int64_t give_back_ms; // clock_mono_ms() from which WALs may be given back to a nearly full disk

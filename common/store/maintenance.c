@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/clock.h"
@@ -20,6 +21,7 @@
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
+#include "common/store/files/page_cache.h"
 #include "common/store/files/wal_vfs.h"
 #include "common/store/internal.h"
 
@@ -169,27 +171,41 @@ void store_checkpoint(struct operation *op, struct store *s, struct db *d) {
   log_debug("STORAGE", "Checkpoint", "path:s walBytes:l millis:l", d->path, wal, clock_mono_ms() - start);
 }
 
-// What a checkpoint may add to the file, at most.
-static size_t uncopied_bytes(const struct db *d) {
-  return d->wal_bytes + (d->txn == DB_WRITE ? d->dirty_bytes : 0);
+// Returns how much a checkpoint adds to the file. The pages that the file already has are overwritten.
+static size_t growth_bytes(const struct db *d) {
+  struct stat st;
+  if (d->wal_bytes <= WORTH_WAITING || stat(d->path, &st) != 0) return d->wal_bytes;
+  int64_t allocated = st.st_blocks * 512 < st.st_size ? st.st_blocks * 512 : st.st_size;
+  size_t missing = d->file_bytes > allocated ? (size_t)(d->file_bytes - allocated) : 0;
+  return missing < d->wal_bytes ? missing : d->wal_bytes;
+}
+
+// Limits an estimate of dirty bytes, which can be far too high, by the pages that the cache really holds. The margin
+// covers the pages that a commit itself changes.
+static uint64_t confirmed_dirty(uint64_t estimate) {
+  uint64_t most = (uint64_t)page_cache_stats().pinned_pages * DB_FRAME + FULL_BYTES;
+  return estimate < most ? estimate : most;
 }
 
 // What the open transactions will add to the WALs.
 static uint64_t uncommitted_bytes(const struct store *s) {
-  uint64_t bytes = 0;
-  for (const struct db *d = s->all; d; d = d->next) bytes += d->dirty_bytes;
-  return bytes;
+  uint64_t bytes = 0, new_files = 0;
+  for (const struct db *d = s->all; d; d = d->next) *(d->in_memory ? &new_files : &bytes) += d->dirty_bytes;
+  return confirmed_dirty(bytes) + new_files;
 }
 
 static void count_uncopied(struct store *s) {
-  s->uncopied_bytes = 0;
-  for (const struct db *d = s->all; d; d = d->next) s->uncopied_bytes += uncopied_bytes(d);
+  s->uncopied_bytes = s->wal_bytes = uncommitted_bytes(s);
+  for (const struct db *d = s->all; d; d = d->next) {
+    s->uncopied_bytes += growth_bytes(d);
+    s->wal_bytes += d->wal_bytes;
+  }
 }
 
 // A checkpoint that finds the disk full waits, and all upkeep with it, so one that may not fit is not begun: whoever
 // fills the disk, the member goes on as a reader.
 static bool fits(const struct store *s, const struct db *d) {
-  return uncopied_bytes(d) <= room_left(s->dbpath);
+  return growth_bytes(d) + confirmed_dirty(d->dirty_bytes) <= room_left(s->dbpath);
 }
 
 static bool needs_checkpoint(const struct store *s, const struct db *d) {
@@ -396,7 +412,7 @@ bool store_holds(const struct store *s) {
 }
 
 bool store_gives_back(const struct store *s, int64_t since_ms) {
-  return s->uncopied_bytes > WORTH_WAITING && s->gave_back_ms < since_ms && clock_mono_ms() - since_ms < GIVING_BACK_MS;
+  return s->wal_bytes > WORTH_WAITING && s->gave_back_ms < since_ms && clock_mono_ms() - since_ms < GIVING_BACK_MS;
 }
 
 uint64_t store_free_bytes(struct store *s) {
