@@ -13,6 +13,7 @@
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 #include "common/store/reads/relocation.h"
+#include "common/store/watch.h"
 
 // --- documents ---
 
@@ -61,7 +62,9 @@ static void apply_put(struct store *s, const struct change *c) {
     bool recorded = has_history(f, c) || may_be_returning(f, c);
     f->table.bulk = s->policy.bulk_entry && !s->policy.completions && !f->table.prefixed;
     if (f->table.bulk && c->rid >= f->table.next_rid) f->loaded_ms = s->entry_ms;
+    watchers_notify(f, VERSION_BEFORE, c->rid);
     was_there = table_put(&f->table, s->arena, c->rid, &c->doc, recorded ? remember : NULL, f);
+    watchers_notify(f, VERSION_AFTER, c->rid);
     show_changes(f);
   }
   // A document that was there has its row: the ids file has had the entry that put it, too.
@@ -75,10 +78,12 @@ static void apply_patch(struct store *s, const struct change *c) {
   if (!f || !file_touch(f)) return;
   s->policy.entry_documents++;
   s->patched_bytes += patch_new_size(c->patch);
+  watchers_notify(f, VERSION_BEFORE, c->rid);
   if (!table_patch(&f->table, s->arena, c->rid, c->patch, has_history(f, c) ? remember : NULL, f))
     log_fatal("STORAGE", "A stored document is not the version that the Raft log updates; exiting",
               "path:s rid:l index:l advice:s", f->table.db->path, c->rid, (int64_t)s->entry,
               "the file is damaged: restore the data directory, or empty it and let this member sync from its set");
+  watchers_notify(f, VERSION_AFTER, c->rid);
   show_changes(f);
 }
 
@@ -88,6 +93,7 @@ static void apply_delete(struct store *s, const struct change *c) {
   s->policy.entry_documents += !f->table.prefixed;
   if (file_touch(f)) {
     if (f->core && doc_bool(&c->raw, "q", false)) relocation_begins(f, c->rid);
+    watchers_notify(f, VERSION_BEFORE, c->rid);
     (void)table_remove(&f->table, s->arena, c->rid, has_history(f, c) ? remember : NULL, f);
     core_show_counters(f);
   }

@@ -146,6 +146,7 @@ struct store {
   struct collection_core *drafts;      // in none of these
   struct store_file *last_file;        // the last one an entry named
   struct scan *active;                 // scans with statements that are not saved
+  struct store_watcher *watchers;      // watch.h
   struct sessions *sessions;
   uint64_t applied, replay_target;
   uint64_t snapshot; // all of this and before is durable
