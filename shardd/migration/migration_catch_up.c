@@ -13,6 +13,7 @@ enum {
   PROGRESS_MS = 1000,              // between two lines about it
   LONG_WRITES_MS = 10 * 60 * 1000, // the longest wait for updates and deletes of many documents, with new ones let in
   LONG_WRITES_POLL_MS = 20,
+  TALLY_MS = 100, // the time for the tally between two requests for the status
 };
 
 void donation_read_counts(struct donation *d, const bson_t *report) {
@@ -28,7 +29,7 @@ void donation_read_counts(struct donation *d, const bson_t *report) {
 static bool ask_status(struct operation *op, struct donation *d, const bson_t **report, struct error *err) {
   bson_t *cmd = arena_bson(op->arena);
   BSON_APPEND_UTF8(cmd, "_recvChunkStatus", d->request.ns);
-  BSON_APPEND_BOOL(cmd, "waitForSteadyOrDone", true);
+  BSON_APPEND_BOOL(cmd, "waitForSteadyOrDone", tally_is_complete(d->tally));
   BSON_APPEND_UTF8(cmd, "sessionId", d->doc.session_id);
   if (!peer_call(op, d->sh, d->request.to, "admin", cmd, PEER_TIMEOUT_MS, true, report, err))
     return error_prefix(err, "Failed to contact recipient shard to monitor data transfer");
@@ -86,9 +87,12 @@ bool donation_catch_up(struct operation *op, struct donation *d, struct error *e
   for (int64_t pause = 1; loop_now_ms(op->loop) < end; pause = pause < 1024 ? pause * 2 : pause) {
     const bson_t *report;
     int64_t cloned = d->cloned;
-    if (!capture_ok(cloner_capture(d->cloner), err) || !ask_status(op, d, &report, err)) return false;
+    if (!tally_advance(op, d->tally, TALLY_MS, err) || !capture_ok(cloner_capture(d->cloner), err) ||
+        !ask_status(op, d, &report, err))
+      return false;
     if (d->cloned != cloned) donation_show(op, d);
     log_progress(op, d, doc_str(report, "state", ""));
+    if (!tally_is_complete(d->tally)) continue;
     int64_t now = loop_now_ms(op->loop);
     bool ready = caught_up(d, doc_str(report, "state", ""));
     if (ready && !ready_ms) ready_ms = now;

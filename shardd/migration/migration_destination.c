@@ -239,6 +239,8 @@ static void end_reception(struct operation *op, void *reception) {
 // err: NULL = it went well.
 static void end(struct operation *op, struct reception *r, const struct error *err) {
   r->op = NULL;
+  tally_free(r->tally);
+  r->tally = NULL;
   if (err) error_copy(&r->error, err, r->arena);
   event_signal(&r->changed);
   background_start(r->sh, op->what, end_reception, r);

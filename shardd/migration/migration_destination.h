@@ -6,6 +6,7 @@
 #include "shardd/ddl/local_collection.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/migration/migrations.h"
+#include "shardd/ranges/checksum.h"
 
 enum { RECEIVE_STEPS = 8 };
 
@@ -43,6 +44,8 @@ struct reception { // counted references: the running operation's, and one of ea
   bool more_changes, more_records;
   bool new_records; // the donor had some when it was last asked for changes
   const bson_t *records;
+  bool has_donor_checksum; // false if the donor runs a release without checksums
+  struct checksum donor_checksum;
   enum decision decision; // the donor's word; DECISION_NONE: not yet
 
   const struct collection_plan *plan; // in the operation's arena
@@ -51,7 +54,8 @@ struct reception { // counted references: the running operation's, and one of ea
   struct map *met_ids;       // recipient_ids.c; NULL = none
   struct map *displaced;     // _id key -> int64_t record id of a document that the donor must send again; NULL = none
   const bson_t *first_batch; // of the clone, fetched while the file was staged; in the operation's arena
-  int64_t documents;         // in it, when it was adopted
+  struct tally *tally;       // of the staged file, until the reception ends
+  struct checksum adopted;   // the documents that the file had when it was adopted
   int64_t cloned, cloned_bytes, catchup, steady;
   int64_t section_began_ms;
   int32_t step_ms[RECEIVE_STEPS];

@@ -5,7 +5,7 @@
 // 3. start_clone: {coordinator, pending range deletion} in the log; capture and clone begin together; recipient told.
 // 4. catch_up: the recipient fetches the clone and then changes, until few are left. Reads and writes go on.
 // 5. commit_on_recipient: critical section: writes wait, what was evaluated is applied; the recipient takes the rest
-//    and adopts the range in one entry of its log.
+//    and adopts the range in one entry of its log, if the count and the checksum of its documents equal the donor's.
 // 6. commit_on_config: reads wait, too; the config server changes the owner if the chunk still has the version of
 //    step 2; {decision, range deletion ready} in the log, and the recipient released meanwhile; the section ends.
 //
@@ -34,6 +34,7 @@
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/bson/path.h"
 #include "common/node/catalog/ddl.h"
 #include "common/service/faults/fail_points.h"
 #include "common/store/tables/rebuild.h"
@@ -53,6 +54,8 @@ enum {
   COMMIT_ON_RECIPIENT_MS = 75000, // its two parts have 37.5 s each
   JUMBO_FACTOR = 2,               // a range of more documents than this many average chunks is not moved
   JUMBO_EMPTY = 250001,           // ... when there is no average
+  FULL_TALLY_FACTOR = 3,          // the tally reads all documents of the collection if the range has a third of them,
+  FULL_TALLY_BYTES = 1 << 20,     // or if they have at most this size
 };
 
 // --- step 1 ---
@@ -183,6 +186,25 @@ static bool start_recipient(struct operation *op, struct donation *d, struct err
   return peer_call(op, sh, d->request.to, "admin", cmd, PEER_TIMEOUT_MS, false, NULL, err);
 }
 
+static bool is_in_range(void *donation, struct arena *scratch, const bson_t *doc) {
+  const struct donation *d = donation;
+  struct shard_point at;
+  struct error ignored;
+  return path_shard_point(scratch, doc, d->key.pattern, &at, &ignored) && key_compare(d->keys.low, at.key) <= 0 &&
+         key_compare(at.key, d->keys.high) < 0;
+}
+
+// The clone reads the shard key index. Unless the range is a small part of a large collection, the tally reads the
+// documents directly, so that it also notices a document that the index lacks.
+static void start_tally(struct donation *d, struct collection *c, const struct index *i) {
+  struct collection_stats stats;
+  collection_stats(c, &stats);
+  bool scan_all = stats.count <= FULL_TALLY_FACTOR * d->documents || stats.bytes <= FULL_TALLY_BYTES;
+  d->keys = shard_index_range(d->arena, d->doc.min, d->doc.max);
+  d->tally = tally_new(
+      c, &(struct tally_spec){.includes = is_in_range, .ctx = d, .index = scan_all ? NULL : i, .range = d->keys});
+}
+
 static bool start_clone(struct operation *op, struct donation *d, struct error *err) {
   name_migration(d);
   donation_log(op, d, "moveChunk.start");
@@ -201,6 +223,7 @@ static bool start_clone(struct operation *op, struct donation *d, struct error *
   d->cloner = cloner_new(
       d->sh, &(struct cloner_spec){
                  .collection = c, .index = c->traits->capped ? NULL : i, .min = d->doc.min, .max = d->doc.max});
+  start_tally(d, c, i);
   return start_recipient(op, d, err);
 }
 
@@ -223,6 +246,7 @@ static bool commit_on_recipient(struct operation *op, struct donation *d, struct
   // What the recipient needs to know, so that it need not ask while writes wait.
   BSON_APPEND_BOOL(cmd, "moreChanges", capture_count(cloner_capture(d->cloner)) > 0);
   if (!cloner_sessions(op, d->cloner, cmd, err)) return false;
+  checksum_append(cmd, "checksum", tally_checksum(d->tally));
   const bson_t *report;
   if (!peer_call(op, d->sh, d->request.to, "admin", cmd, COMMIT_ON_RECIPIENT_MS, true, &report, err))
     return error_prefix(err, "Failed to commit migration on the recipient shard");
@@ -232,6 +256,12 @@ static bool commit_on_recipient(struct operation *op, struct donation *d, struct
   if (capture_count(cloner_capture(d->cloner)))
     return error_set(err, ERR_OperationIncomplete,
                      "The recipient committed the migration without all changes of the range");
+  // The recipient has compared the checksums. They are compared again in case the range has changed since the request.
+  struct checksum adopted;
+  if (checksum_read(report, "checksum", &adopted))
+    return checksum_verify(d->request.ns, tally_checksum(d->tally), adopted, err);
+  log_warn("MIGRATE", "Committing a migration without verification, because the recipient runs an older release",
+           "namespace:s migrationId:s toShard:s", d->request.ns, d->id_text, d->request.to);
   return true;
 }
 
@@ -452,6 +482,7 @@ void migration_source_run(struct operation *op, void *donation) {
 void donation_unref(struct donation *d) {
   if (!d || --d->refs > 0) return;
   cloner_free(d->cloner);
+  tally_free(d->tally);
   arena_free(d->arena);
   free(d);
 }

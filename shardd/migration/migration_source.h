@@ -5,6 +5,7 @@
 #include "shardd/migration/migration_cloner.h"
 #include "shardd/migration/migration_documents.h"
 #include "shardd/migration/migrations.h"
+#include "shardd/ranges/checksum.h"
 
 enum { MOVE_STEPS = 6 };
 
@@ -31,6 +32,8 @@ struct donation { // counted references: the running operation's, and one of eac
   struct shard_key key;
   bool delete_now;               // orphans go without a delay
   struct cloner *cloner;         // during steps 3 to 5
+  struct tally *tally;           // of the range; it is complete after step 4
+  struct key_range keys;         // the bounds of the range as encoded shard keys
   struct operation *op;          // the one that does it
   bool documents_written;        // coordinator and range deletion are in the log
   bool in_section, commit_begun; // writes wait; the config server may have been told

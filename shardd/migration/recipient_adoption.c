@@ -35,7 +35,7 @@ static bool put_documents(struct operation *op, struct reception *r, struct writ
   struct range_deletion_doc task;
   if (!range_deleter_task(r->sh->deleter, a, r->id, &task))
     return error_set(err, ERR_InternalError, "The range deletion task of the range being received is gone");
-  task.orphans = r->documents;
+  task.orphans = r->adopted.documents;
   return local_put(n, w, RECIPIENTS_NS, recipient_doc_make(a, &doc), err) &&
          local_put(n, w, SECTIONS_NS, section_document(a, r->ns, r->session_id, section_reason(a, r), false), err) &&
          local_put(n, w, RANGE_DELETIONS_NS, range_deletion_doc_make(a, &task), err);
@@ -58,9 +58,10 @@ static bool write_adoption(struct operation *op, struct reception *r, const stru
   const struct range_file *f = c ? collection_file(c, r->file) : NULL;
   if (!f || f->state != FILE_STAGED)
     return error_set(err, ERR_NamespaceNotFound, "The staged documents of a range of %s are gone", r->ns);
+  r->adopted = (struct checksum){.documents = f->count, .sum = tally_checksum(r->tally).sum};
+  if (r->has_donor_checksum && !checksum_verify(r->ns, r->donor_checksum, r->adopted, err)) return false;
   write_atomic(w);
   if (!reception_ids_unique(op, r, w, c, err)) return false;
-  r->documents = f->count;
   records_add(w, c, l);
   change_adopt(write_changes(w), r->collection, r->file, bound_key(op->arena, r->min), bound_key(op->arena, r->max));
   return put_documents(op, r, w, err) && write_commit(op, w, err);

@@ -97,7 +97,7 @@ static void report(const struct reception *x, struct arena *a, bson_t *reply) {
   BSON_APPEND_INT64(&counts, "catchup", x ? x->catchup : 0);
   BSON_APPEND_INT64(&counts, "steady", x ? x->steady : 0);
   bson_append_document_end(reply, &counts);
-  if (x) BSON_APPEND_INT64(reply, "documents", x->documents); // of the range, once it is adopted
+  if (x) BSON_APPEND_INT64(reply, "documents", x->adopted.documents); // of the range, once it is adopted
 }
 
 // The reception of the request's session, running or ended last; without a session id the running one. Referenced.
@@ -136,6 +136,7 @@ static void ask_commit(struct reception *x, const struct request *r) {
   if (x->commit_asked) return; // a repeated request
   x->commit_asked = true;
   x->more_changes = doc_bool(r->body, "moreChanges", true);
+  x->has_donor_checksum = checksum_read(r->body, "checksum", &x->donor_checksum);
   x->more_records = doc_bool(r->body, "more", true);
   if (doc_doc(r->body, "oplog", &records)) x->records = doc_copy(x->arena, &records);
   event_signal(&x->changed);
@@ -154,6 +155,8 @@ static bool recv_chunk_commit(struct request *r, bson_t *reply, struct error *er
   if (ok && !committed(x))
     ok = error_set(err, ERR_CommandFailed, "The range could not be adopted: %s", error_text(&x->error, r->op->arena));
   if (ok) report(x, r->op->arena, reply);
+  // A reception that a new primary has resumed does not know the checksum, but the previous primary has compared it.
+  if (ok && x->file) checksum_append(reply, "checksum", x->adopted);
   reception_unref(x);
   return ok;
 }

@@ -75,9 +75,13 @@ static void stage_branch(struct operation *op, size_t i, void *ctx) {
 bool reception_stage(struct operation *op, struct reception *r, struct error *err) {
   struct staging s = {.r = r};
   op_parallel(op, 2, stage_branch, &s);
-  if (s.staged && r->first_batch) return true;
-  *err = s.staged ? s.fetch_error : s.stage_error;
-  return false;
+  if (!s.staged || !r->first_batch) {
+    *err = s.staged ? s.fetch_error : s.stage_error;
+    return false;
+  }
+  struct collection *c = reception_collection(r, err);
+  if (c) r->tally = tally_new_empty(c, r->file);
+  return c != NULL;
 }
 
 // --- writing documents ---
@@ -261,7 +265,8 @@ static bool write_array(struct writer *x, const bson_t *array, bool may_exist, s
   while (bson_iter_next(&it)) {
     bson_t doc;
     iter_doc(&doc, &it);
-    if (!put_document(x, &doc, may_exist, err) || !writer_pause(x, err)) return false;
+    const bson_t *received = corrupt_if_requested(x->op->arena, &doc);
+    if ((received && !put_document(x, received, may_exist, err)) || !writer_pause(x, err)) return false;
   }
   return true;
 }

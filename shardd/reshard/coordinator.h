@@ -21,6 +21,7 @@ struct lead {
   struct shard_list all;
   const bson_t **replies; // the replies of `all` to the last step, in the arena that this step used
   bool copies;
+  bool verifies;     // documents are copied, and all shards can compute checksums
   const char *state; // MongoDB's name for the state
   struct progress {
     int64_t all_documents, all_bytes, documents, bytes, changes;

@@ -21,6 +21,7 @@ struct donor {
   struct capture *capture;
   struct outbox *outbox; // NULL until it is prepared
   struct walk sample, clone;
+  struct tally *tally; // of the owned documents; NULL until the clone is over
   struct session_place records_at;
   bool records_read; // all that there were; new ones are in the capture
   enum donor_round round;
@@ -47,6 +48,7 @@ void donor_free(struct donor *d) {
   walk_free(&d->sample);
   walk_free(&d->clone);
   capture_free(d->capture);
+  tally_free(d->tally);
   collection_unref(d->collection);
   arena_free(d->scratch);
   arena_free(d->arena);
@@ -138,6 +140,27 @@ static bool send_clone(struct operation *op, struct donor *d, struct error *err)
   return true;
 }
 
+static bool is_owned(void *walk, struct arena *scratch, const bson_t *doc) {
+  return walk_owns(walk, scratch, doc);
+}
+
+static bool is_tallied(const struct donor *d) {
+  return d->tally && tally_is_complete(d->tally);
+}
+
+static bool advance_tally(struct operation *op, struct donor *d, struct error *err) {
+  struct collection *c = walk_collection(&d->clone, err);
+  if (!c) return false;
+  if (!d->tally) d->tally = tally_new(c, &(struct tally_spec){.includes = is_owned, .ctx = &d->clone});
+  return tally_advance(op, d->tally, d->until_ms - clock_mono_ms(), err);
+}
+
+bool donor_append_checksum(const struct donor *d, bson_t *reply, struct error *err) {
+  if (!is_tallied(d)) return error_set(err, ERR_IllegalOperation, "The resharding has not come to this step");
+  checksum_append(reply, "donated", tally_checksum(d->tally));
+  return true;
+}
+
 // Its session has gone on: it is not kept here either.
 static bool is_outdated(const struct donor *d, const bson_t *record) {
   uint8_t lsid[16];
@@ -194,6 +217,7 @@ static bool send_changes(struct operation *op, struct donor *d, struct error *er
 
 static bool send_next(struct operation *op, struct donor *d, struct error *err) {
   bool ok = !d->clone.over     ? send_clone(op, d, err)
+            : !is_tallied(d)   ? advance_tally(op, d, err)
             : !d->records_read ? send_old_records(op, d, err)
                                : send_changes(op, d, err);
   walk_save(&d->clone);

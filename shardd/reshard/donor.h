@@ -6,6 +6,7 @@
 #ifndef SHARDLET_SHARDD_RESHARD_DONOR_H
 #define SHARDLET_SHARDD_RESHARD_DONOR_H
 
+#include "shardd/ranges/checksum.h"
 #include "shardd/shard.h"
 
 struct donor;
@@ -29,5 +30,8 @@ enum donor_round {
 // Answers {cloning, left, leftBytes, documents, bytes, changes}: what is still to be sent, and what was.
 bool donor_send(struct operation *op, struct donor *d, enum donor_round round, int64_t ms, bson_t *reply,
                 struct error *err);
+
+// Appends `donated`, the current checksum of the documents that this shard owns. Fails if the clone is not finished.
+bool donor_append_checksum(const struct donor *d, bson_t *reply, struct error *err);
 
 #endif

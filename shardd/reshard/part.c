@@ -85,6 +85,7 @@ void part_end(struct part *p) {
   }
   if (p->holds_migrations) migrations_release(sh->migrations, p->ns);
   donor_free(p->donor);
+  tally_free(p->received);
   routing_unref(p->routing);
   metadata_unpin(p->metadata);
   arena_free(p->arena);

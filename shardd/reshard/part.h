@@ -19,6 +19,7 @@ struct part {
   struct ns_metadata *metadata;    // pinned
   struct routing *routing;         // of when migrations were held; NULL: not yet
   struct donor *donor;             // NULL: it sends nothing
+  struct tally *received;          // of the new collection; NULL if this shard is no recipient
   struct operation *step;          // the one that runs; NULL = none
   bool holds_migrations, holds_long_writes, ended;
   struct part *next;

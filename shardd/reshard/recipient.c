@@ -127,7 +127,8 @@ static bool take_list(struct receiving *x, const bson_t *batch, const char *name
   if (!doc_doc(batch, name, &list)) return error_set(err, ERR_NoSuchKey, "The batch has no %s", name);
   for (bson_iter_init(&it, &list); bson_iter_next(&it);) {
     iter_doc(&element, &it);
-    if (!take_element(x, &element, fn, err)) return false;
+    const bson_t *received = fn == put_document ? corrupt_if_requested(x->op->arena, &element) : &element;
+    if (received && !take_element(x, received, fn, err)) return false;
     if (op_yield_due(x->op) && !(write_propose(x->w, err) && op_yield(x->op, err))) return false;
   }
   return true;

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/sharding/distribution.h"
 #include "common/bson/array.h"
@@ -64,7 +65,12 @@ static bool begin_plan(struct operation *op, struct lead *l, struct layout *x, s
     return false;
   l->progress.all_documents = lead_sum(l, "documents");
   l->progress.all_bytes = lead_sum(l, "bytes");
+  l->verifies = lead_sum(l, "verifies") == (int64_t)l->all.n;
+  if (!l->verifies)
+    log_warn("RESHARD", "Resharding without verification, because a shard runs an older release", "namespace:s",
+             l->r->ns);
   x->plan = arena_bson(a);
+  BSON_APPEND_BOOL(x->plan, "verifies", l->verifies);
   doc_append_uuid(x->plan, "uuid", l->id);
   BSON_APPEND_DOCUMENT(x->plan, "key", x->key.pattern);
   BSON_APPEND_DOCUMENT(x->plan, "options", model.options);

@@ -32,6 +32,12 @@ static struct collection *collection_of(const struct part *p) {
   return store_collection_by_uuid(p->sh->node.store, p->routing->collection.uuid);
 }
 
+static struct collection *new_collection(const struct part *p, struct error *err) {
+  struct collection *c = store_collection_by_uuid(p->sh->node.store, p->id);
+  if (!c) error_set(err, ERR_ConflictingOperationInProgress, "The copy of %s was dropped", p->ns);
+  return c;
+}
+
 static bool has_chunks(const struct part *p) {
   return chunk_map_shard_count(p->routing->chunks, p->sh->name) > 0;
 }
@@ -87,6 +93,7 @@ static bool begin(struct request *r, struct part *p, bson_t *reply, struct error
     return error_set(err, ERR_InvalidUUID, "This shard has another collection with the name %s", p->ns);
   store_each_collection(p->sh->node.store, add_bytes, &load);
   BSON_APPEND_INT64(reply, "load", load);
+  BSON_APPEND_INT32(reply, "verifies", 1);
   if (!doc_bool(p->request, "copies", false) || !has_chunks(p)) return true;
   struct collection *c = collection_of(p);
   struct collection_stats stats;
@@ -132,7 +139,10 @@ static bool prepare(struct request *r, struct part *p, bson_t *reply, struct err
       .ns = plan.ns, .uuid = p->id, .options = plan.options, .shard_key = &key, .indexes = plan.indexes};
   if (!doc_has(&recipients, p->sh->name)) return true;
   BSON_APPEND_INT32(reply, "receives", 1);
-  return ddl_create(&d, &spec, err);
+  if (!ddl_create(&d, &spec, err)) return false;
+  struct collection *c = new_collection(p, err);
+  if (c && !p->received) p->received = tally_new_empty(c, 0);
+  return c != NULL;
 }
 
 static bool copy(struct request *r, struct part *p, bson_t *reply, struct error *err) {
@@ -207,6 +217,18 @@ static bool send_refused(struct request *r, struct part *p, bson_t *reply, struc
   return !p->donor || donor_send(r->op, p->donor, ROUND_LAST, millis_of(r), reply, err);
 }
 
+static bool report_checksums(struct request *r, struct part *p, bson_t *reply, struct error *err) {
+  if (p->donor && !donor_append_checksum(p->donor, reply, err)) return false;
+  if (!p->received) return true;
+  const struct collection *c = new_collection(p, err);
+  if (!c) return false;
+  struct collection_stats stats;
+  collection_stats(c, &stats);
+  checksum_append(reply, "received",
+                  (struct checksum){.documents = stats.count, .sum = tally_checksum(p->received).sum});
+  return true;
+}
+
 static bool reopen(struct request *r, struct part *p, bson_t *reply, struct error *err) {
   part_let_writes_in(p);
   return swap_finish(r->op, p->sh, p->ns, p->id, NULL, err);
@@ -231,6 +253,7 @@ static step_fn step_named(const char *name) {
       {"awaitTransactions", await_transactions},
       {"block", block},
       {"sendRefused", send_refused},
+      {"checksum", report_checksums},
       {"reopen", reopen},
   };
   for (size_t i = 0; i < sizeof steps / sizeof *steps; i++)

@@ -8,6 +8,7 @@
 #include "common/service/faults/fail_points.h"
 #include "shardd/metadata/version_check.h"
 #include "shardd/peer.h"
+#include "shardd/ranges/checksum.h"
 #include "shardd/reshard/part.h"
 
 enum {
@@ -161,6 +162,22 @@ static bool close_all(struct operation *op, struct switching *s, struct error *e
   return true;
 }
 
+// Every donor has sent its last change. The donors together must now have the same documents as the recipients.
+static bool verify_copy(struct operation *op, struct lead *l, struct error *err) {
+  static const char *const sides[] = {"donated", "received"};
+  struct checksum totals[2] = {{0}, {0}}, part;
+  if (!l->verifies) return true;
+  if (!lead_step(op, l, "checksum", NULL, err)) return false;
+  for (size_t i = 0; i < l->all.n; i++) {
+    for (size_t side = 0; side < 2; side++) {
+      if (!checksum_read(l->replies[i], sides[side], &part)) continue;
+      totals[side].documents += part.documents;
+      totals[side].sum += part.sum;
+    }
+  }
+  return checksum_verify(l->r->ns, totals[0], totals[1], err);
+}
+
 static bool block_all(struct operation *op, struct switching *s, struct error *err) {
   struct lead *l = s->l;
   if (!close_all(op, s, err)) return false;
@@ -168,7 +185,7 @@ static bool block_all(struct operation *op, struct switching *s, struct error *e
   lead_report(op, l, "blocking-writes");
   s->blocked_since_ms = clock_mono_ms();
   if (!step_unless_busy(op, s, "block", l->hurried ? PATIENCE_MS : s->blocked_ms, err)) return false;
-  if (!s->busy) return !lead_sum(l, "left") || lead_step(op, l, "sendRefused", NULL, err);
+  if (!s->busy) return (!lead_sum(l, "left") || lead_step(op, l, "sendRefused", NULL, err)) && verify_copy(op, l, err);
   if (s->blocked_ms < PATIENCE_MS) s->blocked_ms += s->chase.hopeless ? s->blocked_ms : s->blocked_ms / 8;
   return true;
 }

@@ -46,6 +46,9 @@
     "Pauses after the donor has asked the recipient to commit. Writes are blocked.") \
   X(migrateThreadHangAtStep7, NULL, ON_SHARD, "Migration recipient", \
     "Pauses after the recipient has taken over the range, before it waits for the donor's decision.") \
+  X(corruptCopiedDocument, NULL, ON_SHARD, "Migration recipient", \
+    "Alters a document that a migration or a resharding delivers, or discards it if the data has `lose: true`. " \
+    "The comparison before the commit then fails.") \
   X(suspendRangeDeletion, NULL, ON_SHARD, "Range deletion and range files", \
     "Pauses the range deleter before it starts a task, so that orphans remain.") \
   X(hangBeforeDoingDeletion, NULL, ON_SHARD, "Range deletion and range files", \
