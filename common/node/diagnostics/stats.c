@@ -1,10 +1,9 @@
-// collStats, dbStats, validate.
+// collStats and dbStats.
 #include "common/node/diagnostics/stats.h"
 
 #include <string.h>
 #include <sys/statvfs.h>
 
-#include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/transactions/creations.h"
@@ -12,11 +11,9 @@
 #include "common/node/commands.h"
 #include "common/node/crud/capped.h"
 #include "common/node/internal.h"
-#include "common/query/index/wildcard.h"
 #include "common/node/plans/reading.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
-#include "common/store/tables/rebuild.h"
 
 bool stats_scale(const bson_t *doc, int64_t *scale, struct error *err) {
   bson_iter_t it;
@@ -160,72 +157,6 @@ bool db_stats_run(struct request *r, bson_t *reply, struct error *err) {
   BSON_APPEND_DOUBLE(reply, "totalSize", (double)(t.storage + t.index_bytes) / by);
   doc_append_num(reply, "scaleFactor", scale);
   append_file_system(n, scale, reply);
-  return true;
-}
-
-// --- validate: reads every document through every index ---
-
-// Counts the documents that the index leads to, or all documents if `i` is NULL. The index is scanned directly, because
-// the planner uses neither a hidden index nor a whole wildcard index.
-static bool count_by_index(struct request *r, struct collection *c, const struct index *i, int64_t *n,
-                           struct error *err) {
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct scan *s = scan_open(a, c, &(struct scan_spec){.index = i});
-  struct scan_row row;
-  for (*n = 0; scan_next(s, &row, err);) {
-    *n += scan_document(s, &row) != NULL;
-    if (!op_yield_due(r->op)) continue;
-    scan_save(s);
-    if (!op_yield(r->op, err)) return false;
-  }
-  return !err->code;
-}
-
-static void append_text(bson_t *array, const char *text) {
-  char number[16];
-  const char *key;
-  bson_uint32_to_string(bson_count_keys(array), &key, number, sizeof number);
-  BSON_APPEND_UTF8(array, key, text);
-}
-
-bool validate_run(struct request *r, bson_t *reply, struct error *err) {
-  struct node *n = request_node(r);
-  struct access *access;
-  if (doc_bool(r->body, "background", false) && doc_bool(r->body, "full", false))
-    return error_set(err, ERR_InvalidOptions, "validate takes 'background' or 'full', not both");
-  if (!request_needs_collection(r, err) || !node_enter(r, r->op->arena, r->ns, false, &access, err)) return false;
-  struct collection *c = request_collection(r, r->ns);
-  if (store_view(n->store, r->ns)) return error_set(err, ERR_CommandNotSupportedOnView, "Cannot validate a view");
-  if (!c) return error_set(err, ERR_NamespaceNotFound, "Collection '%s' does not exist to validate.", r->ns);
-  c = collection_hold(r->op->arena, c);
-  int64_t records, keys;
-  uint64_t from = repl_last_applied(n->repl).index;
-  if (!count_by_index(r, c, NULL, &records, err)) return false;
-  bson_t *per_index = arena_bson(r->op->arena), *warnings = arena_bson(r->op->arena),
-         *errors = arena_bson(r->op->arena);
-  for (size_t i = 0; i < c->n_indexes; i++) {
-    const struct index *x = c->indexes[i];
-    if (!x->ready) continue;
-    if (!count_by_index(r, c, x, &keys, err)) return false;
-    doc_append_num(per_index, x->name, keys);
-    struct error problem;
-    if (!collation_check_available(x->form->collation, &problem) || !index_check_rebuilt(c, x, &problem))
-      append_text(errors, problem.message);
-    if (x->form->sparse || x->partial_filter || x->form->type == &wildcard_type || keys == records) continue;
-    // Counts of different moments agree only when nothing was written between them.
-    bool comparable = repl_last_applied(n->repl).index == from;
-    append_text(comparable ? errors : warnings,
-                arena_printf(r->op->arena, "index %s gives %lld of %lld documents%s", x->name, (long long)keys,
-                             (long long)records, comparable ? "" : ", counted while others wrote"));
-  }
-  BSON_APPEND_UTF8(reply, "ns", c->ns);
-  doc_append_num(reply, "nInvalidDocuments", 0);
-  doc_append_num(reply, "nrecords", records);
-  BSON_APPEND_INT32(reply, "nIndexes", (int32_t)c->n_indexes);
-  BSON_APPEND_DOCUMENT(reply, "keysPerIndex", per_index);
-  BSON_APPEND_BOOL(reply, "valid", bson_empty(errors));
-  BSON_APPEND_ARRAY(reply, "warnings", warnings);
-  BSON_APPEND_ARRAY(reply, "errors", errors);
   return true;
 }
 

@@ -1,0 +1,153 @@
+// The validate command. By default, it counts the documents that each index leads to. With `full: true`, it compares
+// every index key with the documents (index_check.h).
+#include "common/base/log.h"
+#include "common/bson/collation.h"
+#include "common/bson/doc.h"
+#include "common/node/commands.h"
+#include "common/node/diagnostics/index_check.h"
+#include "common/node/internal.h"
+#include "common/node/transactions/creations.h"
+#include "common/query/index/wildcard.h"
+#include "common/store/tables/rebuild.h"
+
+struct validation {
+  struct arena *arena;
+  const struct collection *c;
+  int64_t records;
+  bson_t *keys_per_index, *details, *warnings, *errors;
+  const bson_t *missing, *extra;
+};
+
+// Counts the documents that the index leads to, or all documents if `i` is NULL. The index is scanned directly, because
+// the planner uses neither a hidden index nor a whole wildcard index.
+static bool count_by_index(struct request *r, struct collection *c, const struct index *i, int64_t *n,
+                           struct error *err) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct scan *s = scan_open(a, c, &(struct scan_spec){.index = i});
+  struct scan_row row;
+  for (*n = 0; scan_next(s, &row, err);) {
+    *n += scan_document(s, &row) != NULL;
+    if (!op_yield_due(r->op)) continue;
+    scan_save(s);
+    if (!op_yield(r->op, err)) return false;
+  }
+  return !err->code;
+}
+
+static void append_text(bson_t *array, const char *text) {
+  char number[16];
+  const char *key;
+  bson_uint32_to_string(bson_count_keys(array), &key, number, sizeof number);
+  BSON_APPEND_UTF8(array, key, text);
+}
+
+// Reports an index. `consistent` is false if the caller has already added an error about it.
+static void report_index(struct validation *v, const struct index *i, int64_t keys, bool consistent) {
+  struct error problem;
+  bool usable = collation_check_available(i->form->collation, &problem) && index_check_rebuilt(v->c, i, &problem);
+  if (!usable) append_text(v->errors, problem.message);
+  doc_append_num(v->keys_per_index, i->name, keys);
+  BCON_APPEND(v->details, i->name, "{", "valid", BCON_BOOL(usable && consistent), "}");
+}
+
+static bool count_documents(struct request *r, struct collection *c, struct validation *v, struct error *err) {
+  struct repl *repl = request_node(r)->repl;
+  uint64_t from = repl_last_applied(repl).index;
+  if (!count_by_index(r, c, NULL, &v->records, err)) return false;
+  for (size_t i = 0; i < c->n_indexes; i++) {
+    const struct index *x = c->indexes[i];
+    int64_t keys;
+    if (!x->ready) continue;
+    if (!count_by_index(r, c, x, &keys, err)) return false;
+    bool plausible = x->form->sparse || x->partial_filter || x->form->type == &wildcard_type || keys == v->records;
+    // Counts of different moments agree only when nothing was written between them.
+    bool comparable = repl_last_applied(repl).index == from;
+    report_index(v, x, keys, plausible || !comparable);
+    if (plausible) continue;
+    append_text(comparable ? v->errors : v->warnings,
+                arena_printf(v->arena, "index %s gives %lld of %lld documents%s", x->name, (long long)keys,
+                             (long long)v->records, comparable ? "" : ", counted while others wrote"));
+  }
+  return true;
+}
+
+static void warn_of_entries(struct validation *v, const char *kind, int64_t n, const struct bson_array *listed) {
+  if (n) append_text(v->warnings, arena_printf(v->arena, "Detected %lld %s index entries.", (long long)n, kind));
+  if (n > listed->n)
+    append_text(
+        v->errors,
+        arena_printf(v->arena, "Not all %s index entry inconsistencies are listed due to size limitations.", kind));
+}
+
+static bool compare_keys(struct request *r, struct collection *c, struct validation *v, struct error *err) {
+  struct index_check check;
+  int64_t missing = 0, extra = 0;
+  if (!index_check_run(r->op, c, &check, err)) return false;
+  v->c = check.collection;
+  v->records = check.records;
+  v->missing = check.missing.bson;
+  v->extra = check.extra.bson;
+  for (const struct index_findings *f = check.indexes; f < check.indexes + check.n_indexes; f++) {
+    const char *name = f->index->name;
+    missing += f->missing;
+    extra += f->extra;
+    if (f->missing || f->extra)
+      append_text(v->errors, arena_printf(v->arena, "Index with name '%s' has inconsistencies.", name));
+    if (f->duplicates)
+      append_text(v->errors,
+                  arena_printf(v->arena, "Unique index '%s' has duplicate key: %s (duplicates in this index: %lld)",
+                               name, f->first_duplicate, (long long)f->duplicates));
+    report_index(v, f->index, f->keys, !f->missing && !f->extra && !f->duplicates);
+  }
+  warn_of_entries(v, "missing", missing, &check.missing);
+  warn_of_entries(v, "extra", extra, &check.extra);
+  return true;
+}
+
+static void append_result(const struct validation *v, bson_t *reply) {
+  bool valid = bson_empty(v->errors);
+  BSON_APPEND_UTF8(reply, "ns", v->c->ns);
+  doc_append_uuid(reply, "uuid", v->c->uuid);
+  doc_append_num(reply, "nInvalidDocuments", 0);
+  doc_append_num(reply, "nrecords", v->records);
+  BSON_APPEND_INT32(reply, "nIndexes", (int32_t)v->c->n_indexes);
+  BSON_APPEND_DOCUMENT(reply, "keysPerIndex", v->keys_per_index);
+  BSON_APPEND_DOCUMENT(reply, "indexDetails", v->details);
+  BSON_APPEND_BOOL(reply, "valid", valid);
+  BSON_APPEND_BOOL(reply, "repaired", false);
+  BSON_APPEND_ARRAY(reply, "warnings", v->warnings);
+  BSON_APPEND_ARRAY(reply, "errors", v->errors);
+  BSON_APPEND_ARRAY(reply, "extraIndexEntries", v->extra);
+  BSON_APPEND_ARRAY(reply, "missingIndexEntries", v->missing);
+  BSON_APPEND_ARRAY(reply, "corruptRecords", arena_bson(v->arena));
+  if (valid) return;
+  BSON_APPEND_UTF8(
+      reply, "advice",
+      "Remove any duplicates, and drop and recreate the affected indexes. Alternatively, empty this member's "
+      "data directory and let it sync from a member whose collection is valid.");
+  log_warn("STORAGE", "Validation found errors", "namespace:s errors:b", v->c->ns, v->errors);
+}
+
+bool validate_run(struct request *r, bson_t *reply, struct error *err) {
+  struct arena *a = r->op->arena;
+  struct access *access;
+  bool full = doc_bool(r->body, "full", false);
+  if (full && doc_bool(r->body, "background", false))
+    return error_set(err, ERR_InvalidOptions, "validate takes 'background' or 'full', not both");
+  if (!request_needs_collection(r, err) || !node_enter(r, a, r->ns, false, &access, err)) return false;
+  struct collection *c = request_collection(r, r->ns);
+  if (store_view(request_node(r)->store, r->ns))
+    return error_set(err, ERR_CommandNotSupportedOnView, "Cannot validate a view");
+  if (!c) return error_set(err, ERR_NamespaceNotFound, "Collection '%s' does not exist to validate.", r->ns);
+  struct validation v = {.arena = a,
+                         .c = collection_hold(a, c),
+                         .keys_per_index = arena_bson(a),
+                         .details = arena_bson(a),
+                         .warnings = arena_bson(a),
+                         .errors = arena_bson(a),
+                         .missing = arena_bson(a),
+                         .extra = arena_bson(a)};
+  if (!(full ? compare_keys : count_documents)(r, c, &v, err)) return false;
+  append_result(&v, reply);
+  return true;
+}
