@@ -52,8 +52,9 @@ export async function start(options = {}) {
       await router.db(db).collection('c').insertMany(documents);
       return router.db(db).collection('c');
     },
-    async restartOn(data) {
+    async restartOn(data, whileStopped = () => {}) {
       await cluster.stop();
+      whileStopped();
       cluster = await Cluster.start({ port: cluster.port, data, ...options });
     },
   };
