@@ -13,6 +13,9 @@
 // The field in which a router sends a shard its moves. Its presence states that the read was routed by the table of the
 // snapshot's time, so it is sent even if the list is empty.
 #define MOVES_FIELD "$_moves"
+// A router adds this field to writes while chaos injects migrations. An insert then replaces an orphan with the same _id
+// even if a cursor could still return that orphan.
+#define REPLACES_ORPHANS_FIELD "$_replacesOrphans"
 
 // Returns a reference to the map that results from undoing the moves in `current`. Only its owners are meaningful, and
 // not its versions. Fails with IncompatibleShardingMetadata if a move is malformed.

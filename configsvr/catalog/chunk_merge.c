@@ -18,7 +18,8 @@ struct merge {
   bson_oid_t epoch;
   uint64_t timestamp;
   const bson_t *min, *max;
-  int64_t limit; // merge all: at most so many chunks
+  int64_t limit;     // merge all: at most so many chunks
+  bool unsplittable; // the range is the whole collection, which becomes unsharded
   // results
   struct chunk_version shard_version;
   int64_t merged;
@@ -86,11 +87,16 @@ static bool commit_merge(struct commit *c, void *args, struct error *err) {
         "could not merge chunks, shard %s does not contain a sequence of chunks that exactly fills the range %s",
         m->shard, range_text(c->arena, m->min, m->max));
   }
-  if (n == 1) {
+  if (n == 1 && !m->unsplittable) {
     m->shard_version = shard_version(c->cs, c->arena, &coll, m->shard);
     return true;
   }
   m->shard_version = collection_version(c->cs, c->arena, &coll);
+  if (m->unsplittable) {
+    coll.unsplittable = true;
+    m->shard_version.major++; // routers must refresh
+    if (!commit_put(c, "config.collections", collection_type_doc(c->arena, &coll), err)) return false;
+  }
   return replace_by_one(c, &coll, list, n, c->now, &m->shard_version, "merge", err);
 }
 
@@ -108,6 +114,7 @@ bool config_commit_chunks_merge(struct request *r, bson_t *reply, struct error *
     return false;
   }
   parse_generation(r, &m);
+  m.unsplittable = doc_bool(r->body, "unsplittable", false);
   if (!commit_run(r->op, config_of(r), chunk_namespaces, 2, commit_merge, &m, err)) {
     return error_prefix(err, "Failed to commit chunk merge");
   }

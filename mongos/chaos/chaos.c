@@ -143,6 +143,10 @@ bool chaos_admit(struct request *r, struct error *err) {
   return gate_enter(&c->faults.gate, r, class, err);
 }
 
+bool chaos_migrates(const struct router *rt) {
+  return rt->chaos->faults.history.enabled & (1u << FAULT_MIGRATION | 1u << FAULT_STALE_ROUTER);
+}
+
 // --- after a request ---
 
 static void record_error(struct chaos *c, const struct request *r, const char *detail) {
@@ -220,6 +224,7 @@ static bool reply_loss_is_due(struct chaos *c) {
 }
 
 static bool after_unretried_write(struct chaos *c, struct request *r, bson_t *reply) {
+  if (!(c->kinds & (1u << FAULT_LOST_REPLY | 1u << FAULT_FAILOVER))) return true;
   enum write_risk risk = write_risk_of(r);
   bool risky = risk == WRITE_NOT_IDEMPOTENT && hits_risky_write(c, r, reply);
   if (!(c->kinds & 1u << FAULT_LOST_REPLY)) {

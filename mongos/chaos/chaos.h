@@ -15,6 +15,8 @@ bool chaos_admit(struct request *r, struct error *err);
 // Must be called for every request, after transactions_leave(). May yield, and may replace a successful reply with an
 // error. Returns false if it has closed the connection, in which case no reply must be sent.
 bool chaos_finish(struct request *r, bson_t *reply, const struct error *err);
+// Returns whether chaos may have left orphans, because it injects migrations or has done so since the last report.
+bool chaos_migrates(const struct router *rt);
 
 // Waits for the running fault, and records the findings that are still undecided. Call it before findings are exported.
 void chaos_settle(struct operation *op, struct router *rt);

@@ -71,7 +71,7 @@ bool inject_migration(struct operation *op, struct router *rt, const char *ns, u
   struct routing *routing;
   struct range r = {0};
   bool incremental;
-  if (!keep_orphans) orphans_release(op, rt, ns); // the cursors that kept them may have ended
+  if (!keep_orphans) (void)orphans_release(op, rt, ns); // the cursors that kept them may have ended
   if (!catalog_load_routing(op, rt->config, ns, NULL, &routing, &incremental, err)) return false;
   bool ok = routing->tracked && !routing->collection.unsplittable
                 ? choose_range(op, rt, routing, random, &r, err)
@@ -85,7 +85,7 @@ bool inject_migration(struct operation *op, struct router *rt, const char *ns, u
   append_majority(move);
   const bson_t *reply;
   if (!ok || !config_call(op, rt, "admin", move, false, &reply, err)) return false;
-  if (!keep_orphans) orphans_release(op, rt, ns);
+  if (!keep_orphans) (void)orphans_release(op, rt, ns);
   *route = arena_printf(op->arena, "%s to %s", r.donor, r.recipient);
   return true;
 }

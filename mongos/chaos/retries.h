@@ -20,7 +20,7 @@ enum write_risk {
 };
 
 enum retry_class retry_class_of(const struct request *r);
-// Judges a write of the class RETRY_NEVER_WRITE.
+// Judges a write of the class RETRY_NEVER_WRITE after it was applied. May yield.
 enum write_risk write_risk_of(const struct request *r);
 
 #endif

@@ -363,6 +363,24 @@ void router_cursors_append_idle(const struct router *rt, bson_t *array, uint32_t
   *n = l.n;
 }
 
+struct reader_search {
+  const char *ns;
+  bool found;
+};
+
+static bool find_reader(void *search, const void *key, size_t len, void *cursor) {
+  struct reader_search *s = search;
+  const struct router_cursor *c = cursor;
+  s->found = c->tail.next == NULL && strcmp(c->ns, s->ns) == 0;
+  return !s->found;
+}
+
+bool router_cursors_read(const struct router *rt, const char *ns) {
+  struct reader_search s = {.ns = ns};
+  map_each(rt->cursors->by_id, find_reader, &s);
+  return s.found;
+}
+
 struct open_counts {
   int64_t multi_target, single_target, queued_data, pinned;
 };

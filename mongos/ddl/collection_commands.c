@@ -12,6 +12,7 @@
 #include "mongos/routing/forward.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_names.h"
+#include "mongos/testing/testing.h"
 
 static bool run_shard_collection(struct request *r, bson_t *reply, struct error *err) {
   static const char *const own[] = {"shardCollection", "shardcollection", "key", "writeConcern", "lsid",
@@ -112,7 +113,7 @@ static bool run_rename(struct request *r, bson_t *reply, struct error *err) {
   return ok;
 }
 
-static bool run_coll_mod(struct request *r, bson_t *reply, struct error *err) {
+static bool coll_mod(struct request *r, bson_t *reply, struct error *err) {
   if (!request_needs_collection(r, err)) return false;
   bson_t index;
   struct broadcast b = {
@@ -125,6 +126,10 @@ static bool run_coll_mod(struct request *r, bson_t *reply, struct error *err) {
     if (!broadcast_run(&first, r->ns, ignored, err)) return false;
   }
   return broadcast_run(&b, r->ns, reply, err);
+}
+
+static bool run_coll_mod(struct request *r, bson_t *reply, struct error *err) {
+  return testing_run_index_change(r, coll_mod, reply, err);
 }
 
 static bool check_unsharded(struct broadcast *b, const struct placement *p, struct error *err) {

@@ -5,6 +5,7 @@
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/ddl/ddl.h"
 #include "mongos/routing/forward.h"
+#include "mongos/testing/testing.h"
 
 // Uniqueness can be kept over several shards only when equal keys are on the same one.
 static bool check_unique(struct broadcast *b, const struct placement *p, struct error *err) {
@@ -26,7 +27,7 @@ static bool check_unique(struct broadcast *b, const struct placement *p, struct 
   return true;
 }
 
-static bool run_create_indexes(struct request *r, bson_t *reply, struct error *err) {
+static bool create_indexes(struct request *r, bson_t *reply, struct error *err) {
   bson_t indexes;
   if (!request_needs_collection(r, err) || !request_required_doc(r, "indexes", &indexes, err)) return false;
   struct broadcast b = {.r = r,
@@ -36,6 +37,10 @@ static bool run_create_indexes(struct request *r, bson_t *reply, struct error *e
                         .led = true,
                         .check = check_unique};
   return broadcast_run(&b, r->ns, reply, err);
+}
+
+static bool run_create_indexes(struct request *r, bson_t *reply, struct error *err) {
+  return testing_run_index_change(r, create_indexes, reply, err);
 }
 
 static bool run_drop_indexes(struct request *r, bson_t *reply, struct error *err) {

@@ -74,7 +74,9 @@ bool placement_get(struct operation *op, struct router *rt, const char *ns, bool
 }
 
 bool placement_sharded(const struct placement *p) {
-  return p->kind == PLACE_CHUNKS && !p->routing->collection.unsplittable;
+  if (p->kind != PLACE_CHUNKS) return false;
+  // A snapshot may be older than the moment at which a rule unsharded the collection in place.
+  return !p->routing->collection.unsplittable || (p->past != NULL && chunk_map_count(p->past->chunks) > 1);
 }
 
 const struct shard_key *placement_key(const struct placement *p) {

@@ -11,6 +11,8 @@
 #include "mongos/rw_defaults.h"
 #include "mongos/testing/testing.h"
 #include "mongos/transactions/transaction.h"
+#include "common/sharding/chunk_moves.h"
+#include "mongos/chaos/chaos.h"
 #include "mongos/live_view/live_view.h"
 #include "proto/reply.h"
 
@@ -117,6 +119,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
     BSON_APPEND_INT64(call->body, STRICT_MODE_FIELD, strict_mode_stamp());
   if (strict_mode() && kind == CALL_WRITE && call->target.versioned && testing_created_for_transaction(r))
     BSON_APPEND_BOOL(call->body, CREATED_BY_RULE_FIELD, true);
+  if (kind == CALL_WRITE && call->target.routing != NULL && chaos_migrates(rt))
+    BSON_APPEND_BOOL(call->body, REPLACES_ORPHANS_FIELD, true);
   struct remote_command cmd = {.db = call->db != NULL ? call->db : r->db,
                                .body = call->body,
                                .sequences = call->sequences,

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "mongos/chaos/orphans.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/testing/internal.h"
 
@@ -17,8 +18,8 @@ struct reset {
 };
 
 static bool list_collections(struct operation *op, struct reset *x, const char *db, struct error *err) {
-  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "nameOnly", BCON_BOOL(true), "filter", "{", "type",
-                          "collection", "}", "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
+  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "nameOnly", BCON_BOOL(true), "filter", "{", "type", "{",
+                          "$ne", "view", "}", "}", "cursor", "{", "batchSize", BCON_INT32(INT32_MAX), "}");
   const bson_t *reply = own_command(op, x->rt, db, body, err);
   struct names *all = &x->namespaces;
   bson_iter_t it;
@@ -77,6 +78,7 @@ bool run_reset(struct request *r, bson_t *reply, struct error *err) {
     *err = x.failure;
     return false;
   }
+  if (!orphans_purge(r->op, x.rt, err)) return error_prefix(err, "Could not delete the orphans");
   doc_append_num(reply, "collections", (int64_t)n);
   doc_append_num(reply, "deleted", x.deleted);
   return true;

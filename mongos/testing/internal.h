@@ -72,7 +72,12 @@ const bson_t *collection_entry(struct operation *op, struct router *rt, const ch
 const bson_t *collection_indexes(struct operation *op, struct router *rt, const char *ns); // empty on failure
 // Adds the unique indexes in an array of specifications to a record. Does not yield.
 void note_unique_indexes(struct records *all, const char *ns, const bson_t *indexes);
-// Counts the _id values that occur more than once. Returns 0 on failure.
+// Returns whether a unique index leaves no ties in the order of a query. `c` may be NULL. Does not yield.
+bool has_unique_order(const struct collection_record *c, const struct statement *s);
+// Return a specification from an array, or an empty document if none matches. They do not yield.
+const bson_t *index_named(struct arena *a, const bson_t *indexes, const char *name);
+const bson_t *index_on(struct arena *a, const bson_t *indexes, const bson_t *pattern);
+// Counts the _id values that occur more than once. Returns 0 on failure, and for a time series collection.
 int64_t count_duplicate_ids(struct operation *op, struct router *rt, const char *ns);
 enum reach statement_reach(const struct statement *s, const struct placement *p); // of a sharded collection
 bool key_is_only_id(const struct shard_key *key);
@@ -139,7 +144,21 @@ bool key_index_create(struct request *r, const char *ns, const bson_t *key, cons
 bool key_index_is_redefined(struct arena *a, const bson_t *indexes, const bson_t *key);
 // Replaces the plain index of the key in the request's collection with a substitute. May yield.
 bool key_index_make_room(struct request *r, const bson_t *key, struct error *err);
-void key_index_drop_substitute(struct request *r); // may yield
+void key_index_drop_substitute(struct request *r);                        // may yield
+bool key_index_drop(struct request *r, const char *ns, const char *name); // may yield
+// Notes that the application has requested these indexes, so that key_index_drop_added() keeps them. May yield.
+void key_index_note_own(struct request *r, const char *ns, const bson_t *indexes);
+// Drops the indexes that the default key has added to a collection which is now unsharded. May yield.
+void key_index_drop_added(struct request *r, const struct placement *before);
+
+// unshard.c: both functions yield.
+// Refreshes the cache and looks up the placement. Another router may have sharded or unsharded the collection.
+bool current_placement(struct request *r, const char *ns, struct placement *p, struct error *err);
+enum unshard_way {
+  UNSHARD_UNNOTICED,  // the collection keeps its UUID and its snapshots if possible
+  UNSHARD_FOR_NEW_USE // the next command replaces the collection or its key anyway
+};
+bool unshard(struct request *r, const struct placement *p, enum unshard_way way, struct error *err);
 
 // rules.c
 bool rules_admit(struct request *r, struct error *err);

@@ -5,9 +5,14 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "mongos/routing/shard_call.h"
 #include "mongos/testing/internal.h"
 
 #define SUBSTITUTE "shardlet_key"
+#define DEFAULT_KEY_INDEX "_id_hashed"
+// A collection of the database `config`. It has {_id: UUID} for each collection whose index DEFAULT_KEY_INDEX the
+// application has requested itself.
+#define OWN_INDEXES "shardletOwnIndexes"
 
 const char *default_index_name(struct arena *a, const bson_t *key) {
   const char *name = "";
@@ -52,23 +57,65 @@ bool key_index_is_redefined(struct arena *a, const bson_t *indexes, const bson_t
   return has_index(a, indexes, key, false) && !has_index(a, indexes, key, true);
 }
 
-static bool drop_index(struct request *r, const char *name, struct error *err) {
-  bson_t *body = BCON_NEW("dropIndexes", BCON_UTF8(r->coll), "index", BCON_UTF8(name));
-  return command_on(r->op, router_of(r), r->ns, body, err) != NULL;
+bool key_index_drop(struct request *r, const char *ns, const char *name) {
+  struct error ignored;
+  bson_t *body = BCON_NEW("dropIndexes", BCON_UTF8(collection_name(ns)), "index", BCON_UTF8(name));
+  return command_on(r->op, router_of(r), ns, body, &ignored) != NULL;
 }
 
+// The drop fails if another router is replacing the same index. The application's command then decides the outcome.
 bool key_index_make_room(struct request *r, const bson_t *key, struct error *err) {
   struct arena *a = r->op->arena;
   if (!has_index(a, collection_indexes(r->op, router_of(r), r->ns), key, true)) return true;
   bson_t *longer = arena_bson(a);
   bson_concat(longer, key);
   BSON_APPEND_INT32(longer, "_shardlet", 1);
-  return key_index_create(r, r->ns, longer, SUBSTITUTE, err) &&
-         (drop_index(r, default_index_name(a, key), err) || err->code == ERR_IndexNotFound);
+  if (!key_index_create(r, r->ns, longer, SUBSTITUTE, err)) return false;
+  (void)key_index_drop(r, r->ns, default_index_name(a, key));
+  return true;
 }
 
 // The shards refuse the drop if the application's index cannot serve the key, for example because it is sparse.
 void key_index_drop_substitute(struct request *r) {
+  (void)key_index_drop(r, r->ns, SUBSTITUTE);
+}
+
+// --- telling the application's index from the rule's ---
+
+// Returns the collection's document in OWN_INDEXES, or NULL if the collection cannot be found.
+static const bson_t *mark_of(struct request *r, const char *ns) {
+  struct arena *a = r->op->arena;
   struct error ignored;
-  (void)drop_index(r, SUBSTITUTE, &ignored);
+  uint8_t uuid[16];
+  const bson_t *entry = collection_entry(r->op, router_of(r), ns, &ignored);
+  if (entry == NULL || !doc_uuid(part_at(a, entry, "info"), "uuid", uuid)) return NULL;
+  bson_t *mark = arena_bson(a);
+  doc_append_uuid(mark, "_id", uuid);
+  return mark;
+}
+
+void key_index_note_own(struct request *r, const char *ns, const bson_t *indexes) {
+  struct arena *a = r->op->arena;
+  struct error ignored; // the index would then be dropped if the collection loses its key
+  const bson_t *reply, *mark = bson_empty(index_named(a, indexes, DEFAULT_KEY_INDEX)) ? NULL : mark_of(r, ns);
+  if (mark == NULL) return;
+  bson_t *body = arena_bson(a);
+  BCON_APPEND(body, "update", OWN_INDEXES, "updates", "[", "{", "q", BCON_DOCUMENT((bson_t *)mark), "u",
+              BCON_DOCUMENT((bson_t *)mark), "upsert", BCON_BOOL(true), "}", "]");
+  append_majority(body);
+  (void)config_call(r->op, router_of(r), "config", body, true, &reply, &ignored);
+}
+
+void key_index_drop_added(struct request *r, const struct placement *before) {
+  struct arena *a = r->op->arena;
+  const struct collection_type *c = &before->routing->collection;
+  bson_t *mark = arena_bson(a);
+  const bson_t **marks, *indexes = collection_indexes(r->op, router_of(r), before->ns);
+  struct error ignored;
+  size_t n;
+  if (!bson_empty(index_named(a, indexes, SUBSTITUTE))) (void)key_index_drop(r, before->ns, SUBSTITUTE);
+  if (strcmp(default_index_name(a, c->key), DEFAULT_KEY_INDEX) != 0 || !has_index(a, indexes, c->key, true)) return;
+  doc_append_uuid(mark, "_id", c->uuid);
+  if (catalog_find(r->op, router_of(r)->config, OWN_INDEXES, mark, NULL, 1, &marks, &n, &ignored) && n == 0)
+    (void)key_index_drop(r, before->ns, DEFAULT_KEY_INDEX);
 }

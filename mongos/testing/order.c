@@ -11,7 +11,14 @@
 #include "common/bson/path.h"
 #include "mongos/testing/internal.h"
 
-enum { MAX_SORT_FIELDS = 32, DESCENDING_PAGES = 5 };
+// A pipeline sorts by this temporary field if its _id may be an array, because a sort by two arrays is an error.
+#define WRAPPED_ID "_shardletTie"
+
+enum {
+  MAX_SORT_FIELDS = 32,
+  DESCENDING_PAGES = 5,
+  SEED_UNDER_CHAOS = 1, // the default seed of a run without chaos
+};
 
 enum variation {
   VARY_NOTHING,
@@ -24,12 +31,20 @@ struct query {
   const bson_t *body; // as the client sent it
   enum variation variation;
   bool sharded;
+  bool ordinary;      // it is sharded, and it is not a time series collection
+  bool reshaped;      // a stage before the $sort may change _id
   const bson_t *sort; // NULL if there is none
   int64_t skip, limit;
 };
 
 static bool contains_text(const bson_t *doc, const char *text) {
   return memmem(bson_get_data(doc), doc->len, text, strlen(text)) != NULL;
+}
+
+// Chaos usually has a random seed. If the order followed it, a suite would fail in different tests in each run.
+static int64_t order_seed(const struct request *r) {
+  const struct testing_settings *s = &testing_of(r)->settings;
+  return bson_empty(s->chaos) ? s->seed : SEED_UNDER_CHAOS;
 }
 
 // --- which queries vary ---
@@ -43,8 +58,8 @@ static bool implies_order(struct arena *a, const bson_t *body) {
   }
   const bson_t *filter = part_at(a, body, doc_has(body, "pipeline") ? "pipeline" : "filter");
   return contains_text(filter, "$near") || contains_text(filter, "$geoNear") ||
-         doc_has(part_at(a, body, "sort"), "$natural") || contains_text(part_at(a, body, "projection"), "sortKey") ||
-         !doc_bool(body, "allowDiskUse", true);
+         contains_text(part_at(a, body, "pipeline"), "sortKey") || doc_has(part_at(a, body, "sort"), "$natural") ||
+         contains_text(part_at(a, body, "projection"), "sortKey") || !doc_bool(body, "allowDiskUse", true);
 }
 
 // An unsharded collection may be sharded later, unless a rule has already found that it cannot be.
@@ -57,18 +72,28 @@ static bool choose_variation(void *ctx, const struct statement *s) {
   if (s->ns != r->ns || !placement_get(r->op, router_of(r), s->ns, false, &p, &ignored)) return false;
   bool one_shard = rule_for(r->op->arena, testing_of(r), s->ns, &is_default) != NULL;
   q->sharded = placement_sharded(&p);
+  q->ordinary = q->sharded && p.routing->collection.time_series == NULL;
   if (q->sharded) one_shard = statement_reach(s, &p) == REACH_ONE_KEY;
   q->variation = one_shard ? VARY_PAGES : VARY_ALL;
   return false;
 }
 
+// Returns the entry of listCollections, or NULL if the namespace is a view or a time series collection. May yield.
+static const bson_t *entry_of_collection(const struct query *q) {
+  struct error ignored;
+  const bson_t *entry = collection_entry(q->r->op, router_of(q->r), q->r->ns, &ignored);
+  return entry != NULL && strcmp(doc_str(entry, "type", ""), "collection") == 0 ? entry : NULL;
+}
+
 // A capped collection has its insertion order, and a view may have a sort.
 static bool has_natural_order(const struct query *q) {
-  struct error ignored;
   if (q->sharded) return false;
-  const bson_t *entry = collection_entry(q->r->op, router_of(q->r), q->r->ns, &ignored);
-  return entry == NULL || strcmp(doc_str(entry, "type", ""), "collection") != 0 ||
-         doc_bool(part_at(q->r->op->arena, entry, "options"), "capped", false);
+  const bson_t *entry = entry_of_collection(q);
+  return entry == NULL || doc_bool(part_at(q->r->op->arena, entry, "options"), "capped", false);
+}
+
+static bool id_may_be_array(const struct query *q) {
+  return q->reshaped || (!q->ordinary && entry_of_collection(q) == NULL);
 }
 
 // Accepts only pipelines that have at most one $sort and no other stage that defines an order.
@@ -89,6 +114,8 @@ static bool read_pipeline(struct query *q) {
       q->limit = q->limit > 0 ? q->limit : iter_i64(&stage);
     else if (strstr(neutral, arena_printf(a, " %s ", name)) == NULL)
       return false;
+    else if (q->sort == NULL && strcmp(name, "$match") != 0)
+      q->reshaped = true;
   }
   return true;
 }
@@ -107,29 +134,39 @@ static bool read_query(struct request *r, struct query *q) {
 
 // --- extending the sort ---
 
-static const bson_t *extended_sort(const struct query *q) {
+static const bson_t *extended_sort(const struct query *q, const char *id) {
   bson_t *sort = arena_bson(q->r->op->arena);
   uint64_t page = q->skip <= 0 ? 0 : q->limit <= 0 ? 1 : (uint64_t)((q->skip - 1) / q->limit + 1);
   // A strict alternation would read an odd number of pages of tied documents exactly once, and so hide the mistake.
   bool descends = page > 0 && (page <= DESCENDING_PAGES || page % 2 == 1);
   // In the other cases the first page keeps its natural order, which is usually the ascending order of _id.
-  if (q->variation == VARY_ALL && q->sort != NULL && testing_of(q->r)->settings.seed % 2 != 0) descends = !descends;
+  if (q->variation == VARY_ALL && q->sort != NULL && order_seed(q->r) % 2 != 0) descends = !descends;
   if (q->sort != NULL) bson_concat(sort, q->sort);
-  BSON_APPEND_INT32(sort, "_id", descends ? -1 : 1);
+  BSON_APPEND_INT32(sort, id, descends ? -1 : 1);
   return sort;
 }
 
-static const bson_t *pipeline_with_sort(struct arena *a, const bson_t *stages, const bson_t *sort) {
-  bson_t *out = arena_bson(a), *replaced = arena_bson(a);
-  bson_iter_t it, stage;
-  BSON_APPEND_DOCUMENT(replaced, "$sort", sort);
-  for (bson_iter_init(&it, stages); bson_iter_next(&it);) {
-    if (first_field(&it, &stage) && strcmp(bson_iter_key(&stage), "$sort") == 0)
-      BSON_APPEND_DOCUMENT(out, bson_iter_key(&it), replaced);
-    else
-      doc_append_iter(out, NULL, &it);
+static void add_stage(struct bson_array *stages, bson_t *stage) {
+  bson_array_add(stages, stage);
+  bson_destroy(stage);
+}
+
+static const bson_t *extended_pipeline(const struct query *q, bool wraps_id) {
+  struct arena *a = q->r->op->arena;
+  struct bson_array out = {.bson = arena_bson(a)};
+  bson_iter_t it, name;
+  bson_t stage;
+  for (bson_iter_init(&it, part_at(a, q->r->body, "pipeline")); bson_iter_next(&it);) {
+    iter_doc(&stage, &it);
+    if (!first_field(&it, &name) || strcmp(bson_iter_key(&name), "$sort") != 0 || bson_count_keys(&stage) != 1) {
+      bson_array_add(&out, &stage);
+      continue;
+    }
+    if (wraps_id) add_stage(&out, BCON_NEW("$set", "{", WRAPPED_ID, "{", "id", "$_id", "}", "}"));
+    add_stage(&out, BCON_NEW("$sort", BCON_DOCUMENT((bson_t *)extended_sort(q, wraps_id ? WRAPPED_ID : "_id"))));
+    if (wraps_id) add_stage(&out, BCON_NEW("$unset", WRAPPED_ID));
   }
-  return out;
+  return out.bson;
 }
 
 // The ties of a plain find are visible in its reply, so a shuffle is enough and the plan stays the same.
@@ -149,12 +186,14 @@ void order_admit(struct request *r) {
   (void)statements_each(r, choose_variation, &q);
   if (q.variation == VARY_NOTHING || (q.variation == VARY_PAGES && (q.skip <= 0 || q.sort == NULL))) return;
   if (q.sort == NULL && has_natural_order(&q)) return;
+  bool array_id = q.sort != NULL && id_may_be_array(&q);
+  if (array_id && is_find) return;
   bson_t *body = arena_bson(a);
   bson_copy_to_excluding_noinit(r->body, body, is_find ? "sort" : "pipeline", NULL);
   if (is_find)
-    BSON_APPEND_DOCUMENT(body, "sort", extended_sort(&q));
+    BSON_APPEND_DOCUMENT(body, "sort", extended_sort(&q, "_id"));
   else
-    doc_append_array(body, "pipeline", pipeline_with_sort(a, part_at(a, r->body, "pipeline"), extended_sort(&q)));
+    doc_append_array(body, "pipeline", extended_pipeline(&q, array_id));
   r->body = body;
 }
 
@@ -188,7 +227,7 @@ static bool are_tied(const bson_t *sort, const bson_value_t *a, const bson_value
 static const bson_t *shuffled(const struct query *q, const bson_t *batch, size_t n) {
   struct arena *a = q->r->op->arena;
   bson_value_t *docs = arena_alloc(a, n * sizeof *docs);
-  uint64_t state = (uint64_t)testing_of(q->r)->settings.seed;
+  uint64_t state = (uint64_t)order_seed(q->r);
   bson_iter_t it;
   bson_iter_init(&it, batch);
   for (size_t i = 0, run = 0; i < n && bson_iter_next(&it); i++) {

@@ -67,17 +67,6 @@ static bool is_fixed_or_sorted(const struct statement *s, const char *path) {
   return (s->sort != NULL && doc_has(s->sort, path)) || filter_equality(s->filter, path, &ignored);
 }
 
-static bool has_unique_order(const struct collection_record *c, const struct statement *s) {
-  for (size_t i = 0; c != NULL && i < c->n_unique; i++) {
-    bson_iter_t it;
-    bool covered = true;
-    for (bson_iter_init(&it, c->unique[i]); covered && bson_iter_next(&it);)
-      covered = is_fixed_or_sorted(s, bson_iter_key(&it));
-    if (covered) return true;
-  }
-  return false;
-}
-
 // May yield, because an index may be older than the records or may have been created through another router.
 static bool pages_unstably(struct request *r, const struct statement *s) {
   struct testing *t = testing_of(r);

@@ -68,6 +68,8 @@ struct collection_record {
   struct map *fields;     // path -> struct field_record
   const bson_t **unique;  // the key patterns of the unique indexes
   size_t n_unique, unique_capacity;
+  const bson_t **unique_specs; // their specifications, which are not sent to other routers
+  size_t n_unique_specs, unique_specs_capacity;
   int64_t unique_read_ms; // when the indexes were last listed
   // A generation ends when the collection is emptied. A suite that inserts the same few documents before each test
   // therefore never has enough documents for a judgement.

@@ -8,10 +8,12 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
+#include "mongos/chaos/chaos.h"
+#include "mongos/chaos/orphans.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/testing/internal.h"
 
-enum { UNSHARD_TRIES = 10 };
+enum { INDEX_TRIES = 5 };
 
 // --- one decision at a time for each collection ---
 
@@ -46,7 +48,7 @@ static void release(struct testing *t, const char *ns) {
   event_signal(&t->created);
 }
 
-// --- sharding and unsharding ---
+// --- sharding ---
 
 // `key` is NULL if the collection stays unsharded for the given reason.
 static void note_outcome(struct testing *t, const char *ns, const bson_t *key, const char *reason) {
@@ -63,29 +65,6 @@ static bool shard(struct operation *op, struct testing *t, const char *ns, const
   if (own_command(op, t->rt, "admin", body, err) == NULL) return false;
   note_outcome(t, ns, key, NULL);
   return true;
-}
-
-// The index that the rule added is dropped, so that the application finds only its own indexes.
-static bool unshard(struct operation *op, struct testing *t, const struct placement *p, struct error *err) {
-  struct error ignored;
-  for (int tries = 1;; tries++) {
-    bson_t *command = BCON_NEW("unshardCollection", BCON_UTF8(p->ns), "toShard", BCON_UTF8(p->primary));
-    if (own_command(op, t->rt, "admin", command, err) != NULL) break;
-    if (err->code == ERR_NamespaceNotSharded || err->code == ERR_NamespaceNotFound) break;
-    // A migration, a failover or another router may be in the way.
-    if (tries == UNSHARD_TRIES || !op_check(op, &ignored) || !stale_pause(op, tries, &ignored))
-      return error_prefix(err, "Could not undo the shard key rule for %s", p->ns);
-  }
-  bson_t *body = BCON_NEW("dropIndexes", BCON_UTF8(collection_name(p->ns)), "index", "_id_hashed");
-  (void)command_on(op, t->rt, p->ns, body, &ignored);
-  return true;
-}
-
-// Another router may have sharded the collection, so the cache is refreshed before a decision.
-static bool current_placement(struct request *r, const char *ns, struct placement *p, struct error *err) {
-  struct router *rt = router_of(r);
-  routing_cache_invalidate(rt->cache, ns, NULL, NULL);
-  return placement_get(r->op, rt, ns, false, p, err);
 }
 
 static struct finding describe_obstacle(struct arena *a, const char *ns, const char *command, const char *cause,
@@ -134,12 +113,28 @@ static void note_conflict(struct request *r, const struct finding *f, const bson
       arena_printf(a, "the unique index %s conflicts with %s", pattern_text(a, f->shape), pattern_text(a, key)));
 }
 
-// A collection with documents needs the index of its key first.
+// Records the finding if the collection has a unique index that the key forbids.
+static bool has_conflict(struct request *r, const char *ns, const bson_t *indexes, const bson_t *key) {
+  const bson_t *conflict = conflicting_index(r->op->arena, indexes, key, NULL);
+  if (conflict == NULL) return false;
+  struct finding f = describe_unique_conflict(r->op->arena, ns, conflict, key, false);
+  note_conflict(r, &f, key);
+  return true;
+}
+
+// A collection with documents needs the index of its key first. Another router may create a unique index at any moment,
+// and then the collection stays unsharded.
 static bool shard_with_index(struct request *r, const char *ns, const bson_t *key, struct error *err) {
   struct testing *t = testing_of(r);
+  const char *name = default_index_name(r->op->arena, key);
   if (shard(r->op, t, ns, key, err)) return true;
   if (err->code != ERR_InvalidOptions) return false;
-  return key_index_create(r, ns, key, default_index_name(r->op->arena, key), err) && shard(r->op, t, ns, key, err);
+  const bson_t *before = collection_indexes(r->op, t->rt, ns);
+  if (has_conflict(r, ns, before, key)) return true;
+  if (!key_index_create(r, ns, key, name, err)) return false;
+  if (shard(r->op, t, ns, key, err)) return true;
+  if (bson_empty(index_named(r->op->arena, before, name))) (void)key_index_drop(r, ns, name);
+  return has_conflict(r, ns, collection_indexes(r->op, t->rt, ns), key);
 }
 
 static void note_failure(struct request *r, const char *ns, const bson_t *key, const struct error *err) {
@@ -177,11 +172,10 @@ void rules_shard_existing(struct request *r, const char *ns) {
     note_outcome(t, ns, NULL, CAPPED_REASON);
     return;
   }
-  const bson_t *conflict = conflicting_index(a, collection_indexes(r->op, t->rt, ns), key, NULL);
-  if (conflict != NULL) {
-    struct finding f = describe_unique_conflict(a, ns, conflict, key, false);
-    note_conflict(r, &f, key);
-  } else if ((placement_sharded(&p) && !unshard(r->op, t, &p, &err)) || !shard_with_index(r, ns, key, &err)) {
+  const bson_t *indexes = collection_indexes(r->op, t->rt, ns);
+  if (has_conflict(r, ns, indexes, key)) return;
+  if (!placement_sharded(&p)) key_index_note_own(r, ns, indexes);
+  if ((placement_sharded(&p) && !unshard(r, &p, UNSHARD_FOR_NEW_USE, &err)) || !shard_with_index(r, ns, key, &err)) {
     note_failure(r, ns, key, &err);
   } else if (!is_command(r, "create") && current_placement(r, ns, &p, &err)) {
     spread_after_write(r, ns, INT32_MAX);
@@ -270,7 +264,7 @@ static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t
     finding_note(r, &f);
     return true;
   }
-  if (sharded && !unshard(r->op, t, &p, err)) return false;
+  if (sharded && !unshard(r, &p, UNSHARD_UNNOTICED, err)) return false;
   note_conflict(r, &f, key);
   return true;
 }
@@ -294,7 +288,7 @@ static bool admit_unsharded_only(struct request *r, const struct finding *f, con
   if (key == NULL || !namespace_valid(f->ns, NULL)) return true;
   if (!await_claims(r->op, t, f->ns, err) || !current_placement(r, f->ns, &p, err)) return false;
   if (placement_sharded(&p) && !has_default_key(&p, key, is_default)) return true;
-  if (!finding_enforce(r, f, err) || (placement_sharded(&p) && !unshard(r->op, t, &p, err))) return false;
+  if (!finding_enforce(r, f, err) || (placement_sharded(&p) && !unshard(r, &p, UNSHARD_FOR_NEW_USE, err))) return false;
   finding_note(r, f);
   note_outcome(t, f->ns, NULL, reason);
   return true;
@@ -345,15 +339,54 @@ static bool admit_shard_collection(struct request *r, struct error *err) {
       shard_key_equal_patterns(part_at(r->op->arena, r->body, "key"), key))
     return true;
   if (!await_claims(r->op, t, r->coll, err) || !current_placement(r, r->coll, &p, err)) return false;
-  return !has_default_key(&p, key, is_default) || unshard(r->op, t, &p, err);
+  return !has_default_key(&p, key, is_default) || unshard(r, &p, UNSHARD_FOR_NEW_USE, err);
 }
 
-static const bson_t *index_of_coll_mod(struct arena *a, const bson_t *body) {
-  const bson_t *index = part_at(a, body, "index");
-  bson_t *indexes = arena_bson(a);
-  BCON_APPEND(indexes, "0", "{", "key", BCON_DOCUMENT((bson_t *)part_at(a, index, "keyPattern")), "unique",
-              BCON_BOOL(doc_bool(index, "prepareUnique", false)), "}");
+// Returns the specifications of the indexes that createIndexes or collMod may make unique. May yield.
+static const bson_t *requested_indexes(struct request *r) {
+  struct arena *a = r->op->arena;
+  if (is_command(r, "createIndexes")) return part_at(a, r->body, "indexes");
+  const bson_t *change = part_at(a, r->body, "index");
+  bson_t *indexes = arena_bson(a), *spec = arena_bson(a);
+  if (!doc_bool(change, "prepareUnique", false) || doc_bool(r->body, "dryRun", false)) return indexes;
+  const bson_t *existing = collection_indexes(r->op, router_of(r), r->ns);
+  bson_copy_to_excluding_noinit(doc_has(change, "name") ? index_named(a, existing, doc_str(change, "name", ""))
+                                                        : index_on(a, existing, part_at(a, change, "keyPattern")),
+                                spec, "unique", NULL);
+  BSON_APPEND_BOOL(spec, "unique", true);
+  BSON_APPEND_DOCUMENT(indexes, "0", spec);
   return indexes;
+}
+
+// Claims hold on one router only, so another router may have sharded the collection since the request was admitted.
+static bool give_way_again(struct request *r) {
+  struct arena *a = r->op->arena;
+  struct placement p;
+  struct error ignored;
+  bool is_default;
+  const bson_t *key = rule_for(a, testing_of(r), r->ns, &is_default);
+  if (!is_default || conflicting_index(a, requested_indexes(r), key, NULL) == NULL) return false;
+  if (!current_placement(r, r->ns, &p, &ignored)) return false;
+  return !placement_sharded(&p) ||
+         (has_default_key(&p, key, is_default) && unshard(r, &p, UNSHARD_UNNOTICED, &ignored));
+}
+
+static bool remove_obstacle(struct request *r, int32_t code) {
+  struct router *rt = router_of(r);
+  if ((code == ERR_CannotCreateIndex || code == ERR_InvalidOptions) && give_way_again(r)) return true;
+  return (rt->testing->has_rules || chaos_migrates(rt)) && orphans_release(r->op, rt, r->ns);
+}
+
+bool testing_run_index_change(struct request *r, bool (*run)(struct request *r, bson_t *reply, struct error *err),
+                              bson_t *reply, struct error *err) {
+  for (int tries = 1;; tries++) {
+    bool ok = run(r, reply, err);
+    int32_t code = ok ? (int32_t)doc_i64(reply, "code", 0) : err->code; // a shard's failure may be in the reply
+    bool may_repeat = r->conn != NULL && r->ns != NULL && !r->autocommit_given && tries < INDEX_TRIES;
+    if (code == 0 || !may_repeat || !namespace_valid(r->ns, NULL) || !remove_obstacle(r, code)) return ok;
+    bson_reinit(reply);
+    *err = (struct error){0};
+  }
 }
 
 bool rules_admit(struct request *r, struct error *err) {
@@ -371,10 +404,10 @@ bool rules_admit(struct request *r, struct error *err) {
     return true;
   }
   if (indexes) {
-    const bson_t *specs = part_at(a, r->body, "indexes");
+    const bson_t *specs = requested_indexes(r);
     return admit_indexes(r, specs, key, is_default, err) && (key == NULL || admit_key_index(r, specs, key, err));
   }
-  if (is_command(r, "collMod")) return admit_indexes(r, index_of_coll_mod(a, r->body), key, is_default, err);
+  if (is_command(r, "collMod")) return admit_indexes(r, requested_indexes(r), key, is_default, err);
   if (key == NULL) return true;
   struct finding capped = describe_capped(r, r->ns);
   if (is_command(r, "convertToCapped")) return admit_unsharded_only(r, &capped, CAPPED_REASON, err);
@@ -403,5 +436,7 @@ void rules_finish(struct request *r, bool succeeded) {
   }
   if (!succeeded || !t->has_rules) return;
   if (is_command(r, "renameCollection") && r->coll != NULL) shard_renamed(r);
+  if (is_command(r, "createIndexes") && r->conn != NULL && !r->autocommit_given)
+    key_index_note_own(r, r->ns, requested_indexes(r));
   if (command_is(r->command, TRAIT_WRITES_DOCUMENTS)) spread_after_command(r);
 }

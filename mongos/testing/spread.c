@@ -2,12 +2,14 @@
 // so they would otherwise stay on one shard and hide every mistake.
 //
 // The write that adds the deciding document waits for the spreading. A sequential test therefore never meets the
-// migrations, and it sees the same placement in every run.
+// migrations or their orphans, and it sees the same placement in every run.
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "mongos/chaos/orphans.h"
+#include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/testing/internal.h"
 
@@ -90,8 +92,10 @@ static bool spread(struct request *r, const char *ns, bool *done, struct error *
   if (!placement_get(r->op, router_of(r), ns, false, &p, err)) return false;
   if (!placement_sharded(&p) || chunk_map_count(p.routing->chunks) > 1) return true;
   const bson_t *values = distinct_values(r, ns, placement_key(&p), err);
-  return values != NULL && move_parts(r, &p, values, done, err) &&
-         placement_get(r->op, router_of(r), ns, false, &p, err);
+  if (values == NULL) return false;
+  bool moved = move_parts(r, &p, values, done, err);
+  if (!moved || *done) (void)orphans_release(r->op, router_of(r), ns);
+  return moved && placement_get(r->op, router_of(r), ns, false, &p, err);
 }
 
 static struct spread *state_of(struct testing *t, const struct routing *routing) {
@@ -120,6 +124,7 @@ void spread_after_write(struct request *r, const char *ns, int64_t n) {
     transaction_defer(r, ns, false);
     return;
   }
+  if (router_cursors_read(t->rt, ns)) return; // they would keep the orphans from being deleted
   struct error err;
   s->running = true;
   if (!spread(r, ns, &s->done, &err))

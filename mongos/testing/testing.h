@@ -69,6 +69,10 @@ void testing_finish(struct request *r, bson_t *reply, const struct error *err);
 // caller must look up the placement again.
 bool testing_before_creation(struct operation *op, struct router *rt, const struct placement *p, bool *changed,
                              struct error *err);
+// Calls the handler of createIndexes or collMod. If it fails because of a rule's default key or of orphans, removes
+// that obstacle and calls the handler again.
+bool testing_run_index_change(struct request *r, bool (*run)(struct request *r, bson_t *reply, struct error *err),
+                              bson_t *reply, struct error *err);
 // Returns whether testing_before_creation() has created a collection for the request's transaction.
 bool testing_created_for_transaction(const struct request *r);
 // Notes that the request's namespace is a view. May yield. Fails if the setting `reject` applies to the resolved read.

@@ -1,6 +1,8 @@
 // See ranges.h.
 #include "shardd/consistency/ranges.h"
 
+#include <string.h>
+
 #include "common/bson/doc.h"
 #include "common/sharding/catalog_scan.h"
 #include "common/sharding/shard_key.h"
@@ -58,7 +60,8 @@ static void check_end(const struct walk *w, bool unsharded) {
   if (unsharded && w->chunks > 1)
     finding_add(w->findings, w->ns, "TrackedUnshardedCollectionHasMultipleChunks",
                 "An unsharded collection has more than one chunk", BCON_NEW("numChunks", BCON_INT64(w->chunks)));
-  if (unsharded && (w->key.n != 1 || doc_i64(w->key.pattern, "_id", 0) != 1))
+  // A collection that was unsharded in place keeps the key {_id: "hashed"} (shardd/ranges/merge.c).
+  if (unsharded && (w->key.n != 1 || strcmp(w->key.paths[0], "_id") != 0))
     finding_add(w->findings, w->ns, "TrackedUnshardedCollectionHasInvalidKey",
                 "An unsharded collection has another key than {_id: 1}",
                 BCON_NEW("key", BCON_DOCUMENT(w->key.pattern)));

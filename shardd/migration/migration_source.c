@@ -92,7 +92,7 @@ static bool wait_for_own_deletions(struct operation *op, struct donation *d, str
 }
 
 static bool check_size(struct operation *op, struct donation *d, struct collection *c, struct error *err) {
-  if (d->request.force_jumbo) return true;
+  if (d->request.force_jumbo || d->unsharded) return true;
   struct collection_stats stats;
   collection_stats(c, &stats);
   int64_t average = stats.count ? stats.bytes / stats.count : 0;
@@ -114,7 +114,7 @@ static bool check_size(struct operation *op, struct donation *d, struct collecti
 // delay, since nobody reads such a collection past its owner, and it may be to come back.
 static bool prepare_unsharded(struct operation *op, struct donation *d, const struct routing *r, struct error *err) {
   if (!r->collection.unsplittable) return true;
-  d->delete_now = true;
+  d->delete_now = d->unsharded = true;
   return local_collection_set_shard_key(op, d->sh, d->request.ns, r->collection.uuid, r->collection.key, err);
 }
 
@@ -134,6 +134,9 @@ static bool prepare_range(struct operation *op, struct donation *d, const struct
   memcpy(d->doc.collection, c->uuid, 16);
   bool ok = migration_bounds(op, d, c, r, err) && wait_for_own_deletions(op, d, err) &&
             index_builds_await(op, &d->sh->node, d->doc.collection, err);
+  bool whole = ok && bound_is_all(d->doc.min, BSON_TYPE_MINKEY) && bound_is_all(d->doc.max, BSON_TYPE_MAXKEY);
+  if (ok && d->unsharded && !whole)
+    ok = error_set(err, ERR_NamespaceNotSharded, "Collection %s is no longer sharded", d->request.ns);
   if (ok && c->dropped) ok = error_set(err, ERR_NamespaceNotFound, "Collection %s was dropped", d->request.ns);
   ok = ok && collection_check_rebuilt(c, err) && check_size(op, d, c, err);
   collection_unref(c);
@@ -212,7 +215,7 @@ static bool start_clone(struct operation *op, struct donation *d, struct error *
   d->documents_written = true;
   struct collection *c = store_collection_by_uuid(d->sh->node.store, d->doc.collection);
   const struct index *i = c ? shard_index_find(c, &d->key, NULL) : NULL;
-  if (!i)
+  if (!i && !(c && d->unsharded)) // a collection that was unsharded in place has no index on its key
     return error_set(err, ERR_IndexNotFound, "can't find index with prefix %s in storeCurrentRecordId for %s",
                      doc_text(op->arena, d->key.pattern), d->request.ns);
   // invariant: the recipient gets all indexes. One that is declared from here on ends the migration (capture), one that

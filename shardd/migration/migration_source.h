@@ -30,6 +30,7 @@ struct donation { // counted references: the running operation's, and one of eac
   char id_text[37];           // doc.id, for the log
   struct chunk_version collection_version;
   struct shard_key key;
+  bool unsharded;                // the collection moves as a whole
   bool delete_now;               // orphans go without a delay
   struct cloner *cloner;         // during steps 3 to 5
   struct tally *tally;           // of the range; it is complete after step 4

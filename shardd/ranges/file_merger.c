@@ -12,6 +12,7 @@
 enum {
   SOON_MS = 200,   // after a merge
   LOOK_MS = 1000,  // how soon a changed parameter is noticed
+  TURN_MS = 10,    // between checks whether the running merge has finished
   MAX_BACKOFF = 6, // after failures the interval doubles so many times
 };
 
@@ -111,13 +112,12 @@ static void count_done(struct file_merger *g, const struct file_merge *m) {
   g->blocked_us += m->blocked_us;
 }
 
-static bool merge(struct operation *op, struct file_merger *g, struct file_merge *m) {
-  struct error err = {0};
+static bool merge(struct operation *op, struct file_merger *g, struct file_merge *m, struct error *err) {
   int64_t began = loop_now_ms(op->loop);
   log_info("STORAGE", "Merging range files", "namespace:s files:l bytes:l", m->ns, (int64_t)m->run.n, m->run.bytes);
   g->started++;
   g->running = m;
-  bool ok = file_merge_run(op, m, &err);
+  bool ok = file_merge_run(op, m, err);
   if (g->running == m) g->running = NULL; // another one, when this member is primary again already
   if (ok) {
     count_done(g, m);
@@ -126,7 +126,7 @@ static bool merge(struct operation *op, struct file_merger *g, struct file_merge
   }
   g->failures++;
   g->abandoned++;
-  log_info("STORAGE", "Failed to merge range files", "namespace:s error:e", m->ns, &err);
+  log_info("STORAGE", "Failed to merge range files", "namespace:s error:e", m->ns, err);
   return false;
 }
 
@@ -134,10 +134,32 @@ static bool merge(struct operation *op, struct file_merger *g, struct file_merge
 static bool merge_best(struct operation *op, struct file_merger *g) {
   struct file_merge *m = arena_zalloc(op->arena, sizeof *m);
   struct search s = {.sh = g->sh, .a = op->arena, .out = m};
+  struct error err = {0};
+  if (g->running) return false;
   store_each_collection(g->sh->node.store, look_at, &s);
   m->sh = g->sh;
   m->arena = op->arena;
-  return m->run.n && merge(op, g, m);
+  return m->run.n && merge(op, g, m, &err);
+}
+
+bool file_merger_merge_all(struct operation *op, struct file_merger *g, const uint8_t uuid[16], struct error *err) {
+  for (;;) {
+    while (g->running)
+      if (!op_sleep(op, TURN_MS, err)) return false;
+    const struct collection *c = store_collection_by_uuid(g->sh->node.store, uuid);
+    if (!c) return error_set(err, ERR_NamespaceNotFound, "The collection was dropped");
+    struct mergeable *files;
+    size_t n = list_files(&(struct search){.sh = g->sh, .a = op->arena}, c, &files);
+    if (n < 2) return true;
+    struct file_merge *m = arena_alloc(op->arena, sizeof *m);
+    *m = (struct file_merge){.sh = g->sh, .arena = op->arena, .ns = arena_strdup(op->arena, c->ns)};
+    memcpy(m->collection, uuid, sizeof m->collection);
+    for (size_t i = 0; i < n && i < MERGE_MAX_FILES; i++) {
+      m->run.files[m->run.n++] = files[i].file;
+      m->run.bytes += files[i].bytes;
+    }
+    if (!merge(op, g, m, err)) return false;
+  }
 }
 
 static int64_t interval_ms(const struct file_merger *g) {

@@ -1,4 +1,7 @@
 // mergeChunks on a shard.
+//
+// With the option `unsplittable`, the merge of all chunks also makes the collection unsharded. It keeps its UUID, its
+// epoch and its key pattern, so cursors and snapshots continue. Shard key rules use this (mongos/testing/unshard.c).
 #include <string.h>
 
 #include "common/base/log.h"
@@ -7,12 +10,14 @@
 #include "shardd/migration/migration_documents.h"
 #include "shardd/migration/migrations.h"
 #include "shardd/peer.h"
+#include "shardd/ranges/file_merger.h"
 #include "shardd/ranges/placement_checks.h"
 
 struct merge_request {
   const char *ns;
   struct chunk_version generation;
   const bson_t *min, *max;
+  bool unsplittable;
 };
 
 // bounds: [min, max]. A text: what is wrong with it, in the older style.
@@ -41,6 +46,7 @@ static bool tell_config(struct operation *op, struct shard *sh, const struct mer
   bson_append_document_end(cmd, &range);
   BSON_APPEND_OID(cmd, "epoch", &m->generation.epoch);
   doc_append_ts(cmd, "timestamp", m->generation.timestamp);
+  if (m->unsplittable) BSON_APPEND_BOOL(cmd, "unsplittable", true);
   append_majority(cmd);
   return config_call(op, sh, cmd, NULL, err) || error_prefix(err, "Failed to commit chunk merge");
 }
@@ -54,7 +60,9 @@ static bool merge_held(struct operation *op, struct shard *sh, const struct merg
             placement_check_chunks(op->arena, sh, r, m->min, m->max, &n, err);
   memcpy(uuid, r->collection.uuid, 16);
   routing_unref(r);
-  if (!ok || n == 1) return ok; // one chunk with these bounds: nothing to merge
+  if (!ok || (n == 1 && !m->unsplittable)) return ok; // one chunk with these bounds: nothing to merge
+  // An index build finds duplicates only within a file, so an unsharded collection must have only one.
+  if (m->unsplittable && !file_merger_merge_all(op, sh->file_merger, uuid, err)) return false;
   ok = tell_config(op, sh, m, uuid, err);
   metadata_renew(op, sh->metadata, m->ns, "a merge"); // also after a failure, whose commit may have happened
   return ok;
@@ -67,6 +75,9 @@ static bool merge_chunks(struct request *r, bson_t *reply, struct error *err) {
   if (!m.ns) return error_set(err, ERR_InvalidNamespace, "Invalid namespace specified");
   const char *wrong = read_bounds(r, &m);
   if (wrong) return reply_errmsg_only(reply, wrong);
+  m.unsplittable = doc_bool(r->body, "unsplittable", false);
+  if (m.unsplittable && !(bound_is_all(m.min, BSON_TYPE_MINKEY) && bound_is_all(m.max, BSON_TYPE_MAXKEY)))
+    return error_set(err, ERR_InvalidOptions, "The option 'unsplittable' requires the bounds of the whole collection");
   if (!placement_read_generation(r->body, "epoch", "timestamp", &m.generation, err)) return false;
   if (!migrations_hold(r->op, sh->migrations, m.ns, false, err)) return false;
   bool ok = merge_held(r->op, sh, &m, err);

@@ -11,6 +11,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/executor.h"
 #include "common/sharding/chunk_map.h"
+#include "common/sharding/chunk_moves.h"
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
 
@@ -37,7 +38,7 @@ static enum step claim_keys(struct batch *b, struct collection *c, const bson_t 
   bool removed;
   enum step step = unique_check(b, c, NULL, doc, 0, err);
   if (step != STEP_FAILED || err->code != ERR_DuplicateKey) return step;
-  step = orphan_remove(b, c, doc, false, &removed, err);
+  step = orphan_remove(b, c, doc, doc_has(b->r->body, REPLACES_ORPHANS_FIELD), &removed, err);
   if (!removed) return step == STEP_DONE ? STEP_FAILED : step;
   *err = (struct error){0};
   return b->transaction ? unique_check(b, c, NULL, doc, 0, err) : STEP_WAIT;

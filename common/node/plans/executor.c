@@ -12,6 +12,7 @@
 #include "common/node/plans/top_k.h"
 #include "common/node/plans/trial.h"
 #include "common/query/projection.h"
+#include "common/store/catalog/successor.h"
 
 struct executor {
   struct node *node;
@@ -331,7 +332,7 @@ static bool resume(struct executor *e, struct error *err) {
   e->resumed = true;
   if (e->x.writes || e->x.view) return true;
   const struct collection *now = e->ns ? store_collection_by_uuid(e->node->store, c->uuid) : NULL;
-  if (now && strcmp(now->ns, e->ns) != 0)
+  if (now && strcmp(now->ns, e->ns) != 0 && !namespace_is_aside(now->ns)) // a resharding is no rename
     return error_set(err, ERR_QueryPlanKilled, "collection renamed from '%s' to '%s'", e->ns, now->ns);
   return !c->traits->capped || !e->run->rows || e->run->done || plan_rows_keep_position(e->run->rows, err);
 }
