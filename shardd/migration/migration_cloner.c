@@ -9,15 +9,13 @@
 #include "common/store/catalog/description.h"
 #include "common/store/reads/scan.h"
 #include "shardd/migration/migration_documents.h"
+#include "shardd/ranges/id_group.h"
 #include "shardd/ranges/shard_index.h"
 
 enum {
   // A reply of the clone. They grow with what was sent, so that both sides of a small range work at the same time and a
   // round trip does not matter to a large one.
   CLONE_BATCH_MIN_BYTES = 192 * 1024,
-  // The limits for the documents that share a changed _id. They are read without yielding and sent in one reply.
-  GROUP_DOCUMENTS = 10000,
-  GROUP_BYTES = 8 << 20,
   RECORDS_BATCH_BYTES = 256 * 1024,
 };
 
@@ -129,23 +127,16 @@ static bool document_in_range(struct cloner *c, struct arena *a, const bson_t *d
 // Adds all documents of the range with this `_id`, in a collection where it is not unique.
 static bool reload_group(struct cloner *c, struct arena *a, const bson_value_t *id, struct bson_array *reload,
                          struct error *err) {
-  struct scan *s = collection_scan_id(a, c->collection, id, 0);
+  struct id_group group = id_group_open(a, c->collection, id, 0);
   struct scan_row row;
-  size_t examined = 0, sent = 0, start = reload->bytes;
-  while (scan_next(s, &row, err)) {
-    const bson_t *doc = scan_document(s, &row);
-    bool wanted = doc && document_in_range(c, a, doc);
-    if (++examined > GROUP_DOCUMENTS || (wanted && sent && reload->bytes - start + doc->len > GROUP_BYTES)) {
-      error_set(err, ERR_OperationFailed, "Too many measurements of %s have the _id %s, and they are changing",
-                c->collection->ns, value_text(a, id));
-      break;
-    }
+  for (const bson_t *doc; (doc = id_group_next(&group, &row, err));) {
+    bool wanted = document_in_range(c, a, doc);
+    if (!id_group_admit(&group, wanted ? doc->len : 0, err)) break;
     if (!wanted) continue;
     capture_sent(c->capture, row.rid);
     bson_array_add(reload, doc);
-    sent++;
   }
-  scan_close(s);
+  id_group_close(&group);
   return !scan_failed(err);
 }
 

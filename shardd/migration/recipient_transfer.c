@@ -18,6 +18,7 @@
 #include "common/bson/doc.h"
 #include "common/node/crud/write_batch.h"
 #include "shardd/peer.h"
+#include "shardd/ranges/id_group.h"
 #include "shardd/ranges/range_deleter.h"
 
 enum { CLONE_FETCHES = 6 }; // batches in flight: some are written or made durable while one is fetched
@@ -332,13 +333,13 @@ bool reception_clone(struct operation *op, struct reception *r, struct error *er
 
 // Deletes the staged documents with this `_id`. In another file, the `_id` belongs to another document.
 static bool delete_staged(struct writer *x, const bson_value_t *id, struct error *err) {
-  struct scan *s = collection_scan_id(x->scratch, x->c, id, x->r->file);
+  struct id_group group = id_group_open(x->scratch, x->c, id, x->r->file);
   struct scan_row row;
-  while (scan_next(s, &row, err)) {
+  while (id_group_next(&group, &row, err)) {
     change_delete(write_changes(x->w), x->c, x->r->file, row.rid, id);
     (void)id_set_add(&x->replaced, row.rid);
   }
-  scan_close(s);
+  id_group_close(&group);
   return !err->code;
 }
 

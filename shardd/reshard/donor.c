@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
 #include "common/bson/array.h"
+#include "shardd/ranges/id_group.h"
 #include "shardd/reshard/outbox.h"
 #include "shardd/reshard/walk.h"
 
@@ -24,6 +25,7 @@ struct donor {
   struct tally *tally; // of the owned documents; NULL until the clone is over
   struct session_place records_at;
   bool records_read; // all that there were; new ones are in the capture
+  bool sends_groups; // the `_id` is not unique, and the recipients append documents (recipient.h)
   enum donor_round round;
   int64_t until_ms; // when the round ends, by clock_mono_ms()
   int64_t documents, bytes, changes;
@@ -59,7 +61,9 @@ void donor_applied(struct donor *d, const bson_t *entry) {
 }
 
 bool donor_prepare(struct donor *d, const bson_t *plan, struct error *err) {
-  d->outbox = outbox_new(d->arena, d->clone.sh, d->capture, plan, err);
+  // All shards that verify a copy also accept groups.
+  d->sends_groups = d->clone.once = !collection_id_is_unique(d->collection) && doc_bool(plan, "verifies", false);
+  d->outbox = outbox_new(d->arena, d->clone.sh, d->capture, plan, d->sends_groups, err);
   return d->outbox != NULL;
 }
 
@@ -98,7 +102,7 @@ static bool make_room(struct operation *op, struct donor *d, size_t bytes, struc
 }
 
 // Finds the owned document with this _id; *doc is NULL if there is none. Fails if there are several, as a time series
-// collection allows, because a recipient would keep only one of them.
+// collection allows, because a recipient of an older release would keep only one of them.
 static bool find_only(struct donor *d, const bson_value_t *id, const bson_t **doc, struct error *err) {
   struct collection *c = walk_collection(&d->clone, err);
   if (!c) return false;
@@ -106,17 +110,16 @@ static bool find_only(struct donor *d, const bson_value_t *id, const bson_t **do
     if (!store_find_id(c, d->scratch, id, NULL, NULL, doc) || !walk_owns(&d->clone, d->scratch, *doc)) *doc = NULL;
     return true;
   }
-  struct scan *s = collection_scan_id(d->scratch, c, id, 0);
+  struct id_group group = id_group_open(d->scratch, c, id, 0);
   struct scan_row row;
   int owned = 0;
-  for (*doc = NULL; owned < 2 && scan_next(s, &row, err);) {
-    const bson_t *found = scan_document(s, &row);
-    if (found && walk_owns(&d->clone, d->scratch, found) && !owned++) *doc = doc_copy(d->scratch, found);
-  }
-  scan_close(s);
+  *doc = NULL;
+  for (const bson_t *found; owned < 2 && (found = id_group_next(&group, &row, err));)
+    if (walk_owns(&d->clone, d->scratch, found) && !owned++) *doc = doc_copy(d->scratch, found);
+  id_group_close(&group);
   if (owned < 2) return !err->code;
   return error_set(err, ERR_DuplicateKey,
-                   "Resharding requires unique _id values, but several measurements of %s have the _id %s", c->ns,
+                   "Several measurements of %s have the _id %s; upgrade all shards to reshard this collection", c->ns,
                    value_text(d->scratch, id));
 }
 
@@ -132,7 +135,7 @@ static bool send_clone(struct operation *op, struct donor *d, struct error *err)
     const bson_t *doc;
     if (!walk_next(op, &d->clone, 1, d->scratch, &doc, err)) return false;
     if (!doc) continue;
-    if (!check_only(d, doc, err)) return false;
+    if (!d->sends_groups && !check_only(d, doc, err)) return false;
     if (!make_room(op, d, doc->len, err) || !outbox_document(d->outbox, d->scratch, doc, false, err)) return false;
     d->documents++;
     d->bytes += doc->len;
@@ -191,7 +194,38 @@ static bool send_old_records(struct operation *op, struct donor *d, struct error
   return true;
 }
 
+// Copies the owned documents with this _id into `out`, in one step.
+static bool read_group(struct donor *d, const bson_value_t *id, struct bson_array *out, struct error *err) {
+  struct collection *c = walk_collection(&d->clone, err);
+  if (!c) return false;
+  struct id_group group = id_group_open(d->scratch, c, id, 0);
+  struct scan_row row;
+  for (const bson_t *doc; (doc = id_group_next(&group, &row, err));) {
+    bool owned = walk_owns(&d->clone, d->scratch, doc);
+    if (!id_group_admit(&group, owned ? doc->len : 0, err)) break;
+    if (owned) bson_array_add(out, doc);
+  }
+  id_group_close(&group);
+  return !err->code;
+}
+
+// The deletion is in the batch of the first document or in an earlier one, so the recipients apply it first.
+static bool send_group(struct operation *op, struct donor *d, const bson_value_t *id, struct error *err) {
+  struct bson_array group = {.bson = arena_bson(d->scratch)};
+  bson_iter_t it;
+  bson_t doc;
+  if (!read_group(d, id, &group, err) || !make_room(op, d, 0, err)) return false;
+  d->changes++;
+  outbox_deletion(d->outbox, d->scratch, id);
+  for (bson_iter_init(&it, group.bson); bson_iter_next(&it);) {
+    iter_doc(&doc, &it);
+    if (!make_room(op, d, doc.len, err) || !outbox_document(d->outbox, d->scratch, &doc, false, err)) return false;
+  }
+  return true;
+}
+
 static bool send_change(struct operation *op, struct donor *d, const bson_value_t *id, struct error *err) {
+  if (d->sends_groups) return send_group(op, d, id, err);
   uint64_t unread = store_unread(d->store);
   const bson_t *doc;
   if (!find_only(d, id, &doc, err)) return false;

@@ -62,7 +62,7 @@ static bool add_parcel(void *outbox, const char *shard) {
   return true;
 }
 
-struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *capture, const bson_t *plan,
+struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *capture, const bson_t *plan, bool appends,
                           struct error *err) {
   bson_t key, chunks, donors;
   uint8_t id[16];
@@ -81,6 +81,7 @@ struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *cap
   doc_append_uuid(o->head, "id", id);
   BSON_APPEND_INT64(o->head, "donor", doc_i64(&donors, sh->name, -1));
   BSON_APPEND_INT64(o->head, "donors", bson_count_keys(&donors));
+  if (appends) BSON_APPEND_BOOL(o->head, "appends", true);
   return o;
 }
 

@@ -10,8 +10,8 @@
 struct outbox;
 
 // plan: {id, key, chunks: [{min, max, shard}], donors: {name: number}}. Documents that a recipient cannot take yet are
-// noted in `capture` again. Lives in `a`. NULL: err.
-struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *capture, const bson_t *plan,
+// noted in `capture` again. Lives in `a`. NULL: err. `appends` is sent with each batch (recipient.h).
+struct outbox *outbox_new(struct arena *a, struct shard *sh, struct capture *capture, const bson_t *plan, bool appends,
                           struct error *err);
 
 // Whether so many bytes more should wait for outbox_send().

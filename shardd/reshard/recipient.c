@@ -8,6 +8,7 @@
 #include "common/store/catalog/successor.h"
 #include "common/service/faults/fail_points.h"
 #include "shardd/migration/migration_destination.h"
+#include "shardd/ranges/id_group.h"
 
 enum { MOST_DONORS = 100000 };
 
@@ -18,7 +19,7 @@ struct receiving {
   struct arena *scratch; // of one element
   uint8_t uuid[16];
   int64_t donor, donors;
-  bool last;
+  bool last, appends;
   bson_t *refused;
   uint32_t n_refused;
 };
@@ -48,7 +49,20 @@ static enum step find_present(struct receiving *x, struct collection *c, const b
   return STEP_DONE;
 }
 
+// It needs no lock, because only this donor writes these documents, and its previous batch has been applied.
+static bool delete_group(struct receiving *x, struct collection *c, const bson_t *doc, struct error *err) {
+  bson_value_t id;
+  struct scan_row row;
+  if (!doc_value(doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A deleted document has no _id");
+  struct id_group group = id_group_open(x->scratch, c, &id, 0);
+  while (id_group_next(&group, &row, err))
+    if (row.rid % x->donors == x->donor) change_delete(write_changes(x->w), c, row.file, row.rid, &id);
+  id_group_close(&group);
+  return !err->code;
+}
+
 static enum step delete_document(struct receiving *x, struct collection *c, const bson_t *doc, struct error *err) {
+  if (x->appends) return delete_group(x, c, doc, err) ? STEP_DONE : STEP_FAILED;
   struct present p;
   enum step step = find_present(x, c, doc, &p, err);
   if (step == STEP_DONE && p.own) change_delete(write_changes(x->w), c, p.file, p.rid, &p.id);
@@ -85,8 +99,8 @@ static int64_t new_rid(const struct receiving *x, struct collection *c) {
 }
 
 static enum step put_document(struct receiving *x, struct collection *c, const bson_t *doc, struct error *err) {
-  struct present p;
-  enum step step = find_present(x, c, doc, &p, err);
+  struct present p = {0};
+  enum step step = x->appends ? STEP_DONE : find_present(x, c, doc, &p, err);
   if (step == STEP_DONE && !indexes_check_key_sizes(c, doc, err)) return STEP_FAILED;
   if (step == STEP_DONE) step = claim_keys(x, c, doc, &p, err);
   if (step == STEP_FAILED && err->code == ERR_DuplicateKey && !x->last) {
@@ -145,6 +159,7 @@ bool recipient_receive(struct request *r, bson_t *reply, struct error *err) {
                         .donor = doc_i64(r->body, "donor", -1),
                         .donors = doc_i64(r->body, "donors", 0),
                         .last = doc_bool(r->body, "last", false),
+                        .appends = doc_bool(r->body, "appends", false),
                         .refused = arena_bson(r->op->arena)};
   if (!doc_uuid(r->body, "id", x.uuid) || x.donor < 0 || x.donor >= x.donors || x.donors > MOST_DONORS)
     return error_set(err, ERR_BadValue, "A batch needs the id of its resharding and the number of its donor");

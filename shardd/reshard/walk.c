@@ -28,6 +28,7 @@ static void end_file(struct walk *w) {
 void walk_free(struct walk *w) {
   end_file(w);
   id_set_free(&w->begun);
+  id_set_free(&w->given);
 }
 
 static bool next_file(struct walk *w, struct error *err) {
@@ -65,6 +66,6 @@ bool walk_next(struct operation *op, struct walk *w, double share, struct arena 
   }
   if (share < 1 && (double)(uint32_t)random_u64() >= share * UINT32_MAX) return true;
   const bson_t *found = scan_document(w->scan, &row);
-  if (found && walk_owns(w, a, found)) *doc = doc_copy(a, found);
+  if (found && walk_owns(w, a, found) && (!w->once || id_set_add(&w->given, row.rid))) *doc = doc_copy(a, found);
   return true;
 }

@@ -6,7 +6,7 @@
 #include "common/base/id_set.h"
 #include "shardd/shard.h"
 
-struct walk { // all zero but for the first three
+struct walk { // all zero but for the first three and `once`
   struct shard *sh;
   const struct routing *routing; // outlives it
   int64_t end_rid;     // documents from this one on are newer than the walk, which would never end behind a loader
@@ -15,6 +15,8 @@ struct walk { // all zero but for the first three
   uint32_t file;
   struct id_set begun; // files
   bool over;
+  bool once;           // return no document twice; this takes memory for each document
+  struct id_set given; // record ids, if `once` is set
 };
 
 // One row further. *doc: a copy in `a`; NULL when it is an orphan, was not picked, or the walk is over. share: the
