@@ -101,7 +101,7 @@ static bool check_key_index(struct operation *op, struct tracked *t, size_t shar
   BSON_APPEND_UTF8(body, "listIndexes", t->name);
   t->indexes[shard] = list(op, c, shard, body, err);
   if (!t->indexes[shard]) return false;
-  map_each(t->indexes[shard], look_for_key, t);
+  if (!t->has_key_index) map_each(t->indexes[shard], look_for_key, t);
   if (!t->has_key_index && t->key.hashed < 0) // a hashed one may be dropped
     finding_add(&c->findings, t->ns, "MissingShardKeyIndex", "A shard has chunks, but no index of the shard key",
                 BCON_NEW("shard", BCON_UTF8(c->shards.names[shard]), "shardKey", BCON_DOCUMENT(t->key.pattern)));
@@ -142,6 +142,8 @@ static bool check_on_shard(struct operation *op, struct tracked *t, size_t i, st
     return true;
   }
   if (needed) check_options(t, shard, part_of(t->arena, local, "options"));
+  // An unsharded collection needs no index on its key, and a time series collection does not list its _id index.
+  t->has_key_index = doc_bool(t->row, "unsplittable", false);
   return !owns || check_key_index(op, t, i, err);
 }
 
