@@ -145,6 +145,11 @@ bool path_extract_key(struct arena *a, const bson_t *doc, const bson_t *pattern,
   return true;
 }
 
+// An unsharded collection that has moved has the key {_id: 1}, and the _id of a measurement can be an array.
+static bool get_whole_id(const bson_t *doc, const bson_t *pattern, const char *path, bson_value_t *out) {
+  return strcmp(path, "_id") == 0 && bson_count_keys(pattern) == 1 && doc_value(doc, path, out);
+}
+
 bool path_shard_point(struct arena *a, const bson_t *doc, const bson_t *pattern, struct shard_point *out,
                       struct error *err) {
   __attribute__((cleanup(buf_cleanup))) struct buf encoded = {0};
@@ -152,8 +157,10 @@ bool path_shard_point(struct arena *a, const bson_t *doc, const bson_t *pattern,
     bson_value_t v;
     bool array;
     if (!path_get_single(doc, elements_name(&e), &v, &array)) {
-      if (array) return refuse_array(err);
-      v = value_null();
+      if (!array)
+        v = value_null();
+      else if (!get_whole_id(doc, pattern, elements_name(&e), &v))
+        return refuse_array(err);
     }
     if (e.data[e.at] == BSON_TYPE_UTF8) v = value_int64(bson_hash64(&v, 0));
     key_append(&encoded, &v, false);

@@ -39,6 +39,10 @@ static bool target_insert(struct write_targeter *t, const struct write_statement
       return error_set(err, ERR_InvalidIdField, "Shard key includes '_id', which the document to insert does not have");
     }
   }
+  bson_value_t id;
+  if (!t->p->routing->collection.unsplittable && strcmp(k->paths[0], "_id") == 0 && doc_value(&doc, "_id", &id) &&
+      id.value_type == BSON_TYPE_ARRAY)
+    return error_set(err, ERR_ShardKeyNotFound, "Shard key cannot contain array values or array descendants.");
   if (!path_shard_point(t->scratch, &doc, k->pattern, &at, err)) return false;
   chunk_map_find(t->p->routing->chunks, at, &chunk);
   single(t, chunk.shard, out);

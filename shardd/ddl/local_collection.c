@@ -6,6 +6,7 @@
 #include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/query/index/index_form.h"
 #include "common/node/catalog/clustered.h"
 #include "shardd/metadata/metadata.h"
 
@@ -140,6 +141,13 @@ bool local_collection_drop(struct operation *op, struct shard *sh, const char *n
   return ddl_drop(&d, ns, uuid, &existed, &n_indexes, err);
 }
 
+// The automatic index of a time series collection can have the usual name, and the collection's collation.
+static const char *name_for_index(struct arena *a, const struct collection *c, const bson_t *key) {
+  const char *name = index_name_of(a, key);
+  const struct index *other = c && c->kind == COLLECTION_TIME_SERIES ? collection_index(c, name) : NULL;
+  return other && other->form->collation ? arena_printf(a, "%s_simple", name) : name;
+}
+
 bool local_create_index(struct operation *op, struct shard *sh, const char *ns, const bson_t *key, bool unique,
                         struct error *err) {
   struct ddl d = {.op = op, .node = &sh->node, .quiet = true};
@@ -147,7 +155,7 @@ bool local_create_index(struct operation *op, struct shard *sh, const char *ns, 
   bson_t *specs = arena_bson(op->arena), spec;
   BSON_APPEND_DOCUMENT_BEGIN(specs, "0", &spec);
   BSON_APPEND_DOCUMENT(&spec, "key", key);
-  BSON_APPEND_UTF8(&spec, "name", index_name_of(op->arena, key));
+  BSON_APPEND_UTF8(&spec, "name", name_for_index(op->arena, store_collection(sh->node.store, ns), key));
   if (unique) BSON_APPEND_BOOL(&spec, "unique", true);
   bson_append_document_end(specs, &spec);
   return ddl_create_indexes(&d, ns, specs, &ignored, err);

@@ -159,13 +159,20 @@ static bool make_index(struct operation *op, struct shard *sh, struct shard_coll
   return local_create_index(op, sh, x->ns, x->key.pattern, x->unique, err);
 }
 
+// MongoDB's automatic index of a time series collection has no collation, so it can always serve a key on the meta field.
+static bool has_collated_series_index(const struct shard_collection *x, const struct collection *c) {
+  for (size_t n = 1; c->kind == COLLECTION_TIME_SERIES && n < c->n_indexes; n++)
+    if (c->indexes[n]->form->collation && shard_key_leads(&x->key, c->indexes[n]->key)) return true;
+  return false;
+}
+
 static bool check_index(struct operation *op, struct shard *sh, struct shard_collection *x, const struct collection *c,
                         struct error *err) {
   struct buf why __attribute__((cleanup(buf_cleanup))) = {0};
   const struct index *i = shard_index_find(c, &x->key, &why);
   if (i && (!x->unique || key_is_unique(x, c))) return true;
   bool exact = i && bson_count_keys(i->key) == x->key.n;
-  if (x->empty && !exact) return make_index(op, sh, x, err);
+  if ((x->empty && !exact) || (!i && has_collated_series_index(x, c))) return make_index(op, sh, x, err);
   if (i && !x->enforce_uniqueness_check && i->unique) return true;
   if (i)
     return error_set(err, ERR_InvalidOptions,

@@ -47,7 +47,9 @@ enum step delete_evaluate(struct batch *b, void *statement, struct error *err) {
   struct delete_statement *s = statement;
   struct collection *c;
   enum step step = batch_await_prepared(b, &s->query, err);
+  b->deletes_one = !s->multi;
   if (step == STEP_DONE) step = batch_collection(b, false, &c, err);
+  b->deletes_one = false;
   if (step == STEP_DONE && s->multi) step = batch_many(b, c, err);
   if (step != STEP_DONE || !c) return step;
   if (batch_concerns_pending(b, &s->query)) return STEP_WAIT;

@@ -17,13 +17,15 @@ struct insert_statement {
   const bson_t *doc;
   const bson_t *answer;
   struct budget budget;
+  bool is_measurement;
   bool arrives; // by an update of its shard key, from another shard
 };
 
 static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
                           struct error *err) {
   const struct insert_statement *s = statement;
-  return document_for_insert(a, document_with_times(s->r, a, s->doc), &out->after, err);
+  const bson_t *doc = document_with_times(s->r, a, s->doc);
+  return (s->is_measurement ? measurement_for_insert : document_for_insert)(a, doc, &out->after, err);
 }
 
 static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *before, const bson_t *after) {
@@ -36,6 +38,7 @@ static enum step evaluate_insert(struct batch *b, void *statement, struct error 
   struct preparation p;
   enum step step = batch_collection(b, true, &c, err);
   if (step != STEP_DONE) return step;
+  s->is_measurement = c->kind == COLLECTION_TIME_SERIES;
   step = prepare_document(b, c, NULL, &(struct recipe){make_document, answer_of, s, &s->budget}, &p, err);
   // The document may have been here before and have left with its chunk. It arrives in a transaction.
   bool removed;

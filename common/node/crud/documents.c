@@ -64,7 +64,7 @@ const bson_t *document_with_times(struct request *r, struct arena *a, const bson
 }
 
 // Where the _id is, and whether it can be one.
-static bool inspect(const bson_t *doc, bool *has_id, bool *id_first, struct error *err) {
+static bool inspect(const bson_t *doc, bool allows_array, bool *has_id, bool *id_first, struct error *err) {
   bson_iter_t it;
   struct elements e = elements_of(doc);
   *has_id = *id_first = false;
@@ -72,7 +72,7 @@ static bool inspect(const bson_t *doc, bool *has_id, bool *id_first, struct erro
     const char *name = elements_name(&e);
     if (name[0] != '_' || strcmp(name, "_id") || !elements_iter(&e, &it)) continue;
     if (*has_id) return error_set(err, ERR_BadValue, "can't have multiple _id fields in one document");
-    if (!id_can_be(&it, err)) return false;
+    if (!(allows_array && BSON_ITER_HOLDS_ARRAY(&it) ? names_can_be_id : id_can_be)(&it, err)) return false;
     *has_id = true;
     *id_first = first;
   }
@@ -83,9 +83,10 @@ static bool is_named(const char *name, const void *wanted) {
   return strcmp(name, wanted) == 0;
 }
 
-bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err) {
+static bool with_id_first(struct arena *a, const bson_t *doc, bool allows_array, const bson_t **out,
+                          struct error *err) {
   bool has_id, id_first;
-  if (!inspect(doc, &has_id, &id_first, err)) return false;
+  if (!inspect(doc, allows_array, &has_id, &id_first, err)) return false;
   if (doc->len > DOC_MAX_BYTES) {
     return error_set(err, ERR_BSONObjectTooLarge, "object to insert too large. size in bytes: %u, max size: %d",
                      doc->len, DOC_MAX_BYTES);
@@ -109,4 +110,12 @@ bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out,
   elements_append(fixed, doc, is_named, "_id");
   *out = fixed;
   return true;
+}
+
+bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err) {
+  return with_id_first(a, doc, false, out, err);
+}
+
+bool measurement_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err) {
+  return with_id_first(a, doc, true, out, err);
 }

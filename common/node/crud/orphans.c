@@ -2,6 +2,7 @@
 #include "common/node/crud/orphans.h"
 
 #include "common/node/plans/ownership.h"
+#include "common/store/catalog/description.h"
 #include "common/store/mvcc/view.h"
 
 static enum document_state state_of(const struct batch *b, const struct collection *c, const bson_t *doc) {
@@ -20,7 +21,7 @@ enum step orphan_remove(struct batch *b, struct collection *c, const bson_t *doc
   int64_t rid;
   const bson_t *old;
   *removed = false;
-  if (!b->access->filtered || !document_id(doc, &id)) return STEP_DONE;
+  if (!b->access->filtered || !collection_id_is_unique(c) || !document_id(doc, &id)) return STEP_DONE;
   bool found = b->transaction ? view_find_id(b->access->view, c, b->scratch, &id, &file, &rid, &old)
                               : store_find_id(c, b->scratch, &id, &file, &rid, &old);
   if (!found || access_owns(b->access, b->scratch, old)) return STEP_DONE;

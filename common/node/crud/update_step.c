@@ -55,9 +55,9 @@ struct place {
 static enum step place_update(struct batch *b, const struct update_statement *s, struct collection *c,
                               const bson_t *before, const bson_t *after, struct place *to, struct error *err) {
   if (bson_empty(c->shard_key)) return STEP_DONE;
-  if (!shard_key_check_updated(c->shard_key, after, err)) return STEP_FAILED;
   if (index_fields_same(c->shard_key, before, after))
     return collection_point_of(c, b->scratch, after, &to->at, err) ? STEP_DONE : STEP_FAILED;
+  if (!shard_key_check_updated(c->shard_key, after, err)) return STEP_FAILED;
   struct shard_point old;
   if (!collection_point_of(c, b->scratch, before, &old, err) ||
       !collection_point_of(c, b->scratch, after, &to->at, err)) {

@@ -344,8 +344,8 @@ enum step batch_collection(struct batch *b, bool create, struct collection **out
     return STEP_FAILED;
   }
   if (!*out && !namespace_allows(b->n->store, b->ns, FEATURE_WRITES, err)) return STEP_FAILED;
-  // A router's own transaction stands for a single statement of a client, which is allowed.
-  if (*out && (*out)->kind == COLLECTION_TIME_SERIES && b->transaction && !b->for_client &&
+  // A transaction may delete one measurement. A router's own transaction stands for a single statement of a client.
+  if (*out && (*out)->kind == COLLECTION_TIME_SERIES && b->transaction && !b->for_client && !b->deletes_one &&
       !collection_allows(*out, FEATURE_TRANSACTION_WRITES, err))
     return STEP_FAILED;
   if (*out || !create) return STEP_DONE;

@@ -72,6 +72,7 @@ struct batch {
   struct statement_ids ids;
   struct attempt attempt;
   size_t statement;                              // the index of the current statement
+  bool deletes_one;                              // it is a delete of at most one document
   bool is_last;                                  // it is the last one of the batch
   bool acted;                                    // batch_may_act() has succeeded in this attempt
   uint8_t changing[16];                          // the UUID of the collection on which a multi-document statement began
@@ -175,6 +176,8 @@ void batch_reply(struct batch *b, bson_t *reply);
 // Returns the document as it is stored, with `_id` first. Generates a missing `_id`. Fails with BadValue if the `_id`
 // is invalid, or with BSONObjectTooLarge.
 bool document_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err);
+// Works like document_for_insert() for a time series collection, in which the `_id` may also be an array.
+bool measurement_for_insert(struct arena *a, const bson_t *doc, const bson_t **out, struct error *err);
 // Replaces each top-level Timestamp(0, 0), except in `_id`, with the current time. This applies to a client's inserts
 // and replacements, unless the command has bypassEmptyTsReplacement.
 const bson_t *document_with_times(struct request *r, struct arena *a, const bson_t *doc);
