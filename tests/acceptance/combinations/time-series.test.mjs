@@ -177,8 +177,59 @@ test('measurements with the same _id change while their chunk migrates', async t
   const expected = [...range(200).filter(v => v !== 5 && v !== 6), 200, 200];
   assert.deepEqual(await values(c), expected);
   assert.equal(await c.countDocuments({ 'm.unit': 'K' }), 20);
-  await assert.rejects(admin.command({ reshardCollection: c.namespace, key: { m: 1 }, numInitialChunks: 1 }), { code: 11000 });
+  await admin.command({ reshardCollection: c.namespace, key: { m: 1 }, numInitialChunks: 1 });
   assert.deepEqual(await values(c), expected);
   assert.equal((await c.deleteOne({ _id: 1 })).deletedCount, 1);
   assert.equal(await c.countDocuments(), expected.length - 1);
+});
+
+const someIds = [0, 1, [0, 1], [1], [], [[0], 2]];
+
+/** Runs a command that copies the collection, and changes measurements with equal _id values after the clone. */
+async function copyWithChanges(c, command, daemon, point) {
+  const run = body => daemon.db('admin').command(body), all = () => c.find().sort({ v: 1 }).toArray();
+  const { count } = await run({ configureFailPoint: point, mode: 'alwaysOn' }), copied = admin.command(command);
+  await run({ waitForFailPoint: point, timesEntered: count + 1, maxTimeMS: 60000 });
+  const before = await all();
+  await c.deleteMany({ v: { $in: before.slice(0, 3).map(d => d.v) } });
+  await c.insertMany(someIds.map((_id, n) => ({ _id, t: hoursAgo(0), m: { sensor: n }, v: before.at(-1).v + 1 + n })));
+  await c.updateMany({ 'm.sensor': 7 }, { $inc: { 'm.version': 1 } });
+  const expected = await all();
+  await run({ configureFailPoint: point, mode: 'off' });
+  await copied;
+  assert.equal(expected.length, before.length + 3);
+  assert.deepEqual(await all(), expected);
+  assert.equal((await db.command({ validate: c.collectionName, full: true })).valid, true);
+  assert.deepEqual((await db.command({ checkMetadataConsistency: c.collectionName })).cursor.firstBatch, []);
+}
+
+test('measurements with equal and array _id values are resharded, unsharded and moved', async () => {
+  await admin.command({ shardCollection: 'weather.repeated', key: { 'm.sensor': 1 }, timeseries });
+  const c = db.collection('repeated'), ns = c.namespace, beforeBlocking = [shards[0], 'reshardingPauseCoordinatorBeforeBlockingWrites'];
+  await c.insertMany(measurements().map(d => ({ _id: someIds[d.v % someIds.length], ...d })));
+  await copyWithChanges(c, { moveRange: ns, min: { 'm.sensor': 5 }, toShard: 'sh2' }, shards[0], 'moveChunkHangAtStep4');
+  await copyWithChanges(c, { reshardCollection: ns, key: { 'm.sensor': 'hashed' }, numInitialChunks: 2 }, ...beforeBlocking);
+  await copyWithChanges(c, { unshardCollection: ns, toShard: 'sh1' }, ...beforeBlocking);
+  await copyWithChanges(c, { moveCollection: ns, toShard: 'sh2' }, shards[0], 'moveChunkHangAtStep4');
+  await copyWithChanges(c, { moveCollection: ns, toShard: 'sh1' }, shards[1], 'moveChunkHangAtStep4');
+  const all = await c.find().toArray();
+  assert.equal(await c.countDocuments({ _id: 1 }), all.filter(d => [d._id].flat().includes(1)).length);
+});
+
+test('a transaction deletes single measurements', async () => {
+  const c = await filled('transacted');
+  await router.withSession(session => session.withTransaction(async () => {
+    assert.equal((await c.deleteOne({ v: 1 }, { session })).deletedCount, 1);
+    assert.equal((await c.findOneAndDelete({ v: 2 }, { session })).v, 2);
+  }));
+  assert.equal(await c.countDocuments(), 198);
+});
+
+test('a collection with a collation is sharded by its meta field', async () => {
+  for (const [name, key] of [['collated1', { m: 1 }], ['collated2', { m: 1, t: 1 }]]) {
+    const c = await filled(name, { collation: { locale: 'en', strength: 2 } });
+    await admin.command({ shardCollection: c.namespace, key, collation: { locale: 'simple' } });
+    await admin.command({ moveRange: c.namespace, min: { m: { sensor: 5 }, ...key.t && { t: new Date(0) } }, toShard: 'sh2' });
+    assert.equal(await c.countDocuments(), 200);
+  }
 });
