@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/sharding/changelog.h"
 #include "shardd/background.h"
@@ -19,7 +20,7 @@ struct change_log {
 };
 
 struct change_log *change_log_new(struct shard *sh) {
-  struct change_log *l = calloc(1, sizeof *l);
+  struct change_log *l = object_new(sizeof *l);
   l->sh = sh;
   return l;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "shardd/peer.h"
 
@@ -20,7 +21,7 @@ static void follow(struct shard *sh, const char *config) {
     return;
   }
   free(sh->config_string);
-  sh->config_string = strdup(config);
+  sh->config_string = string_new("%s", config);
   log_info("SHARDING", "Updating the stored hosts of the config servers", "configsvrConnectionString:s", config);
 }
 
@@ -39,8 +40,8 @@ void identity_applied(struct shard *sh, const bson_t *doc) {
     return;
   }
   sh->shards = shard_registry_new(sh->loop, sh->node.remotes, sh->config);
-  sh->name = strdup(name);
-  sh->config_string = strdup(config);
+  sh->name = string_new("%s", name);
+  sh->config_string = string_new("%s", config);
   doc_oid(doc, "clusterId", &sh->cluster_id);
   log_info("SHARDING", "initialized sharding components", "shardName:s configsvrConnectionString:s", name, config);
   event_signal(&sh->changed);
@@ -123,7 +124,7 @@ static bool tell_own_hosts(struct operation *op, struct shard *sh, char **told, 
   BSON_APPEND_UTF8(body, "host", now);
   if (!config_call(op, sh, body, &reply, err)) return false;
   free(*told);
-  *told = strdup(now);
+  *told = string_new("%s", now);
   return true;
 }
 

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/service/daemon.h"
 #include "common/store/change.h"
@@ -194,7 +195,9 @@ static void add_parameters(struct shard *sh) {
 
 static struct shard *shard_new(struct loop *l) {
   size_t size = (sizeof(struct shard) + 127) / 128 * 128; // a node may hold documents
-  struct shard *sh = memset(aligned_alloc(128, size), 0, size);
+  struct shard *sh = aligned_alloc(128, size);
+  if (!sh) memory_exhausted(size);
+  memset(sh, 0, size);
   sh->loop = l;
   sh->recovered_term = -1;
   static const struct metadata_hooks hooks = {migration_decide_all_of, move_primary_settle, cache_flush_soon};

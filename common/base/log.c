@@ -199,7 +199,7 @@ static void remember(const struct buf *line) {
   size_t len = line->len - 1, kept = len < RECENT_LINE_BYTES ? len : RECENT_LINE_BYTES;
   char **place = &the_log.recent[the_log.written++ % RECENT_LINES];
   free(*place);
-  *place = strndup((const char *)line->data, kept);
+  *place = strndup((const char *)line->data, kept); // may be NULL, because a lack of memory must still be logged
 }
 
 int64_t log_recent(void (*fn)(void *ctx, const char *line, size_t len), void *ctx) {
@@ -330,8 +330,9 @@ void log_fatal(const char *component, const char *msg, const char *attrs, ...) {
   write_line(LOG_FATAL, component, msg, attrs, &ap);
   va_end(ap);
   (void)pthread_mutex_lock(&the_log.lock);
+  const char *last = the_log.recent[(the_log.written - 1) % RECENT_LINES];
   if (the_log.lost || the_log.rest.len) // the reason is not in the log, whose disk may be what is full
-    (void)fprintf(stderr, "%s\n", the_log.recent[(the_log.written - 1) % RECENT_LINES]);
+    (void)fprintf(stderr, "%s\n", last ? last : msg);
   else if (the_log.path)
     (void)fprintf(stderr, "%s (see %s)\n", msg, the_log.path);
   _Exit(14);

@@ -175,6 +175,6 @@ void memory_expect_copies(size_t bytes) {
   size_t wanted = bytes < MOST_BYTES / COPIES ? COPIES * bytes : MOST_BYTES;
   if (wanted <= announced) return;
   announced = wanted;
-  void *volatile block = malloc(wanted);
+  void *volatile block = malloc(wanted); // may be NULL
   free(block);
 }

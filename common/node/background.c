@@ -1,6 +1,7 @@
 // The fibers that do a member's own work, from their start until the member stops.
 #include <stdlib.h>
 
+#include "common/base/buf.h"
 #include "common/node/node.h"
 #include "common/node/internal.h"
 
@@ -19,7 +20,7 @@ static void run_background(struct operation *op, void *arg) {
 }
 
 void node_background(struct node *n, const char *what, void (*fn)(struct operation *op, void *arg), void *arg) {
-  struct background *b = malloc(sizeof *b);
+  struct background *b = object_new(sizeof *b);
   *b = (struct background){.node = n, .fn = fn, .arg = arg};
   n->own->fibers++;
   operation_start(n->loop, arena_printf(n->own->arena, "node: %s", what), run_background, b)->background = true;

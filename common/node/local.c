@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
@@ -201,7 +202,7 @@ static bool lock_spot(struct node *n, struct write *w, struct spot *s) {
 static struct spot *remember_spot(struct node *n, const char *ns, const bson_value_t *id) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   spot_key(&key, ns, id);
-  struct spot *s = calloc(1, sizeof *s + strlen(ns) + 1);
+  struct spot *s = object_new(sizeof *s + strlen(ns) + 1);
   memcpy(s + 1, ns, strlen(ns) + 1);
   s->ns = (const char *)(s + 1);
   bson_value_copy(id, &s->id);

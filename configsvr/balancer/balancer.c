@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/net/security/security.h"
 #include "configsvr/balancer/balancer_thread.h"
 
@@ -97,7 +98,7 @@ void balancer_start(struct balancer *b, int64_t term, const char *config_string)
   log_info("BALANCER", "Balancer command scheduler start requested", "term:l", term);
   struct balancer_order *o = order(b, ORDER_START);
   o->term = term;
-  o->config = strdup(config_string);
+  o->config = string_new("%s", config_string);
   post(b, o);
 }
 

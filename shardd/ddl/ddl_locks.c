@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "common/base/buf.h"
 #include "shardd/metadata/metadata.h"
 
 enum {
@@ -19,7 +20,7 @@ struct database_lock {
 };
 
 struct ddl_locks *ddl_locks_new(void) {
-  struct ddl_locks *l = calloc(1, sizeof *l);
+  struct ddl_locks *l = object_new(sizeof *l);
   l->databases = map_new();
   return l;
 }
@@ -58,7 +59,7 @@ static bool await_lock(struct operation *op, struct database_lock *d, struct err
 bool ddl_lock_database(struct operation *op, struct ddl_locks *l, const char *db, struct error *err) {
   struct database_lock *d = map_gets(l->databases, db);
   if (!d) {
-    d = calloc(1, sizeof *d);
+    d = object_new(sizeof *d);
     map_puts(l->databases, db, d);
   }
   d->users++;

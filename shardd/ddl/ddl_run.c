@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/catalog/ddl_retries.h"
@@ -34,7 +35,7 @@ struct ddl_jobs {
 };
 
 struct ddl_jobs *ddl_jobs_new(void) {
-  return calloc(1, sizeof(struct ddl_jobs));
+  return object_new(sizeof(struct ddl_jobs));
 }
 
 void ddl_jobs_free(struct ddl_jobs *j) {

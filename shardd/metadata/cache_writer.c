@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/repl/pause.h"
@@ -222,7 +223,7 @@ static void flush_in_background(struct operation *op, void *arg) {
 
 void cache_flush_soon(struct shard *sh, const char *ns) {
   size_t len = strlen(ns) + 1;
-  struct flush *f = malloc(sizeof *f + len);
+  struct flush *f = object_new(sizeof *f + len);
   f->sh = sh;
   memcpy(f->ns, ns, len);
   background_start(sh, "cacheWriter", flush_in_background, f);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/invariant.h"
+#include "common/base/memory.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/wait_reason.h"
 
@@ -22,8 +23,8 @@ static bool owned_by(const struct critical_section *s, const char *owner) {
 
 static void raise_section(struct critical_section *s, const char *owner, const char *reason, bool reads) {
   INVARIANT(!s->owner);
-  s->owner = strdup(owner);
-  s->reason = strdup(reason);
+  s->owner = string_new("%s", owner);
+  s->reason = string_new("%s", reason);
   s->reads = reads;
   s->unknown_since_ms = 0;
 }

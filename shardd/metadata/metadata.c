@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/net/loop/wait_reason.h"
 #include "shardd/metadata/metadata_secondary.h"
 
@@ -24,7 +26,7 @@ struct metadata {
 };
 
 struct metadata *metadata_new(struct shard *sh, const struct metadata_hooks *hooks) {
-  struct metadata *m = calloc(1, sizeof *m);
+  struct metadata *m = object_new(sizeof *m);
   m->sh = sh;
   m->hooks = *hooks;
   m->namespaces = map_new();
@@ -77,8 +79,8 @@ struct ns_metadata *metadata_ns(struct metadata *m, const char *ns) {
   if (n) return n;
   // Names come from requests: what a client made up must not stay for ever.
   if (map_count(m->namespaces) >= IDLE_NAMESPACES) map_each(m->namespaces, drop_if_idle, m);
-  n = calloc(1, sizeof *n);
-  n->ns = strdup(ns);
+  n = object_new(sizeof *n);
+  n->ns = string_new("%s", ns);
   map_puts(m->namespaces, ns, n);
   return n;
 }
@@ -97,8 +99,8 @@ static struct db_metadata *database_entry(struct metadata *m, const char *db) {
   struct db_metadata *d = map_gets(m->databases, db);
   if (d) return d;
   if (map_count(m->databases) >= IDLE_NAMESPACES) map_each(m->databases, drop_database_if_idle, m);
-  d = calloc(1, sizeof *d);
-  d->name = strdup(db);
+  d = object_new(sizeof *d);
+  d->name = string_new("%s", db);
   map_puts(m->databases, db, d);
   return d;
 }
@@ -145,7 +147,7 @@ static bool forget_if_in_database(void *ctx, const void *key, size_t len, void *
 
 static void forget_namespaces(struct metadata *m, const char *db, bool untracked_only) {
   size_t n = strlen(db);
-  char *text = malloc(n + 2);
+  char *text = object_new(n + 2);
   memcpy(text, db, n);
   memcpy(text + n, ".", 2);
   struct prefix p = {.text = text, .len = n + 1, .untracked_only = untracked_only};
@@ -350,7 +352,7 @@ static bool load_database(struct operation *op, struct metadata *m, struct db_me
   // have been sharded, of which only that one heard.
   if (!exists || !database_version_equal(&d->version, &t.version)) forget_namespaces(m, d->name, true);
   free(d->primary);
-  d->primary = exists ? strdup(t.primary) : NULL;
+  d->primary = exists ? string_new("%s", t.primary) : NULL;
   d->version = exists ? t.version : (struct database_version){0};
   d->exists = exists;
   d->known = true;

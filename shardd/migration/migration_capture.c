@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/invariant.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
@@ -32,7 +33,7 @@ struct capture {
 };
 
 struct capture *capture_new(const struct collection *collection, struct key min, struct key max) {
-  struct capture *c = calloc(1, sizeof *c);
+  struct capture *c = object_new(sizeof *c);
   c->collection = collection;
   c->keys = arena_new();
   c->scratch = arena_new();
@@ -128,7 +129,7 @@ static void keep_record(struct capture *c, const struct change *ch) {
     struct key key = {.data = sk.value.v_binary.data, .len = sk.value.v_binary.data_len};
     if (key_compare(key, c->min) < 0 || key_compare(key, c->max) >= 0) return;
   }
-  struct kept_record *k = malloc(sizeof *k);
+  struct kept_record *k = object_new(sizeof *k);
   *k = (struct kept_record){.record = bson_copy(&ch->raw)};
   *c->last_record = k;
   c->last_record = &k->next;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "shardd/background.h"
 #include "shardd/ddl/local_collection.h"
@@ -47,7 +48,7 @@ static bool same_request(const struct move_request *a, const struct move_request
 }
 
 static struct donation *start_donation(struct shard *sh, struct arena *a, const struct move_request *request) {
-  struct donation *d = malloc(sizeof *d);
+  struct donation *d = object_new(sizeof *d);
   *d = (struct donation){.sh = sh, .arena = a, .refs = 2, .request = *request};
   sh->migrations->donation = d;
   background_start(sh, "moveChunk", migration_source_run, d);

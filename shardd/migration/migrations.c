@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "shardd/metadata/metadata.h"
 #include "shardd/migration/migration_destination.h"
@@ -14,7 +15,7 @@ struct hold {
 };
 
 struct migrations *migrations_new(struct shard *sh, void (*left_over)(struct shard *sh)) {
-  struct migrations *m = calloc(1, sizeof *m);
+  struct migrations *m = object_new(sizeof *m);
   m->sh = sh;
   m->left_over = left_over;
   m->holds = map_new();
@@ -73,7 +74,7 @@ static void interrupt_running(struct migrations *m, const char *ns) {
 bool migrations_hold(struct operation *op, struct migrations *m, const char *ns, bool interrupt, struct error *err) {
   struct hold *h = map_gets(m->holds, ns);
   if (!h) {
-    h = calloc(1, sizeof *h);
+    h = object_new(sizeof *h);
     map_puts(m->holds, ns, h);
   }
   h->n++; // none begins from here on

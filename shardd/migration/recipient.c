@@ -1,10 +1,11 @@
 // The state of a range that is arriving here.
 #include <stdlib.h>
 
+#include "common/base/buf.h"
 #include "shardd/migration/migration_destination.h"
 
 struct reception *reception_new(struct shard *sh) {
-  struct reception *r = calloc(1, sizeof *r);
+  struct reception *r = object_new(sizeof *r);
   r->sh = sh;
   r->refs = 1;
   r->arena = arena_new();

@@ -8,7 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/sharding/catalog_client.h"
 #include "shardd/metadata/metadata.h"
@@ -47,7 +49,7 @@ struct auto_split {
 };
 
 struct auto_split *auto_split_new(struct shard *sh) {
-  struct auto_split *s = calloc(1, sizeof *s);
+  struct auto_split *s = object_new(sizeof *s);
   s->sh = sh;
   return s;
 }
@@ -74,7 +76,7 @@ static struct grown *range_of(struct auto_split *s, const char *ns, struct key m
   if (i < s->n) return &s->ranges[i];
   while (s->n == MOST_RANGES) forget(s, 0); // it is measured anew when it has grown by a fifth
   struct grown *g = &s->ranges[s->n++];
-  *g = (struct grown){.ns = strdup(ns), .min = malloc(min.len + 1), .min_len = min.len};
+  *g = (struct grown){.ns = string_new("%s", ns), .min = object_new(min.len + 1), .min_len = min.len};
   memcpy(g->min, min.data, min.len);
   return g;
 }

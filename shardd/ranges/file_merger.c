@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/service/faults/fail_points.h"
@@ -25,7 +26,7 @@ struct file_merger {
 };
 
 struct file_merger *file_merger_new(struct shard *sh) {
-  struct file_merger *m = calloc(1, sizeof *m);
+  struct file_merger *m = object_new(sizeof *m);
   m->sh = sh;
   return m;
 }

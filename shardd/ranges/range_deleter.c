@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/store/catalog/successor.h"
 #include "common/bson/doc.h"
@@ -30,7 +31,7 @@ struct range_deleter {
 };
 
 struct range_deleter *range_deleter_new(struct shard *sh) {
-  struct range_deleter *d = calloc(1, sizeof *d);
+  struct range_deleter *d = object_new(sizeof *d);
   d->sh = sh;
   d->tasks = map_new();
   return d;
@@ -79,7 +80,7 @@ static void register_doc(struct range_deleter *d, const bson_t *doc) {
   struct range_task *t = map_get(d->tasks, parsed.id, sizeof parsed.id);
   bool was_ready = t && !t->doc.pending;
   if (!t) {
-    t = calloc(1, sizeof *t);
+    t = object_new(sizeof *t);
     map_put(d->tasks, parsed.id, sizeof parsed.id, t);
   }
   arena_free(t->arena);

@@ -4,12 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/migration/migrations.h"
 
 struct parts *parts_new(void) {
-  struct parts *all = calloc(1, sizeof *all);
+  struct parts *all = object_new(sizeof *all);
   all->retired = map_new();
   return all;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/successor.h"
 #include "shardd/ddl/ddl_coordinator.h"
@@ -31,7 +32,7 @@ static void retire(struct arena *a, struct shard *sh, struct write *w, const str
   const char *name = aside_namespace(a, old->ns, old->uuid);
   struct ns_metadata *n = metadata_ns(sh->metadata, old->ns);
   size_t size = strlen(old->ns) + 1;
-  struct retired *r = malloc(sizeof *r + size);
+  struct retired *r = object_new(sizeof *r + size);
   r->seq = n->seq;
   r->since_ms = loop_now_ms(sh->loop);
   memcpy(r->ns, old->ns, size);

@@ -11,6 +11,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/replica_set_internal.h"
 
@@ -144,7 +145,7 @@ static size_t count_members(const struct replica_set *s) {
 static void add_member(struct replica_set *s, const char *host) {
   if (find_member(s, host) || count_members(s) >= MAX_MEMBERS) return;
   struct member *m = object_new(sizeof *m), **end = &s->members;
-  m->host = strdup(host);
+  m->host = string_new("%s", host);
   m->rtt_ms = -1;
   m->set = s;
   while (*end) end = &(*end)->next;
@@ -190,7 +191,7 @@ static void take_members(struct replica_set *s, const bson_t *hello) {
   buf_printf(&full, "%s/%s", s->name, buf_str(&list));
   if (s->current && !strcmp(s->current, buf_str(&full))) return;
   free(s->current);
-  s->current = strdup(buf_str(&full));
+  s->current = string_new("%s", buf_str(&full));
   __attribute__((cleanup(buf_cleanup))) struct buf wrapped = {0};
   buf_printf(&wrapped, ",%s,", buf_str(&list));
   for (struct member *m = s->members; m; m = m->next) {
@@ -363,8 +364,8 @@ struct replica_set *replica_set_watch(struct loop *l, struct remotes *r, const c
   size_t n = 0;
   if (!replica_set_parse(a, connection_string, &name, &hosts, &n, err)) return NULL;
   struct replica_set *s = object_new(sizeof *s);
-  s->name = strdup(name);
-  s->given = strdup(connection_string);
+  s->name = string_new("%s", name);
+  s->given = string_new("%s", connection_string);
   s->loop = l;
   s->remotes = r;
   s->refs = 1;
@@ -384,7 +385,7 @@ bool replica_set_seed(struct replica_set *s, const char *connection_string, stru
   if (!replica_set_parse(a, connection_string, &name, &hosts, &n, err)) return false;
   if (strcmp(name, s->name) != 0) return error_set(err, ERR_BadValue, "the set is %s, not %s", s->name, name);
   free(s->given);
-  s->given = strdup(connection_string);
+  s->given = string_new("%s", connection_string);
   for (size_t i = 0; i < n; i++) add_member(s, hosts[i]);
   return true;
 }

@@ -1,6 +1,7 @@
 // listIndexes, listCollections, listDatabases.
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
@@ -139,7 +140,7 @@ static bool add_size(void *ctx, struct collection *c) {
   struct map *sizes = ctx;
   struct database_size *s = map_gets(sizes, c->db);
   if (!s) {
-    s = calloc(1, sizeof *s);
+    s = object_new(sizeof *s);
     map_puts(sizes, c->db, s);
   }
   struct collection_stats stats;

@@ -77,7 +77,7 @@ struct validators {
 };
 
 struct validators *validators_new(void) {
-  struct validators *v = calloc(1, sizeof *v);
+  struct validators *v = object_new(sizeof *v);
   v->by_uuid = map_new();
   return v;
 }

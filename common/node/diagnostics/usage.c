@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/map.h"
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
@@ -44,7 +45,7 @@ static struct usage *index_usage_of(struct node *n, const uint8_t uuid[16], uint
   key.index_id = index_id;
   struct usage *u = map_get(n->own->usage, &key, sizeof key);
   if (!u && make) {
-    u = calloc(1, sizeof *u);
+    u = object_new(sizeof *u);
     map_put(n->own->usage, &key, sizeof key, u);
   }
   return u;

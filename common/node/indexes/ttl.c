@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/node/catalog/time_series_catalog.h"
@@ -30,7 +31,7 @@ struct ttl_monitor {
 };
 
 struct ttl_monitor *ttl_monitor_new(struct node *n) {
-  struct ttl_monitor *m = calloc(1, sizeof *m);
+  struct ttl_monitor *m = object_new(sizeof *m);
   *m = (struct ttl_monitor){.node = n, .sleep_secs = 60, .enabled = true};
   parameters_add_int(&n->parameters, "ttlMonitorSleepSecs", &m->sleep_secs, 1, INT32_MAX, true);
   parameters_add_bool(&n->parameters, "ttlMonitorEnabled", &m->enabled, true);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 
@@ -20,7 +21,7 @@ struct statement {
 };
 
 struct attempts *attempts_new(void) {
-  struct attempts *x = calloc(1, sizeof *x);
+  struct attempts *x = object_new(sizeof *x);
   x->latest = map_new();
   return x;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/arena_held.h"
+#include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/array_key.h"
@@ -26,7 +27,7 @@ struct cursors {
 };
 
 struct cursors *cursors_new(struct parameters *p) {
-  struct cursors *all = calloc(1, sizeof *all);
+  struct cursors *all = object_new(sizeof *all);
   all->by_id = map_new();
   cursor_memory_init(&all->memory, p);
   return all;

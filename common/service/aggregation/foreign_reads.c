@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/query/expression/expression.h"
@@ -46,7 +47,7 @@ static bool take_batch(struct foreign_read *f, const bson_t *reply, struct error
   }
   f->id = doc_i64(&cursor, "id", 0);
   const char *ns = doc_str(&cursor, "ns", ""), *dot = strchr(ns, '.');
-  if (!f->collection) f->collection = strdup(dot ? dot + 1 : ns);
+  if (!f->collection) f->collection = string_new("%s", dot ? dot + 1 : ns);
   buf_clear(&f->batch);
   buf_add(&f->batch, bson_get_data(&batch), batch.len);
   return true;

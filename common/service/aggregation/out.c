@@ -4,6 +4,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"
+#include "common/base/memory.h"
 #include "common/base/strict.h"
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
@@ -122,7 +123,8 @@ static void drop_run(struct operation *op, void *arg) {
 
 static void drop_later(const struct replacement *x) {
   struct drop *d = object_new(sizeof *d);
-  *d = (struct drop){.by = x->o->by, .daemon = x->o->r->daemon, .db = strdup(x->o->db), .name = strdup(x->name)};
+  *d = (struct drop){
+      .by = x->o->by, .daemon = x->o->r->daemon, .db = string_new("%s", x->o->db), .name = string_new("%s", x->name)};
   d->by->background(d->daemon, "drop what $out left", drop_run, d);
 }
 
