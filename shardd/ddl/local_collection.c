@@ -111,7 +111,8 @@ bool local_collection_ensure(struct operation *op, struct shard *sh, const struc
   struct create_indexes_result ignored;
   // A view of this name is of a time when this was the database's primary shard.
   const struct collection *before = store_view(sh->node.store, plan->ns);
-  if (before && memcmp(before->uuid, plan->uuid, 16) != 0 && !local_collection_drop(op, sh, plan->ns, NULL, err))
+  if (before && memcmp(before->uuid, plan->uuid, 16) != 0 &&
+      !local_collection_drop(op, sh, plan->ns, before->uuid, err))
     return false;
   if (!drop_what_is_stale(op, sh, plan, true, err) || !ddl_create(&d, &spec, err)) return false;
   if (!bson_empty(plan->indexes) && !ddl_create_indexes(&d, plan->ns, plan->indexes, &ignored, err)) return false;

@@ -140,8 +140,10 @@ static bool tell_config(struct operation *op, struct shard *sh, const char *db, 
 // The new primary shard has them now.
 static bool drop_views(struct operation *op, struct shard *sh, const char *db, struct error *err) {
   struct names l = list_collections(op->arena, sh, db);
-  for (size_t i = 0; i < l.n; i++)
-    if (store_view(sh->node.store, l.ns[i]) && !local_collection_drop(op, sh, l.ns[i], NULL, err)) return false;
+  for (size_t i = 0; i < l.n; i++) {
+    const struct collection *view = store_view(sh->node.store, l.ns[i]);
+    if (view && !local_collection_drop(op, sh, l.ns[i], view->uuid, err)) return false;
+  }
   return true;
 }
 

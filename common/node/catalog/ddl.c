@@ -150,8 +150,9 @@ static bool drop_views(struct ddl *d, const char *db, bool *existed, struct erro
   for (size_t i = 0; i < l.n; i++) {
     bool there;
     int32_t n;
-    if (!store_view(d->node->store, l.ns[i])) continue;
-    if (!ddl_drop(d, l.ns[i], NULL, &there, &n, err)) return false;
+    const struct collection *view = store_view(d->node->store, l.ns[i]);
+    if (!view) continue;
+    if (!ddl_drop(d, l.ns[i], view->uuid, &there, &n, err)) return false;
     *existed |= there;
   }
   return true;
@@ -164,6 +165,7 @@ static void add_drop(struct write *w, const struct collection *c) {
 bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed, int32_t *n_indexes,
               struct error *err) {
   if (views_is_list(ns)) return drop_views(d, namespace_database(d->op->arena, ns), existed, err);
+  if (uuid) uuid = arena_memdup(d->op->arena, uuid, 16); // it may belong to a collection that is freed during the wait
   struct write *w = write_begin(d->op, d->node->repl);
   *existed = false;
   *n_indexes = 0;
