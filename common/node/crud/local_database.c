@@ -125,12 +125,14 @@ struct own_documents *own_documents_open(const char *dbpath, struct error *err) 
   d->path = bson_strdup_printf("%s/local.bson", dbpath);
   d->ids = map_new();
   int fd = open(d->path, O_RDONLY | O_CLOEXEC);
-  ssize_t n = 0;
+  ssize_t n = fd < 0 && errno != ENOENT ? -1 : 0; // the next write would replace a file that was taken for empty
   while (fd >= 0 && (n = read(fd, buf_reserve(&bytes, 65536), 65536)) > 0) bytes.len += (size_t)n;
   if (fd >= 0) (void)close(fd);
   if (n == 0 && read_all(d, &bytes)) return d;
-  (void)error_set(err, ERR_InvalidPath,
-                  "cannot read %s: remove it if you do not need the contents of the database local", d->path);
+  (void)error_set(
+      err, ERR_InvalidPath,
+      "cannot read %s: check its permissions, or remove it if you do not need the contents of the database local",
+      d->path);
   own_documents_free(d);
   return NULL;
 }
