@@ -38,7 +38,8 @@ static void end_cursor(void *daemon, int64_t id) {
 }
 
 bool run_writing_pipeline(struct request *r, const struct writing_stage *w, bson_t *reply, struct error *err) {
-  static const struct pipeline_writer writer = {command, shard_key, background, check_database, .not_unique = 51190};
+  static const struct pipeline_writer writer = {command,        shard_key,           background,
+                                                check_database, .not_unique = 51190, .out_needs_concern = true};
   struct router *rt = router_of(r);
   const struct foreign_reads_options options = {
       .dispatcher = rt->dispatcher, .op = &r->op, .end_cursor = end_cursor, .stopping = &rt->stopping};

@@ -17,7 +17,6 @@ struct merge {
   size_t n_on;
   bool by_id; // _id is one of them
   struct target_state original;
-  bool must_exist;                   // the target existed at the last check, or documents were inserted since
   bool needs_index;                  // only a unique index makes the `on` fields identify a document
   const struct collation *collation; // of that index; as in MongoDB, the updates use the target's default
 };
@@ -102,6 +101,10 @@ static bool find_fields(struct merge *m, struct error *err) {
   return true;
 }
 
+static bool target_is_gone(const struct merge *m, struct error *err) {
+  return error_set(err, ERR_QueryPlanKilled, "the target %s was dropped, renamed or replaced during $merge", m->o->ns);
+}
+
 // Fails if the target has changed in a way that makes further writes, or a report of success, wrong. The error is not
 // one that a router retries, because the writes that were made must not be repeated.
 static bool check_target(struct merge *m, struct error *err) {
@@ -109,16 +112,22 @@ static bool check_target(struct merge *m, struct error *err) {
   const bson_t *key = m->original.shard_key;
   if (!target_read(m->o, &now, err) || !collection_kind_allows(now.kind, FEATURE_MERGE_TARGET, m->o->ns, err))
     return false;
-  bool replaced = m->original.exists && memcmp(now.uuid, m->original.uuid, sizeof now.uuid) != 0;
-  if (replaced || (m->must_exist && !now.exists))
-    return error_set(err, ERR_QueryPlanKilled, "the target %s was dropped, renamed or replaced during $merge",
-                     m->o->ns);
+  if (m->original.exists && memcmp(now.uuid, m->original.uuid, sizeof now.uuid) != 0) return target_is_gone(m, err);
   if (!key != !now.shard_key || (key && doc_compare(key, now.shard_key) != 0))
     return error_set(err, ERR_QueryPlanKilled, "the shard key of the target %s changed during $merge", m->o->ns);
   if (m->needs_index && !has_unique_index(m, &now)) return not_unique(m, err);
-  m->must_exist = m->original.exists = now.exists;
+  m->original.exists = now.exists;
   memcpy(m->original.uuid, now.uuid, sizeof now.uuid);
   return true;
+}
+
+// The first write must not create the target implicitly, because each write names the target by its UUID.
+static bool create_target(struct merge *m, struct error *err) {
+  bson_t *body = arena_bson(m->o->r->op->arena);
+  const bson_t *reply;
+  BSON_APPEND_UTF8(body, "create", m->o->collection);
+  if (!output_command(m->o, m->o->db, body, &reply, err) && err->code != ERR_NamespaceExists) return false;
+  return check_target(m, err) && (m->original.exists || target_is_gone(m, err));
 }
 
 static bool query_for(const struct merge *m, const bson_t *doc, const bson_t **out, struct error *err) {
@@ -182,7 +191,7 @@ static bool send_updates(const struct merge *m, const bson_t *statements, int64_
   BSON_APPEND_BOOL(body, "ordered", false);
   if (m->o->w->matched == MATCHED_PIPELINE && doc_doc(m->o->r->body, "let", &let))
     BSON_APPEND_DOCUMENT(body, "let", &let);
-  if (!output_write(m->o, body, &reply, err)) return false;
+  if (!output_write(m->o, m->original.exists ? m->original.uuid : NULL, body, &reply, err)) return false;
   *written += doc_i64(reply, "n", 0);
   return true;
 }
@@ -199,6 +208,13 @@ static bool update_all(const struct merge *m, const bson_t *const *docs, size_t 
   return m->o->w->missing != MISSING_FAIL || written == (int64_t)n || no_match(err);
 }
 
+static bool insert_all(const struct merge *m, const bson_t *const *docs, size_t n, struct error *err) {
+  if (output_insert(m->o, m->o->collection, m->original.uuid, docs, n, err)) return true;
+  return err->code == ERR_DuplicateKey &&
+         error_prefix(err, "$merge with whenMatched: fail found an existing document with the same values for the "
+                           "'on' fields");
+}
+
 static bool merge_some(struct operation *op, void *ctx, bool *more, struct error *err) {
   struct merge *m = ctx;
   const bson_t **docs;
@@ -208,14 +224,9 @@ static bool merge_some(struct operation *op, void *ctx, bool *more, struct error
   *more = n > 0;
   for (size_t i = 0; m->by_id && i < n; i++) docs[i] = doc_with_id(op->arena, docs[i]);
   if (n == 0) return true;
-  m->must_exist |= m->o->w->missing == MISSING_INSERT;
-  if (m->o->w->matched == MATCHED_FAIL) {
-    if (output_insert(m->o, m->o->collection, docs, n, err)) return true;
-    return err->code == ERR_DuplicateKey ? error_prefix(err, "$merge with whenMatched: fail found an existing document "
-                                                             "with the same values for the 'on' fields")
-                                         : false;
-  }
-  return update_all(m, docs, n, err);
+  if (!m->original.exists && m->o->w->missing == MISSING_INSERT && !create_target(m, err)) return false;
+  if ((m->o->w->matched == MATCHED_FAIL ? insert_all : update_all)(m, docs, n, err)) return true;
+  return err->code == ERR_CollectionUUIDMismatch && target_is_gone(m, err);
 }
 
 bool output_merge(struct pipeline_output *o, struct error *err) {

@@ -11,6 +11,7 @@
 #include "common/bson/with_id.h"
 #include "common/query/time_series.h"
 #include "common/service/aggregation/target.h"
+#include "common/service/requests/collection_uuid.h"
 
 enum {
   ERR_SPECIAL = 17385,
@@ -48,6 +49,7 @@ static bool drop_automatic_index(const struct replacement *x, struct error *err)
   bson_t *body = arena_bson(x->o->r->op->arena);
   const bson_t *reply;
   BCON_APPEND(body, "dropIndexes", BCON_UTF8(x->name), "index", "*");
+  doc_append_uuid(body, COLLECTION_UUID, x->uuid);
   return output_command(x->o, x->o->db, body, &reply, err);
 }
 
@@ -69,7 +71,15 @@ static bool copy_indexes(const struct replacement *x, struct error *err) {
   }
   BSON_APPEND_UTF8(body, "createIndexes", x->name);
   BSON_APPEND_ARRAY(body, "indexes", indexes.bson);
+  doc_append_uuid(body, COLLECTION_UUID, x->uuid);
   return indexes.n == 0 || output_command(o, o->db, body, &reply, err);
+}
+
+// The target must keep its contents if the new documents have not been replicated as the client asked.
+static bool check_concern(const struct pipeline_output *o, struct error *err) {
+  if (!o->by->out_needs_concern || bson_empty(o->concern_error)) return true;
+  return error_set(err, (int32_t)doc_i64(o->concern_error, "code", ERR_WriteConcernFailed), "%s",
+                   doc_str(o->concern_error, "errmsg", ""));
 }
 
 static bool fill_some(struct operation *op, void *ctx, bool *more, struct error *err) {
@@ -79,7 +89,7 @@ static bool fill_some(struct operation *op, void *ctx, bool *more, struct error 
   if (!output_documents(x->o, &docs, &n, err)) return false;
   *more = n > 0;
   for (size_t i = 0; i < n; i++) docs[i] = doc_with_id(op->arena, docs[i]);
-  return n == 0 || output_insert(x->o, x->name, docs, n, err);
+  return n == 0 || (output_insert(x->o, x->name, x->uuid, docs, n, err) && check_concern(x->o, err));
 }
 
 // The rename checks, under its locks, that both collections are still as expected (node/catalog/rename_condition.h).
@@ -162,6 +172,9 @@ bool output_replace(struct pipeline_output *o, struct error *err) {
   if (create(&x, err) && copy_indexes(&x, err) && op_in_batches(o->r->op, fill_some, &x, err) && take_place(&x, err)) {
     return true;
   }
+  if (err->code == ERR_CollectionUUIDMismatch)
+    error_set(err, ERR_NamespaceNotFound, "the temporary collection of $out to %s was dropped during processing",
+              o->ns);
   drop_later(&x);
   return false;
 }

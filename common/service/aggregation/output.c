@@ -3,6 +3,7 @@
 
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/service/requests/collection_uuid.h"
 
 enum { BATCH_DOCUMENTS = 1000, BATCH_BYTES = 8 * 1024 * 1024 };
 
@@ -40,10 +41,12 @@ bool output_change(struct pipeline_output *o, const char *db, bson_t *body, cons
   return true;
 }
 
-bool output_write(struct pipeline_output *o, bson_t *body, const bson_t **reply, struct error *err) {
+bool output_write(struct pipeline_output *o, const uint8_t *uuid, bson_t *body, const bson_t **reply,
+                  struct error *err) {
   bson_iter_t it;
   bson_t errors;
   if (doc_get(o->r->body, "bypassDocumentValidation", &it)) doc_append_iter(body, NULL, &it);
+  if (uuid) doc_append_uuid(body, COLLECTION_UUID, uuid);
   if (!output_change(o, o->db, body, reply, err)) return false;
   if (!doc_doc(*reply, "writeErrors", &errors) || !bson_iter_init(&it, &errors) || !bson_iter_next(&it)) return true;
   bson_t first;
@@ -54,8 +57,8 @@ bool output_write(struct pipeline_output *o, bson_t *body, const bson_t **reply,
   return error_extra(err, o->r->op->arena, details);
 }
 
-bool output_insert(struct pipeline_output *o, const char *collection, const bson_t *const *docs, size_t n,
-                   struct error *err) {
+bool output_insert(struct pipeline_output *o, const char *collection, const uint8_t *uuid, const bson_t *const *docs,
+                   size_t n, struct error *err) {
   bson_t *body = arena_bson(o->r->op->arena), list;
   bson_append_utf8(body, "insert", -1, collection, -1);
   bson_append_array_begin(body, "documents", -1, &list);
@@ -64,7 +67,7 @@ bool output_insert(struct pipeline_output *o, const char *collection, const bson
   bson_append_array_end(body, &list);
   bson_append_bool(body, "ordered", -1, false);
   const bson_t *reply;
-  return output_write(o, body, &reply, err);
+  return output_write(o, uuid, body, &reply, err);
 }
 
 bool output_list(struct pipeline_output *o, const char *db, bson_t *body, bson_t *array, struct error *err) {

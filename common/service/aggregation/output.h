@@ -25,11 +25,13 @@ bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n
 bool output_command(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err);
 // The same with the request's write concern.
 bool output_change(struct pipeline_output *o, const char *db, bson_t *body, const bson_t **reply, struct error *err);
-// The same for a write of documents: its first write error is the failure.
-bool output_write(struct pipeline_output *o, bson_t *body, const bson_t **reply, struct error *err);
-// {insert: collection, documents: docs}
-bool output_insert(struct pipeline_output *o, const char *collection, const bson_t *const *docs, size_t n,
-                   struct error *err);
+// Runs a write of documents like output_change(), and fails with its first write error. If `uuid` is not NULL, the write
+// fails with CollectionUUIDMismatch instead of creating or changing any other collection.
+bool output_write(struct pipeline_output *o, const uint8_t *uuid, bson_t *body, const bson_t **reply,
+                  struct error *err);
+// Runs {insert: collection, documents: docs} with output_write().
+bool output_insert(struct pipeline_output *o, const char *collection, const uint8_t *uuid, const bson_t *const *docs,
+                   size_t n, struct error *err);
 // The documents of a cursor that has them all in its first batch (listIndexes...), as an array.
 bool output_list(struct pipeline_output *o, const char *db, bson_t *body, bson_t *array, struct error *err);
 

@@ -16,6 +16,8 @@ struct pipeline_writer {
   // Fails with NamespaceNotFound if the database does not exist. NULL if databases need no creating. May yield.
   bool (*check_database)(struct request *r, const char *db, struct error *err);
   int32_t not_unique; // the code for an `on` without its index
+  // If the write concern of the new documents fails, $out fails before it replaces the target.
+  bool out_needs_concern;
 };
 
 // Runs the request's pipeline, of which w is the last stage, and appends an empty cursor. `by` lives for ever; `reads`

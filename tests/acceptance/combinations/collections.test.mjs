@@ -309,6 +309,35 @@ for (const [change, code, act] of [
   });
 }
 
+const into = options => source => source.aggregate([{ $merge: { into: 'target', ...options } }]).toArray();
+const reduced = mode => source => source.s.db.command({ mapReduce: source.collectionName, map: 'function () { emit(1, 1) }', reduce: 'function () { return 1 }', out: { [mode]: 'target' } });
+
+for (const [mode, write] of [
+  ...['merge', 'replace', 'keepExisting', 'fail', [{ $set: { a: 1 } }]].map(whenMatched => [`$merge with whenMatched ${JSON.stringify(whenMatched)}`, into({ whenMatched })]),
+  ['mapReduce with merge', reduced('merge')],
+  ['mapReduce with reduce', reduced('reduce')],
+]) {
+  test(`${mode} does not create a renamed target again`, async () => {
+    const { db, source, target } = await sourceAndTarget();
+    await fails(holding(sh1, 'hangBeforeVersionCheckOfWrite', () => write(source), () => target.rename('other')), 175);
+    assert.deepEqual(await db.listCollections({ name: 'target' }).toArray(), []);
+  });
+}
+
+test('$merge does not update a collection that has replaced its target', async () => {
+  const { db, source, target } = await sourceAndTarget();
+  await db.collection('other').insertOne({ _id: 'new' });
+  await fails(duringWrite(source, { $merge: { into: 'target', whenMatched: [{ $set: { merged: true } }], whenNotMatched: 'discard' } },
+    () => db.renameCollection('other', 'target', { dropTarget: true })), 175);
+  assert.deepEqual(await target.find().toArray(), [{ _id: 'new' }]);
+});
+
+test('$out keeps its target if the write concern cannot be met', async () => {
+  const { source, target } = await sourceAndTarget();
+  await fails(source.aggregate([{ $out: 'target' }], { writeConcern: { w: 9, wtimeout: 500 } }).toArray(), 100);
+  assert.deepEqual(await ids(target.find()), ['old']);
+});
+
 test('$merge accepts a sparse unique index, and fails if that is dropped', async () => {
   const { source, target, direct } = await sourceAndTarget(), stage = { $merge: { into: 'target', on: 'mail' } };
   await target.createIndex({ mail: 1 }, { unique: true, sparse: true });
