@@ -346,7 +346,8 @@ static bool use_up(struct change_stream *s, struct error *err) {
   s->used = NULL;
   if (f == NULL) return true;
   f->given = f->at;
-  if (!is_config(f)) s->last = f->at;
+  // A feed that was opened again first repeats the token of its last event.
+  if (!is_config(f) && place_compare(&f->at, &s->last) > 0) s->last = f->at;
   if (place_compare(&f->at, &f->reached) > 0) f->reached = f->at;
   stream_advance(f->stream);
   return read_event_place(s, f, err);

@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/streams/images.h"
+#include "common/service/streams/key_string.h"
 #include "common/service/streams/output.h"
 #include "common/service/streams/split.h"
 #include "common/node/replication/oplog.h"
@@ -70,10 +71,16 @@ static void append_identified_head(struct reading *r, bson_t *event, const bson_
   BSON_APPEND_DATE_TIME(event, "wallTime", r->wall_ms);
 }
 
+// Only the database's primary shard reports these events. Any other DDL event can come from several shards.
+static bool is_reported_once(const char *type) {
+  return !strcmp(type, "drop") || !strcmp(type, "rename") || !strcmp(type, "dropDatabase");
+}
+
 // An event without a collection UUID is identified by its namespace.
 static void append_head(struct reading *r, bson_t *event, const char *type, const uint8_t *uuid, const char *ns) {
   bson_t *identifier = identifier_of(r, type);
   if (!uuid) append_ns(identifier, "ns", ns);
+  if (r->x->spec->shard && !is_reported_once(type)) place_append_shard(identifier, r->x->spec->shard);
   append_identified_head(r, event, identifier, uuid);
 }
 
@@ -120,11 +127,26 @@ static int compare_with_start(const struct reading *r) {
   return place_compare(&p, &s->start);
 }
 
+// Tells the router that the stream's start is exactly the token of this event. The router would otherwise take another
+// shard's event for it, if that event differs only by the field `shard` (resume_token.h).
+static void add_start_marker(struct reading *r) {
+  const struct stream_spec *s = r->x->spec;
+  if (!s->shard || !s->start.event || s->start.fragment) return;
+  bson_t *marker = arena_bson(r->x->arena);
+  BSON_APPEND_DOCUMENT(marker, "_id", place_token(r->x->arena, &r->place));
+  BSON_APPEND_BOOL(marker, STREAM_AGAIN, true);
+  put(r->x, marker);
+}
+
 static void add(struct reading *r, bson_t *event) {
   const bson_t *slice;
   int after = compare_with_start(r);
-  // The event at which the stream resumes matters only if it invalidates the stream.
-  if (after < 0 || (!after && !stream_spec_ends(r->x->spec, event))) return;
+  if (after < 0) return;
+  // The content of the event at which the stream resumes matters only if it invalidates the stream.
+  if (!after && !stream_spec_ends(r->x->spec, event)) {
+    add_start_marker(r);
+    return;
+  }
   if (!after) BSON_APPEND_BOOL(event, STREAM_AGAIN, true);
   if (r->x->spec->shard && event_is_too_large(event))
     for (uint32_t i = 0; (slice = event_slice(r->x->arena, event, r->place, i)); i++) put(r->x, slice);
@@ -141,6 +163,16 @@ static const bson_t *post_image(const struct reading *r, const struct change *c,
   return patch_apply(r->x->arena, c->patch, before);
 }
 
+// The document key omits the fields of the shard key that the document lacks, but a lookup needs them.
+static void append_absent_fields(const struct reading *r, const bson_t *identifier, bson_t *event) {
+  bson_t key, *absent = arena_bson(r->x->arena);
+  bson_iter_t it;
+  if (!r->names.keyed || !doc_doc(identifier, "documentKey", &key)) return;
+  for (bool more = bson_iter_init(&it, &r->names.shard_key); more && bson_iter_next(&it);)
+    if (!doc_has(&key, bson_iter_key(&it))) BSON_APPEND_NULL(absent, bson_iter_key(&it));
+  if (!bson_empty(absent)) BSON_APPEND_DOCUMENT(event, STREAM_ABSENT, absent);
+}
+
 static void add_write(struct reading *r, const struct change *c, bool put) {
   const struct stream_spec *s = r->x->spec;
   bson_t before, outline, part, *event = arena_bson(r->x->arena);
@@ -155,6 +187,8 @@ static void add_write(struct reading *r, const struct change *c, bool put) {
   if (updates && s->after == IMAGES_LOOKUP && s->same_collection) doc_append_uuid(event, STREAM_UUID, c->uuid);
   bson_t *identifier = identifier_of(r, type);
   change_names_append_key(&r->names, c, "documentKey", identifier);
+  if (s->shard && key_string_rounds(identifier)) place_append_shard(identifier, s->shard);
+  if (s->shard && updates && s->after == IMAGES_LOOKUP) append_absent_fields(r, identifier, event);
   append_identified_head(r, event, identifier, c->uuid);
   if (put && !updates)
     BSON_APPEND_DOCUMENT(event, "fullDocument", &c->doc);
@@ -266,7 +300,7 @@ static void add_change(struct reading *r, const struct change *c) {
     add_drop_database(r, from);
   else if (s->expanded && !strcmp(kind, "create"))
     add_create(r, c);
-  else if (s->expanded && kind != c->kind)
+  else if (s->expanded && kind != c->kind && strcmp(kind, "convertToCapped") != 0) // that one is only for the oplog
     add_announced(r, c, kind, from);
 }
 

@@ -3,7 +3,9 @@
 
 #include <string.h>
 
+#include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/bson/path.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/query/pipeline/dependencies.h"
 
@@ -101,23 +103,53 @@ static const bson_t *filter_of_key(struct arena *a, const bson_t *key) {
   return filter;
 }
 
+static const bson_t *find_by_key(struct operation *op, struct lookup *l, const bson_t *key, uint64_t ts, bool simple) {
+  bson_t concern;
+  l->body = arena_bson(l->arena);
+  BCON_APPEND(l->body, "find", BCON_UTF8(l->collection), "filter", BCON_DOCUMENT(filter_of_key(l->arena, key)), "limit",
+              BCON_INT32(1), "singleBatch", BCON_BOOL(true));
+  if (simple) BCON_APPEND(l->body, "collation", "{", "locale", "simple", "}");
+  BSON_APPEND_DOCUMENT_BEGIN(l->body, "readConcern", &concern);
+  BSON_APPEND_UTF8(&concern, "level", "majority");
+  doc_append_ts(&concern, "afterClusterTime", ts);
+  bson_append_document_end(l->body, &concern);
+  return first_result(op, l);
+}
+
+// Compares without a collation, as a shard key does. A missing field equals null.
+static bool has_key(const bson_t *doc, const bson_t *key) {
+  bson_iter_t it;
+  bson_value_t v;
+  for (bool more = bson_iter_init(&it, key); more && bson_iter_next(&it);) {
+    if (!path_get(doc, bson_iter_key(&it), &v)) v = value_null();
+    if (value_compare(&v, bson_iter_value(&it)) != 0) return false;
+  }
+  return true;
+}
+
+// The first query uses the collection's collation, because the _id index has it. If it finds another document, which
+// has the same _id on another shard, the second query names the whole shard key and compares it exactly.
+static const bson_t *find_document(struct operation *op, struct lookup *l, const bson_t *key, const bson_t *event,
+                                   uint64_t ts) {
+  bson_t absent, *whole_key = arena_bson(l->arena);
+  bson_concat(whole_key, key);
+  if (doc_doc(event, STREAM_ABSENT, &absent)) bson_concat(whole_key, &absent);
+  const bson_t *first = find_by_key(op, l, key, ts, false);
+  if (!first || has_key(first, whole_key)) return first;
+  const bson_t *exact = find_by_key(op, l, whole_key, ts, true);
+  return exact || !has_key(first, key) ? exact : first; // a later update may have set the absent fields
+}
+
 static const bson_t *look_up(struct operation *op, struct lookup *l, const bson_t *event) {
-  bson_t ns, key, concern;
+  bson_t ns, key;
   uint64_t ts;
   uint8_t uuid[16];
   if (!doc_doc(event, "ns", &ns) || !doc_doc(event, "documentKey", &key) || !doc_timestamp(event, "clusterTime", &ts))
     return NULL;
   l->db = doc_str(&ns, "db", "");
   l->collection = doc_str(&ns, "coll", "");
-  l->body = arena_bson(l->arena);
-  BCON_APPEND(l->body, "find", BCON_UTF8(l->collection), "filter", BCON_DOCUMENT(filter_of_key(l->arena, &key)),
-              "limit", BCON_INT32(1), "singleBatch", BCON_BOOL(true));
-  BSON_APPEND_DOCUMENT_BEGIN(l->body, "readConcern", &concern);
-  BSON_APPEND_UTF8(&concern, "level", "majority");
-  doc_append_ts(&concern, "afterClusterTime", ts);
-  bson_append_document_end(l->body, &concern);
-  const bson_t *doc = first_result(op, l);
-  return doc && (!doc_uuid(event, STREAM_UUID, uuid) || has_uuid(op, l, uuid)) ? doc : NULL;
+  const bson_t *doc = find_document(op, l, &key, event, ts);
+  return doc && l->ok && (!doc_uuid(event, STREAM_UUID, uuid) || has_uuid(op, l, uuid)) ? doc : NULL;
 }
 
 // fullDocument stands before ns.
@@ -129,7 +161,8 @@ static const bson_t *with_document(struct arena *a, const bson_t *event, const b
       BSON_APPEND_DOCUMENT(out, "fullDocument", doc);
     else if (strcmp(bson_iter_key(&it), "ns") == 0)
       BSON_APPEND_NULL(out, "fullDocument");
-    if (strcmp(bson_iter_key(&it), STREAM_UUID) != 0) doc_append_iter(out, NULL, &it);
+    if (strcmp(bson_iter_key(&it), STREAM_UUID) != 0 && strcmp(bson_iter_key(&it), STREAM_ABSENT) != 0)
+      doc_append_iter(out, NULL, &it);
   }
   return out;
 }

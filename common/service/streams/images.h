@@ -9,6 +9,8 @@
 // Fields of events that no client sees.
 #define STREAM_LACKS "$_lacks" // the message about a required image
 #define STREAM_UUID "$_uuid"   // of the collection in which alone the document is to be looked up
+// On an update that is to be looked up: the fields of the shard key that the document lacks, each with the value null.
+#define STREAM_ABSENT "$_absent"
 
 struct event_images;
 

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/query/values.h"
 
@@ -162,4 +163,26 @@ void key_string_append(struct buf *to, const bson_value_t *v) {
   case BSON_TYPE_BOOL: buf_add_byte(to, v->value.v_bool ? KEY_STRING_TRUE : KEY_STRING_FALSE); break;
   default: buf_add_byte(to, type_byte(v->value_type)); add_content(to, v);
   }
+}
+
+static bool rounds(const bson_value_t *v) {
+  bson_t inner;
+  switch (v->value_type) {
+  case BSON_TYPE_DECIMAL128:
+    return value_compare(v, &(bson_value_t){.value_type = BSON_TYPE_DOUBLE, .value.v_double = value_double(v)}) != 0;
+  case BSON_TYPE_DOCUMENT:
+  case BSON_TYPE_ARRAY:
+    return bson_init_static(&inner, v->value.v_doc.data, v->value.v_doc.data_len) && key_string_rounds(&inner);
+  case BSON_TYPE_CODEWSCOPE:
+    return bson_init_static(&inner, v->value.v_codewscope.scope_data, v->value.v_codewscope.scope_len) &&
+           key_string_rounds(&inner);
+  default: return false;
+  }
+}
+
+bool key_string_rounds(const bson_t *doc) {
+  bson_iter_t it;
+  for (bool more = bson_iter_init(&it, doc); more && bson_iter_next(&it);)
+    if (rounds(bson_iter_value(&it))) return true;
+  return false;
 }

@@ -19,5 +19,7 @@ enum key_string_byte {
 };
 
 void key_string_append(struct buf *to, const bson_value_t *v);
+// Returns whether the document contains a decimal that no double equals. Another document can then have its encoding.
+bool key_string_rounds(const bson_t *doc);
 
 #endif

@@ -17,6 +17,8 @@ struct stream_output {
   struct arena *row; // of the event at hand
   struct event_images *images;
   const struct stream_spec *spec;
+  struct stream_place start; // the stream's start, with the field `shard` of its event (resume_token.h)
+  bool begun;                // the source has returned an event
   struct event_source source;
   struct pipeline *pipeline; // NULL: events go out as they are
   struct operation *op;
@@ -75,6 +77,19 @@ static const bson_t *whole_event(struct stream_output *o, const bson_t *doc) {
   return event_join(o->row, &o->slices, doc);
 }
 
+// Returns whether the client has received this first event under a token without the field `shard`. Such a token can
+// stand for the events of several shards. Only the first is skipped, so that none is lost.
+static bool was_received(struct stream_output *o, const bson_t *event) {
+  struct stream_place p;
+  bson_t id;
+  if (o->begun) return false;
+  o->begun = true;
+  if (!doc_doc(event, "_id", &id) || !place_of_token(o->row, &id, &p, NULL) || !place_adds_shard(&p, &o->start))
+    return false;
+  o->start.identity = arena_strdup(o->arena, p.identity);
+  return !o->start.fragment;
+}
+
 // The source's next one that the client has not had; NULL also when what it had ends the stream.
 static bool pull(struct stream_output *o, const bson_t **doc, struct error *err) {
   while (!*doc && !o->last) {
@@ -85,7 +100,7 @@ static bool pull(struct stream_output *o, const bson_t **doc, struct error *err)
     *doc = whole_event(o, *doc);
     if (!*doc) continue;
     if (stream_spec_ends(o->spec, *doc)) o->last = invalidation_of(o, *doc);
-    if (doc_bool(*doc, STREAM_AGAIN, false))
+    if (was_received(o, *doc) || doc_bool(*doc, STREAM_AGAIN, false))
       *doc = NULL;
     else if (!event_images_add(o->op, o->images, o->row, doc, err))
       return false;
@@ -129,7 +144,7 @@ struct stream_output *stream_output_new(struct request *r, struct arena *a, stru
                                         const struct stream_spec *spec, const bson_t *stages,
                                         const struct event_source *source, struct error *err) {
   struct stream_output *o = arena_zalloc(a, sizeof *o);
-  *o = (struct stream_output){.arena = a, .row = arena_new(), .spec = spec, .source = *source};
+  *o = (struct stream_output){.arena = a, .row = arena_new(), .spec = spec, .start = spec->start, .source = *source};
   arena_on_free(a, free_arena, o->row);
   arena_on_free(a, free_slices, o);
   return parse_stages(o, r, d, stages, err) ? o : NULL;
@@ -153,7 +168,7 @@ static bool split(struct stream_output *o, const bson_t **doc, struct error *err
   if (!o->spec->splits)
     return error_set(err, ERR_BSONObjectTooLarge,
                      "BSONObj size: %u (0x%X) is invalid. Size must be between 0 and %d(16MB)", (*doc)->len,
-                     (*doc)->len, DOC_MAX_BYTES);
+                     (*doc)->len, EVENT_MAX_BYTES);
   bool first = !o->split;
   if (first) {
     o->split = arena_new();
@@ -161,7 +176,7 @@ static bool split(struct stream_output *o, const bson_t **doc, struct error *err
   }
   arena_reset(o->split);
   if (!event_split(o->split, *doc, &o->parts, &o->n_parts, err)) return false;
-  const struct stream_place *start = &o->spec->start;
+  const struct stream_place *start = &o->start;
   struct stream_place whole = *start, p;
   bson_t id;
   whole.fragment = 0;
@@ -178,7 +193,7 @@ bool stream_output_next(struct operation *op, struct stream_output *o, const bso
   while (o->at >= o->n_parts) {
     if (!pipeline_next(o->pipeline, doc, err) || (*doc && !keeps_token(o, *doc, err))) return false;
     o->drained = o->ended && !*doc;
-    if (!*doc || !event_is_too_large(*doc)) return true;
+    if (!*doc || (o->spec->splits ? !event_is_too_large(*doc) : (*doc)->len <= EVENT_MAX_BYTES)) return true;
     if (!split(o, doc, err)) return false;
   }
   *doc = o->parts[o->at++];

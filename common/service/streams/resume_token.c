@@ -79,6 +79,20 @@ const char *place_identity(struct arena *a, const uint8_t *uuid, const bson_t *i
   return take_hex(a, &bytes);
 }
 
+void place_append_shard(bson_t *identifier, const char *shard) {
+  BSON_APPEND_UTF8(identifier, "shard", shard);
+}
+
+bool place_adds_shard(const struct stream_place *p, const struct stream_place *without) {
+  static const char field[] = "3C736861726400"; // the type of a string and the name "shard"
+  static const char end[] = "00";               // of the identifier
+  if (!p->event || !without->event || p->ts != without->ts || p->index != without->index ||
+      p->invalidate != without->invalidate || strlen(without->identity) < strlen(end))
+    return false;
+  size_t shared = strlen(without->identity) - strlen(end);
+  return !strncmp(p->identity, without->identity, shared) && !strncmp(p->identity + shared, field, strlen(field));
+}
+
 static const char *token_text(struct arena *a, const struct stream_place *p) {
   struct buf bytes __attribute__((cleanup(buf_cleanup))) = {0};
   add_number(&bytes, VERSION);

@@ -6,6 +6,10 @@
 //
 // Events are ordered as the texts of their tokens are. common/node/streams/log_events.h explains txnOpIndex.
 //
+// Two shards can log events that agree in all these parts: the events of one DDL command, and writes whose document keys
+// differ only in digits that the encoding of a decimal drops. In a router's stream, the identifier of such an event ends
+// with the field `shard`. Release 0.2.0 omitted that field, and so do the streams of members.
+//
 // Tokens of the first releases have the time, the shard's name and the number of the change in its log entry. They are
 // accepted as the start of a stream, and are never given to events.
 #ifndef SHARDLET_SERVICE_RESUME_TOKEN_H
@@ -37,6 +41,10 @@ struct stream_place {
 struct stream_place place_before(uint64_t ts);
 // Returns the `identity` of an event, in `a`. `uuid` may be NULL.
 const char *place_identity(struct arena *a, const uint8_t *uuid, const bson_t *identifier);
+// Appends the field `shard` to an event identifier.
+void place_append_shard(bson_t *identifier, const char *shard);
+// Returns whether `p` is the place of the event `without`, but with the field `shard`. Ignores fragment numbers.
+bool place_adds_shard(const struct stream_place *p, const struct stream_place *without);
 struct stream_place place_copy(struct arena *a, const struct stream_place *p);
 int place_compare(const struct stream_place *a, const struct stream_place *b);
 // Compares a change at the time of an old token with that token, in the order of the old format.

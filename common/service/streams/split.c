@@ -40,7 +40,7 @@ static size_t collect(struct arena *a, const bson_t *event, struct field **out) 
 static size_t fit(const struct stream_place *event, const struct field *list, size_t n) {
   size_t bytes = OVERHEAD_BYTES + strlen(event->identity), i = 0;
   while (i < n && bytes + list[i].bytes <= DOC_MAX_BYTES) bytes += list[i++].bytes;
-  return i;
+  return i ? i : bytes + list[0].bytes <= EVENT_MAX_BYTES; // a document of the maximum size has a fragment to itself
 }
 
 static const bson_t *fragment(struct arena *a, const struct stream_place *event, const struct field *list, size_t n,

@@ -3,7 +3,12 @@
 #define SHARDLET_SERVICE_SPLIT_H
 
 #include "common/base/buf.h"
+#include "common/bson/doc.h"
 #include "common/service/streams/resume_token.h"
+
+// An event may exceed the size of a document, so that every insert can be delivered. A reply may exceed that size by
+// 16 KiB, and it needs the rest for its other fields.
+enum { EVENT_MAX_BYTES = DOC_MAX_BYTES + 15 * 1024 };
 
 bool event_is_too_large(const bson_t *event);
 // The event's fields in as many documents as it takes, each {_id, splitEvent: {fragment, of}, ...}, the small fields
