@@ -8,6 +8,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/event_time.h"
 #include "common/service/parameters/cluster_parameters.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/process_commands.h"
@@ -138,7 +139,9 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
   }
   if (rt->clock.time == 0) return; // nothing heard of the cluster yet
   cluster_clock_append(&rt->clock, reply);
-  doc_append_ts(reply, "operationTime", r->operation_time != 0 ? r->operation_time : rt->clock.time);
+  uint64_t ts = r->conn != NULL && err == NULL ? operation_event_time(r->op) : 0;
+  if (ts == 0) ts = r->operation_time != 0 ? r->operation_time : rt->clock.time;
+  doc_append_ts(reply, "operationTime", ts);
 }
 
 static void handle(void *ctx, struct operation *op, struct connection *c, const struct message *m, bson_t *reply) {

@@ -1,5 +1,6 @@
 // What the dispatcher asks before a command runs (member state) and adds to every reply ($clusterTime,
 // operationTime, errorLabels).
+#include "common/net/loop/event_time.h"
 #include "common/service/profiling/client.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/system_profile.h"
@@ -82,6 +83,12 @@ static void append_labels(struct node *n, const struct request *r, bson_t *reply
   bson_append_array_end(reply, &labels);
 }
 
+static bool is_from_daemon(const struct request *r) {
+  const bson_t *client = connection_client(r->conn);
+  bson_t driver;
+  return client && doc_doc(client, "driver", &driver) && !strcmp(doc_str(&driver, "name", ""), "shardlet");
+}
+
 void node_finish(void *daemon, struct request *r, bson_t *reply, const struct error *err) {
   struct node *n = daemon;
   if (err && err->code == ERR_StaleConfig && n->hooks.stale_config_seen) n->hooks.stale_config_seen(n->hooks.ctx);
@@ -99,6 +106,8 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   }
   if (!repl_config(n->repl) || n->own->standalone) return; // no clock before the set is initiated, or without one
   cluster_clock_append(&n->clock, reply);
-  uint64_t ts = r->operation_time ? r->operation_time : repl_last_applied(n->repl).ts;
+  uint64_t ts = r->conn && !err ? operation_event_time(r->op) : 0;
+  if (ts && is_from_daemon(r)) doc_append_ts(reply, EVENT_TIME_FIELD, ts);
+  if (!ts) ts = r->operation_time ? r->operation_time : repl_last_applied(n->repl).ts;
   if (ts) doc_append_ts(reply, "operationTime", ts);
 }

@@ -3,6 +3,7 @@
 #define SHARDLET_NODE_INTERNAL_H
 
 #include "common/base/map.h"
+#include "common/node/recent.h"
 #include "common/service/topology.h"
 #include "common/node/node.h"
 #include "common/node/rw_defaults.h"
@@ -24,6 +25,8 @@ struct node_private {
   struct map *usage;     // usage.c: collection uuid -> operations and their latencies
   struct map *builds;    // index_build.c: collection uuid -> running builds
   struct event builds_changed;
+  struct recent built;               // index_build.c: the times at which the last indexes became ready
+  struct recent replayed;            // replication/apply_ddl.c: the last collections that applyOps has created
   struct attempts *attempts;         // sessions/attempts.h
   struct transactions *transactions; // transactions/transaction.h
   struct late_index *late_index;     // streams/late_index.h

@@ -9,8 +9,11 @@
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 #include "common/store/catalog/successor.h"
+#include "common/store/session_time.h"
 
 enum { MINUTE_MS = 60 * 1000, IDLE_MS = 30 * MINUTE_MS };
+
+#define TIME_FIELD "$time" // see session_time.h
 
 struct session {
   int64_t txn, wall_ms;
@@ -100,8 +103,9 @@ static void put_record(struct sessions *t, const uint8_t lsid[16], int64_t txn, 
   sqlite3_bind_int(t->put, 2, stmt);
   sqlite3_bind_int64(t->put, 3, txn);
   sqlite3_bind_int64(t->put, 4, t->store->entry_wall);
-  bson_t reply;
-  if (!doc_doc(change, "r", &reply)) bson_init(&reply);
+  bson_t given, reply = BSON_INITIALIZER;
+  if (doc_doc(change, "r", &given)) bson_concat(&reply, &given);
+  if (!doc_has(&reply, TIME_FIELD)) doc_append_ts(&reply, TIME_FIELD, t->store->entry_at);
   bind_blob(t->put, 5, bson_get_data(&reply), reply.len);
   uint8_t uuid[16];
   if (doc_uuid(change, "u", uuid)) bind_blob(t->put, 6, uuid, sizeof uuid);
@@ -110,6 +114,7 @@ static void put_record(struct sessions *t, const uint8_t lsid[16], int64_t txn, 
     bind_blob(t->put, 7, key.value.v_binary.data, key.value.v_binary.data_len);
   db_run(d, t->put);
   d->dirty_bytes += reply.len + 100;
+  bson_destroy(&reply);
 }
 
 void sessions_apply(struct store *s, const struct change *c) {
@@ -174,9 +179,22 @@ const bson_t *store_session_statement(struct store *s, struct arena *a, const ui
                                       int32_t stmt_id) {
   if (!find_record(s, lsid, txn_number, stmt_id)) return NULL;
   struct key blob = column_key(s->sessions->find, 0);
-  const bson_t *reply = arena_bson_copy(a, blob.data, blob.len);
+  bson_t stored, *reply = arena_bson(a);
+  doc_view(&stored, blob.data, blob.len);
+  bson_copy_to_excluding_noinit(&stored, reply, TIME_FIELD, NULL);
   sqlite3_reset(s->sessions->find);
   return reply;
+}
+
+uint64_t store_session_time(struct store *s, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id) {
+  if (!find_record(s, lsid, txn_number, stmt_id)) return 0;
+  struct key blob = column_key(s->sessions->find, 0);
+  bson_t stored;
+  uint64_t time = 0;
+  doc_view(&stored, blob.data, blob.len);
+  (void)doc_timestamp(&stored, TIME_FIELD, &time);
+  sqlite3_reset(s->sessions->find);
+  return time;
 }
 
 bool store_session_key(struct store *s, struct arena *a, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id,

@@ -40,6 +40,7 @@ struct transaction {
   struct transaction_times times;
   const char *recovery_shard; // the first that wrote: it coordinates, and knows the outcome; NULL = none wrote
   uint64_t pinned_to;         // the connection whose end aborts it (load_balancer.h); 0 = none
+  uint64_t event_time;        // of its commit, for a repeated commit (common/net/loop/event_time.h)
   struct mutex turn;          // one command at a time
   size_t users;               // commands that have their turn or wait for it
 };

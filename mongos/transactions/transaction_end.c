@@ -11,6 +11,7 @@
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/event_time.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/commit_concern.h"
@@ -199,6 +200,7 @@ bool transaction_is_refused(const struct error *err) {
 static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
   struct transaction *t = r->transaction;
   if (t->state == TRANSACTION_COMMITTED) {
+    operation_note_event(r->op, t->event_time);
     commit_await_concern(r, reply);
     return true;
   }
@@ -216,6 +218,7 @@ static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
     struct error ignored; // the transaction is committed, whether or not its delivery can be confirmed
     if (!known) (void)await_delivery(r, deliver_recovered, arena_bson(r->op->arena), &ignored);
     if (!known) commit_await_concern(r, reply);
+    t->event_time = operation_event_time(r->op);
     transaction_set_state(router_of(r), t, TRANSACTION_COMMITTED, NULL);
     transaction_count_committed(counts, type, clock_mono_us() - from);
     return true;

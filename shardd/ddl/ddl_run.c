@@ -6,6 +6,7 @@
 
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/event_time.h"
 #include "common/service/requests/known_fields.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "shardd/background.h"
@@ -24,6 +25,7 @@ struct job {
   bool closed; // an equal command of another client is another one
   bool done;
   bson_t *reply;
+  uint64_t event_time;
   struct error err; // code 0: it went well
   struct event ended;
   size_t refs;
@@ -73,6 +75,7 @@ static void run(struct operation *op, void *arg) {
             (done_before(&j->sh->node, op->arena, j->body, j->reply) || j->fn(&r, j->reply, &err)) &&
             note_done(op, j->sh, j->body, j->reply, &err);
   j->op = NULL;
+  j->event_time = operation_event_time(op);
   if (!ok) error_copy(&j->err, &err, j->arena);
   forget(j->sh->ddl_jobs, j);
   j->done = true;
@@ -138,6 +141,7 @@ bool ddl_run(struct request *r, bool (*fn)(struct request *r, bson_t *reply, str
     ok = false;
   }
   if (ok) bson_concat(reply, j->reply);
+  if (ok) operation_note_event(r->op, j->event_time);
   ok = ok && note_done(r->op, j->sh, r->body, j->reply, err);
   unref(j);
   return ok;

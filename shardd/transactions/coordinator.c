@@ -6,6 +6,7 @@
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/node/transactions/prepared.h"
 #include "common/service/faults/fail_points.h"
@@ -154,6 +155,7 @@ static bool outcome(struct request *r, bson_t *reply, struct error *err) {
   uint64_t time = 0;
   bool committed = transaction_outcome(r, find_decision, &time, err);
   if (committed && time) doc_append_ts(reply, "commitTimestamp", time);
+  if (committed) operation_note_event(r->op, time);
   return committed;
 }
 

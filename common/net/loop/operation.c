@@ -6,6 +6,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"
+#include "common/net/loop/event_time.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/loop/timers.h"
 
@@ -20,6 +21,7 @@ struct operation_block {
   struct operation op;
   struct start start;
   int64_t started_us;
+  uint64_t event_time;
   struct running_command command;
   char *wait_reason; // see wait_reason.h; NULL = none
   char what[];
@@ -87,6 +89,17 @@ struct effort *operation_effort(const struct operation *op) {
 void operation_waits_for_lock(const struct operation *op, bool waits) {
   struct effort *effort = operation_effort(op);
   if (effort) effort->waits_for_lock = waits;
+}
+
+void operation_note_event(struct operation *op, uint64_t ts) {
+  for (; op; op = op->parent) {
+    struct operation_block *b = (struct operation_block *)op;
+    if (ts > b->event_time) b->event_time = ts;
+  }
+}
+
+uint64_t operation_event_time(const struct operation *op) {
+  return ((const struct operation_block *)op)->event_time;
 }
 
 void operation_keep_wait_reason(struct operation *op, const char *reason) {

@@ -5,6 +5,8 @@
 #include <string.h>
 
 #include "common/base/version.h"
+#include "common/bson/doc.h"
+#include "common/net/loop/event_time.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/net/remote/pool.h"
@@ -150,6 +152,8 @@ bool remote_call(struct operation *op, struct remotes *r, const char *host, cons
     return error_prefix(err, "Error communicating with %s", host);
   }
   if (r->incoming) r->incoming(r->gossip_ctx, *reply);
+  uint64_t event_time;
+  if (doc_timestamp(*reply, EVENT_TIME_FIELD, &event_time)) operation_note_event(op, event_time);
   return reply_check(*reply, op->arena, err) || wait_failed_elsewhere(op, err);
 }
 

@@ -409,6 +409,11 @@ static void note_repeated(struct batch *b, const bson_t *answer) {
   BSON_APPEND_BOOL(b->repeated, key, doc_i64(answer, "nModified", 0) > 0);
 }
 
+// The answer of findAndModify has neither field, and counts as a change.
+static bool has_changed_document(const bson_t *answer) {
+  return doc_has(answer, "upserted") || doc_i64(answer, "nModified", doc_i64(answer, "n", 1)) > 0;
+}
+
 // What the statement answered when it was executed before; NULL: it was not.
 static const bson_t *find_answer(struct batch *b) {
   if (!b->retryable) return NULL;
@@ -416,6 +421,7 @@ static const bson_t *find_answer(struct batch *b) {
   const bson_t *answer = session_answer(b->client, b->op->arena, id);
   if (!answer) return NULL;
   if (session_moved_away(b->client, b->access, b->op->arena, id)) return nothing_done(b);
+  if (has_changed_document(answer)) session_note_event(b->client, id);
   char text[16];
   const char *key;
   bson_uint32_to_string(b->n_retried++, &key, text, sizeof text);

@@ -12,6 +12,7 @@
 #include "common/base/map.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/event_time.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/crud/write_batch.h"
@@ -210,6 +211,7 @@ static void run_build(struct operation *op, void *arg) {
   struct error err = {0};
   bool concluded = attempt_build(op, b, &err);
   error_copy(&b->err, &err, b->arena);
+  recent_put(&n->own->built, b->key.uuid, b->key.id, operation_event_time(op));
   b->done = true;
   map_remove(n->own->builds, &b->key, sizeof b->key);
   event_signal(&n->own->builds_changed);
@@ -263,6 +265,9 @@ bool index_builds_follow(struct operation *op, struct node *n, const bson_t *bui
     if (!c) return tell_why_gone(op->arena, &wanted, err);
     struct index_build *b = index_build_start(n, c, i->id);
     if (b && !index_build_wait(op, b, err)) return false;
+    // The time is unknown if an earlier primary has finished the build.
+    uint64_t ready_at = recent_get(&n->own->built, wanted.key.uuid, wanted.key.id);
+    operation_note_event(op, ready_at ? ready_at : repl_last_applied(n->repl).ts);
   }
   return true;
 }

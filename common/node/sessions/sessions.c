@@ -2,8 +2,10 @@
 #include "common/node/sessions/sessions.h"
 
 #include "common/bson/doc.h"
+#include "common/net/loop/event_time.h"
 #include "common/node/internal.h"
 #include "common/sharding/chunk_map.h"
+#include "common/store/session_time.h"
 
 bool session_txn_is_current(const struct request *r, struct error *err) {
   int64_t newest = store_session_txn_number(request_node(r)->store, r->lsid);
@@ -17,6 +19,13 @@ bool session_txn_is_current(const struct request *r, struct error *err) {
 
 const bson_t *session_answer(const struct request *r, struct arena *a, int32_t stmt_id) {
   return store_session_statement(request_node(r)->store, a, r->lsid, r->txn_number, stmt_id);
+}
+
+void session_note_event(const struct request *r, int32_t stmt_id) {
+  struct node *n = request_node(r);
+  uint64_t time = store_session_time(n->store, r->lsid, r->txn_number, stmt_id);
+  if (!time && session_answer(r, r->op->arena, stmt_id)) time = repl_last_applied(n->repl).ts; // an old record
+  operation_note_event(r->op, time);
 }
 
 bool session_moved_away(const struct request *r, const struct access *x, struct arena *a, int32_t stmt_id) {

@@ -13,6 +13,9 @@
 bool session_txn_is_current(const struct request *r, struct error *err);
 // What statement stmt_id answered when it was executed; NULL = it was not.
 const bson_t *session_answer(const struct request *r, struct arena *a, int32_t stmt_id);
+// Notes the time at which the statement took effect as the event time of the request (common/net/loop/event_time.h).
+// Statement -1 is the commit of a transaction. Does nothing if the statement has no record.
+void session_note_event(const struct request *r, int32_t stmt_id);
 
 // Whether the statement was executed, but the document that it touched is on another shard since: that one has its
 // record as well and answers. Without this, a statement that is sent to every shard would be answered twice.

@@ -1,6 +1,7 @@
 // commitTransaction and abortTransaction.
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
+#include "common/node/sessions/sessions.h"
 #include "common/node/transactions/creations.h"
 #include "common/node/transactions/internal.h"
 
@@ -51,6 +52,7 @@ static bool commit_run(struct request *r, bson_t *reply, struct error *err) {
   uint64_t index = 0, time = 0;
   (void)doc_timestamp(r->body, "commitTimestamp", &time);
   if (!commit_message(r, time, &index, err)) return false;
+  if (!index) session_note_event(r, -1); // the commit is repeated, or the transaction has only read
   node_write_concern(r, index ? index : repl_last_applied(request_node(r)->repl).index, reply);
   return true;
 }

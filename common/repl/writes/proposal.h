@@ -23,6 +23,7 @@ struct proposal {
   int32_t lost_code;
   uint64_t index, ts;  // the index of a deferred proposal is the one that it will get
   uint64_t term;       // of its entry, once it is sent
+  uint64_t event_time; // see common/store/entry_events.h
   struct entry *entry; // while it is deferred
   size_t bytes;
   struct lock_owner owner;

@@ -12,10 +12,12 @@
 #include "common/base/invariant.h"
 #include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
+#include "common/net/loop/event_time.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write_internal.h"
+#include "common/store/entry_events.h"
 
 enum {
   BEHIND_MS = 5,
@@ -181,6 +183,7 @@ static int32_t send_entry(struct write *w, uint64_t *ts) {
   *ts = cluster_clock_tick(w->ps->clock);
   const bson_t *doc = changes_finish(&w->list, *ts, clock_wall_ms());
   int32_t code = check_entry(w, doc);
+  w->open->event_time = entry_event_time(doc);
   return code ? code : proposal_send(w->ps, w->open, doc, *ts) ? 0 : ERR_NotWritablePrimary;
 }
 
@@ -195,6 +198,11 @@ static int32_t send_group(struct write *w, uint64_t *ts) {
     if (code) return code;
   }
   *ts = write_parts_send(&w->parts, w->ps, w->open, at, prepared_at);
+  for (size_t i = 0; *ts && i < w->parts.n && !w->open->event_time; i++) {
+    bson_t doc;
+    entry_doc(w->parts.list[i].entry, &doc);
+    w->open->event_time = entry_event_time(&doc);
+  }
   write_parts_clear(&w->parts);
   return *ts ? 0 : ERR_NotWritablePrimary;
 }
@@ -339,6 +347,7 @@ static bool wait_sent(struct operation *op, struct write *w, struct error *err) 
   for (size_t i = 0; i < w->n_sent; i++) {
     struct proposal *p = w->sent[i];
     ok = ok && await_proposal(op, p, err);
+    if (p->state == PROPOSAL_APPLIED) operation_note_event(op, p->event_time);
     if (p->state == PROPOSAL_LOST) lost = p->lost_code;
     if (p->state == PROPOSAL_REFUSED)
       refused = p->lost_code;
