@@ -8,6 +8,7 @@
 #include "common/bson/doc.h"
 #include "common/query/index/index_form.h"
 #include "common/node/catalog/clustered.h"
+#include "common/node/catalog/options_news.h"
 #include "shardd/metadata/metadata.h"
 
 static const bson_t *child_or_empty(struct arena *a, const bson_t *doc, const char *name) {
@@ -83,10 +84,13 @@ static bool drop_what_is_stale(struct operation *op, struct shard *sh, const str
   const struct collection *c = store_collection_by_uuid(sh->node.store, plan->uuid);
   for (size_t i = 1; indexes && c && i < c->n_indexes; i++) {
     const struct index *x = c->indexes[i];
-    if (is_stale(plan->indexes, x)) change_unindex(write_changes(w), c->uuid, x->id, c->ns, x->name);
+    if (!is_stale(plan->indexes, x)) continue;
+    change_unindex(write_changes(w), c->uuid, x->id, c->ns, x->name);
+    ddl_announce_indexes(op->arena, w, "dropIndexes", c, &x->spec, 1);
   }
   if (has_stale_options(c, plan)) {
     change_options(write_changes(w), c->uuid, plan->options);
+    options_announce(op->arena, write_changes(w), c, plan->options);
     if (c->traits->clustered)
       change_respec(write_changes(w), c->uuid, 0, clustered_id_index(op->arena, c, plan->options));
   }

@@ -14,6 +14,7 @@
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/views.h"
 #include "common/node/internal.h"
+#include "common/service/requests/oplog_operation.h"
 #include "common/store/catalog/description.h"
 
 bool ddl_begin(struct ddl *d, struct request *r, const char *ns, struct error *err) {
@@ -221,7 +222,8 @@ static bool check_rename(const struct ddl *d, const struct collection *source, c
 // has made the check.
 static bool may_rename(const struct ddl *d, const char *ns, struct error *err) {
   const struct collection *c = store_collection(d->node->store, ns);
-  if (c && c->kind == COLLECTION_TIME_SERIES && (!d->command || doc_has(d->command, RENAME_CONDITION))) return true;
+  bool for_out = !d->command || doc_has(d->command, RENAME_CONDITION) || doc_has(d->command, REPLAY_FIELD);
+  if (c && c->kind == COLLECTION_TIME_SERIES && for_out) return true;
   return namespace_allows(d->node->store, ns, FEATURE_RENAME, err);
 }
 

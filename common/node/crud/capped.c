@@ -6,6 +6,7 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/internal.h"
+#include "common/service/requests/oplog_operation.h"
 #include "common/sharding/chunk_map.h"
 #include "common/store/catalog/description.h"
 
@@ -108,7 +109,7 @@ static enum step evict_oldest(struct batch *b, struct collection *c, struct capp
 enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *doc, struct error *err) {
   struct capped_limits most;
   struct capped_room *room = b->capped;
-  if (!capped_limits(c, &most)) return STEP_DONE;
+  if (!capped_limits(c, &most) || doc_has(b->r->body, REPLAY_FIELD)) return STEP_DONE;
   // invariant: one command at a time adds documents. The lock is had, as a session's, by all entries of a write.
   if (!write_lock_session(b->w, c->uuid)) return STEP_WAIT;
   if (!room) room = b->capped = arena_zalloc(b->op->arena, sizeof *room);
@@ -191,7 +192,10 @@ static bool convert(struct ddl *d, const char *ns, int64_t size, struct error *e
     change_unindex(write_changes(w), c->uuid, c->indexes[i]->id, c->ns, c->indexes[i]->name);
     ddl_announce_indexes(d->op->arena, w, "dropIndexes", c, &c->indexes[i]->spec, 1);
   }
-  return ddl_commit(d, w, err) && (d->quiet || trim_all(d, ns, err));
+  bson_t *about = arena_bson(d->op->arena);
+  BCON_APPEND(about, "operationDescription", "{", "size", BCON_INT64(size), "}");
+  change_announce(write_changes(w), "convertToCapped", c->uuid, c->ns, about);
+  return ddl_commit(d, w, err) && (d->quiet || doc_has(d->command, REPLAY_FIELD) || trim_all(d, ns, err));
 }
 
 bool convert_to_capped_run(struct request *r, bson_t *reply, struct error *err) {

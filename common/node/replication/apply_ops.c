@@ -3,9 +3,11 @@
 
 #include <string.h>
 
+#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
+#include "common/node/replication/apply_ddl.h"
 #include "common/node/replication/apply_measurement.h"
 #include "common/query/update/diff.h"
 #include "common/service/requests/oplog_operation.h"
@@ -32,6 +34,22 @@ static bool run_command(struct request *r, const char *db, const bson_t *command
   return error_extra(err, r->op->arena, extra);
 }
 
+// A later document can have an _id that is equal to the operation's but not identical, by collation or by numeric type.
+// An update cannot change that _id, so the document is deleted first.
+static bool store_document(struct request *r, const struct oplog_operation *o, const bson_t *command, bson_t **reply,
+                           struct error *err) {
+  struct arena *a = r->op->arena;
+  bson_t object;
+  bson_value_t id;
+  bson_t *update = arena_bson(a);
+  bson_concat(update, command);
+  BSON_APPEND_BOOL(update, REPLAY_FIELD, true);
+  if (run_command(r, o->db, update, reply, err)) return true;
+  bool whole = doc_doc(o->entry, "o", &object) && doc_value(&object, "_id", &id) && value_compare(&id, &o->id) == 0;
+  return err->code == ERR_ImmutableField && whole && o->upsert && !o->diff &&
+         run_command(r, o->db, oplog_operation_deletion(a, o), reply, err) && run_command(r, o->db, update, reply, err);
+}
+
 // Sets *doc to NULL if the document does not exist.
 static bool find_document(struct request *r, const struct oplog_operation *o, const bson_t **doc, struct error *err) {
   bson_t *find = arena_bson(r->op->arena), *equal = arena_bson(r->op->arena), *reply, cursor, batch, found;
@@ -53,8 +71,8 @@ static bool apply_write(struct request *r, const struct oplog_operation *o, bool
   const struct collection *c = store_collection(request_node(r)->store, o->ns);
   struct time_series series;
   if (collection_time_series(c, &series)) return apply_measurement(r, o, &series, run_command, again, err);
-  if (!c)
-    return o->action == OPLOG_DELETE ||
+  if (!c) // a view of that name has replaced the collection
+    return o->action == OPLOG_DELETE || store_view(request_node(r)->store, o->ns) ||
            error_set(err, ERR_NamespaceNotFound, "applyOps cannot write to %s, which does not exist", o->ns);
   if (o->diff) {
     bson_t *only_id = arena_bson(a);
@@ -64,22 +82,11 @@ static bool apply_write(struct request *r, const struct oplog_operation *o, bool
     if (!after) return false;
     command = oplog_operation_replacement(a, r->body, o, before, after);
   }
-  if (!run_command(r, o->db, command, &reply, err)) return false;
-  if (o->action == OPLOG_DELETE || doc_i64(reply, "n", 0) > 0) return true;
+  if (o->action == OPLOG_DELETE) return run_command(r, o->db, command, &reply, err);
+  if (!store_document(r, o, command, &reply, err)) return false;
+  if (doc_i64(reply, "n", 0) > 0) return true;
   *again = before != NULL;
   return *again || error_set(err, ERR_UnknownError, "applyOps found no document to update in %s", o->ns);
-}
-
-// These errors mean that the data already has the effect of this entry or of a later one.
-static bool is_outdated(const bson_t *command, int32_t code) {
-  return code == ERR_NamespaceNotFound || code == ERR_IndexNotFound ||
-         (code == ERR_NamespaceExists && !doc_has(command, "renameCollection"));
-}
-
-static bool apply_command(struct request *r, const struct oplog_operation *o, struct error *err) {
-  bson_t *reply;
-  if (o->action == OPLOG_VIEW && store_collection(request_node(r)->store, o->ns)) return true; // it replaced the view
-  return run_command(r, o->db, o->command, &reply, err) || is_outdated(o->command, err->code);
 }
 
 static bool apply_next(struct operation *op, void *ctx, bool *more, struct error *err) {
@@ -89,7 +96,7 @@ static bool apply_next(struct operation *op, void *ctx, bool *more, struct error
   const struct oplog_operation *o = &x->operations.items[x->at];
   bool again = false, ok = true;
   if (o->action == OPLOG_COMMAND || o->action == OPLOG_VIEW)
-    ok = apply_command(x->r, o, err);
+    ok = apply_ddl(x->r, o, run_command, err);
   else if (o->action != OPLOG_NOTHING)
     ok = apply_write(x->r, o, &again, err);
   if (again && ++x->conflicts < MAX_CONFLICTS) return op_yield(op, err);

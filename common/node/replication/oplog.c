@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/service/logical_sessions.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/transactions/prepared.h"
@@ -111,6 +112,19 @@ void oplog_append_creation(const struct change *create, bson_t *to) {
   bson_append_document_end(to, &index);
 }
 
+// A collection that arrives from another shard is created with its indexes.
+static void add_first_indexes(struct conversion *x, const struct change *change, const char *ns) {
+  bson_t list, one, spec, o;
+  bson_iter_t it;
+  for (bool more = doc_doc(&change->raw, "x", &list) && bson_iter_init(&it, &list); more && bson_iter_next(&it);) {
+    iter_doc(&one, &it);
+    if (!doc_doc(&one, "spec", &spec) || !strcmp(doc_str(&spec, "name", ""), TIME_INDEX_NAME)) continue;
+    bson_t *doc = begin_command(x, change, ns, "createIndexes", name_in(ns), &o);
+    bson_concat(&o, &spec);
+    bson_append_document_end(doc, &o);
+  }
+}
+
 static void add_create(struct conversion *x, const struct change *change) {
   const char *ns = doc_str(&change->raw, "ns", "");
   bson_t o;
@@ -121,6 +135,7 @@ static void add_create(struct conversion *x, const struct change *change) {
   bson_t *doc = begin_command(x, change, ns, "create", name_in(ns), &o);
   oplog_append_creation(change, &o);
   bson_append_document_end(doc, &o);
+  if (doc_bool(&change->raw, "m", false)) add_first_indexes(x, change, ns);
 }
 
 static void add_indexes(struct conversion *x, const struct change *change, const char *command, const char *ns,
@@ -152,6 +167,13 @@ static void add_coll_mod(struct conversion *x, const struct change *change, cons
   bson_append_document_end(doc, &o);
 }
 
+static void add_conversion(struct conversion *x, const struct change *change, const char *ns,
+                           const bson_t *description) {
+  bson_t o, *doc = begin_command(x, change, ns, "convertToCapped", name_in(ns), &o);
+  bson_concat(&o, description);
+  bson_append_document_end(doc, &o);
+}
+
 // Of sharding, and of the building of indexes.
 static void add_note(struct conversion *x, const struct change *change, const char *what, const char *ns,
                      const bson_t *description) {
@@ -170,6 +192,8 @@ static void add_announced(struct conversion *x, const struct change *change, con
   if (!doc_doc(&change->raw, "w", &about) || !doc_doc(&about, "operationDescription", &description)) return;
   if (!strcmp(what, "createIndexes") || !strcmp(what, "dropIndexes"))
     add_indexes(x, change, what, ns, &description);
+  else if (!strcmp(what, "convertToCapped"))
+    add_conversion(x, change, ns, &description);
   else if (strcmp(what, "modify") != 0)
     add_note(x, change, what, ns, &description);
   else if (doc_doc(&about, "stateBeforeChange", &before))
@@ -218,7 +242,7 @@ static void add_session(struct conversion *x, const struct change *change) {
 
 static bool add_change(void *ctx, const struct change *change) {
   struct conversion *x = ctx;
-  size_t before = x->n;
+  struct operation_doc **added = x->end;
   const struct collection *c = store_collection_by_uuid(x->store, change->uuid);
   const char *kind = doc_str(&change->raw, "e", change->kind);
   bool put = !strcmp(kind, "p"), write = put || !strcmp(kind, "d");
@@ -242,7 +266,7 @@ static bool add_change(void *ctx, const struct change *change) {
   else
     x->other = arena_strdup(x->arena, change->kind);
   bool of_move = doc_bool(&change->raw, "m", false);
-  if (of_move && x->n > before) BSON_APPEND_BOOL(x->last->doc, "fromMigrate", true);
+  for (struct operation_doc *d = *added; of_move && d; d = d->next) BSON_APPEND_BOOL(d->doc, "fromMigrate", true);
   x->of_move |= of_move;
   return true;
 }

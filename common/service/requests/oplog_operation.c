@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "common/service/requests/collection_uuid.h"
 #include "common/service/requests/known_fields.h"
@@ -76,6 +77,14 @@ const bson_t *oplog_operation_replacement(struct arena *a, const bson_t *body, c
   return update_command(a, body, o, statement);
 }
 
+const bson_t *oplog_operation_deletion(struct arena *a, const struct oplog_operation *o) {
+  bson_t *command = arena_bson(a);
+  BCON_APPEND(command, "delete", BCON_UTF8(strchr(o->ns, '.') + 1), "deletes", "[", "{", "q",
+              BCON_DOCUMENT(id_filter(a, o)), "limit", BCON_INT32(1), "}", "]");
+  append_uuid(o, command);
+  return command;
+}
+
 static bool parse_update(struct parser *p, struct oplog_operation *o, const bson_t *change) {
   bson_iter_t first;
   o->upsert = doc_bool(p->body, "alwaysUpsert", true) || doc_bool(o->entry, "b", false);
@@ -124,11 +133,7 @@ static bool parse_write(struct parser *p, struct oplog_operation *o, const bson_
     o->command = oplog_operation_replacement(p->arena, p->body, o, NULL, object);
     return true;
   }
-  bson_t *command = arena_bson(p->arena);
-  BCON_APPEND(command, "delete", BCON_UTF8(collection), "deletes", "[", "{", "q", BCON_DOCUMENT(id_filter(p->arena, o)),
-              "limit", BCON_INT32(1), "}", "]");
-  append_uuid(o, command);
-  o->command = command;
+  o->command = oplog_operation_deletion(p->arena, o);
   return true;
 }
 
@@ -145,27 +150,44 @@ static bool check_no_generic_field(struct parser *p, const bson_t *command) {
   return true;
 }
 
+// The oplog omits the simple collation, for which createIndexes would substitute the collection's default.
+static void add_index(struct parser *p, struct bson_array *indexes, const bson_t *given) {
+  bson_t *spec = arena_bson(p->arena);
+  bson_copy_to_excluding_noinit(given, spec, "createIndexes", NULL);
+  if (!doc_has(spec, "collation")) BCON_APPEND(spec, "collation", "{", "locale", "simple", "}");
+  bson_array_add(indexes, spec);
+}
+
+static void translate_indexes(struct parser *p, const bson_t *object, const bson_iter_t *first, bson_t *command) {
+  struct bson_array indexes = {.bson = arena_bson(p->arena)};
+  bson_t list, spec;
+  bson_iter_t it;
+  if (!strcmp(bson_iter_key(first), "createIndexes")) {
+    add_index(p, &indexes, object);
+  } else if (doc_doc(object, "indexes", &list)) {
+    for (bson_iter_init(&it, &list); bson_iter_next(&it);) {
+      iter_doc(&spec, &it);
+      add_index(p, &indexes, &spec);
+    }
+  }
+  doc_append_iter(command, "createIndexes", first);
+  BSON_APPEND_ARRAY(command, "indexes", indexes.bson);
+}
+
 static bool translate_command(struct parser *p, struct oplog_operation *o, const bson_t *object,
                               const bson_iter_t *first, bson_t *command) {
   const char *name = bson_iter_key(first);
-  bson_iter_t it;
-  if (!strcmp(name, "createIndexes")) {
-    bson_t *spec = arena_bson(p->arena);
-    bson_copy_to_excluding_noinit(object, spec, name, NULL);
-    doc_append_iter(command, NULL, first);
-    BCON_APPEND(command, "indexes", "[", BCON_DOCUMENT(spec), "]");
-  } else if (!strcmp(name, "commitIndexBuild")) {
-    doc_append_iter(command, "createIndexes", first);
-    if (doc_get(object, "indexes", &it)) doc_append_iter(command, NULL, &it);
+  if (known_fields_contain("createIndexes commitIndexBuild", name)) {
+    translate_indexes(p, object, first, command);
   } else if (!strcmp(name, "renameCollection")) {
     bson_copy_to_excluding_noinit(object, command, "stayTemp", "dropTarget", NULL);
-    BSON_APPEND_BOOL(command, "dropTarget", doc_bool(object, "dropTarget", false));
+    BSON_APPEND_BOOL(command, "dropTarget", true); // for the privileges; the member decides whether it may drop
     o->db = "admin";
   } else if (!strcmp(name, "create") && doc_has(o->entry, "ui")) {
     return error_set(p->err, ERR_CommandNotSupported, "applyOps cannot create a collection with a given UUID");
   } else if (!strcmp(name, "create") && doc_has(object, "timeseries")) {
     bson_copy_to_excluding_noinit(object, command, "idIndex", NULL);
-  } else if (known_fields_contain("create collMod drop dropIndexes dropDatabase", name)) {
+  } else if (known_fields_contain("create collMod convertToCapped drop dropIndexes dropDatabase", name)) {
     bson_concat(command, object);
   } else {
     return error_set(p->err, ERR_BadValue, "applyOps cannot apply the command '%s'", name);

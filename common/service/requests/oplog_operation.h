@@ -5,6 +5,11 @@
 
 #include "common/service/requests/command.h"
 
+// A member adds this field to the update, convertToCapped and renameCollection commands that it runs for applyOps. They
+// then delete nothing from a capped collection, because the oplog has those deletions, and they can rename a time series
+// collection, as $out does.
+#define REPLAY_FIELD "$_replay"
+
 enum oplog_action {
   OPLOG_NOTHING,
   OPLOG_INSERT, // replaces the document if it exists
@@ -37,5 +42,7 @@ bool oplog_operations_parse(struct arena *a, const bson_t *body, struct oplog_op
 // only a document that still equals it.
 const bson_t *oplog_operation_replacement(struct arena *a, const bson_t *body, const struct oplog_operation *o,
                                           const bson_t *before, const bson_t *after);
+// Returns the command that deletes the operation's document.
+const bson_t *oplog_operation_deletion(struct arena *a, const struct oplog_operation *o);
 
 #endif
