@@ -249,6 +249,8 @@ static bool add_change(void *ctx, const struct change *change) {
   if (c && !strcmp(c->ns, DONE_NS)) return true; // it tells of the change beside it
   if (c && !strcmp(c->ns, PREPARED_PARTS_NS))
     x->other = "prepare";
+  else if (c && !strcmp(c->db, "local")) // a replay must not change the configuration of another replica set
+    x->other = "local";
   else if (!strcmp(kind, "session"))
     add_session(x, change);
   else if (!strcmp(kind, "create"))
@@ -291,6 +293,7 @@ static const char *message_of(const char *kind) {
                   {"unfile", "a range's file was given up"},
                   {"range", "documents of a range that moved away were deleted"},
                   {"prepare", "a part of a prepared transaction was stored or deleted"},
+                  {"local", "the configuration of the replica set changed"},
                   {"noop", "nothing: a time is reached"}};
   for (size_t i = 0; kind && i < sizeof messages / sizeof *messages; i++)
     if (!strcmp(messages[i].kind, kind)) return messages[i].message;

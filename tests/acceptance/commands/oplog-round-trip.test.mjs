@@ -169,3 +169,10 @@ test('a replayed rename does not replace its target with a later collection of t
   await fails(replay([{ op: 'c', ns: 'rotated.$cmd', o: { create: 'log' } }, { op: 'c', ns: 'rotated.$cmd', o: { renameCollection: 'rotated.log', to: 'rotated.archive' } }]), 48);
   assert.deepEqual(await db.collection('archive').find().toArray(), [{ _id: 'archive' }]);
 });
+
+test('the oplog has no operation on the configuration of the replica set', async () => {
+  const start = await now(source), admin = source.db('admin'), { config } = await admin.command({ replSetGetConfig: 1 });
+  await admin.command({ replSetReconfig: { ...config, version: config.version + 1, members: [{ ...config.members[0], tags: { rack: 'a' } }] } });
+  assert.ok((await now(source)).greaterThan(start));
+  assert.deepEqual(await oplogAfter(source, start), []);
+});
