@@ -17,6 +17,7 @@
 #   make administrator SECONDS=60 SEED=1: move, drop and rename collections at random, and check that nothing is lost
 #   make combinations  SECONDS=60 SEED=1: run all operations on collections with random properties, under faults
 #   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and migrations under faults, in one process
+#   make simulate-cluster SEED=1 or SEEDS=1-100: run the real daemons on a simulated clock, network and disk, under faults
 #   make bench         measure speed and footprint against this machine's limits;  AGAINST=DIR: compare with other daemons
 #   make bench-mongodb MONGODB=DIR: run application workloads and YCSB on shardlet and on the MongoDB in DIR
 #   make               build/mongos, build/configsvr, build/shardd, build/shardlet, build/mongod
@@ -143,6 +144,7 @@ endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon_rule,$(d))))
 
 include tests/tests.mk
+include tests/simulator/simulator.mk
 include deploy/release/release.mk
 
 # --- the targets for users and contributors ---

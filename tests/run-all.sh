@@ -9,7 +9,7 @@
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 jobs=$(nproc)
-suites=(build unit integration chaos simulation oracle docs page packages acceptance applications auth limits scenarios
+suites=(build unit integration chaos simulation simulator oracle docs page packages acceptance applications auth limits scenarios
   upgrade conformance fuzz)
 
 release() { make --no-print-directory -s -j"$jobs" -Otarget "$@"; }
@@ -40,6 +40,7 @@ suite_simulation() {
   for seed in {1..10}; do release simulate SEED="$seed" SHARDS=100 CHUNKS=10000; done
   release simulate CHUNKS=100000
 }
+suite_simulator() { tests/simulator/check.sh; }
 suite_oracle() { release all && js tests/oracle/run.mjs replay; }
 suite_docs() {
   release all

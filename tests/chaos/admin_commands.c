@@ -5,6 +5,7 @@
 #include "tests/chaos/administrator.h"
 #include "tests/chaos/chunk_list.h"
 #include "tests/chaos/client.h"
+#include "tests/chaos/rounds.h"
 
 enum {
   PAUSE_MIN_MS = 20,
@@ -276,7 +277,7 @@ void *placer_run(void *arg) {
   struct clerk *c = arg;
   while (goes_on(c->office)) {
     placer_turn(c);
-    wait_ms(rng_between(&c->worker.rng, PAUSE_MIN_MS, PAUSE_MAX_MS));
+    rounds_pause(rng_between(&c->worker.rng, PAUSE_MIN_MS, PAUSE_MAX_MS));
   }
   return NULL;
 }

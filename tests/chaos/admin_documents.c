@@ -5,6 +5,7 @@
 #include "common/base/map.h"
 #include "tests/chaos/administrator.h"
 #include "tests/chaos/client.h"
+#include "tests/chaos/rounds.h"
 #include "tests/chaos/history.h"
 
 enum { PAUSE_MS = 3, BATCH = 8, MAX_TIME_MS = 20000, SPREAD = 1000 };
@@ -160,7 +161,7 @@ void *writer_run(void *arg) {
   struct writer *w = arg;
   while (goes_on(w->office)) {
     writer_turn(w);
-    wait_ms(PAUSE_MS);
+    rounds_pause(PAUSE_MS);
   }
   return NULL;
 }

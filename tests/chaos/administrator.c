@@ -141,16 +141,18 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
 }
 
 int main(int argc, char **argv) {
-  struct settings s = {.rounds = {.what = "administrator",
-                                  .prefix = "administrator",
-                                  .size = sizeof(struct office),
-                                  .work = work,
-                                  .ctx = &s,
-                                  .seconds = 60,
-                                  .round = ROUND_S,
-                                  .seed = 1,
-                                  .plan = {.shards = 3, .members = 1, .config_members = 1, .tiny = true},
-                                  .folder = "build/chaos-runs"}};
+  struct settings s = {
+      .rounds = {
+          .what = "administrator",
+          .prefix = "administrator",
+          .size = sizeof(struct office),
+          .work = work,
+          .ctx = &s,
+          .seconds = 60,
+          .round = ROUND_S,
+          .seed = 1,
+          .plan = {.shards = 3, .members = 1, .config_members = 1, .tuned_percent = ROUNDS_TUNED_PERCENT, .tiny = true},
+          .folder = "build/chaos-runs"}};
   if (read_settings(argc, argv, &s)) return rounds_run(&s.rounds);
   (void)fprintf(stderr, "administrator " ROUNDS_USAGE " [--calm]\n");
   return 2;

@@ -10,7 +10,7 @@ enum { DEFAULT_SECONDS = 60, DEFAULT_ROUND = 180, LEAST_ROUND = 10, HEAL_MS = 60
 struct settings {
   struct rounds rounds;
   uint32_t without; // kinds of faults, as bits
-  const char *work; // only workloads whose name has this; NULL = all
+  const char *work; // see run.only
 };
 
 static bool be_disturbed(struct run *run, const struct settings *s, int seconds) {
@@ -42,8 +42,8 @@ static void work(struct run *run, void *settings, int seconds) {
   const struct settings *s = settings;
   run->only = s->work;
   set_up_workloads(run);
-  if (!chunks_setup(run)) return;
-  if (!bank_setup(run) || !transfers_setup(run)) {
+  if (fleet_is_sharded(&run->fleet) && !chunks_setup(run)) return;
+  if ((run_uses(run, "bank") && !bank_setup(run)) || (run_uses(run, "transfer") && !transfers_setup(run))) {
     report_violation(&run->report, "the banks could not be set up");
     return;
   }
@@ -92,10 +92,14 @@ int main(int argc, char **argv) {
                                   .round = DEFAULT_ROUND,
                                   .least = LEAST_ROUND,
                                   .seed = 1,
-                                  .plan = {.shards = 2, .members = 3, .config_members = 3, .small_disks = true},
+                                  .plan = {.shards = 2,
+                                           .members = 3,
+                                           .config_members = 3,
+                                           .tuned_percent = ROUNDS_TUNED_PERCENT,
+                                           .small_disks = true},
                                   .folder = "build/chaos-runs"}};
   if (read_settings(argc, argv, &s)) return rounds_run(&s.rounds);
   (void)fprintf(stderr, "chaos " ROUNDS_USAGE " [--round N] [--config-members N] [--without KIND OF FAULT]... "
-                        "[--only KIND OF FAULT]... [--work NAME]\n");
+                        "[--only KIND OF FAULT]... [--work NAME,...]\n");
   return 2;
 }

@@ -5,6 +5,7 @@
 
 #include "tests/chaos/chunk_list.h"
 #include "tests/chaos/client.h"
+#include "tests/chaos/rounds.h"
 
 enum { FIRST_RANGES = 8, MANY_CHUNKS = 24, PAUSE_MIN_MS = 20, PAUSE_MAX_MS = 700, SETUP_MS = 30000, SETTLE_MS = 90000 };
 
@@ -50,7 +51,8 @@ bool chunks_setup(struct run *run) {
   while (!ok && now_ms() < end) // the routers add the shards just now
     ok = run_command(c, "admin",
                      json("{'enableSharding':'" CHAOS_DB "','primaryShard':'sh%d'}", run->fleet.plan.shards), &why);
-  for (int i = 0; ok && i < LOADS * PLACES; i++) ok = shard_collection(c, loads[i / PLACES], (enum place)(i % PLACES));
+  for (int i = 0; ok && i < LOADS * PLACES; i++)
+    ok = !run_uses(run, loads[i / PLACES]) || shard_collection(c, loads[i / PLACES], (enum place)(i % PLACES));
   bson_t *size =
       json("{'update':'settings','updates':[{'q':{'_id':'chunksize'},'u':{'$set':{'value':1}},'upsert':true}]}");
   ok = ok && run_command(c, "config", size, &why);
@@ -125,11 +127,10 @@ static void switch_balancer(struct worker *w, bson_error_t *why) {
   (void)outcome_of(w, "chunks balancer switch", ok, false, why);
 }
 
-// Of the workloads that run: those in transactions are the last ones.
 static const char *choose_load(struct worker *w) {
-  enum { IN_TRANSACTIONS = 3 };
-  bool few = w->run->only && strstr("transaction", w->run->only);
-  return loads[few ? LOADS - 1 - rng_below(&w->rng, IN_TRANSACTIONS) : rng_below(&w->rng, LOADS)];
+  int i = rng_below(&w->rng, LOADS);
+  for (int tries = 0; tries < LOADS * LOADS && !run_uses(w->run, loads[i]); tries++) i = rng_below(&w->rng, LOADS);
+  return loads[i];
 }
 
 void chunks_turn(struct worker *w) {
@@ -148,7 +149,7 @@ void chunks_turn(struct worker *w) {
       switch_balancer(w, &why);
   }
   chunk_list_free(&l);
-  wait_ms(rng_between(&w->rng, PAUSE_MIN_MS, PAUSE_MAX_MS));
+  rounds_pause(rng_between(&w->rng, PAUSE_MIN_MS, PAUSE_MAX_MS));
 }
 
 // --- after the round ---
@@ -196,7 +197,8 @@ static void tell_unfinished(struct run *run, const char *collection) {
 }
 
 bool chunks_settle(struct run *run) {
-  static const char *const collections[] = {"migrationCoordinators", "rangeDeletions"};
+  static const char *const collections[] = {"migrationCoordinators", "rangeDeletions", "transactionCoordinators",
+                                            "preparedTransactions", "preparedTransactionParts"};
   mongoc_client_t *c = fleet_router_client(&run->fleet, 1);
   bson_error_t why = {0};
   int64_t end = now_ms() + SETTLE_MS, n = 0;
@@ -204,7 +206,7 @@ bool chunks_settle(struct run *run) {
   while (!(ok = run_command(c, "admin", json("{'balancerStop':1}"), &why)) && now_ms() < end) wait_ms(200);
   if (!ok) report_violation(&run->report, "the balancer cannot be stopped: %s", why.message);
   mongoc_client_destroy(c);
-  for (int i = 0; i < 2; i++) {
+  for (size_t i = 0; i < sizeof collections / sizeof *collections; i++) {
     while ((n = unfinished(run, collections[i])) != 0 && now_ms() < end) {
       fleet_poll(&run->fleet);
       wait_ms(200);

@@ -19,8 +19,9 @@ enum fault_kind {
   FAULT_FAILED_STEP_DOWN, // replSetStepDown while a secondary is stopped, so that a transfer to it times out
   FAULT_ROUTER_KILL,      // of a router
   FAULT_ROUTER_STOP,
-  FAULT_DISK_LOW,   // below the floor of free space: writes are refused
-  FAULT_DISK_FULL,  // nothing left: the member may end
+  FAULT_DISK_LOW,  // below the floor of free space: writes are refused
+  FAULT_DISK_FULL, // nothing left: the member may end
+  // The remaining kinds affect the network.
   FAULT_ISOLATE,    // silence between a member and all others, both ways
   FAULT_CUT,        // connections of a member are reset and refused
   FAULT_DEAF,       // what others send to a member is not delivered

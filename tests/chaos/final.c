@@ -87,7 +87,7 @@ static void add_to_digest(void *ctx, const bson_t *doc) {
 
 static bool members_agree(struct fleet *f, int set, const char *db, const char *coll, char *text, size_t size) {
   struct digest first = {0};
-  int members = set ? f->plan.members : f->plan.config_members;
+  int members = fleet_members(f, set);
   for (int m = 0; m < members; m++) {
     struct member_daemon *d = fleet_member(f, set, m);
     struct digest digest = {0};
@@ -120,8 +120,8 @@ static void validate(struct run *run, const struct member_daemon *d, const char 
   mongoc_client_t *c = fleet_direct_client(d, DIRECT_MS);
   bson_t reply;
   bson_iter_t it;
-  bool ok = command(c, db, &reply, "{'validate':'%s'}", coll) && bson_iter_init_find(&it, &reply, "valid") &&
-            bson_iter_as_bool(&it);
+  bool ok = command(c, db, &reply, "{'validate':'%s','full':true}", coll) &&
+            bson_iter_init_find(&it, &reply, "valid") && bson_iter_as_bool(&it);
   if (!ok) {
     char *text = bson_as_relaxed_extended_json(&reply, NULL);
     report_violation(&run->report, "%s: validate of %s.%s: %s", d->process.name, db, coll, text);
@@ -133,44 +133,52 @@ static void validate(struct run *run, const struct member_daemon *d, const char 
 
 static void check_collection(struct run *run, int set, const char *db, const char *coll) {
   check_members(run, set, db, coll);
-  int members = set ? run->fleet.plan.members : run->fleet.plan.config_members;
+  int members = fleet_members(&run->fleet, set);
   for (int m = 0; m < members; m++) validate(run, fleet_member(&run->fleet, set, m), db, coll);
 }
 
 static void check_set(struct run *run, int set) {
-  static const char *const dbs[] = {CHAOS_DB, "config", "admin"};
   struct member_daemon *d = fleet_primary(&run->fleet, set);
   char name[8];
   if (!d) return report_violation(&run->report, "%s has no primary at the end", fleet_set_name(set, name));
   mongoc_client_t *c = fleet_direct_client(d, DIRECT_MS);
-  for (size_t i = 0; i < sizeof dbs / sizeof *dbs; i++) {
+  bson_error_t why = {0};
+  char **dbs = mongoc_client_get_database_names_with_opts(c, NULL, &why);
+  if (!dbs) report_violation(&run->report, "%s: the databases cannot be listed: %s", d->process.name, why.message);
+  for (size_t i = 0; dbs && dbs[i]; i++) {
+    if (!strcmp(dbs[i], "local")) continue; // is not replicated
     mongoc_database_t *db = mongoc_client_get_database(c, dbs[i]);
     char **names = mongoc_database_get_collection_names_with_opts(db, NULL, NULL);
     for (char **n = names; n && *n; n++) check_collection(run, set, dbs[i], *n);
     bson_strfreev(names);
     mongoc_database_destroy(db);
   }
+  bson_strfreev(dbs);
   mongoc_client_destroy(c);
+}
+
+void final_check_members(struct run *run) {
+  for (int set = fleet_first_set(&run->fleet); set < fleet_sets(&run->fleet); set++) check_set(run, set);
 }
 
 void final_checks(struct run *run) {
   static const char *const loads[] = {"register", "list",     "set",    "counter", "bank",
                                       "session",  "transfer", "ledger", "append"};
-  bool settled = chunks_settle(run);
+  bool settled = fleet_is_sharded(&run->fleet) && chunks_settle(run);
   sets_check(run);
   registers_check(run);
   lists_check(run);
   streams_check(run);
   counters_check(run);
-  bank_check(run);
-  transfers_check(run);
+  if (run_uses(run, "bank")) bank_check(run);
+  if (run_uses(run, "transfer")) transfers_check(run);
   appends_check(run);
   mongoc_client_t *router = fleet_router_client(&run->fleet, 1);
   for (size_t i = 0; settled && i < 2 * sizeof loads / sizeof *loads; i++) {
     char name[40];
     (void)snprintf(name, sizeof name, "%s_%c", loads[i / 2], i % 2 ? 'r' : 'h');
-    check_ownership(run, router, name, i % 2 == 0);
+    if (run_uses(run, loads[i / 2])) check_ownership(run, router, name, i % 2 == 0);
   }
   mongoc_client_destroy(router);
-  for (int set = 0; set < fleet_sets(&run->fleet); set++) check_set(run, set);
+  final_check_members(run);
 }

@@ -1,26 +1,28 @@
 // Starting, disturbing and ending the daemons. See fleet.h.
 #include "tests/chaos/fleet.h"
 
-#include <errno.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mount.h>
-#include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/wait.h>
-#include <unistd.h>
+
+#include "tests/chaos/host.h"
 
 enum {
   START_MS = 60000,
   END_MS = 30000,
   POLL_MS = 50,
-  TAIL_LINES = 12,
-  SMALL_DISK_BYTES = 512 << 20,
   FULL_DISK_GRACE_MS = 15000,
   YOUNG_MS = 3000,
 };
+
+bool fleet_is_sharded(const struct fleet *f) {
+  return f->plan.config_members > 0;
+}
+
+int fleet_first_set(const struct fleet *f) {
+  return fleet_is_sharded(f) ? 0 : 1;
+}
 
 int fleet_sets(const struct fleet *f) {
   return 1 + f->plan.shards;
@@ -41,6 +43,14 @@ struct member_daemon *fleet_router(struct fleet *f, int i) {
   return fleet_member(f, -1, i);
 }
 
+int fleet_entries(const struct fleet *f) {
+  return fleet_is_sharded(f) ? FLEET_ROUTERS : f->plan.members;
+}
+
+struct member_daemon *fleet_entry(struct fleet *f, int i) {
+  return fleet_member(f, fleet_is_sharded(f) ? -1 : 1, i);
+}
+
 const char *fleet_set_name(int set, char buf[8]) {
   (void)snprintf(buf, 8, set ? "sh%d" : "cfg", set & 7);
   return buf;
@@ -51,14 +61,6 @@ static int index_of(const struct fleet *f, const struct member_daemon *d) {
 }
 
 // --- single daemons ---
-
-static void show_tail(const struct process *p) {
-  char cmd[1200];
-  (void)snprintf(cmd, sizeof cmd, "tail -n %d '%s/%s.log'; tail -n 60 '%s/%s.out'", TAIL_LINES, p->folder, p->name,
-                 p->folder, p->name);
-  (void)fflush(stdout);
-  (void)!system(cmd);
-}
 
 void daemon_start(struct fleet *f, struct member_daemon *d) {
   if (d->state != STATE_DOWN) return;
@@ -82,10 +84,8 @@ void daemon_kill(struct fleet *f, struct member_daemon *d) {
 }
 
 void daemon_wipe(struct fleet *f, struct member_daemon *d) {
-  char cmd[400];
   daemon_kill(f, d);
-  (void)snprintf(cmd, sizeof cmd, "find '%s/%s' -mindepth 1 -delete", d->process.folder, d->process.name);
-  (void)!system(cmd);
+  host_erase_data(&d->process);
 }
 
 void daemon_end(struct fleet *f, struct member_daemon *d) {
@@ -119,7 +119,7 @@ static void judge_end(struct fleet *f, struct member_daemon *d, int status) {
   report_violation(f->report, "%s %s with %s %d", d->process.name, told ? "ended" : "ended by itself",
                    WIFSIGNALED(status) ? "signal" : "exit code",
                    WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
-  show_tail(&d->process);
+  host_print_last_lines(&d->process);
 }
 
 static void poll_one(struct fleet *f, struct member_daemon *d) {
@@ -132,7 +132,7 @@ static void poll_one(struct fleet *f, struct member_daemon *d) {
     if (freed) daemon_start(f, d); // it ended although its disk has been freed by now
   } else if (d->state == STATE_ENDING && now_ms() - d->ending_since_ms > END_MS) {
     report_violation(f->report, "%s does not end %d s after SIGTERM", d->process.name, END_MS / 1000);
-    show_tail(&d->process);
+    host_print_last_lines(&d->process);
     (void)kill(d->process.pid, SIGABRT); // its core or the sanitizer tells where it stood
     (void)waitpid(d->process.pid, NULL, 0);
     gone(f, d);
@@ -145,36 +145,15 @@ void fleet_poll(struct fleet *f) {
 
 // --- small disks ---
 
-static void disk_path(const struct member_daemon *d, const char *file, char path[400]) {
-  (void)snprintf(path, 400, "%s/%s%s", d->process.folder, d->process.name, file);
-}
-
-static bool mount_small_disk(struct member_daemon *d) {
-  char path[400], options[64];
-  disk_path(d, "", path);
-  (void)snprintf(options, sizeof options, "size=%d,mode=0700", SMALL_DISK_BYTES);
-  (void)mkdir(path, 0700);
-  return mount("shardlet-chaos", path, "tmpfs", 0, options) == 0;
-}
-
 void daemon_fill_disk(struct member_daemon *d, int64_t leave_bytes) {
-  char path[400], folder[400];
-  struct statvfs fs;
-  disk_path(d, "", folder);
-  disk_path(d, "/filler", path);
-  if (!d->small_disk || statvfs(folder, &fs)) return;
-  int64_t take = (int64_t)(fs.f_bavail * fs.f_frsize) - leave_bytes;
+  if (!d->small_disk) return;
   if (!leave_bytes) d->may_end_until_ms = INT64_MAX;
-  int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-  if (fd >= 0 && take > 0) (void)posix_fallocate(fd, 0, take);
-  if (fd >= 0) (void)close(fd);
+  host_fill_disk(&d->process, leave_bytes);
 }
 
 void daemon_free_disk(struct fleet *f, struct member_daemon *d) {
-  char path[400];
-  disk_path(d, "/filler", path);
   if (!d->small_disk) return;
-  (void)unlink(path);
+  host_free_disk(&d->process);
   if (d->may_end_until_ms != INT64_MAX) return;
   d->may_end_until_ms = now_ms() + FULL_DISK_GRACE_MS; // it may be about to end
   daemon_start(f, d);
@@ -194,16 +173,17 @@ mongoc_client_t *fleet_direct_client(const struct member_daemon *d, int wait_ms)
 }
 
 mongoc_client_t *fleet_router_client(struct fleet *f, int routers) {
-  char uri[400], hosts[100] = "";
-  for (int i = 0; i < FLEET_ROUTERS; i++) {
+  char uri[500], hosts[200] = "";
+  bool sharded = fleet_is_sharded(f);
+  for (int i = 0; i < fleet_entries(f); i++) {
     size_t n = strlen(hosts);
-    if (!(routers & 1 << i)) continue;
-    (void)snprintf(hosts + n, sizeof hosts - n, "%s127.0.0.1:%d", n ? "," : "", fleet_router(f, i)->process.port);
+    if (sharded && !(routers & 1 << i)) continue;
+    (void)snprintf(hosts + n, sizeof hosts - n, "%s127.0.0.1:%d", n ? "," : "", fleet_entry(f, i)->process.port);
   }
   (void)snprintf(uri, sizeof uri,
                  "mongodb://%s/?connectTimeoutMS=2000&serverSelectionTimeoutMS=4000&serverSelectionTryOnce=false&"
-                 "socketTimeoutMS=20000&heartbeatFrequencyMS=2000&localThresholdMS=1000&appname=chaos",
-                 hosts);
+                 "socketTimeoutMS=20000&heartbeatFrequencyMS=2000&localThresholdMS=1000&appname=chaos%s",
+                 hosts, sharded ? "" : "&replicaSet=sh1");
   mongoc_client_t *c = mongoc_client_new(uri);
   (void)mongoc_client_set_error_api(c, MONGOC_ERROR_API_VERSION_2);
   return c;
@@ -260,9 +240,9 @@ static bool router_answers(struct member_daemon *d) {
 }
 
 static bool all_usable(struct fleet *f) {
-  for (int set = 0; set < fleet_sets(f); set++)
+  for (int set = fleet_first_set(f); set < fleet_sets(f); set++)
     if (!fleet_primary(f, set)) return false;
-  for (int i = 0; i < FLEET_ROUTERS; i++)
+  for (int i = 0; fleet_is_sharded(f) && i < FLEET_ROUTERS; i++)
     if (!router_answers(fleet_router(f, i))) return false;
   return true;
 }
@@ -319,6 +299,11 @@ static void append_hosts(struct fleet *f, int set, char *to, size_t size) {
     n += (size_t)snprintf(to + n, size - n, "%s127.0.0.1:%d", m ? "," : "", fleet_member(f, set, m)->proxy_port);
 }
 
+static void add_arguments(struct member_daemon *d, const char *arguments) {
+  size_t n = strlen(d->process.arguments), room = sizeof d->process.arguments - n;
+  if ((size_t)snprintf(d->process.arguments + n, room, " %s", arguments) >= room) abort();
+}
+
 static bool add_set(struct fleet *f, int set) {
   char name[8];
   const char *program = set ? "shardd" : "configsvr";
@@ -331,19 +316,14 @@ static bool add_set(struct fleet *f, int set) {
                          "--setParameter cursorTimeoutMillis=20000 " // deletions wait for the cursors of killed routers
                          "--setParameter transactionLifetimeLimitSeconds=8" // others wait for their transactions
                        : "balancerRoundIntervalMs=1000");
-    size_t n = strlen(d->process.arguments);
-    if (f->plan.tiny) {
-      (void)snprintf(d->process.arguments + n, sizeof d->process.arguments - n,
-                     " --setParameter storeCacheSizeKB=256 --setParameter logSizeKB=128%s",
-                     set ? " --setParameter orphanCleanupDelaySecs=1 --setParameter logPatchMinDocumentBytes=0" : "");
-    }
-    n = strlen(d->process.arguments);
-    if (set == 1) // the first shard logs nearly every transaction as an entry group
-      n += (size_t)snprintf(d->process.arguments + n, sizeof d->process.arguments - n,
-                            " --setParameter transactionPartSizeBytes=100");
-    if (set && f->plan.shard_arguments)
-      (void)snprintf(d->process.arguments + n, sizeof d->process.arguments - n, " %s", f->plan.shard_arguments);
-    if (f->plan.small_disks && set == f->plan.shards) d->small_disk = mount_small_disk(d);
+    if (f->plan.tiny) add_arguments(d, "--setParameter storeCacheSizeKB=256 --setParameter logSizeKB=128");
+    if (f->plan.tiny && set)
+      add_arguments(d, "--setParameter orphanCleanupDelaySecs=1 --setParameter logPatchMinDocumentBytes=0");
+    if (set == 1 && fleet_is_sharded(f)) // the first shard logs nearly every transaction as an entry group
+      add_arguments(d, "--setParameter transactionPartSizeBytes=100");
+    add_arguments(d, f->tuning.members);
+    if (set && f->plan.shard_arguments) add_arguments(d, f->plan.shard_arguments);
+    if (f->plan.small_disks && set == f->plan.shards) d->small_disk = host_mount_disk(&d->process);
   }
   return true;
 }
@@ -355,7 +335,10 @@ static bool initiate(struct fleet *f, int set) {
   for (int m = 0; m < fleet_members(f, set); m++)
     n += (size_t)snprintf(config + n, sizeof config - n, "%s{'_id':%d,'host':'127.0.0.1:%d'}", m ? "," : "", m,
                           fleet_member(f, set, m)->proxy_port);
-  (void)snprintf(config + n, sizeof config - n, "]}}");
+  if (f->plan.election_ms)
+    (void)snprintf(config + n, sizeof config - n, "],'settings':{'electionTimeoutMillis':%d}}}", f->plan.election_ms);
+  else
+    (void)snprintf(config + n, sizeof config - n, "]}}");
   int64_t end = now_ms() + START_MS;
   bool ok = false;
   while (!ok && now_ms() < end) {
@@ -381,25 +364,28 @@ static bool add_routers(struct fleet *f) {
     if (!add_daemon(f, "mongos", -1, i, "mongos")) return false;
     struct process *p = &f->daemons[f->n - 1].process;
     (void)snprintf(p->arguments, sizeof p->arguments, "--configdb %s --addShards %s", config, shards);
+    add_arguments(&f->daemons[f->n - 1], f->tuning.routers);
     daemon_start(f, &f->daemons[f->n - 1]);
   }
   return true;
 }
 
-bool fleet_start(struct fleet *f, const struct fleet_plan *plan, const char *folder, struct report *r) {
+bool fleet_start(struct fleet *f, const struct fleet_plan *plan, uint64_t seed, const char *folder, struct report *r) {
   *f = (struct fleet){.report = r, .plan = *plan};
   (void)snprintf(f->folder, sizeof f->folder, "%s", folder);
+  tuning_draw(&f->tuning, seed, plan->tuned_percent);
+  report_event(r, "tunables:%s", f->tuning.members);
   f->proxies = proxies_start(MAX_DAEMONS);
   bool ok = f->proxies != NULL;
-  for (int set = 0; ok && set < fleet_sets(f); set++) {
+  for (int set = fleet_first_set(f); ok && set < fleet_sets(f); set++) {
     ok = add_set(f, set);
     for (int m = 0; ok && m < fleet_members(f, set); m++) daemon_start(f, fleet_member(f, set, m));
     ok = ok && initiate(f, set);
   }
-  ok = ok && add_routers(f) && wait_usable(f, START_MS);
+  ok = ok && (!fleet_is_sharded(f) || add_routers(f)) && wait_usable(f, START_MS);
   if (!ok) {
     report_violation(r, "the cluster did not start");
-    for (int i = 0; i < f->n; i++) show_tail(&f->daemons[i].process);
+    for (int i = 0; i < f->n; i++) host_print_last_lines(&f->daemons[i].process);
   }
   return ok;
 }
@@ -407,10 +393,9 @@ bool fleet_start(struct fleet *f, const struct fleet_plan *plan, const char *fol
 // A member that finds its files at odds with the log says so and goes on; no client need have noticed.
 static void check_log(struct fleet *f, const struct process *p) {
   static const char *const signs[] = {"Raft log that cannot be applied", "does not match its sources"};
-  char path[400], *line = NULL;
+  char *line = NULL;
   size_t cap = 0;
-  (void)snprintf(path, sizeof path, "%s/%s.log", p->folder, p->name);
-  FILE *log = fopen(path, "re");
+  FILE *log = host_open_log(p);
   if (!log) return;
   bool found = false;
   while (!found && getline(&line, &cap, log) > 0)
@@ -429,9 +414,7 @@ void fleet_end(struct fleet *f) {
       wait_ms(5);
       poll_one(f, d);
     }
-    char path[400];
-    disk_path(d, "", path);
-    if (d->small_disk) (void)umount2(path, MNT_DETACH);
+    if (d->small_disk) host_unmount_disk(&d->process);
     check_log(f, &d->process);
   }
   proxies_stop(f->proxies);

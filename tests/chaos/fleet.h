@@ -7,6 +7,7 @@
 
 #include "tests/chaos/proxy.h"
 #include "tests/chaos/report.h"
+#include "tests/chaos/tuning.h"
 #include "tests/integration/harness.h"
 
 enum { MAX_SETS = 5, MAX_MEMBERS = 7, FLEET_ROUTERS = 2 };
@@ -24,7 +25,10 @@ struct member_daemon {
 };
 
 struct fleet_plan {
-  int shards, members, config_members;
+  int shards, members;
+  int config_members;          // 0 means one replica set without routers, which only the simulation supports
+  int election_ms;             // electionTimeoutMillis, or 0 for the default
+  int tuned_percent;           // the share of the tunables that get a random value
   bool small_disks;            // of the last shard's members, where this user may mount
   bool lone_last_shard;        // the last shard has one member, whatever `members` is
   const char *shard_arguments; // further arguments of every shardd, or NULL
@@ -36,16 +40,22 @@ struct fleet {
   struct proxies *proxies;
   char folder[256]; // data and logs
   struct fleet_plan plan;
+  struct tuning tuning;
   struct member_daemon daemons[MAX_DAEMONS];
   int n;
 };
 
 // Starts everything and adds the shards. false: said in the report as a violation; fleet_end() is still to be called.
-bool fleet_start(struct fleet *f, const struct fleet_plan *plan, const char *folder, struct report *r);
+bool fleet_start(struct fleet *f, const struct fleet_plan *plan, uint64_t seed, const char *folder, struct report *r);
 // Heals nothing; SIGCONT and SIGTERM to all that runs. A daemon that does not end with exit code 0 is a violation.
 void fleet_end(struct fleet *f);
 
-int fleet_sets(const struct fleet *f); // 0 is the config set
+bool fleet_is_sharded(const struct fleet *f);
+// The daemons to which clients connect: the routers, or the members if there are no routers.
+int fleet_entries(const struct fleet *f);
+struct member_daemon *fleet_entry(struct fleet *f, int i);
+int fleet_first_set(const struct fleet *f); // 1 if there is no config set
+int fleet_sets(const struct fleet *f);      // 0 is the config set
 int fleet_members(const struct fleet *f, int set);
 struct member_daemon *fleet_member(struct fleet *f, int set, int member); // safe anywhere
 struct member_daemon *fleet_router(struct fleet *f, int i);               // safe anywhere

@@ -113,6 +113,25 @@ static bool end_process(struct fleet *f, const struct fault *x, struct member_da
   return true;
 }
 
+// --- single faults ---
+
+void fault_begin(struct fleet *f, const struct fault *x, struct member_daemon *target) {
+  char name[8], other[8];
+  report_event(f->report, "%s: %s (set %s, other set %s) for %d ms", fault_name(x->kind), target->process.name,
+               fleet_set_name(x->set, name), fleet_set_name(x->other_set, other), x->duration_ms);
+  report_count(f->report, fault_name(x->kind), OUTCOME_OK);
+  (x->kind >= FAULT_ISOLATE ? begin_network : begin_process)(f, x, target);
+}
+
+bool fault_end(struct fleet *f, const struct fault *x, struct member_daemon *target) {
+  if (x->kind >= FAULT_ISOLATE)
+    end_network(f, x, target);
+  else if (!end_process(f, x, target))
+    return false;
+  report_event(f->report, "%s: %s: over", fault_name(x->kind), target->process.name);
+  return true;
+}
+
 // --- lanes ---
 
 static struct member_daemon *target_of(struct fleet *f, const struct fault *x) {
@@ -127,27 +146,9 @@ static struct member_daemon *target_of(struct fleet *f, const struct fault *x) {
 static void begin_fault(struct nemesis *n, int lane) {
   struct lane *l = &n->lanes[lane];
   const struct fault *x = l->active = &l->faults[l->next++];
-  char name[8], other[8];
   l->target = target_of(n->fleet, x);
-  report_event(n->fleet->report, "%s: %s (set %s, other set %s) for %d ms", fault_name(x->kind),
-               l->target->process.name, fleet_set_name(x->set, name), fleet_set_name(x->other_set, other),
-               x->duration_ms);
-  report_count(n->fleet->report, fault_name(x->kind), OUTCOME_OK);
-  if (lane == LANE_NETWORK)
-    begin_network(n->fleet, x, l->target);
-  else
-    begin_process(n->fleet, x, l->target);
+  fault_begin(n->fleet, x, l->target);
   l->until_ms = now_ms() + x->duration_ms;
-}
-
-static void end_fault(struct nemesis *n, int lane) {
-  struct lane *l = &n->lanes[lane];
-  if (lane == LANE_NETWORK)
-    end_network(n->fleet, l->active, l->target);
-  else if (!end_process(n->fleet, l->active, l->target))
-    return;
-  report_event(n->fleet->report, "%s: %s: over", fault_name(l->active->kind), l->target->process.name);
-  l->active = NULL;
 }
 
 void nemesis_begin(struct nemesis *n, struct fleet *f, uint64_t seed, int64_t run_ms, uint32_t without) {
@@ -169,7 +170,7 @@ void nemesis_turn(struct nemesis *n) {
     struct lane *l = &n->lanes[lane];
     int64_t now = now_ms();
     if (l->active) {
-      if (now >= l->until_ms) end_fault(n, lane);
+      if (now >= l->until_ms && fault_end(n->fleet, l->active, l->target)) l->active = NULL;
     } else if (l->next < l->n && now - n->begun_ms >= l->faults[l->next].at_ms) {
       begin_fault(n, lane);
     }

@@ -20,32 +20,11 @@ bool rounds_interrupted(void) {
   return interrupted != 0;
 }
 
-// --- what is asked for ---
-
-bool rounds_option(struct rounds *r, int option, const char *argument) {
-  switch (option) {
-  case 's': r->seconds = atoi(argument); return true;
-  case 'n': r->seed = strtoull(argument, NULL, 10); return true;
-  case 'S': r->plan.shards = atoi(argument); return true;
-  case 'm': r->plan.members = r->plan.config_members = atoi(argument); return true;
-  case 'f': r->folder = argument; return true;
-  case 'k': r->keep = true; return true;
-  default: return false;
-  }
-}
-
-static bool members_possible(int n) {
-  return n >= 1 && n <= MAX_MEMBERS;
-}
-
-bool rounds_possible(const struct rounds *r) {
-  const struct fleet_plan *p = &r->plan;
-  return r->seconds > 0 && r->round > 0 && r->round >= r->least && p->shards >= 1 && p->shards < MAX_SETS &&
-         members_possible(p->members) && members_possible(p->config_members) &&
-         p->config_members + p->shards * p->members + FLEET_ROUTERS <= MAX_DAEMONS;
-}
-
 // --- a round ---
+
+void rounds_pause(int ms) {
+  if (ms) wait_ms(ms);
+}
 
 void rounds_disturb(struct run *run, uint64_t seed, int seconds, uint32_t without) {
   struct nemesis n;
@@ -77,7 +56,7 @@ static int run_round(const struct rounds *r, uint64_t seed, int seconds) {
   (void)mkdir(folder, 0755);
   (void)mkdir(data, 0755);
   report_open(&run->report, folder);
-  if (fleet_start(&run->fleet, &r->plan, data, &run->report)) r->work(run, r->ctx, seconds);
+  if (fleet_start(&run->fleet, &r->plan, seed, data, &run->report)) r->work(run, r->ctx, seconds);
   fleet_end(&run->fleet);
   (void)printf("seed %llu, %d s, %d shards of %d:\n", (unsigned long long)seed, seconds, r->plan.shards,
                r->plan.members);

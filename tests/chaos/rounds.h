@@ -21,14 +21,16 @@ struct rounds {
   bool keep; // logs and data also of a round without violations
 };
 
+enum { ROUNDS_TUNED_PERCENT = 30 }; // more tiny values would leave a real cluster too slow for its timeouts
+
 // The options that every such program has, for getopt_long(), and what takes them; false: not one of them.
 #define ROUNDS_OPTIONS                                                                                                 \
   {"seconds", required_argument, NULL, 's'}, {"seed", required_argument, NULL, 'n'},                                   \
       {"shards", required_argument, NULL, 'S'}, {"members", required_argument, NULL, 'm'},                             \
-      {"folder", required_argument, NULL, 'f'}, {                                                                      \
+      {"tuned", required_argument, NULL, 't'}, {"folder", required_argument, NULL, 'f'}, {                             \
     "keep", no_argument, NULL, 'k'                                                                                     \
   }
-#define ROUNDS_USAGE "[--seconds N] [--seed N] [--shards N] [--members N] [--folder DIR] [--keep]"
+#define ROUNDS_USAGE "[--seconds N] [--seed N] [--shards N] [--members N] [--tuned PERCENT] [--folder DIR] [--keep]"
 bool rounds_option(struct rounds *r, int option, const char *argument);
 bool rounds_possible(const struct rounds *r); // what was asked for
 
@@ -36,6 +38,8 @@ bool rounds_possible(const struct rounds *r); // what was asked for
 int rounds_run(const struct rounds *r);
 bool rounds_interrupted(void);
 
+// Waits between two operations of a worker. The simulation chooses the duration itself, to pace the workload.
+void rounds_pause(int ms);
 // Carries out faults for so long. without: kinds that are left out, as bits.
 void rounds_disturb(struct run *run, uint64_t seed, int seconds, uint32_t without);
 

@@ -21,7 +21,7 @@ struct streams;   // work_stream.c
 
 struct run {
   uint64_t seed;
-  const char *only; // workloads whose name has that text; NULL = all
+  const char *only; // selects the workloads whose name contains one of these comma-separated texts; NULL = all
   struct fleet fleet;
   struct report report;
   atomic_bool stop;
@@ -53,6 +53,8 @@ struct workers {
   struct worker list[MAX_WORKERS];
   int n;
 };
+// Returns whether one of the selected workloads writes to the collections of this name, such as "ledger".
+bool run_uses(const struct run *run, const char *load);
 void workers_start(struct workers *ws, struct run *run);
 void workers_stop(struct workers *ws); // after run->stop is set: waits for all of them
 
@@ -97,5 +99,7 @@ bool chunks_settle(struct run *run); // no balancer, no move under way
 
 // --- final.c: what must hold when everything has come to rest ---
 void final_checks(struct run *run);
+// Checks that the members of each replica set have the same documents, and validates each collection on each member.
+void final_check_members(struct run *run);
 
 #endif

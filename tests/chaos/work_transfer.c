@@ -30,21 +30,37 @@ static int64_t key_of(int account) {
   return key_number(FIRST_KEY + account / PLACES);
 }
 
+static bool insert_accounts(mongoc_client_session_t *session, void *unused, bson_t **reply, bson_error_t *why) {
+  bson_t opts = BSON_INITIALIZER;
+  bool ok = mongoc_client_session_append(session, &opts, why);
+  for (int i = 0; ok && i < PLACES * ACCOUNTS; i++) {
+    mongoc_client_t *c = mongoc_client_session_get_client(session);
+    mongoc_collection_t *coll = collection_of(c, "transfer", (enum place)(i % PLACES));
+    bson_t *doc = BCON_NEW("_id", BCON_INT64(key_of(i)), "k", BCON_INT64(key_of(i)), "n", BCON_INT64(START_BALANCE),
+                           "a", BCON_INT32(i));
+    bson_t answer;
+    ok = mongoc_collection_insert_one(coll, doc, &opts, &answer, why);
+    if (!ok) *reply = bson_copy(&answer); // its error labels decide whether the transaction is repeated
+    bson_destroy(&answer);
+    bson_destroy(doc);
+    mongoc_collection_destroy(coll);
+  }
+  bson_destroy(&opts);
+  return ok;
+}
+
+// One transaction inserts the accounts, so that a snapshot of a lagging secondary has either all of them or none.
 bool transfers_setup(struct run *run) {
   run->transfers = calloc(1, sizeof *run->transfers);
   (void)pthread_mutex_init(&run->transfers->lock, NULL);
   mongoc_client_t *c = fleet_router_client(&run->fleet, 1);
-  bool all = true;
-  for (int i = 0; i < PLACES * ACCOUNTS; i++) {
-    mongoc_collection_t *coll = collection_of(c, "transfer", (enum place)(i % PLACES));
-    bson_t *doc = BCON_NEW("_id", BCON_INT64(key_of(i)), "k", BCON_INT64(key_of(i)), "n", BCON_INT64(START_BALANCE),
-                           "a", BCON_INT32(i));
-    all = mongoc_collection_insert_one(coll, doc, NULL, NULL, NULL) && all; // no fault has begun yet
-    bson_destroy(doc);
-    mongoc_collection_destroy(coll);
-  }
+  bson_error_t why = {0};
+  mongoc_client_session_t *session = mongoc_client_start_session(c, NULL, &why);
+  bool ok = session && mongoc_client_session_with_transaction(session, insert_accounts, NULL, NULL, NULL, &why);
+  if (!ok) report_event(&run->report, "failed to insert the accounts: %s", why.message);
+  if (session) mongoc_client_session_destroy(session);
   mongoc_client_destroy(c);
-  return all;
+  return ok;
 }
 
 // --- transfers ---
@@ -157,7 +173,7 @@ static void read_snapshot(struct worker *w, bool secondary) {
   bool ok = session && read_place(w->client, PLACE_HASHED, session, secondary, &t, &why);
   if (ok && rng_chance(&w->rng, 30)) wait_ms(rng_between(&w->rng, 1, 300)); // so that it is a look into the past
   ok = ok && read_place(w->client, PLACE_RANGED, session, secondary, &t, &why);
-  if (ok) check_total(w->run, &t, secondary ? "a snapshot of secondaries" : "a snapshot");
+  if (ok && (t.found || !secondary)) check_total(w->run, &t, secondary ? "a snapshot of secondaries" : "a snapshot");
   (void)outcome_of(w, secondary ? "transfer snapshot 2nd" : "transfer snapshot", ok, false, &why);
   if (session) mongoc_client_session_destroy(session);
   mongoc_session_opts_destroy(opts);

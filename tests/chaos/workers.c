@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "tests/chaos/client.h"
+#include "tests/chaos/rounds.h"
 
 struct role {
   const char *name;
@@ -20,12 +21,12 @@ static const struct role roles[] = {
     {"counter stream", streams_turn, streams_end, 1, 0},
     {"bank", bank_turn, NULL, 1, 3},
     {"session", session_turn, session_end, 1, 3},
-    {"scan", sets_scan_turn, NULL, 1, 0},
+    {"set scan", sets_scan_turn, NULL, 1, 0},
     {"chunks", chunks_turn, NULL, 1, 0},
     {"transaction transfer", transfers_turn, NULL, 2, 3},
     {"transaction append", appends_turn, NULL, 3, 3},
-    {"transaction stream", transfer_stream_turn, transfer_stream_end, 1, 0},
-    {"transaction read", transfers_read_turn, NULL, 1, 20},
+    {"transaction transfer stream", transfer_stream_turn, transfer_stream_end, 1, 0},
+    {"transaction transfer read", transfers_read_turn, NULL, 1, 20},
 };
 
 static const struct role *role_of(const struct worker *w) {
@@ -34,12 +35,26 @@ static const struct role *role_of(const struct worker *w) {
   return NULL;
 }
 
+static bool is_selected(const struct run *run, const char *name) {
+  for (const char *text = run->only; text && *text; text += *text == ',') {
+    size_t n = strcspn(text, ",");
+    if (memmem(name, strlen(name), text, n)) return true;
+    text += n;
+  }
+  return !run->only;
+}
+
+bool run_uses(const struct run *run, const char *load) {
+  if (!strcmp(load, "transfer") || !strcmp(load, "ledger")) return is_selected(run, "transaction transfer");
+  return is_selected(run, strcmp(load, "append") != 0 ? load : "transaction append");
+}
+
 static void *work(void *arg) {
   struct worker *w = arg;
   const struct role *role = role_of(w);
   while (!atomic_load(&w->run->stop)) {
     w->turn(w);
-    if (role->pause_ms) wait_ms(role->pause_ms);
+    rounds_pause(role->pause_ms);
   }
   if (role->end) role->end(w);
   return NULL;
@@ -47,10 +62,10 @@ static void *work(void *arg) {
 
 void workers_start(struct workers *ws, struct run *run) {
   for (size_t i = 0; i < sizeof roles / sizeof *roles; i++) {
-    if (run->only && !strstr(roles[i].name, run->only) && roles[i].turn != chunks_turn) continue;
+    if (roles[i].turn == chunks_turn ? !fleet_is_sharded(&run->fleet) : !is_selected(run, roles[i].name)) continue;
     for (int k = 0; k < roles[i].threads && ws->n < MAX_WORKERS; k++) {
       struct worker *w = &ws->list[ws->n];
-      char user[40];
+      char user[60];
       (void)snprintf(user, sizeof user, "%s %d", roles[i].name, k);
       *w = (struct worker){.run = run, .name = roles[i].name, .id = ws->n, .turn = roles[i].turn};
       w->rng = rng_stream(run->seed, user);

@@ -26,6 +26,7 @@
 enum {
   START_TIMEOUT_MS = 60000,
   END_TIMEOUT_MS = 30000,
+  MAX_ARGUMENTS = 200,
   PORTS_FIRST = 12000,
   PORTS_END = 28000,
   PORTS_OF_BLOCK = 400, // more than any program takes in a minute
@@ -94,7 +95,7 @@ static const char *bin(void) {
 
 static void run_daemon(struct process *p) {
   char program[300], port[16], log[320], dbpath[320], out[320], rest[sizeof p->arguments];
-  char *argv[40];
+  char *argv[MAX_ARGUMENTS + 1];
   int n = 0;
   (void)snprintf(program, sizeof program, "%s/%s", bin(), p->program);
   (void)snprintf(port, sizeof port, "%d", p->port);
@@ -114,7 +115,7 @@ static void run_daemon(struct process *p) {
   }
   (void)snprintf(rest, sizeof rest, "%s", p->arguments);
   char *save;
-  for (char *w = strtok_r(rest, " ", &save); w && n < 39; w = strtok_r(NULL, " ", &save)) argv[n++] = w;
+  for (char *w = strtok_r(rest, " ", &save); w && n < MAX_ARGUMENTS; w = strtok_r(NULL, " ", &save)) argv[n++] = w;
   argv[n] = NULL;
   int fd = open(out, O_WRONLY | O_CREAT | O_APPEND, 0600);
   (void)dup2(fd, STDOUT_FILENO);

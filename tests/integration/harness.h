@@ -12,10 +12,10 @@
 enum { CLUSTER_MAX_SHARDS = 4, CLUSTER_MAX_ROUTERS = 2 };
 
 struct process {
-  const char *program; // "shardd" ...
-  char name[32];       // of its folder and log
-  char folder[256];    // the cluster's
-  char arguments[512]; // besides port, log and dbpath
+  const char *program;  // "shardd" ...
+  char name[32];        // of its folder and log
+  char folder[256];     // the cluster's
+  char arguments[4096]; // besides port, log and dbpath
   int port;
   pid_t pid; // 0 = not running
 };

@@ -27,7 +27,7 @@ struct threads {
 static void *client_main(void *arg) {
   struct client *client = arg;
   struct actor *a = &client->actor;
-  while (!atomic_load(&a->run->stop)) operations_turn(a, ROLE_CLIENT);
+  for (; !atomic_load(&a->run->stop); rounds_pause(0)) operations_turn(a, ROLE_CLIENT);
   for (int i = 0; i < COLLECTIONS; i++) {
     renew_expiring(a, &model_of(a)->collections[i]);
     free(client->retries[i].command);
@@ -39,7 +39,7 @@ static void *client_main(void *arg) {
 static void administer(struct actor *a, enum role role, int longest_pause_ms) {
   while (!atomic_load(&a->run->stop)) {
     operations_turn(a, role);
-    wait_ms(rng_below(&a->rng, longest_pause_ms));
+    rounds_pause(rng_below(&a->rng, longest_pause_ms));
   }
 }
 
@@ -55,7 +55,7 @@ static void *indexer_main(void *actor) {
 
 static void *watcher_main(void *arg) {
   const struct threads *t = arg;
-  while (!atomic_load(&t->run->stop)) watcher_turn(t->watcher);
+  for (; !atomic_load(&t->run->stop); rounds_pause(0)) watcher_turn(t->watcher);
   return NULL;
 }
 
@@ -158,6 +158,7 @@ int main(int argc, char **argv) {
           .plan = {.shards = 2,
                    .members = 3,
                    .config_members = 1,
+                   .tuned_percent = ROUNDS_TUNED_PERCENT,
                    .lone_last_shard = true,
                    .shard_arguments = "--setParameter ttlMonitorSleepSecs=1 --setParameter logPatchMinDocumentBytes=0"},
           .folder = "build/chaos-runs"}};

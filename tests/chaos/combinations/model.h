@@ -6,7 +6,7 @@
 #ifndef SHARDLET_COMBINATIONS_MODEL_H
 #define SHARDLET_COMBINATIONS_MODEL_H
 
-#include "tests/chaos/combinations/actor.h"
+#include "tests/chaos/actor.h"
 #include "tests/chaos/combinations/properties.h"
 
 enum {

@@ -1,12 +1,12 @@
-// A thread of the combination test and its connections to the routers.
+// A client thread and its connections to the routers. If the fleet has no routers, the members take their place.
 //
 // An actor speaks the wire protocol itself. A driver would choose the router, number the transactions and limit the
 // retries, and the test must control all three to know the outcome of every write.
 //
 // Commands are JSON fields without the outer braces, with single quotes for double quotes. Replies and strings are
 // allocated in the actor's arena, which is reset after every operation.
-#ifndef SHARDLET_COMBINATIONS_ACTOR_H
-#define SHARDLET_COMBINATIONS_ACTOR_H
+#ifndef SHARDLET_CHAOS_ACTOR_H
+#define SHARDLET_CHAOS_ACTOR_H
 
 #include "common/base/arena.h"
 #include "common/bson/doc.h"
@@ -23,9 +23,9 @@ struct actor {
   int id;
   struct rng rng;
   struct arena *arena;
-  int sockets[FLEET_ROUTERS]; // -1 if not connected
-  int router;                 // receives the next command
-  uint64_t operation_time;    // the latest one in any reply
+  int sockets[MAX_MEMBERS]; // -1 if not connected
+  int router;               // receives the next command
+  uint64_t operation_time;  // the latest one in any reply
   uint64_t cluster_time;
   struct session session;
   pthread_t thread;

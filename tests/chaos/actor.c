@@ -1,5 +1,5 @@
 // See actor.h.
-#include "tests/chaos/combinations/actor.h"
+#include "tests/chaos/actor.h"
 
 #include <netinet/in.h>
 #include <stdlib.h>
@@ -20,7 +20,8 @@ enum {
 };
 
 void actor_init(struct actor *a, struct run *run, const char *role, int id) {
-  *a = (struct actor){.run = run, .id = id, .arena = arena_new(), .sockets = {-1, -1}};
+  *a = (struct actor){.run = run, .id = id, .arena = arena_new()};
+  for (int i = 0; i < MAX_MEMBERS; i++) a->sockets[i] = -1;
   (void)snprintf(a->name, sizeof a->name, "%s %d", role, id);
   a->rng = rng_stream(run->seed, a->name);
   a->session.id = rng_next(&a->rng);
@@ -32,12 +33,12 @@ static void disconnect(struct actor *a, int router) {
 }
 
 void actor_free(struct actor *a) {
-  for (int i = 0; i < FLEET_ROUTERS; i++) disconnect(a, i);
+  for (int i = 0; i < MAX_MEMBERS; i++) disconnect(a, i);
   arena_free(a->arena);
 }
 
 void actor_switch_router(struct actor *a) {
-  a->router = (a->router + 1) % FLEET_ROUTERS;
+  a->router = (a->router + 1) % fleet_entries(&a->run->fleet);
 }
 
 const char *actor_join(struct actor *a, const char *list, const char *item) {
@@ -49,7 +50,7 @@ const char *actor_join(struct actor *a, const char *list, const char *item) {
 static bool connect_router(struct actor *a) {
   if (a->sockets[a->router] >= 0) return true;
   struct sockaddr_in to = {.sin_family = AF_INET,
-                           .sin_port = htons((uint16_t)fleet_router(&a->run->fleet, a->router)->process.port),
+                           .sin_port = htons((uint16_t)fleet_entry(&a->run->fleet, a->router)->process.port),
                            .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
   struct timeval timeout = {.tv_sec = SOCKET_TIMEOUT_S};
   int fd = a->sockets[a->router] = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);

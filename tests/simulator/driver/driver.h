@@ -1,0 +1,55 @@
+// The driver runs a program of tests/chaos against simulated machines, and injects the faults.
+#ifndef SHARDLET_SIMULATOR_DRIVER_H
+#define SHARDLET_SIMULATOR_DRIVER_H
+
+#include "tests/chaos/rounds.h"
+#include "tests/simulator/kernel/control.h"
+
+// --- scenario.c ---
+
+struct scenario { // everything that the seed decides before the cluster starts
+  const struct run_request *request;
+  const char *workload;
+  int shards, members, config_members, election_ms, tuned_percent;
+  int episodes;           // each has a burst of operations and one fault
+  int burst_turns;        // the most operations of a burst
+  struct machine machine; // the settings with which every machine starts
+  int64_t clock_skew;
+  int disk_spread;     // the disks of some machines are up to this many times slower
+  bool checks_members; // the workload does not compare and validate the members itself
+};
+extern struct scenario scenario;
+
+// --- hosts.c ---
+
+struct machine *machine_of(const struct member_daemon *d);
+struct member_daemon *daemon_on(struct fleet *f, const struct machine *m); // NULL for the driver's machine
+int64_t machine_usual_sync_time(const struct machine *m);
+
+// --- pace.c ---
+
+// Lets the workers run this many operations without pauses. Afterwards each runs about one a second.
+void pace_burst(int turns);
+
+// --- observer.c ---
+
+void observer_start(struct run *run);
+// Chooses a random kind of moment among those that have occurred, such as a command, a log message or the sync of a
+// file. Waits until it occurs again, and returns one of the machines that it concerns. That machine has not continued
+// yet. Returns NULL after the timeout.
+struct machine *observer_await_moment(struct rng *rng, int timeout_ms);
+bool observer_await_election(int timeout_ms); // returns as soon as any replica set has a new primary
+// Must be called before a forced reconfiguration, after which the set may use the terms of its lost members again.
+void observer_forget_terms(int set);
+// Returns the member that last announced that it is primary, or NULL.
+struct member_daemon *observer_last_primary(int set);
+void observer_report(void); // prints the numbers of elections and migrations
+
+// --- nemesis.c ---
+
+// Runs episodes of faults. `without` has a bit for each excluded enum fault_kind.
+void nemesis_run(struct run *run, uint64_t seed, int episodes, uint32_t without);
+// Starts a burst, and stops all members of the set at a moment within it, by killing them or by cutting their power.
+void nemesis_stop_set(struct run *run, int set);
+
+#endif

@@ -1,0 +1,280 @@
+// Injects the faults of a run.
+//
+// An episode starts a burst of operations, waits for a moment within it, and injects one fault. The next episode may
+// start before that fault ends. Each run uses a random subset of the kinds, because a run with few kinds repeats and
+// combines them more often.
+#include "tests/chaos/nemesis.h"
+
+#include "tests/simulator/driver/driver.h"
+
+enum { // the kinds that only a simulation can inject follow those of tests/chaos
+  FAULT_POWER_CUT = FAULT_KINDS,
+  FAULT_POWER_CUT_SET,
+  FAULT_NO_INODES,
+  FAULT_SLOW_PROCESSOR,
+  FAULT_SLOW_DISK,
+  FAULT_SLOW_LINKS, // each link of the target gets its own delay
+  FAULT_RESET,      // the connections between two daemons
+  FAULT_CLOCK_JUMP,
+  ALL_KINDS,
+};
+
+enum { MAX_ACTIVE = 4, MOMENT_MS = 400, POLL_MS = 50, PERCENT_ENABLED = 45 };
+
+enum scope { // two active faults of one scope cannot have the same target
+  SCOPE_PROCESS,
+  SCOPE_MACHINE,
+  SCOPE_NETWORK, // only one can be active
+};
+
+static const struct {
+  int weight;
+  enum scope scope;
+  const char *name;
+} kinds[ALL_KINDS] = {
+    [FAULT_KILL] = {8, SCOPE_PROCESS},
+    [FAULT_KILL_SET] = {2, SCOPE_PROCESS},
+    [FAULT_WIPE] = {3, SCOPE_PROCESS},
+    [FAULT_STOP] = {5, SCOPE_PROCESS},
+    [FAULT_RESTART] = {3, SCOPE_PROCESS},
+    [FAULT_STEP_DOWN] = {6, SCOPE_PROCESS},
+    [FAULT_FAILED_STEP_DOWN] = {2, SCOPE_PROCESS},
+    [FAULT_ROUTER_KILL] = {2, SCOPE_PROCESS},
+    [FAULT_ROUTER_STOP] = {2, SCOPE_PROCESS},
+    [FAULT_DISK_LOW] = {1, SCOPE_PROCESS},
+    [FAULT_DISK_FULL] = {2, SCOPE_PROCESS},
+    [FAULT_ISOLATE] = {4, SCOPE_NETWORK},
+    [FAULT_CUT] = {3, SCOPE_NETWORK},
+    [FAULT_DEAF] = {2, SCOPE_NETWORK},
+    [FAULT_MUTE] = {3, SCOPE_NETWORK},
+    [FAULT_DELAY] = {2, SCOPE_NETWORK},
+    [FAULT_NO_PEERS] = {4, SCOPE_NETWORK},
+    [FAULT_SETS_APART] = {2, SCOPE_NETWORK},
+    [FAULT_ROUTER_CUT] = {1, SCOPE_NETWORK},
+    [FAULT_POWER_CUT] = {6, SCOPE_PROCESS, "fault power cut"},
+    [FAULT_POWER_CUT_SET] = {5, SCOPE_PROCESS, "fault power cut of a set"},
+    [FAULT_NO_INODES] = {2, SCOPE_MACHINE, "fault no inodes"},
+    [FAULT_SLOW_PROCESSOR] = {5, SCOPE_MACHINE, "fault slow processor"},
+    [FAULT_SLOW_DISK] = {5, SCOPE_MACHINE, "fault slow disk"},
+    [FAULT_SLOW_LINKS] = {3, SCOPE_NETWORK, "fault slow links"},
+    [FAULT_RESET] = {4, SCOPE_MACHINE, "fault reset"},
+    [FAULT_CLOCK_JUMP] = {1, SCOPE_MACHINE, "fault clock jump"},
+};
+
+struct active {
+  int kind;
+  struct fault fault;
+  struct member_daemon *target; // NULL if the place is free
+  int64_t until_ms;
+  bool ends_at_election; // the old primary then returns while its successor takes its first steps
+};
+
+struct injector {
+  struct fleet *fleet;
+  struct rng rng;
+  int weights[ALL_KINDS], total_weight;
+  struct active active[MAX_ACTIVE];
+};
+
+// --- choosing ---
+
+static bool is_for_routers(int kind) {
+  return kind == FAULT_ROUTER_KILL || kind == FAULT_ROUTER_STOP || kind == FAULT_ROUTER_CUT;
+}
+
+static bool is_possible(const struct fleet *f, int kind) {
+  if (is_for_routers(kind) || kind == FAULT_SETS_APART) return fleet_is_sharded(f);
+  bool needs_peers = kind == FAULT_WIPE || kind == FAULT_STEP_DOWN || kind == FAULT_FAILED_STEP_DOWN;
+  return !(needs_peers || kind == FAULT_NO_PEERS) || f->plan.members > 1;
+}
+
+static void enable_kinds(struct injector *in, uint32_t without) {
+  while (!in->total_weight) {
+    for (int k = 0; k < ALL_KINDS; k++) {
+      bool excluded = k < FAULT_KINDS && without & 1U << k;
+      if (excluded || !is_possible(in->fleet, k) || !rng_chance(&in->rng, PERCENT_ENABLED)) continue;
+      in->total_weight += in->weights[k] = kinds[k].weight;
+    }
+  }
+}
+
+static int draw_kind(struct injector *in) {
+  int kind = 0;
+  for (int left = rng_below(&in->rng, in->total_weight); (left -= in->weights[kind]) >= 0;) kind++;
+  return kind;
+}
+
+// Prefers the daemon that the moment concerns.
+static struct member_daemon *draw_target(struct injector *in, int kind, struct member_daemon *concerned) {
+  struct fleet *f = in->fleet;
+  if (is_for_routers(kind))
+    return concerned && concerned->set < 0 ? concerned : fleet_router(f, rng_below(&in->rng, FLEET_ROUTERS));
+  bool steps_down = kind == FAULT_STEP_DOWN || kind == FAULT_FAILED_STEP_DOWN;
+  if (concerned && concerned->set >= 0 && !steps_down && rng_chance(&in->rng, 80)) return concerned;
+  int set =
+      concerned && concerned->set >= 0 ? concerned->set : rng_between(&in->rng, fleet_first_set(f), f->plan.shards);
+  struct member_daemon *primary = observer_last_primary(set);
+  if (primary && (steps_down || rng_chance(&in->rng, 60))) return primary;
+  return fleet_member(f, set, rng_below(&in->rng, fleet_members(f, set)));
+}
+
+static bool affects_set(int kind) {
+  return kind == FAULT_KILL_SET || kind == FAULT_POWER_CUT_SET || kind == FAULT_FAILED_STEP_DOWN || kind == FAULT_WIPE;
+}
+
+// Returns a free place, or NULL if the fault conflicts with an active one.
+static struct active *find_place(struct injector *in, int kind, const struct member_daemon *target) {
+  struct active *place = NULL;
+  if (kind == FAULT_WIPE && fleet_members(in->fleet, target->set) < 3) return NULL;
+  for (struct active *a = in->active; a < in->active + MAX_ACTIVE; a++) {
+    if (!a->target) place = a;
+    if (!a->target || kinds[a->kind].scope != kinds[kind].scope) continue;
+    bool overlaps = affects_set(kind) || affects_set(a->kind) ? a->target->set == target->set : a->target == target;
+    if (overlaps || kinds[kind].scope == SCOPE_NETWORK) return NULL;
+  }
+  return place;
+}
+
+// --- the simulation's own faults ---
+
+static void cut_power(struct fleet *f, struct member_daemon *d) {
+  machine_cut_power(machine_of(d));
+  daemon_kill(f, d);
+}
+
+static void slow_links(struct injector *in, int target) {
+  for (int i = 0; i < in->fleet->n; i++) {
+    proxies_rule(in->fleet->proxies, target, i, RULE_PASS, (int)draw_magnitude(&in->rng, 0, 1000));
+    proxies_rule(in->fleet->proxies, i, target, RULE_PASS, (int)draw_magnitude(&in->rng, 0, 1000));
+  }
+}
+
+static void reset_connections(struct injector *in, const struct machine *m) {
+  if (rng_chance(&in->rng, 30)) link_reset_connections(m, machine_driver());
+  for (int i = 0; i < in->fleet->n; i++)
+    if (rng_chance(&in->rng, 60)) link_reset_connections(m, machine_of(&in->fleet->daemons[i]));
+}
+
+static void begin_own(struct injector *in, const struct active *a) {
+  struct fleet *f = in->fleet;
+  struct machine *m = machine_of(a->target);
+  switch (a->kind) {
+  case FAULT_POWER_CUT: cut_power(f, a->target); break;
+  case FAULT_POWER_CUT_SET:
+    for (int i = 0; i < fleet_members(f, a->target->set); i++) cut_power(f, fleet_member(f, a->target->set, i));
+    break;
+  case FAULT_NO_INODES: m->disk_files = machine_used_files(m) + rng_below(&in->rng, 3); break;
+  case FAULT_SLOW_PROCESSOR: m->step_time = draw_magnitude(&in->rng, 50 * MICROSECOND, 5 * MILLISECOND); break;
+  case FAULT_SLOW_DISK: m->sync_time = draw_magnitude(&in->rng, 20 * MILLISECOND, 300 * MILLISECOND); break;
+  case FAULT_SLOW_LINKS: slow_links(in, (int)(a->target - f->daemons)); break;
+  case FAULT_RESET: reset_connections(in, m); break;
+  default: m->wall_offset = rng_between(&in->rng, -1500, 1500) * MILLISECOND;
+  }
+  report_event(f->report, "%s: %s for %d ms", kinds[a->kind].name, m->name, a->fault.duration_ms);
+  report_count(f->report, kinds[a->kind].name, OUTCOME_OK);
+}
+
+static void end_own(struct fleet *f, const struct active *a) {
+  struct machine *m = machine_of(a->target);
+  if (a->kind == FAULT_POWER_CUT) daemon_start(f, a->target);
+  for (int i = 0; a->kind == FAULT_POWER_CUT_SET && i < fleet_members(f, a->target->set); i++)
+    daemon_start(f, fleet_member(f, a->target->set, i));
+  if (a->kind == FAULT_SLOW_LINKS) proxies_pass_all(f->proxies);
+  if (a->kind == FAULT_NO_INODES) m->disk_files = scenario.machine.disk_files;
+  if (a->kind == FAULT_SLOW_PROCESSOR) m->step_time = scenario.machine.step_time;
+  if (a->kind == FAULT_SLOW_DISK) m->sync_time = machine_usual_sync_time(m);
+  report_event(f->report, "%s: %s: over", kinds[a->kind].name, m->name);
+}
+
+// --- episodes ---
+
+static void inject(struct injector *in, struct member_daemon *concerned) {
+  struct fleet *f = in->fleet;
+  struct rng *rng = &in->rng;
+  int kind = draw_kind(in);
+  struct member_daemon *target = draw_target(in, kind, concerned);
+  struct active *a = find_place(in, kind, target);
+  if (!a) return;
+  int election_ms = f->plan.election_ms, sets = fleet_sets(f);
+  int set = target->set >= 0 ? target->set : rng_below(rng, sets);
+  *a = (struct active){.kind = kind, .target = target, .fault = {.kind = (enum fault_kind)kind, .set = set}};
+  a->ends_at_election = rng_chance(rng, 40);
+  bool brief = !a->ends_at_election && rng_chance(rng, 60);
+  a->fault.duration_ms =
+      brief ? (int)draw_magnitude(rng, 1, election_ms) : rng_between(rng, election_ms, 2 * election_ms);
+  a->fault.other_set = (set + 1 + rng_below(rng, sets - 1)) % sets;
+  a->fault.delay_ms = (int)draw_magnitude(rng, 2, 300);
+  a->fault.reset = rng_chance(rng, 50);
+  if (kind < FAULT_KINDS)
+    fault_begin(f, &a->fault, target);
+  else
+    begin_own(in, a);
+  a->until_ms = now_ms() + a->fault.duration_ms;
+}
+
+// Ends the faults that are due, and returns the time at which the next one is.
+static int64_t end_due_faults(struct injector *in) {
+  int64_t next = INT64_MAX;
+  fleet_poll(in->fleet);
+  for (struct active *a = in->active; a < in->active + MAX_ACTIVE; a++) {
+    if (a->target && now_ms() >= a->until_ms) {
+      if (a->kind >= FAULT_KINDS) end_own(in->fleet, a);
+      if (a->kind >= FAULT_KINDS || fault_end(in->fleet, &a->fault, a->target)) a->target = NULL;
+      a->until_ms = now_ms() + POLL_MS;
+    }
+    if (a->target && a->until_ms < next) next = a->until_ms;
+  }
+  return next;
+}
+
+// Returns the time that a few steps of a protocol take.
+static int64_t draw_steps(struct rng *rng) {
+  int64_t step = network.latency + scenario.machine.sync_time;
+  return draw_magnitude(rng, step / 16, 4 * step);
+}
+
+static void pass_time(struct injector *in, int ms) {
+  for (int64_t end = now_ms() + ms, next; next = end_due_faults(in), now_ms() < end;) {
+    if (!observer_await_election((int)BSON_MAX(1, BSON_MIN(next, end) - now_ms()))) continue;
+    (void)moment_await(draw_steps(&in->rng));
+    for (struct active *a = in->active; a < in->active + MAX_ACTIVE; a++)
+      if (a->ends_at_election) a->until_ms = 0;
+  }
+}
+
+// Returns the daemon that the moment concerns, or NULL.
+static struct member_daemon *await_moment_in_burst(struct fleet *f, struct rng *rng) {
+  pace_burst(rng_between(rng, scenario.burst_turns / 2, scenario.burst_turns));
+  const struct machine *m = observer_await_moment(rng, MOMENT_MS);
+  // The fault strikes at the moment itself, or while the steps that follow it are under way.
+  if (rng_chance(rng, 60)) (void)moment_await(draw_steps(rng));
+  return m ? daemon_on(f, m) : NULL;
+}
+
+static void run_episode(struct injector *in) {
+  struct rng *rng = &in->rng;
+  struct member_daemon *concerned = await_moment_in_burst(in->fleet, rng);
+  do inject(in, concerned);
+  while (rng_chance(rng, 25));
+  int election_ms = in->fleet->plan.election_ms;
+  pass_time(in, rng_chance(rng, 30) ? (int)draw_magnitude(rng, 1, election_ms)
+                                    : rng_between(rng, election_ms / 2, 2 * election_ms));
+}
+
+void nemesis_stop_set(struct run *run, int set) {
+  struct rng rng = rng_stream(run->seed, "stopped set");
+  (void)await_moment_in_burst(&run->fleet, &rng);
+  bool cuts_power = rng_chance(&rng, 50);
+  for (int i = 0; i < fleet_members(&run->fleet, set); i++)
+    (cuts_power ? cut_power : daemon_kill)(&run->fleet, fleet_member(&run->fleet, set, i));
+  report_event(&run->report, "fault: all members have %s", cuts_power ? "lost power" : "been killed");
+}
+
+void nemesis_run(struct run *run, uint64_t seed, int episodes, uint32_t without) {
+  struct injector in = {.fleet = &run->fleet, .rng = rng_stream(seed, "faults")};
+  enable_kinds(&in, without);
+  pace_burst(scenario.burst_turns);
+  pass_time(&in, MOMENT_MS);
+  for (int i = 0; i < episodes && !rounds_interrupted(); i++) run_episode(&in);
+  while (end_due_faults(&in) != INT64_MAX) wait_ms(POLL_MS);
+}

@@ -1,0 +1,170 @@
+// Draws a run's workload and cluster from its seed, and replaces rounds.c of tests/chaos.
+#include <stdlib.h>
+#include <string.h>
+
+#include "tests/simulator/driver/driver.h"
+#include "tests/simulator/driver/storage.h"
+
+int chaos_main(int argc, char **argv);
+int administrator_main(int argc, char **argv);
+int combinations_main(int argc, char **argv);
+
+enum { MAX_WORDS = 8 };
+
+struct workload {
+  const char *name;
+  int weight;
+  int (*main)(int argc, char **argv);
+  int least_shards; // 0 for one replica set without routers
+};
+
+static const struct workload workloads[] = {
+    {"storage", 27, storage_main, 0},
+    {"replica-set", 20, chaos_main, 0},
+    {"chaos", 35, chaos_main, 2},
+    {"administrator", 13, administrator_main, 2},
+    {"combinations", 5, combinations_main, 2},
+};
+enum { WORKLOADS = sizeof workloads / sizeof *workloads };
+
+struct scenario scenario;
+static const struct run *current_run;
+
+// --- drawing ---
+
+static const struct workload *draw_workload(struct rng *rng, const char *wanted) {
+  int total = 0;
+  for (int i = 0; i < WORKLOADS; i++) total += workloads[i].weight;
+  int left = rng_below(rng, total);
+  for (const struct workload *w = workloads; w < workloads + WORKLOADS; w++)
+    if (wanted ? !strcmp(wanted, w->name) : (left -= w->weight) < 0) return w;
+  run_fail("there is no workload named '%s'", wanted);
+}
+
+// Most runs have few of the chaos test's workloads, because they then meet each other's faults more often.
+static void draw_chaos_workloads(struct rng *rng, char *list, size_t size) {
+  static const char *const names[] = {"register", "list",     "set",      "set",    "counter", "bank",
+                                      "session",  "transfer", "transfer", "append", "append"};
+  *list = '\0';
+  for (int n = rng_between(rng, 1, 3); n > 0; n--) {
+    const char *name = names[rng_below(rng, sizeof names / sizeof *names)];
+    size_t used = strlen(list);
+    if (!strstr(list, name)) (void)snprintf(list + used, size - used, "%s%s", used ? "," : "", name);
+  }
+}
+
+static void draw_cluster(struct rng *rng, const struct workload *w) {
+  bool sharded = w->least_shards > 0;
+  scenario.shards = sharded ? w->least_shards + rng_chance(rng, 25) : 1;
+  scenario.members = sharded ? (rng_chance(rng, scenario.shards > 2 ? 25 : 65) ? 3 : 1) : rng_chance(rng, 15) ? 5 : 3;
+  scenario.config_members = !sharded ? 0 : rng_chance(rng, 25) ? 3 : 1;
+  scenario.election_ms = (int)draw_magnitude(rng, 500, 2000);
+  scenario.tuned_percent = rng_chance(rng, 5) ? 0 : rng_between(rng, 30, 100);
+  scenario.episodes = rng_between(rng, 8, 18);
+  scenario.burst_turns = rng_between(rng, 12, 50);
+  scenario.checks_members = w->main != chaos_main;
+}
+
+static void draw_hardware(struct rng *rng) {
+  bool few_descriptors = !scenario.config_members && rng_chance(rng, 40);
+  scenario.machine = (struct machine){.step_time = draw_magnitude(rng, 200, 15 * MICROSECOND),
+                                      .sync_time = draw_magnitude(rng, 50 * MICROSECOND, 5 * MILLISECOND),
+                                      .stall_time = draw_magnitude(rng, MILLISECOND, 100 * MILLISECOND),
+                                      .descriptor_limit = few_descriptors ? rng_between(rng, 192, 256) : 1024,
+                                      .disk_bytes = INT64_C(64) << 30,
+                                      .disk_files = 1 << 20};
+  scenario.disk_spread = rng_between(rng, 1, 10);
+  scenario.clock_skew = rng_chance(rng, 50) ? draw_magnitude(rng, MILLISECOND, 500 * MILLISECOND) : 0;
+  network = (struct network_settings){.latency = draw_magnitude(rng, 20 * MICROSECOND, 3 * MILLISECOND),
+                                      .buffer_bytes = (size_t)draw_magnitude(rng, 4096, 4 << 20),
+                                      .split_percent = rng_chance(rng, 50) ? rng_below(rng, 10) : 0};
+}
+
+int driver_main(const struct run_request *request) {
+  struct rng rng = rng_stream(request->seed, "scenario");
+  const struct workload *w = draw_workload(&rng, request->workload);
+  scenario = (struct scenario){.request = request, .workload = w->name};
+  draw_cluster(&rng, w);
+  draw_hardware(&rng);
+  char selected[80] = "", *argv[MAX_WORDS] = {(char *)w->name};
+  int argc = 1;
+  if (w->main == chaos_main) {
+    draw_chaos_workloads(&rng, selected, sizeof selected);
+    argv[argc++] = (char *)"--work";
+    argv[argc++] = selected;
+  }
+  (void)printf("workload: %s %s\n", w->name, selected);
+  optind = 0; // makes getopt_long() start again
+  return w->main(argc, argv);
+}
+
+// --- the round ---
+
+static void print_settings(const struct fleet *f) {
+  const struct machine *m = &scenario.machine;
+  (void)printf("cluster: %d config servers, %d sets of %d members, electionTimeoutMillis %d, %d episodes\n",
+               f->plan.config_members, f->plan.shards, f->plan.members, f->plan.election_ms, scenario.episodes);
+  (void)printf("machines: step %lld ns, sync %lld us, stall %lld ms, latency %lld us, clock skew %lld ms, "
+               "%d descriptors\n",
+               (long long)m->step_time, (long long)(m->sync_time / MICROSECOND),
+               (long long)(m->stall_time / MILLISECOND), (long long)(network.latency / MICROSECOND),
+               (long long)(scenario.clock_skew / MILLISECOND), m->descriptor_limit);
+  (void)printf("tunables:%s\n", f->tuning.members);
+}
+
+// The first violation ends the faults and the checks.
+bool rounds_interrupted(void) {
+  return current_run->report.violations > 0;
+}
+
+void rounds_disturb(struct run *run, uint64_t seed, int seconds, uint32_t without) {
+  nemesis_run(run, seed, scenario.episodes, without);
+}
+
+static void check_metadata(struct run *run) {
+  mongoc_client_t *router = fleet_router_client(&run->fleet, 1);
+  bson_t reply;
+  bson_iter_t it, found;
+  bool ok = command(router, "admin", &reply, "{'checkMetadataConsistency':1}");
+  if (!ok || (bson_iter_init(&it, &reply) && bson_iter_find_descendant(&it, "cursor.firstBatch.0", &found))) {
+    char *text = bson_as_relaxed_extended_json(&reply, NULL);
+    report_violation(&run->report, "checkMetadataConsistency replied %s", text);
+    bson_free(text);
+  }
+  bson_destroy(&reply);
+  mongoc_client_destroy(router);
+}
+
+static void check_cluster(struct run *run) {
+  bool sharded = fleet_is_sharded(&run->fleet);
+  if (scenario.checks_members && (!sharded || chunks_settle(run))) final_check_members(run);
+  if (sharded && !rounds_interrupted()) check_metadata(run);
+}
+
+int rounds_run(const struct rounds *r) {
+  enum { SECONDS = 1 }; // the programs then call rounds_disturb() once
+  struct run *run = calloc(1, r->size);
+  if (!run) abort();
+  current_run = run;
+  run->seed = scenario.request->seed;
+  run->report = (struct report){.lock = PTHREAD_MUTEX_INITIALIZER, .log = trace_stream(), .begun_ms = now_ms()};
+  (void)snprintf(run->report.folder, sizeof run->report.folder, "%s", scenario.request->folder);
+  struct fleet_plan plan = r->plan;
+  plan.shards = scenario.shards;
+  plan.members = scenario.members;
+  plan.config_members = scenario.config_members;
+  plan.election_ms = scenario.election_ms;
+  plan.tuned_percent = scenario.tuned_percent;
+  mongoc_log_set_handler(NULL, NULL);
+  mongoc_init();
+  observer_start(run);
+  bool started = fleet_start(&run->fleet, &plan, run->seed, "", &run->report);
+  print_settings(&run->fleet);
+  for (int i = 0; i < run->fleet.n; i++) run->fleet.daemons[i].small_disk = run->fleet.daemons[i].set >= 0;
+  if (started) r->work(run, r->ctx, SECONDS);
+  if (!rounds_interrupted()) check_cluster(run);
+  if (!rounds_interrupted()) fleet_end(&run->fleet);
+  observer_report();
+  report_print(&run->report);
+  return rounds_interrupted();
+}

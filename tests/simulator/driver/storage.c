@@ -1,0 +1,79 @@
+// The course of a run of the storage workload. See storage.h.
+#include "tests/simulator/driver/storage.h"
+
+#include <stdlib.h>
+
+#include "tests/simulator/driver/driver.h"
+
+enum { OPERATORS = 2, HEAL_MS = 60000, PERCENT_MAJORITY_LOST = 25, DATA_BYTES = 4 << 20 };
+
+static void *run_writer(void *arg) {
+  struct writer *w = arg;
+  for (; !atomic_load(&w->actor.run->stop); rounds_pause(0)) writer_turn(w);
+  return NULL;
+}
+
+static void *run_operator(void *arg) {
+  struct actor *a = arg;
+  for (; !atomic_load(&a->run->stop); rounds_pause(0)) operator_turn(a);
+  return NULL;
+}
+
+static void start(struct actor *a, void *(*routine)(void *), void *arg) {
+  if (pthread_create(&a->thread, NULL, routine, arg)) abort();
+}
+
+static void draw_sizes(struct storage_run *s, struct rng *rng) {
+  s->collections = rng_chance(rng, 20) ? rng_between(rng, 30, MAX_COLLECTIONS) : rng_between(rng, 1, 4);
+  s->slots = (int)draw_magnitude(rng, 2, BSON_MAX(2, MAX_SLOTS / s->collections));
+  s->most_changes = (int)draw_magnitude(rng, 2, 24);
+  s->largest_document = (int)draw_magnitude(rng, 64, DATA_BYTES / 128 / BSON_MAX(1, s->most_changes / 4));
+}
+
+static void run_writers(struct storage_run *s) {
+  atomic_store(&s->run.stop, false);
+  for (int i = 0; i < STORAGE_WRITERS; i++) start(&s->writers[i].actor, run_writer, &s->writers[i]);
+}
+
+static void join_writers(struct storage_run *s) {
+  for (int i = 0; i < STORAGE_WRITERS; i++) (void)pthread_join(s->writers[i].actor.thread, NULL);
+}
+
+static void lose_majority(struct storage_run *s, struct actor *a) {
+  run_writers(s);
+  nemesis_stop_set(&s->run, 1);
+  s->may_lose_writes = true;
+  atomic_store(&s->run.stop, true);
+  operator_recover_from_one_member(a);
+  join_writers(s);
+}
+
+static void work(struct run *run, void *unused, int seconds) {
+  struct storage_run *s = (struct storage_run *)run;
+  struct rng rng = rng_stream(run->seed, "storage");
+  struct actor operators[OPERATORS];
+  draw_sizes(s, &rng);
+  (void)printf("data: %d collections, %d documents in each, up to %d bytes, %d changes at once\n", s->collections,
+               s->slots * STORAGE_WRITERS, s->largest_document, s->most_changes);
+  for (int i = 0; i < OPERATORS; i++) actor_init(&operators[i], run, "operator", i);
+  for (int i = 0; i < STORAGE_WRITERS; i++) actor_init(&s->writers[i].actor, run, "writer", i);
+  operator_create_collections(&operators[0]);
+  run_writers(s);
+  for (int i = 0; i < OPERATORS; i++) start(&operators[i], run_operator, &operators[i]);
+  rounds_disturb(run, run->seed, seconds, 0);
+  atomic_store(&run->stop, true);
+  if (rounds_interrupted() || !fleet_heal(&run->fleet, HEAL_MS)) return;
+  join_writers(s);
+  for (int i = 0; i < OPERATORS; i++) (void)pthread_join(operators[i].thread, NULL);
+  if (!operator_restore_members(&operators[0])) return;
+  for (int i = 0; i < STORAGE_WRITERS; i++) writer_check(&s->writers[i]);
+  if (rounds_interrupted() || !rng_chance(&rng, PERCENT_MAJORITY_LOST)) return;
+  final_check_members(run); // the recovery replaces the data of all members but one
+  lose_majority(s, &operators[0]);
+}
+
+int storage_main(int argc, char **argv) {
+  return rounds_run(&(struct rounds){.size = sizeof(struct storage_run),
+                                     .work = work,
+                                     .plan.shard_arguments = "--setParameter enableTestCommands=1 --oplogSize 1"});
+}

@@ -1,0 +1,104 @@
+// The interface through which the driver controls the simulated machines, and observes them.
+//
+// All times are virtual nanoseconds. Only a thread of the driver may call these functions, unless stated otherwise.
+#ifndef SHARDLET_SIMULATOR_CONTROL_H
+#define SHARDLET_SIMULATOR_CONTROL_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <sys/types.h>
+
+#define MICROSECOND INT64_C(1000)
+#define MILLISECOND INT64_C(1000000)
+#define SECOND INT64_C(1000000000)
+#define DISK_PATH "/simulated-disk" // the directory that exists on each machine's disk
+
+enum { MAX_MACHINES = 40 };
+
+// A machine runs one process at a time. The driver may change the settings at any moment.
+struct machine {
+  char name[32];
+  int index; // 0 is the driver's machine, which has no disk
+  int port;
+  struct sim_process *process; // NULL if none runs
+  struct disk *disk;
+
+  int64_t wall_offset;
+  int64_t step_time;  // the most that reading the clock takes
+  int64_t sync_time;  // the most that a sync usually takes
+  int64_t stall_time; // the most that a thread is occasionally kept from running
+  int descriptor_limit;
+  int64_t disk_bytes, disk_files; // the capacity of the disk
+};
+
+struct machine *machine_new(const char *name, int port);
+struct machine *machine_at(int port); // NULL if there is none
+struct machine *machine_driver(void);
+// Starts a daemon with a copy of `argv`, whose first word selects the program. kill() and waitpid() accept the result.
+pid_t machine_start(struct machine *m, char *const *argv);
+// Discards or tears the unsynced writes. If a process runs, it ends without closing its connections.
+void machine_cut_power(struct machine *m);
+void machine_erase_disk(struct machine *m); // no process may run
+int64_t machine_used_bytes(const struct machine *m);
+int64_t machine_used_files(const struct machine *m);
+
+// --- the network ---
+
+enum link_state {
+  LINK_UP,
+  LINK_SILENT, // bytes wait until the link is up again
+  LINK_CUT,    // connections are reset and refused
+};
+
+struct network_settings {
+  int64_t latency;     // the most that a segment usually takes
+  size_t buffer_bytes; // the unread bytes at which a sender must wait
+  int split_percent;   // the share of writes that arrive in two pieces
+};
+extern struct network_settings network;
+
+void link_set(const struct machine *from, const struct machine *to, enum link_state state, int64_t delay);
+void link_reset_connections(const struct machine *a, const struct machine *b);
+
+// --- observing ---
+
+enum moment_kind {
+  MOMENT_MESSAGE, // the machine has sent bytes
+  MOMENT_LOG,     // the machine has logged a line
+  MOMENT_DISK,    // the machine is about to change its disk
+};
+
+struct moment {
+  enum moment_kind kind;
+  struct machine *machine;
+  struct machine *peer; // the receiver of a message
+  const char *data;     // the bytes, the line or the file's name; not terminated
+  size_t length;
+  const char *call; // the operation on the disk
+};
+
+// The observer runs in the thread that causes the moment, so it must not allocate memory, read the clock or wait. If it
+// returns true, that thread is suspended and moment_await() returns.
+extern bool (*moment_observer)(const struct moment *m);
+bool moment_await(int64_t timeout); // returns false after the timeout
+
+int64_t virtual_now(void); // does not advance the clock, so the observer may call it
+// Returns a stream whose lines go into the merged log.
+FILE *trace_stream(void);
+// Returns a stream that reads the merged log so far.
+FILE *trace_reader(void);
+// Prints the reason, and ends the run as failed. Any thread may call it.
+_Noreturn void run_fail(const char *format, ...) __attribute__((format(printf, 1, 2)));
+
+// --- defined by the driver ---
+
+struct run_request {
+  uint64_t seed;
+  const char *folder;   // receives the merged log and other evidence
+  const char *workload; // NULL lets the seed choose
+};
+// Runs as the main thread of the first process. Returns 0 if the run has found no violation.
+int driver_main(const struct run_request *request);
+
+#endif

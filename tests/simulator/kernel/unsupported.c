@@ -1,0 +1,84 @@
+// Calls that have no effect in the simulation, and calls that always fail. They are replaced so that no simulated
+// descriptor, path or thread reaches the real system.
+#include "tests/simulator/kernel/kernel.h"
+
+static int succeed(void) {
+  return 0;
+}
+
+static int fail(void) {
+  return fail_with(ENOSYS);
+}
+
+static int return_error(void) {
+  return ENOSYS;
+}
+
+static void *fail_with_null(void) {
+  errno = ENOSYS;
+  return NULL;
+}
+
+#define REPLACE(name, by) extern __typeof__(by) libc_##name __attribute__((alias(#by)))
+
+REPLACE(__register_atfork, succeed);
+REPLACE(chmod, succeed);
+REPLACE(fchmod, succeed);
+REPLACE(fchmodat, succeed);
+REPLACE(fchown, succeed);
+REPLACE(flock, succeed);
+REPLACE(geteuid, succeed);
+REPLACE(getuid, succeed);
+REPLACE(madvise, succeed);
+REPLACE(malloc_trim, succeed);
+REPLACE(mallopt, succeed);
+REPLACE(posix_fadvise, succeed);
+REPLACE(prctl, succeed);
+REPLACE(pthread_atfork, succeed);
+REPLACE(pthread_cond_destroy, succeed);
+REPLACE(pthread_detach, succeed);
+REPLACE(pthread_key_delete, succeed);
+REPLACE(pthread_mutex_destroy, succeed);
+REPLACE(pthread_rwlock_destroy, succeed);
+REPLACE(pthread_setname_np, succeed);
+REPLACE(sem_destroy, succeed);
+REPLACE(setpriority, succeed);
+REPLACE(setrlimit, succeed);
+REPLACE(sync_file_range, succeed);
+REPLACE(umask, succeed);
+REPLACE(utime, succeed);
+
+REPLACE(accept, fail);
+REPLACE(dup, fail);
+REPLACE(dup2, fail);
+REPLACE(dup3, fail);
+REPLACE(execv, fail);
+REPLACE(execvp, fail);
+REPLACE(fallocate, fail);
+REPLACE(fork, fail);
+REPLACE(link, fail);
+REPLACE(lseek, fail);
+REPLACE(lseek64, fail);
+REPLACE(mkostemp, fail);
+REPLACE(mount, fail);
+REPLACE(openat, fail);
+REPLACE(pipe, fail);
+REPLACE(ppoll, fail);
+REPLACE(readlink, fail);
+REPLACE(readv, fail);
+REPLACE(recvmsg, fail);
+REPLACE(sched_getaffinity, fail);
+REPLACE(shm_open, fail);
+REPLACE(shm_unlink, fail);
+REPLACE(socketpair, fail);
+REPLACE(symlink, fail);
+REPLACE(sysinfo, fail);
+REPLACE(system, fail);
+REPLACE(unlinkat, fail);
+
+REPLACE(posix_fallocate, return_error);
+REPLACE(posix_spawn, return_error);
+
+REPLACE(__realpath_chk, fail_with_null);
+REPLACE(getcwd, fail_with_null);
+REPLACE(realpath, fail_with_null);

@@ -1,0 +1,62 @@
+# The cluster simulation. See README.md.
+#
+# The program has three parts. The daemons and the driver each become one object with their static libraries. In these
+# objects, a call of the C library's function NAME is renamed to libc_NAME if the kernel defines that function.
+
+SIMULATOR := $(BUILD)/simulator
+SIMULATOR_KERNEL := $(call objects,tests/simulator/kernel)
+SYSTEM_LIBRARIES := /usr/lib/$(TRIPLET)
+# Debian 12 calls libuv's archive libuv_a.a.
+SIMULATOR_UV := $(firstword $(wildcard $(SYSTEM_LIBRARIES)/libuv_a.a) $(SYSTEM_LIBRARIES)/libuv.a)
+$(BUILD)/obj/tests/simulator/driver/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
+
+$(SIMULATOR)/renamed.txt: $(SIMULATOR_KERNEL)
+	$(call announce,NM,$@)
+	$(Q)nm --defined-only $^ | sed -n 's/^.* T libc_\(.*\)/\1 libc_\1/p' | sort >$@.new
+	$(Q)cmp -s $@.new $@ && rm $@.new || mv $@.new $@
+
+# $(call simulated_program,NAME,OBJECTS) makes an object in which only NAME_main is visible.
+define simulated_program
+$(SIMULATOR)/$(1)_main.o: $(2)
+	$$(call announce,LD,$$@)
+	$(Q)$(LD) -r -o $$@.all $$^
+	$(Q)objcopy --redefine-sym main=$(1)_main --keep-global-symbol=$(1)_main $$@.all $$@ && rm $$@.all
+endef
+$(foreach d,mongos configsvr shardd,$(eval $(call simulated_program,$(d),$(call objects,$(d)))))
+$(eval $(call simulated_program,chaos,$(BUILD)/obj/tests/chaos/chaos.o))
+$(eval $(call simulated_program,administrator,$(patsubst %.c,$(BUILD)/obj/%.o,tests/chaos/administrator.c $(CHAOS_OFFICE))))
+$(eval $(call simulated_program,combinations,$(call objects,tests/chaos/combinations)))
+
+# $(call simulated_part,LINKER OPTIONS,VISIBLE SYMBOLS,OBJCOPY OPTIONS) is the recipe for the daemons and the driver.
+define simulated_part
+$(call announce,LD,$@)
+$(Q)$(LD) -r --force-group-allocation -o $@.all $(filter %.o %.a,$^) -L$(SYSTEM_LIBRARIES) $(1) -l:libbson-static-1.0.a
+$(Q)objcopy --redefine-syms=$(SIMULATOR)/renamed.txt --wildcard --keep-global-symbol='$(2)' $(3) $@.all $@ && rm $@.all
+endef
+$(SIMULATOR)/daemons.o: $(patsubst %,$(SIMULATOR)/%_main.o,mongos configsvr shardd) $(LINK) tests/simulator/daemons.ld \
+	$(SIMULATOR)/renamed.txt
+	$(call simulated_part,-T tests/simulator/daemons.ld $(RAFT_LIBS) $(SIMULATOR_UV) -l:libsqlite3.a,*_main)
+
+# The driver has its own rounds, proxies and hosts. Its objects come first, so they also replace process_launch() and
+# free_port(). libmongoc's constructor is removed, because it would run before the kernel has started.
+SIMULATOR_REPLACED := $(patsubst %,$(BUILD)/obj/tests/chaos/%.o,rounds proxy proxy_source host)
+$(SIMULATOR)/driver.o: $(call objects,tests/simulator/driver) $(patsubst %,$(SIMULATOR)/%_main.o,chaos administrator combinations) \
+	$(filter-out $(SIMULATOR_REPLACED),$(CHAOS_PARTS)) $(call link_upto,common/sharding) $(SIMULATOR)/renamed.txt
+	$(call simulated_part,-z muldefs -l:libmongoc-static-1.0.a,driver_main,-R .init_array -R .fini_array)
+
+$(SIMULATOR)/simulate-cluster: $(BUILD)/obj/tests/simulator/main.o $(SIMULATOR_KERNEL) $(BUILD)/obj/tests/chaos/rng.o \
+	$(SIMULATOR)/daemons.o $(SIMULATOR)/driver.o
+	$(call announce,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(filter-out $(RAFT_LIBS) -luv -lsqlite3 -lbson-1.0,$(LDLIBS_ALL)) $(LIBS_mongos) \
+	  -lmongocrypt -lsasl2 -lresolv -lcmocka
+
+# The daemons run with their expensive invariants, as in `make chaos`. The sanitizers cannot follow the simulated threads.
+.PHONY: simulate-cluster
+ifeq ($(SLOW_INVARIANTS)$(SAN),1)
+simulate-cluster: $(SIMULATOR)/simulate-cluster
+	@$< --folder $(SIMULATOR)/runs --jobs $(JOBS) $(if $(SEEDS),--seeds $(SEEDS),--seed $(or $(SEED),1)) \
+	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(SIMULATION)
+else
+simulate-cluster:
+	@$(MAKE) --no-print-directory SAN= SLOW_INVARIANTS=1 BUILD=$(BUILD)/checked $@
+endif
