@@ -202,7 +202,7 @@ static bool is_in_range(void *donation, struct arena *scratch, const bson_t *doc
 static void start_tally(struct donation *d, struct collection *c, const struct index *i) {
   struct collection_stats stats;
   collection_stats(c, &stats);
-  bool scan_all = stats.count <= FULL_TALLY_FACTOR * d->documents || stats.bytes <= FULL_TALLY_BYTES;
+  bool scan_all = d->unsharded || stats.count <= FULL_TALLY_FACTOR * d->documents || stats.bytes <= FULL_TALLY_BYTES;
   d->keys = shard_index_range(d->arena, d->doc.min, d->doc.max);
   d->tally = tally_new(
       c, &(struct tally_spec){.includes = is_in_range, .ctx = d, .index = scan_all ? NULL : i, .range = d->keys});
@@ -263,7 +263,8 @@ static bool commit_on_recipient(struct operation *op, struct donation *d, struct
   struct checksum adopted;
   if (checksum_read(report, "checksum", &adopted))
     return checksum_verify(d->request.ns, tally_checksum(d->tally), adopted, err);
-  log_warn("MIGRATE", "Committing a migration without verification, because the recipient runs an older release",
+  // The recipient runs an older release, or it has changed its primary since the adoption.
+  log_warn("MIGRATE", "Committing a migration whose recipient has reported no checksum",
            "namespace:s migrationId:s toShard:s", d->request.ns, d->id_text, d->request.to);
   return true;
 }
