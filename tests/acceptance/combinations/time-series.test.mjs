@@ -209,6 +209,7 @@ test('measurements with equal and array _id values are resharded, unsharded and 
   await c.insertMany(measurements().map(d => ({ _id: someIds[d.v % someIds.length], ...d })));
   await copyWithChanges(c, { moveRange: ns, min: { 'm.sensor': 5 }, toShard: 'sh2' }, shards[0], 'moveChunkHangAtStep4');
   await copyWithChanges(c, { reshardCollection: ns, key: { 'm.sensor': 'hashed' }, numInitialChunks: 2 }, ...beforeBlocking);
+  await assert.rejects(admin.command({ reshardCollection: ns, key: { _id: 1 }, numInitialChunks: 1 }), { code: 5914001 });
   await copyWithChanges(c, { unshardCollection: ns, toShard: 'sh1' }, ...beforeBlocking);
   await copyWithChanges(c, { moveCollection: ns, toShard: 'sh2' }, shards[0], 'moveChunkHangAtStep4');
   await copyWithChanges(c, { moveCollection: ns, toShard: 'sh1' }, shards[1], 'moveChunkHangAtStep4');
