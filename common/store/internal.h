@@ -317,6 +317,8 @@ struct removal *removal_begin(struct store *s, uint64_t durable);
 void removal_unlink(const struct removal *list);
 void removal_end(struct removal *list);
 void unlink_database(const char *path); // and what SQLite has beside it
+// Returns true if the text is empty, or is a suffix of the files that SQLite creates beside a database.
+bool database_has_suffix(const char *text);
 void removal_free(struct removal *list);
 bool directory_has_data(const char *dbpath);
 bool store_has_later_generation(const char *dbpath); // whether a generation-<n> directory exists (generation.c)

@@ -148,7 +148,8 @@ bool catalog_open(struct store *s, bool fresh, struct error *err) {
   d->owner_ops = &ops;
   d->owner = s;
   bool ok = db_open(d, fresh, err);
-  if (!ok && fresh && err->code == ERR_UserDataInconsistent) { // a first start that the power ended
+  bool paired = s->pairing.log && s->pairing.log->member; // the catalog was durable before the log got this id
+  if (!ok && fresh && !paired && err->code == ERR_UserDataInconsistent) { // a first start that the power ended
     unlink_database(d->path);
     ok = db_open(d, fresh, err);
   }

@@ -24,56 +24,84 @@ static char *join(const char *directory, const char *name) {
   return string_new("%s/%s", directory, name);
 }
 
+// Returns the rest of `name` after `head` and a decimal number, or NULL if the name does not begin that way.
+static const char *after_number(const char *name, const char *head) {
+  if (strncmp(name, head, strlen(head)) != 0) return NULL;
+  name += strlen(head);
+  return *name >= '1' && *name <= '9' ? name + strspn(name, "0123456789") : NULL;
+}
+
+// Returns the number of a generation's directory, or 0 for any other name.
+static uint64_t generation_of(const char *name) {
+  const char *rest = after_number(name, prefix);
+  return rest && !*rest ? strtoull(name + sizeof prefix - 1, NULL, 10) : 0;
+}
+
 bool store_has_later_generation(const char *dbpath) {
   DIR *dir = opendir(dbpath);
   bool found = false;
   if (!dir) return false;
-  for (struct dirent *e; !found && (e = readdir(dir));) found = !strncmp(e->d_name, prefix, sizeof prefix - 1);
+  for (struct dirent *e; !found && (e = readdir(dir));) found = generation_of(e->d_name) != 0;
   (void)closedir(dir);
   return found;
 }
 
 // --- removing ---
+//
+// The data directory can contain a user's files, such as a backup of a database. Only the exact names that a member
+// creates are therefore removed, and no symbolic link is followed.
 
-static int remove_one(const char *path, const struct stat *st, int type, struct FTW *place) {
-  (void)remove(path);
-  return 0;
-}
-
-static void remove_tree(const char *path) {
-  (void)nftw(path, remove_one, OPEN_DIRECTORIES, FTW_DEPTH | FTW_PHYS);
-}
-
-static bool is_of_first(const char *name) {
-  static const char *const databases[] = {"catalog.sqlite", "internal.sqlite"};
-  for (size_t i = 0; i < sizeof databases / sizeof *databases; i++)
-    if (!strncmp(name, databases[i], strlen(databases[i]))) return true;
-  return store_is_directory(name);
-}
-
-static bool counts(const char *name, uint64_t generation) {
-  if (!strncmp(name, copying, sizeof copying - 1)) return false;
-  if (!strncmp(name, prefix, sizeof prefix - 1)) return strtoull(name + sizeof prefix - 1, NULL, 10) == generation;
-  return !generation || !is_of_first(name);
-}
-
-void store_generation_keep(const char *dbpath, uint64_t generation) {
-  DIR *dir = opendir(dbpath);
+static void each_name(const char *directory, void (*fn)(const char *path, const char *name, uint64_t generation),
+                      uint64_t generation) {
+  DIR *dir = opendir(directory);
   if (!dir) return;
   for (struct dirent *e = readdir(dir); e; e = readdir(dir)) {
-    if (e->d_name[0] == '.' || counts(e->d_name, generation)) continue;
-    char *path = join(dbpath, e->d_name);
-    remove_tree(path);
+    char *path = join(directory, e->d_name);
+    fn(path, e->d_name, generation);
     free(path);
   }
   (void)closedir(dir);
+}
+
+// Calls fn for the contents of a directory, and removes the directory if it is empty then.
+static void remove_directory(const char *path, void (*fn)(const char *path, const char *name, uint64_t generation)) {
+  struct stat st;
+  if (lstat(path, &st) != 0 || !S_ISDIR(st.st_mode)) return;
+  each_name(path, fn, 0);
+  (void)rmdir(path);
+}
+
+static bool belongs_to(const char *name, const char *database) {
+  return !strncmp(name, database, strlen(database)) && database_has_suffix(name + strlen(database));
+}
+
+static void remove_of_collection(const char *path, const char *name, uint64_t generation) {
+  const char *rest = after_number(name, "");
+  if (belongs_to(name, "ids.sqlite") || (rest && belongs_to(rest, ".sqlite"))) (void)unlink(path);
+}
+
+static void remove_of_generation(const char *path, const char *name, uint64_t generation) {
+  if (belongs_to(name, "catalog.sqlite") || belongs_to(name, "internal.sqlite")) (void)unlink(path);
+  if (store_is_directory(name)) remove_directory(path, remove_of_collection);
+}
+
+static void remove_unless_of(const char *path, const char *name, uint64_t generation) {
+  const char *temporary = after_number(name, copying);
+  uint64_t other = generation_of(name);
+  if (temporary && database_has_suffix(temporary)) (void)unlink(path);
+  if (other && other != generation) remove_directory(path, remove_of_generation);
+  if (generation) remove_of_generation(path, name, 0); // generation 0 is the data directory itself
+}
+
+void store_generation_keep(const char *dbpath, uint64_t generation) {
+  each_name(dbpath, remove_unless_of, generation);
 }
 
 // --- making ---
 
 bool store_generation_begin(const char *dbpath, uint64_t generation, struct error *err) {
   char *path = store_generation_path(dbpath, generation);
-  remove_tree(path);
+  remove_directory(path, remove_of_generation);
   bool ok = make_directory(path, err);
   free(path);
   return ok;

@@ -59,6 +59,12 @@ static char *name_with(const char *path, const char *suffix) {
   return name;
 }
 
+bool database_has_suffix(const char *text) {
+  for (size_t i = 0; i < N_SUFFIXES; i++)
+    if (!strcmp(text, suffixes[i])) return true;
+  return false;
+}
+
 void unlink_database(const char *path) {
   for (size_t i = 0; i < N_SUFFIXES; i++) {
     char *name = name_with(path, suffixes[i]);
@@ -157,13 +163,13 @@ static bool parse_file(const char *name, uint32_t *id, bool *database) {
     rest = (char *)name + 3;
   } else {
     unsigned long n = strtoul(name, &rest, 10);
-    if (rest == name || n == 0 || n > UINT32_MAX) return false;
+    if (*name < '1' || *name > '9' || n > UINT32_MAX) return false;
     *id = (uint32_t)n;
   }
   if (strncmp(rest, ".sqlite", 7) != 0) return false;
   rest += 7;
   *database = *rest == 0;
-  return *database || strcmp(rest, "-wal") == 0 || strcmp(rest, "-shm") == 0 || strcmp(rest, "-journal") == 0;
+  return database_has_suffix(rest);
 }
 
 bool store_is_directory(const char *name) {
