@@ -101,10 +101,10 @@ static bool set_up(struct db *d, bool create, bool new) {
 }
 
 size_t db_wal_file_bytes(const struct db *d) {
-  char *name = sqlite3_mprintf("%s-wal", d->path);
+  char *name = string_new("%s-wal", d->path);
   struct stat st;
-  size_t bytes = name && stat(name, &st) == 0 ? (size_t)st.st_size : 0;
-  sqlite3_free(name);
+  size_t bytes = stat(name, &st) == 0 ? (size_t)st.st_size : 0;
+  free(name);
   return bytes;
 }
 
@@ -452,7 +452,7 @@ void db_sync_names(struct db *d) {
 
 void db_sync_wal(struct db *d) {
   db_sync_names(d); // else the power may take the WAL with all that is in it
-  char *name = sqlite3_mprintf("%s-wal", d->path);
-  if (name) file_sync(name);
-  sqlite3_free(name);
+  char *name = string_new("%s-wal", d->path);
+  file_sync(name);
+  free(name);
 }
