@@ -18,11 +18,15 @@
 #include "common/store/files/freeze.h"
 #include "common/store/files/disk_space.h"
 
+static bool no_room(struct node *n, struct error *err) {
+  return error_set(err, ERR_OutOfDiskSpace,
+                   "the disk of %s is full: nothing is changed there until %d MiB are free "
+                   "in the file system of its data directory",
+                   n->host_port, FULL_BYTES >> 20);
+}
+
 static bool has_room(struct node *n, struct error *err) {
-  return !store_is_full(n->store) || error_set(err, ERR_OutOfDiskSpace,
-                                               "the disk of %s is full: nothing is changed there until %d MiB are free "
-                                               "in the file system of its data directory",
-                                               n->host_port, FULL_BYTES >> 20);
+  return !store_is_full(n->store) || no_room(n, err);
 }
 
 // --- fsync ---
@@ -42,12 +46,15 @@ static bool lock(struct request *r, struct error *err) {
 static bool flush(struct request *r, struct error *err) {
   struct node *n = request_node(r);
   if (!mutex_lock(r->op, &n->own->fsync_locking, err)) return false;
+  bool ok = true;
   if (!n->own->fsync_locks) {
     store_complete_indexes(r->op, n->store);
-    (void)store_snapshot(r->op, n->store); // fails only with its operation
+    // The disk may have filled since has_room() measured it, and a snapshot would wait for space without a limit.
+    ok = store_may_commit(n->store) || no_room(n, err);
+    if (ok) (void)store_snapshot(r->op, n->store); // fails only with its operation
   }
   mutex_unlock(&n->own->fsync_locking);
-  return op_check(r->op, err);
+  return ok && op_check(r->op, err);
 }
 
 static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
@@ -56,6 +63,7 @@ static bool fsync_run(struct request *r, bson_t *reply, struct error *err) {
   if (state != MEMBER_PRIMARY && state != MEMBER_SECONDARY)
     return error_set(err, ERR_NotPrimaryOrSecondary, "this member is neither primary nor secondary");
   if (!has_room(n, err)) return false;
+  if (!store_may_commit(n->store)) return no_room(n, err);
   if (!doc_bool(r->body, "lock", false))
     return flush(r, err) && BSON_APPEND_INT32(reply, "numFiles", 1); // as MongoDB, of any number
   if (!lock(r, err)) return false;
