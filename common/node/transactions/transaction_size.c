@@ -35,10 +35,21 @@ static bool add_memory(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-static bool fits_on_disk(const struct transaction *t, size_t bytes, struct error *err) {
-  if (!write_has_parts(t->write) || store_free_bytes(t->node->store) / DISK_COPIES >= bytes) return true;
+static bool add_changes(void *ctx, const void *key, size_t len, void *value) {
+  const struct transaction *t = value;
+  uint32_t changes;
+  if (t->write) *(size_t *)ctx += write_bytes(t->write, &changes);
+  return true;
+}
+
+// All open transactions count, because they can commit at the same time.
+static bool fits_on_disk(const struct transaction *t, struct error *err) {
+  size_t bytes = 0;
+  if (!write_has_parts(t->write)) return true;
+  map_each(t->node->own->transactions->by_lsid, add_changes, &bytes);
+  if (store_free_bytes(t->node->store) / DISK_COPIES >= bytes) return true;
   return error_set(err, ERR_OutOfDiskSpace,
-                   "The file system of the data directory needs %zu MiB of free space to commit this transaction",
+                   "The file system of the data directory needs %zu MiB of free space to commit the open transactions",
                    bytes * DISK_COPIES >> 20);
 }
 
@@ -58,7 +69,7 @@ bool transaction_has_room(struct transaction *t, struct error *err) {
   if (changes % RECOUNT_CHANGES && own < t->counted_bytes + RECOUNT_BYTES) return true;
   t->counted_bytes = own;
   map_each(all->by_lsid, add_memory, &total);
-  if (total < limit) return fits_on_disk(t, bytes, err);
+  if (total < limit) return fits_on_disk(t, err);
   return error_set(err, ERR_WriteConflict,
                    "The open transactions take more than %zu MiB of memory. :: Please retry your "
                    "operation or multi-document transaction.",
