@@ -7,6 +7,7 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/probe.h"
 
 enum {
   FRESH_MS = 1000,
@@ -78,6 +79,7 @@ static struct user read_user(struct operation *op, struct arena *a, const char *
 }
 
 static bool ask(struct operation *op, struct user_cache *c, const char *id, struct error *err) {
+  fiber_end_probe(op->loop); // the user is stored data
   uint64_t question = ++c->questions;
   int64_t now = loop_now_ms(op->loop);
   const bson_t *doc;

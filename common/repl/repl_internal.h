@@ -222,6 +222,8 @@ void roles_set_state(struct repl *r, enum member_state s);
 
 // --- state.c ---
 const char *member_state_name(enum member_state s);
+// Returns true if a leader has lost its leadership during a long step, and roles_follow() has not run yet.
+bool roles_are_outdated(const struct repl *r);
 // Aborts unless the member is in one of the states listed at struct repl.
 void repl_check_state(const struct repl *r);
 

@@ -33,8 +33,13 @@ enum member_state repl_state(const struct repl *r) {
   return r->role.state == MEMBER_PRIMARY && r->role.unconfirmed ? MEMBER_SECONDARY : r->role.state;
 }
 
+bool roles_are_outdated(const struct repl *r) {
+  return r->apply.unsettled &&
+         (consensus_role(r->consensus) != CONSENSUS_LEADER || consensus_term(r->consensus) != r->role.leading);
+}
+
 bool repl_in_office(const struct repl *r) {
-  return r->role.state == MEMBER_PRIMARY && !r->shutdown.stopping;
+  return r->role.state == MEMBER_PRIMARY && !r->shutdown.stopping && !roles_are_outdated(r);
 }
 
 bool repl_is_primary(const struct repl *r) {

@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/net/loop/atomic.h"
+#include "common/net/loop/probe.h"
 #include "common/net/server/cut.h"
 
 enum {
@@ -77,7 +78,7 @@ struct fiber *fiber_start(struct loop *l, const char *name, void (*fn)(void *arg
   f->fn = fn;
   f->arg = arg;
   f->memory = NULL;
-  f->parked = f->token = false;
+  f->parked = f->token = f->probe = false;
   size_t n = strnlen(name, sizeof f->name - 1);
   memcpy(f->name, name, n);
   f->name[n] = 0;
@@ -118,7 +119,6 @@ static void fiber_end(struct loop *l, struct fiber *f) {
 
 static void fiber_run(struct loop *l, struct fiber *f) {
   l->current = f;
-  l->steps++;
   f->long_work = false;
   log_set_context(f->name);
   memory_charge_to(f->memory);
@@ -170,7 +170,7 @@ static bool short_work_is_next(const struct loop *l) {
 
 void fiber_join_writers(struct loop *l) {
   atomic_section_forbid();
-  if (!short_work_is_next(l) && !l->writers.first) return;
+  if (l->alone || (!short_work_is_next(l) && !l->writers.first)) return;
   struct fiber *f = l->current;
   if (!l->writers.first) l->writers_due_us = clock_mono_us() + WRITERS_WAIT_US;
   list_add(&l->writers, f);
@@ -178,8 +178,24 @@ void fiber_join_writers(struct loop *l) {
 }
 
 void fiber_breathe(struct loop *l) {
+  const char *section = atomic_section_begin(NULL); // a probe may wait although this fiber must not
+  struct memory_account *account = memory_charge_to(NULL);
   l->alone = l->current;
   stack_leave(&l->current->stack);
+  memory_charge_to(account);
+  atomic_section_end(&section);
+}
+
+void fiber_make_probe(struct fiber *f) {
+  f->probe = true;
+}
+
+void fiber_end_probe(struct loop *l) {
+  struct fiber *f = l->current;
+  f->probe = false;
+  if (!l->alone) return;
+  list_add(&l->ready, f);
+  stack_leave(&f->stack);
 }
 
 // --- the loop ---
@@ -230,9 +246,21 @@ struct loop *loop_new(void) {
   return l;
 }
 
+// Runs the probes of a list. The other fibers keep their order.
+static void run_probes(struct loop *l, struct fiber_list *list) {
+  struct fiber_list all = *list, probes = {0};
+  *list = (struct fiber_list){0};
+  for (struct fiber *f; (f = list_take(&all));) list_add(f->probe ? &probes : list, f);
+  for (struct fiber *f; (f = list_take(&probes));) fiber_run(l, f);
+}
+
 // Goes on with who breathes. false: it still does.
 static bool run_alone(struct loop *l) {
   struct fiber *f = l->alone;
+  if (f) {
+    run_probes(l, &l->writers);
+    run_probes(l, &l->ready);
+  }
   l->alone = NULL;
   if (f) fiber_run(l, f);
   if (!l->alone && l->posted_waits) run_posted(&l->posted_async);
@@ -241,6 +269,7 @@ static bool run_alone(struct loop *l) {
 
 static struct fiber *take_next(struct loop *l) {
   bool write = l->writers.first && (!short_work_is_next(l) || clock_mono_us() >= l->writers_due_us);
+  l->steps++;
   return list_take(write ? &l->writers : &l->ready);
 }
 

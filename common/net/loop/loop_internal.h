@@ -16,6 +16,7 @@ struct fiber {
   void *arg;
   bool parked, token;            // token: fiber_ready() came while it was not parked
   bool long_work;                // it is ready because it has yielded
+  bool probe;                    // see probe.h
   struct fiber *next;            // in one of the loop's lists
   struct memory_account *memory; // charged while the fiber runs; NULL if it runs no command
   char name[24];
@@ -40,13 +41,13 @@ struct loop {
   uv_loop_t uv;
   struct context context; // the scheduler's own, while a fiber runs
   struct fiber *current;
-  struct fiber *alone;       // breathes: nobody else runs before it does
+  struct fiber *alone;       // breathes: only probes run before it does
   struct fiber_list ready;   // run in this turn
   struct fiber_list writers; // run when no short work is ready: fiber_join_writers()
   struct fiber_list yielded; // run after the next look at the network
   struct fiber_list idle;    // ended fibers, kept with their stacks for the next ones
   int64_t writers_due_us;
-  uint64_t steps; // how often a fiber was resumed
+  uint64_t steps; // grows before a fiber is resumed, except after a breath and for probes during one
   size_t n_fibers, n_idle;
   size_t least_idle; // since the last trim: so many were not needed
   bool stopping;

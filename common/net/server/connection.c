@@ -13,6 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/net/loop/loop_internal.h"
+#include "common/net/loop/probe.h"
 #include "common/net/security/security.h"
 #include "common/net/server/balanced.h"
 #include "proto/reply.h"
@@ -22,6 +23,7 @@ enum {
   OUTPUT_BYTES = 1024 * 1024, // the next request waits while more than this is unsent
   RAW_OUTPUT_BYTES = 64 * 1024 * 1024,
   KEEPALIVE_SECONDS = 120,
+  PROBE_BYTES = 4096, // a larger request is no ping or hello
 };
 
 static void proceed(struct connection *c);
@@ -236,6 +238,22 @@ static void refuse(struct connection *c, int32_t response_to, int32_t opcode, bo
   bson_destroy(&reply);
 }
 
+static bool is_one_of(const char *name, const char *const *names) {
+  while (*names && strcmp(name, *names) != 0) names++;
+  return *names != NULL;
+}
+
+// Returns true if the command is a ping or hello that needs no stored data (probe.h).
+static bool is_probe(const bson_t *body) {
+  static const char *const commands[] = {"ping", "hello", "isMaster", "ismaster", NULL};
+  static const char *const need_data[] = {"txnNumber", "speculativeAuthenticate", "saslSupportedMechs", NULL};
+  bson_iter_t it;
+  if (!bson_iter_init(&it, body) || !bson_iter_next(&it) || !is_one_of(bson_iter_key(&it), commands)) return false;
+  while (bson_iter_next(&it))
+    if (is_one_of(bson_iter_key(&it), need_data)) return false;
+  return true;
+}
+
 static void answer(struct connection *c, struct operation *op) {
   struct server *s = c->server;
   struct error err;
@@ -254,6 +272,7 @@ static void answer(struct connection *c, struct operation *op) {
   }
   c->expects_reply = !(m.opcode == OP_MSG && m.flags & MSG_MORE_TO_COME);
   if (c->gone && c->expects_reply) return; // nobody is there any more; what expects no reply is done all the same
+  if (!is_probe(&m.body)) fiber_end_probe(s->loop);
   bson_t reply = BSON_INITIALIZER;
   s->handler(s->ctx, op, c, &m, &reply);
   if (c->expects_reply && !bson_empty(&reply)) {
@@ -288,6 +307,7 @@ static void start_request(struct connection *c) {
   c->server->traffic.requests++;
   c->expects_reply = true; // until the message has been parsed
   c->op = operation_start(c->server->loop, c->name, run_request, c);
+  if (c->request.len <= PROBE_BYTES) fiber_make_probe(c->op->fiber); // until answer() has parsed it
   if (c->server->closing) operation_kill(c->op, c->server->closing_code);
 }
 
