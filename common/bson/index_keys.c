@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/breath.h"
 #include "common/base/memory.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
@@ -70,6 +71,7 @@ static bool refuse_hashed_array(const char *path, const char *end, struct error 
 }
 
 bool index_keys_add(struct arena *a, struct index_keys *to, const struct buf *key, struct error *err) {
+  breath_tick();
   to->bytes += key->len + INDEX_KEY_OVERHEAD;
   if (to->bytes > INDEX_KEYS_MAX_BYTES && !to->unlimited)
     return error_set(err, ERR_CannotBuildIndexKeys, "The keys of the document in one index exceed the limit of %d MB",

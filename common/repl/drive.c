@@ -12,12 +12,14 @@
 #include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
+#include "common/repl/breathe.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/log/groups.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/service/faults/faults.h"
+#include "common/store/entry_cost.h"
 
 enum {
   READ_ENTRIES = 256,
@@ -73,12 +75,15 @@ static uint64_t last_applicable(const struct repl *r) {
 }
 
 // Only the applier's fiber takes such an entry.
-static bool is_long(const struct entry *e) {
-  return e->len > (size_t)tunables.long_entry_bytes || group_is_part(e, NULL);
+static bool is_long(const struct repl *r, const struct entry *e) {
+  bson_t doc;
+  if (e->type != ENTRY_COMMAND) return false;
+  entry_doc(e, &doc);
+  return e->len > (size_t)tunables.long_entry_bytes || group_is_part(e, NULL) || store_may_take_long(r->store, &doc);
 }
 
 // The others of the set are heard and answered while a large transaction is applied: it can take as long as an
-// election. invariant: no fiber sees a part of it, and roles stay as they are.
+// election. invariant: only probes run, which see no part of it, and roles stay as they are.
 static void breathe(void *ctx) {
   struct repl *r = ctx;
   r->apply.mid_entry = true;
@@ -89,7 +94,7 @@ static void breathe(void *ctx) {
 static void apply_document(struct repl *r, uint64_t index, const struct entry *e) {
   bson_t doc;
   entry_doc(e, &doc);
-  store_apply_long(r->store, index, &doc, is_long(e) ? breathe : NULL, r);
+  store_apply_long(r->store, index, &doc, r->apply.fiber_runs ? breathe : NULL, r);
   config_applied(r, &doc);
   r->apply.last = (struct optime){.ts = entry_ts(&doc), .term = (int64_t)e->term, .index = index};
   bson_iter_t it;
@@ -249,6 +254,7 @@ static void applier(struct operation *op, void *arg) {
 }
 
 static void apply_committed(struct repl *r) {
+  if (r->apply.mid_entry) return;
   if (repl_holds_changes(r)) { // the applier may sleep
     raft_log_release(r->log, repl_confirmed(r));
     event_signal(&r->progressed);
@@ -258,7 +264,8 @@ static void apply_committed(struct repl *r) {
   bool all = !store_holds(r->store);
   while (all && r->apply.index < last_applicable(r)) {
     struct entry *e = raft_log_get(r->log, r->apply.index + 1);
-    all = e && !is_long(e) && !is_held(r, e) && !is_deferred(r, e) && clock_mono_us() - start < tunables.apply_slice_us;
+    all = e && !is_long(r, e) && !is_held(r, e) && !is_deferred(r, e) &&
+          clock_mono_us() - start < tunables.apply_slice_us;
     if (all) apply_next(r, e);
   }
   if (!all) r->apply.fiber_runs = repl_job(r, "applier", applier, r) != NULL;
@@ -293,6 +300,7 @@ void drive_settle(struct repl *r) {
     r->apply.unsettled = true;
   } else {
     ATOMIC_SECTION();
+    r->apply.unsettled = false;
     elections_follow(r);
     roles_follow(r);
     full_disk_notice(r);
@@ -300,6 +308,12 @@ void drive_settle(struct repl *r) {
     repl_check_state(r);
   }
   set_timer(r);
+}
+
+void repl_breathe(void *repl) {
+  struct repl *r = repl;
+  breathe(r);
+  if (r->apply.unsettled) (void)uv_timer_start(&r->timer, on_timer, 1, 0); // which settles after the caller's step
 }
 
 void drive_durable(void *ctx, size_t votes, size_t appends, bool installed) {
@@ -327,5 +341,5 @@ void drive_receive(struct repl *r, const struct consensus_message *m) {
 
 uint64_t drive_propose(void *repl, struct entry *e) {
   struct repl *r = repl;
-  return r->consensus ? consensus_propose(r->consensus, drive_now(), e) : 0;
+  return r->consensus && !roles_are_outdated(r) ? consensus_propose(r->consensus, drive_now(), e) : 0;
 }

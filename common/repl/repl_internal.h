@@ -48,8 +48,8 @@ struct repl_apply {
   int64_t last_wall_ms;
   uint64_t replay_target; // the member serves nothing until this index is applied; 0 once it is
   bool fiber_runs;        // the applier fiber is applying entries that the fast path left
-  bool mid_entry;         // the applier is inside a large entry, so nothing may read or write the store
-  bool unsettled;         // Raft has had an event during that entry, and the member's role has not followed it yet
+  bool mid_entry;         // a fiber pauses inside a long step, so nothing may read or write the store
+  bool unsettled;         // Raft has had an event during that step, and the member's role has not followed it yet
   uint64_t pending_at;    // a commit index that lies inside an entry group, which has to wait for a higher one
   uint64_t asked_for;     // time of the last entry whose commit this secondary requested for a waiting reader
   uint64_t news;          // counts the wake-ups of readers that no applied entry caused

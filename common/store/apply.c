@@ -5,6 +5,7 @@
 // if its descriptors are needed for another file (touched.c).
 #include <string.h>
 
+#include "common/base/breath.h"
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
@@ -196,16 +197,7 @@ static void apply_change(struct store *s, const struct change *c) {
 struct application {
   struct store *store;
   const uint8_t *end; // of the entry's list
-  void (*pause)(void *ctx);
-  void *ctx;
-  int64_t since_us; // the last pause
 };
-
-static void pause_if_due(struct application *a) {
-  if (!a->pause || clock_mono_us() - a->since_us < tunables.apply_pause_us) return;
-  a->pause(a->ctx);
-  a->since_us = clock_mono_us();
-}
 
 static bool apply_next(void *ctx, const struct change *c) {
   struct application *a = ctx;
@@ -213,7 +205,7 @@ static bool apply_next(void *ctx, const struct change *c) {
   a->store->change++;
   apply_change(a->store, c);
   arena_reset(a->store->arena);
-  pause_if_due(a);
+  breath_pause_if_due();
   return true;
 }
 
@@ -245,13 +237,15 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   s->entry_wall = doc_get(entry, "wall", &wall) && BSON_ITER_HOLDS_DATE_TIME(&wall) ? bson_iter_date_time(&wall) : 0;
   bson_t list;
   int64_t start_us = clock_mono_us();
-  struct application a = {.store = s, .pause = pause, .ctx = ctx, .since_us = start_us};
+  struct application a = {.store = s};
+  breath = (struct breath){.pause = pause, .ctx = ctx, .since_us = start_us};
   s->policy.entry_bytes = entry->len;
   s->policy.entry_documents = 0;
   s->entry_ms = start_us / 1000;
   if (doc_doc(entry, "c", &list)) a.end = bson_get_data(&list) + list.len - 1;
   s->policy.bulk_entry = a.end && is_bulk(&list);
   changes_each(entry, apply_next, &a);
+  breath = (struct breath){0};
   s->policy.apply_us += clock_mono_us() - start_us;
   s->policy.single_writes += s->policy.entry_documents == 1;
   store_end_entry(s);

@@ -7,12 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/breath.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/net/loop/atomic.h"
 #include "common/node/indexes/key_owners.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/query/index/index_form.h"
+#include "common/repl/breathe.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view.h"
 
@@ -276,9 +279,11 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
   if (before && !(i->ready ? index_form_stored_keys : index_form_keys)(a, i->form, before, &old, err))
     return STEP_FAILED;
   for (size_t k = 0; k < old.n; k++) {
+    breath_tick();
     if (!contains(&new, old.keys[k]) && !write_lock_unique(b->w, c, i->id, old.keys[k])) return STEP_WAIT;
   }
   for (size_t k = 0; k < new.n; k++) {
+    breath_tick();
     if (contains(&old, new.keys[k])) continue;
     if (!collation_check_available(i->form->collation, err)) return STEP_FAILED;
     if (!write_lock_unique(b->w, c, i->id, new.keys[k])) return STEP_WAIT;
@@ -305,6 +310,8 @@ enum { KEPT_KEY_BYTES = 1 << 20 };
 enum step unique_check(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after, int64_t rid,
                        struct error *err) {
   enum step step = check_id(b, c, before, after, err);
+  ATOMIC_SECTION();
+  breath = (struct breath){.pause = repl_breathe, .ctx = b->n->repl}; // a document can have millions of keys
   for (size_t k = 1; k < c->n_indexes && step == STEP_DONE; k++) {
     const struct index *i = c->indexes[k];
     if (!i->unique && !i->prepare_unique && (!after || !may_refuse(c, i, after, !before))) continue;
@@ -313,5 +320,6 @@ enum step unique_check(struct batch *b, struct collection *c, const bson_t *befo
         arena_bytes(b->scratch) > KEPT_KEY_BYTES ? arena_new() : NULL;
     step = check_index(b, own ? own : b->scratch, c, i, before, after, rid, err);
   }
+  breath = (struct breath){0};
   return step;
 }

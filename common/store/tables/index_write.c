@@ -4,6 +4,7 @@
 // stays, and the index is marked as having a conflict.
 #include "common/store/tables/index_write.h"
 
+#include "common/base/breath.h"
 #include "common/base/invariant.h"
 
 size_t index_rows_bytes(const struct table_index *i) {
@@ -29,6 +30,7 @@ void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc,
 }
 
 static size_t note_key(struct table_index *i, struct key k) {
+  breath_tick();
   bool append = i->highest.len && key_compare(k, (struct key){i->highest.data, i->highest.len}) > 0;
   if (append || !i->highest.len) {
     buf_clear(&i->highest);
@@ -63,6 +65,7 @@ static bool insert_key(struct table *t, struct table_index *i, struct key k, int
 }
 
 void index_erase_key(struct table *t, struct table_index *i, struct key k, int64_t rid) {
+  breath_tick();
   if (!i->erase) {
     i->erase = t->prefixed ? db_preparef(t->db, "DELETE FROM index_%u_%u WHERE key = ? AND rid = ?", t->file, i->id)
                            : db_preparef(t->db, "DELETE FROM index_%u WHERE key = ? AND rid = ?", i->id);
@@ -117,6 +120,7 @@ void table_write_sorted(struct table *t, struct table_index *i, const struct ind
   for (; n >= INDEX_ROWS; rows += INDEX_ROWS, n -= INDEX_ROWS) {
     sqlite3_stmt *s = inserting_rows(t, i);
     for (int k = 0; k < INDEX_ROWS; k++) {
+      breath_tick();
       bind_key(s, 2 * k + 1, rows[k].key);
       sqlite3_bind_int64(s, 2 * k + 2, rows[k].rid);
     }

@@ -1,4 +1,5 @@
 // Decides which new rows wait, and writes them in sweeps. See pending_rows.h.
+#include "common/base/breath.h"
 #include "common/base/invariant.h"
 #include "common/base/tunables.h"
 #include "common/store/tables/table.h"
@@ -44,6 +45,7 @@ bool pending_rows_add(struct table *t, struct table_index *i, const struct index
   if (rid < p->sweep.end_rid || !may_postpone(t, i, keys)) return false;
   table_note_traits(i, keys);
   for (size_t n = 0; n < keys->n; n++) {
+    breath_tick();
     if (!row_set_add(p->set, (struct index_row){keys->keys[n], rid})) continue;
     i->entries++;
     i->key_bytes += (int64_t)keys->keys[n].len;

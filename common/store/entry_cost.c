@@ -1,0 +1,40 @@
+// See entry_cost.h.
+#include "common/store/entry_cost.h"
+
+#include <string.h>
+
+#include "common/base/tunables.h"
+#include "common/store/internal.h"
+
+enum { KEY_BYTES = 8 }; // an array element or a word takes about this much of a document
+
+struct estimate {
+  struct store *store;
+  int64_t keys;
+};
+
+// Returns how many keys the indexes have beyond one for each document. One stored document can have all of them.
+static int64_t surplus_keys(const struct table *t) {
+  int64_t keys = 0;
+  for (size_t n = 0; n < t->n_indexes; n++)
+    if (t->indexes[n]->entries > t->count) keys += t->indexes[n]->entries - t->count;
+  return keys;
+}
+
+static bool add_change(void *ctx, const struct change *c) {
+  struct estimate *e = ctx;
+  const struct store_file *f = c->file ? file_find(e->store, c->file) : NULL;
+  if (!f) return true;
+  const struct table *t = &f->table;
+  int64_t bytes = c->patch.data ? (int64_t)patch_new_size(c->patch) : c->raw.len;
+  int64_t indexes = (int64_t)t->n_indexes - t->own_id; // an _id has one key
+  e->keys += !strcmp(c->kind, "build") ? t->bytes / KEY_BYTES : bytes / KEY_BYTES * indexes;
+  if (c->rid < t->next_rid) e->keys += surplus_keys(t); // it may replace or delete stored documents
+  return e->keys <= tunables.long_entry_keys;
+}
+
+bool store_may_take_long(struct store *s, const bson_t *entry) {
+  struct estimate e = {.store = s};
+  changes_each(entry, add_change, &e);
+  return e.keys > tunables.long_entry_keys;
+}
