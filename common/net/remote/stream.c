@@ -4,6 +4,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/remote_internal.h"
+#include "common/net/remote/stream_reply.h"
 #include "proto/reply.h"
 
 enum { BACKLOG_BYTES = 64 * 1024 * 1024 };
@@ -13,7 +14,7 @@ struct stream {
   struct stream *next, *prev;
   struct arena *arena;
   const char *host, *db;
-  const bson_t *hello;
+  const bson_t *hello, *reply;
   void (*on_open)(void *ctx);
   void (*on_data)(void *ctx, const uint8_t *data, size_t len);
   void (*on_close)(void *ctx);
@@ -63,8 +64,15 @@ static bool connect_stream(struct operation *op, struct stream *s, struct error 
   const bson_t *reply;
   struct remote_command cmd = {.db = s->db, .body = s->hello};
   s->channel = channel_open(op, s->host, s->remotes->scratch, NULL, until_ms, err);
-  return s->channel && log_in(op, s->remotes, s->channel, s->host, until_ms, err) &&
-         exchange(op, s->remotes, s->channel, &cmd, until_ms, &sent, &reply, err) && reply_check(reply, op->arena, err);
+  bool ok = s->channel && log_in(op, s->remotes, s->channel, s->host, until_ms, err) &&
+            exchange(op, s->remotes, s->channel, &cmd, until_ms, &sent, &reply, err) &&
+            reply_check(reply, op->arena, err);
+  if (ok) s->reply = doc_copy(s->arena, reply);
+  return ok;
+}
+
+const bson_t *stream_reply(const struct stream *s) {
+  return s->reply;
 }
 
 static void open_stream(struct operation *op, void *arg) {

@@ -180,6 +180,7 @@ static bool stream_run(struct request *r, bson_t *reply, struct error *err) {
   if (!r->conn)
     return error_set(err, ERR_IllegalOperation,
                      "_raftStream takes a connection over: it cannot be run in another command");
+  repl_identity(request_node(r)->repl, reply);
   return repl_accept(request_node(r)->repl, r->conn, r->body, err);
 }
 

@@ -15,6 +15,8 @@
 #include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/stream_reply.h"
+#include "common/repl/consensus/log_format.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/send_window.h"
@@ -40,6 +42,10 @@ struct peer {
   struct stream *out;
   bool open, reading;        // reading: a job fetches entries for it from the disk
   struct send_window window; // of `out`
+  int64_t format;            // of the member at the other end of `out` (log_format.h); 0 = not known yet
+  uint64_t connections;      // how often `out` has opened
+  bool asking;               // a job is finding out the format
+  struct buf waiting;        // the messages that may be sent only when the format is known
   int64_t retry_at, heard;
   struct consensus_message acknowledged; // the last successful append result that was sent to it; term 0 = none
   int64_t answered;                      // loop_now_ms() of the last append result that was sent to it
@@ -108,8 +114,35 @@ int64_t transport_heard(const struct transport *t, uint64_t id) {
 
 // --- sending ---
 
+static void set_format(struct peer *p, int64_t format) {
+  p->format = format;
+  if (format >= LOG_FORMAT && p->waiting.len) stream_send(p->out, p->waiting.data, p->waiting.len);
+  buf_free(&p->waiting);
+  if (format < LOG_FORMAT)
+    log_warn("REPL", "A member runs an older release; this member will not replicate to it until it is upgraded",
+             "host:s logFormat:l requiredLogFormat:d", p->host, format, LOG_FORMAT);
+}
+
+static void ask_format(struct operation *op, void *arg) {
+  struct peer *p = arg;
+  uint64_t connection = p->connections;
+  int64_t format = log_format_of_old_member(op, p->t->r->remotes, p->host);
+  if (!format) (void)op_sleep(op, RETRY_MS, NULL);
+  if (format && p->open && p->connections == connection && !p->format) set_format(p, format);
+  p->asking = false;
+}
+
+static void need_format(struct peer *p) {
+  if (p->open && !p->format && !p->asking) p->asking = repl_job(p->t->r, "replFormat", ask_format, p) != NULL;
+}
+
 static void on_open(void *ctx) {
-  ((struct peer *)ctx)->open = true;
+  struct peer *p = ctx;
+  int64_t format = doc_i64(stream_reply(p->out), LOG_FORMAT_FIELD, 0);
+  p->open = true;
+  p->connections++;
+  if (format) set_format(p, format);
+  need_format(p);
 }
 
 static void on_answer(void *ctx, const uint8_t *data, size_t len) {
@@ -117,6 +150,7 @@ static void on_answer(void *ctx, const uint8_t *data, size_t len) {
 }
 
 static void peer_free(struct peer *p) {
+  buf_free(&p->waiting);
   free(p->host);
   free(p);
 }
@@ -129,6 +163,8 @@ static void on_close(void *ctx) {
   }
   p->out = NULL;
   p->open = false;
+  p->format = 0; // another release may answer next
+  buf_free(&p->waiting);
   p->window = (struct send_window){0};
   p->retry_at = loop_now_ms(p->t->r->loop) + RETRY_MS;
 }
@@ -149,10 +185,21 @@ static void open_stream(struct peer *p) {
   bson_destroy(&hello);
 }
 
+// Returns true if only a leader or a candidate sends the encoded message.
+static bool claims_leadership(const struct buf *bytes) {
+  uint8_t kind = bytes->data[4];
+  return kind == RAFT_MSG_APPEND || kind == RAFT_MSG_VOTE || kind == RAFT_MSG_SNAPSHOT || kind == RAFT_MSG_TIMEOUT_NOW;
+}
+
 static void peer_send(struct peer *p, const struct buf *bytes) {
   open_stream(p);
-  if (p->out && stream_backlog(p->out) < (p->open ? BACKLOG_BYTES : PENDING_BYTES))
+  if (!p->out) return;
+  if (p->format < LOG_FORMAT && claims_leadership(bytes)) {
+    if (!p->format && p->waiting.len < PENDING_BYTES) buf_add(&p->waiting, bytes->data, bytes->len);
+    need_format(p);
+  } else if (stream_backlog(p->out) < (p->open ? BACKLOG_BYTES : PENDING_BYTES)) {
     stream_send(p->out, bytes->data, bytes->len);
+  }
 }
 
 // Sends, or holds back while a vote is not on disk yet.
@@ -191,7 +238,7 @@ static void send_encoded(struct peer *p, const struct consensus_message *m) {
 
 // Entries are neither read nor encoded for a member that is away or does not read: a later append brings them.
 static bool takes_entries(const struct peer *p) {
-  return p->open && stream_backlog(p->out) < BACKLOG_BYTES;
+  return p->format >= LOG_FORMAT && stream_backlog(p->out) < BACKLOG_BYTES;
 }
 
 // Sends entries in messages of a bounded size.
@@ -324,7 +371,7 @@ void transport_keep(struct transport *t, const struct members *m) {
     if (m->list[i].id != t->r->id) (void)need_peer(t, m->list[i].id, m->list[i].address);
   for (size_t i = t->n_peers; i-- > 0 && !t->holding;) {
     struct peer *p = t->peers[i];
-    if (p->reading || members_find(m, p->id) || (p->heard >= 0 && now - p->heard < FORGET_MS)) continue;
+    if (p->reading || p->asking || members_find(m, p->id) || (p->heard >= 0 && now - p->heard < FORGET_MS)) continue;
     t->peers[i] = t->peers[--t->n_peers];
     p->t = NULL;
     if (p->out)

@@ -74,6 +74,7 @@ static bool bootstrap_run(struct request *r, bson_t *reply, struct error *err) {
 }
 
 static bool stream_run(struct request *r, bson_t *reply, struct error *err) {
+  repl_identity(((struct member_process *)r->daemon)->r, reply);
   return repl_accept(((struct member_process *)r->daemon)->r, r->conn, r->body, err);
 }
 
