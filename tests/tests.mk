@@ -44,7 +44,7 @@ define integration_rule
 $(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(patsubst %.c,$(BUILD)/obj/%.o,$(INTEGRATION_SUPPORT)) $(LINK)
 	@mkdir -p $$(@D)
 	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) -o $$@ $$^ $(LDLIBS_ALL) $(shell pkg-config --libs libmongoc-1.0 2>/dev/null) -lcmocka
+	@$(CC) $(LDFLAGS) -Wl,--wrap=_cmocka_run_group_tests -o $$@ $$^ $(LDLIBS_ALL) $(shell pkg-config --libs libmongoc-1.0 2>/dev/null) -lcmocka
 endef
 $(foreach t,$(INTEGRATION_SOURCES),$(eval $(call integration_rule,$(t))))
 
@@ -60,7 +60,7 @@ CHAOS_SOURCES := $(sort $(wildcard tests/chaos/*.c))
 CHAOS_CHECKS := $(filter tests/chaos/test_%,$(CHAOS_SOURCES))
 CHAOS_OFFICE := tests/chaos/admin_documents.c tests/chaos/admin_commands.c
 CHAOS_MAINS := tests/chaos/chaos.c tests/chaos/administrator.c $(CHAOS_OFFICE)
-CHAOS_PARTS := $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out $(CHAOS_CHECKS) $(CHAOS_MAINS),$(CHAOS_SOURCES)) tests/integration/harness.c)
+CHAOS_PARTS := $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out $(CHAOS_CHECKS) $(CHAOS_MAINS),$(CHAOS_SOURCES)) tests/integration/harness.c tests/integration/evidence.c)
 CHAOS_TESTS := $(patsubst tests/chaos/%.c,$(BUILD)/chaos/%,$(CHAOS_CHECKS))
 $(BUILD)/obj/tests/chaos/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
 $(BUILD)/chaos/administrator: $(patsubst %.c,$(BUILD)/obj/%.o,$(CHAOS_OFFICE))

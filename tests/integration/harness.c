@@ -23,6 +23,8 @@
 
 #include <cmocka.h>
 
+#include "tests/integration/evidence.h"
+
 enum {
   START_TIMEOUT_MS = 60000,
   END_TIMEOUT_MS = 30000,
@@ -169,6 +171,7 @@ static void as_a_fresh_program(const sigset_t *mask) {
 void process_launch(struct process *p) {
   sigset_t all, mask;
   assert_int_equal(p->pid, 0);
+  evidence_note_daemon(p);
   (void)sigfillset(&all);
   (void)pthread_sigmask(SIG_SETMASK, &all, &mask);
   p->pid = fork();
@@ -291,6 +294,7 @@ static bool run_command(mongoc_client_t *c, const char *db, bson_t *reply, const
                         bson_error_t *why) {
   bson_t *doc = parse(fmt, ap);
   bool ok = mongoc_client_command_simple(c, db, doc, NULL, reply, why);
+  if (reply) evidence_note_reply(reply);
   bson_destroy(doc);
   return ok;
 }

@@ -15,6 +15,7 @@
 #include <cmocka.h>
 
 #include "proto/message.h"
+#include "tests/integration/evidence.h"
 
 enum { CALL_MS = 30000 };
 
@@ -63,6 +64,7 @@ bool raw_receive(struct raw *r, int ms, bson_t *reply, uint32_t *flags, int32_t 
   size_t len;
   struct error err;
   bson_init(reply);
+  evidence_note_reply(reply);
   if (!read_bytes(r, header, sizeof header, end) || !message_length(header, &len, &err)) return false;
   uint8_t *data = malloc(len);
   memcpy(data, header, sizeof header);
@@ -72,6 +74,7 @@ bool raw_receive(struct raw *r, int ms, bson_t *reply, uint32_t *flags, int32_t 
   if (ok) {
     bson_destroy(reply);
     bson_copy_to(&m.body, reply);
+    evidence_note_reply(reply);
     if (flags) *flags = m.flags;
     if (id) *id = m.request_id;
     if (response_to) *response_to = m.response_to;
