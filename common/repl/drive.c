@@ -19,6 +19,7 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/service/faults/faults.h"
+#include "common/store/backpressure.h"
 #include "common/store/entry_cost.h"
 
 enum {
@@ -72,6 +73,10 @@ struct consensus_output drive_output(struct repl *r) {
 static uint64_t last_applicable(const struct repl *r) {
   uint64_t commit = consensus_commit(r->consensus), durable = raft_log_durable(r->log);
   return commit < durable ? commit : durable;
+}
+
+static bool store_holds(struct store *s) {
+  return store_why_wait(s, WORK_APPLYING, 0) != WAIT_NONE;
 }
 
 // Only the applier's fiber takes such an entry.
@@ -243,7 +248,7 @@ static void applier(struct operation *op, void *arg) {
     } else {
       apply_from_disk(op, r, entries);
     }
-    bool behind = store_behind(r->store);
+    bool behind = store_why_wait(r->store, WORK_CATCHING_UP, 0) != WAIT_NONE;
     if (!behind && !op_yield_due(op)) continue;
     announce(r);
     if (behind ? !op_sleep(op, BEHIND_MS, &err) : !op_yield(op, &err)) break;

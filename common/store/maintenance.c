@@ -3,7 +3,7 @@
 // A checkpoint copies a WAL into its file. The pool does it on a second connection (PASSIVE: nobody waits), up to what
 // is committed when it begins. Only a WAL that is copied to its end, with nobody reading it, is written from its
 // beginning again; under steady writes it would grow for ever. So once little is left, nothing is applied during one
-// more pass (store_holds()). Then the loop ends its transaction and finds nothing left to copy: it never waits for the
+// more pass (backpressure.h). Then the loop ends its transaction and finds nothing left to copy: it never waits for the
 // disk, whose fsync takes 10 ms at best and half a second when others keep it busy.
 //
 // A WAL's file keeps its size while the database is being written, because overwriting is faster than extending. It is
@@ -29,11 +29,10 @@ enum {
   POOL_PASSES = 3, // of the pool over one WAL, while much comes in; writers are held back during the last one
   FREE_MS = 10,    // how old the free space may be that a write goes by: its reserve is more than comes in meanwhile
   ROOM_MS = 100,   // how often a snapshot looks whether there is room again
-  GIVE_BACK = 64 << 10,    // a smaller WAL's file is not worth it; there may be hundreds
-  WORTH_WAITING = 1 << 20, // of all WALs
-  GIVE_BACK_MS = 1000,     // how often, while the disk is nearly full
-  GIVING_BACK_MS = 3000,   // who writes waits for it no longer
-  IDLE_MS = 3000,          // a file that has not been written for this long releases its WAL
+  GIVE_BACK = 64 << 10, // a smaller WAL's file is not worth it; there may be hundreds
+  SMALL_WAL = 1 << 20,  // counts with its whole size as space that a checkpoint needs
+  GIVE_BACK_MS = 1000,  // how often, while the disk is nearly full
+  IDLE_MS = 3000,       // a file that has not been written for this long releases its WAL
   LAST_PASS = 2 << 20, // what may be left for the pass during which nothing is applied: some milliseconds, and an fsync
 };
 
@@ -126,10 +125,10 @@ static void truncate_oversized_wal(struct operation *op, struct store *s, struct
 
 static void checkpoint_open(struct operation *op, struct store *s, struct db *d) {
   for (int pass = 0; pass < POOL_PASSES && d->sql; pass++) {
-    d->last_pass = pass == POOL_PASSES - 1;
+    if (pass == POOL_PASSES - 1) d->checkpoint = CHECKPOINT_THROTTLED;
     if (pool_pass(op, s, d) <= LAST_PASS) break;
   }
-  d->last_pass = false;
+  d->checkpoint = CHECKPOINT_RUNNING;
   scans_save_all(s);
   if (!d->sql) return; // dropped meanwhile
   s->holds = true;
@@ -158,15 +157,15 @@ void store_checkpoint(struct operation *op, struct store *s, struct db *d) {
   int64_t start = clock_mono_ms();
   int64_t wal = (int64_t)d->wal_bytes;
   d->pins++;
-  d->checkpointing = true;
+  d->checkpoint = CHECKPOINT_RUNNING;
   if (d->sql) {
-    s->delays_bulk = d->deferred || d->was_deferred;
+    s->delays_bulk = d->commit_mode != COMMIT_PROMPT;
     checkpoint_open(op, s, d);
     s->delays_bulk = false;
   } else {
     checkpoint_closed(op, d);
   }
-  d->checkpointing = false;
+  d->checkpoint = CHECKPOINT_NONE;
   d->pins--;
   log_debug("STORAGE", "Checkpoint", "path:s walBytes:l millis:l", d->path, wal, clock_mono_ms() - start);
 }
@@ -174,7 +173,7 @@ void store_checkpoint(struct operation *op, struct store *s, struct db *d) {
 // Returns how much a checkpoint adds to the file. The pages that the file already has are overwritten.
 static size_t growth_bytes(const struct db *d) {
   struct stat st;
-  if (d->wal_bytes <= WORTH_WAITING || stat(d->path, &st) != 0) return d->wal_bytes;
+  if (d->wal_bytes <= SMALL_WAL || stat(d->path, &st) != 0) return d->wal_bytes;
   int64_t allocated = st.st_blocks * 512 < st.st_size ? st.st_blocks * 512 : st.st_size;
   size_t missing = d->file_bytes > allocated ? (size_t)(d->file_bytes - allocated) : 0;
   return missing < d->wal_bytes ? missing : d->wal_bytes;
@@ -263,10 +262,10 @@ void store_release_idle_wal(struct operation *op, struct store *s, int64_t now_m
   if (!d) return;
   d->pins++;
   // The file is idle, so one pass normally copies everything, and no write has to be held.
-  d->checkpointing = true;
+  d->checkpoint = CHECKPOINT_RUNNING;
   (void)pool_pass(op, s, d);
   op_run_in_pool(op, forget_cached_wal, d->path);
-  d->checkpointing = false;
+  d->checkpoint = CHECKPOINT_NONE;
   scans_save_all(s);
   if (d->sql && !d->written && d->txn != DB_WRITE) {
     db_commit(d);
@@ -319,6 +318,20 @@ static void commit_deferred(struct operation *op, struct store *s) {
   }
 }
 
+// The caller holds the mutex `maintenance`, so no checkpoint runs and nothing holds entries back.
+static void check_state(const struct store *s) {
+  size_t known = 0, open = 0;
+  INVARIANT(!s->entry && !s->holds && !s->delays_bulk);
+  for (const struct db *d = s->all; d; d = d->next) {
+    db_check_state(d);
+    INVARIANT(d->checkpoint == CHECKPOINT_NONE && !d->entry);
+    known++;
+    open += d->sql && d != &s->catalog && d != &s->internal;
+  }
+  INVARIANT(known == s->n_known);
+  INVARIANT_SLOW(open == s->n_open);
+}
+
 void store_tick(struct operation *op, struct store *s) {
   struct error err = {0};
   if (s->maintenance.held || !store_may_commit(s) || !mutex_lock(op, &s->maintenance, &err)) return;
@@ -334,6 +347,7 @@ void store_tick(struct operation *op, struct store *s) {
   ids_purge(s);
   history_trim(&s->history, (uint64_t)(clock_wall_ms() / 1000 - HISTORY_SECONDS) << 32);
   policy_release_memory(op, s, clock_mono_ms());
+  check_state(s);
   mutex_unlock(&s->maintenance);
 }
 
@@ -394,25 +408,6 @@ uint64_t store_snapshot(struct operation *op, struct store *s) {
   sync_free(&j);
   mutex_unlock(&s->maintenance);
   return all ? index : 0;
-}
-
-bool store_behind(const struct store *s) {
-  for (const struct db *d = s->all; d; d = d->next) {
-    if (d->last_pass || (d->checkpointing && d->wal_bytes > db_wal_limit(d))) return true;
-  }
-  return false;
-}
-
-bool store_delays_bulk(const struct store *s) {
-  return s->delays_bulk;
-}
-
-bool store_holds(const struct store *s) {
-  return s->holds || (s->maintenance.held && policy_holds(s));
-}
-
-bool store_gives_back(const struct store *s, int64_t since_ms) {
-  return s->wal_bytes > WORTH_WAITING && s->gave_back_ms < since_ms && clock_mono_ms() - since_ms < GIVING_BACK_MS;
 }
 
 uint64_t store_free_bytes(struct store *s) {

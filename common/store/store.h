@@ -86,26 +86,9 @@ void store_complete_indexes(struct operation *op, struct store *s);
 uint64_t store_snapshot(struct operation *op, struct store *s);
 // Returns the total size of the documents that were patched since the last snapshot began. A replay reads them again.
 uint64_t store_patched_bytes(const struct store *s);
-// Returns true if checkpoints cannot keep up with the writes. This is backpressure: code that proposes entries, or
-// applies many, should sleep a few milliseconds and check again. Otherwise the WALs exceed their limit and a checkpoint
-// blocks the event loop.
-bool store_behind(const struct store *s);
-// Returns true while a file with scattered writes is being checkpointed. Bulk writes should wait, so that the checkpoint can reach the
-// end of the WAL while small writes continue.
-bool store_delays_bulk(const struct store *s);
-// Returns true if a snapshot would force a large commit that is not nearly due. The snapshot should then be postponed.
-bool store_defers_commits(const struct store *s);
-// Returns true while a large transaction is being committed, and while a checkpoint makes its last pass, which takes
-// one or two fsync calls in the thread pool. Code that applies entries should sleep a few milliseconds and check again.
-// If it applies an entry anyway, the event loop has to finish the commit or the checkpoint in one step.
-bool store_holds(const struct store *s);
 // Returns the free space of the file system, less the space that checkpoints may still add to the files. If it is below
 // the minimum, a primary rejects writes with OutOfDiskSpace (14031).
 uint64_t store_free_bytes(struct store *s);
-// Returns true if more space may soon be free because WALs are being released. `since_ms` is the clock_mono_ms() at
-// which the caller first lacked space. The caller should sleep a few milliseconds and check again. The result is true
-// for at most three seconds.
-bool store_gives_back(const struct store *s, int64_t since_ms);
 
 // --- Files that cannot be opened (no permission, a wrong file type or an I/O error) ---
 //

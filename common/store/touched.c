@@ -36,7 +36,7 @@ static void complete(struct store *s, struct db *d) {
   // No later change has named a file that is still suspended, so the prefix that it stores stands for the whole entry.
   if (!d->entry && d->partial.entry == s->entry) d->applied = s->entry;
   if (!d->entry) return;
-  INVARIANT(d->entry > d->applied && d->txn == DB_WRITE);
+  db_check_state(d);
   d->applied = d->entry;
   d->entry = 0;
   policy_entry_applied(s, d);

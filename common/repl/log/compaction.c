@@ -8,6 +8,7 @@
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
+#include "common/store/backpressure.h"
 
 enum {
   CHECK_MS = 200,
@@ -172,7 +173,8 @@ static void pacing_fiber(struct operation *op, void *arg) {
     uint64_t since = raft_log_bytes_after(r->log, consensus_last_snapshot(r->consensus)->index);
     since += store_patched_bytes(r->store) / PATCH_FACTOR;
     if (since <= r->retention.log_bytes || r->apply.replay_target) continue;
-    if (since > BULK_FACTOR * r->retention.log_bytes || !store_defers_commits(r->store)) (void)pacing_snapshot(op, r);
+    if (since > BULK_FACTOR * r->retention.log_bytes || store_why_wait(r->store, WORK_SNAPSHOT, 0) == WAIT_NONE)
+      (void)pacing_snapshot(op, r);
   }
   if (!r->shutdown.stopping) pacing_start(r); // somebody killed the operation
 }

@@ -18,14 +18,15 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write_internal.h"
 #include "common/store/entry_events.h"
+#include "common/store/backpressure.h"
+#include "common/store/files/disk_space.h"
 
 enum {
   BEHIND_MS = 5,
   HELD_WAIT_MS = 1000, // of a transaction for a namespace: who has it may wait for the transaction, over other shards
   ALONE_MS = 500,      // who wants a namespace alone keeps others out so long, while transactions have it,
-  LEAST_FREE_BYTES = 64 << 20, // of the file system: below that a primary takes no more writes
-  LOCK_BYTES = 144,            // the memory of a lock, without its key
-  NAME_BYTES = 256,            // local.oplog.rs repeats the namespace, which can be this long, in every operation
+  LOCK_BYTES = 144,    // the memory of a lock, without its key
+  NAME_BYTES = 256,    // local.oplog.rs repeats the namespace, which can be this long, in every operation
 };
 
 static void drop_sent(struct write *w) {
@@ -442,25 +443,26 @@ uint64_t write_last_index(const struct write *w) {
   return w->last_index;
 }
 
-bool write_admit(struct operation *op, struct repl *r, struct error *err) {
+static bool admit(struct operation *op, struct repl *r, enum store_work work, struct error *err) {
   struct proposals *ps = &r->proposals;
-  int64_t since = clock_mono_ms();
-  while (store_free_bytes(r->store) < LEAST_FREE_BYTES && store_gives_back(r->store, since))
-    if (!op_sleep(op, BEHIND_MS, err)) return false;
-  if (store_free_bytes(r->store) < LEAST_FREE_BYTES)
-    return error_set(
-        err, ERR_OutOfDiskSpace,
-        "less than %d MiB or %d inodes are free in the file system of the data directory: writes are refused",
-        LEAST_FREE_BYTES >> 20, LEAST_FREE_BYTES >> 20);
-  while (ps->bytes >= (size_t)tunables.in_flight_bytes)
-    if (!event_wait(op, &ps->room, err)) return wait_failed(op, err, "earlier writes to be replicated");
-  while (store_behind(r->store)) // a checkpoint does not keep up with the writing
-    if (!op_sleep(op, BEHIND_MS, err)) return false;
+  for (int64_t since = clock_mono_ms();;) {
+    enum store_wait why = store_why_wait(r->store, work, since);
+    if (why != WAIT_WAL_RELEASE && store_free_bytes(r->store) < LEAST_FREE_BYTES)
+      return error_set(
+          err, ERR_OutOfDiskSpace,
+          "less than %d MiB or %d inodes are free in the file system of the data directory: writes are refused",
+          LEAST_FREE_BYTES >> 20, LEAST_FREE_BYTES >> 20);
+    if (why == WAIT_NONE && ps->bytes < (size_t)tunables.in_flight_bytes) break;
+    if (why == WAIT_NONE ? !event_wait(op, &ps->room, err) : !op_sleep(op, BEHIND_MS, err))
+      return wait_failed(op, err, "%s", why == WAIT_NONE ? "earlier writes to be replicated" : store_wait_text(why));
+  }
   return repl_await_resume(op, r, err) && op_check(op, err);
 }
 
+bool write_admit(struct operation *op, struct repl *r, struct error *err) {
+  return admit(op, r, WORK_PROPOSING, err);
+}
+
 bool write_admit_bulk(struct operation *op, struct repl *r, struct error *err) {
-  while (store_delays_bulk(r->store))
-    if (!op_sleep(op, BEHIND_MS, err)) return false;
-  return write_admit(op, r, err);
+  return admit(op, r, WORK_BULK_PROPOSING, err);
 }

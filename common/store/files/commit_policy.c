@@ -99,7 +99,7 @@ static bool spill_some(struct db *d) {
 
 // Commits while an entry is being applied, when no fiber may run. If the entry is a long one, its pauses continue.
 static void commit_in_entry(struct store *s, struct db *d) {
-  if (s->pause && d->deferred) {
+  if (s->pause && d->commit_mode == COMMIT_DEFERRED) {
     db_prepare_commit(d);
     while (spill_some(d)) s->pause(s->pause_ctx);
   }
@@ -111,9 +111,11 @@ void policy_entry_applied(struct store *s, struct db *d) {
   d->entry_bytes += s->policy.entry_bytes;
   d->written = true;
   if (is_interactive(s, d)) d->bulk_load = false;
-  if (most > d->limits->commit_dirty && d->dirty_bytes >= d->limits->defer_from && is_amplified(d)) d->deferred = true;
+  if (most > d->limits->commit_dirty && d->dirty_bytes >= d->limits->defer_from && is_amplified(d))
+    d->commit_mode = COMMIT_DEFERRED;
   if (d->dirty_bytes < d->limits->commit_dirty) return;
-  if (!d->deferred || d->dirty_bytes >= 2 * most || replay_reaches(s, d, MOST_REPLAY)) commit_in_entry(s, d);
+  if (d->commit_mode != COMMIT_DEFERRED || d->dirty_bytes >= 2 * most || replay_reaches(s, d, MOST_REPLAY))
+    commit_in_entry(s, d);
 }
 
 static bool is_due(const struct store *s, const struct db *d, int64_t now_ms) {
@@ -129,7 +131,7 @@ struct db *policy_next_due(struct store *s, int64_t now_ms) {
   for (struct db *d = s->all; d; d = d->next) {
     if (d->written) d->written_ms = now_ms;
     d->written = false;
-    if (!d->deferred || !db_has_transaction(d)) continue;
+    if (d->commit_mode != COMMIT_DEFERRED || !db_has_transaction(d)) continue;
     s->policy.deferred_ms = now_ms;
     bytes += d->dirty_bytes;
     if (!largest || d->dirty_bytes > largest->dirty_bytes) largest = d;
@@ -163,9 +165,9 @@ void policy_start_writeback(struct operation *op, struct db *d) {
 
 void policy_commit(struct operation *op, struct store *s, struct db *d) {
   scans_save_all(s);
-  if (db_has_transaction(d) && d->deferred) {
+  if (db_has_transaction(d) && d->commit_mode == COMMIT_DEFERRED) {
     int64_t start = clock_mono_ms(), replay_ms = replay_us(s, d) / 1000, bytes = (int64_t)d->dirty_bytes;
-    if (!d->checkpointing) d->bulk_load = !is_interactive(s, d);
+    if (d->checkpoint == CHECKPOINT_NONE) d->bulk_load = !is_interactive(s, d);
     size_t wanted = d->bulk_load ? smaller(WAL_COMMITS * d->dirty_bytes, MOST_WAL_BYTES) : 0;
     if (wanted > d->wal_allowance) db_allow_wal(d, smaller(wanted, store_free_bytes(s) / 8));
     spill_all(op, s, d);
@@ -176,17 +178,19 @@ void policy_commit(struct operation *op, struct store *s, struct db *d) {
   if (db_has_transaction(d)) db_commit(d);
 }
 
-bool store_defers_commits(const struct store *s) {
+bool policy_defers_commits(const struct store *s) {
   for (const struct db *d = s->all; d; d = d->next) {
-    if (d->deferred && !is_interactive(s, d) && !replay_reaches(s, d, NEARLY_DUE)) return true;
+    if (d->commit_mode == COMMIT_DEFERRED && !is_interactive(s, d) && !replay_reaches(s, d, NEARLY_DUE)) return true;
   }
   return false;
 }
 
 bool policy_holds(const struct store *s) {
   for (const struct db *d = s->all; d; d = d->next) {
-    if (!d->deferred) continue;
-    if (replay_reaches(s, d, OVERDUE) || (d->checkpointing && d->bulk_load && d->dirty_bytes > PASS_BYTES)) return true;
+    if (d->commit_mode != COMMIT_DEFERRED) continue;
+    if (replay_reaches(s, d, OVERDUE) ||
+        (d->checkpoint != CHECKPOINT_NONE && d->bulk_load && d->dirty_bytes > PASS_BYTES))
+      return true;
   }
   return false;
 }

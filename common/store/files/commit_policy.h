@@ -55,6 +55,8 @@ void policy_commit(struct operation *op, struct store *s, struct db *d);
 void policy_start_writeback(struct operation *op, struct db *d); // Call it after such a commit. May yield.
 // Returns true if a deferred transaction must not grow until the running maintenance has finished.
 bool policy_holds(const struct store *s);
+// Returns true if a snapshot would force a large commit that is not nearly due.
+bool policy_defers_commits(const struct store *s);
 size_t policy_checkpoint_bytes(const struct db *d); // Returns the size of the WAL from which a checkpoint is due.
 // Returns memory that the recent load has not needed to the system. May yield.
 void policy_release_memory(struct operation *op, struct store *s, int64_t now_ms);

@@ -10,6 +10,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/durability.h"
+#include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
@@ -143,7 +144,8 @@ static bool has_meta(struct db *d, bool *has) {
 static void end_transaction(struct db *d) {
   d->txn = DB_IDLE;
   d->dirty_bytes = d->entry_bytes = 0;
-  d->deferred = d->prepared = false;
+  d->prepared = false;
+  if (d->commit_mode == COMMIT_DEFERRED) d->commit_mode = COMMIT_WAS_DEFERRED;
 }
 
 // --- descriptors ---
@@ -315,6 +317,17 @@ uint64_t db_newest_entry(const struct db *d) {
 
 // --- transactions ---
 
+void db_check_state(const struct db *d) {
+  bool writes = d->txn == DB_WRITE;
+  INVARIANT(d->sql || (d->txn == DB_IDLE && !d->wal_allowance));
+  INVARIANT(writes || (!d->in_memory && d->commit_mode != COMMIT_DEFERRED && !d->prepared && !d->entry));
+  INVARIANT(!d->entry || (d->entry > d->applied && !d->prepared));
+  INVARIANT(d->checkpoint == CHECKPOINT_NONE || d->pins);
+  INVARIANT_SLOW(writes || !d->dirty_bytes);
+  INVARIANT_SLOW(d->committed <= d->applied);
+  INVARIANT_SLOW(!writes || sqlite3_get_autocommit(d->sql) == 0);
+}
+
 void db_read(struct db *d) {
   if (d->txn != DB_IDLE) return;
   db_run(d, d->begin);
@@ -353,7 +366,7 @@ void db_commit(struct db *d) {
   if (wrote) {
     db_prepare_commit(d);
     d->committed = d->applied;
-    d->was_deferred = d->deferred;
+    if (d->commit_mode == COMMIT_WAS_DEFERRED) d->commit_mode = COMMIT_PROMPT;
     read_size(d);
   }
   db_run(d, d->commit);
@@ -363,7 +376,8 @@ void db_commit(struct db *d) {
   d->unsynced = true;
   // No fiber can start a checkpoint while an entry group is applied, and one in the event loop could cause an election.
   if (d->awaits_pool) return;
-  if (db_wal_past(d, db_wal_limit(d)) && !d->checkpointing && d->wal_bytes <= room_left(d->path)) db_checkpoint(d);
+  if (db_wal_past(d, db_wal_limit(d)) && d->checkpoint == CHECKPOINT_NONE && d->wal_bytes <= room_left(d->path))
+    db_checkpoint(d);
 }
 
 // The WAL reaches its allowance before a checkpoint begins, and the commit that exceeds it can be twice as large.
@@ -376,7 +390,7 @@ bool db_wal_past(const struct db *d, size_t limit) {
 }
 
 bool db_due(const struct db *d, int64_t now_ms) {
-  if (d->deferred) return false; // policy_next_due() decides
+  if (d->commit_mode == COMMIT_DEFERRED) return false; // policy_next_due() decides
   if (d->txn == DB_WRITE)
     return d->dirty_bytes >= d->limits->commit_dirty || now_ms - d->since_ms >= tunables.commit_ms;
   return d->txn == DB_READ; // nothing to lose, and it keeps the WAL from starting anew

@@ -24,6 +24,18 @@
 
 enum db_transaction { DB_IDLE, DB_READ, DB_WRITE };
 
+enum db_commit_mode { // see commit_policy.h
+  COMMIT_PROMPT,
+  COMMIT_DEFERRED,     // the open transaction may exceed the usual age and size
+  COMMIT_WAS_DEFERRED, // the last committed transaction was deferred, and no open one is
+};
+
+enum db_checkpoint_phase { // see maintenance.c
+  CHECKPOINT_NONE,
+  CHECKPOINT_RUNNING,   // the thread pool is copying the WAL
+  CHECKPOINT_THROTTLED, // earlier passes have not kept up with the writes, so writers wait for this one
+};
+
 // The bytes of a page. Pages of 8 KiB make scans 5% faster, but scattered writes to a large index half as fast.
 enum { DB_PAGE = 4096, DB_FRAME = DB_PAGE + 24 }; // a frame of a WAL is a header and a page
 enum {
@@ -60,6 +72,18 @@ struct entry_prefix {
   uint32_t changes; // the file has the effects of this many changes
 };
 
+// A database is always in one of these states, which db_check_state() asserts:
+//
+//   state       sql    in_memory   txn        commit_mode      prepared   entry
+//   closed      NULL   NULL        DB_IDLE    not DEFERRED     false      0
+//   idle        set    NULL        DB_IDLE    not DEFERRED     false      0
+//   reading     set    NULL        DB_READ    not DEFERRED     false      0
+//   writing     set    any         DB_WRITE   any              any        0
+//   applying    set    any         DB_WRITE   any              false      above `applied`
+//
+// A database is in the state "applying" only while no other code uses the store. A checkpoint can run in every state. It
+// pins the database. `fresh`, `unsynced` and `named` record
+// what a snapshot still has to sync, and are independent of these states.
 struct db {
   char *path;
   sqlite3 *sql;                // NULL = closed
@@ -71,6 +95,8 @@ struct db {
   uint64_t committed;          // `applied` as of the last commit
   uint64_t identity;           // as stored in the file (pairing.h); 0 = none
   enum db_transaction txn;
+  enum db_commit_mode commit_mode;
+  enum db_checkpoint_phase checkpoint;
   int64_t since_ms;   // when the transaction began to write
   size_t dirty_bytes; // what it wrote, estimated
   size_t wal_bytes;   // what of the WAL is not known to be in the file, as of the last commit
@@ -80,15 +106,11 @@ struct db {
   bool fresh;         // made, and never fsynced itself: the next snapshot does (sync.c)
   bool unsynced;      // committed since the WAL was last fsynced
   bool named;         // the directory was fsynced since the file and its WAL were made
-  bool last_pass;     // the checkpoint is about to end, if nothing much comes in
-  bool checkpointing; // a thread of the pool is at it
   bool awaits_pool;   // an entry group has written it since its last checkpoint, so a commit must not run one
   unsigned pins;      // may not be closed: a job in the pool, an active scan
   unsigned lists;     // may be closed but not freed, because maintenance has it in a list
   bool prepared;      // db_prepare_commit() has run, and nothing has been written since
   // The state of the commit policy (commit_policy.h).
-  bool deferred;                // the open transaction may exceed the usual age and size
-  bool was_deferred;            // the last committed transaction was deferred
   bool written;                 // an entry has been applied since the last tick
   int64_t written_ms;           // the last tick that found `written` set
   size_t entry_bytes;           // the size of the entries in the open transaction
@@ -124,6 +146,8 @@ void db_free(struct db *d);    // of a closed one: what it owns, not the struct
 // Advances `applied` and `partial` to the values that an open file stores. Returns false if these are not further on.
 bool db_follow_position(struct db *d);
 uint64_t db_newest_entry(const struct db *d); // Returns the last entry of which the file has any change.
+
+void db_check_state(const struct db *d); // Aborts unless the database is in a state that struct db lists.
 
 void db_read(struct db *d);
 void db_write(struct db *d);

@@ -57,7 +57,7 @@ static void close_oldest(struct store *s, size_t most, bool in_entry) {
   struct db *d = s->oldest;
   while (s->n_open > most && d) {
     struct db *newer = d->newer;
-    if (!d->pins && !d->checkpointing && (!d->entry || (in_entry && d->change < s->change))) {
+    if (!d->pins && (!d->entry || (in_entry && d->change < s->change))) {
       if (d->entry) store_suspend_file(d);
       // Without a checkpoint where there is something to copy, which could take long; store_tick() does that later.
       db_commit(d);

@@ -4,6 +4,7 @@
 #include <pthread.h>
 #include <sys/syscall.h>
 
+#include "common/store/backpressure.h"
 #include "tests/unit/common/net/net_test.h"
 #include "tests/unit/common/store/fixture.h"
 
@@ -61,7 +62,8 @@ static void write_much(struct operation *op, struct writing *w) {
   struct fixture *f = w->f;
   struct db *d = coll(f, UUID_A)->files[0]->handle->table.db;
   for (size_t i = 0; i < WRITTEN * 4; i++) {
-    while (store_holds(f->s) || store_behind(f->s)) (void)op_sleep(op, 1, NULL);
+    while (store_why_wait(f->s, WORK_APPLYING, 0) || store_why_wait(f->s, WORK_CATCHING_UP, 0))
+      (void)op_sleep(op, 1, NULL);
     apply_quarter_mib(f);
     (void)op_sleep(op, 1, NULL);
     if (d->wal_bytes > w->largest_wal) w->largest_wal = d->wal_bytes;

@@ -1,6 +1,7 @@
 // Deferred commits, the shared page cache, and the release of memory and WAL space. The tests pass the time to the
 // policy, so they do not depend on the machine's speed.
 #include "common/base/tunables.h"
+#include "common/store/backpressure.h"
 #include "common/store/files/page_cache.h"
 #include "tests/unit/common/net/net_test.h"
 #include "tests/unit/common/store/fixture.h"
@@ -77,11 +78,11 @@ static void test_reasons_to_commit(void **state) {
   d->written = true;
   d->began_apply_us -= 2000000;
   assert_ptr_equal(policy_next_due(f->s, now), d); // the replay would be long
-  assert_false(store_defers_commits(f->s) || policy_holds(f->s));
+  assert_false(policy_defers_commits(f->s) || policy_holds(f->s));
   d->began_apply_us -= 500000;
   assert_true(policy_holds(f->s));
   d->began_apply_us += 2500000;
-  assert_true(store_defers_commits(f->s));
+  assert_true(policy_defers_commits(f->s));
   assert_null(policy_next_due(f->s, now));
 
   f->s->limits.defer_until = MIB;
@@ -95,7 +96,7 @@ static void test_appends_are_not_deferred(void **state) {
   create(f, UUID_A, "db.a", 1, "{}", "[]");
   for (int i = 0; i < 10; i++) {
     apply_quarter_mib(f);
-    assert_false(db_of(f)->deferred);
+    assert_int_not_equal(db_of(f)->commit_mode, COMMIT_DEFERRED);
     assert_true(db_of(f)->dirty_bytes < MIB);
   }
 }
@@ -108,8 +109,8 @@ struct observer {
 // Runs at the first yield of the commit. It then applies an entry despite the hold, as a member does at shutdown.
 static void observe(struct operation *op, void *arg) {
   struct observer *o = arg;
-  while (!store_holds(o->f->s) && db_of(o->f)->txn == DB_WRITE) (void)op_yield(op, NULL);
-  o->reads = store_holds(o->f->s) && has_id(o->f, UUID_A, o->f->turn, 1, o->f->turn);
+  while (!store_why_wait(o->f->s, WORK_APPLYING, 0) && db_of(o->f)->txn == DB_WRITE) (void)op_yield(op, NULL);
+  o->reads = store_why_wait(o->f->s, WORK_APPLYING, 0) && has_id(o->f, UUID_A, o->f->turn, 1, o->f->turn);
   insert_random(o->f, BATCH);
 }
 
@@ -120,7 +121,7 @@ static void commit_in_slices(struct operation *op, void *arg) {
   size_t wal = d->wal_bytes, dirty = page_cache_stats().pinned_pages;
   EXPECT(dirty > 200);
   policy_commit(op, f->s, d);
-  EXPECT(d->txn == DB_IDLE && !store_holds(f->s) && is_intact(f));
+  EXPECT(d->txn == DB_IDLE && !store_why_wait(f->s, WORK_APPLYING, 0) && is_intact(f));
   EXPECT(d->wal_bytes - wal <= (dirty + 2) * (4096 + 24)); // each page was written once
 
   scatter(f);
