@@ -138,6 +138,10 @@ static void apply_next(struct repl *r, struct entry *e) {
   ATOMIC_SECTION();
   uint64_t index = r->apply.index + 1;
   INVARIANT(index <= consensus_commit(r->consensus));
+  INVARIANT(!r->apply.mid_entry && e->term >= r->apply.term);
+  INVARIANT_SLOW(index <= raft_log_durable(r->log));
+  // A leader's role has followed Raft before it applies a successor's entry.
+  INVARIANT_SLOW(!r->role.leading || e->term <= r->role.leading || roles_are_outdated(r) || r->shutdown.stopping);
   INVARIANT_SLOW(e->term == consensus_term_of(r->consensus, index));
   if (e->type == ENTRY_COMMAND) apply_document(r, index, e);
   r->apply.index = index;

@@ -25,6 +25,8 @@ void repl_check_state(const struct repl *r) {
   bool serves_writes = role->state == MEMBER_PRIMARY || r->proposals.term;
   INVARIANT(!serves_writes || (role->first_of_term && r->apply.index >= role->first_of_term));
   INVARIANT(!serves_writes || !r->apply.replay_target);
+  INVARIANT(!r->proposals.first || r->proposals.first->term == role->leading);
+  INVARIANT(role->leading || (!r->proposals.deferred && !r->barriers.index));
   INVARIANT(!r->pause.held || r->pause.requested);
   INVARIANT(r->barriers.finished <= r->barriers.begun);
 }

@@ -31,12 +31,16 @@ struct proposal *proposal_new(uint64_t writer) {
 }
 
 void proposal_unref(struct proposals *ps, struct proposal *p) {
+  INVARIANT(p->refs > 0);
   if (--p->refs) return;
+  INVARIANT(p->state != PROPOSAL_SENT && p->state != PROPOSAL_DEFERRED); // a queue has a reference
   lock_release_all(&ps->locks, &p->owner);
   free(p);
 }
 
 static void add_sent(struct proposals *ps, struct proposal *p, uint64_t index, uint64_t term) {
+  INVARIANT(p->state == PROPOSAL_OPEN || p->state == PROPOSAL_DEFERRED);
+  INVARIANT(!ps->first || (ps->first->index < index && ps->first->term == term)); // the end of a term empties the queue
   p->state = PROPOSAL_SENT;
   p->index = index;
   p->term = term;
@@ -85,6 +89,7 @@ bool proposal_send(struct proposals *ps, struct proposal *p, const bson_t *doc, 
 }
 
 bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry *e, uint64_t ts) {
+  INVARIANT(p->state == PROPOSAL_OPEN && (ps->next_deferred || !ps->deferred));
   uint64_t index = ps->next_deferred ? 0 : ps->submit(ps->ctx, e);
   if (index) add_sent(ps, p, index, e->term);
   if (ps->next_deferred) add_deferred(ps, p, e);
@@ -141,6 +146,7 @@ bool proposals_release_some(struct proposals *ps, uint64_t index) {
 void proposals_lose(struct proposals *ps, int32_t code) {
   while (ps->first) finish_first(ps, PROPOSAL_LOST, code);
   while (ps->deferred) finish(ps, take_deferred(ps), PROPOSAL_REFUSED, ps->refusal);
+  INVARIANT(!ps->bytes);
   ps->next_deferred = 0;
   event_signal(&ps->room);
 }
