@@ -217,6 +217,101 @@ static void a_full_member_is_read_and_goes_on(void **state) {
   disk_remove(&r);
 }
 
+// The member measures the free space at most every 10 ms, and the disk fills within that time.
+static void fsync_fails_on_a_disk_that_has_just_filled(void **state) {
+  struct run r = {0};
+  char path[300];
+  if (!disk_make(&r)) skip();
+  member_start(&r.member, r.folder, "shardd", "rs", "");
+  struct raw c = raw_dial(&r.member);
+  assert_int_equal(raw_code(&c, "admin", "{'fsync':1}"), 0);
+  ballast_add(&r, "ballast", disk_free(&r) - (9 << 20));
+  (void)snprintf(path, sizeof path, "%s/sudden", r.folder);
+  for (int i = 0; i < 5; i++) {
+    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    wait_ms(20);
+    assert_int_equal(raw_code(&c, "admin", "{'fsync':1}"), 0);
+    assert_int_equal(fallocate(fd, 0, 0, (off_t)disk_free(&r) - (1 << 20)), 0);
+    assert_int_equal(raw_code(&c, "admin", "{'fsync':1}"), OUT_OF_DISK_SPACE);
+    (void)close(fd);
+    ballast_remove(&r, "sudden");
+  }
+  ballast_remove(&r, "ballast");
+  await_code(&c, 0, "test", "{'insert':'c','documents':[{}]}");
+  raw_close(&c);
+  assert_int_equal(process_end(&r.member, SIGTERM), 0);
+  disk_remove(&r);
+}
+
+static void leave_inodes(const struct run *r, unsigned long n) {
+  struct statvfs v;
+  char options[40];
+  assert_int_equal(statvfs(r->folder, &v), 0);
+  (void)snprintf(options, sizeof options, "nr_inodes=%lu", (unsigned long)(v.f_files - v.f_ffree) + n);
+  assert_int_equal(mount(NULL, r->folder, NULL, MS_REMOUNT, options), 0);
+}
+
+static void *add_inodes_slowly(void *run) {
+  for (int i = 0; i < 12; i++) {
+    wait_ms(120);
+    leave_inodes(run, i < 11 ? 1 : 1000);
+  }
+  return NULL;
+}
+
+static void a_disk_has_no_inodes(void **state) {
+  static const char insert[] = "{'insert':'c','documents':[{}]}";
+  struct run r = {0};
+  pthread_t thread;
+  if (!disk_make(&r)) skip();
+  member_start(&r.member, r.folder, "shardd", "rs", "");
+  struct raw c = raw_dial(&r.member);
+  assert_int_equal(raw_code(&c, "test", insert), 0);
+  leave_inodes(&r, 20);
+  wait_ms(20);
+  assert_int_equal(raw_code(&c, "test", insert), OUT_OF_DISK_SPACE);
+  leave_inodes(&r, 1000);
+  await_code(&c, 0, "test", insert);
+  raw_close(&c);
+  assert_int_equal(process_end(&r.member, SIGTERM), 0);
+
+  leave_inodes(&r, 0); // a start has to create the WALs and their indexes
+  assert_int_equal(pthread_create(&thread, NULL, add_inodes_slowly, &r), 0);
+  process_start(&r.member);
+  assert_int_equal(pthread_join(thread, NULL), 0);
+  c = raw_dial(&r.member);
+  assert_int_equal(raw_count(&c, "test", "c", "{}"), 2);
+  raw_close(&c);
+  assert_int_equal(process_end(&r.member, SIGTERM), 0);
+  disk_remove(&r);
+}
+
+// Inserts 14 MB in the transaction of a session. Returns the code of the first error, or 0.
+static int insert_in_transaction(struct raw *c, char session) {
+  int code = 0;
+  for (int i = 0; i < 14 && !code; i++)
+    code =
+        raw_code(c, "test",
+                 "{'insert':'c','documents':[{'pad':'%1000000d'}],'txnNumber':{'$numberLong':'1'},'autocommit':false,%s"
+                 "'lsid':{'id':{'$binary':{'base64':'%cAAAAAAAQACAAAAAAAAAAA==','subType':'04'}}}}",
+                 i, i ? "" : "'startTransaction':true,", session);
+  return code;
+}
+
+static void open_transactions_share_the_free_space(void **state) {
+  struct run r = {0};
+  if (!disk_make(&r)) skip();
+  member_start(&r.member, r.folder, "shardd", "rs", "");
+  struct raw c = raw_dial(&r.member);
+  assert_int_equal(raw_code(&c, "test", "{'create':'c'}"), 0);
+  ballast_add(&r, "ballast", disk_free(&r) - (100 << 20)); // a transaction needs five times its size
+  assert_int_equal(insert_in_transaction(&c, 'A'), 0);
+  assert_int_equal(insert_in_transaction(&c, 'B'), OUT_OF_DISK_SPACE);
+  raw_close(&c);
+  assert_int_equal(process_end(&r.member, SIGTERM), 0);
+  disk_remove(&r);
+}
+
 static void the_rest_of_a_cluster_goes_on(void **state) {
   static const char to_full[] = "{'insert':'c','documents':[{'k':1}]}",
                     move[] = "{'moveChunk':'test.c','find':{'k':-1},'to':'sh2'}";
@@ -320,7 +415,8 @@ int main(void) {
       cmocka_unit_test(a_shards_disk_fills),           cmocka_unit_test(a_config_servers_disk_fills),
       cmocka_unit_test(the_rest_of_a_cluster_goes_on), cmocka_unit_test(a_set_goes_on_without_a_member),
       cmocka_unit_test(a_routers_log_has_no_room),     cmocka_unit_test(a_full_member_is_read_and_goes_on),
-      cmocka_unit_test(a_write_waits_for_room),
+      cmocka_unit_test(a_write_waits_for_room),        cmocka_unit_test(fsync_fails_on_a_disk_that_has_just_filled),
+      cmocka_unit_test(a_disk_has_no_inodes),          cmocka_unit_test(open_transactions_share_the_free_space),
   };
   int failed = cmocka_run_group_tests(tests, NULL, NULL);
   mongoc_cleanup();

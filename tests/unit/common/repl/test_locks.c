@@ -393,10 +393,35 @@ static void test_patience(void **state) {
   in_world(patience);
 }
 
+static uint64_t submit_in_term_one(void *last, struct entry *e) {
+  e->term = 1;
+  return ++*(uint64_t *)last;
+}
+
+// A successor's entry has taken the index of the second proposal.
+static void test_replaced_proposal_is_lost(void **state) {
+  struct proposals ps;
+  struct proposal *kept = proposal_new(1), *replaced = proposal_new(2);
+  uint64_t last = 0;
+  proposals_init(&ps, NULL, submit_in_term_one, &last);
+  assert_true(proposal_send(&ps, kept, &no_key, 1) && proposal_send(&ps, replaced, &no_key, 2));
+  proposals_applied(&ps, 1, 1);
+  proposals_applied(&ps, 2, 2);
+  assert_int_equal(kept->state, PROPOSAL_APPLIED);
+  assert_int_equal(replaced->state, PROPOSAL_LOST);
+  proposal_unref(&ps, kept);
+  proposal_unref(&ps, replaced);
+  proposals_free(&ps);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(test_modes),          cmocka_unit_test(test_full_entries), cmocka_unit_test(test_failing),
-      cmocka_unit_test(test_random_batches), cmocka_unit_test(test_patience),
+      cmocka_unit_test(test_replaced_proposal_is_lost),
+      cmocka_unit_test(test_modes),
+      cmocka_unit_test(test_full_entries),
+      cmocka_unit_test(test_failing),
+      cmocka_unit_test(test_random_batches),
+      cmocka_unit_test(test_patience),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -17,7 +17,9 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/base/tunables.h"
 #include "common/repl/log/log.h"
+#include "tests/unit/common/write_lock.h"
 
 struct fixture {
   char dir[64];
@@ -533,6 +535,56 @@ static void test_newer_format(void **state) {
   remove_dir(f.dir);
 }
 
+static void with_new_log(struct operation *op, void *arg) {
+  struct fixture f = {0};
+  struct log_found found;
+  make_dir(&f);
+  open_log(op, &f, &found);
+  log_found_free(&found);
+  (*(void (**)(struct operation *, struct fixture *))arg)(op, &f);
+  raft_log_close(op, f.log);
+  remove_dir(f.dir);
+  loop_stop(op->loop);
+}
+
+static void run_with_new_log(void (*fn)(struct operation *op, struct fixture *f)) {
+  struct loop *l = loop_new();
+  (void)operation_start(l, "test", with_new_log, (void *)&fn);
+  loop_run(l);
+  loop_free(l);
+}
+
+static void write_while_locked(struct operation *op, struct fixture *f) {
+  put(f, 1, 1);
+  raft_log_sync(op, f->log);
+  pthread_t holder = hold_write_lock(arena_printf(op->arena, "%s/raft.sqlite", f->dir));
+  put(f, 1, 2);
+  raft_log_sync(op, f->log);
+  assert_int_equal(raft_log_durable(f->log), 2);
+  assert_int_equal(pthread_join(holder, NULL), 0);
+}
+
+static void test_waits_for_the_write_lock(void **state) {
+  run_with_new_log(write_while_locked);
+}
+
+static void limit_backlog(struct operation *op, struct fixture *f) {
+  for (uint64_t i = 1; i <= 100; i++) put(f, 1, i);
+  raft_log_limit_backlog(f->log);
+  assert_non_null(raft_log_get(f->log, 1)); // it is not durable yet
+  raft_log_sync(op, f->log);
+  raft_log_limit_backlog(f->log);
+  assert_null(raft_log_get(f->log, 1));
+  assert_non_null(raft_log_get(f->log, 100));
+}
+
+static void test_backlog_is_limited(void **state) {
+  int64_t before = tunables.log_backlog_bytes;
+  tunables.log_backlog_bytes = 25000;
+  run_with_new_log(limit_backlog);
+  tunables.log_backlog_bytes = before;
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_killed), // forks: before this process has a thread pool
@@ -545,6 +597,8 @@ int main(void) {
       cmocka_unit_test(test_refused),
       cmocka_unit_test(test_newer_format),
       cmocka_unit_test(test_replaced_entries),
+      cmocka_unit_test(test_waits_for_the_write_lock),
+      cmocka_unit_test(test_backlog_is_limited),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
