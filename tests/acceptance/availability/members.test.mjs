@@ -1,0 +1,143 @@
+// A member of a replica set under a long entry, with a slow disk, and beside a member of an older release.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import net from 'node:net';
+import path from 'node:path';
+import { test } from 'node:test';
+import { Cluster, options, sleep } from '../../scenarios/cluster.mjs';
+import { range, until } from '../operating/cluster.mjs';
+
+options.bin = path.resolve(import.meta.dirname, '../../..', process.env.BIN ?? 'build');
+
+/** Starts n members that are not initiated. Only the first one can become primary. */
+async function newSet(t, n) {
+  const cluster = new Cluster(), set = await cluster.members('shardd', 'set', n, i => (i ? { priority: 0 } : {}));
+  set.conf.settings = { electionTimeoutMillis: 20000 };
+  t.after(async () => {
+    await Promise.all(cluster.clients.map(client => client.close()));
+    const ends = await Promise.all(set.members.map(m => m.stop()));
+    fs.rmSync(cluster.dir, { recursive: true });
+    assert.deepEqual(ends.map(end => end.code), set.members.map(() => 0));
+  });
+  set.dir = cluster.dir;
+  set.initiate = async () => {
+    const client = await set.members[0].client({ minPoolSize: 5 });
+    await client.db('admin').command({ replSetInitiate: set.conf });
+    await until(async () => (await client.db('admin').command({ hello: 1 })).isWritablePrimary);
+    return client.db('test');
+  };
+  return set;
+}
+
+async function countOn(member) {
+  member.reader ??= (await member.client({ readPreference: 'secondaryPreferred' })).db('test').collection('c');
+  return member.reader.estimatedDocumentCount();
+}
+
+/** Runs `work` beside a series of counts. Returns the counts, and the most probes that were answered during one count. */
+async function probesDuring(db, work) {
+  const counts = new Set();
+  let done = false, probes = 0, most = 0;
+  await Promise.all([
+    work().finally(() => { done = true; }),
+    (async () => { for (; !done; probes++) await db.command(probes % 2 ? { ping: 1 } : { hello: 1 }); })(),
+    (async () => {
+      while (!done) {
+        const before = probes;
+        counts.add(await db.collection('c').estimatedDocumentCount());
+        most = Math.max(most, probes - before);
+      }
+    })(),
+  ]);
+  return { counts, most };
+}
+
+test('ping and hello are answered during a long entry, and nothing sees a part of it', async t => {
+  const db = await (await newSet(t, 1)).initiate(), c = db.collection('c'), session = db.client.startSession(), N = 3000;
+  await c.createIndexes([{ key: { a: 1, x: 1 } }, { key: { a: 1, y: 1 } }]);
+  session.startTransaction();
+  await c.insertMany(range(N).map(_id => ({ _id, a: range(40), pad: 'x'.repeat(2000) })), { session });
+  const steps = {
+    'a commit': () => session.commitTransaction(),
+    'an insert with many keys': () => c.insertOne({ _id: N, a: range(100000) }),
+    'its deletion': () => c.deleteOne({ _id: N }),
+  };
+  for (const [name, work] of Object.entries(steps)) {
+    const { counts, most } = await probesDuring(db, work);
+    assert.ok(most >= 10, `${name}: ${most} probes were answered while a count waited`);
+    assert.deepEqual([...counts].filter(n => ![0, N, N + 1].includes(n)), []);
+  }
+  assert.equal((await db.command({ validate: 'c' })).valid, true);
+});
+
+const blockedSync = flag => `#define _GNU_SOURCE
+#include <stdio.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+static int blocked(int call, int fd) {
+  char link[40], name[4096] = "";
+  snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
+  if (readlink(link, name, sizeof name - 1) > 0 && strstr(name, "raft.sqlite"))
+    while (!access("${flag}", F_OK)) usleep(10000);
+  return syscall(call, fd);
+}
+int fsync(int fd) { return blocked(SYS_fsync, fd); }
+int fdatasync(int fd) { return blocked(SYS_fdatasync, fd); }`;
+
+test('a secondary applies only the entries that are on its own disk', async t => {
+  const set = await newSet(t, 3), [, fast, slow] = set.members, flag = `${set.dir}/blocked`, { ASAN_OPTIONS = '' } = process.env;
+  execFileSync('cc', ['-shared', '-fPIC', '-x', 'c', '-o', `${set.dir}/blocked.so`, '-'], { input: blockedSync(flag) });
+  await slow.stop();
+  slow.argv.push('--setParameter', 'internalLogBacklogBytes=0'); // it then reads each entry from the disk
+  Object.assign(process.env, { LD_PRELOAD: `${set.dir}/blocked.so`, ASAN_OPTIONS: `${ASAN_OPTIONS}:verify_asan_link_order=0` });
+  await slow.start();
+  Object.assign(process.env, { LD_PRELOAD: '', ASAN_OPTIONS });
+  const c = (await set.initiate()).collection('c');
+  await c.insertOne({}, { writeConcern: { w: 3 } });
+  fs.writeFileSync(flag, '');
+  for (let i = 0; i < 20; i++) await c.insertOne({});
+  await until(async () => (await countOn(fast)) === 21);
+  await sleep(300);
+  const applied = await countOn(slow);
+  fs.rmSync(flag);
+  assert.equal(applied, 1);
+  await until(async () => (await countOn(slow)) === 21);
+});
+
+/** Relays connections to a member. Its replies state no log format and name the release `relay.release`. */
+async function olderRelease(t, member) {
+  const { gitVersion } = await (await member.client()).db('admin').command({ buildInfo: 1 }), sockets = new Set();
+  const relay = { release: '0.1.0', cut: () => sockets.forEach(s => s.destroy()) };
+  const server = net.createServer(near => {
+    const far = net.connect(member.port, '127.0.0.1');
+    for (const s of [near, far]) sockets.add(s.on('error', () => {}).on('close', () => { near.destroy(); far.destroy(); }));
+    near.pipe(far);
+    far.on('data', data => near.write(data.toString('latin1').replace('logFormat', 'unrelated')
+      .replaceAll(`${gitVersion}\0`, `${relay.release.padEnd(gitVersion.length)}\0`), 'latin1'));
+  }).listen(0, '127.0.0.1').unref();
+  await once(server, 'listening');
+  t.after(relay.cut);
+  relay.host = `127.0.0.1:${server.address().port}`;
+  return relay;
+}
+
+test('a member of release 0.1 receives no entries until it is upgraded', async t => {
+  const set = await newSet(t, 3), [primary, current, old] = set.members, relay = await olderRelease(t, old);
+  relay.release = '0.2.0';
+  set.conf.members[2].host = relay.host;
+  const c = (await set.initiate()).collection('c');
+  await c.insertOne({}, { writeConcern: { w: 3 } });
+  relay.release = '0.1.0';
+  relay.cut();
+  await until(() => fs.readFileSync(primary.log, 'utf8').includes('A member runs an older release'));
+  await c.insertOne({});
+  await until(async () => (await countOn(current)) === 2);
+  await sleep(300);
+  assert.equal(await countOn(old), 1);
+  relay.release = '0.2.0';
+  relay.cut();
+  await until(async () => (await countOn(old)) === 2);
+});
