@@ -632,12 +632,87 @@ static void test_times_of_the_log(void **state) {
   in_fiber(times_of_the_log);
 }
 
+// --- deposed during a long entry ---
+
+struct successor {
+  uv_idle_t idle;
+  struct repl *r;
+  uint64_t index; // of the long entry
+};
+
+// Delivers an entry of the next term, which replaces all entries after the long one, while that one is being applied.
+static void depose_in_a_pause(uv_idle_t *idle) {
+  struct successor *s = idle->data;
+  if (!s->r->apply.mid_entry) return;
+  uint64_t term = s->r->role.leading;
+  struct entry *barrier = entry_new(ENTRY_BARRIER, term + 1, "", 1);
+  drive_receive(s->r, &(struct consensus_message){.kind = RAFT_MSG_APPEND,
+                                                  .peer = s->r->id + 1,
+                                                  .address = "127.0.0.1:1",
+                                                  .term = term + 1,
+                                                  .index = s->index,
+                                                  .index_term = term,
+                                                  .commit = s->index + 1,
+                                                  .entries = &barrier,
+                                                  .n_entries = 1});
+  entry_unref(barrier);
+  raft_log_cork(s->r->log, false);
+  uv_close((uv_handle_t *)idle, NULL);
+}
+
+static void write_while_deposed(struct operation *op, struct member_fixture *f) {
+  enum { DOCUMENTS = 3000, REPLACED = -1 };
+  static struct successor s;
+  static const char pad[500];
+  struct collection *c = store_collection(f->store, "db.c");
+  struct write *w = write_begin(op, f->r);
+  struct error err = {0};
+  write_atomic(w);
+  for (int64_t id = 0; id < DOCUMENTS; id++) {
+    bson_t *doc = arena_bson(op->arena);
+    BSON_APPEND_INT64(doc, "_id", id);
+    bson_append_utf8(doc, "pad", -1, pad, sizeof pad);
+    change_put(write_changes(w), c, c->files[0]->id, collection_next_rid(c), doc);
+  }
+  raft_log_sync(op, f->r->log);
+  assert_true(write_propose(w, NULL));
+  raft_log_cork(f->r->log, true); // so that the next entry is not committed
+  s = (struct successor){.r = f->r, .index = write_last_index(w)};
+  (void)uv_idle_init(loop_uv(op->loop), &s.idle);
+  s.idle.data = &s;
+  (void)uv_idle_start(&s.idle, depose_in_a_pause);
+  op_deadline_in(op, 20000, ERR_MaxTimeMSExpired);
+  assert_false(insert(op, f, REPLACED, &err));
+  assert_int_equal(err.code, ERR_InterruptedDueToReplStateChange);
+  assert_true(write_commit(op, w, NULL));
+  assert_true(is_there(op, f, DOCUMENTS - 1) && !is_there(op, f, REPLACED));
+}
+
+static void deposed(struct operation *op) {
+  static struct member_fixture f;
+  make_dir(&f);
+  must_open(op, &f);
+  assert_true(repl_initiate(op, f.r, NULL, NULL));
+  wait_primary(op, &f);
+  in_piece(op, &f, create_collection);
+  in_piece(op, &f, write_while_deposed);
+  close_member(op, &f);
+  remove_dir(&f);
+}
+
+static void test_deposed_during_a_long_entry(void **state) {
+  in_fiber(deposed);
+}
+
 int main(void) {
   (void)log_open("/dev/null", true, NULL);
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_killed), // forks: before this process has a thread pool
-      cmocka_unit_test(test_life),     cmocka_unit_test(test_groups),
-      cmocka_unit_test(test_stopping), cmocka_unit_test(test_times_of_the_log),
+      cmocka_unit_test(test_life),
+      cmocka_unit_test(test_groups),
+      cmocka_unit_test(test_stopping),
+      cmocka_unit_test(test_times_of_the_log),
+      cmocka_unit_test(test_deposed_during_a_long_entry),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
