@@ -191,6 +191,7 @@ C_FILES = $(shell git ls-files '*.c' '*.h' '*.cc')
 lint: lint-deps
 	$(Q)clang-format --dry-run --Werror $(C_FILES)
 	$(Q)tests/layers.sh
+	$(Q)tests/allocations.sh
 	$(Q)tests/scripts.sh
 	$(Q)$(MAKE) --no-print-directory -s fetch
 	$(Q)tests/tidy.sh
