@@ -186,6 +186,8 @@ static void apply_entry_or_group(struct operation *op, struct repl *r, struct en
     apply_group(op, r, e);
   else
     apply_next(r, e);
+  while (proposals_release_some(&r->proposals, r->apply.index)) // one document can have millions of unique keys
+    if (op_yield_due(op)) breathe(r);
   if (!r->apply.unsettled) return;
   // The member may have lost its leadership during the entry. Its role must follow before the next entry is applied and
   // before any fiber runs, because the successor's entries have the indexes of this member's proposals and barriers.

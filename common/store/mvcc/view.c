@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/breath.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view_internal.h"
@@ -183,7 +184,10 @@ static void add_rows(struct view *v, struct view_index *x, const struct version 
   }
   x->multikey = x->multikey || keys.multikey;
   key_traits_add(&x->traits, &keys.traits);
-  for (size_t k = 0; k < keys.n; k++) ordered_put(x->rows, keys.keys[k], version->rid, version);
+  for (size_t k = 0; k < keys.n; k++) {
+    breath_tick();
+    ordered_put(x->rows, keys.keys[k], version->rid, version);
+  }
 }
 
 struct view_index *view_rows(struct view *v, struct view_collection *p, const struct index *i) {
