@@ -217,27 +217,29 @@ static void a_full_member_is_read_and_goes_on(void **state) {
   disk_remove(&r);
 }
 
+// Resizes the file system, which takes effect at once.
+static void leave_bytes(const struct run *r, unsigned long bytes) {
+  struct statvfs v;
+  char options[40];
+  assert_int_equal(statvfs(r->folder, &v), 0);
+  (void)snprintf(options, sizeof options, "size=%lu", (unsigned long)((v.f_blocks - v.f_bfree) * v.f_frsize) + bytes);
+  assert_int_equal(mount(NULL, r->folder, NULL, MS_REMOUNT, options), 0);
+}
+
 // The member measures the free space at most every 10 ms, and the disk fills within that time.
 static void fsync_fails_on_a_disk_that_has_just_filled(void **state) {
+  static const char insert[] = "{'insert':'c','documents':[{}]}";
   struct run r = {0};
-  char path[300];
   if (!disk_make(&r)) skip();
   member_start(&r.member, r.folder, "shardd", "rs", "");
   struct raw c = raw_dial(&r.member);
-  assert_int_equal(raw_code(&c, "admin", "{'fsync':1}"), 0);
-  ballast_add(&r, "ballast", disk_free(&r) - (9 << 20));
-  (void)snprintf(path, sizeof path, "%s/sudden", r.folder);
-  for (int i = 0; i < 5; i++) {
-    int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
-    wait_ms(20);
-    assert_int_equal(raw_code(&c, "admin", "{'fsync':1}"), 0);
-    assert_int_equal(fallocate(fd, 0, 0, (off_t)disk_free(&r) - (1 << 20)), 0);
+  for (int i = 0; i < 10; i++) {
+    assert_int_equal(raw_code(&c, "test", insert), 0);
+    leave_bytes(&r, 1 << 20);
     assert_int_equal(raw_code(&c, "admin", "{'fsync':1}"), OUT_OF_DISK_SPACE);
-    (void)close(fd);
-    ballast_remove(&r, "sudden");
+    leave_bytes(&r, 100 << 20);
+    wait_ms(20);
   }
-  ballast_remove(&r, "ballast");
-  await_code(&c, 0, "test", "{'insert':'c','documents':[{}]}");
   raw_close(&c);
   assert_int_equal(process_end(&r.member, SIGTERM), 0);
   disk_remove(&r);
