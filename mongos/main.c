@@ -262,6 +262,7 @@ static bool set_up(struct operation *op, struct router *rt, const struct options
   if (!check_shards(rt->arena, shards, err)) return false;
   cursor_memory_init(&rt->cursor_memory, &rt->parameters);
   parameters_add_cursor_timeout(&rt->parameters, &rt->cursor_timeout_ms);
+  parameters_add_slow_step(&rt->parameters);
   query_stats_add_parameter(&rt->parameters, &rt->query_stats_rate);
   fail_points_init(&rt->parameters, ON_ROUTER);
   rt->spill_files = spill_files_new(rt->arena, rt->loop, NULL, &rt->parameters);

@@ -6,7 +6,8 @@
 
 #include "common/base/buf.h"
 
-_Thread_local size_t budget_debt;
+_Thread_local volatile size_t budget_debt;
+_Thread_local volatile unsigned budget_ticks;
 
 void budget_owe(size_t work) {
   budget_debt = budget_debt + work < BUDGET_ROUND ? budget_debt + work : BUDGET_ROUND;
@@ -47,6 +48,7 @@ static size_t least(size_t a, size_t b) {
 // Ascending by insertion: runs are short, and equal elements keep their order.
 static bool sort_run(const struct merge *m, uint8_t *array, size_t n, uint8_t *spare) {
   for (size_t i = 1; i < n; i++) {
+    if (!budget_spend(m->budget, 4, m->err)) return false;
     size_t low = 0, high = i;
     while (low < high) { // behind the last that is not greater
       size_t middle = low + (high - low) / 2;
@@ -60,7 +62,7 @@ static bool sort_run(const struct merge *m, uint8_t *array, size_t n, uint8_t *s
     memmove(array + (low + 1) * m->size, array + low * m->size, (i - low) * m->size);
     memcpy(array + low * m->size, spare, m->size);
   }
-  return budget_spend(m->budget, n * 4, m->err);
+  return true;
 }
 
 // How many elements from the first on stand in order.

@@ -8,6 +8,10 @@
 // A look may let other fibers run, if the owner has it so: an evaluation keeps no pointer into anything but its
 // arguments, and its owner vouches for those (see common/net/loop/work.h). A look that said no says so again: what was
 // interrupted ends soon, however errors are treated on the way.
+//
+// In a daemon, a timer also ends the round after BUDGET_TICK_MS of processor time (common/net/loop/steps.h). The units
+// therefore need not be accurate, but the spending must be frequent. The rule is that the work between two calls of
+// budget_spend() or budget_check() is at most one pass over one value, and that a loop ends when such a call fails.
 #ifndef SHARDLET_BASE_BUDGET_H
 #define SHARDLET_BASE_BUDGET_H
 
@@ -18,6 +22,7 @@
 #include "common/base/error.h"
 
 enum { BUDGET_ROUND = 2000 }; // some 100 us
+enum { BUDGET_TICK_MS = 5 };
 
 struct budget {
   int64_t left;                                      // of this round
@@ -28,13 +33,16 @@ struct budget {
   // itself: none can be made.
   const bson_t *(*run_script)(struct budget *b, const bson_t *call, const bson_t *scope, struct arena *a,
                               struct error *err);
-  bool paused; // the look said no only because others have to run: the work is to be done again where they may
+  bool paused;   // the look said no only because others have to run: the work is to be done again where they may
+  bool off_loop; // the evaluation runs in the thread pool, where a long step delays no other client
 };
 
 bool budget_look(struct budget *b, struct error *err);
 
 // Work that this thread has done outside of any budget. The next budget_spend() pays for it.
-extern _Thread_local size_t budget_debt;
+extern _Thread_local volatile size_t budget_debt;
+// The number of the timer's ticks on this thread. It stays 0 on a thread without the timer.
+extern _Thread_local volatile unsigned budget_ticks;
 
 // Records work of a function that has no budget, such as a call into a library. The debt is at most one round.
 void budget_owe(size_t work);
@@ -48,6 +56,11 @@ static inline bool budget_spend(struct budget *b, size_t work, struct error *err
     budget_debt = 0;
   }
   return b->left > 0 || budget_look(b, err);
+}
+
+// Looks up if the round is over, without spending. Use it where a loop has no estimate of its cost.
+static inline bool budget_check(struct budget *b, struct error *err) {
+  return budget_spend(b, 0, err);
 }
 
 // qsort() that spends; stable; quick with what is sorted. false: interrupted, the elements stand in any order.

@@ -8,11 +8,17 @@
 #include "common/bson/elements.h"
 #include "common/bson/hash.h"
 
+size_t path_part_length(const char *path, size_t most) {
+  size_t len = 0;
+  while (len < most && path[len] && path[len] != '.') len++;
+  return len;
+}
+
 // The field named by the first component of `path`; *rest: what follows its dot, or NULL.
 static bool find_component(const bson_t *doc, const char *path, bson_iter_t *it, const char **rest) {
-  const char *dot = strchr(path, '.');
-  *rest = dot ? dot + 1 : NULL;
-  return doc_get_n(doc, path, dot ? (size_t)(dot - path) : strlen(path), it);
+  size_t len = path_part_length(path, doc->len);
+  *rest = path[len] == '.' ? path + len + 1 : NULL;
+  return doc_get_n(doc, path, len, it);
 }
 
 static bool is_container(const bson_iter_t *it) {

@@ -37,4 +37,8 @@ bool path_extract_key(struct arena *a, const bson_t *doc, const bson_t *pattern,
 bool path_shard_point(struct arena *a, const bson_t *doc, const bson_t *pattern, struct shard_point *out,
                       struct error *err);
 
+// Returns the length of the path's first component, but at most `most`. A caller that searches many small documents
+// passes a document's size, which no name in it can reach, so that a long path is not read again for each of them.
+size_t path_part_length(const char *path, size_t most);
+
 #endif

@@ -230,6 +230,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   if (!node_options_check(n->program, o->options, err)) return false;
   parameters_add_bool(&n->parameters, "syncFiles", &sync_files, false);
   parameters_add_cursor_timeout(&n->parameters, &n->cursor_timeout_ms);
+  parameters_add_slow_step(&n->parameters);
   fail_points_init(&n->parameters, !strcmp(o->program, "configsvr") ? ON_CONFIG : ON_SHARD);
   query_stats_add_parameter(&n->parameters, &n->own->query_stats_rate);
   n->spill_files = spill_files_new(n->own->arena, l, options_string(o->options, "dbpath", NULL), &n->parameters);

@@ -299,7 +299,7 @@ static bool add_flag(struct parser *p, struct projection_node *from, const char 
 static bool add_field(struct parser *p, struct projection_node *from, const char *path, const char *full,
                       const bson_value_t *v) {
   size_t len = strlen(path);
-  if (!path_fits(full, p->err)) return false;
+  if (!budget_check(p->out->budget, p->err) || !path_fits(full, p->err)) return false;
   if (len > 2 && strcmp(path + len - 2, ".$") == 0 && p->out->mode != PROJECT_ADD) {
     return p->find ? add_positional(p, from, path, v)
                    : error_set(p->err, 31324, "Cannot use positional projection in aggregation projection");
@@ -400,7 +400,8 @@ static bool add_unset(bson_t *fields, const bson_value_t *path, struct error *er
   return bson_append_int32(fields, path->value.v_utf8.str, -1, 0);
 }
 
-struct projection *projection_parse_unset(struct arena *a, const bson_value_t *spec, struct error *err) {
+struct projection *projection_parse_unset(struct arena *a, const bson_value_t *spec, struct variables *vars,
+                                          struct error *err) {
   bson_t *fields = arena_bson(a);
   bson_iter_t it;
   if (value_is_string(spec)) {
@@ -421,7 +422,7 @@ struct projection *projection_parse_unset(struct arena *a, const bson_value_t *s
     error_set(err, 31119, "$unset specification must be a string or an array with at least one field");
     return NULL;
   }
-  struct parser p = parser_new(a, fields, NULL, err);
+  struct parser p = parser_new(a, fields, vars, err);
   return parse_fields(&p, err) ? p.out : NULL;
 }
 

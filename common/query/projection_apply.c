@@ -30,6 +30,10 @@ static bool append_computed(struct application *x, const struct projection_node 
 // *result: missing when nothing is left of the value.
 static bool apply_value(struct application *x, const struct projection_node *n, const bson_value_t *v,
                         bson_value_t *result) {
+  if (!n->adds && !value_is_doc(v) && !value_is_array(v)) {
+    *result = x->p->mode == PROJECT_INCLUDE ? value_missing() : *v;
+    return true;
+  }
   bson_t *out = arena_bson(x->scratch);
   if (value_is_doc(v)) {
     if (!apply_document(x, n, v, out)) return false;
@@ -37,8 +41,7 @@ static bool apply_value(struct application *x, const struct projection_node *n, 
     return true;
   }
   if (!value_is_array(v)) {
-    *result = x->p->mode == PROJECT_INCLUDE ? value_missing() : *v;
-    if (!n->adds) return true;
+
     // A computed field below takes the scalar's place.
     bson_value_t none = value_doc(arena_bson(x->scratch));
     if (!apply_document(x, n, &none, out)) return false;
@@ -52,6 +55,7 @@ static bool apply_value(struct application *x, const struct projection_node *n, 
     char text[16];
     const char *key;
     bool nested = BSON_ITER_HOLDS_ARRAY(&it);
+    if (!budget_check(x->p->budget, x->err)) return false;
     x->nested_arrays += nested;
     if (!apply_value(x, n, bson_iter_value(&it), &kept)) return false;
     x->nested_arrays -= nested;
@@ -149,6 +153,7 @@ static bool append_rest(struct application *x, const struct projection_node *n, 
   for (size_t i = 0; i < n->n; i++) {
     const struct projection_node *child = n->children[i];
     if (done[i] || !child->adds) continue;
+    if (!budget_check(x->p->budget, x->err)) return false;
     if (child->kind == NODE_COMPUTED) {
       if (!append_computed(x, child, out)) return false;
     } else if (child->kind == NODE_ELEM_MATCH) {
@@ -166,16 +171,18 @@ static bool append_rest(struct application *x, const struct projection_node *n, 
 static bool apply_document(struct application *x, const struct projection_node *n, const bson_value_t *doc,
                            bson_t *out) {
   bson_iter_t it;
-  bool *done = arena_zalloc(x->scratch, n->n);
+  // Without computed fields nothing follows, so the work does not depend on the number of children.
+  bool ignored, *done = n->adds ? arena_zalloc(x->scratch, n->n) : NULL;
   for (value_iter(doc, &it); bson_iter_next(&it);) {
+    if (!budget_check(x->p->budget, x->err)) return false;
     const struct projection_node *child = projection_child(n, bson_iter_key(&it), bson_iter_key_len(&it));
     if (!child) {
       if (x->p->mode != PROJECT_INCLUDE) doc_append_value(out, bson_iter_key(&it), bson_iter_value(&it));
-    } else if (!apply_field(x, child, bson_iter_value(&it), out, &done[child->place])) {
+    } else if (!apply_field(x, child, bson_iter_value(&it), out, done ? &done[child->place] : &ignored)) {
       return false;
     }
   }
-  return append_rest(x, n, doc, done, out);
+  return !done || append_rest(x, n, doc, done, out);
 }
 
 // --- the positional operator ---

@@ -51,6 +51,7 @@ struct projection *projection_parse_add(struct arena *a, const bson_t *spec, str
 struct projection *projection_parse_stage(struct arena *a, const bson_t *spec, struct variables *vars,
                                           struct error *err);
 // $unset: a name or an array of names.
-struct projection *projection_parse_unset(struct arena *a, const bson_value_t *spec, struct error *err);
+struct projection *projection_parse_unset(struct arena *a, const bson_value_t *spec, struct variables *vars,
+                                          struct error *err);
 
 #endif

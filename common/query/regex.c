@@ -16,6 +16,8 @@ enum { MATCH_LIMIT = 1000000, HEAP_LIMIT_KIB = 8192 };
 // so only what may take long is compiled with them: a search through much text, and one that backtracked much without
 // them.
 enum { BRIEF_BYTES = 1024, BRIEF_LIMIT = 5000 };
+// The limit applies to each start position, and each item of the pattern can walk the rest of the text from there.
+enum { BRIEF_STEPS = 1 << 27 };
 
 enum { MAX_PATTERN_BYTES = 32764 }; // MongoDB's
 
@@ -155,12 +157,14 @@ static void return_match_data(pcre2_match_data *data) {
 
 // Returns the result of pcre2_match().
 static int search(struct regex *r, const char *text, size_t len, size_t start, struct budget *b) {
+  if (!budget_check(b, NULL)) return PCRE2_ERROR_CALLOUT;
+  size_t rest = len - start;
   // Behind the first search of a text it is known to be UTF-8.
   uint32_t options = start ? PCRE2_NO_UTF_CHECK : 0;
   pcre2_match_data *data = take_match_data(r);
   int rc = PCRE2_ERROR_MATCHLIMIT;
   if (r->len > BRIEF_BYTES) budget_owe(r->len);
-  if (b && len - start <= BRIEF_BYTES)
+  if (b && rest <= BRIEF_BYTES && (uint64_t)rest * rest * r->len <= BRIEF_STEPS)
     rc = pcre2_match(prepare(r, NULL, BRIEF_LIMIT), (PCRE2_SPTR)text, len, start, options, data, r->context);
   if (rc == PCRE2_ERROR_MATCHLIMIT)
     rc = pcre2_match(prepare(r, b, MATCH_LIMIT), (PCRE2_SPTR)text, len, start, options, data, r->context);

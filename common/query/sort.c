@@ -120,9 +120,10 @@ static bool is_ambiguous(const bson_value_t *array, const char *name, size_t len
 static const uint8_t *walk(struct cursor *c, bool *ambiguous) {
   const uint8_t *indexed = NULL;
   while (c->rest) {
-    size_t len = strcspn(c->rest, ".");
     bson_iter_t it;
-    bool array = value_is_array(&c->value), digits = strspn(c->rest, "0123456789") == len;
+    bool array = value_is_array(&c->value), digits = true;
+    size_t len = array || value_is_doc(&c->value) ? path_part_length(c->rest, c->value.value.v_doc.data_len) : 0;
+    for (size_t i = 0; array && digits && i < len; i++) digits = c->rest[i] >= '0' && c->rest[i] <= '9';
     if (array && !digits) return indexed;
     if (!array && !value_is_doc(&c->value)) {
       arrive(c, value_null());
@@ -141,12 +142,21 @@ static const uint8_t *walk(struct cursor *c, bool *ambiguous) {
   return indexed;
 }
 
-static int compare_keys(const struct sort *s, const bson_value_t *a, const bson_value_t *b) {
-  for (size_t i = 0; i < s->n; i++) {
-    int order = value_compare_by(s->collation, &a[i], &b[i]);
-    if (order) return s->fields[i].descending ? -order : order;
+// Returns whether both values are the same bytes of a document. A field outside the array is the same for each element.
+static bool is_same_place(const bson_value_t *a, const bson_value_t *b) {
+  if (a->value_type != b->value_type) return false;
+  switch (a->value_type) {
+  case BSON_TYPE_UTF8: return a->value.v_utf8.str == b->value.v_utf8.str;
+  case BSON_TYPE_SYMBOL: return a->value.v_symbol.symbol == b->value.v_symbol.symbol;
+  case BSON_TYPE_DOCUMENT:
+  case BSON_TYPE_ARRAY: return a->value.v_doc.data == b->value.v_doc.data;
+  case BSON_TYPE_BINARY: return a->value.v_binary.data == b->value.v_binary.data;
+  case BSON_TYPE_REGEX: return a->value.v_regex.regex == b->value.v_regex.regex;
+  case BSON_TYPE_CODE: return a->value.v_code.code == b->value.v_code.code;
+  case BSON_TYPE_CODEWSCOPE: return a->value.v_codewscope.code == b->value.v_codewscope.code;
+  case BSON_TYPE_DBPOINTER: return a->value.v_dbpointer.collection == b->value.v_dbpointer.collection;
+  default: return false;
   }
-  return 0;
 }
 
 struct search {
@@ -154,12 +164,32 @@ struct search {
   bson_value_t *best; // the least key so far
   bool any;
   enum sort_key_fault fault;
+  // Under a collation, comparing with a long string can read all of it each time, so sort keys are compared instead.
+  struct buf *best_keys; // one for each field; empty until it is needed
+  struct buf key;
 };
 
+static int compare_with_best(struct search *x, size_t i, const bson_value_t *v) {
+  const struct collation *c = x->sort->collation;
+  if (is_same_place(v, &x->best[i])) return 0;
+  if (!c) return value_compare(v, &x->best[i]);
+  struct buf *best = &x->best_keys[i];
+  if (!best->len) key_append_by(c, best, &x->best[i], false);
+  buf_clear(&x->key);
+  key_append_by(c, &x->key, v, false);
+  return key_compare((struct key){x->key.data, x->key.len}, (struct key){best->data, best->len});
+}
+
 static void consider(struct search *x, const struct cursor *at) {
-  bson_value_t key[SORT_MAX_FIELDS];
-  for (size_t i = 0; i < x->sort->n; i++) key[i] = at[i].value;
-  if (!x->any || compare_keys(x->sort, key, x->best) < 0) memcpy(x->best, key, x->sort->n * sizeof *key);
+  int order = x->any ? 0 : -1;
+  for (size_t i = 0; !order && i < x->sort->n; i++) {
+    order = compare_with_best(x, i, &at[i].value);
+    if (x->sort->fields[i].descending) order = -order;
+  }
+  for (size_t i = 0; order < 0 && i < x->sort->n; i++) {
+    if (!is_same_place(&at[i].value, &x->best[i])) buf_clear(&x->best_keys[i]);
+    x->best[i] = at[i].value;
+  }
   x->any = true;
 }
 
@@ -245,8 +275,12 @@ enum sort_key_fault sort_key_of(const struct sort *s, const bson_t *doc, bson_va
     arrays |= value_is_array(&at[i].value);
   }
   if (fault != SORT_KEY_FINE || !arrays) return fault;
-  struct search x = {.sort = s, .best = key};
+  struct buf best_keys[s->n];
+  memset(best_keys, 0, sizeof best_keys);
+  struct search x = {.sort = s, .best = key, .best_keys = best_keys};
   expand(&x, at, is_element);
+  for (size_t i = 0; s->collation && i < s->n; i++) buf_free(&best_keys[i]);
+  buf_free(&x.key);
   return x.fault;
 }
 

@@ -41,7 +41,7 @@ static bool parse_add(struct arena *a, struct transform *t, const bson_value_t *
 
 static bool parse_unset(struct arena *a, struct transform *t, const bson_value_t *spec, struct variables *vars,
                         struct error *err) {
-  t->projection = projection_parse_unset(a, spec, err);
+  t->projection = projection_parse_unset(a, spec, vars, err);
   return t->projection || error_prefix(err, "Invalid $unset");
 }
 

@@ -17,12 +17,14 @@
 
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/net/loop/steps.h"
 #include "common/net/security/security.h"
 #include "common/net/scripts/workers.h"
 #include "common/query/script/engine.h"
 #include "common/query/script/script.h"
 #include "common/service/options/option_effects.h"
 #include "common/service/options/option_table.h"
+#include "common/service/profiling/report.h"
 
 struct process {
   const struct daemon *daemon;
@@ -207,7 +209,9 @@ static int run(struct process *p) {
   workers_open(p->loop);
   watch_signals(p);
   (void)operation_start(p->loop, "initandlisten", run_start, p);
+  steps_watch(report_slow_step);
   loop_run(p->loop);
+  steps_unwatch();
   workers_close(p->loop);
   loop_free(p->loop);
   if (p->pid_file) (void)unlink(p->pid_file);

@@ -55,7 +55,7 @@ static bool set_up_merger(struct aggregate_job *j, const bson_t *body, struct ro
   if (bson_empty(split->merger)) return true;
   const bson_t *stages = doc_copy(a, split->merger);
   const bson_t *let = j->has_let ? doc_copy(a, &j->let) : NULL;
-  struct pipeline *p = aggregate_parse(a, stages, let, body, err);
+  struct pipeline *p = aggregate_parse(j->r->op, a, stages, let, body, err);
   if (p == NULL) return false;
   struct request *as = arena_memdup(a, j->r, sizeof *as); // what the pipeline reads of others has its collation
   as->body = body;
@@ -133,7 +133,7 @@ static bool plan_job(struct aggregate_job *j, const bson_t *let, struct error *e
   struct request *r = j->r;
   struct arena *a = r->op->arena;
   bson_t own;
-  if (aggregate_plan(a, &j->stages, let, r->body, &j->plan, err)) return true;
+  if (aggregate_plan(r->op, a, &j->stages, let, r->body, &j->plan, err)) return true;
   if (err->code != BOUNDARIES_UNSORTED && err->code != DEFAULT_WITHIN_BOUNDARIES) return false;
   if (doc_doc(r->body, "collation", &own) && !bson_empty(&own)) return false;
   bson_t *list = arena_bson(a), *answer = arena_bson(a);
@@ -145,7 +145,7 @@ static bool plan_job(struct aggregate_job *j, const bson_t *let, struct error *e
     return false;
   iter_doc(&own, &options);
   *err = (struct error){0};
-  return aggregate_plan(a, &j->stages, let, doc_copy(a, &own), &j->plan, err);
+  return aggregate_plan(r->op, a, &j->stages, let, doc_copy(a, &own), &j->plan, err);
 }
 
 bool run_aggregate(struct request *r, bson_t *reply, struct error *err) {
@@ -167,7 +167,7 @@ bool run_aggregate(struct request *r, bson_t *reply, struct error *err) {
   if (!database_is_on_config(r->db)) {
     if (!plan_job(&j, let, err)) return false;
   } else { // parsed there, but for what is written elsewhere
-    struct pipeline *p = aggregate_parse(r->op->arena, &j.stages, let, r->body, err);
+    struct pipeline *p = aggregate_parse(r->op, r->op->arena, &j.stages, let, r->body, err);
     if (p != NULL) j.plan.writes = pipeline_writes(p);
   }
   if (j.plan.writes != NULL) return run_writing_pipeline(r, j.plan.writes, reply, err);

@@ -7,8 +7,8 @@
 #include "mongos/cursors/router_cursor.h"
 
 // A request's pipeline, parsed into `a` (which must live as long as it is used).
-struct pipeline *aggregate_parse(struct arena *a, const bson_t *stages, const bson_t *let, const bson_t *command,
-                                 struct error *err);
+struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
+                                 const bson_t *command, struct error *err);
 
 // What a pipeline asks of a collection's shards.
 struct aggregate_plan {
@@ -20,8 +20,8 @@ struct aggregate_plan {
   struct pipeline_split split;        // when several shards answer, or one of the two above is set
 };
 // err: CommandNotSupported for what only replica sets have.
-bool aggregate_plan(struct arena *a, const bson_t *stages, const bson_t *let, const bson_t *command,
-                    struct aggregate_plan *out, struct error *err);
+bool aggregate_plan(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
+                    const bson_t *command, struct aggregate_plan *out, struct error *err);
 
 // The command for each of several shards: the client's with the shards' part of the pipeline.
 bson_t *aggregate_for_shards(struct arena *a, const bson_t *body, const struct aggregate_plan *plan);

@@ -115,14 +115,14 @@ bool run_aggregate_database(struct request *r, const bson_t *stages, bson_t *rep
   const char *ns = arena_printf(r->op->arena, "%s.$cmd.aggregate", r->db);
   bson_t let_view, cursor_options;
   bool has_let = doc_doc(r->body, "let", &let_view);
-  struct pipeline *given = aggregate_parse(r->op->arena, stages, has_let ? &let_view : NULL, r->body, err);
+  struct pipeline *given = aggregate_parse(r->op, r->op->arena, stages, has_let ? &let_view : NULL, r->body, err);
   if (given == NULL) return false;
   if (pipeline_writes(given) != NULL) return run_writing_pipeline(r, pipeline_writes(given), reply, err);
   struct router_cursor *c = router_cursor_new(router_of(r), r, ns);
   struct arena *a = cursor_arena(c); // the pipeline may go on in later batches
   const bson_t *kept = doc_copy(a, stages);
   const bson_t *let = has_let ? doc_copy(a, &let_view) : NULL;
-  struct pipeline *p = aggregate_parse(a, kept, let, r->body, err);
+  struct pipeline *p = aggregate_parse(r->op, a, kept, let, r->body, err);
   struct rows rows = {0};
   bson_value_t argument;
   bool ok = p != NULL && rows_of(r, kept, pipeline_initial_stage(p, &argument), &argument, let, &rows, err);

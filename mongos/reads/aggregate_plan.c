@@ -4,19 +4,23 @@
 #include "common/base/clock.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "common/service/logical_sessions.h"
 #include "mongos/reads/aggregate.h"
 #include "mongos/routing/forward.h"
 
-struct pipeline *aggregate_parse(struct arena *a, const bson_t *stages, const bson_t *let, const bson_t *command,
-                                 struct error *err) {
+struct pipeline *aggregate_parse(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
+                                 const bson_t *command, struct error *err) {
   const struct collation *collation;
   if (!let_evaluate(a, let, &let, err) || !collation_of(a, command, &collation, err)) return NULL;
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   if (vars == NULL) return NULL;
   variables_collate(vars, collation);
+  work_yields(op, variables_budget(vars), NULL, NULL); // the stages are the command's
   struct pipeline *p = pipeline_parse(a, stages, vars, err);
-  return p != NULL && pipeline_optimize(p, err) ? p : NULL;
+  bool ok = p != NULL && pipeline_optimize(p, err);
+  work_rests(variables_budget(vars));
+  return ok ? p : NULL;
 }
 
 static bool produced_by_shards(const char *stage) {
@@ -44,10 +48,10 @@ static const bson_t *first_only(struct arena *a, const bson_t *stages) {
   return first;
 }
 
-bool aggregate_plan(struct arena *a, const bson_t *stages, const bson_t *let, const bson_t *command,
-                    struct aggregate_plan *out, struct error *err) {
+bool aggregate_plan(struct operation *op, struct arena *a, const bson_t *stages, const bson_t *let,
+                    const bson_t *command, struct aggregate_plan *out, struct error *err) {
   *out = (struct aggregate_plan){0};
-  struct pipeline *p = aggregate_parse(a, stages, let, command, err);
+  struct pipeline *p = aggregate_parse(op, a, stages, let, command, err);
   if (p == NULL) return false;
   out->writes = pipeline_writes(p);
   out->initial = pipeline_initial_stage(p, &out->initial_argument);

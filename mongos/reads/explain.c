@@ -179,7 +179,7 @@ static bool prepare(struct explain_job *j, struct error *err) {
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'aggregate.pipeline' is missing but a required field");
   }
   j->has_let = doc_doc(&j->inner, "let", &j->let);
-  return aggregate_plan(j->r->op->arena, &stages, j->has_let ? &j->let : NULL, &j->inner, &j->plan, err);
+  return aggregate_plan(j->r->op, j->r->op->arena, &stages, j->has_let ? &j->let : NULL, &j->inner, &j->plan, err);
 }
 
 static bool explain_bulk_write(struct request *r, const bson_t *inner, bson_t *reply, struct error *err) {
@@ -199,7 +199,8 @@ static bool explain_own_pipeline(struct explain_job *j, struct error *err) {
   struct arena *a = j->r->op->arena;
   bson_t stages, *described = arena_bson(a);
   if (!doc_doc(&j->inner, "pipeline", &stages)) bson_init(&stages);
-  struct pipeline *p = aggregate_parse(a, &stages, doc_doc(&j->inner, "let", &j->let) ? &j->let : NULL, &j->inner, err);
+  struct pipeline *p =
+      aggregate_parse(j->r->op, a, &stages, doc_doc(&j->inner, "let", &j->let) ? &j->let : NULL, &j->inner, err);
   if (p == NULL) return false;
   if (pipeline_initial_stage(p, NULL) == NULL)
     return error_set(err, ERR_InvalidNamespace, "{aggregate: 1} is not valid here: a collection is required");

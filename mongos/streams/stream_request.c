@@ -55,7 +55,7 @@ bool stream_request_explain(struct request *r, const bson_t *command, const bson
   size_t n;
   bson_t let;
   if (!stream_request_parse(stream_explained(r, command), a, stages, &spec, err) ||
-      aggregate_parse(a, stages, doc_doc(command, "let", &let) ? &let : NULL, command, err) == NULL ||
+      aggregate_parse(r->op, a, stages, doc_doc(command, "let", &let) ? &let : NULL, command, err) == NULL ||
       !shard_registry_all(r->op, router_of(r)->shards, true, &shards, &n, err))
     return false;
   if (!spec.starts) spec.start = place_before(router_of(r)->clock.time + 1);

@@ -10,6 +10,7 @@
 #include "common/base/memory.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/probe.h"
+#include "common/net/loop/steps.h"
 #include "common/net/server/cut.h"
 
 enum {
@@ -124,6 +125,7 @@ static void fiber_run(struct loop *l, struct fiber *f) {
   memory_charge_to(f->memory);
   stack_enter(&l->context, &f->stack);
   memory_charge_to(NULL);
+  step_end(l);
   l->current = NULL;
   if (!f->fn) fiber_end(l, f);
 }
@@ -279,7 +281,9 @@ static void run_ready(struct loop *l) {
     struct fiber *f = take_next(l);
     if (f)
       fiber_run(l, f);
-    else if (!task_run_first(&l->deferred))
+    else if (task_run_first(&l->deferred))
+      step_end(l);
+    else
       break;
   }
   log_set_context("loop");
@@ -296,6 +300,7 @@ void loop_run(struct loop *l) {
     if (l->stopping && !l->n_fibers) break;
     bool busy = l->alone || l->ready.first || l->writers.first || l->yielded.first || l->deferred.first;
     (void)uv_run(&l->uv, busy ? UV_RUN_NOWAIT : UV_RUN_ONCE);
+    step_end(l);
     wake_yielded(l);
   }
 }

@@ -143,7 +143,7 @@ struct operation *operation_start(struct loop *l, const char *what, void (*fn)(s
 }
 
 void operation_kill(struct operation *op, int32_t code) {
-  if (!op->killed) op->killed = code;
+  if (!op->killed) __atomic_store_n(&op->killed, code, __ATOMIC_RELAXED); // work_off_loop() reads it in the pool
   if (op->waiting) wait_end(op->waiting, WAIT_KILLED);
   if (!op->branches) return;
   // Branches are rarely deep: a branch's own branches are found when it is killed in turn.

@@ -1,6 +1,7 @@
 // The looks of operations' budgets. See work.h.
 #include "common/net/loop/work.h"
 
+#include "common/base/clock.h"
 #include "common/base/memory.h"
 #include "common/net/scripts/workers.h"
 
@@ -16,6 +17,19 @@ static bool look_and_pause(struct budget *b, struct error *err) {
   if (!op_yield_due(b->ctx)) return true;
   b->paused = true;
   return error_set(err, ERR_InternalError, "an evaluation that was to be done again was not");
+}
+
+// This runs in the thread pool while the loop's thread may kill the operation. No timer ticks in the pool, so the debt
+// makes every spending look up.
+static bool look_from_pool(struct budget *b, struct error *err) {
+  const struct operation *op = b->ctx;
+  int32_t code = __atomic_load_n(&op->killed, __ATOMIC_RELAXED);
+  if (!code && clock_mono_ms() >= op->deadline_ms) code = op->deadline_code;
+  if (code)
+    return error_set(err, code,
+                     code == ERR_MaxTimeMSExpired ? "operation exceeded time limit" : "operation was interrupted");
+  budget_owe(BUDGET_ROUND);
+  return memory_check(err);
 }
 
 // Most calls are answered sooner than a scan is put to rest and taken up again: so long the thread waits.
@@ -41,7 +55,7 @@ static void begin(struct budget *b, bool (*look)(struct budget *b, struct error 
   b->ctx = (void *)op;
   b->save = NULL;
   b->run_script = op ? run_script : NULL;
-  b->paused = false;
+  b->paused = b->off_loop = false;
 }
 
 void work_yields(struct operation *op, struct budget *b, void (*save)(void *ctx), void *ctx) {
@@ -62,6 +76,12 @@ void work_pauses(const struct operation *op, struct budget *b) {
 
 void work_rests(struct budget *b) {
   begin(b, NULL, NULL);
+}
+
+void work_off_loop(const struct operation *op, struct budget *b) {
+  begin(b, look_from_pool, op);
+  b->run_script = NULL;
+  b->off_loop = true;
 }
 
 bool work_in_pool(struct budget *b, void (*job)(void *arg), void *arg, struct error *err) {

@@ -132,7 +132,8 @@ static bool check_sort_keys(const struct find *f, struct error *err) {
   return true;
 }
 
-static bool parse_projection(struct arena *a, const bson_t *command, struct find *f, struct error *err) {
+static bool parse_projection(struct operation *op, struct arena *a, const bson_t *command, struct find *f,
+                             struct error *err) {
   const struct query *q = &f->reading.query;
   const bson_t *spec;
   if (!optional_doc(a, command, "projection", false, &spec, err)) return false;
@@ -142,7 +143,9 @@ static bool parse_projection(struct arena *a, const bson_t *command, struct find
   if (!check_sort_keys(f, err)) return false;
   if (bson_empty(spec)) return true;
   f->projection_spec = spec;
+  work_yields(op, q->options.budget, NULL, NULL); // no scan is open yet
   f->projection = projection_parse(a, spec, true, q->match, &q->options, err);
+  work_rests(q->options.budget);
   if (f->projection && !f->return_key) f->reading.query.needs = listed_paths(a, f);
   return f->projection != NULL;
 }
@@ -176,7 +179,7 @@ bool find_open(struct request *r, struct arena *a, const bson_t *command, const 
   read_flags(command, f);
   if (!check_options(command, ns, f, err) || !query_parse(r->op, a, command, "filter", &f->reading.query, err) ||
       !query_parse_ends(a, command, &f->reading.query, err) || !follow_order(f, ns) ||
-      !parse_projection(a, command, f, err) || !reading_open(r, a, ns, &f->reading, err)) {
+      !parse_projection(r->op, a, command, f, err) || !reading_open(r, a, ns, &f->reading, err)) {
     return false;
   }
   if (f->tailable && !open_tail(f, err)) return false;

@@ -34,7 +34,9 @@ static bool parse_modify(struct request *r, struct modify *m, struct error *err)
   if (m->upsert && !query_may_upsert(q, err)) return false;
   if (!optional_doc(a, body, "fields", false, &fields, err)) return false;
   if (fields && !bson_empty(fields)) {
+    work_yields(r->op, q->options.budget, NULL, NULL); // no scan is open yet
     m->projection = projection_parse(a, fields, true, q->match, &q->options, err);
+    work_rests(q->options.budget);
     if (!m->projection) return false;
     if (m->return_new && projection_is_positional(m->projection)) {
       return error_set(err, ERR_BadValue, "cannot use a positional projection and return the new document");

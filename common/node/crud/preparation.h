@@ -15,7 +15,8 @@ struct preparation {
   bool modified;       // false: nothing is written, and the rest says nothing
   bool validated;      // `validity` is computed even if the document is not modified
   struct validity validity;
-  const bson_t *answer; // NULL: nobody needs a record
+  const bson_t *outline; // of an update's changes (common/query/update/outline.h); may be NULL
+  const bson_t *answer;  // NULL: nobody needs a record
 };
 
 // Its functions are given `before` NULL for a new document, and use nothing that others can change.

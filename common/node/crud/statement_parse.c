@@ -1,6 +1,7 @@
 // Reading the statements of update and delete commands.
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "common/node/crud/update_step.h"
 #include "common/node/internal.h"
 #include "common/node/crud/delete_step.h"
@@ -17,7 +18,9 @@ bool update_modification_parse(struct request *r, struct arena *a, const bson_t 
   // Only a replacement has timestamps at its top.
   if (!pipeline) u = document_with_times(r, a, u);
   const struct match_options *o = update_options(a, spec, pipeline, &s->query.options, err);
+  if (spec->len > QUERY_LARGE) work_yields(r->op, s->query.options.budget, NULL, NULL); // as for its filter
   s->update = o ? update_parse(a, u, pipeline, filters, o, err) : NULL;
+  work_rests(s->query.options.budget);
   s->replaces_without_id = s->update && update_is_replacement(s->update) && !doc_has(u, "_id");
   s->change = pipeline ? NULL : u;
   return s->update != NULL;

@@ -99,12 +99,11 @@ static void add_departure(struct batch *b, struct collection *c, const struct ex
 
 // Adds the effect: a new version in place, or a move to the file of its new shard key. The document keeps its record
 // id, by which locks, views and scans identify it (common/store/reads/relocation.h).
-static void add_update(struct batch *b, const struct update_statement *s, struct collection *c,
-                       const struct exec_row *row, uint32_t file, const bson_t *after, const bson_t *answer,
-                       const struct shard_point *at) {
+static void add_update(struct batch *b, struct collection *c, const struct exec_row *row, uint32_t file,
+                       const struct preparation *p, const struct shard_point *at) {
+  const bson_t *after = p->after, *outline = p->outline, *answer = p->answer;
   write_expect(b->w, after->len);
   struct change_list *l = write_changes(b->w);
-  const bson_t *outline = update_outline(s->update, b->scratch, row->doc, after, s->position);
   struct document_place from = {row->file, row->rid};
   INVARIANT_SLOW(access_owns(b->access, b->scratch, row->doc)); // a routed write never changes an orphan
   l->of_move = orphan_is_written(b, c, row->doc) && orphan_is_written(b, c, after);
@@ -132,7 +131,10 @@ static bool make_version(void *statement, struct arena *a, const bson_t *before,
   out->validated = strict_mode() && s->replaces_without_id;
   s->position = -1;
   match_doc_position(s->query.match, before, &s->position);
-  return update_apply(s->update, a, before, s->position, s->now_ms, false, &out->after, &out->modified, err);
+  if (!update_apply(s->update, a, before, s->position, s->now_ms, false, &out->after, &out->modified, err))
+    return false;
+  if (out->modified) out->outline = update_outline(s->update, a, before, out->after, s->position);
+  return budget_check(s->query.options.budget, err);
 }
 
 static enum step prepare(struct batch *b, struct update_statement *s, const struct collection *c,
@@ -161,7 +163,7 @@ enum step update_document(struct batch *b, void *statement, struct collection *c
     if (to.elsewhere)
       add_departure(b, c, row, after, p.answer, &to.at);
     else
-      add_update(b, s, c, row, to.file, after, p.answer, &to.at);
+      add_update(b, c, row, to.file, &p, &to.at);
     s->modified++;
   } else if (p.validated && !document_is_valid(b, &p, err)) {
     return STEP_FAILED;

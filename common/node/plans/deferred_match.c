@@ -48,8 +48,9 @@ static void match_copy(void *arg) {
 
 bool judge_work(struct operation *op, struct judge *j, struct error *err) {
   if (match_measures_long(j->query->match, j->doc)) {
-    work_rests(j->query->options.budget); // there nobody waits for it
+    work_off_loop(op, j->query->options.budget);
     op_run_in_pool(op, match_copy, j);
+    work_rests(j->query->options.budget);
   } else {
     match_copy(j);
   }

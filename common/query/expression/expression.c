@@ -16,11 +16,21 @@
 enum {
   ERR_LET_READS_FIELD = 4890500,
   LET_WORK = 1000000,
+  LET_MS = 500,          // of processor time, for work that costs more than its estimate
   FOLDING_WORK = 200000, // some 10 ms: parsing lets nobody run
 };
 
-static bool refuse_let(struct budget *b, struct error *err) {
-  return error_set(err, ERR_ExceededMemoryLimit, "the expressions of 'let' are too much work");
+struct let_limit {
+  int64_t spent;
+  unsigned first_tick;
+};
+
+static bool limit_let(struct budget *b, struct error *err) {
+  struct let_limit *limit = b->ctx;
+  limit->spent += BUDGET_ROUND - b->left;
+  return (limit->spent < LET_WORK && budget_ticks - limit->first_tick < LET_MS / BUDGET_TICK_MS &&
+          memory_check(NULL)) ||
+         error_set(err, ERR_ExceededMemoryLimit, "the expressions of 'let' are too much work");
 }
 
 static bool leave_unfolded(struct budget *b, struct error *err) {
@@ -37,9 +47,10 @@ bool let_evaluate(struct arena *a, const bson_t *let, const bson_t **values, str
   *values = NULL;
   if (!let) return true;
   // A `let` is evaluated while a command is parsed, where nobody may be let run: it has what takes some 50 ms at most.
-  struct budget budget = {.left = LET_WORK, .look = refuse_let};
-  struct variables vars = {
-      .arena = a, .no_document = true, .now_ms = clock_wall_ms(), .budget = &budget, .folding = budget};
+  struct let_limit limit = {.first_tick = budget_ticks};
+  struct budget budget = {.left = BUDGET_ROUND, .look = limit_let, .ctx = &limit};
+  struct variables vars = {.arena = a, .no_document = true, .now_ms = clock_wall_ms(), .budget = &budget};
+  vars.folding = (struct budget){.left = LET_WORK, .look = leave_unfolded};
   bson_t *so_far = arena_bson(a), *none = arena_bson(a);
   bson_iter_t it;
   for (bool more = bson_iter_init(&it, let); more && bson_iter_next(&it);) {
@@ -147,6 +158,7 @@ static bool path_of_value(const struct expression *e, size_t part, const bson_va
   array_begin(&list, v);
   bson_iter_t it;
   for (value_iter(from, &it); bson_iter_next(&it);) {
+    if (!expr_spend(v, 0)) return false;
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) continue;
     const bson_value_t *element = bson_iter_value(&it);
     bson_value_t inner;
@@ -334,7 +346,7 @@ static bool eval_array(const struct expression *e, struct evaluation *v, bson_va
   array_begin(&list, v);
   for (size_t i = 0; i < e->n; i++) {
     bson_value_t element;
-    if (!e->args[i]->eval(e->args[i], v, &element)) return false;
+    if (v->stopped || !e->args[i]->eval(e->args[i], v, &element)) return false;
     array_add(&list, &element);
   }
   *out = array_end(&list);
@@ -484,6 +496,7 @@ static struct expression *parse_operator(struct expr_parser *p, const char *name
 }
 
 struct expression *expr_parse(struct expr_parser *p, const bson_value_t *spec) {
+  if (!budget_check(p->vars->budget, p->err)) return NULL;
   if (value_is_string(spec) && spec->value.v_utf8.len && spec->value.v_utf8.str[0] == '$') {
     const char *text = spec->value.v_utf8.str + 1;
     if (!path_value_check(spec, p->err)) return NULL;
@@ -526,7 +539,8 @@ bool expression_eval_within(const struct expression *e, struct arena *scratch, c
                             bson_value_t *out, struct error *err) {
   struct evaluation v = {
       .scratch = scratch, .doc = doc, .root = root, .err = err, .budget = e->budget, .collation = e->collation};
-  if (!memory_check(err)) return false; // callers evaluate in loops and copy each result
+  // Callers evaluate in loops and copy each result.
+  if (!memory_check(err) || !budget_check(e->budget, err)) return false;
   if (e->n_slots) v.slots = arena_alloc(scratch, e->n_slots * sizeof *v.slots);
   return e->eval(e, &v, out);
 }

@@ -48,13 +48,13 @@ static bool accumulate_several(const struct expr_call *c, bson_value_t *out) {
   const bson_value_t *values = array_elements(c->v->scratch, &c->args[1], &length);
   if (!take_in(c, &a, values, length)) return false;
   a.type->result(&a, c->v->scratch, out);
-  return !c->v->stopped;
+  return expr_spend(c->v, 0); // an interrupted result is incomplete
 }
 
 // --- $median, $percentile: input, method, p ---
 
 static bool accumulate_quantiles(const struct expr_call *c, bson_value_t *out) {
-  struct accumulator_call call = {.type = accumulator_find(c->e->op->name)};
+  struct accumulator_call call = {.type = accumulator_find(c->e->op->name), .budget = c->v->budget};
   const bson_value_t *values = &c->args[0];
   struct accumulator a;
   size_t n = 1;
@@ -66,7 +66,7 @@ static bool accumulate_quantiles(const struct expr_call *c, bson_value_t *out) {
   if (value_is_array(values)) values = array_elements(c->v->scratch, values, &n);
   if (!take_in(c, &a, values, n)) return false;
   a.type->result(&a, c->v->scratch, out);
-  return true;
+  return expr_spend(c->v, 0); // an interrupted result is incomplete
 }
 
 static bool check_percentile(struct expr_parser *p, struct expression *e) {

@@ -81,6 +81,7 @@ static bool call_add(const struct expr_call *c, bson_value_t *out) {
   *out = value_null();
   for (size_t i = 0; i < c->n; i++) {
     const bson_value_t *v = &c->args[i];
+    if (!expr_spend(c->v, 0)) return false;
     if (value_is_nullish(v)) return true;
     if (!is_date(v) && !value_is_number(v)) {
       return error_set(c->v->err, ERR_TypeMismatch, "$add only supports numeric or date types, not %s", name_of(v));
@@ -140,6 +141,7 @@ static bool call_multiply(const struct expr_call *c, bson_value_t *out) {
     if (!value_is_number(v)) {
       return error_set(c->v->err, ERR_TypeMismatch, "$multiply only supports numeric types, not %s", name_of(v));
     }
+    if (!expr_spend(c->v, 0)) return false;
     step(&product, v, true);
   }
   *out = running_result(&product);

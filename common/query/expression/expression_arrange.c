@@ -60,6 +60,7 @@ static bool call_zip(const struct expr_call *c, bson_value_t *out) {
   const bson_value_t **columns = arena_alloc(c->v->scratch, n * sizeof(const bson_value_t *));
   size_t *lengths = arena_alloc(c->v->scratch, n * sizeof *lengths);
   for (size_t i = 0; i < n; i++) {
+    if (!expr_spend(c->v, 0)) return false;
     if (value_is_nullish(&arrays[i])) return true;
     if (!value_is_array(&arrays[i])) {
       return error_set(c->v->err, 34468, "$zip found a non-array expression in input: %s",
@@ -70,7 +71,7 @@ static bool call_zip(const struct expr_call *c, bson_value_t *out) {
   }
   struct array_builder list;
   array_begin(&list, c->v);
-  for (size_t row = 0; row < rows; row++) {
+  for (size_t row = 0; row < rows && !c->v->stopped; row++) {
     struct array_builder one;
     bson_value_t null = value_null();
     array_begin(&one, c->v);
@@ -125,7 +126,7 @@ static bool call_sort_array(const struct expr_call *c, bson_value_t *out) {
   for (size_t i = 0; i < n; i++) {
     entries[i] =
         (struct sort_entry){.v = &elements[i], .at = i, .direction = (int)direction, .collation = c->v->collation};
-    if (sort) sort_element_key_append(sort, &elements[i], &entries[i].key);
+    if (sort && expr_spend(c->v, 0)) sort_element_key_append(sort, &elements[i], &entries[i].key);
   }
   (void)expr_sort(c->v, entries, n, sizeof *entries, by_sort_key); // stopped: the list takes nothing, the call fails
   struct array_builder list;

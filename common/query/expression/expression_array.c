@@ -138,7 +138,7 @@ static bool call_concat_arrays(const struct expr_call *c, bson_value_t *out) {
   struct array_builder list;
   array_begin(&list, c->v);
   *out = value_null();
-  for (size_t i = 0; i < c->n; i++) {
+  for (size_t i = 0; i < c->n && !c->v->stopped; i++) {
     bson_iter_t it;
     if (value_is_nullish(&c->args[i])) return true;
     if (!value_is_array(&c->args[i])) {
@@ -238,7 +238,7 @@ static bool call_range(const struct expr_call *c, bson_value_t *out) {
   }
   struct array_builder list;
   array_begin(&list, c->v);
-  for (; step > 0 ? from < to : from > to; from += step) {
+  for (; !c->v->stopped && (step > 0 ? from < to : from > to); from += step) {
     bson_value_t v = value_int32((int32_t)from);
     array_add(&list, &v);
   }

@@ -44,7 +44,10 @@ struct expression *expr_fold(struct expr_parser *p, struct expression *e) {
                          .collation = p->vars->collation};
   v.slots = arena_alloc(p->arena, p->vars->n_slots * sizeof *v.slots);
   bson_value_t result;
-  if (!e->eval(e, &v, &result)) return p->vars->folding.left > 0 && !late ? NULL : e;
+  int64_t before = v.budget->left;
+  bool ok = e->eval(e, &v, &result);
+  if (before - v.budget->left >= BUDGET_ROUND) budget_owe(BUDGET_ROUND); // the parser's own budget looks up next
+  if (!ok) return p->vars->folding.left > 0 && !late ? NULL : e;
   struct expression *folded = expr_constant(p->arena, result);
   folded->late = late;
   return folded;

@@ -239,6 +239,7 @@ static bool format_date(struct evaluation *v, const char *format, int64_t ms, in
       buf_add_byte(&text, (uint8_t)*f);
       continue;
     }
+    if (!expr_spend(v, 0)) return false;
     add_specifier(&text, *++f, &p, offset);
   }
   *out = value_strn(arena_strndup(v->scratch, buf_str(&text), text.len), text.len);

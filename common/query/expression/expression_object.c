@@ -46,7 +46,8 @@ static void append_with(bson_t *to, const bson_value_t *doc, const char *name, c
 
 void expr_merge_into(struct object_builder *merged, const bson_value_t *by) {
   bson_iter_t it;
-  for (value_iter(by, &it); bson_iter_next(&it);) object_set(merged, bson_iter_key(&it), bson_iter_value(&it));
+  for (value_iter(by, &it); !merged->v->stopped && bson_iter_next(&it);)
+    object_set(merged, bson_iter_key(&it), bson_iter_value(&it));
 }
 
 static bool call_merge_objects(const struct expr_call *c, bson_value_t *out) {
@@ -178,8 +179,9 @@ static bool call_object_to_array(const struct expr_call *c, bson_value_t *out) {
   struct array_builder list;
   bson_iter_t it;
   array_begin(&list, c->v);
-  for (value_iter(&c->args[0], &it); bson_iter_next(&it);) {
-    bson_t *pair = arena_bson(c->v->scratch);
+  bson_t *pair = arena_bson(c->v->scratch);
+  for (value_iter(&c->args[0], &it); !c->v->stopped && bson_iter_next(&it);) {
+    bson_reinit(pair);
     bson_append_utf8(pair, "k", 1, bson_iter_key(&it), -1);
     doc_append_value(pair, "v", bson_iter_value(&it));
     bson_value_t v = value_doc(pair);
@@ -249,7 +251,7 @@ static bool call_array_to_object(const struct expr_call *c, bson_value_t *out) {
   struct object_builder object;
   bson_value_t k, v;
   object_begin(&object, c->v);
-  for (size_t i = 0; i < n; i++) {
+  for (size_t i = 0; i < n && !c->v->stopped; i++) {
     if (!check_form(c, &entries[0], &entries[i]) || !pair_of(c, &entries[i], &k, &v)) return false;
     object_set(&object, k.value.v_utf8.str, &v); // of repeated keys the last counts
   }

@@ -190,10 +190,11 @@ static size_t put(char *to, size_t at, const char *what, size_t n) {
   return at + n;
 }
 
-// Writes the new text, and returns its length; to NULL: only that.
-static size_t write_replaced(const struct replacing *r, char *to) {
+// Returns the length of the new text, and writes it unless `to` is NULL. The result is invalid if `v` was stopped.
+static size_t write_replaced(struct evaluation *v, const struct replacing *r, char *to) {
   size_t from = 0, n = 0;
   while (from <= r->len) {
+    if (!expr_spend(v, 0)) return 0;
     const char *at = memmem(r->text + from, r->len - from, r->find, r->find_len);
     if (!at) break;
     n = put(to, n, r->text + from, (size_t)(at - r->text) - from);
@@ -231,10 +232,10 @@ static bool replace(const struct expr_call *c, bool all, bson_value_t *out) {
                               .by = c->args[2].value.v_utf8.str,
                               .by_len = c->args[2].value.v_utf8.len,
                               .all = all};
-  size_t len = write_replaced(&r, NULL);
-  if (!expr_text_fits(c->v, len)) return false;
+  size_t len = write_replaced(c->v, &r, NULL);
+  if (c->v->stopped || !expr_text_fits(c->v, len)) return false;
   char *text = arena_alloc(c->v->scratch, len + 1);
-  write_replaced(&r, text);
+  write_replaced(c->v, &r, text);
   text[len] = 0;
   *out = value_strn(text, len);
   return true;

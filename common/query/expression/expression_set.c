@@ -28,7 +28,7 @@ static int by_value(const void *a, const void *b) {
 static void make_unique(struct evaluation *v, struct set *s) {
   if (!expr_sort(v, s->members, s->n, sizeof *s->members, by_value)) s->n = 0; // the call fails
   size_t n = 0;
-  for (size_t i = 0; i < s->n; i++) {
+  for (size_t i = 0; i < s->n && expr_spend(v, 0); i++) {
     if (n == 0 || by_value(&s->members[n - 1], &s->members[i]) != 0) s->members[n++] = s->members[i];
   }
   s->n = n;

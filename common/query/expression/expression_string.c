@@ -3,6 +3,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/base/memory.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/type_names.h"
 
@@ -283,7 +284,7 @@ static bool call_split(const struct expr_call *c, bson_value_t *out) {
     int64_t at = find_bytes(s, from, len, by);
     bson_value_t part = value_strn(s + from, (size_t)((at < 0 ? len : at) - from));
     array_add(&list, &part);
-    if (at < 0) break;
+    if (at < 0 || c->v->stopped) break;
     from = at + by->value.v_utf8.len;
   }
   *out = array_end(&list);
@@ -303,22 +304,52 @@ static size_t character_length(const char *s, size_t len) {
   return n;
 }
 
-// Whether the character s[0..len) is to be trimmed. NUL counts as white space too.
-static bool is_trimmed(const char *s, size_t len, const bson_value_t *chars) {
-  if (value_is_missing(chars)) {
-    if (len == 1 && s[0] == 0) return true;
-    for (size_t i = 0; i < sizeof WHITESPACE / sizeof *WHITESPACE; i++) {
-      if (strlen(WHITESPACE[i]) == len && memcmp(WHITESPACE[i], s, len) == 0) return true;
-    }
-    return false;
-  }
-  const char *set = chars->value.v_utf8.str;
-  for (size_t i = 0, n = chars->value.v_utf8.len; i < n;) {
-    size_t part = character_length(set + i, n - i);
-    if (part == len && memcmp(set + i, s, len) == 0) return true;
-    i += part;
+// The characters to remove. A long list gets a bit for each code point, so that it is not searched again and again.
+struct trimmed {
+  const bson_value_t *chars; // missing: white space
+  size_t searched;           // bytes of `chars` that were searched so far
+  uint8_t *bits;
+};
+enum { CODE_POINTS = 1 << 21 };
+
+static void free_trimmed(struct trimmed *t) {
+  if (t->bits) memory_free(t->bits);
+}
+
+static uint32_t code_point(const char *s, size_t len) {
+  uint32_t c = (uint8_t)s[0];
+  if (len > 1) c &= 0x7Fu >> BSON_MIN(len, 7);
+  for (size_t i = 1; i < len; i++) c = c << 6 | ((uint8_t)s[i] & 0x3F);
+  return c % CODE_POINTS;
+}
+
+static bool is_white_space(const char *s, size_t len) {
+  if (len == 1 && s[0] == 0) return true;
+  for (size_t i = 0; i < sizeof WHITESPACE / sizeof *WHITESPACE; i++) {
+    if (strlen(WHITESPACE[i]) == len && memcmp(WHITESPACE[i], s, len) == 0) return true;
   }
   return false;
+}
+
+// Returns whether the character s[0..len) is to be trimmed.
+static bool is_trimmed(const char *s, size_t len, struct trimmed *t) {
+  if (value_is_missing(t->chars)) return is_white_space(s, len);
+  const char *set = t->chars->value.v_utf8.str;
+  size_t n = t->chars->value.v_utf8.len;
+  if (t->searched <= CODE_POINTS / 8) {
+    t->searched += n;
+    return memmem(set, n, s, len) != NULL; // no UTF-8 character is a part of another
+  }
+  if (!t->bits) {
+    t->bits = memset(memory_resize(NULL, CODE_POINTS / 8), 0, CODE_POINTS / 8);
+    for (size_t i = 0, part; i < n; i += part) {
+      part = character_length(set + i, n - i);
+      uint32_t listed = code_point(set + i, part);
+      t->bits[listed / 8] |= (uint8_t)(1 << listed % 8);
+    }
+  }
+  uint32_t c = code_point(s, len);
+  return t->bits[c / 8] >> c % 8 & 1;
 }
 
 static bool trim(const struct expr_call *c, bool left, bool right, bson_value_t *out) {
@@ -336,15 +367,16 @@ static bool trim(const struct expr_call *c, bool left, bool right, bson_value_t 
   }
   const char *s = input->value.v_utf8.str;
   size_t from = 0, to = input->value.v_utf8.len;
-  while (left && from < to) {
+  struct trimmed set __attribute__((cleanup(free_trimmed))) = {.chars = chars};
+  while (left && from < to && expr_spend(c->v, 0)) {
     size_t n = character_length(s + from, to - from);
-    if (!is_trimmed(s + from, n, chars)) break;
+    if (!is_trimmed(s + from, n, &set)) break;
     from += n;
   }
-  while (right && from < to) {
+  while (right && from < to && expr_spend(c->v, 0)) {
     size_t start = to - 1;
     while (start > from && is_continuation(s[start])) start--;
-    if (!is_trimmed(s + start, to - start, chars)) break;
+    if (!is_trimmed(s + start, to - start, &set)) break;
     to = start;
   }
   *out = text_in(c->v->scratch, s + from, to - from);

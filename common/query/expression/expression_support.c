@@ -8,9 +8,14 @@
 #include "common/query/numbers/decimal.h"
 #include "common/query/type_names.h"
 
+// An operator can have a million arguments, and not every argument spends. Only a tick or a debt needs a look here.
+static bool check_budget(struct evaluation *v) {
+  return !v->stopped && (!budget_debt || expr_spend(v, 0));
+}
+
 bool expr_argument(const struct expression *e, size_t i, struct evaluation *v, bson_value_t *out) {
   *out = value_missing();
-  return i >= e->n || !e->args[i] || e->args[i]->eval(e->args[i], v, out);
+  return i >= e->n || !e->args[i] || (check_budget(v) && e->args[i]->eval(e->args[i], v, out));
 }
 
 bool expr_is_int32(const bson_value_t *v, int64_t *out) {

@@ -36,6 +36,7 @@ struct builder {
   const uint8_t *arrays; // of each field (struct key_traits); NULL: not known, but for
   bool multikey;         // whether there are any
   size_t choice, *conflicts;
+  size_t *combined; // the number of intervals that were intersected or united so far
   bool in_expression;
   const struct collation *collation; // of the keys; NULL = simple
   bool same_collation;               // the match has it, too
@@ -134,11 +135,22 @@ static struct node_bounds leaf_bounds(const struct builder *b, const struct matc
   return out;
 }
 
+enum { POINTS = 3 };
+
 // How much a set narrows a scan: points best, then intervals closed by values at both ends.
 static int narrowness(const struct interval_set *s) {
   if (intervals_is_all(s)) return 0;
-  if (intervals_are_points(s)) return 3;
+  if (intervals_are_points(s)) return POINTS;
   return s->list[0].low.value_type != BSON_TYPE_MINKEY && s->list[s->n - 1].high.value_type != BSON_TYPE_MAXKEY ? 2 : 1;
+}
+
+// Counts the work of combining `n` intervals. Returns false once the work has reached its limit, and the caller then
+// keeps wider bounds. Planning cannot yield, and a filter can make it combine a large set again and again.
+static bool may_combine(const struct builder *b, size_t n) {
+  enum { MOST_COMBINED = 1 << 20 };
+  if (*b->combined > MOST_COMBINED) return false;
+  *b->combined += n;
+  return true;
 }
 
 // Joins what one more condition says of a field to what was said before. Two conditions on a field whose documents may
@@ -148,6 +160,11 @@ static bool narrow(const struct builder *b, struct field_set *to, const struct f
   if (!to->touched) {
     *to = *by;
     return true;
+  }
+  if (intersect && !may_combine(b, to->set.n + by->set.n)) {
+    if (narrowness(&by->set) == POINTS && by->set.n < to->set.n) to->set = by->set;
+    to->exact = false;
+    return false;
   }
   if (intersect) {
     to->set = intervals_intersect(b->arena, &to->set, &by->set);
@@ -207,7 +224,13 @@ static struct node_bounds or_bounds(const struct builder *b, const struct match_
     branches++;
   }
   for (size_t k = 0; k < b->n_fields; k++) {
-    out.fields[k].set = intervals_union(b->arena, sets[k], branches);
+    size_t intervals = 0;
+    for (size_t i = 0; i < branches; i++) intervals += sets[k][i].n;
+    // Uniting one interval from each branch is linear in the filter, so only the further ones count.
+    if (intervals <= branches || may_combine(b, intervals - branches))
+      out.fields[k].set = intervals_union(b->arena, sets[k], branches);
+    else
+      out.covers = out.fields[k].exact = false;
     touched += out.fields[k].touched;
   }
   // Branches over several fields: the product of the unions is more than the union of the products.
@@ -346,7 +369,9 @@ static bool build(struct arena *a, const struct match *m, const struct bounds_in
     directions[i] = BSON_ITER_HOLDS_UTF8(&it) ? 0 : bson_iter_as_double(&it) < 0 ? -1 : 1;
     kinds[i] = BSON_ITER_HOLDS_UTF8(&it) ? arena_strdup(a, bson_iter_utf8(&it, NULL)) : NULL;
   }
+  size_t combined = 0;
   struct builder b = {.arena = a,
+                      .combined = &combined,
                       .n_fields = out->n_fields,
                       .directions = directions,
                       .kinds = kinds,

@@ -31,19 +31,13 @@ static bool positions_of_array(struct match_parser *p, const bson_value_t *arg, 
                        value_text(p->arena, v));
     }
     out->positions[out->n++] = (uint32_t)n;
+    if (!budget_check(p->runtime->budget, p->err)) return false;
   }
-  return true;
+  return budget_sort(p->runtime->budget, out->positions, out->n, sizeof *out->positions, compare_positions, p->err);
 }
 
-static void positions_of_bytes(struct match_parser *p, const uint8_t *data, size_t len, struct bits_test *out) {
-  out->positions = arena_alloc(p->arena, len * 8 * sizeof *out->positions);
-  for (size_t i = 0; i < len * 8; i++) {
-    if (data[i / 8] >> (i % 8) & 1) out->positions[out->n++] = (uint32_t)i;
-  }
-}
-
-static bool positions_of_mask(struct match_parser *p, const struct match_operator *op, const bson_value_t *arg,
-                              struct bits_test *out) {
+static bool mask_of_number(struct match_parser *p, const struct match_operator *op, const bson_value_t *arg,
+                           struct bits_test *out) {
   int64_t n;
   if (!value_is_integral(arg, &n)) {
     return error_set(p->err, ERR_FailedToParse, "Expected an integer: %s: %s", op->name, value_text(p->arena, arg));
@@ -52,9 +46,10 @@ static bool positions_of_mask(struct match_parser *p, const struct match_operato
     return error_set(p->err, ERR_FailedToParse, "Expected a non-negative number in: %s: %s", op->name,
                      value_text(p->arena, arg));
   }
-  uint8_t bytes[8];
-  for (size_t i = 0; i < sizeof bytes; i++) bytes[i] = (uint8_t)((uint64_t)n >> (8 * i));
-  positions_of_bytes(p, bytes, sizeof bytes, out);
+  uint8_t *bytes = arena_alloc(p->arena, sizeof n);
+  for (size_t i = 0; i < sizeof n; i++) bytes[i] = (uint8_t)((uint64_t)n >> (8 * i));
+  out->mask = bytes;
+  out->mask_len = sizeof n;
   return true;
 }
 
@@ -70,14 +65,15 @@ bool match_parse_bits(const struct match_leaf *l) {
   if (value_is_array(arg)) {
     if (!positions_of_array(p, arg, &n->bits)) return false;
   } else if (value_is_number(arg)) {
-    if (!positions_of_mask(p, op, arg, &n->bits)) return false;
+    if (!mask_of_number(p, op, arg, &n->bits)) return false;
   } else if (arg->value_type == BSON_TYPE_BINARY) {
-    positions_of_bytes(p, arg->value.v_binary.data, arg->value.v_binary.data_len, &n->bits);
+    n->bits.mask = arg->value.v_binary.data;
+    n->bits.mask_len = arg->value.v_binary.data_len;
   } else {
     return error_set(p->err, ERR_BadValue, "%s takes an Array, a number, or a BinData but received: %s: %s", l->path,
                      op->name, value_text(p->arena, arg));
   }
-  qsort(n->bits.positions, n->bits.n, sizeof *n->bits.positions, compare_positions);
+
   match_node_add(p, l->to, n);
   return true;
 }
@@ -89,6 +85,10 @@ static bool bit_of_number(int64_t v, uint32_t i) {
 
 static bool bit_of_bytes(const uint8_t *data, size_t len, uint32_t i) {
   return i / 8 < len && data[i / 8] >> (i % 8) & 1;
+}
+
+static uint8_t byte_of_number(int64_t v, size_t i) {
+  return (uint8_t)(v >> (i < sizeof v ? 8 * i : 63));
 }
 
 bool match_test_bits(const struct match_node *n, const bson_value_t *v) {
@@ -103,6 +103,11 @@ bool match_test_bits(const struct match_node *n, const bson_value_t *v) {
     bool bit =
         binary ? bit_of_bytes(v->value.v_binary.data, v->value.v_binary.data_len, at) : bit_of_number(number, at);
     if ((bit == want) != all) return !all;
+  }
+  for (size_t i = 0; i < n->bits.mask_len; i++) {
+    uint8_t byte = !binary ? byte_of_number(number, i) : i < v->value.v_binary.data_len ? v->value.v_binary.data[i] : 0;
+    // The bits that decide are those that differ from the wanted state for "all", and those that have it for "any".
+    if ((want == all ? ~byte : byte) & n->bits.mask[i]) return !all;
   }
   return all;
 }

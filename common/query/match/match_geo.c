@@ -11,7 +11,8 @@ static bool test_geo(const struct match_node *n, const bson_value_t *v) {
   struct geometry g;
   if (!v || !(value_is_doc(v) || value_is_array(v))) return false;
   struct match_runtime *r = n->runtime;
-  bool on_event_loop = r->budget && r->budget->look; // scans match large documents in the pool, without a limit
+  bool on_event_loop =
+      r->budget && r->budget->look && !r->budget->off_loop; // scans match large documents in the pool, without a limit
   if (on_event_loop && !geometry_check_complexity(v, r->failure.code ? NULL : &r->failure)) return false;
   if (n->geo->kind == GEOMETRY_POLYGON || n->value.value.v_doc.data_len > GEOMETRY_LARGE)
     budget_owe(n->value.value.v_doc.data_len / 256);

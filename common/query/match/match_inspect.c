@@ -97,12 +97,13 @@ static int compare_nodes(const void *a, const void *b) {
   return order ? order : (x->place > y->place) - (x->place < y->place);
 }
 
-void match_sort(struct match_node *n) {
+bool match_sort(struct match_node *n, struct error *err) {
+  struct budget *b = n->runtime->budget;
   for (size_t i = 0; i < n->n; i++) {
     n->children[i]->place = i;
-    match_sort(n->children[i]);
+    if (!budget_check(b, err) || !match_sort(n->children[i], err)) return false;
   }
-  if (n->kind == MATCH_AND && n->n > 1) qsort(n->children, n->n, sizeof(struct match_node *), compare_nodes);
+  return n->kind != MATCH_AND || budget_sort(b, n->children, n->n, sizeof(struct match_node *), compare_nodes, err);
 }
 
 static void describe_list(const struct match_node *n, const char *name, bson_t *out) {
@@ -119,14 +120,21 @@ static void describe_list(const struct match_node *n, const char *name, bson_t *
   bson_append_array_end(out, &array);
 }
 
+static void append_position(bson_t *array, uint32_t i, uint32_t position) {
+  char key[16];
+  const char *k;
+  bson_uint32_to_string(i, &k, key, sizeof key);
+  bson_append_int32(array, k, -1, (int32_t)position);
+}
+
+// A mask can have more bits than a reply has room for. The list then ends as soon as it is too large to be sent.
 static void append_positions(const struct match_node *n, bson_t *out) {
   bson_t array;
+  uint32_t count = 0;
   bson_append_array_begin(out, n->name, -1, &array);
-  for (size_t i = 0; i < n->bits.n; i++) {
-    char key[16];
-    const char *k;
-    bson_uint32_to_string((uint32_t)i, &k, key, sizeof key);
-    bson_append_int32(&array, k, -1, (int32_t)n->bits.positions[i]);
+  for (; count < n->bits.n; count++) append_position(&array, count, n->bits.positions[count]);
+  for (uint32_t i = 0; i / 8 < n->bits.mask_len && array.len <= DOC_MAX_BYTES; i++) {
+    if (n->bits.mask[i / 8] >> i % 8 & 1) append_position(&array, count++, i);
   }
   bson_append_array_end(out, &array);
 }

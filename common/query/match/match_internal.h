@@ -50,8 +50,10 @@ typedef bool match_test(const struct match_node *n, const bson_value_t *v);
 
 struct bits_test {
   enum { BITS_ALL_SET, BITS_ALL_CLEAR, BITS_ANY_SET, BITS_ANY_CLEAR } mode;
-  uint32_t *positions; // bits to look at, ascending
+  uint32_t *positions; // the bits to look at, ascending, if the operand is an array
   size_t n;
+  const uint8_t *mask; // otherwise the operand's bytes, least significant first
+  size_t mask_len;
 };
 
 struct match_node {
@@ -172,7 +174,7 @@ bool match_test_text(const struct match_node *n, const bson_t *doc);
 // false: the budget ended it, which is remembered as the failure.
 bool match_spend_slowly(struct match_runtime *r);
 static inline bool match_spend(struct match_runtime *r) {
-  if (!r->budget || --r->budget->left > 0) return true;
+  if (!r->budget || (--r->budget->left > 0 && !budget_debt)) return true;
   return match_spend_slowly(r);
 }
 match_test match_test_eq, match_test_order, match_test_regex, match_test_mod, match_test_exists, match_test_in,
@@ -183,7 +185,8 @@ bool match_node_doc(const struct match_node *n, const uint8_t *data, size_t len,
 
 // --- description ---
 // Puts every conjunction into the order of the normal form: its last condition on an array says which element matched.
-void match_sort(struct match_node *n);
+// Fails if the budget ends it.
+bool match_sort(struct match_node *n, struct error *err);
 void match_describe_node(const struct match_node *n, bson_t *out);
 
 #endif

@@ -157,17 +157,17 @@ static int compare_operands(const void *a, const void *b, void *collation) {
 
 static struct match_node *in_node(const struct match_leaf *l) {
   bson_iter_t it;
-  size_t entries = 0;
+  size_t entries = 0, regexes = 0;
   if (!value_is_array(l->arg)) {
     error_set(l->p->err, ERR_BadValue, "%s needs an array", l->op->name);
     return NULL;
   }
-  for (value_iter(l->arg, &it); bson_iter_next(&it);) entries++;
+  for (value_iter(l->arg, &it); bson_iter_next(&it); entries++) regexes += BSON_ITER_HOLDS_REGEX(&it);
   struct match_node *n = match_node_new(l->p, MATCH_IN, "$in", l->path);
   n->value = *l->arg;
   n->test = match_test_in;
   n->in = arena_alloc(l->p->arena, entries * sizeof *n->in);
-  room_for_regexes(l->p, n, entries);
+  room_for_regexes(l->p, n, regexes);
   for (value_iter(l->arg, &it); bson_iter_next(&it);) {
     const bson_value_t *v = bson_iter_value(&it);
     if (!budget_spend(n->runtime->budget, 2, l->p->err)) return NULL;
@@ -248,7 +248,8 @@ static bool parse_all(const struct match_leaf *l) {
   for (value_iter(l->arg, &it); bson_iter_next(&it); entries++) {
     const bson_value_t *v = bson_iter_value(&it);
     if (entries == 0) elem_match = first_key_is(v, "$elemMatch");
-    if (!parse_all_entry(l->p, l->path, v, elem_match, l->to)) return false;
+    if (!budget_check(l->p->runtime->budget, l->p->err) || !parse_all_entry(l->p, l->path, v, elem_match, l->to))
+      return false;
   }
   if (entries == 0) match_node_add(l->p, l->to, match_node_new(l->p, MATCH_FALSE, "$alwaysFalse", NULL));
   return true;
@@ -313,7 +314,7 @@ static bool parse_type(const struct match_leaf *l) {
   if (value_is_array(l->arg)) {
     bson_iter_t it;
     for (value_iter(l->arg, &it); bson_iter_next(&it);) {
-      if (!add_type(l->p, n, bson_iter_value(&it))) return false;
+      if (!budget_check(l->p->runtime->budget, l->p->err) || !add_type(l->p, n, bson_iter_value(&it))) return false;
     }
     if (!n->types) return error_set(l->p->err, ERR_FailedToParse, "%s must match at least one type", l->path);
   } else if (!add_type(l->p, n, l->arg)) {
@@ -420,7 +421,7 @@ bool match_parse_field(struct match_parser *p, const char *path, const bson_valu
     }
     if (!op) return error_set(p->err, ERR_BadValue, "unknown operator: %s", name);
     struct match_leaf leaf = {p, op, path, bson_iter_value(&it), ops, to};
-    if (!op->parse(&leaf)) return false;
+    if (!budget_check(p->runtime->budget, p->err) || !op->parse(&leaf)) return false;
   }
   return true;
 }

@@ -74,7 +74,7 @@ bool match_test_in(const struct match_node *n, const bson_value_t *v) {
     else
       low = middle + 1;
   }
-  for (size_t i = 0; i < n->n_regexes; i++) {
+  for (size_t i = 0; i < n->n_regexes && match_spend(n->runtime); i++) {
     if (matches_regex(n, i, v)) return true;
   }
   return false;

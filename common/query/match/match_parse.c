@@ -319,7 +319,7 @@ struct match_node *match_parse_object(struct match_parser *p, const bson_value_t
     return NULL;
   }
   while (bson_iter_next(&it)) {
-    if (!parse_element(p, &it, root)) return NULL;
+    if (!budget_check(p->runtime->budget, p->err) || !parse_element(p, &it, root)) return NULL;
   }
   return root->n == 1 ? root->children[0] : root;
 }
@@ -371,8 +371,7 @@ static struct match *parse(struct arena *a, const bson_t *filter, const struct m
   if (o && o->metadata && text) o->metadata->given[META_SCORE] = true;
   if (o && o->metadata && match_near(m)) o->metadata->given[META_DISTANCE] = o->metadata->given[META_PLACE] = true;
   m->runtime->scripts = p.variables && p.variables->scripts;
-  match_sort(m->root);
-  return m;
+  return match_sort(m->root, err) ? m : NULL;
 }
 
 struct match *match_parse(struct arena *a, const bson_t *filter, const struct match_options *o, struct error *err) {

@@ -15,9 +15,9 @@ struct match_node *match_parse_text(struct match_parser *p, const char *name, co
 
 bool match_test_text(const struct match_node *n, const bson_t *doc) {
   struct arena *scratch = match_scratch(n->runtime);
-  bool matches = text_query_matches(n->text, scratch, doc);
+  bool matches = text_query_matches(n->text, scratch, doc, n->runtime->budget);
   arena_reset(scratch);
-  return matches;
+  return match_spend(n->runtime) && matches;
 }
 
 static const struct match_node *find_text(const struct match_node *n, bool *in_or) {

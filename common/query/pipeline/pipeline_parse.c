@@ -39,7 +39,7 @@ bool pipeline_add_stage(struct stage_parser *p, const char *name, const bson_val
   struct pipeline *pipe = p->pipeline;
   const struct stage_type *type = stage_type_find(name);
   if (!type) return error_set(p->err, 40324, "Unrecognized pipeline stage name: '%s'", name);
-  if (!check_place(p, type)) return false;
+  if (!check_place(p, type) || !budget_check(pipeline_budget(pipe), p->err)) return false;
   struct stage *s = arena_zalloc(p->arena, sizeof *s);
   s->type = type;
   s->pipeline = pipe;

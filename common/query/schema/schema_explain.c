@@ -46,7 +46,8 @@ static bool is_idle(const struct rule *r) {
 void schema_explain(const struct schema *s, size_t *room, const bson_value_t *v, bson_t *array) {
   enum { WORDS = 200 };
   uint32_t n = 0;
-  for (size_t i = 0; i < s->n; i++) {
+
+  for (size_t i = 0; i < s->n && *room && schema_continues(s); i++) {
     const struct rule *r = &s->rules[i];
     bson_t one;
     if (r->keyword->holds(r, v) || is_idle(r)) continue;
@@ -108,7 +109,7 @@ void explain_item_count(const struct rule *r, size_t *room, const bson_value_t *
 void explain_unique(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
   bson_value_t duplicate;
   explain_value(r, room, v, out);
-  if (schema_first_duplicate(v, &duplicate)) doc_append_value(out, "duplicatedValue", &duplicate);
+  if (schema_first_duplicate(r->schema, v, &duplicate)) doc_append_value(out, "duplicatedValue", &duplicate);
 }
 
 // The first of the elements from `first` on that the schema refuses.
@@ -166,20 +167,20 @@ void explain_additional_items(const struct rule *r, size_t *room, const bson_val
 
 // --- objects ---
 
-static void append_missing(const bson_value_t *object, const bson_value_t *names, bson_t *out) {
+static void append_missing(const struct schema *s, const bson_value_t *object, const bson_value_t *names, bson_t *out) {
   bson_t list;
   bson_iter_t it;
   char text[16];
   uint32_t n = 0;
   BSON_APPEND_ARRAY_BEGIN(out, "missingProperties", &list);
   for (value_iter(names, &it); bson_iter_next(&it);)
-    if (!schema_has(object, bson_iter_utf8(&it, NULL))) doc_append_iter(&list, element_name(n++, text), &it);
+    if (!schema_has(s, object, bson_iter_utf8(&it, NULL))) doc_append_iter(&list, element_name(n++, text), &it);
   bson_append_array_end(out, &list);
 }
 
 void explain_required(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
   append_specified(r, out);
-  append_missing(v, &r->arg, out);
+  append_missing(r->schema, v, &r->arg, out);
 }
 
 void explain_properties(const struct rule *r, size_t *room, const bson_value_t *v, bson_t *out) {
@@ -189,7 +190,7 @@ void explain_properties(const struct rule *r, size_t *room, const bson_value_t *
   for (size_t i = 0; i < r->n; i++) {
     bson_value_t property;
     const struct named_schema *d = &r->named[i];
-    if (!schema_property(v, d->name, &property) || schema_accepts(d->value, &property)) continue;
+    if (!schema_property(r->schema, v, d->name, &property) || schema_accepts(d->value, &property)) continue;
     begin_element(&list, n++, &one);
     BSON_APPEND_UTF8(&one, "propertyName", d->name);
     schema_append_texts(d->value, &one);
@@ -204,7 +205,7 @@ void explain_pattern_properties(const struct rule *r, size_t *room, const bson_v
   bson_t list, one;
   uint32_t n = 0;
   BSON_APPEND_ARRAY_BEGIN(out, "details", &list);
-  for (size_t i = 0; i < r->n; i++) {
+  for (size_t i = 0; i < r->n && schema_continues(r->schema); i++) {
     bson_iter_t it;
     for (value_iter(v, &it); bson_iter_next(&it);) {
       const struct named_schema *d = &r->named[i];
@@ -261,14 +262,14 @@ void explain_dependencies(const struct rule *r, size_t *room, const bson_value_t
   BSON_APPEND_ARRAY_BEGIN(out, "failingDependencies", &list);
   for (size_t i = 0; i < r->n; i++) {
     const struct named_schema *d = &r->named[i];
-    if (schema_dependency_holds(d, v)) continue;
+    if (schema_dependency_holds(r->schema, d, v)) continue;
     begin_element(&list, n++, &one);
     BSON_APPEND_UTF8(&one, "conditionalProperty", d->name);
     if (d->value) {
       append_failures(d->value, room, v, &one);
     } else {
       bson_value_t names = value_array(d->required);
-      append_missing(v, &names, &one);
+      append_missing(r->schema, v, &names, &one);
     }
     bson_append_document_end(&list, &one);
   }
@@ -281,7 +282,7 @@ void explain_schemas(const struct rule *r, size_t *room, const bson_value_t *v, 
   bson_t list, one;
   uint32_t n = 0;
   BSON_APPEND_ARRAY_BEGIN(out, "schemasNotSatisfied", &list);
-  for (size_t i = 0; i < r->n; i++) {
+  for (size_t i = 0; i < r->n && *room && schema_continues(r->schema); i++) {
     if (schema_accepts(r->schemas[i], v)) continue;
     begin_element(&list, n++, &one);
     BSON_APPEND_INT32(&one, "index", (int32_t)i);

@@ -88,20 +88,22 @@ bool schema_any_of_holds(const struct rule *r, const bson_value_t *v);
 bool schema_one_of_holds(const struct rule *r, const bson_value_t *v);
 bool schema_not_holds(const struct rule *r, const bson_value_t *v);
 
+// Returns false if the budget has ended the judgement. The functions below then return at once, with any result.
+bool schema_continues(const struct schema *s);
 // A name with dots is a path, as in filters.
-bool schema_property(const bson_value_t *object, const char *name, bson_value_t *out);
-bool schema_has(const bson_value_t *object, const char *name);
+bool schema_property(const struct schema *s, const bson_value_t *object, const char *name, bson_value_t *out);
+bool schema_has(const struct schema *s, const bson_value_t *object, const char *name);
 // An element that an earlier one equals. false: there is none.
-bool schema_first_duplicate(const bson_value_t *array, bson_value_t *out);
+bool schema_first_duplicate(const struct schema *s, const bson_value_t *array, bson_value_t *out);
 size_t schema_size(const bson_value_t *v);    // about how many bytes telling it takes
 int64_t schema_count(const bson_value_t *v);  // fields or elements
 int64_t schema_length(const bson_value_t *v); // of a string, in characters
-bool schema_dependency_holds(const struct named_schema *d, const bson_value_t *object);
+bool schema_dependency_holds(const struct schema *s, const struct named_schema *d, const bson_value_t *object);
 // Whether a property is one that `properties` or `patternProperties` of this schema speak of.
 bool schema_names(const struct schema *s, const char *property);
 bool schema_pattern_names(const struct schema *s, const struct named_schema *d, const char *property);
 // A key that values have in common which are equal but for the order of fields.
-struct key schema_key(struct arena *a, const bson_value_t *v);
+struct key schema_key(const struct schema *s, struct arena *a, const bson_value_t *v);
 int schema_key_order(const void *a, const void *b); // of struct key, for qsort() and bsearch()
 // From where on additionalItems speaks: behind the schemas of `items`. -1: it says nothing.
 int64_t schema_first_additional(const struct schema *s);

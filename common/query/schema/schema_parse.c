@@ -16,6 +16,20 @@ static bool unusable(struct schema_parser *p, const struct rule *r, const char *
   return error_set(p->err, ERR_FailedToParse, "$jsonSchema keyword '%s' %s", r->keyword->name, why);
 }
 
+// Fails if the budget has ended the parsing.
+static bool continues(struct schema_parser *p) {
+  return budget_check(p->use ? p->use->budget : NULL, p->err);
+}
+
+static bool check_distinct(struct schema_parser *p, const struct rule *r, struct key *keys, size_t n) {
+  if (!n) return unusable(p, r, "cannot be an empty array");
+  if (!continues(p) || !budget_sort(p->use ? p->use->budget : NULL, keys, n, sizeof *keys, schema_key_order, p->err))
+    return false;
+  for (size_t i = 1; i < n; i++)
+    if (key_compare(keys[i - 1], keys[i]) == 0) return unusable(p, r, "array cannot contain duplicate values");
+  return true;
+}
+
 // --- texts ---
 
 static bool parse_text(struct schema_parser *p, struct rule *r, const bson_value_t *arg) {
@@ -169,13 +183,11 @@ static bool parse_enum(struct schema_parser *p, struct rule *r, const bson_value
   bson_iter_t it;
   if (!value_is_array(arg)) return wrong_type(p, r, "an array");
   r->values = arena_alloc(p->arena, ((size_t)schema_count(arg) + 1) * sizeof *r->values);
-  for (value_iter(arg, &it); bson_iter_next(&it);) r->values[r->n++] = schema_key(p->arena, bson_iter_value(&it));
-  if (!r->n) return unusable(p, r, "cannot be an empty array");
-  qsort(r->values, r->n, sizeof *r->values, schema_key_order);
-  for (size_t i = 1; i < r->n; i++)
-    if (key_compare(r->values[i - 1], r->values[i]) == 0)
-      return unusable(p, r, "array cannot contain duplicate values");
-  return true;
+  for (value_iter(arg, &it); bson_iter_next(&it);) {
+    if (!continues(p)) return false;
+    r->values[r->n++] = schema_key(r->schema, p->arena, bson_iter_value(&it));
+  }
+  return check_distinct(p, r, r->values, r->n);
 }
 
 // --- properties ---
@@ -188,13 +200,10 @@ static bool parse_names(struct schema_parser *p, const struct rule *r, const bso
   struct key *names = arena_alloc(a, ((size_t)schema_count(array) + 1) * sizeof *names);
   for (value_iter(array, &it); bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_UTF8(&it)) return wrong_type(p, r, "an array of strings");
-    names[n++] = schema_key(a, bson_iter_value(&it));
+    if (!continues(p)) return false;
+    names[n++] = schema_key(r->schema, a, bson_iter_value(&it));
   }
-  if (!n) return unusable(p, r, "cannot be an empty array");
-  qsort(names, n, sizeof *names, schema_key_order);
-  for (size_t i = 1; i < n; i++)
-    if (key_compare(names[i - 1], names[i]) == 0) return unusable(p, r, "array cannot contain duplicate values");
-  return true;
+  return check_distinct(p, r, names, n);
 }
 
 static bool parse_required(struct schema_parser *p, struct rule *r, const bson_value_t *arg) {
@@ -287,7 +296,7 @@ static bool parse_rules(struct schema_parser *p, struct schema *s) {
   bson_iter_t it;
   bson_value_t arg;
   for (bson_iter_init(&it, s->spec); bson_iter_next(&it);)
-    if (!check_known(p, bson_iter_key(&it))) return false;
+    if (!continues(p) || !check_known(p, bson_iter_key(&it))) return false;
   s->rules = arena_zalloc(p->arena, (bson_count_keys(s->spec) + 1) * sizeof *s->rules);
   for (size_t i = 0; i < N_KEYWORDS; i++) {
     if (!doc_value(s->spec, KEYWORDS[i].name, &arg)) continue;
@@ -300,6 +309,7 @@ static bool parse_rules(struct schema_parser *p, struct schema *s) {
 }
 
 struct schema *schema_parse_nested(struct schema_parser *p, const bson_value_t *spec) {
+  if (!continues(p)) return NULL;
   if (p->depth == SCHEMA_MAX_DEPTH) {
     error_set(p->err, ERR_BadValue, "exceeded maximum query tree depth of %d", SCHEMA_MAX_DEPTH);
     return NULL;

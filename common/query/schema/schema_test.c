@@ -13,14 +13,28 @@ static struct budget *budget_of(const struct schema *s) {
   return s->use ? s->use->budget : NULL;
 }
 
+static bool spend_work(const struct schema *s, size_t work) {
+  struct error *failure = s->use && !s->use->failure->code ? s->use->failure : NULL;
+  if (budget_spend(budget_of(s), work, failure)) return true;
+  s->use->interrupted = true;
+  return false;
+}
+
+bool schema_continues(const struct schema *s) {
+  return spend_work(s, 0);
+}
+
+static bool sort_within(const struct schema *s, void *array, size_t n, size_t size,
+                        int (*compare)(const void *a, const void *b)) {
+  (void)budget_sort(budget_of(s), array, n, size, compare, NULL);
+  return schema_continues(s);
+}
+
 // Each rule looks through the whole value, more or less.
 static bool spend(const struct schema *s, const bson_value_t *v) {
   enum { BYTES = 64 };
   size_t size = value_is_doc(v) || value_is_array(v) ? v->value.v_doc.data_len / BYTES : 0;
-  struct error *failure = s->use && !s->use->failure->code ? s->use->failure : NULL;
-  if (budget_spend(budget_of(s), 1 + s->n * (1 + size), failure)) return true;
-  s->use->interrupted = true;
-  return false;
+  return spend_work(s, 1 + s->n * (1 + size));
 }
 
 // An undecided search is recorded as the failure of the whole judgement.
@@ -34,7 +48,7 @@ static bool matches(const struct schema *s, struct regex *regex, const char *tex
 bool schema_accepts(const struct schema *s, const bson_value_t *v) {
   if (!spend(s, v)) return false;
   for (size_t i = 0; i < s->n; i++)
-    if (!s->rules[i].keyword->holds(&s->rules[i], v)) return false;
+    if (!s->rules[i].keyword->holds(&s->rules[i], v) || !schema_continues(s)) return false;
   return true;
 }
 
@@ -60,25 +74,26 @@ static int by_name(const void *a, const void *b) {
 }
 
 // The same value with the fields of its documents in the order of their names.
-static bson_value_t in_order_of_names(struct arena *a, const bson_value_t *v) {
+static bson_value_t in_order_of_names(const struct schema *s, struct arena *a, const bson_value_t *v) {
   if (!value_is_doc(v) && !value_is_array(v)) return *v;
   size_t n = (size_t)schema_count(v), i = 0;
   bson_iter_t it;
   struct field *fields = arena_alloc(a, (n + 1) * sizeof *fields);
   for (value_iter(v, &it); bson_iter_next(&it);)
     fields[i++] = (struct field){bson_iter_key(&it), *bson_iter_value(&it)};
-  if (value_is_doc(v)) qsort(fields, n, sizeof *fields, by_name);
+  if (value_is_doc(v) && !sort_within(s, fields, n, sizeof *fields, by_name)) return value_null();
   bson_t *out = arena_bson(a);
   for (i = 0; i < n; i++) {
-    bson_value_t value = in_order_of_names(a, &fields[i].value);
+    bson_value_t value = in_order_of_names(s, a, &fields[i].value);
+    if (!schema_continues(s)) return value_null();
     doc_append_value(out, fields[i].name, &value);
   }
   return value_is_doc(v) ? value_doc(out) : value_array(out);
 }
 
-struct key schema_key(struct arena *a, const bson_value_t *v) {
+struct key schema_key(const struct schema *s, struct arena *a, const bson_value_t *v) {
   __attribute__((cleanup(buf_cleanup))) struct buf encoded = {0};
-  bson_value_t ordered = in_order_of_names(a, v);
+  bson_value_t ordered = in_order_of_names(s, a, v);
   key_append(&encoded, &ordered, false);
   return key_copy(a, &encoded);
 }
@@ -89,7 +104,7 @@ int schema_key_order(const void *a, const void *b) {
 
 bool schema_enum_holds(const struct rule *r, const bson_value_t *v) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  struct key key = schema_key(a, v);
+  struct key key = schema_key(r->schema, a, v);
   return bsearch(&key, r->values, r->n, sizeof key, schema_key_order) != NULL;
 }
 
@@ -196,15 +211,15 @@ static int by_key_then_index(const void *a, const void *b) {
   return c ? c : (x->index > y->index) - (x->index < y->index);
 }
 
-bool schema_first_duplicate(const bson_value_t *array, bson_value_t *out) {
+bool schema_first_duplicate(const struct schema *s, const bson_value_t *array, bson_value_t *out) {
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
   struct element *list = arena_alloc(a, ((size_t)schema_count(array) + 1) * sizeof *list);
   bson_iter_t it;
   size_t n = 0, first = 0;
-  for (value_iter(array, &it); bson_iter_next(&it); n++)
+  for (value_iter(array, &it); bson_iter_next(&it) && schema_continues(s); n++)
     list[n] = (struct element){
-        .key = schema_key(a, bson_iter_value(&it)), .value = *bson_iter_value(&it), .index = (int64_t)n};
-  qsort(list, n, sizeof *list, by_key_then_index);
+        .key = schema_key(s, a, bson_iter_value(&it)), .value = *bson_iter_value(&it), .index = (int64_t)n};
+  if (!sort_within(s, list, n, sizeof *list, by_key_then_index)) return false;
   for (size_t i = 1; i < n; i++)
     if (key_compare(list[i - 1].key, list[i].key) == 0 && (!first || list[i].index < list[first].index)) first = i;
   if (first) *out = list[first].value;
@@ -213,7 +228,7 @@ bool schema_first_duplicate(const bson_value_t *array, bson_value_t *out) {
 
 bool schema_unique_holds(const struct rule *r, const bson_value_t *v) {
   bson_value_t ignored;
-  return !value_is_array(v) || !r->allowed || !schema_first_duplicate(v, &ignored);
+  return !value_is_array(v) || !r->allowed || !schema_first_duplicate(r->schema, v, &ignored);
 }
 
 bool schema_items_holds(const struct rule *r, const bson_value_t *v) {
@@ -243,33 +258,35 @@ bool schema_additional_items_holds(const struct rule *r, const bson_value_t *v) 
 
 // --- objects ---
 
-bool schema_property(const bson_value_t *object, const char *name, bson_value_t *out) {
+bool schema_property(const struct schema *s, const bson_value_t *object, const char *name, bson_value_t *out) {
   bson_t doc;
+  if (!schema_continues(s)) return false;
   doc_view(&doc, object->value.v_doc.data, object->value.v_doc.data_len);
   return strchr(name, '.') ? path_get(&doc, name, out) : doc_value(&doc, name, out);
 }
 
-bool schema_has(const bson_value_t *object, const char *name) {
+bool schema_has(const struct schema *s, const bson_value_t *object, const char *name) {
   bson_value_t ignored;
-  return schema_property(object, name, &ignored);
+  return schema_property(s, object, name, &ignored);
 }
 
-static bool has_all(const bson_value_t *object, const bson_value_t *names) {
+static bool has_all(const struct schema *s, const bson_value_t *object, const bson_value_t *names) {
   bson_iter_t it;
   for (value_iter(names, &it); bson_iter_next(&it);)
-    if (!schema_has(object, bson_iter_utf8(&it, NULL))) return false;
+    if (!schema_has(s, object, bson_iter_utf8(&it, NULL))) return false;
   return true;
 }
 
 bool schema_required_holds(const struct rule *r, const bson_value_t *v) {
-  return !value_is_doc(v) || has_all(v, &r->arg);
+  return !value_is_doc(v) || has_all(r->schema, v, &r->arg);
 }
 
 bool schema_properties_holds(const struct rule *r, const bson_value_t *v) {
   if (!value_is_doc(v)) return true;
   for (size_t i = 0; i < r->n; i++) {
     bson_value_t property;
-    if (schema_property(v, r->named[i].name, &property) && !schema_accepts(r->named[i].value, &property)) return false;
+    if (schema_property(r->schema, v, r->named[i].name, &property) && !schema_accepts(r->named[i].value, &property))
+      return false;
   }
   return true;
 }
@@ -281,7 +298,7 @@ bool schema_pattern_names(const struct schema *s, const struct named_schema *d, 
 bool schema_pattern_properties_holds(const struct rule *r, const bson_value_t *v) {
   bson_iter_t it;
   if (!value_is_doc(v)) return true;
-  for (value_iter(v, &it); bson_iter_next(&it);)
+  for (value_iter(v, &it); bson_iter_next(&it) && schema_continues(r->schema);)
     for (size_t i = 0; i < r->n; i++)
       if (schema_pattern_names(r->schema, &r->named[i], bson_iter_key(&it)) &&
           !schema_accepts(r->named[i].value, bson_iter_value(&it)))
@@ -290,6 +307,7 @@ bool schema_pattern_properties_holds(const struct rule *r, const bson_value_t *v
 }
 
 bool schema_names(const struct schema *s, const char *property) {
+  if (!schema_continues(s)) return true;
   const struct rule *exact = schema_rule(s, "properties"), *patterns = schema_rule(s, "patternProperties");
   for (size_t i = 0; exact && i < exact->n; i++)
     if (!strcmp(exact->named[i].name, property)) return true;
@@ -316,16 +334,16 @@ bool schema_max_properties_holds(const struct rule *r, const bson_value_t *v) {
   return !value_is_doc(v) || schema_count(v) <= r->number;
 }
 
-bool schema_dependency_holds(const struct named_schema *d, const bson_value_t *object) {
-  if (!schema_has(object, d->name)) return true;
+bool schema_dependency_holds(const struct schema *s, const struct named_schema *d, const bson_value_t *object) {
+  if (!schema_has(s, object, d->name)) return true;
   if (d->value) return schema_accepts(d->value, object);
   bson_value_t names = value_array(d->required);
-  return has_all(object, &names);
+  return has_all(s, object, &names);
 }
 
 bool schema_dependencies_holds(const struct rule *r, const bson_value_t *v) {
   if (!value_is_doc(v)) return true;
   for (size_t i = 0; i < r->n; i++)
-    if (!schema_dependency_holds(&r->named[i], v)) return false;
+    if (!schema_dependency_holds(r->schema, &r->named[i], v)) return false;
   return true;
 }

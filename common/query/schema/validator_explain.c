@@ -86,6 +86,7 @@ static const bson_t *as_filter(struct arena *a, const struct clause *c) {
 }
 
 static bool holds(const struct explanation *e, const bson_t *filter) {
+  if (!budget_check(e->options->budget, NULL)) return false;
   const struct match *m = match_parse(e->arena, filter, e->options, NULL);
   return m && match_doc(m, e->doc);
 }

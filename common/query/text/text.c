@@ -144,6 +144,13 @@ struct counted {
 
 enum { FEW_WORDS = 32 }; // A linear search of this many words is faster than building a map.
 
+struct word_list {
+  struct text_word *list;
+  size_t n, cap;
+};
+
+static bool listed(const struct word_list *l, const char *word, size_t len);
+
 struct scoring {
   struct arena *arena;
   struct counted *first; // the first FEW_WORDS words
@@ -151,6 +158,7 @@ struct scoring {
   size_t n;
   struct counted *here; // words of the present text
   double tokens;
+  const struct word_list *only; // the words to score; NULL = all
 };
 
 static struct counted *find_or_add(struct scoring *s, const char *word, size_t len) {
@@ -173,6 +181,8 @@ static struct counted *find_or_add(struct scoring *s, const char *word, size_t l
 
 static void count_word(void *ctx, const char *word, size_t len) {
   struct scoring *s = ctx;
+  s->tokens++;
+  if (s->only && !listed(s->only, word, len)) return;
   struct counted *c = find_or_add(s, word, len);
   if (c->count == 0) {
     c->next = s->here;
@@ -181,14 +191,13 @@ static void count_word(void *ctx, const char *word, size_t len) {
   c->factor = c->factor > 0 ? c->factor * 2 : 1;
   c->frequency += 1 / c->factor;
   c->count++;
-  s->tokens++;
 }
 
 static void score_text(void *ctx, const struct text *t) {
   struct scoring *s = ctx;
   s->here = NULL;
   s->tokens = 0;
-  words_each(t->language, t->text, t->len, WORDS_PLAIN, count_word, s);
+  words_each(t->language, t->text, t->len, WORDS_PLAIN, NULL, count_word, s);
   for (struct counted *c = s->here; c; c = c->next) {
     double share = (0.5 * c->count / s->tokens) + 0.5;
     double whole = c->word.len == t->len && strncasecmp(c->word.word, t->text, t->len) == 0 ? 1.1 : 1;
@@ -214,10 +223,10 @@ static bool list_word(void *ctx, const void *key, size_t len, void *value) {
   return true;
 }
 
-bool text_words(const struct text_fields *f, struct arena *a, const bson_t *doc, struct text_word **out, size_t *n,
-                struct error *err) {
+static bool score_words(const struct text_fields *f, const struct word_list *only, struct arena *a, const bson_t *doc,
+                        struct text_word **out, size_t *n, struct error *err) {
   struct counted first[FEW_WORDS];
-  struct scoring s = {.arena = a, .first = first};
+  struct scoring s = {.arena = a, .first = first, .only = only};
   bool ok = each_text(f, a, doc, score_text, &s, err);
   struct listing l = {.list = arena_alloc(a, s.n * sizeof *l.list)};
   if (s.all) map_each(s.all, list_word, &l);
@@ -229,12 +238,15 @@ bool text_words(const struct text_fields *f, struct arena *a, const bson_t *doc,
   return ok;
 }
 
+bool text_words(const struct text_fields *f, struct arena *a, const bson_t *doc, struct text_word **out, size_t *n,
+                struct error *err) {
+  return score_words(f, NULL, a, doc, out, n, err);
+}
+
 // --- $text ---
 
-struct word_list {
-  struct text_word *list;
-  size_t n, cap;
-};
+// The words of a search are stemmed while the query is planned, which cannot yield.
+enum { MAX_SEARCH_BYTES = 1024 * 1024 };
 
 struct phrase {
   const char *text; // folded
@@ -266,6 +278,9 @@ static bool take_argument(struct text_query *q, const bson_iter_t *at, struct er
   if (!fits)
     return error_set(err, ERR_TypeMismatch, "\"%s\" had the wrong type. Expected %s, found %s", name,
                      which < 2 ? "string" : "bool", type_name(v->value_type));
+  if (which == 0 && v->value.v_utf8.len > MAX_SEARCH_BYTES)
+    return error_set(err, ERR_BadValue, "The $search string of $text is longer than the limit of %d bytes",
+                     MAX_SEARCH_BYTES);
   if (which == 0) {
     q->search = arena_strndup(q->arena, v->value.v_utf8.str, v->value.v_utf8.len);
     q->len = v->value.v_utf8.len;
@@ -309,7 +324,7 @@ static void collect(void *ctx, const char *word, size_t len) {
 
 static void collect_words(struct text_query *q, const struct buf *text, int form, struct word_list *to) {
   struct collecting c = {q->arena, to};
-  words_each(q->language, buf_str((struct buf *)text), text->len, form, collect, &c);
+  words_each(q->language, buf_str((struct buf *)text), text->len, form, NULL, collect, &c);
   if (!to->n) return;
   qsort(to->list, to->n, sizeof *to->list, by_bytes);
   size_t n = 1;
@@ -350,7 +365,10 @@ void text_query_bind(struct text_query *q, const struct text_fields *f) {
     if (blank) buf_add(&refused, " ", 1);
   }
   collect_words(q, &wanted, WORDS_PLAIN, &q->plain);
-  collect_words(q, &wanted, q->form, &q->wanted);
+  if (q->form == WORDS_PLAIN)
+    q->wanted = q->plain;
+  else
+    collect_words(q, &wanted, q->form, &q->wanted);
   collect_words(q, &refused, q->form, &q->refused);
 }
 
@@ -371,6 +389,7 @@ size_t text_query_words(const struct text_query *q, const struct text_word **out
 
 struct search {
   const struct text_query *query;
+  struct budget *budget;
   bool found, refused;
   bool *phrases; // found ones
 };
@@ -389,18 +408,19 @@ static void look_at_word(void *ctx, const char *word, size_t len) {
 static void look_at_text(void *ctx, const struct text *t) {
   struct search *s = ctx;
   const struct text_query *q = s->query;
-  words_each(t->language, t->text, t->len, q->form, look_at_word, s);
+  if (!budget_check(s->budget, NULL)) return;
+  words_each(t->language, t->text, t->len, q->form, s->budget, look_at_word, s);
   if (!q->n_phrases) return;
   struct buf folded __attribute__((cleanup(buf_cleanup))) = {0};
   text_fold(t->text, t->len, q->form, &folded);
-  for (size_t i = 0; i < q->n_phrases; i++) {
+  for (size_t i = 0; i < q->n_phrases && budget_check(s->budget, NULL); i++) {
     const struct phrase *p = &q->phrases[i];
     s->phrases[i] = s->phrases[i] || (folded.len >= p->len && memmem(buf_str(&folded), folded.len, p->text, p->len));
   }
 }
 
-bool text_query_matches(const struct text_query *q, struct arena *a, const bson_t *doc) {
-  struct search s = {.query = q, .phrases = arena_zalloc(a, q->n_phrases)};
+bool text_query_matches(const struct text_query *q, struct arena *a, const bson_t *doc, struct budget *b) {
+  struct search s = {.query = q, .budget = b, .phrases = arena_zalloc(a, q->n_phrases)};
   if (!q->fields || !each_text(q->fields, a, doc, look_at_text, &s, NULL) || !s.found || s.refused) return false;
   for (size_t i = 0; i < q->n_phrases; i++) {
     if (s.phrases[i] == q->phrases[i].negated) return false;
@@ -412,9 +432,7 @@ double text_query_score(const struct text_query *q, struct arena *a, const bson_
   struct text_word *words;
   size_t n;
   double score = 0;
-  if (!q->fields || !text_words(q->fields, a, doc, &words, &n, NULL)) return 0;
-  for (size_t i = 0; i < n; i++) {
-    if (listed(&q->plain, words[i].word, words[i].len)) score += words[i].score;
-  }
+  if (!q->fields || !score_words(q->fields, &q->plain, a, doc, &words, &n, NULL)) return 0;
+  for (size_t i = 0; i < n; i++) score += words[i].score;
   return score;
 }

@@ -4,6 +4,7 @@
 
 #include <bson/bson.h>
 
+#include "common/base/budget.h"
 #include "common/base/error.h"
 #include "common/query/text/words.h"
 
@@ -32,7 +33,8 @@ void text_query_bind_index(struct text_query *q, const bson_t *spec);
 bool text_query_bound(const struct text_query *q);
 // The words that are looked for, sorted. Nothing is found without one.
 size_t text_query_words(const struct text_query *q, const struct text_word **out);
-bool text_query_matches(const struct text_query *q, struct arena *a, const bson_t *doc);
+// The result is meaningless if the budget, which may be NULL, ends the search. The caller checks the budget again.
+bool text_query_matches(const struct text_query *q, struct arena *a, const bson_t *doc, struct budget *b);
 double text_query_score(const struct text_query *q, struct arena *a, const bson_t *doc);
 
 #endif

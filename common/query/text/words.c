@@ -246,7 +246,7 @@ static void give(struct reader *r, const char *word, size_t len, void (*fn)(void
   if (counts) fn(ctx, buf_str(&r->given), r->given.len);
 }
 
-void words_each(const struct language *l, const char *text, size_t len, int form,
+void words_each(const struct language *l, const char *text, size_t len, int form, struct budget *b,
                 void (*fn)(void *ctx, const char *word, size_t len), void *ctx) {
   struct reader r = {.language = l, .form = form};
   bool own = compute_is_current_thread();
@@ -256,6 +256,10 @@ void words_each(const struct language *l, const char *text, size_t len, int form
   const char *begun = NULL;
   for (const char *at = text; at < text + len; at = next_character(at)) {
     bool between = is_delimiter(l, character_at(at));
+    if (between && begun && !budget_check(b, NULL)) {
+      begun = NULL;
+      break;
+    }
     if (between && begun) give(&r, begun, (size_t)(at - begun), fn, ctx);
     begun = between ? NULL : begun ? begun : at;
   }

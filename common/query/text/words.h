@@ -6,6 +6,7 @@
 #include <stddef.h>
 
 #include "common/base/arena.h"
+#include "common/base/budget.h"
 #include "common/base/buf.h"
 
 struct language;
@@ -19,7 +20,8 @@ enum word_form { // what of a word's writing is kept
 
 // Calls fn for each word of a text. The word is not terminated, and it is valid until fn returns. Any thread may call
 // this function.
-void words_each(const struct language *l, const char *text, size_t len, int form,
+// It stops early if the budget, which may be NULL, ends it.
+void words_each(const struct language *l, const char *text, size_t len, int form, struct budget *b,
                 void (*fn)(void *ctx, const char *word, size_t len), void *ctx);
 
 // Returns the version of Unicode and a fingerprint of the stemmers. Snowball has no version number at run time, and

@@ -72,7 +72,7 @@ bool elements_equal(const bson_iter_t *a, const bson_iter_t *b) {
 static void note_places(struct field_finder *f) {
   bson_iter_t it = f->begin;
   f->places = map_new();
-  while (bson_iter_next(&it)) {
+  while (bson_iter_next(&it) && budget_check(f->budget, NULL)) {
     if (!map_gets(f->places, bson_iter_key(&it))) map_puts(f->places, bson_iter_key(&it), (void *)(uintptr_t)it.off);
   }
 }

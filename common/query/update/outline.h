@@ -12,6 +12,7 @@
 #include "common/query/update/update.h"
 
 // The outline of what update_apply() made of `before`, in `a`. NULL: it is a replacement, or not shorter than one.
+// It spends from the update's budget. If the budget ends it, the result is incomplete, so check the budget afterwards.
 const bson_t *update_outline(const struct update *u, struct arena *a, const bson_t *before, const bson_t *after,
                              int position);
 // ... of any two versions.

@@ -2,6 +2,7 @@
 #ifndef SHARDLET_QUERY_OUTLINE_BUILDER_H
 #define SHARDLET_QUERY_OUTLINE_BUILDER_H
 
+#include "common/base/budget.h"
 #include "common/query/update/outline.h"
 
 enum outline_part { OUTLINE_REMOVED, OUTLINE_UPDATED, OUTLINE_INSERTED };
@@ -28,6 +29,7 @@ struct field_finder {
   bson_iter_t begin; // in front of the first one
   struct map *places;
   unsigned asked;
+  struct budget *budget; // may be NULL; if it ends the search, the results are meaningless
 };
 bool field_find(struct field_finder *f, const char *name, bson_iter_t *out);
 void field_finder_free(struct field_finder *f);

@@ -149,11 +149,10 @@ static bool document_of_filter(const struct update *u, struct arena *a, const st
   }
   struct update_node *root = arena_zalloc(a, sizeof *root);
   root->name = root->path = "";
-  struct equalities e = {.parser = {.arena = a, .root = root, .err = err}, .ok = true};
+  struct equalities e = {.parser = {.arena = a, .root = root, .budget = u->budget, .err = err}, .ok = true};
   match_each_equality(m, take_equality, &e);
-  if (!e.ok) return false;
-  update_tree_sort(root);
-  struct update_run r = {.arena = a, .doc = empty, .position = -1, .insert = true, .err = err};
+  if (!e.ok || !update_tree_sort(root, u->budget, err)) return false;
+  struct update_run r = {.arena = a, .doc = empty, .position = -1, .insert = true, .err = err, .budget = u->budget};
   return update_apply_tree(root, &r, doc);
 }
 

@@ -15,7 +15,7 @@ static bool may_grow(const struct update_run *r, const bson_t *out) {
   enum { MAX_BUFFER = 125 * 1024 * 1024 };
   if (out->len > MAX_BUFFER)
     return error_set(r->err, 13548, "BufBuilder attempted to grow() to %u bytes, past the 125MB limit.", out->len);
-  return memory_check(r->err);
+  return memory_check(r->err) && budget_check(r->budget, r->err);
 }
 
 // The name of the field that a step leads to in a document; `$` there is the matched element's index.
@@ -72,6 +72,7 @@ static bool apply_fields(const struct update_node *n, struct update_run *r, cons
   if (!value_is_missing(old)) {
     for (value_iter(old, &it); bson_iter_next(&it);) {
       const bson_value_t *field = bson_iter_value(&it);
+      if (!budget_check(r->budget, r->err)) return false;
       const struct update_node *child = child_named(n, r, bson_iter_key(&it), bson_iter_key_len(&it));
       if (!child || there[child->place]) {
         doc_append_value(out, bson_iter_key(&it), field);
@@ -131,7 +132,7 @@ static bool apply_element(const struct update_node *n, const struct element_step
     if (steps->list[k]->filter && !match_ok(steps->list[k]->filter, r->err)) return false;
   }
   if (count == 0) return true;
-  const struct update_node *joined = update_tree_merge(r->arena, steps->of, count, r->err);
+  const struct update_node *joined = update_tree_merge(r, steps->of, count);
   if (!joined || !apply_node(joined, r, v, out)) return false;
   if (value_is_missing(out)) *out = value_null(); // an array keeps its other elements' places
   return true;

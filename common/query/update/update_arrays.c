@@ -33,17 +33,18 @@ static void list_insert(struct list *l, size_t at, const bson_value_t *values, s
   *l = all;
 }
 
-static struct list list_of(struct arena *a, const bson_value_t *array) {
+// If the budget ends it, the list is incomplete. The same holds for list_value(). The caller checks the budget again.
+static struct list list_of(struct arena *a, struct budget *b, const bson_value_t *array) {
   struct list l = {.arena = a};
   bson_iter_t it;
   if (!value_is_array(array)) return l;
-  for (value_iter(array, &it); bson_iter_next(&it);) list_add(&l, bson_iter_value(&it));
+  for (value_iter(array, &it); bson_iter_next(&it) && budget_check(b, NULL);) list_add(&l, bson_iter_value(&it));
   return l;
 }
 
-static bson_value_t list_value(const struct list *l) {
+static bson_value_t list_value(const struct list *l, struct budget *b) {
   bson_t *doc = arena_bson(l->arena);
-  for (size_t i = 0; i < l->n; i++) {
+  for (size_t i = 0; i < l->n && budget_check(b, NULL); i++) {
     char text[16];
     const char *key;
     bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
@@ -58,7 +59,7 @@ static bool not_an_array(const struct update_leaf *l, struct update_run *r, cons
 }
 
 static void take_values(struct update_parser *p, struct update_leaf *l, const bson_value_t *array) {
-  struct list values = list_of(p->arena, array);
+  struct list values = list_of(p->arena, p->budget, array);
   l->values = values.values;
   l->n_values = values.n;
 }
@@ -162,7 +163,7 @@ static bool sort_list(const struct update_leaf *l, struct update_run *r, struct 
   for (size_t i = 0; i < list->n; i++) {
     const bson_value_t *v = &list->values[i];
     entries[i] = (struct sorted){.v = *v, .at = i, .direction = l->sort_direction, .collation = l->collation};
-    if (l->sort) sort_element_key_append(l->sort, v, &entries[i].key);
+    if (l->sort && budget_check(r->budget, NULL)) sort_element_key_append(l->sort, v, &entries[i].key);
   }
   bool ok = budget_sort(r->budget, entries, list->n, sizeof *entries, compare_sorted, r->err);
   for (size_t i = 0; i < list->n; i++) {
@@ -174,7 +175,7 @@ static bool sort_list(const struct update_leaf *l, struct update_run *r, struct 
 
 static bool apply_push(const struct update_leaf *l, struct update_run *r, const bson_value_t *old, bson_value_t *out) {
   if (!value_is_missing(old) && !value_is_array(old)) return not_an_array(l, r, old);
-  struct list list = list_of(r->arena, old);
+  struct list list = list_of(r->arena, r->budget, old);
   size_t at = list.n;
   if (l->has_position) {
     // From the end when negative; past either end is that end.
@@ -190,7 +191,7 @@ static bool apply_push(const struct update_leaf *l, struct update_run *r, const 
       list.n = keep;
     }
   }
-  *out = list_value(&list);
+  *out = list_value(&list, r->budget);
   return true;
 }
 
@@ -236,8 +237,8 @@ static bool lookup_has(const struct lookup *l, const bson_value_t *v) {
   return bsearch(&wanted, l->values, l->n, sizeof *l->values, compare_listed);
 }
 
-static bool list_contains(const struct collation *c, const struct list *l, const bson_value_t *v) {
-  for (size_t i = 0; i < l->n; i++) {
+static bool list_contains(const struct collation *c, struct budget *b, const struct list *l, const bson_value_t *v) {
+  for (size_t i = 0; i < l->n && budget_check(b, NULL); i++) {
     if (value_compare_by(c, &l->values[i], v) == 0) return true;
   }
   return false;
@@ -249,7 +250,7 @@ static bool add_missing(const struct update_leaf *l, struct update_run *r, struc
   if (l->n_values <= FEW) {
     for (size_t i = 0; i < l->n_values; i++) {
       if (!budget_spend(r->budget, list->n, r->err)) return false;
-      if (!list_contains(l->collation, list, &l->values[i])) list_add(list, &l->values[i]);
+      if (!list_contains(l->collation, r->budget, list, &l->values[i])) list_add(list, &l->values[i]);
     }
     return true;
   }
@@ -258,9 +259,11 @@ static bool add_missing(const struct update_leaf *l, struct update_run *r, struc
   // Of equal ones the first counts: sorting is stable.
   bool *repeated = arena_zalloc(r->arena, l->n_values);
   for (size_t i = 1; i < new.n; i++) {
+    if (!budget_check(r->budget, r->err)) return false;
     if (compare_listed(&new.values[i - 1], &new.values[i]) == 0) repeated[new.values[i].value - l->values] = true;
   }
   for (size_t i = 0; i < l->n_values; i++) {
+    if (!budget_check(r->budget, r->err)) return false;
     if (!repeated[i] && !lookup_has(&old, &l->values[i])) list_add(list, &l->values[i]);
   }
   return true;
@@ -273,10 +276,10 @@ static bool apply_add_to_set(const struct update_leaf *l, struct update_run *r, 
                      "Cannot apply $addToSet to non-array field. Field named '%s' has non-array type %s", l->path,
                      name_of(old));
   }
-  struct list list = list_of(r->arena, old);
+  struct list list = list_of(r->arena, r->budget, old);
   size_t before = list.n;
   if (!add_missing(l, r, &list)) return false;
-  *out = list.n == before && !value_is_missing(old) ? *old : list_value(&list);
+  *out = list.n == before && !value_is_missing(old) ? *old : list_value(&list, r->budget);
   return true;
 }
 
@@ -336,7 +339,7 @@ static bool keep_if(const struct update_leaf *l, struct update_run *r, const bso
     if (!goes(l, among, bson_iter_value(&it))) list_add(&kept, bson_iter_value(&it));
     if (l->match && !match_ok(l->match, r->err)) return false;
   }
-  *out = list_value(&kept);
+  *out = list_value(&kept, r->budget);
   return true;
 }
 
@@ -381,11 +384,11 @@ static bool apply_pop(const struct update_leaf *l, struct update_run *r, const b
     return error_set(r->err, ERR_TypeMismatch, "Path '%s' contains an element of non-array type '%s'", l->path,
                      name_of(old));
   }
-  struct list list = list_of(r->arena, old);
+  struct list list = list_of(r->arena, r->budget, old);
   if (!list.n) return true;
   if (l->position < 0) list.values++;
   list.n--;
-  *out = list_value(&list);
+  *out = list_value(&list, r->budget);
   return true;
 }
 

@@ -87,6 +87,8 @@ struct update_parser {
   struct update_node *root;
   struct array_filter *filters;
   size_t n_filters;
+  struct map *filters_by_name; // NULL if there are none
+  struct budget *budget;       // may be NULL
   struct error *err;
 };
 
@@ -103,10 +105,10 @@ struct update {
 
 // --- tree (update_tree.c) ---
 bool update_tree_leaf(struct update_parser *p, const char *path, struct update_leaf *l); // err: 40, 56, 2
-void update_tree_sort(struct update_node *n);                                            // when all leaves are there
+bool update_tree_sort(struct update_node *n, struct budget *b, struct error *err);       // when all leaves are there
 struct update_node *update_tree_child(const struct update_node *n, const char *name, size_t len);
-// One node that does what all of them do. NULL: they conflict.
-struct update_node *update_tree_merge(struct arena *a, struct update_node *const *nodes, size_t n, struct error *err);
+// One node that does what all of them do. NULL: they conflict, or the budget has ended the run.
+struct update_node *update_tree_merge(const struct update_run *r, struct update_node *const *nodes, size_t n);
 bool update_tree_creates(const struct update_node *n, const struct update_run *r);
 bool update_tree_minds(const struct update_node *n, const struct update_run *r); // a value in the way is an error
 bool update_tree_acts(const struct update_node *n, const struct update_run *r);

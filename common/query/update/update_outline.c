@@ -36,7 +36,8 @@ static const char *name_of(const struct update_node *n, const struct update_run 
 
 static void outline_children(struct outline_level *l, const struct update_node *n, const struct update_run *r,
                              struct versions *v) {
-  for (size_t i = 0; i < n->n; i++) outline_child(l, n->children[i], r, name_of(n->children[i], r), v);
+  for (size_t i = 0; i < n->n && budget_check(r->budget, NULL); i++)
+    outline_child(l, n->children[i], r, name_of(n->children[i], r), v);
   field_finder_free(&v->before);
   field_finder_free(&v->after);
 }
@@ -56,6 +57,7 @@ static bool outline_elements(struct outline_level *l, const struct update_node *
   const struct element_steps steps = update_element_steps(r->arena, n);
   size_t meant = 0, changed = 0;
   for (uint32_t i = 0; bson_iter_next(&before) && bson_iter_next(&after); i++) {
+    if (!budget_check(r->budget, NULL)) return false;
     size_t speakers = update_element_speakers(&steps, n, r, i, bson_iter_value(&before));
     if (speakers) speaker = steps.of[0];
     meant += speakers;
@@ -73,8 +75,8 @@ static bool outline_elements(struct outline_level *l, const struct update_node *
 }
 
 // $push and $addToSet that only add at the end.
-static bool outline_appended(struct outline_level *l, const struct update_leaf *leaf, const bson_iter_t *before,
-                             const bson_iter_t *after) {
+static bool outline_appended(struct outline_level *l, const struct update_leaf *leaf, struct budget *b,
+                             const bson_iter_t *before, const bson_iter_t *after) {
   struct element_bytes was = element_bytes(before), is = element_bytes(after);
   bool adds = strcmp(leaf->op->name, "$push") == 0 || strcmp(leaf->op->name, "$addToSet") == 0;
   if (!adds || leaf->sort || leaf->sort_direction || is.len < was.len) return false;
@@ -87,7 +89,7 @@ static bool outline_appended(struct outline_level *l, const struct update_leaf *
     for (rest = x; bson_iter_next(&rest);) n++;
     if (leaf->position <= n) return false;
   }
-  while (bson_iter_next(&y))
+  while (bson_iter_next(&y) && budget_check(b, NULL))
     if (!bson_iter_next(&x)) outline_add(l, OUTLINE_UPDATED, bson_iter_key(&y), 0);
   return true;
 }
@@ -95,8 +97,8 @@ static bool outline_appended(struct outline_level *l, const struct update_leaf *
 // What lies below two different versions of a value. false: nothing smaller than the value is to be named.
 static bool outline_below(struct outline_level *l, const struct update_node *n, const struct update_run *r,
                           const bson_iter_t *before, const bson_iter_t *after) {
-  struct versions v = {0};
-  if (n->leaf) return l->array && outline_appended(l, n->leaf, before, after);
+  struct versions v = {.before.budget = r->budget, .after.budget = r->budget};
+  if (n->leaf) return l->array && outline_appended(l, n->leaf, r->budget, before, after);
   if (!bson_iter_recurse(before, &v.before.begin) || !bson_iter_recurse(after, &v.after.begin)) return false;
   if (l->array && speaks_of_many(n)) return outline_elements(l, n, r, &v);
   outline_children(l, n, r, &v);
@@ -121,9 +123,9 @@ const bson_t *update_outline(const struct update *u, struct arena *a, const bson
                              int position) {
   if (u->kind == UPDATE_REPLACEMENT) return NULL;
   if (u->kind == UPDATE_PIPELINE) return outline_of_difference(a, before, after);
-  struct update_run r = {.arena = a, .doc = before, .position = position};
+  struct update_run r = {.arena = a, .doc = before, .position = position, .budget = u->budget};
   struct outline_level l;
-  struct versions v = {0};
+  struct versions v = {.before.budget = u->budget, .after.budget = u->budget};
   outline_begin(&l, a, false);
   if (bson_iter_init(&v.before.begin, before) && bson_iter_init(&v.after.begin, after))
     outline_children(&l, u->root, &r, &v);

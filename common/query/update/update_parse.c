@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/map.h"
 #include "common/query/match/match_internal.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/transform.h"
@@ -119,18 +120,21 @@ static bool parse_filter(struct update_parser *p, const bson_value_t *v, struct 
                      "alphanumeric string beginning with a lowercase letter, found '%s'",
                      out->name);
   }
-  for (size_t i = 0; i < p->n_filters; i++) {
-    if (strcmp(p->filters[i].name, out->name) != 0) continue;
-    return error_set(p->err, ERR_FailedToParse, "Found multiple array filters with the same top-level field name %s",
-                     out->name);
-  }
-  return true;
+  return !map_puts(p->filters_by_name, out->name, out) ||
+         error_set(p->err, ERR_FailedToParse, "Found multiple array filters with the same top-level field name %s",
+                   out->name);
+}
+
+static void free_names(void *map) {
+  map_free(map, NULL);
 }
 
 static bool parse_filters(struct update_parser *p, const bson_t *filters) {
   bson_iter_t it;
   if (!filters || !bson_iter_init(&it, filters)) return true;
   p->filters = arena_zalloc(p->arena, bson_count_keys(filters) * sizeof *p->filters);
+  p->filters_by_name = map_new();
+  arena_on_free(p->arena, free_names, p->filters_by_name);
   while (bson_iter_next(&it)) {
     if (!parse_filter(p, bson_iter_value(&it), &p->filters[p->n_filters])) return false;
     p->n_filters++;
@@ -259,7 +263,7 @@ struct update *update_parse(struct arena *a, const bson_t *u, bool is_array, con
   if (array_filters) array_filters = doc_copy(a, array_filters);
   struct match_options of_elements = o ? *o : (struct match_options){0};
   of_elements.no_expr = true;
-  struct update_parser p = {.arena = a, .options = &of_elements, .err = err};
+  struct update_parser p = {.arena = a, .options = &of_elements, .budget = of_elements.budget, .err = err};
   out->budget = of_elements.budget;
   if (!parse_filters(&p, array_filters)) return NULL;
   if (is_array) return parse_pipeline(out, &p, copy) ? out : NULL;
@@ -271,7 +275,7 @@ struct update *update_parse(struct arena *a, const bson_t *u, bool is_array, con
   out->root = p.root = arena_zalloc(a, sizeof *p.root);
   p.root->name = p.root->path = "";
   if (!update_parse_operators(&p, copy) || !all_filters_used(&p, copy)) return NULL;
-  update_tree_sort(out->root);
+  if (!update_tree_sort(out->root, p.budget, err)) return NULL;
   size_t below = tree_depth(p.root), most = DOC_MAX_STORED_DEPTH;
   out->deepens = has_rename(copy) || below > most || !doc_nests_within(bson_get_data(copy), copy->len, most - below);
   return out;

@@ -44,15 +44,19 @@ static int compare_names(const void *a, const void *b) {
   return strcmp(x->name, y->name);
 }
 
-static void sort_children(struct update_node *n) {
+static bool sort_children(struct update_node *n, struct budget *b, struct error *err) {
   // Not qsort(): where indexes and names are mixed this order is none, which merging takes without harm.
-  (void)budget_sort(NULL, n->children, n->n, sizeof(struct update_node *), compare_names, NULL);
+  if (!budget_sort(b, n->children, n->n, sizeof(struct update_node *), compare_names, err)) return false;
   for (size_t i = 0; i < n->n; i++) n->children[i]->place = i;
+  return true;
 }
 
-void update_tree_sort(struct update_node *n) {
-  sort_children(n);
-  for (size_t i = 0; i < n->n; i++) update_tree_sort(n->children[i]);
+bool update_tree_sort(struct update_node *n, struct budget *b, struct error *err) {
+  if (!budget_check(b, err) || !sort_children(n, b, err)) return false;
+  for (size_t i = 0; i < n->n; i++) {
+    if (!update_tree_sort(n->children[i], b, err)) return false;
+  }
+  return true;
 }
 
 static int64_t index_of(const char *name, size_t len) {
@@ -78,9 +82,8 @@ static bool classify(struct update_parser *p, struct update_node *n, const char 
                      positional ? "positional" : "array filter identifier", n->name, full);
   }
   n->step = positional ? STEP_POSITIONAL : all ? STEP_ALL : STEP_FILTERED;
-  for (size_t i = 0; filtered && i < p->n_filters; i++) {
-    struct array_filter *f = &p->filters[i];
-    if (strncmp(f->name, n->name + 2, len - 3) != 0 || f->name[len - 3]) continue;
+  struct array_filter *f = filtered && p->filters_by_name ? map_get(p->filters_by_name, n->name + 2, len - 3) : NULL;
+  if (f) {
     f->used = true;
     n->filter = f->match;
   }
@@ -106,6 +109,7 @@ bool update_tree_leaf(struct update_parser *p, const char *path, struct update_l
   if (!path_fits(path, p->err)) return false;
   if (!*path) return error_set(p->err, ERR_EmptyFieldName, "An empty update path is not valid.");
   for (const char *at = path;;) {
+    if (!budget_check(p->budget, p->err)) return false;
     size_t len = strcspn(at, ".");
     if (len == 0) {
       return error_set(p->err, ERR_EmptyFieldName,
@@ -135,11 +139,12 @@ bool update_tree_leaf(struct update_parser *p, const char *path, struct update_l
   return true;
 }
 
-struct update_node *update_tree_merge(struct arena *a, struct update_node *const *nodes, size_t n, struct error *err) {
+struct update_node *update_tree_merge(const struct update_run *r, struct update_node *const *nodes, size_t n) {
+  struct arena *a = r->arena;
   if (n == 1) return nodes[0];
   for (size_t i = 0; i < n; i++) {
     if (!nodes[i]->leaf) continue;
-    error_set(err, 40, "Update created a conflict at '%s'", nodes[i]->path);
+    error_set(r->err, 40, "Update created a conflict at '%s'", nodes[i]->path);
     return NULL;
   }
   struct update_node *out = arena_alloc(a, sizeof *out);
@@ -151,25 +156,26 @@ struct update_node *update_tree_merge(struct arena *a, struct update_node *const
   for (size_t i = 0; i < n; i++) {
     for (size_t k = 0; k < nodes[i]->n; k++) {
       const struct update_node *child = nodes[i]->children[k];
+      if (!budget_check(r->budget, r->err)) return NULL;
       if (update_tree_child(out, child->name, strlen(child->name))) continue; // joined already
       size_t count = 0;
       for (size_t other = i; other < n; other++) {
         struct update_node *found = update_tree_child(nodes[other], child->name, strlen(child->name));
         if (found) same[count++] = found;
       }
-      struct update_node *joined = update_tree_merge(a, same, count, err);
+      struct update_node *joined = update_tree_merge(r, same, count);
       if (!joined) return NULL;
       add_child(a, out, joined);
     }
   }
-  sort_children(out);
-  return out;
+  return sort_children(out, r->budget, r->err) ? out : NULL;
 }
 
 // What does nothing this time creates no path either.
 bool update_leaf_is_active(const struct update_leaf *l, const struct update_run *r) {
   bson_value_t v;
-  if (l->source) return path_get(r->doc, l->source, &v);
+  // If the budget ends the run, its next check reports that.
+  if (l->source) return budget_check(r->budget, NULL) && path_get(r->doc, l->source, &v);
   return r->insert || strcmp(l->op->name, "$setOnInsert") != 0;
 }
 

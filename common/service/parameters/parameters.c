@@ -11,6 +11,7 @@
 #include "common/base/map.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/steps.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/parameters/ignored_parameters.h"
 #include "common/service/parameters/log_parameters.h"
@@ -53,6 +54,10 @@ bool name_set_has(const struct name_set *set, const char *name) {
 void parameters_add_cursor_timeout(struct parameters *p, int64_t *value) {
   *value = 10 * 60 * 1000;
   parameters_add_int(p, "cursorTimeoutMillis", value, 1, INT64_MAX, true);
+}
+
+void parameters_add_slow_step(struct parameters *p) {
+  parameters_add_int(p, "slowStepThresholdMS", &steps_threshold_ms, 1, INT32_MAX, true);
 }
 
 void parameters_free(struct parameters *p) {

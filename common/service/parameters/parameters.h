@@ -25,6 +25,7 @@ bool name_set_has(const struct name_set *set, const char *name);
 
 // cursorTimeoutMillis, which every daemon has: ten minutes, as MongoDB's.
 void parameters_add_cursor_timeout(struct parameters *p, int64_t *value);
+void parameters_add_slow_step(struct parameters *p); // slowStepThresholdMS (common/net/loop/steps.h)
 void parameters_free(struct parameters *p);
 
 // Every --setParameter name=value of the command line. err BadValue: names it and what is wrong with it.

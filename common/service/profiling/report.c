@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/operation_internal.h"
 #include "common/service/profiling/client.h"
 #include "common/service/profiling/secrets.h"
 #include "common/service/requests/guard.h"
@@ -236,6 +237,18 @@ void report_log(const struct request *r, const bson_t *report) {
   if (r->conn) BSON_APPEND_UTF8(&attr, "remote", connection_remote(r->conn));
   log_document("COMMAND", "Slow query", &attr);
   bson_destroy(&attr);
+}
+
+void report_slow_step(const struct operation *op, int64_t ms) {
+  while (op && op->parent && !operation_request(op)) op = op->parent;
+  const struct request *r = op ? operation_request(op) : NULL;
+  bson_t command = BSON_INITIALIZER, truncated = BSON_INITIALIZER, shown;
+  if (r) append_command(r, &command, &truncated);
+  if (!doc_doc(&command, "command", &shown)) bson_init(&shown);
+  log_warn("COMMAND", "Slow step blocked the event loop", "durationMillis:l operation:s db:s command:b truncated:b", ms,
+           op ? op->what : NULL, r ? r->db : NULL, &shown, &truncated);
+  bson_destroy(&command);
+  bson_destroy(&truncated);
 }
 
 static bool is_reported(const char *path) {

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/steps.h"
 #include "common/service/requests/known_fields.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/service/profiling/profile.h"
@@ -171,6 +172,7 @@ static void serve(struct dispatcher *d, struct request *r, const struct message 
     reply_error(reply, err);
   }
   if (d->hooks.finish) d->hooks.finish(d->hooks.daemon, r, reply, err->code ? err : NULL);
+  step_report_if_slow(r->op);
   r->op->what = what;
   operation_runs(r->op, outer);
   int64_t us = clock_mono_us() - from;

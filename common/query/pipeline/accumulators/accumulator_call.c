@@ -89,7 +89,8 @@ bool accumulator_begin(struct accumulator *a, const struct accumulator_call *c, 
 }
 
 bool accumulator_merge(struct accumulator *a, const bson_value_t *partial, struct error *err) {
-  return (a->type->merge ? a->type->merge : a->type->add)(a, partial, err);
+  return (a->type->merge ? a->type->merge : a->type->add)(a, partial, err) &&
+         budget_check(a->call ? a->call->budget : NULL, err);
 }
 
 bool accumulator_take(struct accumulator *a, const bson_t *doc, bool merge, struct arena *scratch, struct error *err) {
@@ -103,5 +104,5 @@ bool accumulator_finish(struct accumulator *a, bool partial, struct arena *scrat
                         struct error *err) {
   if (a->type->finish) return a->type->finish(a, partial, scratch, out, err);
   (partial && a->type->partial ? a->type->partial : a->type->result)(a, scratch, out);
-  return true;
+  return budget_check(a->call ? a->call->budget : NULL, err); // an interrupted result is incomplete
 }

@@ -194,8 +194,9 @@ static void result_std_dev_samp(struct accumulator *a, struct arena *scratch, bs
 // The fields of all documents one after another, so that taking one in costs what it is long. Those that are repeated
 // are joined now and then, when they have doubled the list.
 
+// If the budget ends it, the result is incomplete.
 static bson_value_t join_fields(const struct accumulator *a, struct arena *scratch) {
-  struct evaluation v = {.scratch = scratch};
+  struct evaluation v = {.scratch = scratch, .budget = a->call ? a->call->budget : NULL};
   struct object_builder joined;
   bson_value_t all = value_doc(a->list);
   object_begin(&joined, &v);
@@ -215,6 +216,7 @@ static bool add_merge_objects(struct accumulator *a, const bson_value_t *v, stru
   if (a->list->len > 2 * a->joined + WORTH_IT) {
     struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
     bson_value_t joined = join_fields(a, scratch);
+    if (!budget_check(a->call ? a->call->budget : NULL, err)) return false;
     doc_view(&fields, joined.value.v_doc.data, joined.value.v_doc.data_len);
     bson_reinit(a->list);
     (void)bson_concat(a->list, &fields);

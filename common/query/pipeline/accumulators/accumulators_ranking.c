@@ -15,7 +15,7 @@ static struct budget *budget_of(const struct accumulator *a) {
 }
 
 static bool merge_ranking(struct accumulator *a, const bson_value_t *partial, struct error *err) {
-  bool ok = ranking_merge(a->ranking, partial);
+  bool ok = ranking_merge(a->ranking, budget_of(a), partial);
   a->bytes = ranking_bytes(a->ranking);
   return ok || error_set(err, ERR_InternalError, "a partial result of %s has not the expected form", a->type->name);
 }
@@ -124,7 +124,7 @@ static void result_median(struct accumulator *a, struct arena *scratch, bson_val
 
 static void result_percentile(struct accumulator *a, struct arena *scratch, bson_value_t *out) {
   bson_t *list = arena_bson(scratch);
-  for (size_t i = 0; i < a->call->n_quantiles; i++) {
+  for (size_t i = 0; i < a->call->n_quantiles && budget_check(budget_of(a), NULL); i++) {
     char text[16];
     const char *key;
     bson_value_t v = quantile(a, a->call->quantiles[i]);

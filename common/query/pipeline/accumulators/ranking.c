@@ -102,25 +102,25 @@ static void sort_heap(struct ranking *r, struct budget *b) {
   (void)budget_sort(b, r->heap, r->n, sizeof *r->heap, by_key, NULL);
 }
 
-static void make_heap(struct ranking *r) {
-  for (size_t i = r->n / 2; i-- > 0;) sift_down(r, i);
+static void make_heap(struct ranking *r, struct budget *b) {
+  for (size_t i = r->n / 2; i-- > 0 && budget_check(b, NULL);) sift_down(r, i);
 }
 
 void ranking_values(struct ranking *r, struct budget *b, bson_t *array) {
   sort_heap(r, b);
-  for (size_t i = 0; i < r->n; i++) {
+  for (size_t i = 0; i < r->n && budget_check(b, NULL); i++) {
     char text[16];
     const char *key;
     bson_iter_t it;
     bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
     if (value_of(&r->heap[i], &it)) doc_append_iter(array, key, &it);
   }
-  make_heap(r);
+  make_heap(r, b);
 }
 
 void ranking_save(struct ranking *r, struct budget *b, bson_t *array) {
   sort_heap(r, b);
-  for (size_t i = 0; i < r->n; i++) {
+  for (size_t i = 0; i < r->n && budget_check(b, NULL); i++) {
     char text[16];
     const char *key;
     bson_iter_t it;
@@ -131,13 +131,13 @@ void ranking_save(struct ranking *r, struct budget *b, bson_t *array) {
     if (value_of(&r->heap[i], &it)) doc_append_iter(&pair, "v", &it);
     bson_append_document_end(array, &pair);
   }
-  make_heap(r);
+  make_heap(r, b);
 }
 
-bool ranking_merge(struct ranking *r, const bson_value_t *array) {
+bool ranking_merge(struct ranking *r, struct budget *b, const bson_value_t *array) {
   bson_iter_t it;
   if (!value_is_array(array)) return false;
-  for (value_iter(array, &it); bson_iter_next(&it);) {
+  for (value_iter(array, &it); bson_iter_next(&it) && budget_check(b, NULL);) {
     bson_t pair;
     bson_value_t key, v;
     iter_doc(&pair, &it);

@@ -24,6 +24,7 @@ void ranking_values(struct ranking *r, struct budget *b, bson_t *array);
 
 // The same with their keys, and such an array taken in: how a ranking travels from a shard to the router.
 void ranking_save(struct ranking *r, struct budget *b, bson_t *array);
-bool ranking_merge(struct ranking *r, const bson_value_t *array); // false: not such an array
+// If the budget ends one of these functions, its result is incomplete, so check the budget afterwards.
+bool ranking_merge(struct ranking *r, struct budget *b, const bson_value_t *array); // false: not such an array
 
 #endif

@@ -34,6 +34,7 @@ bool stage_check_sub_pipeline(struct stage_parser *outer, const char *stage, con
   p.vars = variables_new(p.arena, names, outer->vars->now_ms, p.err);
   if (!p.vars) return false;
   p.vars->names_only = true;
+  variables_spend_from(p.vars, outer->vars->budget);
   variables_collate(p.vars, outer->vars->collation);
   return pipeline_parse_stages(&p, stages) != NULL;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/base/map.h"
+#include "common/base/memory.h"
 #include "common/bson/key.h"
 #include "common/bson/path.h"
 #include "common/query/pipeline/stages/foreign.h"
@@ -40,17 +41,19 @@ static void add_last(struct value_list *l, const bson_value_t *v) {
 }
 
 static bool is_index(const char *part, size_t len) {
-  return len > 0 && strspn(part, "0123456789") >= len;
+  size_t digits = 0;
+  while (digits < len && part[digits] >= '0' && part[digits] <= '9') digits++;
+  return len > 0 && digits == len;
 }
 
 // The first component is a field's name also when it is a number; later ones are places in arrays as well.
 static void collect(struct value_list *l, const uint8_t *data, size_t len, const char *path) {
-  size_t part = strcspn(path, ".");
+  size_t part = path_part_length(path, len);
   bson_iter_t it;
   if (!bson_iter_init_from_data(&it, data, len) || !bson_iter_find_w_len(&it, path, (int)part)) return;
   bson_value_t v = *bson_iter_value(&it);
-  for (path += part; *path == '.' && value_is_array(&v) && is_index(path + 1, strcspn(path + 1, "."));) {
-    part = strcspn(++path, ".");
+  for (path += part; *path == '.' && value_is_array(&v) && is_index(path + 1, path_part_length(path + 1, len));) {
+    part = path_part_length(++path, len);
     if (!value_iter(&v, &it) || !bson_iter_find_w_len(&it, path, (int)part)) return;
     v = *bson_iter_value(&it);
     path += part;
@@ -100,7 +103,7 @@ const bson_t *join_filter(struct arena *a, const char *path, const bson_t *value
   // $in would search by a regular expression.
   bson_iter_t it;
   bson_append_array_begin(filter, "$or", -1, &list);
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it) && memory_check(NULL);) {
     bson_t one;
     bson_append_document_begin(&list, bson_iter_key(&it), -1, &one);
     bson_append_document_begin(&one, path, -1, &condition);
@@ -189,9 +192,14 @@ static struct asking *asking_for(const struct join *j, const bson_value_t *v, st
   return map_get(j->asking, key->data, key->len);
 }
 
-static void ask_for_values(struct join *j, const bson_t *values, struct probe *p) {
+static bool continues(const struct join *j, struct error *err) {
+  return budget_check(pipeline_budget(j->stage->pipeline), err);
+}
+
+static bool ask_for_values(struct join *j, const bson_t *values, struct probe *p, struct error *err) {
   bson_iter_t it;
   for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+    if (!continues(j, err)) return false;
     const bson_value_t *v = bson_iter_value(&it);
     if (value_is_nullish(v)) ask(j, &j->nulls, p);
     struct asking *x = asking_for(j, v, &j->key);
@@ -202,6 +210,7 @@ static void ask_for_values(struct join *j, const bson_t *values, struct probe *p
     }
     ask(j, x, p);
   }
+  return true;
 }
 
 static struct probe *probe_of(struct join *j, const bson_t *doc, struct error *err) {
@@ -213,11 +222,10 @@ static struct probe *probe_of(struct join *j, const bson_t *doc, struct error *e
   p = arena_zalloc(j->arena, sizeof *p);
   (void)map_put(j->probes, j->key.data, j->key.len, p);
   p->filter = join_filter(j->arena, j->foreign, values);
-  struct match_options o = {.collation = pipeline_collation(j->stage->pipeline)};
+  struct match_options o = {.collation = pipeline_collation(j->stage->pipeline),
+                            .budget = pipeline_budget(j->stage->pipeline)};
   p->match = match_parse(j->arena, p->filter, &o, err);
-  if (!p->match) return NULL;
-  ask_for_values(j, values, p);
-  return p;
+  return p->match && ask_for_values(j, values, p, err) ? p : NULL;
 }
 
 static void begin_batch(struct join *j) {
@@ -276,24 +284,27 @@ static void offer_to(struct offer *o, const struct asking *x) {
 
 static bool offer_value(void *ctx, const bson_value_t *v) {
   struct offer *o = ctx;
+  if (!continues(o->j, NULL)) return false;
   if (!v) return true;
   offer_to(o, asking_for(o->j, v, &o->j->key));
   bson_iter_t it;
   if (!value_is_array(v)) return true;
-  for (value_iter(v, &it); bson_iter_next(&it);) {
+  for (value_iter(v, &it); bson_iter_next(&it) && continues(o->j, NULL);) {
     offer_to(o, asking_for(o->j, bson_iter_value(&it), &o->j->key));
   }
   return true;
 }
 
+// If the budget ends it, the caller's next spending fails.
 static void add_partner(struct join *j, const bson_t *doc) {
+  doc = doc_copy(j->arena, doc); // matching may yield
+  j->partner_bytes += doc->len;
   struct offer o = {.j = j, .doc = doc, .place = j->n_partners};
   offer_to(&o, &j->nulls);
   (void)path_each(doc, j->foreign, offer_value, &o);
   if (!o.taken) return; // changed since it was found
-  j->partner_bytes += doc->len;
   j->partners = arena_grow(j->arena, j->partners, j->n_partners, &j->cap_partners, sizeof *j->partners);
-  j->partners[j->n_partners++] = arena_bson_copy(j->arena, bson_get_data(doc), doc->len);
+  j->partners[j->n_partners++] = doc;
 }
 
 static bool open_read(struct join *j, const bson_t *filter, struct error *err) {
@@ -308,12 +319,13 @@ static bool take_partners(struct join *j, struct error *err) {
     const bson_t *doc;
     if (!host->next(j->read, &doc, err)) return false;
     if (!doc) break;
+    size_t work = 20 + doc->len / 64;
     add_partner(j, doc);
+    if (!budget_spend(pipeline_budget(j->stage->pipeline), work, err)) return false;
     if (j->partner_bytes > PARTNER_BYTES) {
       j->apart = true;
       break;
     }
-    if (!budget_spend(pipeline_budget(j->stage->pipeline), 20 + doc->len / 64, err)) return false;
   }
   end_read(j);
   return true;

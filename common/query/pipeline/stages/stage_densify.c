@@ -276,6 +276,7 @@ static bool prepare_documents(struct stage *s, const struct densify *d, struct p
   bool id = strcmp(d->field, "_id") == 0 || strncmp(d->field, "_id.", 4) == 0;
   for (size_t i = 0; i < d->n_by; i++) {
     bson_value_t v;
+    if (!budget_check(pipeline_budget(s->pipeline), err)) return false;
     id |= strcmp(d->by[i], "_id") == 0 || strncmp(d->by[i], "_id.", 4) == 0;
     if (!path_get(like, d->by[i], &v)) {
       bson_append_utf8(project, d->by[i], -1, "$$REMOVE", -1);
@@ -321,6 +322,7 @@ static struct partition *partition_of(struct stage *s, struct densify *d, const 
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
   for (size_t i = 0; i < d->n_by; i++) {
     bson_value_t v;
+    if (!budget_check(pipeline_budget(s->pipeline), err)) return NULL;
     if (!path_get(doc, d->by[i], &v)) v = value_missing();
     key_append_by(pipeline_collation(s->pipeline), &key, &v, false);
   }

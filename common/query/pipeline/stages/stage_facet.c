@@ -39,6 +39,7 @@ static bool parse_facet(struct stage_parser *p, struct stage *s, bool *added) {
     if (name[0] == '$' || strchr(name, '.')) {
       return error_set(p->err, 40170, "the name of a facet may not begin with '$' or contain '.': %s", name);
     }
+    if (!budget_check(pipeline_budget(p->pipeline), p->err)) return false;
     iter_doc(&stages, &it);
     struct stage_parser inner = *p;
     inner.inside_facet = true;

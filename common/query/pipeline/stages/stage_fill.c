@@ -100,7 +100,8 @@ static bool partition(struct stage_parser *p, const struct fill *f, bson_t *to) 
                        "BSON field '$fill.partitionByFields.%zu' is the wrong type '%s', expected type 'string'", n,
                        type_name(bson_iter_type(&it)));
     }
-    if (!path_check(bson_iter_utf8(&it, NULL), p->err)) return false;
+    if (!budget_check(pipeline_budget(p->pipeline), p->err) || !path_check(bson_iter_utf8(&it, NULL), p->err))
+      return false;
     const char *path = arena_printf(p->arena, "$%s", bson_iter_utf8(&it, NULL));
     bson_append_utf8(&by, arena_printf(p->arena, "f%zu", n), -1, path, -1);
   }
@@ -119,7 +120,7 @@ static bool parse_fill(struct stage_parser *p, struct stage *s, bool *added) {
   for (value_iter(&f.output, &it); bson_iter_next(&it);) {
     const char *path = arena_strdup(p->arena, bson_iter_key(&it));
     bson_value_t v = *bson_iter_value(&it);
-    if (!take_output(p, &f, path, &v)) return false;
+    if (!budget_check(pipeline_budget(p->pipeline), p->err) || !take_output(p, &f, path, &v)) return false;
   }
   if (!bson_empty(f.windows)) {
     bson_t *window = arena_bson(p->arena);

@@ -87,7 +87,7 @@ static bool take_option(struct stage_parser *p, struct geo_near *g, const char *
   if (!strcmp(name, "query")) {
     if (!value_is_doc(v)) return error_set(p->err, ERR_TypeMismatch, "query must be an object");
     g->query = arena_bson_view(p->arena, v->value.v_doc.data, v->value.v_doc.data_len);
-    const struct match_options o = {.let = p->vars->let, .names_only = p->vars->names_only};
+    const struct match_options o = {.let = p->vars->let, .names_only = p->vars->names_only, .budget = p->vars->budget};
     return match_parse(p->arena, g->query, &o, p->err);
   }
   if (strcmp(name, "key") != 0) return error_set(p->err, ERR_BadValue, "Unknown argument to $geoNear: %s", name);

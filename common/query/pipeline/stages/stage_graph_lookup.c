@@ -107,9 +107,14 @@ static void to_frontier(struct search *x, const bson_value_t *v) {
   doc_append_value(x->frontier, key, v);
 }
 
-static void all_to_frontier(struct search *x, const bson_t *values) {
+// May yield.
+static bool all_to_frontier(struct search *x, const bson_t *values, struct error *err) {
   bson_iter_t it;
-  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) to_frontier(x, bson_iter_value(&it));
+  for (bool more = bson_iter_init(&it, values); more && bson_iter_next(&it);) {
+    if (!budget_check(pipeline_budget(x->stage->pipeline), err)) return false;
+    to_frontier(x, bson_iter_value(&it));
+  }
+  return true;
 }
 
 static void begin_frontier(struct search *x) {
@@ -123,9 +128,8 @@ static bool found(struct search *x, const bson_t *doc, int64_t depth, struct err
   buf_clear(&x->key);
   if (doc_value(doc, "_id", &id)) key_append(&x->key, &id, false);
   if (map_put(x->found, x->key.data, x->key.len, x)) return true;
-  if (x->g->max_depth < 0 || depth < x->g->max_depth) {
-    all_to_frontier(x, path_values(x->arena, doc, x->g->connect_from));
-  }
+  bool deeper = x->g->max_depth < 0 || depth < x->g->max_depth;
+  const bson_t *next = deeper ? path_values(x->arena, doc, x->g->connect_from) : NULL;
   if (x->g->depth_field) {
     bson_value_t n = value_int64(depth);
     bson_t *with_depth = arena_bson(x->arena);
@@ -139,7 +143,7 @@ static bool found(struct search *x, const bson_t *doc, int64_t depth, struct err
   const char *key;
   bson_uint32_to_string(x->n_results++, &key, text, sizeof text);
   bson_append_document(x->results, key, -1, doc);
-  return true;
+  return !next || all_to_frontier(x, next, err);
 }
 
 static const bson_t *join_two(struct arena *a, const char *operator, const bson_t * first, const bson_t *second) {
@@ -171,7 +175,8 @@ static bool search_at(struct search *x, int64_t depth, struct error *err) {
   begin_frontier(x);
   bool ok = host->next(read, &doc, err);
   while (ok && doc) {
-    ok = found(x, doc, depth, err) && budget_spend(pipeline_budget(x->stage->pipeline), 20 + doc->len / 64, err) &&
+    size_t work = 20 + doc->len / 64;
+    ok = found(x, doc, depth, err) && budget_spend(pipeline_budget(x->stage->pipeline), work, err) &&
          host->next(read, &doc, err);
   }
   host->end(read);
@@ -184,7 +189,8 @@ static bool search(struct search *x, const bson_t *doc, struct error *err) {
   begin_frontier(x);
   if (value_is_missing(&start)) return true;
   if (value_is_array(&start)) {
-    all_to_frontier(x, arena_bson_view(x->arena, start.value.v_doc.data, start.value.v_doc.data_len));
+    if (!all_to_frontier(x, arena_bson_view(x->arena, start.value.v_doc.data, start.value.v_doc.data_len), err))
+      return false;
   } else {
     to_frontier(x, &start);
   }

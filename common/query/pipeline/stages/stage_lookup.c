@@ -187,6 +187,7 @@ static bool evaluate_let(const struct stage *s, const struct lookup *l, const bs
   }
   bson_iter_t it;
   for (bool more = outer && bson_iter_init(&it, outer); more && bson_iter_next(&it);) {
+    if (!budget_check(pipeline_budget(s->pipeline), err)) return false;
     if (!doc_has(let, bson_iter_key(&it))) doc_append_iter(let, NULL, &it);
   }
   *values = let;

@@ -24,6 +24,7 @@ struct redaction {
   struct arena *scratch;
   const bson_t *root;
   struct error *err;
+  struct budget *budget;
 };
 
 static bool redact(const struct redaction *r, const bson_value_t *v, bson_value_t *out);
@@ -41,6 +42,7 @@ static bool redact_inside(const struct redaction *r, const bson_value_t *v, bson
       if (!redact(r, &field, &field)) return false;
       if (value_is_missing(&field)) continue;
     }
+    if (!budget_check(r->budget, r->err)) return false;
     if (value_is_array(v)) bson_uint32_to_string(n++, &key, text, sizeof text);
     doc_append_value(made, key, &field);
   }
@@ -73,7 +75,7 @@ static bool next_redact(struct stage *s, const bson_t **doc, struct error *err) 
   for (;;) {
     if (!stage_pull(s, doc, err)) return false;
     if (!*doc) return true;
-    struct redaction r = {s->state, s->scratch, *doc, err};
+    struct redaction r = {s->state, s->scratch, *doc, err, pipeline_budget(s->pipeline)};
     bson_value_t v = value_doc(*doc);
     if (!redact(&r, &v, &v)) return false;
     if (value_is_missing(&v)) continue;

@@ -107,7 +107,7 @@ static bool parse_outputs(struct stage_parser *p, struct window_stage *w, const 
     struct output *o = &w->outputs[w->n_outputs];
     bson_value_t v = *bson_iter_value(&it);
     o->path = arena_strdup(p->arena, bson_iter_key(&it));
-    if (!parse_output(&wp, o, &v)) return false;
+    if (!budget_check(pipeline_budget(p->pipeline), p->err) || !parse_output(&wp, o, &v)) return false;
     bson_append_utf8(set, o->path, -1, arena_printf(p->arena, "$" RESULTS ".%zu", w->n_outputs), -1);
   }
   if (!n) return true;
@@ -183,6 +183,7 @@ static bool parse_window(struct stage_parser *p, struct stage *s, bool *added) {
     bson_iter_t it;
     doc_append_value(inner, "sortBy", &spec.sort);
     for (value_iter(&spec.sort, &it); bson_iter_next(&it);) {
+      if (!budget_check(pipeline_budget(p->pipeline), p->err)) return false;
       if (!doc_has(sort, bson_iter_key(&it))) doc_append_iter(sort, NULL, &it);
     }
   }
@@ -260,6 +261,7 @@ static bool next_window(struct stage *s, const bson_t **doc, struct error *err) 
     char text[16];
     const char *key;
     bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
+
     bson_value_t v = column_at(w->outputs[i].results, at);
     if (!value_is_missing(&v)) doc_append_value(&results, key, &v);
   }

@@ -64,6 +64,7 @@ static bool take_on(struct stage_parser *p, struct writing_stage *w, const bson_
                        type_name(bson_iter_type(&it)));
     }
     const char *path = bson_iter_utf8(&it, NULL);
+    if (!budget_check(p->vars->budget, p->err)) return false;
     for (size_t i = 0; i < w->n_on; i++) {
       if (strcmp(w->on[i], path) == 0) return error_set(p->err, 31465, "Found a duplicate field '%s'", path);
     }
@@ -152,6 +153,7 @@ static bool check_update(struct stage_parser *p, const struct writing_stage *w) 
   struct variables *vars = variables_new(p->arena, names, 0, p->err);
   if (!vars) return false;
   vars->names_only = true;
+  variables_spend_from(vars, p->vars->budget);
   bson_iter_t it, stage;
   for (bool more = bson_iter_init(&it, w->update); more && bson_iter_next(&it);) {
     if (!BSON_ITER_HOLDS_DOCUMENT(&it)) {

@@ -160,12 +160,13 @@ static void append_literal(bson_t *to, const char *name, const bson_value_t *v) 
 }
 
 // {$switch: {branches: [{case: {$and: [{$gte: [x, b0]}, {$lt: [x, b1]}]}, then: b0}, ...], default: d}}
-static void append_switch(bson_t *group, const struct bucket *b, const bson_value_t *bounds, size_t n) {
+static void append_switch(bson_t *group, struct budget *budget, const struct bucket *b, const bson_value_t *bounds,
+                          size_t n) {
   bson_t id, inside, branches, branch, cond, both;
   bson_append_document_begin(group, "_id", -1, &id);
   bson_append_document_begin(&id, "$switch", -1, &inside);
   bson_append_array_begin(&inside, "branches", -1, &branches);
-  for (size_t i = 0; i + 1 < n; i++) {
+  for (size_t i = 0; i + 1 < n && budget_check(budget, NULL); i++) {
     char text[16];
     const char *key;
     bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
@@ -193,7 +194,7 @@ static bool parse_bucket(struct stage_parser *p, struct stage *s, bool *added) {
   if (!read_bucket(p, &s->spec, &b) || !evaluate_default(p, &b.otherwise) || !read_boundaries(p, &b, &bounds, &n))
     return false;
   bson_t *group = arena_bson(p->arena), sum, *sort = arena_bson(p->arena);
-  append_switch(group, &b, bounds, n);
+  append_switch(group, pipeline_budget(p->pipeline), &b, bounds, n); // if the budget ends it, adding the stage fails
   if (value_is_missing(&b.output)) {
     bson_append_document_begin(group, "count", -1, &sum);
     bson_append_int32(&sum, "$sum", -1, 1);

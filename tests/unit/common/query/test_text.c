@@ -27,7 +27,8 @@ static void words(void **state) {
   };
   for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
     struct buf out __attribute__((cleanup(buf_cleanup))) = {0};
-    words_each(language_named(cases[i].language), cases[i].text, strlen(cases[i].text), cases[i].form, put_word, &out);
+    words_each(language_named(cases[i].language), cases[i].text, strlen(cases[i].text), cases[i].form, NULL, put_word,
+               &out);
     if (strcmp(buf_str(&out), cases[i].words) != 0) fail_msg("%s: %s", cases[i].text, buf_str(&out));
   }
   assert_null(language_named("klingon"));
@@ -42,7 +43,7 @@ static void long_texts(void **state) {
     buf_printf(&text, "The Foxes are running %d; ", i % 2);
     buf_printf(&expected, "fox|run|%d|", i % 2);
   }
-  words_each(language_named("english"), buf_str(&text), text.len, WORDS_PLAIN, put_word, &out);
+  words_each(language_named("english"), buf_str(&text), text.len, WORDS_PLAIN, NULL, put_word, &out);
   assert_string_equal(buf_str(&out), buf_str(&expected));
 }
 

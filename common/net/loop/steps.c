@@ -1,0 +1,70 @@
+// The timer that measures the event loop's steps. See steps.h.
+#include "common/net/loop/steps.h"
+
+#include <errno.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/base/budget.h"
+#include "common/base/log.h"
+#include "common/net/loop/loop_internal.h"
+#include "common/net/loop/operation.h"
+
+int64_t steps_threshold_ms = 1000;
+_Thread_local volatile sig_atomic_t step_ticks;
+
+static timer_t timer;
+static void (*reporter)(const struct operation *op, int64_t ms); // NULL if there is no timer
+static sig_atomic_t reported_ticks;                              // the part of the current step that was reported
+
+static void on_tick(int number, siginfo_t *info, void *context) {
+  if (info->si_code != SI_TIMER) return;
+  step_ticks += 1 + info->si_overrun; // a long system call can span several ticks
+  budget_ticks += 1;
+  budget_debt = BUDGET_ROUND;
+}
+
+void steps_watch(void (*report)(const struct operation *op, int64_t ms)) {
+  // Debuggers pass SIGVTALRM on without stopping, and profilers use SIGPROF instead.
+  struct sigaction action = {.sa_sigaction = on_tick, .sa_flags = SA_SIGINFO | SA_RESTART};
+  struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGVTALRM};
+  event._sigev_un._tid = gettid(); // glibc has no other name for this field before version 2.41
+  const struct timespec tick = {.tv_nsec = BUDGET_TICK_MS * 1000000L};
+  if (sigaction(SIGVTALRM, &action, NULL) != 0 || timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &timer) != 0) {
+    log_warn("CONTROL", "Failed to create a processor time timer; slow steps will not be logged", "reason:s",
+             strerror(errno));
+    return;
+  }
+  reporter = report;
+  (void)timer_settime(timer, 0, &(struct itimerspec){.it_interval = tick, .it_value = tick}, NULL);
+}
+
+void steps_unwatch(void) {
+  if (reporter) (void)timer_delete(timer);
+  reporter = NULL;
+}
+
+static bool is_slow(void) {
+  return step_ticks && reporter && (int64_t)(step_ticks - reported_ticks) * BUDGET_TICK_MS >= steps_threshold_ms;
+}
+
+void step_report_if_slow(const struct operation *op) {
+  if (!is_slow()) return;
+  reported_ticks = step_ticks;
+  reporter(op, (int64_t)reported_ticks * BUDGET_TICK_MS);
+}
+
+static bool find_running(void *found, struct operation *op) {
+  if (op->fiber == op->loop->current) *(const struct operation **)found = op;
+  return true;
+}
+
+void step_end_measured(struct loop *l) {
+  if (is_slow()) {
+    const struct operation *op = NULL;
+    if (l->current) operations_each(l, find_running, &op);
+    step_report_if_slow(op);
+  }
+  step_ticks = reported_ticks = 0;
+}
