@@ -2,6 +2,7 @@
 #include "common/query/match/bounds_leaf.h"
 
 #include <math.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/hash.h"
@@ -175,14 +176,25 @@ struct interval_set bounds_of_leaf(const struct leaf_field *b, const struct matc
   }
 }
 
+static int ascending(const void *a, const void *b) {
+  int64_t x = *(const int64_t *)a, y = *(const int64_t *)b;
+  return (x > y) - (x < y);
+}
+
 struct interval_set bounds_of_hashes(struct arena *a, const struct match_node *n) {
+  enum {
+    MOST_HASHED = 250000
+  }; // planning cannot yield, and hashing and sorting cost about a microsecond for each value
   const bson_value_t *values = n->kind == MATCH_EQ ? &n->value : n->in;
   size_t count = n->kind == MATCH_EQ ? 1 : n->n_in;
-  if ((n->kind != MATCH_EQ && n->kind != MATCH_IN) || n->n_regexes) return intervals_all(a);
+  if ((n->kind != MATCH_EQ && n->kind != MATCH_IN) || n->n_regexes || count > MOST_HASHED) return intervals_all(a);
+  int64_t *hashes = arena_alloc(a, count * sizeof *hashes);
   struct interval *list = arena_alloc(a, count * sizeof *list);
   for (size_t i = 0; i < count; i++) {
     if (values[i].value_type == BSON_TYPE_ARRAY) return intervals_all(a);
-    list[i] = interval_point(value_int64(bson_hash64(&values[i], 0)));
+    hashes[i] = bson_hash64(&values[i], 0);
   }
+  if (count > 1) qsort(hashes, count, sizeof *hashes, ascending);
+  for (size_t i = 0; i < count; i++) list[i] = interval_point(value_int64(hashes[i]));
   return intervals_from(a, list, count);
 }
