@@ -9,7 +9,7 @@
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 jobs=$(nproc)
-suites=(build unit integration chaos simulation simulator oracle docs page packages acceptance applications auth limits scenarios
+suites=(build unit integration chaos simulation simulator oracle docs page packages acceptance applications auth limits steps scenarios
   upgrade conformance fuzz)
 
 release() { make --no-print-directory -s -j"$jobs" -Otarget "$@"; }
@@ -62,6 +62,7 @@ suite_applications() {
 }
 suite_auth() { sanitized all && BIN=build-san js tests/acceptance/auth/run.mjs; }
 suite_limits() { release all && js tests/acceptance/limits.mjs; }
+suite_steps() { release all && js tests/steps/run.mjs; }
 suite_scenarios() {
   release all
   for scenario in sharding-transcript versions bulk-round-trips secondary-metadata failover; do

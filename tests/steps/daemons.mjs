@@ -1,0 +1,99 @@
+// The daemons that the cases run on, and a client that sends commands with encoded operands.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import net from 'node:net';
+import os from 'node:os';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { BSON } from 'mongodb';
+import { bin, freePort } from '../cluster.mjs';
+import { encode } from './operands.mjs';
+
+/** Sends a command on a new connection. Resolves to the reply, or to `{ closed: true }` if the daemon closes the connection. */
+export async function send(port, command, database = 'admin') {
+  const { bytes } = encode({ ...command, $db: database }), head = Buffer.alloc(21), parts = [];
+  head.writeInt32LE(head.length + bytes.length);
+  head.writeInt32LE(2013, 12);
+  const socket = net.connect(port, '127.0.0.1');
+  socket.write(head);
+  socket.write(bytes);
+  let length = 0;
+  try {
+    for await (const part of socket) {
+      parts.push(part);
+      if ((length += part.length) >= parts[0].readInt32LE()) return BSON.deserialize(Buffer.concat(parts).subarray(head.length), { fieldsAsRaw: { firstBatch: true } });
+    }
+  } catch (error) {
+    if (!error.syscall) throw error;
+  }
+  return { closed: true };
+}
+
+/** Like send(), but requires success. */
+export async function run(port, command, database) {
+  const reply = await send(port, command, database);
+  assert.ok(reply.ok && !reply.writeErrors, `${Object.keys(command)[0]}: ${JSON.stringify(reply).slice(0, 300)}`);
+  return reply;
+}
+
+export async function until(holds) {
+  for (const end = Date.now() + 120000; !(await holds()); await sleep(10)) assert.ok(Date.now() < end, `timed out: ${holds}`);
+}
+
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-steps.')), all = [];
+process.on('exit', () => {
+  for (const daemon of all) daemon.child.kill('SIGKILL');
+  fs.rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
+});
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+
+export class Daemon {
+  /** Starts a router, or a replica set of one member if `set` is given. */
+  static async create(program, options, set) {
+    const d = new Daemon();
+    d.port = await freePort();
+    d.host = `127.0.0.1:${d.port}`;
+    d.log = `${folder}/${d.port}.log`;
+    d.argv = [path.join(bin, program), '--port', d.port, '--logpath', d.log, '--logappend', ...options];
+    if (set) d.argv.push('--replSet', set, '--dbpath', fs.mkdtempSync(`${folder}/data.`));
+    d.logged = 0;
+    all.push(d);
+    await d.start(set && { _id: set, members: [{ _id: 0, host: d.host }], ...(program === 'configsvr' && { configsvr: true }) });
+    return d;
+  }
+
+  async start(configuration) {
+    this.child = spawn(this.argv[0], this.argv.slice(1), { stdio: ['ignore', 'ignore', 'inherit'] });
+    this.exited = once(this.child, 'exit');
+    await until(async () => (await send(this.port, { ping: 1 })).ok);
+    if (configuration) await run(this.port, { replSetInitiate: configuration });
+    await until(async () => (await send(this.port, { hello: 1 })).isWritablePrimary);
+  }
+
+  get running() {
+    return this.child.exitCode === null && !this.child.signalCode;
+  }
+
+  /** The processor time of all threads in milliseconds, or the last known value after the process has ended. */
+  get used() {
+    try {
+      const stat = fs.readFileSync(`/proc/${this.child.pid}/stat`, 'utf8').split(' ');
+      this.lastUsed = (Number(stat[13]) + Number(stat[14])) * 10;
+    } catch (error) {
+      if (!['ENOENT', 'ESRCH'].includes(error.code)) throw error;
+    }
+    return this.lastUsed;
+  }
+
+  /** Returns the attributes of the slow steps that were logged since the last call. */
+  takeSlowSteps() {
+    const file = fs.openSync(this.log), bytes = Buffer.alloc(fs.fstatSync(file).size - this.logged);
+    fs.readSync(file, bytes, 0, bytes.length, this.logged);
+    fs.closeSync(file);
+    const whole = bytes.subarray(0, bytes.lastIndexOf('\n') + 1);
+    this.logged += whole.length;
+    return whole.toString().split('\n').filter(line => line.includes('"Slow step')).map(line => JSON.parse(line).attr);
+  }
+}
