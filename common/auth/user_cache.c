@@ -130,8 +130,9 @@ bool user_cache_get(struct operation *op, struct user_cache *c, const char *id, 
   if (!e || e->question < c->valid_from) {
     if (!ask(op, c, id, err)) return false;
     e = map_gets(c->entries, id);
-  } else if (is_due(e, fresh, loop_now_ms(op->loop)) && !ask_again(op, c, e, id, err)) {
-    return false;
+  } else if (is_due(e, fresh, loop_now_ms(op->loop))) {
+    // A ping during a long entry does not wait for that entry only to refresh its user.
+    if (!fiber_runs_during_a_step(op->loop) && !ask_again(op, c, e, id, err)) return false;
   }
   *user = e && e->arena ? &e->user : NULL;
   return true;

@@ -192,6 +192,10 @@ void fiber_make_probe(struct fiber *f) {
   f->probe = true;
 }
 
+bool fiber_runs_during_a_step(const struct loop *l) {
+  return l->alone != NULL;
+}
+
 void fiber_end_probe(struct loop *l) {
   struct fiber *f = l->current;
   f->probe = false;

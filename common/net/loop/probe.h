@@ -5,10 +5,13 @@
 #ifndef SHARDLET_NET_PROBE_H
 #define SHARDLET_NET_PROBE_H
 
+#include <stdbool.h>
+
 struct fiber;
 struct loop;
 
 void fiber_make_probe(struct fiber *f);
+bool fiber_runs_during_a_step(const struct loop *l); // Returns true in a probe that runs while another fiber breathes.
 // Makes the running fiber an ordinary one. If another fiber is breathing, it yields until that fiber has finished its
 // step. A probe must call this before it touches any data.
 void fiber_end_probe(struct loop *l);
