@@ -16,6 +16,8 @@ enum reach { REACH_NO_KEY, REACH_SEVERAL_KEYS, REACH_ONE_KEY, REACHES };
 // Appends the shape as a BSON document. `collated` says that the operation has a collation other than the simple one.
 void shape_append(struct buf *to, const bson_t *filter, bool collated);
 enum reach shape_reach(const bson_t *shape, const struct shard_key *key);
+// Returns the number of leading fields of the key that the shape fixes to one value each.
+size_t shape_fixed_fields(const bson_t *shape, const struct shard_key *key);
 // Calls fn for every path that the shape compares for equality with one value or with a list of values.
 void shape_each_equality(const bson_t *shape, void (*fn)(void *ctx, const char *path), void *ctx);
 // Returns whether an operation compares strings under a collation other than the simple one. `options` is the document

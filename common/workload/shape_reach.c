@@ -113,10 +113,14 @@ static void tighten(void *ctx, const char *path, enum bound bound) {
   }
 }
 
-static enum reach reach_of_bounds(const struct key_bounds *b) {
+static size_t fixed_fields(const struct key_bounds *b) {
   size_t fixed = 0;
   while (fixed < b->key->n && b->fields[fixed] == BOUND_VALUE) fixed++;
-  if (fixed == b->key->n) return REACH_ONE_KEY;
+  return fixed;
+}
+
+static enum reach reach_of_bounds(const struct key_bounds *b) {
+  if (fixed_fields(b) == b->key->n) return REACH_ONE_KEY;
   return b->fields[0] >= (b->key->hashed == 0 ? BOUND_VALUES : BOUND_RANGE) ? REACH_SEVERAL_KEYS : REACH_NO_KEY;
 }
 
@@ -144,6 +148,12 @@ static enum reach reach_within(struct key_bounds outer, const bson_t *shape) {
 
 enum reach shape_reach(const bson_t *shape, const struct shard_key *key) {
   return reach_within((struct key_bounds){.key = key}, shape);
+}
+
+size_t shape_fixed_fields(const bson_t *shape, const struct shard_key *key) {
+  struct key_bounds b = {.key = key};
+  visit(&(struct visitor){.bound = tighten, .ctx = &b}, shape);
+  return fixed_fields(&b);
 }
 
 // --- equalities ---

@@ -11,6 +11,7 @@
 #include "common/workload/shape.h"
 
 enum { MAX_PIPELINE_DEPTH = 20 }; // MongoDB's limit for nested pipelines; it also ends cycles of outdated views
+enum { MAX_EXAMINED_PATHS = 100 };
 
 static const struct {
   const char *name, *command;
@@ -433,13 +434,43 @@ static bool operator_may_change(const struct statement *s, const bson_iter_t *up
   return false;
 }
 
+static bool paths_overlap(const char *a, const char *b) {
+  return path_starts_with(a, b) || path_starts_with(b, a);
+}
+
+// Returns the path that an element of $set or $unset names. The elements of the stage $unset are strings in an array.
+static const char *path_of_element(const bson_iter_t *parent, const bson_iter_t *it) {
+  return BSON_ITER_HOLDS_ARRAY(parent) && BSON_ITER_HOLDS_UTF8(it) ? bson_iter_utf8(it, NULL) : bson_iter_key(it);
+}
+
+static bool stage_may_change(const bson_iter_t *stage, const char *path) {
+  const char *name = bson_iter_key(stage);
+  bson_iter_t it;
+  if (strcmp(name, "$set") != 0 && strcmp(name, "$addFields") != 0 && strcmp(name, "$unset") != 0) return true;
+  if (BSON_ITER_HOLDS_UTF8(stage)) return paths_overlap(path, bson_iter_utf8(stage, NULL));
+  for (bool valid = bson_iter_recurse(stage, &it); valid && bson_iter_next(&it);) {
+    if (paths_overlap(path, path_of_element(stage, &it))) return true;
+  }
+  return false;
+}
+
+static bool pipeline_may_change(const bson_value_t *pipeline, const char *path) {
+  bson_iter_t it, stage;
+  if (pipeline->value_type != BSON_TYPE_ARRAY) return false;
+  for (bson_iter_init_from_data(&it, pipeline->value.v_doc.data, pipeline->value.v_doc.data_len);
+       bson_iter_next(&it);) {
+    if (first_field(&it, &stage) && stage_may_change(&stage, path)) return true;
+  }
+  return false;
+}
+
 bool statement_may_change(const struct statement *s, const char *path, bool *certain) {
   bson_t update;
   bson_iter_t it;
   bson_value_t assigned;
   *certain = false;
   if (s->update.value_type == BSON_TYPE_EOD || path_starts_with(path, "_id")) return false;
-  if (s->update.value_type != BSON_TYPE_DOCUMENT) return true; // a pipeline
+  if (s->update.value_type != BSON_TYPE_DOCUMENT) return pipeline_may_change(&s->update, path);
   view_of(&s->update, &update);
   if (is_replacement(&s->update))
     return assignment_may_change(s, path, path_get(&update, path, &assigned) ? &assigned : NULL, certain);
@@ -447,4 +478,51 @@ bool statement_may_change(const struct statement *s, const char *path, bool *cer
     if (operator_may_change(s, &it, path, certain)) return true;
   }
   return false;
+}
+
+bool statement_likely_changes(const struct statement *s, const char *path) {
+  bool certain;
+  return statement_may_change(s, path, &certain) && (certain || !is_replacement(&s->update));
+}
+
+struct changes {
+  const struct statement *statement;
+  void (*fn)(void *ctx, const char *path);
+  void *ctx;
+  size_t examined;
+};
+
+// Returns false if the limit is reached. The limit is needed because each test reads the whole update.
+static bool report_change(struct changes *c, const char *path) {
+  if (c->examined++ >= MAX_EXAMINED_PATHS) return false;
+  if (statement_likely_changes(c->statement, path)) c->fn(c->ctx, path);
+  return true;
+}
+
+// `change` is an update operator or a stage.
+static void report_targets(struct changes *c, const bson_iter_t *change) {
+  bson_iter_t it;
+  if (BSON_ITER_HOLDS_UTF8(change)) (void)report_change(c, bson_iter_utf8(change, NULL));
+  bool renames = strcmp(bson_iter_key(change), "$rename") == 0;
+  for (bool more = bson_iter_recurse(change, &it); more && bson_iter_next(&it);) {
+    more = report_change(c, path_of_element(change, &it));
+    if (renames && BSON_ITER_HOLDS_UTF8(&it)) (void)report_change(c, bson_iter_utf8(&it, NULL));
+  }
+}
+
+void statement_each_change(const struct statement *s, void (*fn)(void *ctx, const char *path), void *ctx) {
+  struct changes c = {s, fn, ctx};
+  bson_iter_t it, stage;
+  if (is_replacement(&s->update)) {
+    for (bson_iter_init(&it, s->filter); bson_iter_next(&it) && report_change(&c, bson_iter_key(&it));) continue;
+    return;
+  }
+  if (s->update.value_type != BSON_TYPE_DOCUMENT && s->update.value_type != BSON_TYPE_ARRAY) return;
+  for (bson_iter_init_from_data(&it, s->update.value.v_doc.data, s->update.value.v_doc.data_len);
+       bson_iter_next(&it);) {
+    if (s->update.value_type == BSON_TYPE_DOCUMENT)
+      report_targets(&c, &it);
+    else if (first_field(&it, &stage))
+      report_targets(&c, &stage);
+  }
 }

@@ -61,6 +61,10 @@ bool statement_of_write(enum write_kind kind, const char *ns, const bson_t *doc,
 // Returns whether an update may change the value at a path. An assignment of the value that the filter requires is no
 // change. Sets *certain if the update changes the value of every document that it matches.
 bool statement_may_change(const struct statement *s, const char *path, bool *certain);
+// Works like statement_may_change(), but counts a replacement only if it certainly changes the value.
+bool statement_likely_changes(const struct statement *s, const char *path);
+// Calls fn for each of the first 100 paths that an update names and likely changes.
+void statement_each_change(const struct statement *s, void (*fn)(void *ctx, const char *path), void *ctx);
 // Returns the first field of a document, such as the name and argument of a stage. Returns false if it has none.
 bool first_field(const bson_iter_t *document, bson_iter_t *out);
 // Returns a view of the document or array at a dotted path, or an empty document if there is none.

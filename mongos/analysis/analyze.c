@@ -5,13 +5,13 @@
 
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/workload/key_traits.h"
 #include "mongos/analysis/distribution.h"
 #include "mongos/analysis/key_sample.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/ddl/ddl.h"
 
 enum { SAMPLE_SIZE = 10000000, COMMON_VALUES = 5 };
-static const double MONOTONIC = 0.7; // from this correlation on
 
 struct analysis {
   struct request *r;
@@ -75,10 +75,7 @@ static bool is_unique(const struct analysis *x, const bson_t *indexes) {
   bson_t spec;
   for (bool more = bson_iter_init(&it, indexes); more && bson_iter_next(&it);) {
     iter_doc(&spec, &it);
-    const bson_t *pattern = part_at(x->arena, &spec, "key");
-    if (bson_count_keys(pattern) != x->key.n || !shard_key_keeps_unique(&x->key, pattern)) continue;
-    if (doc_bool(&spec, "sparse", false) || doc_has(&spec, "partialFilterExpression")) continue;
-    if (doc_bool(&spec, "unique", x->key.n == 1 && doc_has(pattern, "_id"))) return true;
+    if (key_is_unique_by_index(&x->key, &spec)) return true;
   }
   return false;
 }
@@ -89,7 +86,7 @@ static void append_monotonicity(const struct analysis *x, bson_t *out) {
     BCON_APPEND(out, "monotonicity", "{", "type", "unknown", "}");
   else
     BCON_APPEND(out, "monotonicity", "{", "recordIdCorrelationCoefficient", BCON_DOUBLE(correlation), "type",
-                fabs(correlation) >= MONOTONIC ? "monotonic" : "not monotonic", "}");
+                correlation_is_monotonic(correlation) ? "monotonic" : "not monotonic", "}");
 }
 
 static bool append_characteristics(const struct analysis *x, bson_t *reply, struct error *err) {

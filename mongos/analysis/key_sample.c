@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "common/bson/doc.h"
+#include "common/workload/key_traits.h"
 #include "mongos/routing/shard_call.h"
 
 enum { SAMPLE_KEYS = 5000, RANGES = 100 };
@@ -76,22 +77,14 @@ bool key_sample_take(struct request *r, const struct subject *c, const struct sh
 }
 
 double key_sample_correlation(struct arena *a, const struct key_sample *s) {
-  struct moments { // x: the rank, y: the record
-    double n, mean_y, xy, yy;
-  } *shards = arena_zalloc(a, s->shards * sizeof *shards);
+  struct correlation *shards = arena_zalloc(a, s->shards * sizeof *shards);
   double sum = 0, weight = 0;
   if (!s->n || !key_compare(s->keys[0].encoded, s->keys[s->n - 1].encoded)) return NAN;
-  for (size_t i = 0; i < s->n; i++) { // Welford's way
-    struct moments *m = &shards[s->keys[i].shard];
-    double y = (double)s->keys[i].record, dy = y - m->mean_y;
-    m->mean_y += dy / ++m->n;
-    m->yy += dy * (y - m->mean_y);
-    m->xy += dy * (m->n - 1) / 2;
-  }
-  for (const struct moments *m = shards; m < shards + s->shards; m++) {
-    if (m->yy <= 0) continue;
-    sum += m->n * m->xy / sqrt(m->yy * m->n * (m->n * m->n - 1) / 12);
-    weight += m->n;
+  for (size_t i = 0; i < s->n; i++) correlation_add(&shards[s->keys[i].shard], (double)s->keys[i].record, 1);
+  for (const struct correlation *c = shards; c < shards + s->shards; c++) {
+    if (isnan(correlation_coefficient(c))) continue;
+    sum += c->weight * correlation_coefficient(c);
+    weight += c->weight;
   }
   return weight > 0 ? round(sum / weight * 1e10) / 1e10 : NAN;
 }

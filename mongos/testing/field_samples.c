@@ -129,5 +129,5 @@ bool field_is_monotonic(const struct collection_record *c, const struct field_re
 }
 
 bool field_has_few_values(const struct collection_record *c, const struct field_record *f) {
-  return can_judge(c, f) && f->distinct > 0 && f->distinct <= FEW_VALUES;
+  return can_judge(c, f) && cardinality_is_low((int64_t)f->distinct, f->samples);
 }

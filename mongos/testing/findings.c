@@ -8,19 +8,6 @@
 #define ALLOW_HINT "add the comment \"shardlet:allow\""
 
 // Index patterns come from commands that may still fail, so only the valid kinds of value are shown.
-const char *pattern_text(struct arena *a, const bson_t *pattern) {
-  struct buf text __attribute__((cleanup(buf_cleanup))) = {0};
-  bson_iter_t it;
-  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
-    buf_printf(&text, "%s%s: ", text.len > 0 ? ", " : "", bson_iter_key(&it));
-    if (BSON_ITER_HOLDS_UTF8(&it))
-      buf_printf(&text, "\"%s\"", bson_iter_utf8(&it, NULL));
-    else
-      buf_printf(&text, "%d", iter_is_number(&it) && bson_iter_as_double(&it) < 0 ? -1 : 1);
-  }
-  return arena_printf(a, "{%s}", buf_str(&text));
-}
-
 static struct finding about(enum finding_kind kind, const struct statement *s, const bson_t *shape) {
   return (struct finding){.kind = kind,
                           .ns = s->ns,

@@ -93,7 +93,6 @@ struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bso
 // Describes an error that occurs only on sharded collections. Returns false for any other error. The caller fills in
 // the namespace, the command, the method and the shape.
 bool describe_rejection(int32_t code, const char *message, struct finding *out);
-const char *pattern_text(struct arena *a, const bson_t *pattern); // for example {a: 1, b: "hashed"}
 // Counts one occurrence with the request's appName and labels. `f` may be NULL.
 void finding_count(const struct request *r, struct finding *f);
 void finding_note(const struct request *r, const struct finding *description); // unless the request is exempt

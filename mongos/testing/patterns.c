@@ -4,25 +4,6 @@
 #include "common/bson/doc.h"
 #include "mongos/testing/internal.h"
 
-static bool pattern_matches(const char *pattern, const char *text) {
-  const char *star = NULL, *resume = NULL;
-  while (*text != '\0') {
-    if (*pattern == '*') {
-      star = ++pattern;
-      resume = text;
-    } else if (*pattern == *text) {
-      pattern++;
-      text++;
-    } else if (star != NULL) {
-      pattern = star;
-      text = ++resume;
-    } else {
-      return false;
-    }
-  }
-  return pattern[strspn(pattern, "*")] == '\0';
-}
-
 bool is_temporary_of_out(const char *ns) {
   return strncmp(collection_name(ns), "tmp.agg_out.", strlen("tmp.agg_out.")) == 0;
 }
@@ -33,7 +14,7 @@ const char *first_matching_pattern(const bson_t *rules, const char *ns) {
   for (bson_iter_init(&it, rules); bson_iter_next(&it);) {
     iter_doc(&rule, &it);
     const char *pattern = doc_str(&rule, "pattern", "");
-    if (pattern_matches(pattern, ns)) return pattern;
+    if (namespace_matches(pattern, ns)) return pattern;
   }
   return NULL;
 }
@@ -48,7 +29,7 @@ const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns,
     return NULL;
   for (bson_iter_init(&it, t->settings.shard_keys); bson_iter_next(&it);) {
     iter_doc(&rule, &it);
-    if (pattern_matches(doc_str(&rule, "pattern", ""), ns)) return doc_copy(a, part_at(a, &rule, "key"));
+    if (namespace_matches(doc_str(&rule, "pattern", ""), ns)) return doc_copy(a, part_at(a, &rule, "key"));
   }
   if (!t->settings.shard_all) return NULL;
   *is_default = true;

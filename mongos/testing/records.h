@@ -4,6 +4,7 @@
 #define SHARDLET_MONGOS_TESTING_RECORDS_H
 
 #include "common/base/map.h"
+#include "common/workload/key_traits.h"
 #include "common/workload/shape.h"
 #include "mongos/testing/testing.h"
 
@@ -12,11 +13,9 @@ enum {
   MAX_SHAPE_BYTES = 4096,
   MAX_COLLECTIONS = 10000,
   MAX_FINDINGS = 20000,
-  MAX_FIELDS = 300,    // of one collection
-  MAX_NAMES = 50,      // appNames or labels of one finding
-  FEW_VALUES = 10,     // a field with at most this many distinct values has a low cardinality
-  EXTREME_BYTES = 40,  // the encoded values of a field are compared up to this length
-  ENOUGH_SAMPLES = 100 // documents that are needed to judge the values of a field
+  MAX_FIELDS = 300,   // of one collection
+  MAX_NAMES = 50,     // appNames or labels of one finding
+  EXTREME_BYTES = 40, // the encoded values of a field are compared up to this length
 };
 
 struct names {

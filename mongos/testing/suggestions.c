@@ -184,7 +184,7 @@ static bool passes_analysis(const struct search *x, const struct shard_key *key)
   const bson_t *reply = own_command(x->r->op, router_of(x->r), "admin", body, &err);
   if (reply == NULL) return err.code != ERR_BadValue; // BadValue reports an array
   const bson_t *found = part_at(x->arena, reply, "keyCharacteristics");
-  return doc_i64(found, "numDocsSampled", 0) < ENOUGH_SAMPLES || doc_i64(found, "numDistinctValues", 0) > FEW_VALUES;
+  return !cardinality_is_low(doc_i64(found, "numDistinctValues", 0), doc_i64(found, "numDocsSampled", 0));
 }
 
 // --- the result ---
