@@ -15,6 +15,8 @@ enum {
   REPOSITIONED_MAX = 3,         // points that are placed again at most
   DEFAULT_MAX_OBJECTS = 250000, // splitVector's
   BYTES_PER_ITEM_IN_REPLY = 7,  // array element overhead
+  JUMBO_FACTOR = 2,             // a range with more documents than this many average chunks cannot migrate
+  JUMBO_EMPTY = 250001,         // the limit if there is no average
   REPLY_MAX = DOC_MAX_BYTES,
 };
 
@@ -185,4 +187,9 @@ int64_t split_points_total(const struct split_points *s) {
 
 bool split_points_continuation(const struct split_points *s) {
   return s->too_big;
+}
+
+int64_t chunk_most_documents(int64_t chunk_bytes, int64_t average_bytes) {
+  if (!average_bytes) return JUMBO_EMPTY;
+  return JUMBO_FACTOR * (chunk_bytes > average_bytes ? chunk_bytes / average_bytes : 1);
 }

@@ -52,4 +52,8 @@ int64_t split_points_total(const struct split_points *s); // entries of the firs
 // The result was cut because a reply would have passed 16 MiB.
 bool split_points_continuation(const struct split_points *s);
 
+// Returns the number of documents above which a range is too large to migrate. `average_bytes` is the average size of the
+// collection's documents, or 0 if it has none.
+int64_t chunk_most_documents(int64_t chunk_bytes, int64_t average_bytes);
+
 #endif

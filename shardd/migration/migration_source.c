@@ -37,6 +37,7 @@
 #include "common/bson/path.h"
 #include "common/node/catalog/ddl.h"
 #include "common/service/faults/fail_points.h"
+#include "common/sharding/split_points.h"
 #include "common/store/tables/rebuild.h"
 #include "shardd/background.h"
 #include "shardd/change_log.h"
@@ -52,8 +53,6 @@
 
 enum {
   COMMIT_ON_RECIPIENT_MS = 75000, // its two parts have 37.5 s each
-  JUMBO_FACTOR = 2,               // a range of more documents than this many average chunks is not moved
-  JUMBO_EMPTY = 250001,           // ... when there is no average
   FULL_TALLY_FACTOR = 3,          // the tally reads all documents of the collection if the range has a third of them,
   FULL_TALLY_BYTES = 1 << 20,     // or if they have at most this size
 };
@@ -96,8 +95,7 @@ static bool check_size(struct operation *op, struct donation *d, struct collecti
   struct collection_stats stats;
   collection_stats(c, &stats);
   int64_t average = stats.count ? stats.bytes / stats.count : 0;
-  int64_t per_chunk = average ? d->request.max_chunk_bytes / average : 0;
-  int64_t most = average ? JUMBO_FACTOR * (per_chunk > 1 ? per_chunk : 1) : JUMBO_EMPTY;
+  int64_t most = chunk_most_documents(d->request.max_chunk_bytes, average);
   struct key_range range = shard_index_range(op->arena, d->doc.min, d->doc.max);
   int64_t n = shard_index_count(op, c, shard_index_find(c, &d->key, NULL), &range, most + 1, err);
   if (n < 0) return false;
