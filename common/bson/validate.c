@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/structure.h"
 
 static uint32_t read_u32(const uint8_t *p) {
   return (uint32_t)p[0] | (uint32_t)p[1] << 8 | (uint32_t)p[2] << 16 | (uint32_t)p[3] << 24;
@@ -38,6 +39,7 @@ struct walk {
   const uint8_t *data;
   size_t at, depth, max; // max: of levels within the outermost
   struct level levels[DOC_MAX_DEPTH + 1];
+  bool checks_text; // whether string values must be UTF-8
   struct error *err;
 };
 
@@ -64,13 +66,13 @@ static bool skip_cstring(const uint8_t *data, size_t end, size_t *at, struct err
 }
 
 // An int32 length (which counts the final zero), the bytes, the zero.
-static bool skip_string(const uint8_t *data, size_t end, size_t *at, struct error *err) {
+static bool skip_string(const uint8_t *data, size_t end, size_t *at, bool checks_text, struct error *err) {
   if (end - *at < 5) return bad(err, "a string is cut off");
   uint32_t n = read_u32(data + *at);
   if (n < 1 || n > end - *at - 4) return bad(err, "a string's length is out of bounds");
   const uint8_t *s = data + *at + 4;
   if (s[n - 1] != 0) return bad(err, "a string is not terminated");
-  if (!is_utf8(s, n - 1)) return bad(err, "a string is not UTF-8");
+  if (checks_text && !is_utf8(s, n - 1)) return bad(err, "a string is not UTF-8");
   *at += 4 + (size_t)n;
   return true;
 }
@@ -131,11 +133,12 @@ static bool open_code_with_scope(struct walk *w, size_t end, const char *name) {
   if (total < 14 || total > end - w->at) return bad(w->err, "the length of code with scope is out of bounds");
   size_t stop = w->at + total;
   w->at += 4;
-  return skip_string(w->data, stop, &w->at, w->err) && open_level(w, stop, name, true) && open_document(w, stop, "");
+  return skip_string(w->data, stop, &w->at, w->checks_text, w->err) && open_level(w, stop, name, true) &&
+         open_document(w, stop, "");
 }
 
 // The value of one element of a type without further documents in it.
-static bool skip_value(uint8_t type, const uint8_t *data, size_t end, size_t *at, struct error *err) {
+static bool skip_value(uint8_t type, const uint8_t *data, size_t end, size_t *at, bool checks_text, struct error *err) {
   switch (type) {
   case BSON_TYPE_DOUBLE:
   case BSON_TYPE_DATE_TIME:
@@ -143,7 +146,7 @@ static bool skip_value(uint8_t type, const uint8_t *data, size_t end, size_t *at
   case BSON_TYPE_INT64: return skip_fixed(end, at, 8, err);
   case BSON_TYPE_UTF8:
   case BSON_TYPE_CODE:
-  case BSON_TYPE_SYMBOL: return skip_string(data, end, at, err);
+  case BSON_TYPE_SYMBOL: return skip_string(data, end, at, checks_text, err);
   case BSON_TYPE_BINARY: return skip_binary(data, end, at, err);
   case BSON_TYPE_UNDEFINED:
   case BSON_TYPE_NULL:
@@ -154,7 +157,7 @@ static bool skip_value(uint8_t type, const uint8_t *data, size_t end, size_t *at
     if (*at < end && data[*at] > 1) return bad(err, "a boolean is neither 0 nor 1");
     return skip_fixed(end, at, 1, err);
   case BSON_TYPE_REGEX: return skip_regex(data, end, at, err);
-  case BSON_TYPE_DBPOINTER: return skip_string(data, end, at, err) && skip_fixed(end, at, 12, err);
+  case BSON_TYPE_DBPOINTER: return skip_string(data, end, at, checks_text, err) && skip_fixed(end, at, 12, err);
   case BSON_TYPE_INT32: return skip_fixed(end, at, 4, err);
   case BSON_TYPE_DECIMAL128: return skip_fixed(end, at, 16, err);
   default: return bad(err, "unknown element type");
@@ -170,15 +173,16 @@ static bool next_element(struct walk *w, size_t end) {
   case BSON_TYPE_DOCUMENT:
   case BSON_TYPE_ARRAY: return open_document(w, end, name);
   case BSON_TYPE_CODEWSCOPE: return open_code_with_scope(w, end, name);
-  default: return skip_value(type, w->data, end, &w->at, w->err);
+  default: return skip_value(type, w->data, end, &w->at, w->checks_text, w->err);
   }
 }
 
-static bool validate(const uint8_t *data, size_t len, size_t max_depth, struct error *err) {
+static bool validate(const uint8_t *data, size_t len, size_t max_depth, bool checks_text, struct error *err) {
   struct walk w;
   w.data = data;
   w.at = w.depth = 0;
   w.max = max_depth;
+  w.checks_text = checks_text;
   w.err = err;
   if (!open_document(&w, len, "")) return false;
   if (w.levels[0].end + 1 != len) return bad(err, "its length is not the document's");
@@ -196,10 +200,14 @@ static bool validate(const uint8_t *data, size_t len, size_t max_depth, struct e
 }
 
 bool doc_validate(const uint8_t *data, size_t len, struct error *err) {
-  return validate(data, len, DOC_MAX_DEPTH, err);
+  return validate(data, len, DOC_MAX_DEPTH, true, err);
+}
+
+bool doc_validate_structure(const uint8_t *data, size_t len, struct error *err) {
+  return validate(data, len, DOC_MAX_DEPTH, false, err);
 }
 
 bool doc_nests_within(const uint8_t *data, size_t len, size_t depth) {
   enum { LEAST_BYTES = 7 }; // of a level: type, the end of a name, length, the end of the document
-  return len <= depth * LEAST_BYTES || validate(data, len, depth, NULL);
+  return len <= depth * LEAST_BYTES || validate(data, len, depth, true, NULL);
 }

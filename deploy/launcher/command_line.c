@@ -260,7 +260,10 @@ bool command_line_read(struct arena *a, const struct option_group *const *groups
   struct reader r = {line, groups, FROM_COMMAND_LINE};
   *line = (struct command_line){.arena = a, .words = arena_zalloc(a, (size_t)argc * sizeof *line->words)};
   const struct option *table = NULL;
-  for (const struct option_group *const *g = groups; *g; g++) table = options_join(a, table, (*g)->options);
+  for (const struct option_group *const *g = groups; *g; g++) {
+    table = options_join(a, table, (*g)->options);
+    line->rules.allows_alternatives |= *g == &candidates_group;
+  }
   line->options = options_parse(a, table, 1, argv, err); // an empty set of values
   if (!read_arguments(&r, argc, argv, err)) return false;
   apply_settings(&r);

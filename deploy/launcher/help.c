@@ -30,7 +30,7 @@ void help_add_options(struct arena *a, struct buf *out, const struct option_grou
     for (const struct option *x = (*groups)->options; x->name; x++) {
       if (!x->help) continue;
       const char *entry = arena_printf(a, "--%s%s%s", x->name, x->argument ? " " : "", x->argument ? x->argument : "");
-      help_add_entry(out, entry, with_variable(a, x));
+      help_add_entry(out, entry, (*groups)->layered ? with_variable(a, x) : x->help);
     }
   }
 }

@@ -7,6 +7,7 @@
 #include "deploy/launcher/fault_commands.h"
 #include "deploy/launcher/help.h"
 #include "deploy/launcher/launcher.h"
+#include "deploy/launcher/plan/command.h"
 #include "deploy/launcher/testing/commands.h"
 #include "deploy/launcher/text.h"
 
@@ -16,6 +17,8 @@ static const struct option_group *const test_groups[] = {&test_group,  &config_g
                                                          &rules_group, &report_group, &security_group, NULL};
 static const struct option_group *const report_groups[] = {&selection_group, &router_group, &fetch_group, &config_group,
                                                            &help_group,      &report_group, NULL};
+static const struct option_group *const plan_groups[] = {&plan_group, &candidates_group,  &config_group,
+                                                         &help_group, &plan_report_group, NULL};
 static const struct option_group *const router_groups[] = {&selection_group, &router_group, &help_group, NULL};
 static const struct option_group *const logs_groups[] = {&selection_group, &logs_group, &help_group, NULL};
 static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
@@ -37,6 +40,9 @@ static const struct launcher_command commands[] = {
     {"logs", "[TARGET]", "Print the daemons' logs in time order. Use -f to follow them.", logs_groups, 1, ask_logs},
     {"down", "", "Stop the cluster.", cluster_groups, 1, ask_down},
     {"demo", "", "Kill a primary during writes, and verify that no write is lost.", demo_groups, 0, launcher_demo},
+
+    {"plan", "", "Compare shard keys on a dump and a query log, without starting a cluster.", plan_groups, 0,
+     command_plan, "Choose a shard key"},
 
     {"test", "-- COMMAND",
      "Run a test suite on a temporary sharded cluster, and report its sharding problems. The connection string is in "

@@ -74,6 +74,35 @@ static const struct option report_options[] = {
     {0},
 };
 
+static const struct option plan_options[] = {
+    LIST("dump", "PATH",
+         "Read documents from a mongodump directory, a .bson file, an archive or a JSON export, each possibly "
+         "compressed with gzip. - is standard input. May be repeated."),
+    LIST("queries", "FILE",
+         "Read queries from a JSON log of mongod or mongos, an export of system.profile, $listSampledQueries or "
+         "$queryStats, or a JSON report of 'shardlet test'. May be repeated."),
+    STRING("shards", "LIST", "Numbers of shards to compare, such as 2,4,8 (default: 4)."),
+    NUMBER("chunkSize", "MB", 1, 1024, "Chunk size in megabytes (default: 128)."),
+    STRING("growth", "N", "Factor by which the data will grow (default: 1)."),
+    {0},
+};
+
+static const struct option candidates_options[] = {
+    LIST("shardKey", "PATTERN=KEY",
+         "Include KEY among the candidates of the collections that match PATTERN, for example "
+         "'shop.orders={customerId: 1}'. May be repeated."),
+    {0},
+};
+
+static const struct option plan_report_options[] = {
+    LIST("report", "FILE",
+         "Write the report to FILE as JSON (.json), Markdown (.md) or HTML (.html). May be repeated."),
+    STRING("saveKeys", "FILE", "Write the best keys to a YAML file for 'shardlet test --config'."),
+    FLAG("showValues", "Name the largest values of each key. Without this option, no report contains a value."),
+    FLAG("json", "Print the report as JSON."),
+    {0},
+};
+
 static const struct option selection_options[] = {
     STRING("data", "DIR", "Select the cluster that uses this data directory."),
     NUMBER("port", "N", 0, 65535, "Select the cluster whose first router has this port."),
@@ -127,6 +156,10 @@ const struct option_group up_group = {"Options", up_options, true}, test_group =
                           rules_group = {"Sharding tests", rules_options, true},
                           report_group = {"Report", report_options, true},
                           security_group = {"Security", security_options, true};
+// A configuration file is written for `shardlet test`, so only its keys apply to a plan.
+const struct option_group plan_group = {"Options", plan_options, false},
+                          candidates_group = {NULL, candidates_options, true},
+                          plan_report_group = {"Report", plan_report_options, false};
 
 // --port and --data have no variable, because Kubernetes sets SHARDLET_PORT for a service that is named shardlet.
 const struct option_variable option_variables[] = {

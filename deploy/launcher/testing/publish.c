@@ -24,7 +24,7 @@ static bool write_whole(const char *path, const char *mode, const struct buf *te
 
 // Replaces an existing file by renaming, so that a full disk cannot destroy a baseline or a configuration. A link, a
 // device or a file that is mounted into a container is written in place.
-static bool write_file(struct arena *a, const struct output_file *file, const struct buf *text, struct error *err) {
+bool publish_file(struct arena *a, const struct output_file *file, const struct buf *text, struct error *err) {
   struct stat about;
   bool done = false, in_place = true;
   if (lstat(file->path, &about) == 0 && S_ISREG(about.st_mode)) {
@@ -54,14 +54,14 @@ static bool write_files(const struct report *r, bool announce) {
   bool all = true;
   for (size_t i = 0; i < s->n_files; i++, buf_clear(&text)) {
     formatters[s->files[i].format](r, &text);
-    bool written = write_file(a, &s->files[i], &text, &err);
+    bool written = publish_file(a, &s->files[i], &text, &err);
     if (!written) (void)print_error(&err);
     if (written && announce) (void)printf("The report was written to %s.\n", text_plain(a, s->files[i].shown));
     all &= written;
   }
   if (!s->keys.path) return all;
   if (!keys_file_format(a, &s->keys, r->collections, r->n_collections, &text, &err) ||
-      !write_file(a, &s->keys, &text, &err)) {
+      !publish_file(a, &s->keys, &text, &err)) {
     (void)print_error(&err);
     return false;
   }

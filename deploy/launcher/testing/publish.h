@@ -2,6 +2,7 @@
 #ifndef SHARDLET_LAUNCHER_PUBLISH_H
 #define SHARDLET_LAUNCHER_PUBLISH_H
 
+#include "common/base/buf.h"
 #include "deploy/launcher/testing/test_settings.h"
 
 enum report_printing {
@@ -10,6 +11,8 @@ enum report_printing {
   PRINT_FAILURE, // prints the text on standard error, and only if a finding fails the run
 };
 
+// Writes a file, and keeps its old contents if the disk is full.
+bool publish_file(struct arena *a, const struct output_file *file, const struct buf *text, struct error *err);
 // Checks before a run that the file of --saveKeys can be updated.
 bool publish_check(struct arena *a, const struct report_settings *s, struct error *err);
 // Publishes the reply of shardletReport. Returns 1 if a finding fails the run or a file cannot be written, otherwise 0.

@@ -81,7 +81,7 @@ static bool add_rule(struct shard_rules *rules, const char *pattern, const char 
   bson_t *key = arena_bson(y->arena);
   if (problem) return error_set(err, ERR_BadValue, "%s: '%s' is not a valid pattern: %s.", place, pattern, problem);
   if (!read_key(y, key_node, key, err)) return false;
-  for (size_t i = 0; i < rules->n; i++) {
+  for (size_t i = 0; !rules->allows_alternatives && i < rules->n; i++) {
     if (strcmp(rules->all[i].pattern, pattern) != 0) continue;
     return i < rules->source_start ||
            error_set(err, ERR_BadValue, "%s: the pattern '%s' already has a shard key.", place, pattern);

@@ -15,6 +15,7 @@ struct shard_rules {      // all zero when empty
   // The index of the first rule of the source that is being read. A pattern may occur only once in a source. If an
   // earlier source has the pattern, the later rule is ignored.
   size_t source_start;
+  bool allows_alternatives; // keeps every rule of a pattern, because `shardlet plan` compares them
 };
 
 // Adds a rule of the form `shop.orders={customerId: 1}`. Errors are BadValue and start with `place`.

@@ -1,0 +1,50 @@
+// Collects the statements of logs and samples in bounded memory. Each shape has an exact count and a uniform random
+// sample of its filters.
+#ifndef SHARDLET_LAUNCHER_PLAN_QUERIES_H
+#define SHARDLET_LAUNCHER_PLAN_QUERIES_H
+
+#include "common/base/map.h"
+#include "common/workload/statements.h"
+
+struct query_shape {
+  const bson_t *shape;
+  bool is_collated;
+  int64_t count;
+  int64_t with_values; // the part of `count` that the examples represent
+  uint8_t **examples;  // BSON filters in random order, so that each prefix is a uniform sample too
+  size_t n_examples, cap;
+};
+
+struct field_updates {
+  int64_t all, multi; // updates that may change the field, and those of them that are updateMany
+};
+
+struct collection_queries {
+  const char *ns;
+  int64_t count;   // reads, updates and deletes
+  int64_t inserts; // documents
+  struct query_shape **shapes;
+  size_t n_shapes, cap;
+  struct map *updates; // path -> struct field_updates
+};
+
+struct queries {
+  struct arena *arena;
+  struct collection_queries **collections;
+  size_t n, cap;
+  struct map *by_ns, *by_shape;
+  struct map *views, *collations; // namespace -> bson_t, from the dump's metadata
+  size_t shape_bytes, example_bytes, max_examples;
+};
+
+struct queries *queries_new(struct arena *a); // The arena owns the result.
+// Registers the options of a collection or view, so that its queries get its collation or its pipeline.
+void queries_declare(struct queries *q, const char *db, const char *ns, const bson_t *options);
+struct collection_queries *queries_find(const struct queries *q, const char *ns); // Returns NULL if there are none.
+
+// These functions return false if the limit on the memory for shapes is reached.
+bool queries_add(struct queries *q, const struct statement *s, int64_t count, bool has_values);
+bool queries_add_shape(struct queries *q, const char *ns, const bson_t *shape, int64_t count);
+bool queries_add_inserts(struct queries *q, const char *ns, int64_t documents);
+
+#endif
