@@ -110,6 +110,9 @@ $(BUILD)/obj/mongos/live_view/files.o: export CCACHE_DISABLE := 1
 # So is the library of scripts.
 $(BUILD)/obj/common/query/script/engine.o: $(wildcard common/query/script/library/*)
 $(BUILD)/obj/common/query/script/engine.o: export CCACHE_DISABLE := 1
+# So are the hooks of `shardlet test`.
+$(BUILD)/obj/deploy/launcher/testing/hooks.o: $(wildcard deploy/launcher/testing/hooks/*)
+$(BUILD)/obj/deploy/launcher/testing/hooks.o: export CCACHE_DISABLE := 1
 
 $(BUILD)/obj/common/base/version.o: deploy/package.json
 $(BUILD)/obj/common/base/version.o: CFLAGS_ALL += -DSHARDLET_VERSION='"$(VERSION)"'

@@ -9,29 +9,30 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
-#include "common/service/parameters/cluster_parameters.h"
-#include "common/service/logical_sessions.h"
-#include "common/service/process_commands.h"
-#include "common/service/profiling/profile.h"
-#include "common/service/profiling/client.h"
-#include "common/service/profiling/query_stats.h"
 #include "common/service/aggregation/spill_files.h"
-#include "mongos/analysis/analyze.h"
-#include "mongos/analysis/sampler.h"
 #include "common/service/faults/fail_command.h"
 #include "common/service/faults/faults.h"
+#include "common/service/logical_sessions.h"
+#include "common/service/parameters/cluster_parameters.h"
+#include "common/service/process_commands.h"
+#include "common/service/profiling/client.h"
+#include "common/service/profiling/profile.h"
+#include "common/service/profiling/query_stats.h"
 #include "common/service/requests/system_variables.h"
+#include "mongos/analysis/analyze.h"
+#include "mongos/analysis/sampler.h"
 #include "mongos/chaos/chaos.h"
 #include "mongos/chaos/fault_commands.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/diagnostics/maintenance.h"
+#include "mongos/live_view/live_view.h"
 #include "mongos/load_balancer.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/rw_defaults.h"
+#include "mongos/testing/stand_in.h"
 #include "mongos/testing/testing.h"
 #include "mongos/transactions/own_transaction.h"
 #include "mongos/users.h"
-#include "mongos/live_view/live_view.h"
 
 enum { DEFAULT_PORT = 27017, DEFAULT_CONNECTIONS = 65536, STOP_GRACE_MS = 3000, STOP_POLL_MS = 5 };
 
@@ -107,6 +108,7 @@ static bool admit(void *daemon, struct request *r, struct error *err) {
   if (rt->stopping && !(r->command->flags & CMD_ANY_STATE)) {
     return error_set(err, ERR_ShutdownInProgress, "The server is in quiesce mode and will shut down");
   }
+  testing_arrive(r);
   return fail_command_before(r, err) && transactions_enter(r, err) && testing_admit(r, err) && chaos_admit(r, err);
 }
 
@@ -145,7 +147,7 @@ static void finish(void *daemon, struct request *r, bson_t *reply, const struct 
 }
 
 static void handle(void *ctx, struct operation *op, struct connection *c, const struct message *m, bson_t *reply) {
-  dispatch(((struct router *)ctx)->dispatcher, op, c, m, reply);
+  if (!stand_in_answer(ctx, m, reply)) dispatch(((struct router *)ctx)->dispatcher, op, c, m, reply);
 }
 
 // --- start and stop ---

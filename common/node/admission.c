@@ -1,20 +1,21 @@
 // What the dispatcher asks before a command runs (member state) and adds to every reply ($clusterTime,
 // operationTime, errorLabels).
 #include "common/net/loop/event_time.h"
-#include "common/service/profiling/client.h"
 #include "common/node/diagnostics/maintenance.h"
 #include "common/node/diagnostics/system_profile.h"
 #include "common/node/internal.h"
+#include "common/service/profiling/client.h"
 
 #include <string.h>
 
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
-#include "common/service/logical_sessions.h"
+#include "common/node/transactions/transaction.h"
 #include "common/service/faults/fail_command.h"
+#include "common/service/logical_sessions.h"
+#include "common/service/requests/rejection.h"
 #include "common/service/requests/system_variables.h"
 #include "common/service/requests/transaction_protocol.h"
-#include "common/node/transactions/transaction.h"
 
 // A member that is neither primary nor secondary (starting, recovering, removed) serves no data. A primary that stood
 // still and may have been replaced finds out first.
@@ -99,6 +100,8 @@ void node_finish(void *daemon, struct request *r, bson_t *reply, const struct er
   }
   append_labels(n, r, reply, err);
   if (r->changed_shard_key && !err) BSON_APPEND_BOOL(reply, SHARD_KEY_CHANGED_FIELD, true);
+  unsigned rejections = rejections_take(r->op);
+  if (rejections && r->has_shard_version) BSON_APPEND_INT32(reply, REJECTIONS_FIELD, (int32_t)rejections);
   if (err && (error_is_not_primary(err->code) || err->code == ERR_ShutdownInProgress) && r->conn) {
     // A client that knows this topology version already does not take the error for news.
     node_topology_check(n);

@@ -110,7 +110,7 @@ static void add_routers(struct fleet *f, const char *shards) {
   *set = (struct set){.fleet = f, .name = "mongos"};
   for (int i = 0; i < s->routers; i++) {
     const char *name = s->routers == 1 ? set->name : arena_printf(f->arena, "%s-%d", set->name, i + 1);
-    struct member *m = add_member(f, "mongos", set, name, s->port - i);
+    struct member *m = add_member(f, "mongos", set, name, !i && s->router_port ? s->router_port : s->port - i);
     add_arguments(m, (const char *const[]){"--configdb", f->config, i ? NULL : "--addShards", shards});
     if (s->view_forwarded) add_arguments(m, (const char *const[]){"--liveViewForwarded", NULL, NULL, NULL});
     hosts = arena_printf(f->arena, "%s%s%s", hosts, i ? "," : "", m->host);

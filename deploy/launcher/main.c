@@ -9,6 +9,7 @@
 #include "deploy/launcher/launcher.h"
 #include "deploy/launcher/plan/command.h"
 #include "deploy/launcher/testing/commands.h"
+#include "deploy/launcher/testing/own_servers.h"
 #include "deploy/launcher/text.h"
 
 static const struct option_group *const up_groups[] = {&up_group,    &config_group, &help_group,     &cluster_group,
@@ -135,6 +136,7 @@ static const struct launcher_command *find_command(const char *name) {
 
 int main(int argc, char **argv) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  if (argc > 0 && !strcmp(basename(argv[0]), OWN_SERVER_PROGRAM)) return own_server_main(a, argc, argv);
   const char *name = argc > 1 ? argv[1] : "help";
   const struct launcher_command *c = find_command(name);
   if (c) return run_command(a, c, argc - 1, argv + 1);

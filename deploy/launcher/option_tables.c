@@ -35,8 +35,9 @@ static const struct option up_options[] = {
     FLAG("detach", "Continue in the background when the cluster is ready."),
     NUMBER("with", "PID", 1, INT_MAX, "Stop the cluster when this process exits."),
     FLAG("json", "Print the cluster's description and then each event as a line of JSON."),
-    FLAG("demo", NULL),    // for `shardlet demo`
-    FLAG("as-make", NULL), // makes hints name `make` commands; see deploy/local-cluster.sh
+    FLAG("demo", NULL),                        // for `shardlet demo`
+    NUMBER("routerPort", "N", 1, 65535, NULL), // for the servers that a suite starts; see testing/own_servers.h
+    FLAG("as-make", NULL),                     // makes hints name `make` commands; see deploy/local-cluster.sh
     {0},
 };
 
@@ -44,6 +45,7 @@ static const struct option test_options[] = {
     LIST("env", "NAME[=VALUE]",
          "Put the connection string into this environment variable too. In VALUE, {uri}, {host} and {port} are "
          "replaced. May be repeated."),
+    FLAG("sites", "Find the source lines of findings in Node.js and Python (default: true)."),
     FLAG("json", "Print the report as JSON."),
     {0},
 };
@@ -53,6 +55,12 @@ static const struct option rules_options[] = {
     LIST("shardKey", "PATTERN=KEY",
          "Shard the new collections that match PATTERN by KEY, for example 'shop.*={customerId: 1}'. May be repeated. "
          "The first matching rule applies."),
+    LIST(
+        "unsharded", "PATTERN",
+        "Leave the collections that match PATTERN unsharded, and report nothing about their queries. May be repeated."),
+    LIST("testFiles", "GLOB",
+         "Treat the operations that these files send as those of the tests, which cause no findings. Replaces the "
+         "default patterns. May be repeated."),
     FLAG("strict", "Reject every extension that MongoDB rejects, and vary the order of unsorted results."),
     LIST("chaos", "[KINDS]",
          "Inject faults while the application runs: migrations, failovers, lost-replies, stale-routers, pauses "
@@ -66,11 +74,12 @@ static const struct option rules_options[] = {
 
 static const struct option report_options[] = {
     LIST("report", "FILE",
-         "Write the report to FILE as JSON (.json), JUnit XML (.xml), Markdown (.md) or HTML (.html). May be "
+         "Write the report to FILE as JSON (.json), JUnit XML (.xml), Markdown (.md), HTML (.html) or SARIF (.sarif). "
+         "May be "
          "repeated."),
     LIST("failOn", "KINDS", "Exit with 1 if the report has a finding of these kinds, separated by commas, or \"all\"."),
     STRING("baseline", "FILE", "Do not fail for the findings that this earlier JSON report contains."),
-    STRING("saveKeys", "FILE", "Write the suggested shard keys to a YAML file for --config."),
+    STRING("saveKeys", "FILE", "Write the well-supported shard keys to a YAML file for --config."),
     {0},
 };
 

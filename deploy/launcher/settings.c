@@ -104,6 +104,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
   *s = (struct settings){.shown = options_string(o, "data", DEFAULT_FOLDER),
                          .bind = options_string(o, "bind", "127.0.0.1"),
                          .port = (int)options_int(o, "port", DEFAULT_PORT),
+                         .router_port = (int)options_int(o, "routerPort", 0),
                          .shards = (int)options_int(o, "shards", 2),
                          .members = (int)options_int(o, "members", options_has(o, "chaos") ? 3 : 1),
                          .routers = (int)options_int(o, "routers", 1),

@@ -21,7 +21,7 @@ const { checkPlatform } = require('./platform.cjs');
 
 const reportOptionNames = ['config', 'report', 'failOn', 'baseline', 'saveKeys'];
 const startOptionNames = ['shards', 'members', 'routers', 'port', 'bind', 'data', 'setParameter', 'shardAll', 'shardKeys', 'shardKey',
-  'strict', 'chaos', 'seed', 'reject', 'record', ...reportOptionNames];
+  'unsharded', 'strict', 'chaos', 'seed', 'reject', 'record', ...reportOptionNames];
 
 /** Returns the program that SHARDLET names, or else the program in this package. */
 function program() {

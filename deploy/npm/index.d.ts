@@ -9,12 +9,13 @@ export type FaultKind = 'migrations' | 'failovers' | 'lost-replies' | 'stale-rou
 export type RejectableKind = 'broadcast-read' | 'broadcast-write' | 'cross-shard-transaction' | 'shard-key-update' | 'unstable-paging'
   | 'unique-index-conflict' | 'not-shardable';
 
-export type FindingKind = RejectableKind | 'rejected' | 'duplicate-id' | 'monotonic-key' | 'low-cardinality-key' | 'not-retried';
+export type FindingKind = RejectableKind | 'rejected' | 'duplicate-id' | 'monotonic-key' | 'low-cardinality-key' | 'not-retried'
+  | 'retry-differs' | 'outside-transaction' | 'parallel-in-transaction';
 
 export interface ReportFileOptions {
   /** A YAML file with options and shard key rules. The options in this object take precedence. */
   config?: string;
-  /** Files for the report. The extension selects the format: .json, .xml (JUnit), .md or .html. */
+  /** Files for the report. The extension selects the format: .json, .xml (JUnit), .md, .html or .sarif. */
   report?: string | string[];
   /** The kinds of findings that count as a failure. */
   failOn?: FindingKind | FindingKind[] | 'all';
@@ -49,6 +50,8 @@ export interface Options extends ReportFileOptions {
   shardAll?: boolean;
   /** Shard keys by namespace pattern, such as `{ 'shop.*': { customerId: 1 } }`. The first matching pattern applies. */
   shardKeys?: Record<string, ShardKey>;
+  /** Patterns of the collections that stay unsharded. */
+  unsharded?: string | string[];
   /** The same as `shardKeys`, also in the form of the command line: `'shop.*={customerId: 1}'`. */
   shardKey?: string | string[] | Record<string, ShardKey>;
   /** Rejects every extension that MongoDB rejects, and varies the order of unsorted results. */
@@ -152,7 +155,8 @@ export interface CollectionReport {
   unshardedOperations: number;
   inserts: number;
   /** Possible shard keys, the best first. `targetedShare` is the share of operations that would target one shard, from 0 to 1. */
-  suggestions: { key: ShardKey; targetedShare: number; severalKeysShare: number; warnings: string[] }[];
+  suggestions: { key: ShardKey; targetedShare: number; severalKeysShare: number; warnings: string[]; supported: boolean; doubt?: string }[];
+  advice: 'shard' | 'shard-after-change' | 'keep' | 'leave-unsharded' | 'no-clear-key' | 'too-few-operations';
 }
 
 export interface Finding {
@@ -171,6 +175,10 @@ export interface Finding {
   /** Names the restriction behind a `rejected` or `not-shardable` finding. */
   cause?: string;
   count: number;
+  /** The source lines that sent the operations, the most frequent first. */
+  sites: { file: string; line: number; count: number }[];
+  /** The identity by which a baseline recognizes the finding and the variants of its query. */
+  group: string;
   explanation: string;
   remedy: string;
   appNames: string[];
@@ -185,6 +193,8 @@ export interface Finding {
 export interface Report {
   /** The number of recorded operations. */
   operations: number;
+  /** The number of operations that were not counted, because they belong to the tests. */
+  testOperations: number;
   collections: CollectionReport[];
   findings: Finding[];
   /** Whether the cluster records operations. */

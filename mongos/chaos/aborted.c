@@ -33,6 +33,11 @@ void aborted_free(struct aborted_transactions *all) {
   while (all->first) unlink_and_free(&all->first);
 }
 
+void aborted_forget(struct aborted_transactions *all, const uint8_t lsid[16]) {
+  struct aborted **link = find(all, lsid);
+  if (*link) unlink_and_free(link);
+}
+
 static bool is_transient(const bson_t *reply) {
   bson_t labels;
   return doc_doc(reply, "errorLabels", &labels) && !strcmp(doc_str(&labels, "0", ""), "TransientTransactionError");

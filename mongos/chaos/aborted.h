@@ -11,6 +11,7 @@ struct aborted_transactions { // all zero: none
   struct aborted *first;
 };
 
+void aborted_forget(struct aborted_transactions *all, const uint8_t lsid[16]); // The transaction was retried.
 void aborted_free(struct aborted_transactions *all);
 // Follows the request's transaction if its reply has the label TransientTransactionError. `fault` names the cause.
 void aborted_add(struct aborted_transactions *all, const struct request *r, const bson_t *reply, const char *fault);

@@ -278,6 +278,10 @@ bool chaos_finish(struct request *r, bson_t *reply, const struct error *err) {
   return true;
 }
 
+void chaos_note_retry(struct router *rt, const uint8_t lsid[16]) {
+  aborted_forget(&rt->chaos->aborted, lsid);
+}
+
 // --- the report ---
 
 void chaos_settle(struct operation *op, struct router *rt) {

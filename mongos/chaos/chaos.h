@@ -17,6 +17,8 @@ bool chaos_admit(struct request *r, struct error *err);
 bool chaos_finish(struct request *r, bson_t *reply, const struct error *err);
 // Returns whether chaos may have left orphans, because it injects migrations or has done so since the last report.
 bool chaos_migrates(const struct router *rt);
+// Notes that the application has retried the transaction of a session, although the retry has sent no statement.
+void chaos_note_retry(struct router *rt, const uint8_t lsid[16]);
 
 // Waits for the running fault, and records the findings that are still undecided. Call it before findings are exported.
 void chaos_settle(struct operation *op, struct router *rt);

@@ -9,6 +9,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "mongos/load_balancer.h"
+#include "mongos/testing/stand_in.h"
 
 enum { SESSION_TIMEOUT_MINUTES = 30 };
 
@@ -39,8 +40,10 @@ static void agree_on_compression(struct request *r, bson_t *reply) {
 static bool answer(struct request *r, const char *primary_field, bson_t *reply, struct error *err) {
   struct topology *topology = &router_of(r)->topology;
   if (!topology_await(r, topology, err) || !load_balancer_hello(r, reply, err)) return false;
-  bson_append_bool(reply, primary_field, -1, true);
-  bson_append_utf8(reply, "msg", -1, "isdbgrid", -1);
+  if (!stand_in_describe(router_of(r), primary_field, reply)) {
+    bson_append_bool(reply, primary_field, -1, true);
+    bson_append_utf8(reply, "msg", -1, "isdbgrid", -1);
+  }
   topology_append(topology, reply);
   if (doc_bool(r->body, "helloOk", false)) bson_append_bool(reply, "helloOk", -1, true);
   bson_append_int32(reply, "maxBsonObjectSize", -1, DOC_MAX_BYTES);

@@ -2,12 +2,13 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/key.h"
+#include "common/service/requests/rejection.h"
 #include "mongos/reads/read_commands.h"
 #include "mongos/reads/read_find.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
-#include "mongos/routing/snapshot.h"
 #include "mongos/routing/shard_call.h"
+#include "mongos/routing/snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -133,10 +134,12 @@ static bool distinct_attempt(struct operation *op, struct router *rt, const stru
     return true;
   }
   if (!targets_of(j, op, p, &targets, &n, err)) return false;
-  if (j->r->transaction != NULL && placement_sharded(p))
+  if (j->r->transaction != NULL && placement_sharded(p)) {
+    rejections_note(op, REJECTION_DISTINCT_IN_TRANSACTION);
     return error_set(err, ERR_OperationNotSupportedInTransaction,
                      "Cannot run 'distinct' on a sharded collection in a multi-document transaction. Please see "
                      "http://dochub.mongodb.org/core/transaction-distinct for a recommended alternative.");
+  }
   struct shard_call *calls = shard_calls_new(op->arena, targets, n, forward_body(j->r, NULL));
   shard_calls_run(j->r, op, calls, n, CALL_READ);
   if (!shard_calls_ok(rt, p, calls, n, err)) return false;

@@ -6,14 +6,15 @@
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/service/profiling/client.h"
+#include "common/service/requests/rejection.h"
+#include "common/sharding/chunk_moves.h"
+#include "mongos/chaos/chaos.h"
+#include "mongos/live_view/live_view.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/snapshot.h"
 #include "mongos/rw_defaults.h"
 #include "mongos/testing/testing.h"
 #include "mongos/transactions/transaction.h"
-#include "common/sharding/chunk_moves.h"
-#include "mongos/chaos/chaos.h"
-#include "mongos/live_view/live_view.h"
 #include "proto/reply.h"
 
 static const char *shard_name(const char *shard) {
@@ -142,6 +143,8 @@ void shard_call_run(struct request *r, struct operation *op, struct shard_call *
   if (call->reply != NULL) note_operation_time(r, call->reply);
   if (kind == CALL_WRITE && call->ok && testing_settings(rt)->record)
     r->changed_shard_key |= doc_has(call->reply, SHARD_KEY_CHANGED_FIELD);
+  if (kind == CALL_WRITE && call->reply != NULL && testing_settings(rt)->record)
+    rejections_note(op, (unsigned)doc_i64(call->reply, REJECTIONS_FIELD, 0));
   if (op->arena == keep) return;
   // A parallel branch's memory ends with it.
   if (call->reply != NULL) call->reply = doc_copy(keep, call->reply);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/requests/rejection.h"
 #include "common/service/streams/resume_token.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/testing/internal.h"
@@ -135,7 +136,9 @@ static bool check_where_in_write(struct request *r, const struct statement *s, s
   if (!filter_has(s->filter, "$where")) return true;
   if (s->method != METHOD_FIND_AND_MODIFY && filter_equality(s->filter, "_id", &id)) return true;
   if (!placement_get(r->op, router_of(r), s->ns, false, &p, err)) return false;
-  return !placement_sharded(&p) || statement_reach(s, &p) != REACH_NO_KEY || where_not_allowed(err);
+  if (!placement_sharded(&p) || statement_reach(s, &p) != REACH_NO_KEY) return true;
+  rejections_note(r->op, REJECTION_WHERE);
+  return where_not_allowed(err);
 }
 
 struct filter_check {

@@ -46,6 +46,10 @@ static void note_order(struct field_record *f, const struct buf *encoded, int64_
 static void sample_value(struct sampling *x, struct field_record *f, const bson_value_t *v) {
   f->samples++;
   f->booleans += v->value_type == BSON_TYPE_BOOL;
+  f->identifiers += v->value_type == BSON_TYPE_OID ||
+                    (v->value_type == BSON_TYPE_BINARY && v->value.v_binary.subtype == BSON_SUBTYPE_UUID);
+  f->phrases += v->value_type == BSON_TYPE_DATE_TIME ||
+                (v->value_type == BSON_TYPE_UTF8 && memchr(v->value.v_utf8.str, ' ', v->value.v_utf8.len) != NULL);
   if (v->value_type == BSON_TYPE_ARRAY) {
     f->arrays++;
     return;

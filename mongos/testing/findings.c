@@ -7,8 +7,7 @@
 
 #define ALLOW_HINT "add the comment \"shardlet:allow\""
 
-// Index patterns come from commands that may still fail, so only the valid kinds of value are shown.
-static struct finding about(enum finding_kind kind, const struct statement *s, const bson_t *shape) {
+struct finding describe_statement(enum finding_kind kind, const struct statement *s, const bson_t *shape) {
   return (struct finding){.kind = kind,
                           .ns = s->ns,
                           .command = method_command(s->method),
@@ -43,7 +42,7 @@ static void explain_broadcast(struct arena *a, const struct shard_key *key, bool
   if (bson_empty(f->shape)) {
     f->explanation = "The operation has no filter, so it runs on every shard.";
     f->remedy = may_clean_up
-                    ? "If it cleans up between tests, use `shardlet reset` or " ALLOW_HINT "."
+                    ? "If it cleans up between tests, name its file with --testFiles or " ALLOW_HINT "."
                     : arena_printf(a, "Filter by %s. If the whole collection is needed, " ALLOW_HINT ".", field);
   } else if (!mentions(f->shape, field)) {
     f->explanation = arena_printf(a, "The filter has no %s, so the router must search every shard.", field);
@@ -76,7 +75,7 @@ static void explain_broadcast(struct arena *a, const struct shard_key *key, bool
 struct finding describe_broadcast(struct arena *a, const struct statement *s, const bson_t *shape,
                                   const struct shard_key *key) {
   bool writes = s->method >= METHOD_INSERT;
-  struct finding f = about(writes ? FINDING_BROADCAST_WRITE : FINDING_BROADCAST_READ, s, shape);
+  struct finding f = describe_statement(writes ? FINDING_BROADCAST_WRITE : FINDING_BROADCAST_READ, s, shape);
   explain_broadcast(a, key, s->method == METHOD_DELETE_MANY, &f);
   if (s->method == METHOD_LOOKUP || s->method == METHOD_GRAPH_LOOKUP) {
     f.explanation =
@@ -88,7 +87,7 @@ struct finding describe_broadcast(struct arena *a, const struct statement *s, co
 }
 
 struct finding describe_key_update(struct arena *a, const struct statement *s, const bson_t *shape, const char *path) {
-  struct finding f = about(FINDING_SHARD_KEY_UPDATE, s, shape);
+  struct finding f = describe_statement(FINDING_SHARD_KEY_UPDATE, s, shape);
   f.explanation = arena_printf(a,
                                "The update changes %s, which is part of the shard key. The document may move to "
                                "another shard, which needs a distributed transaction.",
@@ -108,7 +107,7 @@ static const bson_t *sort_shape(struct arena *a, const bson_t *sort) {
 }
 
 struct finding describe_paging(struct arena *a, const struct statement *s, const bson_t *shape) {
-  struct finding f = about(FINDING_UNSTABLE_PAGING, s, shape);
+  struct finding f = describe_statement(FINDING_UNSTABLE_PAGING, s, shape);
   f.sort = sort_shape(a, s->sort);
   if (s->sort == NULL) {
     f.explanation = "The query skips documents but has no sort, so pages can repeat or miss documents.";
@@ -167,76 +166,28 @@ struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bso
       .remedy = "Generate globally unique _id values, or shard by _id. Do not rely on a duplicate key error for _id."};
 }
 
-// --- errors ---
-
-static const struct rejection {
-  int32_t code;        // 0 matches every code
-  const char *message; // a part of the error's message
-  const char *cause, *explanation, *remedy;
-} rejections[] = {
-    {0, "Multi-update operations are not allowed", "multi-update-of-key",
-     "updateMany cannot change the shard key, so the update failed.",
-     "Update the documents one at a time in a transaction, or choose a shard key that does not change."},
-    {0, "Must run update to shard key field", "key-update-without-retry",
-     "An update can change the shard key only in a transaction or as a retryable write, so the update failed.",
-     "Enable retryWrites, or use a transaction."},
-    {0, "write batch of size 1", "key-update-in-batch",
-     "An update that moves a document to another shard must be the only statement of its batch, so it failed.",
-     "Send the update by itself."},
-    {0, "Failed to update document's shard key field", "key-update-duplicate-id",
-     "The update moved a document to a shard that already has a document with the same _id, so it failed.",
-     "Generate globally unique _id values."},
-    {ERR_DuplicateKey, "", NULL, NULL, NULL}, // its message quotes values, which may contain any text
-    {ERR_ShardKeyNotFound, "upsert", "upsert-without-key",
-     "An updateMany with upsert needs an equality condition on the whole shard key, so it failed.",
-     "Add the whole shard key to the filter."},
-    {ERR_ShardKeyNotFound, "array", "array-in-key",
-     "The shard key of a document cannot be an array, so the write failed.",
-     "Choose a shard key whose fields are never arrays."},
-    {ERR_NotSingleValueField, "shard key", "array-in-key",
-     "The shard key of a document cannot be an array, so the write failed.",
-     "Choose a shard key whose fields are never arrays."},
-    {ERR_OperationNotSupportedInTransaction, "'distinct' on a sharded", "distinct-in-transaction",
-     "A transaction cannot run distinct on a sharded collection.", "Use an aggregation with $group instead."},
-    {ERR_NamespaceCannotBeSharded, "$out", "out-to-sharded", "$out cannot replace a sharded collection.",
-     "Use $merge, or leave the target collection unsharded."},
-    {ERR_NamespaceCannotBeSharded, "capped", "capped", "A sharded collection cannot be capped.",
-     "Use a TTL index, or leave the collection unsharded."},
-    {ERR_CommandFailed, "must be on same database", "rename-across-databases",
-     "A sharded collection cannot be renamed into another database.",
-     "Copy the documents with $merge, and drop the source."},
-    {0, "only compatible index", "drop-key-index", "The index that supports the shard key cannot be dropped.",
-     "Declare the index of the shard key in the application's schema, so that it is kept."},
-    {ERR_CannotCreateIndex, "", NULL, NULL, NULL}, // reported as unique-index-conflict
-    {0, "shard key", "shard-key", "The command failed because of the collection's shard key.",
-     "See the error that the application received."},
-    {0, "sharded collection", "sharded", "The command is not allowed on a sharded collection.",
-     "See the error that the application received."},
-};
-
-bool describe_rejection(int32_t code, const char *message, struct finding *out) {
-  if (code == ERR_OperationFailed || error_is_retriable(code) || code == ERR_SnapshotUnavailable) return false;
-  for (const struct rejection *x = rejections; x < rejections + sizeof rejections / sizeof *rejections; x++) {
-    if ((x->code != 0 && x->code != code) || strcasestr(message, x->message) == NULL) continue;
-    *out = (struct finding){
-        .kind = FINDING_REJECTED, .cause = x->cause, .explanation = x->explanation, .remedy = x->remedy};
-    return x->cause != NULL;
-  }
-  return false;
-}
-
 // --- occurrences ---
 
-void finding_count(const struct request *r, struct finding *f) {
-  struct testing *t = testing_of(r);
+void finding_count_from(struct testing *t, const struct origin *origin, struct finding *f) {
   if (f == NULL) {
     t->records->overflow++;
     return;
   }
-  f->count++;
-  records_add_name(t->records, &f->app_names, app_name_of(r));
+  tally_add(t->records, origin->is_test ? &f->tests : &f->application, origin->file, origin->line, 1);
   records_add_name(t->records, &f->labels, t->settings.label);
+}
+
+static void count_request(const struct request *r, const struct origin *origin, struct finding *f) {
+  struct testing *t = testing_of(r);
+  finding_count_from(t, origin, f);
+  if (f == NULL) return;
+  records_add_name(t->records, &f->app_names, app_name_of(r));
   if (r->comment != NULL) records_add_name(t->records, &f->labels, doc_str(r->comment, "comment", NULL));
+}
+
+void finding_count(const struct request *r, struct finding *f) {
+  struct origin origin = origin_of(r);
+  count_request(r, &origin, f);
 }
 
 void finding_note(const struct request *r, const struct finding *description) {
@@ -248,7 +199,9 @@ bool finding_enforce(const struct request *r, const struct finding *description,
   const struct finding *f = description;
   struct testing *t = testing_of(r);
   if (!is_rejected(t, f->kind) || request_is_exempt(r)) return true;
-  finding_note(r, f);
+  struct origin origin = origin_of(r);
+  origin.is_test = false; // the report must explain every operation that it has made fail
+  if (t->settings.record) count_request(r, &origin, records_finding(t->records, f));
   t->records->operations += t->settings.record;
   return error_set(err, ERR_OperationFailed, "shardlet rejected this %s on %s as %s. %s %s", f->method, f->ns,
                    finding_kind_name(f->kind), f->explanation, f->remedy);
@@ -278,19 +231,33 @@ static bool take_statement(void *ctx, const struct statement *s) {
   struct buf shape __attribute__((cleanup(buf_cleanup))) = {0};
   if (s->method != METHOD_INSERT) shape_append(&shape, s->filter, false);
   bool fits = shape.len > 0 && shape.len <= MAX_SHAPE_BYTES;
-  *x->finding =
-      about(x->finding->kind, s, fits ? arena_bson_copy(x->arena, shape.data, shape.len) : arena_bson(x->arena));
+  *x->finding = describe_statement(x->finding->kind, s,
+                                   fits ? arena_bson_copy(x->arena, shape.data, shape.len) : arena_bson(x->arena));
   return !multi && s->method >= METHOD_INSERT;
 }
 
-void testing_record_finding(const struct request *r, enum finding_kind kind, const char *detail) {
+struct finding describe_request(const struct request *r, enum finding_kind kind) {
   struct arena *a = r->op->arena;
-  if (!testing_of(r)->settings.record || r->command == NULL) return;
   const char *cursor_on = is_command(r, "getMore") ? doc_str(r->body, "collection", NULL) : NULL;
   struct finding f = {.kind = kind, .command = r->command->name, .method = r->command->name, .shape = arena_bson(a)};
   f.ns = r->ns != NULL ? r->ns : cursor_on != NULL ? arena_printf(a, "%s.%s", r->db, cursor_on) : r->db;
   (void)statements_each(r, take_statement, &(struct subject_search){a, &f});
+  return f;
+}
+
+void testing_record_finding(const struct request *r, enum finding_kind kind, const char *detail) {
+  if (!testing_of(r)->settings.record || r->command == NULL) return;
+  struct finding f = describe_request(r, kind);
   f.explanation = detail;
   f.remedy = retry_remedy(r, &f);
   finding_note(r, &f);
+}
+
+void suspect_note(const struct request *r, const char *cause) {
+  struct testing *t = testing_of(r);
+  if (!t->settings.record) return;
+  struct finding f = describe_request(r, FINDING_SUSPECT);
+  f.cause = cause;
+  f.explanation = f.remedy = "";
+  finding_count(r, records_finding(t->records, &f));
 }

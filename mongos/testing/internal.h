@@ -8,6 +8,7 @@
 #include "mongos/routing/placement.h"
 #include "mongos/testing/peers.h"
 #include "mongos/testing/records.h"
+#include "mongos/testing/sites.h"
 #include "mongos/testing/statements.h"
 
 enum { RETRY_SLOTS = 1024, CLIENT_SLOTS = 256 };
@@ -35,6 +36,14 @@ struct testing {
     int64_t number;
   } last_writes[RETRY_SLOTS];                // the last retryable write of recent sessions
   struct known_client clients[CLIENT_SLOTS]; // a cache by connection id (requests.c)
+
+  struct site_reader *sites;
+  struct map *attempts;     // session id -> struct attempt (attempts.c)
+  struct map *last_changes; // namespace -> struct last_change (attempts.c)
+  int64_t changes;          // the number of changes that `last_changes` has seen
+
+  const char *set_name;    // the replica set for which the router stands in, or NULL (stand_in.c)
+  const char *member_host; // its name in that set; NULL before replSetInitiate
 
   struct map *creating; // namespace -> struct claim (rules.c)
   struct event created; // signalled when an entry leaves `creating`
@@ -90,17 +99,38 @@ struct finding describe_paging(struct arena *a, const struct statement *s, const
 struct finding describe_unique_conflict(struct arena *a, const char *ns, const bson_t *index, const bson_t *key,
                                         bool index_fails);
 struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bson_t *key);
-// Describes an error that occurs only on sharded collections. Returns false for any other error. The caller fills in
-// the namespace, the command, the method and the shape.
-bool describe_rejection(int32_t code, const char *message, struct finding *out);
+// These two set only the kind and the subject. A request is represented by one of its statements.
+struct finding describe_statement(enum finding_kind kind, const struct statement *s, const bson_t *shape);
+struct finding describe_request(const struct request *r, enum finding_kind kind);
+void finding_count_from(struct testing *t, const struct origin *origin, struct finding *f); // `f` may be NULL
+void suspect_note(const struct request *r, const char *cause); // notes a request that may make a test fail
 // Counts one occurrence with the request's appName and labels. `f` may be NULL.
 void finding_count(const struct request *r, struct finding *f);
 void finding_note(const struct request *r, const struct finding *description); // unless the request is exempt
 // Records the finding and fails with it, if the setting `reject` contains its kind and the request is not exempt.
 bool finding_enforce(const struct request *r, const struct finding *description, struct error *err);
 
+// rejections.c
+// Describes an error that occurs only on sharded collections. `noted` is the result of rejections_take(). Returns false
+// for any other error. The caller fills in the namespace, the command, the method and the shape.
+bool describe_rejection(const struct request *r, int32_t code, unsigned noted, struct finding *out);
+
+// attempts.c: no function here yields.
+void attempts_arrive(const struct request *r);
+void attempts_note_statement(const struct request *r, const struct statement *s, const bson_t *shape, bool had_effect);
+void attempts_finish(const struct request *r, const struct error *err);
+void attempts_note_empty_retry(struct testing *t, const uint8_t lsid[16]);
+void attempt_free(void *attempt); // accepts NULL
+
+// saved_records.c: `chaos` is a document that may have the report's field of that name.
+// Writes the records if the router stands in for a server of the suite. Fails with OperationFailed.
+bool saved_records_write(struct router *rt, struct arena *a, struct records *all, const bson_t *chaos,
+                         struct error *err);
+// Adds the records and the faults of those servers, and returns their number. May yield.
+size_t saved_records_read(struct operation *op, struct records *all, bool clear, const bson_t **chaos);
+
 // recorder.c
-void recorder_record(struct request *r, const bson_t *reply, const struct error *err);
+void recorder_record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections);
 bool recorder_enforce(struct request *r, struct error *err); // applies the setting `reject`
 // Searches collections for duplicate _id values before they are emptied, and starts their next generation. `scope` is a
 // namespace, a database, or NULL for all collections. May yield.
@@ -133,6 +163,7 @@ void observed_transaction_free(void *transaction);
 bool is_temporary_of_out(const char *ns); // the collection in which $out collects its documents
 // Returns the pattern of the first entry of an array of rules that matches, or NULL. The result points into `rules`.
 const char *first_matching_pattern(const bson_t *rules, const char *ns);
+bool rule_leaves_unsharded(const struct testing *t, const char *ns); // the first rule that matches has the key `false`
 // Returns the key of the first rule that matches, or NULL. Sets *is_default if the rule is shardAll.
 const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns, bool *is_default);
 
@@ -180,12 +211,6 @@ void order_finish(struct request *r, bson_t *reply);
 // between_tests.c
 bool run_reset(struct request *r, bson_t *reply, struct error *err);
 bool run_expire(struct request *r, bson_t *reply, struct error *err);
-
-// suggestions.c
-bool key_has_few_values(const struct collection_record *c, const struct shard_key *key);
-// Appends the array `suggestions`, and may add a finding about the best key. `exists` says that the collection can be
-// analyzed. May yield, so `all` must be a private copy of the records.
-void suggestions_append(struct request *r, struct records *all, struct collection_record *c, bool exists, bson_t *out);
 
 // report.c
 bool run_report(struct request *r, bson_t *reply, struct error *err);

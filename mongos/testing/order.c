@@ -70,7 +70,8 @@ static bool choose_variation(void *ctx, const struct statement *s) {
   struct error ignored;
   bool is_default;
   if (s->ns != r->ns || !placement_get(r->op, router_of(r), s->ns, false, &p, &ignored)) return false;
-  bool one_shard = rule_for(r->op->arena, testing_of(r), s->ns, &is_default) != NULL;
+  bool one_shard =
+      rule_for(r->op->arena, testing_of(r), s->ns, &is_default) != NULL || rule_leaves_unsharded(testing_of(r), s->ns);
   q->sharded = placement_sharded(&p);
   q->ordinary = q->sharded && p.routing->collection.time_series == NULL;
   if (q->sharded) one_shard = statement_reach(s, &p) == REACH_ONE_KEY;
@@ -195,6 +196,7 @@ void order_admit(struct request *r) {
   else
     doc_append_array(body, "pipeline", extended_pipeline(&q, array_id));
   r->body = body;
+  suspect_note(r, "order");
 }
 
 // --- shuffling a batch ---
@@ -261,4 +263,5 @@ void order_finish(struct request *r, bson_t *reply) {
   bson_reinit(reply);
   BSON_APPEND_DOCUMENT(reply, "cursor", varied);
   bson_concat(reply, rest);
+  suspect_note(r, "order");
 }

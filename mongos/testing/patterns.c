@@ -19,6 +19,16 @@ const char *first_matching_pattern(const bson_t *rules, const char *ns) {
   return NULL;
 }
 
+bool rule_leaves_unsharded(const struct testing *t, const char *ns) {
+  bson_iter_t it;
+  bson_t rule;
+  for (bson_iter_init(&it, t->settings.shard_keys); bson_iter_next(&it);) {
+    iter_doc(&rule, &it);
+    if (namespace_matches(doc_str(&rule, "pattern", ""), ns)) return !doc_bool(&rule, "key", false);
+  }
+  return false;
+}
+
 const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns, bool *is_default) {
   const char *name = collection_name(ns);
   bson_iter_t it;
@@ -29,11 +39,13 @@ const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns,
     return NULL;
   for (bson_iter_init(&it, t->settings.shard_keys); bson_iter_next(&it);) {
     iter_doc(&rule, &it);
-    if (namespace_matches(doc_str(&rule, "pattern", ""), ns)) return doc_copy(a, part_at(a, &rule, "key"));
+    if (namespace_matches(doc_str(&rule, "pattern", ""), ns))
+      return doc_bool(&rule, "key", false) ? doc_copy(a, part_at(a, &rule, "key")) : NULL;
   }
   if (!t->settings.shard_all) return NULL;
   *is_default = true;
   bson_t *key = arena_bson(a);
-  BSON_APPEND_UTF8(key, "_id", "hashed");
+  const char *suffix = strrchr(name, '.');
+  BSON_APPEND_UTF8(key, suffix != NULL && strcmp(suffix, ".chunks") == 0 ? "files_id" : "_id", "hashed"); // GridFS
   return key;
 }

@@ -24,6 +24,8 @@ struct observation {
   struct request *r;
   const bson_t *reply;
   const struct error *err; // the error of the whole command, until a statement has taken it
+  unsigned rejections;     // the result of rejections_take()
+  struct origin origin;
   size_t statements;
   const char *last_ns; // the collection of the previous statement
 };
@@ -136,8 +138,7 @@ static bool take_error(struct observation *o, const struct statement *s, struct 
   int32_t code = err != NULL ? err->code : entry != NULL ? (int32_t)doc_i64(entry, "code", 0) : 0;
   rejection->cause = NULL;
   if (code == 0) return false;
-  if (!describe_rejection(code, err != NULL ? err->message : doc_str(entry, "errmsg", ""), rejection))
-    rejection->cause = NULL;
+  if (!describe_rejection(o->r, code, o->rejections, rejection)) rejection->cause = NULL;
   return true;
 }
 
@@ -167,6 +168,24 @@ static bool adds_document(struct observation *o, const struct statement *s) {
                                                      : list_entry(&o->upserts, s->index) != NULL;
 }
 
+static bool deletes_all(const struct statement *s) {
+  return s->method == METHOD_DELETE_MANY && bson_empty(s->filter);
+}
+
+static bool is_clean_up(const struct observation *o, const struct statement *s) {
+  return deletes_all(s) && (o->origin.file == NULL || o->origin.is_test);
+}
+
+static void count_origin(const struct observation *o, const struct statement *s) {
+  struct records *all = o->t->records;
+  if (is_clean_up(o, s))
+    all->clean_ups++;
+  else if (o->origin.file != NULL)
+    ++*(o->origin.is_test ? &all->from_tests : &all->from_application);
+  else
+    all->without_site += s->method != METHOD_INSERT;
+}
+
 static void classify(const struct observation *o, const struct statement *s, struct collection_record *c,
                      struct shape_record *record, const bson_t *shape) {
   struct arena *a = o->r->op->arena;
@@ -176,7 +195,7 @@ static void classify(const struct observation *o, const struct statement *s, str
     record->broadcast = NULL;
   }
   c->by_reach[record->reach]++;
-  if (record->reach != REACH_NO_KEY || request_is_exempt(o->r)) return;
+  if (record->reach != REACH_NO_KEY || request_is_exempt(o->r) || is_clean_up(o, s)) return;
   if (record->broadcast == NULL) {
     struct finding f = describe_broadcast(a, s, shape, c->key);
     f.shape = record->shape;
@@ -198,7 +217,10 @@ static const bson_t *count_shape(const struct observation *o, const struct state
     unkept.shape = overflow_shape(o->r->op->arena);
     record = &unkept;
   }
-  record->count++;
+  // No key could target a deleteMany({}), so it says nothing about the choice of a key.
+  if (!deletes_all(s) && !request_is_exempt(o->r))
+    tally_add(t->records, o->origin.is_test ? &record->tests : &record->application, o->origin.file, o->origin.line, 1);
+  record->multi_upsert |= s->upsert && s->method == METHOD_UPDATE_MANY;
   if (c->sharded)
     classify(o, s, c, record, &shape);
   else
@@ -220,7 +242,8 @@ static void record_effects(struct observation *o, const struct statement *s, str
     sample_document(o->t->records, c, s->filter);
     c->ids_unchecked = c->sharded && !key_is_only_id(c->key);
   }
-  if (s->update.value_type != BSON_TYPE_EOD) sample_update(o->t->records, c, s, shape);
+  bool is_fixture = o->origin.is_test && o->t->records->from_application > 0;
+  if (s->update.value_type != BSON_TYPE_EOD && !is_fixture) sample_update(o->t->records, c, s, shape);
   if (!c->sharded) return;
   if (o->r->changed_shard_key) note_key_update(o, s, c->key, shape);
   if (o->r->autocommit_given) transaction_note_write(o->r, s, c->key, documents_written(o, s));
@@ -234,9 +257,11 @@ static bool record_statement(void *ctx, const struct statement *s) {
   struct collection_record *c = collection_of(o->r, s->ns);
   struct records *all = o->t->records;
   struct finding rejection;
+  bson_t no_filter = BSON_INITIALIZER;
   bool failed = take_error(o, s, &rejection), inserts = s->method == METHOD_INSERT;
   o->statements++;
   all->operations++;
+  count_origin(o, s);
   if (c == NULL) {
     all->overflow++;
     return true;
@@ -246,13 +271,15 @@ static bool record_statement(void *ctx, const struct statement *s) {
   if (inserts && s->ns != o->last_ns) records_add_name(all, &c->app_names, app_name_of(o->r));
   o->last_ns = s->ns;
   c->inserts += inserts;
-  const bson_t *shape = inserts ? NULL : count_shape(o, s, c, routing);
+  if (inserts && !o->origin.is_test) tally_add(all, &c->inserters, o->origin.file, o->origin.line, 1);
+  const bson_t *shape = inserts ? &no_filter : count_shape(o, s, c, routing);
+  if (!failed) attempts_note_statement(o->r, s, shape, documents_written(o, s) > 0);
   if (unstable) {
     struct finding f = describe_paging(a, s, shape);
     finding_note(o->r, &f);
   }
   if (rejection.cause != NULL) {
-    note_rejection(o, s, inserts ? arena_bson(a) : shape, &rejection);
+    note_rejection(o, s, shape, &rejection);
     if (c->sharded && strstr(rejection.cause, "update") != NULL) note_key_update(o, s, c->key, shape);
   }
   if (!failed && s->method >= METHOD_INSERT) record_effects(o, s, c, shape);
@@ -271,32 +298,54 @@ static bool is_repetition(struct testing *t, const struct request *r) {
   return false;
 }
 
+static void note_new_indexes(const struct request *r) {
+  struct records *all = testing_of(r)->records;
+  struct collection_record *c = records_collection(all, r->ns);
+  const bson_t *indexes = part_at(r->op->arena, r->body, "indexes");
+  bson_iter_t it;
+  bson_t spec;
+  note_unique_indexes(all, r->ns, indexes);
+  for (bson_iter_init(&it, indexes); c != NULL && bson_iter_next(&it);) {
+    iter_doc(&spec, &it);
+    if (doc_bool(&spec, "unique", false) && is_collated(&spec, NULL))
+      c->obstacle = "it has a unique index with a collation";
+  }
+}
+
+// A test that counts indexes fails at the index of the shard key.
+static void note_listed_indexes(const struct request *r, const bson_t *reply) {
+  const struct collection_record *c = map_gets(testing_of(r)->records->collections, r->ns);
+  if (c != NULL && c->sharded && doc_has(reply, "cursor")) suspect_note(r, "index");
+}
+
 // A command that went to several shards reports its failure in the reply.
-static void record_other_command(struct request *r, const bson_t *reply) {
+static void record_other_command(struct request *r, const bson_t *reply, unsigned rejections) {
   struct records *all = testing_of(r)->records;
   struct finding f;
   all->operations++;
   int32_t code = (int32_t)doc_i64(reply, "code", 0);
-  if (code == 0 && is_command(r, "createIndexes"))
-    note_unique_indexes(all, r->ns, part_at(r->op->arena, r->body, "indexes"));
-  if (code == 0 || !describe_rejection(code, doc_str(reply, "errmsg", ""), &f)) return;
+  if (code == 0 && is_command(r, "createIndexes")) note_new_indexes(r);
+  if (code == 0 && is_command(r, "listIndexes")) note_listed_indexes(r, reply);
+  if (code == 0 || !describe_rejection(r, code, rejections, &f)) return;
   f.ns = is_command(r, "renameCollection") ? r->coll : r->ns;
   f.command = f.method = r->command->name;
   f.shape = arena_bson(r->op->arena);
   finding_note(r, &f);
 }
 
-void recorder_record(struct request *r, const bson_t *reply, const struct error *err) {
+void recorder_record(struct request *r, const bson_t *reply, const struct error *err, unsigned rejections) {
   struct observation o;
   struct finding ignored;
   bson_t cursor;
   // Any other failure is either retried, and recorded then, or has nothing to do with sharding.
-  if (err != NULL && !describe_rejection(err->code, err->message, &ignored)) return;
+  if (err != NULL && !describe_rejection(r, err->code, rejections, &ignored)) return;
   if (is_repetition(testing_of(r), r)) return;
   o.t = testing_of(r);
   o.r = r;
   o.reply = reply;
   o.err = err;
+  o.rejections = rejections;
+  o.origin = origin_of(r);
   o.statements = 0;
   o.last_ns = NULL;
   o.errors.has_entry = o.upserts.has_entry = false;
@@ -308,7 +357,7 @@ void recorder_record(struct request *r, const bson_t *reply, const struct error 
     if (is_command(r, "update")) list_open(&o.upserts, reply, "upserted", "index");
   }
   (void)statements_each(r, record_statement, &o);
-  if (o.statements == 0 && r->ns != NULL) record_other_command(r, reply);
+  if (o.statements == 0 && r->ns != NULL) record_other_command(r, reply, rejections);
 }
 
 // --- rejecting ---
@@ -388,7 +437,7 @@ static void search_duplicates(struct operation *op, size_t i, void *ctx) {
   int64_t n = count_duplicate_ids(op, t->rt, x->list[i].ns);
   struct finding *f = n > 0 ? records_finding(t->records, &x->list[i]) : NULL;
   if (f == NULL) return;
-  f->count += n;
+  f->application.count += n;
   records_add_name(t->records, &f->labels, t->settings.label);
 }
 

@@ -3,14 +3,19 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/bson/array.h"
 #include "common/bson/doc.h"
 
 enum { MAX_LABEL_BYTES = 200, MAX_UNIQUE_INDEXES = 64 };
 
-static const char *const kind_names[FINDING_KINDS] = {
+static const char *const kind_names[] = {
     [FINDING_REJECTED] = "rejected",
+    [FINDING_RETRY_DIFFERS] = "retry-differs",
+    [FINDING_OUTSIDE_TRANSACTION] = "outside-transaction",
+    [FINDING_PARALLEL_IN_TRANSACTION] = "parallel-in-transaction",
     [FINDING_NOT_RETRIED] = "not-retried",
     [FINDING_DUPLICATE_ID] = "duplicate-id",
     [FINDING_UNIQUE_INDEX_CONFLICT] = "unique-index-conflict",
@@ -22,6 +27,7 @@ static const char *const kind_names[FINDING_KINDS] = {
     [FINDING_BROADCAST_READ] = "broadcast-read",
     [FINDING_MONOTONIC_KEY] = "monotonic-key",
     [FINDING_LOW_CARDINALITY_KEY] = "low-cardinality-key",
+    [FINDING_SUSPECT] = "suspect",
 };
 
 const char *finding_kind_name(enum finding_kind kind) {
@@ -90,6 +96,7 @@ struct shape_record *records_shape(struct records *all, struct collection_record
   struct shape_record *s = map_get(c->shapes, key, len);
   if (s != NULL || all->n_shapes == MAX_SHAPES || len > MAX_SHAPE_BYTES) return s;
   s = arena_zalloc(all->arena, sizeof *s);
+  s->method = key[0];
   s->shape = arena_bson_copy(all->arena, key + 1, len - 1);
   map_put(c->shapes, key, len, s);
   all->n_shapes++;
@@ -109,7 +116,7 @@ static uint64_t hash_text(uint64_t hash, const char *text) {
   return text != NULL ? hash_bytes(hash, text, strlen(text) + 1) : hash;
 }
 
-static uint64_t finding_id(const struct finding *f) {
+uint64_t finding_id(const struct finding *f) {
   uint64_t hash = hash_text(hash_text(hash_text(hash_text(0, kind_names[f->kind]), f->ns), f->method), f->cause);
   hash = hash_bytes(hash, bson_get_data(f->shape), f->shape->len);
   return f->sort != NULL ? hash_bytes(hash, bson_get_data(f->sort), f->sort->len) : hash;
@@ -164,6 +171,77 @@ void records_add_name(struct records *all, struct names *names, const char *name
   names->list[names->n++] = arena_strndup(all->arena, name, len);
 }
 
+static void add_site(struct records *all, struct tally *t, const struct site *site) {
+  for (struct site *s = t->sites; s != NULL && s < t->sites + t->n_sites; s++) {
+    if (s->line != site->line || strcmp(s->file, site->file) != 0) continue;
+    s->count += site->count;
+    return;
+  }
+  if (t->n_sites == MAX_SITES) return;
+  t->sites = arena_grow(all->arena, t->sites, t->n_sites, &t->capacity, sizeof *t->sites);
+  t->sites[t->n_sites++] = (struct site){arena_strdup(all->arena, site->file), site->line, site->count};
+}
+
+void tally_add(struct records *all, struct tally *t, const char *file, int32_t line, int64_t n) {
+  t->count += n;
+  if (line > 0) add_site(all, t, &(struct site){file, line, n});
+}
+
+void tally_merge(struct records *all, struct tally *to, const struct tally *from) {
+  to->count += from->count;
+  for (size_t i = 0; i < from->n_sites; i++) add_site(all, to, &from->sites[i]);
+}
+
+static int compare_sites(const void *first, const void *second) {
+  const struct site *a = first, *b = second;
+  if (a->count != b->count) return a->count > b->count ? -1 : 1;
+  int order = strcmp(a->file, b->file);
+  return order != 0 ? order : a->line - b->line;
+}
+
+void tally_append(const struct tally *t, bson_t *out) {
+  bson_t list;
+  struct bson_array sites = {.bson = &list};
+  doc_append_num(out, "count", t->count);
+  if (t->n_sites > 1) qsort(t->sites, t->n_sites, sizeof *t->sites, compare_sites);
+  BSON_APPEND_ARRAY_BEGIN(out, "sites", &list);
+  for (size_t i = 0; i < t->n_sites; i++) {
+    bson_t *site = BCON_NEW("file", BCON_UTF8(t->sites[i].file), "line", BCON_INT32(t->sites[i].line));
+    doc_append_num(site, "count", t->sites[i].count);
+    bson_array_add(&sites, site);
+    bson_destroy(site);
+  }
+  bson_append_array_end(out, &list);
+}
+
+static bool adopt_shape(void *all, const void *key, size_t len, void *value) {
+  struct shape_record *s = value;
+  tally_merge(all, &s->application, &s->tests);
+  s->tests = (struct tally){0};
+  return true;
+}
+
+static bool adopt_collection(void *all, const void *key, size_t len, void *value) {
+  struct collection_record *c = value;
+  c->inserters.count = c->inserts;
+  map_each(c->shapes, adopt_shape, all);
+  return true;
+}
+
+static bool adopt_finding(void *all, const void *key, size_t len, void *value) {
+  struct finding *f = value;
+  tally_merge(all, &f->application, &f->tests);
+  f->tests = (struct tally){0};
+  return true;
+}
+
+void records_adopt_tests(struct records *all) {
+  map_each(all->collections, adopt_collection, all);
+  map_each(all->findings, adopt_finding, all);
+  all->from_application += all->from_tests;
+  all->from_tests = 0;
+}
+
 void names_append(const struct names *names, const char *field, bson_t *out) {
   bson_t list;
   BSON_APPEND_ARRAY_BEGIN(out, field, &list);
@@ -184,7 +262,7 @@ void finding_append(const struct finding *f, bson_t *out) {
   BSON_APPEND_DOCUMENT(out, "shape", f->shape);
   if (f->sort != NULL) BSON_APPEND_DOCUMENT(out, "sort", f->sort);
   if (f->cause != NULL) BSON_APPEND_UTF8(out, "cause", f->cause);
-  doc_append_num(out, "count", f->count);
+  tally_append(&f->application, out);
   BSON_APPEND_UTF8(out, "explanation", f->explanation);
   BSON_APPEND_UTF8(out, "remedy", f->remedy);
   names_append(&f->app_names, "appNames", out);

@@ -6,6 +6,7 @@
 #include "common/base/map.h"
 #include "common/workload/key_traits.h"
 #include "common/workload/shape.h"
+#include "common/workload/statements.h"
 #include "mongos/testing/testing.h"
 
 enum {
@@ -15,12 +16,26 @@ enum {
   MAX_FINDINGS = 20000,
   MAX_FIELDS = 300,   // of one collection
   MAX_NAMES = 50,     // appNames or labels of one finding
+  MAX_SITES = 50,     // of one finding or shape
   EXTREME_BYTES = 40, // the encoded values of a field are compared up to this length
 };
 
 struct names {
   const char **list;
   size_t n, capacity;
+};
+
+struct site {
+  const char *file;
+  int32_t line;
+  int64_t count;
+};
+
+// How often something has occurred, and from which source lines. The sites may cover only a part of the count.
+struct tally {
+  int64_t count;
+  struct site *sites;
+  size_t n_sites, capacity;
 };
 
 struct finding {
@@ -31,13 +46,15 @@ struct finding {
   const char *cause;  // distinguishes findings of one kind and shape; may be NULL
   const char *explanation, *remedy;
   uint64_t id; // a hash of all fields before the explanation
-  int64_t count;
+  struct tally application, tests;
   struct names app_names, labels;
 };
 
 struct shape_record {
+  enum method method;
   const bson_t *shape;
-  int64_t count;
+  struct tally application, tests;       // without clean-up and without operations that have the comment shardlet:allow
+  bool multi_upsert;                     // an updateMany with upsert had this shape, and it needs the whole shard key
   const struct shard_key *classified_by; // the key to which the next two fields refer
   enum reach reach;
   struct finding *broadcast; // NULL until the first occurrence
@@ -47,6 +64,8 @@ struct shape_record {
 struct field_record {
   const char *path;
   int64_t samples, arrays, booleans;
+  int64_t identifiers;          // samples that are an ObjectId or a UUID
+  int64_t phrases;              // samples that are a date, or a string with a space
   int64_t rises, falls, others; // samples above all earlier ones, below all earlier ones, and between them
   int64_t updates, multi_updates;
   const bson_t *multi_shape; // the filter of the first updateMany that changed the field
@@ -60,7 +79,10 @@ struct collection_record {
   const char *ns;
   const struct shard_key *key; // the last known key; NULL if the collection was never seen sharded
   bool sharded;                // the last known state, which a drop does not change
+  bool exists;                 // set by the report
   const char *reason;          // why a rule left the collection unsharded; may be NULL
+  const char *obstacle;        // why the collection cannot have any key; may be NULL
+  struct tally inserters;      // the documents that the tests have not inserted themselves
   int64_t by_reach[REACHES], inserts, unsharded_operations;
   int64_t added, updates; // documents and statements, counted to choose the samples
   struct map *shapes;     // the method's number and the shape's bytes -> struct shape_record
@@ -84,6 +106,8 @@ struct records {
   struct map *findings;    // id -> struct finding
   size_t n_shapes;
   int64_t operations;
+  // Statements by their origin. Those without a site include neither inserts nor clean-up.
+  int64_t from_application, from_tests, without_site, clean_ups;
   int64_t overflow; // operations whose shape was not kept
 };
 
@@ -103,7 +127,18 @@ void records_add_name(struct records *all, struct names *names, const char *name
 
 // Writes the records for another router, which adds them to its own. Sets "truncated" if they exceed one reply.
 void records_export(struct records *all, bson_t *out);
-void records_import(struct records *all, const bson_t *exported);
+// `other_cluster` means that the documents of the records were never in one collection with those of `all`.
+void records_import(struct records *all, const bson_t *exported, bool other_cluster);
+// Adds a collection's record to the one named `ns`, as if it came from another cluster. Returns the latter, or NULL.
+struct collection_record *records_combine(struct records *all, const char *ns, struct collection_record *c);
+// Counts the operations of the tests as those of the application.
+void records_adopt_tests(struct records *all);
+
+// Adds to the count, and to that of the site unless `line` is 0.
+void tally_add(struct records *all, struct tally *t, const char *file, int32_t line, int64_t n);
+void tally_merge(struct records *all, struct tally *to, const struct tally *from);
+void tally_append(const struct tally *t, bson_t *out); // writes `count` and `sites`, with the most frequent site first
+uint64_t finding_id(const struct finding *f);
 void names_append(const struct names *names, const char *field, bson_t *out);
 // Writes a finding as the report shows it.
 void finding_append(const struct finding *f, bson_t *out);

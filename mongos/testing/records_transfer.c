@@ -17,6 +17,8 @@ static const size_t field_counters[] = {offsetof(struct field_record, samples),
                                         offsetof(struct field_record, updates),
                                         offsetof(struct field_record, multi_updates),
                                         offsetof(struct field_record, booleans),
+                                        offsetof(struct field_record, identifiers),
+                                        offsetof(struct field_record, phrases),
                                         SIZE_MAX};
 static const size_t collection_counters[] = {offsetof(struct collection_record, by_reach[REACH_NO_KEY]),
                                              offsetof(struct collection_record, by_reach[REACH_SEVERAL_KEYS]),
@@ -26,7 +28,18 @@ static const size_t collection_counters[] = {offsetof(struct collection_record, 
                                              offsetof(struct collection_record, most_documents),
                                              SIZE_MAX};
 
+static const size_t total_counters[] = {offsetof(struct records, from_application),
+                                        offsetof(struct records, from_tests), offsetof(struct records, without_site),
+                                        offsetof(struct records, clean_ups), SIZE_MAX};
+
 // --- export ---
+
+static void append_tally(const struct tally *t, const char *field, bson_t *out) {
+  bson_t doc;
+  BSON_APPEND_DOCUMENT_BEGIN(out, field, &doc);
+  tally_append(t, &doc);
+  bson_append_document_end(out, &doc);
+}
 
 static void append_counters(const void *record, const size_t *offsets, bson_t *out) {
   bson_t list;
@@ -42,7 +55,9 @@ static bool export_shape(void *ctx, const void *key, size_t len, void *value) {
   const struct shape_record *s = value;
   bson_t doc = BSON_INITIALIZER;
   BSON_APPEND_BINARY(&doc, "key", BSON_SUBTYPE_BINARY, key, (uint32_t)len);
-  doc_append_num(&doc, "count", s->count);
+  tally_append(&s->application, &doc);
+  append_tally(&s->tests, "tests", &doc);
+  BSON_APPEND_BOOL(&doc, "multiUpsert", s->multi_upsert);
   bson_array_add(ctx, &doc);
   bson_destroy(&doc);
   return true;
@@ -75,28 +90,36 @@ static bool add_if_it_fits(struct export *x, const bson_t *doc) {
   return !x->truncated;
 }
 
-static bool export_collection(void *ctx, const void *key, size_t len, void *value) {
-  struct export *x = ctx;
-  struct collection_record *c = value;
-  struct bson_array shapes = {.bson = arena_bson(x->scratch)}, fields = {.bson = arena_bson(x->scratch)};
-  struct bson_array unique = {.bson = arena_bson(x->scratch)};
-  bson_t *doc = arena_bson(x->scratch);
+static const bson_t *exported_collection(struct arena *a, const char *ns, struct collection_record *c) {
+  struct bson_array shapes = {.bson = arena_bson(a)}, fields = {.bson = arena_bson(a)},
+                    unique = {.bson = arena_bson(a)};
+  bson_t *doc = arena_bson(a);
   map_each(c->shapes, export_shape, &shapes);
   map_each(c->fields, export_field, &fields);
   for (size_t i = 0; i < c->n_unique; i++) bson_array_add(&unique, c->unique[i]);
-  BCON_APPEND(doc, "ns", BCON_UTF8(c->ns), "shapes", BCON_ARRAY(shapes.bson), "fields", BCON_ARRAY(fields.bson),
-              "unique", BCON_ARRAY(unique.bson));
+  BCON_APPEND(doc, "ns", BCON_UTF8(ns), "shapes", BCON_ARRAY(shapes.bson), "fields", BCON_ARRAY(fields.bson), "unique",
+              BCON_ARRAY(unique.bson));
   if (c->sharded) BSON_APPEND_DOCUMENT(doc, "key", c->key->pattern);
   if (c->reason != NULL) BSON_APPEND_UTF8(doc, "reason", c->reason);
+  if (c->obstacle != NULL) BSON_APPEND_UTF8(doc, "obstacle", c->obstacle);
   append_counters(c, collection_counters, doc);
+  append_tally(&c->inserters, "inserters", doc);
   names_append(&c->app_names, "appNames", doc);
-  return add_if_it_fits(x, doc);
+  return doc;
+}
+
+static bool export_collection(void *ctx, const void *key, size_t len, void *value) {
+  struct export *x = ctx;
+  struct collection_record *c = value;
+  return add_if_it_fits(x, exported_collection(x->scratch, c->ns, c));
 }
 
 static bool export_finding(void *ctx, const void *key, size_t len, void *value) {
   struct export *x = ctx;
+  const struct finding *f = value;
   bson_t *doc = arena_bson(x->scratch);
-  finding_append(value, doc);
+  finding_append(f, doc);
+  append_tally(&f->tests, "tests", doc);
   return add_if_it_fits(x, doc);
 }
 
@@ -111,6 +134,7 @@ void records_export(struct records *all, bson_t *out) {
   BSON_APPEND_ARRAY_BEGIN(out, "collections", &list);
   map_each(all->collections, export_collection, &x);
   bson_append_array_end(out, &list);
+  append_counters(all, total_counters, out);
   BCON_APPEND(out, "operations", BCON_INT64(all->operations), "overflow", BCON_INT64(all->overflow), "truncated",
               BCON_BOOL(x.truncated));
 }
@@ -120,6 +144,8 @@ void records_export(struct records *all, bson_t *out) {
 struct import {
   struct records *all;
   struct collection_record *collection;
+  bool other_cluster;
+  struct tally *tally; // the one whose sites are being read
 };
 
 static void import_each(struct import *x, const bson_t *from, const char *field,
@@ -131,6 +157,20 @@ static void import_each(struct import *x, const bson_t *from, const char *field,
     iter_doc(&doc, &it);
     fn(x, &doc);
   }
+}
+
+static void import_site(struct import *x, const bson_t *doc) {
+  tally_add(x->all, x->tally, doc_str(doc, "file", ""), (int32_t)doc_i64(doc, "line", 0), doc_i64(doc, "count", 0));
+}
+
+// Reads the tally in a field of the document, or in the document itself if `field` is NULL.
+static void import_tally(struct import *x, struct tally *t, const bson_t *doc, const char *field) {
+  bson_t inner;
+  if (field != NULL && !doc_doc(doc, field, &inner)) return;
+  int64_t count = t->count + doc_i64(field != NULL ? &inner : doc, "count", 0);
+  x->tally = t;
+  import_each(x, field != NULL ? &inner : doc, "sites", import_site);
+  t->count = count;
 }
 
 static void add_counters(void *record, const size_t *offsets, const bson_t *doc) {
@@ -156,9 +196,15 @@ static void import_shape(struct import *x, const bson_t *doc) {
   if (!doc_value(doc, "key", &key) || key.value_type != BSON_TYPE_BINARY) return;
   const uint8_t *data = key.value.v_binary.data;
   size_t len = key.value.v_binary.data_len;
-  if (len == 0 || !doc_validate(data + 1, len - 1, &ignored)) return;
+  if (len == 0 || data[0] > METHOD_FIND_AND_MODIFY || !doc_validate(data + 1, len - 1, &ignored)) return;
   struct shape_record *s = records_shape(x->all, x->collection, data, len);
-  *(s != NULL ? &s->count : &x->all->overflow) += doc_i64(doc, "count", 0);
+  if (s == NULL) {
+    x->all->overflow += doc_i64(doc, "count", 0);
+    return;
+  }
+  import_tally(x, &s->application, doc, NULL);
+  import_tally(x, &s->tests, doc, "tests");
+  s->multi_upsert |= doc_bool(doc, "multiUpsert", false);
 }
 
 static void import_field(struct import *x, const bson_t *doc) {
@@ -181,7 +227,11 @@ static void import_collection(struct import *x, const bson_t *doc) {
   if (c == NULL) return;
   if (doc_doc(doc, "key", &key)) records_set_key(x->all, c, &key);
   if (doc_has(doc, "reason")) c->reason = arena_strdup(x->all->arena, doc_str(doc, "reason", ""));
+  if (doc_has(doc, "obstacle")) c->obstacle = arena_strdup(x->all->arena, doc_str(doc, "obstacle", ""));
+  int64_t own = c->most_documents;
   add_counters(c, collection_counters, doc);
+  if (x->other_cluster) c->most_documents = c->most_documents - own > own ? c->most_documents - own : own;
+  import_tally(x, &c->inserters, doc, "inserters");
   add_names(x->all, &c->app_names, doc, "appNames");
   import_each(x, doc, "shapes", import_shape);
   import_each(x, doc, "fields", import_field);
@@ -198,18 +248,32 @@ static void import_finding(struct import *x, const bson_t *doc) {
                                 .cause = doc_str(doc, "cause", NULL),
                                 .explanation = doc_str(doc, "explanation", ""),
                                 .remedy = doc_str(doc, "remedy", "")};
-  if (!finding_kind_parse(doc_str(doc, "kind", ""), &description.kind) || !doc_doc(doc, "shape", &shape)) return;
+  const char *kind = doc_str(doc, "kind", "");
+  if (strcmp(kind, finding_kind_name(FINDING_SUSPECT)) == 0)
+    description.kind = FINDING_SUSPECT;
+  else if (!finding_kind_parse(kind, &description.kind))
+    return;
+  if (!doc_doc(doc, "shape", &shape)) return;
   struct finding *f = records_finding(x->all, &description);
   if (f == NULL) return;
-  f->count += doc_i64(doc, "count", 0);
+  import_tally(x, &f->application, doc, NULL);
+  import_tally(x, &f->tests, doc, "tests");
   add_names(x->all, &f->app_names, doc, "appNames");
   add_names(x->all, &f->labels, doc, "labels");
 }
 
-void records_import(struct records *all, const bson_t *exported) {
-  struct import x = {.all = all};
+void records_import(struct records *all, const bson_t *exported, bool other_cluster) {
+  struct import x = {.all = all, .other_cluster = other_cluster};
+  add_counters(all, total_counters, exported);
   all->operations += doc_i64(exported, "operations", 0);
   all->overflow += doc_i64(exported, "overflow", 0);
   import_each(&x, exported, "collections", import_collection);
   import_each(&x, exported, "findings", import_finding);
+}
+
+struct collection_record *records_combine(struct records *all, const char *ns, struct collection_record *c) {
+  struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct import x = {.all = all, .other_cluster = true};
+  import_collection(&x, exported_collection(scratch, ns, c));
+  return x.collection;
 }

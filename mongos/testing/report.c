@@ -5,10 +5,17 @@
 
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/workload/names.h"
 #include "mongos/chaos/chaos.h"
-#include "mongos/testing/internal.h"
+#include "mongos/testing/advice.h"
 
-enum { COLLECTIONS_BYTES = 4 * 1024 * 1024, FINDINGS_BYTES = 11 * 1024 * 1024, NAMED_IN_NOTE = 5 };
+enum {
+  COLLECTIONS_BYTES = 4 * 1024 * 1024,
+  FINDINGS_BYTES = 11 * 1024 * 1024,
+  NAMED_IN_NOTE = 5,
+  MAX_SUSPECTS = 200,
+  SUSPECTS_BYTES = 512 * 1024
+};
 
 struct report {
   struct request *r;
@@ -18,6 +25,9 @@ struct report {
   struct bson_array collections;
   struct buf unjudged; // the first collections that have too few documents
   size_t n_unjudged;
+  struct advisor advisor;
+  struct map *families;      // the pattern and the key -> struct family
+  struct map *family_of;     // namespace -> struct family
   const bson_t *rules;       // a copy of the explicit rules
   struct map *used_patterns; // the patterns of those rules that apply to a recorded collection
 };
@@ -50,13 +60,14 @@ static void export_own(struct testing *t, bool clear, bson_t *out) {
 }
 
 bool run_export_records(struct request *r, bson_t *reply, struct error *err) {
+  sites_read(testing_of(r)->sites);
   chaos_settle(r->op, router_of(r));
   export_own(testing_of(r), doc_bool(r->body, "clear", false), reply);
   return true;
 }
 
 static void merge(struct report *x, const char *router, const bson_t *exported) {
-  if (exported != NULL) records_import(x->all, exported);
+  if (exported != NULL) records_import(x->all, exported, false);
   if (exported == NULL)
     append_text(x->notes, arena_printf(x->arena, "The router %s did not answer, so its records are missing.", router));
   else if (doc_bool(exported, "truncated", false))
@@ -79,11 +90,15 @@ static bool gather(struct report *x, struct error *err) {
 
 // --- collections ---
 
+// The application is responsible for the values in a collection only if it has inserted documents itself.
 static void add_finding(struct report *x, const struct collection_record *c, const struct finding *description,
                         int64_t count) {
   struct finding *f = records_finding(x->all, description);
   if (f == NULL) return;
-  f->count += count;
+  struct tally *t = c->inserters.count > 0 || c->inserts == 0 ? &f->application : &f->tests;
+  if (description->kind != FINDING_DUPLICATE_ID)
+    tally_merge(x->all, t, &(struct tally){0, c->inserters.sites, c->inserters.n_sites});
+  t->count += count;
   for (size_t i = 0; i < c->app_names.n; i++) records_add_name(x->all, &f->app_names, c->app_names.list[i]);
 }
 
@@ -101,9 +116,13 @@ static void judge_distribution(struct report *x, const struct collection_record 
   struct arena *a = x->r->op->arena;
   const char *first = c->key->paths[0], *key = pattern_text(a, c->key->pattern);
   struct finding f = {.ns = c->ns, .command = "insert", .method = "insert", .shape = c->key->pattern};
-  if (c->key->hashed == 0 && key_is_only_id(c->key)) return;
+  if (c->key->hashed == 0 && (key_is_only_id(c->key) || strcmp(first, "files_id") == 0)) return;
   if (c->most_documents < ENOUGH_SAMPLES) {
     if (x->n_unjudged++ < NAMED_IN_NOTE) buf_printf(&x->unjudged, "%s%s", x->unjudged.len > 0 ? ", " : "", c->ns);
+  } else if (key_has_few_values(c, c->key) && key_may_have_more_values(a, c, c->key)) {
+    append_text(x->notes,
+                arena_printf(a, "The test data of %s has at most %d values of the key %s. Production needs many more.",
+                             c->ns, FEW_VALUES, key));
   } else if (key_has_few_values(c, c->key) || key_is_absent(c)) {
     f.kind = FINDING_LOW_CARDINALITY_KEY;
     f.explanation = key_is_absent(c)
@@ -128,22 +147,39 @@ static void judge_distribution(struct report *x, const struct collection_record 
   }
 }
 
-// Updates the record from the collection's present state. Returns false if the collection does not exist any more.
-static bool inspect(struct report *x, struct collection_record *c) {
+// Finds out whether an unsharded collection could have a key at all.
+static void inspect_options(struct report *x, struct collection_record *c) {
+  struct operation *op = x->r->op;
+  struct error ignored;
+  const bson_t *entry = collection_entry(op, router_of(x->r), c->ns, &ignored);
+  if (entry != NULL && doc_bool(part_at(op->arena, entry, "options"), "capped", false)) c->obstacle = "it is capped";
+}
+
+static bool note_obstacle(void *ctx, const void *key, size_t len, void *value) {
+  const struct finding *f = value;
+  struct collection_record *c =
+      f->kind == FINDING_NOT_SHARDABLE ? map_gets(((struct records *)ctx)->collections, f->ns) : NULL;
+  if (c != NULL && !c->sharded && f->cause != NULL && strcmp(f->cause, "failed") != 0) c->obstacle = c->reason;
+  return true;
+}
+
+// Updates the record from the collection's present state.
+static void inspect(struct report *x, struct collection_record *c) {
   struct operation *op = x->r->op;
   struct router *rt = router_of(x->r);
   struct placement p;
   struct error ignored;
   const bson_t *indexes = collection_indexes(op, rt, c->ns); // this also refreshes a stale routing table
-  if (bson_empty(indexes) || !placement_get(op, rt, c->ns, false, &p, &ignored)) return false;
+  if (bson_empty(indexes) || !placement_get(op, rt, c->ns, false, &p, &ignored)) return;
+  c->exists = true;
   note_unique_indexes(x->all, c->ns, indexes);
   records_set_key(x->all, c, placement_sharded(&p) ? p.routing->collection.key : NULL);
+  if (!c->sharded) inspect_options(x, c);
   int64_t duplicates = c->sharded && !key_is_only_id(c->key) ? count_duplicate_ids(op, rt, c->ns) : 0;
   if (duplicates > 0) {
     struct finding f = describe_duplicate_ids(op->arena, c->ns, c->key->pattern);
     add_finding(x, c, &f, duplicates);
   }
-  return true;
 }
 
 // Under shardAll, a collection may be sharded for a moment before a unique index shows that it cannot be. Its
@@ -152,13 +188,51 @@ static bool gave_up_its_key(const struct collection_record *c) {
   return c != NULL && !c->sharded && c->reason != NULL;
 }
 
+static enum key_source key_source_of(const struct report *x, const struct collection_record *c) {
+  const struct testing *t = testing_of(x->r);
+  bool is_default;
+  const bson_t *rule = rule_for(x->r->op->arena, t, c->ns, &is_default);
+  if (rule == NULL) return c->sharded ? KEY_CHOSEN : rule_leaves_unsharded(t, c->ns) ? KEY_UNSHARDED : KEY_NONE;
+  bool is_probe =
+      is_default && doc_has(rule, "_id") && (!c->sharded || shard_key_equal_patterns(c->key->pattern, rule));
+  return is_probe ? KEY_PROBE : KEY_CHOSEN;
+}
+
+static void join_family(struct report *x, struct collection_record *c) {
+  struct arena *a = x->r->op->arena;
+  if (!c->exists && c->key == NULL && c->n_unique == 0 && c->reason == NULL && c->most_documents == 0)
+    return; // never created
+  if (c->sharded) judge_distribution(x, c);
+  enum key_source source = key_source_of(x, c);
+  const char *pattern = namespace_pattern(a, c->ns);
+  const char *name = arena_printf(a, "%s %d %s", pattern, source, c->sharded ? pattern_text(a, c->key->pattern) : "");
+  struct collection_record *sum = records_combine(x->advisor.families, name, c);
+  struct family *f = map_gets(x->families, name);
+  if (sum == NULL) return;
+  if (f == NULL) {
+    f = arena_alloc(x->arena, sizeof *f);
+    *f = (struct family){.pattern = arena_strdup(x->arena, pattern), .c = sum, .first = c->ns, .source = source};
+    map_puts(x->families, name, f);
+  }
+  if (c->exists) f->existing = c->ns;
+  map_puts(x->family_of, c->ns, f);
+}
+
+static bool count_fields(void *advisor, const void *key, size_t len, void *family) {
+  advisor_count_fields(advisor, family);
+  return true;
+}
+
+static const char *reason_of(const struct family *f, const struct collection_record *c) {
+  if (c->sharded || c->reason != NULL) return c->sharded ? NULL : c->reason;
+  return f->source == KEY_UNSHARDED ? "a rule leaves it unsharded" : NULL;
+}
+
 static void append_collection(struct report *x, struct collection_record *c) {
   bson_t *doc = arena_bson(x->r->op->arena), counts;
-  const char *pattern = first_matching_pattern(x->rules, c->ns);
-  if (pattern != NULL) map_puts(x->used_patterns, pattern, x);
-  bool exists = inspect(x, c);
-  if (!exists && c->key == NULL && c->reason == NULL && c->most_documents == 0) return; // never created
-  if (c->sharded) judge_distribution(x, c);
+  struct family *f = map_gets(x->family_of, c->ns);
+  if (f == NULL || x->collections.bytes >= COLLECTIONS_BYTES) return;
+  if (f->advice == NULL) f->advice = advise(&x->advisor, f, x->arena);
   for (enum reach reach = 0; gave_up_its_key(c) && reach < REACHES; reach++) {
     c->unsharded_operations += c->by_reach[reach];
     c->by_reach[reach] = 0;
@@ -168,7 +242,7 @@ static void append_collection(struct report *x, struct collection_record *c) {
     BSON_APPEND_DOCUMENT(doc, "key", c->key->pattern);
   else
     BSON_APPEND_NULL(doc, "key");
-  if (!c->sharded && c->reason != NULL) BSON_APPEND_UTF8(doc, "reason", c->reason);
+  if (reason_of(f, c) != NULL) BSON_APPEND_UTF8(doc, "reason", reason_of(f, c));
   BSON_APPEND_DOCUMENT_BEGIN(doc, "operations", &counts);
   doc_append_num(&counts, "oneKey", c->by_reach[REACH_ONE_KEY]);
   doc_append_num(&counts, "severalKeys", c->by_reach[REACH_SEVERAL_KEYS]);
@@ -176,7 +250,10 @@ static void append_collection(struct report *x, struct collection_record *c) {
   bson_append_document_end(doc, &counts);
   doc_append_num(doc, "unshardedOperations", c->unsharded_operations);
   doc_append_num(doc, "inserts", c->inserts);
-  suggestions_append(x->r, x->all, c, exists, doc);
+  static const char *const sources[] = {
+      [KEY_NONE] = "none", [KEY_UNSHARDED] = "unsharded", [KEY_PROBE] = "probe", [KEY_CHOSEN] = "chosen"};
+  BCON_APPEND(doc, "pattern", BCON_UTF8(f->pattern), "keySource", BCON_UTF8(sources[f->source]));
+  bson_concat(doc, f->advice);
   bson_array_add(&x->collections, doc);
 }
 
@@ -184,19 +261,29 @@ static int compare_collections(const void *a, const void *b) {
   return strcmp((*(struct collection_record *const *)a)->ns, (*(struct collection_record *const *)b)->ns);
 }
 
-static bool append_collections(struct report *x, bson_t *reply, struct error *err) {
+// Gives each call its own arena.
+static bool each_collection(struct report *x, void (*fn)(struct report *x, struct collection_record *c),
+                            struct error *err) {
   struct operation *op = x->r->op;
   struct pointers all = sorted_values(x->arena, x->all->collections, compare_collections);
-  size_t i = 0;
-  for (; i < all.n && x->collections.bytes < COLLECTIONS_BYTES; i++) {
+  for (size_t i = 0; i < all.n; i++) {
     op->arena = arena_new();
-    append_collection(x, all.list[i]);
+    fn(x, all.list[i]);
     arena_free(op->arena);
     op->arena = x->arena;
     if (!op_yield_if_due(op, err) || !op_check(op, err)) return false;
   }
-  if (i < all.n)
-    append_text(x->notes, arena_printf(x->arena, "%zu collections did not fit into the report.", all.n - i));
+  return true;
+}
+
+static bool append_collections(struct report *x, bson_t *reply, struct error *err) {
+  map_each(x->all->findings, note_obstacle, x->all);
+  if (!each_collection(x, join_family, err)) return false;
+  map_each(x->families, count_fields, &x->advisor);
+  if (!each_collection(x, append_collection, err)) return false;
+  size_t omitted = map_count(x->family_of) - x->collections.n;
+  if (omitted > 0)
+    append_text(x->notes, arena_printf(x->arena, "%zu collections did not fit into the report.", omitted));
   return BSON_APPEND_ARRAY(reply, "collections", x->collections.bson);
 }
 
@@ -205,31 +292,53 @@ static bool append_collections(struct report *x, bson_t *reply, struct error *er
 static int compare_findings(const void *first, const void *second) {
   const struct finding *a = *(struct finding *const *)first, *b = *(struct finding *const *)second;
   if (a->kind != b->kind) return a->kind < b->kind ? -1 : 1;
-  if (a->count != b->count) return a->count > b->count ? -1 : 1;
+  if (a->application.count != b->application.count) return a->application.count > b->application.count ? -1 : 1;
   return a->id < b->id ? -1 : a->id > b->id;
 }
 
-static bool remove_if_obsolete(void *ctx, const void *key, size_t len, void *value) {
-  const struct records *all = ctx;
-  const struct finding *f = value;
+static bool is_obsolete(const struct report *x, const struct finding *f) {
+  if (f->kind == FINDING_SUSPECT || (f->kind > FINDING_REJECTED && f->kind <= FINDING_NOT_RETRIED)) return false;
   bool is_broadcast = f->kind == FINDING_BROADCAST_READ || f->kind == FINDING_BROADCAST_WRITE;
-  if (is_broadcast && gave_up_its_key(map_gets(all->collections, f->ns))) map_remove(all->findings, key, len);
-  return true;
+  const struct collection_record *c = map_gets(x->all->collections, f->ns);
+  return (is_broadcast && gave_up_its_key(c)) ||
+         ((c == NULL || !c->sharded) && rule_leaves_unsharded(testing_of(x->r), f->ns));
+}
+
+// An error that a test's own operation has met is no finding, but it may explain why the test has failed.
+static void add_suspect(struct report *x, const struct finding *f, struct bson_array *list) {
+  bool is_error = f->kind == FINDING_REJECTED || f->kind == FINDING_NOT_RETRIED;
+  struct tally t = {0};
+  if (list->n == MAX_SUSPECTS || (f->kind != FINDING_SUSPECT && (!is_error || f->tests.count == 0))) return;
+  if (!is_error) tally_merge(x->all, &t, &f->application);
+  tally_merge(x->all, &t, &f->tests);
+  bson_t *doc = arena_bson(x->arena);
+  BCON_APPEND(doc, "cause", BCON_UTF8(is_error || f->cause == NULL ? finding_kind_name(f->kind) : f->cause), "ns",
+              BCON_UTF8(f->ns), "method", BCON_UTF8(f->method), "shape", BCON_DOCUMENT((bson_t *)f->shape));
+  tally_append(&t, doc);
+  names_append(&f->labels, "labels", doc);
+  if (list->bytes < SUSPECTS_BYTES) bson_array_add(list, doc);
 }
 
 static void append_findings(struct report *x, bson_t *reply) {
-  map_each(x->all->findings, remove_if_obsolete, x->all);
   struct pointers all = sorted_values(x->arena, x->all->findings, compare_findings);
-  struct bson_array list = {.bson = arena_bson(x->arena)};
-  while (list.n < all.n && list.bytes < FINDINGS_BYTES) {
+  struct bson_array list = {.bson = arena_bson(x->arena)}, suspects = {.bson = arena_bson(x->arena)};
+  size_t omitted = 0;
+  for (size_t i = 0; i < all.n; i++) {
+    const struct finding *f = all.list[i];
+    if (is_obsolete(x, f)) continue;
+    add_suspect(x, f, &suspects);
+    if (f->kind == FINDING_SUSPECT || f->application.count == 0) continue;
     bson_t doc = BSON_INITIALIZER;
-    finding_append(all.list[list.n], &doc);
-    bson_array_add(&list, &doc);
+    finding_append(f, &doc);
+    if (list.bytes < FINDINGS_BYTES)
+      bson_array_add(&list, &doc);
+    else
+      omitted++;
     bson_destroy(&doc);
   }
-  if (list.n < all.n)
-    append_text(x->notes, arena_printf(x->arena, "%zu findings did not fit into the report.", all.n - list.n));
+  if (omitted > 0) append_text(x->notes, arena_printf(x->arena, "%zu findings did not fit into the report.", omitted));
   BSON_APPEND_ARRAY(reply, "findings", list.bson);
+  BSON_APPEND_ARRAY(reply, "suspects", suspects.bson);
 }
 
 // A misspelled pattern leaves its collection unsharded, and the report would then have no findings about it.
@@ -241,7 +350,7 @@ static void note_unused_rules(struct report *x) {
   for (bson_iter_init(&it, x->rules); bson_iter_next(&it);) {
     iter_doc(&rule, &it);
     const char *pattern = doc_str(&rule, "pattern", "");
-    if (map_gets(x->used_patterns, pattern) == NULL && n++ < NAMED_IN_NOTE)
+    if (doc_bool(&rule, "key", false) && map_gets(x->used_patterns, pattern) == NULL && n++ < NAMED_IN_NOTE)
       named = arena_printf(x->arena, "%s%s%s", named, *named ? ", " : "", pattern);
   }
   if (n > NAMED_IN_NOTE) named = arena_printf(x->arena, "%s and %zu more", named, n - NAMED_IN_NOTE);
@@ -278,23 +387,63 @@ static void append_notes(struct report *x, bson_t *reply) {
   BSON_APPEND_ARRAY(reply, "notes", x->notes);
 }
 
+static void note_used_rule(struct report *x, struct collection_record *c) {
+  const char *pattern = first_matching_pattern(x->rules, c->ns);
+  if (pattern != NULL) map_puts(x->used_patterns, pattern, x);
+}
+
+// A few operations without a site do not show that an application exists outside the test files.
+static void append_totals(struct report *x, bson_t *reply) {
+  enum { FEW_PERCENT = 10 };
+  struct records *all = x->all;
+  bool adopt =
+      all->from_application == 0 && all->from_tests > 0 && 100 * all->without_site <= FEW_PERCENT * all->from_tests;
+  if (adopt) records_adopt_tests(all);
+  doc_append_num(reply, "operations", all->operations);
+  doc_append_num(reply, "testOperations", all->from_tests + all->clean_ups);
+  BSON_APPEND_BOOL(reply, "testsAreApplication", adopt);
+  if (adopt) append_text(x->notes, "All operations came from test files, so the tests are treated as the application.");
+}
+
+static bool build(struct report *x, bson_t *reply, struct error *err) {
+  struct operation *op = x->r->op;
+  struct router *rt = router_of(x->r);
+  bool clear = doc_bool(x->r->body, "clear", false);
+  bson_t *own_chaos = arena_bson(x->arena);
+  const bson_t *chaos = own_chaos;
+  if (!gather(x, err) || !each_collection(x, inspect, err)) return false;
+  chaos_append_report(op, rt, clear, own_chaos);
+  if (!saved_records_write(rt, x->arena, x->all, chaos, err)) return false;
+  size_t servers = saved_records_read(op, x->all, clear, &chaos);
+  append_totals(x, reply);
+  if (servers > 0) doc_append_num(reply, "servers", (int64_t)servers);
+  if (!each_collection(x, note_used_rule, err) || !append_collections(x, reply, err)) return false;
+  append_findings(x, reply);
+  append_notes(x, reply);
+  return bson_concat(reply, chaos);
+}
+
 bool run_report(struct request *r, bson_t *reply, struct error *err) {
   struct arena *a = r->op->arena;
-  struct report x = {
-      .r = r, .arena = a, .all = records_new(), .notes = arena_bson(a), .collections.bson = arena_bson(a)};
+  struct report x = {.r = r,
+                     .arena = a,
+                     .all = records_new(),
+                     .notes = arena_bson(a),
+                     .collections.bson = arena_bson(a),
+                     .families = map_new(),
+                     .family_of = map_new(),
+                     .used_patterns = map_new()};
+  x.advisor = (struct advisor){.r = r, .all = x.all, .families = records_new(), .field_users = map_new()};
+  sites_read(testing_of(r)->sites);
   chaos_settle(r->op, router_of(r));
   x.rules = doc_copy(a, testing_of(r)->settings.shard_keys);
-  x.used_patterns = map_new();
-  bool ok = gather(&x, err);
-  if (ok) doc_append_num(reply, "operations", x.all->operations);
-  ok = ok && append_collections(&x, reply, err);
-  if (ok) {
-    append_findings(&x, reply);
-    append_notes(&x, reply);
-    chaos_append_report(r->op, router_of(r), doc_bool(r->body, "clear", false), reply);
-  }
+  bool ok = build(&x, reply, err);
   map_free(x.used_patterns, NULL);
+  map_free(x.families, NULL);
+  map_free(x.family_of, NULL);
+  map_free(x.advisor.field_users, NULL);
   buf_free(&x.unjudged);
+  records_free(x.advisor.families);
   records_free(x.all);
   return ok;
 }

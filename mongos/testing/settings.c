@@ -38,6 +38,7 @@ static void apply(struct testing *t, const bson_t *doc) {
                                  .seed = doc_i64(doc, "seed", 0),
                                  .reject = kinds_mask(part_at(a, doc, "reject")),
                                  .shard_keys = array_or_empty(a, doc, "shardKeys"),
+                                 .test_files = array_or_empty(a, doc, "testFiles"),
                                  .chaos = array_or_empty(a, doc, "chaos"),
                                  .label = arena_strdup(a, doc_str(doc, "label", ""))};
   arena_free(t->settings_memory);
@@ -90,7 +91,8 @@ static bool check_rule(struct arena *a, const bson_iter_t *element, struct error
   iter_doc(&rule, element);
   const char *pattern = doc_str(&rule, "pattern", NULL);
   if (!BSON_ITER_HOLDS_DOCUMENT(element) || pattern == NULL || bson_count_keys(&rule) != 2 ||
-      !doc_get(&rule, "key", &key) || !BSON_ITER_HOLDS_DOCUMENT(&key)) {
+      !doc_get(&rule, "key", &key) ||
+      !(BSON_ITER_HOLDS_DOCUMENT(&key) || (BSON_ITER_HOLDS_BOOL(&key) && !bson_iter_bool(&key)))) {
     return error_set(err, ERR_BadValue, "shardKeys.%s must have the form {pattern: \"db.collection\", key: {...}}",
                      bson_iter_key(element));
   }
@@ -100,7 +102,7 @@ static bool check_rule(struct arena *a, const bson_iter_t *element, struct error
                      "The pattern '%s' cannot match a namespace. Write it as db.collection, with * as a wildcard",
                      pattern);
   }
-  return shard_key_parse(a, part_at(a, &rule, "key"), &parsed, err) ||
+  return BSON_ITER_HOLDS_BOOL(&key) || shard_key_parse(a, part_at(a, &rule, "key"), &parsed, err) ||
          error_prefix(err, "The key for the pattern '%s' is not valid", pattern);
 }
 
@@ -109,6 +111,10 @@ static bool check_rejected_kind(struct arena *a, const bson_iter_t *element, str
   if (!BSON_ITER_HOLDS_UTF8(element)) return wrong_type("reject", "an array of strings", err);
   const char *name = bson_iter_utf8(element, NULL);
   return finding_kind_parse(name, &kind) || error_set(err, ERR_BadValue, "reject: '%s' is not a kind of finding", name);
+}
+
+static bool check_test_files(struct arena *a, const bson_iter_t *element, struct error *err) {
+  return BSON_ITER_HOLDS_UTF8(element) || wrong_type("testFiles", "an array of strings", err);
 }
 
 static bool check_fault_kind(struct arena *a, const bson_iter_t *element, struct error *err) {
@@ -134,6 +140,7 @@ static const struct setting {
     {"strict", BSON_TYPE_BOOL, NULL},
     {"seed", BSON_TYPE_INT64, NULL},
     {"chaos", BSON_TYPE_ARRAY, check_fault_kind},
+    {"testFiles", BSON_TYPE_ARRAY, check_test_files},
 };
 
 static bool check_setting(struct arena *a, const struct setting *s, bson_iter_t *given, struct error *err) {
@@ -187,7 +194,8 @@ static void append_settings(struct arena *a, const struct testing_settings *s, b
   }
   BCON_APPEND(reply, "shardAll", BCON_BOOL(s->shard_all), "shardKeys", BCON_ARRAY((bson_t *)s->shard_keys), "record",
               BCON_BOOL(s->record), "reject", BCON_ARRAY(reject), "strict", BCON_BOOL(s->strict), "seed",
-              BCON_INT64(s->seed), "chaos", BCON_ARRAY((bson_t *)s->chaos));
+              BCON_INT64(s->seed), "chaos", BCON_ARRAY((bson_t *)s->chaos), "testFiles",
+              BCON_ARRAY((bson_t *)s->test_files));
 }
 
 bool run_configure(struct request *r, bson_t *reply, struct error *err) {

@@ -1,78 +1,75 @@
-// Suggesting shard keys. The candidates are the fields of equality conditions and the unique indexes. They are ranked
-// by the share of the recorded reads, updates and deletes that would name one key value.
-#include <math.h>
+// Finds candidate shard keys, ranks them, and decides whether the recorded operations support the best one. The
+// candidates are the fields of equality conditions and the prefixes of unique indexes.
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/bson/array.h"
 #include "common/bson/doc.h"
-#include "mongos/testing/internal.h"
+#include "common/workload/names.h"
+#include "mongos/testing/advice.h"
 
 enum {
   MAX_FIELD_CANDIDATES = 12,
-  MAX_SUGGESTIONS = 3,
   ANALYZED_DOCUMENTS = 1000,
-  MIN_GAIN_PERCENT = 5,
-  MIN_REACH_PERCENT = 20
+  MIN_GAIN_PERCENT = 5,   // of the operations, to be listed
+  MIN_REACH_PERCENT = 20, // of the operations, to be listed
+  SUPPORTING_GAIN_PERCENT = 20,
+  SUPPORTING_REACH_PERCENT = 50,
+  UNSHARDED_REACH_PERCENT = 67, // an unsharded collection has no broadcasts, so it needs a better key
+  WIDELY_SHARED = 3,            // families
+  REPEATING_SAMPLES = 30,       // samples from which few values suggest a category
 };
 
-struct candidate {
-  struct shard_key key;
-  int64_t by_reach[REACHES];
-  size_t position; // in the order of discovery, which decides ties
-};
+// These are added to a score between 0 and 1. They decide between keys that target about equally well.
+static const double SHARED_BONUS = 0.15, OWNER_BONUS = 0.15, DISTRUST_PENALTY = 0.5;
 
 struct search {
-  struct request *r;
+  const struct advisor *advisor;
+  const struct family *family;
+  const struct collection_record *c;
   struct arena *arena;
-  struct records *all;
-  struct collection_record *c;
+  struct coverage current; // of the current key, or of {_id: "hashed"} if there is none
   int64_t operations;
-  struct candidate *candidates;
+  struct suggestion *candidates;
   size_t n, capacity;
 };
 
-// --- candidates ---
+// --- coverage ---
+
+int64_t reach_sum(const int64_t by_reach[REACHES]) {
+  return by_reach[REACH_NO_KEY] + by_reach[REACH_SEVERAL_KEYS] + by_reach[REACH_ONE_KEY];
+}
+
+struct counting {
+  const struct shard_key *key;
+  struct shard_key prefix;
+  struct coverage coverage;
+};
 
 static bool count_reach(void *ctx, const void *key, size_t len, void *value) {
-  struct candidate *x = ctx;
+  struct counting *x = ctx;
   const struct shape_record *s = value;
-  x->by_reach[shape_reach(s->shape, &x->key)] += s->count;
+  enum reach reach = shape_reach(s->shape, x->key);
+  x->coverage.upsert_fails |= s->multi_upsert && reach != REACH_ONE_KEY;
+  if (s->application.count == 0) return true;
+  if (reach == REACH_SEVERAL_KEYS && shape_reach(s->shape, &x->prefix) == REACH_ONE_KEY) reach = REACH_ONE_KEY;
+  x->coverage.operations[reach] += s->application.count;
+  x->coverage.places[reach] += s->application.n_sites > 0 ? (int64_t)s->application.n_sites : 1;
+  if (reach == REACH_NO_KEY) x->coverage.broadcast_weight += s->method >= METHOD_INSERT ? 2 : 1;
   return true;
 }
 
-static void add_candidate(struct search *x, const bson_t *pattern) {
-  struct candidate c = {.position = x->n};
+struct coverage coverage_of(struct arena *a, const struct collection_record *c, const struct shard_key *key) {
+  struct counting x = {.key = key};
   struct error ignored;
-  for (size_t i = 0; i < x->n; i++) {
-    if (doc_equal_bytes(x->candidates[i].key.pattern, pattern)) return;
-  }
-  if (!shard_key_parse(x->arena, pattern, &c.key, &ignored)) return;
-  map_each(x->c->shapes, count_reach, &c);
-  (void)op_yield_if_due(x->r->op, &ignored); // the report checks for an interruption after each collection
-  x->candidates = arena_grow(x->arena, x->candidates, x->n, &x->capacity, sizeof c);
-  x->candidates[x->n++] = c;
+  bson_t *pattern = arena_bson(a);
+  BSON_APPEND_UTF8(pattern, key != NULL ? key->paths[0] : "_id", "hashed");
+  if (key == NULL) x.key = &x.prefix;
+  if (shard_key_parse(a, pattern, &x.prefix, &ignored)) map_each(c->shapes, count_reach, &x);
+  return x.coverage;
 }
 
-// A monotonic field is hashed, because all inserts would otherwise go to one chunk. An _id is usually monotonic.
-static void append_field(const struct search *x, bson_t *pattern, const char *path) {
-  bool hashed =
-      bson_empty(pattern) && (strcmp(path, "_id") == 0 || field_is_monotonic(x->c, map_gets(x->c->fields, path)));
-  if (hashed)
-    BSON_APPEND_UTF8(pattern, path, "hashed");
-  else
-    BSON_APPEND_INT32(pattern, path, 1);
-}
-
-// Every prefix of a unique index is compatible with that index.
-static void add_index_candidates(struct search *x, const bson_t *index) {
-  bson_t *pattern = arena_bson(x->arena);
-  bson_iter_t it;
-  for (bson_iter_init(&it, index); bson_iter_next(&it);) {
-    append_field(x, pattern, bson_iter_key(&it));
-    add_candidate(x, doc_copy(x->arena, pattern));
-  }
-}
+// --- the fields of filters ---
 
 struct field_use {
   const char *path;
@@ -99,9 +96,23 @@ static void count_use(void *ctx, const char *path) {
 
 static bool count_uses(void *ctx, const void *key, size_t len, void *value) {
   const struct shape_record *s = value;
-  ((struct field_uses *)ctx)->weight = s->count;
-  shape_each_equality(s->shape, count_use, ctx);
+  ((struct field_uses *)ctx)->weight = s->application.count;
+  if (s->application.count > 0) shape_each_equality(s->shape, count_use, ctx);
   return true;
+}
+
+static bool count_user(void *ctx, const void *path, size_t len, void *value) {
+  count_use(ctx, ((const struct field_use *)value)->path);
+  return true;
+}
+
+void advisor_count_fields(struct advisor *x, const struct family *f) {
+  struct arena *scratch __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct field_uses u = {.arena = scratch, .by_path = map_new()};
+  map_each(f->c->shapes, count_uses, &u);
+  map_each(u.by_path, count_user,
+           &(struct field_uses){.arena = x->families->arena, .by_path = x->field_users, .weight = 1});
+  map_free(u.by_path, NULL);
 }
 
 static bool find_most_used(void *ctx, const void *key, size_t len, void *value) {
@@ -109,6 +120,108 @@ static bool find_most_used(void *ctx, const void *key, size_t len, void *value) 
   const struct field_use *use = value;
   if (use->count > u->best.count) u->best = *use;
   return true;
+}
+
+// --- the meaning of a field ---
+
+static bool is_unique(const struct collection_record *c, const struct shard_key *key) {
+  for (size_t i = 0; i < c->n_unique; i++) {
+    if (bson_count_keys(c->unique[i]) == key->n && shard_key_allows_unique(key, c->unique[i])) return true;
+  }
+  return false;
+}
+
+// The values outweigh the name, except that the id of a category has as few values as the category.
+static enum field_role role_of(const struct collection_record *c, const char *path) {
+  const struct field_record *f = map_gets(c->fields, path);
+  enum field_role named = field_role_of(path);
+  if (f == NULL || f->samples == 0 || named == ROLE_OWNER) return named;
+  if (2 * f->identifiers > f->samples) return named == ROLE_CATEGORY ? named : ROLE_IDENTIFIER;
+  if (f->booleans == f->samples) return ROLE_CATEGORY;
+  return named == ROLE_UNKNOWN && 2 * f->phrases > f->samples ? ROLE_TEXT : named;
+}
+
+static bool identifies(enum field_role role) {
+  return role == ROLE_OWNER || role == ROLE_IDENTIFIER;
+}
+
+bool key_has_few_values(const struct collection_record *c, const struct shard_key *key) {
+  size_t combinations = 1;
+  for (size_t i = 0; i < key->n && combinations <= FEW_VALUES; i++) {
+    const struct field_record *f = map_gets(c->fields, key->paths[i]);
+    bool is_boolean = f != NULL && f->booleans > 0 && f->booleans == f->samples;
+    if (strcmp(key->paths[i], "_id") == 0 || !(is_boolean || field_has_few_values(c, f))) return false;
+    combinations *= f->distinct;
+  }
+  return combinations <= FEW_VALUES;
+}
+
+bool key_may_have_more_values(struct arena *a, const struct collection_record *c, const struct shard_key *key) {
+  enum field_role role = role_of(c, key->paths[0]);
+  struct coverage v = coverage_of(a, c, key);
+  return identifies(role) || (role != ROLE_CATEGORY && v.operations[REACH_ONE_KEY] > v.operations[REACH_NO_KEY]);
+}
+
+// Returns what the key looks like if it is unlikely to spread production data, or NULL.
+static const char *distrust(const struct search *x, const struct suggestion *s) {
+  const struct field_record *f = map_gets(x->c->fields, s->key.paths[0]);
+  enum field_role role = role_of(x->c, s->key.paths[0]);
+  if (identifies(role) || (is_unique(x->c, &s->key) && (s->key.n == 1 || role == ROLE_UNKNOWN))) return NULL;
+  if (role == ROLE_CATEGORY) return "looks like a status or a type, which has few values";
+  if (role == ROLE_TEXT) return "looks like a name or free text, whose values may be few or skewed";
+  if (role == ROLE_TIME) return "looks like a time, so current work would go to one shard";
+  bool repeats = f != NULL && f->samples >= REPEATING_SAMPLES && f->distinct <= FEW_VALUES;
+  return repeats && s->shared_by < WIDELY_SHARED ? "has few values in the test data" : NULL;
+}
+
+// --- candidates ---
+
+static double reach_share(const int64_t by_reach[REACHES]) {
+  int64_t all = reach_sum(by_reach);
+  return all > 0 ? ((double)by_reach[REACH_ONE_KEY] + (double)by_reach[REACH_SEVERAL_KEYS] / 2) / (double)all : 0;
+}
+
+static void add_candidate(struct search *x, const bson_t *pattern) {
+  struct suggestion s = {0};
+  struct error ignored;
+  for (size_t i = 0; i < x->n; i++) {
+    if (doc_equal_bytes(x->candidates[i].key.pattern, pattern)) return;
+  }
+  if (!shard_key_parse(x->arena, pattern, &s.key, &ignored)) return;
+  const struct field_use *users = map_gets(x->advisor->field_users, s.key.paths[0]);
+  s.shared_by = users != NULL && strcmp(s.key.paths[0], "_id") != 0 ? users->count : 0;
+  s.coverage = coverage_of(x->arena, x->c, &s.key);
+  // A loop in one test can dominate the operations, so the number of places in the code counts as much.
+  s.score = (reach_share(s.coverage.operations) + reach_share(s.coverage.places)) / 2;
+  if (distrust(x, &s) != NULL)
+    s.score -= DISTRUST_PENALTY;
+  else
+    s.score += (s.shared_by > 1 ? SHARED_BONUS : 0) + (role_of(x->c, s.key.paths[0]) == ROLE_OWNER ? OWNER_BONUS : 0);
+  (void)op_yield_if_due(x->advisor->r->op, &ignored); // the report checks for an interruption after each collection
+  x->candidates = arena_grow(x->arena, x->candidates, x->n, &x->capacity, sizeof s);
+  size_t at = x->n++;
+  for (; at > 0 && x->candidates[at - 1].score < s.score; at--) x->candidates[at] = x->candidates[at - 1];
+  x->candidates[at] = s;
+}
+
+// A monotonic field is hashed, because all inserts would otherwise go to one chunk. An _id is usually monotonic.
+static void append_field(const struct search *x, bson_t *pattern, const char *path) {
+  bool hashed =
+      bson_empty(pattern) && (strcmp(path, "_id") == 0 || field_is_monotonic(x->c, map_gets(x->c->fields, path)));
+  if (hashed)
+    BSON_APPEND_UTF8(pattern, path, "hashed");
+  else
+    BSON_APPEND_INT32(pattern, path, 1);
+}
+
+// Every prefix of a unique index is compatible with that index.
+static void add_index_candidates(struct search *x, const bson_t *index) {
+  bson_t *pattern = arena_bson(x->arena);
+  bson_iter_t it;
+  for (bson_iter_init(&it, index); bson_iter_next(&it);) {
+    append_field(x, pattern, bson_iter_key(&it));
+    add_candidate(x, doc_copy(x->arena, pattern));
+  }
 }
 
 static void add_field_candidates(struct search *x) {
@@ -126,33 +239,24 @@ static void add_field_candidates(struct search *x) {
   map_free(u.by_path, NULL);
 }
 
-static int compare_candidates(const void *first, const void *second) {
-  const struct candidate *a = first, *b = second;
-  if (a->by_reach[REACH_ONE_KEY] != b->by_reach[REACH_ONE_KEY])
-    return a->by_reach[REACH_ONE_KEY] > b->by_reach[REACH_ONE_KEY] ? -1 : 1;
-  if (a->by_reach[REACH_NO_KEY] != b->by_reach[REACH_NO_KEY])
-    return a->by_reach[REACH_NO_KEY] < b->by_reach[REACH_NO_KEY] ? -1 : 1;
-  return a->position < b->position ? -1 : 1;
-}
-
-// --- checks ---
+// --- the keys that are not worth listing ---
 
 // What the samples say about the fields of a key and the fields that contain them.
 struct traits {
-  const struct shard_key *key;
+  struct suggestion *s;
   bool arrays;
-  int64_t updates;
-  const struct field_record *multi_updated; // NULL if no updateMany changes the key
+  int64_t documents; // the samples of the most frequent field
 };
 
 static bool collect_traits(void *ctx, const void *key, size_t len, void *value) {
   struct traits *t = ctx;
   const struct field_record *f = value;
-  for (size_t i = 0; i < t->key->n; i++) {
-    if (!path_starts_with(t->key->paths[i], f->path)) continue;
+  if (f->samples > t->documents) t->documents = f->samples;
+  for (size_t i = 0; i < t->s->key.n; i++) {
+    if (!path_starts_with(t->s->key.paths[i], f->path)) continue;
     t->arrays |= f->arrays > 0;
-    t->updates += f->updates;
-    if (f->multi_shape != NULL) t->multi_updated = f;
+    t->s->updates += f->updates;
+    if (f->multi_shape != NULL) t->s->multi_updated = f;
     break;
   }
   return true;
@@ -165,122 +269,119 @@ static bool keeps_unique_indexes(const struct collection_record *c, const struct
   return true;
 }
 
-bool key_has_few_values(const struct collection_record *c, const struct shard_key *key) {
-  size_t combinations = 1;
-  for (size_t i = 0; i < key->n && combinations <= FEW_VALUES; i++) {
-    const struct field_record *f = map_gets(c->fields, key->paths[i]);
-    bool is_boolean = f != NULL && f->booleans > 0 && f->booleans == f->samples;
-    if (strcmp(key->paths[i], "_id") == 0 || !(is_boolean || field_has_few_values(c, f))) return false;
-    combinations *= f->distinct;
-  }
-  return combinations <= FEW_VALUES;
-}
-
 // The samples miss documents that were stored before recording began, so the stored documents are analyzed too.
-static bool passes_analysis(const struct search *x, const struct shard_key *key) {
+static bool has_usable_values(const struct search *x, const struct suggestion *s) {
+  enum field_role role = role_of(x->c, s->key.paths[0]);
+  bool may_be_few = identifies(role) || (role == ROLE_UNKNOWN && s->shared_by >= WIDELY_SHARED);
+  struct request *r = x->advisor->r;
   struct error err;
-  bson_t *body = BCON_NEW("analyzeShardKey", BCON_UTF8(x->c->ns), "key", BCON_DOCUMENT((bson_t *)key->pattern),
-                          "readWriteDistribution", BCON_BOOL(false), "sampleSize", BCON_INT32(ANALYZED_DOCUMENTS));
-  const bson_t *reply = own_command(x->r->op, router_of(x->r), "admin", body, &err);
+  if (!may_be_few && key_has_few_values(x->c, &s->key)) return false;
+  if (x->family->existing == NULL) return true;
+  bson_t *body =
+      BCON_NEW("analyzeShardKey", BCON_UTF8(x->family->existing), "key", BCON_DOCUMENT((bson_t *)s->key.pattern),
+               "readWriteDistribution", BCON_BOOL(false), "sampleSize", BCON_INT32(ANALYZED_DOCUMENTS));
+  const bson_t *reply = own_command(r->op, router_of(r), "admin", body, &err);
   if (reply == NULL) return err.code != ERR_BadValue; // BadValue reports an array
   const bson_t *found = part_at(x->arena, reply, "keyCharacteristics");
-  return !cardinality_is_low(doc_i64(found, "numDistinctValues", 0), doc_i64(found, "numDocsSampled", 0));
+  return may_be_few || !cardinality_is_low(doc_i64(found, "numDistinctValues", 0), doc_i64(found, "numDocsSampled", 0));
 }
 
-// --- the result ---
-
-static double share(const struct search *x, int64_t n) {
-  return x->operations > 0 ? round(1000.0 * (double)n / (double)x->operations) / 1000 : 0;
+static bool is_percent_of_operations(const struct search *x, int64_t n, int percent) {
+  return 100 * n >= percent * x->operations;
 }
 
-// This finding warns before the user adopts the key, because the collection has no key that could reveal the problem.
-static void note_multi_update(const struct search *x, const struct shard_key *key, const struct field_record *field) {
-  struct statement s = {.method = METHOD_UPDATE_MANY, .ns = x->c->ns};
-  struct finding description = describe_key_update(x->arena, &s, field->multi_shape, field->path);
-  description.explanation = arena_printf(x->arena,
-                                         "updateMany changes %s. If the collection is sharded by the "
-                                         "suggested key %s, this update will fail.",
-                                         field->path, pattern_text(x->arena, key->pattern));
-  struct finding *f = records_finding(x->all, &description);
-  if (f == NULL || f->count > 0) return;
-  f->count = field->multi_updates;
-  f->app_names = x->c->app_names;
+static bool current_key_is_bad(const struct search *x) {
+  const struct shard_key *key = x->c->key;
+  if (!x->c->sharded) return false;
+  if (key_has_few_values(x->c, key)) return !key_may_have_more_values(x->arena, x->c, key);
+  return key->hashed != 0 && field_is_monotonic(x->c, map_gets(x->c->fields, key->paths[0]));
 }
 
-static void append_suggestion(const struct search *x, const struct candidate *c, const struct traits *t,
-                              struct bson_array *list) {
-  struct arena *a = x->arena;
-  bson_t *doc = arena_bson(a), *warnings = arena_bson(a);
-  if (t->multi_updated != NULL) {
-    append_text(warnings, arena_printf(a, "updateMany changes %s, which is not allowed for a shard key.",
-                                       t->multi_updated->path));
-    if (list->n == 0 && !x->c->sharded && x->c->reason != NULL) note_multi_update(x, &c->key, t->multi_updated);
-  } else if (t->updates > 0) {
-    append_text(warnings, "Some updates write this key. A change of its value can move the document to another shard.");
-  }
-  if (x->c->sharded && key_has_few_values(x->c, x->c->key))
-    append_text(warnings, "The current key has too few values to distribute the data, however well it targets.");
-  const struct field_record *field = c->key.n == 1 ? map_gets(x->c->fields, c->key.paths[0]) : NULL;
-  if (field != NULL && field->distinct <= FEW_VALUES && x->c->most_documents > 2 * (int64_t)FEW_VALUES &&
-      field->samples > 2 * (int64_t)FEW_VALUES)
-    append_text(warnings, "The test data has few distinct values of this key. A shard key needs many.");
-  BSON_APPEND_DOCUMENT(doc, "key", c->key.pattern);
-  BCON_APPEND(doc, "targetedShare", BCON_DOUBLE(share(x, c->by_reach[REACH_ONE_KEY])), "severalKeysShare",
-              BCON_DOUBLE(share(x, c->by_reach[REACH_SEVERAL_KEYS])), "warnings", BCON_ARRAY(warnings));
-  bson_array_add(list, doc);
-}
-
-static bool is_proper_prefix(const struct shard_key *prefix, const struct shard_key *key) {
-  size_t n = 0;
-  while (n < prefix->n && n < key->n && strcmp(prefix->paths[n], key->paths[n]) == 0) n++;
-  return n == prefix->n && n < key->n;
+static int64_t avoided_broadcasts(const struct search *x, const struct suggestion *s) {
+  return x->current.operations[REACH_NO_KEY] - s->coverage.operations[REACH_NO_KEY];
 }
 
 // A key that targets as much as the current one is an improvement only if the current key distributes badly.
-static bool improves(const struct search *x, const struct candidate *c, const struct candidate *current) {
-  if (current == NULL) return c->by_reach[REACH_NO_KEY] < x->operations || x->c->n_unique > 0;
-  const struct shard_key *key = &current->key;
-  if (shard_key_equal_patterns(c->key.pattern, key->pattern)) return false;
-  // A filter on a prefix of the current key already goes only to the shards that own that prefix.
-  if (is_proper_prefix(&c->key, key)) return false;
-  if (key_has_few_values(x->c, key)) return c->by_reach[REACH_ONE_KEY] > 0;
-  bool monotonic = key->hashed != 0 && field_is_monotonic(x->c, map_gets(x->c->fields, key->paths[0]));
-  int64_t gain = c->by_reach[REACH_ONE_KEY] - current->by_reach[REACH_ONE_KEY];
-  int64_t fewer_broadcasts = current->by_reach[REACH_NO_KEY] - c->by_reach[REACH_NO_KEY];
-  if (gain < 0 || x->operations == 0) return false;
-  if (!monotonic && 100 * (x->operations - c->by_reach[REACH_NO_KEY]) < MIN_REACH_PERCENT * x->operations) return false;
-  return 100 * (gain > fewer_broadcasts ? gain : fewer_broadcasts) >= MIN_GAIN_PERCENT * x->operations ||
-         (monotonic && c->by_reach[REACH_ONE_KEY] > 0);
+static bool improves(const struct search *x, const struct suggestion *s) {
+  const int64_t *reach = s->coverage.operations;
+  if (reach[REACH_ONE_KEY] == 0) return false;
+  if (!x->c->sharded) return true;
+  if (shard_key_equal_patterns(s->key.pattern, x->c->key->pattern)) return false;
+  if (current_key_is_bad(x)) return avoided_broadcasts(x, s) >= 0 || key_has_few_values(x->c, x->c->key);
+  return is_percent_of_operations(x, x->operations - reach[REACH_NO_KEY], MIN_REACH_PERCENT) &&
+         is_percent_of_operations(x, avoided_broadcasts(x, s), MIN_GAIN_PERCENT);
 }
 
-static bool sum_operations(void *ctx, const void *key, size_t len, void *value) {
-  *(int64_t *)ctx += ((const struct shape_record *)value)->count;
+// --- support ---
+
+// Saved keys must not make the next report worse, so a key may not add more to the findings than it removes.
+static const char *doubt_about_benefit(const struct search *x, const struct suggestion *s) {
+  const struct coverage *v = &s->coverage;
+  int64_t restricted = x->operations - v->operations[REACH_NO_KEY];
+  if (!is_percent_of_operations(x, restricted, x->c->sharded ? SUPPORTING_REACH_PERCENT : UNSHARDED_REACH_PERCENT) ||
+      !is_percent_of_operations(x, 2 * v->operations[REACH_ONE_KEY], SUPPORTING_REACH_PERCENT))
+    return "too many operations would still go to every shard";
+  if (x->family->source == KEY_NONE && v->broadcast_weight > 0)
+    return "no rule shards the collection, and some operations would go to every shard";
+  if (x->c->sharded && !current_key_is_bad(x) &&
+      !is_percent_of_operations(x, avoided_broadcasts(x, s), SUPPORTING_GAIN_PERCENT))
+    return "it is not much better than the current key";
+  if (v->broadcast_weight > x->current.broadcast_weight)
+    return "more of the application's queries and writes would lack the key than they do now";
+  return v->upsert_fails ? "an updateMany with upsert lacks the key, and would fail" : NULL;
+}
+
+static const char *doubt_about(const struct search *x, const struct suggestion *s, int64_t documents) {
+  const char *path = s->key.paths[0], *looks = distrust(x, s);
+  const struct field_record *f = map_gets(x->c->fields, path);
+  int64_t targeted = s->coverage.operations[REACH_ONE_KEY];
+  if (targeted < ENOUGH_OPERATIONS)
+    return arena_printf(x->arena, "only %" PRId64 " %s it", targeted,
+                        targeted == 1 ? "operation uses" : "operations use");
+  if (looks != NULL) return arena_printf(x->arena, "%s %s", path, looks);
+  if (s->coverage.places[REACH_ONE_KEY] < 2 && s->shared_by < 2 && !identifies(role_of(x->c, path)) &&
+      !is_unique(x->c, &s->key))
+    return "only one query uses it";
+  bool is_sampled = strchr(path, '.') == NULL && strcmp(path, "_id") != 0 && map_count(x->c->fields) < MAX_FIELDS;
+  if (is_sampled && 2 * (f != NULL ? f->samples : 0) < documents)
+    return arena_printf(x->arena, "most documents lack %s", path);
+  return doubt_about_benefit(x, s);
+}
+
+// Returns false if the candidate is not worth listing.
+static bool judge(const struct search *x, struct suggestion *s) {
+  struct traits t = {.s = s};
+  map_each(x->c->fields, collect_traits, &t);
+  int64_t targeted = x->operations - s->coverage.operations[REACH_NO_KEY];
+  // A key that would make an updateMany fail is worth the rewrite only if it targets most operations.
+  bool mutable =
+      (s->updates > 1 && 2 * s->updates > targeted) || (s->multi_updated != NULL && 2 * targeted < x->operations);
+  if (!improves(x, s) || t.arrays || mutable || !keeps_unique_indexes(x->c, &s->key) || !has_usable_values(x, s))
+    return false;
+  s->doubt = doubt_about(x, s, t.documents);
+  s->blocked = s->doubt == NULL && s->multi_updated != NULL;
+  if (s->blocked) s->doubt = arena_printf(x->arena, "updateMany changes %s, and would fail", s->multi_updated->path);
   return true;
 }
 
-void suggestions_append(struct request *r, struct records *all, struct collection_record *c, bool exists, bson_t *out) {
-  struct search x = {.r = r, .arena = r->op->arena, .all = all, .c = c};
-  struct bson_array list = {.bson = arena_bson(x.arena)};
-  struct candidate current = {0};
-  map_each(c->shapes, sum_operations, &x.operations);
-  if (exists || c->most_documents > 0) add_field_candidates(&x);
-  for (size_t i = 0; i < c->n_unique; i++) add_index_candidates(&x, c->unique[i]);
-  if (x.n > 0) qsort(x.candidates, x.n, sizeof *x.candidates, compare_candidates);
-  if (c->sharded) {
-    current.key = *c->key;
-    map_each(c->shapes, count_reach, &current);
+size_t suggestions_find(const struct advisor *advisor, const struct family *f, struct suggestion out[MAX_SUGGESTIONS]) {
+  struct search x = {.advisor = advisor, .family = f, .c = f->c, .arena = advisor->r->op->arena};
+  size_t n = 0;
+  x.current = coverage_of(x.arena, x.c, x.c->sharded ? x.c->key : NULL);
+  x.operations = reach_sum(x.current.operations);
+  if (f->existing != NULL || x.c->most_documents > 0) add_field_candidates(&x);
+  for (size_t i = 0; i < x.c->n_unique; i++) add_index_candidates(&x, x.c->unique[i]);
+  bool decided = false;
+  for (size_t i = 0; i < x.n && (n < MAX_SUGGESTIONS || !decided); i++) {
+    struct suggestion *s = &x.candidates[i];
+    if (!judge(&x, s)) continue;
+    bool wins = !decided && (s->doubt == NULL || s->blocked);
+    if (!wins && s->doubt == NULL) s->doubt = "another key ranks higher";
+    if (!wins && n == MAX_SUGGESTIONS) continue;
+    size_t at = n < MAX_SUGGESTIONS ? n++ : n - 1;
+    for (; wins && at > 0; at--) out[at] = out[at - 1];
+    out[at] = *s;
+    decided |= wins;
   }
-  for (const struct candidate *k = x.candidates; x.n > 0 && k < x.candidates + x.n && list.n < MAX_SUGGESTIONS; k++) {
-    struct traits t = {.key = &k->key};
-    map_each(c->fields, collect_traits, &t);
-    int64_t targeted = x.operations - k->by_reach[REACH_NO_KEY];
-    // A key that would make an updateMany fail is worth the rewrite only if it targets most operations.
-    bool mutable =
-        (t.updates > 1 && 2 * t.updates > targeted) || (t.multi_updated != NULL && 2 * targeted < x.operations);
-    if (!improves(&x, k, c->sharded ? &current : NULL) || t.arrays || mutable || !keeps_unique_indexes(c, &k->key))
-      continue;
-    if (!key_has_few_values(c, &k->key) && (!exists || passes_analysis(&x, &k->key)))
-      append_suggestion(&x, k, &t, &list);
-  }
-  BSON_APPEND_ARRAY(out, "suggestions", list.bson);
+  return n;
 }

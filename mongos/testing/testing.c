@@ -4,6 +4,8 @@
 
 #include "common/bson/doc.h"
 #include "common/query/pipeline/view_query.h"
+#include "common/service/requests/rejection.h"
+#include "common/workload/test_run.h"
 #include "mongos/testing/internal.h"
 
 enum { MAX_VIEWS = 10000 };
@@ -16,6 +18,11 @@ struct testing *testing_new(struct router *rt) {
   t->transactions = map_new();
   t->creating = map_new();
   t->spreads = map_new();
+  t->attempts = map_new();
+  t->last_changes = map_new();
+  t->sites = site_reader_new(rt);
+  const char *set_name = getenv(STAND_IN_VARIABLE);
+  if (set_name != NULL && set_name[0] != '\0') t->set_name = arena_strdup(rt->arena, set_name);
   settings_init(t);
   return t;
 }
@@ -31,6 +38,9 @@ void testing_free(struct testing *t) {
   map_free(t->transactions, observed_transaction_free);
   map_free(t->creating, free);
   map_free(t->spreads, free);
+  map_free(t->attempts, attempt_free);
+  map_free(t->last_changes, free);
+  site_reader_free(t->sites);
   buf_free(&t->shape);
   arena_free(t->settings_memory);
   free(t);
@@ -80,6 +90,14 @@ static void before_removal(struct request *r) {
   }
 }
 
+void testing_arrive(const struct request *r) {
+  struct testing *t = testing_of(r);
+  if (!t->settings.record || r->conn == NULL) return;
+  sites_read(t->sites);
+  (void)origin_of(r); // binds the line of a hook to this connection
+  if (r->autocommit_given && testing_is_application(r)) attempts_arrive(r);
+}
+
 bool testing_admit(struct request *r, struct error *err) {
   struct testing *t = testing_of(r);
   if (!t->active) return true;
@@ -103,10 +121,12 @@ static void resume_deferred(struct request *r, const char *ns, bool created) {
 void testing_finish(struct request *r, bson_t *reply, const struct error *err) {
   struct testing *t = testing_of(r);
   if (t->settings.version == 0) return; // a request may hold a claim although the settings were turned off since
+  unsigned rejections = r->conn != NULL ? rejections_take(r->op) : 0;
   if (r->command == NULL || (err != NULL && err->code == ERR_Unauthorized)) return;
   bool application = (t->settings.record || t->settings.strict) && testing_is_application(r);
   if (t->settings.record && (application || (is_command(r, "renameCollection") && is_from_application(r))))
-    recorder_record(r, reply, err);
+    recorder_record(r, reply, err, rejections);
+  if (r->conn != NULL) attempts_finish(r, err);
   if (r->command->flags & CMD_WRITE) rules_finish(r, err == NULL);
   if (r->command->flags & CMD_ENDS_TRANSACTION && r->has_lsid) transaction_note_end(r, err, resume_deferred);
   if (t->settings.strict && application && err == NULL) order_finish(r, reply);

@@ -11,6 +11,9 @@ struct resolved_view;
 // The report lists findings in this order.
 enum finding_kind {
   FINDING_REJECTED,
+  FINDING_RETRY_DIFFERS,
+  FINDING_OUTSIDE_TRANSACTION,
+  FINDING_PARALLEL_IN_TRANSACTION,
   FINDING_NOT_RETRIED,
   FINDING_DUPLICATE_ID,
   FINDING_UNIQUE_INDEX_CONFLICT,
@@ -23,6 +26,7 @@ enum finding_kind {
   FINDING_MONOTONIC_KEY,
   FINDING_LOW_CARDINALITY_KEY,
   FINDING_KINDS,
+  FINDING_SUSPECT = FINDING_KINDS, // no finding, but an operation that may explain why a test has failed
 };
 
 // The cluster's settings, as shardletConfigure and shardletLabel stored them. Any yield may replace them, so a caller
@@ -32,7 +36,8 @@ struct testing_settings {
   bool shard_all, record, strict;
   int64_t seed;
   unsigned reject;          // one bit for each enum finding_kind
-  const bson_t *shard_keys; // an array of {pattern, key}
+  const bson_t *shard_keys; // an array of {pattern, key}; the key `false` leaves a collection unsharded
+  const bson_t *test_files; // an array of patterns; empty for the default patterns
   const bson_t *chaos;      // an array of the names of the fault kinds; empty if chaos is off
   const char *label;        // "" if there is none
 };
@@ -56,9 +61,16 @@ bool testing_is_application(const struct request *r);
 // Records one occurrence of a finding for a request. `detail` is a sentence without document values, and it becomes the
 // explanation of a new finding. Does nothing if recording is off or the comment contains shardlet:allow. Never yields.
 void testing_record_finding(const struct request *r, enum finding_kind kind, const char *detail);
+// Returns a hash of the namespaces, methods, shapes and sites of the writes of the request's transaction. Returns 0 if
+// it has no writes, or if the chaos kind `retries` or recording is off. Never yields.
+uint64_t testing_transaction_shape(const struct request *r);
+// Notes that chaos has aborted the request's transaction at its commit. Call it before testing_finish(). Never yields.
+void testing_note_failed_commit(const struct request *r);
 
 // --- Hooks in the router. Each returns at once if the feature that it serves is off. ---
 
+// Notes a request before transactions_enter(), which makes it wait for the other statements of its transaction.
+void testing_arrive(const struct request *r);
 // Prepares a command after transactions_enter(). May yield and may replace r->body. Fails if the setting `reject`
 // applies to the command.
 bool testing_admit(struct request *r, struct error *err);

@@ -20,6 +20,7 @@ struct observed_transaction {
   bool rule_created;  // a rule has created a collection on its behalf
   struct names written, created, grown;
   const char *comment;
+  struct origin origin; // of the first write with another key value, or else of the last write
 };
 
 void observed_transaction_free(void *transaction) {
@@ -113,6 +114,7 @@ void transaction_note_write(const struct request *r, const struct statement *s, 
   add(x->arena, &x->written, s->ns);
   const char *comment = r->comment != NULL ? doc_str(r->comment, "comment", NULL) : NULL;
   if (x->comment == NULL && comment != NULL) x->comment = arena_strndup(x->arena, comment, label_length(comment));
+  if (!x->crosses) x->origin = origin_of(r);
   if (value == 0) {
     x->unknown_key = true;
     x->crosses |= n > 1;
@@ -166,8 +168,10 @@ static void note_crossing(const struct request *r, const struct observed_transac
   if (!crosses || !t->settings.record || request_is_exempt(r)) return;
   struct finding description = describe_crossing(r->op->arena, x, x->written.list[0]);
   struct finding *f = records_finding(t->records, &description);
-  finding_count(r, f);
-  if (f != NULL) records_add_name(t->records, &f->labels, x->comment);
+  finding_count_from(t, &x->origin, f);
+  if (f == NULL) return;
+  records_add_name(t->records, &f->app_names, app_name_of(r));
+  records_add_name(t->records, &f->labels, x->comment);
 }
 
 void transaction_note_end(struct request *r, const struct error *err,

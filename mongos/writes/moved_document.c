@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/service/requests/rejection.h"
 #include "mongos/routing/forward.h"
 #include "mongos/transactions/own_transaction.h"
 #include "mongos/writes/two_phase.h"
@@ -72,6 +73,7 @@ static bool insert(struct arrival *x, struct error *err) {
     if (!placement_get(x->r->op, rt, x->ns, false, &p, err)) return false;
     if (insert_once(x, &p, err)) return true;
     if (err->code == ERR_DuplicateKey) {
+      rejections_note(x->r->op, REJECTION_KEY_UPDATE_DUPLICATE_ID);
       (void)error_prefix(err, "Failed to update document's shard key field. There is either an orphan for this "
                               "document or _id for this collection is not globally unique. :: caused by :: During "
                               "insert stage of updating a shard key");

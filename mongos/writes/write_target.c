@@ -12,6 +12,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/service/requests/rejection.h"
 #include "mongos/writes/write_counts.h"
 
 static bool same_name(const char *a, const char *b) {
@@ -125,6 +126,7 @@ static bool target_query(struct write_targeter *t, const struct write_query *q, 
   if (!placement_targets(t->scratch, t->p, &f, &out->targets, &out->n, &exact, err)) return false;
   if (q->multi) {
     if (!q->upsert || exact) return true;
+    rejections_note(t->op, REJECTION_UPSERT_WITHOUT_KEY);
     return error_set(err, ERR_ShardKeyNotFound,
                      "Failed to target upsert by query :: could not extract exact shard key");
   }

@@ -13,6 +13,7 @@
 #include "common/node/internal.h"
 #include "common/node/plans/ownership.h"
 #include "common/query/update/outline.h"
+#include "common/service/requests/rejection.h"
 #include "common/sharding/chunk_map.h"
 #include "common/sharding/shard_key.h"
 
@@ -39,11 +40,18 @@ static enum step would_change_shard(struct batch *b, const struct update_stateme
   BSON_APPEND_DOCUMENT(extra, "preImage", before);
   BSON_APPEND_DOCUMENT(extra, "postImage", after);
   BSON_APPEND_BOOL(extra, "shouldUpsert", false);
+  rejections_note(b->r->op, REJECTION_KEY_UPDATE_IN_BATCH);
   error_set(err, ERR_WouldChangeOwningShard,
             "Document shard key value updates that cause the doc to move shards must be "
             "sent with write batch of size 1");
   error_extra(err, b->scratch, extra);
   return STEP_FAILED;
+}
+
+static bool check_no_array_in_key(struct batch *b, const struct collection *c, const bson_t *doc, struct error *err) {
+  if (shard_key_check_updated(c->shard_key, doc, err)) return true;
+  rejections_note(b->r->op, REJECTION_ARRAY_IN_KEY);
+  return false;
 }
 
 struct place {
@@ -57,7 +65,7 @@ static enum step place_update(struct batch *b, const struct update_statement *s,
   if (bson_empty(c->shard_key)) return STEP_DONE;
   if (index_fields_same(c->shard_key, before, after))
     return collection_point_of(c, b->scratch, after, &to->at, err) ? STEP_DONE : STEP_FAILED;
-  if (!shard_key_check_updated(c->shard_key, after, err)) return STEP_FAILED;
+  if (!check_no_array_in_key(b, c, after, err)) return STEP_FAILED;
   struct shard_point old;
   if (!collection_point_of(c, b->scratch, before, &old, err) ||
       !collection_point_of(c, b->scratch, after, &to->at, err)) {
@@ -66,10 +74,12 @@ static enum step place_update(struct batch *b, const struct update_statement *s,
   if (key_compare(old.key, to->at.key) == 0) return STEP_DONE;
   if (b->access->versioned) {
     if (s->multi) {
+      rejections_note(b->r->op, REJECTION_MULTI_UPDATE_OF_KEY);
       error_set(err, ERR_InvalidOptions, "Multi-update operations are not allowed when updating the shard key field.");
       return STEP_FAILED;
     }
     if (!b->retryable && (!b->transaction || b->for_client)) {
+      rejections_note(b->r->op, REJECTION_KEY_UPDATE_WITHOUT_RETRY);
       error_set(err, ERR_IllegalOperation,
                 "Must run update to shard key field in a multi-statement transaction or with "
                 "retryWrites: true.");
@@ -183,8 +193,7 @@ static enum step place_upsert(struct batch *b, const struct collection *c, const
   struct error elsewhere = {0};
   *moves = false;
   if (bson_empty(c->shard_key)) return STEP_DONE;
-  if (!shard_key_check_updated(c->shard_key, doc, err) || !collection_point_of(c, b->scratch, doc, &at, err))
-    return STEP_FAILED;
+  if (!check_no_array_in_key(b, c, doc, err) || !collection_point_of(c, b->scratch, doc, &at, err)) return STEP_FAILED;
   if (document_is_owned(b, c, doc, at, &elsewhere)) return STEP_DONE;
   *moves = b->takes_moved;
   if (*moves) return STEP_DONE;

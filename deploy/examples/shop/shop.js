@@ -54,6 +54,18 @@ export class Shop {
     await this.orders.updateOne({ _id: order._id }, { $set: { status: 'paid' } });
   }
 
+  /**
+   * Cancels an order and places another one, both or neither.
+   * @param {Order} order
+   * @param {number} cents
+   */
+  async replaceOrder({ _id, customerId, day }, cents) {
+    await this.client.withSession(session => session.withTransaction(async () => {
+      await this.orders.updateOne({ _id, customerId }, { $set: { status: 'canceled' } }, { session });
+      await this.orders.insertOne({ customerId, day, cents, status: 'open' });
+    }));
+  }
+
   /** @param {string} customerId */
   openOrders(customerId) {
     return this.orders.find({ customerId, status: 'open' }).toArray();

@@ -27,6 +27,11 @@ test('a paid order is no longer open, and counts as revenue', async () => {
   assert.equal(await shop.revenue('2026-03-14'), 12000);
 });
 
+test('a replaced order is no longer open', async () => {
+  await shop.replaceOrder(await shop.placeOrder('undecided', '2026-03-15', 1000), 1200);
+  assert.deepEqual((await shop.openOrders('undecided')).map(order => order.cents), [1200]);
+});
+
 test('the order history has the newest orders first', async () => {
   for (let day = 10; day < 22; day++) await shop.placeOrder('regular', `2026-04-${day}`, 500);
   const days = async page => (await shop.orderHistory('regular', page)).map(order => order.day.slice(-2));

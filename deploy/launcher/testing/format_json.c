@@ -66,6 +66,7 @@ static void append_findings(const struct report *r, bson_t *doc) {
   for (size_t i = 0; i < r->n_findings; i++) {
     BSON_APPEND_DOCUMENT_BEGIN(&findings, arena_printf(r->arena, "%zu", i), &one);
     (void)bson_concat(&one, r->findings[i].source);
+    BSON_APPEND_UTF8(&one, "group", r->findings[i].group);
     BSON_APPEND_BOOL(&one, "inBaseline", r->findings[i].known);
     BSON_APPEND_BOOL(&one, "fails", r->findings[i].fails);
     bson_append_document_end(&findings, &one);
@@ -83,5 +84,10 @@ void format_json(const struct report *r, struct buf *out) {
     else
       doc_append_iter(doc, NULL, &it);
   }
+  bson_t kinds;
+  BSON_APPEND_ARRAY_BEGIN(doc, "kinds", &kinds);
+  for (const struct kind *k = finding_kinds; k->name; k++)
+    BSON_APPEND_UTF8(&kinds, arena_printf(r->arena, "%td", k - finding_kinds), k->name);
+  bson_append_array_end(doc, &kinds);
   add_document(&(struct json_writer){r->arena, out, REPORT_LEVELS}, doc);
 }

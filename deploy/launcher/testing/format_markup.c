@@ -1,33 +1,18 @@
-// Writes the report as JUnit XML, Markdown and HTML.
-#include <ctype.h>
+// Writes the report as JUnit XML and Markdown.
 #include <string.h>
 
+#include "deploy/launcher/markup.h"
 #include "deploy/launcher/testing/formats.h"
 #include "deploy/launcher/text.h"
 
-// Escapes text for XML and HTML, both in content and in a quoted attribute.
+enum { URGENT_ISSUES = 8, SHOWN_SITES = 5 };
+
 static const char *xml(const struct report *r, const char *text) {
-  __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
-  for (const char *c = text_plain(r->arena, text); *c; c++) {
-    const char *entity = *c == '&' ? "&amp;" : *c == '<' ? "&lt;" : *c == '>' ? "&gt;" : *c == '"' ? "&quot;" : NULL;
-    if (entity)
-      buf_printf(&out, "%s", entity);
-    else
-      buf_add_byte(&out, (uint8_t)*c);
-  }
-  return arena_strdup(r->arena, buf_str(&out));
+  return text_html(r->arena, text);
 }
 
-static const char *status_of(const struct finding *f) {
-  return f->fails ? "fails the run" : f->known ? "in the baseline" : "";
-}
-
-static bool starts_kind(const struct report *r, const struct finding *f) {
-  return f == r->findings || strcmp(f->kind, f[-1].kind) != 0;
-}
-
-static bool ends_kind(const struct report *r, const struct finding *f) {
-  return f + 1 == r->findings + r->n_findings || starts_kind(r, f + 1);
+const char *issue_status(const struct issue *issue) {
+  return issue->fails ? "fails the run" : issue->known ? "in the baseline" : "";
 }
 
 // Returns the sentences of a list that ends with NULL as one paragraph.
@@ -37,11 +22,9 @@ static const char *paragraph(const struct report *r, const char *const *sentence
   return text;
 }
 
-// Returns the labels and application names of a finding as sentences.
-static const char *origin_of(const struct report *r, const struct finding *f) {
-  const char *labels = *f->labels ? arena_printf(r->arena, "Labels: %s.", f->labels) : "";
-  return *f->app_names ? arena_printf(r->arena, "%s%sApplications: %s.", labels, *labels ? " " : "", f->app_names)
-                       : labels;
+const char *finding_origin(struct arena *a, const struct finding *f) {
+  const char *labels = *f->labels ? arena_printf(a, "Labels: %s.", f->labels) : "";
+  return *f->app_names ? arena_printf(a, "%s%sApplications: %s.", labels, *labels ? " " : "", f->app_names) : labels;
 }
 
 // --- JUnit XML ---
@@ -53,16 +36,17 @@ static bool is_junit_failure(const struct report *r, const struct finding *f) {
 
 static void junit_add_finding(const struct report *r, struct buf *out, const struct finding *f) {
   struct arena *a = r->arena;
-  const char *name = arena_printf(a, "%s %s %s", f->kind, f->ns, f->operation);
-  const char *details =
-      xml(r, arena_printf(a, "%s %s Count: %lld. %s", f->explanation, f->remedy, (long long)f->count, origin_of(r, f)));
-  buf_printf(out, "    <testcase classname=\"shardlet.%s\" name=\"%s\">\n", xml(r, f->kind), xml(r, name));
+  const char *name = arena_printf(a, "%s %s %s", f->kind->name, f->ns, f->operation);
+  const char *sites = f->sites.n ? arena_printf(a, "Sent by %s. ", sites_text(a, &f->sites, SHOWN_SITES)) : "";
+  const char *details = xml(r, arena_printf(a, "%s %s Count: %lld. %s%s", f->explanation, f->remedy,
+                                            (long long)f->count, sites, finding_origin(a, f)));
+  buf_printf(out, "    <testcase classname=\"shardlet.%s\" name=\"%s\">\n", xml(r, f->kind->name), xml(r, name));
   if (is_junit_failure(r, f))
-    buf_printf(out, "      <failure type=\"%s\" message=\"%s\">%s</failure>\n", xml(r, f->kind), xml(r, f->explanation),
-               details);
+    buf_printf(out, "      <failure type=\"%s\" message=\"%s\">%s</failure>\n", xml(r, f->kind->name),
+               xml(r, f->explanation), details);
   else
     buf_printf(out, "      <skipped message=\"%s\"/>\n      <system-out>%s</system-out>\n",
-               f->known ? "The baseline has this finding." : "--failOn does not name this kind.", details);
+               f->known ? "The baseline has this finding." : "This kind does not fail the run.", details);
   buf_printf(out, "    </testcase>\n");
 }
 
@@ -74,8 +58,7 @@ void format_junit(const struct report *r, struct buf *out) {
   buf_printf(out, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites name=\"shardlet\" %s>\n", totals);
   buf_printf(out, "  <testsuite name=\"Sharding report\" %s skipped=\"%zu\">\n", totals, r->n_findings - failures);
   for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++) {
-    const char *summary = arena_printf(r->arena, "%s. %s%s%s", c->sharding, c->targeting, *c->targeting ? ". " : "",
-                                       paragraph(r, c->advice));
+    const char *summary = arena_printf(r->arena, "%s. %s %s", c->sharding, c->advice, paragraph(r, c->details));
     buf_printf(out, "    <testcase classname=\"shardlet.collections\" name=\"%s\">\n", xml(r, c->ns));
     buf_printf(out, "      <system-out>%s</system-out>\n    </testcase>\n", xml(r, summary));
   }
@@ -88,113 +71,59 @@ void format_junit(const struct report *r, struct buf *out) {
 
 // --- Markdown ---
 
-// Returns whether the character would start markup, an automatic link, an emoji code or a table cell. `text` is the
-// start of the string. Text never starts a line, so block markup is no concern.
-static bool is_markdown_syntax(const char *text, const char *c) {
-  bool in_word = c > text && isalnum((unsigned char)c[-1]) && isalnum((unsigned char)c[1]);
-  if (*c == '_') return !in_word;
-  if (*c == ':') return c[1] && c[1] != ' ';
-  if (*c == '.') return c - text >= 3 && !strncasecmp(c - 3, "www", 3);
-  return strchr("\\`*[]|~$@#", *c) != NULL;
-}
-
 static const char *markdown(const struct report *r, const char *text) {
-  __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
-  text = text_plain(r->arena, text);
-  for (const char *c = text; *c; c++) {
-    if (strchr("&<>", *c))
-      buf_printf(&out, "%s", xml(r, (char[]){*c, 0}));
-    else if (*c == '|')
-      buf_printf(&out, "&#124;");
-    else
-      buf_printf(&out, is_markdown_syntax(text, c) ? "\\%c" : "%c", *c);
-  }
-  return arena_strdup(r->arena, buf_str(&out));
+  return text_markdown(r->arena, text);
 }
 
-static void markdown_add_finding(const struct report *r, struct buf *out, const struct finding *f) {
-  if (starts_kind(r, f))
-    buf_printf(out,
-               "\n### %s\n\n| Collection | Operation | Count | Explanation and remedy |\n| --- | --- | ---: | --- |\n",
-               markdown(r, f->kind));
-  const char *details = arena_printf(r->arena, "%s %s %s", f->explanation, f->remedy, origin_of(r, f));
-  buf_printf(out, "| %s | %s | %lld | %s%s |\n", markdown(r, f->ns), markdown(r, f->operation), (long long)f->count,
-             *status_of(f) ? arena_printf(r->arena, "**(%s)** ", status_of(f)) : "", markdown(r, details));
+static void markdown_add_summary(const struct report *r, struct buf *out) {
+  const struct issue *urgent[URGENT_ISSUES];
+  size_t omitted, n = report_most_urgent(r, URGENT_ISSUES, urgent, &omitted);
+  buf_printf(out, "# Sharding report\n\n%s. %s %s\n", r->headline, r->verdict, r->uncounted ? r->uncounted : "");
+  if (r->chaos) buf_printf(out, "\n%s\n", markdown(r, r->chaos));
+  if (r->failure) buf_printf(out, "\n**%s**\n\n", r->failure);
+  for (const char *const *cause = r->causes; *cause; cause++) buf_printf(out, "- %s\n", markdown(r, *cause));
+  if (n) buf_printf(out, "\n## Fix first\n\n| | Problem | Source | Operation |\n| ---: | --- | --- | --- |\n");
+  for (size_t i = 0; i < n; i++)
+    buf_printf(out, "| %zu | %s | %s | %s |\n", i + 1, markdown(r, urgent[i]->first->kind->title),
+               markdown(r, sites_text(r->arena, &urgent[i]->sites, 1)), markdown(r, issue_text(r->arena, urgent[i])));
+}
+
+// Writes the issues that result from the default key, or the others.
+static void markdown_add_issues(const struct report *r, struct buf *out, bool of_probe) {
+  struct arena *a = r->arena;
+  const struct kind *kind = NULL;
+  const char *explained = "";
+  for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
+    if ((issue->of_probe && !issue->fails) != of_probe) continue;
+    if (!kind)
+      buf_printf(out, of_probe ? "\n## Findings of the default key\n\nChoose the keys of these collections before you "
+                                 "change any of this code.\n"
+                               : "\n## Findings\n");
+    if (issue->first->kind != kind) {
+      kind = issue->first->kind;
+      explained = kind->advice ? kind->advice : issue->first->remedy;
+      buf_printf(out, "\n### %s\n\n%s. %s\n\n| Operation | Source | Count | Remarks |\n| --- | --- | ---: | --- |\n",
+                 markdown(r, kind->name), markdown(r, kind->title), markdown(r, explained));
+    }
+    const struct finding *f = issue->first;
+    const char *own = kind->advice ? "" : !strcmp(f->remedy, explained) ? f->explanation : issue_advice(a, issue);
+    buf_printf(out, "| %s | %s | %lld | %s%s |\n", markdown(r, issue_text(a, issue)),
+               markdown(r, sites_text(a, &issue->sites, SHOWN_SITES)), (long long)issue->count,
+               *issue_status(issue) ? arena_printf(a, "**(%s)** ", issue_status(issue)) : "",
+               markdown(r, arena_printf(a, "%s %s", own, finding_origin(a, f))));
+  }
 }
 
 void format_markdown(const struct report *r, struct buf *out) {
-  buf_printf(out, "# Sharding report\n\n%s. %s\n", r->headline, r->verdict);
-  if (r->chaos) buf_printf(out, "\n%s\n", markdown(r, r->chaos));
+  markdown_add_summary(r, out);
   if (r->n_collections)
-    buf_printf(out, "\n## Collections\n\n| Collection | Shard key | Targeting | Advice |\n| --- | --- | --- | --- |\n");
+    buf_printf(out,
+               "\n## Collections\n\n| Collection | Shard key | Operations | Advice |\n| --- | --- | ---: | --- |\n");
   for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++)
-    buf_printf(out, "| %s | %s | %s | %s |\n", markdown(r, c->ns), markdown(r, c->sharding), c->targeting,
-               markdown(r, paragraph(r, c->advice)));
-  if (r->n_findings) buf_printf(out, "\n## Findings\n");
-  for (size_t i = 0; i < r->n_findings; i++) markdown_add_finding(r, out, &r->findings[i]);
+    buf_printf(out, "| %s | %s | %lld | %s %s |\n", markdown(r, c->ns), markdown(r, c->sharding),
+               (long long)c->operations, markdown(r, c->advice), markdown(r, paragraph(r, c->details)));
+  markdown_add_issues(r, out, false);
+  markdown_add_issues(r, out, true);
   if (r->notes[0]) buf_printf(out, "\n## Notes\n\n");
   for (const char *const *note = r->notes; *note; note++) buf_printf(out, "- Note: %s\n", markdown(r, *note));
-}
-
-// --- HTML ---
-
-static const char html_head[] =
-    "<!doctype html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\">\n"
-    "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\">\n"
-    "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; style-src 'unsafe-inline'\">\n"
-    "<title>Sharding report</title>\n<style>\n"
-    ":root { color-scheme: light dark; --line: #8884; --failing: light-dark(#b3261e, #ff8a80); }\n"
-    "body { font: 15px/1.5 system-ui, sans-serif; max-width: 75rem; margin: 2rem auto; padding: 0 1rem; }\n"
-    "table { border-collapse: collapse; width: 100%; table-layout: fixed; }\n"
-    "th, td { border-bottom: 1px solid var(--line); padding: .4rem .6rem; text-align: left; vertical-align: top; }\n"
-    "td, li { overflow-wrap: anywhere; unicode-bidi: isolate; }\n"
-    "td p { margin: 0 0 .2rem; }\n"
-    "code { font: 13px ui-monospace, monospace; }\n"
-    "summary { cursor: pointer; font-weight: 600; font-size: 1.1rem; margin: 1.2rem 0 .4rem; }\n"
-    ".count { width: 4rem; text-align: right; } .wide { width: 42%; }\n"
-    ".failing { color: var(--failing); font-weight: 600; } .origin, .known { opacity: .7; }\n"
-    "</style>\n</head>\n<body>\n<h1>Sharding report</h1>\n";
-
-static void html_add_collections(const struct report *r, struct buf *out) {
-  if (!r->n_collections) return;
-  buf_printf(out, "<h2>Collections</h2>\n<table>\n<tr><th>Collection</th><th>Shard key</th><th>Targeting</th>"
-                  "<th>Advice</th></tr>\n");
-  for (const struct collection_summary *c = r->collections; c < r->collections + r->n_collections; c++)
-    buf_printf(out, "<tr><td><code>%s</code></td><td>%s</td><td>%s</td><td>%s</td></tr>\n", xml(r, c->ns),
-               xml(r, c->sharding), c->targeting, xml(r, paragraph(r, c->advice)));
-  buf_printf(out, "</table>\n");
-}
-
-static void html_add_finding(const struct report *r, struct buf *out, const struct finding *f) {
-  if (starts_kind(r, f))
-    buf_printf(out,
-               "<details open><summary>%s</summary>\n<table>\n<tr><th>Collection</th><th>Operation</th>"
-               "<th class=\"count\">Count</th><th class=\"wide\">Explanation and remedy</th></tr>\n",
-               xml(r, f->kind));
-  buf_printf(out, "<tr><td><code>%s</code>", xml(r, f->ns));
-  if (*status_of(f)) buf_printf(out, "<p class=\"%s\">%s</p>", f->fails ? "failing" : "known", status_of(f));
-  buf_printf(out, "</td><td><code>%s</code></td><td class=\"count\">%s</td>", xml(r, f->operation),
-             text_count(r->arena, f->count, NULL));
-  buf_printf(out, "<td><p>%s</p><p>%s</p><p class=\"origin\">%s</p></td></tr>\n", xml(r, f->explanation),
-             xml(r, f->remedy), xml(r, origin_of(r, f)));
-  if (ends_kind(r, f)) buf_printf(out, "</table>\n</details>\n");
-}
-
-static void html_add_list(const struct report *r, struct buf *out, const char *heading, const char *const *items) {
-  if (!*items) return;
-  buf_printf(out, "<h2>%s</h2>\n<ul>\n", heading);
-  for (; *items; items++) buf_printf(out, "<li>%s</li>\n", xml(r, *items));
-  buf_printf(out, "</ul>\n");
-}
-
-void format_html(const struct report *r, struct buf *out) {
-  buf_printf(out, "%s<p>%s. <span%s>%s</span></p>\n", html_head, r->headline, r->n_failing ? " class=\"failing\"" : "",
-             xml(r, r->verdict));
-  if (r->chaos) buf_printf(out, "<p>%s</p>\n", xml(r, r->chaos));
-  html_add_collections(r, out);
-  if (r->n_findings) buf_printf(out, "<h2>Findings</h2>\n");
-  for (size_t i = 0; i < r->n_findings; i++) html_add_finding(r, out, &r->findings[i]);
-  html_add_list(r, out, "Notes", r->notes);
-  html_add_list(r, out, "Injected faults", r->events);
-  buf_printf(out, "</body>\n</html>\n");
 }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 
 #include "common/bson/doc.h"
+#include "deploy/launcher/testing/reading.h"
 #include "deploy/launcher/text.h"
 
 static const char introduction[] = "# Shard keys for 'shardlet test --config FILE'. The first matching rule applies.\n"
@@ -89,7 +90,9 @@ static void add_rule(struct buf *out, const char *pattern, const bson_t *key) {
   __attribute__((cleanup(buf_cleanup))) struct buf name = {0};
   bson_iter_t it;
   text_add_quoted(&name, pattern);
-  buf_printf(out, name.len > MAX_SIMPLE_KEY ? "  ? %s\n  : {" : "  %s: {", buf_str(&name));
+  buf_printf(out, name.len > MAX_SIMPLE_KEY ? "  ? %s\n  : " : "  %s: ", buf_str(&name));
+  buf_printf(out, key ? "{" : "false\n");
+  if (!key) return;
   (void)bson_iter_init(&it, key);
   for (const char *separator = ""; bson_iter_next(&it); separator = ", ") {
     buf_clear(&name);
@@ -100,26 +103,41 @@ static void add_rule(struct buf *out, const char *pattern, const bson_t *key) {
   buf_printf(out, "}\n");
 }
 
-static int by_pattern(const void *left, const void *right) {
-  return strcmp(((const struct shard_rule *)left)->pattern, ((const struct shard_rule *)right)->pattern);
+static bool is_exact(const struct shard_rule *rule) {
+  return !strchr(rule->pattern, '*');
 }
 
-// The new rules name single collections, so they come before the existing patterns.
+// A longer pattern comes first, because *.files also matches the collections of *.fs.files.
+static int specific_first(const void *left, const void *right) {
+  const struct shard_rule *x = left, *y = right;
+  if (is_exact(x) != is_exact(y)) return is_exact(x) ? -1 : 1;
+  if (!is_exact(x) && strlen(x->pattern) != strlen(y->pattern)) return strlen(x->pattern) > strlen(y->pattern) ? -1 : 1;
+  return strcmp(x->pattern, y->pattern);
+}
+
+// The comments precede the rules, so that the next update of the file replaces them. The new rules name single
+// collections, so they come before the existing patterns.
 static void add_rules(struct arena *a, struct buf *out, const struct collection_summary *collections, size_t n,
                       const struct shard_rules *existing) {
-  struct shard_rule *rules = arena_zalloc(a, n * sizeof *rules);
+  struct shard_rule *rules = arena_zalloc(a, (n + existing->n) * sizeof *rules);
+  struct map *written = map_in_arena(a);
   size_t n_rules = 0;
-  for (size_t i = 0; i < n; i++) {
-    if (collections[i].best_key && rules_pattern_is_valid(collections[i].ns))
-      rules[n_rules++] = (struct shard_rule){collections[i].ns, collections[i].best_key};
+  buf_printf(out, "shardKeys:\n");
+  for (const struct collection_summary *c = collections; c < collections + n; c++) {
+    const char *pattern = c->pattern ? c->pattern : c->ns;
+    if (c->evidence) buf_printf(out, "  # %s\n", text_plain(a, arena_printf(a, "%s: %s", pattern, c->evidence)));
+    if ((c->best_key || c->keep_unsharded) && rules_pattern_is_valid(pattern) && !map_puts(written, pattern, written))
+      rules[n_rules++] = (struct shard_rule){pattern, c->best_key};
   }
-  qsort(rules, n_rules, sizeof *rules, by_pattern);
-  buf_printf(out, n_rules || existing->n ? "shardKeys:\n" : "shardKeys: {}\n");
-  for (size_t i = 0; i < n_rules; i++) add_rule(out, rules[i].pattern, rules[i].key);
+  for (size_t i = 0; i < existing->n && is_exact(&existing->all[i]); i++) {
+    if (!map_puts(written, existing->all[i].pattern, written)) rules[n_rules++] = existing->all[i];
+  }
+  qsort(rules, n_rules, sizeof *rules, specific_first);
   for (size_t i = 0; i < existing->n; i++) {
-    const struct shard_rule *rule = &existing->all[i];
-    if (!bsearch(rule, rules, n_rules, sizeof *rules, by_pattern)) add_rule(out, rule->pattern, rule->key);
+    if (!map_gets(written, existing->all[i].pattern)) rules[n_rules++] = existing->all[i];
   }
+  for (size_t i = 0; i < n_rules; i++) add_rule(out, rules[i].pattern, rules[i].key);
+  if (!n_rules) buf_printf(out, "  {}\n");
 }
 
 bool keys_file_format(struct arena *a, const struct output_file *file, const struct collection_summary *collections,

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -13,7 +14,8 @@
 static void (*const formatters[])(const struct report *r, struct buf *out) = {[FORMAT_JSON] = format_json,
                                                                               [FORMAT_JUNIT] = format_junit,
                                                                               [FORMAT_MARKDOWN] = format_markdown,
-                                                                              [FORMAT_HTML] = format_html};
+                                                                              [FORMAT_HTML] = format_html,
+                                                                              [FORMAT_SARIF] = format_sarif};
 
 static bool write_whole(const char *path, const char *mode, const struct buf *text) {
   FILE *out = fopen(path, mode);
@@ -80,6 +82,11 @@ int publish_report(struct arena *a, const bson_t *reply, const struct report_set
   (void)fputs(buf_str(&text), as_error ? stderr : stdout);
   (void)fflush(stdout);
   bool written = write_files(&r, printing == PRINT_TEXT);
+  const char *in_actions = getenv("GITHUB_ACTIONS");
+  buf_clear(&text);
+  if (in_actions && !strcmp(in_actions, "true") && printing != PRINT_FAILURE) format_annotations(&r, &text);
+  if (printing != PRINT_FAILURE) format_failure(&r, &text);
+  (void)fputs(buf_str(&text), printing == PRINT_TEXT ? stdout : stderr);
   (void)fflush(stdout);
   return !written || r.n_failing;
 }

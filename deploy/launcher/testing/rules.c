@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/sharding/shard_key.h"
+#include "common/workload/key_traits.h"
 
 bool rules_option_is(const char *name) {
   return !strcmp(name, "shardKeys") || !strcmp(name, "shardKey");
@@ -22,6 +23,7 @@ static const char *pattern_problem(const char *pattern) {
   if (!bson_utf8_validate(pattern, strlen(pattern), false)) return "it is not valid UTF-8";
   if (pattern[db_len] ? !db_len || !pattern[db_len + 1] : !strchr(pattern, '*'))
     return "write DATABASE.COLLECTION, for example shop.orders, shop.* or *.orders";
+  if (strstr(pattern, "${")) return "variables are not replaced. For any database, write a pattern such as *.orders";
   if (strcspn(pattern, "/\\ \"$") < db_len) return "a database name cannot contain a space or any of / \\ \" $";
   if (strchr(pattern, '$')) return "a collection name cannot contain $";
   if (!strncmp(pattern, "admin.", 6) || !strncmp(pattern, "config.", 7) || !strncmp(pattern, "local.", 6))
@@ -67,7 +69,8 @@ static bool read_key(const struct yaml_text *y, const yaml_node_t *node, bson_t 
   struct error why;
   const char *place = node ? yaml_text_place(y, node) : y->name;
   if (!node || node->type != YAML_MAPPING_NODE)
-    return error_set(err, ERR_BadValue, "%s: expected a shard key such as {customerId: 1} or {_id: \"hashed\"}.",
+    return error_set(err, ERR_BadValue,
+                     "%s: expected a shard key such as {customerId: 1} or {_id: \"hashed\"}, or false for no key.",
                      place);
   for (const yaml_node_pair_t *p = node->data.mapping.pairs.start; p < node->data.mapping.pairs.top; p++) {
     if (!add_key_field(y, p, key, err)) return false;
@@ -80,7 +83,11 @@ static bool add_rule(struct shard_rules *rules, const char *pattern, const char 
   const char *problem = pattern_problem(pattern);
   bson_t *key = arena_bson(y->arena);
   if (problem) return error_set(err, ERR_BadValue, "%s: '%s' is not a valid pattern: %s.", place, pattern, problem);
-  if (!read_key(y, key_node, key, err)) return false;
+  const char *word = key_node ? yaml_text_scalar(key_node) : NULL;
+  if (word && !strcasecmp(word, "false"))
+    key = NULL;
+  else if (!read_key(y, key_node, key, err))
+    return false;
   for (size_t i = 0; !rules->allows_alternatives && i < rules->n; i++) {
     if (strcmp(rules->all[i].pattern, pattern) != 0) continue;
     return i < rules->source_start ||
@@ -100,6 +107,25 @@ bool rules_add_text(struct arena *a, struct shard_rules *rules, const char *text
     return error_set(err, ERR_BadValue, "%s: expected PATTERN=KEY, for example 'shop.orders={customerId: 1}'.", y.name);
   return yaml_text_parse(&y, equals + 1, strlen(equals + 1), err) &&
          add_rule(rules, trimmed(a, text, (size_t)(equals - text), " "), y.name, &y, y.root, err);
+}
+
+bool rules_add_unsharded(struct arena *a, struct shard_rules *rules, const char *pattern, const char *place,
+                         struct error *err) {
+  const char *problem = pattern_problem(pattern);
+  size_t at = 0;
+  if (problem) return error_set(err, ERR_BadValue, "%s: '%s' is not a valid pattern: %s.", place, pattern, problem);
+  while (at < rules->n && !namespace_matches(rules->all[at].pattern, pattern)) at++;
+  rules->all = arena_grow(a, rules->all, rules->n, &rules->cap, sizeof *rules->all);
+  memmove(rules->all + at + 1, rules->all + at, (rules->n++ - at) * sizeof *rules->all);
+  rules->all[at] = (struct shard_rule){pattern, NULL};
+  return true;
+}
+
+bool rules_have_key(const struct shard_rules *rules) {
+  for (size_t i = 0; i < rules->n; i++) {
+    if (rules->all[i].key) return true;
+  }
+  return false;
 }
 
 static bool add_mapping_or_string(struct shard_rules *rules, const struct yaml_text *y, const yaml_node_t *node,

@@ -6,7 +6,7 @@
 
 struct shard_rule {
   const char *pattern; // "shop.*"
-  const bson_t *key;
+  const bson_t *key;   // NULL leaves the collections unsharded
 };
 
 struct shard_rules {      // all zero when empty
@@ -22,6 +22,10 @@ struct shard_rules {      // all zero when empty
 bool rules_add_text(struct arena *a, struct shard_rules *rules, const char *text, const char *place, struct error *err);
 // Adds the rules of a mapping from patterns to keys, of a string in the form above, or of a list of either.
 bool rules_add_yaml(struct shard_rules *rules, const struct yaml_text *y, const yaml_node_t *node, struct error *err);
+// Adds a rule without a key, as an exception to the first rule that covers its pattern, or else as the last rule.
+bool rules_add_unsharded(struct arena *a, struct shard_rules *rules, const char *pattern, const char *place,
+                         struct error *err);
+bool rules_have_key(const struct shard_rules *rules);
 bool rules_pattern_is_valid(const char *pattern);
 // Returns whether an option of a configuration file holds rules.
 bool rules_option_is(const char *name);

@@ -8,22 +8,10 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "deploy/launcher/testing/kinds.h"
 
 enum { RANDOM_SEEDS = 999999, FAILOVER_MEMBERS = 3 };
 
-static const char *const finding_kinds[] = {"rejected",
-                                            "not-retried",
-                                            "duplicate-id",
-                                            "unstable-paging",
-                                            "shard-key-update",
-                                            "unique-index-conflict",
-                                            "not-shardable",
-                                            "broadcast-write",
-                                            "cross-shard-transaction",
-                                            "broadcast-read",
-                                            "monotonic-key",
-                                            "low-cardinality-key",
-                                            NULL};
 // The router can recognize these kinds while an operation can still be failed.
 static const char *const rejectable_kinds[] = {
     "broadcast-read",  "broadcast-write",       "cross-shard-transaction", "shard-key-update",
@@ -98,55 +86,23 @@ static bool read_format(const struct setting *s, enum report_format *format, str
     const char *extension;
     enum report_format format;
   } formats[] = {{".json", FORMAT_JSON},         {".xml", FORMAT_JUNIT}, {".md", FORMAT_MARKDOWN},
-                 {".markdown", FORMAT_MARKDOWN}, {".html", FORMAT_HTML}, {".htm", FORMAT_HTML}};
+                 {".markdown", FORMAT_MARKDOWN}, {".html", FORMAT_HTML}, {".htm", FORMAT_HTML},
+                 {".sarif", FORMAT_SARIF}};
   const char *extension = strrchr(s->text, '.');
   for (size_t i = 0; extension && i < sizeof formats / sizeof *formats; i++) {
     *format = formats[i].format;
     if (!strcasecmp(extension, formats[i].extension)) return true;
   }
-  return error_set(err, ERR_BadValue, "%s: the name '%s' must end with .json, .xml, .md or .html.", s->place, s->text);
+  return error_set(err, ERR_BadValue, "%s: the name '%s' must end with .json, .xml, .md, .html or .sarif.", s->place,
+                   s->text);
 }
 
-// libbson would read a shape such as {"$regex": "?"} as Extended JSON, so dollar signs are replaced before parsing.
-static const char *without_dollars(struct arena *a, const char *text) {
-  char *copy = arena_strdup(a, text);
-  for (char *c = copy; (c = strchr(c, '$'));) *c = '_';
-  return copy;
-}
-
-static void free_baseline(void *baseline) {
-  map_free(baseline, NULL);
-}
-
-static bool not_a_report(const struct setting *s, const char *why, struct error *err) {
-  return error_set(err, ERR_BadValue, "%s: %s is not a JSON report of shardlet: %s.", s->place, s->text, why);
-}
-
-static bool read_baseline(struct arena *a, const struct setting *s, struct map **ids, struct error *err) {
-  size_t len;
-  bson_error_t bad;
-  bson_t findings, finding;
-  bson_iter_t it;
-  const char *text = file_contents(a, s->text, &len);
-  if (!text) return error_set(err, ERR_BadValue, "%s: cannot read %s: %s.", s->place, s->text, strerror(errno));
-  if (strlen(text) != len) return not_a_report(s, "it is not UTF-8 text", err);
-  if (!strncmp(text, "\xef\xbb\xbf", 3)) text += 3; // a byte order mark
-  if (text[strspn(text, " \t\r\n")] != '{') return not_a_report(s, "it does not start with {", err);
-  bson_t *parsed = bson_new_from_json((const uint8_t *)without_dollars(a, text), -1, &bad);
-  if (!parsed) return not_a_report(s, bad.message, err);
-  const bson_t *report = doc_copy(a, parsed);
-  bson_destroy(parsed);
-  if (!doc_doc(report, "findings", &findings) || !bson_iter_init(&it, &findings))
-    return not_a_report(s, "it has no findings array", err);
-  *ids = map_new();
-  arena_on_free(a, free_baseline, *ids);
-  while (bson_iter_next(&it)) {
-    iter_doc(&finding, &it);
-    const char *id = doc_str(&finding, "id", NULL);
-    if (!id) return not_a_report(s, "a finding has no id", err);
-    (void)map_puts(*ids, id, *ids);
-  }
-  return true;
+static const char *const *names_of_kinds(struct arena *a) {
+  size_t n = 0;
+  while (finding_kinds[n].name) n++;
+  const char **names = arena_zalloc(a, (n + 1) * sizeof *names);
+  while (n--) names[n] = finding_kinds[n].name;
+  return names;
 }
 
 bool report_settings_read(const struct command_line *line, struct report_settings *r, struct error *err) {
@@ -161,17 +117,13 @@ bool report_settings_read(const struct command_line *line, struct report_setting
   while ((s = command_line_next(line, "saveKeys", s)))
     if (!read_output(a, s, &r->keys, err)) return false;
   while ((s = command_line_next(line, "baseline", s)))
-    if (!read_baseline(a, s, &r->baseline, err)) return false;
-  r->fail_on = read_kinds(line, "failOn", finding_kinds, err);
+    if (!(r->baseline = baseline_read(a, s, err))) return false;
+  r->fail_on = read_kinds(line, "failOn", names_of_kinds(a), err);
   return r->fail_on != NULL;
 }
 
 bool report_settings_fails_on(const struct report_settings *s, const char *kind) {
   return contains(s->fail_on, kind);
-}
-
-bool report_settings_knows(struct arena *a, const struct report_settings *s, const char *id) {
-  return s->baseline && map_gets(s->baseline, without_dollars(a, id));
 }
 
 // --- the router's settings ---
@@ -189,10 +141,25 @@ static void append_rules(struct arena *a, bson_t *command, const struct shard_ru
   for (size_t i = 0; i < rules->n; i++) {
     BSON_APPEND_DOCUMENT_BEGIN(&array, arena_printf(a, "%zu", i), &rule);
     BSON_APPEND_UTF8(&rule, "pattern", rules->all[i].pattern);
-    BSON_APPEND_DOCUMENT(&rule, "key", rules->all[i].key);
+    if (rules->all[i].key)
+      BSON_APPEND_DOCUMENT(&rule, "key", rules->all[i].key);
+    else
+      BSON_APPEND_BOOL(&rule, "key", false);
     bson_append_document_end(&array, &rule);
   }
   bson_append_array_end(command, &array);
+}
+
+// Expands the first pair of braces, as a shell does: *.{js,ts} stands for *.js and *.ts.
+static void append_globs(struct arena *a, bson_t *array, const char *glob) {
+  enum { MAX_GLOBS = 1000 };
+  const char *close = strchr(glob, '}'), *open = close ? memrchr(glob, '{', (size_t)(close - glob)) : NULL;
+  if (!open) BSON_APPEND_UTF8(array, arena_printf(a, "%u", bson_count_keys(array)), glob);
+  for (const char *start = open; start && start < close && bson_count_keys(array) < MAX_GLOBS;) {
+    int len = (int)strcspn(++start, ",}");
+    append_globs(a, array, arena_printf(a, "%.*s%.*s%s", (int)(open - glob), glob, len, start, close + 1));
+    start += len;
+  }
 }
 
 static bool wants_recording(const struct command_line *line) {
@@ -228,8 +195,13 @@ bool configure_command_read(struct command_line *line, const bson_t **command, s
   const struct options *o = line->options;
   const char *const *faults = read_kinds(line, "chaos", fault_kinds, err);
   const char *const *rejected = faults ? read_kinds(line, "reject", rejectable_kinds, err) : NULL;
+  bson_t *test_files = arena_bson(a);
   *command = NULL;
   if (!rejected || !check_failovers(line, err)) return false;
+  for (const struct setting *s = NULL; (s = command_line_next(line, "unsharded", s));)
+    if (!rules_add_unsharded(a, &line->rules, s->text, s->place, err)) return false;
+  for (const struct setting *s = NULL; (s = command_line_next(line, "testFiles", s));)
+    append_globs(a, test_files, s->text);
   if (!wants_configuration(line)) return true;
   command_line_default(line, "seed", faults[0] ? arena_printf(a, "%d", (int)(random_u64() % RANDOM_SEEDS) + 1) : "1");
   bson_t *body = arena_bson(a);
@@ -241,6 +213,7 @@ bool configure_command_read(struct command_line *line, const bson_t **command, s
   BSON_APPEND_BOOL(body, "strict", options_has(o, "strict"));
   BSON_APPEND_INT64(body, "seed", options_int(o, "seed", 1));
   append_list(a, body, "chaos", faults);
+  BSON_APPEND_ARRAY(body, "testFiles", test_files);
   *command = body;
   return true;
 }

@@ -3,9 +3,9 @@
 #define SHARDLET_LAUNCHER_TEST_SETTINGS_H
 
 #include "common/base/map.h"
-#include "deploy/launcher/command_line.h"
+#include "deploy/launcher/testing/baseline.h"
 
-enum report_format { FORMAT_JSON, FORMAT_JUNIT, FORMAT_MARKDOWN, FORMAT_HTML };
+enum report_format { FORMAT_JSON, FORMAT_JUNIT, FORMAT_MARKDOWN, FORMAT_HTML, FORMAT_SARIF };
 
 // Paths are absolute, because the launcher changes its working directory.
 struct output_file {
@@ -17,14 +17,14 @@ struct report_settings {
   bool wanted; // whether any report option was given
   struct output_file *files;
   size_t n_files;
-  struct output_file keys;    // for --saveKeys; path is NULL without that option
-  const char *const *fail_on; // kinds of findings; ends with NULL
-  struct map *baseline;       // the ids of the known findings; NULL without --baseline
+  struct output_file keys;         // for --saveKeys; path is NULL without that option
+  const char *const *fail_on;      // kinds of findings; ends with NULL
+  const struct baseline *baseline; // NULL without --baseline
+  int exit_code;                   // of the command of `shardlet test`
 };
 
 bool report_settings_read(const struct command_line *line, struct report_settings *s, struct error *err);
 bool report_settings_fails_on(const struct report_settings *s, const char *kind);
-bool report_settings_knows(struct arena *a, const struct report_settings *s, const char *id);
 
 // Builds the router's shardletConfigure command. Sets *command to NULL if no option asks for one. Sets the default
 // seed in `line`.

@@ -6,7 +6,7 @@ import { Cluster } from '../../../deploy/npm/index.mjs';
 import { expectExit, read, shardlet, until, work, write } from './program.mjs';
 
 const hostile = '<img src=x>&amp;|*a*[b](c)`d`"e": #f\x1b[2J\u009b\x7f\u202e\n';
-const collection = `o${hostile}`, field = `f${hostile}`;
+const collection = `o${hostile}`, field = `f${hostile}Id`;
 const config = write('options.yaml', `# the size
 shards: 1
 shardKeys:
@@ -28,7 +28,7 @@ after(() => client.close());
 
 await cluster.label(hostile);
 await db.collection(collection).insertOne({ [field]: 'private' });
-for (let i = 0; i < 5; i++) await db.collection(collection).updateOne({ [field]: 'private' }, { $set: { i } });
+for (let i = 0; i < 10; i++) await db.collection(collection).updateOne({ [field]: 'private' }, { $set: { i } });
 await expectExit(0, ['label', ...selected]);
 await db.collection('orders').insertOne({ customerId: 1 });
 await db.collection('orders').findOne({ note: { $regex: 'private', $options: 'i' }, at: { $type: 'date' } });
@@ -47,13 +47,13 @@ test('the options of all sources are combined', async () => {
 });
 
 test('names and labels remain plain text in every format', async () => {
-  const files = ['r.json', 'r.xml', 'r.md', 'r.html'];
+  const files = ['r.json', 'r.xml', 'r.md', 'r.html', 'r.sarif'];
   assertPlain(await expectExit(1, ['report', ...selected, '--failOn', 'broadcast-write', ...files.flatMap(file => ['--report', file])]));
   for (const file of files) assertPlain(read(file));
 
   const finding = JSON.parse(read('r.json')).findings.find(f => f.kind === 'broadcast-write');
-  assert.deepEqual([finding.ns, finding.shape, finding.labels, finding.count], [`shop.${collection}`, { [field]: '?' }, [hostile], 5]);
-  for (const file of files.slice(1)) {
+  assert.deepEqual([finding.ns, finding.shape, finding.labels, finding.count], [`shop.${collection}`, { [field]: '?' }, [hostile], 10]);
+  for (const file of files.slice(1, -1)) {
     assert.doesNotMatch(read(file), /<img/);
     assert.match(read(file), /&lt;img src=x&gt;&amp;amp;/);
   }

@@ -137,11 +137,11 @@ test('shardAll gives way to unique indexes, caps and $out, and an explicit key d
   assert.deepEqual(await keyOf('obstacles.keyed'), { tenant: 1 });
   assert.deepEqual((await report()).findings.map(f => `${f.kind} ${f.ns}`).sort(), [
     'not-shardable obstacles.log', 'not-shardable obstacles.summary', 'rejected obstacles.keyed',
-    'unique-index-conflict obstacles.fs.chunks', 'unique-index-conflict obstacles.keyed', 'unique-index-conflict obstacles.users']);
+    'unique-index-conflict obstacles.keyed', 'unique-index-conflict obstacles.users']);
   const entry = await collectionReport('obstacles.users');
   assert.equal(entry.key, null);
   assert.match(entry.reason, /unique index \{email: 1\}/);
-  assert.deepEqual(entry.suggestions.map(s => s.key), [{ email: 1 }]);
+  assert.deepEqual(entry.suggestions.map(s => [s.key, s.supported]), [[{ email: 1 }, false]]);
 });
 
 test("the application's index on the fields of the key replaces the rule's index", async () => {

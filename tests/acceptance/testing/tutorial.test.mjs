@@ -16,17 +16,14 @@ function applyDiff(block) {
   write('shop.js', parts.join(side('+')));
 }
 
-// Under chaos, the number of lost replies depends on timing.
-const comparable = line => (line.startsWith('not-retried') ? line.replace(/(once|\d+ times)$/, '') : line);
-
 let exitCode = 0;
 async function runCommand(step) {
   const [command, ...shown] = step.trimEnd().split('\n');
   const { code, stdout, stderr } = await start('sh', ['-c', `(exit ${exitCode}); ${command}`], { env }).done;
-  const printed = stdout.split('\n').map(comparable);
+  const printed = stdout.split('\n');
   let position = 0;
   for (const line of shown.filter(text => text !== '...')) {
-    position = printed.indexOf(comparable(line), position) + 1;
+    position = printed.indexOf(line, position) + 1;
     assert.ok(position, `'${command}' did not print:\n${line}\n\n${stdout}${stderr}${command.startsWith('echo') ? read('last.out') : ''}`);
   }
   exitCode = code;

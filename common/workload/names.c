@@ -1,0 +1,96 @@
+#include "common/workload/names.h"
+
+#include <ctype.h>
+#include <stdbool.h>
+#include <string.h>
+
+enum { GENERATED_DIGITS = 6, GENERATED_LENGTH = 8, UNPRONOUNCEABLE = 4, MAX_WORD = 32 };
+
+// --- generated names ---
+
+static bool is_generated_word(const char *word, size_t len) {
+  size_t digits = 0, hexadecimal = 0, changes = 0;
+  for (size_t i = 0; i < len; i++) {
+    digits += isdigit((unsigned char)word[i]) != 0;
+    hexadecimal += isxdigit((unsigned char)word[i]) != 0;
+    changes += i > 0 && !isdigit((unsigned char)word[i]) != !isdigit((unsigned char)word[i - 1]);
+  }
+  return digits >= GENERATED_DIGITS || (len >= GENERATED_LENGTH && (hexadecimal == len || changes >= 3));
+}
+
+const char *collection_name_pattern(struct arena *a, const char *name) {
+  for (const char *word = name; *word != '\0';) {
+    size_t len = 0, letters = 0;
+    while (isalnum((unsigned char)word[len])) len++;
+    while (isalpha((unsigned char)word[letters])) letters++;
+    if (is_generated_word(word, len)) {
+      bool is_suffix = len - letters >= GENERATED_LENGTH + 2 && letters + strspn(word + letters, "0123456789") == len;
+      return arena_printf(a, "%.*s*", (int)((size_t)(word - name) + (is_suffix ? letters : 0)), name);
+    }
+    word += len > 0 ? len : 1;
+  }
+  return name;
+}
+
+// A pattern that is too wide does little harm, so any digit counts, such as that of a worker's number.
+static bool database_may_be_generated(const char *name, size_t len) {
+  size_t consonants = 0;
+  for (size_t i = 0; i < len; i++) {
+    unsigned char c = (unsigned char)name[i];
+    consonants = isalpha(c) && strchr("aeiou", tolower(c)) == NULL ? consonants + 1 : 0;
+    if (isdigit(c) || consonants == UNPRONOUNCEABLE) return true;
+  }
+  return false;
+}
+
+const char *namespace_pattern(struct arena *a, const char *ns) {
+  size_t len = strcspn(ns, ".");
+  if (ns[len] == '\0') return ns;
+  const char *database = database_may_be_generated(ns, len) ? "*" : arena_strndup(a, ns, len);
+  return arena_printf(a, "%s.%s", database, collection_name_pattern(a, ns + len + 1));
+}
+
+// --- roles of fields ---
+
+static const struct {
+  enum field_role role;
+  const char *words;
+} vocabulary[] = {
+    {ROLE_OWNER, " account author client company customer merchant org organisation organization owner project shop "
+                 "team tenant user workspace "},
+    {ROLE_IDENTIFIER, " guid id oid uid uuid "},
+    {ROLE_CATEGORY,
+     " action active archived category class country currency deleted disabled enabled event flag gender "
+     "kind lang language level locale locked method mode phase priority region result role severity "
+     "source stage state status t type v version visibility "},
+    {ROLE_TEXT, " body comment content description label message name note subject summary text title topic "},
+    {ROLE_TIME, " at created date day expires modified month on time timestamp updated year "},
+};
+
+// Removes the last word from the first *len bytes of a name in camelCase or snake_case, and returns the word's role.
+static enum field_role take_last_word(const char *name, size_t *len) {
+  while (*len > 0 && !isalpha((unsigned char)name[*len - 1])) --*len;
+  size_t end = *len, n = 0;
+  while (*len > 0 && isalpha((unsigned char)name[*len - 1])) {
+    --*len;
+    if (*len > 0 && isupper((unsigned char)name[*len]) && islower((unsigned char)name[*len - 1])) break;
+  }
+  char word[MAX_WORD + 3] = " ";
+  for (; *len + n < end && n < MAX_WORD; n++) word[n + 1] = (char)tolower((unsigned char)name[*len + n]);
+  word[n + 1] = ' ';
+  for (size_t i = 0; i < sizeof vocabulary / sizeof *vocabulary; i++) {
+    if (strstr(vocabulary[i].words, word) != NULL) return vocabulary[i].role;
+  }
+  return ROLE_UNKNOWN;
+}
+
+enum field_role field_role_of(const char *path) {
+  size_t len = strlen(path);
+  enum field_role last = take_last_word(path, &len), before = take_last_word(path, &len);
+  if (last == ROLE_IDENTIFIER) {
+    bool is_entity = strcasestr(path, "event") != NULL || strcasestr(path, "source") != NULL;
+    return before == ROLE_OWNER || (before == ROLE_CATEGORY && !is_entity) ? before : ROLE_IDENTIFIER;
+  }
+  if (last == ROLE_TEXT && before == ROLE_OWNER && strcasestr(path, "name") != NULL) return ROLE_IDENTIFIER;
+  return last;
+}

@@ -1,0 +1,25 @@
+// Judges the names of databases, collections and fields. These functions are pure.
+#ifndef SHARDLET_WORKLOAD_NAMES_H
+#define SHARDLET_WORKLOAD_NAMES_H
+
+#include "common/base/arena.h"
+
+// Returns a collection's name. If a part looks like a time or a random id, "*" replaces that part and the rest.
+const char *collection_name_pattern(struct arena *a, const char *name);
+// Returns a rule's pattern that also matches the namespace in the next run of a test suite. The database is "*" if its
+// name may have been generated.
+const char *namespace_pattern(struct arena *a, const char *ns);
+
+enum field_role {
+  ROLE_UNKNOWN,
+  ROLE_OWNER,      // tenant, userId
+  ROLE_IDENTIFIER, // orderId, uuid
+  ROLE_CATEGORY,   // status, eventType, isActive
+  ROLE_TEXT,       // title, name
+  ROLE_TIME,       // createdAt, day
+};
+
+// Guesses the role of a field from the English words in the last part of its path.
+enum field_role field_role_of(const char *path);
+
+#endif

@@ -1,0 +1,11 @@
+// Sets up the environment in which the command of `shardlet test` reports its source lines.
+#ifndef SHARDLET_LAUNCHER_HOOKS_H
+#define SHARDLET_LAUNCHER_HOOKS_H
+
+#include "common/base/error.h"
+
+// Writes the hooks for Node.js and Python into the run's directory, and names them in the environment of this process.
+// Returns false and sets errno if a file cannot be written.
+bool hooks_install(struct arena *a, const char *run);
+
+#endif

@@ -1,0 +1,94 @@
+// Observes the modules that Node.js, Jest and Vitest compile. Their loaders share nothing but the module `vm`.
+'use strict';
+const Module = require('node:module');
+const vm = require('node:vm');
+
+const DEPENDENCIES = '/node_modules/';
+
+/** @type {Map<string, (exports: any) => void>} */
+const observers = new Map();
+/** @type {Map<string, {code: string, lineOffset: number}>} the code that runs under the name of a file, after any transformation */
+const compiled = new Map();
+
+/**
+ * Calls a function with the exports of a package's file, each time that the file has been evaluated.
+ * @param {Record<string, (exports: any) => void>} files by their paths below node_modules
+ */
+function onLoad(files) {
+  for (const [file, observer] of Object.entries(files)) observers.set(file, observer);
+}
+
+/**
+ * Remembers the code of an application's file, and returns the observer of a package's file.
+ * @param {unknown} code
+ * @param {any} options the options of `vm`, or a file name
+ */
+function noteCode(code, options) {
+  const file = typeof options === 'string' ? options : options?.filename;
+  if (typeof file !== 'string' || typeof code !== 'string') return undefined;
+  const start = file.lastIndexOf(DEPENDENCIES);
+  if (start >= 0) return observers.get(file.slice(start + DEPENDENCIES.length));
+  compiled.set(file, { code, lineOffset: options.lineOffset ?? 0 });
+  return undefined;
+}
+
+/**
+ * @param {((exports: any) => void) | undefined} observer
+ * @param {any} module
+ */
+function notify(observer, module) {
+  try {
+    observer?.(module.exports);
+  } catch { /* The commands of an unknown version of a package have no sites. */ }
+}
+
+/**
+ * Wraps the function into which Jest compiles a module. Its first parameter is the module.
+ * @param {Function} body
+ * @param {(exports: any) => void} observer
+ */
+const observed = (body, observer) => /** @this {any} */ function (/** @type {any[]} */ ...args) {
+  const result = Reflect.apply(body, this, args);
+  notify(observer, args[0]);
+  return result;
+};
+
+const prototype = /** @type {any} */ (Module.prototype), { _compile } = prototype;
+prototype._compile = function (/** @type {any[]} */ ...args) {
+  const observer = noteCode(args[0], args[1]), result = Reflect.apply(_compile, this, args);
+  notify(observer, this);
+  return result;
+};
+
+vm.compileFunction = new Proxy(vm.compileFunction, {
+  apply(target, receiver, args) {
+    const observer = noteCode(args[0], args[2]), body = Reflect.apply(target, receiver, args);
+    return observer ? observed(body, observer) : body;
+  },
+});
+
+vm.runInThisContext = new Proxy(vm.runInThisContext, {
+  apply(target, receiver, args) {
+    noteCode(args[0], args[1]);
+    return Reflect.apply(target, receiver, args);
+  },
+});
+
+// Before version 30, Jest evaluates a script whose value is an object that holds the module's function.
+vm.Script = new Proxy(vm.Script, {
+  construct(target, args, newTarget) {
+    const observer = noteCode(args[0], args[1]), script = Reflect.construct(target, args, newTarget);
+    const key = 'Object.<anonymous>', { runInContext } = script;
+    if (!observer) return script;
+    script.runInContext = (/** @type {any[]} */ ...context) => {
+      const value = Reflect.apply(runInContext, script, context);
+      if (typeof value?.[key] === 'function') value[key] = observed(value[key], observer);
+      return value;
+    };
+    return script;
+  },
+});
+
+Module.syncBuiltinESMExports();
+
+module.exports = { compiled, onLoad };

@@ -1,0 +1,321 @@
+// Reports the source line of each MongoDB command to the router. `shardlet test` preloads this file through NODE_OPTIONS.
+// README.md in this folder describes the design. The hook changes no command, and it ignores its own errors.
+'use strict';
+const { AsyncLocalStorage } = require('node:async_hooks');
+const fs = require('node:fs');
+const net = require('node:net');
+const path = require('node:path');
+const { onLoad } = require('./loading.cjs');
+const { locate } = require('./positions.cjs');
+
+/** @typedef {import('./positions.cjs').Position} Position */
+/** @typedef {(...args: any[]) => any} Method */
+/**
+ * One call of a method of the driver or of Mongoose.
+ * @typedef {object} Call
+ * @property {Position | undefined} site
+ * @property {boolean} inCallback whether the call was made inside the callback of a transaction
+ * @property {any} [session] the session in its options
+ * @property {number} [after] the number of messages that the process had sent before the call
+ */
+
+const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16;
+const IN_CALLBACK = 1, CONCURRENT = 2; // the flags of a line; see mongos/testing/sites.h
+const NEAR_FRAMES = 3, ALL_FRAMES = 80;
+const DRIVER_FILE = /^node:|[\\/]node_modules[\\/](mongodb|mongoose|mquery|kareem)[\\/]/;
+
+/** @type {AsyncLocalStorage<Call | undefined>} */
+const current = new AsyncLocalStorage();
+/** @type {WeakMap<object, Call>} the call that created a cursor or a Mongoose query, which is sent later */
+const creators = new WeakMap();
+/** @type {WeakMap<object, {call: Call, message: number, transaction: string, fd: number}>} the last message of a session */
+const lastSent = new WeakMap();
+/** @type {Set<any>} the sessions whose transaction callbacks are running */
+const transacting = new Set();
+let messages = 0, driverIsWrapped = false, poolLosesContext = false;
+
+// --- stacks ---
+
+/**
+ * Returns the frames of the callers of a running function.
+ * @param {Function} callee
+ * @param {number} limit
+ * @returns {NodeJS.CallSite[]}
+ */
+function callersOf(callee, limit) {
+  const { prepareStackTrace, stackTraceLimit } = Error, holder = { stack: [] };
+  try {
+    Error.prepareStackTrace = (_, frames) => frames;
+    Error.stackTraceLimit = limit;
+    Error.captureStackTrace(holder, callee);
+    return holder.stack;
+  } finally {
+    Error.prepareStackTrace = prepareStackTrace;
+    Error.stackTraceLimit = stackTraceLimit;
+  }
+}
+
+/** @param {NodeJS.CallSite} frame */
+const isOwn = frame => frame.getFileName() === __filename;
+/** @param {NodeJS.CallSite} frame */
+const isTransactionCallback = frame => isOwn(frame) && /^(run|await)Callback$/.test(frame.getFunctionName() ?? '');
+
+/**
+ * Finds the application's innermost frame. If the driver or Mongoose has made the call on behalf of an outer call, the
+ * site is that of the outer call. Most calls are decided by their nearest frames, which are much cheaper to capture.
+ * @param {Function} wrapper
+ * @param {string} name the name of the called method
+ * @param {number} limit
+ * @returns {Call}
+ */
+function findCall(wrapper, name, limit = transacting.size ? ALL_FRAMES : NEAR_FRAMES) {
+  const frames = callersOf(wrapper, limit), outer = current.getStore();
+  for (const [i, frame] of frames.entries()) {
+    if (outer && (frame.isAsync() || isOwn(frame))) return { ...outer };
+    const site = isOwn(frame) ? undefined : locate(frame, i === 0 && !frame.isAsync() ? name : '');
+    if (site) return { site, inCallback: frames.some(isTransactionCallback) };
+  }
+  const complete = limit === ALL_FRAMES || frames.length < limit;
+  if (outer && (complete || frames.every(frame => DRIVER_FILE.test(frame.getFileName() ?? 'node:')))) return { ...outer };
+  return complete ? { site: undefined, inCallback: false } : findCall(wrapper, name, ALL_FRAMES);
+}
+
+// --- the methods of the driver and of Mongoose ---
+
+/**
+ * Replaces a method with the result of `wrap`, if the object has that method.
+ * @param {any} object
+ * @param {string | symbol} name
+ * @param {(original: Method) => Method} wrap
+ */
+function replace(object, name, wrap) {
+  const property = object && Object.getOwnPropertyDescriptor(object, name), original = property?.value;
+  if (typeof original !== 'function' || !property.writable) return;
+  object[name] = Object.defineProperties(wrap(original), {
+    name: { value: original.name }, length: { value: original.length },
+  });
+}
+
+/**
+ * Adds what only the driver's own methods know. A write through another client cannot join the transaction.
+ * @param {Call} call
+ * @param {any} receiver
+ * @param {any[]} args
+ */
+function describeDriverCall(call, receiver, args) {
+  const client = receiver?.client ?? receiver?.s?.db?.s?.client;
+  call.session = receiver?.cursorSession ?? args.findLast(arg => arg?.session?.inTransaction)?.session;
+  call.after = messages;
+  call.inCallback &&= [...transacting].some(session => !client || !session.client || session.client === client);
+}
+
+/**
+ * Makes methods run in the context of their call.
+ * @param {any} object
+ * @param {string} names separated by spaces
+ * @param {{lazy?: boolean, driver?: boolean}} options `lazy` means that the methods return a cursor or a query
+ */
+function track(object, names, { lazy = false, driver = false } = {}) {
+  for (const name of names.split(/\s+/)) {
+    replace(object, name, original => /** @this {any} */ function tracked(...args) {
+      /** @type {Call | undefined} */
+      let call;
+      try {
+        const creator = creators.get(this);
+        call = creator?.site ? { ...creator } : findCall(tracked, name);
+        if (driver) describeDriverCall(call, this, args);
+      } catch { /* The command then has no site. */ }
+      const result = current.run(call, Reflect.apply, original, this, args);
+      if (lazy && call && typeof result === 'object' && result && !creators.has(result)) creators.set(result, call);
+      return result;
+    });
+  }
+}
+
+/**
+ * Before version 6, the driver queues callbacks, and would run them in the context of another operation.
+ * @param {any} object
+ * @param {string} name
+ */
+function keepContext(object, name) {
+  replace(object, name, original => /** @this {any} */ function (...args) {
+    const call = current.getStore(), callback = args.at(-1);
+    if (typeof callback === 'function') args[args.length - 1] = (/** @type {any[]} */ ...results) => current.run(call, callback, ...results);
+    return Reflect.apply(original, this, args);
+  });
+}
+
+/** @param {Method} original the driver's withTransaction */
+function watchTransaction(original) {
+  /**
+   * Its frame marks the stacks of the callback after the first `await`.
+   * @param {any} session
+   * @param {PromiseLike<unknown>} result
+   * @param {boolean} isRetry
+   * @param {unknown} before the last message of the session before the callback
+   */
+  async function awaitCallback(session, result, isRetry, before) {
+    try {
+      const value = await result;
+      if (isRetry && lastSent.get(session) === before) reportEmptyRetry(session);
+      return value;
+    } finally {
+      transacting.delete(session);
+    }
+  }
+  return /** @this {any} */ function (/** @type {Method} */ callback, /** @type {any[]} */ ...rest) {
+    const session = this;
+    let attempts = 0;
+    /** @this {any} */
+    function runCallback(/** @type {any[]} */ ...args) {
+      const before = lastSent.get(session);
+      let result;
+      transacting.add(session);
+      try {
+        result = current.run(undefined, Reflect.apply, callback, this, args);
+      } finally {
+        if (typeof result?.then !== 'function') transacting.delete(session);
+      }
+      return transacting.has(session) ? awaitCallback(session, result, attempts++ > 0, before) : result;
+    }
+    return original.call(session, typeof callback === 'function' ? runCallback : callback, ...rest);
+  };
+}
+
+const QUERIES = `find findOne findById findOneAndUpdate findByIdAndUpdate findOneAndReplace findOneAndDelete findByIdAndDelete
+  findOneAndRemove findByIdAndRemove count countDocuments distinct exists where update updateOne updateMany replaceOne remove
+  deleteOne deleteMany`;
+const CURSOR_READS = 'toArray next tryNext hasNext forEach each count _read';
+/** @param {any} exports @param {string} name */
+const prototypeOf = (exports, name) => (exports[name] ?? exports).prototype;
+
+onLoad({
+  'mongodb/lib/collection.js'(exports) {
+    const prototype = prototypeOf(exports, 'Collection');
+    track(prototype, `findOne findOneAndUpdate findOneAndReplace findOneAndDelete findAndModify count countDocuments distinct
+      insert insertOne insertMany update updateOne updateMany replaceOne remove deleteOne deleteMany bulkWrite mapReduce rename
+      createIndex createIndexes ensureIndex dropIndex dropIndexes indexes indexExists indexInformation stats`, { driver: true });
+    track(prototype, 'find aggregate listIndexes', { driver: true, lazy: true });
+    driverIsWrapped = true;
+  },
+  'mongodb/lib/db.js': exports => track(prototypeOf(exports, 'Db'), 'command createCollection createIndex renameCollection', { driver: true }),
+  'mongodb/lib/mongo_client.js': exports => track(prototypeOf(exports, 'MongoClient'), 'bulkWrite', { driver: true }),
+  'mongodb/lib/bulk/common.js': exports => track(exports.BulkOperationBase?.prototype, 'execute', { driver: true }),
+  'mongodb/lib/cursor/abstract_cursor.js': exports => track(exports.AbstractCursor.prototype, CURSOR_READS, { driver: true }),
+  'mongodb/lib/cursor/find_cursor.js': exports => track(exports.FindCursor.prototype, 'count', { driver: true }),
+  'mongodb/lib/cursor.js': exports => track(exports.prototype, CURSOR_READS, { driver: true }),
+  'mongodb/lib/sessions.js': exports => replace(exports.ClientSession.prototype, 'withTransaction', watchTransaction),
+  'mongodb/lib/core/sessions.js': exports => replace(exports.ClientSession.prototype, 'withTransaction', watchTransaction),
+  'mongodb/lib/cmap/connection_pool.js': exports => keepContext(exports.ConnectionPool.prototype, 'checkOut'),
+  'mongodb/lib/sdam/topology.js': exports => keepContext(exports.Topology.prototype, 'selectServer'),
+  'mongodb/lib/core/sdam/topology.js': exports => keepContext(exports.Topology.prototype, 'selectServer'),
+  // The legacy topology of version 3 writes the messages of all operations from one loop.
+  'mongodb/lib/core/connection/pool.js': exports => replace(exports.prototype, 'write', original => /** @this {any} */ function (...args) {
+    poolLosesContext = true;
+    return Reflect.apply(original, this, args);
+  }),
+  'mongoose/lib/model.js'(Model) {
+    track(Model, `${QUERIES} aggregate`, { lazy: true });
+    track(Model, 'create insertOne insertMany bulkWrite bulkSave populate init syncIndexes createIndexes ensureIndexes');
+    track(Model.prototype, 'save $save remove');
+    track(Model.prototype, 'deleteOne', { lazy: true });
+  },
+  'mongoose/lib/document.js'(Document) {
+    track(Document.prototype, 'populate execPopulate');
+    track(Document.prototype, 'update updateOne replaceOne', { lazy: true });
+  },
+  'mongoose/lib/query.js': Query => track(Query.prototype, 'exec cursor'),
+  'mongoose/lib/aggregate.js': Aggregate => track(Aggregate.prototype, 'exec cursor'),
+});
+
+// --- sockets ---
+
+/** @type {WeakMap<net.Socket, number>} the file of the router to which a socket is connected, or -1 */
+const socketFiles = new WeakMap();
+/** @type {Map<number | undefined, number>} */
+const portFiles = new Map();
+
+/**
+ * Returns the descriptor of a router's file. Only a router of this run has created one.
+ * @param {net.Socket} socket
+ */
+function fileOf(socket) {
+  let fd = socketFiles.get(socket) ?? portFiles.get(socket.remotePort);
+  try {
+    fd ??= fs.openSync(path.join(__dirname, `${socket.remotePort}.sites`), fs.constants.O_WRONLY | fs.constants.O_APPEND);
+    portFiles.set(socket.remotePort, fd);
+  } catch {
+    fd = -1;
+  }
+  socketFiles.set(socket, fd);
+  return fd;
+}
+
+const { writeSync } = fs; // tests may replace it
+
+/**
+ * Reports a retried transaction without statements, of which the driver tells the server nothing.
+ * @param {any} session
+ */
+function reportEmptyRetry(session) {
+  try {
+    writeSync(lastSent.get(session)?.fd ?? -1, `retry ${Buffer.from(session.id.id.buffer).toString('hex')}\n`);
+  } catch { /* The finding is then missing. */ }
+}
+
+/**
+ * Returns whether a call was made before an earlier call of the same transaction had sent its message.
+ * @param {Call} call
+ * @param {number} fd
+ */
+function isConcurrent(call, fd) {
+  if (!call.session?.inTransaction()) return false;
+  const last = lastSent.get(call.session), transaction = String(call.session.serverSession?.txnNumber);
+  lastSent.set(call.session, { call, message: messages, transaction, fd });
+  return last?.transaction === transaction && last.call !== call && (call.after ?? Infinity) < last.message;
+}
+
+/**
+ * Takes the site from the asynchronous stack, for a driver that is part of a bundle. Without a source map, the driver's
+ * frames cannot be told from the application's, so the innermost frame must be in a dependency.
+ * @param {Function} write
+ * @returns {Call | undefined}
+ */
+function findBundledCall(write) {
+  const frames = callersOf(write, ALL_FRAMES), frame = frames.find(each => locate(each, ''));
+  if (!frame?.isAsync()) return undefined;
+  return { site: locate(frame, ''), inCallback: frames.some(each => each.getFunctionName() === 'withTransaction') };
+}
+
+/**
+ * @param {net.Socket} socket
+ * @param {unknown} data
+ * @param {Function} write
+ */
+function reportMessage(socket, data, write) {
+  if (!Buffer.isBuffer(data) || data.length < HEADER_BYTES || poolLosesContext) return;
+  const opcode = data.readInt32LE(12), fd = opcode === OP_MSG || opcode === OP_COMPRESSED ? fileOf(socket) : -1;
+  if (fd < 0) return;
+  const call = driverIsWrapped ? current.getStore() : findBundledCall(write);
+  messages++;
+  const flags = call ? (call.inCallback ? IN_CALLBACK : 0) | (isConcurrent(call, fd) ? CONCURRENT : 0) : 0;
+  if (call?.site) writeSync(fd, `${socket.localPort} ${data.readInt32LE(4)} ${flags} ${call.site.line} ${call.site.file}\n`);
+}
+
+const inherited = net.Socket.prototype.write;
+net.Socket.prototype.write = /** @this {net.Socket} */ function write(/** @type {any[]} */ ...args) {
+  try {
+    reportMessage(this, args[0], write);
+  } catch { /* The command then has no site. */ }
+  return Reflect.apply(inherited, this, args);
+};
+
+/**
+ * A socket must not keep the context of the operation that opened it, because its events continue other operations.
+ * @param {Method} original
+ */
+const withoutContext = original => /** @this {any} */ function (/** @type {any[]} */ ...args) {
+  return current.getStore() ? current.run(undefined, Reflect.apply, original, this, args) : Reflect.apply(original, this, args);
+};
+replace(net, 'createConnection', withoutContext);
+onLoad({ 'mongodb/lib/cmap/connect.js': () => replace(require('node:tls'), 'connect', withoutContext) });

@@ -1,0 +1,23 @@
+// The kinds of finding, and the identity of a finding in a baseline.
+#ifndef SHARDLET_LAUNCHER_KINDS_H
+#define SHARDLET_LAUNCHER_KINDS_H
+
+#include "common/base/error.h"
+
+struct kind {
+  const char *name, *title;
+  const char *advice; // NULL if each finding needs its own explanation and remedy
+  bool depends_on_key;
+  bool in_first_baselines; // baselines without the field `kinds` could contain it
+};
+
+extern const struct kind finding_kinds[]; // ends with an entry whose name is NULL
+
+// Returns a kind with only a name and a title if a newer router has reported it.
+const struct kind *kind_named(struct arena *a, const char *name);
+
+// Returns an id that a finding of the JSON report shares with the variants of its query. It does not depend on the
+// database, on the generated part of a collection's name, or on the sites. Baselines are compared by this id.
+const char *finding_group(struct arena *a, const bson_t *finding);
+
+#endif

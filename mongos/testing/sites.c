@@ -1,0 +1,233 @@
+#include "mongos/testing/sites.h"
+
+#include <fcntl.h>
+#include <fnmatch.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/bson/doc.h"
+#include "common/workload/test_run.h"
+#include "mongos/testing/internal.h"
+
+enum { IN_CALLBACK = 1, CONCURRENT = 2 };
+enum { REMEMBERED_MESSAGES = 16384, MAX_FILES = 20000, MAX_PATH_BYTES = 512, MAX_PARTS = 64, READ_BYTES = 16384 };
+
+struct source_file {
+  int64_t version; // of the settings by which `is_test` was decided
+  bool is_test;
+  char path[];
+};
+
+struct sent_message {
+  uint64_t key;
+  uint64_t connection; // 0 until the message has arrived. A later connection may have the same port and request id.
+  struct source_file *file;
+  int32_t line, flags;
+};
+
+struct site_reader {
+  struct router *rt;
+  int fd;                        // -1 outside of `shardlet test`
+  struct buf unread;             // an incomplete line
+  struct map *files;             // path -> struct source_file
+  struct map *by_key;            // key -> an element of `messages`
+  struct sent_message *messages; // a ring
+  size_t n_messages;
+};
+
+struct site_reader *site_reader_new(struct router *rt) {
+  struct site_reader *s = object_new(sizeof *s);
+  const char *run = getenv(RUN_VARIABLE);
+  *s = (struct site_reader){.rt = rt, .fd = -1, .files = map_new(), .by_key = map_new()};
+  if (run == NULL) return s;
+  const char *path = arena_printf(rt->arena, "%s/%s.sites", run, strrchr(rt->host_port, ':') + 1);
+  (void)mkdir(run, 0700);
+  s->fd = open(path, O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  s->messages = object_new(REMEMBERED_MESSAGES * sizeof *s->messages);
+  return s;
+}
+
+void site_reader_free(struct site_reader *s) {
+  if (s->fd >= 0) (void)close(s->fd);
+  buf_free(&s->unread);
+  map_free(s->files, free);
+  map_free(s->by_key, NULL);
+  free(s->messages);
+  free(s);
+}
+
+// --- test files ---
+
+static size_t split_path(char *path, const char *parts[MAX_PARTS]) {
+  size_t n = 0;
+  for (char *rest, *part = strtok_r(path, "/", &rest); part != NULL && n < MAX_PARTS;
+       part = strtok_r(NULL, "/", &rest)) {
+    if (strcmp(part, ".") != 0) parts[n++] = part;
+  }
+  return n;
+}
+
+// As in .gitignore, a pattern without a slash applies at every level, and a directory stands for all files below it.
+static bool glob_matches(const char *pattern, const char *const *parts, size_t n_parts) {
+  char copy[MAX_PATH_BYTES + sizeof "**/"];
+  const char *globs[MAX_PARTS], *slash = strchr(pattern, '/');
+  (void)snprintf(copy, sizeof copy, "%s%s", slash == NULL || slash[1] == '\0' ? "**/" : "", pattern);
+  size_t n_globs = split_path(copy, globs), glob = 0, part = 0, after_stars = 0, resume = 0;
+  while (glob < n_globs) {
+    if (strcmp(globs[glob], "**") == 0) {
+      after_stars = ++glob;
+      resume = part;
+    } else if (part < n_parts && fnmatch(globs[glob], parts[part], 0) == 0) {
+      glob++;
+      part++;
+    } else if (after_stars > 0 && resume < n_parts) {
+      glob = after_stars;
+      part = ++resume;
+    } else {
+      return false;
+    }
+  }
+  return n_globs > 0;
+}
+
+static bool is_test_file(const char *path, const bson_t *patterns) {
+  static const char *const defaults[] = {
+      "test",     "tests",       "__tests__",    "__mocks__",      "spec",         "e2e",
+      "test.*",   "tests.*",     "test[-_]*.*",  "*[-_.]test.*",   "*[-_.]spec.*", "*Test.*",
+      "*Tests.*", "conftest.py", "jest.setup.*", "vitest.setup.*", "setupTests.*"};
+  char copy[MAX_PATH_BYTES + 1];
+  const char *parts[MAX_PARTS];
+  bson_iter_t it;
+  (void)snprintf(copy, sizeof copy, "%s", path);
+  size_t n = split_path(copy, parts);
+  for (size_t i = 0; bson_empty(patterns) && i < sizeof defaults / sizeof *defaults; i++) {
+    if (glob_matches(defaults[i], parts, n)) return true;
+  }
+  for (bson_iter_init(&it, patterns); bson_iter_next(&it);) {
+    if (BSON_ITER_HOLDS_UTF8(&it) && glob_matches(bson_iter_utf8(&it, NULL), parts, n)) return true;
+  }
+  return false;
+}
+
+// Returns NULL if the path is not acceptable or if there are too many files.
+static struct source_file *file_named(struct site_reader *s, const char *path, size_t len) {
+  struct source_file *f = map_get(s->files, path, len);
+  if (f != NULL || len == 0 || len > MAX_PATH_BYTES || map_count(s->files) == MAX_FILES) return f;
+  if (!bson_utf8_validate(path, len, false)) return NULL;
+  f = object_new(sizeof *f + len + 1);
+  memcpy(f->path, path, len);
+  f->version = -1;
+  map_put(s->files, path, len, f);
+  return f;
+}
+
+// --- the hooks' lines ---
+
+static uint64_t key_of(long client_port, long request_id) {
+  return (uint64_t)client_port << 32 | (uint32_t)request_id;
+}
+
+static void read_retry(struct site_reader *s, const char *hexadecimal) {
+  uint8_t lsid[16];
+  if (strspn(hexadecimal, "0123456789abcdef") != 2 * sizeof lsid) return;
+  for (size_t i = 0; i < sizeof lsid; i++)
+    lsid[i] = (uint8_t)strtol((char[]){hexadecimal[2 * i], hexadecimal[2 * i + 1], '\0'}, NULL, 16);
+  attempts_note_empty_retry(s->rt->testing, lsid);
+}
+
+static void read_message(struct site_reader *s, char *line) {
+  enum { PORT, ID, FLAGS, LINE, NUMBERS };
+  long numbers[NUMBERS];
+  for (size_t i = 0; i < NUMBERS; i++) {
+    numbers[i] = strtol(line, &line, 10);
+    if (*line++ != ' ') return;
+  }
+  struct sent_message *m = &s->messages[s->n_messages++ % REMEMBERED_MESSAGES];
+  if (map_get(s->by_key, &m->key, sizeof m->key) == m) map_remove(s->by_key, &m->key, sizeof m->key);
+  *m = (struct sent_message){.key = key_of(numbers[PORT], numbers[ID]),
+                             .file = file_named(s, line, strlen(line)),
+                             .line = numbers[LINE] > 0 && numbers[LINE] <= INT32_MAX ? (int32_t)numbers[LINE] : 0,
+                             .flags = (int32_t)numbers[FLAGS]};
+  map_put(s->by_key, &m->key, sizeof m->key, m);
+}
+
+void sites_read(struct site_reader *s) {
+  static const char retry[] = "retry ";
+  for (ssize_t n = READ_BYTES; s->fd >= 0 && n == READ_BYTES;) {
+    n = read(s->fd, buf_reserve(&s->unread, READ_BYTES), READ_BYTES);
+    if (n <= 0) return;
+    char *line = (char *)s->unread.data, *end = line + s->unread.len + n;
+    for (char *newline; (newline = memchr(line, '\n', (size_t)(end - line))) != NULL; line = newline + 1) {
+      *newline = '\0';
+      if (strncmp(line, retry, strlen(retry)) == 0)
+        read_retry(s, line + strlen(retry));
+      else
+        read_message(s, line);
+    }
+    s->unread.len = end - line < READ_BYTES ? (size_t)(end - line) : 0;
+    memmove(s->unread.data, line, s->unread.len);
+  }
+}
+
+static const struct sent_message *message_of(struct site_reader *s, const struct request *r) {
+  const char *port = s->n_messages > 0 && r->conn != NULL ? strrchr(connection_remote(r->conn), ':') : NULL;
+  if (port == NULL) return NULL;
+  const uint64_t keys[] = {key_of(strtol(port + 1, NULL, 10), r->message->request_id),
+                           key_of(0, r->message->request_id)};
+  for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
+    struct sent_message *m = map_get(s->by_key, &keys[i], sizeof *keys);
+    if (m != NULL && m->connection == 0) m->connection = connection_id(r->conn);
+    if (m != NULL && m->connection == connection_id(r->conn)) return m;
+  }
+  return NULL;
+}
+
+// --- comments ---
+
+// The extension tells a position from a host and its port.
+static bool has_source_extension(const char *word, size_t len) {
+  static const char known[] =
+      " c cc cjs clj cpp cs cts cxx dart erl ex exs fs go groovy h hpp hs java js jsx kt lua ml "
+      "mjs mts php pl pm py r rb rs scala sh swift ts tsx vb zig ";
+  char extension[16];
+  const char *dot = memrchr(word, '.', len);
+  if (dot == NULL || dot == word || (size_t)(word + len - dot) > sizeof extension - 2) return false;
+  (void)snprintf(extension, sizeof extension, " %.*s ", (int)(word + len - dot - 1), dot + 1);
+  return strstr(known, extension) != NULL;
+}
+
+// Finds the first word of the form FILE:LINE.
+static struct source_file *file_in_comment(struct site_reader *s, const char *comment, int32_t *line) {
+  static const char separators[] = " \t\r\n,;()";
+  for (const char *word = comment; *word != '\0' && word - comment < MAX_PATH_BYTES; word += strspn(word, separators)) {
+    size_t len = strcspn(word, separators), path_len = strcspn(word, ":");
+    size_t digits = path_len < len ? strspn(word + path_len + 1, "0123456789") : 0;
+    if (digits > 0 && digits < 8 && has_source_extension(word, path_len)) {
+      *line = (int32_t)strtol(word + path_len + 1, NULL, 10);
+      return file_named(s, word, path_len);
+    }
+    word += len;
+  }
+  return NULL;
+}
+
+struct origin origin_of(const struct request *r) {
+  const struct testing *t = testing_of(r);
+  const struct sent_message *m = message_of(t->sites, r);
+  struct origin o = {.in_callback = m != NULL && m->flags & IN_CALLBACK,
+                     .concurrent = m != NULL && m->flags & CONCURRENT};
+  struct source_file *f =
+      r->comment != NULL ? file_in_comment(t->sites, doc_str(r->comment, "comment", ""), &o.line) : NULL;
+  if (f == NULL && m != NULL) {
+    f = m->file;
+    o.line = m->line;
+  }
+  if (f == NULL) return (struct origin){.in_callback = o.in_callback, .concurrent = o.concurrent};
+  if (f->version != t->settings.version) f->is_test = is_test_file(f->path, t->settings.test_files);
+  f->version = t->settings.version;
+  o.file = f->path;
+  o.is_test = f->is_test;
+  return o;
+}

@@ -1,0 +1,13 @@
+// Lets a router stand in for a member of a replica set, for suites that start their own servers. `shardlet test` turns
+// this on through STAND_IN_VARIABLE. No function here yields.
+#ifndef SHARDLET_MONGOS_TESTING_STAND_IN_H
+#define SHARDLET_MONGOS_TESTING_STAND_IN_H
+
+#include "mongos/router.h"
+
+// Appends the fields of hello that describe the server's role. Returns false if the router is to appear as a router.
+bool stand_in_describe(struct router *rt, const char *primary_field, bson_t *reply);
+// Answers the commands with which a tool sets up and stops a replica set. Returns false for any other message.
+bool stand_in_answer(struct router *rt, const struct message *m, bson_t *reply);
+
+#endif

@@ -1,0 +1,194 @@
+// The advice on shard keys, the short report, saved keys and baselines.
+import assert from 'node:assert/strict';
+import { after, beforeEach, test } from 'node:test';
+import { GridFSBucket, MongoClient } from 'mongodb';
+import { once } from 'node:events';
+import { Cluster } from '../../../deploy/npm/index.mjs';
+import { expectExit, read, write } from './program.mjs';
+
+const cluster = await Cluster.start({ shardAll: true });
+const client = new MongoClient(cluster.uri), admin = client.db('admin');
+after(async () => {
+  await client.close();
+  await cluster.stop();
+});
+
+const range = n => [...Array(n).keys()];
+const configure = settings => admin.command({ shardletConfigure: 1, ...settings });
+const rules = keys => configure({ shardKeys: Object.entries(keys).map(([pattern, key]) => ({ pattern, key })) });
+const at = place => ({ comment: place });
+
+/** Returns the report in JSON, the terminal's text, and the rules and comments of --saveKeys. */
+async function report(exitCode = 0, words = [], env = {}) {
+  write('keys.yaml', '');
+  const text = await expectExit(exitCode, ['report', '--data', cluster.data, '--report', 'r.json', '--saveKeys', 'keys.yaml', ...words], env);
+  const json = JSON.parse(read('r.json')), lines = read('keys.yaml').split('\n').map(line => line.trim());
+  const collection = ns => json.collections.find(c => c.ns === ns);
+  return { ...json, text, collection, saved: lines.filter(line => line.startsWith('"')), comments: lines.filter(line => line.startsWith('#')).join('\n') };
+}
+
+beforeEach(async () => {
+  await configure({ shardKeys: [], testFiles: [], strict: false });
+  await admin.command({ shardletReport: 1, clear: true });
+});
+
+test('weak evidence gives no advice and no rule', async () => {
+  const db = client.db('weak');
+  await db.collection('users').createIndex({ email: 1 }, { unique: true });
+  await db.createCollection('log', { capped: true, size: 4096 });
+  for (const name of ['users', 'single', 'lists', 'jobs', 'log']) await db.collection(name).insertOne({ _id: 1, email: 'a', status: 'a', kind: 'a', type: 'a' });
+  await db.collection('users').findOne({ email: 'a' });
+  await db.collection('single').findOne({ status: 'a' });
+  await db.collection('lists').findOne({ kind: { $in: ['a', 'b'] } });
+  for (const n of range(12)) {
+    for (const name of ['users', 'log']) await db.collection(name).findOne({ _id: n });
+    await db.collection('jobs').findOne({ type: 'a' }, at(`src/jobs.go:${n + 1}`));
+  }
+  const r = await report();
+  assert.deepEqual(r.collections.flatMap(c => c.suggestions).filter(s => s.supported), []);
+  assert.deepEqual(r.saved, []);
+  assert.doesNotMatch(r.text, /would target/);
+  assert.deepEqual(['log', 'lists'].map(name => r.collection(`weak.${name}`).suggestions), [[], []]);
+  assert.match(r.text, /weak\.users +Leave it unsharded/);
+  assert.match(r.text, /weak\.log +Leave it unsharded, because it is capped/);
+  assert.match(r.comments, /weak\.single: \{status: 1\} .* only 1 operation uses it/);
+  assert.match(r.comments, /weak\.jobs: .* looks like a status or a type/);
+});
+
+test('a chosen key is kept although it has few values or only its prefix is used', async () => {
+  await rules({ 'chosen.few': { owner: 'hashed' }, 'chosen.prefix': { owner: 1, _id: 1 } });
+  const db = client.db('chosen');
+  for (const name of ['few', 'prefix']) await db.collection(name).insertMany(range(120).map(n => ({ owner: n % 3, title: `t${n}` })));
+  for (const n of range(12)) {
+    await db.collection('few').findOne({ owner: n % 3, title: `t${n}` });
+    await db.collection('prefix').findOne(n % 3 ? { owner: 1 } : { owner: 1, title: 't1' });
+  }
+  const r = await report();
+  assert.deepEqual([r.findings, r.collections.flatMap(c => c.suggestions)], [[], []]);
+  assert.match(r.notes.join(), /chosen\.few has at most 10 values/);
+  assert.match(r.text, /\{owner: 1, _id: 1\} targets 100% of 12 operations/);
+});
+
+test('the owner beats free text, and the operations of tests do not count', async () => {
+  const db = client.db('app'), events = db.collection('events');
+  await events.insertMany(range(120).map(n => ({ user: n % 4, summary: `text ${n}` })));
+  for (const n of range(12)) {
+    await events.findOne(n ? { user: 1, summary: 'a' } : { summary: 'a' }, at(`src/events.go:${n ? 5 : 9}`));
+    await events.findOne({ other: n }, at('src/events_test.go:7'));
+    await events.findOne({ nightly: n }, at('shardlet:allow'));
+    await events.deleteMany({});
+  }
+  let r = await report();
+  const [best] = r.collection('app.events').suggestions;
+  assert.deepEqual([best.key, best.supported, best.targetedShare], [{ user: 1 }, true, 0.917]);
+  assert.deepEqual(r.findings.flatMap(f => f.sites), [{ file: 'src/events.go', line: 5, count: 11 }, { file: 'src/events.go', line: 9, count: 1 }]);
+  assert.match(r.text, /1 place would still query every shard: src\/events\.go:9\n[^]*Not counted: 24 operations/);
+  assert.doesNotMatch(r.text, /Fix first/);
+  assert.deepEqual(r.saved, ['"app.events": {"user": 1}']);
+
+  await configure({ testFiles: ['checks/**/*.go'] });
+  await events.findOne({ other: 1 }, at('src/events_test.go:7'));
+  await events.findOne({ hidden: 1 }, at('checks/a.go:1'));
+  r = await report();
+  assert.deepEqual(r.findings.map(f => Object.keys(f.shape).join()).sort(), ['other', 'summary', 'user,summary']);
+});
+
+test('a key is not saved if it would add findings or errors', async () => {
+  const db = client.db('worse');
+  for (const name of ['writes', 'upserts']) {
+    await db.collection(name).insertOne({ tenant: 1 });
+    for (const n of range(12)) await db.collection(name).findOne({ tenant: n });
+  }
+  await db.collection('writes').updateOne({ _id: 1 }, { $set: { a: 1 } });
+  await db.collection('upserts').findOne({ tenant: 1, a: 1 });
+  await db.collection('upserts').updateMany({ _id: 1 }, { $set: { tenant2: 1 } }, { upsert: true });
+  const r = await report();
+  assert.deepEqual(r.saved, []);
+  assert.match(r.comments, /upserts: .* would fail[^]*writes: .* would lack the key/);
+});
+
+test('an unsharded collection has no findings, and GridFS has no conflict', async () => {
+  await rules({ 'quiet.settings': false });
+  const db = client.db('quiet');
+  await db.collection('settings').insertOne({});
+  await db.collection('settings').find({ a: 1 }).skip(1).toArray();
+  await once(new GridFSBucket(db).openUploadStream('file').end(Buffer.alloc(10)), 'finish');
+  const r = await report();
+  assert.deepEqual([r.findings, r.collection('quiet.settings').key], [[], null]);
+  assert.deepEqual(r.saved, ['"quiet.fs.chunks": {"files_id": "hashed"}', '"quiet.settings": false']);
+});
+
+test('baselines and saved keys survive generated names and new variants of a query', async () => {
+  async function run(databases, extra) {
+    for (const name of databases) {
+      const jobs = client.db(name).collection('jobs');
+      await jobs.insertOne({ tenant: 1 });
+      for (const n of range(5)) await jobs.findOne({ $and: [{}, { tenant: n, [extra]: { $gt: 1 } }] });
+    }
+  }
+  await run(['run_1712345678', 'run_3f2a9c1d'], 'a');
+  assert.deepEqual((await report()).saved, ['"*.jobs": {"tenant": 1}']);
+  const first = JSON.parse(read('r.json'));
+  write('baseline.json', JSON.stringify({ findings: first.findings.map(({ id, kind, ns, method, shape }) => ({ id, kind, ns, method, shape })) }));
+  await admin.command({ shardletReport: 1, clear: true });
+  await run(['run_77aa01bc'], 'b');
+  const strict = ['--failOn', 'all', '--baseline', 'baseline.json'];
+  assert.deepEqual((await report(0, strict)).findings.map(f => f.inBaseline), [true]);
+
+  // A baseline without the field `kinds` is older than the kinds that concern transactions.
+  const jobs = client.db('run_77aa01bc').collection('jobs');
+  await client.withSession(session => session.withTransaction(async () => {
+    await jobs.findOne({ _id: 1 }, { session });
+    await Promise.all(range(8).map(_id => jobs.findOne({ _id, $where: 'sleep(100) || true' }, { session })).concat(jobs.findOne({ tenant: 1, $where: 'sleep(100) || true' }, { session })));
+  }));
+  assert.ok((await report(0, strict)).findings.some(f => f.kind === 'parallel-in-transaction'));
+  write('baseline.json', JSON.stringify(first));
+  await report(1, strict);
+});
+
+test('a long report fits into 40 lines, and the files for code hosts have its lines', async () => {
+  await rules({ 'big.*': { k: 'hashed' } });
+  for (const n of range(12)) {
+    const c = client.db('big').collection(`c${n}`);
+    await c.insertOne({ k: 1 });
+    for (const field of range(n + 1)) await c.findOne({ owner: 1, [`f${field}`]: 1 }, at(`src/a%.go:${n + 1}`));
+    await c.find({ k: 1 }, at(`src/pages.go:${n + 1}`)).skip(1).toArray();
+  }
+  const files = ['--report', 'r.sarif', '--report', 'r.html', '--failOn', 'unstable-paging'];
+  const { text } = await report(1, files, { GITHUB_ACTIONS: 'true' });
+  const lines = text.trimEnd().split('\n'), annotations = lines.filter(line => line.startsWith('::'));
+  assert.ok(lines.length - annotations.length <= 40, text);
+  assert.match(text, /Fix first\n +1\. Paging[^]*Shard keys\n +big\.c11 /);
+  assert.equal(text.match(/unstable-paging: /g).length, 1);
+  assert.deepEqual(['::error file=src/pages.go,', '::warning file=src/a%25.go,'].map(start => annotations.filter(line => line.startsWith(start)).length), [10, 10]);
+
+  const { results } = JSON.parse(read('r.sarif')).runs[0];
+  assert.equal(results.length, 24);
+  assert.deepEqual(results.find(result => result.occurrenceCount === 12).locations[0].physicalLocation,
+    { artifactLocation: { uri: 'src/a%25.go' }, region: { startLine: 12 } });
+  const page = read('r.html'), links = [...page.matchAll(/href="#([^"]*)"/g)].map(match => match[1]);
+  assert.ok(links.length > 24);
+  assert.deepEqual(links.filter(id => !page.includes(`id="${id}"`)), []);
+});
+
+test('a rejection is recognized by its cause and not by its words', async () => {
+  await rules({ 'causes.*': { k: 1 } });
+  await configure({ strict: true });
+  const db = client.db('causes'), c = db.collection('c'), plain = new MongoClient(cluster.uri, { retryWrites: false });
+  await c.insertOne({ k: 1, x: 1 });
+  const attempts = {
+    'where-without-key': () => c.findOneAndUpdate({ $where: 'this.x == 1' }, { $set: { y: 1 } }),
+    'multi-update-of-key': () => c.updateMany({ k: 1 }, { $set: { k: 2 } }),
+    'key-update-without-retry': () => plain.db('causes').collection('c').findOneAndUpdate({ k: 1 }, { $set: { k: 2 } }),
+    'array-in-key': () => c.updateOne({ k: 1 }, { $set: { k: [2] } }),
+    'upsert-without-key': () => c.updateMany({ x: 2 }, { $set: { y: 1 } }, { upsert: true }),
+    'distinct-in-transaction': () => client.withSession(session => session.withTransaction(() => c.distinct('x', { k: 1 }, { session }))),
+    'out-to-sharded': () => c.aggregate([{ $match: { k: 1 } }, { $out: 'c' }]).toArray(),
+    capped: () => db.command({ convertToCapped: 'c', size: 4096 }),
+    'rename-across-databases': () => admin.command({ renameCollection: 'causes.c', to: 'app.renamed' }),
+  };
+  for (const attempt of Object.values(attempts)) await assert.rejects(attempt);
+  await assert.rejects(c.findOne({ k: 1, x: { '$shard key of a sharded collection': 1 } }), /shard key/);
+  await plain.close();
+  assert.deepEqual((await report()).findings.filter(f => f.kind === 'rejected').map(f => f.cause).sort(), Object.keys(attempts).sort());
+});

@@ -1,0 +1,134 @@
+// The hooks that find source lines, the mistakes in transactions, and suites that start their own servers.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
+import { test } from 'node:test';
+import { read, shardlet, work, write } from './program.mjs';
+
+/** Runs a shell command under `shardlet test`. Each finding is returned as "KIND FIELDS FILE:LINE". */
+async function run(command, words = [], env = {}) {
+  const result = await shardlet(['test', '--report', 'r.json', ...words, '--', 'sh', '-ec', command.replaceAll('node ', `${process.execPath} `)], env);
+  const report = JSON.parse(read('r.json'));
+  const findings = report.findings.map(f => [f.kind, Object.keys(f.shape).join(), ...f.sites.map(s => `${s.file}:${s.line}`)].join(' ')).sort();
+  return { ...result, output: result.stdout + result.stderr, report, findings };
+}
+
+/** Returns "FILE:LINE" for the first line that contains the text. */
+const lineOf = (file, text) => `${file}:${read(file).split('\n').findIndex(line => line.includes(text)) + 1}`;
+
+write('store.cjs', `exports.awaited = async c => { await c.findOne({ awaited: 1 }); };
+  exports.returned = c => c.updateOne({ returned: 1 }, { $set: { a: 1 } });
+  exports.cursor = c => c.find({ cursor: 1 });
+  exports.left = c => c.findOne({ left: 1 });
+  exports.right = c => c.findOne({ right: 1 });
+  exports.ordered = c => c.find({ _id: { $in: [1, 2, 3, 4] } }).toArray();`);
+write('typed.ts', `interface Unused {
+    field: number;
+  }
+  export const typed = (c: any): unknown => c.findOne({ typed: 1 });`);
+write('store.test.cjs', `const assert = require('node:assert'), fs = require('node:fs'), vm = require('node:vm');
+  const { MongoClient } = require('mongodb'), store = require('./store.cjs');
+  // Evaluates transformed code under the name of its source, as test runners do.
+  function load(filename, code) {
+    const exports = {};
+    vm.compileFunction(code, ['exports'], { filename: require('node:path').resolve(filename) })(exports);
+    return exports;
+  }
+  (async () => {
+    const client = new MongoClient(process.env.MONGODB_URI, { maxPoolSize: 1, monitorCommands: true }), c = client.db('app').collection('c');
+    client.on('commandStarted', ({ command }) => assert.equal(command.comment, undefined));
+    await c.insertMany([1, 2, 3, 4].map(_id => ({ _id })));
+    await c.findOne({ assertion: 1 });
+    await store.awaited(c);
+    await store.returned(c);
+    await store.cursor(c).toArray();
+    await Promise.all([store.left(c), store.right(c), store.left(c)]);
+    await load('typed.ts', fs.readFileSync('typed.out', 'utf8')).typed(c);
+    await load('unmapped.ts', 'exports.f = c => c.findOne({ unmapped: 1 });').f(c);
+    await store.ordered(c);
+    await c.indexes();
+    await client.close();
+    process.exitCode = 3;
+  })();`);
+write('unmapped.ts', '// findOne is not called in this line\nexport const f = (c: any) => c.findOne({ unmapped: 1 });');
+
+test('Node.js: each finding has the line of its call, and a failed command gets possible causes', async () => {
+  const { default: ts } = await import('typescript');
+  write('typed.out', ts.transpileModule(read('typed.ts'), { fileName: 'typed.ts', compilerOptions: { module: 'commonjs', inlineSourceMap: true } }).outputText);
+  const { code, stdout, findings } = await run('node store.test.cjs');
+  assert.deepEqual(findings, ['broadcast-read awaited store.cjs:1', 'broadcast-read cursor store.cjs:3', 'broadcast-read left store.cjs:4',
+    'broadcast-read right store.cjs:5', 'broadcast-read typed typed.ts:4', 'broadcast-read unmapped', 'broadcast-write returned store.cjs:2']);
+  assert.equal(code, 3);
+  assert.match(stdout, /The command failed with exit code 3\.[^]*order[^]*store\.cjs:6[^]*_id_hashed: store\.test\.cjs:\d+\.\n$/);
+});
+
+test('tests without an application are reported, and --sites=false loads no hook', async () => {
+  write('only.test.mjs', `import { MongoClient } from 'mongodb';
+    const client = new MongoClient(process.env.MONGODB_URI), db = client.db('app');
+    for (const name of ['c', 'settings']) await db.collection(name).findOne({ a: 1 });
+    await client.close();`);
+  const { findings, report } = await run('node only.test.mjs', ['--unsharded', '*.settings']);
+  assert.deepEqual([findings, report.testsAreApplication], [['broadcast-read a only.test.mjs:3'], true]);
+  assert.deepEqual((await run('test -z "$NODE_OPTIONS"; node only.test.mjs', ['--sites=false'], { NODE_OPTIONS: '' })).findings, ['broadcast-read a', 'broadcast-read a']);
+});
+
+const python = ['python3', '/usr/bin/python3'].find(name => spawnSync(name, ['-c', 'import pymongo']).status === 0);
+
+test('Python: findings have their lines, and another sitecustomize still runs', { skip: !python && 'PyMongo is not installed' }, async () => {
+  fs.mkdirSync(path.join(work, 'site'));
+  write('site/sitecustomize.py', 'import os\nos.environ["CUSTOMIZED"] = "yes"\n');
+  write('store.py', `def direct(c):
+    return c.find_one({"direct": 1})
+def lazy(c):
+    return c.find({"lazy": 1})
+def forgetful(c, session):
+    c.update_one({"_id": 1}, {"$inc": {"n": 1}})
+`);
+  write('test_store.py', `import os, pymongo, store
+assert os.environ["CUSTOMIZED"]
+client = pymongo.MongoClient(os.environ["MONGODB_URI"])
+c = client.app.c
+c.insert_one({"_id": 1})
+c.find_one({"assertion": 1})
+store.direct(c)
+list(store.lazy(c))
+with client.start_session() as session:
+    session.with_transaction(lambda s: store.forgetful(c, s))
+`);
+  const { code, output, findings } = await run(`${python} test_store.py`, [], { PYTHONPATH: path.join(work, 'site') });
+  assert.equal(code, 0, output);
+  assert.deepEqual(findings, ['broadcast-read direct store.py:2', 'broadcast-read lazy store.py:4', 'outside-transaction _id store.py:6']);
+});
+
+test('each server that a suite starts is a separate cluster, and all are in the report', async () => {
+  // Starts and stops its servers as mongodb-memory-server does.
+  write('own.mjs', `import assert from 'node:assert';
+    import { spawn } from 'node:child_process';
+    import { once } from 'node:events';
+    import fs from 'node:fs';
+    import net from 'node:net';
+    import { MongoClient } from 'mongodb';
+    async function use(set) {
+      const probe = net.createServer().listen(0, '127.0.0.1');
+      await once(probe, 'listening');
+      const host = '127.0.0.1:' + probe.address().port, options = ['--port', host.slice(10), '--dbpath', fs.mkdtempSync('data'), '--noauth'];
+      await new Promise(resolve => probe.close(resolve));
+      const child = spawn(process.env.MONGOMS_SYSTEM_BINARY, set ? [...options, '--replSet', set] : options, { stdio: ['ignore', 'pipe', 'inherit'] });
+      assert.match(String(await once(child.stdout, 'data')), /waiting for connections/i);
+      const direct = new MongoClient('mongodb://' + host, { directConnection: true });
+      if (set) await direct.db('admin').command({ replSetInitiate: { _id: set, members: [{ _id: 0, host }] } });
+      const client = new MongoClient('mongodb://' + host + (set ? '/?replicaSet=' + set : '')), c = client.db('app').collection('c');
+      await client.withSession(session => session.withTransaction(() => c.insertOne({ _id: 1 }, { session })));
+      await c.findOne({ a: 1 }); // in both
+      if (set) await direct.db('admin').command({ shutdown: 1, force: true });
+      await Promise.all([client.close(), direct.close()]);
+      child.kill('SIGINT');
+      assert.deepEqual(await once(child, 'exit'), [0, null]);
+    }
+    await Promise.all([use(), use('testset')]);`);
+  const { code, output, report, findings } = await run('node own.mjs', ['--shardKey', 'app.c={k: 1}']);
+  assert.equal(code, 0, output);
+  assert.deepEqual(findings, [`broadcast-read a ${lineOf('own.mjs', 'in both')}`]);
+  assert.deepEqual([report.servers, report.findings[0].count, report.collections[0].key], [2, 2, { k: 1 }]);
+});
