@@ -65,6 +65,11 @@ bool parameter_belongs_to_one_role(const char *name) {
                                          "reshardingMinimumOperationDurationMillis",
                                          "balancerMigrationsThrottlingMs",
                                          "autoMergerIntervalSecs",
+                                         "transactionLifetimeLimitSeconds",
+                                         "ttlMonitorEnabled",
+                                         "ttlMonitorSleepSecs",
+                                         "notablescan",
+                                         "loadBalancerPort",
                                          NULL};
   return matches(patterns, name);
 }

@@ -7,8 +7,8 @@
 // Returns true if the parameter is accepted, at start and at run time, and has no effect.
 bool parameter_is_ignored(const char *name);
 
-// Returns true if only shards or only config servers have the parameter. MongoDB's mongod accepts such a parameter in
-// both roles, and tools pass one list of arguments to all daemons.
+// Returns true for a parameter of MongoDB that only some kinds of daemon have. The others accept it at start without an
+// effect, because tools pass one list of arguments or one configuration file to several roles.
 bool parameter_belongs_to_one_role(const char *name);
 
 #endif

@@ -71,7 +71,7 @@ setParameter: {ttlMonitorSleepSecs: 9}
 }));
 
 test('a quoted cluster role selects the config server', () => withMongod(
-  ['-f', file('sharding:\n  clusterRole: "configsvr"\nreplication:\n  replSet: cfg\nsetParameter:\n  orphanCleanupDelaySecs: 1\n')],
+  ['-f', file('sharding:\n  clusterRole: "configsvr"\nreplication:\n  replSet: cfg\nsetParameter:\n  orphanCleanupDelaySecs: 1\n  loadBalancerPort: 27016\n')],
   ({ log }) => assert.equal(log.find(line => line.msg === 'Starting').attr.program, 'configsvr')));
 
 test('a file of name=value lines is read', () => withMongod(['-f', file('\ufeff# old\r\nslowms = 7 # ms\r\nlogappend=true\r\nverbose=vvv\r\n')],
