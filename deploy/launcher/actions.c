@@ -7,12 +7,12 @@
 #include "common/bson/doc.h"
 #include "deploy/launcher/events.h"
 #include "deploy/launcher/faults.h"
-#include "deploy/launcher/folder.h"
 #include "deploy/launcher/leaders.h"
+#include "deploy/launcher/restart.h"
 #include "deploy/launcher/shards.h"
 #include "deploy/launcher/targets.h"
 
-enum { REAP_MS = 10000, START_MS = 30000, LOOK_AGAIN_MS = 10 };
+enum { REAP_MS = 10000 };
 
 static bool await_end(struct operation *op, struct fleet *f, const struct member *m, struct error *err) {
   bool timed_out;
@@ -28,6 +28,7 @@ static bool send_signal(struct operation *op, struct fleet *f, struct member *m,
 }
 
 static bool do_kill(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
+  m->kill_requested = true;
   return send_signal(op, f, m, SIGKILL, err) && await_end(op, f, m, err); // on_end() reports the event
 }
 
@@ -54,23 +55,6 @@ static bool do_join(struct operation *op, struct fleet *f, struct member *m, str
   if (!send_signal(op, f, m, SIGRTMIN + 2, err)) return false;
   m->cut = false;
   event_say(f, "joined", m, "%s is on the network again", m->name);
-  return true;
-}
-
-static bool do_revive(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
-  struct error ignored;
-  if (!member_start(f, m, err)) return false;
-  const pid_t pid = m->pid;
-  int64_t until = loop_now_ms(op->loop) + START_MS; // a router may still be waiting for other daemons after this
-  while (m->pid == pid && !member_answers(op, f, m) && loop_now_ms(op->loop) < until) {
-    if (!op_sleep(op, LOOK_AGAIN_MS, &ignored)) break;
-  }
-  if (m->pid != pid) {
-    const char *said = file_text(op->arena, arena_printf(op->arena, "%s.out", m->name));
-    return error_set(err, ERR_OperationFailed, "%s did not start: %s. See %s/%s.log.", m->name, said ? said : "",
-                     f->settings.shown, m->name);
-  }
-  event_say(f, "revived", m, "%s runs again (pid %ld)", m->name, (long)m->pid);
   return true;
 }
 
@@ -102,13 +86,13 @@ static const struct action {
     {"continue", "has resumed", "have resumed", member_paused, do_continue, "is not paused", true},
     {"cut", "is cut off the network", "are cut off the network", on_network, do_cut, "is not on the network", false},
     {"join", "is on the network again", "are on the network again", off_network, do_join, "is not cut off", true},
-    {"revive", NULL, NULL, has_ended, do_revive, "is already running", true},
+    {"revive", NULL, NULL, has_ended, member_revive, "is already running", true},
 };
 
 // Describes what the action has done.
 static const char *describe(struct arena *a, const struct action *action, const struct targets *did) {
-  if (!did->n) return action->run == do_revive ? "All daemons are running." : "There was nothing to do.";
-  if (action->run != do_revive)
+  if (!did->n) return action->run == member_revive ? "All daemons are running." : "There was nothing to do.";
+  if (action->run != member_revive)
     return arena_printf(a, "%s %s", targets_text(a, did), did->n == 1 ? action->done : action->done_many);
   const char *text = "";
   for (size_t i = 0; i < did->n; i++) {
@@ -161,19 +145,23 @@ void status_append(struct operation *op, struct fleet *f, bson_t *answer) {
   bson_append_utf8(answer, "data", -1, f->settings.data, -1);
   bson_append_int64(answer, "pid", -1, getpid());
   bson_append_bool(answer, "up", -1, f->up);
+  bool healthy = f->up;
   bson_t members, one;
   bson_append_array_begin(answer, "members", -1, &members);
   for (size_t i = 0; i < n; i++) {
     const struct member *m = &f->members[i];
+    healthy &= !m->failed;
     bson_append_document_begin(&members, arena_printf(op->arena, "%zu", i), -1, &one);
     bson_append_utf8(&one, "name", -1, m->name, -1);
     bson_append_utf8(&one, "set", -1, m->set->name, -1);
     bson_append_utf8(&one, "host", -1, m->host, -1);
     bson_append_int64(&one, "pid", -1, m->pid);
     bson_append_utf8(&one, "state", -1, states[i], -1);
+    if (m->failed) bson_append_bool(&one, "failed", -1, true);
     bson_append_document_end(&members, &one);
   }
   bson_append_array_end(answer, &members);
+  bson_append_bool(answer, "healthy", -1, healthy);
 }
 
 static const struct {

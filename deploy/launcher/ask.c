@@ -147,7 +147,7 @@ static void print_status(const bson_t *answer) {
     (void)printf("  %-8s %-11s %-17s", doc_str(&one, "name", ""), doc_str(&one, "state", ""),
                  doc_str(&one, "host", ""));
     if (doc_i64(&one, "pid", 0)) (void)printf(" pid %lld", (long long)doc_i64(&one, "pid", 0));
-    (void)printf("\n");
+    (void)puts(doc_bool(&one, "failed", false) ? " died unexpectedly" : "");
   }
 }
 
@@ -162,7 +162,7 @@ int ask_status(const char *name, struct command_line *line) {
     (void)printf("%s\n", json);
   else
     print_status(reply);
-  return doc_bool(reply, "up", false) ? 0 : 1; // a health check must fail while the cluster starts
+  return doc_bool(reply, "healthy", doc_bool(reply, "up", false)) ? 0 : 1; // a launcher of 0.2.0 reports only `up`
 }
 
 int ask_action(const char *name, struct command_line *line) {

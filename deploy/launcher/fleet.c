@@ -210,7 +210,7 @@ bool member_start(struct fleet *f, struct member *m, struct error *err) {
   (void)close(out);
   if (pid < 0) return error_set(err, ERR_OperationFailed, "Cannot start %s: no process can be created.", m->name);
   m->pid = pid;
-  m->cut = false;
+  m->cut = m->kill_requested = false;
   return true;
 }
 

@@ -13,10 +13,13 @@ struct member {
   const char *host;        // "127.0.0.1:27019"
   const char *const *argv; // ends with NULL; [0] is the program's path
   int port;
-  pid_t pid;    // 0 if the daemon is not running
-  int how;      // the wait status of its last exit; -1 if it never exited
-  bool cut;     // off the network
-  bool created; // this launcher has created the member's directory
+  pid_t pid;                              // 0 if the daemon is not running
+  int how;                                // the wait status of its last exit; -1 if it never exited
+  bool cut;                               // off the network
+  bool kill_requested;                    // a client has asked the launcher to kill the running process
+  bool failed;                            // it has died without being told to, and has not been revived since
+  int64_t restarted_ms, restart_delay_ms; // of the last automatic restart
+  bool created;                           // this launcher has created the member's directory
 };
 
 struct client; // control.c

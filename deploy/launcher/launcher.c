@@ -14,6 +14,7 @@
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/leaders.h"
 #include "deploy/launcher/process_watch.h"
+#include "deploy/launcher/restart.h"
 #include "deploy/launcher/testing/publish.h"
 #include "deploy/launcher/testing/router_requests.h"
 #include "deploy/launcher/text.h"
@@ -104,15 +105,19 @@ static void launcher_stop(struct fleet *f) {
 
 static void on_end(struct fleet *f, struct member *m) {
   if (f->stopping || !f->up) return;
-  const char *revive = f->settings.revive_hint;
+  m->failed = !m->kill_requested && !(WIFEXITED(m->how) && WEXITSTATUS(m->how) == 0);
+  bool restarts = m->failed && f->settings.restart;
+  char next[512] = "It will be restarted.";
+  if (!restarts) (void)snprintf(next, sizeof next, "'%s' restarts it.", f->settings.revive_hint);
   if (WIFSIGNALED(m->how) && WTERMSIG(m->how) == SIGKILL)
-    event_say(f, "killed", m, "%s (pid %ld) was killed. '%s' restarts it.", m->name, (long)m->pid, revive);
+    event_say(f, "killed", m, "%s (pid %ld) was killed. %s", m->name, (long)m->pid, next);
   else if (WIFSIGNALED(m->how))
-    event_say(f, "ended", m, "%s (pid %ld) was terminated by signal %d. See %s/%s.log. '%s' restarts it.", m->name,
-              (long)m->pid, WTERMSIG(m->how), f->settings.shown, m->name, revive);
+    event_say(f, "ended", m, "%s (pid %ld) was terminated by signal %d. See %s/%s.log. %s", m->name, (long)m->pid,
+              WTERMSIG(m->how), f->settings.shown, m->name, next);
   else
-    event_say(f, "ended", m, "%s (pid %ld) exited with code %d. See %s/%s.log. '%s' restarts it.", m->name,
-              (long)m->pid, WEXITSTATUS(m->how), f->settings.shown, m->name, revive);
+    event_say(f, "ended", m, "%s (pid %ld) exited with code %d. See %s/%s.log. %s", m->name, (long)m->pid,
+              WEXITSTATUS(m->how), f->settings.shown, m->name, next);
+  if (restarts) member_restart_later(f, m);
   set_unsettle(f, m->set, clock_mono_us());
 }
 

@@ -97,7 +97,9 @@ static void print_commands(struct arena *a, FILE *to) {
 
 static void print_help(struct arena *a, const struct launcher_command *c) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
-  if (!strncmp(c->arguments, "--", 2))
+  if (c->groups == demo_groups)
+    buf_printf(&out, "Usage: shardlet %s\n\n", c->name);
+  else if (!strncmp(c->arguments, "--", 2))
     buf_printf(&out, "Usage: shardlet %s [options] %s\n\n", c->name, c->arguments);
   else
     buf_printf(&out, "Usage: shardlet %s %s%s[options]\n\n", c->name, c->arguments, *c->arguments ? " " : "");

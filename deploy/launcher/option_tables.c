@@ -33,6 +33,7 @@ static const struct option cluster_options[] = {
 static const struct option up_options[] = {
     FLAG("temporary", "Use a temporary data directory, and delete it when the cluster stops."),
     FLAG("detach", "Continue in the background when the cluster is ready."),
+    FLAG("restart", "Restart a daemon that dies without being told to."),
     NUMBER("with", "PID", 1, INT_MAX, "Stop the cluster when this process exits."),
     FLAG("json", "Print the cluster's description and then each event as a line of JSON."),
     FLAG("demo", NULL),                        // for `shardlet demo`

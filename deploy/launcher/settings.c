@@ -29,7 +29,10 @@ static bool make_folder(struct arena *a, struct settings *s, struct error *err) 
     return error_set(err, ERR_InvalidPath, "Cannot create the directory %s: %s. Choose another one with --data DIR.",
                      s->shown, strerror(errno));
   if (access(path, W_OK) != 0)
-    return error_set(err, ERR_InvalidPath, "Cannot write to %s. Choose another directory with --data DIR.", s->shown);
+    return error_set(
+        err, ERR_InvalidPath,
+        "Cannot write to %s as user %ld: %s. Change its owner, or choose another directory with --data DIR.", s->shown,
+        (long)geteuid(), strerror(errno));
   s->data = arena_strdup(a, path);
   return true;
 }
@@ -111,6 +114,7 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                          .with = options_int(o, "with", 0),
                          .temporary = options_has(o, "temporary"),
                          .detach = options_has(o, "detach"),
+                         .restart = options_has(o, "restart"),
                          .json = options_has(o, "json"),
                          .demo = options_has(o, "demo"),
                          .view_forwarded = options_has(o, "liveViewForwarded"),

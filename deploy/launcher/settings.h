@@ -23,7 +23,7 @@ struct settings {
   bool temporary; // the folder goes with the cluster
   bool first;     // the folder keeps no cluster yet
   bool inferred;  // cluster.shape was missing or damaged, and only a successful start confirms the shape
-  bool detach, json, demo, view_forwarded;
+  bool detach, restart, json, demo, view_forwarded;
   int lock; // held on the folder's cluster.pid for as long as the process lives
 };
 

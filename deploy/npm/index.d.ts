@@ -76,6 +76,8 @@ export interface Member {
   /** The process id, or 0 if the daemon is not running. */
   pid: number;
   state: 'primary' | 'secondary' | 'router' | 'starting' | 'paused' | 'cut off' | 'killed' | 'ended' | 'not started';
+  /** True if the daemon has died without being told to, and has not been revived. */
+  failed?: boolean;
 }
 
 export interface Outcome {
