@@ -30,24 +30,15 @@
 #
 # Layers, lowest first; each is a static library that may use those before it. Unit tests of a layer link it and those below.
 
-BUILD ?= build
 .DEFAULT_GOAL := all
 # The version is defined in the npm package's manifest, because npm cannot read it from another file.
 VERSION := $(shell sed -n 's/^  "version": "\(.*\)",$$/\1/p' deploy/package.json)
-JOBS ?= $(shell nproc)
-Q := $(if $(filter 1,$(V)),,@)
-# $(call announce,TOOL,FILE) begins a recipe: it prints a short line and makes the target's folder.
-announce = @mkdir -p $(@D); echo "  $(1)  $(2)"
-archive = $(Q)mkdir -p $(@D) && rm -f $@ && $(TOOL_PREFIX)ar rcsD $@ $^
-ifeq ($(origin CC),default)
-CC := gcc
-endif
 LAYERS := common/base common/geo common/bson common/query proto common/net common/service common/auth common/sharding common/workload common/store common/repl common/node
 DAEMONS := mongos configsvr shardd deploy/launcher deploy/mongod
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(notdir $(1)))
 PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1
-include deploy/libraries/libraries.mk
+include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
 # discarded with (void); the builds without them still check the project's own warn_unused_result functions.
@@ -146,8 +137,8 @@ $(call program,$(1)): $(call objects,$(1)) $(call daemon_link,$(1))
 endef
 $(foreach d,$(DAEMONS),$(eval $(call daemon_rule,$(d))))
 
-include tests/tests.mk
-include tests/simulator/simulator.mk
+# The container image is built without the tests.
+-include tests/tests.mk tests/simulator/simulator.mk
 include deploy/release/release.mk
 
 # --- the targets for users and contributors ---
@@ -164,8 +155,6 @@ test-deps:
 lint-deps:
 	$(Q)deploy/install-packages.sh --lint
 
-# These builds run in a new make, because this one was read before the packages were installed.
-USER_BUILD = --no-print-directory $(if $(Q),-s) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS)) $(if $(filter file,$(origin WERROR)),WERROR=0)
 # DATA is relative to the caller's folder, which PWD still names after `make -C`.
 CLUSTER = cd "$(or $(PWD),$(CURDIR))" && BIN="$(abspath $(BUILD))" "$(CURDIR)/deploy/local-cluster.sh"
 run: deps

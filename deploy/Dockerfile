@@ -1,32 +1,50 @@
-# The container image and the release tarball. deploy/docs/install.md describes both.
+# The container images and the packages. deploy/docs/install.md describes them.
 #
-#   docker build -t shardlet -f deploy/Dockerfile .                              the image, with mongosh
-#   docker build -t shardlet:slim -f deploy/Dockerfile --target slim .           the image without mongosh
-#   docker build -f deploy/Dockerfile --target tarball --output build/release .  the tarball for this processor
+#   docker build -t shardlet -f deploy/Dockerfile .                              the image, with mongosh and the database tools
+#   docker build -t shardlet:slim -f deploy/Dockerfile --target slim .           the image without them
+#   docker build -f deploy/Dockerfile --target tarball --output build/release .  the tarball; also --target npm and --target deb
 #
 # With --platform linux/amd64 or linux/arm64, the program is cross-compiled on the machine's own processor.
+# The builder without BuildKit runs all stages before its target, so the slim image comes as early as possible.
+
+# The image from whose /usr/bin the database tools are copied. Its C library must not be newer than Debian 12's.
+ARG TOOLS_IMAGE=mongo:7.0-jammy
 
 # The builder without BuildKit does not define BUILDPLATFORM. It takes "linux" to mean the machine's own processor.
+# The layers are ordered by how rarely their files change, so that a changed source file repeats no library.
 FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS build
-ARG TARGETARCH
 WORKDIR /src
 COPY deploy/install-packages.sh deploy/check-system.sh deploy/
-COPY deploy/libraries/packages.txt deploy/libraries/
+COPY deploy/libraries/ deploy/libraries/
 RUN deploy/install-packages.sh
-COPY . .
+ARG TARGETARCH
 # For example --build-arg MAKE_ARGUMENTS="JOBS=2 CFLAGS=-O1".
 ARG MAKE_ARGUMENTS
-RUN architecture=${TARGETARCH:-$(dpkg --print-architecture)} \
-  && make release ARCHITECTURES=$architecture RELEASE=/release $MAKE_ARGUMENTS \
-  && deploy/image/assemble.sh /release/*.tar.gz $architecture /image
+COPY deploy/image/build-step.sh /usr/local/bin/step
+RUN step 'Compiling QuickJS, step 1 of 4' libraries-quickjs
+RUN step 'Compiling S2, step 2 of 4' libraries-s2
+COPY Makefile LICENSE ./
+COPY deploy/package.json deploy/
+COPY deploy/release/ deploy/release/
+COPY proto/ proto/
+COPY common/ common/
+RUN step 'Compiling the shared layers, step 3 of 4' static-part PART=layers
+COPY configsvr/ configsvr/
+COPY shardd/ shardd/
+COPY mongos/ mongos/
+COPY deploy/mongod/ deploy/mongod/
+COPY deploy/launcher/ deploy/launcher/
+RUN step 'Compiling the programs, step 4 of 4' static
 
-FROM scratch AS tarball
-COPY --from=build /release/ /
+FROM build AS files
+COPY deploy/image/*.sh deploy/image/
+RUN deploy/image/assemble.sh ${TARGETARCH:-$(dpkg --print-architecture)} /image
 
 FROM scratch AS slim
-COPY --from=build /image/slim/ /
-COPY --from=build /image/common/ /
+COPY --from=files /image/slim/ /image/common/ /
 RUN ["/bin/bash", "-c", "/usr/local/bin/busybox --install -s /usr/bin && ln -s bash /bin/sh && /usr/lib/shardlet/image/setup.sh"]
+# Each daemon writes its pid to a file with this prefix, for the health check.
+ENV SHARDLET_RUN_PREFIX=/dev/shm/shardlet-daemon-
 # VOLUME names /data and not /data/db. An anonymous volume on /data/db would hide that part of a volume mounted on /data.
 VOLUME /data
 WORKDIR /data
@@ -35,26 +53,62 @@ HEALTHCHECK --interval=5s --timeout=10s --start-period=60s CMD ["/usr/lib/shardl
 ENTRYPOINT ["/usr/lib/shardlet/image/entrypoint.sh"]
 CMD ["cluster"]
 
+FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS node
+RUN (apt-get update && apt-get install -y --no-install-recommends npm ca-certificates) >/tmp/log 2>&1 || (cat /tmp/log; exit 1)
+
+FROM build AS tarball-files
+COPY deploy/docs/install.md deploy/docs/
+RUN step 'Packing the tarball' release RELEASE=/release
+
+FROM scratch AS tarball
+COPY --from=tarball-files /release/ /
+
+FROM build AS deb-files
+COPY deploy/package.sh deploy/
+RUN step 'Packing the Debian package' package
+
+FROM scratch AS deb
+COPY --from=deb-files /src/build/*.deb /
+
+FROM build AS npm-contents
+COPY deploy/npm/ deploy/npm/
+RUN ARCHITECTURES=$TARGETARCH deploy/npm/prepack.sh
+
+FROM node AS npm-files
+COPY --from=npm-contents /src/deploy/package.json /package/
+COPY --from=npm-contents /src/deploy/npm/ /package/npm/
+RUN cd /package && npm pkg delete scripts && npm pack --silent
+
+FROM scratch AS npm
+COPY --from=npm-files /package/*.tgz /
+
 # mongosh is JavaScript, so only Node.js depends on the processor. Debian 12's Node.js is too old for mongosh's driver.
-FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS mongosh
-RUN apt-get update -q && apt-get install -q -y --no-install-recommends npm ca-certificates >/dev/null
+FROM node AS mongosh
 WORKDIR /opt/mongosh
-COPY deploy/image/package.json deploy/image/package-lock.json ./
+# Behind a proxy that re-signs TLS connections, put its certificates into deploy/image/extra-ca.pem or into the argument.
+COPY deploy/image/package.json deploy/image/package-lock.json deploy/image/extra-ca.pe[m] ./
 ARG TARGETARCH
-# Behind a proxy that re-signs TLS connections: --build-arg EXTRA_CA_CERTIFICATES="$(cat proxy-ca.pem)".
 ARG EXTRA_CA_CERTIFICATES
 # --force installs Node.js for both processors, so that the lock file verifies either.
-RUN printf '%s\n' "$EXTRA_CA_CERTIFICATES" >/tmp/extra.pem \
-  && NODE_EXTRA_CA_CERTS=/tmp/extra.pem npm ci --force --omit=optional --ignore-scripts --no-bin-links --no-audit --loglevel=error \
+RUN printf '\n%s\n' "$EXTRA_CA_CERTIFICATES" >>extra-ca.pem \
+  && NODE_EXTRA_CA_CERTS=$PWD/extra-ca.pem npm ci --force --omit=optional --ignore-scripts --no-bin-links --no-audit --loglevel=error \
   && node=node_modules/node-linux-$(echo ${TARGETARCH:-$(dpkg --print-architecture)} | sed s/amd64/x64/) \
-  && mv $node/bin/node node && mv $node/LICENSE node.LICENSE && rm -r node_modules/node-linux-*
+  && mv $node/bin/node node && mv $node/LICENSE node.LICENSE && rm -r node_modules/node-linux-* extra-ca.pem
+
+FROM $TOOLS_IMAGE AS tools
 
 FROM debian:bookworm-slim AS full
+# The database tools need Kerberos. Initialization scripts that were written for MongoDB's image call the other programs.
+RUN (apt-get update && apt-get install -y --no-install-recommends ca-certificates gosu jq libgssapi-krb5-2 openssl procps) >/tmp/log 2>&1 \
+  && rm -r /var/lib/apt/lists/* /tmp/log || (cat /tmp/log; exit 1)
+COPY --from=tools /usr/bin/mongodump /usr/bin/mongorestore /usr/bin/mongoimport /usr/bin/mongoexport /usr/bin/mongosta[t] \
+  /usr/share/doc/mongodb-database-tool[s] /opt/database-tools/
 COPY --from=mongosh /opt/mongosh/ /opt/mongosh/
-COPY --from=mongosh /etc/ssl/certs/ca-certificates.crt /usr/lib/ssl/cert.pem
-COPY --from=build /image/common/ /
+COPY --from=files /image/common/ /
 RUN /usr/lib/shardlet/image/setup.sh \
-  && for name in mongosh mongo; do ln -s /usr/lib/shardlet/image/mongosh.sh /usr/local/bin/$name; done
+  && for name in mongosh mongo; do ln -s /usr/lib/shardlet/image/mongosh.sh /usr/local/bin/$name; done \
+  && ln -s /opt/database-tools/mongo* /usr/bin/ && mongodump --version >/dev/null
+ENV SHARDLET_RUN_PREFIX=/dev/shm/shardlet-daemon-
 VOLUME /data
 WORKDIR /data
 EXPOSE 27017 27018 27019

@@ -8,6 +8,7 @@
 #
 #   CLUSTER=two PORT=27117 PORT2=27118 docker compose -p two -f deploy/compose.yaml up -d
 #
+# MAKE_ARGUMENTS is passed to the build, as in MAKE_ARGUMENTS=JOBS=2.
 # FAULTS=1 enables the test commands, and with them the fault buttons of the live view.
 #
 # Everything starts at once, in any order: --initiate and --addShards wait for whom they need and say for whom. Clients
@@ -19,8 +20,8 @@ x-daemon: &daemon
   pull_policy: never # the first service builds it for all
   restart: unless-stopped
   stop_grace_period: 30s
-  healthcheck: # a router listens when it can work, a member when it has read its log
-    test: ["CMD-SHELL", "bash -c ': <>/dev/tcp/127.0.0.1/27017'"]
+  healthcheck: # a router listens when it can work, a member when it has read its log; a disconnected container has no route
+    test: ["CMD-SHELL", "bash -c ': <>/dev/tcp/127.0.0.1/27017' && grep -q ^eth /proc/net/route"]
     interval: 10s
     timeout: 10s # a busy machine takes its time to start the shell
     retries: 3
@@ -34,6 +35,8 @@ services:
       context: ..
       dockerfile: deploy/Dockerfile
       target: slim
+      args:
+        MAKE_ARGUMENTS: ${MAKE_ARGUMENTS:-}
     container_name: ${CLUSTER:-shardlet}-cfg1
     hostname: ${CLUSTER:-shardlet}-cfg1
     command: &cfg >-

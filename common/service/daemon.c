@@ -37,6 +37,7 @@ struct process {
   int ready_fd;         // of --fork: the parent waits for a byte; -1
   bool started, stopping, failed;
   char reason[1200];
+  char run_file[256]; // empty if there is none
 };
 
 static bool write_pid_file(struct process *p, struct error *err) {
@@ -54,6 +55,24 @@ static bool write_pid_file(struct process *p, struct error *err) {
   }
   p->pid_file = path;
   return true;
+}
+
+// The container image's health check takes a file whose process is gone for a daemon that has died.
+static void write_run_file(struct process *p) {
+  const char *prefix = getenv("SHARDLET_RUN_PREFIX");
+  if (!prefix) return;
+  (void)snprintf(p->run_file, sizeof p->run_file, "%s%s", prefix,
+                 options_string(p->options, "port", p->daemon->program));
+  int fd = open(p->run_file, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
+  if (fd < 0) return;
+  (void)fchmod(fd, 0644);
+  (void)dprintf(fd, "%ld\n", (long)getpid());
+  (void)close(fd);
+}
+
+static void remove_own_files(const struct process *p) {
+  if (p->pid_file) (void)unlink(p->pid_file);
+  if (*p->run_file) (void)unlink(p->run_file);
 }
 
 static void stop_signals(struct process *p) {
@@ -81,7 +100,7 @@ static void on_signal(uv_signal_t *handle, int number) {
   }
   if (p->stopping || !p->started) { // a second one, or nothing to end in order yet
     log_warn("CONTROL", "Exiting immediately", "signal:d", number);
-    if (p->pid_file) (void)unlink(p->pid_file);
+    remove_own_files(p);
     _exit(p->stopping ? 1 : 0);
   }
   begin_stop(p, number == SIGTERM ? "SIGTERM" : "SIGINT");
@@ -152,6 +171,7 @@ static void run_start(struct operation *op, void *arg) {
     loop_stop(p->loop);
     return;
   }
+  write_run_file(p);
   p->started = true;
   if (p->ready_fd >= 0) {
     (void)!write(p->ready_fd, "r", 1);
@@ -214,7 +234,7 @@ static int run(struct process *p) {
   steps_unwatch();
   workers_close(p->loop);
   loop_free(p->loop);
-  if (p->pid_file) (void)unlink(p->pid_file);
+  remove_own_files(p);
   if (p->failed) return refuse(p->daemon, p->reason, EXIT_FAILURE);
   log_info("CONTROL", "Ended", "exitCode:d", 0);
   return 0;

@@ -1,15 +1,18 @@
 #!/usr/bin/env bash
-# Assembles the files of the container image from a release tarball. deploy/Dockerfile runs it.
+# Assembles the files of the container image from the static program in build/. deploy/Dockerfile runs it.
 #
-#   assemble.sh TARBALL ARCHITECTURE FOLDER
+#   assemble.sh ARCHITECTURE FOLDER
 #
 # FOLDER/common gets the files of both variants, and FOLDER/slim those that take the place of a base image.
 set -euo pipefail
-here=$(dirname "$0") tarball=$1 architecture=$2 common=$3/common slim=$3/slim shells=$3/shells
+here=$(dirname "$0") architecture=$1 common=$2/common slim=$2/slim shells=$2/shells static=build/static
+[[ $architecture == "$(dpkg --print-architecture)" ]] || static=build/$architecture/static
 umask 022
 
-mkdir -p "$common"/usr/{lib/shardlet,local/bin} "$common/docker-entrypoint-initdb.d"
-tar -xzf "$tarball" -C "$common/usr/lib/shardlet" --strip-components=1
+mkdir -p "$common"/usr/{lib/shardlet/bin,local/bin} "$common/docker-entrypoint-initdb.d"
+cp -d "$static"/{shardlet,mongod,mongos,shardd,configsvr} "$common/usr/lib/shardlet/bin/"
+cp -R "$static/licenses" LICENSE "$common/usr/lib/shardlet/"
+chmod -R a+rX "$common"
 install -D -t "$common/usr/lib/shardlet/image" "$here"/{entrypoint,common,initialize,health,mongosh,setup}.sh
 install "$here/shardlet.sh" "$common/usr/local/bin/shardlet"
 ln -s /usr/lib/shardlet/image/entrypoint.sh "$common/usr/local/bin/docker-entrypoint.sh"

@@ -1,9 +1,10 @@
 # Definitions that the scripts of the container image share.
 # shellcheck shell=bash
 
-# This file exists while the initialization scripts run.
-# shellcheck disable=SC2034
+# This file exists while the initialization scripts run. A read-only root has no writable /tmp.
 INITIALIZING=/tmp/shardlet-initializing
+[[ -w /tmp ]] || INITIALIZING=/dev/shm/shardlet-initializing
+is_initializing() { [[ -e $INITIALIZING ]]; }
 
 # The user that servers run as. It is also the id of that user's group.
 server_uid=10001
@@ -19,12 +20,24 @@ fail() {
 as_shardlet() {
   local program
   program=$(command -v "$1")
+  busybox nsenter --no-fork -S "$server_uid" -G "$server_uid" -- true 2>/dev/null ||
+    fail "Root cannot become user $server_uid without the capabilities SETUID and SETGID. Start the container with --user $server_uid."
   HOME=/home/shardlet exec busybox nsenter --no-fork -S $server_uid -G $server_uid -- "$program" "${@:2}"
 }
 
 # Prints the default cluster's data folder. A volume that version 0.1 wrote has the cluster directly in /data.
 cluster_folder() {
-  if [[ -e /data/cluster.shape && ! -e /data/db/cluster.shape ]]; then echo /data; else echo /data/db; fi
+  if has_cluster_data /data && ! has_cluster_data /data/db; then echo /data; else echo /data/db; fi
 }
 
+# Prints the process id of `shardlet up` if it runs.
+launcher_pid() {
+  local process words
+  for process in /proc/[0-9]*; do
+    mapfile -d '' -n 2 words 2>/dev/null <"$process/cmdline" || continue
+    if [[ ${words[0]:-} == */shardlet && ${words[1]:-} == up ]]; then echo "${process#/proc/}" && return; fi
+  done
+}
+
+has_cluster_data() { [[ -e $1/cluster.shape || -e $1/cfg/raft.sqlite || -e $1/cfg-1/raft.sqlite ]]; }
 has_server_data() { [[ -e $1/raft.sqlite ]]; }

@@ -58,19 +58,28 @@ check_data() {
   local folder=$1 kind=$2
   if [[ -e $folder/WiredTiger ]]; then
     fail "$folder contains MongoDB's data files, which shardlet cannot read. Use a new volume, and copy the data with mongodump and mongorestore."
-  elif [[ $kind == server && -e $folder/cluster.shape ]]; then
+  elif [[ $kind == server ]] && has_cluster_data "$folder"; then
     fail "$folder contains a sharded cluster. Start the container without a command, or use a new volume."
-  elif [[ $kind == cluster && ! -e $folder/cluster.shape ]] && has_server_data "$folder"; then
+  elif [[ $kind == cluster ]] && ! has_cluster_data "$folder" && has_server_data "$folder"; then
     fail "$folder contains the data of a single server. Start the container with the command mongod, or use a new volume."
   fi
+}
+
+check_writable() {
+  [[ -w $1 ]] ||
+    fail "User $EUID cannot write to $1, which belongs to user $(stat -L -c %u "$1"). Mount a writable folder, and either run" \
+      "'chown -R $EUID' on it or start the container with the folder's owner as --user."
 }
 
 # become_shardlet FOLDER COMMAND...: if this is root, runs the entry point again as the server's user.
 become_shardlet() {
   local folder=$1
   shift
-  [[ -d $folder ]] || [[ $folder != /data/db && $folder != /data/configdb ]] || mkdir "$folder"
-  [[ $EUID -eq 0 ]] || return 0
+  [[ -d $folder ]] || [[ $folder != /data/db && $folder != /data/configdb ]] || mkdir "$folder" 2>/dev/null || check_writable /data
+  if [[ $EUID -ne 0 ]]; then
+    [[ ! -d $folder ]] || check_writable "$folder"
+    return 0
+  fi
   if [[ -d $folder ]]; then
     # A read-only mount in the folder, such as a key file, cannot be changed and is no reason to stop.
     find "$folder" ! -user $server_uid -exec chown -h $server_uid:$server_uid '{}' + || true
@@ -119,7 +128,8 @@ run_cluster() {
   become_shardlet "$data" "$@"
   arguments=(shardlet up --data "$data" ${SHARDS:+--shards "$SHARDS"} ${MEMBERS:+--members "$MEMBERS"} "${@:2}")
   [[ -z $root_name ]] || has_option --auth || arguments+=(--auth)
-  if needs_initialization "$data" test -e "$data/cluster.shape"; then initialize_cluster "$data"; fi
+  if needs_initialization "$data" has_cluster_data "$data"; then initialize_cluster "$data"; fi
+  has_option --restart || arguments+=(--restart)
   has_option --bind || arguments+=(--bind 0.0.0.0)
   has_option --liveViewForwarded || arguments+=(--liveViewForwarded)
   exec "${arguments[@]}"

@@ -3,7 +3,9 @@
 # shellcheck shell=bash disable=SC2154 # entrypoint.sh sets arguments, root_name and root_password
 
 INIT_FOLDER=/docker-entrypoint-initdb.d
-# This file stays in the data folder if the initialization fails or is interrupted.
+# This file is in the data folder until the first script starts. If it is left, the next start repeats the initialization.
+PENDING=initialization-pending
+# This file replaces it, and stays if a script fails or is interrupted.
 UNFINISHED=initialization-unfinished
 
 init_scripts() {
@@ -15,11 +17,16 @@ init_scripts() {
 
 # needs_initialization FOLDER COMMAND...: succeeds if there are scripts to run. COMMAND succeeds if the folder has data.
 needs_initialization() {
-  [[ ! -e $1/$UNFINISHED ]] ||
-    fail "The scripts in $INIT_FOLDER did not finish on an earlier start, so the data is incomplete. Use a new volume, or delete $1/$UNFINISHED to keep the data."
-  if "${@:2}"; then return 1; fi
+  if "${@:2}"; then
+    [[ ! -e $1/$UNFINISHED ]] ||
+      fail "The scripts in $INIT_FOLDER did not finish on an earlier start, so the data is incomplete. Use a new volume, or delete $1/$UNFINISHED to keep the data."
+    [[ -e $1/$PENDING ]] || return 1
+  fi
   [[ -r $INIT_FOLDER && -x $INIT_FOLDER ]] || fail "User $EUID cannot read $INIT_FOLDER."
-  [[ -n $(init_scripts) ]]
+  rm -f "$1/$UNFINISHED"
+  [[ -z $(init_scripts) ]] || return 0
+  rm -f "$1/$PENDING" "$INITIALIZING"
+  return 1
 }
 
 # Checks the scripts before anything is written, so that the user can correct the fault and start again on the same volume.
@@ -31,7 +38,8 @@ begin_initialization() {
       fail "$file needs mongosh, which the slim image does not contain. Use the full image."
     fi
   done < <(init_scripts)
-  touch "$1/$UNFINISHED" "$INITIALIZING"
+  touch "$INITIALIZING" || fail "The initialization needs a writable /tmp. Add --tmpfs /tmp."
+  touch "$1/$PENDING"
   export SHARDLET_INITIALIZING=1 MONGO_INITDB_DATABASE=${MONGO_INITDB_DATABASE:-test}
   trap 'exit 1' TERM INT
 }
@@ -43,13 +51,14 @@ end_initialization() {
   say "The initialization is complete."
 }
 
-# run_scripts PORT: runs the scripts in the order of their names.
+# run_scripts PORT FOLDER: runs the scripts in the order of their names.
 run_scripts() {
   local file files
   # A .sh file is sourced, as in MongoDB's image, and may use this array to start mongosh.
   local mongo=(mongosh --host 127.0.0.1 --port "$1" --quiet)
   [[ -z $root_name ]] || mongo+=(--username="$root_name" --password="$root_password" --authenticationDatabase=admin)
   files=("$INIT_FOLDER"/*)
+  mv "$2/$PENDING" "$2/$UNFINISHED"
   for file in "${files[@]}"; do
     [[ $file == *.js || $file == *.sh ]] || { say "Ignoring $file" && continue; }
     say "Running $file"
@@ -125,7 +134,7 @@ initialize_server() {
   fi
   start_temporary "$port" "${temporary[@]}" --bind_ip 127.0.0.1
   [[ -z $initiate ]] || await_primary "$port"
-  run_scripts "$port"
+  run_scripts "$port" "$data"
   stop_temporary
   end_initialization "$data"
 }
@@ -136,7 +145,7 @@ initialize_cluster() {
   begin_initialization "$data"
   without_options --bind=
   "${temporary[@]}" --bind 127.0.0.1 --detach >/dev/null
-  run_scripts "${port:-27017}"
+  run_scripts "${port:-27017}" "$data"
   shardlet down --data "$data" >/dev/null
   end_initialization "$data"
 }

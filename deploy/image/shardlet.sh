@@ -1,7 +1,11 @@
 #!/bin/bash
 # `shardlet` in the container image. Root in a container may not inspect another user's processes, so a command such as
-# `docker exec CONTAINER shardlet status` would not find the cluster. This script therefore runs it as the user shardlet.
+# `docker exec CONTAINER shardlet status` would not find the cluster. This script therefore runs it as the cluster's user.
 # shellcheck source=deploy/image/common.sh
 . /usr/lib/shardlet/image/common.sh
-if [[ $EUID -eq 0 ]]; then as_shardlet /usr/lib/shardlet/bin/shardlet "$@"; fi
+if [[ $EUID -eq 0 ]]; then
+  pid=$(launcher_pid)
+  [[ -z $pid ]] || server_uid=$(stat -c %u "/proc/$pid")
+  [[ $server_uid == 0 ]] || as_shardlet /usr/lib/shardlet/bin/shardlet "$@"
+fi
 exec /usr/lib/shardlet/bin/shardlet "$@"

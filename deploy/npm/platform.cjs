@@ -1,4 +1,4 @@
-// Checks that the package's program can run on this operating system. npm runs this file when it installs the package.
+// Checks that the package's program can run on this operating system.
 'use strict';
 
 /** @type {Record<string, string>} */
@@ -12,7 +12,8 @@ function checkPlatform() {
     'deploy/docs/install.md in the shardlet repository explains how to build the image.');
 }
 
-if (require.main === module) {
+/** Prints that error, and sets the exit code. */
+function reportPlatform() {
   try {
     checkPlatform();
   } catch (error) {
@@ -21,4 +22,4 @@ if (require.main === module) {
   }
 }
 
-module.exports = { checkPlatform };
+module.exports = { checkPlatform, reportPlatform };

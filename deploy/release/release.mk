@@ -53,21 +53,14 @@ $(RELEASE)/$(RELEASE_NAME).tar.gz: $(STATIC)/licenses/SOURCES.txt LICENSE deploy
 	$(Q)tar -C $(STATIC_OBJECTS) --sort=name --owner=0 --group=0 --numeric-owner --mode=a+rX,go-w -czf $@.new $(RELEASE_NAME)
 	$(Q)mv $@.new $@ && rm -r $(STATIC_OBJECTS)/$(RELEASE_NAME)
 
-.PHONY: static-files tarball-file static package release
+.PHONY: layers static-files tarball-file static-part static package release
+layers: $(LINK)
 static-files: $(STATIC)/licenses/SOURCES.txt
 tarball-file: $(RELEASE)/$(RELEASE_NAME).tar.gz
 
-# A cross build has a build folder of its own, and a new make reads the pkg-config files that `fetch` has unpacked.
-is_cross = $(filter-out $(NATIVE_ARCHITECTURE),$(1))
-target_variables = RELEASE=$(RELEASE) $(if $(call is_cross,$(1)),CROSS=$(1) BUILD=$(BUILD)/$(1) CC=$(call triplet,$(1))-gcc)
-# $(call build_for,ARCHITECTURE,TARGET) is the part of a recipe that makes TARGET for that architecture.
-define build_for
-$(if $(filter amd64 arm64,$(1)),,$(error The architecture must be amd64 or arm64, not $(1)))
-$(Q)deploy/install-packages.sh $(if $(call is_cross,$(1)),--cross $(call triplet,$(1)))
-$(Q)+$(MAKE) $(USER_BUILD) $(call target_variables,$(1)) fetch
-$(Q)+$(MAKE) $(USER_BUILD) $(call target_variables,$(1)) $(2)
-
-endef
+# Makes one target of the static build, for a layer of deploy/Dockerfile.
+static-part:
+	$(call build_for,$(ARCHITECTURES),$(PART))
 
 static:
 	$(foreach a,$(or $(ARCHITECTURES),$(NATIVE_ARCHITECTURE)),$(call build_for,$(a),static-files))

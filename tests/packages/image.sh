@@ -132,7 +132,59 @@ case_slim() {
   rejects 'needs mongosh' "${scripts[@]}" "$slim"
 }
 
-[[ $# -gt 0 ]] || set -- slim old_volume failed_script server replica_set replica_set_with_scripts cluster
+healthy() { docker exec "$name" /usr/lib/shardlet/image/health.sh >/dev/null 2>&1; }
+
+# kill_daemon FILE: kills the process whose id is in the file, as the kernel does at the memory limit.
+kill_daemon() { docker exec "$name" sh -c "kill -9 \$(cat $1)" && sleep 0.3; }
+
+case_health() {
+  start --init "$slim" cluster --restart=false
+  docker exec "$name" shardlet kill sh1 >/dev/null
+  healthy || fail "a daemon that was killed on request made the cluster unhealthy"
+  kill_daemon /data/db/sh2.pid
+  ! healthy || fail "a cluster with a dead shard is healthy"
+  remove
+  start "$slim"
+  kill_daemon /data/db/sh2.pid
+  await_server
+  [[ $(docker exec "$name" shardlet status) != *killed* ]] || fail "the dead shard was not restarted"
+  remove
+  docker run -d --name "$name" --entrypoint sleep "$slim" 600 >/dev/null
+  ! healthy || fail "a container without a daemon is healthy"
+  docker exec -d "$name" mongod --bind_ip_all --dbpath /data/db
+  docker exec "$name" mongod --port 27020 --dbpath /data/configdb --fork --logpath /tmp/log --pidfilepath /tmp/pid >/dev/null
+  await_server
+  kill_daemon /tmp/pid
+  ! healthy || fail "a container with a dead server is healthy"
+}
+
+case_tools() {
+  echo '[{"_id": 1}, {"_id": 2}]' >"$work/init/data.json"
+  echo 'mongoimport --db app --collection items --jsonArray --file /docker-entrypoint-initdb.d/data.json' >"$work/init/1.sh"
+  echo 'db.items.insertOne({})' >"$work/init/2.js"
+  start --read-only "${scripts[@]}" "$full" mongod
+  docker exec "$name" bash -c 'set -eo pipefail; type openssl gosu jq ps pgrep >/dev/null
+    mongodump --quiet --db app --archive | mongorestore --quiet --archive --nsFrom "app.*" --nsTo "copy.*"
+    [[ $(mongoexport --quiet --db copy --collection items --jsonArray | jq length) == 3 ]]' || fail "the database tools do not work"
+}
+
+case_interrupted_initialization() {
+  echo 'touch /data/db/script-ran' >"$work/init/1.sh"
+  rejects 'did not start for the initialization' -v "$name:/data/db" "${scripts[@]}" "$slim" mongod --setParameter noSuchParameter=1
+  start -v "$name:/data/db" "${scripts[@]}" "$slim" mongod
+  docker exec "$name" test -e /data/db/script-ran || fail "the script did not run on the second start"
+}
+
+case_users() {
+  rejects 'chown -R 1234' --user 1234 -v "$work/init:/data/db" "$slim"
+  rejects 'with --user 10001' --cap-drop ALL "$slim"
+  start --user 1234 --cap-drop ALL "$slim"
+  remove
+  start --user 1234 "$slim"
+  docker exec -u root "$name" shardlet status >/dev/null || fail "root does not find the cluster of another user"
+}
+
+[[ $# -gt 0 ]] || set -- health tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts cluster
 for case; do
   reset
   "case_$case"
