@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
+#include "common/service/requests/guard.h"
 
 struct replay {
   struct request *r;
@@ -38,11 +39,29 @@ static bool apply_create(const struct replay *x) {
 
 // If the replay has created the source, the source has its whole history, and an existing target is the result of this
 // very entry. Any other source may be a later collection of the same name, which must not replace the target.
+static bool repeats_rename(const struct replay *x) {
+  struct store *s = x->node->store;
+  const struct collection *source = store_collection(s, doc_str(x->o->command, "renameCollection", ""));
+  return source && recent_get(&x->node->own->replayed, source->uuid, 0) &&
+         store_collection(s, doc_str(x->o->command, "to", ""));
+}
+
+// Returns whether the user may send an applyOps with this command. May yield.
+static bool is_authorized(const struct replay *x, const bson_t *command) {
+  struct request probe = *x->r;
+  struct error ignored = {0};
+  bson_t *body = arena_bson(probe.op->arena);
+  BCON_APPEND(body, "applyOps", "[", "{", "op", "c", "ns", "admin.$cmd", "o", BCON_DOCUMENT(command), "}", "]");
+  probe.body = body;
+  return !probe.guard || probe.guard->admit(&probe, &ignored);
+}
+
+// The request was authorized for the entry as it is, so dropping a target without `dropTarget` needs another check.
 static bool apply_rename(const struct replay *x) {
-  const struct collection *source = store_collection(x->node->store, doc_str(x->o->command, "renameCollection", ""));
-  bson_t object, *command = without(x, x->o->command, "dropTarget");
-  bool logged = doc_doc(x->o->entry, "o", &object) && doc_bool(&object, "dropTarget", false);
-  BSON_APPEND_BOOL(command, "dropTarget", logged || (source && recent_get(&x->node->own->replayed, source->uuid, 0)));
+  bson_t *dropping = without(x, x->o->command, "dropTarget");
+  BSON_APPEND_BOOL(dropping, "dropTarget", true);
+  bool drops = repeats_rename(x) && is_authorized(x, dropping);
+  bson_t *command = without(x, drops ? dropping : x->o->command, REPLAY_FIELD);
   BSON_APPEND_BOOL(command, REPLAY_FIELD, true);
   return apply(x, command);
 }

@@ -181,7 +181,7 @@ static bool translate_command(struct parser *p, struct oplog_operation *o, const
     translate_indexes(p, object, first, command);
   } else if (!strcmp(name, "renameCollection")) {
     bson_copy_to_excluding_noinit(object, command, "stayTemp", "dropTarget", NULL);
-    BSON_APPEND_BOOL(command, "dropTarget", true); // for the privileges; the member decides whether it may drop
+    BSON_APPEND_BOOL(command, "dropTarget", doc_bool(object, "dropTarget", false));
     o->db = "admin";
   } else if (!strcmp(name, "create") && doc_has(o->entry, "ui")) {
     return error_set(p->err, ERR_CommandNotSupported, "applyOps cannot create a collection with a given UUID");

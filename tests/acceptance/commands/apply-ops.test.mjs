@@ -95,6 +95,21 @@ test('every operation needs the privileges of its command', async () => {
   has(await replayer.command({ applyOps: allowed }), { applied: 2 });
 });
 
+test('a rename needs dropCollection only if it replaces its target', async () => {
+  const actions = ['renameCollectionSameDB', 'createCollection', 'find'], db = root.db('names');
+  await admin.command({ createRole: 'rename', roles: [], privileges: [{ resource: { cluster: true }, actions: ['applyOps'] }, { resource: { db: 'names', collection: '' }, actions }] });
+  await admin.command({ createUser: 'renamer', pwd: 'p', roles: ['rename'] });
+  const renamer = login('renamer').db('admin'), rename = { renameCollection: 'names.a', to: 'names.b' };
+  const applyOps = [command('names', { create: 'a' }), command('names', rename)];
+  has(await renamer.command({ applyOps }), { applied: 2 });
+  await db.collection('b').insertOne({});
+  await fails(renamer.command({ applyOps }), 48);
+  await fails(renamer.command({ applyOps: [command('names', { ...rename, dropTarget: true })] }), 13);
+  assert.equal(await db.collection('b').countDocuments(), 1);
+  await apply(applyOps);
+  assert.equal(await db.collection('b').countDocuments(), 0);
+});
+
 test('the oplog of a time series collection replays over any of its states', async () => {
   const db = root.db('series'), t = new Date(0), all = () => db.collection('c').find().sort({ v: 1 }).toArray();
   const c = await db.createCollection('c', { timeseries: { timeField: 't', metaField: 'm' } });
