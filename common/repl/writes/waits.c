@@ -4,11 +4,13 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/repl/repl_internal.h"
+#include "common/repl/writes/catch_up.h"
 
 enum {
   REPLICATION_MS = 5, // what a secondary may be behind under load: nobody is asked before
   ASK_AGAIN_MS = 500,
   ASK_TIMEOUT_MS = 2000,
+  CATCH_UP_TIMEOUTS = 5, // see catch_up.h
 };
 
 static bool not_primary(const struct repl *r, struct error *err) {
@@ -105,11 +107,16 @@ static bool time_not_reached(struct operation *op, uint64_t ts, struct error *er
   return wait_failed(op, err, "this member to replicate up to Timestamp(%u, %u)", (unsigned)(ts >> 32), (unsigned)ts);
 }
 
-bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
+static bool can_catch_up(const struct repl *r) {
+  int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
+  return !repl_in_office(r) && loop_now_ms(r->loop) - since < CATCH_UP_TIMEOUTS * (int64_t)r->election.timeout_ms;
+}
+
+static bool wait_applied(struct operation *op, struct repl *r, uint64_t ts, bool required, struct error *err) {
   if (!r->consensus) return not_primary(r, err);
   int64_t ask_at = loop_now_ms(op->loop) + REPLICATION_MS;
   bool proposed = false;
-  while (r->apply.last.ts < ts) {
+  while (r->apply.last.ts < ts && (required || can_catch_up(r))) {
     bool primary = repl_is_primary(r), timed_out = false;
     if (primary && !proposed && last_time_after(r, r->apply.index) < ts) {
       cluster_clock_advance(r->clock, ts);
@@ -126,6 +133,14 @@ bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct
     if (!event_wait_for(op, &r->progressed, wait, &timed_out, err) && !timed_out) return time_not_reached(op, ts, err);
   }
   return op_check(op, err);
+}
+
+bool repl_wait_applied(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
+  return wait_applied(op, r, ts, true, err);
+}
+
+bool repl_catch_up(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {
+  return wait_applied(op, r, ts, false, err);
 }
 
 bool repl_reach_time(struct operation *op, struct repl *r, uint64_t ts, struct error *err) {

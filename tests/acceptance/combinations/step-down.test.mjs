@@ -1,8 +1,8 @@
-// Prepared transactions on a shard with several members.
+// Prepared transactions and causal reads on a shard with several members.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { start } from '../operating/cluster.mjs';
+import { fails, start, until } from '../operating/cluster.mjs';
 import { accounts, outcome, stopAt } from './two-phase.mjs';
 
 const cluster = await start({ members: 3, setParameter: { enableTestCommands: true } });
@@ -17,6 +17,38 @@ test('a causal read on a secondary waits only for the prepared documents that it
   const waiting = read({ receipt: true }, 60000);
   await finish();
   assert.equal((await waiting).length, 1);
+});
+
+test('a causal read on a secondary sees what the previous write has read after its last event', async t => {
+  const c = await cluster.sharded('past', [{ _id: 1, open: true }, { _id: 101, open: true }]), session = cluster.router.startSession();
+  const sh1 = await cluster.member('sh1'), sh2 = await cluster.member('sh2'), secondaries = [];
+  for (const member of await cluster.everyMember()) {
+    const { setName, secondary } = await member.db('admin').command({ hello: 1 });
+    if (setName === 'sh2' && secondary) secondaries.push(member);
+  }
+  const hold = mode => sh2.db('admin').command({ configureFailPoint: 'hangAfterVersionCheckOfWrite', mode });
+  const lag = mode => Promise.all(secondaries.map(m => m.db('admin').command({ configureFailPoint: 'stopReplProducer', mode })));
+  t.after(() => Promise.all([hold('off'), lag('off')]));
+  await hold('alwaysOn');
+  const write = c.updateMany({ open: true }, { $set: { seen: true } }, { session });
+  await until(() => sh1.db('past').collection('c').findOne({ seen: true }));
+  const { operationTime, $clusterTime } = await sh1.db('past').command({ find: 'c' });
+  for (const member of secondaries) await member.withSession({ causalConsistency: false }, own => {
+    own.advanceClusterTime($clusterTime);
+    return member.db('past').command({ find: 'c', readConcern: { afterClusterTime: operationTime } }, { session: own });
+  });
+  await lag('alwaysOn');
+  await sh2.db('past').collection('c').updateOne({ _id: 101 }, { $set: { open: false } });
+  await hold('off');
+  assert.equal((await write).matchedCount, 1);
+  const direct = secondaries[0].startSession();
+  direct.advanceOperationTime(session.operationTime);
+  direct.advanceClusterTime(session.clusterTime);
+  const reads = [maxTimeMS => secondaries[0].db('past').collection('c').findOne({ _id: 101 }, { session: direct, maxTimeMS }),
+    maxTimeMS => c.findOne({ _id: 101 }, { session, readPreference: 'secondary', maxTimeMS })];
+  for (const read of reads) await fails(read(200), 50);
+  await lag('off');
+  for (const read of reads) assert.equal((await read(60000)).open, false);
 });
 
 test('a failed step-down loses neither a commit nor other writes', async t => {
