@@ -10,10 +10,13 @@ SYSTEM_LIBRARIES := /usr/lib/$(TRIPLET)
 SIMULATOR_UV := $(firstword $(wildcard $(SYSTEM_LIBRARIES)/libuv_a.a) $(SYSTEM_LIBRARIES)/libuv.a)
 $(BUILD)/obj/tests/simulator/driver/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
 
+# The names of the system calls are renamed too, so that a call without a replacement fails the run.
+SYSTEM_CALLS = $(CC) -dM -E -include sys/syscall.h - </dev/null | sed -n 's/^.define SYS_\([a-z0-9_]*\) .*/\1/p'
 $(SIMULATOR)/renamed.txt: $(SIMULATOR_KERNEL)
 	$(call announce,NM,$@)
-	$(Q)nm --defined-only $^ | sed -n 's/^.* T libc_\(.*\)/\1 libc_\1/p' | sort >$@.new
-	$(Q)cmp -s $@.new $@ && rm $@.new || mv $@.new $@
+	$(Q){ nm --defined-only $^ | sed -n 's/^.* T libc_//p'; $(SYSTEM_CALLS); } | sort -u | sed 's/.*/& libc_&/' >$@
+$(SIMULATOR)/unsimulated.ld: $(SIMULATOR)/renamed.txt
+	$(Q)sed 's/.* \(.*\)/PROVIDE(\1 = unsimulated_call);/' $< >$@
 
 # $(call simulated_program,NAME,OBJECTS) makes an object in which only NAME_main is visible.
 define simulated_program
@@ -45,7 +48,7 @@ $(SIMULATOR)/driver.o: $(call objects,tests/simulator/driver) $(patsubst %,$(SIM
 	$(call simulated_part,-z muldefs -l:libmongoc-static-1.0.a,driver_main,-R .init_array -R .fini_array)
 
 $(SIMULATOR)/simulate-cluster: $(BUILD)/obj/tests/simulator/main.o $(SIMULATOR_KERNEL) $(BUILD)/obj/tests/chaos/rng.o \
-	$(SIMULATOR)/daemons.o $(SIMULATOR)/driver.o
+	$(SIMULATOR)/daemons.o $(SIMULATOR)/driver.o $(SIMULATOR)/unsimulated.ld
 	$(call announce,LD,$@)
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(filter-out $(RAFT_LIBS) -luv -lsqlite3 -lbson-1.0,$(LDLIBS_ALL)) $(LIBS_mongos) \
 	  -lmongocrypt -lsasl2 -lresolv -lcmocka

@@ -196,14 +196,22 @@ LIBC_ALIAS(open64, open);
 LIBC_ALIAS(__open_2, open);
 LIBC_ALIAS(__open64_2, open);
 
-int libc_mkdir(const char *path, mode_t mode) {
+static int create_inode(const char *path, bool is_directory) {
   struct place p;
-  before_change("mkdir", path);
+  before_change(is_directory ? "mkdir" : "create", path);
   if (!follow(AT_FDCWD, path, &p)) return -1;
   if (p.inode) return fail_with(EEXIST);
-  struct inode *node = inode_new(p.directory->disk, true);
+  struct inode *node = inode_new(p.directory->disk, is_directory);
   if (node) directory_set(p.directory, p.name, node, false);
   return node ? 0 : -1;
+}
+
+int libc_mkdir(const char *path, mode_t mode) {
+  return create_inode(path, true);
+}
+
+int libc_mknod(const char *path, mode_t mode, dev_t device) {
+  return create_inode(path, false);
 }
 
 int libc_remove(const char *path) {

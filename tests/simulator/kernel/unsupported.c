@@ -10,13 +10,15 @@ static int fail(void) {
   return fail_with(ENOSYS);
 }
 
-static int return_error(void) {
-  return ENOSYS;
-}
-
 static void *fail_with_null(void) {
   errno = ENOSYS;
   return NULL;
+}
+
+// simulator.mk directs every system call here that has no replacement.
+_Noreturn void unsimulated_call(void) {
+  run_fail("%s has made a system call that is not simulated; a breakpoint on unsimulated_call shows which",
+           current_process->machine->name);
 }
 
 #define REPLACE(name, by) extern __typeof__(by) libc_##name __attribute__((alias(#by)))
@@ -48,36 +50,14 @@ REPLACE(sync_file_range, succeed);
 REPLACE(umask, succeed);
 REPLACE(utime, succeed);
 
-REPLACE(accept, fail);
-REPLACE(dup, fail);
-REPLACE(dup2, fail);
-REPLACE(dup3, fail);
-REPLACE(execv, fail);
-REPLACE(execvp, fail);
-REPLACE(fallocate, fail);
 REPLACE(fork, fail);
-REPLACE(link, fail);
-REPLACE(lseek, fail);
-REPLACE(lseek64, fail);
 REPLACE(mkostemp, fail);
-REPLACE(mount, fail);
-REPLACE(openat, fail);
-REPLACE(pipe, fail);
-REPLACE(ppoll, fail);
 REPLACE(readlink, fail);
-REPLACE(readv, fail);
-REPLACE(recvmsg, fail);
 REPLACE(sched_getaffinity, fail);
 REPLACE(shm_open, fail);
 REPLACE(shm_unlink, fail);
-REPLACE(socketpair, fail);
-REPLACE(symlink, fail);
 REPLACE(sysinfo, fail);
 REPLACE(system, fail);
-REPLACE(unlinkat, fail);
-
-REPLACE(posix_fallocate, return_error);
-REPLACE(posix_spawn, return_error);
 
 REPLACE(__realpath_chk, fail_with_null);
 REPLACE(getcwd, fail_with_null);
