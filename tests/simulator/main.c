@@ -5,7 +5,9 @@
 #include <fcntl.h>
 #include <getopt.h>
 #include <limits.h>
+#include <malloc.h>
 #include <stdarg.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
@@ -72,6 +74,17 @@ static void on_fatal_signal(int number) {
 }
 // NOLINTEND(bugprone-signal-handler)
 
+// Page faults would otherwise take a tenth of a run, mostly for the contents of the simulated disks.
+static void use_huge_pages(void) {
+  enum { HEAP_BYTES = 1 << 30, PAGE_BYTES = 4096 };
+  (void)mallopt(M_MMAP_MAX, 0);
+  (void)mallopt(M_TOP_PAD, HEAP_BYTES);
+  (void)mallopt(M_TRIM_THRESHOLD, INT_MAX);
+  char *volatile first = malloc(HEAP_BYTES / 2); // extends the heap
+  if (first) (void)madvise(first - (uintptr_t)first % PAGE_BYTES, HEAP_BYTES, MADV_HUGEPAGE);
+  free(first);
+}
+
 static _Noreturn void run_seed(const struct settings *s, uint64_t seed) {
   static const int fatal[] = {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGXCPU};
   static char folder[PATH_MAX], signal_stack[SIGNAL_STACK_BYTES];
@@ -84,6 +97,7 @@ static _Noreturn void run_seed(const struct settings *s, uint64_t seed) {
   (void)setrlimit(RLIMIT_CPU, &(struct rlimit){PROCESSOR_SECONDS, 2 * PROCESSOR_SECONDS});
   (void)setvbuf(stdout, NULL, _IOLBF, 0);
   (void)clearenv();
+  use_huge_pages();
   process_start_driver(&request, finish);
 }
 

@@ -21,9 +21,9 @@ struct workload {
 static const struct workload workloads[] = {
     {"storage", 27, storage_main, 0},
     {"replica-set", 20, chaos_main, 0},
-    {"chaos", 35, chaos_main, 2},
+    {"chaos", 37, chaos_main, 2},
     {"administrator", 13, administrator_main, 2},
-    {"combinations", 5, combinations_main, 2},
+    {"combinations", 3, combinations_main, 2},
 };
 enum { WORKLOADS = sizeof workloads / sizeof *workloads };
 
