@@ -5,7 +5,7 @@ SECTIONS {
      accounts, the cache of stems, libbson's buffer for a time zone, libraft's buffers for trace messages,
      and the counters of a coverage build. */
   .bss.shared : { *-base.a:memory.o(.bss .bss.*) *:words.o(.bss .bss.*) *:bson-timegm.c.o(.bss) *libraft.a:(.bss) *(.bss.__gcov*) }
-  .data.shared : { *(.data.*__gcov* .data.*LPBX*) *libgcov.a:(.data .data.*) }
+  .data.shared : { *(.data.*__gcov* .data.*LPBX*) }
   daemon_statics : { *(.data .data.* .bss .bss.* COMMON) }
   /DISCARD/ : { *(.fini_array) }
 }

@@ -63,3 +63,15 @@ else
 simulate-cluster:
 	@$(MAKE) --no-print-directory SAN= SLOW_INVARIANTS=1 BUILD=$(BUILD)/checked $@
 endif
+
+# A coverage build instruments only these folders. daemons.ld needs each counter in a section of its own.
+COVERED := common/repl common/store common/node/transactions shardd
+ifeq ($(COVERAGE),1)
+$(foreach f,$(COVERED),$(call objects,$(f))): CFLAGS_ALL += -O0 -U_FORTIFY_SOURCE --coverage -fdata-sections
+$(SIMULATOR)/simulate-cluster: LDFLAGS += --coverage -Wl,-u,__gcov_dump
+endif
+.PHONY: simulate-coverage
+simulate-coverage:
+	@if [ -d $(BUILD)/coverage ]; then find $(BUILD)/coverage -name '*.gcda' -delete; fi
+	@$(MAKE) --no-print-directory SLOW_INVARIANTS=1 COVERAGE=1 BUILD=$(BUILD)/coverage LIBRARY_CACHE=$(LIBRARY_CACHE) SEEDS=$(or $(SEEDS),1-200) simulate-cluster
+	@tests/simulator/coverage.sh $(BUILD)/coverage $(COVERED)
