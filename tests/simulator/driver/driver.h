@@ -36,8 +36,8 @@ void pace_burst(int turns);
 void observer_start(struct run *run);
 // Chooses a random kind of moment among those that have occurred, such as a command, a log message or the sync of a
 // file. Waits until it occurs again, and returns one of the machines that it concerns. That machine has not continued
-// yet. Returns NULL after the timeout.
-struct machine *observer_await_moment(struct rng *rng, int timeout_ms);
+// yet. If `of_disk` is true, the moment is a change of a disk. Returns NULL after the timeout.
+struct machine *observer_await_moment(struct rng *rng, bool of_disk, int timeout_ms);
 bool observer_await_election(int timeout_ms); // returns as soon as any replica set has a new primary
 // Must be called before a forced reconfiguration, after which the set may use the terms of its lost members again.
 void observer_forget_terms(int set);
@@ -50,6 +50,7 @@ void observer_report(void); // prints the numbers of elections and migrations
 // Runs episodes of faults. `without` has a bit for each excluded enum fault_kind.
 void nemesis_run(struct run *run, uint64_t seed, int episodes, uint32_t without);
 // Starts a burst, and stops all members of the set at a moment within it, by killing them or by cutting their power.
-void nemesis_stop_set(struct run *run, int set);
+// Returns the member that the moment concerns, or NULL.
+struct member_daemon *nemesis_stop_set(struct run *run, int set);
 
 #endif

@@ -19,7 +19,7 @@ enum { // the kinds that only a simulation can inject follow those of tests/chao
   ALL_KINDS,
 };
 
-enum { MAX_ACTIVE = 4, MOMENT_MS = 400, POLL_MS = 50, PERCENT_ENABLED = 45 };
+enum { MAX_ACTIVE = 4, MOMENT_MS = 400, POLL_MS = 50, PERCENT_ENABLED = 45, PERCENT_SLOWED = 20 };
 
 enum scope { // two active faults of one scope cannot have the same target
   SCOPE_PROCESS,
@@ -53,10 +53,10 @@ static const struct {
     [FAULT_ROUTER_CUT] = {1, SCOPE_NETWORK},
     [FAULT_POWER_CUT] = {6, SCOPE_PROCESS, "fault power cut"},
     [FAULT_POWER_CUT_SET] = {5, SCOPE_PROCESS, "fault power cut of a set"},
-    [FAULT_NO_INODES] = {2, SCOPE_MACHINE, "fault no inodes"},
-    [FAULT_SLOW_PROCESSOR] = {5, SCOPE_MACHINE, "fault slow processor"},
-    [FAULT_SLOW_DISK] = {5, SCOPE_MACHINE, "fault slow disk"},
-    [FAULT_SLOW_LINKS] = {3, SCOPE_NETWORK, "fault slow links"},
+    [FAULT_NO_INODES] = {3, SCOPE_MACHINE, "fault no inodes"},
+    [FAULT_SLOW_PROCESSOR] = {2, SCOPE_MACHINE, "fault slow processor"},
+    [FAULT_SLOW_DISK] = {2, SCOPE_MACHINE, "fault slow disk"},
+    [FAULT_SLOW_LINKS] = {1, SCOPE_NETWORK, "fault slow links"},
     [FAULT_RESET] = {4, SCOPE_MACHINE, "fault reset"},
     [FAULT_CLOCK_JUMP] = {1, SCOPE_MACHINE, "fault clock jump"},
 };
@@ -163,7 +163,7 @@ static void begin_own(struct injector *in, const struct active *a) {
   case FAULT_POWER_CUT_SET:
     for (int i = 0; i < fleet_members(f, a->target->set); i++) cut_power(f, fleet_member(f, a->target->set, i));
     break;
-  case FAULT_NO_INODES: m->disk_files = machine_used_files(m) + rng_below(&in->rng, 3); break;
+  case FAULT_NO_INODES: m->disk_files = machine_used_files(m) + rng_below(&in->rng, 2); break;
   case FAULT_SLOW_PROCESSOR: m->step_time = draw_magnitude(&in->rng, 50 * MICROSECOND, 5 * MILLISECOND); break;
   case FAULT_SLOW_DISK: m->sync_time = draw_magnitude(&in->rng, 20 * MILLISECOND, 300 * MILLISECOND); break;
   case FAULT_SLOW_LINKS: slow_links(in, (int)(a->target - f->daemons)); break;
@@ -188,10 +188,9 @@ static void end_own(struct fleet *f, const struct active *a) {
 
 // --- episodes ---
 
-static void inject(struct injector *in, struct member_daemon *concerned) {
+static void inject(struct injector *in, int kind, struct member_daemon *concerned) {
   struct fleet *f = in->fleet;
   struct rng *rng = &in->rng;
-  int kind = draw_kind(in);
   struct member_daemon *target = draw_target(in, kind, concerned);
   struct active *a = find_place(in, kind, target);
   if (!a) return;
@@ -242,32 +241,43 @@ static void pass_time(struct injector *in, int ms) {
   }
 }
 
+static bool affects_disk(int kind) {
+  return kind == FAULT_POWER_CUT || kind == FAULT_POWER_CUT_SET || kind == FAULT_DISK_FULL || kind == FAULT_NO_INODES;
+}
+
 // Returns the daemon that the moment concerns, or NULL.
-static struct member_daemon *await_moment_in_burst(struct fleet *f, struct rng *rng) {
+static struct member_daemon *await_moment_in_burst(struct injector *in, int kind) {
+  struct rng *rng = &in->rng;
   pace_burst(rng_between(rng, scenario.burst_turns / 2, scenario.burst_turns));
-  const struct machine *m = observer_await_moment(rng, MOMENT_MS);
+  bool of_disk = affects_disk(kind) && rng_chance(rng, 60);
+  const struct machine *m = observer_await_moment(rng, of_disk, MOMENT_MS);
   // The fault strikes at the moment itself, or while the steps that follow it are under way.
-  if (rng_chance(rng, 60)) (void)moment_await(draw_steps(rng));
-  return m ? daemon_on(f, m) : NULL;
+  if (rng_chance(rng, of_disk ? 40 : 60)) (void)moment_await(draw_steps(rng));
+  return m ? daemon_on(in->fleet, m) : NULL;
 }
 
 static void run_episode(struct injector *in) {
   struct rng *rng = &in->rng;
-  struct member_daemon *concerned = await_moment_in_burst(in->fleet, rng);
-  do inject(in, concerned);
-  while (rng_chance(rng, 25));
-  int election_ms = in->fleet->plan.election_ms;
-  pass_time(in, rng_chance(rng, 30) ? (int)draw_magnitude(rng, 1, election_ms)
-                                    : rng_between(rng, election_ms / 2, 2 * election_ms));
+  int kind = draw_kind(in), election_ms = in->fleet->plan.election_ms;
+  // A slow machine or network widens the windows between steps, so it is often the setting for the next fault.
+  if (rng_chance(rng, PERCENT_SLOWED)) inject(in, rng_between(rng, FAULT_SLOW_PROCESSOR, FAULT_SLOW_LINKS), NULL);
+  struct member_daemon *concerned = await_moment_in_burst(in, kind);
+  inject(in, kind, concerned);
+  while (rng_chance(rng, 25)) inject(in, draw_kind(in), concerned);
+  bool brief = rng_chance(rng, 30);
+  pass_time(in, brief ? (int)draw_magnitude(rng, 1, election_ms) : rng_between(rng, election_ms / 2, 2 * election_ms));
 }
 
-void nemesis_stop_set(struct run *run, int set) {
-  struct rng rng = rng_stream(run->seed, "stopped set");
-  (void)await_moment_in_burst(&run->fleet, &rng);
-  bool cuts_power = rng_chance(&rng, 50);
-  for (int i = 0; i < fleet_members(&run->fleet, set); i++)
-    (cuts_power ? cut_power : daemon_kill)(&run->fleet, fleet_member(&run->fleet, set, i));
+struct member_daemon *nemesis_stop_set(struct run *run, int set) {
+  struct injector in = {.fleet = &run->fleet, .rng = rng_stream(run->seed, "stopped set")};
+  inject(&in, rng_between(&in.rng, FAULT_SLOW_PROCESSOR, FAULT_SLOW_LINKS), NULL);
+  struct member_daemon *concerned = await_moment_in_burst(&in, FAULT_POWER_CUT_SET);
+  bool cuts_power = rng_chance(&in.rng, 50);
+  for (int i = 0; i < fleet_members(in.fleet, set); i++)
+    (cuts_power ? cut_power : daemon_kill)(in.fleet, fleet_member(in.fleet, set, i));
   report_event(&run->report, "fault: all members have %s", cuts_power ? "lost power" : "been killed");
+  while (end_due_faults(&in) != INT64_MAX) wait_ms(POLL_MS);
+  return concerned;
 }
 
 void nemesis_run(struct run *run, uint64_t seed, int episodes, uint32_t without) {

@@ -25,7 +25,7 @@ struct kind {
   char name[KIND_BYTES];
   int64_t last_time;
   int skipped; // the occurrences that pass before an awaited kind counts
-  bool awaited;
+  bool awaited, of_disk;
 };
 
 static struct {
@@ -141,6 +141,7 @@ static bool observe(const struct moment *m) {
   struct kind *k = kind_of(m);
   if (!k) return false;
   k->last_time = virtual_now();
+  k->of_disk = m->kind == MOMENT_DISK;
   if (!k->awaited || k->skipped-- > 0) return observer.wakes_at_election && observer.elections > elections;
   await_nothing();
   observer.found = *m;
@@ -162,10 +163,10 @@ static bool await_replication(struct rng *rng) {
   return false;
 }
 
-static void await_random_kinds(struct rng *rng) {
+static void await_random_kinds(struct rng *rng, bool of_disk) {
   for (int tries = 0, n = 0; observer.n_kinds && n < AWAITED_KINDS && tries < MAX_KINDS; tries++) {
     struct kind *k = &observer.kinds[rng_below(rng, observer.n_kinds)];
-    if (virtual_now() - k->last_time > RECENT) continue;
+    if (virtual_now() - k->last_time > RECENT || (of_disk && !k->of_disk)) continue;
     k->awaited = true;
     k->skipped = n++ ? rng_below(rng, 8 * n) : rng_below(rng, 2);
   }
@@ -178,8 +179,8 @@ bool observer_await_election(int timeout_ms) {
   return elected;
 }
 
-struct machine *observer_await_moment(struct rng *rng, int timeout_ms) {
-  if (!rng_chance(rng, PERCENT_REPLICATION) || !await_replication(rng)) await_random_kinds(rng);
+struct machine *observer_await_moment(struct rng *rng, bool of_disk, int timeout_ms) {
+  if (of_disk || !rng_chance(rng, PERCENT_REPLICATION) || !await_replication(rng)) await_random_kinds(rng, of_disk);
   bool found = moment_await(timeout_ms * MILLISECOND);
   await_nothing();
   if (!found) return NULL;

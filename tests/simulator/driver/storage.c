@@ -5,7 +5,7 @@
 
 #include "tests/simulator/driver/driver.h"
 
-enum { OPERATORS = 2, HEAL_MS = 60000, PERCENT_MAJORITY_LOST = 25, DATA_BYTES = 4 << 20 };
+enum { OPERATORS = 2, HEAL_MS = 60000, PERCENT_MAJORITY_LOST = 35, DATA_BYTES = 4 << 20 };
 
 static void *run_writer(void *arg) {
   struct writer *w = arg;
@@ -41,10 +41,10 @@ static void join_writers(struct storage_run *s) {
 
 static void lose_majority(struct storage_run *s, struct actor *a) {
   run_writers(s);
-  nemesis_stop_set(&s->run, 1);
+  const struct member_daemon *survivor = nemesis_stop_set(&s->run, 1);
   s->may_lose_writes = true;
   atomic_store(&s->run.stop, true);
-  operator_recover_from_one_member(a);
+  operator_recover_from_one_member(a, survivor ? survivor->member : 0);
   join_writers(s);
 }
 

@@ -47,6 +47,6 @@ void operator_turn(struct actor *a);
 // Makes every daemon a voting member again. Returns false after it has reported a violation.
 bool operator_restore_members(struct actor *a);
 // Follows the manual's procedure after the loss of a majority. All members must be down.
-void operator_recover_from_one_member(struct actor *a);
+void operator_recover_from_one_member(struct actor *a, int survivor);
 
 #endif

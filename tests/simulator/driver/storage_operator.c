@@ -245,9 +245,8 @@ bool operator_restore_members(struct actor *a) {
   return now_ms() < end;
 }
 
-void operator_recover_from_one_member(struct actor *a) {
+void operator_recover_from_one_member(struct actor *a, int survivor) {
   struct fleet *f = fleet_of(a);
-  int survivor = any_member(a);
   unsigned members = 1U << survivor;
   observer_forget_terms(1);
   daemon_start(f, fleet_entry(f, survivor));

@@ -52,6 +52,8 @@ struct sim_thread {
   bool waiting;        // thread_wake() can end its wait
   bool held;           // its timer expired while its process was paused
   const void *address; // what it waits for, or NULL
+  int tick_signal;     // of its timer of processor time, or 0
+  int64_t tick_interval, work_since_tick;
   void *keys[MAX_THREAD_KEYS];
   char locals[]; // its thread-local variables while it does not run
 };
@@ -169,6 +171,8 @@ bool file_is_mapping(const void *start);
 
 // --- system.c ---
 
+// Adds to the current thread's processor time, and signals the thread if its timer expires.
+void processor_time_add(int64_t duration);
 int64_t clock_deadline(clockid_t clock, const struct timespec *at);
 
 // --- trace.c ---

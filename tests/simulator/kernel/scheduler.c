@@ -251,6 +251,7 @@ void thread_sleep(int64_t duration) {
 void thread_work(void) {
   const struct machine *m = current_process->machine;
   int64_t duration = 1 + random_below(random_one_in(STEPS_PER_STALL) ? m->stall_time : m->step_time);
+  processor_time_add(duration);
   if (duration > SHORT_STEP)
     thread_sleep(duration);
   else if (m->index && random_one_in(STEPS_PER_PREEMPTION))

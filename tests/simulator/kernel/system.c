@@ -69,6 +69,34 @@ int libc_pause(void) {
   return fail_with(EINTR);
 }
 
+// --- the timer of a thread's processor time ---
+
+int libc_timer_create(clockid_t clock, const struct sigevent *event, struct sim_thread **timer) {
+  if (clock != CLOCK_THREAD_CPUTIME_ID) return fail_with(ENOTSUP);
+  current_thread->tick_signal = event->sigev_signo;
+  *timer = current_thread;
+  return 0;
+}
+
+int libc_timer_settime(struct sim_thread *timer, int flags, const struct itimerspec *setting, void *previous) {
+  timer->tick_interval = setting->it_interval.tv_sec * SECOND + setting->it_interval.tv_nsec;
+  return 0;
+}
+
+int libc_timer_delete(struct sim_thread *timer) {
+  timer->tick_interval = 0;
+  return 0;
+}
+
+void processor_time_add(int64_t duration) {
+  struct sim_thread *t = current_thread;
+  if (!t->tick_interval || (t->work_since_tick += duration) < t->tick_interval) return;
+  siginfo_t info = {.si_signo = t->tick_signal, .si_code = SI_TIMER};
+  info.si_overrun = (int)(t->work_since_tick / t->tick_interval) - 1;
+  t->work_since_tick %= t->tick_interval;
+  t->process->actions[t->tick_signal].sa_sigaction(t->tick_signal, &info, NULL);
+}
+
 // --- random numbers ---
 
 ssize_t libc_getrandom(void *to, size_t n, unsigned flags) {
