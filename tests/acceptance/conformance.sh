@@ -29,6 +29,22 @@ end() {
 }
 trap end EXIT
 
+# The runner finds its modules beside itself, and its own folder may be read-only, which the copy must not be.
+cp -r "$runner"/{run.mjs,lib,data,package.json,driver-deviations.json} "$work/"
+chmod -R u+w "$work"
+ln -s "$PWD/tests/node_modules" "$work/node_modules"
+
+# Under `shardlet test` (tests/under-test.sh), its cluster is used, and all differences are printed.
+if [[ ${SHARDLET_CLUSTER:-} ]]; then
+  status=0
+  for part in "$suites" transactions; do
+    [[ $part == transactions ]] && mode=poll || mode=auto
+    "$(tests/node.sh)" "$work/run.mjs" --uri "${MONGODB_URI%/*}/?serverMonitoringMode=$mode" --suite "$part" \
+      --known tests/acceptance/conformance-known.txt --timeout-ms 60000 || status=1
+  done
+  exit $status
+fi
+
 port=$(free_ports)
 PORT=$port DATA=$work/data BIN=$bin deploy/local-cluster.sh start >"$work/cluster.out" 2>&1 &
 for ((i = 0; i < 300; i++)); do
@@ -55,10 +71,6 @@ mkdir "$work/member"
   --keyFile "$work/key" --setParameter enableTestCommands=true >"$work/member.out" 2>&1 &
 daemons+=($!)
 
-# The runner finds its modules beside itself, and its own folder may be read-only, which the copy must not be.
-cp -r "$runner"/{run.mjs,lib,data,package.json,driver-deviations.json} "$work/"
-chmod -R u+w "$work"
-ln -s "$PWD/tests/node_modules" "$work/node_modules"
 run() { # URI SUITES [OPTION...]
   "$(tests/node.sh)" "$work/run.mjs" --uri "$1" --suite "${@:2}" \
     --known tests/acceptance/conformance-known.txt --timeout-ms 60000 >"$work/report" || { cat "$work/report" && exit 1; }

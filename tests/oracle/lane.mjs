@@ -1,6 +1,7 @@
 // A collection of one form in a database of its own, on which cases run one after the other. Several lanes work at once.
 import { BSON } from 'mongodb';
 import { asksCost, costOf } from './cost.mjs';
+import { underTest } from './servers.mjs';
 import { Connection } from './wire.mjs';
 import { document, fields, value } from './text.mjs';
 
@@ -27,7 +28,8 @@ export class Lane {
   /** @param {string} host @param {string} form @param {string} db @param {string[]} shards the database's own first */
   static async open(host, form, db, shards) {
     const lane = new Lane();
-    Object.assign(lane, { form, db, shards, connection: await Connection.open(host) });
+    const hosts = underTest ? host.split(',') : [host], routers = await Promise.all(hosts.map(Connection.open));
+    Object.assign(lane, { form, db, shards, hosts, routers, connection: routers[0] });
     await lane.connection.run(db, { dropDatabase: 1 });
     await lane.connection.run('admin', { enableSharding: db, primaryShard: shards[0] });
     const admin = (/** @type {object} */ command) => lane.connection.run('admin', command);
@@ -45,6 +47,9 @@ export class Lane {
     /** @type {string} */ this.db = '';
     /** @type {string[]} */ this.shards = [];
     /** @type {Connection} */ this.connection = /** @type {any} */ (null);
+    /** @type {string[]} */ this.hosts = [];
+    /** A connection to each host. They take turns as `connection`. @type {Connection[]} */ this.routers = [];
+    this.repetitions = 0;
     /** What the collection has before each case, by the bytes of _id. @type {Map<string, { id: string, text: string }>} */ this.initial = new Map();
   }
 
@@ -63,12 +68,33 @@ export class Lane {
   }
 
   /**
+   * Runs an action on the next router. If chaos closes the connection, restores the documents and runs the action again.
+   * @template T @param {Block} block @param {() => Promise<T>} action @returns {Promise<T>}
+   */
+  async onNextRouter(block, action) {
+    const at = (this.routers.indexOf(this.connection) + 1) % this.routers.length;
+    this.connection = this.routers[at];
+    for (let attempt = 1; ; attempt++) {
+      try {
+        if (attempt > 1) await this.reset(block);
+        return await action();
+      } catch (error) {
+        if (!underTest || !this.connection.error?.message.includes('closed the connection') || attempt === tries) throw error;
+      }
+      this.repetitions++;
+      this.connection = this.routers[at] = await Connection.open(this.hosts[at]);
+    }
+  }
+
+  /**
    * Runs a block's cases.
    * @param {Block} block @param {(its: Case, answer: Answer, last: boolean) => boolean} answered
    *   whether the answer counts; it has to where it is the last
    */
   async run(block, answered) {
-    await this.reset(block);
+    // A unique index of an earlier block may have taken the rule's key away.
+    if (underTest && this.form === 'unsharded') for (const name of ['drop', 'create']) await this.connection.run(this.db, { [name]: 'c' });
+    await this.onNextRouter(block, () => this.reset(block));
     // An earlier block may have dropped it: a hashed key does without.
     if (this.form === 'hashed') await this.connection.run(this.db, { createIndexes: 'c', indexes: [{ key: { _id: 'hashed' }, name: '_id_hashed' }], writeConcern });
     this.initial = await this.contents();
@@ -81,7 +107,7 @@ export class Lane {
       if (block.validator) await this.connection.run(this.db, { collMod: 'c', validationLevel: 'strict', validationAction: 'error', ...block.validator });
       for (const its of block.cases) {
         let left = this.form === 'moving' && its.commands.some(writesMany) ? tries : 1;
-        while (left--) if (answered(its, await this.answerAndReset(its, block), !left)) break;
+        while (left--) if (answered(its, await this.onNextRouter(block, () => this.answerAndReset(its, block)), !left)) break;
       }
     } finally {
       if (block.validator) await this.connection.run(this.db, { collMod: 'c', validator: {}, validationLevel: 'strict', validationAction: 'error' });
@@ -162,7 +188,7 @@ export class Lane {
   }
 
   close() {
-    this.connection.close();
+    for (const connection of this.routers) connection.close();
   }
 }
 

@@ -7,7 +7,7 @@ import { answersAs, forms, read, recordedForms, subjects, write } from './cases.
 import { agrees } from './cost.mjs';
 import { Known, line } from './known.mjs';
 import { databases, Lane } from './lane.mjs';
-import { prepareForMoves, realMongoDB, shardNames, startShardlet } from './servers.mjs';
+import { prepareForMoves, realMongoDB, shardNames, startShardlet, underTest } from './servers.mjs';
 import { Connection } from './wire.mjs';
 
 /** @typedef {import('./cases.mjs').Block} Block @typedef {import('./cases.mjs').Case} Case */
@@ -31,8 +31,9 @@ async function runAll(host, blocks, wanted, answered) {
       .filter(part => part.cases.length);
     return Array.from({ length: Math.min(lanes, queue.length) }, async (_, i) => {
       const lane = await Lane.open(host, form, `${databases}_${form}_${i}`, i % 2 ? [...shards].reverse() : shards);
-      // Declaring the strict Stable API must not change an answer, so half of the replaying lanes declare it.
-      lane.connection.apiStrict = process.argv[2] === 'replay' && i % 2 === 0;
+      // Declaring the strict Stable API must not change an answer, so half of the replaying lanes declare it. Strict
+      // mode would reject the cases outside that API.
+      lane.connection.apiStrict = process.argv[2] === 'replay' && !underTest && i % 2 === 0;
       open.push(lane);
       for (let part; (part = queue.shift());) await lane.run(part, (its, answer, last) => answered(its, form, answer, last));
     });
@@ -44,6 +45,8 @@ async function runAll(host, blocks, wanted, answered) {
     working = false;
   }
   await mover;
+  const repeated = open.reduce((n, lane) => n + lane.repetitions, 0);
+  if (repeated) console.log(`${repeated} writes lost their connection and were repeated`);
   for (const lane of open) {
     await lane.connection.run(lane.db, { dropDatabase: 1 });
     lane.close();
@@ -103,7 +106,9 @@ async function replay(named) {
   let ran = 0;
   try {
     await runAll(cluster.host, blocks, forms, (its, form, { answer, message }, last) => {
-      const expected = its.answers[answersAs(form)];
+      // Under `shardlet test`, a rule gives the unsharded form a hashed key.
+      const byRule = underTest && form === 'unsharded' && agrees(answer, its.answers.hashed);
+      const expected = its.answers[byRule ? 'hashed' : answersAs(form)];
       if (!agrees(answer, expected) && !last) return false;
       ran++;
       if (expected === undefined) differs(its, form, '  has no answer yet: make record');

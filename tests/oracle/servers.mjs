@@ -9,7 +9,10 @@ import { Connection } from './wire.mjs';
 const root = path.resolve(import.meta.dirname, '../..');
 const daemons = 10, startMs = 60000;
 
-/** @typedef {{ host: string, stop: () => void }} Cluster `host`: its router's address */
+/** @typedef {{ host: string, stop: () => void }} Cluster `host`: its routers' addresses, separated by commas */
+
+/** Whether the process runs under `shardlet test`, whose cluster is then used (tests/under-test.sh). */
+export const underTest = Boolean(process.env.SHARDLET_CLUSTER);
 
 /** A port that is free, and with it those after it. Below the range of outgoing connections. */
 async function freePorts() {
@@ -26,6 +29,7 @@ async function freePorts() {
 
 /** @param {string} bin the folder with the daemons @param {number} members of each set @returns {Promise<Cluster>} */
 export async function startShardlet(bin, members = 1) {
+  if (underTest) return { host: String(process.env.MONGODB_URI).split('/')[2], stop() {} };
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-oracle-')), port = await freePorts();
   const env = { ...process.env, PORT: String(port), DATA: path.join(folder, 'data'), BIN: bin, SHARDS: '2', MEMBERS: String(members) };
   const script = path.join(root, 'deploy/local-cluster.sh');
@@ -86,5 +90,6 @@ export const shardNames = async host => (await administer(host, { listShards: 1 
 export async function prepareForMoves(host) {
   await administer(host, { balancerStop: 1 });
   const { shards } = await administer(host, { listShards: 1 });
-  for (const shard of shards) await administer(shard.host.split('/')[1], { setParameter: 1, orphanCleanupDelaySecs: 0 });
+  for (const shard of shards)
+    for (const member of shard.host.split('/')[1].split(',')) await administer(member, { setParameter: 1, orphanCleanupDelaySecs: 0 });
 }
