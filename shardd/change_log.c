@@ -9,14 +9,15 @@
 #include "common/sharding/changelog.h"
 #include "shardd/background.h"
 
-enum { QUEUED_ROWS = 1000, ROWS_AT_ONCE = 100 };
+enum { QUEUED_ROWS = 1000, ROWS_AT_ONCE = 100, LINGER_MS = 100 };
 
 struct change_log {
   struct shard *sh;
   bson_t *rows[QUEUED_ROWS]; // a ring: made - written of them, from written on
   uint64_t made, written;
+  uint64_t urgent; // the rows before this one are written without delay
   bool runs;
-  struct event progressed;
+  struct event progressed, hurried;
 };
 
 struct change_log *change_log_new(struct shard *sh) {
@@ -38,6 +39,9 @@ void change_log_free(struct change_log *l) {
 static void write_rows(struct operation *op, void *arg) {
   struct change_log *l = arg;
   while (l->written < l->made) {
+    bool timed_out;
+    struct error ignored;
+    if (l->urgent <= l->written) (void)event_wait_for(op, &l->hurried, LINGER_MS, &timed_out, &ignored);
     size_t left = l->made - l->written, n = left < ROWS_AT_ONCE ? left : ROWS_AT_ONCE;
     const bson_t *rows[ROWS_AT_ONCE];
     for (size_t i = 0; i < n; i++) rows[i] = l->rows[(l->written + i) % QUEUED_ROWS];
@@ -49,7 +53,7 @@ static void write_rows(struct operation *op, void *arg) {
   l->runs = false;
 }
 
-void log_change_soon(struct operation *op, struct shard *sh, const char *what, const char *ns, const bson_t *details) {
+void log_change_later(struct operation *op, struct shard *sh, const char *what, const char *ns, const bson_t *details) {
   struct change_log *l = sh->change_log;
   if (l->made - l->written == QUEUED_ROWS) {
     log_warn("SHARDING", "Dropping a changelog entry because too many are queued", "changeType:s namespace:s", what,
@@ -63,9 +67,20 @@ void log_change_soon(struct operation *op, struct shard *sh, const char *what, c
   background_start(sh, "changeLog", write_rows, l);
 }
 
+static void hurry(struct change_log *l) {
+  l->urgent = l->made;
+  event_signal(&l->hurried);
+}
+
+void log_change_soon(struct operation *op, struct shard *sh, const char *what, const char *ns, const bson_t *details) {
+  log_change_later(op, sh, what, ns, details);
+  hurry(sh->change_log);
+}
+
 void log_changes_wait(struct operation *op, struct shard *sh) {
   struct change_log *l = sh->change_log;
   struct error err;
+  hurry(l);
   for (uint64_t until = l->made; l->written < until;)
     if (!event_wait(op, &l->progressed, &err)) return;
 }

@@ -8,7 +8,7 @@ void create_log_start(struct operation *op, struct shard *sh, const char *what, 
   BSON_APPEND_DOCUMENT(details, "shardKey", key);
   BSON_APPEND_UTF8(details, "collection", ns);
   BSON_APPEND_UTF8(details, "primary", sh->name);
-  log_change(op, sh, what, ns, details);
+  log_change_later(op, sh, what, ns, details);
 }
 
 void create_log_end(struct operation *op, struct shard *sh, const char *what, const char *ns, const uint8_t uuid[16],

@@ -181,8 +181,9 @@ static bool remember(struct operation *op, struct shard *sh, const struct shard_
 }
 
 static bool read_version(struct operation *op, struct shard *sh, struct shard_collection *x, struct error *err) {
-  struct routing *r;
-  if (!metadata_load(op, sh->metadata, x->ns, &r, err)) return false;
+  const struct ns_metadata *n = metadata_find_ns(sh->metadata, x->ns);
+  struct routing *r = n && n->routing ? routing_ref(n->routing) : NULL; // step 6 has refreshed it, unless that failed
+  if (!r && !metadata_load(op, sh->metadata, x->ns, &r, err)) return false;
   if (r->tracked) x->version = chunk_map_version(r->chunks); // else it was dropped again
   routing_unref(r);
   return true;

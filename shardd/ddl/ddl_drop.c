@@ -66,8 +66,9 @@ static bool drop_tracked(struct operation *op, struct shard *sh, const struct ro
   bson_t *doc = ddl_document(op->arena, r->ns, DROP);
   doc_append_uuid(doc, "uuid", r->collection.uuid);
   ddl_append_key(doc, of);
-  return ddl_all_shards(op, sh, &all, err) && ddl_check_answers(op, sh, &all, err) && ddl_remember(op, sh, doc, err) &&
-         ddl_carry_out(op, sh, r->ns, doc, ddl_resume_drop, err);
+  // dropDatabase has checked that all shards answer.
+  if (of && !(ddl_all_shards(op, sh, &all, err) && ddl_check_answers(op, sh, &all, err))) return false;
+  return ddl_remember(op, sh, doc, err) && ddl_carry_out(op, sh, r->ns, doc, ddl_resume_drop, err);
 }
 
 static void log_start(struct operation *op, struct shard *sh, const struct routing *r) {
@@ -77,7 +78,7 @@ static void log_start(struct operation *op, struct shard *sh, const struct routi
     doc_append_uuid(&uuid, "uuid", r->collection.uuid);
     bson_append_document_end(details, &uuid);
   }
-  log_change_soon(op, sh, "dropCollection.start", r->ns, details);
+  log_change_later(op, sh, "dropCollection.start", r->ns, details);
 }
 
 static bool drop_untracked(struct operation *op, struct shard *sh, const char *ns, const struct request *of,
@@ -116,7 +117,8 @@ static bool drop_everywhere(struct operation *op, struct shard *sh, const char *
     ok = r->tracked ? drop_tracked(op, sh, r, of, err) : drop_untracked(op, sh, ns, of, err);
   }
   routing_unref(r);
-  if (ok) log_change(op, sh, "dropCollection", ns, arena_bson(op->arena));
+  if (ok) log_change_later(op, sh, "dropCollection", ns, arena_bson(op->arena));
+  if (ok && of) log_changes_wait(op, sh); // dropDatabase waits at its end
   return ok;
 }
 
@@ -205,7 +207,7 @@ static bool drop_whole(struct request *r, struct error *err) {
   if (!exists) return true;
   bson_t *doc = ddl_document(op->arena, db, DROP_DATABASE), *none = arena_bson(op->arena);
   database_version_append(doc, "dbVersion", &t.version);
-  log_change_soon(op, sh, "dropDatabase.start", db, none);
+  log_change_later(op, sh, "dropDatabase.start", db, none);
   ddl_append_key(doc, r);
   struct shard_list all;
   if (!ddl_all_shards(op, sh, &all, err) || !ddl_check_answers(op, sh, &all, err) || !ddl_remember(op, sh, doc, err) ||

@@ -191,14 +191,25 @@ static bool flush_routing(struct operation *op, struct shard *sh, const struct r
   return fresh || l.n > BATCH_ROWS ? write_in_batches(op, sh, r, &l, fresh, err) : write_at_once(op, sh, r, &l, err);
 }
 
-bool cache_flush(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
+// A secondary knows the table of a sharded collection only from these rows, and it asks for them if it knows nothing. If
+// there are none, no secondary has a table that could be outdated. Whatever it knew before the collection was sharded
+// or renamed, it forgot at that operation's critical section.
+static bool is_unwanted(struct operation *op, struct shard *sh, const struct routing *r) {
+  return r->tracked && !r->collection.unsplittable && !read_cached(sh, op->arena, r->ns).exists;
+}
+
+static bool flush(struct operation *op, struct shard *sh, const char *ns, bool asked, struct error *err) {
   if (!mutex_lock(op, &sh->cache_writing, err)) return false;
   const struct ns_metadata *n = metadata_find_ns(sh->metadata, ns);
   struct routing *r = n && n->routing ? routing_ref(n->routing) : NULL;
-  bool ok = !r || flush_routing(op, sh, r, err);
+  bool ok = !r || (!asked && is_unwanted(op, sh, r)) || flush_routing(op, sh, r, err);
   routing_unref(r);
   mutex_unlock(&sh->cache_writing);
   return ok;
+}
+
+bool cache_flush(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
+  return flush(op, sh, ns, true, err);
 }
 
 bool cache_forget(struct operation *op, struct shard *sh, const char *ns, struct error *err) {
@@ -216,7 +227,7 @@ struct flush {
 static void flush_in_background(struct operation *op, void *arg) {
   struct flush *f = arg;
   struct error err = {0};
-  if (!repl_await_resume(op, f->sh->node.repl, &err) || !cache_flush(op, f->sh, f->ns, &err))
+  if (!repl_await_resume(op, f->sh->node.repl, &err) || !flush(op, f->sh, f->ns, false, &err))
     log_debug("SH_REFR", "Failed to write a collection's cached routing table", "namespace:s error:e", f->ns, &err);
   free(f);
 }

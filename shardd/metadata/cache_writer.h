@@ -19,7 +19,8 @@ bool cache_add(struct operation *op, struct shard *sh, struct write *w, const ch
 bool cache_flush(struct operation *op, struct shard *sh, const char *ns, struct error *err);
 // After the collection was dropped or renamed: secondaries that have applied this ask.
 bool cache_forget(struct operation *op, struct shard *sh, const char *ns, struct error *err);
-// The same in the background, for what changed since it was asked last.
+// The same in the background, for what changed since it was asked last. Skips a sharded collection whose rows no
+// secondary has asked for yet.
 void cache_flush_soon(struct shard *sh, const char *ns);
 // Of a database also while it is blocked (metadata_block_database()): *written is false then, and nothing is written.
 bool cache_flush_database(struct operation *op, struct shard *sh, const char *db, bool *written, struct error *err);
