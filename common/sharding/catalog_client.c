@@ -230,6 +230,19 @@ static struct chunk_map *chunks_of(struct operation *op, struct parallel_read *p
   return NULL;
 }
 
+// Unsharding in place changes the row and the chunks without a new epoch (shardd/ranges/merge.c). If the row was read
+// before that change and the chunks after it, the table would stay sharded, because no later version corrects it.
+static bool confirm_sharded(struct operation *op, struct parallel_read *p, struct routing *r, struct error *err) {
+  const bson_t *row;
+  bson_oid_t epoch;
+  if (r->collection.unsplittable || chunk_map_count(r->chunks) > 1 || chunk_map_key(r->chunks)->hashed != 0)
+    return true;
+  if (!find_by_id(op, p->config, "collections", p->ns, false, &row, err)) return false;
+  if (row && doc_oid(row, "epoch", &epoch) && bson_oid_equal(&epoch, &r->collection.epoch))
+    r->collection.unsplittable = doc_bool(row, "unsplittable", false);
+  return true;
+}
+
 static struct routing *routing_of(struct operation *op, struct parallel_read *p, bool *incremental, struct error *err) {
   if (!p->row_read) {
     *err = p->row_error;
@@ -239,7 +252,7 @@ static struct routing *routing_of(struct operation *op, struct parallel_read *p,
   if (!p->row) return r; // not tracked
   r->tracked = true;
   if (collection_type_parse(r->arena, p->row, &r->collection, err)) r->chunks = chunks_of(op, p, r, incremental, err);
-  if (r->chunks) return r;
+  if (r->chunks && confirm_sharded(op, p, r, err)) return r;
   routing_unref(r);
   return NULL;
 }

@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/workload/statements.h"
 #include "mongos/chaos/aborted.h"
 #include "mongos/chaos/fault.h"
 #include "mongos/live_view/live_view.h"
@@ -257,7 +258,8 @@ static void attribute_error(struct chaos *c, const struct request *r, const bson
     return;
   }
   bool driver_retries = r->has_txn_number ? !has_lost_reply(c, r) : command_is(r->command, TRAIT_QUERIES);
-  if (error_is_retriable(code) && !driver_retries)
+  bool resumes = !strcmp(doc_str(part_at(r->op->arena, reply, "errorLabels"), "0", ""), "ResumableChangeStreamError");
+  if (error_is_retriable(code) && !driver_retries && !resumes)
     record_error(c, r, arena_printf(r->op->arena, "It failed during %s. The driver did not retry it.", f->text));
 }
 

@@ -45,9 +45,11 @@ struct testing {
   const char *set_name;    // the replica set for which the router stands in, or NULL (stand_in.c)
   const char *member_host; // its name in that set; NULL before replSetInitiate
 
-  struct map *creating; // namespace -> struct claim (rules.c)
-  struct event created; // signalled when an entry leaves `creating`
-  struct map *spreads;  // namespace -> struct spread (spread.c)
+  struct map *creating;      // namespace -> struct claim (rules.c)
+  struct event created;      // signalled when an entry leaves `creating`
+  struct map *spreads;       // namespace -> struct spread (spread.c)
+  struct map *needless_keys; // collection name -> int64_t, the length of its streak (postponed.c)
+  struct map *postponed;     // the set of namespaces whose default key is postponed
 };
 
 static inline struct testing *testing_of(const struct request *r) {
@@ -180,6 +182,19 @@ bool key_index_drop(struct request *r, const char *ns, const char *name); // may
 void key_index_note_own(struct request *r, const char *ns, const bson_t *indexes);
 // Drops the indexes that the default key has added to a collection which is now unsharded. May yield.
 void key_index_drop_added(struct request *r, const struct placement *before);
+
+// postponed.c: these functions do not yield.
+void postponed_note_needless(struct testing *t, const char *ns); // a unique index has unsharded an empty collection
+void postponed_note_needed(struct testing *t, const char *ns);   // a collection had documents before any unique index
+// Returns whether a new collection should get the default key only at its first write, and remembers that.
+bool postponed_begin(struct testing *t, const char *ns);
+bool postponed_end(struct testing *t, const char *ns); // Returns whether the key was postponed.
+
+// requested.c: both functions yield. The numbers are stored.
+enum requested { REQUESTED_NOTHING = 0, REQUESTED_INDEX = 1, REQUESTED_KEY = 2 }; // the key includes its index
+// Notes that the application has requested the default key, or its index, for an existing collection.
+void requested_note(struct request *r, const char *ns, enum requested what);
+enum requested requested_of(struct request *r, const struct placement *p); // of a sharded collection
 
 // unshard.c: both functions yield.
 // Refreshes the cache and looks up the placement. Another router may have sharded or unsharded the collection.

@@ -5,14 +5,10 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
-#include "mongos/routing/shard_call.h"
 #include "mongos/testing/internal.h"
 
 #define SUBSTITUTE "shardlet_key"
 #define DEFAULT_KEY_INDEX "_id_hashed"
-// A collection of the database `config`. It has {_id: UUID} for each collection whose index DEFAULT_KEY_INDEX the
-// application has requested itself.
-#define OWN_INDEXES "shardletOwnIndexes"
 
 const char *default_index_name(struct arena *a, const bson_t *key) {
   const char *name = "";
@@ -80,42 +76,15 @@ void key_index_drop_substitute(struct request *r) {
   (void)key_index_drop(r, r->ns, SUBSTITUTE);
 }
 
-// --- telling the application's index from the rule's ---
-
-// Returns the collection's document in OWN_INDEXES, or NULL if the collection cannot be found.
-static const bson_t *mark_of(struct request *r, const char *ns) {
-  struct arena *a = r->op->arena;
-  struct error ignored;
-  uint8_t uuid[16];
-  const bson_t *entry = collection_entry(r->op, router_of(r), ns, &ignored);
-  if (entry == NULL || !doc_uuid(part_at(a, entry, "info"), "uuid", uuid)) return NULL;
-  bson_t *mark = arena_bson(a);
-  doc_append_uuid(mark, "_id", uuid);
-  return mark;
-}
-
 void key_index_note_own(struct request *r, const char *ns, const bson_t *indexes) {
-  struct arena *a = r->op->arena;
-  struct error ignored; // the index would then be dropped if the collection loses its key
-  const bson_t *reply, *mark = bson_empty(index_named(a, indexes, DEFAULT_KEY_INDEX)) ? NULL : mark_of(r, ns);
-  if (mark == NULL) return;
-  bson_t *body = arena_bson(a);
-  BCON_APPEND(body, "update", OWN_INDEXES, "updates", "[", "{", "q", BCON_DOCUMENT((bson_t *)mark), "u",
-              BCON_DOCUMENT((bson_t *)mark), "upsert", BCON_BOOL(true), "}", "]");
-  append_majority(body);
-  (void)config_call(r->op, router_of(r), "config", body, true, &reply, &ignored);
+  if (!bson_empty(index_named(r->op->arena, indexes, DEFAULT_KEY_INDEX))) requested_note(r, ns, REQUESTED_INDEX);
 }
 
 void key_index_drop_added(struct request *r, const struct placement *before) {
   struct arena *a = r->op->arena;
-  const struct collection_type *c = &before->routing->collection;
-  bson_t *mark = arena_bson(a);
-  const bson_t **marks, *indexes = collection_indexes(r->op, router_of(r), before->ns);
-  struct error ignored;
-  size_t n;
+  const bson_t *key = before->routing->collection.key, *indexes = collection_indexes(r->op, router_of(r), before->ns);
   if (!bson_empty(index_named(a, indexes, SUBSTITUTE))) (void)key_index_drop(r, before->ns, SUBSTITUTE);
-  if (strcmp(default_index_name(a, c->key), DEFAULT_KEY_INDEX) != 0 || !has_index(a, indexes, c->key, true)) return;
-  doc_append_uuid(mark, "_id", c->uuid);
-  if (catalog_find(r->op, router_of(r)->config, OWN_INDEXES, mark, NULL, 1, &marks, &n, &ignored) && n == 0)
+  if (strcmp(default_index_name(a, key), DEFAULT_KEY_INDEX) == 0 && has_index(a, indexes, key, true) &&
+      requested_of(r, before) == REQUESTED_NOTHING)
     (void)key_index_drop(r, before->ns, DEFAULT_KEY_INDEX);
 }

@@ -207,6 +207,20 @@ static bool create_sharded(struct operation *op, struct testing *t, const char *
          err->code == ERR_CommandNotSupportedOnView || err->code == ERR_NamespaceNotFound;
 }
 
+// Shards a collection whose key was postponed in vain, because its first write has come before any unique index.
+static bool shard_postponed(struct request *r, const char *ns, struct error *err) {
+  struct testing *t = testing_of(r);
+  postponed_note_needed(t, ns);
+  if (r->autocommit_given) {
+    transaction_defer(r, ns, true);
+    return true;
+  }
+  if (!claim(r->op, t, ns, NULL, err)) return false;
+  rules_shard_existing(r, ns);
+  release(t, ns);
+  return true;
+}
+
 // That a collection exists unsharded is not cached, because another router may drop it without notice.
 bool testing_before_creation(struct operation *op, struct router *rt, const struct placement *p, bool *changed,
                              struct error *err) {
@@ -214,12 +228,16 @@ bool testing_before_creation(struct operation *op, struct router *rt, const stru
   bool is_default;
   *changed = false;
   if (!t->has_rules || is_claimed_by(t, p->ns, op)) return true;
-  const struct request *r = operation_command(op).request;
+  struct request *r = operation_command(op).request;
   const bson_t *key = rule_for(op->arena, t, p->ns, &is_default);
   if (key == NULL || (r != NULL && transaction_creates(r, p->ns))) return true;
   *changed = true;
   const bson_t *entry = await_claims(op, t, p->ns, err) ? collection_entry(op, rt, p->ns, err) : NULL;
-  if (entry == NULL || !bson_empty(entry)) return entry != NULL;
+  if (entry == NULL) return false;
+  bool indexes = r != NULL && is_command(r, "createIndexes");
+  if (r != NULL && r->op == op && !indexes && postponed_end(t, p->ns) && !bson_empty(entry))
+    return shard_postponed(r, p->ns, err);
+  if (!bson_empty(entry) || (indexes && is_default && postponed_begin(t, p->ns))) return true;
   if (!claim(op, t, p->ns, NULL, err)) return false;
   bool ok = create_sharded(op, t, p->ns, key, err);
   release(t, p->ns);
@@ -229,8 +247,10 @@ bool testing_before_creation(struct operation *op, struct router *rt, const stru
 
 // --- commands that a shard key would make fail ---
 
-static bool has_default_key(const struct placement *p, const bson_t *key, bool is_default) {
-  return is_default && placement_sharded(p) && shard_key_equal_patterns(p->routing->collection.key, key);
+// Returns whether shardAll has chosen the collection's key. May yield.
+static bool has_default_key(struct request *r, const struct placement *p, const bson_t *key, bool is_default) {
+  return is_default && placement_sharded(p) && shard_key_equal_patterns(p->routing->collection.key, key) &&
+         requested_of(r, p) != REQUESTED_KEY;
 }
 
 static bool has_unique_index(const bson_t *indexes) {
@@ -251,7 +271,7 @@ static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t
   struct placement p;
   if (!has_unique_index(indexes) || is_claimed_by(t, r->ns, r->op)) return true;
   if (!claim(r->op, t, r->ns, r, err) || !current_placement(r, r->ns, &p, err)) return false;
-  bool sharded = placement_sharded(&p), gives_way = sharded ? has_default_key(&p, rule, is_default) : is_default;
+  bool sharded = placement_sharded(&p), gives_way = sharded ? has_default_key(r, &p, rule, is_default) : is_default;
   const bson_t *key = sharded ? p.routing->collection.key : rule;
   const bson_t *conflict =
       key != NULL ? conflicting_index(a, indexes, key, sharded ? p.routing->collection.default_collation : NULL) : NULL;
@@ -265,6 +285,7 @@ static bool admit_indexes(struct request *r, const bson_t *indexes, const bson_t
     return true;
   }
   if (sharded && !unshard(r, &p, UNSHARD_UNNOTICED, err)) return false;
+  (void)postponed_end(t, r->ns);
   note_conflict(r, &f, key);
   return true;
 }
@@ -287,7 +308,7 @@ static bool admit_unsharded_only(struct request *r, const struct finding *f, con
   const bson_t *key = rule_for(r->op->arena, t, f->ns, &is_default);
   if (key == NULL || !namespace_valid(f->ns, NULL)) return true;
   if (!await_claims(r->op, t, f->ns, err) || !current_placement(r, f->ns, &p, err)) return false;
-  if (placement_sharded(&p) && !has_default_key(&p, key, is_default)) return true;
+  if (placement_sharded(&p) && !has_default_key(r, &p, key, is_default)) return true;
   if (!finding_enforce(r, f, err) || (placement_sharded(&p) && !unshard(r, &p, UNSHARD_FOR_NEW_USE, err))) return false;
   finding_note(r, f);
   note_outcome(t, f->ns, NULL, reason);
@@ -339,7 +360,7 @@ static bool admit_shard_collection(struct request *r, struct error *err) {
       shard_key_equal_patterns(part_at(r->op->arena, r->body, "key"), key))
     return true;
   if (!await_claims(r->op, t, r->coll, err) || !current_placement(r, r->coll, &p, err)) return false;
-  return !has_default_key(&p, key, is_default) || unshard(r, &p, UNSHARD_FOR_NEW_USE, err);
+  return !has_default_key(r, &p, key, is_default) || unshard(r, &p, UNSHARD_FOR_NEW_USE, err);
 }
 
 // Returns the specifications of the indexes that createIndexes or collMod may make unique. May yield.
@@ -368,7 +389,7 @@ static bool give_way_again(struct request *r) {
   if (!is_default || conflicting_index(a, requested_indexes(r), key, NULL) == NULL) return false;
   if (!current_placement(r, r->ns, &p, &ignored)) return false;
   return !placement_sharded(&p) ||
-         (has_default_key(&p, key, is_default) && unshard(r, &p, UNSHARD_UNNOTICED, &ignored));
+         (has_default_key(r, &p, key, is_default) && unshard(r, &p, UNSHARD_UNNOTICED, &ignored));
 }
 
 static bool remove_obstacle(struct request *r, int32_t code) {
@@ -426,17 +447,32 @@ static void shard_renamed(struct request *r) {
   release(t, to);
 }
 
+static void shard_created(struct request *r) {
+  bool is_default;
+  (void)rule_for(r->op->arena, testing_of(r), r->ns, &is_default);
+  if (!is_default || doc_bool(r->body, "capped", false) || !postponed_begin(testing_of(r), r->ns))
+    rules_shard_existing(r, r->ns);
+}
+
+static bool requests_default_key(const struct request *r) {
+  bool is_default;
+  const bson_t *key = rule_for(r->op->arena, testing_of(r), r->coll, &is_default);
+  return is_default && shard_key_equal_patterns(part_at(r->op->arena, r->body, "key"), key);
+}
+
 void rules_finish(struct request *r, bool succeeded) {
   struct testing *t = testing_of(r);
   const struct claim *c = r->ns != NULL && map_count(t->creating) > 0 ? map_gets(t->creating, r->ns) : NULL;
   if (c != NULL && c->r == r) {
     if (c->has_substitute) key_index_drop_substitute(r);
-    if (succeeded && is_command(r, "create")) rules_shard_existing(r, r->ns);
+    if (succeeded && is_command(r, "create")) shard_created(r);
     release(t, r->ns);
   }
   if (!succeeded || !t->has_rules) return;
   if (is_command(r, "renameCollection") && r->coll != NULL) shard_renamed(r);
   if (is_command(r, "createIndexes") && r->conn != NULL && !r->autocommit_given)
     key_index_note_own(r, r->ns, requested_indexes(r));
+  if (is_command(r, "shardCollection") && r->conn != NULL && requests_default_key(r))
+    requested_note(r, r->coll, REQUESTED_KEY);
   if (command_is(r->command, TRAIT_WRITES_DOCUMENTS)) spread_after_command(r);
 }

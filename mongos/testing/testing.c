@@ -23,6 +23,8 @@ struct testing *testing_new(struct router *rt) {
   t->sites = site_reader_new(rt);
   const char *set_name = getenv(STAND_IN_VARIABLE);
   if (set_name != NULL && set_name[0] != '\0') t->set_name = arena_strdup(rt->arena, set_name);
+  t->needless_keys = map_new();
+  t->postponed = map_new();
   settings_init(t);
   return t;
 }
@@ -41,6 +43,8 @@ void testing_free(struct testing *t) {
   map_free(t->attempts, attempt_free);
   map_free(t->last_changes, free);
   site_reader_free(t->sites);
+  map_free(t->needless_keys, free);
+  map_free(t->postponed, NULL);
   buf_free(&t->shape);
   arena_free(t->settings_memory);
   free(t);

@@ -99,6 +99,7 @@ static bool has_documents(struct request *r, const char *ns) {
 bool unshard(struct request *r, const struct placement *p, enum unshard_way way, struct error *err) {
   struct error why;
   bool in_place = way == UNSHARD_UNNOTICED && has_documents(r, p->ns);
+  if (way == UNSHARD_UNNOTICED) (in_place ? postponed_note_needed : postponed_note_needless)(testing_of(r), p->ns);
   if (in_place && !unshard_in_place(r, p->ns, &why)) {
     log_info("SHARDING", "Failed to unshard a collection in place; copying it", "namespace:s error:e", p->ns, &why);
     in_place = false;

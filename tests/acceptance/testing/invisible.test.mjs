@@ -127,11 +127,31 @@ test('a unique index succeeds while another router creates its collection', asyn
   assert.deepEqual(await findings('not-shardable'), []);
 });
 
-test("the application's own _id_hashed index stays", async () => {
+test('a name that keeps getting a unique index is sharded only if a write comes first', async () => {
+  const created = async i => {
+    const c = await client.db(`postponed${i}`).createCollection('users');
+    await c.createIndex({ name: 1 });
+    return [c, Boolean(await rowOf(c))];
+  };
+  for (const i of range(4)) {
+    const [c, sharded] = await created(i);
+    assert.equal(sharded, i < 3);
+    await c.createIndex({ email: 1 }, { unique: true });
+    await c.insertOne({ email: 1 });
+  }
+  assert.equal((await findings('unique-index-conflict')).length, 4);
+  const [c] = await created(4);
+  await c.insertOne({ email: 1 });
+  assert.deepEqual([(await rowOf(c)).key, (await created(5))[1]], [{ _id: 'hashed' }, true]);
+});
+
+test("the application's own _id_hashed index and its own hashed key stay", async () => {
   const c = await filled('own.c', [{ email: 1 }]);
   await other.db('own').collection('c').createIndex({ _id: 'hashed' });
   await c.createIndex({ email: 1 }, { unique: true });
   assert.deepEqual(await indexNames(c), ['_id_', '_id_hashed', 'email_1']);
+  await admin.command({ shardCollection: 'own.sharded', key: { _id: 'hashed' } });
+  await fails(other.db('own').collection('sharded').createIndex({ email: 1 }, { unique: true }), 67);
 });
 
 test('strict mode varies ties also if _id is an array', async () => {
