@@ -63,9 +63,10 @@ static const struct option rules_options[] = {
          "Treat the operations that these files send as those of the tests, which cause no findings. Replaces the "
          "default patterns. May be repeated."),
     FLAG("strict", "Reject every extension that MongoDB rejects, and vary the order of unsorted results."),
-    LIST("chaos", "[KINDS]",
-         "Inject faults while the application runs: migrations, failovers, lost-replies, stale-routers, pauses "
-         "(default: all of them)."),
+    LIST(
+        "chaos", "[KINDS]",
+        "Inject faults while the application runs: migrations, failovers, lost-replies, stale-routers, pauses, retries "
+        "(default: all of them)."),
     NUMBER("seed", "N", 0, LONG_MAX, "Seed for --chaos and --strict (default: random with --chaos, otherwise 1)."),
     LIST("reject", "KINDS", "Make the operations that cause these kinds of findings fail immediately."),
     FLAG("record", "Record operations for the report. The other sharding and report options imply this, except "

@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events';
 /** A shard key pattern, such as `{ customerId: 1 }` or `{ _id: 'hashed' }`. */
 export type ShardKey = Record<string, 1 | 'hashed'>;
 
-export type FaultKind = 'migrations' | 'failovers' | 'lost-replies' | 'stale-routers' | 'pauses';
+export type FaultKind = 'migrations' | 'failovers' | 'lost-replies' | 'stale-routers' | 'pauses' | 'retries';
 
 /** The kinds of findings for which the router can fail an operation. */
 export type RejectableKind = 'broadcast-read' | 'broadcast-write' | 'cross-shard-transaction' | 'shard-key-update' | 'unstable-paging'

@@ -8,7 +8,9 @@
 #include "common/workload/statements.h"
 #include "mongos/chaos/aborted.h"
 #include "mongos/chaos/fault.h"
+#include "mongos/chaos/first_commits.h"
 #include "mongos/live_view/live_view.h"
+#include "mongos/testing/peers.h"
 #include "mongos/testing/testing.h"
 #include "proto/reply.h"
 
@@ -38,6 +40,7 @@ struct chaos {
   struct map *risky_writes; // "command namespace" -> int64_t *, the number of non-idempotent writes without retries
   struct attempt aimed_at;  // the transaction that triggered the last fault
   struct aborted_transactions aborted;
+  struct first_commits first_commits;
 };
 
 struct chaos *chaos_new(struct router *rt) {
@@ -53,7 +56,12 @@ void chaos_free(struct chaos *c) {
   free(c->faults.gate.users);
   map_free(c->risky_writes, free);
   aborted_free(&c->aborted);
+  first_commits_clear(&c->first_commits);
   free(c);
+}
+
+static unsigned scheduled(unsigned kinds) {
+  return kinds & ~(1u << FAULT_RETRY);
 }
 
 // Restarts the schedule if the kinds or the seed have changed.
@@ -65,7 +73,9 @@ static void follow_settings(struct chaos *c) {
   for (enum fault_kind kind = 0; kind < FAULT_KINDS; kind++)
     if (testing_chaos_includes(f->rt, fault_names[kind].setting)) kinds |= 1u << kind;
   if (kinds && (kinds != c->kinds || s->seed != c->seed)) {
-    schedule_start(&f->schedule, (uint64_t)s->seed, kinds);
+    f->schedule = (struct schedule){0};
+    if (scheduled(kinds)) schedule_start(&f->schedule, (uint64_t)s->seed, scheduled(kinds));
+    first_commits_clear(&c->first_commits);
     f->random = ~(uint64_t)s->seed;
     memset(f->retry_from, 0, sizeof f->retry_from);
     memset(f->backoff, 0, sizeof f->backoff);
@@ -123,7 +133,7 @@ static bool count_operation(struct chaos *c, struct request *r, struct error *er
   enum moment moment = is_get_more(r) ? BETWEEN_BATCHES : continues ? IN_TRANSACTION : BEFORE_OPERATION;
   // Without this wait, a short suite with many connections would finish during its first fault.
   if (!continues && schedule_is_due(&f->schedule) && !fault_await(f, r->op, MIGRATION_WAIT_MS, err)) return false;
-  if (!c->kinds) return true;
+  if (!scheduled(c->kinds)) return true;
   const char *ns = namespace_of(r);
   f->keep_orphans |= r->read_mode != READ_PRIMARY && r->read_mode != READ_PRIMARY_PREFERRED;
   schedule_count(&f->schedule, moment);
@@ -134,12 +144,36 @@ static bool count_operation(struct chaos *c, struct request *r, struct error *er
   return fault_await(f, r->op, wait_for_kind(kind, r), err);
 }
 
+static void note_forced_retry(struct chaos *c, const struct request *r) {
+  struct arena *a = r->op->arena;
+  struct fault_event e = {.kind = FAULT_RETRY,
+                          .moment = IN_TRANSACTION,
+                          .at_ms = clock_wall_ms(),
+                          .operation = c->faults.schedule.operations,
+                          .target = "a transaction"};
+  bson_t *ping = arena_bson(a), *labels = arena_bson(a);
+  struct router_reply *others;
+  struct error ignored;
+  size_t n;
+  history_add(&c->faults.history, &e);
+  view_chaos_injected(c->faults.rt, fault_names[FAULT_RETRY].action, e.target, NULL);
+  BSON_APPEND_INT32(ping, "ping", 1);
+  // With several routers the retry may go to another one, and this router cannot tell whether there was one.
+  if (!other_routers_call(r->op, c->faults.rt, ping, &others, &n, &ignored) || n > 0) return;
+  BCON_APPEND(labels, "errorLabels", "[", "TransientTransactionError", "]");
+  aborted_add(&c->aborted, r, labels, arena_printf(a, "its commit at %s", time_of_day(a, e.at_ms)));
+}
+
 bool chaos_admit(struct request *r, struct error *err) {
   struct chaos *c = router_of(r)->chaos;
   follow_settings(c);
   if (!c->kinds || !r->conn) return true;
   enum retry_class class = retry_class_of(r);
   c->faults.history.errors += aborted_see_request(&c->aborted, r);
+  if (c->kinds & 1u << FAULT_RETRY && testing_is_application(r) && first_commits_abort(&c->first_commits, r, err)) {
+    note_forced_retry(c, r);
+    return false;
+  }
   if (is_operation(c, r, class) && !count_operation(c, r, err)) return false;
   return gate_enter(&c->faults.gate, r, class, err);
 }

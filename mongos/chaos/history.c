@@ -15,6 +15,7 @@ const struct fault_names fault_names[FAULT_KINDS] = {
     [FAULT_LOST_REPLY] = {"lost-replies", "lost-reply", "lostReplies", "a write"},
     [FAULT_STALE_ROUTER] = {"stale-routers", "stale-router", "staleRouters", "an operation on a sharded collection"},
     [FAULT_PAUSE] = {"pauses", "pause", "pauses", "a replica set with three members"},
+    [FAULT_RETRY] = {"retries", "retry", "retries", NULL},
 };
 
 static const char *const moment_names[MOMENTS] = {"before-operation", "between-batches", "in-transaction",
@@ -93,7 +94,7 @@ static void append_notes(struct arena *a, const struct history *h, const struct 
   bson_t notes;
   BSON_APPEND_ARRAY_BEGIN(chaos, "notes", &notes);
   for (size_t k = 0, n = 0; k < FAULT_KINDS; k++) {
-    if (!(m->enabled & 1 << k) || m->counts[k]) continue;
+    if (!(m->enabled & 1 << k) || m->counts[k] || !fault_names[k].needs) continue;
     const char *why = *h->failures[k] ? arena_printf(a, "The last attempt failed: %s.", h->failures[k])
                                       : arena_printf(a, "It needs %s, and enough operations.", fault_names[k].needs);
     const char *index = arena_printf(a, "%zu", n++);

@@ -9,7 +9,7 @@ struct fault_names {
   const char *setting; // in --chaos: "lost-replies"
   const char *action;  // in an event: "lost-reply"
   const char *counter; // in `counts`: "lostReplies"
-  const char *needs;   // the opportunity without which the fault cannot be injected
+  const char *needs;   // the opportunity without which the fault cannot be injected; NULL if it misses none
 };
 extern const struct fault_names fault_names[FAULT_KINDS];
 

@@ -9,7 +9,15 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum fault_kind { FAULT_MIGRATION, FAULT_FAILOVER, FAULT_LOST_REPLY, FAULT_STALE_ROUTER, FAULT_PAUSE, FAULT_KINDS };
+enum fault_kind {
+  FAULT_MIGRATION,
+  FAULT_FAILOVER,
+  FAULT_LOST_REPLY,
+  FAULT_STALE_ROUTER,
+  FAULT_PAUSE,
+  FAULT_RETRY, // takes no turns (first_commits.h)
+  FAULT_KINDS,
+};
 enum moment { BEFORE_OPERATION, BETWEEN_BATCHES, IN_TRANSACTION, BEFORE_REPLY, MOMENTS };
 
 struct schedule {

@@ -118,14 +118,15 @@ static bool check_test_files(struct arena *a, const bson_iter_t *element, struct
 }
 
 static bool check_fault_kind(struct arena *a, const bson_iter_t *element, struct error *err) {
-  static const char *const kinds[] = {"migrations", "failovers", "lost-replies", "stale-routers", "pauses"};
+  static const char *const kinds[] = {"migrations", "failovers", "lost-replies", "stale-routers", "pauses", "retries"};
   if (!BSON_ITER_HOLDS_UTF8(element)) return wrong_type("chaos", "an array of strings", err);
   const char *name = bson_iter_utf8(element, NULL);
   for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
     if (strcmp(name, kinds[i]) == 0) return true;
   }
   return error_set(err, ERR_BadValue,
-                   "chaos: '%s' is not one of migrations, failovers, lost-replies, stale-routers and pauses", name);
+                   "chaos: '%s' is not one of migrations, failovers, lost-replies, stale-routers, pauses and retries",
+                   name);
 }
 
 static const struct setting {

@@ -16,7 +16,8 @@ enum { RANDOM_SEEDS = 999999, FAILOVER_MEMBERS = 3 };
 static const char *const rejectable_kinds[] = {
     "broadcast-read",  "broadcast-write",       "cross-shard-transaction", "shard-key-update",
     "unstable-paging", "unique-index-conflict", "not-shardable",           NULL};
-static const char *const fault_kinds[] = {"migrations", "failovers", "lost-replies", "stale-routers", "pauses", NULL};
+static const char *const fault_kinds[] = {"migrations", "failovers", "lost-replies", "stale-routers", "pauses",
+                                          "retries",    NULL};
 
 // --- lists of kinds ---
 

@@ -11,6 +11,7 @@ const reshardingPhases = {
 
 /** @type {Record<string, string>} */
 const chaosActions = {
+  retry: 'forced the retry of',
   migration: 'migrated a chunk of', failover: 'stepped down the primary of', pause: 'paused the primary of', 'lost-reply': 'dropped the reply to a write on',
   'stale-router': 'made the router stale for',
 };

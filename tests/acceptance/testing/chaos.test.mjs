@@ -5,7 +5,7 @@ import { until } from '../operating/cluster.mjs';
 import { carelessApplication, correctApplication, selfRetryingApplication } from './chaos-application.mjs';
 import { startCluster } from './fault-cluster.mjs';
 
-const allKinds = ['migrations', 'failovers', 'lost-replies', 'stale-routers', 'pauses'];
+const allKinds = ['migrations', 'failovers', 'lost-replies', 'stale-routers', 'pauses', 'retries'];
 const { cluster, connect, member, stop } = await startCluster({ members: 3, shardAll: true, record: true });
 after(stop);
 const admin = connect(cluster.uri).db('admin');
@@ -71,6 +71,29 @@ test('an application that does not retry its transactions is caught', async () =
   const { result, errors, findings } = await underChaos(['failovers'], 4, client => carelessApplication(client, 'careless', 2));
   assert.ok(result > 0 && errors > 0);
   assert.match(findings[0].explanation, /transaction was aborted during the failover of sh\d/);
+});
+
+test('the first commit of each shape fails once, and a retry that loses a write is caught', async () => {
+  const { result, counts, errors } = await underChaos(['retries'], 1, async client => {
+    const c = client.db('retries').collection('c'), attempts = [];
+    await c.insertOne({ _id: 0, n: 0 });
+    const run = body => client.withSession(async s => {
+      let attempt = 0;
+      await s.withTransaction(session => body(session, ++attempt));
+      attempts.push(attempt);
+    });
+    for (let i = 0; i < 2; i++) await run(session => c.updateOne({ _id: 0 }, { $inc: { n: 1 } }, { session }));
+    await run(session => c.findOne({}, { session }));
+    await run(async (session, attempt) => {
+      await c.insertOne({ _id: 1 }, { session });
+      if (attempt === 1) await c.deleteOne({ _id: 0 }, { session });
+    });
+    return [attempts, await c.find().sort({ _id: 1 }).toArray()];
+  });
+  assert.deepEqual([result, counts.retries, errors], [[[2, 1, 1, 2], [{ _id: 0, n: 2 }, { _id: 1 }]], 2, 0]);
+  assert.deepEqual((await cluster.report()).findings.filter(f => f.kind === 'retry-differs').map(f => f.method), ['deleteOne']);
+  const careless = await underChaos(['retries'], 2, client => carelessApplication(client, 'unretried', 2));
+  assert.deepEqual([careless.result, careless.errors, careless.findings.length], [1, 1, 1]);
 });
 
 test('the seed fixes the sequence of faults', async () => {

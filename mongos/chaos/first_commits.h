@@ -1,0 +1,20 @@
+// The fault kind `retries`, which aborts the first transaction of each shape at its commit. The application's retry then
+// starts from the state that a complete attempt has left in its memory, and that is where retries lose writes.
+#ifndef SHARDLET_MONGOS_CHAOS_FIRST_COMMITS_H
+#define SHARDLET_MONGOS_CHAOS_FIRST_COMMITS_H
+
+#include "common/base/map.h"
+#include "mongos/router.h"
+
+struct first_commits {  // all zero: none
+  struct map *shapes;   // the set of shapes that have failed once
+  struct map *retrying; // the set of sessions whose next commit must succeed
+};
+
+// Forgets and frees everything.
+void first_commits_clear(struct first_commits *all);
+// Aborts the request's transaction if the request is the first commit of its shape. Returns true in that case, and sets
+// *err to the error for the client. Yields only then.
+bool first_commits_abort(struct first_commits *all, struct request *r, struct error *err);
+
+#endif
