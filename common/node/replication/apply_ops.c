@@ -34,22 +34,6 @@ static bool run_command(struct request *r, const char *db, const bson_t *command
   return error_extra(err, r->op->arena, extra);
 }
 
-// A later document can have an _id that is equal to the operation's but not identical, by collation or by numeric type.
-// An update cannot change that _id, so the document is deleted first.
-static bool store_document(struct request *r, const struct oplog_operation *o, const bson_t *command, bson_t **reply,
-                           struct error *err) {
-  struct arena *a = r->op->arena;
-  bson_t object;
-  bson_value_t id;
-  bson_t *update = arena_bson(a);
-  bson_concat(update, command);
-  BSON_APPEND_BOOL(update, REPLAY_FIELD, true);
-  if (run_command(r, o->db, update, reply, err)) return true;
-  bool whole = doc_doc(o->entry, "o", &object) && doc_value(&object, "_id", &id) && value_compare(&id, &o->id) == 0;
-  return err->code == ERR_ImmutableField && whole && o->upsert && !o->diff &&
-         run_command(r, o->db, oplog_operation_deletion(a, o), reply, err) && run_command(r, o->db, update, reply, err);
-}
-
 // Sets *doc to NULL if the document does not exist.
 static bool find_document(struct request *r, const struct oplog_operation *o, const bson_t **doc, struct error *err) {
   bson_t *find = arena_bson(r->op->arena), *equal = arena_bson(r->op->arena), *reply, cursor, batch, found;
@@ -61,6 +45,41 @@ static bool find_document(struct request *r, const struct oplog_operation *o, co
       doc_doc(reply, "cursor", &cursor) && doc_doc(&cursor, "firstBatch", &batch) && doc_doc(&batch, "0", &found);
   *doc = exists ? doc_copy(r->op->arena, &found) : NULL;
   return true;
+}
+
+static bool run_update(struct request *r, const struct oplog_operation *o, const bson_t *command, bson_t **reply,
+                       struct error *err) {
+  bson_t *update = arena_bson(r->op->arena);
+  bson_concat(update, command);
+  BSON_APPEND_BOOL(update, REPLAY_FIELD, true);
+  return run_command(r, o->db, update, reply, err);
+}
+
+static void put_back(struct request *r, const struct oplog_operation *o, const bson_t *doc) {
+  bson_t *options = arena_bson(r->op->arena), *reply;
+  struct oplog_operation exact = *o; // an upsert takes the _id from its filter
+  struct error ignored;
+  (void)doc_value(doc, "_id", &exact.id);
+  BSON_APPEND_BOOL(options, "bypassDocumentValidation", true);
+  (void)run_update(r, o, oplog_operation_replacement(r->op->arena, options, &exact, NULL, doc), &reply, &ignored);
+}
+
+// A later document can have an _id that is equal to the operation's but not identical, by collation or by numeric type.
+// An update cannot change that _id, so the document is deleted first. It is put back if a unique index or the validator
+// rejects the operation's document.
+static bool store_document(struct request *r, const struct oplog_operation *o, const bson_t *command, bson_t **reply,
+                           struct error *err) {
+  bson_t object;
+  bson_value_t id;
+  const bson_t *later;
+  if (run_update(r, o, command, reply, err)) return true;
+  bool whole = doc_doc(o->entry, "o", &object) && doc_value(&object, "_id", &id) && value_compare(&id, &o->id) == 0;
+  if (err->code != ERR_ImmutableField || !whole || !o->upsert || o->diff || !find_document(r, o, &later, err) ||
+      !run_command(r, o->db, oplog_operation_deletion(r->op->arena, o), reply, err))
+    return false;
+  if (run_update(r, o, command, reply, err)) return true;
+  if (later) put_back(r, o, later);
+  return false;
 }
 
 // Sets *again if another client changed the document between the read and the write.

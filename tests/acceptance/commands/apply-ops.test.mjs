@@ -43,6 +43,17 @@ test('operations on documents', async () => {
     await fails(apply([entry]), code);
 });
 
+test('a rejected insert keeps the document with an equal _id', async () => {
+  const c = await root.db('equal').createCollection('c', { collation: { locale: 'en', strength: 2 } }), documents = [{ _id: 'A', u: 1 }, { _id: 'b', u: 2 }];
+  await c.insertMany(documents);
+  await c.createIndex({ u: 1 }, { unique: true });
+  await root.db('equal').command({ collMod: 'c', validator: { u: { $gt: 1 } } });
+  for (const [u, code] of [[2, 11000], [0, 121]]) {
+    await fails(apply([{ op: 'i', ns: 'equal.c', o: { _id: 'a', u } }]), code);
+    assert.deepEqual(await c.find().sort({ _id: 1 }).toArray(), documents);
+  }
+});
+
 test('concurrent diffs lose no change', async () => {
   const c = root.db('race').collection('c');
   await c.insertOne({ _id: 1 });
