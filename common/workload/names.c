@@ -1,7 +1,6 @@
 #include "common/workload/names.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <string.h>
 
 enum { GENERATED_DIGITS = 6, GENERATED_LENGTH = 8, UNPRONOUNCEABLE = 4, MAX_WORD = 32 };
@@ -48,6 +47,17 @@ const char *namespace_pattern(struct arena *a, const char *ns) {
   if (ns[len] == '\0') return ns;
   const char *database = database_may_be_generated(ns, len) ? "*" : arena_strndup(a, ns, len);
   return arena_printf(a, "%s.%s", database, collection_name_pattern(a, ns + len + 1));
+}
+
+bool namespace_suggests_small(const char *ns) {
+  static const char *const names[] = {"settings", "config",       "configs",      "configuration", "configurations",
+                                      "roles",    "migrations",   "countries",    "currencies",    "languages",
+                                      "features", "featureflags", "feature_flags"};
+  const char *dot = strrchr(ns, '.');
+  for (size_t i = 0; dot != NULL && i < sizeof names / sizeof *names; i++) {
+    if (strcasecmp(dot + 1 + (dot[1] == '_'), names[i]) == 0) return true;
+  }
+  return false;
 }
 
 // --- roles of fields ---

@@ -2,6 +2,8 @@
 #ifndef SHARDLET_WORKLOAD_NAMES_H
 #define SHARDLET_WORKLOAD_NAMES_H
 
+#include <stdbool.h>
+
 #include "common/base/arena.h"
 
 // Returns a collection's name. If a part looks like a time or a random id, "*" replaces that part and the rest.
@@ -9,6 +11,9 @@ const char *collection_name_pattern(struct arena *a, const char *name);
 // Returns a rule's pattern that also matches the namespace in the next run of a test suite. The database is "*" if its
 // name may have been generated.
 const char *namespace_pattern(struct arena *a, const char *ns);
+
+// Returns whether a collection has the name of a table that usually stays small, such as settings or roles.
+bool namespace_suggests_small(const char *ns);
 
 enum field_role {
   ROLE_UNKNOWN,

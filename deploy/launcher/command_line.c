@@ -230,6 +230,8 @@ static bool read_pair(struct reader *r, const struct yaml_text *y, const yaml_no
   if (!known && strchr(name, '.'))
     return error_set(err, ERR_BadValue,
                      "%s: unknown option '%s'. A shard key rule must be indented below 'shardKeys:'.", place, name);
+  if (!known && is_similar("shardKeys", name))
+    return error_set(err, ERR_BadValue, "%s: unknown option '%s'. Did you mean shardKeys?", place, name);
   if (!known || !known->help) return unknown_option(y->arena, file_groups, place, "", name, err);
   return !x || read_value(r, y, x, value, err);
 }

@@ -7,6 +7,7 @@
 
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/workload/names.h"
 
 enum { MAX_LISTED_SHAPES = 50 };
 
@@ -110,6 +111,8 @@ static const bson_t *describe_suggestion(const struct advisor *x, const struct f
               BCON_ARRAY((bson_t *)warnings_about(a, f->c, s)), "supported", BCON_BOOL(s->doubt == NULL));
   if (s->doubt != NULL) BSON_APPEND_UTF8(doc, "doubt", s->doubt);
   doc_append_num(doc, "sharedBy", s->shared_by);
+  // An unsharded collection has only the one finding that explains why it is unsharded.
+  if (s->doubt == NULL) BSON_APPEND_BOOL(doc, "addsFindings", !f->c->sharded && s->coverage.broadcast_shapes > 1);
   if (!is_best) return doc;
   if (s->doubt == NULL || s->blocked) append_broadcasts(a, f->c, &s->key, doc);
   if (s->multi_updated == NULL) return doc;
@@ -135,6 +138,10 @@ static const char *decide(struct arena *a, const struct family *f, const struct 
   if (best != NULL && best->blocked) return "shard-after-change";
   if (f->source == KEY_CHOSEN && c->sharded) return "keep";
   if (reach_sum(current->operations) < ENOUGH_OPERATIONS) return "too-few-operations";
+  if (namespace_suggests_small(f->first)) {
+    *reason = "a collection with this name usually stays small";
+    return "leave-unsharded";
+  }
   if (!c->sharded && c->n_unique > 0) {
     *reason = c->n_unique > 1 && best == NULL
                   ? "no key that the operations use is compatible with all of its unique indexes"

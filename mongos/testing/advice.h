@@ -33,8 +33,9 @@ struct advisor {
 struct coverage {
   int64_t operations[REACHES]; // a filter that fixes the first field of a compound key counts as REACH_ONE_KEY
   int64_t places[REACHES];     // the distinct combinations of a shape and a source line
-  int64_t broadcast_weight;    // the shapes without the key, where a write counts twice
-  bool upsert_fails;           // an updateMany with upsert lacks the key
+  int64_t broadcast_shapes;
+  int64_t broadcast_weight; // the shapes without the key, where a write counts twice
+  bool upsert_fails;        // an updateMany with upsert lacks the key
 };
 
 struct suggestion {

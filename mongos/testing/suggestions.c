@@ -17,6 +17,7 @@ enum {
   SUPPORTING_REACH_PERCENT = 50,
   UNSHARDED_REACH_PERCENT = 67, // an unsharded collection has no broadcasts, so it needs a better key
   WIDELY_SHARED = 3,            // families
+  ENOUGH_FOR_COMMON_OWNER = 6,  // operations
   REPEATING_SAMPLES = 30,       // samples from which few values suggest a category
 };
 
@@ -55,6 +56,7 @@ static bool count_reach(void *ctx, const void *key, size_t len, void *value) {
   if (reach == REACH_SEVERAL_KEYS && shape_reach(s->shape, &x->prefix) == REACH_ONE_KEY) reach = REACH_ONE_KEY;
   x->coverage.operations[reach] += s->application.count;
   x->coverage.places[reach] += s->application.n_sites > 0 ? (int64_t)s->application.n_sites : 1;
+  x->coverage.broadcast_shapes += reach == REACH_NO_KEY;
   if (reach == REACH_NO_KEY) x->coverage.broadcast_weight += s->method >= METHOD_INSERT ? 2 : 1;
   return true;
 }
@@ -335,12 +337,15 @@ static const char *doubt_about(const struct search *x, const struct suggestion *
   const char *path = s->key.paths[0], *looks = distrust(x, s);
   const struct field_record *f = map_gets(x->c->fields, path);
   int64_t targeted = s->coverage.operations[REACH_ONE_KEY];
-  if (targeted < ENOUGH_OPERATIONS)
+  enum field_role role = role_of(x->c, path);
+  // The other collections are further evidence for a common owner.
+  if (targeted < (role == ROLE_OWNER && s->shared_by >= WIDELY_SHARED ? ENOUGH_FOR_COMMON_OWNER : ENOUGH_OPERATIONS))
     return arena_printf(x->arena, "only %" PRId64 " %s it", targeted,
                         targeted == 1 ? "operation uses" : "operations use");
   if (looks != NULL) return arena_printf(x->arena, "%s %s", path, looks);
-  if (s->coverage.places[REACH_ONE_KEY] < 2 && s->shared_by < 2 && !identifies(role_of(x->c, path)) &&
-      !is_unique(x->c, &s->key))
+  if (role != ROLE_OWNER && namespace_suggests_small(x->family->first))
+    return "a collection with this name usually stays small";
+  if (s->coverage.places[REACH_ONE_KEY] < 2 && s->shared_by < 2 && !identifies(role) && !is_unique(x->c, &s->key))
     return "only one query uses it";
   bool is_sampled = strchr(path, '.') == NULL && strcmp(path, "_id") != 0 && map_count(x->c->fields) < MAX_FIELDS;
   if (is_sampled && 2 * (f != NULL ? f->samples : 0) < documents)

@@ -24,7 +24,8 @@ static const char head[] =
     ".tiles { display: flex; flex-wrap: wrap; gap: .7rem; margin: 1rem 0; }\n"
     ".tile { border: 1px solid var(--line); border-radius: .5rem; padding: .5rem 1rem; color: inherit; }\n"
     ".tile b { display: block; font-size: 1.6rem; line-height: 1.2; }\n"
-    ".bar { display: flex; height: .7rem; border-radius: .2rem; overflow: hidden; background: var(--line); }\n"
+    ".bar { display: flex; margin-bottom: .3rem; height: .7rem; border-radius: .2rem; overflow: hidden; background: "
+    "var(--line); }\n"
     ".targeted { background: #2a9d8f; } .several { background: #e9c46a; } .broadcast { background: #e76f51; }\n"
     ".swatch { display: inline-block; width: .7rem; height: .7rem; border-radius: .2rem; margin: 0 .3rem 0 .8rem; }\n"
     ".count { width: 5.5rem; text-align: right; } .wide { width: 42%; } .small { font-size: 13px; }\n"
@@ -46,7 +47,7 @@ static void add_list(const struct report *r, struct buf *out, const char *const 
 // --- the summary ---
 
 static void add_tiles(const struct report *r, struct buf *out) {
-  int64_t keys = 0;
+  int64_t keys = 0, of_probe = 0;
   buf_printf(out, "<div class=\"tiles\">\n");
   for (size_t start = 0, end = 0; start < r->n_issues; start = end) {
     const struct kind *kind = r->issues[start].first->kind;
@@ -56,6 +57,10 @@ static void add_tiles(const struct report *r, struct buf *out) {
       buf_printf(out, "<a class=\"tile\" href=\"#kind-%s\"><b>%zu</b>%s</a>\n", html(r, kind->name), n,
                  html(r, kind->title));
   }
+  for (size_t i = 0; i < r->n_issues; i++) of_probe += r->issues[i].of_probe && !r->issues[i].fails;
+  if (of_probe)
+    buf_printf(out, "<a class=\"tile minor\" href=\"#default\"><b>%lld</b>Only under the default key</a>\n",
+               (long long)of_probe);
   for (size_t i = 0; i < r->n_collections; i++) keys += r->collections[i].has_better_key;
   buf_printf(out, "<a class=\"tile\" href=\"#keys\"><b>%lld</b>Suggested shard key%s</a>\n</div>\n", (long long)keys,
              keys == 1 ? "" : "s");
@@ -165,9 +170,11 @@ static void add_issues(const struct report *r, struct buf *out, bool of_probe) {
   for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++) {
     if ((issue->of_probe && !issue->fails) != of_probe) continue;
     if (!kind && of_probe)
-      buf_printf(out, "<h2>Findings of the default key</h2>\n<p>These collections had no rule, so they got the key "
-                      "{_id: \"hashed\"}. "
-                      "Choose their keys before you change any of this code.</p>\n");
+      buf_printf(
+          out,
+          "<h2 id=\"default\">Findings of the default key</h2>\n<p>These collections had no rule, so they got the key "
+          "{_id: \"hashed\"}. "
+          "Choose their keys before you change any of this code.</p>\n");
     if (!kind && !of_probe) buf_printf(out, "<h2 id=\"findings\">Findings</h2>\n");
     if (issue->first->kind != kind) {
       if (kind) buf_printf(out, "</table>\n");

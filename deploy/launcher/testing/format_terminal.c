@@ -126,6 +126,7 @@ static void add_notes(const struct report *r, const struct layout *l, struct buf
   }
   buf_add_byte(out, '\n');
   if (r->uncounted) add_paragraph(r, out, 0, r->uncounted);
+  if (r->unlisted) add_paragraph(r, out, 0, r->unlisted);
   if (suggests)
     buf_printf(
         out,

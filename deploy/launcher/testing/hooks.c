@@ -12,6 +12,7 @@
   __asm__(".section .rodata\n" #name "_text: .incbin \"deploy/launcher/testing/hooks/" path "\"\n.byte 0\n.text\n");   \
   extern const char name##_text[] __attribute__((visibility("hidden")));
 
+EMBED(hook_preload, "preload.cjs")
 EMBED(hook_node, "node.cjs")
 EMBED(hook_loading, "loading.cjs")
 EMBED(hook_positions, "positions.cjs")
@@ -31,7 +32,8 @@ static const char *node_word(struct arena *a, const char *path) {
 }
 
 bool hooks_install(struct arena *a, const char *run) {
-  const char *const files[][2] = {{"node.cjs", hook_node_text},
+  const char *const files[][2] = {{"preload.cjs", hook_preload_text},
+                                  {"node.cjs", hook_node_text},
                                   {"loading.cjs", hook_loading_text},
                                   {"positions.cjs", hook_positions_text},
                                   {"python/sitecustomize.py", hook_python_text}};
@@ -43,7 +45,8 @@ bool hooks_install(struct arena *a, const char *run) {
       return false;
   }
   (void)setenv("SHARDLET_SOURCES", here, 1);
-  prepend(a, "NODE_OPTIONS", arena_printf(a, "--require=%s", node_word(a, arena_printf(a, "%s/node.cjs", run))), " ");
+  prepend(a, "NODE_OPTIONS", arena_printf(a, "--require=%s", node_word(a, arena_printf(a, "%s/preload.cjs", run))),
+          " ");
   if (!strchr(python, ':')) prepend(a, "PYTHONPATH", python, ":");
   return true;
 }

@@ -58,21 +58,23 @@ static void read_chaos(struct report *r, struct sentences *notes) {
 
 static const char *verdict(const struct report *r) {
   struct arena *a = r->arena;
-  int64_t of_probe = 0;
   if (!r->n_findings) return "No findings.";
-  for (const struct finding *f = r->findings; f < r->findings + r->n_findings; f++)
-    of_probe += finding_is_of_probe(r, f);
-  const char *text = text_count(a, (int64_t)r->n_findings, "finding");
-  if (of_probe)
-    text = arena_printf(a, "%s, %s of them only under the default key", text,
-                        of_probe == (int64_t)r->n_findings ? "all" : text_count(a, of_probe, NULL));
-  text = arena_printf(a, "%s.", text);
+  const char *text = arena_printf(a, "%s.", text_count(a, (int64_t)r->n_findings, "finding"));
   if (r->settings->baseline)
     text = arena_printf(a, "%s The baseline has %s of them.", text, text_count(a, (int64_t)r->n_known, NULL));
   if (r->n_failing)
     return arena_printf(a, "%s Failed: --failOn matches %s.", text,
                         text_count(a, (int64_t)r->n_failing, r->settings->baseline ? "new finding" : "finding"));
   return r->settings->fail_on[0] && !r->failure ? arena_printf(a, "%s None of them fails the run.", text) : text;
+}
+
+static const char *probe_text(const struct report *r) {
+  int64_t n = 0;
+  for (const struct finding *f = r->findings; f < r->findings + r->n_findings; f++)
+    n += finding_is_of_probe(r, f) && !f->fails;
+  if (!n) return NULL;
+  return arena_printf(r->arena, "The default key {_id: \"hashed\"} is only a probe. The report files list its %s.",
+                      text_count(r->arena, n, "finding"));
 }
 
 static void note_newer_kinds(const struct report *r, struct sentences *notes) {
@@ -147,6 +149,7 @@ void report_read(struct arena *a, const bson_t *reply, const struct report_setti
   read_chaos(r, &notes);
   r->notes = sentences_finish(a, &notes);
   r->verdict = verdict(r);
+  r->unlisted = probe_text(r);
   if (of_tests)
     r->uncounted = arena_printf(a, "Not counted: %s of the tests themselves.", text_count(a, of_tests, "operation"));
   r->headline = arena_printf(a, "%s on %s", text_count(a, doc_i64(reply, "operations", 0), "operation"),

@@ -76,6 +76,7 @@ struct report {
   size_t n_issues;
   const char **notes;    // sentences; ends with NULL
   const char *uncounted; // a sentence about the operations of the tests, or NULL
+  const char *unlisted;  // a sentence about the findings of the default key, or NULL
   const char *chaos;     // a summary; NULL if chaos was off
   const char **events;   // one line for each injected fault; ends with NULL
   const char *verdict;   // counts the findings, and states whether they fail the run

@@ -98,10 +98,12 @@ static void advise_key(struct reader *x, bool is_blocked) {
     sentences_add(
         a, &x->details,
         arena_printf(a, "First rewrite the updateMany that changes this key, because it would fail: %s", places));
-  } else {
+  } else if (!doc_bool(x->best, "addsFindings", false)) {
     c->best_key = part_at(a, x->best, "key");
   }
   read_broadcasts(x, x->best);
+  if (!is_blocked && !c->best_key)
+    sentences_add(a, &x->details, "--saveKeys omits this key until those places use it.");
   if (!is_blocked) sentences_add_array(a, &x->details, x->best, "warnings");
 }
 
@@ -125,7 +127,10 @@ static void read_advice(struct reader *x) {
     c->advice = arena_printf(a, "Its %s support no key. Leave it unsharded unless it grows large.", operations);
   }
   if (c->best_key || c->keep_unsharded) return;
-  c->evidence = x->best ? arena_printf(a, "%s, but %s.", benefit_text(x), doc_str(x->best, "doubt", "")) : c->advice;
+  c->evidence =
+      x->best ? arena_printf(a, "%s, but %s.", benefit_text(x),
+                             doc_str(x->best, "doubt", "sharding would add findings about the operations that lack it"))
+              : c->advice;
 }
 
 // --- collections ---

@@ -44,6 +44,8 @@ test('weak evidence gives no advice and no rule', async () => {
     for (const name of ['users', 'log']) await db.collection(name).findOne({ _id: n });
     await db.collection('jobs').findOne({ type: 'a' }, at(`src/jobs.go:${n + 1}`));
   }
+  await db.collection('settings').insertOne({ key: 1 });
+  for (const n of range(12)) await db.collection('settings').findOne({ key: n }, at(`src/settings.go:${n + 1}`));
   const r = await report();
   assert.deepEqual(r.collections.flatMap(c => c.suggestions).filter(s => s.supported), []);
   assert.deepEqual(r.saved, []);
@@ -102,8 +104,11 @@ test('a key is not saved if it would add findings or errors', async () => {
   await db.collection('writes').updateOne({ _id: 1 }, { $set: { a: 1 } });
   await db.collection('upserts').findOne({ tenant: 1, a: 1 });
   await db.collection('upserts').updateMany({ _id: 1 }, { $set: { tenant2: 1 } }, { upsert: true });
+  await db.collection('unique').createIndex({ tenant: 1, name: 1 }, { unique: true });
+  for (const n of range(14)) await db.collection('unique').findOne(n < 2 ? { [`f${n}`]: 1 } : { tenant: n });
   const r = await report();
   assert.deepEqual(r.saved, []);
+  assert.match(r.text, /worse\.unique +\{tenant: 1\} would target 86%/);
   assert.match(r.comments, /upserts: .* would fail[^]*writes: .* would lack the key/);
 });
 

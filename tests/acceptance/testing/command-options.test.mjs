@@ -33,7 +33,7 @@ test('mistakes on the command line', async () => {
     [['--failOn', 'broadcast'], /--failOn: 'broadcast' is not one of/],
     [['--failOn', ''], /--failOn: '' is not one of/],
     [['--reject', 'duplicate-id'], /--reject: 'duplicate-id' is not one of/],
-    [['--report', 'report.pdf'], /must end with .json, .xml, .md or .html/],
+    [['--report', 'report.pdf'], /must end with .json, .xml, .md, .html or .sarif/],
     [['--report', 'missing/report.json'], /--report: cannot write missing\/report.json: No such file/],
     [['--baseline', 'missing.json'], /--baseline: cannot read missing.json/],
     [['--baseline', 'not-json.json'], /not a JSON report/],
@@ -52,7 +52,7 @@ test('mistakes on the command line', async () => {
 
 test('mistakes in the configuration file', async () => {
   for (const [text, message] of [
-    ['shards: 2\nshardkeys: {}\n', /c.yaml, line 2: unknown option 'shardkeys'. Did you mean shardKey\?/],
+    ['shards: 2\nshardkeys: {}\n', /c.yaml, line 2: unknown option 'shardkeys'. Did you mean shardKeys\?/],
     ['shards: 2\nshards: 3\n', /line 2: the option shards appears twice/],
     ['\n\nmembers: 8\n', /line 3: members: 8 is out of range/],
     ['seed:\n', /line 1: seed: the value is missing/],

@@ -22,6 +22,7 @@ write('store.cjs', `exports.awaited = async c => { await c.findOne({ awaited: 1 
   exports.cursor = c => c.find({ cursor: 1 });
   exports.left = c => c.findOne({ left: 1 });
   exports.right = c => c.findOne({ right: 1 });
+  exports.visit = (c, visitor) => c.find({ _id: 1 }).forEach(visitor);
   exports.ordered = c => c.find({ _id: { $in: [1, 2, 3, 4] } }).toArray();`);
 write('typed.ts', `interface Unused {
     field: number;
@@ -47,6 +48,8 @@ write('store.test.cjs', `const assert = require('node:assert'), fs = require('no
     await load('typed.ts', fs.readFileSync('typed.out', 'utf8')).typed(c);
     await load('unmapped.ts', 'exports.f = c => c.findOne({ unmapped: 1 });').f(c);
     await store.ordered(c);
+    // A library's query inside the application's call must not get the line of that call.
+    await new Promise(resolve => store.visit(c, () => { load('node_modules/library/index.js', 'exports.f = (c, done) => setImmediate(() => c.findOne({ library: 1 }).then(done));').f(c, resolve); }));
     await c.indexes();
     await client.close();
     process.exitCode = 3;
@@ -58,9 +61,9 @@ test('Node.js: each finding has the line of its call, and a failed command gets 
   write('typed.out', ts.transpileModule(read('typed.ts'), { fileName: 'typed.ts', compilerOptions: { module: 'commonjs', inlineSourceMap: true } }).outputText);
   const { code, stdout, findings } = await run('node store.test.cjs');
   assert.deepEqual(findings, ['broadcast-read awaited store.cjs:1', 'broadcast-read cursor store.cjs:3', 'broadcast-read left store.cjs:4',
-    'broadcast-read right store.cjs:5', 'broadcast-read typed typed.ts:4', 'broadcast-read unmapped', 'broadcast-write returned store.cjs:2']);
+    'broadcast-read library', 'broadcast-read right store.cjs:5', 'broadcast-read typed typed.ts:4', 'broadcast-read unmapped', 'broadcast-write returned store.cjs:2']);
   assert.equal(code, 3);
-  assert.match(stdout, /The command failed with exit code 3\.[^]*order[^]*store\.cjs:6[^]*_id_hashed: store\.test\.cjs:\d+\.\n$/);
+  assert.match(stdout, /The command failed with exit code 3\.[^]*order[^]*store\.cjs:7[^]*_id_hashed: store\.test\.cjs:\d+\.\n$/);
 });
 
 test('tests without an application are reported, and --sites=false loads no hook', async () => {

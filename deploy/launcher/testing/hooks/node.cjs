@@ -1,4 +1,4 @@
-// Reports the source line of each MongoDB command to the router. `shardlet test` preloads this file through NODE_OPTIONS.
+// Reports the source line of each MongoDB command to the router.
 // README.md in this folder describes the design. The hook changes no command, and it ignores its own errors.
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
@@ -69,15 +69,30 @@ const isTransactionCallback = frame => isOwn(frame) && /^(run|await)Callback$/.t
  * @returns {Call}
  */
 function findCall(wrapper, name, limit = transacting.size ? ALL_FRAMES : NEAR_FRAMES) {
-  const frames = callersOf(wrapper, limit), outer = current.getStore();
+  const frames = callersOf(wrapper, limit);
+  let outer = current.getStore();
   for (const [i, frame] of frames.entries()) {
-    if (outer && (frame.isAsync() || isOwn(frame))) return { ...outer };
-    const site = isOwn(frame) ? undefined : locate(frame, i === 0 && !frame.isAsync() ? name : '');
+    if (outer && (frame.isAsync() || isOwn(frame))) break;
+    if (isOwn(frame) || DRIVER_FILE.test(frame.getFileName() ?? 'node:')) continue;
+    const site = locate(frame, i === 0 && !frame.isAsync() ? name : '');
     if (site) return { site, inCallback: frames.some(isTransactionCallback) };
+    outer = undefined; // another library has made the call, and it may have the context of an unrelated one
   }
-  const complete = limit === ALL_FRAMES || frames.length < limit;
-  if (outer && (complete || frames.every(frame => DRIVER_FILE.test(frame.getFileName() ?? 'node:')))) return { ...outer };
-  return complete ? { site: undefined, inCallback: false } : findCall(wrapper, name, ALL_FRAMES);
+  if (outer) return { ...outer };
+  return limit === ALL_FRAMES || frames.length < limit ? { site: undefined, inCallback: false } : findCall(wrapper, name, ALL_FRAMES);
+}
+
+/**
+ * Makes a function argument, if there is one, run in the given context.
+ * @param {any[]} args
+ * @param {Call | undefined} call
+ */
+function bindCallback(args, call) {
+  const callback = args.at(-1);
+  if (typeof callback !== 'function') return;
+  args[args.length - 1] = /** @this {any} */ function (/** @type {any[]} */ ...results) {
+    return current.run(call, Reflect.apply, callback, this, results);
+  };
 }
 
 // --- the methods of the driver and of Mongoose ---
@@ -122,8 +137,10 @@ function track(object, names, { lazy = false, driver = false } = {}) {
       let call;
       try {
         const creator = creators.get(this);
-        call = creator?.site ? { ...creator } : findCall(tracked, name);
+        call = creator ? { ...creator } : findCall(tracked, name);
         if (driver) describeDriverCall(call, this, args);
+        // A callback continues its caller. In Mongoose, a function argument can also be a $where condition or a model.
+        if (driver) bindCallback(args, current.getStore());
       } catch { /* The command then has no site. */ }
       const result = current.run(call, Reflect.apply, original, this, args);
       if (lazy && call && typeof result === 'object' && result && !creators.has(result)) creators.set(result, call);
@@ -139,8 +156,7 @@ function track(object, names, { lazy = false, driver = false } = {}) {
  */
 function keepContext(object, name) {
   replace(object, name, original => /** @this {any} */ function (...args) {
-    const call = current.getStore(), callback = args.at(-1);
-    if (typeof callback === 'function') args[args.length - 1] = (/** @type {any[]} */ ...results) => current.run(call, callback, ...results);
+    bindCallback(args, current.getStore());
     return Reflect.apply(original, this, args);
   });
 }
