@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { read, shardlet, work, write } from './program.mjs';
+import { read, root, shardlet, work, write } from './program.mjs';
 
 /** Runs a shell command under `shardlet test`. Each finding is returned as "KIND FIELDS FILE:LINE". */
 async function run(command, words = [], env = {}) {
@@ -102,6 +102,15 @@ with client.start_session() as session:
   const { code, output, findings } = await run(`${python} test_store.py`, [], { PYTHONPATH: path.join(work, 'site') });
   assert.equal(code, 0, output);
   assert.deepEqual(findings, ['broadcast-read direct store.py:2', 'broadcast-read lazy store.py:4', 'outside-transaction _id store.py:6']);
+});
+
+test('mistakes in transactions are told from correct code', async () => {
+  fs.copyFileSync(path.join(root, 'tests/acceptance/testing/transactions-application.mjs'), path.join(work, 'bank.mjs'));
+  const { code, output, findings } = await run('node bank.mjs', ['--chaos=retries', '--members', '1', '--unsharded', 'bank.*']);
+  assert.equal(code, 0, output);
+  const marked = (kind, fields, mark) => `${kind} ${fields} ${lineOf('bank.mjs', `// ${mark}`)}`;
+  assert.deepEqual(findings, [marked('outside-transaction', '', 'forgotten'), marked('parallel-in-transaction', 'second', 'parallel'),
+    marked('retry-differs', 'alone', 'lost alone'), marked('retry-differs', 'same', 'lost')]);
 });
 
 test('each server that a suite starts is a separate cluster, and all are in the report', async () => {
