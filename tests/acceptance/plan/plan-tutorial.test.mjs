@@ -1,0 +1,21 @@
+// Runs the console blocks of deploy/docs/tutorial-planning.md on a copy of the example.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { test } from 'node:test';
+import { program, root, start, work } from '../testing/program.mjs';
+
+test('the tutorial on planning prints what it shows', async () => {
+  const page = fs.readFileSync(path.join(root, 'deploy/docs/tutorial-planning.md'), 'utf8');
+  const env = { PATH: [path.dirname(program), path.dirname(process.execPath), process.env.PATH].join(':'), npm_config_update_notifier: 'false' };
+  fs.cpSync(path.join(root, 'deploy/examples/shop'), work, { recursive: true, filter: file => path.basename(file) !== 'node_modules' });
+  let last;
+  for (const step of [...page.matchAll(/^```console\n(.*?)^```/gms)].flatMap(([, block]) => block.split(/^\$ /m).slice(1))) {
+    const [command, ...shown] = step.trimEnd().split('\n');
+    last = await start('sh', ['-c', command], { env }).done;
+    const printed = last.stdout.split('\n');
+    for (const line of shown) assert.ok(line === '...' || printed.includes(line), `'${command}' did not print:\n${line}\n\n${last.stdout}${last.stderr}`);
+  }
+  assert.match(last.stdout, /sharded by \{customerId: 1, _id: 1\}/);
+  assert.match(last.stdout, /fail 1\b/);
+});

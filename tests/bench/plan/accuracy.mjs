@@ -1,0 +1,65 @@
+// Compares the predictions of `shardlet plan` with a cluster that really analyzes, shards and balances the same data.
+//
+//   MONGODB=DIR TOOLS=DIR node tests/bench/plan/accuracy.mjs [FILE]
+//
+// MONGODB has mongod and mongos. Without it, the cluster is shardlet's. TOOLS has mongodump. FILE receives the cluster's
+// answers, which the acceptance test uses. DATASETS selects some of the data sets.
+import { execFileSync } from 'node:child_process';
+import fs from 'node:fs';
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { MongoClient } from 'mongodb';
+import { datasets, generate } from '../../acceptance/plan/datasets.mjs';
+import { startMongoDB, startShardlet } from '../mongodb/clusters.mjs';
+
+const SHARDS = 4, CHUNK_MB = 1;
+const shardlet = path.resolve(process.env.BIN ?? 'build', 'shardlet');
+const shape = { shards: SHARDS, members: 1, temporary: true };
+const cluster = await (process.env.MONGODB ? startMongoDB(process.env.MONGODB, shape) : startShardlet(shape));
+const client = await new MongoClient(`mongodb://127.0.0.1:${cluster.port}`).connect(), admin = client.db('admin');
+await client.db('config').collection('settings').updateOne({ _id: 'chunksize' }, { $set: { value: CHUNK_MB } }, { upsert: true });
+
+// Each key gets its own database, so that the collections start on different shards and are balanced in parallel.
+const cases = (process.env.DATASETS?.split(',') ?? Object.keys(datasets)).flatMap(name => datasets[name].keys.map((key, i) => ({ name, key, db: `${name}${i}`, ns: `${name}${i}.${name}` })));
+for (const [i, c] of cases.entries()) {
+  const { shards } = await admin.command({ listShards: 1 }), collection = client.db(c.db).collection(c.name);
+  await admin.command({ enableSharding: c.db, primaryShard: shards[i % SHARDS]._id });
+  await collection.insertMany(generate(datasets[c.name].make));
+  await collection.createIndex(c.key);
+  const input = execFileSync(path.join(process.env.TOOLS, 'mongodump'), ['--quiet', `--port=${cluster.port}`, `--db=${c.db}`, '--archive'], { maxBuffer: 2 ** 28 });
+  const words = ['plan', '--json', '--showValues', '--dump=-', `--shards=${SHARDS}`, `--chunkSize=${CHUNK_MB}`, `--shardKey=${c.ns}=${JSON.stringify(c.key)}`];
+  c.predicted = JSON.parse(execFileSync(shardlet, words, { input })).collections[0].candidates.find(x => JSON.stringify(x.key) === JSON.stringify(c.key));
+  c.analyzed = (await admin.command({ analyzeShardKey: c.ns, key: c.key, readWriteDistribution: false })).keyCharacteristics;
+  await admin.command({ shardCollection: c.ns, key: c.key });
+}
+
+async function dataShares(ns) {
+  const [{ shards }] = await admin.aggregate([{ $shardedDataDistribution: {} }, { $match: { ns } }]).toArray();
+  const total = shards.reduce((sum, shard) => sum + shard.ownedSizeBytes, 0);
+  return Array.from({ length: SHARDS }, (_, i) => Math.round(1e4 * (shards[i]?.ownedSizeBytes ?? 0) / total) / 1e4).sort((a, b) => b - a);
+}
+
+// A collection with jumbo chunks may never be reported as balanced, so the script waits until the chunks stop changing.
+async function waitForBalancer() {
+  const chunks = async () => JSON.stringify(await client.db('config').collection('chunks').find().sort({ _id: 1 }).toArray());
+  for (let before, now = await chunks(); now !== before; now = await chunks()) {
+    before = now;
+    await sleep(45000);
+  }
+}
+await waitForBalancer();
+
+const percents = shares => shares.map(share => Math.round(100 * share)).join(' ');
+const answers = [];
+console.log('| Collection | Key | Distinct values | Most frequent value | Monotonicity | Shares of the data (%) |\n| --- | --- | --- | --- | --- | --- |');
+for (const { name, key, ns, predicted, analyzed } of cases) {
+  const shares = await dataShares(ns), common = analyzed.mostCommonValues.filter(({ frequency }) => frequency > 2);
+  answers.push({ name, key, distinct: analyzed.numDistinctValues, common, monotonicity: analyzed.monotonicity.type, shares });
+  console.log(`| ${name} | ${JSON.stringify(key)} | ${predicted.distinctValues} / ${analyzed.numDistinctValues} | ` +
+    `${predicted.mostCommonValues[0].documents} / ${analyzed.mostCommonValues[0].frequency} | ${predicted.monotonicity.type} / ${analyzed.monotonicity.type} | ` +
+    `${percents(predicted.layouts[0].dataShares.sort((a, b) => b - a))} / ${percents(shares)} |`);
+}
+console.log('\nEach cell has the prediction and then the cluster\'s result.');
+if (process.argv[2]) fs.writeFileSync(process.argv[2], answers.map(answer => `${JSON.stringify(answer)}\n`).join(''));
+await client.close();
+await cluster.stop();
