@@ -9,23 +9,15 @@
 #include "common/net/loop/work.h"
 #include "common/sharding/catalog_scan.h"
 #include "common/sharding/targeting.h"
+#include "common/workload/shape.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/routing/body.h"
 
 enum width { SINGLE_SHARD, MULTI_SHARD, SCATTER_GATHER, WIDTHS };
 enum { READ_KINDS = 4, KINDS = 7 };
 
-static const struct {
-  const char *command, *statement, *filter, *update; // paths: in a sample; in that statement
-} kinds[KINDS] = {
-    {"find", "cmd", "filter", NULL},
-    {"aggregate", "cmd", "filter", NULL},
-    {"count", "cmd", "filter", NULL},
-    {"distinct", "cmd", "filter", NULL},
-    {"update", "cmd.updates.0", "q", "u"},
-    {"delete", "cmd.deletes.0", "q", NULL},
-    {"findAndModify", "cmd", "query", "update"},
-};
+static const char *const commands[KINDS] = {"find",   "aggregate", "count",        "distinct",
+                                            "update", "delete",    "findAndModify"};
 
 struct tally {
   int64_t total, widths[WIDTHS], *by_range;
@@ -40,56 +32,7 @@ struct distribution {
   int64_t key_updates, single_without_key, multi_without_key;
 };
 
-// --- whether an update may change the key ---
-
-static bool touches(const struct shard_key *key, const char *path) {
-  for (size_t i = 0; path && i < key->n; i++) {
-    const char *a = key->paths[i], *b = path;
-    for (; *a && *a == *b; a++) b++;
-    if ((!*a && (!*b || *b == '.')) || (!*b && *a == '.')) return true;
-  }
-  return false;
-}
-
-// change: an operator, or a stage.
-static bool names_key(const struct shard_key *key, const bson_iter_t *change) {
-  const char *name = bson_iter_key(change);
-  bson_iter_t it;
-  if (!strcmp(name, "$project") || !strncmp(name, "$replace", 8)) return true;
-  if (BSON_ITER_HOLDS_UTF8(change)) return touches(key, bson_iter_utf8(change, NULL));
-  bool in_values = BSON_ITER_HOLDS_ARRAY(change) || !strcmp(name, "$rename");
-  for (bool more = strcmp(name, "$setOnInsert") != 0 && bson_iter_recurse(change, &it); more && bson_iter_next(&it);)
-    if (touches(key, bson_iter_key(&it)) || (in_values && touches(key, bson_iter_utf8(&it, NULL)))) return true;
-  return false;
-}
-
-static bool updates_key(struct arena *a, const struct shard_key *key, const struct match *filter,
-                        const bson_iter_t *update) {
-  const bson_t *before, *after;
-  struct error ignored;
-  bson_iter_t it, stage;
-  bson_t doc;
-  iter_doc(&doc, update);
-  for (bool more = bson_iter_init(&it, &doc); more && bson_iter_next(&it);) {
-    if (BSON_ITER_HOLDS_ARRAY(update)) {
-      if (bson_iter_recurse(&it, &stage) && bson_iter_next(&stage) && names_key(key, &stage)) return true;
-    } else if (*bson_iter_key(&it) != '$') { // a replacement, which keeps an _id that it does not have
-      return (doc_has(&doc, "_id") || !touches(key, "_id")) && shard_key_of_filter(key, a, filter, &before) &&
-             shard_key_of_document(key, a, &doc, &after, &ignored) &&
-             key_compare(bound_key(a, before), bound_key(a, after)) != 0;
-    } else if (names_key(key, &it)) {
-      return true;
-    }
-  }
-  return false;
-}
-
 // --- counting ---
-
-static bool has_simple_collation(struct arena *a, const struct subject *c, const bson_t *statement) {
-  const char *otherwise = doc_str(part_at(a, c->options, "collation"), "locale", "simple");
-  return !strcmp(doc_str(part_at(a, statement, "collation"), "locale", otherwise), "simple");
-}
 
 static void count_targets(struct tally *t, const struct targets *to, size_t ranges) {
   t->total++;
@@ -98,35 +41,54 @@ static void count_targets(struct tally *t, const struct targets *to, size_t rang
   for (size_t i = 0; i < to->n; i++) t->by_range[strtoul(to->shards[i], NULL, 10)]++;
 }
 
-// A statement that was refused may be among the samples: it does not count.
-static void count_sample(struct distribution *d, size_t kind, const bson_t *sample) {
-  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  const bson_t *statement = part_at(a, sample, kinds[kind].statement);
+struct sample {
+  struct distribution *distribution;
+  struct arena *arena;
+  const bson_t *command;
+  size_t kind;
+};
+
+static bool updates_key(const struct statement *s, const struct shard_key *key) {
+  for (size_t i = 0; i < key->n; i++) {
+    if (statement_likely_changes(s, key->paths[i])) return true;
+  }
+  return false;
+}
+
+// The samples can contain a statement that was rejected. Such a statement is not counted.
+static bool count_statement(void *ctx, const struct statement *s) {
+  const struct sample *x = ctx;
+  struct distribution *d = x->distribution;
   struct budget budget = {0};
   struct match_options options = {.budget = &budget};
   struct error ignored = {0};
   struct targets to;
-  bson_iter_t update;
   work_yields(d->op, &budget, NULL, NULL);
-  if (!body_let(a, part_at(a, sample, "cmd"), &options.let, &ignored)) return;
-  const struct match *filter = match_parse(a, part_at(a, statement, kinds[kind].filter), &options, &ignored);
-  if (!filter || !target_filter(a, d->ranges, filter, has_simple_collation(a, d->collection, statement), &to, &ignored))
-    return;
-  d->by_kind[kind]++;
-  count_targets(kind < READ_KINDS ? &d->reads : &d->writes, &to, chunk_map_count(d->ranges));
-  if (kind < READ_KINDS) return;
-  bool multi = doc_bool(statement, "multi", false) || doc_i64(statement, "limit", 1) == 0;
+  if (!body_let(x->arena, x->command, &options.let, &ignored)) return false;
+  const struct match *filter = match_parse(x->arena, s->filter, &options, &ignored);
+  bool collated = is_collated(s->options, part_at(x->arena, d->collection->options, "collation"));
+  if (!filter || !target_filter(x->arena, d->ranges, filter, !collated, &to, &ignored)) return false;
+  d->by_kind[x->kind]++;
+  count_targets(x->kind < READ_KINDS ? &d->reads : &d->writes, &to, chunk_map_count(d->ranges));
+  if (x->kind < READ_KINDS) return false;
+  bool multi = s->method == METHOD_UPDATE_MANY || s->method == METHOD_DELETE_MANY;
   d->multi_without_key += multi && !to.exact_key;
   d->single_without_key += !multi && !to.exact_key;
-  if (kinds[kind].update && doc_get(statement, kinds[kind].update, &update))
-    d->key_updates += updates_key(a, chunk_map_key(d->ranges), filter, &update);
+  d->key_updates += updates_key(s, chunk_map_key(d->ranges));
+  return false;
 }
 
+// A sampled read has the fields of a find, whatever its command was.
 static bool take_sample(void *ctx, const bson_t *sample, struct error *err) {
-  struct distribution *d = ctx;
-  for (size_t kind = 0; kind < KINDS; kind++)
-    if (!strcmp(doc_str(sample, "cmdName", ""), kinds[kind].command)) count_sample(d, kind, sample);
-  return op_yield_if_due(d->op, err);
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  struct sample x = {.distribution = ctx, .arena = a, .command = part_at(a, sample, "cmd")};
+  const struct subject *c = x.distribution->collection;
+  while (x.kind < KINDS && strcmp(doc_str(sample, "cmdName", ""), commands[x.kind]) != 0) x.kind++;
+  if (x.kind < KINDS) {
+    struct sent_command sent = {a, x.kind < READ_KINDS ? "find" : commands[x.kind], c->db, c->ns, x.command};
+    (void)statements_of_command(&sent, count_statement, &x);
+  }
+  return op_yield_if_due(x.distribution->op, err);
 }
 
 // --- the answer ---
@@ -142,7 +104,7 @@ static bson_t *describe(const struct distribution *d, const struct tally *t, con
   bson_t *out = arena_bson(a), part;
   BSON_APPEND_DOCUMENT_BEGIN(out, "sampleSize", &part);
   BSON_APPEND_INT64(&part, "total", t->total);
-  for (size_t i = from; i < to; i++) BSON_APPEND_INT64(&part, kinds[i].command, d->by_kind[i]);
+  for (size_t i = from; i < to; i++) BSON_APPEND_INT64(&part, commands[i], d->by_kind[i]);
   bson_append_document_end(out, &part);
   if (!t->total) return out;
   for (int i = 0; i < WIDTHS; i++)

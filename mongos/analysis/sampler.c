@@ -88,13 +88,22 @@ static bool add(struct sampler *s, struct sampled *c, const struct request *r, b
   return true;
 }
 
-static void take_read(struct sampler *s, struct sampled *c, const struct request *r, const char *filter) {
+// Only the first statement can be the command's own. Any others are joins.
+static bool append_filter(void *cmd, const struct statement *s) {
+  if (s->method < METHOD_LOOKUP) BSON_APPEND_DOCUMENT(cmd, "filter", s->filter);
+  return false;
+}
+
+static void take_read(struct sampler *s, struct sampled *c, const struct request *r) {
   bson_t *cmd = arena_bson(r->op->arena);
-  BSON_APPEND_DOCUMENT(cmd, "filter", part_at(r->op->arena, r->body, filter));
+  (void)statements_of_command(&(struct sent_command){r->op->arena, r->command->name, r->db, r->ns, r->body},
+                              append_filter, cmd);
+  if (bson_empty(cmd)) BSON_APPEND_DOCUMENT(cmd, "filter", arena_bson(r->op->arena));
   s->reads += add(s, c, r, cmd);
 }
 
-static void take_statements(struct sampler *s, struct sampled *c, const struct request *r, const char *list) {
+static void take_statements(struct sampler *s, struct sampled *c, const struct request *r, enum write_kind kind) {
+  const char *list = write_statements_field(kind);
   struct documents all;
   struct error ignored;
   bson_t statement;
@@ -106,28 +115,27 @@ static void take_statements(struct sampler *s, struct sampled *c, const struct r
   }
 }
 
-static void take_modify(struct sampler *s, struct sampled *c, const struct request *r, const char *filter) {
-  const char *const fields[] = {r->name, filter, "sort", "remove", "update", "arrayFilters", "upsert", "new"};
+static void take_modify(struct sampler *s, struct sampled *c, const struct request *r) {
+  const char *const fields[] = {r->name, "query", "sort", "remove", "update", "arrayFilters", "upsert", "new"};
   bson_t *cmd = arena_bson(r->op->arena);
   for (size_t i = 0; i < sizeof fields / sizeof *fields; i++) copy_field(cmd, r->body, fields[i]);
   s->writes += add(s, c, r, cmd);
 }
 
 void sampler_take(struct sampler *s, const struct request *r) {
-  static const struct {
-    const char *command, *path;
-    void (*take)(struct sampler *s, struct sampled *c, const struct request *r, const char *path);
-  } kinds[] = {{"find", "filter", take_read},          {"aggregate", "pipeline.0.$match", take_read},
-               {"count", "query", take_read},          {"distinct", "query", take_read},
-               {"update", "updates", take_statements}, {"delete", "deletes", take_statements},
-               {"findAndModify", "query", take_modify}};
   struct sampled *c = map_count(s->active) && r->conn && r->ns ? map_gets(s->active, r->ns) : NULL;
   if (!c) return;
   int64_t now = clock_mono_us();
   c->credit = fmin(fmax(c->rate, 1), c->credit + c->rate * (double)(now - c->credit_us) / 1e6);
   c->credit_us = now;
-  for (size_t i = 0; c->credit >= 1 && i < sizeof kinds / sizeof *kinds; i++)
-    if (!strcmp(r->command->name, kinds[i].command)) kinds[i].take(s, c, r, kinds[i].path);
+  const char *name = r->command->name;
+  if (c->credit < 1) return;
+  if (!strcmp(name, "update") || !strcmp(name, "delete"))
+    take_statements(s, c, r, *name == 'u' ? WRITE_UPDATE : WRITE_DELETE);
+  else if (!strcmp(name, "findAndModify"))
+    take_modify(s, c, r);
+  else if (!strcmp(name, "find") || !strcmp(name, "aggregate") || !strcmp(name, "count") || !strcmp(name, "distinct"))
+    take_read(s, c, r);
 }
 
 // --- the config servers ---

@@ -13,6 +13,7 @@
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
 #include "mongos/live_view/describe.h"
+#include "mongos/testing/statements.h"
 #include "mongos/testing/testing.h"
 
 enum {
@@ -137,30 +138,27 @@ void view_leg_ends(struct view *v, struct view_leg *leg, const struct shard_call
 
 // --- where in the key space a request is ---
 
-static bool first_document(const struct request *r, const char *field, bson_t *out) {
-  struct documents d;
-  struct error err;
-  return request_documents(r, field, &d, &err) && documents_next(&d, out);
+struct first_statement {
+  bson_t *subject;
+  bool found, is_document;
+};
+
+// The subject's bytes belong to the message or to the operation's arena, so they outlive the callback.
+static bool take_subject(void *ctx, const struct statement *s) {
+  struct first_statement *first = ctx;
+  bool is_join = s->method >= METHOD_LOOKUP && s->method < METHOD_INSERT;
+  first->found = !is_join && !bson_empty(s->filter);
+  first->is_document = s->method == METHOD_INSERT;
+  if (first->found) doc_view(first->subject, bson_get_data(s->filter), s->filter->len);
+  return false;
 }
 
-// What the request asks for: a document that is inserted, or a filter. false: the whole collection.
+// Finds the first inserted document or filter. Returns false if the request concerns the whole collection.
 static bool subject_of(const struct request *r, bson_t *out, bool *is_document) {
-  static const char *const filters[][2] = {
-      {"find", "filter"}, {"count", "query"}, {"distinct", "query"}, {"findAndModify", "query"}};
-  const char *name = r->command->name;
-  bson_t statement, stages, stage;
-  bson_iter_t it;
-  *is_document = !strcmp(name, "insert");
-  if (*is_document) return first_document(r, "documents", out);
-  if (!strcmp(name, "update")) return first_document(r, "updates", &statement) && doc_doc(&statement, "q", out);
-  if (!strcmp(name, "delete")) return first_document(r, "deletes", &statement) && doc_doc(&statement, "q", out);
-  for (size_t i = 0; i < sizeof filters / sizeof *filters; i++)
-    if (!strcmp(name, filters[i][0])) return doc_doc(r->body, filters[i][1], out);
-  if (strcmp(name, "aggregate") != 0 || !doc_doc(r->body, "pipeline", &stages) || !bson_iter_init(&it, &stages) ||
-      !bson_iter_next(&it))
-    return false;
-  iter_doc(&stage, &it);
-  return doc_doc(&stage, "$match", out);
+  struct first_statement first = {.subject = out};
+  (void)statements_each(r, take_subject, &first);
+  *is_document = first.is_document;
+  return first.found;
 }
 
 // Appends "from" and "to": the same for one key, both null where the request concerns the whole key space.

@@ -127,8 +127,11 @@ static double cost_of_layouts(const struct study *s, const struct candidate *c) 
 static double cost_of_form(const struct study *s, const struct proposal *p) {
   double cost = 0.01 * (double)(p->key.n - 1);
   bool is_id = p->fields[0] == ID_FIELD;
-  if (p->origins & FROM_INDEX) cost -= s->queries ? 0.005 : 0.04; // without queries, an index is the only hint at them
-  if (!is_id && !(p->origins & (FROM_INDEX | FROM_QUERIES))) cost += 0.06;
+  if (!is_id && s->weak_fields >> p->fields[0] & 1)
+    cost += 0.06; // an index on a time or on a status serves ranges and scans, which no key targets
+  else if (p->origins & FROM_INDEX)
+    cost -= s->queries ? 0.005 : 0.04; // without queries, an index is the only hint at them
+  if (!is_id && !(p->origins & (FROM_INDEX | FROM_QUERIES))) cost += 0.12;
   if (!s->n_documents && p->key.hashed < 0) cost += 0.01; // nothing shows whether the key is monotonic
   return cost;
 }
@@ -207,6 +210,8 @@ static void evaluate_all(struct study *s, struct collection_plan *c) {
         c->excluded = arena_grow(s->arena, c->excluded, c->n_excluded, &excluded_cap, sizeof x);
         c->excluded[c->n_excluded++] = x;
       }
+      bool is_rising = x.problems[PROBLEM_MONOTONIC_KEY] && x.largest_value_share < 0.5;
+      if (p->key.n == 1 && (is_rising || x.problems[PROBLEM_LOW_CARDINALITY])) s->weak_fields |= p->field_set;
       propose_remedies(s, i, &x);
     }
   }

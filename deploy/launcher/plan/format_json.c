@@ -4,6 +4,7 @@
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "deploy/launcher/plan/formats.h"
+#include "deploy/launcher/plan/input_notes.h"
 #include "deploy/launcher/testing/formats.h"
 #include "deploy/launcher/text.h"
 
@@ -127,9 +128,9 @@ void plan_format_json(const struct plan *p, struct buf *out) {
     add_line(a, out, i ? ",\n    " : "\n    ", doc, 0);
   }
   buf_printf(out, "\n  ],\n  \"notes\": [");
-  for (size_t i = 0; i < p->n_notes; i++) {
+  for (size_t i = 0; i < p->n_sources + p->n_notes; i++) {
     buf_printf(out, "%s\n    ", i ? "," : "");
-    text_add_quoted(out, p->notes[i]);
+    text_add_quoted(out, i < p->n_sources ? source_text(a, &p->sources[i]) : p->notes[i - p->n_sources]);
   }
   buf_printf(out, "\n  ]\n}\n");
 }

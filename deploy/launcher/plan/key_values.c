@@ -1,7 +1,9 @@
 #include "deploy/launcher/plan/key_values.h"
 
+#include <endian.h>
 #include <math.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/bson/doc.h"
 #include "common/bson/hash.h"
@@ -11,6 +13,7 @@ enum { MIN_PERIOD_INSERTS = 50, MAX_PERIODS = 40 }; // shorter periods change th
 static const double RECENT_TIME = 0.9, EARLY_TIME = 0.5;
 
 struct sorted_key {
+  uint64_t start[2]; // the first bytes of the key, which decide most comparisons without a cache miss
   uint32_t offset, len, document;
 };
 
@@ -36,9 +39,25 @@ static struct key key_at(const struct sorted_key *k, const uint8_t *bytes) {
   return (struct key){bytes + k->offset, k->len};
 }
 
+static struct sorted_key sorted_key_of(const struct buf *bytes, size_t offset, size_t document) {
+  struct sorted_key k = {
+      .offset = (uint32_t)offset, .len = (uint32_t)(bytes->len - offset), .document = (uint32_t)document};
+  memcpy(k.start, bytes->data + offset, BSON_MIN(k.len, sizeof k.start));
+  for (size_t i = 0; i < 2; i++) k.start[i] = be64toh(k.start[i]);
+  return k;
+}
+
+// No key is a prefix of another one, so two short keys with the same start are equal.
+static int compare_keys(const struct sorted_key *a, const struct sorted_key *b, const uint8_t *bytes) {
+  for (size_t i = 0; i < 2; i++) {
+    if (a->start[i] != b->start[i]) return a->start[i] < b->start[i] ? -1 : 1;
+  }
+  return a->len <= sizeof a->start ? 0 : key_compare(key_at(a, bytes), key_at(b, bytes));
+}
+
 static int by_key_and_age(const void *left, const void *right, void *bytes) {
   const struct sorted_key *a = left, *b = right;
-  int order = key_compare(key_at(a, bytes), key_at(b, bytes));
+  int order = compare_keys(a, b, bytes);
   return order ? order : (a->document > b->document) - (a->document < b->document);
 }
 
@@ -123,7 +142,7 @@ static void estimate_sizes(struct key_values *values) {
   for (struct key_value *v = values->all; v < values->all + values->n; v++) {
     struct sketched_value counted = {0};
     struct extraction e;
-    if (sketch && !unique) {
+    if (sketch && !unique && v->rows > 1) {
       row_hashes(v->row, &e);
       counted = sketch_find(sketch, fields_hash(&e, values->proposal->field_set));
     }
@@ -154,13 +173,13 @@ void key_values_build(struct arena *a, const struct study *s, const struct propo
       bson_value_t v = bound_field(p, s->documents[d].row, i);
       key_append(bytes, &v, false);
     }
-    keys[d] = (struct sorted_key){(uint32_t)start, (uint32_t)(bytes->len - start), (uint32_t)d};
+    keys[d] = sorted_key_of(bytes, start, d);
   }
   qsort_r(keys, s->n_documents, sizeof *keys, by_key_and_age, bytes->data);
   *out = (struct key_values){.study = s, .proposal = p, .all = arena_alloc(a, s->n_documents * sizeof *out->all)};
   for (size_t start = 0, end; start < s->n_documents; start = end) {
     struct key encoded = key_at(&keys[start], bytes->data);
-    for (end = start + 1; end < s->n_documents && !key_compare(encoded, key_at(&keys[end], bytes->data));) end++;
+    for (end = start + 1; end < s->n_documents && !compare_keys(&keys[start], &keys[end], bytes->data);) end++;
     recent_in_old_values += add_value(out, keys + start, end - start, encoded, &order);
   }
   // analyzeShardKey regards a key that starts with a hashed field as not monotonic.

@@ -25,13 +25,14 @@ struct simulation {
   const struct key_values *values;
   struct placed_key *placed;
   double growth, chunk_bytes;
-  bool is_literal;        // it uses the real chunk size and the real documents
-  int64_t most_documents; // a range with more documents cannot migrate
+  bool is_literal; // it uses the real chunk size and the real documents
+  double entries_per_document;
+  int64_t most_documents; // the current donor cannot migrate a range with more documents
   // By the position of a value: the index entries and the bytes of all values before it.
   int64_t *entries_before;
   double *bytes_before;
   struct policy_shard *shards;
-  struct split_spec *stored; // by shard; includes the orphans that a donor has not deleted yet
+  struct split_spec *stored; // by shard
   uint32_t version;
 };
 
@@ -145,25 +146,33 @@ static bool commit(struct simulation *s, const char *donor, const char *owner, s
   return true;
 }
 
-static void receive(struct simulation *s, size_t shard, size_t start, size_t end) {
-  memset(s->placed->owners + start, (int)shard, end - start);
-  s->shards[shard].size += bytes_between(s, start, end);
-  s->stored[shard].bytes += bytes_between(s, start, end);
-  s->stored[shard].records += s->entries_before[end] - s->entries_before[start];
+static void add_to_shard(struct simulation *s, size_t shard, size_t start, size_t end, int sign) {
+  s->shards[shard].size += sign * bytes_between(s, start, end);
+  s->stored[shard].bytes = s->shards[shard].size;
+  s->stored[shard].records += sign * (s->entries_before[end] - s->entries_before[start]);
+  if (sign > 0) memset(s->placed->owners + start, (int)shard, end - start);
+}
+
+static int64_t average_document_bytes(const struct simulation *s, size_t shard) {
+  const struct split_spec *stored = &s->stored[shard];
+  return stored->records
+             ? (int64_t)((double)stored->bytes / s->growth * s->entries_per_document / (double)stored->records)
+             : 0;
 }
 
 static bool migrate(struct simulation *s, const struct policy_move *m) {
   size_t from = strtoul(m->from, NULL, 10), to = strtoul(m->to, NULL, 10);
   size_t start = position_of(s, m->chunk.min), end = position_of(s, m->chunk.max), split = start;
   if (start == end) return false;
+  s->most_documents = chunk_most_documents(s->values->study->settings->chunk_bytes, average_document_bytes(s, from));
   while (split < end && is_immovable(s, split)) split++;
   if (split > start) return commit(s, m->from, m->from, start, split, end, true);
   for (size_t limit = find_split(s, from, start, end); split < limit && !is_immovable(s, split);) split++;
   // A range of the sample can be much larger than a real chunk, and it would then move back and forth forever.
   if (!s->is_literal && bytes_between(s, start, split) >= s->shards[from].size - s->shards[to].size)
     return commit(s, m->from, m->from, start, split, end, true);
-  s->shards[from].size -= bytes_between(s, start, split);
-  receive(s, to, start, split);
+  add_to_shard(s, from, start, split, -1);
+  add_to_shard(s, to, start, split, 1);
   return commit(s, m->from, m->to, start, split, end, false);
 }
 
@@ -183,12 +192,13 @@ static void balance(struct simulation *s, size_t max_rounds) {
 
 static void build_index(struct simulation *s) {
   const struct key_values *values = s->values;
-  double documents = 0, scale = fmin(1, MAX_ENTRIES / (double)values->study->sample.documents);
+  double documents = 0;
+  s->entries_per_document = fmin(1, MAX_ENTRIES / (double)values->study->sample.documents);
   s->entries_before = arena_zalloc(s->arena, (values->n + 1) * sizeof *s->entries_before);
   s->bytes_before = arena_zalloc(s->arena, (values->n + 1) * sizeof *s->bytes_before);
   for (size_t i = 0; i < values->n; i++) {
     documents += values->all[i].documents;
-    s->entries_before[i + 1] = llround(documents * scale);
+    s->entries_before[i + 1] = llround(documents * s->entries_per_document);
     s->bytes_before[i + 1] = s->bytes_before[i] + values->all[i].bytes * s->growth;
   }
 }
@@ -203,7 +213,6 @@ void place_values(struct arena *a, const struct key_values *values, size_t shard
   s.chunk_bytes = fmax((double)settings->chunk_bytes, bytes / (double)max_chunks);
   if (fits_few_chunks(settings, sample->bytes)) s.chunk_bytes = ceil(bytes / (double)(CHUNKS_FOR_A_SHARD * shards));
   s.is_literal = s.chunk_bytes == (double)settings->chunk_bytes && s.growth == 1;
-  s.most_documents = chunk_most_documents(settings->chunk_bytes, sample->bytes / sample->documents);
   s.shards = arena_zalloc(scratch, shards * sizeof *s.shards);
   s.stored = arena_alloc(scratch, shards * sizeof *s.stored);
   for (size_t i = 0; i < shards; i++) {
@@ -212,7 +221,7 @@ void place_values(struct arena *a, const struct key_values *values, size_t shard
   }
   *out = (struct placed_key){.shards = shards, .owners = arena_alloc(a, values->n)};
   build_index(&s);
-  receive(&s, 0, 0, values->n);
+  add_to_shard(&s, 0, 0, values->n, 1);
   struct chunk whole = chunk_between(scratch, bound_at(&s, 0), bound_at(&s, values->n), s.shards[0].name, s.version);
   make_map(a, values->proposal->key.pattern, &whole, 1, out);
   balance(&s, MAX_ROUNDS_FOR_A_CHUNK * max_chunks + values->n);

@@ -25,6 +25,7 @@ struct study {
   const struct collection_queries *queries; // NULL if the input has no query on the collection
   int64_t inserts;                          // the documents that the logs show as inserted
   bool has_data;
+  field_set weak_fields;   // fields that have turned out to be monotonic or to have few values
   struct map *seen_fields; // the names in the first documents
   struct sample sample;
   struct proposal *proposals;

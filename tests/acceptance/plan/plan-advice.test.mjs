@@ -54,6 +54,13 @@ test('a queried field with a large value gets a suffix', async () => {
   assert.ok(!c.candidates.some(hasKey({ note: 1 })));
 });
 
+test('without queries, an index on an identifier counts, but one on a time or a status does not', async () => {
+  const make = i => ({ user: below(2000), time: new Date(i), status: below(3), amount: below(9999) });
+  const indexes = [{ key: { time: 1 } }, { key: { status: 1 } }];
+  assert.deepEqual((await planOne(make, { indexes })).candidates[0].key, { _id: 'hashed' });
+  assert.deepEqual(Object.keys((await planOne(make, { indexes: [...indexes, { key: { user: 1 } }], words: ['--growth=10'] })).candidates[0].key), ['user']);
+});
+
 test('hot values are found in the queries and in the newest documents', async () => {
   const c = await planOne(i => ({ user: i % 1000, game: i > 7500 && i % 10 ? 7 : below(1000), day: Math.floor(i / 100), left: -i }), {
     keys: [{ game: 'hashed' }, { day: 'hashed' }, { left: 1 }],

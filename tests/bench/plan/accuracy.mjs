@@ -3,7 +3,8 @@
 //   MONGODB=DIR TOOLS=DIR node tests/bench/plan/accuracy.mjs [FILE]
 //
 // MONGODB has mongod and mongos. Without it, the cluster is shardlet's. TOOLS has mongodump. FILE receives the cluster's
-// answers, which the acceptance test uses. DATASETS selects some of the data sets.
+// answers, which the acceptance test uses. DATASETS selects some of the data sets, KEYS limits the number of keys for each,
+// and DOCUMENTS sets their size.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -13,18 +14,20 @@ import { datasets, generate } from '../../acceptance/plan/datasets.mjs';
 import { startMongoDB, startShardlet } from '../mongodb/clusters.mjs';
 
 const SHARDS = 4, CHUNK_MB = 1;
-const shardlet = path.resolve(process.env.BIN ?? 'build', 'shardlet');
+const shardlet = process.env.SHARDLET = path.resolve(process.env.BIN ?? 'build', 'shardlet');
 const shape = { shards: SHARDS, members: 1, temporary: true };
 const cluster = await (process.env.MONGODB ? startMongoDB(process.env.MONGODB, shape) : startShardlet(shape));
 const client = await new MongoClient(`mongodb://127.0.0.1:${cluster.port}`).connect(), admin = client.db('admin');
 await client.db('config').collection('settings').updateOne({ _id: 'chunksize' }, { $set: { value: CHUNK_MB } }, { upsert: true });
+// The size that a shard reports is only an estimate while it has orphans.
+await client.db('config').collection('settings').updateOne({ _id: 'balancer' }, { $set: { _waitForDelete: true } }, { upsert: true });
 
 // Each key gets its own database, so that the collections start on different shards and are balanced in parallel.
-const cases = (process.env.DATASETS?.split(',') ?? Object.keys(datasets)).flatMap(name => datasets[name].keys.map((key, i) => ({ name, key, db: `${name}${i}`, ns: `${name}${i}.${name}` })));
+const cases = (process.env.DATASETS?.split(',') ?? Object.keys(datasets)).flatMap(name => datasets[name].keys.slice(0, Number(process.env.KEYS ?? 3)).map((key, i) => ({ name, key, db: `${name}${i}`, ns: `${name}${i}.${name}` })));
 for (const [i, c] of cases.entries()) {
   const { shards } = await admin.command({ listShards: 1 }), collection = client.db(c.db).collection(c.name);
   await admin.command({ enableSharding: c.db, primaryShard: shards[i % SHARDS]._id });
-  await collection.insertMany(generate(datasets[c.name].make));
+  await collection.insertMany(generate(datasets[c.name].make, Number(process.env.DOCUMENTS ?? 60000)));
   await collection.createIndex(c.key);
   const input = execFileSync(path.join(process.env.TOOLS, 'mongodump'), ['--quiet', `--port=${cluster.port}`, `--db=${c.db}`, '--archive'], { maxBuffer: 2 ** 28 });
   const words = ['plan', '--json', '--showValues', '--dump=-', `--shards=${SHARDS}`, `--chunkSize=${CHUNK_MB}`, `--shardKey=${c.ns}=${JSON.stringify(c.key)}`];
@@ -39,12 +42,13 @@ async function dataShares(ns) {
   return Array.from({ length: SHARDS }, (_, i) => Math.round(1e4 * (shards[i]?.ownedSizeBytes ?? 0) / total) / 1e4).sort((a, b) => b - a);
 }
 
-// A collection with jumbo chunks may never be reported as balanced, so the script waits until the chunks stop changing.
+// A collection with jumbo chunks may never be reported as balanced, so the script waits for whole rounds without a change.
 async function waitForBalancer() {
   const chunks = async () => JSON.stringify(await client.db('config').collection('chunks').find().sort({ _id: 1 }).toArray());
+  const rounds = async () => (await admin.command({ balancerStatus: 1 })).numBalancerRounds;
   for (let before, now = await chunks(); now !== before; now = await chunks()) {
     before = now;
-    await sleep(45000);
+    for (const last = await rounds() + 3; await rounds() < last;) await sleep(1000);
   }
 }
 await waitForBalancer();
