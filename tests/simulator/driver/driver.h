@@ -39,8 +39,8 @@ void observer_start(struct run *run);
 // yet. If `of_disk` is true, the moment is a change of a disk. Returns NULL after the timeout.
 struct machine *observer_await_moment(struct rng *rng, bool of_disk, int timeout_ms);
 bool observer_await_election(int timeout_ms); // returns as soon as any replica set has a new primary
-// Must be called before a forced reconfiguration, after which the set may use the terms of its lost members again.
-void observer_forget_terms(int set);
+// Must be called before a forced reconfiguration, after which the set may use terms and indexes again.
+void observer_forget_history(int set);
 // Returns the member that last announced that it is primary, or NULL.
 struct member_daemon *observer_last_primary(int set);
 void observer_report(void); // prints the numbers of elections and migrations

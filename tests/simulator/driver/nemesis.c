@@ -235,6 +235,7 @@ static int64_t draw_steps(struct rng *rng) {
 static void pass_time(struct injector *in, int ms) {
   for (int64_t end = now_ms() + ms, next; next = end_due_faults(in), now_ms() < end;) {
     if (!observer_await_election((int)BSON_MAX(1, BSON_MIN(next, end) - now_ms()))) continue;
+    pace_burst(scenario.burst_turns / 2); // a new primary must be correct from its first command
     (void)moment_await(draw_steps(&in->rng));
     for (struct active *a = in->active; a < in->active + MAX_ACTIVE; a++)
       if (a->ends_at_election) a->until_ms = 0;
@@ -285,6 +286,8 @@ void nemesis_run(struct run *run, uint64_t seed, int episodes, uint32_t without)
   enable_kinds(&in, without);
   pace_burst(scenario.burst_turns);
   pass_time(&in, MOMENT_MS);
+  rare_delays = true;
   for (int i = 0; i < episodes && !rounds_interrupted(); i++) run_episode(&in);
+  rare_delays = false; // the final checks expect a calm cluster
   while (end_due_faults(&in) != INT64_MAX) wait_ms(POLL_MS);
 }

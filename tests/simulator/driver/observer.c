@@ -1,6 +1,6 @@
 // Watches the daemons' messages, logs and disks, to check them and to find the moments for faults.
 //
-// The kinds of moment are learned during the run, and each is equally likely to be chosen. A rare step, such as the
+// The kinds of moment are learned during the run, and those of a class are equally likely to be chosen. A rare step, such as the
 // commit of a migration, is therefore hit as often as a common one, and no list of steps has to be maintained.
 #include <stdlib.h>
 #include <string.h>
@@ -14,19 +14,36 @@ enum {
   MAX_KINDS = 512,
   KIND_BYTES = 72,
   MAX_TERMS = 1024,
-  AWAITED_KINDS = 4, // the rarest of several kinds may not occur again
-  PERCENT_REPLICATION = 25,
+  DIGEST_BYTES = 256,    // the sample of an entry that is compared
+  MAX_ENTRIES = 1 << 16, // later entries of a set are not checked
+  AWAITED_KINDS = 4,     // the rarest of several kinds may not occur again
   HEARTBEAT_BYTES = 200, // a larger message between members contains entries
+  LARGE_ENTRY_BYTES = 2048,
   OP_MSG = 2013,
   COMMAND_NAME_OFFSET = 26, // after the header, the flags, the section's kind, the body's length and the field's type
+};
+
+enum moment_class {
+  CLASS_PROTOCOL, // a command of a shard or a config server to another replica set
+  CLASS_REPLICATION,
+  CLASS_DISK,
+  CLASS_OTHER,
 };
 
 struct kind {
   char name[KIND_BYTES];
   int64_t last_time;
-  int skipped; // the occurrences that pass before an awaited kind counts
-  bool awaited, of_disk;
+  int skipped;      // the occurrences that pass before an awaited kind counts
+  unsigned classes; // a bit for each class in which it has occurred
+  bool awaited;
 };
+
+struct applied { // a log entry, as the first member applied it
+  const struct machine *machine;
+  uint64_t digest, time;
+};
+
+static struct applied entries[MAX_SETS][MAX_ENTRIES];
 
 static struct {
   struct run *run;
@@ -56,6 +73,22 @@ static void note_primary(const struct moment *m) {
   *known = observer.last_primary[set] = m->machine;
 }
 
+static void check_entry(const struct moment *m) {
+  if (m->index >= MAX_ENTRIES) return;
+  struct applied *log = entries[daemon_on(&observer.run->fleet, m->machine)->set], *e = &log[m->index];
+  uint64_t digest = m->length;
+  for (size_t i = 0; i < m->length; i += 1 + m->length / DIGEST_BYTES) digest = digest * 31 + (unsigned char)m->data[i];
+  if (e->machine && (e->digest != digest || e->time != m->time))
+    run_fail("%s and %s have applied different entries at index %llu", e->machine->name, m->machine->name,
+             (unsigned long long)m->index);
+  *e = (struct applied){m->machine, digest, m->time};
+  const struct applied *previous = e - 1;
+  while (previous > log && !previous->machine) previous--;
+  if (previous->time > e->time)
+    run_fail("%s has applied entry %llu, whose time is before that of an earlier entry", m->machine->name,
+             (unsigned long long)m->index);
+}
+
 static void check_line(const struct moment *m) {
   static const char *const signs[] = {"Raft log that cannot be applied", "does not match its sources",
                                       "Failed to verify copied documents", "\"s\":\"F\""};
@@ -65,7 +98,9 @@ static void check_line(const struct moment *m) {
   observer.migrations += after(m, "\"msg\":\"Migration finished") != NULL;
 }
 
-void observer_forget_terms(int set) {
+void observer_forget_history(int set) {
+  for (struct applied *e = entries[set]; e < entries[set] + MAX_ENTRIES; e++)
+    if (e->machine) *e = (struct applied){0};
   memset(observer.primaries[set], 0, sizeof observer.primaries[set]);
 }
 
@@ -114,13 +149,19 @@ static bool name_disk_change(const struct moment *m, char name[KIND_BYTES]) {
   return true;
 }
 
+static bool name_moment(const struct moment *m, char name[KIND_BYTES]) {
+  switch (m->kind) {
+  case MOMENT_MESSAGE: return name_message(m, name);
+  case MOMENT_LOG: return name_log_message(m, name);
+  case MOMENT_DISK: return name_disk_change(m, name);
+  default: return strcpy(name, m->length > LARGE_ENTRY_BYTES ? "apply a large entry" : "apply an entry");
+  }
+}
+
 static struct kind *kind_of(const struct moment *m) {
   static struct kind *slots[4 * MAX_KINDS];
   char name[KIND_BYTES];
-  if (!(m->kind == MOMENT_MESSAGE ? name_message
-        : m->kind == MOMENT_LOG   ? name_log_message
-                                  : name_disk_change)(m, name))
-    return NULL;
+  if (!name_moment(m, name)) return NULL;
   size_t slot = 0;
   for (const char *at = name; *at; at++) slot = slot * 31 + (unsigned char)*at;
   while (slots[slot %= 4 * MAX_KINDS] && strcmp(slots[slot]->name, name) != 0) slot++;
@@ -131,6 +172,15 @@ static struct kind *kind_of(const struct moment *m) {
   return slots[slot];
 }
 
+static enum moment_class class_of(const struct moment *m, const struct kind *k) {
+  if (m->kind == MOMENT_DISK) return CLASS_DISK;
+  if (m->kind == MOMENT_ENTRY || !strcmp(k->name, REPLICATION)) return CLASS_REPLICATION;
+  if (m->kind == MOMENT_LOG) return CLASS_OTHER;
+  const struct member_daemon *from = daemon_on(&observer.run->fleet, m->machine);
+  const struct member_daemon *to = daemon_on(&observer.run->fleet, m->peer);
+  return from && to && from->set >= 0 && from->set != to->set ? CLASS_PROTOCOL : CLASS_OTHER;
+}
+
 static void await_nothing(void) {
   for (int i = 0; i < observer.n_kinds; i++) observer.kinds[i].awaited = false;
 }
@@ -138,10 +188,11 @@ static void await_nothing(void) {
 static bool observe(const struct moment *m) {
   int elections = observer.elections;
   if (m->kind == MOMENT_LOG) check_line(m);
+  if (m->kind == MOMENT_ENTRY) check_entry(m);
   struct kind *k = kind_of(m);
   if (!k) return false;
   k->last_time = virtual_now();
-  k->of_disk = m->kind == MOMENT_DISK;
+  k->classes |= 1U << class_of(m, k);
   if (!k->awaited || k->skipped-- > 0) return observer.wakes_at_election && observer.elections > elections;
   await_nothing();
   observer.found = *m;
@@ -154,22 +205,23 @@ void observer_start(struct run *run) {
   moment_observer = observe;
 }
 
-static bool await_replication(struct rng *rng) {
-  for (struct kind *k = observer.kinds; k < observer.kinds + observer.n_kinds; k++) {
-    if (strcmp(k->name, REPLICATION) != 0) continue;
-    k->skipped = rng_below(rng, 12);
-    return k->awaited = true;
+// Returns false if no kind of the class has occurred recently.
+static bool await_kinds(struct rng *rng, enum moment_class class) {
+  int n = 0;
+  for (int tries = 0; observer.n_kinds && n < AWAITED_KINDS && tries < MAX_KINDS; tries++) {
+    struct kind *k = &observer.kinds[rng_below(rng, observer.n_kinds)];
+    if (virtual_now() - k->last_time > RECENT || !(k->classes & 1U << class) || k->awaited) continue;
+    k->awaited = true;
+    k->skipped = rng_below(rng, n++ ? 4 * n : class == CLASS_REPLICATION ? 12 : 2);
   }
-  return false;
+  return n > 0;
 }
 
-static void await_random_kinds(struct rng *rng, bool of_disk) {
-  for (int tries = 0, n = 0; observer.n_kinds && n < AWAITED_KINDS && tries < MAX_KINDS; tries++) {
-    struct kind *k = &observer.kinds[rng_below(rng, observer.n_kinds)];
-    if (virtual_now() - k->last_time > RECENT || (of_disk && !k->of_disk)) continue;
-    k->awaited = true;
-    k->skipped = n++ ? rng_below(rng, 8 * n) : rng_below(rng, 2);
-  }
+static enum moment_class draw_class(struct rng *rng) {
+  static const enum moment_class sharded[] = {CLASS_PROTOCOL, CLASS_PROTOCOL, CLASS_PROTOCOL,    CLASS_PROTOCOL,
+                                              CLASS_PROTOCOL, CLASS_DISK,     CLASS_REPLICATION, CLASS_OTHER};
+  if (fleet_is_sharded(&observer.run->fleet)) return sharded[rng_below(rng, sizeof sharded / sizeof *sharded)];
+  return (enum moment_class)rng_between(rng, CLASS_REPLICATION, CLASS_OTHER);
 }
 
 bool observer_await_election(int timeout_ms) {
@@ -180,7 +232,7 @@ bool observer_await_election(int timeout_ms) {
 }
 
 struct machine *observer_await_moment(struct rng *rng, bool of_disk, int timeout_ms) {
-  if (of_disk || !rng_chance(rng, PERCENT_REPLICATION) || !await_replication(rng)) await_random_kinds(rng, of_disk);
+  if (!await_kinds(rng, of_disk ? CLASS_DISK : draw_class(rng))) (void)await_kinds(rng, CLASS_OTHER);
   bool found = moment_await(timeout_ms * MILLISECOND);
   await_nothing();
   if (!found) return NULL;

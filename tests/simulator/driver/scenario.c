@@ -15,14 +15,16 @@ struct workload {
   const char *name;
   int weight;
   int (*main)(int argc, char **argv);
-  int least_shards; // 0 for one replica set without routers
+  int least_shards;     // 0 for one replica set without routers
+  const char *selected; // of the chaos test's workloads; NULL lets the seed choose
 };
 
 static const struct workload workloads[] = {
-    {"storage", 27, storage_main, 0},
-    {"replica-set", 20, chaos_main, 0},
-    {"chaos", 37, chaos_main, 2},
-    {"administrator", 13, administrator_main, 2},
+    {"storage", 25, storage_main, 0},
+    {"replica-set", 15, chaos_main, 0},
+    {"chaos", 25, chaos_main, 2},
+    {"transactions", 20, chaos_main, 2, "transfer,append"},
+    {"administrator", 12, administrator_main, 2},
     {"combinations", 3, combinations_main, 2},
 };
 enum { WORKLOADS = sizeof workloads / sizeof *workloads };
@@ -43,8 +45,8 @@ static const struct workload *draw_workload(struct rng *rng, const char *wanted)
 
 // Most runs have few of the chaos test's workloads, because they then meet each other's faults more often.
 static void draw_chaos_workloads(struct rng *rng, char *list, size_t size) {
-  static const char *const names[] = {"register", "list",     "set",      "set",    "counter", "bank",
-                                      "session",  "transfer", "transfer", "append", "append"};
+  static const char *const names[] = {"register", "list",    "set",      "set",   "counter",
+                                      "bank",     "session", "transfer", "append"};
   *list = '\0';
   for (int n = rng_between(rng, 1, 3); n > 0; n--) {
     const char *name = names[rng_below(rng, sizeof names / sizeof *names)];
@@ -90,6 +92,7 @@ int driver_main(const struct run_request *request) {
   int argc = 1;
   if (w->main == chaos_main) {
     draw_chaos_workloads(&rng, selected, sizeof selected);
+    if (w->selected) (void)snprintf(selected, sizeof selected, "%s", w->selected);
     argv[argc++] = (char *)"--work";
     argv[argc++] = selected;
   }

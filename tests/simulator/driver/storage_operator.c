@@ -248,7 +248,7 @@ bool operator_restore_members(struct actor *a) {
 void operator_recover_from_one_member(struct actor *a, int survivor) {
   struct fleet *f = fleet_of(a);
   unsigned members = 1U << survivor;
-  observer_forget_terms(1);
+  observer_forget_history(1);
   daemon_start(f, fleet_entry(f, survivor));
   int64_t end = now_ms() + PATIENCE_MS;
   for (; !fleet_primary(f, 1) && now_ms() < end; wait_ms(RETRY_MS)) {

@@ -5,7 +5,13 @@
 #include "tests/chaos/client.h"
 #include "tests/simulator/driver/storage.h"
 
-enum { MAX_CHANGES = MAX_COLLECTIONS + 24, IDS_PER_WRITER = 1000, TAGS = 11, ERROR_PAUSE_MS = 30 };
+enum {
+  MAX_CHANGES = MAX_COLLECTIONS + 24,
+  IDS_PER_WRITER = 1000,
+  TAGS = 11,
+  ERROR_PAUSE_MS = 30,
+  PERCENT_OTHER_MEMBER = 8
+};
 
 enum change_kind { CHANGE_INSERT, CHANGE_UPDATE, CHANGE_DELETE };
 
@@ -127,6 +133,7 @@ static void write_transaction(struct writer *w) {
         actor_call(a, STORAGE_DB, TEXT(a, "%s,%s%s", command_of(w, changes + n, count), fields, start));
     if (reply_code(reply) && reply_code(reply) != ERR_DuplicateKey) {
       (void)actor_call(a, "admin", TEXT(a, "'abortTransaction':1,%s", fields));
+      if (error_is_retriable(reply_code(reply))) actor_switch_router(a);
       report_count(&a->run->report, "transaction", OUTCOME_FAILED);
       return wait_ms(ERROR_PAUSE_MS);
     }
@@ -194,17 +201,28 @@ static bool read_linearizable(struct writer *w, int collection) {
   return read_collection(w, collection, "'readConcern':{'level':'linearizable'},'maxTimeMS':10000");
 }
 
+// Only a primary answers, but two members may believe that they are primary.
+static void read_from_each_primary(struct writer *w) {
+  int collection = rng_below(&w->actor.rng, run_of(w)->collections);
+  for (int i = 0; i < fleet_entries(&w->actor.run->fleet); i++) {
+    actor_switch_router(&w->actor);
+    (void)read_linearizable(w, collection);
+  }
+}
+
 void writer_turn(struct writer *w) {
   struct rng *rng = &w->actor.rng;
   int choice = rng_below(rng, 100);
+  // Like a client with an outdated view of the set, the writer sometimes turns to another member first.
+  if (rng_chance(rng, PERCENT_OTHER_MEMBER)) actor_switch_router(&w->actor);
   if (choice < 58)
     write_batch(w);
   else if (choice < 85)
     write_transaction(w);
-  else if (choice < 95 && w->actor.operation_time)
+  else if (choice < 93 && w->actor.operation_time)
     read_from_any_member(w);
   else
-    (void)read_linearizable(w, rng_below(rng, run_of(w)->collections));
+    read_from_each_primary(w);
   arena_reset(w->actor.arena);
 }
 

@@ -35,6 +35,7 @@ struct machine {
 struct machine *machine_new(const char *name, int port);
 struct machine *machine_at(int port); // NULL if there is none
 struct machine *machine_driver(void);
+struct machine *machine_current(void); // any thread may call it
 // Starts a daemon with a copy of `argv`, whose first word selects the program. kill() and waitpid() accept the result.
 pid_t machine_start(struct machine *m, char *const *argv);
 // Discards or tears the unsynced writes. If a process runs, it ends without closing its connections.
@@ -42,6 +43,9 @@ void machine_cut_power(struct machine *m);
 void machine_erase_disk(struct machine *m); // no process may run
 int64_t machine_used_bytes(const struct machine *m);
 int64_t machine_used_files(const struct machine *m);
+
+// While this is true, a thread, a sync or a segment occasionally takes far longer than usual.
+extern bool rare_delays;
 
 // --- the network ---
 
@@ -67,20 +71,24 @@ enum moment_kind {
   MOMENT_MESSAGE, // the machine has sent bytes
   MOMENT_LOG,     // the machine has logged a line
   MOMENT_DISK,    // the machine is about to change its disk
+  MOMENT_ENTRY,   // the machine is about to apply a log entry
 };
 
 struct moment {
   enum moment_kind kind;
   struct machine *machine;
   struct machine *peer; // the receiver of a message
-  const char *data;     // the bytes, the line or the file's name; not terminated
+  const char *data;     // the bytes, the line, the entry or the file's name; not terminated
   size_t length;
-  const char *call; // the operation on the disk
+  const char *call;     // the operation on the disk
+  uint64_t index, time; // of the entry
 };
 
 // The observer runs in the thread that causes the moment, so it must not allocate memory, read the clock or wait. If it
 // returns true, that thread is suspended and moment_await() returns.
 extern bool (*moment_observer)(const struct moment *m);
+// Passes the moment to the observer. Any thread may call it, and that thread may be suspended or killed.
+void moment_report(const struct moment *m);
 bool moment_await(int64_t timeout); // returns false after the timeout
 
 int64_t virtual_now(void); // does not advance the clock, so the observer may call it

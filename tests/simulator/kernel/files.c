@@ -141,7 +141,7 @@ int libc_fsync(int fd) {
   struct inode *node = f->inode;
   uint64_t last_change = node->disk->last_change;
   before_change("sync", f->name);
-  thread_sleep(random_below(node->disk->machine->sync_time * (random_one_in(SYNCS_PER_DELAY) ? DELAY_FACTOR : 1)));
+  thread_sleep(random_below(node->disk->machine->sync_time * (random_delay(SYNCS_PER_DELAY) ? DELAY_FACTOR : 1)));
   inode_sync(node, last_change);
   return 0;
 }

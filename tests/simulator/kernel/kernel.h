@@ -81,6 +81,7 @@ extern struct sim_thread *current_thread;
 void scheduler_seed(uint64_t seed);
 int64_t random_below(int64_t limit); // returns 0 if the limit is not positive
 bool random_one_in(int n);
+bool random_delay(int one_in); // returns false unless rare_delays is set
 void random_fill(void *to, size_t n);
 void *kernel_allocate(size_t size); // zeroed; ends the run if memory is exhausted
 void *kernel_resize(void *block, size_t size);
@@ -108,8 +109,6 @@ uint64_t scheduler_switches(void);
 // Makes the process's static variables the ones that the code sees.
 void process_load_statics(struct sim_process *p);
 _Noreturn void process_start_driver(const struct run_request *request, void (*finish)(int status));
-// Passes the moment to the observer. The current thread may be suspended, or killed.
-void moment_report(const struct moment *m);
 
 // --- memory.c ---
 

@@ -128,6 +128,10 @@ struct machine *machine_driver(void) {
   return &machines[0];
 }
 
+struct machine *machine_current(void) {
+  return current_process->machine;
+}
+
 pid_t machine_start(struct machine *m, char *const *argv) {
   struct sim_process *p = process_new(m);
   size_t argc = 0;

@@ -18,6 +18,7 @@
 enum { STACK_BYTES = 1 << 20, STEPS_PER_PREEMPTION = 48, STEPS_PER_STALL = 3000, WAKES_PER_STALL = 300 };
 
 int64_t now;
+bool rare_delays;
 struct sim_thread *current_thread;
 
 static struct rng rng;
@@ -51,6 +52,10 @@ int64_t random_below(int64_t limit) {
 
 bool random_one_in(int n) {
   return random_below(n) == 0;
+}
+
+bool random_delay(int one_in) {
+  return rare_delays && random_one_in(one_in);
 }
 
 void random_fill(void *to, size_t n) {
@@ -224,7 +229,7 @@ bool thread_wait(int64_t deadline) {
 void thread_wake(struct sim_thread *t) {
   if (!t->waiting) return;
   t->waiting = false;
-  int64_t at = now + random_below(random_one_in(WAKES_PER_STALL) ? t->process->machine->stall_time : WAKE_TIME);
+  int64_t at = now + random_below(random_delay(WAKES_PER_STALL) ? t->process->machine->stall_time : WAKE_TIME);
   if (!t->held && (!t->timer.place || at < t->timer.at)) timer_set(&t->timer, at);
 }
 
@@ -250,7 +255,7 @@ void thread_sleep(int64_t duration) {
 
 void thread_work(void) {
   const struct machine *m = current_process->machine;
-  int64_t duration = 1 + random_below(random_one_in(STEPS_PER_STALL) ? m->stall_time : m->step_time);
+  int64_t duration = 1 + random_below(random_delay(STEPS_PER_STALL) ? m->stall_time : m->step_time);
   processor_time_add(duration);
   if (duration > SHORT_STEP)
     thread_sleep(duration);

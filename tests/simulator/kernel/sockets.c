@@ -81,7 +81,7 @@ static void expect_next(struct endpoint *e) {
 
 static struct segment *send_segment(struct endpoint *to, enum segment_kind kind, const void *data, size_t n) {
   struct segment *s = kernel_resize(NULL, sizeof *s + n);
-  int64_t latency = network.latency * (random_one_in(SEGMENTS_PER_DELAY) ? DELAY_FACTOR : 1);
+  int64_t latency = network.latency * (random_delay(SEGMENTS_PER_DELAY) ? DELAY_FACTOR : 1);
   *s = (struct segment){.kind = kind, .arrival = now + link_to(to)->delay + random_below(latency), .length = n};
   if (n) memcpy(s->data, data, n);
   to->unread += n;
