@@ -26,9 +26,6 @@
 #include "common/store/store.h"
 #include "common/store/tables/table.h"
 
-// Format 2 added the checks of pairing.h and the key versions of indexes. Opening a directory of format 1 upgrades it.
-enum { STORE_FORMAT = 2 };
-
 struct collection_core;
 struct sessions;
 struct purge;

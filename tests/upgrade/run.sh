@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Checks that a build opens the data of every released version. Each stored-COMMIT.tar.xz is the data directory of a
-# cluster that fill.mjs and fill-features.mjs filled and that was then killed. stored-COMMIT.json, which contents.mjs
-# printed, describes the expected contents.
+# cluster that one or more of the scripts fill*.mjs filled and that was then killed. stored-COMMIT.json, which
+# contents.mjs printed, describes the expected contents.
 #
 #   tests/upgrade/run.sh [BIN]        BIN is the directory with the programs (default: build)
 set -euo pipefail

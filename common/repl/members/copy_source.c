@@ -1,7 +1,7 @@
 // The side of an initial sync that is copied from: the leader. See initial_sync.h.
 //
 // Three internal commands, each of which the copying member repeats if its connection breaks:
-//   _initialSyncBegin {set, id}               -> {session, index, term, members, membersIndex, last: {ts, t, wall},
+//   _initialSyncBegin {set, id, format}       -> {session, index, term, members, membersIndex, last: {ts, t, wall},
 //                                                 files: [{n: name, b: bytes}...]}
 //   _initialSyncRead {session, file, at}      -> {size, data}; {gone: true} when the file was dropped meanwhile
 //   _initialSyncEnd {session}                 -> {applied: index}
@@ -19,6 +19,7 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/store/files/copy.h"
+#include "common/store/files/format.h"
 
 enum { MAX_SESSIONS = 8, SILENT_MS = 60000 };
 
@@ -177,6 +178,10 @@ bool repl_copy_begin(struct operation *op, struct repl *r, const bson_t *body, b
   uint64_t member = (uint64_t)doc_i64(body, "id", 0);
   if (strcmp(set, r->set_name) != 0)
     return error_set(err, ERR_InvalidReplicaSetConfig, "this is a member of %s, not %s", r->set_name, set);
+  if (doc_i64(body, "format", 0) < STORE_FORMAT) // releases 0.1 and 0.2 state no format
+    return error_set(err, ERR_UnsupportedFormat,
+                     "the primary's data has format %d, which the copying member cannot read: upgrade that member",
+                     STORE_FORMAT);
   if (not_leader(r, err)) return false;
   uint64_t term = r->role.leading;
   (void)pacing_snapshot(op, r); // a fresh one; false also when nothing is new

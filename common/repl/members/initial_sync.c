@@ -15,6 +15,7 @@
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
 #include "common/store/files/copy.h"
+#include "common/store/files/format.h"
 #include "common/store/files/pairing.h"
 
 enum {
@@ -154,6 +155,7 @@ static bool begin(struct operation *op, struct repl *r, struct error *err) {
   BSON_APPEND_INT32(&body, "_initialSyncBegin", 1);
   BSON_APPEND_UTF8(&body, "set", r->set_name);
   BSON_APPEND_INT64(&body, "id", (int64_t)r->id);
+  BSON_APPEND_INT32(&body, "format", STORE_FORMAT);
   bool ok = ask(op, r, &body, BEGIN_MS, &reply, err) && take_begin(r->sync, reply, err);
   bson_destroy(&body);
   if (ok && store_free_bytes(r->store) < (uint64_t)r->sync->total)

@@ -13,6 +13,7 @@
 // (files/file.c). A file's `min` and `max` are the bounds of the range for which it was staged.
 #include <string.h>
 
+#include "common/store/files/format.h"
 #include "common/store/internal.h"
 
 static const char schema[] =

@@ -10,6 +10,7 @@
 
 #include "common/base/memory.h"
 #include "common/store/files/copy.h"
+#include "common/store/files/format.h"
 #include "common/store/internal.h"
 
 static const char prefix[] = "generation-", copying[] = "copying-";

@@ -7,6 +7,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/store/files/format.h"
 #include "common/store/internal.h"
 
 struct manifest_row {
@@ -68,14 +69,17 @@ static void read_manifest(struct store *s) {
   }
 }
 
-// Gives a new catalog, or one of format 1, its member id. The change is durable before anything else is written, so
-// that a program of format 1 refuses the directory from now on.
+// Gives a new catalog, or one of format 1, its member id.
 static void assign_member(struct store *s) {
-  struct db *d = &s->catalog;
   const struct log_summary *log = s->pairing.log;
   s->pairing.member = random_u64() >> 1 | 1;
   // Format 1 wrote the snapshot index lazily, so after a crash only the log has the newest one.
   if (log && log->snapshot > s->snapshot) s->snapshot = log->snapshot;
+}
+
+// The change is durable before anything else is written, so that an earlier release refuses the directory from now on.
+static void store_format_and_member(struct store *s) {
+  struct db *d = &s->catalog;
   db_write(d);
   db_meta_set_i64(d, "format", STORE_FORMAT);
   db_meta_set_i64(d, "member", (int64_t)s->pairing.member);
@@ -97,7 +101,9 @@ bool pairing_check_catalog(struct store *s, struct error *err) {
                   err);
   if (log && p->member && s->snapshot < log->snapshot)
     return refuse(d->path, "the file is older than raft.sqlite", err);
+  if (p->member && db_meta_i64(d, "format", 0) == STORE_FORMAT) return true;
   if (!p->member) assign_member(s);
+  store_format_and_member(s);
   return true;
 }
 

@@ -48,7 +48,7 @@ struct pairing {
 // The three checks fail with UserDataInconsistent and a message that says how to recover.
 // Checks the directory before any file is opened. `empty`: the generation has no data files.
 bool pairing_check_directory(const struct store *s, bool empty, struct error *err);
-// Checks the open catalog against the log, reads the manifest, and raises a catalog of format 1 to format 2.
+// Checks the open catalog against the log, reads the manifest, and raises an older catalog to STORE_FORMAT.
 bool pairing_check_catalog(struct store *s, struct error *err);
 // Checks a file that was just opened, before anything writes to it. Does nothing after the store is loaded.
 bool pairing_check_file(const struct store *s, struct db *d, struct error *err);

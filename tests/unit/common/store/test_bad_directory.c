@@ -3,6 +3,7 @@
 #include <sys/wait.h>
 
 #include "common/base/log.h"
+#include "common/store/files/format.h"
 #include "tests/unit/common/store/fixture.h"
 
 static char dir[40];
@@ -136,6 +137,24 @@ static void test_newer_format(void **state) {
   says("format 99");
 }
 
+// An earlier release must refuse the directory as soon as this one has opened it.
+static void test_older_format_is_raised(void **state) {
+  assert_true(opens(dir, "shardd"));
+  char path[256];
+  path_in(path, "catalog.sqlite");
+  sqlite3 *sql;
+  assert_int_equal(sqlite3_open(path, &sql), SQLITE_OK);
+  assert_int_equal(sqlite3_exec(sql, "UPDATE meta SET value = 2 WHERE name = 'format'", NULL, NULL, NULL), SQLITE_OK);
+  struct store *s = open_at(dir);
+  sqlite3_stmt *row;
+  assert_int_equal(sqlite3_prepare_v2(sql, "SELECT value FROM meta WHERE name = 'format'", -1, &row, NULL), SQLITE_OK);
+  assert_int_equal(sqlite3_step(row), SQLITE_ROW);
+  assert_int_equal(sqlite3_column_int(row, 0), STORE_FORMAT);
+  sqlite3_finalize(row);
+  sqlite3_close(sql);
+  store_close(s);
+}
+
 static void test_damaged_catalog(void **state) {
   fill();
   overwrite("catalog.sqlite", 0, "this is not a database", 22);
@@ -231,6 +250,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(test_locked, make, destroy),
       cmocka_unit_test_setup_teardown(test_another_role, make, destroy),
       cmocka_unit_test_setup_teardown(test_newer_format, make, destroy),
+      cmocka_unit_test_setup_teardown(test_older_format_is_raised, make, destroy),
       cmocka_unit_test_setup_teardown(test_damaged_catalog, make, destroy),
       cmocka_unit_test_setup_teardown(test_missing_catalog, make, destroy),
       cmocka_unit_test_setup_teardown(test_damaged_rows, make, destroy),
