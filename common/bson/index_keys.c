@@ -168,6 +168,7 @@ void index_keys_sort(struct index_keys *k) {
   size_t n = 0;
   for (size_t i = 0; i < k->n; i++) {
     struct key key = given[order[i].position];
+    breath_tick();
     if (!n || order[i].prefix != order[i - 1].prefix || key_compare(key, k->keys[n - 1]) != 0) k->keys[n++] = key;
   }
   k->n = n;

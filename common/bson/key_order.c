@@ -1,7 +1,10 @@
 // A merge sort that compares prefixes, so that it seldom has to read the keys themselves.
 #include "common/bson/key_order.h"
 
+#include "common/base/breath.h"
 #include "common/base/memory.h"
+
+enum { PAUSE_FROM = 4096 }; // keys; a smaller list is sorted without a pause
 
 static inline bool is_before(const struct key *keys, struct ordered_key x, struct ordered_key y) {
   if (__builtin_expect(x.prefix == y.prefix, 0)) return key_compare(keys[x.position], keys[y.position]) < 0;
@@ -14,6 +17,7 @@ static void merge_sort(const struct key *keys, struct ordered_key *list, size_t 
   if (!half) return;
   merge_sort(keys, list, half, spare);
   merge_sort(keys, list + half, n - half, spare);
+  if (n >= PAUSE_FROM) breath_pause_if_due();
   if (!is_before(keys, list[half], list[half - 1])) return;
   memcpy(spare, list, half * sizeof *list);
   const struct ordered_key *left = spare, *right = list + half;

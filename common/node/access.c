@@ -7,6 +7,7 @@
 
 #include "common/bson/doc.h"
 #include "common/node/transactions/transaction.h"
+#include "common/repl/breathe.h"
 #include "proto/reply.h"
 
 struct held_access {
@@ -44,9 +45,10 @@ bool node_enter(struct request *r, struct arena *a, const char *ns, bool write, 
   h->access.ns = arena_strdup(a, ns);
   *out = &h->access;
   if (!enter_hooks(r, a, h, write, err)) return false;
-  if (r->transaction) return (h->access.view = transaction_view(r->transaction, r, err)) != NULL;
-  if (r->read_level != LEVEL_SNAPSHOT) return true;
-  h->access.view = view_begin(a, h->node->store, r->at_cluster_time, err);
+  if (!r->transaction && r->read_level != LEVEL_SNAPSHOT) return true;
+  h->access.view = r->transaction ? transaction_view(r->transaction, r, err)
+                                  : view_begin(a, h->node->store, r->at_cluster_time, err);
+  if (h->access.view) view_set_pause(h->access.view, repl_breathe, h->node->repl);
   return h->access.view != NULL;
 }
 

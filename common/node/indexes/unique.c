@@ -62,6 +62,7 @@ bool index_values_of_key(struct arena *a, const struct collation *c, const bson_
   if (array) bson_iter_init(&element, array);
   do {
     if (array && !bson_iter_next(&element)) return false;
+    breath_tick();
     bson_reinit(out);
     struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
     bson_iter_init(&field, pattern);
@@ -267,23 +268,32 @@ static enum step take(struct batch *b, const struct index *i, const bson_t *befo
   return STEP_LONG;
 }
 
+enum { KEYS_PER_CHECK = 4096 };
+
+// Reports key number `k` of a loop. Fails if a long loop has been killed or has exceeded its time limit. May pause.
+static bool continues(struct batch *b, size_t k, struct error *err) {
+  breath_tick();
+  return (k + 1) % KEYS_PER_CHECK || op_check(b->op, err);
+}
+
 // The keys are made in `a`.
 static enum step check_index(struct batch *b, struct arena *a, struct collection *c, const struct index *i,
                              const bson_t *before, const bson_t *after, int64_t rid, struct error *err) {
   struct index_keys old = {0}, new;
   if (before && after && index_form_untouched(i->form, before, after)) return STEP_DONE;
   if (!index_keys_in(i, a, after, &new, err)) return STEP_FAILED;
+  if (new.n >= KEYS_PER_CHECK && !op_check(b->op, err)) return STEP_FAILED;
   enum step step = new.n ? take(b, i, before, after, err) : STEP_DONE;
   if (step != STEP_DONE) return step;
   if (!i->unique && !i->prepare_unique) return STEP_DONE; // that the document can be indexed is all there is to know
   if (before && !(i->ready ? index_form_stored_keys : index_form_keys)(a, i->form, before, &old, err))
     return STEP_FAILED;
   for (size_t k = 0; k < old.n; k++) {
-    breath_tick();
+    if (!continues(b, k, err)) return STEP_FAILED;
     if (!contains(&new, old.keys[k]) && !write_lock_unique(b->w, c, i->id, old.keys[k])) return STEP_WAIT;
   }
   for (size_t k = 0; k < new.n; k++) {
-    breath_tick();
+    if (!continues(b, k, err)) return STEP_FAILED;
     if (contains(&old, new.keys[k])) continue;
     if (!collation_check_available(i->form->collation, err)) return STEP_FAILED;
     if (!write_lock_unique(b->w, c, i->id, new.keys[k])) return STEP_WAIT;

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/breath.h"
 #include "common/base/log.h"
 #include "common/bson/array.h"
 #include "common/net/loop/wait_reason.h"
@@ -102,6 +103,7 @@ static void grow(struct lock_table *t) {
   t->n_slots *= 2;
   t->slots = allocate(t->n_slots * sizeof *t->slots);
   for (size_t i = 0; i < old.n_slots; i++) {
+    breath_tick();
     for (struct lock *l = old.slots[i], *next; l; l = next) {
       next = l->next;
       add(t, l);
@@ -211,6 +213,7 @@ void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most) 
     hold_free(l, h);
     event_signal(&l->freed); // only marks fibers: none runs before all is released
     drop_unused(t, l);
+    breath_tick();
   }
 }
 

@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "common/base/breath.h"
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
@@ -14,6 +15,7 @@
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/wait_reason.h"
+#include "common/repl/breathe.h"
 #include "common/repl/pause.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write_internal.h"
@@ -27,6 +29,7 @@ enum {
   ALONE_MS = 500,      // who wants a namespace alone keeps others out so long, while transactions have it,
   LOCK_BYTES = 144,    // the memory of a lock, without its key
   NAME_BYTES = 256,    // local.oplog.rs repeats the namespace, which can be this long, in every operation
+  PAUSED_RELEASE_BYTES = 1 << 20, // of locks
 };
 
 static void drop_sent(struct write *w) {
@@ -39,8 +42,19 @@ static void drop_refused(struct write *w) {
   w->refused = NULL;
 }
 
+// Pauses if the write has many locks, because one document can have millions of unique keys. A write that ends because
+// the member steps down must not pause, since Raft's messages would then arrive in the middle of the change of role.
+static void unref_open(struct write *w) {
+  struct repl *r = w->repl;
+  bool pauses = w->lock_bytes >= PAUSED_RELEASE_BYTES && !breath.pause && w->ps->term && !r->shutdown.stopping &&
+                fiber_current(r->loop);
+  if (pauses) breath = (struct breath){.pause = repl_breathe, .ctx = r};
+  proposal_unref(w->ps, w->open);
+  if (pauses) breath = (struct breath){0};
+}
+
 static void drop_open(struct write *w) {
-  if (w->open) proposal_unref(w->ps, w->open);
+  if (w->open) unref_open(w);
   w->open = NULL;
   w->checked_in = 0;
   w->lock_bytes = 0;

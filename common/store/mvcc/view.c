@@ -53,6 +53,11 @@ void view_of_transaction(struct view *v) {
   v->of_transaction = true;
 }
 
+void view_set_pause(struct view *v, void (*pause)(void *ctx), void *ctx) {
+  v->pause = pause;
+  v->pause_ctx = ctx;
+}
+
 uint64_t view_time(const struct view *v) {
   return v->time;
 }
@@ -173,6 +178,7 @@ static struct view_index *new_index(struct view *v, struct view_collection *p, c
 static void add_rows(struct view *v, struct view_index *x, const struct version *version) {
   if (!version->doc) return;
   if (x->by_rid) {
+    breath_tick();
     ordered_put(x->rows, (struct key){0}, version->rid, version);
     return;
   }
@@ -194,7 +200,10 @@ struct view_index *view_rows(struct view *v, struct view_collection *p, const st
   struct view_index *x = p->indexes;
   while (x && (x->by_rid != !i || (i && x->id != i->id))) x = x->next;
   if (!x) x = new_index(v, p, i);
+  bool owns_step = x->done < p->n && !breath.pause;
+  if (owns_step) breath = (struct breath){.pause = v->pause, .ctx = v->pause_ctx};
   while (x->done < p->n) add_rows(v, x, p->versions[x->done++]);
+  if (owns_step) breath = (struct breath){0};
   return x;
 }
 

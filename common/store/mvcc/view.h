@@ -18,6 +18,8 @@ struct view;
 struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct error *err);
 void view_end(struct view *v);            // Freeing the view's arena also ends it.
 void view_of_transaction(struct view *v); // Marks the view as a transaction's. See view_covers().
+// Sets the pause (common/base/breath.h) of the steps that compute the index keys of the view's own documents.
+void view_set_pause(struct view *v, void (*pause)(void *ctx), void *ctx);
 uint64_t view_time(const struct view *v);
 size_t view_bytes(const struct view *v); // Returns the size of the documents that the view holds.
 

@@ -43,7 +43,9 @@ struct view {
   struct history_reader reader;
   bool closed;
   size_t bytes;
-  struct map *collections; // number -> view_collection
+  struct map *collections;  // number -> view_collection
+  void (*pause)(void *ctx); // NULL = none
+  void *pause_ctx;
 };
 
 // The view's part for a collection, with all that was applied. NULL: it has no history, or the view is lost.

@@ -60,6 +60,7 @@ test('ping and hello are answered during a long entry, and nothing sees a part o
   session.startTransaction();
   await c.insertMany(range(N).map(_id => ({ _id, a: range(40), pad: 'x'.repeat(2000) })), { session });
   const steps = {
+    'a read of its own documents': () => c.findOne({ a: 5 }, { session, hint: 'a_1_x_1' }),
     'a commit': () => session.commitTransaction(),
     'an insert with many keys': () => c.insertOne({ _id: N, a: range(100000) }),
     'its deletion': () => c.deleteOne({ _id: N }),
@@ -70,6 +71,25 @@ test('ping and hello are answered during a long entry, and nothing sees a part o
     assert.deepEqual([...counts].filter(n => ![0, N, N + 1].includes(n)), []);
   }
   assert.equal((await db.command({ validate: 'c' })).valid, true);
+});
+
+test('maxTimeMS interrupts the check of unique keys', async t => {
+  const set = await newSet(t, 1), db = await set.initiate(), c = db.collection('c');
+  await c.createIndexes([...range(4).map(i => ({ key: { a: 1, [`b${i}`]: 1 }, unique: true })), { key: { last: 1 }, unique: true }]);
+  await c.insertOne({ last: 1 });
+  const ticks = () => fs.readFileSync(`/proc/${set.members[0].process.pid}/stat`, 'utf8').split(' ').slice(13, 15).reduce((n, x) => n + +x, 0);
+  const ticksUntil = async (code, maxTimeMS) => {
+    const before = ticks();
+    await assert.rejects(c.insertOne({ a: range(100000), last: 1 }, { maxTimeMS }), { code });
+    return ticks() - before;
+  };
+  const whole = await ticksUntil(11000, 0), interrupted = await ticksUntil(50, whole); // a tick is 10 ms
+  assert.ok(interrupted < whole / 2, `${interrupted} of ${whole} ticks`);
+});
+
+test('a primary rejects the initial sync of a release that cannot read its files', async t => {
+  const admin = (await (await newSet(t, 1)).initiate()).client.db('admin');
+  await assert.rejects(admin.command({ _initialSyncBegin: 1, set: 'set', id: 2 }), /has format 3.*upgrade that member/);
 });
 
 const blockedSync = flag => `#define _GNU_SOURCE
