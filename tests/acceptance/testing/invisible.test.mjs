@@ -73,13 +73,13 @@ test('readers do not notice that a unique index takes the default key away', asy
     await far.aggregate([{ $group: { _id: 0, n: { $sum: 1 } } }], { session }).toArray(), (await far.distinct('email', {}, { session })).length];
   const before = await snapshot(), cursor = c.find().batchSize(10), first = await cursor.next();
   await c.insertOne({ _id: 200, email: 200 });
-  await c.createIndex({ email: 1 }, { unique: true });
+  await Promise.all([c.createIndex({ email: 1 }, { unique: true }), far.createIndex({ email: 1 }, { unique: true }), far.createIndex({ n: 1 })]);
   assert.equal(new Set([first, ...await cursor.toArray()].map(d => d.email).filter(email => email < 200)).size, 200);
   await c.deleteMany({ _id: { $gte: 100 } });
   assert.deepEqual(await snapshot(), before);
   await session.endSession();
   const row = await rowOf(c);
-  assert.deepEqual([row.unsplittable, row.uuid, await indexNames(far)], [true, uuid, ['_id_', 'email_1']]);
+  assert.deepEqual([row.unsplittable, row.uuid, await indexNames(far)], [true, uuid, ['_id_', 'email_1', 'n_1']]);
   assert.equal((await far.db.command({ collStats: 'c' })).sharded, false);
   for (const email of range(6)) await fails(far.insertOne({ email }), 11000);
 });
@@ -102,6 +102,16 @@ test('a collection that was unsharded in place finds its duplicates, and can be 
   await admin.command({ moveRange: second.namespace, min: { email: 20 }, toShard: away, waitForDelete: true });
   assert.equal(await second.estimatedDocumentCount(), 40);
   for (const _id of range(40)) assert.deepEqual(await second.find({ _id }).toArray(), [{ _id, email: _id }]);
+});
+
+test('another shard takes the collection if a cursor reads orphans on the primary shard', async () => {
+  const c = await filled('elsewhere.c', range(40).map(_id => ({ _id, email: _id }))), { uuid } = await rowOf(c), to = await otherShard(c);
+  const cursor = c.find().batchSize(2);
+  await cursor.next();
+  const { min, max } = await client.db('config').collection('chunks').findOne({ uuid, shard: { $ne: to } }, { promoteLongs: false });
+  await admin.command({ moveRange: c.namespace, min, max, toShard: to });
+  await c.createIndex({ email: 1 }, { unique: true });
+  assert.deepEqual([(await rowOf(c)).uuid, (await cursor.toArray()).length, await indexNames(c)], [uuid, 39, ['_id_', 'email_1']]);
 });
 
 test('a cursor continues after a resharding in strict mode', async () => {
