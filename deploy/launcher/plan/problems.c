@@ -154,6 +154,7 @@ static void judge_load(struct judgement *j, const struct layout *l) {
 }
 
 struct key_updates {
+  struct arena *arena;
   const struct shard_key *key;
   const char *path;
   struct field_updates most;
@@ -162,19 +163,19 @@ struct key_updates {
 static bool find_key_updates(void *ctx, const void *name, size_t len, void *value) {
   struct key_updates *k = ctx;
   const struct field_updates *u = value;
-  char *path = bson_strndup(name, len);
+  const char *path = arena_strndup(k->arena, name, len);
   for (size_t i = 0; i < k->key->n; i++) {
     if (!path_starts_with(k->key->paths[i], path) && !path_starts_with(path, k->key->paths[i])) continue;
     if (u->all > k->most.all) k->path = k->key->paths[i];
     k->most = (struct field_updates){BSON_MAX(k->most.all, u->all), BSON_MAX(k->most.multi, u->multi)};
   }
-  bson_free(path);
   return true;
 }
 
 static void judge_updates(struct judgement *j) {
   const struct study *s = j->study;
-  struct key_updates k = {.key = &j->proposal->key};
+  __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
+  struct key_updates k = {.arena = scratch, .key = &j->proposal->key};
   map_each(s->queries->updates, find_key_updates, &k);
   double penalty = 0.05 + (double)k.most.all / (double)s->queries->count;
   if (k.most.multi)

@@ -18,10 +18,11 @@ async function planOne(make, { indexes, options, queries, keys = [], words = [] 
   return collection(await plan('--dump', 'one', '--chunkSize', '1', ...source, ...keyOptions('db.c', keys), ...words), 'db.c');
 }
 
-// tests/bench/plan/accuracy.mjs has recorded these answers from MongoDB 8.0.23.
+// tests/bench/plan/accuracy.mjs has recorded these answers. The shares come from a shardlet cluster that has balanced the
+// data, and the other figures come from analyzeShardKey of MongoDB 8.0.23.
 const answers = fs.readFileSync(fixture('answers.jsonl'), 'utf8').trim().split('\n').map(line => JSON.parse(line));
 for (const [name, { make, keys }] of Object.entries(datasets)) {
-  test(`the predictions for ${name} agree with MongoDB`, async () => {
+  test(`the predictions for ${name} agree with the recorded results`, async () => {
     writeCollection(path.join(work, name), 'db', name, generate(make));
     const [c] = (await plan('--dump', name, '--chunkSize=1', '--showValues', ...keyOptions(`db.${name}`, keys))).collections;
     for (const key of keys) {
@@ -93,7 +94,7 @@ test('keys that MongoDB rejects are excluded unless they are requested', async (
 test('updates of a key and a default collation count against it', async () => {
   const update = (q, u) => logLine('db.c', { q, u }, { type: 'update' });
   const queries = lines(100, i => update({ a: i, b: i, c: i, name: `n${i}` }, i % 2 ? { $set: { a: i + 1, b: i } } : [{ $set: { c: 1 } }]));
-  const c = await planOne(() => ({ a: below(999), b: below(999), c: below(999), name: `n${below(999)}` }), { queries, options: { collation: { locale: 'fr' } } });
+  const c = await planOne(() => ({ a: below(999), b: below(999), c: below(999), name: `n${below(999)}` }), { queries, keys: [{ name: 'hashed' }], options: { collation: { locale: 'fr' } } });
   assert.deepEqual(['a', 'b', 'c'].map(field => kinds(candidate(c, { [field]: 'hashed' }))), [['shard-key-update'], [], ['shard-key-update']]);
   assert.deepEqual(Object.keys(c.candidates[0].key), ['b']);
   assert.equal(candidate(c, { name: 'hashed' }).layouts[0].targetedShare, 0);

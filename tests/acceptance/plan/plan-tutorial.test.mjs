@@ -16,6 +16,6 @@ test('the tutorial on planning prints what it shows', async () => {
     const printed = last.stdout.split('\n');
     for (const line of shown) assert.ok(line === '...' || printed.includes(line), `'${command}' did not print:\n${line}\n\n${last.stdout}${last.stderr}`);
   }
-  assert.match(last.stdout, /sharded by \{customerId: 1, _id: 1\}/);
+  assert.match(last.stdout, /shop.orders .*\{customerId: 1, _id: 1\}/);
   assert.match(last.stdout, /fail 1\b/);
 });
