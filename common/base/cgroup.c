@@ -68,6 +68,33 @@ uint64_t cgroup_memory_bytes(void) {
   return lowest_limit("memory", memory_v1, memory_v2);
 }
 
+// Subtracts the two rows of memory.stat that cannot be evicted from the limit. Their names end with a space.
+static uint64_t free_bytes(const char *directory, uint64_t limit, const char *anonymous, const char *shared) {
+  enum { UNLIMITED_BITS = 60 }; // version 1 reports a huge number instead of "max"
+  if (limit >> UNLIMITED_BITS) return UINT64_MAX;
+  char path[PATH_MAX], line[128];
+  (void)snprintf(path, sizeof path, "%s/memory.stat", directory);
+  FILE *f = fopen(path, "re");
+  while (f && fgets(line, sizeof line, f)) {
+    if (strncmp(line, anonymous, strlen(anonymous)) == 0 || strncmp(line, shared, strlen(shared)) == 0)
+      limit -= lower(limit, strtoull(line + strcspn(line, " "), NULL, 10));
+  }
+  if (f) (void)fclose(f);
+  return limit;
+}
+
+static uint64_t free_v1(const char *directory) {
+  return free_bytes(directory, memory_v1(directory), "total_rss ", "total_shmem ");
+}
+
+static uint64_t free_v2(const char *directory) {
+  return free_bytes(directory, memory_v2(directory), "anon ", "shmem ");
+}
+
+uint64_t cgroup_free_bytes(void) {
+  return lowest_limit("memory", free_v1, free_v2);
+}
+
 static uint64_t processors_of(uint64_t quota, uint64_t period) {
   return quota == UINT64_MAX ? UINT64_MAX : quota / period;
 }

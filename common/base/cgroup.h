@@ -8,4 +8,8 @@
 uint64_t cgroup_memory_bytes(void);
 uint64_t cgroup_processors(void); // The quota is rounded down, so the result can be 0.
 
+// Returns the bytes that the processes of the group can still allocate together, or UINT64_MAX if there is no limit.
+// Cached files count as free, because the kernel can evict them. The function reads several files.
+uint64_t cgroup_free_bytes(void);
+
 #endif

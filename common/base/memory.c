@@ -22,13 +22,18 @@ enum {
   OPEN_ATTEMPTS = 64,
   SMALLEST_CHARGED = 256, // bytes; a smaller block belongs to a struct in an arena, which is charged
   EXIT_OUT_OF_MEMORY = 14,
+  SMALL_CONTAINER_BYTES = 1 << 30,
+  FIRST_LOOK_BYTES = 8 << 20, // a smaller command never fails because its container is full
+  LOOK_EVERY_BYTES = 1 << 20,
+  RESERVE_DIVISOR = 6, // this part of a small container remains for programs, cached files and the kernel
 };
 
 struct memory_account {
   _Atomic uint64_t tag; // 0 if the account is closed; tag % ACCOUNTS is its position
   _Atomic int64_t bytes;
   int64_t limit;
-  atomic_bool exceeded;
+  _Atomic int64_t next_look; // the size at which the account next checks the free memory of its container
+  atomic_bool exceeded, container_full;
 };
 
 int64_t memory_command_limit_mb = 512;
@@ -54,6 +59,20 @@ char *string_new(const char *fmt, ...) {
 
 // --- accounts ---
 
+// Returns the bytes that commands must leave free in the container, or 0 if their own limits suffice.
+static uint64_t container_reserve(void) {
+  static _Atomic uint64_t limit;
+  if (!limit) limit = cgroup_memory_bytes();
+  return limit < SMALL_CONTAINER_BYTES ? limit / RESERVE_DIVISOR : 0;
+}
+
+// Concurrent commands and the other daemons of a container share its memory, so the limit of one command cannot keep
+// the kernel from killing a daemon. `untouched` is the size of a new block, which the kernel has not counted yet.
+static bool container_has_room(size_t untouched) {
+  uint64_t needed = container_reserve() + untouched;
+  return cgroup_free_bytes() >= needed || (malloc_trim(0) && cgroup_free_bytes() >= needed);
+}
+
 struct memory_account *memory_account_open(void) {
   // Tags start at a random number, so that data at the end of an untagged block cannot pass for a tag.
   static _Thread_local uint64_t serial;
@@ -65,6 +84,8 @@ struct memory_account *memory_account_open(void) {
     if (atomic_compare_exchange_strong(&a->tag, &closed, tag)) {
       atomic_store_explicit(&a->bytes, 0, memory_order_relaxed);
       atomic_store_explicit(&a->exceeded, false, memory_order_relaxed);
+      atomic_store_explicit(&a->container_full, false, memory_order_relaxed);
+      atomic_store_explicit(&a->next_look, container_reserve() ? FIRST_LOOK_BYTES : INT64_MAX, memory_order_relaxed);
       a->limit = memory_command_limit_mb << 20;
       return a;
     }
@@ -86,6 +107,11 @@ struct memory_account *memory_charge_to(struct memory_account *account) {
 
 bool memory_check(struct error *err) {
   if (!current || !atomic_load_explicit(&current->exceeded, memory_order_relaxed)) return true;
+  if (current->container_full)
+    return error_set(err, ERR_ExceededMemoryLimit,
+                     "The command needs more memory than is free in the container of %llu MB. Reduce the amount of "
+                     "data that it processes at once, or raise the container's memory limit",
+                     (unsigned long long)(cgroup_memory_bytes() >> 20));
   return error_set(err, ERR_ExceededMemoryLimit,
                    "The command exceeded its memory limit of %lld MB. Reduce the amount of data that it processes at "
                    "once, or raise the server parameter commandMemoryLimitMB",
@@ -104,7 +130,13 @@ static void charge(void *block) {
   uint64_t tag = atomic_load_explicit(&current->tag, memory_order_relaxed);
   memcpy(trailer_of(block, usable), &tag, sizeof tag);
   int64_t before = atomic_fetch_add_explicit(&current->bytes, (int64_t)usable, memory_order_relaxed);
-  if (before + (int64_t)usable <= current->limit) return;
+  int64_t after = before + (int64_t)usable;
+  if (after <= current->limit) {
+    if (after < atomic_load_explicit(&current->next_look, memory_order_relaxed)) return;
+    current->next_look = after + LOOK_EVERY_BYTES;
+    if (container_has_room(usable)) return;
+    current->container_full = true;
+  }
   atomic_store_explicit(&current->exceeded, true, memory_order_relaxed);
   budget_owe(BUDGET_ROUND);
 }

@@ -1,4 +1,5 @@
 // One cursor of the router: its id, the shards' streams, their merge, and the making of batches.
+#include "common/base/memory_shares.h"
 #include "mongos/cursors/router_cursor_internal.h"
 
 #include <string.h>
@@ -328,7 +329,7 @@ static void batch_add(struct batch *b, const bson_t *doc) {
 }
 
 static bool batch_fits(const struct batch *b, const bson_t *doc) {
-  return b->n == 0 || (uint64_t)b->array.len + doc->len < BATCH_MAX_BYTES;
+  return b->n == 0 || (uint64_t)b->array.len + doc->len < memory_for_batch(BATCH_MAX_BYTES);
 }
 
 // Whether the next document can be had without asking a shard.

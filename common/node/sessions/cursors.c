@@ -7,6 +7,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
+#include "common/base/memory_shares.h"
 #include "common/bson/array_key.h"
 #include "common/bson/doc.h"
 #include "common/service/cursors/cursor_memory.h"
@@ -119,6 +120,7 @@ static void finish(struct node *n, struct cursor *c) {
 static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bson_t *batch, bool *more,
                        struct error *err) {
   *more = true;
+  size_t most_bytes = memory_for_batch(CURSOR_BATCH_BYTES);
   struct effort *effort = operation_effort(op);
   for (uint32_t i = 0; i < batch_size; i++) {
     const bson_t *doc = c->unread;
@@ -127,7 +129,7 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
       *more = false;
       return true;
     }
-    if (i > 0 && batch->len + doc->len + 16 > CURSOR_BATCH_BYTES) {
+    if (i > 0 && batch->len + doc->len + 16 > most_bytes) {
       if (c->unread) return true;
       if (c->held)
         arena_reset(c->held);

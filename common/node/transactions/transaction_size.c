@@ -6,7 +6,7 @@
 
 enum {
   DEFAULT_MEMORY_MB = 2048,
-  LEAST_DEFAULT_MEMORY_MB = 256,
+  LEAST_DEFAULT_MEMORY_MB = 16,
   INTERNAL_BYTES = 16 << 20, // the limit for a router's internal transaction, which is always one entry
   VERSION_BYTES = 96,        // the memory that a view needs for each change outside its arena
   RECOUNT_CHANGES = 64,      // the memory of all transactions is added up after this many changes,

@@ -10,6 +10,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
 
@@ -111,7 +112,7 @@ struct spill_files *spill_files_new(struct arena *a, struct loop *l, const char 
   parameters_add_bool(p, "allowDiskUseByDefault", &f->by_default, true);
   parameters_add_int(p, RESERVE_PARAMETER, &f->reserve, 0, INT64_MAX, true);
   for (int i = 0; i < SPILL_KINDS; i++) {
-    f->options.memory[i] = SPILL_MEMORY_BYTES;
+    f->options.memory[i] = (int64_t)memory_for_buffer(SPILL_MEMORY_BYTES);
     parameters_add_int(p, MEMORY_PARAMETERS[i], &f->options.memory[i], 1, INT64_MAX, true);
   }
   return f;

@@ -6,15 +6,16 @@
 enum {
   MIB = 1024 * 1024,
   LITTLE_BYTES = 512 * 1024,
-  LEAST_DEFAULT_MB = 256,
+  USUAL_LEAST_MB = 256,
   SHARE_OF_MACHINE = 4,
   LEAST_COMMAND_MB = 16
 };
 
 void cursor_memory_init(struct cursor_memory *m, struct parameters *p) {
   int64_t available_mb = (int64_t)(memory_of_process() / MIB);
-  m->limit_mb = BSON_MAX(LEAST_DEFAULT_MB, available_mb / SHARE_OF_MACHINE);
-  memory_command_limit_mb = BSON_MIN(memory_command_limit_mb, BSON_MAX(LEAST_DEFAULT_MB, available_mb / 2));
+  int64_t half_mb = BSON_MAX(LEAST_COMMAND_MB, available_mb / 2), usual_mb = BSON_MIN(USUAL_LEAST_MB, half_mb);
+  m->limit_mb = BSON_MAX(usual_mb, available_mb / SHARE_OF_MACHINE);
+  memory_command_limit_mb = BSON_MIN(memory_command_limit_mb, half_mb);
   parameters_add_int(p, "commandMemoryLimitMB", &memory_command_limit_mb, LEAST_COMMAND_MB, INT32_MAX, true);
   parameters_add_int(p, "idleCursorMemoryLimitMB", &m->limit_mb, 1, INT32_MAX, true);
 }

@@ -13,6 +13,7 @@
 #include "common/base/invariant.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/memory_shares.h"
 #include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/files/page_cache.h"
@@ -28,7 +29,7 @@ static const char create_meta[] = "CREATE TABLE IF NOT EXISTS meta (name TEXT PR
 
 const struct db_limits *db_default_limits(void) {
   static struct db_limits limits;
-  size_t dirty = (size_t)tunables.commit_dirty_bytes, wal = (size_t)tunables.checkpoint_wal_bytes;
+  size_t dirty = memory_for_buffer((size_t)tunables.commit_dirty_bytes), wal = (size_t)tunables.checkpoint_wal_bytes;
   limits = (struct db_limits){.commit_dirty = dirty,
                               .checkpoint_wal = wal,
                               .wal = wal + wal / 2,

@@ -6,8 +6,9 @@
 
 #include "common/base/memory.h"
 #include "common/base/buf.h"
+#include "common/base/memory_shares.h"
 
-enum { SEGMENT = 1 << 20, USUAL_BYTES = 32 << 20, MOST_BYTES = 128 << 20 };
+enum { SEGMENT = 1 << 20, USUAL_BYTES = 32 << 20, NEEDED_FACTOR = 4 };
 
 struct history_segment {
   size_t used, cap;
@@ -52,9 +53,9 @@ static struct history_segment *take_oldest(struct history *h) {
 }
 
 static struct history_segment *add_segment(struct history *h, size_t need) {
-  size_t cap = need > SEGMENT ? need : SEGMENT;
+  size_t cap = need > SEGMENT ? need : SEGMENT, usual = memory_for_buffer(USUAL_BYTES);
   struct history_segment *s = NULL;
-  while (h->n && h->bytes + cap > (is_needed(h) ? MOST_BYTES : USUAL_BYTES)) {
+  while (h->n && h->bytes + cap > usual * (is_needed(h) ? NEEDED_FACTOR : 1)) {
     free(s);
     s = take_oldest(h);
   }

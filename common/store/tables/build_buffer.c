@@ -7,6 +7,7 @@
 #include "common/base/compute.h"
 #include "common/base/id_set.h"
 #include "common/base/memory.h"
+#include "common/base/memory_shares.h"
 #include "common/base/tunables.h"
 #include "common/bson/key_order.h"
 
@@ -86,12 +87,12 @@ size_t build_buffer_rows(const struct build_buffer *b) {
 }
 
 bool build_buffer_is_large(const struct build_buffer *b) {
-  size_t large = (size_t)tunables.build_buffer_bytes;
+  size_t large = memory_for_buffer((size_t)tunables.build_buffer_bytes);
   return b->bytes >= large || bytes_of_all / 2 >= large;
 }
 
 bool build_buffer_is_full(const struct build_buffer *b) {
-  size_t full = (size_t)tunables.build_buffer_bytes / 2 * 3;
+  size_t full = memory_for_buffer((size_t)tunables.build_buffer_bytes) / 2 * 3;
   return (b && b->bytes >= full) || bytes_of_all / 2 >= full;
 }
 

@@ -21,7 +21,11 @@ async function freePort() {
 }
 
 /** Creates and initiates a member. Its process and its files are removed when the enclosing test or file ends. */
-export async function newMember(...options) {
+export const newMember = (...options) => newMemberUnder([], ...options);
+
+/** Like newMember(), but runs the daemon through a command that ends by executing its arguments. */
+export async function newMemberUnder(wrapper, ...options) {
+  const [command, ...prefix] = [...wrapper, program];
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-member.')), port = await freePort();
   let child, closed;
   const m = {
@@ -33,7 +37,7 @@ export async function newMember(...options) {
     async start(initiate = false, state = 'isWritablePrimary') {
       let refusal = '';
       fs.writeFileSync(m.log, '');
-      child = spawn(program, ['--replSet', 'set', '--port', port, '--dbpath', m.data, '--logpath', m.log, ...options], { stdio: ['ignore', 'ignore', 'pipe'] });
+      child = spawn(command, [...prefix, '--replSet', 'set', '--port', port, '--dbpath', m.data, '--logpath', m.log, ...options], { stdio: ['ignore', 'ignore', 'pipe'] });
       closed = once(child, 'close');
       child.stderr.on('data', text => { refusal += text; });
       await until(() => child.exitCode !== null || fs.readFileSync(m.log, 'utf8').includes('Waiting for connections'));

@@ -1,0 +1,27 @@
+// See memory_shares.h.
+#include "common/base/memory_shares.h"
+
+#include "common/base/memory.h"
+
+enum {
+  IDLE_BYTES = 32 << 20, // for the daemons themselves
+  LEAST_BYTES = 1 << 20,
+  BUFFER_DIVISOR = 8,
+  BATCH_DIVISOR = 24, // a batch exists several times on its way from a shard through the router
+};
+
+static size_t share(size_t divisor, size_t usual) {
+  static _Thread_local uint64_t memory;
+  if (!memory) memory = memory_of_process();
+  uint64_t bytes = memory > IDLE_BYTES ? (memory - IDLE_BYTES) / divisor : 0;
+  if (bytes < LEAST_BYTES) bytes = LEAST_BYTES;
+  return bytes < usual ? (size_t)bytes : usual;
+}
+
+size_t memory_for_buffer(size_t usual) {
+  return share(BUFFER_DIVISOR, usual);
+}
+
+size_t memory_for_batch(size_t usual) {
+  return share(BATCH_DIVISOR, usual);
+}

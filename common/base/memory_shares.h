@@ -1,0 +1,15 @@
+// The sizes of large buffers, which shrink in a small container. The shares leave room for the four daemons of the
+// default cluster, because a daemon cannot know how many others run in its container.
+#ifndef SHARDLET_BASE_MEMORY_SHARES_H
+#define SHARDLET_BASE_MEMORY_SHARES_H
+
+#include <stddef.h>
+
+// Both functions return at most `usual`, which is the size in bytes for a machine with enough memory.
+
+// Returns the size of a buffer that can be written out or discarded, such as the memory of a sort.
+size_t memory_for_buffer(size_t usual);
+// Returns the size at which a cursor's batch is full.
+size_t memory_for_batch(size_t usual);
+
+#endif

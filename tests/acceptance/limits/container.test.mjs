@@ -1,0 +1,42 @@
+// Memory limits follow the container's limit. The daemon runs in a mount namespace whose cgroup files the test writes.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import fs from 'node:fs';
+import os from 'node:os';
+import { after, test } from 'node:test';
+import { fails, has, range } from '../operating/cluster.mjs';
+import { newMemberUnder } from './member.mjs';
+
+const MB = 1 << 20, group = fs.mkdtempSync(`${os.tmpdir()}/shardlet-cgroup.`);
+after(() => fs.rmSync(group, { recursive: true }));
+const use = megabytes => fs.writeFileSync(`${group}/memory.stat`, `anon ${megabytes * MB}\nfile ${60 * MB}\nshmem 0\n`);
+const container = ['unshare', '--map-root-user', '--mount', 'sh', '-ec', 'mount --bind "$0" /sys/fs/cgroup; exec "$@"', group];
+const skip = spawnSync(container[0], [...container.slice(1), 'grep', '-q', '^0::', '/proc/self/cgroup']).status !== 0 && 'needs user namespaces and cgroup v2';
+
+test('a member in a container of 128 MB', { skip }, async t => {
+  fs.writeFileSync(`${group}/memory.max`, `${128 * MB}\n`);
+  use(20);
+  const { client, db } = await newMemberUnder(container, '--setParameter', 'internalQuerySpillingMinAvailableDiskSpaceBytes=0'), c = db.collection('c');
+  for (const batch of range(4)) await c.insertMany(range(50).map(i => ({ k: batch * 50 + i, pad: 'x'.repeat(100000) })));
+
+  await t.test('has lower limits', async () => {
+    const limits = { commandMemoryLimitMB: 64, idleCursorMemoryLimitMB: 64, transactionMemoryLimitMB: 64, internalQueryMaxBlockingSortMemoryUsageBytes: 12 * MB,
+      internalDocumentSourceGroupMaxMemoryBytes: 12 * MB, internalDocumentSourceSetWindowFieldsMaxMemoryBytes: 12 * MB };
+    has(await client.db('admin').command({ getParameter: 1, ...limits }), limits);
+    assert.equal((await db.command({ find: 'c', singleBatch: true })).cursor.firstBatch.length, 41);
+  });
+
+  await t.test('spills a sort of 20 MB', async () => {
+    await fails(c.find().sort({ k: -1 }).allowDiskUse(false).toArray(), 292);
+    assert.deepEqual(await c.find().sort({ k: -1 }).map(d => d.k).toArray(), range(200).reverse());
+  });
+
+  await t.test('rejects a large command while other processes fill the container', async () => {
+    const large = () => c.aggregate([{ $limit: 100 }, { $group: { _id: null, all: { $push: '$pad' } } }, { $project: { n: { $size: '$all' } } }]).next();
+    use(115);
+    await assert.rejects(large(), { code: 146, message: /free in the container of 128 MB/ });
+    assert.equal(await c.countDocuments({ k: { $lt: 10 } }), 10);
+    use(20);
+    assert.equal((await large()).n, 100);
+  });
+});
