@@ -201,32 +201,71 @@ static bool time_of_day(struct reader *r, bool after_t) {
   return true;
 }
 
+// An ambiguous abbreviation has the meaning that MongoDB gives it.
 static const struct zone {
   const char *name;
   int minutes;
-} ZONES[] = {{"Z", 0},      {"UTC", 0},    {"GMT", 0},    {"WET", 0},    {"BST", 60},   {"CET", 60},   {"CEST", 120},
-             {"EET", 120},  {"EEST", 180}, {"MSK", 180},  {"IST", 330},  {"JST", 540},  {"EST", -300}, {"EDT", -240},
-             {"CST", -360}, {"CDT", -300}, {"MST", -420}, {"MDT", -360}, {"PST", -480}, {"PDT", -420}};
+} ZONES[] = {{"UTC", 0},     {"GMT", 0},     {"ACDT", 630}, {"ACST", 570}, {"ADT", -180}, {"AEDT", 660}, {"AEST", 600},
+             {"AKDT", -480}, {"AKST", -540}, {"AST", -240}, {"AWST", 480}, {"BST", 60},   {"CAT", 120},  {"CDT", -300},
+             {"CEST", 120},  {"CET", 60},    {"CST", -360}, {"EAT", 180},  {"EDT", -240}, {"EEST", 180}, {"EET", 120},
+             {"EST", -300},  {"HDT", -570},  {"HKT", 480},  {"HST", -600}, {"IDT", 180},  {"IST", 120},  {"JST", 540},
+             {"KST", 510},   {"MDT", -360},  {"MEST", 120}, {"MET", 60},   {"MSD", 240},  {"MSK", 180},  {"MST", -420},
+             {"NDT", -150},  {"NST", -210},  {"NZDT", 780}, {"NZST", 720}, {"PDT", -420}, {"PKT", 300},  {"PST", -480},
+             {"SAST", 120},  {"SST", -660},  {"WAT", 60},   {"WEST", 60},  {"WET", 0},    {"WIB", 420},  {"WIT", 540},
+             {"WITA", 480}};
+
+// A single letter is a military zone. A to M, without J, lie east of Greenwich, and N to Y lie west of it.
+static bool zone_minutes(const char *name, size_t len, int *minutes) {
+  if (len == 1) {
+    int c = toupper((unsigned char)*name);
+    *minutes = 60 * (c == 'Z' ? 0 : c < 'J' ? c - 'A' + 1 : c <= 'M' ? c - 'A' : 'M' - c);
+    return c != 'J';
+  }
+  for (size_t i = 0; i < sizeof ZONES / sizeof *ZONES; i++) {
+    *minutes = ZONES[i].minutes;
+    if (strlen(ZONES[i].name) == len && strncasecmp(ZONES[i].name, name, len) == 0) return true;
+  }
+  return false;
+}
+
+static bool zone_name(struct reader *r) {
+  size_t len = 0;
+  int minutes;
+  while (isalpha((unsigned char)r->at[len])) len++;
+  if (!zone_minutes(r->at, len, &minutes)) return false;
+  r->offset = (int64_t)minutes * MS_PER_MINUTE;
+  r->at += len;
+  return true;
+}
+
+static bool has_sign(const char *at) {
+  return *at == '+' || *at == '-';
+}
+
+// "+2", "+02", "+230", "+0230", "+2:30", "+023000", "+02:30:00".
+static bool zone_offset(struct reader *r) {
+  int hours, minutes = 0, seconds = 0, sign = *r->at++ == '-' ? -1 : 1;
+  if (!digits(r, strspn(r->at, "0123456789") == 3 ? 1 : 2, &hours)) return false;
+  if ((take(r, ':') || isdigit((unsigned char)*r->at)) && digits(r, 2, &minutes) != 2) return false;
+  if ((take(r, ':') || isdigit((unsigned char)*r->at)) && digits(r, 2, &seconds) != 2) return false;
+  r->offset = sign * (((int64_t)hours * 60 + minutes) * 60 + seconds) * MS_PER_SECOND;
+  return true;
+}
 
 static bool zone(struct reader *r) {
-  size_t len = 0;
-  while (isalpha((unsigned char)r->at[len])) len++;
   r->zone = true;
-  if (len) {
-    size_t i = 0, n = sizeof ZONES / sizeof *ZONES;
-    while (i < n && (strlen(ZONES[i].name) != len || strncasecmp(ZONES[i].name, r->at, len) != 0)) i++;
-    if (i == n) return false;
-    r->offset = (int64_t)ZONES[i].minutes * MS_PER_MINUTE;
-    r->at += len;
-    if (*r->at != '+' && *r->at != '-') return true;
-  }
-  int hours, minutes = 0, sign = *r->at == '-' ? -1 : 1;
-  if (*r->at != '+' && *r->at != '-') return false;
-  r->at++;
-  if (!digits(r, 2, &hours)) return false;
-  bool colon = take(r, ':');
-  if (isdigit((unsigned char)*r->at) ? digits(r, 2, &minutes) != 2 : colon) return false;
-  r->offset = sign * ((int64_t)hours * MS_PER_HOUR + (int64_t)minutes * MS_PER_MINUTE);
+  if (!has_sign(r->at) && !zone_name(r)) return false;
+  return !has_sign(r->at) || zone_offset(r);
+}
+
+bool date_read_zone(const char **at, int64_t *offset_ms) {
+  struct reader r = {.at = *at};
+  skip(&r, " \t(");
+  if (strncmp(r.at, "GMT", 3) == 0 && has_sign(r.at + 3)) r.at += 3;
+  if (!(has_sign(r.at) ? zone_offset : zone_name)(&r)) return false;
+  skip(&r, ")");
+  *at = r.at;
+  *offset_ms = r.offset;
   return true;
 }
 

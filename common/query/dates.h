@@ -27,5 +27,8 @@ void date_iso_week(const struct date_parts *p, int64_t *iso_year, int *iso_week)
 // A date as people write it (date_text.c lists the forms), with or without time and zone. false: it is none. *zone:
 // whether the text told an offset from UTC or the name of a zone; may be NULL.
 bool date_parse(const char *text, int64_t *ms, bool *zone);
+// Reads a zone such as "GMT", "CEST", "(CET)", "+01:30" or "GMT-2" after any blanks, and advances *at past it. Sets
+// *offset_ms to its offset from UTC. Returns false if the text has no zone there.
+bool date_read_zone(const char **at, int64_t *offset_ms);
 
 #endif

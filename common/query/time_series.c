@@ -21,6 +21,10 @@ bool time_series_of(const bson_t *options, struct time_series *out) {
   return true;
 }
 
+bool time_series_is_restore(const bson_t *insert) {
+  return doc_bool(insert, "bypassEmptyTsReplacement", false);
+}
+
 int64_t time_series_hash(const struct time_series *t, const bson_t *doc) {
   static const uint64_t fnv_basis = 14695981039346656037ULL, fnv_prime = 1099511628211ULL;
   const uint8_t *bytes = bson_get_data(doc);

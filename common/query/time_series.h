@@ -18,6 +18,11 @@ bool time_series_of(const bson_t *options, struct time_series *out);
 // Returns whether the dotted path is the meta field or lies within it.
 bool time_series_is_meta(const struct time_series *t, const char *path);
 
+// This flag in `timeseriesFields` of config.collections tells routers that the shards sort the meta field.
+#define SORTS_META_FIELD "sortsMetaFields"
+// Returns whether an insert command restores stored measurements, whose meta field must keep its order.
+bool time_series_is_restore(const bson_t *insert);
+
 #define MEASUREMENT_HASH "measurementHash"
 // Returns a hash of the measurement's fields in any order. It leaves out the meta field, which is the only one that an
 // update can change. Oplog entries store the hash as MEASUREMENT_HASH, so the function must never change.

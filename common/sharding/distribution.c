@@ -153,7 +153,8 @@ static bool cut_by_sample(const struct distribution *d, const bson_t **sample, s
   size_t possible = 0, left = pieces(d), begin = 0;
   if (n) qsort(sample, n, sizeof(const bson_t *), key_order);
   for (size_t i = 1; i < n; i++) possible += may_cut(d, sample, i);
-  if (possible + 1 < d->n_chunks)
+  // The bounds of zones divide an empty collection.
+  if (possible + 1 < d->n_chunks && (n || !d->n_zones))
     return error_set(err, TOO_FEW_KEYS, "The shard key does not have enough cardinality for %zu chunks, only for %zu",
                      d->n_chunks, possible + 1);
   for (size_t i = 1; i < n && left > 1; i++) {

@@ -20,9 +20,10 @@ bool subject_find(struct operation *op, struct router *rt, const char *ns, struc
   *out = (struct subject){.ns = ns, .db = namespace_database(a, ns), .coll = strchr(ns, '.') + 1};
   if (database_is_on_config(out->db) || !strcmp(out->db, "local"))
     return error_set(err, ERR_IllegalOperation, "Cannot run against an internal collection");
-  const bson_t *reply =
-      own_command(op, rt, out->db,
-                  BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(out->coll), "}"), err);
+  const bson_t *reply = own_command(op, rt, out->db,
+                                    BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name",
+                                             BCON_UTF8(out->coll), "}", "rawData", BCON_BOOL(true)),
+                                    err);
   if (!reply) return false;
   out->options = part_at(a, reply, "cursor.firstBatch.0.options");
   if (collection_kind_of(out->options) == COLLECTION_VIEW)

@@ -17,7 +17,8 @@ const bson_t *command_on(struct operation *op, struct router *rt, const char *ns
 }
 
 const bson_t *collection_entry(struct operation *op, struct router *rt, const char *ns, struct error *err) {
-  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(collection_name(ns)), "}");
+  bson_t *body = BCON_NEW("listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(collection_name(ns)), "}",
+                          "rawData", BCON_BOOL(true));
   const bson_t *reply = command_on(op, rt, ns, body, err);
   return reply != NULL ? part_at(op->arena, reply, "cursor.firstBatch.0") : NULL;
 }

@@ -12,6 +12,8 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
+#include "common/bson/sorted_fields.h"
+#include "common/query/time_series.h"
 #include "common/service/requests/rejection.h"
 #include "mongos/writes/write_counts.h"
 
@@ -26,6 +28,20 @@ static void single(struct write_targeter *t, const char *shard, struct batch_tar
   }
   out->targets = &t->one;
   out->n = 1;
+}
+
+// Returns the document with the shard key that its shard will store. If the key is an embedded document within the meta
+// field of a time series, the shard sorts its fields.
+static const bson_t *as_stored(struct write_targeter *t, const bson_t *doc) {
+  const struct shard_key *k = placement_key(t->p);
+  const bson_t *series = t->p->routing->collection.time_series;
+  if (series == NULL || !doc_bool(series, SORTS_META_FIELD, false) || time_series_is_restore(t->w->base)) return doc;
+  for (size_t i = 0; i < k->n; i++) {
+    bson_value_t v;
+    if (path_get(doc, k->paths[i], &v) && v.value_type == BSON_TYPE_DOCUMENT)
+      return doc_sort_within(t->scratch, doc, doc_str(series, "metaField", ""), NULL, NULL);
+  }
+  return doc;
 }
 
 static bool target_insert(struct write_targeter *t, const struct write_statement *s, struct batch_targeting *out,
@@ -44,7 +60,7 @@ static bool target_insert(struct write_targeter *t, const struct write_statement
   if (!t->p->routing->collection.unsplittable && strcmp(k->paths[0], "_id") == 0 && doc_value(&doc, "_id", &id) &&
       id.value_type == BSON_TYPE_ARRAY)
     return error_set(err, ERR_ShardKeyNotFound, "Shard key cannot contain array values or array descendants.");
-  if (!path_shard_point(t->scratch, &doc, k->pattern, &at, err)) return false;
+  if (!path_shard_point(t->scratch, as_stored(t, &doc), k->pattern, &at, err)) return false;
   chunk_map_find(t->p->routing->chunks, at, &chunk);
   single(t, chunk.shard, out);
   return true;

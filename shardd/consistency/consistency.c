@@ -213,7 +213,7 @@ static bool check_database(struct operation *op, struct check *c, struct error *
   c->listed = arena_alloc(op->arena, c->shards.n * sizeof *c->listed);
   for (size_t i = 0; i < c->shards.n; i++) {
     bson_t *body = arena_bson(op->arena);
-    BSON_APPEND_INT32(body, "listCollections", 1);
+    BCON_APPEND(body, "listCollections", BCON_INT32(1), "rawData", BCON_BOOL(true));
     if (c->r->coll) BCON_APPEND(body, "filter", "{", "name", BCON_UTF8(c->r->coll), "}");
     c->listed[i] = list(op, c, i, body, err);
     if (!c->listed[i]) return false;

@@ -14,6 +14,7 @@
 #include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/commands.h"
 #include "common/sharding/initial_chunks.h"
 #include "shardd/ddl/create_log.h"
@@ -88,7 +89,12 @@ static bool tell_config(struct operation *op, struct shard *sh, const char *ns, 
   BSON_APPEND_BOOL(cmd, "unique", doc_bool(doc, "unique", false));
   const struct collection *c = store_collection_by_uuid(sh->node.store, uuid);
   if (c && c->collation_spec) BSON_APPEND_DOCUMENT(cmd, "defaultCollation", c->collation_spec);
-  if (c && doc_doc(c->options, "timeseries", &view)) BSON_APPEND_DOCUMENT(cmd, "timeseriesFields", &view);
+  if (c && doc_doc(c->options, "timeseries", &view)) {
+    bson_t *fields = arena_bson(op->arena);
+    bson_concat(fields, &view);
+    if (collection_sorts_meta(c)) BSON_APPEND_BOOL(fields, SORTS_META_FIELD, true);
+    BSON_APPEND_DOCUMENT(cmd, "timeseriesFields", fields);
+  }
   if (doc_doc(doc, "chunks", &view)) doc_append_array(cmd, "chunks", &view);
   if (doc_doc(doc, "dbVersion", &view)) BSON_APPEND_DOCUMENT(cmd, "dbVersion", &view);
   append_majority(cmd);
@@ -250,7 +256,8 @@ static bool shard_it(struct operation *op, struct shard *sh, struct shard_collec
   if (!ok || done || *elsewhere) return ok;
   if (tracked && !no_deletions(op, sh, x->ns, false, err)) return false;
   const char *owner;
-  return enter_section(op, sh, x, &owner, err) && shard_blocked(op, sh, x, owner, err);
+  return shard_collection_check_early(op->arena, sh, x, err) && enter_section(op, sh, x, &owner, err) &&
+         shard_blocked(op, sh, x, owner, err);
 }
 
 // --- a collection that was moved ---

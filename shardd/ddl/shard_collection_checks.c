@@ -152,15 +152,6 @@ static bool key_is_unique(const struct shard_collection *x, const struct collect
   return false;
 }
 
-static bool make_index(struct operation *op, struct shard *sh, struct shard_collection *x, struct error *err) {
-  if (!x->implicitly_create_index)
-    return error_set(err, ERR_InvalidOptions,
-                     "Please create an index that starts with the proposed shard key before "
-                     "sharding the collection. ");
-  x->created = true;
-  return local_create_index(op, sh, x->ns, x->key.pattern, x->unique, err);
-}
-
 // MongoDB's automatic index of a time series collection has no collation, so it can always serve a key on the meta field.
 static bool has_collated_series_index(const struct shard_collection *x, const struct collection *c) {
   for (size_t n = 1; c->kind == COLLECTION_TIME_SERIES && n < c->n_indexes; n++)
@@ -168,13 +159,18 @@ static bool has_collated_series_index(const struct shard_collection *x, const st
   return false;
 }
 
-static bool check_index(struct operation *op, struct shard *sh, struct shard_collection *x, const struct collection *c,
+// Sets *missing if the index for the shard key has to be created.
+static bool check_index(const struct shard_collection *x, const struct collection *c, bool *missing,
                         struct error *err) {
   struct buf why __attribute__((cleanup(buf_cleanup))) = {0};
   const struct index *i = shard_index_find(c, &x->key, &why);
   if (i && (!x->unique || key_is_unique(x, c))) return true;
   bool exact = i && bson_count_keys(i->key) == x->key.n;
-  if ((x->empty && !exact) || (!i && has_collated_series_index(x, c))) return make_index(op, sh, x, err);
+  *missing = (x->empty && !exact) || (!i && has_collated_series_index(x, c));
+  if (*missing)
+    return x->implicitly_create_index ||
+           error_set(err, ERR_InvalidOptions,
+                     "Please create an index that starts with the proposed shard key before sharding the collection. ");
   if (i && !x->enforce_uniqueness_check && i->unique) return true;
   if (i)
     return error_set(err, ERR_InvalidOptions,
@@ -183,6 +179,22 @@ static bool check_index(struct operation *op, struct shard *sh, struct shard_col
   return error_set(err, ERR_InvalidOptions,
                    "Please create an index that starts with the proposed shard key before sharding the collection. %s",
                    buf_str(&why));
+}
+
+static bool check_collection(struct arena *a, struct shard_collection *x, struct collection *c, bool *needs_index,
+                             struct error *err) {
+  struct collection_stats stats;
+  *needs_index = false;
+  if (!check_options(x, c, err) || !shard_collection_check_key(a, x, c, err)) return false;
+  collection_stats(c, &stats);
+  x->empty = stats.count == 0;
+  return check_index(x, c, needs_index, err);
+}
+
+bool shard_collection_check_early(struct arena *a, struct shard *sh, struct shard_collection *x, struct error *err) {
+  struct collection *c = store_collection(sh->node.store, x->ns);
+  bool needs_index;
+  return !c || check_collection(a, x, c, &needs_index, err);
 }
 
 bool shard_collection_prepare(struct operation *op, struct shard *sh, struct shard_collection *x, struct error *err) {
@@ -200,10 +212,9 @@ bool shard_collection_prepare(struct operation *op, struct shard *sh, struct sha
     x->created = true;
     c = store_collection(sh->node.store, x->ns);
   }
-  if (!c || !check_options(x, c, err) || !shard_collection_check_key(op->arena, x, c, err)) return false;
-  struct collection_stats stats;
-  collection_stats(c, &stats);
-  x->empty = stats.count == 0;
+  bool needs_index;
+  if (!c || !check_collection(op->arena, x, c, &needs_index, err)) return false;
   x->key_before = doc_copy(op->arena, c->shard_key);
-  return check_index(op, sh, x, c, err);
+  x->created |= needs_index;
+  return !needs_index || local_create_index(op, sh, x->ns, x->key.pattern, x->unique, err);
 }

@@ -33,6 +33,9 @@ bool shard_collection_check_tracked(struct arena *a, const struct shard *sh, str
 bool shard_collection_check_key(struct arena *a, const struct shard_collection *x, const struct collection *c,
                                 struct error *err);
 
+// Checks an existing collection before the critical section, so that a rejected command disturbs no transaction.
+bool shard_collection_check_early(struct arena *a, struct shard *sh, struct shard_collection *x, struct error *err);
+
 // Options, indexes, documents; called in the critical section. Where there are no documents, collection and index are
 // made.
 bool shard_collection_prepare(struct operation *op, struct shard *sh, struct shard_collection *x, struct error *err);

@@ -120,7 +120,7 @@ static void a_missing_geo_index_is_told_by_its_field(void **state) {
 
 static void indexes_and_collections(void **state) {
   static const struct refusal table[] = {
-      {"shop", "{'create':'x','storageEngine':{'wiredTiger':{}}}", 115, "storageEngine"},
+      {"shop", "{'collMod':'c','index':{'name':'b','forceNonUnique':true}}", 115, "forceNonUnique"},
       {"shop", "{'createIndexes':'c','indexes':[{'key':{'b':1},'name':'b','bits':3}]}", 67, "bits"},
   };
   all_refused(router, table, sizeof table / sizeof *table);

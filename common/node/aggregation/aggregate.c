@@ -1,4 +1,5 @@
 // The aggregate command: a plan answers the leading $match and $sort, the pipeline does the rest.
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/crud/crud.h"
 
 #include <string.h>
@@ -7,6 +8,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/expected_uuid.h"
+#include "common/query/sort_internal.h"
 #include "common/service/aggregation/file_md5.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/aggregation/foreign_reads.h"
@@ -157,6 +159,21 @@ static const bson_t *leading_filter(struct arena *a, const struct request *r, co
   return key ? pipeline_near_filter(p, key) : NULL;
 }
 
+// $geoNear needs no index for a measurement field of a time series. Without an index, the query sorts by distance.
+static bool allow_near_scan(struct arena *a, const struct collection *c, const char *key, struct query *q,
+                            struct error *err) {
+  struct time_series series;
+  struct plan plan;
+  struct error unplanned = {0};
+  if (!key || !collection_time_series(c, &series) || time_series_is_meta(&series, key) ||
+      plan_choose(a, c, q, NULL, &plan, &unplanned))
+    return true;
+  bson_t *nearest_first = arena_bson(a);
+  BCON_APPEND(nearest_first, "distance", "{", "$meta", SORT_NEAREST_FIRST, "}");
+  q->near_may_scan = true;
+  return query_parse_sort(a, nearest_first, q, err);
+}
+
 static bool open_collection(struct request *r, struct arena *a, const bson_t *command, const char *ns,
                             const bson_t *let, const struct collation *collation, struct aggregation *g,
                             struct error *err) {
@@ -171,7 +188,10 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   work_rests(q->options.budget);
   if (!q->match || !query_parse_hint(a, command, q, err)) return false;
   const char *key;
-  if (pipeline_is_near(g->pipeline, &key)) pipeline_measure(g->pipeline, q->match);
+  if (pipeline_is_near(g->pipeline, &key)) {
+    pipeline_measure(g->pipeline, q->match);
+    if (!allow_near_scan(a, request_collection(r, ns), key, q, err)) return false;
+  }
   const bson_t *sort;
   int64_t limit = 0;
   if (pipeline_leading_sort(g->pipeline, &sort, &limit)) {

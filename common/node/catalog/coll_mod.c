@@ -7,9 +7,10 @@
 
 #include "common/base/map.h"
 #include "common/base/strict.h"
+#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/clustered.h"
-#include "common/node/catalog/ddl.h"
+#include "common/node/catalog/ddl_evaluate.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/catalog/images.h"
 #include "common/node/catalog/time_series_catalog.h"
@@ -63,6 +64,9 @@ static bool take_field(struct arena *a, const bson_iter_t *it, struct index_chan
   } else if (!strcmp(field, "expireAfterSeconds")) {
     out->has_expiry = true;
     if (!iter_is_number(it)) wanted = "long";
+  } else if (!strcmp(field, "forceNonUnique")) {
+    return error_set(err, ERR_CommandNotSupported,
+                     "collMod option 'forceNonUnique' is not supported. Drop the index and create it again");
   } else {
     return error_set(err, ERR_IDLUnknownField, "BSON field 'collMod.index.%s' is an unknown field.", field);
   }
@@ -89,7 +93,7 @@ static bool parse_index(struct arena *a, const bson_t *spec, struct index_change
 
 static const struct index *find_index(struct arena *a, const struct collection *c, const struct index_change *m,
                                       struct error *err) {
-  const struct index *i = m->name ? collection_index(c, m->name) : collection_index_by_key(c, m->key);
+  const struct index *i = m->name ? collection_index(c, m->name) : collection_public_index_by_key(c, m->key);
   if (!i)
     error_set(err, ERR_IndexNotFound, "cannot find index %s for ns %s", m->name ? m->name : doc_text(a, m->key), c->ns);
   const struct index *beside = i && !m->name ? index_beside(c, i) : NULL;
@@ -282,7 +286,9 @@ static const bson_t *changed_spec(struct arena *a, const struct index *i, const 
   if (!unique && prepare != i->prepare_unique)
     note(reply, "prepareUnique_old", i->prepare_unique, "prepareUnique_new", prepare);
   if (unique != i->unique) BSON_APPEND_BOOL(reply, "unique_new", true);
-  return bson_empty(reply) ? NULL : made;
+  bool same = hidden == i->hidden && unique == i->unique && prepare == i->prepare_unique &&
+              (!m->has_expiry || m->expiry == expiry);
+  return same ? NULL : made;
 }
 
 static void append_as_long(bson_t *to, const bson_t *from, const char *field) {
@@ -328,7 +334,25 @@ static void announce(struct ddl *d, struct write *w, const struct collection *c,
   change_announce(write_changes(w), "modify", c->uuid, c->ns, about);
 }
 
-static bool add_options(struct ddl *d, struct write *w, const struct collection *c, const bson_t *command,
+// Returns whether the option has its default value, or the same value in `other`.
+static bool option_is_implied(bson_iter_t *option, const bson_t *other) {
+  const char *name = bson_iter_key(option);
+  bson_value_t v;
+  if (doc_value(other, name, &v)) return value_compare(bson_iter_value(option), &v) == 0;
+  const char *text = BSON_ITER_HOLDS_UTF8(option) ? bson_iter_utf8(option, NULL) : "";
+  return (!strcmp(name, "validationLevel") && !strcmp(text, "strict")) ||
+         (!strcmp(name, "validationAction") && !strcmp(text, "error"));
+}
+
+static bool options_are_implied(const bson_t *options, const bson_t *other) {
+  bson_iter_t it;
+  for (bson_iter_init(&it, options); bson_iter_next(&it);)
+    if (!option_is_implied(&it, other)) return false;
+  return true;
+}
+
+// Sets *alters if the new options can affect a write. They cannot if they only state defaults or have another order.
+static bool add_options(struct ddl *d, struct write *w, const struct collection *c, const bson_t *command, bool *alters,
                         struct error *err) {
   const bson_t *id_index = c->indexes[0]->spec;
   const bson_t *options = validation_options(d->op->arena, c->options, command, true);
@@ -338,11 +362,12 @@ static bool add_options(struct ddl *d, struct write *w, const struct collection 
     return false;
   if (!doc_equal_bytes(options, c->options)) change_options(write_changes(w), c->uuid, options);
   if (!doc_equal_bytes(id_index, c->indexes[0]->spec)) change_respec(write_changes(w), c->uuid, 0, id_index);
+  *alters |= !options_are_implied(options, c->options) || !options_are_implied(c->options, options);
   return true;
 }
 
 static bool add_index_change(struct ddl *d, struct write *w, const struct collection *c, const struct index_change *m,
-                             const bson_t *command, bson_t *reply, struct error *err) {
+                             const bson_t *command, bson_t *reply, bool *alters, struct error *err) {
   const struct index *i = find_index(d->op->arena, c, m, err);
   if (!i || !check_index(d, c, i, m, err)) return false;
   const bson_t *spec = changed_spec(d->op->arena, i, m, reply);
@@ -351,14 +376,19 @@ static bool add_index_change(struct ddl *d, struct write *w, const struct collec
     return error_set(err, ERR_IndexNotFound, "cannot find index %s for ns %s", i->name, c->ns);
   if (spec && collection_time_series(c, &series) && !time_series_check_index(&series, spec, err)) return false;
   if (spec) change_respec(write_changes(w), c->uuid, i->id, spec);
+  *alters |= spec != NULL;
   announce(d, w, c, i, command);
   return true;
 }
 
 struct coll_mod {
+  const char *ns;
   const bson_t *body;
   bool of_index;
   struct index_change index;
+  uint64_t checked; // the result of check_duplicates()
+  bool again;       // the collection has changed since that check
+  bson_t *reply;
 };
 
 static bool check_capped(const struct collection *c, const bson_t *command, struct error *err) {
@@ -370,29 +400,33 @@ static bool check_capped(const struct collection *c, const bson_t *command, stru
                                 (long long)size);
 }
 
-// *again: the collection has changed since duplicates were looked for.
-static bool change_all(struct ddl *d, const char *ns, const struct coll_mod *m, uint64_t checked, bool *again,
-                       bson_t *reply, struct error *err) {
-  struct write *w = write_begin(d->op, d->node->repl);
+static enum ddl_effect evaluate_coll_mod(struct ddl *d, struct write *w, void *ctx, struct error *err) {
+  struct coll_mod *m = ctx;
+  const struct collection *c = store_collection(d->node->store, m->ns);
   const bson_t *done;
-  if (!ddl_lock(d, w, ns, err)) return false;
-  const struct collection *c = store_collection(d->node->store, ns);
-  bool before = ddl_was_done(d, &done);
-  if (before) bson_concat(reply, done);
-  *again = !before && checked && c && c->generation != checked;
-  if (c && !before && (!check_capped(c, m->body, err) || !time_series_check_coll_mod(c, m->body, err))) {
-    write_abandon(w);
-    return false;
+  bool alters = false;
+  bson_reinit(m->reply);
+  m->again = false;
+  if (ddl_was_done(d, &done)) {
+    bson_concat(m->reply, done);
+    return DDL_COMPATIBLE;
   }
-  bool ok = before || *again || (c && (!m->of_index || add_index_change(d, w, c, &m->index, m->body, reply, err))) ||
-            (!c && error_set(err, ERR_NamespaceNotFound, "ns does not exist"));
-  if (ok && !before && !*again) {
-    if (!m->of_index) announce(d, w, c, NULL, m->body);
-    ok = add_options(d, w, c, m->body, err);
-  }
-  if (ok && !write_is_empty(w)) return ddl_note_done(d, w, reply, err) && ddl_commit(d, w, err);
+  if (!c) error_set(err, ERR_NamespaceNotFound, "ns does not exist");
+  if (!c || !check_capped(c, m->body, err) || !time_series_check_coll_mod(c, m->body, err)) return DDL_FAILS;
+  m->again = m->checked && c->generation != m->checked;
+  if (m->again) return DDL_COMPATIBLE;
+  if (m->of_index && !add_index_change(d, w, c, &m->index, m->body, m->reply, &alters, err)) return DDL_FAILS;
+  if (!m->of_index) announce(d, w, c, NULL, m->body);
+  if (!add_options(d, w, c, m->body, &alters, err)) return DDL_FAILS;
+  return alters ? DDL_EXCLUSIVE : DDL_COMPATIBLE;
+}
+
+static bool change_all(struct ddl *d, struct coll_mod *m, struct error *err) {
+  struct write *w = write_begin(d->op, d->node->repl);
+  if (!ddl_evaluate(d, w, m->ns, evaluate_coll_mod, m, err)) return false;
+  if (!write_is_empty(w)) return ddl_note_done(d, w, m->reply, err) && ddl_commit(d, w, err);
   write_abandon(w);
-  return ok;
+  return true;
 }
 
 // What only kinds of collections have that there are none of here.
@@ -453,9 +487,8 @@ static bool change_view(struct request *r, struct ddl *d, bson_t *reply, struct 
 
 bool coll_mod_run(struct request *r, bson_t *reply, struct error *err) {
   struct ddl d;
-  struct coll_mod m = {.body = r->body};
+  struct coll_mod m = {.ns = r->ns, .body = r->body, .reply = arena_bson(r->op->arena)};
   const bson_t *index;
-  uint64_t checked;
   if (!request_needs_collection(r, err)) return false;
   if (store_view(request_node(r)->store, r->ns)) return ddl_begin(&d, r, r->ns, err) && change_view(r, &d, reply, err);
   if (!refuse_others(r->body, err) || !optional_doc(r->op->arena, r->body, "index", false, &index, err)) return false;
@@ -468,11 +501,12 @@ bool coll_mod_run(struct request *r, bson_t *reply, struct error *err) {
   if (dry_run && !m.index.unique.given)
     return error_set(err, ERR_InvalidOptions, "dry run mode requires an index modification with unique: true.");
   if (!ddl_begin(&d, r, r->ns, err)) return false;
-  for (bool again = true; again;) {
-    if (!check_duplicates(&d, r->ns, &m.index, &checked, err)) return false;
+  do {
+    if (!check_duplicates(&d, r->ns, &m.index, &m.checked, err)) return false;
     if (dry_run) return true;
-    if (!change_all(&d, r->ns, &m, checked, &again, reply, err)) return false;
-  }
+    if (!change_all(&d, &m, err)) return false;
+  } while (m.again);
+  bson_concat(reply, m.reply);
   if (d.index) node_write_concern(r, d.index, reply);
   return true;
 }

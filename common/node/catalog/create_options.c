@@ -4,16 +4,18 @@
 #include <string.h>
 
 #include "common/bson/collation.h"
+#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/clustered.h"
 #include "common/node/catalog/images.h"
+#include "common/node/catalog/storage_engine.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/commands.h"
 #include "common/node/crud/capped.h"
 #include "common/node/crud/validation.h"
 #include "common/node/internal.h"
 
-static const char *const refused_options[] = {"encryptedFields", "storageEngine", NULL};
+static const char *const refused_options[] = {"encryptedFields", NULL};
 
 static bool check_view(const bson_t *body, struct error *err) {
   const char *target = doc_str(body, "viewOn", NULL);
@@ -35,6 +37,7 @@ bool create_options_check(struct arena *a, const char *ns, const bson_t *body, s
     if (BSON_ITER_HOLDS_DOCUMENT(&it) && (!bson_iter_recurse(&it, &it) || !bson_iter_next(&it))) continue; // {}
     return error_set(err, ERR_CommandNotSupported, "create option '%s' is not supported", refused_options[i]);
   }
+  if (!storage_engine_check(body, err)) return false;
   if (time_series) return true;
   return capped_check(body, err) && clustered_check(body, err) && collation_append(a, body, arena_bson(a), err) &&
          validation_check(a, ns, body, err) && images_check("create", body, err);
@@ -60,14 +63,24 @@ const bson_t *create_options(struct arena *a, const bson_t *command) {
     return out;
   }
   capped_append(command, out);
+  storage_engine_append(command, out);
   bson_concat(out, images_options(a, validation_options(a, arena_bson(a), command, false), command));
   (void)collation_append(a, command, out, NULL);
   clustered_append(a, command, out);
   return out;
 }
 
+// The order of the options and the types of their numbers do not matter.
+static bool same_options(const bson_t *x, const bson_t *y) {
+  bson_iter_t it;
+  bson_value_t other;
+  for (bson_iter_init(&it, x); bson_iter_next(&it);)
+    if (!doc_value(y, bson_iter_key(&it), &other) || value_compare(bson_iter_value(&it), &other) != 0) return false;
+  return bson_count_keys(x) == bson_count_keys(y);
+}
+
 bool create_is_same(struct arena *a, const struct collection *there, const bson_t *command, struct error *err) {
-  return doc_equal_bytes(there->options, create_options(a, command)) ||
+  return same_options(there->options, create_options(a, command)) ||
          error_set(err, ERR_NamespaceExists, "namespace %s already exists, but with different options: %s", there->ns,
                    doc_text(a, there->options));
 }

@@ -6,6 +6,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/ddl_evaluate.h"
 #include "common/node/catalog/expected_uuid.h"
 #include "common/node/catalog/rename_condition.h"
 #include "common/node/catalog/time_series_catalog.h"
@@ -35,13 +36,28 @@ bool ddl_may_act(struct ddl *d, struct error *err) {
          (node_still(d->node, d->access, true, err) && check_uuid(d, COLLECTION_UUID, d->access->ns, err));
 }
 
-bool ddl_lock(struct ddl *d, struct write *w, const char *ns, struct error *err) {
+static bool lock(struct ddl *d, struct write *w, const char *ns, bool exclusive, struct error *err) {
   write_atomic(w);
   if (d->quiet) write_of_move(w);
-  if (!write_await_namespace(d->op, w, ns, true, err)) return false;
+  if (!write_await_namespace(d->op, w, ns, exclusive, err)) return false;
   if (ddl_may_act(d, err)) return true;
   write_abandon(w);
   return false;
+}
+
+bool ddl_lock(struct ddl *d, struct write *w, const char *ns, struct error *err) {
+  return lock(d, w, ns, true, err);
+}
+
+bool ddl_evaluate(struct ddl *d, struct write *w, const char *ns, ddl_evaluation *evaluate, void *ctx,
+                  struct error *err) {
+  for (bool exclusive = !d->command;; exclusive = true) {
+    if (!lock(d, w, ns, exclusive, err)) return false;
+    enum ddl_effect effect = evaluate(d, w, ctx, err);
+    if (effect == DDL_COMPATIBLE || (effect == DDL_EXCLUSIVE && exclusive)) return true;
+    write_abandon(w);
+    if (effect == DDL_FAILS) return false;
+  }
 }
 
 bool ddl_was_done(struct ddl *d, const bson_t **reply) {
@@ -108,11 +124,17 @@ struct collection *ddl_namespace(struct store *s, const char *ns) {
   return c ? c : store_view(s, ns);
 }
 
+static enum ddl_effect effect_of_create(struct ddl *d, struct write *w, void *ns, struct error *err) {
+  return ddl_namespace(d->node->store, ns) ? DDL_COMPATIBLE : DDL_EXCLUSIVE;
+}
+
 bool ddl_create(struct ddl *d, const struct collection_spec *spec, struct error *err) {
   struct arena *a = d->op->arena;
   const bson_t *indexes, *none = arena_bson(a);
   struct write *w = write_begin(d->op, d->node->repl);
-  if (!number_indexes(a, spec->indexes, &indexes, err) || !ddl_lock(d, w, spec->ns, err)) return false;
+  if (!number_indexes(a, spec->indexes, &indexes, err) ||
+      !ddl_evaluate(d, w, spec->ns, effect_of_create, (void *)spec->ns, err))
+    return false;
   struct collection *there = ddl_namespace(d->node->store, spec->ns);
   if (there) {
     bool same = spec->uuid && !memcmp(there->uuid, spec->uuid, sizeof there->uuid);
@@ -163,6 +185,11 @@ static void add_drop(struct write *w, const struct collection *c) {
   (c->n_indexes ? change_drop : change_drop_view)(write_changes(w), c->uuid, c->ns);
 }
 
+static enum ddl_effect effect_of_drop(struct ddl *d, struct write *w, void *ns, struct error *err) {
+  const bson_t *ignored;
+  return ddl_namespace(d->node->store, ns) && !ddl_was_done(d, &ignored) ? DDL_EXCLUSIVE : DDL_COMPATIBLE;
+}
+
 bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed, int32_t *n_indexes,
               struct error *err) {
   if (views_is_list(ns)) return drop_views(d, namespace_database(d->op->arena, ns), existed, err);
@@ -170,7 +197,7 @@ bool ddl_drop(struct ddl *d, const char *ns, const uint8_t *uuid, bool *existed,
   struct write *w = write_begin(d->op, d->node->repl);
   *existed = false;
   *n_indexes = 0;
-  if (!ddl_lock(d, w, ns, err)) return false;
+  if (!ddl_evaluate(d, w, ns, effect_of_drop, (void *)ns, err)) return false;
   struct collection *c = ddl_namespace(d->node->store, ns);
   const bson_t *ignored;
   if (!c || (uuid && memcmp(c->uuid, uuid, sizeof c->uuid)) || ddl_was_done(d, &ignored)) {
@@ -227,20 +254,31 @@ static bool may_rename(const struct ddl *d, const char *ns, struct error *err) {
   return namespace_allows(d->node->store, ns, FEATURE_RENAME, err);
 }
 
+// Checks a rename under the locks of both namespaces. On failure, the write is abandoned.
+static bool lock_for_rename(struct ddl *d, struct write *w, const char *from, const char *to, bool drop_target,
+                            bool exclusive, struct error *err) {
+  struct store *s = d->node->store;
+  write_atomic(w);
+  if (d->quiet) write_of_move(w);
+  while (!write_lock_namespace(w, from, exclusive) || !write_lock_namespace(w, to, exclusive)) {
+    if (!write_wait(d->op, w, err)) return false;
+  }
+  if (ddl_may_act(d, err) && may_rename(d, from, err) && may_rename(d, to, err) &&
+      check_rename(d, store_collection(s, from), store_collection(s, to), from, to, drop_target, err))
+    return true;
+  write_abandon(w);
+  return false;
+}
+
 bool ddl_rename(struct ddl *d, const char *from, const char *to, bool drop_target, struct error *err) {
   if (!strcmp(from, to)) return error_set(err, ERR_IllegalOperation, "Can't rename a collection to itself");
   struct write *w = write_begin(d->op, d->node->repl);
-  write_atomic(w);
-  if (d->quiet) write_of_move(w);
-  while (!write_lock_namespace(w, from, true) || !write_lock_namespace(w, to, true)) {
-    if (!write_wait(d->op, w, err)) return false;
-  }
-  struct collection *source = store_collection(d->node->store, from), *target = store_collection(d->node->store, to);
-  if (!ddl_may_act(d, err) || !may_rename(d, from, err) || !may_rename(d, to, err) ||
-      !check_rename(d, source, target, from, to, drop_target, err)) {
+  if (d->command) { // a rejected rename must not disturb transactions (ddl_evaluate.h)
+    if (!lock_for_rename(d, w, from, to, drop_target, false, err)) return false;
     write_abandon(w);
-    return false;
   }
+  if (!lock_for_rename(d, w, from, to, drop_target, true, err)) return false;
+  struct collection *source = store_collection(d->node->store, from), *target = store_collection(d->node->store, to);
   change_rename(write_changes(w), source->uuid, from, to, target ? target->uuid : NULL);
   return ddl_commit(d, w, err);
 }

@@ -63,7 +63,9 @@ static void describe(const struct collections *l, const struct collection *c, bs
   BSON_APPEND_DOCUMENT(doc, "options", c->options);
   BSON_APPEND_DOCUMENT_BEGIN(doc, "info", &info);
   BSON_APPEND_BOOL(&info, "readOnly", is_view);
-  if (!is_view) doc_append_uuid(&info, "uuid", c->uuid);
+  // In MongoDB, a time series is a view of its buckets. The daemons ask for its UUID with rawData.
+  bool has_uuid = !is_view && (c->kind != COLLECTION_TIME_SERIES || doc_bool(l->r->body, "rawData", false));
+  if (has_uuid) doc_append_uuid(&info, "uuid", c->uuid);
   bson_append_document_end(doc, &info);
   if (!is_view && !index_is_internal(c, c->indexes[0])) BSON_APPEND_DOCUMENT(doc, "idIndex", c->indexes[0]->spec);
 }

@@ -5,13 +5,16 @@
 
 #include "common/bson/array.h"
 #include "common/bson/collation.h"
+#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/ddl.h"
+#include "common/node/catalog/storage_engine.h"
 #include "common/node/indexes/ttl.h"
 
-// Any positive direction is ascending. With 2, the key differs from that of a client's own index on the time field, so
-// hints and dropIndexes remain unambiguous.
-enum { TIME_INDEX_DIRECTION = 2 };
+// Any positive direction is ascending. With 3, the key differs from that of a client's own index on the time field, so
+// hints and dropIndexes remain unambiguous. Releases that did not sort the meta field used 2. The direction thus marks
+// the collections that sort it, in a form that clients do not see and that migrations and reshardings copy.
+enum { TIME_INDEX_DIRECTION = 3 };
 
 enum { ERR_NOT_TIME_SERIES = 6201808 };
 
@@ -21,6 +24,18 @@ bool collection_time_series(const struct collection *c, struct time_series *out)
 
 bool index_is_internal(const struct collection *c, const struct index *i) {
   return c->kind == COLLECTION_TIME_SERIES && (i->id == 0 || !strcmp(i->name, TIME_INDEX_NAME));
+}
+
+bool collection_sorts_meta(const struct collection *c) {
+  struct time_series t;
+  const struct index *i = collection_time_series(c, &t) && t.meta_field ? collection_index(c, TIME_INDEX_NAME) : NULL;
+  return i && doc_i64(i->key, t.time_field, 0) == TIME_INDEX_DIRECTION;
+}
+
+const struct index *collection_public_index_by_key(const struct collection *c, const bson_t *key) {
+  for (size_t i = 0; i < c->n_indexes; i++)
+    if (!index_is_internal(c, c->indexes[i]) && doc_compare(c->indexes[i]->key, key) == 0) return c->indexes[i];
+  return NULL;
 }
 
 int32_t collection_public_indexes(const struct collection *c) {
@@ -77,6 +92,7 @@ bool time_series_create_options(struct arena *a, const bson_t *command, const bs
     return false;
   const struct collation *collation;
   if (!collation_of(a, command, &collation, err)) return false;
+  storage_engine_append(command, out);
   if (collation) BSON_APPEND_DOCUMENT(out, "collation", collation_spec(a, collation));
   BSON_APPEND_DOCUMENT(out, "timeseries", parsed);
   *options = time_series_with_expiry(a, out, seconds);

@@ -14,6 +14,11 @@
 bool collection_time_series(const struct collection *c, struct time_series *out);
 // Returns whether the index is one of the internal indexes of a time series collection.
 bool index_is_internal(const struct collection *c, const struct index *i);
+// Returns whether inserts sort the fields within the meta field. Collections that an earlier release created keep the
+// client's order, because their existing series would otherwise split, and queries would miss the new measurements.
+bool collection_sorts_meta(const struct collection *c);
+// Like collection_index_by_key(), but skips internal indexes.
+const struct index *collection_public_index_by_key(const struct collection *c, const bson_t *key);
 // Returns the number of the collection's indexes that are not internal.
 int32_t collection_public_indexes(const struct collection *c);
 // Returns the number of seconds after which the index expires documents, or -1 if it does not.

@@ -16,6 +16,8 @@
 #include "common/node/plans/reading.h"
 #include "common/node/sessions/cursors.h"
 #include "common/query/geo/near.h"
+#include "common/query/index/index_form.h"
+#include "common/query/match/bounds_checker.h"
 #include "common/query/projection.h"
 #include "common/store/catalog/description.h"
 
@@ -245,7 +247,9 @@ static bool project(struct operation *op, struct find *f, const bson_t **origina
   return ok;
 }
 
-static bool in_ranges(const struct plan *p, struct key key) {
+static bool is_scanned(const struct plan *p, struct key key) {
+  struct buf next __attribute__((cleanup(buf_cleanup))) = {0};
+  if (p->sieve && !sieve_passes(p->sieve, key, p->backward, &next)) return false;
   for (size_t i = 0; i < p->n_ranges; i++) {
     const struct key_range *r = &p->ranges[i];
     if (key_compare(r->low, key) <= 0 && (!r->high.len || key_compare(key, r->high) < 0)) return true;
@@ -257,10 +261,12 @@ static bool in_ranges(const struct plan *p, struct key key) {
 static bool multikey_values(const struct find *f, const bson_t *doc, bson_t *out) {
   const struct plan *p = &f->reading.plan;
   struct index_keys keys;
-  if (!index_keys_of(f->scratch, p->index_key, doc, &keys, NULL)) return false;
+  const struct index *collated = p->collated ? collection_index(f->reading.collection, p->index_name) : NULL;
+  const struct collation *collation = collated ? collated->form->collation : NULL;
+  if (!index_keys_by(f->scratch, collation, p->index_key, doc, &keys, NULL)) return false;
   for (size_t i = 0; i < keys.n; i++) {
     struct key key = keys.keys[p->backward ? keys.n - 1 - i : i];
-    if (in_ranges(p, key)) return index_values_of_key(f->scratch, NULL, p->index_key, doc, key, out);
+    if (is_scanned(p, key)) return index_values_of_key(f->scratch, collation, p->index_key, doc, key, out);
   }
   return false;
 }
@@ -269,7 +275,7 @@ static const bson_t *key_of_row(const struct find *f, const bson_t *doc) {
   const struct plan *p = &f->reading.plan;
   bson_t *out = arena_bson(f->scratch);
   bson_iter_t it;
-  if (!p->index_key || (p->multikey && !p->collated && multikey_values(f, doc, out))) return out;
+  if (!p->index_key || (p->multikey && multikey_values(f, doc, out))) return out;
   bson_reinit(out);
   for (bson_iter_init(&it, p->index_key); bson_iter_next(&it);) {
     bson_value_t v;

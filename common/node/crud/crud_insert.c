@@ -1,4 +1,6 @@
 // The insert command.
+#include "common/bson/sorted_fields.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
@@ -18,14 +20,17 @@ struct insert_statement {
   const bson_t *answer;
   struct budget budget;
   bool is_measurement;
-  bool arrives; // by an update of its shard key, from another shard
+  const char *sorted_field; // the meta field if its fields are to be sorted, or NULL
+  bool arrives;             // by an update of its shard key, from another shard
 };
 
 static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
                           struct error *err) {
-  const struct insert_statement *s = statement;
-  const bson_t *doc = document_with_times(s->r, a, s->doc);
-  return (s->is_measurement ? measurement_for_insert : document_for_insert)(a, doc, &out->after, err);
+  struct insert_statement *s = statement;
+  if (!s->is_measurement) return document_for_insert(a, document_with_times(s->r, a, s->doc), &out->after, err);
+  if (!measurement_for_insert(a, s->doc, &out->after, err)) return false;
+  if (s->sorted_field) out->after = doc_sort_within(a, out->after, s->sorted_field, &s->budget, err);
+  return out->after != NULL;
 }
 
 static const bson_t *answer_of(void *statement, struct arena *a, const bson_t *before, const bson_t *after) {
@@ -38,7 +43,10 @@ static enum step evaluate_insert(struct batch *b, void *statement, struct error 
   struct preparation p;
   enum step step = batch_collection(b, true, &c, err);
   if (step != STEP_DONE) return step;
-  s->is_measurement = c->kind == COLLECTION_TIME_SERIES;
+  struct time_series series;
+  s->is_measurement = collection_time_series(c, &series);
+  bool sorts = collection_sorts_meta(c) && !time_series_is_restore(b->r->body);
+  s->sorted_field = sorts ? arena_strdup(b->op->arena, series.meta_field) : NULL; // the evaluation can outlive `c`
   step = prepare_document(b, c, NULL, &(struct recipe){make_document, answer_of, s, &s->budget}, &p, err);
   // The document may have been here before and have left with its chunk. It arrives in a transaction.
   bool removed;

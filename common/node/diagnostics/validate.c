@@ -3,6 +3,7 @@
 #include "common/base/log.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/virtual.h"
 #include "common/node/commands.h"
 #include "common/node/diagnostics/index_check.h"
 #include "common/node/internal.h"
@@ -12,7 +13,7 @@
 
 struct validation {
   struct arena *arena;
-  const struct collection *c;
+  const struct collection *c; // NULL for a virtual collection
   int64_t records;
   bson_t *keys_per_index, *details, *warnings, *errors;
   const bson_t *missing, *extra;
@@ -104,13 +105,13 @@ static bool compare_keys(struct request *r, struct collection *c, struct validat
   return true;
 }
 
-static void append_result(const struct validation *v, bson_t *reply) {
+static void append_result(const struct validation *v, const char *ns, bson_t *reply) {
   bool valid = bson_empty(v->errors);
-  BSON_APPEND_UTF8(reply, "ns", v->c->ns);
-  doc_append_uuid(reply, "uuid", v->c->uuid);
+  BSON_APPEND_UTF8(reply, "ns", ns);
+  if (v->c) doc_append_uuid(reply, "uuid", v->c->uuid);
   doc_append_num(reply, "nInvalidDocuments", 0);
   doc_append_num(reply, "nrecords", v->records);
-  BSON_APPEND_INT32(reply, "nIndexes", (int32_t)v->c->n_indexes);
+  BSON_APPEND_INT32(reply, "nIndexes", v->c ? (int32_t)v->c->n_indexes : 0);
   BSON_APPEND_DOCUMENT(reply, "keysPerIndex", v->keys_per_index);
   BSON_APPEND_DOCUMENT(reply, "indexDetails", v->details);
   BSON_APPEND_BOOL(reply, "valid", valid);
@@ -125,7 +126,7 @@ static void append_result(const struct validation *v, bson_t *reply) {
       reply, "advice",
       "Remove any duplicates, and drop and recreate the affected indexes. Alternatively, empty this member's "
       "data directory and let it sync from a member whose collection is valid.");
-  log_warn("STORAGE", "Validation found errors", "namespace:s errors:b", v->c->ns, v->errors);
+  log_warn("STORAGE", "Validation found errors", "namespace:s errors:b", ns, v->errors);
 }
 
 bool validate_run(struct request *r, bson_t *reply, struct error *err) {
@@ -138,16 +139,19 @@ bool validate_run(struct request *r, bson_t *reply, struct error *err) {
   struct collection *c = request_collection(r, r->ns);
   if (store_view(request_node(r)->store, r->ns))
     return error_set(err, ERR_CommandNotSupportedOnView, "Cannot validate a view");
-  if (!c) return error_set(err, ERR_NamespaceNotFound, "Collection '%s' does not exist to validate.", r->ns);
+  if (!c && !virtual_exists(request_node(r), r->ns))
+    return error_set(err, ERR_NamespaceNotFound, "Collection '%s' does not exist to validate.", r->ns);
   struct validation v = {.arena = a,
-                         .c = collection_hold(a, c),
+                         .c = c ? collection_hold(a, c) : NULL,
                          .keys_per_index = arena_bson(a),
                          .details = arena_bson(a),
                          .warnings = arena_bson(a),
                          .errors = arena_bson(a),
                          .missing = arena_bson(a),
                          .extra = arena_bson(a)};
-  if (!(full ? compare_keys : count_documents)(r, c, &v, err)) return false;
-  append_result(&v, reply);
+  if (c && !(full ? compare_keys : count_documents)(r, c, &v, err)) return false;
+  // A virtual collection, such as system.views, has no index that could disagree with its documents.
+  if (!c) v.records = virtual_count(request_node(r), r->ns);
+  append_result(&v, r->ns, reply);
   return true;
 }

@@ -4,8 +4,9 @@
 #include "common/base/log.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
-#include "common/node/catalog/ddl.h"
+#include "common/node/catalog/ddl_evaluate.h"
 #include "common/node/catalog/time_series_catalog.h"
+#include "common/node/indexes/partial_filter.h"
 #include "common/node/internal.h"
 #include "common/node/plans/planner.h"
 #include "common/query/index/index_form.h"
@@ -34,10 +35,14 @@ static bool same_flag(const bson_t *x, const bson_t *y, const char *name) {
   return doc_bool(x, name, false) == doc_bool(y, name, false);
 }
 
+static bool same_document(const bson_t *x, const bson_t *y, const char *name) {
+  bson_t dx, dy;
+  bool has = doc_doc(x, name, &dx);
+  return has == doc_doc(y, name, &dy) && (!has || doc_equal_bytes(&dx, &dy));
+}
+
 static bool same_collation(const bson_t *x, const bson_t *y) {
-  bson_t cx, cy;
-  bool has = doc_doc(x, "collation", &cx);
-  return has == doc_doc(y, "collation", &cy) && (!has || doc_equal_bytes(&cx, &cy));
+  return same_document(x, y, "collation");
 }
 
 static const struct index_type *type_of(const bson_t *spec) {
@@ -52,30 +57,31 @@ static bool is_text(const bson_t *spec) {
 }
 
 // Compares the options that only indexes of their type have. The version of an index's format does not set it apart.
-static bool same_own_options(const bson_t *x, const bson_t *y) {
+// Nor do the levels of a 2dsphere index, which are compared only if `levels` is set.
+static bool same_own_options(const bson_t *x, const bson_t *y, bool levels) {
   const struct index_type *type = type_of(x);
   for (size_t i = 0; type && type->options && type->options[i]; i++) {
     bson_value_t vx, vy;
-    if (strstr(type->options[i], "IndexVersion")) continue;
+    if (strstr(type->options[i], "IndexVersion") || (!levels && strstr(type->options[i], "IndexedLevel"))) continue;
     bool has = doc_value(x, type->options[i], &vx);
     if (has != doc_value(y, type->options[i], &vy) || (has && !value_equal(&vx, &vy))) return false;
   }
   return true;
 }
 
-// Whether the options agree that set indexes of one key apart.
-static bool same_options(struct arena *a, const bson_t *x, const bson_t *y) {
+// Whether the options agree that set indexes of one key apart. If `literally` is set, equivalent filters can differ.
+static bool same_options(struct arena *a, const bson_t *x, const bson_t *y, bool literally) {
   const bson_t *fx = partial_filter(a, x), *fy = partial_filter(a, y);
   // A collection has one index of texts, whatever its options.
-  bool own = is_text(x) || same_own_options(x, y);
+  bool own = is_text(x) || same_own_options(x, y, false);
   return same_collation(x, y) && own && same_flag(x, y, "unique") && same_flag(x, y, "sparse") && !fx == !fy &&
-         (!fx || doc_equal_bytes(fx, fy));
+         (!fx || (literally ? doc_equal_bytes(fx, fy) : partial_filters_equivalent(a, fx, fy)));
 }
 
 // ... and those that only a change of the index that is there can make the same.
 static bool same_use(const bson_t *x, const bson_t *y) {
-  return same_own_options(x, y) && doc_i64(x, "expireAfterSeconds", -1) == doc_i64(y, "expireAfterSeconds", -1) &&
-         same_flag(x, y, "hidden") && same_flag(x, y, "prepareUnique");
+  return same_own_options(x, y, true) && doc_i64(x, "expireAfterSeconds", -1) == doc_i64(y, "expireAfterSeconds", -1) &&
+         same_flag(x, y, "hidden") && same_flag(x, y, "prepareUnique") && same_document(x, y, "storageEngine");
 }
 
 static const bson_t *key_of(struct arena *a, const bson_t *spec) {
@@ -96,11 +102,12 @@ static bool find_existing(struct arena *a, const bson_t *const *there, size_t n,
                           size_t *found, struct error *err) {
   size_t named = n, same = n;
   const char *name = doc_str(spec, "name", "");
-  *found = 0;
-  if (is_id_key(key_of(a, spec))) return true;
   for (size_t i = 1; i < n; i++) {
     if (!strcmp(doc_str(there[i], "name", ""), name)) named = i;
-    if (same_options(a, there[i], spec) && same_key(a, there[i], spec)) same = i;
+    // Earlier releases could store equivalent filters under two names. Both indexes are still found and copied.
+    bool literally = !client && named != i;
+    if ((same == n || named == i) && same_key(a, there[i], spec) && same_options(a, there[i], spec, literally))
+      same = i;
   }
   if (named < n && named != same) {
     return error_set(err, ERR_IndexKeySpecsConflict,
@@ -143,10 +150,16 @@ static bool check_unique(const struct ddl *d, const struct collection *c, const 
                    simple ? "" : doc_text(a, &collation));
 }
 
+// The _id index of a time series collection is internal, so a client can create its own index with that key.
+static bool means_id_index(struct arena *a, const struct collection *c, const bson_t *spec) {
+  return is_id_key(key_of(a, spec)) &&
+         (!index_is_internal(c, c->indexes[0]) || !strcmp(doc_str(spec, "name", ""), c->indexes[0]->name));
+}
+
 // The _id index is there, and has the collection's collation.
 static bool check_id_collation(struct arena *a, const struct collection *c, const bson_t *spec, struct error *err) {
   bson_t wanted, own;
-  if (!is_id_key(key_of(a, spec)) || same_collation(spec, c->options)) return true;
+  if (same_collation(spec, c->options)) return true;
   return error_set(err, ERR_BadValue,
                    "The _id index must have the same collation as the collection. Index collation: %s, collection "
                    "collation: %s",
@@ -207,10 +220,11 @@ static bool declare(struct ddl *d, struct write *w, struct collection *c, struct
   for (size_t i = 0; i < c->n_indexes; i++) there[i] = c->indexes[i]->spec;
   for (size_t i = 0; i < want->n_specs; i++) {
     const bson_t *spec = want->specs[i];
-    if (!find_existing(d->op->arena, there, c->n_indexes + added, spec, d->access != NULL, &found, err) ||
-        !check_id_collation(d->op->arena, c, spec, err) || !check_unique(d, c, spec, err)) {
-      return false;
-    }
+    found = 0;
+    bool ok = means_id_index(d->op->arena, c, spec)
+                  ? check_id_collation(d->op->arena, c, spec, err)
+                  : find_existing(d->op->arena, there, c->n_indexes + added, spec, d->access != NULL, &found, err);
+    if (!ok || !check_unique(d, c, spec, err)) return false;
     if (found < c->n_indexes) {
       if (!c->indexes[found]->ready) want->ids[want->n_ids++] = c->indexes[found]->id;
       continue;
@@ -260,26 +274,30 @@ bool ddl_create_indexes_in(struct ddl *d, struct write *held, struct collection 
                    draft ? "non-empty" : "existing", c->ns);
 }
 
+struct index_creation {
+  const char *ns;
+  const bson_t *specs;
+  struct wanted *want;
+  struct create_indexes_result *result;
+};
+
+static enum ddl_effect evaluate_creation(struct ddl *d, struct write *w, void *ctx, struct error *err) {
+  const struct index_creation *x = ctx;
+  struct collection *c = store_collection(d->node->store, x->ns);
+  x->want->n_specs = x->want->n_ids = 0;
+  bool ok = normalise_all(d, c, x->specs, x->want, err) &&
+            (c || error_set(err, ERR_NamespaceNotFound, "collection %s does not exist", x->ns)) &&
+            declare(d, w, c, x->want, x->result, err);
+  return !ok ? DDL_FAILS : x->result->all_existed ? DDL_COMPATIBLE : DDL_EXCLUSIVE;
+}
+
 bool ddl_create_indexes(struct ddl *d, const char *ns, const bson_t *specs, struct create_indexes_result *out,
                         struct error *err) {
   struct wanted *want = arena_zalloc(d->op->arena, sizeof *want);
   struct write *w = write_begin(d->op, d->node->repl);
-  if (!ddl_lock(d, w, ns, err)) return false;
-  struct collection *c = store_collection(d->node->store, ns);
-  if (!normalise_all(d, c, specs, want, err)) {
-    write_abandon(w);
-    return false;
-  }
-  if (!c) {
-    write_abandon(w);
-    return error_set(err, ERR_NamespaceNotFound, "collection %s does not exist", ns);
-  }
-  if (!declare(d, w, c, want, out, err)) {
-    write_abandon(w);
-    return false;
-  }
+  if (!ddl_evaluate(d, w, ns, evaluate_creation, &(struct index_creation){ns, specs, want, out}, err)) return false;
   uint8_t uuid[16];
-  memcpy(uuid, c->uuid, sizeof uuid);
+  memcpy(uuid, store_collection(d->node->store, ns)->uuid, sizeof uuid);
   if (out->all_existed) {
     write_abandon(w);
   } else {
@@ -308,8 +326,8 @@ static bool serves_shard_key(const struct drops *d, const struct index *x) {
 static bool drop_one(struct drops *d, const bson_value_t *which, struct error *err) {
   const struct collection *c = d->c;
   bool by_name = which->value_type == BSON_TYPE_UTF8;
-  const struct index *x =
-      by_name ? collection_index(c, which->value.v_utf8.str) : collection_index_by_key(c, value_child(d->arena, which));
+  const struct index *x = by_name ? collection_index(c, which->value.v_utf8.str)
+                                  : collection_public_index_by_key(c, value_child(d->arena, which));
   if (x && index_is_internal(c, x)) x = NULL;
   if (!x && by_name) {
     return error_set(err, ERR_IndexNotFound, "index not found with name [%s]", which->value.v_utf8.str);
@@ -389,25 +407,34 @@ static bool add_drops(struct ddl *ddl, struct write *w, const struct collection 
   return true;
 }
 
-bool ddl_drop_indexes(struct ddl *d, const char *ns, const bson_value_t *which, int32_t *n_was, struct error *err) {
-  struct write *w = write_begin(d->op, d->node->repl);
-  if (!ddl_lock(d, w, ns, err)) return false;
-  struct collection *c = store_collection(d->node->store, ns);
+struct index_removal {
+  const char *ns;
+  const bson_value_t *which;
+  int32_t n_was;
+};
+
+static enum ddl_effect evaluate_removal(struct ddl *d, struct write *w, void *ctx, struct error *err) {
+  struct index_removal *x = ctx;
+  const struct collection *c = store_collection(d->node->store, x->ns);
   const bson_t *done;
   if (ddl_was_done(d, &done)) {
-    write_abandon(w);
-    *n_was = (int32_t)doc_i64(done, "nIndexesWas", 0);
-    return true;
+    x->n_was = (int32_t)doc_i64(done, "nIndexesWas", 0);
+    return DDL_COMPATIBLE;
   }
   if (!c) {
-    write_abandon(w);
-    return error_set(err, ERR_NamespaceNotFound, "ns not found %s", ns);
+    error_set(err, ERR_NamespaceNotFound, "ns not found %s", x->ns);
+    return DDL_FAILS;
   }
-  *n_was = count_indexes(c);
-  if (!add_drops(d, w, c, which, err)) {
-    write_abandon(w);
-    return false;
-  }
+  x->n_was = count_indexes(c);
+  if (!add_drops(d, w, c, x->which, err)) return DDL_FAILS;
+  return write_is_empty(w) ? DDL_COMPATIBLE : DDL_EXCLUSIVE;
+}
+
+bool ddl_drop_indexes(struct ddl *d, const char *ns, const bson_value_t *which, int32_t *n_was, struct error *err) {
+  struct write *w = write_begin(d->op, d->node->repl);
+  struct index_removal x = {.ns = ns, .which = which};
+  if (!ddl_evaluate(d, w, ns, evaluate_removal, &x, err)) return false;
+  *n_was = x.n_was;
   if (write_is_empty(w)) {
     write_abandon(w);
     return true;

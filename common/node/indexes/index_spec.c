@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/node/catalog/create_options.h"
 #include "common/node/catalog/ddl.h"
+#include "common/node/catalog/storage_engine.h"
 #include "common/node/indexes/ttl.h"
 #include "common/node/internal.h"
 #include "common/query/index/index_form.h"
@@ -128,7 +129,9 @@ static const struct index_option {
     {"min", NUMBER, REFUSED},
     {"max", NUMBER, REFUSED},
     {"bucketSize", NUMBER, REFUSED},
-    {"storageEngine", DOCUMENT, REFUSED},
+    {"coarsestIndexedLevel", NUMBER, REFUSED},
+    {"finestIndexedLevel", NUMBER, REFUSED},
+    {"storageEngine", DOCUMENT, IGNORED},
     {"prepareUnique", FLAG, KEPT},
     {"clustered", FLAG, IGNORED}, // said of the _id index alone
 };
@@ -257,6 +260,14 @@ static bool take_expiry(struct arena *a, const bson_t *spec, const bson_t *key, 
   return true;
 }
 
+static bool take_storage_engine(const bson_t *spec, bson_t *out, struct error *err) {
+  bson_t engines;
+  if (doc_doc(spec, "storageEngine", &engines) && bson_empty(&engines))
+    return error_set(err, ERR_CannotCreateIndex, "The option 'storageEngine' cannot be empty");
+  storage_engine_append(spec, out);
+  return storage_engine_check(spec, err);
+}
+
 bool index_spec_normalise(struct arena *a, const bson_t *spec, const bson_t **out, struct error *err) {
   const bson_t *key;
   bool hashed;
@@ -287,6 +298,7 @@ bool index_spec_normalise(struct arena *a, const bson_t *spec, const bson_t **ou
   while (bson_iter_next(&it)) {
     if (!take_option(a, type, &it, made, err)) return false;
   }
+  if (!take_storage_engine(spec, made, err)) return false;
   if (type->complete && !type->complete(a, spec, made, err)) return false;
   bool unique = doc_has(made, "unique"), prepared = doc_has(made, "prepareUnique");
   if (hashed && (unique || prepared)) {

@@ -46,36 +46,54 @@ static bool contains(const struct index_keys *set, struct key key) {
   return set->n && bsearch(&key, set->keys, set->n, sizeof key, compare_keys);
 }
 
-// Walks the combinations of values that the pattern's fields have in the document (at most one of them an array) until
-// their encoding is `key`.
+// The search for the value of one field of an index key among the values that a document has at the field's path.
+struct value_search {
+  const struct collation *collation;
+  bool descending;
+  struct key rest; // the key from this field on
+  struct buf encoded;
+  bson_value_t found;
+  size_t found_len; // the length of its encoding; 0 if no value has been found
+};
+
+// The encoding of a string is a prefix of that of the same string with a zero byte appended, so the longest one counts.
+static void try_value(struct value_search *s, const bson_value_t *v) {
+  breath_tick();
+  buf_clear(&s->encoded);
+  key_append_by(s->collation, &s->encoded, v, s->descending);
+  size_t len = s->encoded.len;
+  if (len <= s->found_len || len > s->rest.len || memcmp(s->encoded.data, s->rest.data, len) != 0) return;
+  s->found = *v;
+  s->found_len = len;
+}
+
+static bool try_reached(void *search, const bson_value_t *v) {
+  bson_t array;
+  bson_iter_t it;
+  if (!v) return true;
+  try_value(search, v);
+  if (v->value_type != BSON_TYPE_ARRAY) return true;
+  doc_view(&array, v->value.v_doc.data, v->value.v_doc.data_len);
+  for (bson_iter_init(&it, &array); bson_iter_next(&it);) try_value(search, bson_iter_value(&it));
+  return true;
+}
+
 bool index_values_of_key(struct arena *a, const struct collation *c, const bson_t *pattern, const bson_t *doc,
                          struct key key, bson_t *out) {
-  bson_iter_t field, element;
-  const bson_t *array = NULL;
-  bson_iter_init(&field, pattern);
-  while (bson_iter_next(&field)) {
-    bson_value_t v;
-    if (path_get(doc, bson_iter_key(&field), &v) && v.value_type == BSON_TYPE_ARRAY) {
-      array = arena_bson_view(a, v.value.v_doc.data, v.value.v_doc.data_len);
-    }
+  struct value_search s = {.collation = c, .rest = key};
+  bson_value_t null = value_null();
+  bson_iter_t field;
+  for (bson_iter_init(&field, pattern); bson_iter_next(&field);) {
+    s.descending = iter_is_number(&field) && bson_iter_as_double(&field) < 0;
+    s.found_len = 0;
+    try_value(&s, &null);
+    (void)path_each(doc, bson_iter_key(&field), try_reached, &s);
+    if (!s.found_len) break;
+    doc_append_value(out, bson_iter_key(&field), &s.found);
+    s.rest = (struct key){s.rest.data + s.found_len, s.rest.len - s.found_len};
   }
-  if (array) bson_iter_init(&element, array);
-  do {
-    if (array && !bson_iter_next(&element)) return false;
-    breath_tick();
-    bson_reinit(out);
-    struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
-    bson_iter_init(&field, pattern);
-    while (bson_iter_next(&field)) {
-      bson_value_t v;
-      if (!path_get(doc, bson_iter_key(&field), &v)) v = value_null();
-      if (v.value_type == BSON_TYPE_ARRAY) v = *bson_iter_value(&element);
-      doc_append_value(out, bson_iter_key(&field), &v);
-      key_append_by(c, &encoded, &v, iter_is_number(&field) && iter_i64(&field) < 0);
-    }
-    if (key_compare((struct key){encoded.data, encoded.len}, key) == 0) return true;
-  } while (array);
-  return false;
+  buf_free(&s.encoded);
+  return s.found_len && !s.rest.len;
 }
 
 // A string under a collation is named by its sort key: other strings have it, too.

@@ -201,7 +201,8 @@ static bool is_complete(const struct planning *g, const struct candidate *c) {
   const struct index *i = c->index;
   const struct index_bounds *b = &c->plan.bounds;
   if (!c->plan.plain && is_special(i))
-    return c->constrained && bounds_special(i, b, NULL) && (!index_is_text(i) || leads_to_words(i, b));
+    return (c->constrained || match_near(g->query->match)) && bounds_special(i, b, NULL) &&
+           (!index_is_text(i) || leads_to_words(i, b));
   return !i->sparse || first_field_excludes_missing(g->arena, g->query->match, i, &c->plan);
 }
 
@@ -247,6 +248,8 @@ bool candidate_consider(const struct planning *g, const struct index *index, boo
   bool bounded = bound(g->arena, q->match, index, index->key, p, choice, &p->bounds);
   out->constrained = p->bounds.n_constrained;
   const char *must = special_path(q->match);
+  // $near has no other plan. As in MongoDB, any condition on the first field admits the index, even one without bounds.
+  if (match_near(q->match) && is_special(index)) bounded |= match_may_bound(q->match, p->bounds.fields[0].path);
   if (bounded && match_near(q->match) && p->multikey && is_special(index) && !bounds_special(index, &p->bounds, must))
     prefer_near(g->arena, q->match, index, &p->bounds);
   if (must && !(bounded && is_special(index) && bounds_special(index, &p->bounds, must))) return false;

@@ -57,6 +57,7 @@ static double first_ring(const struct near *n) {
 }
 
 static double next_ring(const struct near_rows *n) {
+  if (!n->plan->bounds.n_constrained) return INFINITY; // every ring would read the whole index
   if (n->done < 0) return first_ring(n->near);
   double wider = n->done * (n->met >= ENOUGH ? 1.5 : n->met ? 2 : 8);
   bool all = n->near->flat ? wider > 1000 : near_angle(n->near, wider) >= M_PI;

@@ -6,6 +6,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
 #include "common/node/plans/candidate.h"
 #include "common/node/plans/random_sample.h"
@@ -22,8 +23,9 @@
 #include "common/sharding/shard_key.h"
 
 const struct index *index_beside(const struct collection *c, const struct index *index) {
-  for (size_t i = 0; i < c->n_indexes; i++) {
-    if (c->indexes[i] != index && doc_compare(c->indexes[i]->key, index->key) == 0) return c->indexes[i];
+  for (size_t i = 0; i < c->n_indexes && !index_is_internal(c, index); i++) {
+    const struct index *other = c->indexes[i];
+    if (other != index && !index_is_internal(c, other) && doc_compare(other->key, index->key) == 0) return other;
   }
   return NULL;
 }
@@ -314,7 +316,7 @@ bool plan_choose(struct arena *a, const struct collection *c, const struct query
   r.n = 0;
   if (!check_query(q, err) || !bind_text(c, q, err) || (hinted && !rank_hinted(&g, tries, &r, err))) return false;
   if (!hinted && !q->natural) rank_indexes(&g, tries, &r);
-  if (!r.n && special_path(q->match)) // Parse Server makes the index from "field=NAME "
+  if (!r.n && special_path(q->match) && !(near && q->near_may_scan)) // Parse Server makes the index from "field=NAME "
     return error_set(err, ERR_NoQueryExecutionPlans,
                      "error processing query: ns=%s field=%s planner returned error :: caused by :: %s", c->ns,
                      special_path(q->match),

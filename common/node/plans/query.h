@@ -29,6 +29,7 @@ struct query {
   bool by_elements;           // ... an array counting as its elements
   struct sample_lots *sample; // a random choice of them will do; NULL = no
   bool explained;             // its time is measured
+  bool near_may_scan;         // its $near needs no index, because the query has a sort
   bool as_write;              // it is explained for a write, which reads each document that it sorts
 };
 

@@ -162,16 +162,13 @@ static bool read_month(const char **at, bool whole, int *out) {
   return false;
 }
 
-// "+hhmm", "+hh:mm", "+hh" or "Z"; as %Z: minutes, "-300".
-static bool read_zone(const char **at, bool minutes, struct reading *r) {
-  char zone[7] = "";
-  size_t len = **at == 'Z' ? 1 : strspn(*at, minutes ? "+-0123456789" : "+-0123456789:");
-  if (!len || len >= sizeof zone) return false;
-  memcpy(zone, *at, len);
+// Reads the offset of %Z in minutes, such as "-300".
+static bool read_minutes(const char **at, int64_t *offset) {
+  enum { MOST_CHARACTERS = 6 };
+  size_t len = **at == 'Z' ? 1 : strspn(*at, "+-0123456789");
+  if (!len || len > MOST_CHARACTERS) return false;
+  *offset = strtol(*at, NULL, 10) * MS_PER_MINUTE;
   *at += len;
-  r->zone = true;
-  if (!minutes) return strcmp(zone, "Z") == 0 || date_zone_numeric(zone, &r->offset);
-  r->offset = strtol(zone, NULL, 10) * MS_PER_MINUTE;
   return true;
 }
 
@@ -190,7 +187,7 @@ static bool read_by_format(const char *text, const char *format, struct reading 
     } else if (letter == 'b' || letter == 'B') {
       ok = read_month(&text, letter == 'B', &r->v[MONTH]);
     } else if (letter == 'z' || letter == 'Z') {
-      ok = read_zone(&text, letter == 'Z', r);
+      ok = r->zone = (letter == 'Z' ? read_minutes : date_read_zone)(&text, &r->offset);
     } else {
       ok = *text++ == '%';
     }

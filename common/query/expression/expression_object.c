@@ -2,7 +2,9 @@
 // the hash of hashed shard keys; sizes in bytes.
 #include <string.h>
 
+#include "common/bson/array.h"
 #include "common/bson/hash.h"
+#include "common/bson/path.h"
 #include "common/query/expression/expression_families.h"
 #include "common/query/path_value.h"
 #include "common/query/type_names.h"
@@ -295,7 +297,36 @@ static bool call_binary_size(const struct expr_call *c, bson_value_t *out) {
   return true;
 }
 
+static void add_distinct_value(struct bson_array *to, const bson_value_t *v) {
+  char text[16];
+  const char *key;
+  bson_uint32_to_string(to->n++, &key, text, sizeof text);
+  doc_append_value(to->bson, key, v);
+}
+
+static bool add_reached(void *values, const bson_value_t *v) {
+  bson_iter_t it;
+  if (v && !value_is_array(v)) add_distinct_value(values, v);
+  for (bool more = v && value_is_array(v) && value_iter(v, &it); more && bson_iter_next(&it);)
+    add_distinct_value(values, bson_iter_value(&it));
+  return true;
+}
+
+// Returns the values that the command `distinct` finds in a document at a path. That command uses it for a view.
+static bool call_distinct_values(const struct expr_call *c, bson_value_t *out) {
+  struct bson_array values = {.bson = arena_bson(c->v->scratch)};
+  bson_t doc;
+  if (!value_is_doc(&c->args[0]) || !value_is_string(&c->args[1]))
+    return error_set(c->v->err, ERR_TypeMismatch, "%s requires a document and a path", c->e->op->name);
+  doc_view(&doc, c->args[0].value.v_doc.data, c->args[0].value.v_doc.data_len);
+  (void)path_each(&doc, c->args[1].value.v_utf8.str, add_reached, &values);
+  *out = value_doc(values.bson);
+  out->value_type = BSON_TYPE_ARRAY;
+  return true;
+}
+
 const struct expr_operator EXPR_OBJECT[] = {
+    {"$_distinctValues", NULL, 2, 2, .call = call_distinct_values},
     {"$expr", .eval = eval_argument, .parse = parse_expr},
     {"$literal", NULL, 1, 1, .parse = parse_literal},
     {"$const", NULL, 1, 1, .parse = parse_literal},

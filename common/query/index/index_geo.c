@@ -239,6 +239,23 @@ static bool take_number(const bson_t *spec, const char *name, bson_value_t *v, b
   return !*there || value_is_number(v) || error_set(err, ERR_TypeMismatch, "The field '%s' must be a number", name);
 }
 
+// The levels are validated and reported, but they do not change the keys.
+static bool take_levels(const bson_t *spec, bson_t *made, struct error *err) {
+  enum { LAST_LEVEL = 30, ERR_TOO_COARSE = 16747, ERR_TOO_FINE = 16748, ERR_REVERSED = 16749 };
+  bson_value_t coarsest, finest;
+  bool has_coarsest, has_finest;
+  if (!take_number(spec, "coarsestIndexedLevel", &coarsest, &has_coarsest, err) ||
+      !take_number(spec, "finestIndexedLevel", &finest, &has_finest, err))
+    return false;
+  int64_t from = has_coarsest ? value_i64(&coarsest) : 0, to = has_finest ? value_i64(&finest) : LAST_LEVEL;
+  if (from < 0) return error_set(err, ERR_TOO_COARSE, "coarsestIndexedLevel must be >= 0");
+  if (to > LAST_LEVEL) return error_set(err, ERR_TOO_FINE, "finestIndexedLevel must be <= %d", LAST_LEVEL);
+  if (to < from) return error_set(err, ERR_REVERSED, "finestIndexedLevel must be >= coarsestIndexedLevel");
+  if (has_coarsest) doc_append_value(made, "coarsestIndexedLevel", &coarsest);
+  if (has_finest) doc_append_value(made, "finestIndexedLevel", &finest);
+  return true;
+}
+
 static bool complete_sphere(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
   bson_value_t v;
   bool there;
@@ -250,7 +267,7 @@ static bool complete_sphere(struct arena *a, const bson_t *spec, bson_t *made, s
         "unsupported geo index version { 2dsphereIndexVersion : %lld }, only versions: [1,2,3] are supported",
         (long long)version);
   BSON_APPEND_INT32(made, "2dsphereIndexVersion", (int32_t)version);
-  return true;
+  return take_levels(spec, made, err);
 }
 
 static bool complete_plane(struct arena *a, const bson_t *spec, bson_t *made, struct error *err) {
@@ -294,7 +311,8 @@ static bool open_sphere(struct arena *a, const bson_t *spec, struct index_form *
   return true;
 }
 
-static const char *const sphere_options[] = {"2dsphereIndexVersion", NULL};
+static const char *const sphere_options[] = {"2dsphereIndexVersion", "coarsestIndexedLevel", "finestIndexedLevel",
+                                             NULL};
 static const char *const plane_options[] = {"bits", "min", "max", NULL};
 
 const struct index_type INDEX_2DSPHERE = {.name = "2dsphere",

@@ -26,15 +26,23 @@ static bool test_geo(const struct match_node *n, const bson_value_t *v) {
   return matches;
 }
 
+// Skips $uniqueDocs, an obsolete option that MongoDB ignores unless it follows the shape of $geoWithin.
+static bool next_shape(bson_iter_t *it, bool skips) {
+  while (bson_iter_next(it))
+    if (!skips || strcmp(bson_iter_key(it), "$uniqueDocs") != 0) return true;
+  return false;
+}
+
 // The one shape that is given.
 static bool read_shape(const struct match_leaf *l, struct geometry *out) {
   bson_iter_t it;
   struct error *err = l->p->err;
   if (!value_is_doc(l->arg)) return error_set(err, ERR_BadValue, "geometry must be an object");
-  if (!value_iter(l->arg, &it) || !bson_iter_next(&it))
+  if (!value_iter(l->arg, &it) || !next_shape(&it, true))
     return error_set(err, ERR_BadValue, "geo query doesn't have any geometry");
   if (!geometry_asked(l->p->arena, bson_iter_key(&it), bson_iter_value(&it), out, err)) return false;
-  return !bson_iter_next(&it) || error_set(err, ERR_BadValue, "%s doesn't accept multiple shapes", l->op->name);
+  return !next_shape(&it, !strcmp(l->op->name, "$within")) ||
+         error_set(err, ERR_BadValue, "%s doesn't accept multiple shapes", l->op->name);
 }
 
 bool match_parse_geo(const struct match_leaf *l) {

@@ -112,23 +112,18 @@ static void add_counting(struct stages *to, const bson_t *command) {
   add_stage(to, "$count", &name);
 }
 
-// Arrays on the way to the field, and the one in it, are taken apart; what no document holds on the way leads nowhere.
 static void add_distinct(struct arena *a, struct stages *to, const bson_t *command) {
-  const char *key = doc_str(command, "key", "");
+  bson_t *reached = arena_bson(a);
+  BCON_APPEND(reached, "value", "{", "$_distinctValues", "[", "$$ROOT", "{", "$literal",
+              BCON_UTF8(doc_str(command, "key", "")), "}", "]", "}");
+  bson_value_t replacement = value_doc(reached), field = value_str("$value");
   add_document(to, "$match", command, "query");
-  for (const char *end = strchr(key, '.');; end = strchr(end + 1, '.')) {
-    const char *part = end ? arena_strndup(a, key, (size_t)(end - key)) : key;
-    bson_t *unwind = arena_bson(a);
-    BSON_APPEND_UTF8(unwind, "path", arena_printf(a, "$%s", part));
-    BSON_APPEND_BOOL(unwind, "preserveNullAndEmptyArrays", true);
-    bson_value_t v = value_doc(unwind);
-    add_stage(to, "$unwind", &v);
-    if (!end) break;
-  }
+  add_stage(to, "$replaceWith", &replacement);
+  add_stage(to, "$unwind", &field);
   bson_t *group = arena_bson(a), values;
   BSON_APPEND_NULL(group, "_id");
   BSON_APPEND_DOCUMENT_BEGIN(group, "values", &values);
-  BSON_APPEND_UTF8(&values, "$addToSet", arena_printf(a, "$%s", key));
+  BSON_APPEND_UTF8(&values, "$addToSet", "$value");
   bson_append_document_end(group, &values);
   bson_value_t v = value_doc(group);
   add_stage(to, "$group", &v);

@@ -8,7 +8,8 @@ bool target_read_options(struct pipeline_output *o, const char *db, const char *
   struct arena *a = o->r->op->arena;
   bson_t *list = arena_bson(a), found, one, part;
   *out = (struct target_state){.options = arena_bson(a), .indexes = arena_bson(a)};
-  BCON_APPEND(list, "listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(collection), "}");
+  BCON_APPEND(list, "listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(collection), "}", "rawData",
+              BCON_BOOL(true));
   if (!output_list(o, db, list, &found, err)) return false;
   out->exists = doc_doc(&found, "0", &one);
   if (!out->exists) return true;

@@ -87,7 +87,7 @@ static const bson_t *first_result(struct operation *op, struct lookup *l) {
 static bool has_uuid(struct operation *op, struct lookup *l, const uint8_t uuid[16]) {
   l->body = arena_bson(l->arena);
   BCON_APPEND(l->body, "listCollections", BCON_INT32(1), "filter", "{", "name", BCON_UTF8(l->collection), "info.uuid",
-              BCON_BIN(BSON_SUBTYPE_UUID, uuid, 16), "}");
+              BCON_BIN(BSON_SUBTYPE_UUID, uuid, 16), "}", "rawData", BCON_BOOL(true));
   return first_result(op, l) != NULL;
 }
 

@@ -234,3 +234,33 @@ test('a collection with a collation is sharded by its meta field', async () => {
     assert.equal(await c.countDocuments(), 200);
   }
 });
+
+const spellings = () => range(40).flatMap(rack => [{ host: `h${rack}`, rack }, { rack, host: `h${rack}` }]).map((m, v) => ({ t: hoursAgo(1), m, v }));
+
+test('the router places a measurement by its sorted meta field', async () => {
+  await admin.command({ shardCollection: 'weather.sorted', key: { m: 'hashed' }, timeseries });
+  const c = db.collection('sorted');
+  await c.insertMany(spellings());
+  await admin.command({ reshardCollection: 'weather.sorted', key: { m: 'hashed', t: 1 }, numInitialChunks: 2 });
+  await c.insertMany(spellings(), { ordered: false });
+  for (const rack of range(40)) assert.equal(await c.countDocuments({ m: { host: `h${rack}`, rack } }), 4);
+  assert.deepEqual((await db.command({ checkMetadataConsistency: 'sorted' })).cursor.firstBatch, []);
+});
+
+test('a collection of an earlier release keeps the order of its meta fields', async () => {
+  // The direction of the internal index marks such a collection.
+  await shards[0].db('admin').command({ _shardsvrCreateCollectionParticipant: 'weather.earlier', uuid: new BSON.UUID(),
+    options: { timeseries: { ...timeseries, granularity: 'seconds', bucketMaxSpanSeconds: 3600 } }, indexes: [{ key: { t: 2 }, name: '_time_' }] });
+  await admin.command({ shardCollection: 'weather.earlier', key: { m: 'hashed' } });
+  const c = db.collection('earlier');
+  await c.insertMany(spellings());
+  for (const { m, v } of spellings()) assert.deepEqual(await c.distinct('v', { m }), [v]);
+});
+
+test('$geoNear sorts the measurements of all shards without an index', async () => {
+  await admin.command({ shardCollection: 'weather.cars', key: { m: 'hashed' }, timeseries });
+  await db.collection('cars').insertMany(range(50).map(m => ({ t: hoursAgo(1), m, at: [m * 7 % 50 / 10, 47] })));
+  const near = { $geoNear: { near: { type: 'Point', coordinates: [0, 47] }, key: 'at', distanceField: 'd' } };
+  for (const limit of [50, 5])
+    assert.deepEqual((await db.collection('cars').aggregate([near, { $limit: limit }]).toArray()).map(d => d.at[0]), range(limit).map(i => i / 10));
+});

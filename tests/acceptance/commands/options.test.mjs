@@ -136,3 +136,30 @@ test('listDatabases always lists admin', async () => {
   for (const client of [router, shard])
     has(await client.db('admin').command({ listDatabases: 1, nameOnly: true, filter: { name: 'admin' } }), { databases: [{ name: 'admin' }] });
 });
+
+test('storageEngine is reported, and $out keeps it', async () => {
+  const storageEngine = { wiredTiger: { configString: 'block_compressor=zstd' } };
+  await db.createCollection('compressed', { storageEngine });
+  await db.collection('plain').aggregate([{ $out: 'compressed' }]).toArray();
+  assert.deepEqual((await db.listCollections({ name: 'compressed' }).next()).options, { storageEngine });
+});
+
+test('validate accepts system.views', async () => {
+  has(await db.command({ validate: 'system.views' }), { valid: true });
+  has(await shard.db('d').command({ validate: 'system.views', full: true }), { valid: true, nrecords: 1 });
+});
+
+test('an empty collection can be resharded into zones', async () => {
+  await admin.command({ addShardToZone: 'sh2', zone: 'east' });
+  await admin.command({ shardCollection: 'd.empty', key: { a: 1 } });
+  await admin.command({ reshardCollection: 'd.empty', key: { b: 1 }, numInitialChunks: 2, zones: [{ zone: 'east', min: { b: 0 }, max: { b: 10 } }] });
+  has(await router.db('config').collection('chunks').findOne({ min: { b: 0 } }), { max: { b: 10 }, shard: 'sh2' });
+});
+
+test('returnKey and a duplicate key error name the value within an array of documents', async () => {
+  const c = db.collection('items'), collation = { locale: 'en', strength: 2 };
+  await c.createIndex({ 'items.sku': 1 }, { unique: true, collation });
+  await c.insertOne({ items: [{ sku: 1 }, { sku: 2 }, { sku: 'a' }] });
+  assert.deepEqual(await c.find({ 'items.sku': 2 }, { collation, returnKey: true }).toArray(), [{ 'items.sku': 2 }]);
+  await assert.rejects(c.insertOne({ items: [{ sku: 3 }, { sku: 2 }] }), { code: 11000, keyValue: { 'items.sku': 2 } });
+});

@@ -1,0 +1,11 @@
+// Compares the filters of partial indexes by their meaning.
+#ifndef SHARDLET_NODE_PARTIAL_FILTER_H
+#define SHARDLET_NODE_PARTIAL_FILTER_H
+
+#include "common/base/arena.h"
+
+// Returns whether two results of match_describe() differ at most in the types of equal numbers, in the order of the
+// clauses of $and and $or, in the operand of $exists, and in repeated values of $in. Never yields.
+bool partial_filters_equivalent(struct arena *a, const bson_t *x, const bson_t *y);
+
+#endif
