@@ -1,6 +1,8 @@
 // See memory_shares.h.
 #include "common/base/memory_shares.h"
 
+#include <malloc.h>
+
 #include "common/base/memory.h"
 
 enum {
@@ -24,4 +26,12 @@ size_t memory_for_buffer(size_t usual) {
 
 size_t memory_for_batch(size_t usual) {
   return share(BATCH_DIVISOR, usual);
+}
+
+// By default, glibc raises both thresholds after large blocks are freed, and each daemon then keeps tens of megabytes.
+void memory_adapt_allocator(void) {
+  enum { SCARCE_BYTES = 288 << 20, THRESHOLD_BYTES = 256 << 10 };
+  if (memory_of_process() >= SCARCE_BYTES) return;
+  (void)mallopt(M_MMAP_THRESHOLD, THRESHOLD_BYTES);
+  (void)mallopt(M_TRIM_THRESHOLD, THRESHOLD_BYTES);
 }

@@ -12,4 +12,7 @@ size_t memory_for_buffer(size_t usual);
 // Returns the size at which a cursor's batch is full.
 size_t memory_for_batch(size_t usual);
 
+// Makes the allocator return freed memory to the system early if memory is scarce. Call it when the process starts.
+void memory_adapt_allocator(void);
+
 #endif

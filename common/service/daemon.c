@@ -17,6 +17,7 @@
 
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/memory_shares.h"
 #include "common/net/loop/steps.h"
 #include "common/net/security/security.h"
 #include "common/net/scripts/workers.h"
@@ -222,6 +223,7 @@ static int run(struct process *p) {
   const char *zones = options_string(o, "timeZoneInfo", NULL);
   if (zones) (void)setenv("TZDIR", zones, 1); // where common/query/zones.c and the C library look
   (void)mallopt(M_ARENA_MAX, 2);              // the pool's threads allocate little: they need no heaps of their own
+  memory_adapt_allocator();
   if (options_has(o, "noscripting") || strcasecmp(options_string(o, "javascriptEnabled", "true"), "true") != 0)
     (void)setenv(SCRIPT_SWITCH, "1", 1);
   p->loop = loop_new();

@@ -9,6 +9,7 @@
 #include "common/base/durability.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
+#include "common/base/memory_shares.h"
 #include "common/base/tunables.h"
 #include "common/store/files/page_cache.h"
 #include "common/store/internal.h"
@@ -50,7 +51,7 @@ void policy_start(struct store *s, size_t cache_bytes) {
   if (!cache_bytes) {
     // The share is small because a cluster on one machine has many members.
     size_t memory = memory_of_process();
-    clean = smaller(CLEAN_CACHE_BYTES, memory / 8);
+    clean = memory_for_buffer(CLEAN_CACHE_BYTES);
     total = memory / 16 > clean ? smaller(memory / 16, MOST_CACHE_BYTES) : clean;
   }
   page_cache_set_limits(clean, total);
