@@ -2,6 +2,7 @@
 # Installs the distribution's packages that the build needs, as root or through sudo. It does nothing if all are installed.
 # It never changes apt's sources or pins: the build fetches a library that the distribution lacks (libraries/libraries.mk).
 #
+#   --check           also the packages for `make check`
 #   --lint            also the packages for `make lint`
 #   --tests           also the packages for `make lint` and `make test`
 #   --cross TRIPLET   also the cross compiler for that target, for example aarch64-linux-gnu
@@ -22,13 +23,14 @@ esac
 lint=(git clang-format clang-tidy shellcheck nodejs libcmocka-dev libmongoc-dev)
 case ${1:-} in
   '') ;;
+  --check) wanted+=(nodejs libcmocka-dev libmongoc-dev xz-utils) ;;
   --lint) wanted+=("${lint[@]}") ;;
   --tests) wanted+=("${lint[@]}" clang libclang-rt-dev sqlite3 chromium openssl python3-pymongo xz-utils) ;;
   --cross)
     [[ $suite != noble ]] || { echo "A cross build needs Debian. Use ARCHITECTURES=$(dpkg --print-architecture)." >&2; exit 1; }
     wanted+=("gcc-${2//_/-}" "g++-${2//_/-}")
     ;;
-  *) sed -n '2,7s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
+  *) sed -n '2,8s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac
 
 missing=()

@@ -9,6 +9,7 @@
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 jobs=$(nproc)
+RAN_NOTHING=77 # the exit code of a suite that has run no test
 suites=(build unit integration chaos simulation simulator oracle docs page packages acceptance applications auth limits steps scenarios
   upgrade conformance fuzz)
 
@@ -76,6 +77,7 @@ suite_conformance() {
     release all && tests/acceptance/conformance.sh "$data" build
   else
     skip "the drivers' conformance data is absent; set CONFORMANCE to its directory"
+    return $RAN_NOTHING
   fi
 }
 suite_fuzz() { make --no-print-directory -s fuzz SECONDS=2; }
@@ -113,7 +115,7 @@ run() {
 (($#)) || set -- "${suites[@]}"
 output=$(mktemp)
 trap 'rm -f "$output"' EXIT
-summary=() failed=0
+summary=() failed=0 not_run=0
 for name; do
   printf '\n== %s (after %d s)\n' "$name" $SECONDS
   begun=$SECONDS
@@ -121,8 +123,12 @@ for name; do
     set -e
     run "$name"
   ) 2>&1 | tee -a "$output"
-  if ((PIPESTATUS[0] == 0)); then result=ok; else result=FAILED failed=$((failed + 1)); fi
-  summary+=("$(printf '%-14s %-6s %4d s' "$name" $result $((SECONDS - begun)))")
+  case ${PIPESTATUS[0]} in
+    0) result=ok ;;
+    "$RAN_NOTHING") result=skipped not_run=$((not_run + 1)) ;;
+    *) result=FAILED failed=$((failed + 1)) ;;
+  esac
+  summary+=("$(printf '%-14s %-7s %4d s' "$name" $result $((SECONDS - begun)))")
   [[ $name != build || $result == ok ]] || break
 done
 
@@ -131,5 +137,5 @@ printf '%s\n' "${summary[@]}"
 # The forms of this script, of cmocka and of Node.js's test runner.
 skipped=$(grep -aE '^SKIPPED: |^\[  SKIPPED \] [a-z]|^ *﹣ ' "$output" | grep -av 'name does not match pattern' | sort -u)
 if [[ -n $skipped ]]; then printf '\nSkipped:\n%s\n' "$skipped"; else printf '\nNothing was skipped.\n'; fi
-echo "suites: $((${#summary[@]} - failed)) passed, $failed failed"
+echo "suites: $((${#summary[@]} - failed - not_run)) passed, $failed failed, $not_run skipped"
 ((failed == 0))

@@ -152,5 +152,6 @@ references: features
 
 # --- a quick selection, for use while editing ---
 .PHONY: check
-check: deps
+check:
+	@deploy/install-packages.sh --check
 	@tests/run-all.sh check
