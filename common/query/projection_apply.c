@@ -64,7 +64,7 @@ static bool apply_value(struct application *x, const struct projection_node *n, 
     doc_append_value(out, key, &kept);
   }
   *result = value_array(out);
-  return true;
+  return budget_check(x->p->budget, x->err);
 }
 
 // --- arrays cut down ---
@@ -182,7 +182,8 @@ static bool apply_document(struct application *x, const struct projection_node *
       return false;
     }
   }
-  return !done || append_rest(x, n, doc, done, out);
+  // Each level of a nested result is copied into the level above, which can take long for a deep and large document.
+  return (!done || append_rest(x, n, doc, done, out)) && budget_check(x->p->budget, x->err);
 }
 
 // --- the positional operator ---
