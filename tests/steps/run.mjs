@@ -105,7 +105,6 @@ async function measure({ entry, daemons }, one, stop) {
   Promise.all(daemons.filter(daemon => daemon.running).map(daemon => send(daemon.port, { ping: 1 }))).then(() => (pinged = true));
   while (!pinged) assert.ok(await sleep(1, used() <= allowed + LIMIT), `a daemon was still busy after ${used()} ms of processor time`);
   const longest = Math.max(0, ...daemons.flatMap(daemon => daemon.takeSlowSteps()).map(step => step.durationMillis));
-  assert.ok(longest < LIMIT, `a step took ${longest} ms`);
   return longest;
 }
 
@@ -119,7 +118,10 @@ async function work(target, list) {
     if (target.loaded) await prepare(target, one);
     for (const stop of stopsOf(count++)) {
       try {
-        const longest = await measure(target, one, stop);
+        let longest = await measure(target, one, stop);
+        // A virtual machine's stolen time can count as processor time, but it does not hit the same case twice.
+        if (longest >= LIMIT && stop !== 'SIGTERM') longest = await measure(target, one, stop);
+        assert.ok(longest < LIMIT, `a step took ${longest} ms`);
         if (longest) slow.push({ title: one.title, longest });
       } catch (error) {
         failures.push(one.title);
