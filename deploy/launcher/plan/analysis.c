@@ -207,6 +207,7 @@ static bool run(struct analysis *x, const char *const *dumps, const char *const 
   for (size_t i = 0; dumps[i]; i++) {
     if (!open_dump(x, dumps[i], err)) return false;
   }
+  queries_resolve_views(x->queries);
   for (size_t i = 0; query_files[i]; i++) progress_expect(&x->progress, query_files[i]);
   for (size_t i = 0; query_files[i]; i++) {
     if (!read_queries(x, query_files[i], err)) return false;

@@ -11,7 +11,7 @@
 enum { MANY_COLLECTIONS = 200, KEPT_CANDIDATES = 24, KEPT_AMONG_MANY = 4, KEPT_EXCLUDED = 8 };
 // Logs often lack inserts, or are dominated by one bulk load, so the share of inserts among the operations is bounded.
 static const double MIN_INSERT_SHARE = 0.2, MAX_INSERT_SHARE = 0.5;
-static const double LARGE_VALUE_SHARE = 0.05;
+static const double LARGE_VALUE_SHARE = 0.05, NOTABLE_COLLATED_SHARE = 0.1;
 static const double UNTARGETED_COST = 0.1; // for the work on the shards other than the busiest
 
 // --- values ---
@@ -136,7 +136,7 @@ static double cost_of_form(const struct study *s, const struct proposal *p) {
   return cost;
 }
 
-static void evaluate(const struct study *s, const struct proposal *p, struct candidate *c) {
+static void evaluate(struct study *s, const struct proposal *p, struct candidate *c) {
   __attribute__((cleanup(arena_cleanup))) struct arena *scratch = arena_new();
   struct key_values values;
   struct judgement j = {.arena = s->arena, .study = s, .proposal = p, .candidate = c};
@@ -157,6 +157,8 @@ static void evaluate(const struct study *s, const struct proposal *p, struct can
   }
   predict_layouts(&j, scratch);
   judge_distribution(&j);
+  bool is_rising = c->problems[PROBLEM_MONOTONIC_KEY] && c->largest_value_share < 0.5;
+  if (p->key.n == 1 && (is_rising || c->problems[PROBLEM_LOW_CARDINALITY])) s->weak_fields |= p->field_set;
   c->cost = cost_of_layouts(s, c) + cost_of_form(s, p) + j.penalty;
 }
 
@@ -210,8 +212,6 @@ static void evaluate_all(struct study *s, struct collection_plan *c) {
         c->excluded = arena_grow(s->arena, c->excluded, c->n_excluded, &excluded_cap, sizeof x);
         c->excluded[c->n_excluded++] = x;
       }
-      bool is_rising = x.problems[PROBLEM_MONOTONIC_KEY] && x.largest_value_share < 0.5;
-      if (p->key.n == 1 && (is_rising || x.problems[PROBLEM_LOW_CARDINALITY])) s->weak_fields |= p->field_set;
       propose_remedies(s, i, &x);
     }
   }
@@ -255,9 +255,17 @@ static struct candidate *keep_candidates(struct plan *plan, struct candidate *al
   return kept ? arena_memdup(plan->arena, all, kept * sizeof *all) : NULL;
 }
 
+static bool has_many_collated_queries(const struct collection_queries *q) {
+  int64_t collated = 0;
+  for (size_t i = 0; i < q->n_shapes; i++) collated += q->shapes[i]->is_collated ? q->shapes[i]->count : 0;
+  return (double)collated >= NOTABLE_COLLATED_SHARE * (double)q->count;
+}
+
 void study_finish(struct study *s, struct plan *plan, size_t n_collections) {
   struct collection_plan c = {.ns = arena_strdup(plan->arena, s->ns),
                               .has_data = s->has_data,
+                              .has_indexes = !bson_empty(s->indexes),
+                              .has_collated_queries = s->queries && has_many_collated_queries(s->queries),
                               .documents = s->sample.documents,
                               .bytes = s->sample.bytes,
                               .queries = s->queries ? s->queries->count : 0,

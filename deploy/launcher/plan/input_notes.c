@@ -116,6 +116,7 @@ static void note_unused_rules(struct plan *p) {
 void note_missing_evidence(struct plan *p) {
   const struct plan_settings *s = &p->settings;
   struct names no_data = {0}, no_queries = {0}, few_queries = {0}, coarse = {0}, enlarged = {0}, shown_enlarged = {0};
+  struct names no_indexes = {0}, collated = {0};
   struct arena *a = p->arena;
   size_t most_shards = 0;
   for (size_t i = 0; i < s->n_layouts; i++) most_shards = BSON_MAX(most_shards, s->shards[i]);
@@ -123,6 +124,8 @@ void note_missing_evidence(struct plan *p) {
        c++) {
     double chunks = (double)c->bytes * s->growth / (double)s->chunk_bytes;
     add_name(&no_data, !c->has_data, c);
+    add_name(&no_indexes, c->has_data && !c->has_indexes && is_worth_comparing(c), c);
+    add_name(&collated, c->has_collated_queries && is_worth_comparing(c), c);
     add_name(&no_queries, !c->queries && (c->should_shard || !p->n_sources), c);
     add_name(&few_queries, c->should_shard && c->queries && c->queries < FEW_QUERIES, c);
     add_name(&coarse, c->should_shard && c->has_data && chunks < (double)(CHUNKS_FOR_AN_EVEN_SHARD * most_shards), c);
@@ -135,6 +138,16 @@ void note_missing_evidence(struct plan *p) {
               "The input has no documents of %s, so size, skew, arrays and unique indexes could not be judged. Run "
               "mongodump, and pass its output with --dump.",
               names_text(a, &no_data));
+  if (no_indexes.n)
+    plan_note(p,
+              "The input has no index definitions of %s, so unique indexes could not be judged. MongoDB rejects a key "
+              "that is not a prefix of each unique index. The output of mongodump has the definitions.",
+              names_text(a, &no_indexes));
+  if (collated.n)
+    plan_note(p,
+              "Queries on %s use a collation, so no key can target them by a string. A query can avoid that with "
+              "the collation {locale: \"simple\"}.",
+              names_text(a, &collated));
   if (no_queries.n)
     plan_note(p,
               "The input has no queries on %s, so targeting could not be judged. Pass a log that was written with "

@@ -9,6 +9,7 @@
 #include "common/bson/hash.h"
 
 enum { TRUSTED_ROWS = 8 }; // with fewer sampled documents, the sample says little about the size of a value
+enum { COMPARED_ROWS = 64 };
 enum { MIN_PERIOD_INSERTS = 50, MAX_PERIODS = 40 }; // shorter periods change the shard often enough
 static const double RECENT_TIME = 0.9, EARLY_TIME = 0.5;
 
@@ -61,6 +62,23 @@ static int by_key_and_age(const void *left, const void *right, void *bytes) {
   return order ? order : (a->document > b->document) - (a->document < b->document);
 }
 
+static uint64_t sketch_hash(const struct key_values *values, const uint8_t *row) {
+  struct extraction e;
+  row_hashes(row, &e);
+  return fields_hash(&e, values->proposal->field_set);
+}
+
+// A hashed key drops the fraction of a number, but the sketches do not.
+static bool has_different_values(const struct key_values *values, const struct sorted_key *keys, size_t n) {
+  const struct sampled_document *documents = values->study->documents;
+  if (values->proposal->key.hashed < 0 || n < 2) return false;
+  uint64_t first = sketch_hash(values, documents[keys[0].document].row);
+  for (size_t i = 1; i < n; i += 1 + n / COMPARED_ROWS) {
+    if (sketch_hash(values, documents[keys[i].document].row) != first) return true;
+  }
+  return false;
+}
+
 // Adds the documents of one value, which are in the order of insertion. Returns the number of its recent documents.
 static double add_value(struct key_values *out, const struct sorted_key *keys, size_t n, struct key encoded,
                         struct correlation *order) {
@@ -78,6 +96,7 @@ static double add_value(struct key_values *out, const struct sorted_key *keys, s
     v->inserts += d->is_newest;
     if (d->time >= RECENT_TIME) recent += d->documents;
   }
+  v->is_merged = has_different_values(out, keys, n);
   v->is_period = 4 * (size_t)(v->latest - keys[0].document) < 5 * n;
   v->grows = recent > 0 && oldest->time < EARLY_TIME;
   return oldest->time < RECENT_TIME ? recent : 0;
@@ -125,10 +144,16 @@ static bool is_unique(const struct study *s, const struct proposal *p) {
 }
 
 // If the sample has every value several times, its own count is more accurate than the sketch.
-static int64_t estimate_distinct(const struct key_values *values, const struct sketch *sketch) {
+// If the hash merges values, the sketch counts too many. The values that were sampled once then bound the unseen ones.
+static int64_t estimate_distinct(const struct key_values *values, const struct sketch *sketch, bool merges) {
   double seen = (double)values->n, estimate = sketch ? sketch_distinct(sketch) : seen;
+  double unseen = 0;
   bool has_singletons = false;
-  for (size_t i = 0; i < values->n; i++) has_singletons |= values->all[i].rows <= 1;
+  for (const struct key_value *v = values->all; v < values->all + values->n; v++) {
+    has_singletons |= v->rows <= 1;
+    if (v->rows == 1) unseen += v->documents - 1;
+  }
+  if (merges) estimate = fmin(estimate, seen + unseen);
   if (!has_singletons && estimate < 1.02 * seen) return (int64_t)values->n;
   return llround(fmin(fmax(estimate, seen), (double)values->study->sample.documents));
 }
@@ -136,16 +161,16 @@ static int64_t estimate_distinct(const struct key_values *values, const struct s
 static void estimate_sizes(struct key_values *values) {
   const struct sample *sample = &values->study->sample;
   const struct sketch *sketch = sample_sketch(sample, values->proposal->field_set);
-  bool is_exact = sample->threshold == 0, unique = is_unique(values->study, values->proposal);
-  values->distinct = is_exact ? (int64_t)values->n : unique ? sample->documents : estimate_distinct(values, sketch);
+  bool merges = false;
+  for (size_t i = 0; i < values->n; i++) merges |= values->all[i].is_merged;
+  bool is_exact = sample->threshold == 0, unique = !merges && is_unique(values->study, values->proposal);
+  values->distinct = is_exact ? (int64_t)values->n
+                     : unique ? sample->documents
+                              : estimate_distinct(values, sketch, merges);
   double average = (double)sample->documents / (double)values->distinct;
   for (struct key_value *v = values->all; v < values->all + values->n; v++) {
     struct sketched_value counted = {0};
-    struct extraction e;
-    if (sketch && !unique && v->rows > 1) {
-      row_hashes(v->row, &e);
-      counted = sketch_find(sketch, fields_hash(&e, values->proposal->field_set));
-    }
+    if (sketch && !unique && v->rows > 1 && !v->is_merged) counted = sketch_find(sketch, sketch_hash(values, v->row));
     if (counted.is_reliable && v->rows >= TRUSTED_ROWS) {
       v->documents = (double)counted.documents;
       v->bytes = (double)counted.bytes;

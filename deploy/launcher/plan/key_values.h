@@ -14,6 +14,7 @@ struct key_value {
   uint32_t latest;                 // the position of its last document in the sample
   bool is_new;                     // only the newest documents have it
   bool is_period;                  // hardly any other value was inserted between its documents, as with a day
+  bool is_merged;                  // it stands for several values with one hash, such as 1.2 and 1.7
   bool grows;                      // it becomes larger as the collection grows
 };
 

@@ -68,6 +68,8 @@ struct collection_plan {
   const char *ns;
   bool has_data, should_shard;
   bool has_requested_key, is_capped;
+  bool has_indexes; // the input defines them, which an export does not
+  bool has_collated_queries;
   bool is_enlarged; // it is too small to be balanced, so the layouts show how a larger one would be distributed
   int64_t documents, bytes, queries;
   const char *reason;           // for the advice and the ranking

@@ -13,7 +13,7 @@
 #include "deploy/launcher/text.h"
 
 enum { MIN_VALUES_FOR_A_SHARD = 4, MIN_JUDGED_QUERIES = 20 };
-static const double HOT_EXCESS = 0.2, MIN_MISSING_SHARE = 0.01;
+static const double HOT_EXCESS = 0.2, HOT_INSERTS_PENALTY = 0.02, MIN_MISSING_SHARE = 0.01;
 
 const char *problem_name(enum problem_kind kind) {
   static const char *const names[PROBLEM_KINDS] = {"array-key",     "unique-index-conflict", "jumbo-value",
@@ -146,7 +146,11 @@ static void judge_load(struct judgement *j, const struct layout *l) {
   bool has_documents = s->sample.documents >= ENOUGH_SAMPLES;
   enum measure hot = MEASURES;
   if (has_documents && !problems[PROBLEM_JUMBO_VALUE] && is_hot(j, l, MEASURE_DATA)) hot = MEASURE_DATA;
-  if (has_documents && !problems[PROBLEM_MONOTONIC_KEY] && is_hot(j, l, MEASURE_INSERTS)) hot = MEASURE_INSERTS;
+  if (has_documents && !problems[PROBLEM_MONOTONIC_KEY] && is_hot(j, l, MEASURE_INSERTS)) {
+    hot = MEASURE_INSERTS;
+    // The load does not show these inserts if another shard has more queries.
+    j->penalty += HOT_INSERTS_PENALTY / (double)s->settings->n_layouts;
+  }
   if (s->queries && s->queries->count >= MIN_JUDGED_QUERIES && is_hot(j, l, MEASURE_QUERIES)) hot = MEASURE_QUERIES;
   if (hot != MEASURES)
     note(j, PROBLEM_HOT_SHARD, 0, "One of %zu shards gets %s of the %s.", l->shards,

@@ -128,6 +128,13 @@ static bool is_gzip(struct input *s) {
   return input_peek(s, 3, &data) >= 3 && !memcmp(data, "\x1f\x8b\x08", 3) && !input_has_document(s);
 }
 
+// Even empty data has a gzip header, so such a file has been truncated.
+static bool is_empty_gzip_file(struct input *s) {
+  const char *extension = strrchr(s->name, '.');
+  const uint8_t *data;
+  return !s->compressed && extension && !strcasecmp(extension, ".gz") && !input_peek(s, 1, &data);
+}
+
 struct input *input_open(const char *path, struct progress *progress, struct error *err) {
   bool is_stdin = !strcmp(path, "-");
   int fd = is_stdin ? dup(STDIN_FILENO) : open(path, O_RDONLY | O_CLOEXEC);
@@ -139,7 +146,7 @@ struct input *input_open(const char *path, struct progress *progress, struct err
   struct input *s = object_new(sizeof *s);
   *s = (struct input){
       .name = is_stdin ? "standard input" : path, .fill = fill_from_file, .fd = fd, .progress = progress};
-  for (int layers = 0; layers < MAX_GZIP_LAYERS && is_gzip(s); layers++) {
+  for (int layers = 0; layers < MAX_GZIP_LAYERS && (is_gzip(s) || is_empty_gzip_file(s)); layers++) {
     add_decoder(s, fill_from_gzip);
     s->compressed = true;
     s->zlib = object_new(sizeof *s->zlib);

@@ -11,6 +11,7 @@
 #include "common/bson/structure.h"
 
 enum { HIDDEN_DOLLAR = 0x7f }; // replaces the dollar sign of an operator while libbson parses the text
+enum { INT64_DIGITS = 19 };
 
 struct text {
   const char *at;
@@ -101,12 +102,25 @@ static const char *add_string(struct buf *out, const char *at, struct text *last
   return end;
 }
 
+// JavaScript prints a double below 1e21 as an integer. If that exceeds 64 bits, libbson rejects it or drops bits.
+static const char *add_number(struct buf *out, const char *at) {
+  size_t digits = 0, len;
+  while (isdigit((unsigned char)at[digits])) digits++;
+  len = digits + strspn(at + digits, ".eE+-0123456789");
+  buf_add(out, at, len);
+  if (len == digits && digits >= INT64_DIGITS && strtoull(at, NULL, 10) > (uint64_t)INT64_MAX + 1)
+    buf_add(out, ".0", 2);
+  return at + len;
+}
+
 static bool adjust(struct buf *out, const char *at) {
   struct text last = {"", 0};
   bool in_legacy_binary = false;
   while (at && *at) {
     if (*at == '"')
       at = add_string(out, at, &last, &in_legacy_binary);
+    else if (isdigit((unsigned char)*at))
+      at = add_number(out, at);
     else if (*at == '/')
       at = add_regex_literal(out, at);
     else if (strchr("BINOTU", *at) && strncmp(at, "NaN", 3) != 0 && strncmp(at, "Inf", 3) != 0)

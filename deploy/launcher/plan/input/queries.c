@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "common/workload/shape.h"
 #include "deploy/launcher/plan/hash.h"
@@ -14,6 +15,7 @@ enum {
   MAX_EXAMPLE_BYTES = 64 << 10, // a larger filter is classified by its shape
   RECORD_OVERHEAD = 512,        // an estimate of the bytes of a record and its entry in a map
   EXAMPLE_OVERHEAD = 32,
+  MAX_VIEW_DEPTH = 20, // MongoDB's limit
 };
 
 static void free_queries(void *queries) {
@@ -53,6 +55,39 @@ void queries_declare(struct queries *q, const char *db, const char *ns, const bs
   BSON_APPEND_UTF8(view, "ns", arena_printf(a, "%s.%s", db, base));
   doc_append_array(view, "pipeline", part_at(a, options, "pipeline"));
   (void)map_puts(q->views, ns, view);
+}
+
+struct view_resolution {
+  const struct queries *queries;
+  struct map *resolved;
+};
+
+static bool resolve_view(void *ctx, const void *ns, size_t len, void *view) {
+  const struct view_resolution *r = ctx;
+  struct arena *a = r->queries->arena;
+  const bson_t *chain[MAX_VIEW_DEPTH] = {view};
+  size_t n = 1;
+  while (n < MAX_VIEW_DEPTH && (chain[n] = map_gets(r->queries->views, doc_str(chain[n - 1], "ns", "")))) n++;
+  bson_t *resolved = arena_bson(a), stage;
+  struct bson_array stages = {.bson = arena_bson(a)};
+  BSON_APPEND_UTF8(resolved, "ns", doc_str(chain[n - 1], "ns", ""));
+  while (n--) {
+    bson_iter_t it;
+    for (bson_iter_init(&it, part_at(a, chain[n], "pipeline")); bson_iter_next(&it);) {
+      iter_doc(&stage, &it);
+      bson_array_add(&stages, &stage);
+    }
+  }
+  doc_append_array(resolved, "pipeline", stages.bson);
+  (void)map_put(r->resolved, ns, len, resolved);
+  return true;
+}
+
+void queries_resolve_views(struct queries *q) {
+  struct view_resolution r = {q, map_new()};
+  map_each(q->views, resolve_view, &r);
+  map_free(q->views, NULL);
+  q->views = r.resolved;
 }
 
 struct collection_queries *queries_find(const struct queries *q, const char *ns) {

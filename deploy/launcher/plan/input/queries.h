@@ -40,6 +40,8 @@ struct queries {
 struct queries *queries_new(struct arena *a); // The arena owns the result.
 // Registers the options of a collection or view, so that its queries get its collation or its pipeline.
 void queries_declare(struct queries *q, const char *db, const char *ns, const bson_t *options);
+// Makes each view that is defined on another view refer to the collection. Call it after the last declaration.
+void queries_resolve_views(struct queries *q);
 struct collection_queries *queries_find(const struct queries *q, const char *ns); // Returns NULL if there are none.
 
 // These functions return false if the limit on the memory for shapes is reached.
