@@ -1,5 +1,6 @@
 #include "mongos/chaos/first_commits.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "mongos/testing/testing.h"
@@ -10,7 +11,7 @@ enum { MAX_SHAPES = 10000 };
 
 void first_commits_clear(struct first_commits *all) {
   map_free(all->shapes, NULL);
-  map_free(all->retrying, NULL);
+  map_free(all->retrying, free);
   *all = (struct first_commits){0};
 }
 
@@ -20,10 +21,16 @@ static bool is_due(struct first_commits *all, const struct request *r) {
     return false;
   if (!all->shapes) *all = (struct first_commits){map_new(), map_new()};
   // A retry that has lost a write has a new shape, and it must commit to show that.
-  if (map_remove(all->retrying, r->lsid, sizeof r->lsid)) return false;
+  // A retry without statements never arrives, so the session's next commit may belong to another transaction.
+  int64_t *failed = map_remove(all->retrying, r->lsid, sizeof r->lsid);
+  bool is_retry = failed && *failed == r->txn_number - 1;
+  free(failed);
+  if (is_retry) return false;
   uint64_t shape = testing_transaction_shape(r);
   if (!shape || map_count(all->shapes) == MAX_SHAPES || map_put(all->shapes, &shape, sizeof shape, all)) return false;
-  (void)map_put(all->retrying, r->lsid, sizeof r->lsid, all);
+  int64_t *number = object_new(sizeof *number);
+  *number = r->txn_number;
+  (void)map_put(all->retrying, r->lsid, sizeof r->lsid, number);
   return true;
 }
 

@@ -8,7 +8,7 @@
 
 struct first_commits {  // all zero: none
   struct map *shapes;   // the set of shapes that have failed once
-  struct map *retrying; // the set of sessions whose next commit must succeed
+  struct map *retrying; // session id -> int64_t *, the number of its transaction that was aborted last
 };
 
 // Forgets and frees everything.

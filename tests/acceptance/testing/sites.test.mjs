@@ -110,7 +110,7 @@ test('mistakes in transactions are told from correct code', async () => {
   assert.equal(code, 0, output);
   const marked = (kind, fields, mark) => `${kind} ${fields} ${lineOf('bank.mjs', `// ${mark}`)}`;
   assert.deepEqual(findings, [marked('outside-transaction', '', 'forgotten'), marked('parallel-in-transaction', 'second', 'parallel'),
-    marked('retry-differs', 'alone', 'lost alone'), marked('retry-differs', 'same', 'lost')]);
+    marked('retry-differs', 'alone', 'lost alone'), marked('retry-differs', 'first', 'lost next'), marked('retry-differs', 'same', 'lost')]);
 });
 
 test('each server that a suite starts is a separate cluster, and all are in the report', async () => {

@@ -20,6 +20,9 @@ await transaction(async (options, attempt) => {
 await transaction(async (options, attempt) => {
   if (attempt === 1) await accounts.updateOne({ alone: 1 }, increment, options); // lost alone
 });
+await transaction(async (options, attempt) => {
+  if (attempt === 1) await accounts.updateOne({ first: 1 }, increment, options); // lost next
+});
 await transaction(async options => {
   await accounts.findOne({ first: 1 }, options);
   await log.insertOne({}); // forgotten

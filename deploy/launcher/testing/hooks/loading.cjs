@@ -1,21 +1,44 @@
 // Observes the modules that Node.js, Jest and Vitest compile. Their loaders share nothing but the module `vm`.
 'use strict';
+const { readFileSync } = require('node:fs');
 const Module = require('node:module');
 const vm = require('node:vm');
 
-const DEPENDENCIES = '/node_modules/';
+const PACKAGE_FILE = /^(.*\/node_modules\/(?:@[^/]+\/)?[^/]+)\/(.*)$/;
 
 /** @type {Map<string, (exports: any) => void>} */
 const observers = new Map();
+/** @type {Set<string>} the paths of those files in their packages */
+const observedPaths = new Set();
 /** @type {Map<string, {code: string, lineOffset: number}>} the code that runs under the name of a file, after any transformation */
 const compiled = new Map();
 
+/** @type {Map<string, string>} */
+const packageNames = new Map();
+
+/**
+ * Returns the name of the package that contains a file, or '' for any other file. A package may be installed under an alias.
+ * @param {string} file
+ */
+function packageOf(file) {
+  const folder = PACKAGE_FILE.exec(file)?.[1] ?? '';
+  try {
+    if (folder && !packageNames.has(folder)) packageNames.set(folder, JSON.parse(readFileSync(`${folder}/package.json`, 'utf8')).name);
+  } catch {
+    packageNames.set(folder, '');
+  }
+  return packageNames.get(folder) ?? '';
+}
+
 /**
  * Calls a function with the exports of a package's file, each time that the file has been evaluated.
- * @param {Record<string, (exports: any) => void>} files by their paths below node_modules
+ * @param {Record<string, (exports: any) => void>} files by the package's name and the path in it
  */
 function onLoad(files) {
-  for (const [file, observer] of Object.entries(files)) observers.set(file, observer);
+  for (const [file, observer] of Object.entries(files)) {
+    observers.set(file, observer);
+    observedPaths.add(file.slice(file.indexOf('/') + 1));
+  }
 }
 
 /**
@@ -26,10 +49,9 @@ function onLoad(files) {
 function noteCode(code, options) {
   const file = typeof options === 'string' ? options : options?.filename;
   if (typeof file !== 'string' || typeof code !== 'string') return undefined;
-  const start = file.lastIndexOf(DEPENDENCIES);
-  if (start >= 0) return observers.get(file.slice(start + DEPENDENCIES.length));
-  compiled.set(file, { code, lineOffset: options.lineOffset ?? 0 });
-  return undefined;
+  const inPackage = PACKAGE_FILE.exec(file)?.[2];
+  if (inPackage === undefined) compiled.set(file, { code, lineOffset: options.lineOffset ?? 0 });
+  return inPackage && observedPaths.has(inPackage) ? observers.get(`${packageOf(file)}/${inPackage}`) : undefined;
 }
 
 /**
@@ -91,4 +113,4 @@ vm.Script = new Proxy(vm.Script, {
 
 Module.syncBuiltinESMExports();
 
-module.exports = { compiled, onLoad };
+module.exports = { compiled, onLoad, packageOf };

@@ -5,8 +5,8 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 const fs = require('node:fs');
 const net = require('node:net');
 const path = require('node:path');
-const { onLoad } = require('./loading.cjs');
-const { locate } = require('./positions.cjs');
+const { onLoad, packageOf } = require('./loading.cjs');
+const { locate, memoized } = require('./positions.cjs');
 
 /** @typedef {import('./positions.cjs').Position} Position */
 /** @typedef {(...args: any[]) => any} Method */
@@ -22,7 +22,7 @@ const { locate } = require('./positions.cjs');
 const OP_COMPRESSED = 2012, OP_MSG = 2013, HEADER_BYTES = 16;
 const IN_CALLBACK = 1, CONCURRENT = 2; // the flags of a line; see mongos/testing/sites.h
 const NEAR_FRAMES = 3, ALL_FRAMES = 80;
-const DRIVER_FILE = /^node:|[\\/]node_modules[\\/](mongodb|mongoose|mquery|kareem)[\\/]/;
+const DRIVER_PACKAGES = ['mongodb', 'mongoose', 'mquery', 'kareem'];
 
 /** @type {AsyncLocalStorage<Call | undefined>} */
 const current = new AsyncLocalStorage();
@@ -55,6 +55,7 @@ function callersOf(callee, limit) {
   }
 }
 
+const isDriverOrRuntime = memoized(file => file.startsWith('node:') || DRIVER_PACKAGES.includes(packageOf(file)));
 /** @param {NodeJS.CallSite} frame */
 const isOwn = frame => frame.getFileName() === __filename;
 /** @param {NodeJS.CallSite} frame */
@@ -73,7 +74,7 @@ function findCall(wrapper, name, limit = transacting.size ? ALL_FRAMES : NEAR_FR
   let outer = current.getStore();
   for (const [i, frame] of frames.entries()) {
     if (outer && (frame.isAsync() || isOwn(frame))) break;
-    if (isOwn(frame) || DRIVER_FILE.test(frame.getFileName() ?? 'node:')) continue;
+    if (isOwn(frame) || isDriverOrRuntime(frame.getFileName() ?? 'node:')) continue;
     const site = locate(frame, i === 0 && !frame.isAsync() ? name : '');
     if (site) return { site, inCallback: frames.some(isTransactionCallback) };
     outer = undefined; // another library has made the call, and it may have the context of an unrelated one

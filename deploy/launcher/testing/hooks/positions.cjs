@@ -118,4 +118,4 @@ function locate(frame, method) {
   return position;
 }
 
-module.exports = { locate };
+module.exports = { locate, memoized };
