@@ -32,6 +32,8 @@ const creators = new WeakMap();
 const lastSent = new WeakMap();
 /** @type {Set<any>} the sessions whose transaction callbacks are running */
 const transacting = new Set();
+/** @type {Call | undefined} the call of the driver that is on the stack; its own calls need no look at the stack */
+let driverCall;
 let messages = 0, driverIsWrapped = false, poolLosesContext = false;
 
 // --- stacks ---
@@ -69,7 +71,7 @@ const isTransactionCallback = frame => isOwn(frame) && /^(run|await)Callback$/.t
  * @param {number} limit
  * @returns {Call}
  */
-function findCall(wrapper, name, limit = transacting.size ? ALL_FRAMES : NEAR_FRAMES) {
+function findCall(wrapper, name, limit) {
   const frames = callersOf(wrapper, limit);
   let outer = current.getStore();
   for (const [i, frame] of frames.entries()) {
@@ -137,15 +139,21 @@ function track(object, names, { lazy = false, driver = false } = {}) {
       /** @type {Call | undefined} */
       let call;
       try {
-        const creator = creators.get(this);
-        call = creator ? { ...creator } : findCall(tracked, name);
+        const outer = current.getStore(), known = creators.get(this) ?? (outer === driverCall ? outer : undefined);
+        call = known ? { ...known } : findCall(tracked, name, transacting.size ? ALL_FRAMES : outer ? NEAR_FRAMES : 1);
         if (driver) describeDriverCall(call, this, args);
         // A callback continues its caller. In Mongoose, a function argument can also be a $where condition or a model.
-        if (driver) bindCallback(args, current.getStore());
+        if (driver) bindCallback(args, outer);
       } catch { /* The command then has no site. */ }
-      const result = current.run(call, Reflect.apply, original, this, args);
-      if (lazy && call && typeof result === 'object' && result && !creators.has(result)) creators.set(result, call);
-      return result;
+      const before = driverCall;
+      try {
+        driverCall = driver ? call : undefined;
+        const result = current.run(call, Reflect.apply, original, this, args);
+        if (lazy && call && typeof result === 'object' && result && !creators.has(result)) creators.set(result, call);
+        return result;
+      } finally {
+        driverCall = before;
+      }
     });
   }
 }
