@@ -316,6 +316,7 @@ bool chaos_finish(struct request *r, bson_t *reply, const struct error *err) {
 
 void chaos_note_retry(struct router *rt, const uint8_t lsid[16]) {
   aborted_forget(&rt->chaos->aborted, lsid);
+  first_commits_note_retry(&rt->chaos->first_commits, lsid);
 }
 
 // --- the report ---

@@ -15,6 +15,10 @@ void first_commits_clear(struct first_commits *all) {
   *all = (struct first_commits){0};
 }
 
+void first_commits_note_retry(struct first_commits *all, const uint8_t lsid[16]) {
+  if (all->retrying) free(map_remove(all->retrying, lsid, 16));
+}
+
 static bool is_due(struct first_commits *all, const struct request *r) {
   if (strcmp(r->command->name, "commitTransaction") != 0 || !r->transaction ||
       r->transaction->state != TRANSACTION_OPEN)

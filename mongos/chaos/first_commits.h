@@ -11,6 +11,8 @@ struct first_commits {  // all zero: none
   struct map *retrying; // session id -> int64_t *, the number of its transaction that was aborted last
 };
 
+// Notes that the retry of a session has ended without a commit, so that its next transaction may be aborted again.
+void first_commits_note_retry(struct first_commits *all, const uint8_t lsid[16]);
 // Forgets and frees everything.
 void first_commits_clear(struct first_commits *all);
 // Aborts the request's transaction if the request is the first commit of its shape. Returns true in that case, and sets
