@@ -23,7 +23,18 @@ static bool state_allows(struct node *n, const struct request *r, struct error *
   unsigned flags = r->command->flags;
   if (!(flags & (CMD_READ | CMD_WRITE)) || (flags & CMD_ANY_STATE)) return true;
   if (r->db && !strcmp(r->db, "local")) return true; // this member's own: who writes to the set's finds out later
+  if (!repl_config(n->repl) && repl_in_office(n->repl) && r->conn) // a former standalone server before replSetInitiate
+    return flags & CMD_WRITE ? error_set(err, ERR_NotWritablePrimary, "not primary")
+                             : error_set(err, ERR_NotPrimaryOrSecondary, "node is not in primary or recovering state");
   if (repl_is_primary(n->repl)) return true;
+  if (n->own->standalone && !repl_in_office(n->repl))
+    return !(flags & CMD_WRITE) ||
+           error_set(
+               err, ERR_IllegalOperation,
+               "This server is read-only, because its data belongs to the replica set %s, which has other members. "
+               "To write, start it with --replSet. To separate it from the set, then force a configuration that "
+               "has only this member",
+               repl_set_name(n->repl));
   if (system_profile_is(r->ns)) return true; // its own, too
   if (repl_in_office(n->repl) && ((flags & CMD_WRITE) || r->read_mode == READ_PRIMARY))
     return repl_barrier(r->op, n->repl, err);
@@ -50,7 +61,7 @@ bool node_admit(void *daemon, struct request *r, struct error *err) {
   if (command_counter(r->command) == COUNTER_COMMAND) n->own->ops.command++;
   rw_defaults_apply(n, r);
   if (r->has_lsid && !logical_sessions_use(n->sessions, r, r->lsid, err)) return false;
-  if (n->own->standalone && !strncmp(r->command->name, "replSet", 7))
+  if (n->own->standalone && (!strncmp(r->command->name, "replSet", 7) || !strncmp(r->command->name, "_raft", 5)))
     return error_set(err, ERR_NoReplicationEnabled, "not running with --replSet");
   return fail_command_before(r, err) && maintenance_admit(r, err) && state_allows(n, r, err) &&
          transaction_enter(r, err);

@@ -11,6 +11,9 @@
 #include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/isolation.h"
+#include "common/repl/members/addresses.h"
+#include "common/repl/members/standalone.h"
 #include "common/service/logical_sessions.h"
 #include "common/service/process_commands.h"
 #include "common/service/profiling/profile.h"
@@ -211,14 +214,16 @@ static void make_private(struct node *n, const struct node_options *o) {
   n->sessions = logical_sessions_new(&n->parameters);
 }
 
-// A standalone is the only member of a set that nobody hears of. Clients may write to it as soon as it listens.
-static bool stand_alone(struct operation *op, struct node *n, struct error *err) {
-  n->own->standalone = true;
-  if (!repl_config(n->repl) && !repl_initiate(op, n->repl, NULL, err)) return false;
-  while (!repl_is_primary(n->repl)) {
-    if (!op_sleep(op, 1, err)) return false;
-  }
-  return true;
+// Prepares the member for its first client. Clients may write to a standalone server as soon as it listens.
+static bool take_role(struct operation *op, struct node *n, const struct options *o, struct error *err) {
+  const char *set = repl_set_name(n->repl);
+  n->own->standalone = node_is_standalone(o);
+  if (n->own->standalone) return standalone_start(op, n->repl, err);
+  if (strcmp(set, node_set_name(o)) != 0)
+    return error_set(err, ERR_InvalidReplicaSetConfig,
+                     "%s belongs to a member of the replica set \"%s\": start it with --replSet %s", n->own->dbpath,
+                     set, set);
+  return addresses_check(op, n->repl, n->host_port, err);
 }
 
 bool node_start(struct operation *op, struct node *n, struct loop *l, const struct node_options *o, struct error *err) {
@@ -229,6 +234,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   make_private(n, o);
   if (!node_options_check(n->program, o->options, err)) return false;
   parameters_add_bool(&n->parameters, "syncFiles", &sync_files, false);
+  parameters_add_bool(&n->parameters, "skipShardingConfigurationChecks", &replica_sets_isolated, false);
   parameters_add_cursor_timeout(&n->parameters, &n->cursor_timeout_ms);
   parameters_add_slow_step(&n->parameters);
   fail_points_init(&n->parameters, !strcmp(o->program, "configsvr") ? ON_CONFIG : ON_SHARD);
@@ -249,7 +255,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
                      COMPUTE_MAX_THREADS, true);
   n->host_port = node_host_port(n->own->arena, n->program, o->options);
   if (!parameters_from_options(&n->parameters, o->options, err) || !open_data(op, n, o, err)) return false;
-  if (node_is_standalone(o->options) && !stand_alone(op, n, err)) return false;
+  if (!take_role(op, n, o->options, err)) return false;
   n->dispatcher = make_dispatcher(n, o);
   where_use_stored_functions(n);
   struct server_options listen = {.port = node_port(n->program, o->options), .what = n->program};

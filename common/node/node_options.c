@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/repl/members/standalone.h"
 #include "common/service/options/option_effects.h"
 
 enum { DEFAULT_PORT_SHARD = 27018, DEFAULT_PORT_CONFIG = 27019, MAX_LISTED = 64 };
@@ -20,7 +21,7 @@ bool node_is_standalone(const struct options *o) {
 }
 
 const char *node_set_name(const struct options *o) {
-  return options_string(o, "replSet", "standalone");
+  return options_string(o, "replSet", STANDALONE_SET);
 }
 
 bool node_options_check(const char *program, const struct options *o, struct error *err) {

@@ -9,7 +9,9 @@
 #include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/members/initial_sync.h"
+#include "common/repl/members/standalone.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 #include "common/store/files/pairing.h"
@@ -66,8 +68,19 @@ static void opening_free(struct opening *o) {
   bson_destroy(o->log_size);
 }
 
+static const char *stored_set(const struct opening *o) {
+  return o->identity ? doc_str(o->identity, "set", "") : "";
+}
+
+// Returns true if a standalone server's data is opened with --replSet.
+static bool awaits_initiation(const struct opening *o, const char *set_name) {
+  return !strcmp(stored_set(o), STANDALONE_SET) && strcmp(set_name, STANDALONE_SET) != 0 &&
+         consensus_lone_voter(&o->found.state, (uint64_t)doc_i64(o->identity, "id", 0));
+}
+
 static bool check_identity(const struct opening *o, const struct repl_options *options, struct error *err) {
-  const char *set = o->identity ? doc_str(o->identity, "set", "") : "";
+  const char *set = stored_set(o);
+  if (!strcmp(options->set_name, STANDALONE_SET) || awaits_initiation(o, options->set_name)) return true;
   if (*set && strcmp(set, options->set_name) != 0)
     return error_set(err, ERR_InvalidReplicaSetConfig,
                      "%s belongs to a member of the replica set \"%s\", not \"%s\": start it with --replSet %s, or use "
@@ -104,6 +117,12 @@ static void take_identity(struct repl *r, const struct opening *o) {
     r->instance = (uint64_t)doc_i64(o->identity, "instance", 0);
     r->id = (uint64_t)doc_i64(o->identity, "id", 0);
     const char *self = doc_str(o->identity, "self", NULL);
+    if (awaits_initiation(o, r->set_name)) return;
+    if (*stored_set(o) && strcmp(stored_set(o), r->set_name) != 0) { // a member is opened without --replSet
+      free(r->set_name);
+      r->set_name = copy(stored_set(o));
+      r->remotes = NULL;
+    }
     if (self && r->id) {
       free(r->self);
       r->self = copy(self);
@@ -185,6 +204,7 @@ bool repl_join(struct operation *op, struct repl *r, const struct consensus_stat
     consensus_free(c);
     return false;
   }
+  addresses_follow(r);
   r->forced.asking = r->remotes && !r->election.founder && config_members(r->config) > 1;
   roles_set_state(r, MEMBER_STARTUP2);
   pacing_start(r);
@@ -229,7 +249,7 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
   r->retention.kept_bytes = opening.log_size ? (uint64_t)doc_i64(opening.log_size, "bytes", 0) : 0;
   bool member = r->id != 0, ok = true;
   if (member) {
-    take_config(r, config_load(r, op->arena), &opening);
+    if (!awaits_initiation(&opening, r->set_name)) take_config(r, config_load(r, op->arena), &opening);
     take_position(r, &opening);
     continue_clock(op, r);
     ok = repl_join(op, r, &opening.found.state, err);

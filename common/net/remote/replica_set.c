@@ -13,6 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/isolation.h"
 #include "common/net/remote/replica_set_internal.h"
 
 enum {
@@ -29,6 +30,8 @@ enum {
   BACK_OFF_MAX_MS = 250,
   MAX_MEMBERS = 50,
 };
+
+bool replica_sets_isolated;
 
 bool replica_set_parse(struct arena *a, const char *connection_string, const char **name, const char ***hosts,
                        size_t *n, struct error *err) {
@@ -143,7 +146,7 @@ static size_t count_members(const struct replica_set *s) {
 }
 
 static void add_member(struct replica_set *s, const char *host) {
-  if (find_member(s, host) || count_members(s) >= MAX_MEMBERS) return;
+  if (replica_sets_isolated || find_member(s, host) || count_members(s) >= MAX_MEMBERS) return;
   struct member *m = object_new(sizeof *m), **end = &s->members;
   m->host = string_new("%s", host);
   m->rtt_ms = -1;

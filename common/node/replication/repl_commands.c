@@ -8,6 +8,7 @@
 #include "common/node/replication/apply_ops.h"
 #include "common/node/replication/initiation.h"
 #include "common/query/type_names.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/members/config.h"
 
 enum { STEP_DOWN_S = 60, CATCH_UP_S = 10 }; // of a step-down that does not say
@@ -35,7 +36,10 @@ static bool status_run(struct request *r, bson_t *reply, struct error *err) {
 
 static bool get_config_run(struct request *r, bson_t *reply, struct error *err) {
   if (!needs_config(r, err)) return false;
-  BSON_APPEND_DOCUMENT(reply, "config", repl_config(request_node(r)->repl));
+  bson_t config;
+  BSON_APPEND_DOCUMENT_BEGIN(reply, "config", &config);
+  bson_copy_to_excluding_noinit(repl_config(request_node(r)->repl), &config, MOVED_FIELD, NULL);
+  bson_append_document_end(reply, &config);
   return true;
 }
 

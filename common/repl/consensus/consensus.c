@@ -182,6 +182,7 @@ void consensus_free(struct consensus *c) {
   entry_unref(c->snapshot.configuration);
   entry_unref(c->incoming.configuration);
   members_free(&c->members);
+  members_free(&c->moved);
   free(c);
 }
 

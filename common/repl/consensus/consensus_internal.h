@@ -32,6 +32,7 @@ struct consensus {
   struct applied_configuration *configurations; // applied, oldest first; the first is the one the snapshot needs
   size_t n_configurations, cap_configurations;
   struct members members; // of consensus_members()
+  struct members moved;   // see consensus_set_addresses()
 
   struct { // a follower that keeps saying that it has less than it once acknowledged
     uint64_t id, since, last;

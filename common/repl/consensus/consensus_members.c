@@ -8,16 +8,40 @@
 // - that removes or demotes the leader itself: two leaders in one term were seen. It hands over first;
 // - of more than one voter.
 // And who loses its vote is sent the change only when that is committed (consensus_filter.c).
+#include <stdio.h>
 #include <string.h>
 
+#include "common/repl/consensus/addresses.h"
 #include "common/repl/consensus/consensus_internal.h"
+
+void consensus_set_addresses(struct consensus *c, struct members moved) {
+  members_free(&c->moved);
+  c->moved = moved;
+}
+
+// Returns true if a member from position `first` of the moves on is in the set and has the address.
+static bool is_taken(const struct consensus *c, size_t first, const char *address) {
+  for (size_t i = first; i < c->moved.n; i++) {
+    if (strcmp(c->moved.list[i].address, address) != 0) continue;
+    for (unsigned k = 0; k < c->raft.configuration.n; k++)
+      if (c->raft.configuration.servers[k].id == c->moved.list[i].id) return true;
+  }
+  return false;
+}
 
 const struct members *consensus_members(const struct consensus *c) {
   struct members *m = &((struct consensus *)c)->members;
   members_free(m);
   for (unsigned i = 0; i < c->raft.configuration.n; i++) {
     const struct raft_server *s = &c->raft.configuration.servers[i];
-    members_add(m, s->id, s->address, (enum member_role)s->role);
+    const struct member *move = members_find(&c->moved, s->id);
+    const char *address = move ? move->address : s->address;
+    char displaced[320];
+    if (is_taken(c, move ? (size_t)(move - c->moved.list) + 1 : 0, address)) {
+      (void)snprintf(displaced, sizeof displaced, "%.300s#%llx", address, s->id);
+      address = displaced;
+    }
+    members_add(m, s->id, address, (enum member_role)s->role);
   }
   return m;
 }

@@ -13,10 +13,12 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/net/remote/stream_reply.h"
 #include "common/repl/consensus/log_format.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/send_window.h"
@@ -96,7 +98,8 @@ static struct peer *need_peer(struct transport *t, uint64_t id, const char *host
   struct peer *p = find_peer(t, id);
   if (p || t->n_peers == MAX_PEERS) return p;
   p = object_new(sizeof *p);
-  *p = (struct peer){.t = t, .id = id, .host = strdup(host), .heard = -1};
+  const char *moved = addresses_find(t->r->config, id);
+  *p = (struct peer){.t = t, .id = id, .host = strdup(moved ? moved : host), .heard = -1};
   if (!p->host) log_fatal("REPL", "Out of memory for a member's connection", NULL);
   t->peers[t->n_peers++] = p;
   return p;
@@ -364,11 +367,19 @@ void transport_tell(struct transport *t, uint64_t id) {
     if (!id || t->peers[i]->id == id) tell_one(t->peers[i]);
 }
 
+// Reconnects to a member that has moved.
+static void follow_address(struct peer *p, const char *host) {
+  if (!p || p->asking || !strcmp(p->host, host)) return;
+  free(p->host);
+  p->host = string_new("%s", host);
+  if (p->out) stream_close(p->out); // on_close() follows
+}
+
 void transport_keep(struct transport *t, const struct members *m) {
   int64_t now = loop_now_ms(t->r->loop);
   // Two secondaries have nothing to say to each other but reports.
   for (size_t i = 0; i < m->n; i++)
-    if (m->list[i].id != t->r->id) (void)need_peer(t, m->list[i].id, m->list[i].address);
+    if (m->list[i].id != t->r->id) follow_address(need_peer(t, m->list[i].id, m->list[i].address), m->list[i].address);
   for (size_t i = t->n_peers; i-- > 0 && !t->holding;) {
     struct peer *p = t->peers[i];
     if (p->reading || p->asking || members_find(m, p->id) || (p->heard >= 0 && now - p->heard < FORGET_MS)) continue;
@@ -498,7 +509,8 @@ bool repl_accept(struct repl *r, struct connection *c, const bson_t *hello, stru
                      set);
   if (!id || !*host || strlen(host) > 300)
     return error_set(err, ERR_BadValue, "a member's connection needs its id and host");
-  if (!r->id || to != r->id) return error_set(err, ERR_NodeNotFound, "another member of %s was expected here", set);
+  if (!r->id || !r->config || to != r->id)
+    return error_set(err, ERR_NodeNotFound, "another member of %s was expected here", set);
   if (!identity_same_set(r, hello, host, err)) return false;
   struct incoming *in = object_new(sizeof *in);
   *in = (struct incoming){.t = r->transport, .c = c, .id = id, .host = strdup(host), .next = r->transport->incoming};

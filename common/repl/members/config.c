@@ -8,6 +8,8 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/repl/members/addresses.h"
+#include "common/repl/members/standalone.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
 #include "common/store/reads/scan.h"
@@ -32,17 +34,18 @@ static void take_over(struct repl *r, const bson_t *config) {
   r->config = bson_copy(config);
   r->election.timeout_ms = (uint64_t)config_election_timeout(config);
   if (!r->consensus) return;
+  addresses_follow(r);
   consensus_set_election_timeout(r->consensus, (uint32_t)r->election.timeout_ms / 2);
   standing_update(r);
 }
 
-static bool is_newer(const bson_t *config, const bson_t *than) {
+bool config_is_newer(const bson_t *config, const bson_t *than) {
   int64_t term = doc_i64(config, "term", 0), old_term = doc_i64(than, "term", 0);
   return term != old_term ? term > old_term : doc_i64(config, "version", 0) > doc_i64(than, "version", 0);
 }
 
 bool config_is_unwritten(const struct repl *r, const bson_t *applied) {
-  return r->config && (!applied || is_newer(r->config, applied));
+  return r->config && (!applied || config_is_newer(r->config, applied));
 }
 
 void config_replace(struct repl *r, const bson_t *config) {
@@ -54,8 +57,9 @@ void config_replace(struct repl *r, const bson_t *config) {
 static bool look_at_change(void *ctx, const struct change *c) {
   struct repl *r = ctx;
   if (memcmp(c->uuid, config_uuid, sizeof config_uuid) != 0 || strcmp(c->kind, "p") != 0) return true;
+  if (strcmp(doc_str(&c->doc, "_id", ""), r->set_name) != 0) return true; // of the former standalone server
   r->members.config_index = r->apply.index + 1;
-  if (!r->config || !is_newer(r->config, &c->doc)) take_over(r, &c->doc);
+  if (!r->config || !config_is_newer(r->config, &c->doc)) take_over(r, &c->doc);
   return true;
 }
 
@@ -69,12 +73,12 @@ void config_applied(struct repl *r, const bson_t *entry) {
 
 void config_reload(struct repl *r, struct arena *a) {
   const bson_t *config = config_load(r, a);
-  if (config) take_over(r, config);
+  if (config && !(addresses_have_moved(r->config) && config_is_unwritten(r, config))) take_over(r, config);
 }
 
 bool config_learn_removal(struct repl *r, const bson_t *told) {
   const char *set = doc_str(told, "_id", "");
-  if (!r->config || strcmp(set, r->set_name) != 0 || !is_newer(told, r->config)) return false;
+  if (!r->config || strcmp(set, r->set_name) != 0 || !config_is_newer(told, r->config)) return false;
   struct config_walk walk = {0};
   struct config_member m;
   while (config_next_member(told, &walk, &m))
@@ -102,5 +106,8 @@ bool config_write(struct operation *op, struct repl *r, const bson_t *config, st
     rid = collection_next_rid(c);
   struct write *w = write_begin(op, r);
   change_put(write_changes(w), c, file, rid, config);
+  id = value_str(STANDALONE_SET);
+  if (strcmp(r->set_name, STANDALONE_SET) != 0 && store_find_id(c, op->arena, &id, &file, &rid, &old))
+    change_delete(write_changes(w), c, file, rid, &id);
   return write_commit(op, w, err);
 }

@@ -94,8 +94,7 @@ bool config_may_follow(const bson_t *old, const bson_t *next, bool force, struct
     if (!find_member(old, m.host, &before)) {
       if (!force && m.votes && has_voter(old, m.id, &before) && !find_member(next, before.host, &same))
         return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
-                         "The host of the member with _id %d cannot be changed from %s to %s: remove the one, then add "
-                         "the other, without data",
+                         "The host of the member with _id %d cannot be changed from %s to %s without {force: true}",
                          m.id, before.host, m.host);
       continue;
     }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/members/config.h"
 #include "common/repl/repl_internal.h"
 
@@ -283,8 +284,8 @@ static bool append_settings(const struct repl *r, const bson_t *given, bson_t *o
 // The parts besides members and settings.
 static bool check_top(const struct repl *r, const bson_t *given, struct error *err) {
   static const char *const names[] = {
-      "_id",      "version", "term", "configsvr", "members", "protocolVersion", "writeConcernMajorityJournalDefault",
-      "settings", NULL};
+      "_id",      "version",   "term", "configsvr", "members", "protocolVersion", "writeConcernMajorityJournalDefault",
+      "settings", MOVED_FIELD, NULL};
   if (!known_fields(given, names, "ReplSetConfig", err)) return false;
   const char *name = doc_str(given, "_id", "");
   if (!*name) return invalid(err, "Replica set configuration must have a non-empty _id, the name of the set");

@@ -14,11 +14,11 @@
 // The id (settings.replicaSetId) is what keeps the lost ones away if they come back: members of different ids do not
 // talk to each other. Each member asks the others whether they have gone on without it, before it stands for election
 // and then now and again (removal.c); so a majority that comes back finds out, if it can reach a survivor.
-#include <raft.h>
 #include <string.h>
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
@@ -112,7 +112,7 @@ static bool find_survivor(struct operation *op, struct repl *r, const char *host
   bson_oid_t own, id;
   if (!ask(op, r, host, &reply, &err)) return false;
   const struct member *m = members_by_host(consensus_members(r->consensus), host);
-  if (!m || m->id != raft_digest(host, (uint64_t)doc_i64(reply, "instance", 0)) || !config_set_id(r->config, &own) ||
+  if (!m || m->id != identity_raft_id(reply, host) || !config_set_id(r->config, &own) ||
       !told_id(reply, "replicaSetId", &id) || !bson_oid_equal(&own, &id))
     return false;
   *out = (struct survivor){.host = arena_strdup(op->arena, host),

@@ -4,6 +4,7 @@
 
 #include "common/bson/doc.h"
 #include "common/repl/consensus/log_format.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/repl_internal.h"
 
 enum { ASK_MS = 5000 };
@@ -17,8 +18,16 @@ void repl_identity(const struct repl *r, bson_t *reply) {
   if (!r->consensus) return;
   bson_oid_t set;
   BSON_APPEND_UTF8(reply, "host", r->self);
-  if (config_set_id(r->config, &set)) BSON_APPEND_OID(reply, "replicaSetId", &set);
+  // A former standalone server has no set id yet. It reports an id that no set has, because it has data of its own.
+  if (!config_set_id(r->config, &set)) set = (bson_oid_t){0};
+  BSON_APPEND_OID(reply, "replicaSetId", &set);
   survivors_describe(r, reply);
+  addresses_describe(r, reply);
+}
+
+uint64_t identity_raft_id(const bson_t *reply, const char *host) {
+  uint64_t id = (uint64_t)doc_i64(reply, "id", 0); // an uninitiated member or an older release reports none
+  return id ? id : raft_digest(doc_str(reply, "host", host), (uint64_t)doc_i64(reply, "instance", 0));
 }
 
 bool identity_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err) {
@@ -37,6 +46,13 @@ bool identity_same_set(const struct repl *r, const bson_t *told, const char *hos
 }
 
 bool identity_ask(struct operation *op, struct repl *r, const char *host, struct identity *out, struct error *err) {
+  uint64_t id;
+  return identity_ask_id(op, r, host, out, &id, err);
+}
+
+bool identity_ask_id(struct operation *op, struct repl *r, const char *host, struct identity *out, uint64_t *id,
+                     struct error *err) {
+  *id = r->id ? r->id : raft_digest(host, r->instance);
   *out = (struct identity){.instance = r->instance, .initiated = r->consensus != NULL, .self = true};
   if (!strcmp(host, r->self)) return true;
   if (!r->remotes) return error_set(err, ERR_NodeNotFound, "%s is not %s", host, r->self);
@@ -51,6 +67,7 @@ bool identity_ask(struct operation *op, struct repl *r, const char *host, struct
     return error_prefix(err, "%s", host);
   }
   out->instance = (uint64_t)doc_i64(reply, "instance", 0);
+  *id = identity_raft_id(reply, host);
   out->initiated = doc_bool(reply, "initiated", false);
   out->self = out->instance == r->instance;
   const char *set = doc_str(reply, "set", "");
@@ -62,11 +79,11 @@ bool identity_ask(struct operation *op, struct repl *r, const char *host, struct
     return error_set(err, ERR_InvalidReplicaSetConfig, "%s is a %s, this member a %s: a set has one kind of daemon",
                      host, role, r->program);
   if (!survivors_may_join(r, reply) && !identity_same_set(r, reply, host, err)) return false;
-  const char *known = doc_str(reply, "host", host); // raft's id of a member is made of its name
+  const char *known = doc_str(reply, "host", host);
   return !r->config || !strcmp(known, host) ||
          error_set(err, ERR_InvalidReplicaSetConfig,
-                   "%s is the member %s of this set under another name: a member's host cannot be changed. Add it as "
-                   "%s, or empty its data directory first",
+                   "%s is the member %s of this set under another name. Change its host with a forced "
+                   "configuration, add it as %s, or empty its data directory first",
                    host, known, known);
 }
 

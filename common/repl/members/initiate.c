@@ -9,6 +9,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
 
@@ -86,15 +87,37 @@ static bool found_set(struct operation *op, struct repl *r, const bson_t *config
   return ok;
 }
 
+// Turns the Raft group of a former standalone server into the set (standalone.h). The other members are then added to
+// it like any new member.
+static bool convert_standalone(struct operation *op, struct repl *r, bson_t *config, struct error *err) {
+  struct members members = {0}, moves = {0};
+  const char *self;
+  bool ok = ask_all(op, r, config, &members, &self, err) && repl_wait_primary(op, r, err), timed_out = false;
+  members_free(&members);
+  if (!ok) return false;
+  members_add(&moves, r->id, self, ROLE_VOTER);
+  addresses_append(r, &moves, config);
+  members_free(&moves);
+  raft_log_cork(r->log, true);
+  addresses_adopt(r, config);
+  identity_note(r, false);
+  raft_log_cork(r->log, false);
+  raft_log_sync(op, r->log);
+  while (r->role.leading && !config_load(r, op->arena))
+    if (!event_wait_for(op, &r->progressed, HEARTBEAT_MS, &timed_out, err) && !timed_out) return false;
+  return true;
+}
+
 bool repl_initiate(struct operation *op, struct repl *r, const bson_t *given, struct error *err) {
-  if (r->consensus || r->members.initiating) return error_set(err, ERR_AlreadyInitialized, "already initialized");
+  if (r->config || r->members.initiating) return error_set(err, ERR_AlreadyInitialized, "already initialized");
   bson_t own = BSON_INITIALIZER, *config = arena_bson(op->arena);
   bson_oid_t id;
   if (config_set_id(given, &id))
     return error_set(err, ERR_InvalidReplicaSetConfig,
                      "replica set configuration cannot contain 'replicaSetId' field when called from replSetInitiate");
   if (!given || bson_empty(given)) default_config(r, &own);
-  bool ok = config_normalize(r, op->arena, bson_empty(&own) ? given : &own, 1, config, err);
+  bool ok =
+      config_normalize(r, op->arena, bson_empty(&own) ? given : &own, r->consensus ? repl_term(r) : 1, config, err);
   bson_destroy(&own);
   if (!ok) return false;
   if (doc_i64(config, "version", 1) != 1)
@@ -102,7 +125,7 @@ bool repl_initiate(struct operation *op, struct repl *r, const bson_t *given, st
                      "Configuration used to initiate a replica set must  have version 1, but found %lld",
                      (long long)doc_i64(config, "version", 1));
   r->members.initiating = true; // asking others yields
-  ok = found_set(op, r, config, err);
+  ok = r->consensus ? convert_standalone(op, r, config, err) : found_set(op, r, config, err);
   r->members.initiating = false;
   if (ok) log_info("REPL", "New replica set initiated", "config:b", config);
   return ok;
@@ -121,10 +144,13 @@ bool repl_bootstrap(struct operation *op, struct repl *r, const bson_t *body, st
     return error_set(err, ERR_InvalidReplicaSetConfig, "this is a member of %s, not %s", r->set_name, set);
   if (!*self || !doc_doc(body, "config", &config))
     return error_set(err, ERR_BadValue, "_raftBootstrap needs self and config");
-  if (id != raft_digest(self, r->instance))
+  if (id != raft_digest(self, r->instance) && !(r->consensus && id == r->id))
     return error_set(err, ERR_NodeNotFound, "another member was expected at %s", self);
-  if (r->consensus && r->id != id) return error_set(err, ERR_AlreadyInitialized, "already initialized");
-  if (r->consensus) return survivors_follow(op, r, body, &config, err);
+  if (r->consensus && (r->id != id || !r->config)) return error_set(err, ERR_AlreadyInitialized, "already initialized");
+  if (r->consensus) {
+    addresses_learn(r, &config);
+    return survivors_follow(op, r, body, &config, err);
+  }
   if (r->members.initiating)
     return error_set(err, ERR_ConflictingOperationInProgress, "this member is being initiated");
   if (founding && (first.value_type != BSON_TYPE_BINARY ||

@@ -1,9 +1,10 @@
 // The members of a set of several: telling those that do not know yet that they are in it, and bringing raft's list of
 // members to what the configuration document says, one change at a time (the rules are consensus_members.c's).
-#include <raft.h>
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 
@@ -24,7 +25,7 @@ static struct entry *founding_entry(struct operation *op, struct repl *r) {
   return raft_log_first(r->log) == 1 && raft_log_read(op, r->log, 1, 1, 1, &e) == 1 ? e : NULL;
 }
 
-static bool tell(struct operation *op, struct repl *r, const char *host, uint64_t id, struct error *err) {
+bool membership_tell(struct operation *op, struct repl *r, const char *host, uint64_t id, struct error *err) {
   if (!r->config) return error_set(err, ERR_NotYetInitialized, "there is no configuration yet");
   struct entry *first = founding_entry(op, r); // NULL: too long ago; the member gets what was from its leader
   struct members founders = {0};
@@ -53,17 +54,18 @@ static bool is_silent(const struct repl *r, uint64_t id, int64_t ms) {
 }
 
 // Members that were never heard of may not know that they are in the set: a crash of whoever founded it, or of them.
-// Nor may silent ones know that it has gone on by force. Each is tried, though one before it may be down.
+// Nor may silent ones know that it has gone on by force, or that members have moved. Each is tried, though one before it may be down.
 static void tell_silent(struct operation *op, struct repl *r) {
+  bool moved = addresses_have_moved(r->config), unwritten = moved && config_is_unwritten(r, config_load(r, op->arena));
   const struct members *m = consensus_members(r->consensus);
   for (size_t i = 0; i < m->n; i++) {
     uint64_t id = m->list[i].id;
-    bool unheard = transport_heard(r->transport, id) < 0;
-    if (id == r->id || !(unheard || (r->forced.has_former && is_silent(r, id, SILENT_MS)))) continue;
+    bool uninformed = transport_heard(r->transport, id) < 0 || unwritten || (moved && is_silent(r, id, SILENT_MS));
+    if (id == r->id || !(uninformed || (r->forced.has_former && is_silent(r, id, SILENT_MS)))) continue;
     const char *host = arena_strdup(op->arena, m->list[i].address);
     struct error err;
     if (r->forced.has_former && r->role.leading) survivors_tell(op, r, host, id);
-    if (unheard && !tell(op, r, host, id, &err))
+    if (uninformed && !membership_tell(op, r, host, id, &err))
       log_debug("REPL", "A member does not answer yet", "host:s error:e", host, &err);
     m = consensus_members(r->consensus); // may be others now: whom this round misses is told in the next
   }
@@ -100,8 +102,8 @@ static void change_one(struct repl *r, uint64_t id, bool remove, enum member_rol
 static void add_one(struct operation *op, struct repl *r, const char *host) {
   struct identity who;
   struct error err;
-  uint64_t term = r->role.leading, configuration = r->members.config_index;
-  if (!identity_ask(op, r, host, &who, &err)) {
+  uint64_t term = r->role.leading, configuration = r->members.config_index, id;
+  if (!identity_ask_id(op, r, host, &who, &id, &err)) {
     if (r->members.told_absent != configuration)
       log_warn("REPL", "A new member does not respond; it will be added when it does", "host:s error:e", host, &err);
     return;
@@ -109,10 +111,10 @@ static void add_one(struct operation *op, struct repl *r, const char *host) {
   struct config_member m;
   if (r->role.leading != term || !consensus_can_change(r->consensus) || !config_has(r, host, &m)) return;
   const struct members *now = consensus_members(r->consensus);
-  if (members_by_host(now, host)) return;
+  if (members_by_host(now, host) || members_find(now, id)) return;
   struct members next = {0};
   for (size_t i = 0; i < now->n; i++) members_add(&next, now->list[i].id, now->list[i].address, now->list[i].role);
-  members_add(&next, raft_digest(host, who.instance), host, ROLE_STANDBY);
+  members_add(&next, id, host, ROLE_STANDBY);
   if (consensus_change(r->consensus, drive_now(), &next, &err)) drive_settle(r);
   members_free(&next);
 }
@@ -149,8 +151,10 @@ static void remove_emptied(struct operation *op, struct repl *r) {
     const char *host = arena_strdup(op->arena, m->list[i].address);
     struct identity who;
     struct error err;
-    bool emptied = identity_ask(op, r, host, &who, &err) && raft_digest(host, who.instance) != id;
+    uint64_t found;
+    bool answered = identity_ask_id(op, r, host, &who, &found, &err);
     m = consensus_members(r->consensus); // asking took time
+    bool emptied = answered && !members_find(m, found);
     if (r->role.leading != term || !consensus_can_change(r->consensus)) return;
     if (!emptied || i >= m->n || m->list[i].id != id) continue;
     log_warn("REPL", "A member has restarted without its data; adding it again as a new member", "host:s", host);
@@ -222,6 +226,14 @@ bool membership_in_force(const struct repl *r) {
   return true;
 }
 
+// Writes a configuration with new addresses that this primary has adopted outside the log.
+static void write_adopted(struct operation *op, struct repl *r) {
+  struct error err;
+  if (!addresses_have_moved(r->config) || !repl_is_primary(r) || r->members.reconfiguring) return;
+  if (config_is_unwritten(r, config_load(r, op->arena)) && !config_write(op, r, doc_copy(op->arena, r->config), &err))
+    log_debug("REPL", "Failed to write the configuration; retrying", "error:e", &err);
+}
+
 static void membership_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   if (r->election.founder && r->remotes) tell_silent(op, r);
@@ -230,11 +242,12 @@ static void membership_fiber(struct operation *op, void *arg) {
        steps += timed_out) {
     arena_reset(op->arena);
     if (steps > FOUNDING_STEPS) standing_founded(r);
+    write_adopted(op, r);
     bool several = consensus_members(r->consensus)->n > 1;
     if (several && r->remotes) tell_silent(op, r);
     transport_tell(r->transport, 0);
     transport_keep(r->transport, consensus_members(r->consensus));
-    bool may = repl_is_primary(r) && consensus_can_change(r->consensus);
+    bool may = r->config && repl_is_primary(r) && consensus_can_change(r->consensus);
     if (may && !step(r) && several) remove_emptied(op, r);
     drive_settle(r);
   }

@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/repl_internal.h"
 
 enum { LOOK_MS = 100, FORCED_VERSIONS = 10000 };
@@ -99,15 +100,22 @@ static bool reconfigure(struct operation *op, struct repl *r, const bson_t *give
   bson_t *config = arena_bson(op->arena);
   if (!config_normalize(r, op->arena, given, repl_term(r), config, err)) return false;
   renew_id(r, config);
-  if (!(force ? raise_version(r, config, err) : check_version(r, config, err)) ||
-      !config_may_follow(r->config, config, force, err))
+  enum move_result moved = MOVE_NONE;
+  if (!(force ? raise_version(r, config, err) && move_members(op, r, config, &moved, err)
+              : check_version(r, config, err)))
     return false;
-  // By force it may be one that cannot be primary: it hands over.
-  if (!(force ? names_self(r, config, err) : config_elects(r, config, r->self, err))) return false;
+  if (moved == MOVE_NONE) {
+    if (!config_may_follow(r->config, config, force, err)) return false;
+    // By force it may be one that cannot be primary: it hands over.
+    if (!(force ? names_self(r, config, err) : config_elects(r, config, r->self, err))) return false;
+    addresses_append(r, &(struct members){0}, config);
+  }
   bool is_primary = repl_is_primary(r);
+  if (moved == MOVE_ADOPTED && !is_primary) return true; // the next primary writes it
   if (!is_primary && !survivors_force(op, r, given, config, &is_primary, err)) return false;
   uint64_t term = r->role.leading; // 0: another member has done it
-  if (is_primary && !ask_new(op, r, config, err)) return error_prefix(err, "a new member cannot be added");
+  if (is_primary && moved == MOVE_NONE && !ask_new(op, r, config, err))
+    return error_prefix(err, "a new member cannot be added");
   return (!is_primary || config_write(op, r, config, err)) && (!term || await_force(op, r, term, err));
 }
 

@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/repl/members/addresses.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 
@@ -51,7 +52,12 @@ static void look(struct operation *op, struct repl *r, const char *host, int64_t
     return;
   }
   struct error other;
-  if (!identity_same_set(r, reply, host, &other) || !ask(op, r, host, "replSetGetConfig", ms, &reply)) return;
+  if (!identity_same_set(r, reply, host, &other)) return;
+  if (doc_doc(reply, "config", &config)) { // it has moves, which replSetGetConfig would omit
+    addresses_learn(r, &config);
+    return;
+  }
+  if (!ask(op, r, host, "replSetGetConfig", ms, &reply)) return;
   if (doc_doc(reply, "config", &config) && config_learn_removal(r, &config))
     log_warn("REPL", "This member was removed from its replica set while it was down", "toldBy:s configVersion:l", host,
              doc_i64(r->config, "version", 0));

@@ -1,0 +1,187 @@
+// A forced configuration that gives members new addresses (addresses.h).
+//
+// A host that answers identifies its member. A host that does not answer is assigned to the member that had the same
+// _id, as in MongoDB.
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/repl/members/addresses.h"
+#include "common/repl/repl_internal.h"
+
+enum { ASK_MS = 3000 };
+
+struct place { // a member of the new configuration
+  const char *host;
+  int32_t config_id;
+  const bson_t *reply; // to _isSelf, or NULL
+  uint64_t id;         // of the Raft member that belongs here, or 0
+  const char *former;  // that member's address until now, if it differs from `host`
+};
+
+struct survey {
+  struct repl *r;
+  struct arena *arena;
+  struct place *places;
+  size_t n;
+};
+
+static const bson_t *ask(struct operation *op, struct repl *r, const char *host) {
+  bson_t *body = arena_bson(op->arena);
+  struct error ignored;
+  const bson_t *reply;
+  BSON_APPEND_INT32(body, "_isSelf", 1);
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ASK_MS};
+  return remote_call(op, r->remotes, host, &cmd, &reply, &ignored) ? reply : NULL;
+}
+
+static void ask_place(struct operation *op, size_t i, void *ctx) {
+  struct survey *s = ctx;
+  const bson_t *reply = ask(op, s->r, s->places[i].host);
+  s->places[i].reply = reply ? doc_copy(s->arena, reply) : NULL;
+}
+
+static const struct place *place_of(const struct survey *s, uint64_t id) {
+  for (size_t i = 0; i < s->n; i++)
+    if (s->places[i].id == id) return &s->places[i];
+  return NULL;
+}
+
+static size_t count_moves(const struct survey *s) {
+  size_t n = 0;
+  for (size_t i = 0; i < s->n; i++) n += s->places[i].former != NULL;
+  return n;
+}
+
+static void assign(struct survey *s, struct place *p, const struct member *m) {
+  p->id = m->id;
+  if (strcmp(m->address, p->host) != 0) p->former = arena_strdup(s->arena, m->address);
+}
+
+static bool assign_answers(struct survey *s, struct error *err) {
+  const struct members *members = consensus_members(s->r->consensus);
+  for (struct place *p = s->places; p < s->places + s->n; p++) {
+    struct error ignored;
+    if (!p->reply || !identity_same_set(s->r, p->reply, p->host, &ignored)) continue;
+    const struct member *m = members_find(members, identity_raft_id(p->reply, p->host));
+    const struct place *twin = m ? place_of(s, m->id) : NULL;
+    if (twin)
+      return error_set(err, ERR_InvalidReplicaSetConfig, "The hosts %s and %s are the same member", twin->host,
+                       p->host);
+    if (m) assign(s, p, m);
+  }
+  return true;
+}
+
+static const char *host_with_id(const bson_t *config, int32_t id) {
+  struct config_walk walk = {0};
+  struct config_member m;
+  while (config_next_member(config, &walk, &m))
+    if (m.id == id) return m.host;
+  return NULL;
+}
+
+static void assign_silent(struct survey *s) {
+  const struct members *members = consensus_members(s->r->consensus);
+  bool others_moved = count_moves(s) > 0;
+  for (struct place *p = s->places; p < s->places + s->n; p++) {
+    const char *former = p->reply ? NULL : host_with_id(s->r->config, p->config_id);
+    const struct member *m = former ? members_by_host(members, former) : NULL;
+    if (!m || place_of(s, m->id)) continue;
+    // This member would have answered at a new address. A known host with another _id is a mistake, unless the members
+    // are taking over each other's addresses.
+    if (strcmp(former, p->host) != 0 && (m->id == s->r->id || (!others_moved && members_by_host(members, p->host))))
+      continue;
+    assign(s, p, m);
+  }
+}
+
+static bool check_answer(const struct repl *r, const struct place *p, struct error *err) {
+  const char *set = doc_str(p->reply, "set", "");
+  if (strcmp(set, r->set_name) != 0)
+    return error_set(err, ERR_InvalidReplicaSetConfig, "%s was started for the replica set \"%s\", not \"%s\"", p->host,
+                     set, r->set_name);
+  if (p->id && !doc_has(p->reply, "process"))
+    return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                     "%s runs an older release. Upgrade all members before you change an address", p->host);
+  return survivors_may_join(r, p->reply) || identity_same_set(r, p->reply, p->host, err);
+}
+
+// A copy of a running member must not join the original's set, because the two would cast the same vote twice.
+static bool check_not_copied(struct operation *op, struct repl *r, const struct place *p, struct error *err) {
+  const bson_t *original = ask(op, r, p->former);
+  if (!original || identity_raft_id(original, p->former) != p->id ||
+      doc_i64(original, "process", 0) == doc_i64(p->reply, "process", 0))
+    return true;
+  return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                   "%s has a copy of the data of %s, which is still running. Stop %s first", p->host, p->former,
+                   p->former);
+}
+
+static bool check_places(struct operation *op, const struct survey *s, const bson_t *config, struct error *err) {
+  bool some_stay = false;
+  if (!place_of(s, s->r->id)) return config_elects(s->r, config, NULL, err);
+  for (const struct place *p = s->places; p < s->places + s->n; p++) {
+    if (p->reply && !check_answer(s->r, p, err)) return false;
+    some_stay = some_stay || (p->id && !p->former);
+  }
+  for (const struct place *p = s->places; some_stay && p < s->places + s->n; p++)
+    if (p->reply && p->former && !check_not_copied(op, s->r, p, err)) return false;
+  return op_check(op, err);
+}
+
+static bool keeps_majority(const struct survey *s) {
+  const struct members *members = consensus_members(s->r->consensus);
+  size_t kept = 0;
+  for (size_t i = 0; i < members->n; i++)
+    kept += members->list[i].role == ROLE_VOTER && place_of(s, members->list[i].id);
+  return 2 * kept > members_voters(members);
+}
+
+// Completes the configuration. It gets the highest known term, so that no member considers its own one newer.
+static void complete(const struct survey *s, bson_t *config) {
+  struct members moves = {0};
+  int64_t term = BSON_MAX(repl_term(s->r), doc_i64(s->r->config, "term", 0));
+  bson_iter_t it;
+  for (const struct place *p = s->places; p < s->places + s->n; p++) {
+    if (p->former) members_add(&moves, p->id, p->host, ROLE_STANDBY);
+    if (p->id && p->reply) term = BSON_MAX(term, doc_i64(p->reply, "term", 0));
+  }
+  if (bson_iter_init_find(&it, config, "term")) bson_iter_overwrite_int32(&it, (int32_t)term);
+  addresses_append(s->r, &moves, config);
+  members_free(&moves);
+}
+
+static void tell_place(struct operation *op, size_t i, void *ctx) {
+  const struct survey *s = ctx;
+  const struct place *p = &s->places[i];
+  struct error err;
+  if (p->id && p->id != s->r->id && p->reply && !membership_tell(op, s->r, p->host, p->id, &err))
+    log_info("REPL", "A member has not accepted the new addresses yet", "host:s error:e", p->host, &err);
+}
+
+bool move_members(struct operation *op, struct repl *r, bson_t *config, enum move_result *result, struct error *err) {
+  struct survey s = {r, op->arena, arena_zalloc(op->arena, config_members(config) * sizeof *s.places), 0};
+  struct config_walk walk = {0};
+  struct config_member m;
+  bson_oid_t own, given;
+  *result = MOVE_NONE;
+  if (!r->remotes || !config_set_id(r->config, &own) || !config_set_id(config, &given) || !bson_oid_equal(&own, &given))
+    return true;
+  while (config_next_member(config, &walk, &m))
+    s.places[s.n++] = (struct place){.host = arena_strdup(op->arena, m.host), .config_id = m.id};
+  op_parallel(op, s.n, ask_place, &s);
+  if (!op_check(op, err) || !assign_answers(&s, err)) return false;
+  assign_silent(&s);
+  if (!count_moves(&s)) return true;
+  if (!check_places(op, &s, config, err)) return false;
+  if (!config_set_id(r->config, &own) || !bson_oid_equal(&own, &given))
+    return error_set(err, ERR_ConfigurationInProgress, "another member has forced a configuration meanwhile");
+  *result = keeps_majority(&s) ? MOVE_ADOPTED : MOVE_MINORITY;
+  complete(&s, config);
+  log_info("REPL", "Forcing a configuration with new addresses", "config:b", config);
+  addresses_adopt(r, config);
+  raft_log_sync(op, r->log);
+  op_parallel(op, s.n, tell_place, &s);
+  return true;
+}

@@ -1,0 +1,134 @@
+// Members that get new addresses, and data that is opened with and without --replSet.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { test } from 'node:test';
+import { Cluster, options } from '../../scenarios/cluster.mjs';
+import { until } from '../operating/cluster.mjs';
+
+options.bin = path.resolve(import.meta.dirname, '../../..', process.env.BIN ?? 'build');
+
+function newCluster(t) {
+  const cluster = new Cluster();
+  t.after(async () => {
+    await Promise.all(cluster.clients.map(client => client.close()));
+    await Promise.all(cluster.daemons.map(daemon => daemon.stop()));
+    fs.rmSync(cluster.dir, { recursive: true });
+    assert.deepEqual(cluster.died, []);
+  });
+  return cluster;
+}
+
+async function run(member, command, db = 'admin') {
+  const client = await member.client({ readPreference: 'primaryPreferred' });
+  return client.db(db).command(command).finally(() => client.close());
+}
+
+const hello = member => run(member, { hello: 1 });
+const configOf = async member => (await run(member, { replSetGetConfig: 1 })).config;
+const count = async member => (await run(member, { count: 'c' }, 'app')).n;
+const insert = (member, w = 1) => run(member, { insert: 'c', documents: [{}], writeConcern: { w } }, 'app');
+
+async function primaryOf(members) {
+  let primary;
+  await until(async () => (primary = members[(await Promise.all(members.map(hello))).findIndex(h => h.isWritablePrimary)]));
+  return primary;
+}
+
+/** Restarts a member with other properties. The port 0 selects a new one. */
+async function restart(member, changes = {}, signal = 'SIGTERM') {
+  await member.stop(signal);
+  await Object.assign(member, changes).start();
+}
+
+async function force(member, hosts) {
+  const config = await configOf(member);
+  config.members = hosts.map((host, i) => ({ ...config.members[i], host }));
+  return run(member, { replSetReconfig: config, force: true });
+}
+
+test('the only member gets a new name and port', async t => {
+  const [member] = (await newCluster(t).replicaSet('configsvr', 'set', 1)).members, old = member.hostPort;
+  await insert(member);
+  await restart(member, { port: 0 }, 'SIGKILL');
+  await until(() => /cannot be reached at its configured address.*force: true/.test(fs.readFileSync(member.log, 'utf8')));
+  await assert.rejects(force(member, [old.replace('127.0.0.1', 'localhost')]), { code: 74 });
+  const host = `localhost:${member.port}`, fields = Object.keys(await configOf(member));
+  await force(member, [host]);
+  await restart(member, {}, 'SIGKILL');
+  const { me, hosts } = await hello(await primaryOf([member]));
+  assert.deepEqual([me, hosts, await count(member), Object.keys(await configOf(member))], [host, [host], 1, fields]);
+});
+
+test('members move, and a minority never becomes primary', async t => {
+  const { members } = await newCluster(t).replicaSet('shardd', 'set', 3), hosts = () => members.map(m => m.hostPort);
+  let primary = await primaryOf(members);
+  const [stale, other] = members.filter(m => m !== primary);
+  await restart(stale, { port: 0 });
+  await force(primary, hosts());
+  await insert(primary, 3);
+
+  // The stale member misses a write. It then takes over another member's port, and learns of the move first.
+  await stale.stop();
+  await insert(primary);
+  await Promise.all([primary.stop('SIGKILL'), other.stop('SIGKILL')]);
+  [stale.port, other.port, primary.port] = [other.port, primary.port, stale.port];
+  await stale.start();
+  await force(stale, hosts());
+  assert.equal((await hello(stale)).isWritablePrimary, false);
+  await Promise.all([primary.start(), other.start()]);
+  primary = await primaryOf(members);
+  await insert(primary, 3);
+  for (const member of members) assert.deepEqual([(await hello(member)).me, await count(member)], [member.hostPort, 3]);
+
+  // A member that is opened alone cannot diverge, but it can leave the set under a new address.
+  await restart(stale, { port: 0, argv: ['--standalone'] });
+  await assert.rejects(insert(stale), /read-only/);
+  assert.equal((await run(stale, { find: 'c', $readPreference: { mode: 'primary' } }, 'app')).cursor.firstBatch.length, 3);
+  await Promise.all(members.map(m => m.stop()));
+  await restart(stale, { port: members.find(m => m !== stale).port, argv: ['--replSet', 'set'] });
+  await force(stale, [stale.hostPort]);
+  await insert(await primaryOf([stale]));
+  assert.equal(await count(stale), 4);
+});
+
+test('a copy of a running member cannot take its place', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 2);
+  await insert(await primaryOf(members), 2);
+  await members[1].stop();
+  fs.cpSync(path.join(cluster.dir, members[1].name), path.join(cluster.dir, 'copy'), { recursive: true });
+  const [copy] = await Promise.all([cluster.daemon('shardd', 'copy', ['--replSet', 'set']), members[1].start()]);
+  await assert.rejects(force(members[0], [members[0].hostPort, copy.hostPort]), /still running/);
+});
+
+test('a standalone server becomes a replica set, is opened alone, and grows', async t => {
+  const cluster = newCluster(t), server = await cluster.daemon('shardd', 'server', ['--standalone']);
+  const asSet = { argv: ['--replSet', 'rs0'] };
+  await insert(server);
+  await restart(server, { ...asSet, port: 0 }, 'SIGKILL');
+  await assert.rejects(run(server, { replSetGetStatus: 1 }), { code: 94 });
+  await assert.rejects(insert(server), { code: 10107 });
+
+  const [foreign] = (await cluster.replicaSet('shardd', 'rs0', 1)).members, config = await configOf(foreign);
+  config.members.push({ _id: 1, host: server.hostPort });
+  await assert.rejects(run(foreign, { replSetReconfig: { ...config, version: 2 } }), /data of its own/);
+
+  const host = `localhost:${server.port}`;
+  await run(server, { replSetInitiate: { _id: 'rs0', members: [{ _id: 0, host }] } });
+  await assert.rejects(run(server, { replSetInitiate: {} }), { code: 23 });
+  await insert(server);
+  assert.deepEqual((await run(server, { find: 'system.replset' }, 'local')).cursor.firstBatch.map(c => c._id), ['rs0']);
+
+  await restart(server, { argv: ['--standalone'] }, 'SIGKILL');
+  assert.equal((await hello(server)).setName, undefined);
+  await insert(server);
+
+  await restart(server, asSet);
+  assert.deepEqual((await hello(await primaryOf([server]))).hosts, [host]);
+  const added = await cluster.daemon('shardd', 'added', asSet.argv), grown = await configOf(server);
+  grown.members.push({ _id: 1, host: added.hostPort });
+  await run(server, { replSetReconfig: { ...grown, version: 2 } });
+  await insert(server, 2);
+  await until(async () => (await hello(added)).secondary);
+  assert.deepEqual([await count(added), (await hello(added)).primary], [4, host]);
+});
