@@ -13,6 +13,7 @@
 #include "deploy/launcher/events.h"
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/leaders.h"
+#include "deploy/launcher/port_change.h"
 #include "deploy/launcher/process_watch.h"
 #include "deploy/launcher/restart.h"
 #include "deploy/launcher/testing/publish.h"
@@ -243,6 +244,18 @@ static bool create_root(struct operation *op, struct fleet *f, struct error *err
          (await_member(op, f, f->members, err) && access_create_root(op, f->remotes, f->config, s, err));
 }
 
+static bool change_ports(struct operation *op, struct fleet *f, struct error *err) {
+  const struct member *first_router = fleet_router(f);
+  if (!port_change_is_pending()) return true;
+  if (!f->settings.json) (void)printf("Moving the cluster to port %d ...\n", f->settings.port);
+  (void)fflush(stdout);
+  for (struct member *m = f->members; m < first_router; m++)
+    if (!port_change_start(f, m, err)) return false;
+  for (const struct member *m = f->members; m < first_router; m++)
+    if (!await_member(op, f, m, err)) return false;
+  return port_change_finish(op, f, err);
+}
+
 // All at once: the router listens only after it has found the config servers and added the shards.
 static bool start_all(struct operation *op, struct fleet *f, struct error *err) {
   const struct member *first_router = fleet_router(f);
@@ -263,7 +276,8 @@ static void start(struct operation *op, void *arg) {
   struct error err = {0};
   if (f->stopping) return;
   const bson_t *in_force;
-  if (start_all(op, f, &err) && settings_keep_shape(&f->settings, &err) && router_configure(op, f, &in_force, &err)) {
+  if (change_ports(op, f, &err) && start_all(op, f, &err) && settings_keep_shape(&f->settings, &err) &&
+      router_configure(op, f, &in_force, &err)) {
     if (f->stopping) return;
     f->up = true;
     const char **states = arena_zalloc(op->arena, f->n * sizeof *states);

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "deploy/launcher/folder.h"
+#include "deploy/launcher/port_change.h"
 #include "deploy/launcher/ports.h"
 #include "deploy/launcher/programs.h"
 #include "deploy/launcher/shape.h"
@@ -46,31 +47,27 @@ static bool take_folder(struct arena *a, struct settings *s, struct error *err) 
                    s->shown, folder_launcher(a, s->data), s->down_hint);
 }
 
-// The members of a set know each other by their ports, and the cluster its shards: another number of either needs
-// another folder.
-static bool check_shape(struct arena *a, const struct options *o, struct settings *s, struct error *err) {
+// Completes the settings from the folder's cluster, and sets *former_port to its port, or to 0 if that is unknown.
+static bool check_shape(struct arena *a, const struct options *o, struct settings *s, int *former_port,
+                        struct error *err) {
   struct cluster_shape kept;
   if (!shape_read(a, s->data, &kept)) {
     s->inferred = shape_infer(a, s->data, &kept);
     s->first = !s->inferred;
     if (s->first) return true;
-    if (!kept.port && !s->port)
-      return error_set(err, ERR_BadValue,
-                       "%s/cluster.shape is missing or damaged. Give the cluster's former port with --port N.",
-                       s->shown);
-    if (!kept.port) kept.port = s->port;
     // The directory of a set's last member may be lost too.
     if (kept.members > 1 && options_has(o, "members") && s->members > kept.members) kept.members = s->members;
   }
+  *former_port = kept.port;
   // What was not asked for is as it was.
-  if (!options_has(o, "port") || s->port == 0) s->port = kept.port;
+  if (!options_has(o, "port") && kept.port) s->port = kept.port;
   if (!options_has(o, "members")) s->members = kept.members;
   if (!options_has(o, "shards") && kept.shards > s->shards) s->shards = kept.shards;
-  if (s->port == kept.port && s->members == kept.members && s->shards >= kept.shards) return true;
+  if (s->members == kept.members && s->shards >= kept.shards) return true;
   return error_set(err, ERR_BadValue,
-                   "The cluster in %s was created with --port %d --members %d --shards %d, which cannot be changed "
+                   "The cluster in %s was created with --members %d --shards %d, which cannot be changed "
                    "except by adding shards. Use these values, or choose another directory with --data DIR.",
-                   s->shown, kept.port, kept.members, kept.shards);
+                   s->shown, kept.members, kept.shards);
 }
 
 bool settings_keep_shape(const struct settings *s, struct error *err) {
@@ -82,8 +79,13 @@ bool settings_keep_shape(const struct settings *s, struct error *err) {
          error_set(err, ERR_OperationFailed, "Cannot write to %s: %s.", s->shown, strerror(errno));
 }
 
-static bool take_ports(struct settings *s, struct error *err) {
+static bool take_ports(struct settings *s, int former_port, struct error *err) {
   int below = s->routers - 1;
+  struct error taken;
+  if (!s->port && former_port > below && ports_take(former_port - below, settings_ports(s), &taken)) {
+    s->port = former_port;
+    return true;
+  }
   if (s->port && s->port <= below)
     return error_set(err, ERR_BadValue, "--port %d is too low: further routers use the ports below it.", s->port);
   if (s->port) return ports_take(s->port - below, settings_ports(s), err);
@@ -127,8 +129,11 @@ bool settings_read(struct arena *a, struct options *o, struct settings *s, struc
                      options_string(o, "programs", "the directory of this program"));
   if (!server_parameters_read(a, o, s->programs, &s->parameters, err)) return false;
   set_hints(a, o, s);
-  if (!make_folder(a, s, err) || !take_folder(a, s, err) || !check_shape(a, o, s, err) || !take_ports(s, err))
+  int former_port = 0;
+  if (!make_folder(a, s, err) || !take_folder(a, s, err) || !check_shape(a, o, s, &former_port, err) ||
+      !take_ports(s, former_port, err))
     return false;
   set_hints(a, o, s); // with the port that was found
-  return programs_link(a, &s->programs, s->data, err) && access_read(a, o, s->data, &s->access, err);
+  return programs_link(a, &s->programs, s->data, err) && access_read(a, o, s->data, &s->access, err) &&
+         (s->first || s->port == former_port || port_change_begin(a, s, err));
 }
