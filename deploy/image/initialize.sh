@@ -126,8 +126,10 @@ initialize_server() {
   local initiate=
   if [[ -n $(setting replSet replSetName) ]] && ! init_scripts | tr '\n' '\0' | xargs -0 grep -qE 'rs\.initiate|replSetInitiate'; then
     initiate=$HOSTNAME:$port
-    # A member's name is fixed when its set is initiated, and it must be the name by which clients reach the container.
-    say "Initiating the replica set with the single member $initiate, so that the scripts can write."
+    # The member's name must be one by which clients reach the container. If it is a random name, the server replaces it
+    # in the next container.
+    say "Initiating the replica set with the single member $initiate, so that the scripts can write." \
+      "To use another name, set the container's host name, or change the host with rs.reconfig(config, {force: true})."
     SHARDLET_ROOT_USERNAME='' SHARDLET_ROOT_PASSWORD='' start_temporary "$port" "${temporary[@]}" --bind_ip_all --initiate "$initiate"
     await_primary "$port"
     stop_temporary

@@ -100,6 +100,33 @@ case_replica_set_with_scripts() {
   prints 'mongo:27017 1' 'while (!db.hello().isWritablePrimary) sleep(100); print(db.hello().me, db.items.countDocuments())' "${login[@]}"
 }
 
+primary='while (!db.hello().isWritablePrimary) sleep(100);'
+
+# The set follows its container's random name until the user chooses a name.
+case_new_container() {
+  local server=(-v "$name:/data/db" "${scripts[@]}" "$full" --replSet rs0)
+  echo 'db.items.insertOne({})' >"$work/init/1.js"
+  start "${server[@]}"
+  remove
+  start "${server[@]}"
+  prints "$(docker inspect -f '{{.Config.Hostname}}' "$name"):27017 1" "$primary print(db.hello().hosts[0], db.items.countDocuments())"
+  prints 'localhost:27017' 'const c = rs.conf(); c.members[0].host = "localhost:27017"; rs.reconfig(c, {force: true}); print(db.hello().me)'
+  remove
+  start "${server[@]}"
+  prints 'localhost:27017 1' "$primary print(db.hello().me, db.items.countDocuments())"
+}
+
+case_server_becomes_set() {
+  start -v "$name:/data/db" "${root[@]}" "$full" mongod
+  prints 'true' 'db.items.insertOne({}).acknowledged' "${login[@]}"
+  remove
+  start_with_key -v "$name:/data/db" --hostname mongo
+  prints 'mongo:27017 2' "rs.initiate(); $primary db.items.insertOne({}); print(db.hello().me, db.items.countDocuments())" "${login[@]}"
+  remove
+  start -v "$name:/data/db" "${root[@]}" "$full" mongod
+  prints 'undefined 3' 'db.items.insertOne({}); print(db.hello().setName, db.items.countDocuments())' "${login[@]}"
+}
+
 case_failed_script() {
   echo false >"$work/init/1.sh"
   rejects '1.sh failed' -v "$name:/data/db" "${scripts[@]}" "$slim" mongod
@@ -184,7 +211,7 @@ case_users() {
   docker exec -u root "$name" shardlet status >/dev/null || fail "root does not find the cluster of another user"
 }
 
-[[ $# -gt 0 ]] || set -- health tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts cluster
+[[ $# -gt 0 ]] || set -- health tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster
 for case; do
   reset
   "case_$case"
