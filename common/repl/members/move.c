@@ -138,6 +138,13 @@ static bool keeps_majority(const struct survey *s) {
   return 2 * kept > members_voters(members);
 }
 
+// Returns true if the configuration repeats a move that still waits for a majority of the members. It must not be taken
+// for a recovery from their loss, because this member may lack writes that they have acknowledged.
+static bool repeats_move(const struct survey *s) {
+  return addresses_have_moved(s->r->config) && config_is_unwritten(s->r, config_load(s->r, s->arena)) &&
+         !repl_is_primary(s->r) && keeps_majority(s);
+}
+
 // Completes the configuration. It gets the highest known term, so that no member considers its own one newer.
 static void complete(const struct survey *s, bson_t *config) {
   struct members moves = {0};
@@ -173,7 +180,7 @@ bool move_members(struct operation *op, struct repl *r, bson_t *config, enum mov
   op_parallel(op, s.n, ask_place, &s);
   if (!op_check(op, err) || !assign_answers(&s, err)) return false;
   assign_silent(&s);
-  if (!count_moves(&s)) return true;
+  if (!count_moves(&s) && !repeats_move(&s)) return true;
   if (!check_places(op, &s, config, err)) return false;
   if (!config_set_id(r->config, &own) || !bson_oid_equal(&own, &given))
     return error_set(err, ERR_ConfigurationInProgress, "another member has forced a configuration meanwhile");

@@ -75,6 +75,7 @@ test('members move, and a minority never becomes primary', async t => {
   [stale.port, other.port, primary.port] = [other.port, primary.port, stale.port];
   await stale.start();
   await force(stale, hosts());
+  await force(stale, hosts()); // a repetition is not a recovery from the loss of the others
   assert.equal((await hello(stale)).isWritablePrimary, false);
   await Promise.all([primary.start(), other.start()]);
   primary = await primaryOf(members);
