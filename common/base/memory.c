@@ -16,6 +16,7 @@
 #include "common/base/cgroup.h"
 #include "common/base/clock.h"
 #include "common/base/error.h"
+#include "common/base/memory_shares.h"
 
 enum {
   ACCOUNTS = 1 << 16,
@@ -23,7 +24,7 @@ enum {
   SMALLEST_CHARGED = 256, // bytes; a smaller block belongs to a struct in an arena, which is charged
   EXIT_OUT_OF_MEMORY = 14,
   SMALL_CONTAINER_BYTES = 1 << 30,
-  FIRST_LOOK_BYTES = 8 << 20, // a smaller command never fails because its container is full
+  FIRST_LOOK_BYTES = 8 << 20, // see also memory_accumulates()
   LOOK_EVERY_BYTES = 1 << 20,
   RESERVE_DIVISOR = 6, // this part of a small container remains for programs, cached files and the kernel
 };
@@ -92,6 +93,11 @@ struct memory_account *memory_account_open(void) {
     position = (i < OPEN_ATTEMPTS / 2 ? position + 1 : (size_t)random_u64()) % ACCOUNTS;
   }
   return NULL;
+}
+
+void memory_accumulates(void) {
+  if (current && atomic_load_explicit(&current->next_look, memory_order_relaxed) == FIRST_LOOK_BYTES)
+    current->next_look = LOOK_EVERY_BYTES;
 }
 
 void memory_account_close(struct memory_account *account) {

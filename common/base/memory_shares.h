@@ -12,6 +12,10 @@ size_t memory_for_buffer(size_t usual);
 // Returns the size at which a cursor's batch is full.
 size_t memory_for_batch(size_t usual);
 
+// Announces that the current command accumulates documents. Such a command checks the free memory of a small container
+// from 1 MB on instead of 8 MB, because several of them can fill the container together.
+void memory_accumulates(void);
+
 // Makes the allocator return freed memory to the system early if memory is scarce. Call it when the process starts.
 void memory_adapt_allocator(void);
 

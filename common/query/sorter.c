@@ -5,6 +5,7 @@
 
 #include "common/base/arena_held.h"
 #include "common/base/memory.h"
+#include "common/base/memory_shares.h"
 #include "common/bson/key.h"
 #include "common/query/sort_internal.h"
 #include "common/query/spill/runs.h"
@@ -159,6 +160,7 @@ bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct e
     swap(last, &x->entries[--x->n]);
     sift_down(x);
   }
+  memory_accumulates();
   if (!add_document(x, key, doc, err)) return false;
   if (x->limit) sift_up(x);
   return x->bytes <= x->spill->memory || spill_begin(x->spill, err);

@@ -35,6 +35,7 @@ test('a member in a container of 128 MB', { skip }, async t => {
     const large = () => c.aggregate([{ $limit: 100 }, { $group: { _id: null, all: { $push: '$pad' } } }, { $project: { n: { $size: '$all' } } }]).next();
     use(115);
     await assert.rejects(large(), { code: 146, message: /free in the container of 128 MB/ });
+    await fails(c.find({ k: { $lt: 30 } }).sort({ k: 1 }).batchSize(1).next(), 146);
     assert.equal(await c.countDocuments({ k: { $lt: 10 } }), 10);
     use(20);
     assert.equal((await large()).n, 100);

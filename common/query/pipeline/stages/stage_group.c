@@ -8,6 +8,7 @@
 
 #include "common/base/arena_held.h"
 #include "common/base/map.h"
+#include "common/base/memory_shares.h"
 #include "common/bson/key.h"
 #include "common/query/pipeline/accumulators/accumulators.h"
 #include "common/query/pipeline/pipeline_internal.h"
@@ -239,6 +240,7 @@ static struct group *read_group(struct stage *s, struct group_stage *g, struct e
 
 static bool collect(struct stage *s, struct group_stage *g, struct error *err) {
   size_t memory = stage_spill(s, SPILL_GROUP)->memory;
+  memory_accumulates();
   for (const bson_t *doc;;) {
     if (!stage_pull(s, &doc, err)) return false;
     if (!doc) break;
