@@ -6,7 +6,7 @@
 #include "common/base/memory.h"
 
 enum {
-  IDLE_BYTES = 32 << 20, // for the daemons themselves
+  IDLE_BYTES = 48 << 20, // for the daemons themselves
   LEAST_BYTES = 1 << 20,
   BUFFER_DIVISOR = 8,
   BATCH_DIVISOR = 24, // a batch exists several times on its way from a shard through the router
@@ -30,7 +30,7 @@ size_t memory_for_batch(size_t usual) {
 
 // By default, glibc raises both thresholds after large blocks are freed, and each daemon then keeps tens of megabytes.
 void memory_adapt_allocator(void) {
-  enum { SCARCE_BYTES = 288 << 20, THRESHOLD_BYTES = 256 << 10 };
+  enum { SCARCE_BYTES = 304 << 20, THRESHOLD_BYTES = 256 << 10 };
   if (memory_of_process() >= SCARCE_BYTES) return;
   (void)mallopt(M_MMAP_THRESHOLD, THRESHOLD_BYTES);
   (void)mallopt(M_TRIM_THRESHOLD, THRESHOLD_BYTES);

@@ -20,10 +20,10 @@ test('a member in a container of 128 MB', { skip }, async t => {
   for (const batch of range(4)) await c.insertMany(range(50).map(i => ({ k: batch * 50 + i, pad: 'x'.repeat(100000) })));
 
   await t.test('has lower limits', async () => {
-    const limits = { commandMemoryLimitMB: 64, idleCursorMemoryLimitMB: 64, transactionMemoryLimitMB: 64, internalQueryMaxBlockingSortMemoryUsageBytes: 12 * MB,
-      internalDocumentSourceGroupMaxMemoryBytes: 12 * MB, internalDocumentSourceSetWindowFieldsMaxMemoryBytes: 12 * MB };
+    const limits = { commandMemoryLimitMB: 64, idleCursorMemoryLimitMB: 64, transactionMemoryLimitMB: 64, internalQueryMaxBlockingSortMemoryUsageBytes: 10 * MB,
+      internalDocumentSourceGroupMaxMemoryBytes: 10 * MB, internalDocumentSourceSetWindowFieldsMaxMemoryBytes: 10 * MB };
     has(await client.db('admin').command({ getParameter: 1, ...limits }), limits);
-    assert.equal((await db.command({ find: 'c', singleBatch: true })).cursor.firstBatch.length, 41);
+    assert.equal((await db.command({ find: 'c', singleBatch: true })).cursor.firstBatch.length, 34);
   });
 
   await t.test('spills a sort of 20 MB', async () => {
