@@ -143,17 +143,21 @@ struct first_statement {
   bool found, is_document;
 };
 
-// The subject's bytes belong to the message or to the operation's arena, so they outlive the callback.
+// The bytes of a filter belong to the message or to the operation's arena, so they outlive the callback. Those of an
+// empty filter may not.
 static bool take_subject(void *ctx, const struct statement *s) {
   struct first_statement *first = ctx;
   bool is_join = s->method >= METHOD_LOOKUP && s->method < METHOD_INSERT;
-  first->found = !is_join && !bson_empty(s->filter);
+  first->found = !is_join;
   first->is_document = s->method == METHOD_INSERT;
-  if (first->found) doc_view(first->subject, bson_get_data(s->filter), s->filter->len);
+  if (bson_empty(s->filter))
+    bson_init(first->subject);
+  else
+    doc_view(first->subject, bson_get_data(s->filter), s->filter->len);
   return false;
 }
 
-// Finds the first inserted document or filter. Returns false if the request concerns the whole collection.
+// Finds the first inserted document or filter. Returns false if the request has none.
 static bool subject_of(const struct request *r, bson_t *out, bool *is_document) {
   struct first_statement first = {.subject = out};
   (void)statements_each(r, take_subject, &first);
@@ -186,7 +190,7 @@ static void add_place(struct view *v, struct buf *to, struct arena *a, const str
   const bson_t *key;
   bool is_document;
   struct error err;
-  if (!routing || !routing->tracked || !subject_of(r, &subject, &is_document)) {
+  if (!routing || !routing->tracked || !subject_of(r, &subject, &is_document) || bson_empty(&subject)) {
     buf_printf(to, ",\"from\":null,\"to\":null");
     return;
   }
