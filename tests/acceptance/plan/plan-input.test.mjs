@@ -89,6 +89,7 @@ test('an untidy log gives the same result as a clean one', async () => {
   const variants = {
     'cut last line': log + log.slice(0, 700),
     'cut lines inside': each(line => `${line.slice(0, 150)}\n${line}`),
+    'cut lines without a line end': each((line, i) => line.slice(0, 1 + 7 * i % (line.length - 1)) + line),
     'other programs': each(line => `Starting {the "server\n{"level":"info"}\n{"open": [\n${line}`),
     docker: each(line => `mongo-1  | 2026-01-01T00:00:00.000000000Z ${line}`),
     'docker files': each(line => JSON.stringify({ log: `${line}\n`, stream: 'stdout' })),
@@ -125,6 +126,7 @@ test('a truncated or damaged dump fails with the file and the offset', async () 
     ['cut.archive', archive.subarray(0, 20000), '\\d+: it ends inside a document'],
     ['cut.json', json.subarray(0, json.indexOf('\n') + 30), `${json.indexOf('\n') + 1}: the document in line 2 is incomplete`],
     ['open.json', '[{"a": 1},\n{"a": 2}', '19: the array is not closed'],
+    ['wide.json', `{"a": [${'1,'.repeat(3e6)}1]}`, '0: the document in line 1 has more than 3 million values'],
     ['table.csv', 'a,b\n1,2\n', '0: .*CSV'],
     ['empty.archive', '', '0: it is empty'],
   ];

@@ -12,6 +12,7 @@
 
 enum { HIDDEN_DOLLAR = 0x7f }; // replaces the dollar sign of an operator while libbson parses the text
 enum { INT64_DIGITS = 19 };
+enum { MAX_ADJUSTED_BYTES = 40 << 20 }; // the legacy shell's syntax can grow to many times its size
 
 struct text {
   const char *at;
@@ -117,6 +118,7 @@ static bool adjust(struct buf *out, const char *at) {
   struct text last = {"", 0};
   bool in_legacy_binary = false;
   while (at && *at) {
+    if (out->len > MAX_ADJUSTED_BYTES) return false;
     if (*at == '"')
       at = add_string(out, at, &last, &in_legacy_binary);
     else if (isdigit((unsigned char)*at))

@@ -9,7 +9,7 @@
 #include "deploy/launcher/plan/input/json_dialect.h"
 
 enum { KEPT_LINE_BYTES = 256 };
-enum record { RECORD_COMPLETE, RECORD_INCOMPLETE, RECORD_TOO_LONG, RECORD_TOO_DEEP };
+enum record { RECORD_COMPLETE, RECORD_INCOMPLETE, RECORD_TOO_LONG, RECORD_TOO_DEEP, RECORD_TOO_MANY_VALUES };
 
 struct scanner {
   struct input *stream;
@@ -53,6 +53,7 @@ static bool continues_on_next_line(struct scanner *s) {
 // Appends the rest of a document to s->text, whose opening brace has been consumed.
 static enum record collect(struct scanner *s) {
   bool in_string = false, escaped = false, too_long = false, too_deep = false;
+  size_t values = 0;
   for (size_t depth = 1; depth;) {
     int c = peek(s);
     too_long |= s->text.len >= JSON_MAX_BYTES;
@@ -68,11 +69,15 @@ static enum record collect(struct scanner *s) {
       in_string = true;
     } else if (c == '{' || c == '[') {
       too_deep |= ++depth >= JSON_MAX_DEPTH;
+      values++;
+    } else if (c == ',') {
+      values++;
     } else if (c == '}' || c == ']') {
       depth--;
     }
   }
-  return too_long ? RECORD_TOO_LONG : too_deep ? RECORD_TOO_DEEP : RECORD_COMPLETE;
+  if (too_long) return RECORD_TOO_LONG;
+  return too_deep ? RECORD_TOO_DEEP : values > JSON_MAX_VALUES ? RECORD_TOO_MANY_VALUES : RECORD_COMPLETE;
 }
 
 static void begin_record(struct scanner *s) {
@@ -85,7 +90,8 @@ static void begin_record(struct scanner *s) {
 static const char *read_exported(struct scanner *s, void (*fn)(void *ctx, const bson_t *doc), void *ctx) {
   static const char *const reasons[] = {[RECORD_INCOMPLETE] = "is incomplete",
                                         [RECORD_TOO_LONG] = "has more than 32 MB of text",
-                                        [RECORD_TOO_DEEP] = "is nested 100 or more levels deep"};
+                                        [RECORD_TOO_DEEP] = "is nested 100 or more levels deep",
+                                        [RECORD_TOO_MANY_VALUES] = "has more than 3 million values"};
   begin_record(s);
   enum record result = collect(s);
   if (result != RECORD_COMPLETE) return reasons[result];
@@ -129,6 +135,18 @@ static bool is_old_log_line(const char *line) {
          !fnmatch("*:[0-9][0-9]* \\[conn[0-9]*\\] *", line, 0) || strstr(line, " [initandlisten] ");
 }
 
+// Returns the offset of the last log entry that starts inside the text, or 0. If a server ends in the middle of a line,
+// its next entry continues that line. A filter can also start with a date named t, so the severity must follow.
+static size_t entry_after_cut(const char *text, size_t len) {
+  static const char time[] = "{\"t\":{\"$date\":\"", severity[] = "\"},\"s\":\"";
+  for (const char *at = text + len; (at = memrchr(text, '{', (size_t)(at - text)));) {
+    if (strncmp(at, time, sizeof time - 1) != 0) continue;
+    const char *time_end = strchrnul(at + sizeof time - 1, '"');
+    if (!strncmp(time_end, severity, sizeof severity - 1)) return (size_t)(at - text);
+  }
+  return 0;
+}
+
 struct line {
   char text[KEPT_LINE_BYTES]; // the start of the text that belongs to no document
   size_t len;
@@ -168,8 +186,10 @@ void json_scan_log(struct input *stream, void (*fn)(void *ctx, const char *text,
     enum record result = collect(&s);
     line.has_document = true;
     skipped->incomplete += result == RECORD_INCOMPLETE;
-    skipped->beyond_limits += result == RECORD_TOO_LONG || result == RECORD_TOO_DEEP;
+    skipped->beyond_limits += result != RECORD_COMPLETE && result != RECORD_INCOMPLETE;
     if (result == RECORD_COMPLETE) fn(ctx, buf_str(&s.text), s.text.len);
+    size_t next = result == RECORD_INCOMPLETE ? entry_after_cut(buf_str(&s.text), s.text.len) : 0;
+    if (next) fn(ctx, buf_str(&s.text) + next, s.text.len - next);
   }
   end_line(&line, skipped);
   buf_free(&s.text);

@@ -7,6 +7,7 @@
 
 enum {
   JSON_MAX_BYTES = 32 << 20, // of the text of one document
+  JSON_MAX_VALUES = 3000000, // in one document; an array element of 2 bytes of text can have 13 bytes in BSON
   JSON_MAX_DEPTH = 100,      // libbson's limit
 };
 

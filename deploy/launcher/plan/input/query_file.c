@@ -64,10 +64,10 @@ bool query_file_read(struct query_file *f, struct input *s, struct error *err) {
                      "can be read. Export system.profile instead.",
                      f->name);
   if (f->lines.beyond_limits)
-    return error_set(
-        err, ERR_OperationFailed,
-        "%s has no usable entry. An entry must have at most 32 MB of text and fewer than 100 levels of nesting.",
-        f->name);
+    return error_set(err, ERR_OperationFailed,
+                     "%s has no usable entry. An entry must have at most 32 MB of text and 3 million values, and fewer "
+                     "than 100 levels of nesting.",
+                     f->name);
   return input_ok(s, err) &&
          error_set(err, ERR_OperationFailed,
                    "%s has no entries of a JSON log, system.profile, $listSampledQueries, $queryStats or a report of "
