@@ -11,7 +11,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { datasets, generate } from '../../acceptance/plan/datasets.mjs';
-import { startMongoDB, startShardlet } from '../mongodb/clusters.mjs';
+import { command, startMongoDB, startShardlet } from '../mongodb/clusters.mjs';
 
 const SHARDS = 4, CHUNK_MB = 1;
 const shardlet = process.env.SHARDLET = path.resolve(process.env.BIN ?? 'build', 'shardlet');
@@ -21,6 +21,11 @@ const client = await new MongoClient(`mongodb://127.0.0.1:${cluster.port}`).conn
 await client.db('config').collection('settings').updateOne({ _id: 'chunksize' }, { $set: { value: CHUNK_MB } }, { upsert: true });
 // The size that a shard reports is only an estimate while it has orphans.
 await client.db('config').collection('settings').updateOne({ _id: 'balancer' }, { $set: { _waitForDelete: true } }, { upsert: true });
+// By default, MongoDB keeps orphans for 15 minutes and pauses between migrations.
+for (const { set, port } of process.env.MONGODB ? cluster.daemons : []) {
+  const names = set === 'mongos' ? [] : set === 'cfg' ? ['balancerMigrationsThrottlingMs'] : ['orphanCleanupDelaySecs', 'rangeDeleterBatchDelayMS'];
+  for (const name of names) await command(port, { setParameter: 1, [name]: 0, $db: 'admin' });
+}
 
 // Each key gets its own database, so that the collections start on different shards and are balanced in parallel.
 const cases = (process.env.DATASETS?.split(',') ?? Object.keys(datasets)).flatMap(name => datasets[name].keys.slice(0, Number(process.env.KEYS ?? 3)).map((key, i) => ({ name, key, db: `${name}${i}`, ns: `${name}${i}.${name}` })));
@@ -34,6 +39,7 @@ for (const [i, c] of cases.entries()) {
   c.predicted = JSON.parse(execFileSync(shardlet, words, { input })).collections[0].candidates.find(x => JSON.stringify(x.key) === JSON.stringify(c.key));
   c.analyzed = (await admin.command({ analyzeShardKey: c.ns, key: c.key, readWriteDistribution: false })).keyCharacteristics;
   await admin.command({ shardCollection: c.ns, key: c.key });
+  console.error(`${c.ns} is sharded. The predicted shares are ${c.predicted.layouts[0].dataShares.join(' ')}.`);
 }
 
 async function dataShares(ns) {
@@ -42,18 +48,16 @@ async function dataShares(ns) {
   return Array.from({ length: SHARDS }, (_, i) => Math.round(1e4 * (shards[i]?.ownedSizeBytes ?? 0) / total) / 1e4).sort((a, b) => b - a);
 }
 
-// A collection with jumbo chunks may never be reported as balanced, so the script waits for whole rounds without a change.
-async function waitForBalancer() {
-  const chunks = async () => JSON.stringify(await client.db('config').collection('chunks').find().sort({ _id: 1 }).toArray());
-  const rounds = async () => (await admin.command({ balancerStatus: 1 })).numBalancerRounds;
-  for (let before, now = await chunks(); now !== before; now = await chunks()) {
-    before = now;
-    for (const last = await rounds() + 3; await rounds() < last;) await sleep(1000);
-  }
-}
-await waitForBalancer();
+const percents = shares => shares.map(share => (100 * share).toFixed(1)).join(' ');
 
-const percents = shares => shares.map(share => Math.round(100 * share)).join(' ');
+// A round without a migration does not prove that the balancer has finished, so the script asks for each collection's status.
+async function isBalanced({ ns }) {
+  const { balancerCompliant } = await admin.command({ balancerCollectionStatus: ns });
+  console.error(`${ns}: ${percents(await dataShares(ns))}${balancerCompliant ? ', balanced' : ''}`);
+  return balancerCompliant;
+}
+for (let quietChecks = 0; quietChecks < 2; await sleep(10000)) quietChecks = (await Promise.all(cases.map(isBalanced))).every(Boolean) ? quietChecks + 1 : 0;
+
 const answers = [];
 console.log('| Collection | Key | Distinct values | Most frequent value | Monotonicity | Shares of the data (%) |\n| --- | --- | --- | --- | --- | --- |');
 for (const { name, key, ns, predicted, analyzed } of cases) {
