@@ -125,8 +125,8 @@ static struct source_file *file_named(struct site_reader *s, const char *path, s
 
 // --- the hooks' lines ---
 
-static uint64_t key_of(long client_port, long request_id) {
-  return (uint64_t)client_port << 32 | (uint32_t)request_id;
+static uint64_t key_of(long connection, long request_id) {
+  return (uint64_t)connection << 32 | (uint32_t)request_id;
 }
 
 static void read_retry(struct site_reader *s, const char *hexadecimal) {
@@ -138,7 +138,7 @@ static void read_retry(struct site_reader *s, const char *hexadecimal) {
 }
 
 static void read_message(struct site_reader *s, char *line) {
-  enum { PORT, ID, FLAGS, LINE, NUMBERS };
+  enum { CONNECTION, ID, FLAGS, LINE, NUMBERS };
   long numbers[NUMBERS];
   for (size_t i = 0; i < NUMBERS; i++) {
     numbers[i] = strtol(line, &line, 10);
@@ -146,7 +146,7 @@ static void read_message(struct site_reader *s, char *line) {
   }
   struct sent_message *m = &s->messages[s->n_messages++ % REMEMBERED_MESSAGES];
   if (map_get(s->by_key, &m->key, sizeof m->key) == m) map_remove(s->by_key, &m->key, sizeof m->key);
-  *m = (struct sent_message){.key = key_of(numbers[PORT], numbers[ID]),
+  *m = (struct sent_message){.key = key_of(numbers[CONNECTION], numbers[ID]),
                              .file = file_named(s, line, strlen(line)),
                              .line = numbers[LINE] > 0 && numbers[LINE] <= INT32_MAX ? (int32_t)numbers[LINE] : 0,
                              .flags = (int32_t)numbers[FLAGS]};
@@ -175,7 +175,7 @@ static const struct sent_message *message_of(struct site_reader *s, const struct
   const char *port = s->n_messages > 0 && r->conn != NULL ? strrchr(connection_remote(r->conn), ':') : NULL;
   if (port == NULL) return NULL;
   const uint64_t keys[] = {key_of(strtol(port + 1, NULL, 10), r->message->request_id),
-                           key_of(0, r->message->request_id)};
+                           key_of(-(long)connection_id(r->conn), r->message->request_id)};
   for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
     struct sent_message *m = map_get(s->by_key, &keys[i], sizeof *keys);
     if (m != NULL && m->connection == 0) m->connection = connection_id(r->conn);

@@ -2,9 +2,10 @@
 //
 // Before a hook lets its process send a message, it appends a line to the file PORT.sites in the run's directory:
 //
-//   CLIENT_PORT REQUEST_ID FLAGS LINE FILE     CLIENT_PORT is 0 if the request ids are random. LINE is 0 if it is unknown.
+//   CONNECTION REQUEST_ID FLAGS LINE FILE      LINE is 0 if it is unknown.
 //   retry SESSION_ID                           The retry of the session's transaction has ended without any statement.
 //
+// CONNECTION is the client's port, or the negated connectionId of the reply to hello.
 // The flag 1 means that the caller is inside the callback of a transaction. The flag 2 means that the call was made
 // before the previous statement of its transaction had been sent.
 #ifndef SHARDLET_MONGOS_TESTING_SITES_H

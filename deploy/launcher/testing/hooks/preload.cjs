@@ -2,5 +2,10 @@
 // hook still runs the application.
 'use strict';
 try {
-  require('./node.cjs');
+  // If runs of `shardlet test` are nested, the hook of the innermost run comes first, and only that one is installed.
+  var installed = Symbol.for('shardlet.hook');
+  if (!(installed in process)) {
+    Object.defineProperty(process, installed, { value: true });
+    require('./node.cjs');
+  }
 } catch (error) { /* Findings then have no source lines. */ }

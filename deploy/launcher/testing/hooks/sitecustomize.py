@@ -16,7 +16,6 @@ CURSORS = {"pymongo.cursor": "Cursor", "pymongo.synchronous.cursor": "Cursor", "
 SCHEDULERS = (os.path.join(RUNTIME, "asyncio", "events.py"),)
 
 source_files = {}
-router_files = {}
 
 
 def source_file(name):
@@ -45,11 +44,28 @@ def find_call(frame):
     return site, 0
 
 
-def router_file(port):
-    """Returns the descriptor of a router's file. Raises OSError unless a router of this run has created the file."""
-    if port not in router_files:
-        router_files[port] = os.open(os.path.join(RUN, "%d.sites" % port), os.O_WRONLY | os.O_APPEND)
-    return router_files[port]
+def connection_of(event, frame):
+    """Returns the number that identifies a command's connection, or None. All processes use the same request ids."""
+    if getattr(event, "server_connection_id", None):
+        return -event.server_connection_id
+    while frame:  # PyMongo before 4.7
+        if "pymongo" in frame.f_code.co_filename:
+            for variable, attribute in ("sock_info", "sock"), ("conn", "conn"):
+                socket = getattr(frame.f_locals.get(variable), attribute, None)
+                if socket:
+                    return socket.getsockname()[1]
+        frame = frame.f_back
+    return None
+
+
+def append_line(port, line):
+    """Appends to a router's file. Raises OSError unless a router of this run has created the file."""
+    # The file does not stay open, because the application may close all descriptors and reuse their numbers.
+    fd = os.open(os.path.join(RUN, "%d.sites" % port), os.O_WRONLY | os.O_APPEND)
+    try:
+        os.write(fd, line.encode())
+    finally:
+        os.close(fd)
 
 
 def listen(monitoring):
@@ -57,9 +73,10 @@ def listen(monitoring):
         def started(self, event):
             try:
                 site, flags = find_call(sys._getframe(1))
-                if site:
-                    line = "0 %d %d %d %s\n" % (event.request_id, flags, site[1], site[0])
-                    os.write(router_file(event.connection_id[1]), line.encode())
+                connection = site and connection_of(event, sys._getframe(1))
+                if connection:
+                    line = "%d %d %d %d %s\n" % (connection, event.request_id, flags, site[1], site[0])
+                    append_line(event.connection_id[1], line)
             except Exception:
                 pass
 
@@ -90,11 +107,20 @@ def remember_creators(cursor_class):
 class AfterImport:
     """Waits until the application imports PyMongo. An earlier import would slow down every program and break gevent."""
 
+    searching = False  # another finder may also delegate to all finders, including this one
+
     def find_spec(self, name, path=None, target=None):
-        if name != "pymongo":
+        if name != "pymongo" or self.searching:
             return None
+        self.searching = True
+        try:
+            return self.search(name, path, target)
+        finally:
+            self.searching = False
+
+    def search(self, name, path, target):
         for finder in sys.meta_path:
-            spec = finder is not self and hasattr(finder, "find_spec") and finder.find_spec(name, path, target)
+            spec = hasattr(finder, "find_spec") and finder.find_spec(name, path, target)
             if spec:
                 if type(spec.loader).__name__ == "SourceFileLoader":  # an instance for this module alone
                     spec.loader.exec_module = self.observed(spec.loader.exec_module)
@@ -120,7 +146,7 @@ def run_hidden_sitecustomize():
     import importlib.machinery
     import importlib.util
 
-    others = [entry for entry in sys.path if os.path.abspath(entry) != FOLDER]
+    others = [entry for entry in sys.path if os.path.abspath(entry) not in sys._shardlet_hooks]
     spec = importlib.machinery.PathFinder.find_spec("sitecustomize", others)
     if spec and spec.loader:
         module = importlib.util.module_from_spec(spec)
@@ -130,5 +156,8 @@ def run_hidden_sitecustomize():
 
 
 if sys.version_info[0] >= 3:
-    sys.meta_path.insert(0, AfterImport())
+    # If runs of `shardlet test` are nested, the hook of the innermost run comes first, and only that one is installed.
+    sys._shardlet_hooks = getattr(sys, "_shardlet_hooks", []) + [FOLDER]
+    if len(sys._shardlet_hooks) == 1:
+        sys.meta_path.insert(0, AfterImport())
     run_hidden_sitecustomize()
