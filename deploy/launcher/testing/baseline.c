@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/workload/statements.h"
 #include "deploy/launcher/testing/reading.h"
 
 // libbson would read a shape such as {"$regex": "?"} as Extended JSON, so this character replaces dollar signs during
@@ -86,10 +87,18 @@ bool baseline_has(const struct baseline *b, const char *id, const char *group) {
   return map_gets(b->findings, id) || map_gets(b->findings, group);
 }
 
+// The first baselines have no finding at all for a findAndModify that failed because of $where.
+static bool is_about_rejected_where(const bson_t *finding) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  return !strcmp(doc_str(finding, "cause", ""), "where-without-key") ||
+         (!strcmp(doc_str(finding, "method", ""), "findAndModify") &&
+          strstr(shape_text(a, part_at(a, finding, "shape")), "$where: "));
+}
+
 bool baseline_predates(const struct baseline *b, const bson_t *finding) {
   const char *name = doc_str(finding, "kind", "");
   if (map_count(b->kinds)) return !map_gets(b->kinds, name);
   const struct kind *k = finding_kinds;
   while (k->name && strcmp(k->name, name) != 0) k++;
-  return !k->in_first_baselines || !strcmp(doc_str(finding, "cause", ""), "where-without-key");
+  return !k->in_first_baselines || is_about_rejected_where(finding);
 }

@@ -72,11 +72,15 @@ void format_annotations(const struct report *r, struct buf *out) {
 
 // --- SARIF ---
 
-// In a message, square brackets can start a link.
-static const char *without_links(struct arena *a, const char *text) {
+// In a message, square brackets can start a link, and a brace that is not doubled starts a placeholder.
+static const char *escaped_message(struct arena *a, const char *text) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};
   bool may_link = strstr(text, "](") != NULL;
-  for (; *text; text++) buf_printf(&out, may_link && strchr("[]\\", *text) ? "\\%c" : "%c", *text);
+  for (; *text; text++) {
+    if (strchr("{}", *text)) buf_add(&out, text, 1);
+    if (may_link && strchr("[]\\", *text)) buf_add_byte(&out, '\\');
+    buf_add(&out, text, 1);
+  }
   return arena_strdup(a, buf_str(&out));
 }
 
@@ -88,9 +92,11 @@ static const bson_t *sarif_result(const struct report *r, const struct issue *is
     BCON_APPEND(location, "physicalLocation", "{", "artifactLocation", "{", "uri",
                 BCON_UTF8(encoded(a, path_in_repository(a, site->file), NULL)), "}", "region", "{", "startLine",
                 BCON_INT64(site->line), "}", "}");
+  else // GitHub rejects the whole file if a result has no physical location.
+    BCON_APPEND(location, "physicalLocation", "{", "artifactLocation", "{", "uri", ".", "}", "}");
   BCON_APPEND(location, "logicalLocations", "[", "{", "fullyQualifiedName", BCON_UTF8(issue->ns), "}", "]");
   BCON_APPEND(result, "ruleId", BCON_UTF8(issue->first->kind->name), "level", BCON_UTF8(levels[level_of(issue)]),
-              "message", "{", "text", BCON_UTF8(without_links(a, message_of(a, issue))), "}", "locations", "[",
+              "message", "{", "text", BCON_UTF8(escaped_message(a, message_of(a, issue))), "}", "locations", "[",
               BCON_DOCUMENT(location), "]", "occurrenceCount", BCON_INT64(site ? site->count : issue->count),
               "partialFingerprints", "{", "shardletGroup/v1", BCON_UTF8(issue->first->group), "}");
   if (r->settings->baseline) BSON_APPEND_UTF8(result, "baselineState", issue->known ? "unchanged" : "new");

@@ -57,6 +57,11 @@ test('names and labels remain plain text in every format', async () => {
     assert.doesNotMatch(read(file), /<img/);
     assert.match(read(file), /&lt;img src=x&gt;&amp;amp;/);
   }
+  for (const { message, locations } of JSON.parse(read('r.sarif')).runs[0].results) {
+    assert.match(message.text, /\{\{/);
+    assert.doesNotMatch(message.text.replaceAll(/\{\{|\}\}/g, ''), /[{}]/);
+    assert.deepEqual(locations[0].physicalLocation, { artifactLocation: { uri: '.' } });
+  }
   assert.match(read('r.xml'), /failures="1"/);
   assert.equal(read('r.xml').match(/<testcase classname="[^"]*" name="[^"]*">/g).length, read('r.xml').match(/<testcase/g).length);
   assert.doesNotMatch(read('r.html'), /<script|<link|https?:/);

@@ -104,6 +104,39 @@ with client.start_session() as session:
   assert.deepEqual(findings, ['broadcast-read direct store.py:2', 'broadcast-read lazy store.py:4', 'outside-transaction _id store.py:6']);
 });
 
+test('Python: parallel processes keep their own lines, and the hook keeps out of reused descriptors', { skip: !python && 'PyMongo is not installed' }, async () => {
+  write('parallel.py', `import multiprocessing, os, pymongo
+def left(c): c.find_one({"left": 1})
+def right(c): c.find_one({"right": 1})
+def work(query, barrier):
+    with pymongo.MongoClient(os.environ["MONGODB_URI"]) as client:
+        for i in range(50):
+            barrier.wait()
+            query(client.app.c)
+if __name__ == "__main__":
+    barrier = multiprocessing.Barrier(2)
+    processes = [multiprocessing.Process(target=work, args=(query, barrier)) for query in (left, right)]
+    for p in processes: p.start()
+    for p in processes: p.join()
+    work(left, multiprocessing.Barrier(1))
+    assert not [fd for fd in os.listdir("/proc/self/fd") if os.path.realpath("/proc/self/fd/" + fd).endswith(".sites")]
+`);
+  const { code, output, report } = await run(`${python} parallel.py`);
+  assert.equal(code, 0, output);
+  assert.deepEqual(report.findings.map(f => f.sites), [[{ file: 'parallel.py', line: 2, count: 100 }], [{ file: 'parallel.py', line: 3, count: 50 }]]);
+});
+
+test('the hooks of an outer run stay inactive, and an old baseline accepts a rejected $where', async () => {
+  write('where.cjs', `const client = new (require('mongodb').MongoClient)(process.env.MONGODB_URI), c = client.db('app').collection('c');
+    c.insertOne({}).then(() => c.findOneAndDelete({ $where: 'true' })).catch(() => {}).then(() => client.close());`);
+  write('old.json', '{"findings": []}');
+  const outer = 'cp -r "$SHARDLET_CLUSTER/test-run" outer; export NODE_OPTIONS="$NODE_OPTIONS --require=./outer/preload.cjs" PYTHONPATH="$PYTHONPATH:outer/python"';
+  const { code, output, findings } = await run(`${outer}; ${python ? `${python} -c 'import pymongo'` : ':'}; node where.cjs`, ['--baseline', 'old.json', '--failOn', 'all']);
+  assert.deepEqual(findings, ['broadcast-write $where where.cjs:2', 'rejected $where where.cjs:2']);
+  assert.equal(code, 0, output);
+  assert.doesNotMatch(output, /sitecustomize/);
+});
+
 test('mistakes in transactions are told from correct code', async () => {
   fs.copyFileSync(path.join(root, 'tests/acceptance/testing/transactions-application.mjs'), path.join(work, 'bank.mjs'));
   const { code, output, findings } = await run('node bank.mjs', ['--chaos=retries', '--members', '1', '--unsharded', 'bank.*']);
