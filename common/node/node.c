@@ -254,8 +254,10 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   parameters_add_int(&n->parameters, "indexBuildThreads", &compute_thread_setting, COMPUTE_AUTOMATIC,
                      COMPUTE_MAX_THREADS, true);
   n->host_port = node_host_port(n->own->arena, n->program, o->options);
-  if (!parameters_from_options(&n->parameters, o->options, err) || !open_data(op, n, o, err)) return false;
-  if (!take_role(op, n, o->options, err)) return false;
+  if (!parameters_from_options(&n->parameters, o->options, err)) return false;
+  // The data may be a copy of a shard's, and its stored addresses may name a running cluster.
+  if (node_is_standalone(o->options)) replica_sets_isolated = true;
+  if (!open_data(op, n, o, err) || !take_role(op, n, o->options, err)) return false;
   n->dispatcher = make_dispatcher(n, o);
   where_use_stored_functions(n);
   struct server_options listen = {.port = node_port(n->program, o->options), .what = n->program};

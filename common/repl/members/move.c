@@ -1,7 +1,8 @@
 // A forced configuration that gives members new addresses (addresses.h).
 //
 // A host that answers identifies its member. A host that does not answer is assigned to the member that had the same
-// _id, as in MongoDB.
+// _id, as in MongoDB. If too many of those hosts later start without data, they replace lost members, and the member
+// that ran the command continues with the recovery of force_reconfig.c.
 #include <string.h>
 
 #include "common/base/log.h"
@@ -9,7 +10,7 @@
 #include "common/repl/members/addresses.h"
 #include "common/repl/repl_internal.h"
 
-enum { ASK_MS = 3000 };
+enum { ASK_MS = 3000, WATCH_MS = 1000 };
 
 struct place { // a member of the new configuration
   const char *host;
@@ -167,17 +168,51 @@ static void tell_place(struct operation *op, size_t i, void *ctx) {
     log_info("REPL", "A member has not accepted the new addresses yet", "host:s error:e", p->host, &err);
 }
 
-bool move_members(struct operation *op, struct repl *r, bson_t *config, enum move_result *result, struct error *err) {
-  struct survey s = {r, op->arena, arena_zalloc(op->arena, config_members(config) * sizeof *s.places), 0};
+static void ask_places(struct operation *op, struct repl *r, const bson_t *config, struct survey *s) {
   struct config_walk walk = {0};
   struct config_member m;
+  *s = (struct survey){r, op->arena, arena_zalloc(op->arena, config_members(config) * sizeof *s->places), 0};
+  while (config_next_member(config, &walk, &m))
+    s->places[s->n++] = (struct place){.host = arena_strdup(op->arena, m.host), .config_id = m.id};
+  op_parallel(op, s->n, ask_place, s);
+}
+
+// Returns true if so many hosts have started without data that the former members can never form a majority.
+static bool majority_is_replaced(struct survey *s) {
+  for (struct place *p = s->places; p < s->places + s->n; p++) {
+    bool empty =
+        p->reply && !doc_bool(p->reply, "initiated", true) && !strcmp(doc_str(p->reply, "set", ""), s->r->set_name);
+    const struct member *m = empty ? NULL : members_by_host(consensus_members(s->r->consensus), p->host);
+    p->id = m ? m->id : 0;
+  }
+  return !keeps_majority(s);
+}
+
+static bool awaits_majority(struct repl *r, struct arena *a, int64_t version) {
+  return doc_i64(r->config, "version", 0) == version && config_is_unwritten(r, config_load(r, a));
+}
+
+// Only the member that ran the command watches, because two recoveries at once could create two primaries.
+static void watch_replacements(struct operation *op, void *arg) {
+  struct repl *r = arg;
+  int64_t version = doc_i64(r->config, "version", 0);
+  for (; op_sleep(op, WATCH_MS, NULL) && awaits_majority(r, op->arena, version); arena_reset(op->arena)) {
+    struct survey s;
+    struct error err = {0};
+    ask_places(op, r, r->config, &s);
+    if (!awaits_majority(r, op->arena, version) || !majority_is_replaced(&s)) continue;
+    if (repl_reconfig(op, r, doc_copy(op->arena, r->config), true, &err)) return;
+    log_warn("REPL", "Failed to continue with members that have started without data", "error:e", &err);
+  }
+}
+
+bool move_members(struct operation *op, struct repl *r, bson_t *config, enum move_result *result, struct error *err) {
+  struct survey s;
   bson_oid_t own, given;
   *result = MOVE_NONE;
   if (!r->remotes || !config_set_id(r->config, &own) || !config_set_id(config, &given) || !bson_oid_equal(&own, &given))
     return true;
-  while (config_next_member(config, &walk, &m))
-    s.places[s.n++] = (struct place){.host = arena_strdup(op->arena, m.host), .config_id = m.id};
-  op_parallel(op, s.n, ask_place, &s);
+  ask_places(op, r, config, &s);
   if (!op_check(op, err) || !assign_answers(&s, err)) return false;
   assign_silent(&s);
   if (!count_moves(&s) && !repeats_move(&s)) return true;
@@ -188,6 +223,7 @@ bool move_members(struct operation *op, struct repl *r, bson_t *config, enum mov
   complete(&s, config);
   log_info("REPL", "Forcing a configuration with new addresses", "config:b", config);
   addresses_adopt(r, config);
+  if (*result == MOVE_ADOPTED && !repl_is_primary(r)) (void)repl_job(r, "replReplacements", watch_replacements, r);
   raft_log_sync(op, r->log);
   op_parallel(op, s.n, tell_place, &s);
   return true;

@@ -1,6 +1,7 @@
 // Members that get new addresses, and data that is opened with and without --replSet.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { Cluster, options } from '../../scenarios/cluster.mjs';
@@ -132,4 +133,33 @@ test('a standalone server becomes a replica set, is opened alone, and grows', as
   await insert(server, 2);
   await until(async () => (await hello(added)).secondary);
   assert.deepEqual([await count(added), (await hello(added)).primary], [4, host]);
+});
+
+test('a lost member is replaced by an empty one that starts after the forced configuration', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 2), [survivor, lost] = members;
+  const replacement = await cluster.daemon('shardd', 'replacement', ['--replSet', 'set']);
+  await insert(await primaryOf(members), 2);
+  await Promise.all([replacement.stop(), lost.stop('SIGKILL')]);
+  await restart(survivor, {}, 'SIGKILL');
+  await force(survivor, [survivor.hostPort, replacement.hostPort]);
+  await replacement.start();
+  await insert(await primaryOf([survivor]), 2);
+  await until(async () => (await hello(replacement)).secondary);
+  assert.equal(await count(replacement), 2);
+});
+
+test('a shard that is opened without --replSet does not contact its cluster', async t => {
+  const cluster = newCluster(t), [config] = (await cluster.replicaSet('configsvr', 'cfg', 1)).members;
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
+  await run(router, { addShard: hosts });
+  await run(router, { shardCollection: 'app.c', key: { _id: 'hashed' } });
+  await insert(router);
+  await Promise.all(cluster.clients.map(client => client.close())); // their monitors would reach the listener
+  await Promise.all([router, shard, config].map(daemon => daemon.stop()));
+  let connections = 0;
+  const listener = net.createServer(socket => { connections++; socket.destroy(); }).listen(config.port, '127.0.0.1');
+  t.after(() => listener.close());
+  await restart(shard, { argv: ['--standalone'] });
+  await run(shard, { insert: 'c', documents: [{}], maxTimeMS: 20000 }, 'app');
+  assert.deepEqual([await count(shard), connections], [2, 0]);
 });
