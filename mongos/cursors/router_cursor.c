@@ -319,6 +319,7 @@ static bool cursor_next(struct router_cursor *c, const bson_t **doc, struct erro
 struct batch {
   bson_t array;
   uint32_t n;
+  size_t most_bytes;
 };
 
 static void batch_add(struct batch *b, const bson_t *doc) {
@@ -329,7 +330,7 @@ static void batch_add(struct batch *b, const bson_t *doc) {
 }
 
 static bool batch_fits(const struct batch *b, const bson_t *doc) {
-  return b->n == 0 || (uint64_t)b->array.len + doc->len < memory_for_batch(BATCH_MAX_BYTES);
+  return b->n == 0 || (uint64_t)b->array.len + doc->len < b->most_bytes;
 }
 
 // Whether the next document can be had without asking a shard.
@@ -406,7 +407,8 @@ bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool fir
                          bson_t *reply, bool *more, struct error *err) {
   c->op = op;
   c->fetch_size = c->pipeline == NULL && batch_size > 0 ? batch_size : -1;
-  struct batch b = {.n = 0};
+  // A single batch does not shrink in a small container, because its reader cannot fetch the rest.
+  struct batch b = {.most_bytes = single ? BATCH_MAX_BYTES : memory_for_batch(BATCH_MAX_BYTES)};
   bson_init(&b.array);
   bool ok = fill(c, &b, first, batch_size, err);
   *more = ok && !single && (c->has_pending || !nothing_left(c));

@@ -117,10 +117,11 @@ static void finish(struct node *n, struct cursor *c) {
 }
 
 // Appends documents to the array until it is full. *more: the cursor may have further ones.
-static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bson_t *batch, bool *more,
-                       struct error *err) {
+// A single batch does not shrink in a small container, because its reader cannot fetch the rest.
+static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bool single, bson_t *batch,
+                       bool *more, struct error *err) {
   *more = true;
-  size_t most_bytes = memory_for_batch(CURSOR_BATCH_BYTES);
+  size_t most_bytes = single ? CURSOR_BATCH_BYTES : memory_for_batch(CURSOR_BATCH_BYTES);
   struct effort *effort = operation_effort(op);
   for (uint32_t i = 0; i < batch_size; i++) {
     const bson_t *doc = c->unread;
@@ -173,7 +174,7 @@ bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool 
                   struct error *err) {
   bson_t *batch = arena_bson(r->op->arena);
   bool more;
-  if (!fill_batch(r->op, c, batch_size, batch, &more, err)) return failed_during(err, c->work);
+  if (!fill_batch(r->op, c, batch_size, single, batch, &more, err)) return failed_during(err, c->work);
   return end_batch(r, c, "firstBatch", batch, (more || c->tailable) && !single, reply, err);
 }
 
@@ -278,7 +279,7 @@ static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size,
   int64_t until_ms = cursor_awaits_until(r);
   for (;;) {
     uint64_t seen = repl_last_applied(repl).index;
-    if (!fill_batch(r->op, c, batch_size, batch, more, err)) return false;
+    if (!fill_batch(r->op, c, batch_size, false, batch, more, err)) return false;
     *more = *more || c->tailable;
     if (!c->awaits || !c->tailable || !bson_empty(batch) || (c->tells && c->tells(c->ctx))) return true;
     if (c->save) c->save(c->ctx);

@@ -4,6 +4,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import { after, test } from 'node:test';
+import { Long } from 'mongodb';
 import { fails, has, range } from '../operating/cluster.mjs';
 import { newMemberUnder } from './member.mjs';
 
@@ -23,7 +24,10 @@ test('a member in a container of 128 MB', { skip }, async t => {
     const limits = { commandMemoryLimitMB: 64, idleCursorMemoryLimitMB: 64, transactionMemoryLimitMB: 64, internalQueryMaxBlockingSortMemoryUsageBytes: 10 * MB,
       internalDocumentSourceGroupMaxMemoryBytes: 10 * MB, internalDocumentSourceSetWindowFieldsMaxMemoryBytes: 10 * MB };
     has(await client.db('admin').command({ getParameter: 1, ...limits }), limits);
-    assert.equal((await db.command({ find: 'c', singleBatch: true })).cursor.firstBatch.length, 34);
+    const { cursor } = await db.command({ find: 'c' });
+    assert.equal(cursor.firstBatch.length, 34);
+    await db.command({ killCursors: 'c', cursors: [Long.fromValue(cursor.id)] });
+    assert.equal((await c.find().limit(-100).toArray()).length, 100);
   });
 
   await t.test('spills a sort of 20 MB', async () => {
