@@ -21,8 +21,10 @@ bool time_series_of(const bson_t *options, struct time_series *out) {
   return true;
 }
 
+// recordedAs marks a stored measurement that an update of its shard key moves to another shard.
+// bypassEmptyTsReplacement does not mark a restore, because mongoimport sends it too.
 bool time_series_is_restore(const bson_t *insert) {
-  return doc_bool(insert, "bypassEmptyTsReplacement", false);
+  return doc_bool(insert, KEEP_META_ORDER_FIELD, false) || doc_has(insert, "recordedAs");
 }
 
 int64_t time_series_hash(const struct time_series *t, const bson_t *doc) {

@@ -62,6 +62,7 @@ static bool find(const struct replay *x, const bson_t *key, const int64_t *hash,
 static bool insert(const struct replay *x, const bson_t *doc) {
   bson_t *command = begin_command(x, "insert"), *reply;
   BCON_APPEND(command, "documents", "[", BCON_DOCUMENT(doc), "]", "bypassEmptyTsReplacement", BCON_BOOL(true));
+  BSON_APPEND_BOOL(command, KEEP_META_ORDER_FIELD, true);
   return x->run(x->r, x->o->db, command, &reply, x->err);
 }
 

@@ -59,6 +59,7 @@ static bool insert_batch(struct operation *op, void *ctx, bool *more, struct err
   BSON_APPEND_ARRAY(insert, "documents", batch.bson);
   BSON_APPEND_BOOL(insert, "ordered", false);
   BSON_APPEND_BOOL(insert, "bypassEmptyTsReplacement", true);
+  BSON_APPEND_BOOL(insert, KEEP_META_ORDER_FIELD, true);
   if (doc_doc(x->r->body, "writeConcern", &part) && doc_i64(&part, "w", 1) != 0)
     BSON_APPEND_DOCUMENT(insert, "writeConcern", &part);
   if (!dispatch_local(x->dispatcher, op, x->r->db, insert, answer, err)) return false;

@@ -247,6 +247,16 @@ test('the router places a measurement by its sorted meta field', async () => {
   assert.deepEqual((await db.command({ checkMetadataConsistency: 'sorted' })).cursor.firstBatch, []);
 });
 
+test('an import sorts the meta field, and a restore keeps it', async () => {
+  await admin.command({ shardCollection: 'weather.loaded', key: { m: 'hashed' }, timeseries });
+  const c = db.collection('loaded'), unsorted = { rack: 1, host: 'h1' };
+  await db.command({ insert: 'loaded', documents: spellings(), bypassEmptyTsReplacement: true }); // as mongoimport does
+  assert.equal((await c.distinct('m')).length, 40);
+  const bucket = await buckets('loaded').findOne();
+  await buckets('loaded').insertMany(range(8).map(rack => ({ ...bucket, meta: { ...unsorted, rack } })));
+  for (const rack of range(8)) assert.equal(await c.countDocuments({ m: { ...unsorted, rack } }), 1);
+});
+
 test('a collection of an earlier release keeps the order of its meta fields', async () => {
   // The direction of the internal index marks such a collection.
   await shards[0].db('admin').command({ _shardsvrCreateCollectionParticipant: 'weather.earlier', uuid: new BSON.UUID(),
