@@ -22,6 +22,7 @@ struct settings {
   bool many;
   long jobs;
   const char *folder, *workload;
+  const char *command; // repeats a run if SEED=N is appended
 };
 
 struct job {
@@ -129,10 +130,7 @@ static bool job_finish(struct job *j, const struct settings *s, int status) {
     if (is_violation ? !violation_shown : !strncmp(line, "seed ", strlen("seed "))) (void)fputs(line, stdout);
     violation_shown |= is_violation;
   }
-  if (status) {
-    (void)printf("  repeat it with: make simulate-cluster SEED=%llu%s%s\n", (unsigned long long)j->seed,
-                 s->workload ? " WORKLOAD=" : "", s->workload ? s->workload : "");
-  }
+  if (status) (void)printf("  repeat it with: %s SEED=%llu\n", s->command, (unsigned long long)j->seed);
   free(line);
   (void)fclose(j->output);
   j->pid = 0;
@@ -172,6 +170,7 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
                                           {"jobs", required_argument, NULL, 'j'},
                                           {"folder", required_argument, NULL, 'f'},
                                           {"workload", required_argument, NULL, 'w'},
+                                          {"command", required_argument, NULL, 'c'},
                                           {"log", no_argument, NULL, 'l'},
                                           {0}};
   for (int o; (o = getopt_long(argc, argv, "", options, NULL)) >= 0;) {
@@ -180,6 +179,7 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
     if (o == 'j') s->jobs = strtol(optarg, NULL, 10);
     if (o == 'f') s->folder = optarg;
     if (o == 'w') s->workload = optarg;
+    if (o == 'c') s->command = optarg;
     keeps_log |= o == 'l';
   }
   if (s->jobs > MAX_JOBS) s->jobs = MAX_JOBS;
@@ -187,10 +187,11 @@ static bool read_settings(int argc, char **argv, struct settings *s) {
 }
 
 int main(int argc, char **argv) {
-  struct settings s = {.first = 1, .last = 1, .jobs = 1, .folder = "build/simulator/runs"};
+  struct settings s = {
+      .first = 1, .last = 1, .jobs = 1, .folder = "build/simulator/runs", .command = "make simulate-cluster"};
   if (!read_settings(argc, argv, &s)) {
     (void)fprintf(stderr, "usage: simulate-cluster [--seed N | --seeds A-B] [--jobs N] [--workload NAME] [--log] "
-                          "[--folder DIR]\n");
+                          "[--folder DIR] [--command TEXT]\n");
     return USAGE_ERROR;
   }
   if (!s.many) run_seed(&s, s.first);

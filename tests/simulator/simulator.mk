@@ -53,12 +53,14 @@ $(SIMULATOR)/simulate-cluster: $(BUILD)/obj/tests/simulator/main.o $(SIMULATOR_K
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(filter-out $(RAFT_LIBS) -luv -lsqlite3 -lbson-1.0,$(LDLIBS_ALL)) $(LIBS_mongos) \
 	  -lmongocrypt -lsasl2 -lresolv -lcmocka
 
-# The daemons run with their expensive invariants, as in `make chaos`. The sanitizers cannot follow the simulated threads.
+# The daemons run with their expensive invariants, as in `make chaos`. CHECKED=0 uses the objects of the ordinary build
+# instead, which saves the time of a second build. The sanitizers cannot follow the simulated threads.
 .PHONY: simulate-cluster
-ifeq ($(SLOW_INVARIANTS)$(SAN),1)
+ifeq ($(if $(SAN),,$(if $(filter 0,$(CHECKED)),1,$(SLOW_INVARIANTS))),1)
 simulate-cluster: $(SIMULATOR)/simulate-cluster
 	@$< --folder $(SIMULATOR)/runs --jobs $(JOBS) $(if $(SEEDS),--seeds $(SEEDS),--seed $(or $(SEED),1)) \
-	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(SIMULATION)
+	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(SIMULATION) \
+	  --command "make simulate-cluster$(if $(CHECKED), CHECKED=$(CHECKED))$(if $(WORKLOAD), WORKLOAD=$(WORKLOAD))"
 else
 simulate-cluster:
 	@$(MAKE) --no-print-directory SAN= SLOW_INVARIANTS=1 BUILD=$(BUILD)/checked $@

@@ -88,12 +88,18 @@ static bool is_possible(const struct fleet *f, int kind) {
   return !(needs_peers || kind == FAULT_NO_PEERS) || f->plan.members > 1;
 }
 
+// A partition is the only fault that leaves two members running as primary, which is the hard case of replication.
+static int weight_of(const struct fleet *f, int kind) {
+  bool partitions = kind == FAULT_ISOLATE || kind == FAULT_NO_PEERS;
+  return kinds[kind].weight * (partitions && !fleet_is_sharded(f) ? 3 : 1);
+}
+
 static void enable_kinds(struct injector *in, uint32_t without) {
   while (!in->total_weight) {
     for (int k = 0; k < ALL_KINDS; k++) {
       bool excluded = k < FAULT_KINDS && without & 1U << k;
       if (excluded || !is_possible(in->fleet, k) || !rng_chance(&in->rng, PERCENT_ENABLED)) continue;
-      in->total_weight += in->weights[k] = kinds[k].weight;
+      in->total_weight += in->weights[k] = weight_of(in->fleet, k);
     }
   }
 }
@@ -122,12 +128,18 @@ static bool affects_set(int kind) {
   return kind == FAULT_KILL_SET || kind == FAULT_POWER_CUT_SET || kind == FAULT_FAILED_STEP_DOWN || kind == FAULT_WIPE;
 }
 
+// A member whose disk is full deliberately skips the clean shutdown that a restart is checked for.
+static bool excludes(int kind, int other) {
+  return kind == FAULT_RESTART && other == FAULT_NO_INODES;
+}
+
 // Returns a free place, or NULL if the fault conflicts with an active one.
 static struct active *find_place(struct injector *in, int kind, const struct member_daemon *target) {
   struct active *place = NULL;
   if (kind == FAULT_WIPE && fleet_members(in->fleet, target->set) < 3) return NULL;
   for (struct active *a = in->active; a < in->active + MAX_ACTIVE; a++) {
     if (!a->target) place = a;
+    if (a->target == target && (excludes(kind, a->kind) || excludes(a->kind, kind))) return NULL;
     if (!a->target || kinds[a->kind].scope != kinds[kind].scope) continue;
     bool overlaps = affects_set(kind) || affects_set(a->kind) ? a->target->set == target->set : a->target == target;
     if (overlaps || kinds[kind].scope == SCOPE_NETWORK) return NULL;
@@ -197,7 +209,7 @@ static void inject(struct injector *in, int kind, struct member_daemon *concerne
   int election_ms = f->plan.election_ms, sets = fleet_sets(f);
   int set = target->set >= 0 ? target->set : rng_below(rng, sets);
   *a = (struct active){.kind = kind, .target = target, .fault = {.kind = (enum fault_kind)kind, .set = set}};
-  a->ends_at_election = rng_chance(rng, 40);
+  a->ends_at_election = rng_chance(rng, kinds[kind].scope == SCOPE_NETWORK ? 60 : 40);
   bool brief = !a->ends_at_election && rng_chance(rng, 60);
   a->fault.duration_ms =
       brief ? (int)draw_magnitude(rng, 1, election_ms) : rng_between(rng, election_ms, 2 * election_ms);

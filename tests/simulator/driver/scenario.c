@@ -75,6 +75,7 @@ static void draw_hardware(struct rng *rng) {
                                       .descriptor_limit = few_descriptors ? rng_between(rng, 192, 256) : 1024,
                                       .disk_bytes = INT64_C(64) << 30,
                                       .disk_files = 1 << 20};
+  long_poll_time = rng_chance(rng, 60) ? draw_magnitude(rng, 200 * MICROSECOND, 8 * MILLISECOND) : 20 * MICROSECOND;
   scenario.disk_spread = rng_between(rng, 1, 10);
   scenario.clock_skew = rng_chance(rng, 50) ? draw_magnitude(rng, MILLISECOND, 500 * MILLISECOND) : 0;
   network = (struct network_settings){.latency = draw_magnitude(rng, 20 * MICROSECOND, 3 * MILLISECOND),

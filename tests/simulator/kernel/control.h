@@ -46,6 +46,8 @@ int64_t machine_used_files(const struct machine *m);
 
 // While this is true, a thread, a sync or a segment occasionally takes far longer than usual.
 extern bool rare_delays;
+// The most that a poll without a timeout takes while rare_delays is true.
+extern int64_t long_poll_time;
 
 // --- the network ---
 

@@ -8,6 +8,8 @@ struct epoll {
   struct open_file *candidates; // the files whose events may have changed, or were reported last time
 };
 
+int64_t long_poll_time;
+
 static const struct file_type epoll_type = {0};
 
 static int64_t deadline_after(int timeout_ms) {
@@ -88,8 +90,8 @@ static int collect_events(struct epoll *e, struct epoll_event *out, int most) {
 int libc_epoll_wait(int fd, struct epoll_event *out, int most, int timeout_ms) {
   struct epoll *e = (struct epoll *)descriptor_get(fd, &epoll_type);
   if (!e) return -1;
-  // A busy loop polls without waiting, and the other threads must get their turn.
-  if (!timeout_ms) thread_sleep(random_below(20 * MICROSECOND));
+  // A busy loop polls without waiting whenever its work yields. A longer poll lets more events arrive at that yield.
+  if (!timeout_ms) thread_sleep(random_below(random_delay(2) ? long_poll_time : 20 * MICROSECOND));
   int64_t deadline = deadline_after(timeout_ms);
   int n;
   while (!(n = collect_events(e, out, most)) && now < deadline) (void)file_wait(&e->file, deadline);
