@@ -29,6 +29,7 @@ struct sent_message {
 
 struct site_reader {
   struct router *rt;
+  void (*on_retry)(struct testing *t, const uint8_t lsid[16]);
   int fd;                        // -1 outside of `shardlet test`
   struct buf unread;             // an incomplete line
   struct map *files;             // path -> struct source_file
@@ -37,10 +38,10 @@ struct site_reader {
   size_t n_messages;
 };
 
-struct site_reader *site_reader_new(struct router *rt) {
+struct site_reader *site_reader_new(struct router *rt, void (*on_retry)(struct testing *t, const uint8_t lsid[16])) {
   struct site_reader *s = object_new(sizeof *s);
   const char *run = getenv(RUN_VARIABLE);
-  *s = (struct site_reader){.rt = rt, .fd = -1, .files = map_new(), .by_key = map_new()};
+  *s = (struct site_reader){.rt = rt, .on_retry = on_retry, .fd = -1, .files = map_new(), .by_key = map_new()};
   if (run == NULL) return s;
   const char *path = arena_printf(rt->arena, "%s/%s.sites", run, strrchr(rt->host_port, ':') + 1);
   (void)mkdir(run, 0700);
@@ -134,7 +135,7 @@ static void read_retry(struct site_reader *s, const char *hexadecimal) {
   if (strspn(hexadecimal, "0123456789abcdef") != 2 * sizeof lsid) return;
   for (size_t i = 0; i < sizeof lsid; i++)
     lsid[i] = (uint8_t)strtol((char[]){hexadecimal[2 * i], hexadecimal[2 * i + 1], '\0'}, NULL, 16);
-  attempts_note_empty_retry(s->rt->testing, lsid);
+  s->on_retry(s->rt->testing, lsid);
 }
 
 static void read_message(struct site_reader *s, char *line) {

@@ -22,7 +22,9 @@ struct origin {
 struct site_reader;
 
 // Creates the router's file if the router belongs to a run of `shardlet test`.
-struct site_reader *site_reader_new(struct router *rt);
+// The reader calls on_retry when a hook reports that a session has retried its transaction.
+struct testing;
+struct site_reader *site_reader_new(struct router *rt, void (*on_retry)(struct testing *t, const uint8_t lsid[16]));
 void site_reader_free(struct site_reader *s);
 void sites_read(struct site_reader *s); // reads the new lines of the file
 

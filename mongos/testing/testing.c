@@ -20,7 +20,7 @@ struct testing *testing_new(struct router *rt) {
   t->spreads = map_new();
   t->attempts = map_new();
   t->last_changes = map_new();
-  t->sites = site_reader_new(rt);
+  t->sites = site_reader_new(rt, attempts_note_empty_retry);
   const char *set_name = getenv(STAND_IN_VARIABLE);
   if (set_name != NULL && set_name[0] != '\0') t->set_name = arena_strdup(rt->arena, set_name);
   t->needless_keys = map_new();

@@ -192,12 +192,6 @@ bool match_node_doc(const struct match_node *n, const uint8_t *data, size_t len,
   return evaluate(n, &s, position);
 }
 
-bool match_spend_slowly(struct match_runtime *r) {
-  if (budget_spend(r->budget, 0, r->failure.code ? NULL : &r->failure)) return true;
-  r->interrupted = true;
-  return false;
-}
-
 static void begin(const struct match *m) {
   struct match_runtime *r = m->runtime;
   if (!r->interrupted) return;

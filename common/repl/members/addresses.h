@@ -43,6 +43,9 @@ enum move_result {
 // Finds the members to which a forced, normalized configuration gives new addresses. If there are any, it completes
 // `config`, stores it durably and sends it to the members that answer. May yield.
 bool move_members(struct operation *op, struct repl *r, bson_t *config, enum move_result *result, struct error *err);
+// Waits while the moved configuration of this version lacks a majority. Returns true if members that have started
+// without data make that majority impossible. Yields, and resets the operation's arena.
+bool move_await_replacements(struct operation *op, struct repl *r, int64_t version);
 
 // --- identity.c, membership.c and config.c ---
 

@@ -25,11 +25,6 @@ void repl_identity(const struct repl *r, bson_t *reply) {
   addresses_describe(r, reply);
 }
 
-uint64_t identity_raft_id(const bson_t *reply, const char *host) {
-  uint64_t id = (uint64_t)doc_i64(reply, "id", 0); // an uninitiated member or an older release reports none
-  return id ? id : raft_digest(doc_str(reply, "host", host), (uint64_t)doc_i64(reply, "instance", 0));
-}
-
 bool identity_same_set(const struct repl *r, const bson_t *told, const char *host, struct error *err) {
   bson_oid_t own, other;
   bson_iter_t it;

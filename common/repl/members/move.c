@@ -192,18 +192,13 @@ static bool awaits_majority(struct repl *r, struct arena *a, int64_t version) {
   return doc_i64(r->config, "version", 0) == version && config_is_unwritten(r, config_load(r, a));
 }
 
-// Only the member that ran the command watches, because two recoveries at once could create two primaries.
-static void watch_replacements(struct operation *op, void *arg) {
-  struct repl *r = arg;
-  int64_t version = doc_i64(r->config, "version", 0);
+bool move_await_replacements(struct operation *op, struct repl *r, int64_t version) {
   for (; op_sleep(op, WATCH_MS, NULL) && awaits_majority(r, op->arena, version); arena_reset(op->arena)) {
     struct survey s;
-    struct error err = {0};
     ask_places(op, r, r->config, &s);
-    if (!awaits_majority(r, op->arena, version) || !majority_is_replaced(&s)) continue;
-    if (repl_reconfig(op, r, doc_copy(op->arena, r->config), true, &err)) return;
-    log_warn("REPL", "Failed to continue with members that have started without data", "error:e", &err);
+    if (awaits_majority(r, op->arena, version) && majority_is_replaced(&s)) return true;
   }
+  return false;
 }
 
 bool move_members(struct operation *op, struct repl *r, bson_t *config, enum move_result *result, struct error *err) {
@@ -223,7 +218,6 @@ bool move_members(struct operation *op, struct repl *r, bson_t *config, enum mov
   complete(&s, config);
   log_info("REPL", "Forcing a configuration with new addresses", "config:b", config);
   addresses_adopt(r, config);
-  if (*result == MOVE_ADOPTED && !repl_is_primary(r)) (void)repl_job(r, "replReplacements", watch_replacements, r);
   raft_log_sync(op, r->log);
   op_parallel(op, s.n, tell_place, &s);
   return true;

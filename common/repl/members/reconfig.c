@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/repl_internal.h"
@@ -95,6 +96,17 @@ static bool names_self(const struct repl *r, const bson_t *config, struct error 
   return false;
 }
 
+// Only the member that ran the command watches, because two recoveries at once could create two primaries.
+static void watch_replacements(struct operation *op, void *arg) {
+  struct repl *r = arg;
+  int64_t version = doc_i64(r->config, "version", 0);
+  while (move_await_replacements(op, r, version)) {
+    struct error err = {0};
+    if (repl_reconfig(op, r, doc_copy(op->arena, r->config), true, &err)) return;
+    log_warn("REPL", "Failed to continue with members that have started without data", "error:e", &err);
+  }
+}
+
 // From the version that is compared to the one that is written nobody else may write one: asking takes time.
 static bool reconfigure(struct operation *op, struct repl *r, const bson_t *given, bool force, struct error *err) {
   bson_t *config = arena_bson(op->arena);
@@ -111,7 +123,10 @@ static bool reconfigure(struct operation *op, struct repl *r, const bson_t *give
     addresses_append(r, &(struct members){0}, config);
   }
   bool is_primary = repl_is_primary(r);
-  if (moved == MOVE_ADOPTED && !is_primary) return true; // the next primary writes it
+  if (moved == MOVE_ADOPTED && !is_primary) { // the next primary writes it
+    (void)repl_job(r, "replReplacements", watch_replacements, r);
+    return true;
+  }
   if (!is_primary && !survivors_force(op, r, given, config, &is_primary, err)) return false;
   uint64_t term = r->role.leading; // 0: another member has done it
   if (is_primary && moved == MOVE_NONE && !ask_new(op, r, config, err))
