@@ -28,8 +28,8 @@ struct let_limit {
 static bool limit_let(struct budget *b, struct error *err) {
   struct let_limit *limit = b->ctx;
   limit->spent += BUDGET_ROUND - b->left;
-  return (limit->spent < LET_WORK && budget_ticks - limit->first_tick < LET_MS / BUDGET_TICK_MS &&
-          memory_check(NULL)) ||
+  if (!memory_check(err)) return false;
+  return (limit->spent < LET_WORK && budget_ticks - limit->first_tick < LET_MS / BUDGET_TICK_MS) ||
          error_set(err, ERR_ExceededMemoryLimit, "the expressions of 'let' are too much work");
 }
 
