@@ -1,4 +1,4 @@
-// An operator finds the slow query, the hot shard, the stuck move: by what deploy/docs/operations.md says.
+// Follows deploy/docs/monitoring.md and troubleshooting.md to find a slow query, a hot shard and a stuck migration.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MaxKey } from 'mongodb';
