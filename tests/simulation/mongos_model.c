@@ -1,5 +1,6 @@
 // A router: its real cache, targeting, calls and retries, under two commands that count keys.
 #include "common/bson/doc.h"
+#include "mongos/chaos/chaos.h"
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/testing/testing.h"
@@ -19,6 +20,11 @@ struct statement {
 const struct testing_settings *testing_settings(const struct router *rt) {
   static const struct testing_settings none;
   return &none;
+}
+
+// Replaces the real function: a simulated router injects no faults of its own.
+bool chaos_migrates(const struct router *rt) {
+  return false;
 }
 
 static bool attempt(struct operation *op, struct router *rt, const struct placement *p, void *ctx, struct error *err) {

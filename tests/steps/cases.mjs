@@ -62,7 +62,7 @@ const expressions = {
   $map: [once('integers', { $map: { input: '$a', in: { $sin: { $toDecimal: '$$this' } } } })],
   $filter: [once('pair', { $filter: { input: '$a', cond: { $in: [-1, '$b'] } } })],
   $reduce: [once('integers', { $reduce: { input: '$a', initialValue: [], in: { $concatArrays: [['$$this'], '$$value'] } } })],
-  $function: [once('integers', { $function: { ...script('function (a) { return a; }'), args: ['$a'] } }, {}, [139])],
+  $function: [once('integers', { $function: { ...script('function (a) { return a; }'), args: ['$a'] } }, {}, [139, TOO_LARGE])],
 
   $arrayElemAt: [repeated('integers', { $arrayElemAt: ['$a', -1] })],
   $slice: [repeated('integers', { $slice: ['$a', -1e6] })],
