@@ -10,8 +10,10 @@ set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 jobs=$(nproc)
 RAN_NOTHING=77 # the exit code of a suite that has run no test
-suites=(build unit integration chaos simulation simulator oracle docs page packages acceptance applications auth limits steps scenarios
-  upgrade conformance fuzz)
+# The last suites need programs of their own, which build_ahead() makes.
+late_suites=(simulation simulator fuzz)
+suites=(build unit integration chaos oracle docs page packages acceptance applications auth limits steps scenarios upgrade
+  conformance "${late_suites[@]}")
 
 release() { make --no-print-directory -s -j"$jobs" -Otarget "$@"; }
 sanitized() { release SAN=1 BUILD=build-san "$@"; }
@@ -112,13 +114,28 @@ run() {
   if ((${#files[@]})); then javascript_tests "${files[@]}"; fi
 }
 
-(($#)) || set -- "${suites[@]}"
+# Builds the programs of the late suites at the lowest priority, in the time that the other suites spend waiting. Errors
+# are discarded, because each suite repeats its build and reports them.
+builders=()
+build_ahead() {
+  nice -n 19 make build/simulation/simulate build/simulator/simulate-cluster >/dev/null 2>&1 &
+  builders+=($!)
+  nice -n 19 make CC=clang FUZZ=1 BUILD=build-fuzz fuzz-programs >/dev/null 2>&1 &
+  builders+=($!)
+}
+
+all_suites=$(($# == 0))
+((!all_suites)) || set -- "${suites[@]}"
 output=$(mktemp)
-trap 'rm -f "$output"' EXIT
+trap 'rm -f "$output"; kill "${builders[@]}" 2>/dev/null' EXIT
 summary=() failed=0 not_run=0
 for name; do
   printf '\n== %s (after %d s)\n' "$name" $SECONDS
   begun=$SECONDS
+  if [[ $name == "${late_suites[0]}" ]]; then
+    wait
+    builders=()
+  fi
   (
     set -e
     run "$name"
@@ -130,6 +147,7 @@ for name; do
   esac
   summary+=("$(printf '%-14s %-7s %4d s' "$name" $result $((SECONDS - begun)))")
   [[ $name != build || $result == ok ]] || break
+  if [[ $name == build ]] && ((all_suites)); then build_ahead; fi
 done
 
 printf '\n== Summary\n'
