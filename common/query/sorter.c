@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/arena_held.h"
+#include "common/base/heap.h"
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"
 #include "common/bson/key.h"
@@ -65,30 +66,12 @@ static int compare_entries(const void *a, const void *b) {
   return order ? order : (x->at > y->at) - (x->at < y->at);
 }
 
-static void swap(struct entry *a, struct entry *b) {
-  struct entry t = *a;
-  *a = *b;
-  *b = t;
+static inline bool is_greater(const void *a, const void *b, const void *unused) {
+  return compare_entries(a, b) > 0;
 }
 
-// With a limit the entries are a heap with the greatest in front, the first to go.
-static void sift_down(struct sorter *x) {
-  for (size_t i = 0;;) {
-    size_t most = i;
-    for (size_t child = 2 * i + 1; child <= 2 * i + 2 && child < x->n; child++) {
-      if (compare_entries(&x->entries[child], &x->entries[most]) > 0) most = child;
-    }
-    if (most == i) return;
-    swap(&x->entries[i], &x->entries[most]);
-    i = most;
-  }
-}
-
-static void sift_up(struct sorter *x) {
-  for (size_t i = x->n - 1; i && compare_entries(&x->entries[i], &x->entries[(i - 1) / 2]) > 0; i = (i - 1) / 2) {
-    swap(&x->entries[i], &x->entries[(i - 1) / 2]);
-  }
-}
+// If there is a limit, the entries form a heap while documents are added. The first entry is the next to be discarded.
+static const struct heap_type greatest_first = {.size = sizeof(struct entry), .precedes = is_greater};
 
 static size_t entry_bytes(const struct entry *e) {
   return e->key_len + e->value_len + sizeof *e;
@@ -102,7 +85,10 @@ static bool add_entry(struct sorter *x, struct key key, struct key doc, const bs
   if (metadata) memcpy(e.bytes + key.len + doc.len, bson_get_data(metadata), metadata->len);
   x->bytes += entry_bytes(&e);
   x->entries = array_grow(x->entries, &x->cap, x->n + 1, sizeof *x->entries);
-  x->entries[x->n++] = e;
+  if (x->limit && x->state == ADDING)
+    heap_push(greatest_first, x->entries, &x->n, &e);
+  else
+    x->entries[x->n++] = e;
   return true;
 }
 
@@ -157,12 +143,10 @@ bool sorter_add_by(struct sorter *x, struct key key, const bson_t *doc, struct e
     struct entry *last = &x->entries[0];
     x->bytes -= entry_bytes(last);
     memory_free(last->bytes);
-    swap(last, &x->entries[--x->n]);
-    sift_down(x);
+    heap_remove(greatest_first, x->entries, &x->n, 0);
   }
   memory_accumulates();
   if (!add_document(x, key, doc, err)) return false;
-  if (x->limit) sift_up(x);
   return x->bytes <= x->spill->memory || spill_begin(x->spill, err);
 }
 

@@ -2,31 +2,18 @@
 #include "common/net/loop/timers.h"
 
 #include "common/base/buf.h"
+#include "common/base/heap.h"
 
-static void place(struct loop *l, struct wait *w, size_t i) {
-  l->timed[i] = w;
-  w->heap_at = i + 1;
+static bool is_earlier(const void *a, const void *b, const void *unused) {
+  return (*(struct wait *const *)a)->at_ms < (*(struct wait *const *)b)->at_ms;
 }
 
-static void sift_up(struct loop *l, struct wait *w, size_t i) {
-  while (i > 0 && l->timed[(i - 1) / 2]->at_ms > w->at_ms) {
-    place(l, l->timed[(i - 1) / 2], i);
-    i = (i - 1) / 2;
-  }
-  place(l, w, i);
+static void note_index(void *element, size_t at) {
+  (*(struct wait **)element)->heap_at = at + 1;
 }
 
-static void sift_down(struct loop *l, struct wait *w, size_t i) {
-  for (;;) {
-    size_t child = 2 * i + 1;
-    if (child >= l->n_timed) break;
-    if (child + 1 < l->n_timed && l->timed[child + 1]->at_ms < l->timed[child]->at_ms) child++;
-    if (l->timed[child]->at_ms >= w->at_ms) break;
-    place(l, l->timed[child], i);
-    i = child;
-  }
-  place(l, w, i);
-}
+static const struct heap_type earliest_first = {
+    .size = sizeof(struct wait *), .precedes = is_earlier, .placed = note_index};
 
 static void ring(uv_timer_t *timer);
 
@@ -48,20 +35,13 @@ static void ring(uv_timer_t *timer) {
 
 void timers_add(struct loop *l, struct wait *w) {
   l->timed = array_grow(l->timed, &l->cap_timed, l->n_timed + 1, sizeof(struct wait *));
-  sift_up(l, w, l->n_timed++);
+  heap_push(earliest_first, l->timed, &l->n_timed, &w);
   set_timer(l);
 }
 
 static void timers_remove(struct loop *l, struct wait *w) {
-  if (!w->heap_at) return;
-  size_t i = w->heap_at - 1;
+  if (w->heap_at) heap_remove(earliest_first, l->timed, &l->n_timed, w->heap_at - 1);
   w->heap_at = 0;
-  struct wait *last = l->timed[--l->n_timed];
-  if (last == w) return;
-  if (i > 0 && l->timed[(i - 1) / 2]->at_ms > last->at_ms)
-    sift_up(l, last, i);
-  else
-    sift_down(l, last, i);
 }
 
 static void event_remove(struct wait *w) {

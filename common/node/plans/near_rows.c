@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/heap.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
@@ -88,15 +89,12 @@ void near_rows_ring_done(struct near_rows *n) {
   n->done = n->ring;
 }
 
-static bool before(const struct waiting *a, const struct waiting *b) {
-  return a->distance != b->distance ? a->distance < b->distance : a->at < b->at;
+static inline bool is_nearer(const void *a, const void *b, const void *unused) {
+  const struct waiting *x = a, *y = b;
+  return x->distance != y->distance ? x->distance < y->distance : x->at < y->at;
 }
 
-static void swap(struct waiting *a, struct waiting *b) {
-  struct waiting t = *a;
-  *a = *b;
-  *b = t;
-}
+static const struct heap_type nearest_first = {.size = sizeof(struct waiting), .precedes = is_nearer};
 
 bool near_rows_add(struct near_rows *n, const bson_t *doc, int64_t rid, struct error *err) {
   if (map_get(n->rids, &rid, sizeof rid)) return true;
@@ -112,25 +110,14 @@ bool near_rows_add(struct near_rows *n, const bson_t *doc, int64_t rid, struct e
                      "$near has more than %d bytes of documents that wait for nearer ones", MOST_BYTES);
   memcpy(w.doc, bson_get_data(doc), doc->len);
   n->heap = array_grow(n->heap, &n->cap, n->n + 1, sizeof *n->heap);
-  size_t i = n->n++;
-  n->heap[i] = w;
-  for (; i && before(&n->heap[i], &n->heap[(i - 1) / 2]); i = (i - 1) / 2) swap(&n->heap[i], &n->heap[(i - 1) / 2]);
+  heap_push(nearest_first, n->heap, &n->n, &w);
   return true;
 }
 
 const bson_t *near_rows_take(struct near_rows *n) {
   if (!n->n || n->heap[0].distance > n->done) return NULL;
   struct waiting w = n->heap[0];
-  n->heap[0] = n->heap[--n->n];
-  for (size_t i = 0;;) {
-    size_t least = i;
-    for (size_t child = 2 * i + 1; child <= 2 * i + 2 && child < n->n; child++) {
-      if (before(&n->heap[child], &n->heap[least])) least = child;
-    }
-    if (least == i) break;
-    swap(&n->heap[i], &n->heap[least]);
-    i = least;
-  }
+  heap_remove(nearest_first, n->heap, &n->n, 0);
   n->bytes -= w.len + sizeof w;
   free(n->given);
   n->given = w.doc;

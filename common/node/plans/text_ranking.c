@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/heap.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/node/plans/candidate.h"
@@ -113,19 +114,12 @@ static enum rows_step read_keys(struct text_ranking *t, struct error *err) {
 
 // --- taking the best ---
 
-static bool is_better(const struct scored *x, const struct scored *y) {
+static inline bool is_better(const void *a, const void *b, const void *unused) {
+  const struct scored *x = a, *y = b;
   return x->score != y->score ? x->score > y->score : x->arrival < y->arrival;
 }
 
-static void sift_down(struct text_ranking *t, size_t at) {
-  struct scored moved = t->list[at];
-  for (size_t child; (child = 2 * at + 1) < t->n; at = child) {
-    if (child + 1 < t->n && is_better(&t->list[child + 1], &t->list[child])) child++;
-    if (!is_better(&t->list[child], &moved)) break;
-    t->list[at] = t->list[child];
-  }
-  t->list[at] = moved;
-}
+static const struct heap_type best_first = {.size = sizeof(struct scored), .precedes = is_better};
 
 static bool is_excluded(struct text_ranking *t, const struct sorter *sorter, double score) {
   bson_value_t v = value_real(score);
@@ -136,11 +130,13 @@ static bool is_excluded(struct text_ranking *t, const struct sorter *sorter, dou
 
 enum rows_step text_ranking_step(struct text_ranking *t, const struct sorter *sorter, struct error *err) {
   if (!t->run->done) return read_keys(t, err);
-  for (int i = 0; i < STEP_SIFTS && t->unsifted; i++) sift_down(t, --t->unsifted);
+  for (int i = 0; i < STEP_SIFTS && t->unsifted; i++) {
+    struct scored moved = t->list[--t->unsifted];
+    heap_sift_down(best_first, t->list, t->n, t->unsifted, &moved);
+  }
   if (t->unsifted) return ROWS_AGAIN;
   if (!t->n || is_excluded(t, sorter, t->list->score)) return ROWS_END;
   plan_run_fetch(t->run, &(struct exec_row){.file = t->list->file, .rid = t->list->rid});
-  t->list[0] = t->list[--t->n];
-  sift_down(t, 0);
+  heap_remove(best_first, t->list, &t->n, 0);
   return ROWS_ROW;
 }

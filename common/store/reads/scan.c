@@ -3,6 +3,7 @@
 
 #include "common/store/reads/scan_tail.h"
 
+#include "common/base/heap.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
 #include "common/store/reads/relocation.h"
@@ -109,17 +110,15 @@ void scan_close(struct scan *s) {
 
 // --- rows ---
 
-static void sift_down(struct scan *s, size_t at) {
-  for (;;) {
-    size_t first = at, left = 2 * at + 1, right = left + 1;
-    if (left < s->n_heap && source_compare(s->heap[left], s->heap[first]) < 0) first = left;
-    if (right < s->n_heap && source_compare(s->heap[right], s->heap[first]) < 0) first = right;
-    if (first == at) return;
-    struct source *moved = s->heap[at];
-    s->heap[at] = s->heap[first];
-    s->heap[first] = moved;
-    at = first;
-  }
+static bool is_before(const void *a, const void *b, const void *unused) {
+  return source_compare(*(struct source *const *)a, *(struct source *const *)b) < 0;
+}
+
+static const struct heap_type next_first = {.size = sizeof(struct source *), .precedes = is_before};
+
+static inline void sift_down(struct scan *s, size_t at) {
+  struct source *moved = s->heap[at];
+  heap_sift_down(next_first, s->heap, s->n_heap, at, &moved);
 }
 
 static enum step fill_heap(struct scan *s, struct error *err) {

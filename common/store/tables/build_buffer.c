@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "common/base/compute.h"
+#include "common/base/heap.h"
 #include "common/base/id_set.h"
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"
@@ -109,12 +110,6 @@ static struct row unpack(const uint8_t *at) {
   return (struct row){key_prefix(key), key, header.rid};
 }
 
-static inline bool is_before(const struct row *x, const struct row *y) {
-  if (x->prefix != y->prefix) return x->prefix < y->prefix;
-  int order = key_compare(x->key, y->key);
-  return order ? order < 0 : x->rid < y->rid;
-}
-
 // --- runs ---
 
 void build_run_add(struct build_run *r, const struct index_keys *keys, int64_t rid, size_t doc_bytes) {
@@ -161,28 +156,25 @@ void build_run_free(struct build_run *r) {
 
 // --- the heap of runs ---
 
-static void push_run(struct run_heap *h, struct run run) {
-  h->runs = array_grow(h->runs, &h->cap, h->n + 1, sizeof *h->runs);
-  size_t at = h->n++;
-  for (; at && is_before(&run.first, &h->runs[(at - 1) / 2].first); at = (at - 1) / 2)
-    h->runs[at] = h->runs[(at - 1) / 2];
-  h->runs[at] = run;
+static inline bool is_before(const void *a, const void *b, const void *unused) {
+  const struct row *x = &((const struct run *)a)->first, *y = &((const struct run *)b)->first;
+  if (x->prefix != y->prefix) return x->prefix < y->prefix;
+  int order = key_compare(x->key, y->key);
+  return order ? order < 0 : x->rid < y->rid;
 }
 
-static void replace_first_run(struct run_heap *h, struct run run) {
-  size_t at = 0;
-  for (size_t child; (child = 2 * at + 1) < h->n; at = child) {
-    child += child + 1 < h->n && is_before(&h->runs[child + 1].first, &h->runs[child].first);
-    if (!is_before(&h->runs[child].first, &run.first)) break;
-    h->runs[at] = h->runs[child];
-  }
-  h->runs[at] = run;
+static const struct heap_type lowest_first = {.size = sizeof(struct run), .precedes = is_before};
+
+static void push_run(struct run_heap *h, struct run run) {
+  h->runs = array_grow(h->runs, &h->cap, h->n + 1, sizeof *h->runs);
+  heap_push(lowest_first, h->runs, &h->n, &run);
 }
 
 static struct row pop_row(struct run_heap *h) {
   struct run run = h->runs[0];
   const uint8_t *next = run.first.key.data + run.first.key.len;
-  replace_first_run(h, next < run.end ? (struct run){unpack(next), run.end} : h->runs[--h->n]);
+  struct run rest = next < run.end ? (struct run){unpack(next), run.end} : h->runs[--h->n];
+  heap_sift_down(lowest_first, h->runs, h->n, 0, &rest);
   return run.first;
 }
 

@@ -8,6 +8,7 @@
 #include <link.h>
 #include <ucontext.h>
 
+#include "common/base/heap.h"
 #include "tests/chaos/rng.h"
 #include "tests/simulator/kernel/kernel.h"
 
@@ -24,7 +25,7 @@ struct sim_thread *current_thread;
 static struct rng rng;
 static uint64_t switches;
 static struct {
-  struct timer **list; // a binary heap that starts at index 1
+  struct timer **list; // a binary heap
   size_t n, capacity;
   uint64_t last_order;
 } queue;
@@ -67,39 +68,31 @@ void random_fill(void *to, size_t n) {
 
 // --- timers ---
 
-static bool is_earlier(const struct timer *a, const struct timer *b) {
-  return a->at != b->at ? a->at < b->at : a->order < b->order;
+static inline bool is_earlier(const void *a, const void *b, const void *unused) {
+  const struct timer *x = *(struct timer *const *)a, *y = *(struct timer *const *)b;
+  return x->at != y->at ? x->at < y->at : x->order < y->order;
 }
 
-static void put(struct timer *t, size_t place) {
-  queue.list[place] = t;
-  t->place = place;
+static void note_place(void *element, size_t at) {
+  (*(struct timer **)element)->place = at + 1;
 }
 
-static void settle(struct timer *t, size_t place) {
-  for (; place > 1 && is_earlier(t, queue.list[place / 2]); place /= 2) put(queue.list[place / 2], place);
-  for (size_t child; (child = place * 2) <= queue.n; place = child) {
-    if (child < queue.n && is_earlier(queue.list[child + 1], queue.list[child])) child++;
-    if (!is_earlier(queue.list[child], t)) break;
-    put(queue.list[child], place);
-  }
-  put(t, place);
-}
+static const struct heap_type earliest_first = {
+    .size = sizeof(struct timer *), .precedes = is_earlier, .placed = note_place};
 
 void timer_set(struct timer *t, int64_t at) {
-  if (queue.n + 2 > queue.capacity) {
+  timer_cancel(t);
+  if (queue.n == queue.capacity) {
     queue.capacity = 2 * queue.capacity + 64;
     queue.list = kernel_resize(queue.list, queue.capacity * sizeof(struct timer *));
   }
   t->at = at;
   t->order = ++queue.last_order;
-  settle(t, t->place ? t->place : ++queue.n);
+  heap_push(earliest_first, queue.list, &queue.n, &t);
 }
 
 void timer_cancel(struct timer *t) {
-  if (!t->place) return;
-  struct timer *last = queue.list[queue.n--];
-  if (last != t) settle(last, t->place);
+  if (t->place) heap_remove(earliest_first, queue.list, &queue.n, t->place - 1);
   t->place = 0;
 }
 
@@ -134,7 +127,7 @@ int64_t virtual_now(void) {
 static struct sim_thread *next_thread(void) {
   for (;;) {
     if (!queue.n) run_fail("every thread waits for another one");
-    struct timer *t = queue.list[1];
+    struct timer *t = queue.list[0];
     timer_cancel(t);
     if (t->at > now) now = t->at;
     if (now > TIME_LIMIT) run_fail("the run has not ended after %d virtual seconds", (int)(TIME_LIMIT / SECOND));

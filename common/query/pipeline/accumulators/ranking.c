@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/heap.h"
 #include "common/query/values.h"
 
 struct ranked {
@@ -41,34 +42,23 @@ static int by_key(const void *a, const void *b) {
 }
 
 // Whether x has to go before y when there are too many. Of equal keys the one that came last goes.
-static bool goes_first(const struct ranking *r, const struct ranked *x, const struct ranked *y) {
+static inline bool goes_first(const void *a, const void *b, const void *ranking) {
+  const struct ranked *x = a, *y = b;
+  const struct ranking *r = ranking;
   if (r->end == KEEP_LATEST) return x->arrival < y->arrival;
   int order = key_compare((struct key){x->bytes, x->key_len}, (struct key){y->bytes, y->key_len});
   if (order == 0) return x->arrival > y->arrival;
   return r->end == KEEP_FIRST ? order > 0 : order < 0;
 }
 
-static void sift_up(struct ranking *r, size_t at) {
-  struct ranked moving = r->heap[at];
-  for (; at > 0 && goes_first(r, &moving, &r->heap[(at - 1) / 2]); at = (at - 1) / 2)
-    r->heap[at] = r->heap[(at - 1) / 2];
-  r->heap[at] = moving;
-}
-
-static void sift_down(struct ranking *r, size_t at) {
-  struct ranked moving = r->heap[at];
-  for (size_t child; (child = 2 * at + 1) < r->n; at = child) {
-    if (child + 1 < r->n && goes_first(r, &r->heap[child + 1], &r->heap[child])) child++;
-    if (!goes_first(r, &r->heap[child], &moving)) break;
-    r->heap[at] = r->heap[child];
-  }
-  r->heap[at] = moving;
+HEAP_INLINE struct heap_type heap_type_of(const struct ranking *r) {
+  return (struct heap_type){.size = sizeof(struct ranked), .precedes = goes_first, .context = r};
 }
 
 void ranking_add(struct ranking *r, struct key key, const bson_value_t *v) {
   struct ranked new = {.bytes = (uint8_t *)key.data, .key_len = key.len, .arrival = r->arrivals++};
   bool full = r->n == r->limit;
-  if (full && !goes_first(r, &r->heap[0], &new)) return;
+  if (full && !goes_first(&r->heap[0], &new, r)) return;
   bson_t doc = BSON_INITIALIZER;
   doc_append_value(&doc, "", v);
   new.len = key.len + doc.len;
@@ -80,13 +70,11 @@ void ranking_add(struct ranking *r, struct key key, const bson_value_t *v) {
   if (full) {
     r->bytes -= r->heap[0].len;
     free(r->heap[0].bytes);
-    r->heap[0] = new;
-    sift_down(r, 0);
+    heap_sift_down(heap_type_of(r), r->heap, r->n, 0, &new);
     return;
   }
   r->heap = array_grow(r->heap, &r->cap, r->n + 1, sizeof *r->heap);
-  r->heap[r->n++] = new;
-  sift_up(r, r->n - 1);
+  heap_push(heap_type_of(r), r->heap, &r->n, &new);
 }
 
 size_t ranking_bytes(const struct ranking *r) {
@@ -103,7 +91,10 @@ static void sort_heap(struct ranking *r, struct budget *b) {
 }
 
 static void make_heap(struct ranking *r, struct budget *b) {
-  for (size_t i = r->n / 2; i-- > 0 && budget_check(b, NULL);) sift_down(r, i);
+  for (size_t i = r->n / 2; i-- > 0 && budget_check(b, NULL);) {
+    struct ranked moved = r->heap[i];
+    heap_sift_down(heap_type_of(r), r->heap, r->n, i, &moved);
+  }
 }
 
 void ranking_values(struct ranking *r, struct budget *b, bson_t *array) {

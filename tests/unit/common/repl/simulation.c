@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/heap.h"
 #include "common/repl/log/term_index.h"
 
 // --- randomness ---
@@ -36,30 +37,25 @@ __attribute__((noreturn, format(printf, 2, 3))) void sim_break(struct simulation
 
 // --- the queue of what will happen, earliest first ---
 
-static bool sim_before(const struct happening *a, const struct happening *b) {
-  return a->at < b->at || (a->at == b->at && a->seq < b->seq);
+static bool sim_before(const void *a, const void *b, const void *unused) {
+  const struct happening *x = *(struct happening *const *)a, *y = *(struct happening *const *)b;
+  return x->at < y->at || (x->at == y->at && x->seq < y->seq);
 }
+
+static const struct heap_type earliest_first = {.size = sizeof(struct happening *), .precedes = sim_before};
 
 static struct happening *sim_schedule(struct simulation *s, uint64_t at, enum event_kind kind, int node) {
   struct happening *h = calloc(1, sizeof *h);
   *h = (struct happening){
       .at = at, .seq = s->seq++, .kind = kind, .node = node, .incarnation = s->nodes[node].incarnation};
   s->heap = array_grow(s->heap, &s->cap_heap, s->n_heap + 1, sizeof *s->heap);
-  size_t i = s->n_heap++;
-  for (; i && sim_before(h, s->heap[(i - 1) / 2]); i = (i - 1) / 2) s->heap[i] = s->heap[(i - 1) / 2];
-  s->heap[i] = h;
+  heap_push(earliest_first, s->heap, &s->n_heap, &h);
   return h;
 }
 
 static struct happening *sim_take(struct simulation *s) {
-  struct happening *first = s->heap[0], *last = s->heap[--s->n_heap];
-  size_t i = 0;
-  for (size_t child; (child = 2 * i + 1) < s->n_heap; i = child) {
-    if (child + 1 < s->n_heap && sim_before(s->heap[child + 1], s->heap[child])) child++;
-    if (!sim_before(s->heap[child], last)) break;
-    s->heap[i] = s->heap[child];
-  }
-  if (s->n_heap) s->heap[i] = last;
+  struct happening *first = s->heap[0];
+  heap_remove(earliest_first, s->heap, &s->n_heap, 0);
   return first;
 }
 
