@@ -1,10 +1,12 @@
 #include "common/base/id_set.h"
-#include "common/base/memory.h"
 
 #include <stdlib.h>
 
+#include "common/base/fast_hash.h"
+#include "common/base/memory.h"
+
 static size_t slot_of(const struct id_set *set, int64_t id) {
-  size_t at = (size_t)((uint64_t)id * UINT64_C(0x9E3779B97F4A7C15) >> 20) & (set->cap - 1);
+  size_t at = (size_t)((uint64_t)id * GOLDEN_RATIO_64 >> 20) & (set->cap - 1);
   while (set->slots[at] && set->slots[at] != id) at = (at + 1) & (set->cap - 1);
   return at;
 }

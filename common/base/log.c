@@ -14,6 +14,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"
+#include "common/base/fast_hash.h"
 #include "common/base/log_levels.h"
 #include "common/base/log_recent.h"
 
@@ -180,9 +181,7 @@ static unsigned message_id(const char *msg) {
   for (size_t i = 0; i < sizeof known / sizeof *known; i++) {
     if (*msg == *known[i].msg && !strcmp(msg, known[i].msg)) return known[i].id;
   }
-  uint32_t h = 2166136261U;
-  for (const char *p = msg; *p; p++) h = (h ^ (uint8_t)*p) * 16777619U;
-  return 1000000U + h % 9000000U;
+  return 1000000U + fnv1a_32(msg, strlen(msg)) % 9000000U;
 }
 
 static void add_time(struct buf *b) {

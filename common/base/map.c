@@ -7,6 +7,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/clock.h"
+#include "common/base/fast_hash.h"
 #include "common/base/memory.h"
 
 // The seed is random, so that a client cannot choose keys that collide. The order of iteration does not depend on it.
@@ -16,20 +17,15 @@ __attribute__((constructor)) static void choose_seed(void) {
   seed = random_u64();
 }
 
-static uint64_t mix(uint64_t h) {
-  h *= UINT64_C(0x9E3779B97F4A7C15);
-  return h ^ h >> 32;
-}
-
 // Eight bytes at a time: uthash's own function takes them one by one, and a command asks some twenty maps.
 static unsigned hash_bytes(const unsigned char *key, size_t len) {
-  uint64_t h = mix(len ^ seed), word;
+  uint64_t h = hash_mix(len ^ seed), word;
   for (; len >= sizeof word; len -= sizeof word, key += sizeof word) {
     memcpy(&word, key, sizeof word);
-    h = mix(mix(h ^ word));
+    h = hash_mix(hash_mix(h ^ word));
   }
   for (word = 0; len; len--) word = word << 8 | *key++;
-  return (unsigned)mix(mix(h ^ word));
+  return (unsigned)hash_mix(hash_mix(h ^ word));
 }
 
 #define HASH_FUNCTION(key, len, hash) ((hash) = hash_bytes((const unsigned char *)(key), len))

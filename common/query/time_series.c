@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
 #include "common/query/type_names.h"
 
@@ -28,7 +29,6 @@ bool time_series_is_restore(const bson_t *insert) {
 }
 
 int64_t time_series_hash(const struct time_series *t, const bson_t *doc) {
-  static const uint64_t fnv_basis = 14695981039346656037ULL, fnv_prime = 1099511628211ULL;
   const uint8_t *bytes = bson_get_data(doc);
   uint64_t sum = 0;
   bson_iter_t it;
@@ -36,9 +36,7 @@ int64_t time_series_hash(const struct time_series *t, const bson_t *doc) {
     bool is_meta = t->meta_field && !strcmp(bson_iter_key(&it), t->meta_field);
     uint32_t at = bson_iter_offset(&it);
     more = bson_iter_next(&it);
-    uint64_t hash = fnv_basis;
-    for (uint32_t end = more ? bson_iter_offset(&it) : doc->len - 1; at < end; at++)
-      hash = (hash ^ bytes[at]) * fnv_prime;
+    uint64_t hash = fnv1a_64(FNV1A_64_BASIS, bytes + at, (more ? bson_iter_offset(&it) : doc->len - 1) - at);
     if (!is_meta) sum += hash ^ hash >> 32;
   }
   return (int64_t)sum;

@@ -1,14 +1,13 @@
 #include "mongos/chaos/schedule.h"
 
+#include "common/base/fast_hash.h"
+
 // All in operations. A fault waits for the moment that it aims at during one patience, and for any opportunity during a
 // second one.
 enum { GAP_MIN = 3, GAP_SPREAD = 5, GAP_GROWTH = 8, GAP_MAX = 2000, PATIENCE_MIN = 4 };
 
 uint64_t random_below(uint64_t *state, uint64_t n) {
-  uint64_t z = *state += 0x9e3779b97f4a7c15;
-  z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9;
-  z = (z ^ z >> 27) * 0x94d049bb133111eb;
-  return (z ^ z >> 31) % n;
+  return splitmix64(state) % n;
 }
 
 static int64_t growth(const struct schedule *s) {

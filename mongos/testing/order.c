@@ -5,6 +5,7 @@
 // depends on the page.
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "common/bson/array.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
@@ -201,13 +202,6 @@ void order_admit(struct request *r) {
 
 // --- shuffling a batch ---
 
-static uint64_t next_random(uint64_t *state) { // splitmix64
-  uint64_t z = *state += 0x9e3779b97f4a7c15U;
-  z = (z ^ z >> 30) * 0xbf58476d1ce4e5b9U;
-  z = (z ^ z >> 27) * 0x94d049bb133111ebU;
-  return z ^ z >> 31;
-}
-
 // Documents that sort by an array or by metadata are never taken for a tie.
 static bool are_tied(const bson_t *sort, const bson_value_t *a, const bson_value_t *b) {
   bson_t first, second;
@@ -235,7 +229,7 @@ static const bson_t *shuffled(const struct query *q, const bson_t *batch, size_t
   for (size_t i = 0, run = 0; i < n && bson_iter_next(&it); i++) {
     bson_value_t doc = docs[i] = *bson_iter_value(&it);
     if (!are_tied(q->sort, &docs[run], &doc)) run = i;
-    size_t other = run + next_random(&state) % (i - run + 1);
+    size_t other = run + splitmix64(&state) % (i - run + 1);
     docs[i] = docs[other];
     docs[other] = doc;
   }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
 
@@ -54,11 +55,9 @@ void append_text(bson_t *array, const char *text) {
   BSON_APPEND_UTF8(array, name, text);
 }
 
-// FNV-1a. Baselines store the ids of findings, so this function must not change.
+// Baselines store the ids of findings, so this function must not change.
 uint64_t hash_bytes(uint64_t hash, const void *data, size_t len) {
-  if (hash == 0) hash = 0xcbf29ce484222325U;
-  for (size_t i = 0; i < len; i++) hash = (hash ^ ((const uint8_t *)data)[i]) * 0x100000001b3U;
-  return hash;
+  return fnv1a_64(hash != 0 ? hash : FNV1A_64_BASIS, data, len);
 }
 
 static void free_map(void *map) {

@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "common/base/buf.h"
+#include "common/base/id_set.h"
 #include "common/base/invariant.h"
 #include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
-#include "shardd/migration/rid_set.h"
 
 enum { RECORD_OVERHEAD = 96 }; // of the map and the allocator, for the memory limit
 
@@ -22,9 +22,9 @@ struct capture {
   const struct collection *collection; // borrowed; a change of its options or shard key aborts the migration
   struct key min, max;                 // in `keys`
   struct arena *keys, *scratch;
-  struct rid_set known; // documents that the recipient has, or will be told of
-  struct map *changed;  // encoded _id -> bson_t {_id}
-  struct map *batch;    // the same: what the present batch is made of
+  struct id_set known; // documents that the recipient has, or will be told of
+  struct map *changed; // encoded _id -> bson_t {_id}
+  struct map *batch;   // the same: what the present batch is made of
   bool whole, with_records;
   struct kept_record *first_record, **last_record; // in the order of the log
   size_t id_bytes, memory;
@@ -61,7 +61,7 @@ void capture_free(struct capture *c) {
   for (bson_t *r; (r = capture_take_record(c));) bson_destroy(r);
   map_free(c->changed, free_id);
   map_free(c->batch, free_id);
-  rid_set_free(&c->known);
+  id_set_free(&c->known);
   arena_free(c->keys);
   arena_free(c->scratch);
   free(c);
@@ -143,13 +143,13 @@ static bool capture_change(void *ctx, const struct change *ch) {
     capture_note(c, &ch->id);
   } else if (is(ch, "p")) {
     if (in_range(c, ch)) {
-      rid_set_add(&c->known, ch->rid);
+      (void)id_set_add(&c->known, ch->rid);
       note(c, &ch->id, !doc_bool(&ch->raw, "o", false));
-    } else if (rid_set_has(&c->known, ch->rid)) {
+    } else if (id_set_has(&c->known, ch->rid)) {
       capture_note(c, &ch->id); // it left the range: sent as deleted
     }
   } else if (is(ch, "d")) {
-    if (rid_set_has(&c->known, ch->rid)) capture_note(c, &ch->id);
+    if (id_set_has(&c->known, ch->rid)) capture_note(c, &ch->id);
   } else if (is(ch, "session")) {
     if (c->with_records) keep_record(c, ch);
   } else if (is(ch, "drop") || is(ch, "rename") || is(ch, "options") || is(ch, "shardkey") || is(ch, "index") ||
@@ -165,7 +165,7 @@ void capture_entry(struct capture *c, const bson_t *entry) {
 }
 
 void capture_sent(struct capture *c, int64_t rid) {
-  rid_set_add(&c->known, rid);
+  if (!c->whole) (void)id_set_add(&c->known, rid); // the capture of a whole collection notes every change
 }
 
 struct first {

@@ -6,6 +6,7 @@
 #include <zlib.h>
 
 #include "common/base/clock.h"
+#include "common/base/fast_hash.h"
 #include "common/base/id_set.h"
 #include "common/base/invariant.h"
 #include "common/base/log.h"
@@ -17,10 +18,7 @@
 
 // CRC-32 is linear, so related changes of two documents could cancel out in a sum. The multiplications prevent that.
 static uint64_t document_hash(const bson_t *doc) {
-  const uint64_t odd = 0x9e3779b97f4a7c15;
-  uint64_t h = ((uint64_t)doc->len << 32 | crc32(0, bson_get_data(doc), doc->len)) * odd;
-  h = (h ^ h >> 32) * odd;
-  return h ^ h >> 32;
+  return hash_mix(hash_mix((uint64_t)doc->len << 32 | crc32(0, bson_get_data(doc), doc->len)));
 }
 
 void checksum_append(bson_t *to, const char *field, struct checksum c) {

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "common/base/map.h"
 #include "common/bson/hash.h"
 #include "tests/chaos/chunk_list.h"
@@ -78,11 +79,8 @@ struct digest {
 
 static void add_to_digest(void *ctx, const bson_t *doc) {
   struct digest *d = ctx;
-  uint64_t h = 1469598103934665603U; // FNV-1a; summed up, so that the order does not matter
-  const uint8_t *data = bson_get_data(doc);
-  for (uint32_t i = 0; i < doc->len; i++) h = (h ^ data[i]) * 1099511628211U;
   d->documents++;
-  d->sum += h;
+  d->sum += fnv1a_64(FNV1A_64_BASIS, bson_get_data(doc), doc->len); // a sum does not depend on the order
 }
 
 static bool members_agree(struct fleet *f, int set, const char *db, const char *coll, char *text, size_t size) {

@@ -1,11 +1,10 @@
 // Seeded random streams. See rng.h.
 #include "tests/chaos/rng.h"
 
+#include "common/base/fast_hash.h"
+
 uint64_t rng_next(struct rng *r) {
-  uint64_t z = r->state += 0x9e3779b97f4a7c15U;
-  z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9U;
-  z = (z ^ (z >> 27)) * 0x94d049bb133111ebU;
-  return z ^ (z >> 31);
+  return splitmix64(&r->state);
 }
 
 struct rng rng_stream(uint64_t seed, const char *user) {

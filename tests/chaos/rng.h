@@ -1,6 +1,5 @@
 // Random numbers that a seed replays: one independent stream for each user of them, so that what one thread draws does
-// not depend on how fast another one is. splitmix64 (Steele, Lea, Flood: "Fast splittable pseudorandom number
-// generators").
+// not depend on how fast another one is.
 #ifndef SHARDLET_CHAOS_RNG_H
 #define SHARDLET_CHAOS_RNG_H
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/fast_hash.h"
 #include "common/base/id_set.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
@@ -64,9 +65,7 @@ void pending_clear(struct pending_versions *p) {
 static int64_t hash_of_key(const struct buf *key) {
   static uint64_t seed; // random, so that a client cannot choose values that crowd the set
   if (!seed) seed = random_u64() | 1;
-  uint64_t hash = seed;
-  for (size_t i = 0; i < key->len; i++) hash = (hash ^ key->data[i]) * UINT64_C(0x100000001B3); // FNV-1a
-  return (int64_t)(hash >> 2) + 1; // an id_set holds neither 0 nor -1
+  return (int64_t)(fnv1a_64(seed, key->data, key->len) >> 2) + 1; // an id_set holds neither 0 nor -1
 }
 
 // Null also matches a missing field, and an array also matches by its elements.

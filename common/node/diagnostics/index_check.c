@@ -13,6 +13,7 @@
 #include <string.h>
 #include <zlib.h>
 
+#include "common/base/fast_hash.h"
 #include "common/base/map.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
@@ -51,10 +52,7 @@ struct row_hashes {
 // --- common parts ---
 
 static uint64_t row_hash(const struct index *i, struct key key, int64_t rid) {
-  const uint64_t odd = 0x9e3779b97f4a7c15;
-  uint64_t h = ((uint64_t)key.len << 32 | crc32(i->id, key.data, (uInt)key.len)) * odd;
-  h = ((h ^ h >> 32) + (uint64_t)rid) * odd;
-  return h ^ h >> 32;
+  return hash_mix(hash_mix((uint64_t)key.len << 32 | crc32(i->id, key.data, (uInt)key.len)) + (uint64_t)rid);
 }
 
 static uint64_t *balance_of(const struct checker *x, int64_t rid) {

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
@@ -347,9 +348,7 @@ static bool find_transaction(void *ctx, const struct change *c) {
 
 // Returns a number of `bits` bits that is not 0. Resume tokens contain it, so the function (FNV-1a) must not change.
 static uint64_t hash_name(const char *name, int bits) {
-  uint32_t h = 2166136261U;
-  for (; *name; name++) h = (h ^ (uint8_t)*name) * 16777619U;
-  return h % ((1U << bits) - 1) + 1;
+  return fnv1a_32(name, strlen(name)) % ((1U << bits) - 1) + 1;
 }
 
 static void read_transaction(struct reading *r, const bson_t *entry) {

@@ -13,6 +13,7 @@
 
 #include "common/base/budget.h"
 #include "common/base/compute.h"
+#include "common/base/fast_hash.h"
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/query/text/stop_words.h"
@@ -107,8 +108,7 @@ void text_fold(const char *text, size_t len, int form, struct buf *out) {
 // --- stop words ---
 
 static uint32_t hash_word(const char *word, size_t len) {
-  uint32_t hash = UINT32_C(2166136261);
-  for (size_t i = 0; i < len; i++) hash = (hash ^ (uint8_t)word[i]) * UINT32_C(16777619); // FNV-1a
+  uint32_t hash = fnv1a_32(word, len);
   return hash ^ hash >> 16;
 }
 
@@ -291,8 +291,7 @@ static uint64_t hash_stems(uint64_t hash, struct sb_stemmer *stemmer, const char
     len = strcspn(words, " ");
     const sb_symbol *stem = sb_stemmer_stem(stemmer, (const sb_symbol *)words, (int)len);
     if (!stem) memory_exhausted(0);
-    for (int i = 0, n = sb_stemmer_length(stemmer); i <= n; i++)
-      hash = (hash ^ (i < n ? stem[i] : 0)) * UINT64_C(0x100000001B3); // FNV-1a
+    hash = fnv1a_64(fnv1a_64(hash, stem, (size_t)sb_stemmer_length(stemmer)), "", 1);
   }
   return hash;
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/base/breath.h"
+#include "common/base/fast_hash.h"
 #include "common/base/log.h"
 #include "common/bson/array.h"
 #include "common/net/loop/wait_reason.h"
@@ -66,20 +67,15 @@ size_t lock_count(const struct lock_table *t) {
 
 // --- the hash table ---
 
-static uint64_t mixed(uint64_t h, uint64_t word) {
-  h = (h ^ word) * UINT64_C(0x9E3779B97F4A7C15);
-  return h ^ h >> 32;
-}
-
 static uint64_t hash_of(enum lock_kind kind, const uint8_t *key, size_t len) {
-  uint64_t h = mixed(len, kind), word = 0;
+  uint64_t h = hash_mix(len ^ kind), word = 0;
   for (; len >= sizeof word; key += sizeof word, len -= sizeof word) {
     memcpy(&word, key, sizeof word);
-    h = mixed(h, word);
+    h = hash_mix(h ^ word);
   }
   word = 0;
   memcpy(&word, key, len);
-  return mixed(h, word);
+  return hash_mix(h ^ word);
 }
 
 static struct lock **slot_of(const struct lock_table *t, uint64_t hash) {

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
 #include "common/store/files/format.h"
 #include "common/store/internal.h"
@@ -27,9 +28,8 @@ static const char *name_of(const struct store *s, const struct db *d) {
 
 // The result is stored, so the hash function (FNV-1a) must not change.
 static uint64_t identity_of(const struct store *s, const struct db *d) {
-  uint64_t hash = s->pairing.member;
-  for (const char *c = name_of(s, d); *c; c++) hash = (hash ^ (uint8_t)*c) * UINT64_C(0x100000001B3);
-  return hash | 1;
+  const char *name = name_of(s, d);
+  return fnv1a_64(s->pairing.member, name, strlen(name)) | 1;
 }
 
 // --- checks at start ---

@@ -6,12 +6,10 @@
 #include <stdint.h>
 #include <string.h>
 
-// This is the output function of the SplitMix64 generator.
+#include "common/base/fast_hash.h"
+
 static inline uint64_t hash_number(uint64_t x) {
-  x += UINT64_C(0x9e3779b97f4a7c15);
-  x = (x ^ x >> 30) * UINT64_C(0xbf58476d1ce4e5b9);
-  x = (x ^ x >> 27) * UINT64_C(0x94d049bb133111eb);
-  return x ^ x >> 31;
+  return splitmix64(&x);
 }
 
 static inline uint64_t hash_memory(uint64_t seed, const uint8_t *data, size_t len) {
@@ -20,7 +18,7 @@ static inline uint64_t hash_memory(uint64_t seed, const uint8_t *data, size_t le
     for (size_t i = 0; i < len; i++) word = word << 8 | data[i];
     return hash_number(hash_number(hash) ^ word);
   }
-  hash *= UINT64_C(0x9e3779b97f4a7c15);
+  hash *= GOLDEN_RATIO_64;
   for (size_t at = 0; at + sizeof word < len; at += sizeof word) {
     memcpy(&word, data + at, sizeof word);
     hash = hash_number(hash ^ word);

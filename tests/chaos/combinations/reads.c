@@ -1,6 +1,7 @@
 // Reads, $out, and the check at the end of a round.
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "tests/chaos/combinations/operations.h"
 
 enum { PERCENT_SECONDARY = 15, PERCENT_STALE_OUT = 25 };
@@ -78,13 +79,9 @@ static void snapshot_set(struct collection *c, struct past_snapshot s) {
 }
 
 static uint64_t digest_of(const struct documents *found) {
-  static const uint64_t fnv_basis = 14695981039346656037ULL, fnv_prime = 1099511628211ULL;
   uint64_t sum = 0;
-  for (size_t i = 0; i < found->n; i++) {
-    uint64_t hash = fnv_basis;
-    for (uint32_t at = 0; at < found->list[i]->len; at++) hash = (hash ^ bson_get_data(found->list[i])[at]) * fnv_prime;
-    sum += hash;
-  }
+  for (size_t i = 0; i < found->n; i++)
+    sum += fnv1a_64(FNV1A_64_BASIS, bson_get_data(found->list[i]), found->list[i]->len);
   return sum;
 }
 

@@ -7,20 +7,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "common/base/heap.h"
 #include "common/repl/log/term_index.h"
 
 // --- randomness ---
 
-static uint64_t sim_random(struct simulation *s) {
-  uint64_t z = (s->random += 0x9e3779b97f4a7c15ULL);
-  z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9ULL;
-  z = (z ^ (z >> 27)) * 0x94d049bb133111ebULL;
-  return z ^ (z >> 31);
-}
-
 uint64_t sim_below(struct simulation *s, uint64_t n) {
-  return n ? sim_random(s) % n : 0;
+  return n ? splitmix64(&s->random) % n : 0;
 }
 
 static bool sim_percent(struct simulation *s, int p) {
@@ -94,9 +88,7 @@ static void on_vote(void *ctx, uint64_t term, uint64_t voted_for) {
 }
 
 static uint64_t content_of(const struct entry *e) {
-  uint64_t h = e->term * 0x9e3779b97f4a7c15ULL + e->type;
-  for (uint32_t i = 0; i < e->len; i++) h = (h ^ e->data[i]) * 0x100000001b3ULL;
-  return h;
+  return fnv1a_64(e->term * GOLDEN_RATIO_64 + e->type, e->data, e->len);
 }
 
 static void check_content(struct simulation *s, uint64_t index, const struct entry *e) {
@@ -210,7 +202,7 @@ void node_start(struct simulation *s, struct node *n) {
                                 .heartbeat_ms = HEARTBEAT_MS,
                                 .snapshot_timeout_ms = 2 * ELECTION_MS,
                                 .max_inflight = 32,
-                                .seed = (uint32_t)sim_random(s)};
+                                .seed = (uint32_t)splitmix64(&s->random)};
   n->incarnation++;
   n->up = true;
   n->queue = NULL;

@@ -1,4 +1,4 @@
-// rid_set against a plain table.
+// id_set against a plain table.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,29 +7,29 @@
 
 #include <cmocka.h>
 
-#include "shardd/migration/rid_set.h"
+#include "common/base/id_set.h"
 
 enum { RIDS = 20000 };
 
 static void holds_what_was_added(void **state) {
-  struct rid_set s = {0};
+  struct id_set s = {0};
   uint8_t *added = calloc(RIDS, 1);
   unsigned seed = 7;
-  assert_false(rid_set_has(&s, 1));
+  assert_false(id_set_has(&s, 1));
   for (int i = 0; i < RIDS; i++) {
     seed = seed * 1103515245U + 12345U;
     int64_t rid = 1 + (seed >> 8) % (RIDS - 1);
-    rid_set_add(&s, rid);
+    assert_int_equal(id_set_add(&s, rid), !added[rid]);
     added[rid] = 1;
   }
   size_t n = 0;
   for (int64_t rid = 1; rid < RIDS; rid++) {
-    assert_int_equal(rid_set_has(&s, rid), added[rid]);
+    assert_int_equal(id_set_has(&s, rid), added[rid]);
     n += added[rid];
   }
   assert_int_equal(s.n, n);
-  assert_false(rid_set_has(&s, 0)); // no document has rid 0
-  rid_set_free(&s);
+  assert_false(id_set_has(&s, 0)); // no document has rid 0
+  id_set_free(&s);
   free(added);
 }
 
