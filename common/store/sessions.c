@@ -6,14 +6,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
 #include "common/store/catalog/successor.h"
+#include "common/store/session_names.h"
 #include "common/store/session_time.h"
 
 enum { MINUTE_MS = 60 * 1000, IDLE_MS = 30 * MINUTE_MS };
 
 #define TIME_FIELD "$time" // see session_time.h
+#define NAME_FIELD "$ns"   // see session_names.h
 
 struct session {
   int64_t txn, wall_ms;
@@ -105,10 +108,14 @@ static void put_record(struct sessions *t, const uint8_t lsid[16], int64_t txn, 
   sqlite3_bind_int64(t->put, 4, t->store->entry_wall);
   bson_t given, reply = BSON_INITIALIZER;
   if (doc_doc(change, "r", &given)) bson_concat(&reply, &given);
+  uint8_t uuid[16];
+  if (doc_uuid(change, "u", uuid)) {
+    bind_blob(t->put, 6, uuid, sizeof uuid);
+    const struct collection *c = store_collection_by_uuid(t->store, uuid);
+    if (c && !doc_has(&reply, NAME_FIELD)) BSON_APPEND_UTF8(&reply, NAME_FIELD, c->ns);
+  }
   if (!doc_has(&reply, TIME_FIELD)) doc_append_ts(&reply, TIME_FIELD, t->store->entry_at);
   bind_blob(t->put, 5, bson_get_data(&reply), reply.len);
-  uint8_t uuid[16];
-  if (doc_uuid(change, "u", uuid)) bind_blob(t->put, 6, uuid, sizeof uuid);
   bson_value_t key;
   if (doc_value(change, "sk", &key) && key.value_type == BSON_TYPE_BINARY)
     bind_blob(t->put, 7, key.value.v_binary.data, key.value.v_binary.data_len);
@@ -181,7 +188,7 @@ const bson_t *store_session_statement(struct store *s, struct arena *a, const ui
   struct key blob = column_key(s->sessions->find, 0);
   bson_t stored, *reply = arena_bson(a);
   doc_view(&stored, blob.data, blob.len);
-  bson_copy_to_excluding_noinit(&stored, reply, TIME_FIELD, NULL);
+  bson_copy_to_excluding_noinit(&stored, reply, NAME_FIELD, TIME_FIELD, NULL);
   sqlite3_reset(s->sessions->find);
   return reply;
 }
@@ -207,55 +214,102 @@ bool store_session_key(struct store *s, struct arena *a, const uint8_t lsid[16],
   return keyed;
 }
 
-static void append_record(sqlite3_stmt *q, const struct collection *c, uint32_t position, bson_t *array) {
-  char buffer[16];
+// --- selecting records for another shard ---
+
+struct selection {
+  struct store *store;
+  const struct collection *c; // NULL selects by `name`
+  struct key min, max;
   const char *name;
-  bson_uint32_to_string(position, &name, buffer, sizeof buffer);
-  bson_t row, reply;
-  struct key lsid = column_key(q, 0), blob = column_key(q, 3);
-  BSON_APPEND_DOCUMENT_BEGIN(array, name, &row);
+};
+
+enum { REPLY_COLUMN = 3, KEY_COLUMN, UUID_COLUMN };
+
+static void append_record(sqlite3_stmt *q, const struct collection *c, bool keyed, struct bson_array *array) {
+  bson_t row = BSON_INITIALIZER, reply;
+  struct key lsid = column_key(q, 0), blob = column_key(q, REPLY_COLUMN), key = column_key(q, KEY_COLUMN);
   if (lsid.len == 16) doc_append_uuid(&row, "l", lsid.data);
   BSON_APPEND_INT64(&row, "t", sqlite3_column_int64(q, 1));
   BSON_APPEND_INT32(&row, "s", sqlite3_column_int(q, 2));
   doc_view(&reply, blob.data, blob.len);
   BSON_APPEND_DOCUMENT(&row, "r", &reply);
-  doc_append_uuid(&row, "u", c->uuid);
-  if (sqlite3_column_type(q, 4) != SQLITE_NULL) {
-    struct key key = column_key(q, 4);
-    BSON_APPEND_BINARY(&row, "sk", BSON_SUBTYPE_BINARY, key.data, (uint32_t)key.len);
-  }
-  bson_append_document_end(array, &row);
+  if (c) doc_append_uuid(&row, "u", c->uuid);
+  if (keyed) BSON_APPEND_BINARY(&row, "sk", BSON_SUBTYPE_BINARY, key.data, (uint32_t)key.len);
+  bson_array_add(array, &row);
+  bson_destroy(&row);
 }
 
-// Whether the record that q stands on is of the range.
-static bool is_in_range(sqlite3_stmt *q, const struct collection *c, struct key min, struct key max) {
-  struct key uuid = column_key(q, 5), key = column_key(q, 4);
-  if (uuid.len != 16) return false;
-  // One without a key is of a time when the collection had another one, or none: its document may be in any range.
-  if (sqlite3_column_type(q, 4) == SQLITE_NULL) return successor_related(uuid.data, c->uuid);
-  if (memcmp(uuid.data, c->uuid, 16) != 0) return false;
-  return key_compare(key, min) >= 0 && (!max.len || key_compare(key, max) < 0);
+// Returns the namespace of the current record, or NULL if it has none. A copy renews a record's session, so an old
+// record counts as nameless. Otherwise the shards could pass it to each other forever.
+static const char *recent_name(const struct store *s, sqlite3_stmt *q) {
+  struct key blob = column_key(q, REPLY_COLUMN);
+  bson_t reply;
+  uint64_t time;
+  doc_view(&reply, blob.data, blob.len);
+  if (!doc_timestamp(&reply, TIME_FIELD, &time) || (int64_t)(time >> 32) * 1000 < s->entry_wall - IDLE_MS) return NULL;
+  return doc_str(&reply, NAME_FIELD, NULL);
 }
 
-bool store_sessions_for_range(struct store *s, const struct collection *c, struct key min, struct key max,
-                              struct session_place *at, bson_t *array) {
+static bool has_name(const struct selection *x, const char *ns) {
+  size_t n = strlen(x->name);
+  if (!ns) return false;
+  if (strchr(x->name, '.')) return !strcmp(ns, x->name);
+  return (!n || (!strncmp(ns, x->name, n) && ns[n] == '.')) && !store_collection(x->store, ns);
+}
+
+// Returns true if the current record is selected. Sets *keyed if its shard key is one of the selected collection.
+static bool is_selected(const struct selection *x, sqlite3_stmt *q, bool *keyed) {
+  bool has_key = sqlite3_column_type(q, KEY_COLUMN) != SQLITE_NULL;
+  struct key uuid = column_key(q, UUID_COLUMN), key = column_key(q, KEY_COLUMN);
+  bool comparable = x->c && uuid.len == 16;
+  *keyed = comparable && has_key && !memcmp(uuid.data, x->c->uuid, 16);
+  if (*keyed) return key_compare(key, x->min) >= 0 && (!x->max.len || key_compare(key, x->max) < 0);
+  // If the collection had another shard key or none, or the name had another collection, a retry can reach any range.
+  if (comparable && !has_key && successor_related(uuid.data, x->c->uuid)) return true;
+  return has_name(x, recent_name(x->store, q));
+}
+
+static bool select_page(const struct selection *x, struct session_place *at, bson_t *array) {
   enum { MOST_LOOKED_AT = 1000, MOST_BYTES = 256 * 1024 }; // about a millisecond
-  shard_key_normalize_range(c->shard_key, &min, &max);
-  db_read(&s->catalog);
-  sqlite3_stmt *q = db_prepare(&s->catalog, "SELECT lsid, txn, stmt, reply, key, uuid FROM statements "
-                                            "WHERE (lsid, stmt) > (?, ?) ORDER BY lsid, stmt");
+  struct db *d = &x->store->catalog;
+  db_read(d);
+  sqlite3_stmt *q = db_prepare(d, "SELECT lsid, txn, stmt, reply, key, uuid FROM statements "
+                                  "WHERE (lsid, stmt) > (?, ?) ORDER BY lsid, stmt");
   bind_blob(q, 1, at->lsid, at->begun ? sizeof at->lsid : 0);
   sqlite3_bind_int(q, 2, at->stmt);
-  uint32_t n = bson_count_keys(array), before = array->len;
-  bool more = true;
-  for (int looked_at = 0; looked_at < MOST_LOOKED_AT && array->len - before < MOST_BYTES; looked_at++) {
-    if (!(more = db_step(&s->catalog, q))) break;
+  struct bson_array out = {.bson = array, .n = bson_count_keys(array)};
+  bool more = true, keyed;
+  for (size_t looked_at = 0, bytes = 0; looked_at < MOST_LOOKED_AT && bytes < MOST_BYTES; looked_at++) {
+    if (!(more = db_step(d, q))) break;
     struct key lsid = column_key(q, 0);
     if (lsid.len == sizeof at->lsid) memcpy(at->lsid, lsid.data, lsid.len);
     at->stmt = sqlite3_column_int(q, 2);
     at->begun = true;
-    if (is_in_range(q, c, min, max)) append_record(q, c, n++, array);
+    bytes += column_key(q, REPLY_COLUMN).len + column_key(q, KEY_COLUMN).len;
+    if (is_selected(x, q, &keyed)) append_record(q, x->c, keyed, &out);
   }
   sqlite3_finalize(q);
   return more;
+}
+
+bool store_sessions_for_range(struct store *s, const struct collection *c, struct key min, struct key max,
+                              struct session_place *at, bson_t *array) {
+  shard_key_normalize_range(c->shard_key, &min, &max);
+  return select_page(&(struct selection){.store = s, .c = c, .min = min, .max = max, .name = c->ns}, at, array);
+}
+
+bool store_sessions_for_name(struct store *s, const char *name, struct session_place *at, bson_t *array) {
+  return select_page(&(struct selection){.store = s, .name = name}, at, array);
+}
+
+const bson_t *session_record_with_name(struct arena *a, const bson_t *record, const char *ns) {
+  bson_t given, reply;
+  if (!doc_doc(record, "r", &given) || doc_has(&given, NAME_FIELD)) return record;
+  bson_t *named = arena_bson(a);
+  bson_copy_to_excluding_noinit(record, named, "r", NULL);
+  BSON_APPEND_DOCUMENT_BEGIN(named, "r", &reply);
+  bson_concat(&reply, &given);
+  BSON_APPEND_UTF8(&reply, NAME_FIELD, ns);
+  bson_append_document_end(named, &reply);
+  return named;
 }

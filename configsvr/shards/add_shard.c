@@ -2,7 +2,8 @@
 //
 //   1. find its primary by hello; check that it is a replica set of its own, whole, and no router or config server
 //   2. its databases must not be known already: they become the cluster's
-//   3. _addShard makes it a shard of this cluster (it refuses when it belongs to another)
+//   3. _addShard makes it a shard of this cluster (it refuses when it belongs to another), and a shard sends it the
+//      records of retryable writes on dropped databases (shardd/ddl/retry_records.h)
 //   4. one entry: the shard with a fresh topologyTime, and its databases
 // A failure after 3 leaves a set that knows its cluster but is not in it; adding it again goes on.
 #include <string.h>
@@ -16,6 +17,7 @@
 #include "configsvr/catalog/setup.h"
 #include "configsvr/commands.h"
 #include "configsvr/shards/shard_check.h"
+#include "configsvr/shards/shard_sets.h"
 
 enum { CALL_TIMEOUT_MS = 10000 };
 
@@ -102,6 +104,25 @@ static bool give_identity(struct operation *op, struct config_server *cs, const 
   return call(op, cs, x->set.primary, body, &reply, err) || error_prefix(err, "could not make %s a shard", x->set.text);
 }
 
+// Each shard has these records, so the first one that answers sends them. If none does, the shard is added without them.
+static bool give_retry_records(struct operation *op, struct config_server *cs, const struct add *x, struct error *err) {
+  struct shard_type *shards;
+  size_t n;
+  if (!catalog_read_shards(cs, op->arena, &shards, &n, err)) return false;
+  bson_t *body = arena_bson(op->arena);
+  bson_append_int32(body, "_shardsvrSendRetryRecords", -1, 1);
+  bson_append_utf8(body, "host", -1, x->set.primary, -1);
+  for (size_t i = 0; i < n; i++) {
+    struct error ignored;
+    const bson_t *reply;
+    struct replica_set *set = shard_set(op, cs, shards[i].name, &ignored);
+    if (set && replica_set_answers(op, set) &&
+        shard_call_for(op, cs, shards[i].name, "admin", body, CALL_TIMEOUT_MS, &reply, &ignored))
+      break;
+  }
+  return op_check(op, err);
+}
+
 static bool was_removed(struct config_server *cs, struct arena *a, const struct add *x) {
   const bson_t **rows;
   size_t n = local_find(&cs->node, a, "config.removedShards", arena_bson(a), NULL, 0, &rows);
@@ -185,7 +206,8 @@ static bool add(struct request *r, struct add *x, struct error *err) {
   if (strcmp(x->id, "config") == 0) {
     return error_set(err, ERR_BadValue, "use of shard replica set with name 'config' is not allowed");
   }
-  if (!find_databases(op, cs, x, err) || !give_identity(op, cs, x, err)) return false;
+  if (!find_databases(op, cs, x, err) || !give_identity(op, cs, x, err) || !give_retry_records(op, cs, x, err))
+    return false;
   if (!commit_run(op, cs, namespaces, 2, commit_add, x, err)) return false;
   if (!x->existing) log_info("SHARDING", "Added shard", "shardId:s host:s", x->id, x->set.host_string);
   return true;

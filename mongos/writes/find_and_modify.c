@@ -4,6 +4,7 @@
 #include "common/bson/doc.h"
 #include "mongos/routing/body.h"
 #include "mongos/routing/forward.h"
+#include "mongos/writes/missing_database.h"
 #include "mongos/writes/moved_document.h"
 #include "mongos/writes/two_phase.h"
 #include "mongos/writes/write_commands.h"
@@ -129,6 +130,7 @@ static bool modify_attempt(struct operation *op, struct router *rt, const struct
   size_t n;
   bool exact;
   if (p->kind == PLACE_NOWHERE) {
+    if (!missing_database_check_retry(j->r, p->db, err)) return false;
     reply_nothing(j);
     return true;
   }

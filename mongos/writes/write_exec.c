@@ -10,6 +10,7 @@
 #include "mongos/routing/routing_cache.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/transaction.h"
+#include "mongos/writes/missing_database.h"
 #include "mongos/writes/moved_document.h"
 #include "mongos/writes/two_phase.h"
 #include "mongos/writes/write_error.h"
@@ -141,6 +142,8 @@ static bool run_round(struct execution *x, bool *done, struct error *err) {
   if (!placement_get(op, rt, x->w->ns, x->w->creates, &p, err)) return false;
   *done = p.kind == PLACE_NOWHERE;
   if (*done) {
+    // If this attempt has executed a statement, the shards have a record that does not prove a retry.
+    if (x->batch->settled == 0 && x->out->n == 0 && !missing_database_check_retry(x->r, x->w->db, err)) return false;
     check_missing_database(x);
     return true;
   }

@@ -21,6 +21,7 @@
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/local_collection.h"
+#include "shardd/ddl/retry_records.h"
 #include "shardd/ddl/shard_collection_checks.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/metadata/version_check.h"
@@ -77,7 +78,7 @@ static bool create_on_others(struct operation *op, struct shard *sh, const char 
   BSON_APPEND_UTF8(cmd, "_shardsvrCreateCollectionParticipant", ns);
   bson_copy_to_excluding_noinit(plan, cmd, "shardKey", NULL);
   if (doc_doc(doc, "shardKey", &key)) BSON_APPEND_DOCUMENT(cmd, "shardKey", &key);
-  return ddl_call(op, sh, &others, cmd, err);
+  return ddl_call(op, sh, &others, cmd, err) && retry_records_send(op, sh, ns, &others, err);
 }
 
 static bool tell_config(struct operation *op, struct shard *sh, const char *ns, const bson_t *doc,

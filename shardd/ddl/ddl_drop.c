@@ -19,6 +19,7 @@
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
+#include "shardd/ddl/retry_records.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/version_check.h"
 #include "shardd/peer.h"
@@ -42,6 +43,7 @@ static bool drop_on_all(struct operation *op, struct shard *sh, const struct sha
   bson_t *cmd = arena_bson(op->arena);
   BSON_APPEND_UTF8(cmd, "_shardsvrDropCollectionParticipant", ns);
   doc_append_uuid(cmd, "uuid", uuid);
+  BSON_APPEND_UTF8(cmd, "primary", sh->name);
   append_majority(cmd);
   return ddl_call(op, sh, all, cmd, err);
 }
@@ -161,6 +163,11 @@ static bool call_all(struct operation *op, struct shard *sh, const char *command
   return ddl_all_shards(op, sh, &all, err) && ddl_call(op, sh, &all, cmd, err);
 }
 
+static bool spread_records(struct operation *op, struct shard *sh, const char *db, struct error *err) {
+  struct shard_list all;
+  return ddl_all_shards(op, sh, &all, err) && retry_records_send(op, sh, db, &all, err);
+}
+
 static bool tell_config_of_database(struct operation *op, struct shard *sh, const char *db,
                                     const struct database_version *v, struct error *err) {
   bson_t *cmd = arena_bson(op->arena);
@@ -180,7 +187,7 @@ static bool drop_database_steps(struct operation *op, struct shard *sh, const ch
   if (!metadata_load_database(op, sh->metadata, db, &now, &exists, err)) return false;
   bool there = exists && database_version_equal(&now.version, v); // else done before, and the name is another one's
   if (there && !(cache_forget_database(op, sh, db, err) && drop_tracked_of(op, sh, db, err) &&
-                 call_all(op, sh, "_shardsvrDropDatabaseParticipant", db, err) &&
+                 call_all(op, sh, "_shardsvrDropDatabaseParticipant", db, err) && spread_records(op, sh, db, err) &&
                  ddl_tell(op, sh, doc, &(struct ddl_news){.what = "dropDatabase", .from = db}, err) &&
                  tell_config_of_database(op, sh, db, v, err) && call_all(op, sh, "_shardsvrInvalidate", db, err)))
     return false;

@@ -10,6 +10,7 @@
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/local_collection.h"
+#include "shardd/ddl/retry_records.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/migration/migrations.h"
@@ -66,6 +67,12 @@ static bool create_here(struct request *r, bson_t *reply, struct error *err) {
   return local_collection_ensure(r->op, shard_of(r), &plan, err);
 }
 
+// The database's primary shard serves a name that has no tracked collection.
+static bool return_records(struct request *r, const char *ns, struct error *err) {
+  const char *primary = doc_str(r->body, "primary", NULL);
+  return !primary || retry_records_send_to(r->op, shard_of(r), ns, primary, err);
+}
+
 static bool drop_here(struct request *r, bson_t *reply, struct error *err) {
   struct shard *sh = shard_of(r);
   uint8_t uuid[16];
@@ -73,7 +80,7 @@ static bool drop_here(struct request *r, bson_t *reply, struct error *err) {
   bool has_uuid = doc_uuid(r->body, "uuid", uuid);
   if (!local_collection_drop(r->op, sh, r->coll, has_uuid ? uuid : NULL, err)) return false;
   metadata_invalidate(sh->metadata, r->coll);
-  return cache_forget(r->op, sh, r->coll, err);
+  return cache_forget(r->op, sh, r->coll, err) && return_records(r, r->coll, err);
 }
 
 static bool rename_here(struct request *r, bson_t *reply, struct error *err) {
@@ -92,7 +99,8 @@ static bool rename_here(struct request *r, bson_t *reply, struct error *err) {
     return false;
   metadata_invalidate(sh->metadata, r->coll);
   metadata_invalidate(sh->metadata, to);
-  return cache_forget(r->op, sh, r->coll, err) && cache_forget(r->op, sh, to, err);
+  return cache_forget(r->op, sh, r->coll, err) && cache_forget(r->op, sh, to, err) && return_records(r, r->coll, err) &&
+         return_records(r, to, err);
 }
 
 static bool drop_database_here(struct request *r, bson_t *reply, struct error *err) {

@@ -21,6 +21,7 @@
 #include "shardd/change_log.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/ddl/ddl_run.h"
+#include "shardd/ddl/retry_records.h"
 #include "shardd/metadata/version_check.h"
 #include "shardd/peer.h"
 
@@ -91,8 +92,16 @@ static bool rename_on_all(struct operation *op, struct shard *sh, const struct s
   BSON_APPEND_UTF8(cmd, "_shardsvrRenameCollectionParticipant", from);
   BSON_APPEND_UTF8(cmd, "to", to);
   doc_append_uuid(cmd, "uuid", uuid);
+  BSON_APPEND_UTF8(cmd, "primary", sh->name);
   append_majority(cmd);
   return ddl_call(op, sh, all, cmd, err);
+}
+
+// The owners of the renamed collection now receive the retries of writes on the former target.
+static bool spread_records(struct operation *op, struct shard *sh, const struct shard_list *all, const char *to,
+                           struct error *err) {
+  struct found now;
+  return look_up(op, sh, to, &now, err) && (!now.tracked || retry_records_send(op, sh, to, all, err));
 }
 
 static bool unblock(struct operation *op, struct shard *sh, const struct shard_list *all, const char *from,
@@ -192,7 +201,8 @@ bool ddl_resume_rename(struct operation *op, struct shard *sh, const char *ns, c
   const struct ddl_news news = {
       .what = "rename", .uuid = uuid, .from = ns, .to = to, .drop_target = dropped ? target : NULL};
   return tell_config(op, sh, ns, to, uuid, doc, err) && rename_on_all(op, sh, &all, ns, to, uuid, err) &&
-         ddl_tell(op, sh, doc, &news, err) && unblock(op, sh, &all, ns, to, owner, err) && ddl_forget(op, sh, doc, err);
+         spread_records(op, sh, &all, to, err) && ddl_tell(op, sh, doc, &news, err) &&
+         unblock(op, sh, &all, ns, to, owner, err) && ddl_forget(op, sh, doc, err);
 }
 
 // --- the command ---

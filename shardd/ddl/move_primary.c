@@ -25,6 +25,7 @@
 #include "shardd/ddl/ddl_run.h"
 #include "shardd/ddl/local_collection.h"
 #include "shardd/ddl/move_collection.h"
+#include "shardd/ddl/retry_records.h"
 #include "shardd/ddl/untrack.h"
 #include "shardd/metadata/cache_writer.h"
 #include "shardd/metadata/version_check.h"
@@ -185,8 +186,8 @@ static bool switch_blocked(struct operation *op, const struct move_primary *m, c
   if (!ddl_turn_away(op, m->sh, m->db, err)) return false;
   *done = hand_over_rest(op, m, err);
   if (!*done) return collection_move_passes(err);
-  return tell_new_primary(op, m, err) && cache_forget_database(op, m->sh, m->db, err) &&
-         go_forward(op, m, make_document(op->arena, m, v), err);
+  return tell_new_primary(op, m, err) && retry_records_send_to(op, m->sh, m->db, m->to, err) &&
+         cache_forget_database(op, m->sh, m->db, err) && go_forward(op, m, make_document(op->arena, m, v), err);
 }
 
 static bool switch_entered(struct operation *op, const struct move_primary *m, bool *done, struct error *err) {

@@ -4,6 +4,7 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
+#include "common/store/session_names.h"
 #include "common/bson/array.h"
 #include "shardd/ranges/id_group.h"
 #include "shardd/reshard/outbox.h"
@@ -173,7 +174,8 @@ static bool is_outdated(const struct donor *d, const bson_t *record) {
 static bool send_record(struct operation *op, struct donor *d, const bson_t *record, struct error *err) {
   if (is_outdated(d, record)) return op_yield_if_due(op, err);
   if (!make_room(op, d, record->len, err)) return false;
-  outbox_record(d->outbox, d->scratch, record);
+  // The recipients would give the record the temporary name of the new collection.
+  outbox_record(d->outbox, d->scratch, session_record_with_name(d->scratch, record, d->clone.routing->ns));
   return op_yield_if_due(op, err);
 }
 

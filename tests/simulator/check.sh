@@ -20,13 +20,4 @@ if [[ $(result SEED=2 WORKLOAD=storage | cut -d, -f2) == "$(result SEED=3 WORKLO
   exit 1
 fi
 
-simulate SEEDS=1-31
-simulate SEEDS=33-120
-
-# Seed 32 shows an open fault: a retry that follows renameCollection is applied again (deploy/docs/consistency.md).
-# The summary lists it as skipped, and any other failure of this seed fails the suite.
-if ! output=$(simulate SEED=32 2>&1); then
-  echo "$output"
-  grep -q '^VIOLATION: there more than once' <<<"$output"
-  echo "SKIPPED: seed 32 of the simulation fails with a known fault: a write that is retried after a rename is applied twice"
-fi
+simulate SEEDS=1-120

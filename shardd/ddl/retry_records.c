@@ -1,0 +1,123 @@
+// See retry_records.h.
+#include "shardd/ddl/retry_records.h"
+
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/store/session_names.h"
+#include "common/store/session_time.h"
+#include "shardd/peer.h"
+
+enum {
+  BATCH_BYTES = 256 * 1024,
+  // A nearly full disk still takes a batch of this size, as it takes the other entries of a DDL command.
+  SMALL_BATCH_BYTES = 64 * 1024,
+};
+
+// --- sending ---
+
+struct sending {
+  struct shard *sh;
+  const char *name;
+  const struct shard_list *shards; // the recipients, unless `host` is set
+  const char *host;                // the primary of a replica set that is becoming a shard
+  struct session_place at;
+};
+
+static bool deliver(struct operation *op, const struct sending *x, const bson_t *records, struct error *err) {
+  bson_t *cmd = arena_bson(op->arena);
+  const bson_t *reply;
+  BSON_APPEND_INT32(cmd, "_shardsvrStoreRetryRecords", 1);
+  BSON_APPEND_ARRAY(cmd, "records", records);
+  if (!x->host) return ddl_call(op, x->sh, x->shards, cmd, err);
+  struct remote_command call = {.db = "admin", .body = cmd, .timeout_ms = PEER_TIMEOUT_MS};
+  return remote_call(op, x->sh->node.remotes, x->host, &call, &reply, err);
+}
+
+static bool send_batch(struct operation *op, void *sending, bool *more, struct error *err) {
+  struct sending *x = sending;
+  bson_t *records = arena_bson(op->arena);
+  do {
+    *more = store_sessions_for_name(x->sh->node.store, x->name, &x->at, records);
+    if (!op_yield_if_due(op, err)) return false;
+  } while (*more && records->len < BATCH_BYTES);
+  if (bson_empty(records) || deliver(op, x, records, err)) return true;
+  // A shard with an older release or a full disk must not block a drop, which may be the way to free the space.
+  if (!ddl_refused(err)) return false;
+  log_warn("SHARDING", "Failed to copy records of retryable writes; a retry of these writes may be applied again",
+           "name:s error:e", x->name, err);
+  *err = (struct error){0};
+  return true;
+}
+
+bool retry_records_send(struct operation *op, struct shard *sh, const char *name, const struct shard_list *to,
+                        struct error *err) {
+  struct shard_list others = {.names = arena_alloc(op->arena, (to->n + 1) * sizeof *others.names)};
+  for (size_t i = 0; i < to->n; i++)
+    if (strcmp(to->names[i], sh->name) != 0) others.names[others.n++] = to->names[i];
+  return !others.n || op_in_batches(op, send_batch, &(struct sending){.sh = sh, .name = name, .shards = &others}, err);
+}
+
+bool retry_records_send_to(struct operation *op, struct shard *sh, const char *name, const char *to,
+                           struct error *err) {
+  return retry_records_send(op, sh, name, &(struct shard_list){.names = &to, .n = 1}, err);
+}
+
+static bool send_to_new_shard(struct request *r, bson_t *reply, struct error *err) {
+  struct sending x = {.sh = shard_of(r), .name = ""};
+  return shard_require_identity(x.sh, err) && request_required_str(r, "host", &x.host, err) &&
+         op_in_batches(r->op, send_batch, &x, err);
+}
+
+// --- receiving ---
+
+// A stored record with a shard key is written again, because the key belongs to a collection that has lost the name.
+static void add_if_new(struct write *w, struct store *s, struct arena *a, const bson_t *record) {
+  uint8_t lsid[16];
+  bson_t answer;
+  struct shard_point key;
+  int64_t txn = doc_i64(record, "t", 0);
+  int32_t stmt = (int32_t)doc_i64(record, "s", 0);
+  if (!doc_uuid(record, "l", lsid) || !doc_doc(record, "r", &answer) || txn < store_session_txn_number(s, lsid)) return;
+  if (store_session_time(s, lsid, txn, stmt) && !store_session_key(s, a, lsid, txn, stmt, &key)) return;
+  change_session(write_changes(w), lsid, txn, stmt, &answer, NULL, NULL);
+}
+
+static bool store_records(struct request *r, bson_t *reply, struct error *err) {
+  struct node *n = &shard_of(r)->node;
+  bson_t records, record;
+  bson_iter_t it;
+  if (!shard_require_identity(shard_of(r), err)) return false;
+  if (!doc_doc(r->body, "records", &records)) return error_set(err, ERR_NoSuchKey, "Missing required field 'records'");
+  if (!write_admit(r->op, n->repl, err) && (err->code != ERR_OutOfDiskSpace || records.len > SMALL_BATCH_BYTES))
+    return false;
+  *err = (struct error){0};
+  struct write *w = write_begin(r->op, n->repl);
+  write_of_move(w);
+  for (bson_iter_init(&it, &records); bson_iter_next(&it);) {
+    iter_doc(&record, &it);
+    add_if_new(w, n->store, r->op->arena, &record);
+    if (op_yield_due(r->op) && !(write_propose(w, err) && op_yield(r->op, err))) return false;
+  }
+  return write_commit(r->op, w, err);
+}
+
+// --- a retry on a database that no longer exists ---
+
+static bool newest_txn_number(struct request *r, bson_t *reply, struct error *err) {
+  uint8_t lsid[16];
+  if (!doc_uuid(r->body, "session", lsid)) return error_set(err, ERR_NoSuchKey, "Missing required field 'session'");
+  BSON_APPEND_INT64(reply, "number", store_session_txn_number(shard_of(r)->node.store, lsid));
+  return true;
+}
+
+const struct command shardd_retry_record_commands[] = {
+    {"_shardsvrStoreRetryRecords", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, store_records,
+     "Stores records of retryable writes from another shard."},
+    {"_shardsvrSendRetryRecords", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, send_to_new_shard,
+     "Sends the records of retryable writes on dropped collections to a new shard."},
+    {"_shardsvrNewestTxnNumber", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, newest_txn_number,
+     "Returns the highest transaction number of a session for which this shard has a record."},
+    {0},
+};

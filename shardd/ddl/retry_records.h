@@ -1,0 +1,26 @@
+// Sends the records of retryable writes to the shards that take over a namespace without a migration.
+//
+// Invariant: a shard that serves a key of a namespace has the record of each statement that a retry could route to that
+// key. This includes the statements on earlier collections with the same name. Migrations and resharding copy these
+// records too (store_sessions_for_range()). The other commands send them while the namespace is blocked:
+//
+//   drop, rename      Each shard sends the records of the affected names to the database's primary shard.
+//   rename            If the collection is tracked, the primary shard then sends the target's records to all shards.
+//   shardCollection   The owner sends the records to the other shards that get chunks.
+//   movePrimary       The primary shard sends the records of the names without a collection to its successor.
+//   dropDatabase      The primary shard sends the database's records to all shards, because any of them can be the next
+//                     primary shard. For the same reason, addShard has one shard send such records to the new shard.
+#ifndef SHARDLET_SHARDD_RETRY_RECORDS_H
+#define SHARDLET_SHARDD_RETRY_RECORDS_H
+
+#include "shardd/ddl/ddl_coordinator.h"
+
+// Sends the records of a namespace or a database (store_sessions_for_name()) to the listed shards other than this one.
+// It contacts no shard if there are no records. It is idempotent, and it fails only with errors that are worth a retry.
+bool retry_records_send(struct operation *op, struct shard *sh, const char *name, const struct shard_list *to,
+                        struct error *err);
+bool retry_records_send_to(struct operation *op, struct shard *sh, const char *name, const char *to, struct error *err);
+
+extern const struct command shardd_retry_record_commands[];
+
+#endif

@@ -1,0 +1,121 @@
+// Retries of writes that reach another shard than their first attempt, because of DDL commands in between.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { Long } from 'mongodb';
+import { fails, range, start, until } from '../operating/cluster.mjs';
+
+const { router, admin } = await start({ shards: 3 });
+const spare = await router.db('config').collection('shards').findOne({ _id: 'sh3' });
+await until(async () => (await admin.command({ removeShard: 'sh3' })).state === 'completed');
+
+// sh2 owns the keys from 100 on after shard(), and sh1 is the primary shard.
+const documents = () => [1, 2, 3, 101, 102, 103, 104, 105].map(_id => ({ _id, n: 0, tag: `t${_id}` }));
+const commands = db => [
+  { insert: 'c', documents: [{ _id: 10 }, { _id: 110 }], ordered: false },
+  { insert: 'c', documents: range(8).map(i => ({ _id: 20 + i + i % 2 * 100 })) },
+  { update: 'c', updates: [1, 101].map(_id => ({ q: { _id }, u: { $inc: { n: 1 } } })) },
+  { update: 'c', updates: [{ q: { tag: 't102' }, u: { $inc: { n: 1 } } }] },
+  { update: 'c', updates: [{ q: { _id: 130 }, u: { $inc: { n: 1 } }, upsert: true }] },
+  { delete: 'c', deletes: [2, 103].map(_id => ({ q: { _id }, limit: 1 })) },
+  { findAndModify: 'c', query: { tag: 't104' }, update: { $inc: { n: 1 } }, new: true },
+  { bulkWrite: 1, nsInfo: [{ ns: `${db}.c` }], ops: [{ insert: 0, document: { _id: 140 } }, { update: 0, filter: { _id: 105 }, updateMods: { $inc: { n: 1 } } }, { delete: 0, filter: { _id: 3 } }] },
+];
+
+/** Returns a function that sends the command with the same session and transaction number at each call. */
+function attempts(db, command) {
+  const session = router.startSession(); // If it were ended, the driver would reuse it with lower numbers.
+  return async () => {
+    const reply = await router.db(command.bulkWrite ? 'admin' : db).command({ ...command, txnNumber: Long.fromNumber(1000) }, { session });
+    for (const field of ['$clusterTime', 'operationTime', 'retriedStmtIds', 'opTime', 'electionId']) delete reply[field];
+    return reply;
+  };
+}
+
+const steps = db => {
+  const ns = `${db}.c`, collection = name => router.db(db).collection(name);
+  const shard = async (name = ns) => {
+    await admin.command({ shardCollection: name, key: { _id: 1 } });
+    await admin.command({ split: name, middle: { _id: 100 } });
+    await admin.command({ moveChunk: name, find: { _id: 100 }, to: 'sh2', _waitForDelete: true });
+  };
+  const rename = (from, to) => collection(from).rename(to, { dropTarget: true });
+  const primary = primaryShard => admin.command({ enableSharding: db, primaryShard });
+  return {
+    shard,
+    primary,
+    drop: () => collection('c').drop(),
+    dropDatabase: () => router.db(db).dropDatabase(),
+    empty: () => collection('c').deleteMany({}),
+    create: () => router.db(db).createCollection('c'),
+    rename: () => rename('c', 'renamed'),
+    hash: () => admin.command({ shardCollection: ns, key: { tag: 'hashed' } }),
+    move: () => admin.command({ moveCollection: ns, toShard: 'sh2' }),
+    movePrimary: () => admin.command({ movePrimary: db, to: 'sh2' }),
+    unshard: () => admin.command({ unshardCollection: ns, toShard: 'sh1' }),
+    reshard: () => admin.command({ reshardCollection: ns, key: { tag: 'hashed' } }),
+    replace: () => shard(`${db}.other`).then(() => rename('other', 'c')),
+    out: () => collection('other').aggregate([{ $out: 'c' }]).toArray(),
+    otherPrimary: () => primary('sh2'),
+    newShard: () => admin.command({ addShard: spare.host, name: 'sh3' }).then(() => primary('sh3')),
+  };
+};
+
+const histories = [
+  'shard; rename',
+  'shard; drop hash',
+  'shard; drop movePrimary',
+  'shard; reshard drop shard',
+  'shard; unshard rename create move',
+  'shard; dropDatabase otherPrimary',
+  'move; out',
+  'move; rename',
+  '; replace',
+  '; empty hash',
+  '; rename shard',
+  '; drop shard reshard',
+  '; rename movePrimary',
+  '; dropDatabase newShard',
+];
+
+for (const [i, history] of histories.entries()) {
+  const [before, between] = history.split(';').map(part => part.split(' ').filter(Boolean));
+  test(`a retry returns the first result and changes nothing: ${[...before, 'write', ...between].join(', ')}`, async () => {
+    const db = `history${i}`, c = router.db(db).collection('c'), step = steps(db);
+    await step.primary('sh1');
+    await c.insertMany(documents());
+    for (const name of before) await step[name]();
+    const writes = commands(db).map(command => attempts(db, command)), first = [];
+    for (const write of writes) first.push(await write());
+    assert.deepEqual(first.map(r => r.n ?? r.lastErrorObject?.n ?? r.nInserted + r.nModified + r.nDeleted), [2, 8, 2, 1, 1, 2, 1, 3]);
+    for (const name of between) await step[name]();
+    await c.insertMany(documents());
+    for (const [k, write] of writes.entries()) assert.deepEqual(await write(), first[k]);
+    assert.deepEqual(await c.find().sort({ _id: 1 }).toArray(), documents());
+  });
+}
+
+test('a retry on a database that no longer exists fails, and a first attempt matches nothing', async () => {
+  const step = steps('gone'), [, , update, , , remove, modify] = commands('gone');
+  await step.primary('sh2');
+  await router.db('gone').collection('c').insertMany(documents());
+  const writes = [update, remove, modify].map(command => attempts('gone', command));
+  for (const write of writes) await write();
+  await step.dropDatabase();
+  for (const write of writes) await fails(write(), 26);
+  assert.equal((await attempts('gone', update)()).n, 0);
+});
+
+test('records that fill several batches, and the largest reply, follow a rename', async () => {
+  const step = steps('large'), c = router.db('large').collection('c');
+  await step.primary('sh1');
+  await c.insertOne({ _id: 100, text: 'x'.repeat(16 * 1024 * 1024 - 100) });
+  await step.move();
+  const insert = attempts('large', { insert: 'c', documents: range(5000).map(i => ({ _id: 200 + i })) });
+  const remove = attempts('large', { findAndModify: 'c', query: { _id: 100 }, remove: true });
+  await insert();
+  await remove();
+  await step.rename();
+  assert.equal((await insert()).n, 5000);
+  assert.equal((await remove()).value._id, 100);
+  assert.equal(await c.countDocuments(), 0);
+});
