@@ -1,6 +1,5 @@
-// The classic cluster: balancerClassicPolicy, as articles about sharding draw it. shop.orders on {customerId: 1}, six
-// ranges on three shards at version 1|0 to 1|5; then each demonstration of such an article, with the versions and
-// ranges it shows. A range of 128 MB there is one of 1 MB here.
+// Checks the ranges and versions of chunks under balancerClassicPolicy, with a chunk size of 1 MB. The collection
+// shop.orders has the key {customerId: 1}. It starts with six ranges on three shards, at the versions 1|0 to 1|5.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -1,5 +1,5 @@
-// The bulk-write articles: how many router-to-shard round trips an ordered and an unordered
-// bulk of 1000 take on a hashed key over five shards. The counter is metrics.commands.update.total on each shard.
+// Counts the round trips between the router and five shards for an ordered and an unordered bulk of 1,000 upserts
+// on a hashed key. The counter is metrics.commands.update.total on each shard.
 import { Cluster, scenario, check, sleep, waitFor } from './cluster.mjs';
 
 await scenario(async use => {
@@ -29,7 +29,7 @@ await scenario(async use => {
   };
   await coll.bulkWrite(ops(ids(99)), { ordered: false }); // warm the routing tables
 
-  // Fewer round trips than runs, with the same outcome, would be better than the article's.
+  // MongoDB needs one round trip for each run of statements for the same shard. Fewer are allowed.
   const o = await measure([2, 3, 4].map(ids), true, m => m.sum <= m.runs);
   check('ordered: all upserted', o.r.upsertedCount === N, o.r.upsertedCount);
   check('ordered: every document on exactly one shard', o.once);
@@ -39,7 +39,7 @@ await scenario(async use => {
   check('unordered: all upserted', u.r.upsertedCount === N, u.r.upsertedCount);
   check('unordered: every document on exactly one shard', u.once);
   check('unordered: one child batch per shard', u.delta.every(d => d === 1), `${u.delta} in ${u.ms} ms`);
-  // The article's example: eight documents on A B B C A C C B.
+  // A small example has eight documents on the shards A B B C A C C B.
   const at = await owners(), on = [0, 1, 2].map(i => o.list.filter(d => at.get(key(d))[0] === i)), eight = () => [0, 1, 1, 2, 0, 2, 2, 1].map(i => on[i].pop());
   const eo = await measure([eight(), eight(), eight()], true, m => m.sum <= 6), eu = await measure([eight(), eight(), eight()], false, m => m.delta.join() === '1,1,1,0,0');
   check('A B B C A C C B: ordered in at most 6 round trips', eo.runs === 6 && eo.sum <= 6, `${eo.sum} round trips`);

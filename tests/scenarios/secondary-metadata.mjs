@@ -1,6 +1,5 @@
-// The secondary-reads article: a secondary gets its routing metadata through its primary's
-// writes, so one that was restarted while the primary is stopped refuses reads with StaleConfig; one that was not
-// restarted goes on reading; read concern "available" skips the check.
+// Reads from secondaries while their primary is stopped. A secondary gets its routing metadata through its primary's
+// writes, so the scenario compares a secondary that keeps running with one that is restarted.
 import { Cluster, scenario, check, waitFor, sleep } from './cluster.mjs';
 
 await scenario(async use => {

@@ -1,8 +1,8 @@
-// Replays the sharding article against a fresh cluster and checks every figure
-// it prints. Run by mongosh, first with STEP=initiate, then, once the routers run, without; the environment gives
+// Sets up a cluster in mongosh, shards a collection and lets the balancer distribute it. The expected figures come from a
+// published session with MongoDB 8.0. Run by mongosh, first with STEP=initiate, then, once the routers run, without; the environment gives
 //   CFG, SH1, SH2  host:port of the single-member replica sets       MONGOS_A, MONGOS_B  host:port of two routers
 //   LOG_CFG, LOG_SH1, LOG_SH2, LOG_MONGOS_B  (optional) their structured log files
-// The documents, and so the byte counts and split points, are the article's: 277 bytes each, 282 every tenth.
+// The byte counts and split points follow from the size of the documents, which is 277 bytes, or 282 for every tenth.
 const env = process.env;
 let passed = 0, failed = 0;
 function show(v) { return EJSON.stringify(v, { relaxed: false }); }
@@ -26,7 +26,7 @@ function settles(name, ms, fn, expected) {
 function logLines(file, pred) { // without a last line that is still being written
   return require('fs').readFileSync(file, 'utf8').split('\n').slice(0, -1).filter(Boolean).map(l => JSON.parse(l)).filter(pred);
 }
-// The log's wording is the project's own, but for the two messages that the article's jq lines select by name
+// The log's wording is the project's own, but for the two messages that scripts for MongoDB select by name
 // ("Migration finished", "Refreshed cached collection"). Of the subjects `wanted`, in this order, the first one that no
 // line speaks of after its predecessor's; null if all are there.
 function outOfOrder(lines, wanted) {

@@ -1,4 +1,4 @@
-// The visualisation article: what a split and a move do to the versions, and who notices.
+// Checks how a split and a migration change the chunk versions, and when a second router learns of them.
 import { Cluster, MinKey, MaxKey, scenario, check, sleep } from './cluster.mjs';
 
 await scenario(async use => {

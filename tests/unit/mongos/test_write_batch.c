@@ -81,7 +81,7 @@ static void run_all(struct batch *b, struct arena *a, struct world *w, size_t *r
   }
 }
 
-static void example_of_the_article(void **state) {
+static void eight_statements_on_three_shards(void **state) {
   struct arena *a = arena_new();
   struct world w = {.routes = (const char *const[]){"A", "B", "B", "C", "A", "C", "C", "B"}};
   size_t rounds, children;
@@ -378,7 +378,7 @@ static void patience_ends(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(example_of_the_article),
+      cmocka_unit_test(eight_statements_on_three_shards),
       cmocka_unit_test(ordered_rounds_are_runs_of_equal_shards),
       cmocka_unit_test(a_child_has_a_hundred_thousand_statements),
       cmocka_unit_test(a_child_has_sixteen_mebibytes),

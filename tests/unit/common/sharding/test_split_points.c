@@ -70,7 +70,7 @@ static struct outcome by_size(int64_t docs, int64_t bytes, int64_t limit) {
   return split(&r);
 }
 
-static void first_point_of_the_article(void **state) {
+static void first_point_follows_the_average_size(void **state) {
   struct outcome o = by_size(80000, 8000 * 282 + 72000 * 277, 1);
   assert_int_equal(o.n, 1);
   assert_int_equal(o.points[0], 3784);
@@ -181,7 +181,7 @@ static void median(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(first_point_of_the_article),
+      cmocka_unit_test(first_point_follows_the_average_size),
       cmocka_unit_test(later_moves_have_the_same_size),
       cmocka_unit_test(later_points_are_k_apart),
       cmocka_unit_test(the_last_piece_is_evened_out),
