@@ -1,6 +1,6 @@
 // Each unsupported feature of deploy/docs/compatibility.md fails with its code and an error that names it.
 //
-// A line here without a line there is a mistake, and the other way round.
+// Each row of its table "Unsupported features" has at least one case here.
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -69,6 +69,9 @@ static void whole_features(void **state) {
       {"admin", "{'saslStart':1,'mechanism':'PLAIN','payload':''}", 334, "PLAIN"},
       {"admin", "{'saslStart':1,'mechanism':'SCRAM-SHA-256','payload':''}", 18, "Access control is off"},
       {"admin", "{'profile':1}", 2, "not permitted on mongoS"},
+      {"shop", "{'create':'e','encryptedFields':{'fields':[]}}", 115, "encryptedFields"},
+      {"shop", "{'planCacheSetFilter':'c'}", 59, "planCacheSetFilter"},
+      {"admin", "{'setQuerySettings':{}}", 59, "setQuerySettings"},
   };
   all_refused(router, table, sizeof table / sizeof *table);
 }
@@ -98,6 +101,8 @@ static void stages(void **state) {
   }
   static const struct refusal table[] = {
       {"admin", "{'aggregate':1,'pipeline':[{'$querySettings':{}}],'cursor':{}}", 115, "$querySettings"},
+      {"shop", "{'aggregate':'c','pipeline':[{'$rankFusion':{}}],'cursor':{}}", 115, "$rankFusion"},
+      {"admin", "{'aggregate':1,'pipeline':[{'$listCatalog':{}}],'cursor':{}}", 115, "$listCatalog"},
       {"admin", "{'aggregate':1,'pipeline':[{'$currentOp':{'targetAllNodes':true}}],'cursor':{}}", 115,
        "targetAllNodes"},
       {"admin", "{'aggregate':1,'pipeline':[{'$currentOp':{'idle':true}}],'cursor':{}}", 40415, "idle"},
@@ -109,6 +114,10 @@ static void stages(void **state) {
 static void filters_and_expressions(void **state) {
   static const struct refusal table[] = {
       {"shop", "{'find':'c','tailable':true}", 2, "tailable"},
+      {"shop", "{'aggregate':'c','pipeline':[{'$set':{'m':'$$SEARCH_META'}}],'cursor':{}}", 115, "$$SEARCH_META"},
+      {"shop", "{'aggregate':'c','pipeline':[{'$set':{'m':{'$meta':'searchScore'}}}],'cursor':{}}", 115, "searchScore"},
+      {"shop", "{'create':'v','viewOn':'c','pipeline':[{'$set':{'t':'$$CLUSTER_TIME'}}]}", 115, "$$CLUSTER_TIME"},
+      {"shop", "{'create':'w','validator':{'$expr':'$$USER_ROLES'}}", 115, "$$USER_ROLES"},
   };
   all_refused(router, table, sizeof table / sizeof *table);
 }
@@ -122,6 +131,8 @@ static void indexes_and_collections(void **state) {
   static const struct refusal table[] = {
       {"shop", "{'collMod':'c','index':{'name':'b','forceNonUnique':true}}", 115, "forceNonUnique"},
       {"shop", "{'createIndexes':'c','indexes':[{'key':{'b':1},'name':'b','bits':3}]}", 67, "bits"},
+      {"shop", "{'createIndexes':'c','indexes':[{'key':{'k':1},'name':'u','unique':true,'collation':{'locale':'fr'}}]}",
+       67, "collation"},
   };
   all_refused(router, table, sizeof table / sizeof *table);
 }
@@ -137,8 +148,27 @@ static void sharding(void **state) {
 static void the_members(void **state) {
   static const struct refusal table[] = {
       {"admin", "{'replSetSyncFrom':'127.0.0.1:1'}", 95, "primaries don't sync"},
+      {"admin", "{'replSetResizeOplog':1,'minRetentionHours':1}", 115, "minRetentionHours"},
   };
   all_refused(shard, table, sizeof table / sizeof *table);
+}
+
+static void replica_set_configurations(void **state) {
+  static const struct {
+    const char *of_member, *of_set, *named;
+  } table[] = {
+      {",'arbiterOnly':true", "", "arbiters"},
+      {",'priority':0,'secondaryDelaySecs':5", "", "delayed members"},
+      {",'priority':0,'buildIndexes':false", "", "buildIndexes"},
+      {"", ",'writeConcernMajorityJournalDefault':false", "writeConcernMajorityJournalDefault"},
+  };
+  for (size_t i = 0; i < sizeof table / sizeof *table; i++) {
+    char text[300];
+    (void)snprintf(text, sizeof text,
+                   "{'replSetReconfig':{'_id':'sh1','version':9,'members':[{'_id':0,'host':'127.0.0.1:%d'%s}]%s}}",
+                   the_cluster.shards[0].port, table[i].of_member, table[i].of_set);
+    refused(shard, &(struct refusal){"admin", text, 93, table[i].named});
+  }
 }
 
 int main(void) {
@@ -151,6 +181,7 @@ int main(void) {
       cmocka_unit_test(indexes_and_collections),
       cmocka_unit_test(sharding),
       cmocka_unit_test(the_members),
+      cmocka_unit_test(replica_set_configurations),
   };
   return cmocka_run_group_tests_name("integration/differences", tests, set_up, tear_down);
 }
