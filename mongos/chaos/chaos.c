@@ -52,7 +52,7 @@ struct chaos *chaos_new(struct router *rt) {
 
 void chaos_free(struct chaos *c) {
   if (!c) return;
-  history_clear(&c->faults.history);
+  fault_history_clear(&c->faults.history);
   free(c->faults.gate.users);
   map_free(c->risky_writes, free);
   aborted_free(&c->aborted);
@@ -155,7 +155,7 @@ static void note_forced_retry(struct chaos *c, const struct request *r) {
   struct router_reply *others;
   struct error ignored;
   size_t n;
-  history_add(&c->faults.history, &e);
+  fault_history_add(&c->faults.history, &e);
   view_chaos_injected(c->faults.rt, fault_names[FAULT_RETRY].action, e.target, NULL);
   BSON_APPEND_INT32(ping, "ping", 1);
   // With several routers the retry may go to another one, and this router cannot tell whether there was one.
@@ -190,12 +190,12 @@ static void record_error(struct chaos *c, const struct request *r, const char *d
 }
 
 static void add_lost_reply(struct chaos *c, const struct request *r) {
-  history_add(&c->faults.history, &(struct fault_event){.kind = FAULT_LOST_REPLY,
-                                                        .moment = BEFORE_REPLY,
-                                                        .at_ms = clock_wall_ms(),
-                                                        .operation = c->faults.schedule.operations,
-                                                        .target = r->ns ? r->ns : r->db,
-                                                        .detail = r->command->name});
+  fault_history_add(&c->faults.history, &(struct fault_event){.kind = FAULT_LOST_REPLY,
+                                                              .moment = BEFORE_REPLY,
+                                                              .at_ms = clock_wall_ms(),
+                                                              .operation = c->faults.schedule.operations,
+                                                              .target = r->ns ? r->ns : r->db,
+                                                              .detail = r->command->name});
   view_chaos_injected(c->faults.rt, fault_names[FAULT_LOST_REPLY].action, r->ns ? r->ns : r->db, r->command->name);
 }
 
@@ -329,19 +329,19 @@ void chaos_settle(struct operation *op, struct router *rt) {
 }
 
 static void clear_history(struct chaos *c) {
-  history_clear(&c->faults.history);
+  fault_history_clear(&c->faults.history);
   c->faults.history.enabled = c->kinds;
 }
 
 void chaos_append_report(struct operation *op, struct router *rt, bool clear, bson_t *reply) {
   struct chaos *c = rt->chaos;
-  history_append_merged(op, rt, &c->faults.history, c->seed, clear, reply);
+  fault_history_append_merged(op, rt, &c->faults.history, c->seed, clear, reply);
   if (clear) clear_history(c);
 }
 
 static bool run_history(struct request *r, bson_t *reply, struct error *err) {
   struct chaos *c = router_of(r)->chaos;
-  history_export(&c->faults.history, reply);
+  fault_history_export(&c->faults.history, reply);
   if (doc_bool(r->body, "clear", false)) clear_history(c);
   return true;
 }

@@ -98,7 +98,7 @@ static void run(struct operation *op, void *arg) {
                      ? inject(op, f, &err)
                      : error_set(&err, ERR_ConflictingOperationInProgress, "another router was busy");
   if (f->succeeded) {
-    history_add(&f->history, &f->event);
+    fault_history_add(&f->history, &f->event);
     view_chaos_injected(f->rt, fault_names[kind].action, f->event.target, f->event.detail);
     f->backoff[kind] = 0;
   } else {

@@ -12,7 +12,7 @@ struct fault_runner {
   struct router *rt;
   struct schedule schedule;
   struct gate gate;
-  struct history history;
+  struct fault_history history;
   uint64_t random;      // for targets; separate from the schedule's, so that the data cannot change the sequence
   bool keep_orphans;    // the application reads from secondaries, whose cursors an early range deletion would end
   size_t other_routers; // as of the last fault

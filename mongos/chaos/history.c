@@ -21,7 +21,7 @@ const struct fault_names fault_names[FAULT_KINDS] = {
 static const char *const moment_names[MOMENTS] = {"before-operation", "between-batches", "in-transaction",
                                                   "before-reply"};
 
-void history_add(struct history *h, const struct fault_event *e) {
+void fault_history_add(struct fault_history *h, const struct fault_event *e) {
   const char *action = fault_names[e->kind].action;
   log_info("SHARDING", "Chaos injected a fault", "action:s target:s moment:s operation:l", action, e->target,
            moment_names[e->moment], e->operation);
@@ -42,12 +42,12 @@ void history_add(struct history *h, const struct fault_event *e) {
   bson_append_document_end(h->events, &one);
 }
 
-void history_clear(struct history *h) {
+void fault_history_clear(struct fault_history *h) {
   bson_destroy(h->events);
-  *h = (struct history){0};
+  *h = (struct fault_history){0};
 }
 
-void history_export(const struct history *h, bson_t *reply) {
+void fault_history_export(const struct fault_history *h, bson_t *reply) {
   if (h->events) BSON_APPEND_ARRAY(reply, "events", h->events);
   BSON_APPEND_INT64(reply, "errors", h->errors);
   BSON_APPEND_INT64(reply, "enabled", h->enabled);
@@ -90,7 +90,7 @@ static int by_time(const void *left, const void *right) {
 }
 
 // A report without errors proves nothing about a kind of fault that never occurred, so it says which did not.
-static void append_notes(struct arena *a, const struct history *h, const struct merged *m, bson_t *chaos) {
+static void append_notes(struct arena *a, const struct fault_history *h, const struct merged *m, bson_t *chaos) {
   bson_t notes;
   BSON_APPEND_ARRAY_BEGIN(chaos, "notes", &notes);
   for (size_t k = 0, n = 0; k < FAULT_KINDS; k++) {
@@ -104,7 +104,8 @@ static void append_notes(struct arena *a, const struct history *h, const struct 
   bson_append_array_end(chaos, &notes);
 }
 
-static void append_merged(struct arena *a, const struct history *h, struct merged *m, int64_t seed, bson_t *reply) {
+static void append_merged(struct arena *a, const struct fault_history *h, struct merged *m, int64_t seed,
+                          bson_t *reply) {
   bson_t chaos, part;
   if (m->n) qsort(m->events, m->n, sizeof *m->events, by_time);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "chaos", &chaos);
@@ -121,8 +122,8 @@ static void append_merged(struct arena *a, const struct history *h, struct merge
   bson_append_document_end(reply, &chaos);
 }
 
-void history_append_merged(struct operation *op, struct router *rt, const struct history *h, int64_t seed, bool clear,
-                           bson_t *reply) {
+void fault_history_append_merged(struct operation *op, struct router *rt, const struct fault_history *h, int64_t seed,
+                                 bool clear, bson_t *reply) {
   bson_t *command = arena_bson(op->arena), *own = arena_bson(op->arena);
   struct router_reply *replies;
   struct merged m = {0};
@@ -130,7 +131,7 @@ void history_append_merged(struct operation *op, struct router *rt, const struct
   size_t n;
   BCON_APPEND(command, "_shardletChaosHistory", BCON_INT32(1), "clear", BCON_BOOL(clear));
   if (!other_routers_call(op, rt, command, &replies, &n, &ignored)) n = 0;
-  history_export(h, own);
+  fault_history_export(h, own);
   merge(op->arena, &m, own);
   for (size_t i = 0; i < n; i++)
     if (replies[i].reply) merge(op->arena, &m, replies[i].reply);

@@ -22,7 +22,7 @@ struct fault_event {
   const char *detail; // NULL if there is none
 };
 
-struct history { // all zero: empty
+struct fault_history { // all zero: empty
   bson_t *events;
   uint32_t n_events;
   int64_t counts[FAULT_KINDS];
@@ -32,13 +32,13 @@ struct history { // all zero: empty
 };
 
 // Stores and logs an event. Beyond 10,000 events it is only counted.
-void history_add(struct history *h, const struct fault_event *e);
+void fault_history_add(struct fault_history *h, const struct fault_event *e);
 // Forgets and frees everything.
-void history_clear(struct history *h);
-// Appends this router's history, in the form that history_append_merged() reads from the other routers.
-void history_export(const struct history *h, bson_t *reply);
+void fault_history_clear(struct fault_history *h);
+// Appends this router's history, in the form that fault_history_append_merged() reads from the other routers.
+void fault_history_export(const struct fault_history *h, bson_t *reply);
 // Appends the field `chaos`, unless chaos was never enabled. With `clear`, the other routers then forget their history.
-void history_append_merged(struct operation *op, struct router *rt, const struct history *h, int64_t seed, bool clear,
-                           bson_t *reply);
+void fault_history_append_merged(struct operation *op, struct router *rt, const struct fault_history *h, int64_t seed,
+                                 bool clear, bson_t *reply);
 
 #endif
