@@ -2,7 +2,7 @@
 //
 // While a request runs, what arrives is kept as it is (connection.early) up to a limit, then reading stops: a client
 // that sends without reading costs a bounded amount of memory. The next request begins when little output waits.
-// What all connections hold together: buffers.h.
+// buffers.h limits the memory of all connections together, and connection_client.c describes the client.
 #include "common/net/server/connection.h"
 
 #include <fcntl.h>
@@ -44,27 +44,8 @@ struct connection *connection_new(struct server *s) {
   return c;
 }
 
-static void note_remote(struct connection *c) {
-  struct sockaddr_storage peer;
-  int len = sizeof peer;
-  char ip[46] = "unknown";
-  unsigned port = 0;
-  if (uv_tcp_getpeername(&c->tcp, (struct sockaddr *)&peer, &len) == 0) {
-    if (peer.ss_family == AF_INET6) {
-      const struct sockaddr_in6 *six = (const struct sockaddr_in6 *)&peer;
-      (void)uv_ip6_name(six, ip, sizeof ip);
-      port = ntohs(six->sin6_port);
-    } else {
-      const struct sockaddr_in *four = (const struct sockaddr_in *)&peer;
-      (void)uv_ip4_name(four, ip, sizeof ip);
-      port = ntohs(four->sin_port);
-    }
-  }
-  (void)snprintf(c->remote, sizeof c->remote, strchr(ip, ':') ? "[%s]:%u" : "%s:%u", ip, port);
-}
-
 void connection_begin(struct connection *c) {
-  note_remote(c);
+  connection_note_remote(c);
   (void)uv_tcp_nodelay(&c->tcp, 1);
   (void)uv_tcp_keepalive(&c->tcp, 1, KEEPALIVE_SECONDS);
   log_info("NETWORK", "Connection accepted", "remote:s connectionId:l connectionCount:l", c->remote, (int64_t)c->id,
@@ -533,61 +514,7 @@ static void on_stalled(struct claim *claim) {
 
 const struct buffer_hooks connection_buffer_hooks = {on_admitted, bytes_moved, on_stalled};
 
-// --- what handlers may do with their connection ---
-
-uint64_t connection_id(const struct connection *c) {
-  return c->id;
-}
-
-const char *connection_remote(const struct connection *c) {
-  return c->remote;
-}
-
-bool connection_alive(const struct connection *c) {
-  return !c->gone;
-}
-
-void connection_set_client(struct connection *c, const bson_t *client) {
-  bson_destroy(c->client);
-  c->client = bson_copy(client);
-}
-
-const bson_t *connection_client(const struct connection *c) {
-  return c->client;
-}
-
-void connection_set_compressor(struct connection *c, enum compressor comp) {
-  c->compressor = comp;
-}
-
-struct login *connection_login(const struct connection *c) {
-  return c->login;
-}
-
-void connection_set_login(struct connection *c, struct login *login, void (*free_login)(struct login *login)) {
-  c->login = login;
-  c->free_login = free_login;
-}
-
-void connection_trust(struct connection *c) {
-  c->trusted = true;
-}
-
-const char *connection_subject(const struct connection *c, struct arena *a) {
-  return c->tls ? tls_peer_subject(c->tls, a) : NULL;
-}
-
-bool connection_is_balanced(const struct connection *c) {
-  return c->balanced;
-}
-
-bool connection_addresses(const struct connection *c, struct sockaddr_storage *client,
-                          struct sockaddr_storage *server) {
-  int client_len = sizeof *client, server_len = sizeof *server;
-  *client = (struct sockaddr_storage){.ss_family = AF_UNSPEC}; // behind a load balancer it is unknown, and in no range
-  return (c->balanced || uv_tcp_getpeername(&c->tcp, (struct sockaddr *)client, &client_len) == 0) &&
-         uv_tcp_getsockname(&c->tcp, (struct sockaddr *)server, &server_len) == 0;
-}
+// --- upgrading and closing by a handler ---
 
 void connection_upgrade(struct connection *c, void (*on_data)(void *ctx, const uint8_t *data, size_t len),
                         void (*on_close)(void *ctx), void *ctx) {

@@ -1,4 +1,4 @@
-// A client's connection, as connection.c and server.c see it. Internal to common/net.
+// A client's connection, as the files of this directory see it. Internal to common/net.
 #ifndef SHARDLET_NET_CONNECTION_H
 #define SHARDLET_NET_CONNECTION_H
 
@@ -80,7 +80,8 @@ extern const struct buffer_hooks connection_buffer_hooks;
 
 // Takes over an accepted socket; the server knows it until it is freed.
 struct connection *connection_new(struct server *s);
-void connection_begin(struct connection *c); // after uv_accept()
+void connection_note_remote(struct connection *c); // Stores the client's address in c->remote.
+void connection_begin(struct connection *c);       // after uv_accept()
 // Closes the socket at once and kills the running request. The connection is freed when both have ended.
 void connection_abort(struct connection *c, int32_t code);
 // Closes it as soon as it is idle and its output is out.
