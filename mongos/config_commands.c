@@ -52,19 +52,20 @@ static bool run_set_allow_migrations(struct request *r, bson_t *reply, struct er
 }
 
 const struct command router_balancer_commands[] = {
-    {"balancerStart", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_balancer_start, "lets the balancer work"},
-    {"balancerStop", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_balancer_stop, "stops the balancer after its round"},
-    {"balancerStatus", NULL, CMD_READ | CMD_ADMIN_ONLY, run_balancer_status, "whether the balancer works"},
+    {"balancerStart", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_balancer_start, "Starts the balancer."},
+    {"balancerStop", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_balancer_stop,
+     "Stops the balancer after its current round."},
+    {"balancerStatus", NULL, CMD_READ | CMD_ADMIN_ONLY, run_balancer_status, "Returns the state of the balancer."},
     {"balancerCollectionStatus", NULL, CMD_READ | CMD_ADMIN_ONLY, run_balancer_collection_status,
-     "whether a collection is balanced, or why not"},
+     "Reports whether a collection is balanced, and the reason if it is not."},
     {"setDefaultRWConcern", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_set_rw_defaults,
-     "sets the read and write concern of commands that name none"},
+     "Sets the default read concern and write concern."},
     {"getDefaultRWConcern", NULL, CMD_READ | CMD_ADMIN_ONLY, run_get_rw_defaults,
-     "the read and write concern of commands that name none"},
+     "Returns the default read concern and write concern."},
     {"configureCollectionBalancing", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_configure_balancing,
-     "chunk size and merging of a collection"},
+     "Sets the chunk size of a collection and the merging of its chunks."},
     {"setAllowMigrations", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_set_allow_migrations,
-     "permits or forbids moves of a collection's chunks"},
+     "Allows or forbids the migrations of a collection."},
     {NULL, NULL, 0, NULL, NULL},
 };
 
@@ -85,10 +86,10 @@ static bool run_update_zone(struct request *r, bson_t *reply, struct error *err)
 }
 
 const struct command router_zone_commands[] = {
-    {"addShardToZone", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_add_to_zone, "puts a shard into a zone"},
-    {"removeShardFromZone", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_remove_from_zone, "takes a shard out of a zone"},
+    {"addShardToZone", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_add_to_zone, "Adds a shard to a zone."},
+    {"removeShardFromZone", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_remove_from_zone, "Removes a shard from a zone."},
     {"updateZoneKeyRange", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_update_zone,
-     "ties a range of the shard key to a zone"},
+     "Assigns a range of the shard key to a zone, or removes the assignment."},
     {NULL, NULL, 0, NULL, NULL},
 };
 
@@ -131,9 +132,10 @@ static bool run_get_shard_map(struct request *r, bson_t *reply, struct error *er
 }
 
 const struct command router_shard_commands[] = {
-    {"addShard", "addshard", CMD_WRITE | CMD_ADMIN_ONLY, run_add_shard, "makes a replica set part of the cluster"},
-    {"removeShard", "removeshard", CMD_WRITE | CMD_ADMIN_ONLY, run_remove_shard, "drains a shard, then removes it"},
-    {"listShards", "listshards", CMD_READ | CMD_ADMIN_ONLY, run_list_shards, "the cluster's shards"},
-    {"getShardMap", NULL, CMD_READ | CMD_ADMIN_ONLY, run_get_shard_map, "which host belongs to which shard"},
+    {"addShard", "addshard", CMD_WRITE | CMD_ADMIN_ONLY, run_add_shard,
+     "Adds a replica set to the cluster as a shard."},
+    {"removeShard", "removeshard", CMD_WRITE | CMD_ADMIN_ONLY, run_remove_shard, "Drains a shard and then removes it."},
+    {"listShards", "listshards", CMD_READ | CMD_ADMIN_ONLY, run_list_shards, "Lists the shards of the cluster."},
+    {"getShardMap", NULL, CMD_READ | CMD_ADMIN_ONLY, run_get_shard_map, "Returns the hosts of each shard."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -95,10 +95,10 @@ static bool run_kill_all_sessions(struct request *r, bson_t *reply, struct error
 }
 
 const struct command router_session_commands[] = {
-    {"startSession", NULL, CMD_ANY_STATE, run_start_session, "a new session's id"},
-    {"endSessions", NULL, CMD_ANY_STATE, run_end_sessions, "ends sessions and their cursors"},
-    {"refreshSessions", NULL, CMD_ANY_STATE, run_refresh_sessions, "keeps sessions alive"},
-    {"killSessions", NULL, CMD_ANY_STATE, run_kill_sessions, "ends sessions and what runs in them"},
-    {"killAllSessions", NULL, CMD_ANY_STATE, run_kill_all_sessions, "ends all sessions and what runs in them"},
+    {"startSession", NULL, CMD_ANY_STATE, run_start_session, "Returns a new session id."},
+    {"endSessions", NULL, CMD_ANY_STATE, run_end_sessions, "Ends sessions and closes their cursors."},
+    {"refreshSessions", NULL, CMD_ANY_STATE, run_refresh_sessions, "Keeps sessions from expiring."},
+    {"killSessions", NULL, CMD_ANY_STATE, run_kill_sessions, "Kills sessions and their operations."},
+    {"killAllSessions", NULL, CMD_ANY_STATE, run_kill_all_sessions, "Kills all sessions and their operations."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -289,11 +289,11 @@ enum { ALWAYS = CMD_ANY_STATE | CMD_READ, LOGS_IN = ALWAYS | CMD_SECRET | CMD_OP
 
 // All are about the connection: no daemon gives them to itself.
 const struct command login_commands[] = {
-    {"saslStart", NULL, LOGS_IN, sasl_start_run, "begins to log in with a password"},
-    {"saslContinue", NULL, LOGS_IN, sasl_continue_run, "goes on with it"},
-    {"authenticate", NULL, LOGS_IN, authenticate_run, "logs in with the connection's certificate"},
-    {"logout", NULL, ALWAYS, logout_run, "logs out the user of this database"},
-    {"connectionStatus", NULL, ALWAYS, connection_status_run, "who is logged in, with which roles"},
-    {"invalidateUserCache", NULL, ALWAYS | CMD_ADMIN_ONLY, invalidate_run, "reads users and roles anew"},
+    {"saslStart", NULL, LOGS_IN, sasl_start_run, "Starts authentication with a password."},
+    {"saslContinue", NULL, LOGS_IN, sasl_continue_run, "Continues authentication with a password."},
+    {"authenticate", NULL, LOGS_IN, authenticate_run, "Authenticates with the connection's X.509 certificate."},
+    {"logout", NULL, ALWAYS, logout_run, "Logs out the user of this database."},
+    {"connectionStatus", NULL, ALWAYS, connection_status_run, "Returns the authenticated user and its roles."},
+    {"invalidateUserCache", NULL, ALWAYS | CMD_ADMIN_ONLY, invalidate_run, "Reloads users and roles."},
     {0},
 };

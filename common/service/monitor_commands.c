@@ -39,10 +39,10 @@ static bool set_feature_version_run(struct request *r, bson_t *reply, struct err
 }
 
 const struct command monitor_commands[] = {
-    {"features", NULL, CMD_ANY_STATE | CMD_READ, features_run, "what older shells ask"},
+    {"features", NULL, CMD_ANY_STATE | CMD_READ, features_run, "Returns the features that older shells query."},
     {"setFeatureCompatibilityVersion", NULL, CMD_ADMIN_ONLY | CMD_WRITE, set_feature_version_run,
-     "confirms 8.0: there is no other"},
-    {"planCacheClear", NULL, CMD_READ, plan_cache_clear_run, "nothing to do: plans are not cached"},
+     "Sets the feature compatibility version. Only 8.0 is accepted."},
+    {"planCacheClear", NULL, CMD_READ, plan_cache_clear_run, "Has no effect, because plans are not cached."},
     {0},
 };
 

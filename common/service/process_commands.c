@@ -228,14 +228,16 @@ static bool rotate_certificates_run(struct request *r, bson_t *reply, struct err
 }
 
 const struct command process_commands[] = {
-    {"ping", NULL, CMD_ANY_STATE | CMD_READ, ping_run, "answers"},
-    {"buildInfo", "buildinfo", CMD_ANY_STATE | CMD_READ | CMD_OP_QUERY, build_info_run, "versions"},
-    {"hostInfo", NULL, CMD_ANY_STATE | CMD_READ, host_info_run, "about the machine"},
-    {"getLog", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, get_log_run, "recent lines of the log"},
-    {"logRotate", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, log_rotate_run, "opens the log file again"},
+    {"ping", NULL, CMD_ANY_STATE | CMD_READ, ping_run, "Tests whether the server responds."},
+    {"buildInfo", "buildinfo", CMD_ANY_STATE | CMD_READ | CMD_OP_QUERY, build_info_run,
+     "Returns the version and build information."},
+    {"hostInfo", NULL, CMD_ANY_STATE | CMD_READ, host_info_run, "Returns information about the host."},
+    {"getLog", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, get_log_run, "Returns recent lines of the server log."},
+    {"logRotate", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, log_rotate_run, "Reopens the file of the server log."},
     {"rotateCertificates", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, rotate_certificates_run,
-     "reads the files of TLS again"},
-    {"whatsmyuri", NULL, CMD_ANY_STATE | CMD_READ, whats_my_uri_run, "the client's address as seen from here"},
-    {"shutdown", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, shutdown_run, "ends the process"},
+     "Reloads the TLS certificates."},
+    {"whatsmyuri", NULL, CMD_ANY_STATE | CMD_READ, whats_my_uri_run,
+     "Returns the client's address as the server sees it."},
+    {"shutdown", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, shutdown_run, "Shuts down this process."},
     {0},
 };

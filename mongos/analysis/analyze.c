@@ -161,8 +161,8 @@ static bool run_analyze(struct request *r, bson_t *reply, struct error *err) {
 
 const struct command router_analysis_commands[] = {
     {"analyzeShardKey", NULL, CMD_ADMIN_ONLY | CMD_READ, run_analyze,
-     "how well a key would spread documents and queries"},
+     "Estimates how a shard key would distribute documents and queries."},
     {"configureQueryAnalyzer", NULL, CMD_ADMIN_ONLY | CMD_WRITE, run_configure_analyzer,
-     "samples a collection's queries, for analyzeShardKey"},
+     "Configures the sampling of a collection's queries for analyzeShardKey."},
     {0},
 };

@@ -58,12 +58,15 @@ static bool run_merge_all(struct request *r, bson_t *reply, struct error *err) {
 }
 
 const struct command router_chunk_commands[] = {
-    {"split", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_split, "cuts a chunk in two"},
-    {"splitVector", NULL, CMD_READ, run_split_vector, "finds the keys that divide a range into parts of a given size"},
-    {"mergeChunks", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_merge_chunks, "joins neighbouring chunks of a shard"},
-    {"mergeAllChunksOnShard", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_merge_all, "joins what can be joined on a shard"},
-    {"moveChunk", "movechunk", CMD_WRITE | CMD_ADMIN_ONLY, run_move_chunk, "moves a chunk to another shard"},
-    {"moveRange", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_move_range, "moves a range of the shard key to another shard"},
-    {"clearJumboFlag", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_clear_jumbo_flag, "lets a chunk be moved again"},
+    {"split", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_split, "Splits a chunk in two."},
+    {"splitVector", NULL, CMD_READ, run_split_vector,
+     "Returns the keys that divide a range into parts of a given size."},
+    {"mergeChunks", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_merge_chunks, "Merges adjacent chunks of a shard."},
+    {"mergeAllChunksOnShard", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_merge_all,
+     "Merges all mergeable chunks of a collection on a shard."},
+    {"moveChunk", "movechunk", CMD_WRITE | CMD_ADMIN_ONLY, run_move_chunk, "Migrates a chunk to another shard."},
+    {"moveRange", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_move_range,
+     "Migrates a range of the shard key to another shard."},
+    {"clearJumboFlag", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_clear_jumbo_flag, "Clears the jumbo flag of a chunk."},
     {NULL, NULL, 0, NULL, NULL},
 };

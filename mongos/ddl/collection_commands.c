@@ -185,14 +185,14 @@ static bool run_move_collection(struct request *r, bson_t *reply, struct error *
 
 const struct command router_collection_commands[] = {
     {"shardCollection", "shardcollection", CMD_WRITE | CMD_ADMIN_ONLY, run_shard_collection,
-     "gives a collection a shard key"},
-    {"create", NULL, CMD_WRITE | CMD_TRANSACTION, run_create, "creates a collection"},
-    {"drop", NULL, CMD_WRITE, run_drop, "drops a collection"},
-    {"renameCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_rename, "gives a collection another name"},
-    {"collMod", NULL, CMD_WRITE, run_coll_mod, "changes a collection's options"},
-    {"listCollections", NULL, CMD_READ, run_list_collections, "a database's collections"},
+     "Shards a collection by a shard key."},
+    {"create", NULL, CMD_WRITE | CMD_TRANSACTION, run_create, "Creates a collection or a view."},
+    {"drop", NULL, CMD_WRITE, run_drop, "Drops a collection or a view."},
+    {"renameCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_rename, "Renames a collection."},
+    {"collMod", NULL, CMD_WRITE, run_coll_mod, "Changes the options of a collection."},
+    {"listCollections", NULL, CMD_READ, run_list_collections, "Lists the collections of a database."},
     {"moveCollection", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_move_collection,
-     "moves an unsharded collection to another shard"},
-    {"convertToCapped", NULL, CMD_WRITE, run_convert_to_capped, "limits a collection to its newest documents"},
+     "Moves an unsharded collection to another shard."},
+    {"convertToCapped", NULL, CMD_WRITE, run_convert_to_capped, "Converts a collection to a capped collection."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -177,11 +177,13 @@ static bool run_list_databases(struct request *r, bson_t *reply, struct error *e
 }
 
 const struct command router_database_commands[] = {
-    {"enableSharding", "enablesharding", CMD_WRITE | CMD_ADMIN_ONLY, run_enable_sharding, "creates a database"},
-    {"dropDatabase", NULL, CMD_WRITE, run_drop_database, "drops a database with all its collections"},
-    {"listDatabases", NULL, CMD_READ | CMD_ADMIN_ONLY, run_list_databases, "all databases, with sizes by shard"},
+    {"enableSharding", "enablesharding", CMD_WRITE | CMD_ADMIN_ONLY, run_enable_sharding,
+     "Creates a database and assigns its primary shard."},
+    {"dropDatabase", NULL, CMD_WRITE, run_drop_database, "Drops a database and all of its collections."},
+    {"listDatabases", NULL, CMD_READ | CMD_ADMIN_ONLY, run_list_databases,
+     "Lists the databases and their sizes on each shard."},
     {"movePrimary", "moveprimary", CMD_WRITE | CMD_ADMIN_ONLY, run_move_primary,
-     "makes another shard a database's primary"},
-    {"changePrimary", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "not supported"},
+     "Changes the primary shard of a database."},
+    {"changePrimary", NULL, CMD_WRITE | CMD_ADMIN_ONLY, run_not_supported, "This command is not supported."},
     {NULL, NULL, 0, NULL, NULL},
 };

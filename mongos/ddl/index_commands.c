@@ -82,8 +82,9 @@ static bool run_list_indexes(struct request *r, bson_t *reply, struct error *err
 }
 
 const struct command router_index_commands[] = {
-    {"createIndexes", NULL, CMD_WRITE | CMD_TRANSACTION, run_create_indexes, "makes indexes on every shard concerned"},
-    {"dropIndexes", "deleteIndexes", CMD_WRITE, run_drop_indexes, "drops indexes on every shard concerned"},
-    {"listIndexes", NULL, CMD_READ, run_list_indexes, "a collection's indexes"},
+    {"createIndexes", NULL, CMD_WRITE | CMD_TRANSACTION, run_create_indexes,
+     "Creates indexes and waits until they are built."},
+    {"dropIndexes", "deleteIndexes", CMD_WRITE, run_drop_indexes, "Drops indexes of a collection."},
+    {"listIndexes", NULL, CMD_READ, run_list_indexes, "Lists the indexes of a collection."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -123,7 +123,7 @@ static bool run_kill_op(struct request *r, bson_t *reply, struct error *err) {
 }
 
 const struct command router_operation_commands[] = {
-    {"currentOp", NULL, CMD_ANY_STATE | CMD_ADMIN_ONLY, run_current_op, "what runs now"},
-    {"killOp", NULL, CMD_ANY_STATE | CMD_ADMIN_ONLY, run_kill_op, "ends an operation"},
+    {"currentOp", NULL, CMD_ANY_STATE | CMD_ADMIN_ONLY, run_current_op, "Lists the running operations."},
+    {"killOp", NULL, CMD_ANY_STATE | CMD_ADMIN_ONLY, run_kill_op, "Kills an operation."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -230,14 +230,15 @@ static bool run_set_parameter(struct request *r, bson_t *reply, struct error *er
 }
 
 const struct command router_maintenance_commands[] = {
-    {"fsync", NULL, CMD_ADMIN_ONLY, run_fsync, "brings the primaries' files up to date; with lock: true they stay so"},
-    {"fsyncUnlock", NULL, CMD_ADMIN_ONLY, run_unlock, "takes one lock of fsync back"},
-    {"lockInfo", NULL, CMD_ADMIN_ONLY, run_on_shards, "which collections are locked by writes"},
-    {"appendOplogNote", NULL, CMD_ADMIN_ONLY | CMD_WRITE, run_on_shards, "adds an entry to the log of every shard"},
-    {"compact", NULL, 0, run_compact, "not for routers"},
-    {"checkMetadataConsistency", NULL, CMD_READ, run_check, "compares the catalog with what the shards have"},
-    {"getClusterParameter", NULL, CMD_ADMIN_ONLY, run_get_parameter, "settings of the whole cluster"},
-    {"setClusterParameter", NULL, CMD_ADMIN_ONLY | CMD_WRITE, run_set_parameter,
-     "changes a setting of the whole cluster"},
+    {"fsync", NULL, CMD_ADMIN_ONLY, run_fsync,
+     "Flushes the data files of the primaries. With lock: true, it also blocks writes."},
+    {"fsyncUnlock", NULL, CMD_ADMIN_ONLY, run_unlock, "Releases one lock of fsync."},
+    {"lockInfo", NULL, CMD_ADMIN_ONLY, run_on_shards, "Lists the collections that writes have locked."},
+    {"appendOplogNote", NULL, CMD_ADMIN_ONLY | CMD_WRITE, run_on_shards,
+     "Appends an entry that changes no data to the Raft log of every shard."},
+    {"compact", NULL, 0, run_compact, "Returns an error on a router. Run it on each member of a shard."},
+    {"checkMetadataConsistency", NULL, CMD_READ, run_check, "Compares the catalog with the metadata on the shards."},
+    {"getClusterParameter", NULL, CMD_ADMIN_ONLY, run_get_parameter, "Returns the values of cluster parameters."},
+    {"setClusterParameter", NULL, CMD_ADMIN_ONLY | CMD_WRITE, run_set_parameter, "Sets a cluster parameter."},
     {0},
 };

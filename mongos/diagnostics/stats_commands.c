@@ -247,10 +247,12 @@ static bool run_validate(struct request *r, bson_t *reply, struct error *err) {
 }
 
 const struct command router_stats_commands[] = {
-    {"collStats", "collstats", CMD_READ, run_coll_stats, "a collection's size, with each shard's part"},
-    {"dbStats", "dbstats", CMD_READ, run_db_stats, "a database's size, with each shard's part"},
-    {"dataSize", "datasize", CMD_READ, run_data_size, "how much a range of a collection holds"},
-    {"validate", NULL, CMD_READ, run_validate, "checks a collection on every shard"},
-    {"serverStatus", NULL, CMD_ANY_STATE, run_server_status, "what this router has done and holds"},
+    {"collStats", "collstats", CMD_READ, run_coll_stats,
+     "Returns the sizes and counts of a collection, in total and for each shard."},
+    {"dbStats", "dbstats", CMD_READ, run_db_stats,
+     "Returns the sizes and counts of a database, in total and for each shard."},
+    {"dataSize", "datasize", CMD_READ, run_data_size, "Returns the size of a range of documents."},
+    {"validate", NULL, CMD_READ, run_validate, "Checks a collection and its indexes on every shard."},
+    {"serverStatus", NULL, CMD_ANY_STATE, run_server_status, "Returns the state and the counters of this process."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -113,14 +113,14 @@ static bool run_aggregate_at(struct request *r, bson_t *reply, struct error *err
 enum { READ = CMD_READ | CMD_TRANSACTION };
 
 const struct command router_read_commands[] = {
-    {"find", NULL, READ, run_find_at, "documents that match a filter, as a cursor"},
-    {"getMore", NULL, READ, run_get_more, "the next batch of a cursor"},
-    {"killCursors", NULL, READ, run_kill_cursors, "ends cursors"},
-    {"count", NULL, CMD_READ, run_count_all, "how many documents match"},
-    {"distinct", NULL, READ, run_distinct_at, "the different values of a field"},
-    {"aggregate", NULL, READ, run_aggregate_at, "runs a pipeline"},
-    {"mapReduce", "mapreduce", CMD_READ, run_map_reduce, "groups documents by JavaScript"},
-    {"filemd5", NULL, CMD_READ, run_file_md5, "computes the checksum of a GridFS file"},
-    {"explain", NULL, CMD_READ, run_explain_all, "how a command is routed and planned"},
+    {"find", NULL, READ, run_find_at, "Returns a cursor over the documents that match a filter."},
+    {"getMore", NULL, READ, run_get_more, "Returns the next batch of a cursor."},
+    {"killCursors", NULL, READ, run_kill_cursors, "Closes cursors."},
+    {"count", NULL, CMD_READ, run_count_all, "Counts the documents that match a filter."},
+    {"distinct", NULL, READ, run_distinct_at, "Returns the distinct values of a field."},
+    {"aggregate", NULL, READ, run_aggregate_at, "Runs an aggregation pipeline."},
+    {"mapReduce", "mapreduce", CMD_READ, run_map_reduce, "Aggregates documents with JavaScript functions."},
+    {"filemd5", NULL, CMD_READ, run_file_md5, "Computes the checksum of a GridFS file."},
+    {"explain", NULL, CMD_READ, run_explain_all, "Returns the targeted shards and execution plans of a command."},
     {NULL, NULL, 0, NULL, NULL},
 };

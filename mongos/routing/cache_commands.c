@@ -93,8 +93,9 @@ static bool run_flush_router_config(struct request *r, bson_t *reply, struct err
 }
 
 const struct command router_cache_commands[] = {
-    {"getShardVersion", NULL, CMD_READ | CMD_ADMIN_ONLY, run_get_shard_version, "the version this router believes in"},
+    {"getShardVersion", NULL, CMD_READ | CMD_ADMIN_ONLY, run_get_shard_version,
+     "Returns the cached placement version of a collection."},
     {"flushRouterConfig", "flushrouterconfig", CMD_READ | CMD_ADMIN_ONLY, run_flush_router_config,
-     "forgets cached routing tables"},
+     "Clears the cached routing tables."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -139,12 +139,12 @@ void testing_finish(struct request *r, bson_t *reply, const struct error *err) {
 enum { ADMIN = CMD_ADMIN_ONLY };
 
 const struct command router_testing_commands[] = {
-    {"shardletConfigure", NULL, ADMIN, run_configure, "sets shard key rules, recording, strict mode and chaos"},
-    {"shardletReport", NULL, ADMIN, run_report, "reports how ready the recorded operations are for sharding"},
-    {"shardletLabel", NULL, ADMIN, run_label, "sets the label that findings get"},
-    {"shardletReset", NULL, ADMIN, run_reset, "deletes all documents, and keeps collections, indexes and users"},
-    {"shardletExpire", NULL, ADMIN, run_expire, "runs one TTL pass on all shards"},
-    {"_shardletReload", NULL, ADMIN | CMD_INTERNAL, run_reload, "reads the settings of shardletConfigure again"},
-    {"_shardletRecords", NULL, ADMIN | CMD_INTERNAL, run_export_records, "returns this router's records"},
+    {"shardletConfigure", NULL, ADMIN, run_configure, "Sets the shard key rules, recording, strict mode and chaos."},
+    {"shardletReport", NULL, ADMIN, run_report, "Reports how ready the recorded operations are for sharding."},
+    {"shardletLabel", NULL, ADMIN, run_label, "Sets the label of subsequent findings."},
+    {"shardletReset", NULL, ADMIN, run_reset, "Deletes all documents, and keeps collections, indexes and users."},
+    {"shardletExpire", NULL, ADMIN, run_expire, "Runs one TTL pass on all shards."},
+    {"_shardletReload", NULL, ADMIN | CMD_INTERNAL, run_reload, "Reloads the settings of shardletConfigure."},
+    {"_shardletRecords", NULL, ADMIN | CMD_INTERNAL, run_export_records, "Returns this router's records."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -233,7 +233,7 @@ static bool run_commit(struct request *r, bson_t *reply, struct error *err) {
 enum { ENDS = CMD_WRITE | CMD_ADMIN_ONLY | CMD_ENDS_TRANSACTION };
 
 const struct command router_transaction_commands[] = {
-    {"commitTransaction", NULL, ENDS, run_commit, "makes a transaction's writes visible, all at once"},
-    {"abortTransaction", NULL, ENDS, run_abort, "forgets a transaction's writes"},
+    {"commitTransaction", NULL, ENDS, run_commit, "Commits a transaction."},
+    {"abortTransaction", NULL, ENDS, run_abort, "Aborts a transaction."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -36,10 +36,11 @@ static bool run_delete(struct request *r, bson_t *reply, struct error *err) {
 enum { WRITE = CMD_WRITE | CMD_TRANSACTION };
 
 const struct command router_write_commands[] = {
-    {"insert", NULL, WRITE, run_insert, "adds documents"},
-    {"update", NULL, WRITE, run_update, "changes documents"},
-    {"delete", NULL, WRITE, run_delete, "removes documents"},
-    {"findAndModify", "findandmodify", WRITE, run_find_and_modify, "changes or removes one document and returns it"},
-    {"bulkWrite", NULL, WRITE | CMD_ADMIN_ONLY, run_bulk_write, "writes to several collections in one command"},
+    {"insert", NULL, WRITE, run_insert, "Inserts documents."},
+    {"update", NULL, WRITE, run_update, "Updates documents."},
+    {"delete", NULL, WRITE, run_delete, "Deletes documents."},
+    {"findAndModify", "findandmodify", WRITE, run_find_and_modify, "Updates or deletes one document and returns it."},
+    {"bulkWrite", NULL, WRITE | CMD_ADMIN_ONLY, run_bulk_write,
+     "Inserts, updates and deletes documents in several collections."},
     {NULL, NULL, 0, NULL, NULL},
 };

@@ -205,10 +205,11 @@ static bool split_chunk(struct request *r, bson_t *reply, struct error *err) {
 }
 
 const struct command shardd_split_commands[] = {
-    {"splitVector", NULL, CMD_READ, split_vector, "Where a range would be split."},
-    {"autoSplitVector", NULL, CMD_READ | CMD_INTERNAL, auto_split_vector, "Where a range would be split by size."},
+    {"splitVector", NULL, CMD_READ, split_vector, "Returns the keys that divide a range into parts of a given size."},
+    {"autoSplitVector", NULL, CMD_READ | CMD_INTERNAL, auto_split_vector,
+     "Returns the keys that divide a range into chunks of a given size."},
     {"checkShardingIndex", NULL, CMD_READ | CMD_ADMIN_ONLY, check_sharding_index,
-     "Whether an index can serve a shard key."},
+     "Checks whether an index can support a shard key."},
     {"splitChunk", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, split_chunk, "Splits a chunk of this shard."},
     {0},
 };

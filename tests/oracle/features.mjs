@@ -44,7 +44,7 @@ async function isThere(router, kind, name) {
 async function commandsOf(host) {
   const daemon = await Connection.open(host), { commands } = await daemon.run('admin', { listCommands: 1 });
   daemon.close();
-  return Object.keys(commands).filter(name => !/^(not supported|refused)/.test(commands[name].help));
+  return Object.keys(commands).filter(name => !commands[name].help.startsWith('This command is not supported'));
 }
 
 /** What stands under each heading. @param {string} text @returns {Map<string, string>} */

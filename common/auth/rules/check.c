@@ -25,8 +25,8 @@ static const char *in_words(struct arena *a, const char *resource) {
 bool need(struct check *c, const char *resource, const char *actions) {
   if (!resource) return false;
   BSON_APPEND_UTF8(c->claim, resource, actions);
-  return may(c, resource, actions) ||
-         refuse(c, arena_printf(c->arena, "it takes [%s] on %s", actions, in_words(c->arena, resource)));
+  return may(c, resource, actions) || refuse(c, arena_printf(c->arena, "the command requires the actions [%s] on %s",
+                                                             actions, in_words(c->arena, resource)));
 }
 
 bool need_to_write(struct check *c, const char *resource, const char *actions) {

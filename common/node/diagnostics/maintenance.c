@@ -196,13 +196,13 @@ static bool set_parameter_run(struct request *r, bson_t *reply, struct error *er
 }
 
 const struct command node_maintenance_commands[] = {
-    {"fsync", NULL, CMD_ADMIN_ONLY, fsync_run, "brings all files up to date; with lock: true they stay so"},
-    {"fsyncUnlock", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, unlock_run, "takes one lock of fsync back"},
-    {"lockInfo", NULL, CMD_ADMIN_ONLY, lock_info_run, "which collections are locked by writes"},
-    {"_shardletExpire", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, ttl_run_expire, "runs one TTL pass"},
-    {"compact", NULL, 0, compact_run, "gives a collection's unused space back"},
-    {"dbHash", "dbhash", CMD_READ, db_hash_run, "a hash of each collection, to compare members by"},
-    {"getClusterParameter", NULL, CMD_ADMIN_ONLY, get_parameter_run, "settings of the whole set"},
-    {"setClusterParameter", NULL, CMD_ADMIN_ONLY | CMD_WRITE, set_parameter_run, "changes a setting of the whole set"},
+    {"fsync", NULL, CMD_ADMIN_ONLY, fsync_run, "Flushes the data files. With lock: true, it also blocks writes."},
+    {"fsyncUnlock", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE, unlock_run, "Releases one lock of fsync."},
+    {"lockInfo", NULL, CMD_ADMIN_ONLY, lock_info_run, "Lists the collections that writes have locked."},
+    {"_shardletExpire", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_INTERNAL, ttl_run_expire, "Runs one TTL pass."},
+    {"compact", NULL, 0, compact_run, "Releases the unused disk space of a collection."},
+    {"dbHash", "dbhash", CMD_READ, db_hash_run, "Returns a hash of each collection, for comparing members."},
+    {"getClusterParameter", NULL, CMD_ADMIN_ONLY, get_parameter_run, "Returns the values of cluster parameters."},
+    {"setClusterParameter", NULL, CMD_ADMIN_ONLY | CMD_WRITE, set_parameter_run, "Sets a cluster parameter."},
     {0},
 };

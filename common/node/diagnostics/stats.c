@@ -161,10 +161,11 @@ bool db_stats_run(struct request *r, bson_t *reply, struct error *err) {
 }
 
 const struct command node_stats_commands[] = {
-    {"collStats", "collstats", CMD_READ | CMD_VERSIONED, coll_stats_run, "sizes and counts of a collection"},
-    {"dbStats", "dbstats", CMD_READ, db_stats_run, "sizes and counts of a database"},
-    {"dataSize", "datasize", CMD_READ | CMD_VERSIONED, data_size_run, "the size of a range of documents"},
-    {"validate", NULL, CMD_READ, validate_run, "reads a collection through each of its indexes"},
-    {"serverStatus", NULL, CMD_ANY_STATE, server_status_run, "counters of this process"},
+    {"collStats", "collstats", CMD_READ | CMD_VERSIONED, coll_stats_run,
+     "Returns the sizes and counts of a collection."},
+    {"dbStats", "dbstats", CMD_READ, db_stats_run, "Returns the sizes and counts of a database."},
+    {"dataSize", "datasize", CMD_READ | CMD_VERSIONED, data_size_run, "Returns the size of a range of documents."},
+    {"validate", NULL, CMD_READ, validate_run, "Checks a collection and its indexes."},
+    {"serverStatus", NULL, CMD_ANY_STATE, server_status_run, "Returns the state and the counters of this process."},
     {0},
 };

@@ -15,8 +15,10 @@ static bool end_run(struct request *r, bson_t *reply, struct error *err) {
 
 const struct command node_sync_commands[] = {
     {"_initialSyncBegin", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, begin_run,
-     "begins to copy this member's data"},
-    {"_initialSyncRead", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, read_run, "a part of a file"},
-    {"_initialSyncEnd", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, end_run, "all files were copied"},
+     "Starts a copy of this member's data."},
+    {"_initialSyncRead", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, read_run,
+     "Returns a part of a data file."},
+    {"_initialSyncEnd", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, end_run,
+     "Ends a copy of this member's data."},
     {0},
 };

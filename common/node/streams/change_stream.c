@@ -131,6 +131,6 @@ static bool reach_time_run(struct request *r, bson_t *reply, struct error *err) 
 
 const struct command node_stream_commands[] = {
     {"_reachTime", NULL, CMD_READ | CMD_ADMIN_ONLY | CMD_INTERNAL, reach_time_run,
-     "makes the log reach a time, for a change stream"},
+     "Advances the Raft log to a cluster time for a change stream."},
     {0},
 };

@@ -79,10 +79,9 @@ static bool abort_run(struct request *r, bson_t *reply, struct error *err) {
 
 const struct command node_transaction_commands[] = {
     {"commitTransaction", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_ENDS_TRANSACTION, commit_run,
-     "carries out what a transaction has written"},
-    {"abortTransaction", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_ENDS_TRANSACTION, abort_run,
-     "forgets what a transaction has written"},
+     "Commits a transaction."},
+    {"abortTransaction", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_ENDS_TRANSACTION, abort_run, "Aborts a transaction."},
     {"prepareTransaction", NULL, CMD_WRITE | CMD_ADMIN_ONLY | CMD_ENDS_TRANSACTION | CMD_INTERNAL, prepare_run,
-     "keeps what a transaction has written until another shard has decided"},
+     "Prepares a transaction for a two-phase commit."},
     {0},
 };

@@ -103,8 +103,8 @@ uint64_t copy_source_needs(struct repl *r, uint64_t kept) {
 void copy_source_end_below(struct repl *r, uint64_t kept) {
   for (size_t i = r->copies->n; i-- > 0;) {
     if (has(r, r->copies->sessions[i]) > kept) continue;
-    log_warn("REPL", "An initial sync takes longer than the log can be kept; it has to begin anew", "snapshot:l",
-             (int64_t)r->copies->sessions[i]->index);
+    log_warn("REPL", "Aborted the initial sync of a member, because the Raft log cannot be kept any longer",
+             "snapshot:l", (int64_t)r->copies->sessions[i]->index);
     session_end(r->copies, i);
   }
 }

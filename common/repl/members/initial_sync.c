@@ -398,8 +398,8 @@ static void attempt_failed(struct repl *r, const struct error *err) {
   s->phase = IDLE;
   s->retry_at = loop_now_ms(r->loop) + RETRY_MS;
   (void)snprintf(s->error, sizeof s->error, "%s", err->message);
-  log_warn("REPL", "Initial sync failed; it begins anew when the leader says so again", "from:s failed:l error:e",
-           s->host, (int64_t)s->failed, err);
+  log_warn("REPL", "Initial sync failed; retrying at the primary's next request", "from:s failed:l error:e", s->host,
+           (int64_t)s->failed, err);
 }
 
 static void sync_fiber(struct operation *op, void *arg) {

@@ -68,6 +68,13 @@ test('commandHelp tells of a command and does not give it', async () => {
   assert.ok(await c.findOne({ _id: 1 }));
 });
 
+test('every help line of listCommands is a sentence', async () => {
+  for (const client of [router, shard, cfg]) {
+    const { commands } = await client.db('admin').command({ listCommands: 1 });
+    for (const [name, { help }] of Object.entries(commands)) assert.match(help, /^[A-Z].*\.$/, name);
+  }
+});
+
 test('every collection that is listed can be asked for its indexes', async () => {
   await shard.db('profiled').createCollection('system.profile', { capped: true, size: 10000 });
   for (const db of [shard.db('profiled'), shard.db('local')]) {
