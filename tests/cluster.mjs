@@ -1,43 +1,111 @@
-// Clusters for tests that are scripts.
-import assert from 'node:assert/strict';
+// Starts clusters and single daemons for tests that are scripts. BIN names the directory with the programs (default: build).
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import net from 'node:net';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { MaxKey, MinKey, MongoClient } from 'mongodb';
+import { Cluster } from '../deploy/npm/index.mjs';
 
 export const bin = path.resolve(import.meta.dirname, '..', process.env.BIN ?? 'build');
 
-export async function freePort() {
-  const server = net.createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address();
-  await once(server.close(), 'close');
-  return port;
+// These ports are below the range of outgoing connections, so a client cannot take the port of a daemon that restarts.
+const FIRST_PORT = 20000, PORTS = 7000;
+let nextPort = Math.floor(Math.random() * PORTS);
+
+function isFree(port) {
+  const server = net.createServer().listen(port, '127.0.0.1');
+  return once(server, 'listening').then(() => once(server.close(), 'close')).then(() => true, () => false);
 }
 
+/** Returns the first of `count` consecutive free ports. */
+export async function freePort(count = 1) {
+  for (;;) {
+    const first = FIRST_PORT + nextPort;
+    nextPort = (nextPort + count) % PORTS;
+    if ((await Promise.all(Array.from({ length: count }, (_, i) => isFree(first + i)))).every(Boolean)) return first;
+  }
+}
+
+export function isListening(port) {
+  const socket = net.connect(port, '127.0.0.1');
+  return once(socket, 'connect').then(() => true, () => false).finally(() => socket.destroy());
+}
+
+const running = new Set();
+process.on('exit', () => running.forEach(child => child.kill('SIGKILL')));
+
+/**
+ * Starts a program, whose path is relative to BIN. The program is killed when this process exits, and its standard error is printed when it exits.
+ * `wrapper` is a command that executes its arguments. The other options are those of spawn().
+ */
+export function startDaemon(program, args, { wrapper = [], ...options } = {}) {
+  const [command, ...words] = [...wrapper, path.resolve(bin, program), ...args];
+  const child = spawn(command, words, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
+  let errors = '', starting = false;
+  const daemon = {
+    child,
+    lines: [], // of its standard output
+    output: createInterface(child.stdout).on('line', line => daemon.lines.push(line)),
+    exit: null, // becomes {code, signal}
+    exited: once(child, 'close').then(([code, signal]) => {
+      running.delete(child);
+      if (!starting) process.stderr.write(errors);
+      return daemon.exit = { code, signal };
+    }),
+    /** Returns the first truthy result of `condition`. If the program exits first, throws an error whose `stderr` has its standard error. */
+    async ready(condition) {
+      starting = true;
+      for (const end = Date.now() + 120000; Date.now() < end; await sleep(10)) {
+        if (daemon.exit) throw Object.assign(new Error(`${program} exited with ${daemon.exit.signal ?? daemon.exit.code}: ${errors}`), { stderr: errors });
+        const result = await condition();
+        starting = !result;
+        if (result) return result;
+      }
+      throw new Error(`${program} did not become ready: ${condition}`);
+    },
+    /** Sends the signal, also to a paused program, and returns `exit`. Kills the program if it still runs after a minute. */
+    stop(signal = 'SIGTERM') {
+      const timer = setTimeout(() => child.kill('SIGKILL'), 60000);
+      child.kill('SIGCONT');
+      child.kill(signal);
+      return daemon.exited.finally(() => clearTimeout(timer));
+    },
+  };
+  running.add(child);
+  child.stderr.on('data', text => { errors += text; });
+  return daemon;
+}
+
+/** Starts a router without waiting for it. */
+export async function startRouter(configdb) {
+  const port = await freePort();
+  return Object.assign(startDaemon('mongos', ['--configdb', configdb, '--port', port]), { port, host: `127.0.0.1:${port}` });
+}
+
+/** Starts a cluster with the npm package and the programs in BIN. */
+export function launchCluster(options) {
+  process.env.SHARDLET = path.join(bin, 'shardlet');
+  return Cluster.start(options);
+}
+
+/** Starts a temporary cluster with a client. */
 export async function startCluster(shards, members) {
-  const launcher = spawn(path.join(bin, 'shardlet'), ['up', '--temporary', '--port', '0', '--shards', shards, '--members', members, '--json', '--with', process.pid], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const [line] = await Promise.race([once(createInterface(launcher.stdout), 'line'), once(launcher, 'exit').then(() => assert.fail('the cluster did not start'))]);
-  launcher.stdout.resume();
-  const { uri, port } = JSON.parse(line), client = new MongoClient(uri), clients = [client], processes = [launcher];
-  process.on('exit', () => processes.forEach(p => p.kill()));
+  const cluster = await launchCluster({ shards, members }), client = new MongoClient(cluster.uri), clients = [client], routers = [];
   return {
-    port,
+    port: cluster.port,
     client,
     /** Returns a client of it. */
     async addRouter() {
-      const { map } = await client.db('admin').command({ getShardMap: 1 }), own = await freePort();
-      processes.push(spawn(path.join(bin, 'mongos'), ['--configdb', map.config, '--port', own], { stdio: 'ignore' }));
-      clients.push(new MongoClient(`mongodb://127.0.0.1:${own}/`));
+      const { map } = await client.db('admin').command({ getShardMap: 1 }), router = await startRouter(map.config);
+      routers.push(router);
+      clients.push(new MongoClient(`mongodb://${router.host}/`));
       return clients.at(-1).connect();
     },
     async stop() {
       await Promise.all(clients.map(c => c.close()));
-      await Promise.all(processes.map(p => p.kill() && once(p, 'exit')));
+      await Promise.all([cluster, ...routers].map(one => one.stop()));
     },
   };
 }

@@ -2,32 +2,20 @@
 // the router as well. Told once and in order, and replayed, it gives the documents that are there in the end.
 //
 //   node tests/acceptance/watch.mjs        BIN: the folder with the programs (build); SECONDS of writing (25); SEED
-import { createRequire } from 'node:module';
-import { spawn, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
+import { MongoClient } from 'mongodb';
+import { bin, launchCluster } from '../cluster.mjs';
 
-const root = path.resolve(import.meta.dirname ?? path.dirname(new URL(import.meta.url).pathname), '../..');
-const { MongoClient } = createRequire(path.join(root, 'tests/package.json'))('mongodb');
-const bin = path.resolve(root, process.env.BIN ?? 'build');
 const seconds = Number(process.env.SECONDS ?? 25), ids = 60, middle = ids / 2, lateMs = 120000;
 let seed = Number(process.env.SEED ?? 1);
 const random = n => { seed = (seed * 48271) % 2147483647; return seed % n; };
 const sleep = ms => new Promise(r => setTimeout(r, ms));
 const work = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-watch.'));
 
-async function freePort() { // and eight after it
-  const free = port => new Promise(r => { const s = net.createServer(); s.on('error', () => r(false)); s.listen(port, '127.0.0.1', () => s.close(() => r(true))); });
-  for (;;) {
-    const first = 20000 + Math.floor(Math.random() * 7000);
-    if ((await Promise.all([...Array(9).keys()].map(i => free(first + i)))).every(Boolean)) return first;
-  }
-}
-
-const port = await freePort();
-const cluster = spawn(`${bin}/shardlet`, ['up', '--programs', bin, '--data', work, '--port', String(port), '--shards', '2', '--members', '3'], { stdio: ['ignore', 'pipe', 'inherit'] });
+const cluster = await launchCluster({ data: work, shards: 2, members: 3 });
 const shardlet = (...args) => {
   const r = spawnSync(`${bin}/shardlet`, [...args, '--data', work], { encoding: 'utf8' });
   if (r.status !== 0) throw new Error(`shardlet ${args.join(' ')}: ${r.stdout}${r.stderr}`);
@@ -94,12 +82,7 @@ async function disturb(admin, until) {
 }
 
 async function main() {
-  await new Promise((ready, failed) => {
-    let said = '';
-    cluster.stdout.on('data', text => { said += text; if (/mongodb:\/\//.test(said)) ready(); });
-    cluster.on('exit', code => failed(new Error(`the cluster ended with ${code}: ${said}`)));
-  });
-  const client = new MongoClient(`mongodb://127.0.0.1:${port}/`, { serverSelectionTimeoutMS: 60000 });
+  const client = new MongoClient(`mongodb://127.0.0.1:${cluster.port}/`, { serverSelectionTimeoutMS: 60000 });
   const admin = client.db('admin'), items = client.db('test').collection('items');
   await admin.command({ enableSharding: 'test', primaryShard: 'sh1' });
   await admin.command({ shardCollection: 'test.items', key: { k: 1 } });
@@ -120,12 +103,7 @@ async function main() {
 
 let failed = false;
 await main().catch(e => { failed = true; console.error(e.stack); });
-if (cluster.exitCode === null) {
-  cluster.removeAllListeners('exit');
-  const ended = new Promise(r => cluster.on('exit', r));
-  cluster.kill('SIGINT');
-  await ended;
-}
+await cluster.stop();
 if (!failed) fs.rmSync(work, { recursive: true, force: true });
 else console.error(`logs and data: ${work}`);
 process.exit(failed ? 1 : 0);

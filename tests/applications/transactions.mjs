@@ -23,11 +23,11 @@ const plans = range(CLIENTS).map(c => range(TRANSFERS).map(i =>
 const regret = new Error('the application changes its mind');
 const regretted = { _id: -1, from: 1, to: ACCOUNTS, amount: 1000 };
 
-const cluster = await startShardlet(path.resolve(process.env.BIN ?? 'build'), 2);
+const cluster = await startShardlet(2);
 const uri = `mongodb://${cluster.host}/`, client = new MongoClient(uri), admin = client.db('admin');
 after(async () => {
   await client.close();
-  cluster.stop();
+  await cluster.stop();
 });
 
 async function stepDown(shard) {

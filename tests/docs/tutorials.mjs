@@ -7,12 +7,12 @@
 // numbers match any value. A command that changes nothing is repeated for a while until its output matches.
 import { spawn, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { bin, freePort } from '../cluster.mjs';
 
-const root = path.resolve(import.meta.dirname, '../..'), bin = path.resolve(process.env.BIN ?? path.join(root, 'build'));
+const root = path.resolve(import.meta.dirname, '../..');
 const pages = process.argv.length > 2 ? process.argv.slice(2) : ['sharding', 'failures'].map(name => `${root}/deploy/docs/tutorial-${name}.md`);
 const retryMs = 90000, commandMs = 120000, daemons = 10;
 
@@ -45,16 +45,6 @@ function pattern(shown) {
   return new RegExp(`^${text}$`);
 }
 
-/** A port that is free, and with it those after it. Below the range of outgoing connections. */
-async function freePorts(n) {
-  const free = port => new Promise(r => { const s = net.createServer(); s.on('error', () => r(false)); s.listen(port, '127.0.0.1', () => s.close(() => r(true))); });
-  for (;;) {
-    const first = 20000 + Math.floor(Math.random() * 7000);
-    const all = await Promise.all([...Array(n).keys()].map(i => free(first + i)));
-    if (all.every(Boolean)) return first;
-  }
-}
-
 /** A shell that stays: run(command) gives what it printed. */
 class Shell {
   constructor(cwd, env, prepare) {
@@ -81,7 +71,7 @@ async function failToStart(folder) {
   fs.mkdirSync(broken);
   for (const name of ['mongos', 'configsvr', 'shardlet']) fs.symlinkSync(path.join(bin, name), path.join(broken, name));
   fs.symlinkSync('/bin/false', path.join(broken, 'shardd'));
-  const env = { ...process.env, PORT: String(await freePorts(daemons)), BIN: broken, DATA: path.join(folder, 'shardlet-data') };
+  const env = { ...process.env, PORT: String(await freePort(daemons)), BIN: broken, DATA: path.join(folder, 'shardlet-data') };
   const { status } = spawnSync(path.join(root, 'deploy/local-cluster.sh'), ['start'], { env, stdio: 'ignore' });
   if (status !== 1) throw new Error(`a start without shardd exited with ${status}`);
 }
@@ -100,7 +90,7 @@ async function check(shell, command, shown) {
 
 let passed = 0, failed = 0;
 for (const page of pages) {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-tutorial.')), port = await freePorts(daemons);
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-tutorial.')), port = await freePort(daemons);
   const localize = text => text.replaceAll('127.0.0.1:27017', `127.0.0.1:${port}`);
   await failToStart(folder);
   const shell = new Shell(folder, { ...process.env, HOME: folder }, `

@@ -1,7 +1,6 @@
 // Runs random statements on shardlet and on a real MongoDB, and prints the smallest cases that differ, as case files have them.
 // README.md tells its settings.
 import fs from 'node:fs';
-import path from 'node:path';
 import { answersAs, forms } from './cases.mjs';
 import { reasonOf } from './explained.mjs';
 import { Generator } from './generate.mjs';
@@ -15,7 +14,7 @@ import { shrink } from './shrink.mjs';
  * @typedef {{ seed: number, round: number, statement?: number }} Place of a round, or of one of its statements
  */
 
-const { SEED = '1', SECONDS = '60', BIN = 'build', SAVE, REPLAY, ALL, WHOLE } = process.env;
+const { SEED = '1', SECONDS = '60', SAVE, REPLAY, ALL, WHOLE } = process.env;
 const seeds = SEED.trim().split(/\s+/).map(Number), roundsOfASeed = 1e6, lanesOfAForm = 2;
 const still = forms.filter(form => form === answersAs(form));
 const tally = { statements: 0, different: 0, explained: /** @type {Map<string, number>} */ (new Map()) };
@@ -98,7 +97,7 @@ async function workOnPair(hosts, form, lane, places) {
   await pair?.close();
 }
 
-const real = await realMongoDB(), ours = await startShardlet(path.resolve(BIN)), begun = Date.now();
+const real = await realMongoDB(), ours = await startShardlet(), begun = Date.now();
 if (!REPLAY) end = begun + Number(SECONDS) * 1000;
 process.once('SIGTERM', () => (end = 0));
 try {
@@ -107,8 +106,8 @@ try {
     return Array.from({ length: lanesOfAForm }, (_, lane) => workOnPair([real.host, ours.host], form, lane, places));
   }));
 } finally {
-  ours.stop();
   real.stop();
+  await ours.stop();
 }
 console.log(`\n${REPLAY ?? `seed ${seeds.join(', ')}`}: ${tally.statements} statements in ${Math.round((Date.now() - begun) / 1000)} s, ${tally.different} differ without a reason`);
 for (const [reason, times] of [...tally.explained].sort((a, b) => b[1] - a[1])) console.log(`${String(times).padStart(7)} explained: ${reason}`);

@@ -80,7 +80,7 @@ async function generate(host, before) {
   return before.split(/^## /m)[0] + made.join('\n');
 }
 
-const before = fs.readFileSync(page, 'utf8'), cluster = await startShardlet(path.resolve(process.env.BIN ?? 'build'));
+const before = fs.readFileSync(page, 'utf8'), cluster = await startShardlet();
 const now = await generate(cluster.host, before).finally(cluster.stop);
 const faults = now.split('\n').filter(line => line.includes(noReason));
 if (process.argv[2] === 'write') fs.writeFileSync(page, now);

@@ -2,7 +2,6 @@
 //
 //   node tests/oracle/run.mjs replay [SUBJECT...]            BIN: the folder with the daemons (build)
 //   node tests/oracle/run.mjs record [SUBJECT...]            cases without an answer; of subjects that are named, all
-import path from 'node:path';
 import { answersAs, forms, read, recordedForms, subjects, write } from './cases.mjs';
 import { agrees } from './cost.mjs';
 import { Known, line } from './known.mjs';
@@ -102,7 +101,7 @@ async function replay(named) {
     const all = wrong.get(its) ?? new Map();
     wrong.set(its, all.set(how, [...(all.get(how) ?? []), form]));
   };
-  const begun = Date.now(), cluster = await startShardlet(path.resolve(process.env.BIN ?? 'build'));
+  const begun = Date.now(), cluster = await startShardlet();
   let ran = 0;
   try {
     await runAll(cluster.host, blocks, forms, (its, form, { answer, message }, last) => {
@@ -116,7 +115,7 @@ async function replay(named) {
       return true;
     });
   } finally {
-    cluster.stop();
+    await cluster.stop();
   }
   const { fresh, mended } = known.compare(cases, wrong, !named.length);
   for (const its of cases.filter(c => fresh.has(c))) {

@@ -1,14 +1,12 @@
 // The daemons that the cases run on, and a client that sends commands with encoded operands.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BSON } from 'mongodb';
-import { bin, freePort } from '../cluster.mjs';
+import { freePort, startDaemon } from '../cluster.mjs';
 import { encode } from './operands.mjs';
 
 /** Sends a command on a new connection. Resolves to the reply, or to `{ closed: true }` if the daemon closes the connection. */
@@ -42,11 +40,8 @@ export async function until(holds) {
   for (const end = Date.now() + 120000; !(await holds()); await sleep(10)) assert.ok(Date.now() < end, `timed out: ${holds}`);
 }
 
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-steps.')), all = [];
-process.on('exit', () => {
-  for (const daemon of all) daemon.child.kill('SIGKILL');
-  fs.rmSync(folder, { recursive: true, force: true, maxRetries: 5 });
-});
+const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-steps.'));
+process.on('exit', () => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 
 export class Daemon {
@@ -56,18 +51,18 @@ export class Daemon {
     d.port = await freePort();
     d.host = `127.0.0.1:${d.port}`;
     d.log = `${folder}/${d.port}.log`;
-    d.argv = [path.join(bin, program), '--port', d.port, '--logpath', d.log, '--logappend', ...options];
+    d.program = program;
+    d.argv = ['--port', d.port, '--logpath', d.log, '--logappend', ...options];
     if (set) d.argv.push('--replSet', set, '--dbpath', fs.mkdtempSync(`${folder}/data.`));
     d.logged = 0;
-    all.push(d);
     await d.start(set && { _id: set, members: [{ _id: 0, host: d.host }], ...(program === 'configsvr' && { configsvr: true }) });
     return d;
   }
 
   async start(configuration) {
-    this.child = spawn(this.argv[0], this.argv.slice(1), { stdio: ['ignore', 'ignore', 'inherit'] });
-    this.exited = once(this.child, 'exit');
-    await until(async () => (await send(this.port, { ping: 1 })).ok);
+    const { child, exited, ready } = startDaemon(this.program, this.argv);
+    Object.assign(this, { child, exited });
+    await ready(async () => (await send(this.port, { ping: 1 })).ok);
     if (configuration) await run(this.port, { replSetInitiate: configuration });
     await until(async () => (await send(this.port, { hello: 1 })).isWritablePrimary);
   }

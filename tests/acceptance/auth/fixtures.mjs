@@ -1,18 +1,18 @@
 // Certificates, programs, and a connection that sends what no driver would. All in a folder of its own, on loopback.
 import assert from 'node:assert/strict';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
-import readline from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import { BSON, MongoClient } from 'mongodb';
+import { bin, startDaemon } from '../../cluster.mjs';
 
-export const bin = path.resolve(process.env.BIN ?? 'build');
+export { bin };
 export const work = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-stranger.'));
 export const file = name => path.join(work, name);
 const endings = [];
@@ -35,20 +35,11 @@ let nextPort = Number(process.env.PORT ?? 0);
 
 /** Starts a program and waits for the line that says it is up. */
 export async function start(program, args, env) {
-  const child = spawn(`${bin}/${program}`, [...args, ...args.includes('--port') ? [] : ['--port', String(nextPort)]], { cwd: work, env: { ...process.env, ...env }, stdio: ['ignore', 'pipe', 'inherit'] });
+  const daemon = startDaemon(program, [...args, ...args.includes('--port') ? [] : ['--port', nextPort]], { cwd: work, env: { ...process.env, ...env } });
   if (nextPort) nextPort += 10;
-  const ended = once(child, 'exit'), lines = [];
-  const end = async () => { child.kill(); assert.equal((await ended)[0], 0, `the exit code of ${program}`); };
-  endings.push(end);
-  const port = await new Promise((resolve, reject) => {
-    readline.createInterface(child.stdout).on('line', line => {
-      const up = line.match(/mongodb:\/\/127.0.0.1:(\d+)/) ?? line.match(/Ready to serve.*127.0.0.1:(\d+)/);
-      lines.push(line);
-      if (up) resolve(Number(up[1]));
-    });
-    ended.then(() => reject(new Error(`${program} has ended`)));
-  });
-  return { port, lines };
+  endings.push(async () => assert.equal((await daemon.stop()).code, 0, `the exit code of ${program}`));
+  const [, port] = await daemon.ready(() => daemon.lines.join('\n').match(/(?:mongodb:\/\/|Ready to serve.*)127.0.0.1:(\d+)/));
+  return { port: Number(port), lines: daemon.lines };
 }
 
 export function client(port, options) {

@@ -4,10 +4,8 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
-import { Cluster, options } from '../../scenarios/cluster.mjs';
+import { Cluster } from '../../scenarios/cluster.mjs';
 import { until } from '../operating/cluster.mjs';
-
-options.bin = path.resolve(import.meta.dirname, '../../..', process.env.BIN ?? 'build');
 
 function newCluster(t) {
   const cluster = new Cluster();

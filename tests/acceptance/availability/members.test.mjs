@@ -4,12 +4,9 @@ import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
-import path from 'node:path';
 import { test } from 'node:test';
-import { Cluster, options, sleep } from '../../scenarios/cluster.mjs';
+import { Cluster, sleep } from '../../scenarios/cluster.mjs';
 import { range, until } from '../operating/cluster.mjs';
-
-options.bin = path.resolve(import.meta.dirname, '../../..', process.env.BIN ?? 'build');
 
 /** Starts n members that are not initiated. Only the first one can become primary. */
 async function newSet(t, n) {

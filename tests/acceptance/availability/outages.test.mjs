@@ -1,16 +1,14 @@
 // The behaviour of a cluster while some of its daemons are down.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import net from 'node:net';
-import path from 'node:path';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { Cluster } from '../../../deploy/npm/index.mjs';
+import { launchCluster, startRouter } from '../../cluster.mjs';
 import { fails, range, until } from '../operating/cluster.mjs';
 
-const cluster = await Cluster.start({ port: 0, shards: 1, members: 3 }), clients = [];
+const cluster = await launchCluster({ shards: 1, members: 3 }), clients = [];
 after(async () => {
   await Promise.all(clients.map(c => c.close()));
   await cluster.stop();
@@ -31,14 +29,6 @@ async function listen(onConnection) {
   const server = net.createServer(onConnection).listen(0, '127.0.0.1');
   await once(server, 'listening');
   return server;
-}
-
-async function startRouter(configdb) {
-  const placeholder = await listen(), { port } = placeholder.address();
-  await once(placeholder.close(), 'close');
-  const child = spawn(path.join(path.dirname(process.env.SHARDLET), 'mongos'), ['--configdb', configdb, '--port', port], { stdio: 'ignore' });
-  const exited = once(child, 'exit');
-  return { host: `127.0.0.1:${port}`, stop: () => child.kill() && exited };
 }
 
 test('a router backs off while its config server is unreachable', async () => {
@@ -93,6 +83,6 @@ test('a router starts and serves reads while the config servers have no primary'
     await fails(client.db('unknown').collection('c').findOne({}, { maxTimeMS: 300 }), 50);
   } finally {
     await client.close();
-    assert.deepEqual(await fresh.stop(), [0, null]);
+    assert.equal((await fresh.stop()).code, 0);
   }
 });

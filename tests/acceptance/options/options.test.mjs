@@ -1,15 +1,13 @@
 // mongod accepts MongoDB's command lines and configuration files.
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { createInterface } from 'node:readline';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
+import { bin, startDaemon } from '../../cluster.mjs';
 
-const bin = path.resolve(import.meta.dirname, '../../..', process.env.BIN ?? 'build');
 const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-options.'));
 after(() => fs.rmSync(folder, { recursive: true }));
 
@@ -23,25 +21,19 @@ function file(text) {
 /** Starts mongod, calls `use`, and stops the daemon with --shutdown. */
 async function withMongod(args, use) {
   const dbpath = fs.mkdtempSync(path.join(folder, 'db'));
-  const child = spawn(`${bin}/mongod`, ['--port', '0', '--dbpath', dbpath, ...args], { stdio: ['ignore', 'pipe', 'inherit'] });
-  const exited = once(child, 'exit'), log = [], clients = [];
+  const daemon = startDaemon('mongod', ['--port', '0', '--dbpath', dbpath, ...args]), log = [], clients = [];
+  daemon.output.on('line', line => log.push(JSON.parse(line)));
   try {
-    const port = await new Promise((resolve, reject) => {
-      exited.then(([code]) => reject(new Error(`mongod exited with ${code}`)));
-      createInterface(child.stdout).on('line', line => {
-        log.push(JSON.parse(line));
-        if (log.at(-1).id === 23016) resolve(log.at(-1).attr.port);
-      });
-    });
+    const { port } = (await daemon.ready(() => log.find(line => line.id === 23016))).attr;
     const connect = options => clients[clients.push(new MongoClient(`mongodb://127.0.0.1:${port}/`, { directConnection: true, ...options })) - 1];
     const client = connect();
-    await use({ client, connect, log, pid: child.pid, admin: command => client.db('admin').command(command) });
+    await use({ client, connect, log, pid: daemon.child.pid, admin: command => client.db('admin').command(command) });
     await Promise.all(clients.map(c => c.close()));
-    assert.equal((await once(spawn(`${bin}/mongod`, ['--dbpath', dbpath, '--shutdown']), 'exit'))[0], 0);
-    assert.equal((await exited)[0], 0);
+    assert.equal((await startDaemon('mongod', ['--dbpath', dbpath, '--shutdown']).exited).code, 0);
+    assert.equal((await daemon.exited).code, 0);
   } finally {
     await Promise.all(clients.map(c => c.close()));
-    child.kill('SIGKILL');
+    await daemon.stop('SIGKILL');
   }
 }
 

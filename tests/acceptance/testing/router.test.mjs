@@ -1,11 +1,9 @@
 // The router's side of testing an application: shard key rules, the report, strict mode, reset and expire.
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import net from 'node:net';
-import path from 'node:path';
 import { beforeEach, test } from 'node:test';
 import { GridFSBucket, Long, MongoClient } from 'mongodb';
+import { startRouter } from '../../cluster.mjs';
 import { fails, has, range, start, until } from '../operating/cluster.mjs';
 
 const cluster = await start();
@@ -40,22 +38,15 @@ async function transaction(body, options = {}) {
 }
 
 async function startSecondRouter() {
-  const listener = net.createServer().listen(0, '127.0.0.1');
-  await once(listener, 'listening');
-  const { port } = listener.address();
-  await new Promise(resolve => listener.close(resolve));
-  const { map } = await admin.command({ getShardMap: 1 });
-  const program = path.join(path.dirname(process.env.SHARDLET), 'mongos');
-  const child = spawn(program, ['--port', String(port), '--configdb', map.config], { stdio: 'ignore' });
-  const client = new MongoClient(`mongodb://127.0.0.1:${port}/`, { appName: 'worker' });
+  const { map } = await admin.command({ getShardMap: 1 }), daemon = await startRouter(map.config);
+  const client = new MongoClient(`mongodb://${daemon.host}/`, { appName: 'worker' });
   await until(async () => await router.db('config').collection('mongos').countDocuments() === 2);
   return {
     client,
     async stop() {
       await client.close();
-      child.kill();
-      assert.deepEqual(await once(child, 'exit'), [0, null]);
-      await router.db('config').collection('mongos').deleteMany({ _id: new RegExp(`:${port}$`) });
+      assert.equal((await daemon.stop()).code, 0);
+      await router.db('config').collection('mongos').deleteMany({ _id: new RegExp(`:${daemon.port}$`) });
     },
   };
 }
