@@ -19,7 +19,7 @@ struct member { // a collection of a dump
   const char *ns;
   struct study *study; // NULL before its first document and after its end
   struct query_file *profile;
-  bool is_read;
+  bool is_read, is_time_series;
 };
 
 struct analysis {
@@ -34,18 +34,14 @@ struct analysis {
   bool has_late_profile;
 };
 
-static const char *namespace_of(const struct dump_collection *c) {
-  return ((const struct member *)c->user)->ns;
-}
-
 static bool is_profile(const struct dump_collection *c) {
   return !strcmp(c->name, "system.profile") || (!strcmp(c->db, "system") && !strcmp(c->name, "profile"));
 }
 
 static bool is_analyzed(const struct dump_collection *c) {
-  const char *ns = namespace_of(c);
-  return *c->db && !is_profile(c) && !namespace_is_internal(ns) && !namespace_is_system(ns) && !dump_is_view(c) &&
-         !dump_is_time_series(c);
+  const struct member *m = c->user;
+  return *c->db && !is_profile(c) && !namespace_is_internal(m->ns) && !namespace_is_system(m->ns) && !dump_is_view(c) &&
+         !m->is_time_series;
 }
 
 // --- reading documents ---
@@ -181,10 +177,14 @@ static bool list_members(struct analysis *x, struct error *err) {
     for (size_t j = 0; j < x->dumps[i]->n; j++) {
       const struct dump_collection *c = &x->dumps[i]->collections[j];
       if (c->db_is_guess && !is_profile(c)) adopt_namespace(x, c);
-      const char *ns = namespace_of(c);
-      bool repeated = map_puts(x->members, ns, c->user) != NULL;
-      if (dump_is_time_series(c))
-        plan_note(x->plan, "%s is a time series collection, which this command does not analyze.", ns);
+      struct member *m = c->user;
+      const char *ns = m->ns, *of_buckets = time_series_of_buckets(c->name);
+      bool repeated = map_puts(x->members, ns, m) != NULL;
+      m->is_time_series = c->metadata ? dump_is_time_series(c) : map_gets(x->queries->time_series, ns) != NULL;
+      if (m->is_time_series)
+        note_time_series(x->plan, ns);
+      else if (of_buckets && x->dumps[i]->n == 1) // a directory also lists the collection itself
+        note_time_series(x->plan, arena_printf(x->arena, "%s.%s", c->db, of_buckets));
       if (!is_analyzed(c)) continue;
       if (repeated)
         return error_set(err, ERR_BadValue, "--dump: the input contains %s twice. Pass each collection once.", ns);
@@ -197,7 +197,10 @@ static bool list_members(struct analysis *x, struct error *err) {
 static void study_queried_collections(struct analysis *x) {
   for (size_t i = 0; i < x->queries->n; i++) {
     const struct collection_queries *q = x->queries->collections[i];
-    if (q->count && !map_gets(x->members, q->ns))
+    if (!q->count || map_gets(x->members, q->ns)) continue;
+    if (map_gets(x->queries->time_series, q->ns))
+      note_time_series(x->plan, q->ns);
+    else
       study_finish(study_begin(&x->plan->settings, q->ns, NULL, q, MIN_SAMPLE_BYTES), x->plan,
                    x->n_collections + x->queries->n);
   }

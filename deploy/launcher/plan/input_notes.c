@@ -89,6 +89,13 @@ void note_query_file(struct plan *p, const struct query_file *f) {
 
 // --- the collections ---
 
+void note_time_series(struct plan *p, const char *ns) {
+  plan_note(p,
+            "%s is a time series collection, which this command does not analyze. Its shard key can contain only its "
+            "metaField, fields inside the metaField, and its timeField.",
+            ns);
+}
+
 struct names {
   const char *first;
   int64_t n;
@@ -109,14 +116,14 @@ static void note_unused_rules(struct plan *p) {
     size_t j = 0;
     while (j < p->n_collections && !namespace_matches(pattern, p->collections[j].ns)) j++;
     if (j == p->n_collections && p->settings.requested->all[i].key)
-      plan_note(p, "The key for %s was not evaluated, because no collection matches that pattern.", pattern);
+      plan_note(p, "The key for %s was not evaluated, because no analyzed collection matches that pattern.", pattern);
   }
 }
 
 void note_missing_evidence(struct plan *p) {
   const struct plan_settings *s = &p->settings;
   struct names no_data = {0}, no_queries = {0}, few_queries = {0}, coarse = {0}, enlarged = {0}, shown_enlarged = {0};
-  struct names no_indexes = {0}, collated = {0};
+  struct names no_indexes = {0}, collated = {0}, balanced = {0};
   struct arena *a = p->arena;
   size_t most_shards = 0;
   for (size_t i = 0; i < s->n_layouts; i++) most_shards = BSON_MAX(most_shards, s->shards[i]);
@@ -129,10 +136,12 @@ void note_missing_evidence(struct plan *p) {
     add_name(&no_queries, !c->queries && (c->should_shard || !p->n_sources), c);
     add_name(&few_queries, c->should_shard && c->queries && c->queries < FEW_QUERIES, c);
     add_name(&coarse, c->should_shard && c->has_data && chunks < (double)(CHUNKS_FOR_AN_EVEN_SHARD * most_shards), c);
+    add_name(&balanced, c->should_shard && c->documents, c);
     add_name(&enlarged, c->is_enlarged, c);
     add_name(&shown_enlarged, c->is_enlarged && is_worth_comparing(c), c);
   }
-  if (!p->n_collections) plan_note(p, "The input has no documents and no queries of an application's collection.");
+  if (!p->n_collections)
+    plan_note(p, "The input has no documents and no queries of a collection that can be analyzed.");
   if (no_data.n)
     plan_note(p,
               "The input has no documents of %s, so size, skew, arrays and unique indexes could not be judged. Run "
@@ -161,6 +170,9 @@ void note_missing_evidence(struct plan *p) {
               "The balancer leaves differences of up to three chunks between shards, so no key distributes %s evenly "
               "at this size.",
               names_text(a, &coarse));
+  if (balanced.n > 1)
+    plan_note(p, "The shares assume that one collection is balanced at a time. If several are balanced at once, the "
+                 "recipients depend on timing, and a shard's share can differ by several percentage points.");
   if (shown_enlarged.n)
     plan_note(
         p, "The balancer would hardly distribute %s. The figures show a much larger collection with the same values.",

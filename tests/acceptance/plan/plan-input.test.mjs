@@ -86,7 +86,9 @@ test('a redacted log keeps its shapes, and a log of slow queries gets a warning'
 
 test('an untidy log gives the same result as a clean one', async () => {
   const each = change => log.trimEnd().split('\n').map(change).join('\n');
+  const sortFields = (_, value) => (value?.constructor === Object ? Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1))) : value);
   const variants = {
+    'sorted fields': each(line => JSON.stringify(JSON.parse(line.replace(/":(\d{16,})/g, '":{"$$numberLong":"$1"}'), sortFields))),
     'cut last line': log + log.slice(0, 700),
     'cut lines inside': each(line => `${line.slice(0, 150)}\n${line}`),
     'cut lines without a line end': each((line, i) => line.slice(0, 1 + 7 * i % (line.length - 1)) + line),

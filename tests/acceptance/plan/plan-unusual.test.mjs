@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
 import { work, write } from '../testing/program.mjs';
-import { findLine, generate, writeCollection } from './datasets.mjs';
-import { assertNear, candidate, collection, expectFailure, kinds, plan } from './plan.mjs';
+import { findLine, generate, logLine, writeCollection } from './datasets.mjs';
+import { assertNear, candidate, collection, expectFailure, fixture, kinds, plan } from './plan.mjs';
 
 const pad = 'x'.repeat(4000);
 const log = (ns, filter) => write('queries.log', Array.from({ length: 400 }, (_, i) => findLine(ns, filter(i))).join(''));
@@ -48,6 +48,30 @@ test('the notes name unknown indexes and collations', async () => {
   assert.doesNotMatch(collated, /index definitions/);
   const exported = await plan('--dump', write('db.c.json', '{"_id": 1}'), '--shardKey=db.c={_id: 1}');
   assert.match(exported.notes.join(), /no index definitions of db.c/);
+});
+
+test('a time series collection gets a note instead of a key, whichever input reveals it', async () => {
+  const skipped = report => report.notes.flatMap(note => /^(\S+) is a time series collection/.exec(note)?.[1] ?? []);
+  const resolvedViews = [{ dependencyChain: ['resolved', 'system.buckets.resolved'] }];
+  const statistics = { key: { queryShape: { cmdNs: { db: 'db', coll: 'counted' }, command: 'find', filter: {} }, collectionType: 'timeseries' }, metrics: { execCount: 1 } };
+  const queries = write('series.log', [
+    findLine('db.typed', { v: 1 }, { collectionType: 'timeseries' }), findLine('db.resolved', { v: 1 }, { resolvedViews }),
+    findLine('db.bucketed', { v: 1 }), findLine('db.system.buckets.bucketed', {}),
+    logLine('db.created', { create: 'created', timeseries: { timeField: 't' } }), findLine('db.created', { v: 1 }),
+    findLine('db.joins', { v: 1 }, { resolvedViews }), JSON.stringify(statistics),
+  ].join(''));
+  const report = await plan('--queries', queries, '--dump', write('db.typed.json', '{"v": 1}'));
+  assert.deepEqual(skipped(report), ['db.typed', 'db.resolved', 'db.bucketed', 'db.created', 'db.counted']);
+  assert.deepEqual(report.collections.map(c => c.ns), ['db.joins']);
+  assert.deepEqual(skipped(await plan('--dump', fixture('dump/shop/system.buckets.metrics.bson.gz'))), ['shop.metrics']);
+});
+
+test('a note warns about concurrent balancing only if several collections should be sharded', async () => {
+  const notes = async () => (await plan('--dump=two', '--growth=1000000')).notes.join();
+  writeCollection(path.join(work, 'two'), 'db', 'a', generate(() => ({ pad }), 10));
+  assert.doesNotMatch(await notes(), /balanced at a time/);
+  writeCollection(path.join(work, 'two'), 'db', 'b', generate(() => ({ pad }), 10));
+  assert.match(await notes(), /balanced at a time/);
 });
 
 test('an exported integer beyond 64 bits is a double', async () => {

@@ -4,9 +4,10 @@
 
 #include "common/base/map.h"
 #include "common/bson/doc.h"
+#include "deploy/launcher/plan/input/queries.h"
 
 enum { MARKER_BYTES = 4, CRC_SLICES = 16, MAX_COLLECTIONS = 1000000 };
-static const char SIGNATURE[] = "\x6d\xe2\x99\x81", TERMINATOR[] = "\xff\xff\xff\xff", BUCKETS[] = "system.buckets.";
+static const char SIGNATURE[] = "\x6d\xe2\x99\x81", TERMINATOR[] = "\xff\xff\xff\xff";
 
 // --- the checksum: CRC-64/XZ, which zlib does not have ---
 
@@ -109,8 +110,8 @@ static const char *namespace_of(struct reading *r, const char *db, const char *n
 static struct part *find_part(struct reading *r, const bson_t *header) {
   const char *db = doc_str(header, "db", ""), *name = doc_str(header, "collection", "");
   struct part *p = map_gets(r->parts, namespace_of(r, db, name));
-  if (p || strncmp(name, BUCKETS, strlen(BUCKETS)) != 0) return p;
-  return map_gets(r->parts, namespace_of(r, db, name + strlen(BUCKETS)));
+  const char *time_series = time_series_of_buckets(name);
+  return p || !time_series ? p : map_gets(r->parts, namespace_of(r, db, time_series));
 }
 
 static bool read_block(struct reading *r, struct error *err) {

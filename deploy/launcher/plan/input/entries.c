@@ -21,8 +21,19 @@ static int64_t count_at(const bson_t *doc, const char *name) {
   return BSON_MIN(BSON_MAX(doc_i64(doc, name, 0), 0), MAX_COUNT);
 }
 
-static const char *first_name(const bson_t *command, bson_iter_t *first) {
-  return bson_iter_init(first, command) && bson_iter_next(first) ? bson_iter_key(first) : "";
+// Returns the name of a command that can contain a query, and sets *value to its value. Returns "" for other commands.
+// The server logs the name first, but a tool that forwards logs may have sorted the fields.
+static const char *command_name(const bson_t *command, bson_iter_t *value) {
+  static const char *const names[] = {"find",          "aggregate", "count",     "distinct", "findAndModify",
+                                      "findandmodify", "mapReduce", "mapreduce", "getMore",  "bulkWrite",
+                                      "update",        "delete",    "insert"};
+  for (bson_iter_init(value, command); bson_iter_next(value);) {
+    if (!BSON_ITER_HOLDS_UTF8(value) && !iter_is_number(value)) continue;
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+      if (!strcmp(bson_iter_key(value), names[i])) return names[i];
+    }
+  }
+  return "";
 }
 
 static bool is_application_collection(const char *ns) {
@@ -83,13 +94,13 @@ static void take_write(struct entry *x, const bson_t *write) {
 }
 
 static void take_bulk(struct entry *x, const bson_t *command) {
-  bson_iter_t it, first;
+  bson_iter_t it, value;
   bson_t op;
   for (bson_iter_init(&it, part_at(x->arena, command, "ops")); bson_iter_next(&it);) {
     iter_doc(&op, &it);
-    const char *name = first_name(&op, &first);
-    if (!*name || !iter_is_number(&first)) continue;
-    x->ns = doc_str(part_at(x->arena, command, arena_printf(x->arena, "nsInfo.%lld", (long long)iter_i64(&first))),
+    const char *name = command_name(&op, &value);
+    if (!*name || !iter_is_number(&value)) continue;
+    x->ns = doc_str(part_at(x->arena, command, arena_printf(x->arena, "nsInfo.%lld", (long long)iter_i64(&value))),
                     "ns", "");
     if (!is_application_collection(x->ns)) continue;
     if (!strcmp(name, "insert"))
@@ -114,12 +125,22 @@ static bool is_redacted(const bson_t *command) {
   return memmem(bson_get_data(command), command->len, value, sizeof value) != NULL;
 }
 
+// The entry of a write looks the same for a time series collection, so any other entry must reveal the kind.
+static bool reveals_time_series(const struct entry *x, const bson_t *attr) {
+  const char *dot = strchr(x->ns, '.');
+  const bson_t *chain = part_at(x->arena, attr, "resolvedViews.0.dependencyChain"); // a view may also come from $lookup
+  const char *below = time_series_of_buckets(doc_str(chain, "1", ""));
+  return dot && (time_series_of_buckets(dot + 1) || (below && !strcmp(below, dot + 1)) ||
+                 !strcmp(doc_str(attr, "collectionType", ""), "timeseries") ||
+                 !bson_empty(part_at(x->arena, attr, "command.timeseries")));
+}
+
 // mongod logs each statement of a write and then the command. mongos logs only the command, with the field nShards.
 static void take_operation(struct entry *x, const bson_t *attr, bool is_truncated) {
   const bson_t *command = part_at(x->arena, attr, "command");
-  bson_iter_t first;
-  const char *name = first_name(command, &first),
-             *coll = *name && BSON_ITER_HOLDS_UTF8(&first) ? bson_iter_utf8(&first, NULL) : NULL;
+  bson_iter_t value;
+  const char *name = command_name(command, &value),
+             *coll = *name && BSON_ITER_HOLDS_UTF8(&value) ? bson_iter_utf8(&value, NULL) : NULL;
   const char *type = doc_str(attr, "type", doc_str(attr, "op", ""));
   bool is_write = !strcmp(name, "update") || !strcmp(name, "delete"), is_insert = !strcmp(name, "insert"),
        is_bulk = !strcmp(name, "bulkWrite");
@@ -134,6 +155,7 @@ static void take_operation(struct entry *x, const bson_t *attr, bool is_truncate
   x->all->is_from_shard |= doc_has(command, "shardVersion") && !doc_has(attr, "nShards");
   if (names_database && coll && x->has_values)
     x->ns = arena_printf(x->arena, "%.*s.%s", (int)strcspn(x->ns, "."), x->ns, coll);
+  if (reveals_time_series(x, attr)) queries_mark_time_series(x->all->queries, x->ns);
   if (repeats)
     x->result = SKIP_REPEATED;
   else if (is_tool(doc_str(attr, "appName", "")) ||
@@ -214,6 +236,7 @@ static void take_statistics(struct entry *x, const bson_t *entry) {
   x->ns = arena_printf(x->arena, "%s.%s", doc_str(target, "db", ""), doc_str(target, "coll", ""));
   x->count = count_at(part_at(x->arena, entry, "metrics"), "execCount");
   x->has_values = false;
+  if (reveals_time_series(x, part_at(x->arena, entry, "key"))) queries_mark_time_series(x->all->queries, x->ns);
   if (!x->count) return;
   if (doc_has(shape, "q"))
     take_write(x, shape);

@@ -32,6 +32,7 @@ static void free_queries(void *queries) {
   map_free(q->by_shape, NULL);
   map_free(q->views, NULL);
   map_free(q->collations, NULL);
+  map_free(q->time_series, NULL);
 }
 
 struct queries *queries_new(struct arena *a) {
@@ -41,6 +42,7 @@ struct queries *queries_new(struct arena *a) {
                         .by_shape = map_new(),
                         .views = map_new(),
                         .collations = map_new(),
+                        .time_series = map_new(),
                         .max_examples = MAX_EXAMPLES};
   arena_on_free(a, free_queries, q);
   return q;
@@ -99,6 +101,21 @@ static bool reserve(struct queries *q, size_t bytes) {
   if (q->shape_bytes + bytes > MAX_SHAPE_MEMORY) return false;
   q->shape_bytes += bytes;
   return true;
+}
+
+const char *time_series_of_buckets(const char *name) {
+  static const char prefix[] = "system.buckets.";
+  return strncmp(name, prefix, sizeof prefix - 1) == 0 ? name + sizeof prefix - 1 : NULL;
+}
+
+void queries_mark_time_series(struct queries *q, const char *ns) {
+  __attribute__((cleanup(buf_cleanup))) struct buf name = {0};
+  const char *dot = strchr(ns, '.');
+  if (!dot) return;
+  const char *collection = time_series_of_buckets(dot + 1);
+  buf_printf(&name, "%.*s.%s", (int)(dot - ns), ns, collection ? collection : dot + 1);
+  if (!map_gets(q->time_series, buf_str(&name)) && reserve(q, name.len))
+    (void)map_puts(q->time_series, buf_str(&name), q);
 }
 
 static struct collection_queries *collection_of(struct queries *q, const char *ns) {

@@ -34,6 +34,7 @@ struct queries {
   size_t n, cap;
   struct map *by_ns, *by_shape;
   struct map *views, *collations; // namespace -> bson_t, from the dump's metadata
+  struct map *time_series;        // the namespaces that the queries reveal as time series collections
   size_t shape_bytes, example_bytes, max_examples;
 };
 
@@ -43,6 +44,11 @@ void queries_declare(struct queries *q, const char *db, const char *ns, const bs
 // Makes each view that is defined on another view refer to the collection. Call it after the last declaration.
 void queries_resolve_views(struct queries *q);
 struct collection_queries *queries_find(const struct queries *q, const char *ns); // Returns NULL if there are none.
+
+// Records that a collection is a time series collection. `ns` may also be the namespace of its buckets.
+void queries_mark_time_series(struct queries *q, const char *ns);
+// Returns the name of the time series collection if `name` is the name of its buckets, and otherwise NULL.
+const char *time_series_of_buckets(const char *name);
 
 // These functions return false if the limit on the memory for shapes is reached.
 bool queries_add(struct queries *q, const struct statement *s, int64_t count, bool has_values);
