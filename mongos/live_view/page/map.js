@@ -332,13 +332,15 @@ export class Space {
 
   /** @param {Collection} c */
   drawAxis(c) {
-    let free = -10;
-    const { edges } = /** @type {Places} */ (this.places);
+    let free = 0;
+    const { edges } = /** @type {Places} */ (this.places), end = this.width - 40; // the rest is for the label Max
     c.ranges.forEach((r, i) => {
       const x = this.x(edges[i]);
-      if (x < -1 || x > this.width - 60 || x < free) return;
-      const width = this.write(keyText(r.min), i ? x : Math.max(0, x), this.height - 6, { colour: this.colours.quiet, align: i ? 'center' : 'left' });
-      free = x + Math.max(width, 40) + 30;
+      if (x < free - 1 || x > end) return;
+      const text = keyText(r.min), width = this.write(text, 0, 0, { most: -1 }), left = i ? x - width / 2 : Math.max(0, x);
+      if (left < free || left + width > end) return;
+      this.write(text, left, this.height - 6, { colour: this.colours.quiet });
+      free = left + width + 20;
     });
     if (this.zoom.to === 1) this.write('Max', this.width, this.height - 6, { colour: this.colours.quiet, align: 'right' });
   }
