@@ -27,47 +27,53 @@ for (const { set, port } of process.env.MONGODB ? cluster.daemons : []) {
   for (const name of names) await command(port, { setParameter: 1, [name]: 0, $db: 'admin' });
 }
 
-// Each key gets its own database, so that the collections start on different shards and are balanced in parallel.
-const cases = (process.env.DATASETS?.split(',') ?? Object.keys(datasets)).flatMap(name => datasets[name].keys.slice(0, Number(process.env.KEYS ?? 3)).map((key, i) => ({ name, key, db: `${name}${i}`, ns: `${name}${i}.${name}` })));
-for (const [i, c] of cases.entries()) {
-  const { shards } = await admin.command({ listShards: 1 }), collection = client.db(c.db).collection(c.name);
-  await admin.command({ enableSharding: c.db, primaryShard: shards[i % SHARDS]._id });
-  await collection.insertMany(generate(datasets[c.name].make, Number(process.env.DOCUMENTS ?? 60000)));
-  await collection.createIndex(c.key);
-  const input = execFileSync(path.join(process.env.TOOLS, 'mongodump'), ['--quiet', `--port=${cluster.port}`, `--db=${c.db}`, '--archive'], { maxBuffer: 2 ** 28 });
-  const words = ['plan', '--json', '--showValues', '--dump=-', `--shards=${SHARDS}`, `--chunkSize=${CHUNK_MB}`, `--shardKey=${c.ns}=${JSON.stringify(c.key)}`];
-  c.predicted = JSON.parse(execFileSync(shardlet, words, { input })).collections[0].candidates.find(x => JSON.stringify(x.key) === JSON.stringify(c.key));
-  c.analyzed = (await admin.command({ analyzeShardKey: c.ns, key: c.key, readWriteDistribution: false })).keyCharacteristics;
-  await admin.command({ shardCollection: c.ns, key: c.key });
-  console.error(`${c.ns} is sharded. The predicted shares are ${c.predicted.layouts[0].dataShares.join(' ')}.`);
-}
-
-async function dataShares(ns) {
-  const [{ shards }] = await admin.aggregate([{ $shardedDataDistribution: {} }, { $match: { ns } }]).toArray();
-  const total = shards.reduce((sum, shard) => sum + shard.ownedSizeBytes, 0);
-  return Array.from({ length: SHARDS }, (_, i) => Math.round(1e4 * (shards[i]?.ownedSizeBytes ?? 0) / total) / 1e4).sort((a, b) => b - a);
-}
-
 const percents = shares => shares.map(share => (100 * share).toFixed(1)).join(' ');
 
-// A round without a migration does not prove that the balancer has finished, so the script asks for each collection's status.
-async function isBalanced({ ns }) {
-  const { balancerCompliant } = await admin.command({ balancerCollectionStatus: ns });
-  console.error(`${ns}: ${percents(await dataShares(ns))}${balancerCompliant ? ', balanced' : ''}`);
-  return balancerCompliant;
+/** Returns the shares of the shards in descending order, and whether a shard still has orphans. */
+async function distribution(ns) {
+  const [{ shards }] = await admin.aggregate([{ $shardedDataDistribution: {} }, { $match: { ns } }]).toArray();
+  const total = shards.reduce((sum, shard) => sum + shard.ownedSizeBytes, 0);
+  const shares = Array.from({ length: SHARDS }, (_, i) => Math.round(1e4 * (shards[i]?.ownedSizeBytes ?? 0) / total) / 1e4);
+  return { shares: shares.sort((a, b) => b - a), hasOrphans: shards.some(shard => shard.numOrphanedDocs > 0) };
 }
-for (let quietChecks = 0; quietChecks < 2; await sleep(10000)) quietChecks = (await Promise.all(cases.map(isBalanced))).every(Boolean) ? quietChecks + 1 : 0;
+
+// A round without a migration does not prove that the balancer has finished, so the script asks for the collection's status.
+async function balancedShares(ns) {
+  for (let quietChecks = 0; ; await sleep(2000)) {
+    const { balancerCompliant } = await admin.command({ balancerCollectionStatus: ns }), { shares, hasOrphans } = await distribution(ns);
+    console.error(`${ns}: ${percents(shares)}`);
+    quietChecks = balancerCompliant && !hasOrphans ? quietChecks + 1 : 0;
+    if (quietChecks === 2) return shares;
+  }
+}
+
+async function measure(name, key, db) {
+  const collection = client.db(db).collection(name), ns = collection.namespace;
+  await collection.insertMany(generate(datasets[name].make, Number(process.env.DOCUMENTS ?? 60000)));
+  await collection.createIndex(key);
+  const input = execFileSync(path.join(process.env.TOOLS, 'mongodump'), ['--quiet', `--port=${cluster.port}`, `--db=${db}`, '--archive'], { maxBuffer: 2 ** 28 });
+  const words = ['plan', '--json', '--showValues', '--dump=-', `--shards=${SHARDS}`, `--chunkSize=${CHUNK_MB}`, `--shardKey=${ns}=${JSON.stringify(key)}`];
+  const predicted = JSON.parse(execFileSync(shardlet, words, { input })).collections[0].candidates.find(x => JSON.stringify(x.key) === JSON.stringify(key));
+  const analyzed = (await admin.command({ analyzeShardKey: ns, key, readWriteDistribution: false })).keyCharacteristics;
+  await admin.command({ shardCollection: ns, key });
+  return { predicted, analyzed, shares: await balancedShares(ns) };
+}
 
 const answers = [];
 console.log('| Collection | Key | Distinct values | Most frequent value | Monotonicity | Shares of the data (%) |\n| --- | --- | --- | --- | --- | --- |');
-for (const { name, key, ns, predicted, analyzed } of cases) {
-  const shares = await dataShares(ns), common = analyzed.mostCommonValues.filter(({ frequency }) => frequency > 2);
-  answers.push({ name, key, distinct: analyzed.numDistinctValues, common, monotonicity: analyzed.monotonicity.type, shares });
-  console.log(`| ${name} | ${JSON.stringify(key)} | ${predicted.distinctValues} / ${analyzed.numDistinctValues} | ` +
-    `${predicted.mostCommonValues[0].documents} / ${analyzed.mostCommonValues[0].frequency} | ${predicted.monotonicity.type} / ${analyzed.monotonicity.type} | ` +
-    `${percents(predicted.layouts[0].dataShares.sort((a, b) => b - a))} / ${percents(shares)} |`);
+// The collections are balanced one after the other, as the prediction assumes. A shard takes part in one migration at a
+// time, so the migrations of another collection would change the recipients, and the result would depend on timing.
+for (let i = 0; i < Math.min(3, Number(process.env.KEYS ?? 3)); i++) {
+  for (const name of process.env.DATASETS?.split(',') ?? Object.keys(datasets)) {
+    const key = datasets[name].keys[i], { predicted, analyzed, shares } = await measure(name, key, `${name}${i}`);
+    const common = analyzed.mostCommonValues.filter(({ frequency }) => frequency > 2);
+    answers.push({ name, key, distinct: analyzed.numDistinctValues, common, monotonicity: analyzed.monotonicity.type, shares });
+    if (process.argv[2]) fs.writeFileSync(process.argv[2], answers.map(answer => `${JSON.stringify(answer)}\n`).join(''));
+    console.log(`| ${name} | ${JSON.stringify(key)} | ${predicted.distinctValues} / ${analyzed.numDistinctValues} | ` +
+      `${predicted.mostCommonValues[0].documents} / ${analyzed.mostCommonValues[0].frequency} | ${predicted.monotonicity.type} / ${analyzed.monotonicity.type} | ` +
+      `${percents(predicted.layouts[0].dataShares.sort((a, b) => b - a))} / ${percents(shares)} |`);
+  }
 }
 console.log('\nEach cell has the prediction and then the cluster\'s result.');
-if (process.argv[2]) fs.writeFileSync(process.argv[2], answers.map(answer => `${JSON.stringify(answer)}\n`).join(''));
 await client.close();
 await cluster.stop();
