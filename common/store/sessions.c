@@ -5,6 +5,7 @@
 // removed, once the minute changes.
 #include <stdlib.h>
 #include <string.h>
+#include <zlib.h>
 
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
@@ -22,6 +23,10 @@ struct session {
   int64_t txn, wall_ms;
   int32_t stmt; // the last one recorded
   bool several; // there may be more records than that one
+  // A summary, so that a search by name need not read the records. It is not stored.
+  bool one_name; // all records are known to have the same namespace
+  uint32_t ns_hash, db_hash;
+  size_t written; // at least the number of records
 };
 
 struct sessions {
@@ -92,7 +97,25 @@ static void expire(struct sessions *t) {
   map_each(t->by_lsid, remove_if_idle, t);
 }
 
-static void put_record(struct sessions *t, const uint8_t lsid[16], int64_t txn, int32_t stmt, const bson_t *change) {
+// The hash is stored in the statement ids of markers, so it must not change.
+static uint32_t name_hash(const char *name, size_t len) {
+  return (uint32_t)crc32(0, (const Bytef *)name, (uInt)len);
+}
+
+static void summarize(struct session *session, const char *ns) {
+  uint32_t hash = name_hash(ns, strlen(ns));
+  if (session->several) {
+    session->one_name &= hash == session->ns_hash;
+    session->written++;
+    return;
+  }
+  session->one_name = true;
+  session->ns_hash = hash;
+  session->db_hash = name_hash(ns, strcspn(ns, "."));
+  session->written = 1;
+}
+
+static void put_record(struct sessions *t, struct session *session, const uint8_t lsid[16], const bson_t *change) {
   struct db *d = &t->store->catalog;
   // A statement that moved a document to another shard has a record under the old key and another under the new key. If
   // a migration brings them together, the record loses its key, so that it stays valid for both ranges.
@@ -103,8 +126,8 @@ static void put_record(struct sessions *t, const uint8_t lsid[16], int64_t txn, 
   if (!t->put) t->put = db_prepare(d, put);
   sqlite3_clear_bindings(t->put);
   bind_blob(t->put, 1, lsid, 16);
-  sqlite3_bind_int(t->put, 2, stmt);
-  sqlite3_bind_int64(t->put, 3, txn);
+  sqlite3_bind_int(t->put, 2, session->stmt);
+  sqlite3_bind_int64(t->put, 3, session->txn);
   sqlite3_bind_int64(t->put, 4, t->store->entry_wall);
   bson_t given, reply = BSON_INITIALIZER;
   if (doc_doc(change, "r", &given)) bson_concat(&reply, &given);
@@ -115,6 +138,7 @@ static void put_record(struct sessions *t, const uint8_t lsid[16], int64_t txn, 
     if (c && !doc_has(&reply, NAME_FIELD)) BSON_APPEND_UTF8(&reply, NAME_FIELD, c->ns);
   }
   if (!doc_has(&reply, TIME_FIELD)) doc_append_ts(&reply, TIME_FIELD, t->store->entry_at);
+  summarize(session, doc_str(&reply, NAME_FIELD, ""));
   bind_blob(t->put, 5, bson_get_data(&reply), reply.len);
   bson_value_t key;
   if (doc_value(change, "sk", &key) && key.value_type == BSON_TYPE_BINARY)
@@ -150,7 +174,7 @@ void sessions_apply(struct store *s, const struct change *c) {
   session->txn = txn;
   session->stmt = stmt;
   session->wall_ms = s->entry_wall;
-  put_record(t, lsid, txn, stmt, &c->raw);
+  put_record(t, session, lsid, &c->raw);
 }
 
 void sessions_forget_keys(struct store *s, const uint8_t collection[16]) {
@@ -214,6 +238,38 @@ bool store_session_key(struct store *s, struct arena *a, const uint8_t lsid[16],
   return keyed;
 }
 
+// --- markers ---
+
+// A batch has far fewer statements, so the ids of markers are free.
+static int32_t marker_id(const char *ns) {
+  return (int32_t)(name_hash(ns, strlen(ns)) >> 2 | 1U << 30);
+}
+
+bool store_session_has_marker(struct store *s, const uint8_t lsid[16], int64_t txn_number, const char *ns) {
+  return store_session_txn_number(s, lsid) == txn_number && store_session_time(s, lsid, txn_number, marker_id(ns));
+}
+
+static void make_marker(const uint8_t lsid[16], int64_t txn, const bson_t *reply, bson_t *out) {
+  const char *ns = doc_str(reply, NAME_FIELD, "");
+  uint64_t time;
+  bson_t summary;
+  doc_append_uuid(out, "l", lsid);
+  BSON_APPEND_INT64(out, "t", txn);
+  BSON_APPEND_INT32(out, "s", marker_id(ns));
+  BSON_APPEND_DOCUMENT_BEGIN(out, "r", &summary);
+  BSON_APPEND_UTF8(&summary, NAME_FIELD, ns);
+  if (doc_timestamp(reply, TIME_FIELD, &time)) doc_append_ts(&summary, TIME_FIELD, time);
+  bson_append_document_end(out, &summary);
+}
+
+const bson_t *session_record_marker(struct arena *a, const bson_t *record) {
+  uint8_t lsid[16];
+  bson_t reply, *marker = arena_bson(a);
+  if (doc_uuid(record, "l", lsid) && doc_doc(record, "r", &reply))
+    make_marker(lsid, doc_i64(record, "t", 0), &reply, marker);
+  return marker;
+}
+
 // --- selecting records for another shard ---
 
 struct selection {
@@ -257,16 +313,49 @@ static bool has_name(const struct selection *x, const char *ns) {
   return (!n || (!strncmp(ns, x->name, n) && ns[n] == '.')) && !store_collection(x->store, ns);
 }
 
-// Returns true if the current record is selected. Sets *keyed if its shard key is one of the selected collection.
-static bool is_selected(const struct selection *x, sqlite3_stmt *q, bool *keyed) {
+// Returns true if the current record belongs to the range. Sets *keyed if its shard key is one of the collection.
+static bool is_in_range(const struct selection *x, sqlite3_stmt *q, bool *keyed) {
   bool has_key = sqlite3_column_type(q, KEY_COLUMN) != SQLITE_NULL;
   struct key uuid = column_key(q, UUID_COLUMN), key = column_key(q, KEY_COLUMN);
-  bool comparable = x->c && uuid.len == 16;
+  bool comparable = uuid.len == 16;
   *keyed = comparable && has_key && !memcmp(uuid.data, x->c->uuid, 16);
   if (*keyed) return key_compare(key, x->min) >= 0 && (!x->max.len || key_compare(key, x->max) < 0);
   // If the collection had another shard key or none, or the name had another collection, a retry can reach any range.
   if (comparable && !has_key && successor_related(uuid.data, x->c->uuid)) return true;
   return has_name(x, recent_name(x->store, q));
+}
+
+static bool may_have_name(const struct session *session, const char *name) {
+  return !session->one_name || !*name ||
+         name_hash(name, strlen(name)) == (strchr(name, '.') ? session->ns_hash : session->db_hash);
+}
+
+// Handles the current record of a selection by name. Returns false if the session's other records need not be read.
+// Test suites drop the same name thousands of times, and each drop must stay cheap even after a bulk load.
+static bool select_by_name(const struct selection *x, sqlite3_stmt *q, const uint8_t lsid[16], struct bson_array *out) {
+  enum { MOST_RECORDS = 100, MOST_REPLY_BYTES = 64 * 1024 };
+  const struct session *session = map_get(x->store->sessions->by_lsid, lsid, 16);
+  if (!session || !may_have_name(session, x->name)) return false;
+  const char *ns = recent_name(x->store, q);
+  if (!has_name(x, ns)) return !ns || !session->one_name;
+  struct key blob = column_key(q, REPLY_COLUMN);
+  bool many = session->written > MOST_RECORDS && session->one_name;
+  if (!many && blob.len <= MOST_REPLY_BYTES) {
+    append_record(q, NULL, false, out);
+    return true;
+  }
+  bson_t reply, marker = BSON_INITIALIZER;
+  doc_view(&reply, blob.data, blob.len);
+  make_marker(lsid, session->txn, &reply, &marker);
+  bson_array_add(out, &marker);
+  bson_destroy(&marker);
+  return !many;
+}
+
+static void seek(sqlite3_stmt *q, const struct session_place *at) {
+  sqlite3_reset(q);
+  sqlite3_bind_blob(q, 1, at->lsid, at->begun ? (int)sizeof at->lsid : 0, SQLITE_TRANSIENT);
+  sqlite3_bind_int(q, 2, at->stmt);
 }
 
 static bool select_page(const struct selection *x, struct session_place *at, bson_t *array) {
@@ -275,8 +364,7 @@ static bool select_page(const struct selection *x, struct session_place *at, bso
   db_read(d);
   sqlite3_stmt *q = db_prepare(d, "SELECT lsid, txn, stmt, reply, key, uuid FROM statements "
                                   "WHERE (lsid, stmt) > (?, ?) ORDER BY lsid, stmt");
-  bind_blob(q, 1, at->lsid, at->begun ? sizeof at->lsid : 0);
-  sqlite3_bind_int(q, 2, at->stmt);
+  seek(q, at);
   struct bson_array out = {.bson = array, .n = bson_count_keys(array)};
   bool more = true, keyed;
   for (size_t looked_at = 0, bytes = 0; looked_at < MOST_LOOKED_AT && bytes < MOST_BYTES; looked_at++) {
@@ -286,7 +374,12 @@ static bool select_page(const struct selection *x, struct session_place *at, bso
     at->stmt = sqlite3_column_int(q, 2);
     at->begun = true;
     bytes += column_key(q, REPLY_COLUMN).len + column_key(q, KEY_COLUMN).len;
-    if (is_selected(x, q, &keyed)) append_record(q, x->c, keyed, &out);
+    if (x->c) {
+      if (is_in_range(x, q, &keyed)) append_record(q, x->c, keyed, &out);
+    } else if (!select_by_name(x, q, at->lsid, &out)) {
+      at->stmt = INT32_MAX;
+      seek(q, at);
+    }
   }
   sqlite3_finalize(q);
   return more;

@@ -4,16 +4,13 @@
 #include <string.h>
 
 #include "common/base/log.h"
+#include "common/base/map.h"
 #include "common/bson/doc.h"
 #include "common/store/session_names.h"
 #include "common/store/session_time.h"
 #include "shardd/peer.h"
 
-enum {
-  BATCH_BYTES = 256 * 1024,
-  // A nearly full disk still takes a batch of this size, as it takes the other entries of a DDL command.
-  SMALL_BATCH_BYTES = 64 * 1024,
-};
+enum { BATCH_BYTES = 256 * 1024 };
 
 // --- sending ---
 
@@ -43,8 +40,7 @@ static bool send_batch(struct operation *op, void *sending, bool *more, struct e
     if (!op_yield_if_due(op, err)) return false;
   } while (*more && records->len < BATCH_BYTES);
   if (bson_empty(records) || deliver(op, x, records, err)) return true;
-  // A shard with an older release or a full disk must not block a drop, which may be the way to free the space.
-  if (!ddl_refused(err)) return false;
+  if (err->code != ERR_CommandNotFound) return false; // an older release must not block the command
   log_warn("SHARDING", "Failed to copy records of retryable writes; a retry of these writes may be applied again",
            "name:s error:e", x->name, err);
   *err = (struct error){0};
@@ -72,16 +68,37 @@ static bool send_to_new_shard(struct request *r, bson_t *reply, struct error *er
 
 // --- receiving ---
 
-// A stored record with a shard key is written again, because the key belongs to a collection that has lost the name.
-static void add_if_new(struct write *w, struct store *s, struct arena *a, const bson_t *record) {
+struct record_id {
   uint8_t lsid[16];
-  bson_t answer;
+  int64_t txn, stmt;
+};
+
+// A stored record with a shard key counts as missing, because the key belongs to a collection that has lost the name.
+static bool is_missing(struct store *s, struct arena *a, const bson_t *record, struct record_id *id) {
   struct shard_point key;
-  int64_t txn = doc_i64(record, "t", 0);
-  int32_t stmt = (int32_t)doc_i64(record, "s", 0);
-  if (!doc_uuid(record, "l", lsid) || !doc_doc(record, "r", &answer) || txn < store_session_txn_number(s, lsid)) return;
-  if (store_session_time(s, lsid, txn, stmt) && !store_session_key(s, a, lsid, txn, stmt, &key)) return;
-  change_session(write_changes(w), lsid, txn, stmt, &answer, NULL, NULL);
+  id->txn = doc_i64(record, "t", 0);
+  id->stmt = doc_i64(record, "s", 0);
+  if (!doc_uuid(record, "l", id->lsid) || id->txn < store_session_txn_number(s, id->lsid)) return false;
+  return !store_session_time(s, id->lsid, id->txn, (int32_t)id->stmt) ||
+         store_session_key(s, a, id->lsid, id->txn, (int32_t)id->stmt, &key);
+}
+
+// `added` is the set of markers that this command has written.
+static void add_if_new(struct write *w, struct store *s, struct arena *a, bool as_marker, struct map *added,
+                       const bson_t *record) {
+  struct record_id id;
+  bson_t answer;
+  if (!is_missing(s, a, record, &id)) return;
+  if (as_marker) {
+    record = session_record_marker(a, record);
+    if (!is_missing(s, a, record, &id) || map_put(added, &id, sizeof id, added)) return;
+  }
+  if (doc_doc(record, "r", &answer))
+    change_session(write_changes(w), id.lsid, id.txn, (int32_t)id.stmt, &answer, NULL, NULL);
+}
+
+static void free_set(void *set) {
+  map_free(set, NULL);
 }
 
 static bool store_records(struct request *r, bson_t *reply, struct error *err) {
@@ -90,14 +107,17 @@ static bool store_records(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it;
   if (!shard_require_identity(shard_of(r), err)) return false;
   if (!doc_doc(r->body, "records", &records)) return error_set(err, ERR_NoSuchKey, "Missing required field 'records'");
-  if (!write_admit(r->op, n->repl, err) && (err->code != ERR_OutOfDiskSpace || records.len > SMALL_BATCH_BYTES))
-    return false;
+  // A nearly full disk must not block a drop, which may be the way to free the space. It takes markers, which are few.
+  bool full = !write_admit(r->op, n->repl, err);
+  if (full && err->code != ERR_OutOfDiskSpace) return false;
+  struct map *added = map_new();
+  arena_on_free(r->op->arena, free_set, added);
   *err = (struct error){0};
   struct write *w = write_begin(r->op, n->repl);
   write_of_move(w);
   for (bson_iter_init(&it, &records); bson_iter_next(&it);) {
     iter_doc(&record, &it);
-    add_if_new(w, n->store, r->op->arena, &record);
+    add_if_new(w, n->store, r->op->arena, full, added, &record);
     if (op_yield_due(r->op) && !(write_propose(w, err) && op_yield(r->op, err))) return false;
   }
   return write_commit(r->op, w, err);

@@ -16,7 +16,7 @@
 #include "shardd/ddl/ddl_coordinator.h"
 
 // Sends the records of a namespace or a database (store_sessions_for_name()) to the listed shards other than this one.
-// It contacts no shard if there are no records. It is idempotent, and it fails only with errors that are worth a retry.
+// It contacts no shard if there are no records. It is idempotent.
 bool retry_records_send(struct operation *op, struct shard *sh, const char *name, const struct shard_list *to,
                         struct error *err);
 bool retry_records_send_to(struct operation *op, struct shard *sh, const char *name, const char *to, struct error *err);

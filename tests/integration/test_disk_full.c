@@ -317,6 +317,9 @@ static void open_transactions_share_the_free_space(void **state) {
 static void the_rest_of_a_cluster_goes_on(void **state) {
   static const char to_full[] = "{'insert':'c','documents':[{'k':1}]}",
                     move[] = "{'moveChunk':'test.c','find':{'k':-1},'to':'sh2'}";
+  static const char retryable[] = "{'insert':'c','documents':[{'_id':1}],'txnNumber':{'$numberLong':'1'},"
+                                  "'lsid':{'id':{'$uuid':'00000000-0000-4000-8000-000000000001'}}}";
+  enum { INCOMPLETE_TRANSACTION_HISTORY = 217 };
   struct run r = {0};
   struct cluster cluster;
   if (!disk_make(&r)) skip();
@@ -328,6 +331,10 @@ static void the_rest_of_a_cluster_goes_on(void **state) {
   assert_int_equal(raw_code(&c, "admin", "{'shardCollection':'test.c','key':{'k':1}}"), 0);
   assert_int_equal(raw_code(&c, "admin", "{'moveRange':'test.c','min':{'k':0},'toShard':'sh2'}"), 0);
   assert_int_equal(raw_code(&c, "test", "{'insert':'c','documents':[{'k':2},{'k':-2}]}"), 0);
+  assert_int_equal(raw_code(&c, "admin", "{'enableSharding':'moved','primaryShard':'sh2'}"), 0);
+  assert_int_equal(raw_code(&c, "moved", "{'create':'c'}"), 0);
+  assert_int_equal(raw_code(&c, "admin", "{'moveCollection':'moved.c','toShard':'sh1'}"), 0);
+  assert_int_equal(raw_code(&c, "moved", retryable), 0);
   ballast_add(&r, "ballast", disk_free(&r) - (16 << 20));
   await_code(&c, OUT_OF_DISK_SPACE, "test", to_full);
   assert_int_equal(raw_code(&c, "admin", "{'flushRouterConfig':1}"), 0);
@@ -338,6 +345,11 @@ static void the_rest_of_a_cluster_goes_on(void **state) {
   bson_destroy(&reply);
   assert_int_equal(raw_count(&c, "test", "c", "{'k':{'$ne':1}}"), 3);
   assert_int_equal(raw_code(&c, "test", "{'drop':'c'}"), 0); // which is how room is made
+  // The full shard takes over the name, and it knows that the insert was executed.
+  assert_int_equal(raw_code(&c, "moved", "{'drop':'c'}"), 0);
+  ballast_remove(&r, "ballast");
+  await_code(&c, INCOMPLETE_TRANSACTION_HISTORY, "moved", retryable);
+  assert_int_equal(raw_count(&c, "moved", "c", "{}"), 0);
   raw_close(&c);
   cluster_stop(&cluster);
   disk_remove(&r);

@@ -19,6 +19,7 @@
 #include "common/sharding/version.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/draft.h"
+#include "common/store/session_names.h"
 #include "proto/reply.h"
 
 enum {
@@ -27,7 +28,14 @@ enum {
 };
 
 static bool enter(struct batch *b, struct error *err) {
-  return node_enter(b->r, b->op->arena, b->ns, true, &b->access, err);
+  enum { INCOMPLETE_TRANSACTION_HISTORY = 217 };
+  if (!node_enter(b->r, b->op->arena, b->ns, true, &b->access, err)) return false;
+  // A marker can arrive while the command waits for a critical section.
+  return !b->retryable || !store_session_has_marker(b->n->store, b->client->lsid, b->client->txn_number, b->ns) ||
+         error_set(err, INCOMPLETE_TRANSACTION_HISTORY,
+                   "Some or all statements of this write were executed before %s was dropped, renamed or sharded, and "
+                   "their results are no longer available",
+                   b->ns);
 }
 
 static void find_client(struct batch *b) {

@@ -105,17 +105,19 @@ test('a retry on a database that no longer exists fails, and a first attempt mat
   assert.equal((await attempts('gone', update)()).n, 0);
 });
 
-test('records that fill several batches, and the largest reply, follow a rename', async () => {
+test('a retry fails if its records were too many or too large to follow a rename', async () => {
   const step = steps('large'), c = router.db('large').collection('c');
   await step.primary('sh1');
-  await c.insertOne({ _id: 100, text: 'x'.repeat(16 * 1024 * 1024 - 100) });
+  await c.insertOne({ _id: 100, text: 'x'.repeat(100000) });
   await step.move();
-  const insert = attempts('large', { insert: 'c', documents: range(5000).map(i => ({ _id: 200 + i })) });
-  const remove = attempts('large', { findAndModify: 'c', query: { _id: 100 }, remove: true });
-  await insert();
-  await remove();
+  const writes = [{ insert: 'c', documents: range(500).map(i => ({ _id: 200 + i })) }, { findAndModify: 'c', query: { _id: 100 }, remove: true }]
+    .map(command => attempts('large', command));
+  for (const write of writes) await write();
   await step.rename();
-  assert.equal((await insert()).n, 5000);
-  assert.equal((await remove()).value._id, 100);
-  assert.equal(await c.countDocuments(), 0);
+  await c.insertOne({ _id: 100 });
+  for (const next of [() => {}, step.shard]) {
+    await next();
+    for (const write of writes) assert.equal(await write().then(reply => reply.writeErrors?.[0].code, e => e.code), 217);
+    assert.deepEqual(await c.find().toArray(), [{ _id: 100 }]);
+  }
 });
