@@ -4,6 +4,7 @@
 #include "common/net/loop/work.h"
 #include "common/node/crud/update_step.h"
 #include "common/node/internal.h"
+#include "common/service/requests/oplog_operation.h"
 #include "common/node/crud/delete_step.h"
 
 bool update_modification_parse(struct request *r, struct arena *a, const bson_t *spec, const char *field,
@@ -46,6 +47,7 @@ bool update_statement_parse(struct request *r, struct arena *a, const bson_t *sp
       !optional_doc(a, spec, "sort", false, &sort, err)) {
     return false;
   }
+  s->replays = !s->change && doc_has(r->body, REPLAY_FIELD);
   if (!update_supplied_document(a, spec, &s->supplied, err)) return false;
   if (s->upsert && !query_may_upsert(&s->query, err)) return false;
   if (sort && s->multi) return error_set(err, ERR_FailedToParse, "Cannot specify sort with multi=true");

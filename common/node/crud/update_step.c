@@ -1,6 +1,9 @@
 // Updates of single documents. See update_step.h.
 #include "common/node/crud/update_step.h"
 
+#include <string.h>
+
+#include "common/base/buf.h"
 #include "common/base/invariant.h"
 #include "common/base/map.h"
 #include "common/base/strict.h"
@@ -16,6 +19,7 @@
 #include "common/service/requests/rejection.h"
 #include "common/sharding/chunk_map.h"
 #include "common/sharding/shard_key.h"
+#include "common/store/catalog/description.h"
 
 static const bson_t *copy_doc(struct arena *a, const bson_t *doc) {
   return doc ? doc_copy(a, doc) : NULL;
@@ -129,6 +133,32 @@ static void add_update(struct batch *b, struct collection *c, const struct exec_
   batch_remember(b, after);
 }
 
+// applyOps can meet a later document whose _id is equal to the operation's but not identical, by collation or by numeric
+// type. Its pipeline therefore runs again without the old _id, and check_same_id() compares the two. The change has no
+// outline, so it is logged as a replacement.
+static bool replace_with_id(const struct update_statement *s, struct arena *a, const bson_t *before,
+                            struct preparation *out, struct error *err) {
+  bson_t *anonymous = arena_bson(a);
+  bson_copy_to_excluding_noinit(before, anonymous, "_id", NULL);
+  *err = (struct error){0};
+  bool ok = update_apply(s->update, a, anonymous, -1, s->now_ms, false, &out->after, &out->modified, err);
+  out->modified = true;
+  return ok;
+}
+
+static bool check_same_id(struct batch *b, const struct collection *c, const bson_t *before, const bson_t *after,
+                          struct error *err) {
+  struct buf was __attribute__((cleanup(buf_cleanup))) = {0}, is __attribute__((cleanup(buf_cleanup))) = {0};
+  bson_value_t id;
+  if (document_id(before, &id)) collection_id_key(c, &was, &id);
+  bool has_id = document_id(after, &id);
+  if (has_id) collection_id_key(c, &is, &id);
+  return (has_id && was.len == is.len && !memcmp(was.data, is.data, is.len)) ||
+         error_set(err, ERR_ImmutableField,
+                   "After applying the update, the (immutable) field '_id' was found to have been altered to _id: %s",
+                   has_id ? value_text(b->scratch, &id) : "(removed)");
+}
+
 static bool make_version(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
                          struct error *err) {
   struct update_statement *s = statement;
@@ -142,7 +172,7 @@ static bool make_version(void *statement, struct arena *a, const bson_t *before,
   s->position = -1;
   match_doc_position(s->query.match, before, &s->position);
   if (!update_apply(s->update, a, before, s->position, s->now_ms, false, &out->after, &out->modified, err))
-    return false;
+    return s->replays && err->code == ERR_ImmutableField && replace_with_id(s, a, before, out, err);
   if (out->modified) out->outline = update_outline(s->update, a, before, out->after, s->position);
   return budget_check(s->query.options.budget, err);
 }
@@ -162,6 +192,7 @@ enum step update_document(struct batch *b, void *statement, struct collection *c
   if (evaluated != STEP_DONE) return evaluated;
   const bson_t *after = p.after;
   if (p.modified) {
+    if (s->replays && !check_same_id(b, c, row->doc, after, err)) return STEP_FAILED;
     struct place to = {.file = row->file};
     enum step step = place_update(b, s, c, row->doc, after, &to, err);
     if (step == STEP_DONE) step = unique_check(b, c, row->doc, to.elsewhere ? NULL : after, row->rid, err);

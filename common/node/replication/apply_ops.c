@@ -3,7 +3,6 @@
 
 #include <string.h>
 
-#include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
@@ -55,33 +54,6 @@ static bool run_update(struct request *r, const struct oplog_operation *o, const
   return run_command(r, o->db, update, reply, err);
 }
 
-static void put_back(struct request *r, const struct oplog_operation *o, const bson_t *doc) {
-  bson_t *options = arena_bson(r->op->arena), *reply;
-  struct oplog_operation exact = *o; // an upsert takes the _id from its filter
-  struct error ignored;
-  (void)doc_value(doc, "_id", &exact.id);
-  BSON_APPEND_BOOL(options, "bypassDocumentValidation", true);
-  (void)run_update(r, o, oplog_operation_replacement(r->op->arena, options, &exact, NULL, doc), &reply, &ignored);
-}
-
-// A later document can have an _id that is equal to the operation's but not identical, by collation or by numeric type.
-// An update cannot change that _id, so the document is deleted first. It is put back if a unique index or the validator
-// rejects the operation's document.
-static bool store_document(struct request *r, const struct oplog_operation *o, const bson_t *command, bson_t **reply,
-                           struct error *err) {
-  bson_t object;
-  bson_value_t id;
-  const bson_t *later;
-  if (run_update(r, o, command, reply, err)) return true;
-  bool whole = doc_doc(o->entry, "o", &object) && doc_value(&object, "_id", &id) && value_compare(&id, &o->id) == 0;
-  if (err->code != ERR_ImmutableField || !whole || !o->upsert || o->diff || !find_document(r, o, &later, err) ||
-      !run_command(r, o->db, oplog_operation_deletion(r->op->arena, o), reply, err))
-    return false;
-  if (run_update(r, o, command, reply, err)) return true;
-  if (later) put_back(r, o, later);
-  return false;
-}
-
 // Sets *again if another client changed the document between the read and the write.
 static bool apply_write(struct request *r, const struct oplog_operation *o, bool *again, struct error *err) {
   struct arena *a = r->op->arena;
@@ -102,7 +74,7 @@ static bool apply_write(struct request *r, const struct oplog_operation *o, bool
     command = oplog_operation_replacement(a, r->body, o, before, after);
   }
   if (o->action == OPLOG_DELETE) return run_command(r, o->db, command, &reply, err);
-  if (!store_document(r, o, command, &reply, err)) return false;
+  if (!run_update(r, o, command, &reply, err)) return false;
   if (doc_i64(reply, "n", 0) > 0) return true;
   *again = before != NULL;
   return *again || error_set(err, ERR_UnknownError, "applyOps found no document to update in %s", o->ns);

@@ -77,7 +77,7 @@ const bson_t *oplog_operation_replacement(struct arena *a, const bson_t *body, c
   return update_command(a, body, o, statement);
 }
 
-const bson_t *oplog_operation_deletion(struct arena *a, const struct oplog_operation *o) {
+static const bson_t *deletion_command(struct arena *a, const struct oplog_operation *o) {
   bson_t *command = arena_bson(a);
   BCON_APPEND(command, "delete", BCON_UTF8(strchr(o->ns, '.') + 1), "deletes", "[", "{", "q",
               BCON_DOCUMENT(id_filter(a, o)), "limit", BCON_INT32(1), "}", "]");
@@ -133,7 +133,7 @@ static bool parse_write(struct parser *p, struct oplog_operation *o, const bson_
     o->command = oplog_operation_replacement(p->arena, p->body, o, NULL, object);
     return true;
   }
-  o->command = oplog_operation_deletion(p->arena, o);
+  o->command = deletion_command(p->arena, o);
   return true;
 }
 

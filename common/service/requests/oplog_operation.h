@@ -7,7 +7,7 @@
 
 // A member adds this field to the update, convertToCapped and renameCollection commands that it runs for applyOps. They
 // then delete nothing from a capped collection, because the oplog has those deletions, and they can rename a time series
-// collection, as $out does.
+// collection, as $out does. A pipeline update can then replace an _id by an equal one, such as 1 by 1.0.
 #define REPLAY_FIELD "$_replay"
 
 enum oplog_action {
@@ -42,7 +42,5 @@ bool oplog_operations_parse(struct arena *a, const bson_t *body, struct oplog_op
 // only a document that still equals it.
 const bson_t *oplog_operation_replacement(struct arena *a, const bson_t *body, const struct oplog_operation *o,
                                           const bson_t *before, const bson_t *after);
-// Returns the command that deletes the operation's document.
-const bson_t *oplog_operation_deletion(struct arena *a, const struct oplog_operation *o);
 
 #endif

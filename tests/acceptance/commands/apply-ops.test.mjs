@@ -54,6 +54,19 @@ test('a rejected insert keeps the document with an equal _id', async () => {
   }
 });
 
+test('a document is replaced by one with an equal _id in one change', async () => {
+  const c = await root.db('equal').createCollection('replaced', { collation: { locale: 'en', strength: 2 } }), ns = c.namespace;
+  await c.insertMany([{ _id: 1, u: 1 }, { _id: 'A', u: 2 }]);
+  await c.createIndex({ u: 1, _id: 1 }, { unique: true });
+  await apply([{ op: 'i', ns, o: { _id: new Double(1), u: 1 } }, { op: 'u', ns, o2: { _id: 'a' }, o: { _id: 'a', u: 3 } }]);
+  await fails(apply([{ op: 'u', ns, o2: { _id: 'a' }, o: { _id: 'b' } }]), 66);
+  const changes = await root.db('local').collection('oplog.rs').find({ ns, op: { $in: ['u', 'd'] } }).toArray();
+  assert.deepEqual(changes.map(e => [e.op, e.o._id]), [['u', 1], ['u', 'a']]);
+  for (const hint of ['_id_', 'u_1__id_1'])
+    assert.deepEqual(await c.find({}, { hint, projection: { _id: 1 }, promoteValues: false }).toArray(), [{ _id: new Double(1) }, { _id: 'a' }]);
+  assert.equal((await root.db('equal').command({ validate: 'replaced', full: true })).valid, true);
+});
+
 test('concurrent diffs lose no change', async () => {
   const c = root.db('race').collection('c');
   await c.insertOne({ _id: 1 });
