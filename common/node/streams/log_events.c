@@ -189,7 +189,7 @@ static void add_write(struct reading *r, const struct change *c, bool put) {
   bson_t *identifier = identifier_of(r, type);
   change_names_append_key(&r->names, c, "documentKey", identifier);
   if (s->shard && key_string_rounds(identifier)) place_append_shard(identifier, s->shard);
-  if (s->shard && updates && s->after == IMAGES_LOOKUP) append_absent_fields(r, identifier, event);
+  if (s->takes_absent && updates && s->after == IMAGES_LOOKUP) append_absent_fields(r, identifier, event);
   append_identified_head(r, event, identifier, c->uuid);
   if (put && !updates)
     BSON_APPEND_DOCUMENT(event, "fullDocument", &c->doc);

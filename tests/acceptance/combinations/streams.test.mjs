@@ -123,6 +123,20 @@ test('updateLookup takes a regular expression in the shard key as a value', asyn
   assert.equal(await lookUp(), null);
 });
 
+test('updateLookup knows the absent fields of a shard key, and a router of version 0.2 does not get them', async () => {
+  const db = router.db('absent'), c = db.collection('c');
+  await admin.command({ enableSharding: 'absent', primaryShard: 'sh1' });
+  await admin.command({ shardCollection: 'absent.c', key: { k: 1 } });
+  await admin.command({ moveRange: 'absent.c', min: { k: 0 }, toShard: 'sh2' });
+  await c.insertMany([{ _id: 1 }, { _id: 1, k: 1 }]);
+  const options = { startAtOperationTime: await next(db), fullDocument: 'updateLookup' };
+  await c.updateMany({ k: null }, { $set: { v: 1 } });
+  const [event] = await events(c, 1, options, [{ $match: { operationType: 'update' } }]);
+  assert.deepEqual([event.fullDocument, event.$_absent], [{ _id: 1, v: 1 }, undefined]);
+  const { cursor } = await (await cluster.member('sh1')).db('absent').command({ aggregate: 'c', pipeline: [{ $changeStream: { ...options, $_shard: 'sh1' } }], cursor: {} });
+  assert.deepEqual(cursor.firstBatch.filter(e => e.operationType === 'update').map(e => e.$_absent), [undefined]);
+});
+
 test('a stream does not take a new replica set for a removed shard at the same address', async () => {
   const sh2 = await cluster.member('sh2'), now = await next(router.db('clock'));
   const open = $_memberAt => sh2.db('clock').command({ aggregate: 'c', pipeline: [{ $changeStream: { $_shard: 'sh2', $_memberAt, startAtOperationTime: $_memberAt } }], cursor: {} });
