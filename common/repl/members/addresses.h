@@ -22,12 +22,13 @@ bool addresses_have_moved(const bson_t *config);
 void addresses_append(const struct repl *r, const struct members *moves, bson_t *config);
 // Passes the addresses of r->config to Raft and updates r->self. Call it whenever r->config changes.
 void addresses_follow(struct repl *r);
+
+// --- addresses_change.c ---
+
 // Adopts a configuration that changes addresses. The primary writes it to the log later.
 void addresses_adopt(struct repl *r, const bson_t *config);
 // Adopts another member's configuration if it has moves, belongs to this set and is newer than this member's.
 void addresses_learn(struct repl *r, const bson_t *config);
-// Appends the fields of _isSelf that a move needs.
-void addresses_describe(const struct repl *r, bson_t *reply);
 // Compares the configured address with `own`, which follows from the options. The only member of a set moves to `own`
 // if it is configured under the random name of an earlier container. Any other member logs a warning later if it cannot
 // reach itself. Call it once, before the server listens. May yield.
@@ -47,8 +48,10 @@ bool move_members(struct operation *op, struct repl *r, bson_t *config, enum mov
 // without data make that majority impossible. Yields, and resets the operation's arena.
 bool move_await_replacements(struct operation *op, struct repl *r, int64_t version);
 
-// --- identity.c, membership.c and config.c ---
+// --- raft_id.c, identity.c, membership.c and config.c ---
 
+// Appends the fields of _isSelf that a move needs.
+void addresses_describe(const struct repl *r, bson_t *reply);
 // Returns the Raft id of the member that sent this reply to _isSelf, or the id that it would get at `host`.
 uint64_t identity_raft_id(const bson_t *reply, const char *host);
 // Works like identity_ask(), and also sets *id as identity_raft_id() does.

@@ -193,8 +193,9 @@ static bool awaits_majority(struct repl *r, struct arena *a, int64_t version) {
 }
 
 bool move_await_replacements(struct operation *op, struct repl *r, int64_t version) {
-  for (; op_sleep(op, WATCH_MS, NULL) && awaits_majority(r, op->arena, version); arena_reset(op->arena)) {
+  while (op_sleep(op, WATCH_MS, NULL) && awaits_majority(r, op->arena, version)) {
     struct survey s;
+    arena_reset(op->arena);
     ask_places(op, r, r->config, &s);
     if (awaits_majority(r, op->arena, version) && majority_is_replaced(&s)) return true;
   }

@@ -1,7 +1,9 @@
 // replSetReconfig: what a user may change, and when it has been done.
 #include <raft.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
@@ -96,15 +98,27 @@ static bool names_self(const struct repl *r, const bson_t *config, struct error 
   return false;
 }
 
-// Only the member that ran the command watches, because two recoveries at once could create two primaries.
+struct watch {
+  struct repl *r;
+  int64_t version; // of the configuration that the command has forced
+};
+
+// Only the member that ran the command watches, because two recoveries at once could create two primaries. The current
+// configuration may already be that of a later command on another member.
 static void watch_replacements(struct operation *op, void *arg) {
-  struct repl *r = arg;
-  int64_t version = doc_i64(r->config, "version", 0);
-  while (move_await_replacements(op, r, version)) {
+  struct watch w = *(struct watch *)arg;
+  free(arg);
+  while (move_await_replacements(op, w.r, w.version)) {
     struct error err = {0};
-    if (repl_reconfig(op, r, doc_copy(op->arena, r->config), true, &err)) return;
+    if (repl_reconfig(op, w.r, doc_copy(op->arena, w.r->config), true, &err)) return;
     log_warn("REPL", "Failed to continue with members that have started without data", "error:e", &err);
   }
+}
+
+static void start_watch(struct repl *r, const bson_t *config) {
+  struct watch *w = object_new(sizeof *w);
+  *w = (struct watch){r, doc_i64(config, "version", 0)};
+  if (!repl_job(r, "replReplacements", watch_replacements, w)) free(w);
 }
 
 // From the version that is compared to the one that is written nobody else may write one: asking takes time.
@@ -124,7 +138,7 @@ static bool reconfigure(struct operation *op, struct repl *r, const bson_t *give
   }
   bool is_primary = repl_is_primary(r);
   if (moved == MOVE_ADOPTED && !is_primary) { // the next primary writes it
-    (void)repl_job(r, "replReplacements", watch_replacements, r);
+    start_watch(r, config);
     return true;
   }
   if (!is_primary && !survivors_force(op, r, given, config, &is_primary, err)) return false;

@@ -146,6 +146,24 @@ test('a lost member is replaced by an empty one that starts after the forced con
   assert.equal(await count(replacement), 2);
 });
 
+test('only the member that forced the current configuration replaces lost members', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 4), [first, second, ...lost] = members;
+  await insert(await primaryOf(members), 4);
+  await Promise.all(members.map(member => member.stop('SIGKILL')));
+  await Promise.all([first.start(), restart(second, { port: 0, argv: [...second.argv, '--setParameter', 'enableTestCommands=true'] })]);
+  // The second command is adopted by the first member while the first command still waits for the second member.
+  const data = { failCommands: ['_raftBootstrap'], failInternalCommands: true, blockConnection: true, blockTimeMS: 1500 };
+  await run(second, { configureFailPoint: 'failCommand', mode: { times: 1 }, data });
+  const hosts = [first, second, ...lost].map(member => member.hostPort), earlier = force(first, hosts);
+  await until(async () => (await configOf(first)).members[1].host === second.hostPort);
+  const config = await configOf(first);
+  await run(second, { replSetReconfig: { ...config, version: config.version + 1 }, force: true });
+  await earlier;
+  const watches = async member => (await run(member, { currentOp: 1, $all: true })).inprog.some(op => op.desc === 'replReplacements');
+  await until(async () => !await watches(first));
+  assert.ok(await watches(second));
+});
+
 test('a shard that is opened without --replSet does not contact its cluster', async t => {
   const cluster = newCluster(t), [config] = (await cluster.replicaSet('configsvr', 'cfg', 1)).members;
   const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
