@@ -89,6 +89,16 @@ static bool check_identity(const struct opening *o, const struct repl_options *o
   return true;
 }
 
+// Completes its work even if a shutdown interrupts it.
+static void release_ended_locks(struct operation *op, void *repl) {
+  struct repl *r = repl;
+  while (proposals_release_ended(&r->proposals)) (void)op_yield_if_due(op, NULL);
+}
+
+static bool start_release(void *repl) {
+  return repl_job(repl, "releaseLocks", release_ended_locks, repl) != NULL;
+}
+
 static struct repl *repl_new(struct loop *l, const struct repl_options *o, const struct repl_hooks *h) {
   struct repl *r = object_new(sizeof *r);
   *r = (struct repl){.loop = l, .store = o->store, .remotes = o->remotes, .clock = o->clock};
@@ -104,6 +114,7 @@ static struct repl *repl_new(struct loop *l, const struct repl_options *o, const
   r->role.state = MEMBER_STARTUP;
   r->apply.replay_target = store_replay_target(o->store);
   proposals_init(&r->proposals, o->clock, drive_propose, r);
+  r->proposals.start_release = start_release;
   (void)uv_timer_init(loop_uv(l), &r->timer);
   r->timer.data = r;
   r->transport = transport_new(r, drive_receive, failover_connection_closed);

@@ -160,7 +160,7 @@ static void hold_add(struct lock_table *t, struct lock *l, struct lock_owner *o,
 
 // Whether a hold of another owner stands in the way of `mode` for this writer.
 static bool compatible(const struct hold *h, uint64_t writer, enum lock_mode mode) {
-  if (h->mode == LOCK_SHARED && mode == LOCK_SHARED) return true;
+  if (h->owner->ended || (h->mode == LOCK_SHARED && mode == LOCK_SHARED)) return true;
   return h->owner->writer == writer && h->mode == LOCK_OWN && mode == LOCK_OWN;
 }
 
@@ -296,7 +296,7 @@ void lock_each(const struct lock_owner *o,
 
 bool lock_is_held(const struct lock *l) {
   const struct hold *h = l->holds;
-  while (h && !h->owner->held) h = h->next_of_lock;
+  while (h && (!h->owner->held || h->owner->ended)) h = h->next_of_lock;
   return h != NULL;
 }
 

@@ -25,6 +25,7 @@ struct lock_owner {
   struct hold *holds;
   bool held;     // of a transaction, which nobody may ever go on with
   bool unwanted; // somebody has waited too long for what it has
+  bool ended;    // its term has ended, and its remaining holds keep nobody out
 };
 
 struct lock; // one thing that is locked or waited for

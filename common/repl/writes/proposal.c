@@ -30,12 +30,37 @@ struct proposal *proposal_new(uint64_t writer) {
   return p;
 }
 
+// Releases the locks of a proposal that is in no queue, or adds it with a new reference to the ended proposals.
+static void release_locks(struct proposals *ps, struct proposal *p) {
+  lock_release_some(&ps->locks, &p->owner, (size_t)tunables.released_locks);
+  if (!p->owner.holds) return;
+  if (ps->term || !ps->start_release || (!ps->ended && !ps->start_release(ps->ctx))) {
+    lock_release_all(&ps->locks, &p->owner);
+    return;
+  }
+  p->owner.ended = true;
+  p->refs++;
+  p->next = ps->ended;
+  ps->ended = p;
+}
+
 void proposal_unref(struct proposals *ps, struct proposal *p) {
   INVARIANT(p->refs > 0);
   if (--p->refs) return;
   INVARIANT(p->state != PROPOSAL_SENT && p->state != PROPOSAL_DEFERRED); // a queue has a reference
-  lock_release_all(&ps->locks, &p->owner);
-  free(p);
+  release_locks(ps, p);
+  if (!p->refs) free(p);
+}
+
+bool proposals_release_ended(struct proposals *ps) {
+  struct proposal *p = ps->ended;
+  if (!p) return false;
+  lock_release_some(&ps->locks, &p->owner, (size_t)tunables.released_locks);
+  if (p->owner.holds) return true;
+  ps->ended = p->next;
+  p->next = NULL;
+  proposal_unref(ps, p);
+  return ps->ended != NULL;
 }
 
 static void add_sent(struct proposals *ps, struct proposal *p, uint64_t index, uint64_t term) {
@@ -109,7 +134,7 @@ static void finish(struct proposals *ps, struct proposal *p, enum proposal_state
   ps->bytes -= p->bytes;
   p->state = state;
   p->lost_code = code;
-  lock_release_all(&ps->locks, &p->owner);
+  release_locks(ps, p);
   event_signal(&p->done);
   proposal_unref(ps, p);
 }

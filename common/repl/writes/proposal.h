@@ -28,7 +28,7 @@ struct proposal {
   size_t bytes;
   struct lock_owner owner;
   struct event done;
-  struct proposal *next; // in the queue
+  struct proposal *next; // in the queue, or among the ended proposals
 };
 
 struct proposals {
@@ -44,6 +44,10 @@ struct proposals {
   int32_t refusal;           // why not: ERR_NotWritablePrimary or ERR_ShutdownInProgress
   struct cluster_clock *clock;
   uint64_t (*submit)(void *ctx, struct entry *e); // its index; 0 = refused
+  // Releasing millions of locks takes seconds, and a change of role cannot pause. Proposals that end outside a term with
+  // many locks therefore wait here, and start_release() starts a fiber that calls proposals_release_ended().
+  struct proposal *ended;
+  bool (*start_release)(void *ctx); // returns false if it cannot; NULL = locks are always released at once
   void *ctx;
 };
 
@@ -72,6 +76,8 @@ void proposals_applied(struct proposals *ps, uint64_t index, uint64_t term);
 // Releases a few thousand locks of the proposals up to `index`, which must be applied. Returns false if they had none.
 // It divides the work of proposals_applied() for a large transaction.
 bool proposals_release_some(struct proposals *ps, uint64_t index);
+// Releases a few thousand locks of the ended proposals. Returns false if none is left.
+bool proposals_release_ended(struct proposals *ps);
 // Ends the term: sent proposals are lost with `code`, and deferred ones are refused.
 void proposals_lose(struct proposals *ps, int32_t code);
 

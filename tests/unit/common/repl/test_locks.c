@@ -414,9 +414,35 @@ static void test_replaced_proposal_is_lost(void **state) {
   proposals_free(&ps);
 }
 
+static bool start_nothing(void *ctx) {
+  return true;
+}
+
+static void test_many_locks_are_released_after_the_step_down(void **state) {
+  enum { LOCKS = 30000 };
+  struct proposals ps;
+  struct proposal *old = proposal_new(1), *later = proposal_new(2);
+  struct lock *lock;
+  uint64_t last = 0;
+  proposals_init(&ps, NULL, submit_in_term_one, &last);
+  ps.start_release = start_nothing;
+  for (int i = 0; i < LOCKS; i++)
+    assert_true(lock_take(&ps.locks, &old->owner, LOCK_UNIQUE, &i, sizeof i, LOCK_EXCLUSIVE, &lock));
+  assert_true(proposal_send(&ps, old, &no_key, 1));
+  proposals_lose(&ps, ERR_InterruptedDueToReplStateChange);
+  proposal_unref(&ps, old);
+  assert_true(lock_count(&ps.locks) > LOCKS / 2);
+  assert_true(lock_take(&ps.locks, &later->owner, LOCK_UNIQUE, &(int){0}, sizeof(int), LOCK_EXCLUSIVE, &lock));
+  while (proposals_release_ended(&ps)) continue;
+  assert_int_equal(lock_count(&ps.locks), 1);
+  proposal_unref(&ps, later);
+  proposals_free(&ps);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_replaced_proposal_is_lost),
+      cmocka_unit_test(test_many_locks_are_released_after_the_step_down),
       cmocka_unit_test(test_modes),
       cmocka_unit_test(test_full_entries),
       cmocka_unit_test(test_failing),
