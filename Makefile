@@ -37,7 +37,7 @@ LAYERS := common/base common/geo common/bson common/query proto common/net commo
 DAEMONS := mongos configsvr shardd deploy/launcher deploy/mongod
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(notdir $(1)))
-PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 libpcre2-8 libssl libcrypto zlib libzstd yaml-0.1
+PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 libpcre2-8 libpcre2-32 libssl libcrypto zlib libzstd yaml-0.1
 include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is

@@ -6,11 +6,8 @@
 #include <stdatomic.h>
 #include <string.h>
 
-#include "common/base/buf.h"
 #include "common/base/memory.h"
-
-// How often one search may backtrack before it is given up.
-enum { MATCH_LIMIT = 1000000, HEAP_LIMIT_KIB = 8192 };
+#include "common/query/regex_wide.h"
 
 // PCRE2 cannot be interrupted while it matches, but where it calls out. Callouts cost as much as the matching itself,
 // so only what may take long is compiled with them: a search through much text, and one that backtracked much without
@@ -21,15 +18,17 @@ enum { BRIEF_STEPS = 1 << 27 };
 
 enum { MAX_PATTERN_BYTES = 32764 }; // MongoDB's
 
-enum { SHARED_GROUPS = 32, DFA_WORKSPACE = 64 * 1024 };
+enum { SHARED_GROUPS = 32 };
 
 struct regex {
   const char *pattern;
   size_t len;
   uint32_t flags;
   pcre2_code *code;
-  pcre2_code *watched; // with callouts; compiled when it is needed
-  bool coarse;         // the pattern is too long for a callout before each item
+  bool prepared;       // a long search has been made, and the next two fields are set
+  pcre2_code *watched; // with callouts; NULL if the pattern is too long for them
+  size_t class_entries;
+  struct wide_regex *wide; // compiled when it is needed
   pcre2_match_context *context;
   size_t groups;
   PCRE2_SIZE *offsets; // of the last match: two for each group, and two for the whole match
@@ -61,7 +60,8 @@ static pcre2_code *compile(const char *pattern, size_t len, uint32_t flags, int 
 static void regex_free(void *arg) {
   struct regex *r = arg;
   pcre2_match_context_free(r->context);
-  if (r->watched != r->code) pcre2_code_free(r->watched);
+  wide_regex_free(r->wide);
+  pcre2_code_free(r->watched);
   pcre2_code_free(r->code);
 }
 
@@ -117,30 +117,24 @@ static int on_callout(pcre2_callout_block *block, void *ctx) {
   return budget_spend(ctx, 1 + walked / BYTES_A_UNIT, NULL) ? 0 : PCRE2_ERROR_CALLOUT;
 }
 
-// Called before each attempt at a new start position. One attempt can walk the whole pattern.
-static int on_attempt(pcre2_callout_block *block, void *ctx) {
-  return budget_spend(ctx, BUDGET_ROUND, NULL) ? 0 : PCRE2_ERROR_CALLOUT;
-}
-
-// A compiled pattern has at most 64 KB, and each callout adds six bytes. A pattern that is too long for automatic
-// callouts gets a single one at its start. If that does not compile either, only the match limit ends a search.
-static void compile_watched(struct regex *r) {
+// Compiles the pattern with callouts, if that has not been tried. Returns true if only regex_wide.h can make a search of
+// this text interruptible.
+static bool needs_wide(struct regex *r, size_t len) {
   int code;
-  r->watched = compile(r->pattern, r->len, r->flags | PCRE2_AUTO_CALLOUT, &code);
-  if (r->watched) return;
-  struct buf prefixed __attribute__((cleanup(buf_cleanup))) = {0};
-  buf_printf(&prefixed, "(?C)");
-  buf_add(&prefixed, r->pattern, r->len);
-  r->coarse = true;
-  r->watched = compile(buf_str(&prefixed), prefixed.len, r->flags, &code);
-  if (!r->watched) r->watched = r->code;
+  if (!r->prepared) {
+    r->watched = compile(r->pattern, r->len, r->flags | PCRE2_AUTO_CALLOUT, &code);
+    r->class_entries = regex_class_entries(r->pattern, r->len);
+    r->prepared = true;
+  }
+  if (r->watched && (uint64_t)r->class_entries * len <= CLASS_WORK_LIMIT) return false;
+  if (!r->wide) r->wide = wide_regex_new(r->pattern, r->len, r->flags);
+  return true;
 }
 
 // Prepares a search that spends from `b`, or one without callouts if `b` is NULL. Returns the pattern to run.
 static const pcre2_code *prepare(struct regex *r, struct budget *b, uint32_t match_limit) {
-  if (b && !r->watched) compile_watched(r);
   pcre2_set_match_limit(r->context, match_limit);
-  pcre2_set_callout(r->context, !b ? NULL : r->coarse ? on_attempt : on_callout, b);
+  pcre2_set_callout(r->context, b ? on_callout : NULL, b);
   return b ? r->watched : r->code;
 }
 
@@ -155,22 +149,30 @@ static void return_match_data(pcre2_match_data *data) {
   pcre2_match_data_free(atomic_exchange(&spare_match_data, data));
 }
 
+static int search_narrow(struct regex *r, const char *text, size_t len, size_t start, struct budget *b,
+                         uint32_t match_limit) {
+  // Behind the first search of a text it is known to be UTF-8.
+  uint32_t options = start ? PCRE2_NO_UTF_CHECK : 0;
+  pcre2_match_data *data = take_match_data(r);
+  int rc = pcre2_match(prepare(r, b, match_limit), (PCRE2_SPTR)text, len, start, options, data, r->context);
+  if (rc > 0) memcpy(r->offsets, pcre2_get_ovector_pointer(data), 2 * (r->groups + 1) * sizeof *r->offsets);
+  return_match_data(data);
+  return rc;
+}
+
 // Returns the result of pcre2_match().
 static int search(struct regex *r, const char *text, size_t len, size_t start, struct budget *b) {
   if (!budget_check(b, NULL)) return PCRE2_ERROR_CALLOUT;
   size_t rest = len - start;
-  // Behind the first search of a text it is known to be UTF-8.
-  uint32_t options = start ? PCRE2_NO_UTF_CHECK : 0;
-  pcre2_match_data *data = take_match_data(r);
-  int rc = PCRE2_ERROR_MATCHLIMIT;
+  if (!start) wide_regex_forget_text(r->wide);
   if (r->len > BRIEF_BYTES) budget_owe(r->len);
-  if (b && rest <= BRIEF_BYTES && (uint64_t)rest * rest * r->len <= BRIEF_STEPS)
-    rc = pcre2_match(prepare(r, NULL, BRIEF_LIMIT), (PCRE2_SPTR)text, len, start, options, data, r->context);
-  if (rc == PCRE2_ERROR_MATCHLIMIT)
-    rc = pcre2_match(prepare(r, b, MATCH_LIMIT), (PCRE2_SPTR)text, len, start, options, data, r->context);
-  if (rc > 0) memcpy(r->offsets, pcre2_get_ovector_pointer(data), 2 * (r->groups + 1) * sizeof *r->offsets);
-  return_match_data(data);
-  return rc;
+  if (b && rest <= BRIEF_BYTES && (uint64_t)rest * rest * r->len <= BRIEF_STEPS) {
+    int rc = search_narrow(r, text, len, start, NULL, BRIEF_LIMIT);
+    if (rc != PCRE2_ERROR_MATCHLIMIT) return rc;
+  }
+  if (!b || !needs_wide(r, len)) return search_narrow(r, text, len, start, b, MATCH_LIMIT);
+  return r->wide ? wide_regex_search(r->wide, text, len, start, r->offsets, 2 * (r->groups + 1), b)
+                 : PCRE2_ERROR_NOMEMORY;
 }
 
 // Reports whether the pattern may have a construct that forbids backtracking, which the DFA algorithm treats
@@ -188,6 +190,7 @@ static bool restricts_backtracking(const struct regex *r) {
 
 // Decides without backtracking whether the text matches. Returns the result of pcre2_dfa_match().
 static int search_without_backtracking(struct regex *r, const char *text, size_t len, struct budget *b) {
+  if (b && needs_wide(r, len)) return wide_regex_test(r->wide, text, len, b);
   int *workspace = memory_resize(NULL, DFA_WORKSPACE * sizeof *workspace);
   pcre2_match_data *data = take_match_data(r);
   int rc = pcre2_dfa_match(prepare(r, b, MATCH_LIMIT), (PCRE2_SPTR)text, len, 0, PCRE2_DFA_SHORTEST, data, r->context,
@@ -224,6 +227,7 @@ int regex_test(struct regex *r, const char *text, size_t len, struct budget *b, 
     int second = search_without_backtracking(r, text, len, b);
     if (second >= PCRE2_ERROR_NOMATCH || second == PCRE2_ERROR_CALLOUT) rc = second;
   }
+  wide_regex_forget_text(r->wide);
   return conclude(rc, b, err);
 }
 

@@ -122,11 +122,13 @@ const filters = {
   ...each('$ne $gt $gte', name => [find('strings', { a: { [name]: text('z') } }, { collation })]),
   $exists: [branches('wide', { 'a.g#######': { $exists: true } })],
   $expr: [find('pair', { $expr: { $in: [true, { $map: { input: '$a', in: { $in: [-1, '$b'] } } }] } })],
-  $in: [find('small', { _id: { $in: integers } }), onRouter(find('spread', { k: { $in: integers } })), find('strings', { a: { $in: list(new BSONRegExp('x#######'), 1e6) } })],
+  $in: [find('small', { _id: { $in: integers } }), find('overindexed', { a: { $in: integers } }), onRouter(find('spread', { k: { $in: integers } })), find('strings', { a: { $in: list(new BSONRegExp('x#######'), 1e6) } })],
   $nin: [find('strings', { a: { $nin: list('é#######x') } }, { collation })],
   $mod: [branches('decimals', { a: { $mod: [7, 1] } })],
   $not: [find('integers', { $and: list({ a: { $not: { $lt: -1 } } }, FULL / 8) })],
-  $regex: [find('text', { a: { $regex: '(a|aa)+[bc]' } }, {}, [51156]), find('small', { $expr: thousand({ $regexMatch: { input: { $concat: ['a'.repeat(1000), { $type: '$n' }] }, regex: `${'(?=a*+)'.repeat(1000)}[bc]` } }) })],
+  $regex: [find('text', { a: { $regex: '(a|aa)+[bc]' } }, {}, [51156]),
+    find('text', { a: { $regex: `${'(?=a*+)'.repeat(4000)}[bc]` } }), find('text', { a: { $regex: `[${'\\p{Lu}'.repeat(2000)}\\p{Ll}]*+[bc]` } }, {}, [51156]),
+    find('small', { $expr: thousand({ $regexMatch: { input: { $concat: ['a'.repeat(1000), { $type: '$n' }] }, regex: `${'(?=a*+)'.repeat(1000)}[bc]` } }) })],
   $sampleRate: [branches('small', { $sampleRate: 0 })],
   $size: [branches('integers', { a: { $size: 2e6 } })],
   $type: [branches('integers', { a: { $type: 'string' } })],
@@ -311,4 +313,5 @@ export const cases = {
 export const indexed = {
   prose: { document: { a: lazy(() => `needle ${'considerations '.repeat(FULL / 15)}`) }, key: { a: 'text' } },
   places: { document: { a: polygon(100000), b: list([50, 50], 1e6) }, key: { a: '2dsphere' } },
+  overindexed: { document: { a: 1 }, key: Array.from({ length: 20 }, (_, i) => ({ a: 1, [`b${i}`]: 1 })) },
 };

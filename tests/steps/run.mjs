@@ -57,7 +57,7 @@ async function prepare({ entry: { port }, loaded }, { command, validator }) {
   for (const name of names.filter(each => (collections[each] || indexed[each]) && !loaded.has(each))) {
     loaded.add(name);
     await run(port, { insert: name, documents: [collections[name] ?? indexed[name].document] }, DATABASE);
-    if (indexed[name]) await run(port, { createIndexes: name, indexes: [{ name, key: indexed[name].key }] }, DATABASE);
+    if (indexed[name]) await run(port, { createIndexes: name, indexes: [indexed[name].key].flat().map((key, i) => ({ name: `${name}${i}`, key })) }, DATABASE);
     await run(port, { collMod: name, validator: { _id: null } }, DATABASE);
   }
   if (!validator) return;

@@ -17,6 +17,7 @@
 #include "common/query/index/index_form.h"
 #include "common/query/index/wildcard.h"
 #include "common/query/match/intervals.h"
+#include "common/query/match/match_part.h"
 #include "common/query/pipeline/pipeline.h"
 #include "common/query/text/text.h"
 #include "common/sharding/chunk_map.h"
@@ -77,9 +78,51 @@ static bool finds_one(const struct candidate *c) {
   return c->unique_point && c->plan.all_points;
 }
 
-static void rank_indexes(const struct planning *g, bool tries, struct ranking *r) {
+// Estimates how useful an index is, without computing its bounds. Returns 0 if they are cheap to compute, because the
+// filter names none of the index's fields.
+static int promise_of(const struct query *q, const struct index *index) {
+  enum { LEADING_FIELD = 4, UNIQUE = 1000, REQUIRED = 2000 };
+  const char *required = special_path(q->match);
+  bool named = !index->form->plain || index->partial_filter, leads = true;
+  int promise = 1 + !index->partial_filter + !index->sparse;
+  bson_iter_t it;
+  if (!index->ready || index->hidden) return 0;
+  for (bson_iter_init(&it, index->key); bson_iter_next(&it);) {
+    bool bounded = match_may_bound(q->match, bson_iter_key(&it));
+    named |= bounded;
+    leads &= bounded;
+    if (leads) promise += LEADING_FIELD;
+    if (required && BSON_ITER_HOLDS_UTF8(&it) && !strcmp(required, bson_iter_key(&it))) promise += REQUIRED;
+  }
+  return named ? promise + (leads && index->unique ? UNIQUE : 0) : 0;
+}
+
+// Ranks at most `most` of the indexes on the filter's fields, and one more if none of them is usable.
+static void rank_promising(const struct planning *g, size_t most, bool tries, struct ranking *r) {
   const struct collection *c = g->collection;
+  int *promise = arena_alloc(g->arena, c->n_indexes * sizeof *promise);
+  for (size_t i = 0; i < c->n_indexes; i++) promise[i] = promise_of(g->query, c->indexes[i]);
+  for (size_t n = 0; n < most + !r->n; n++) {
+    size_t best = 0;
+    for (size_t i = 1; i < c->n_indexes; i++)
+      if (promise[i] > promise[best]) best = i;
+    if (promise[best] <= 0) break;
+    rank_index(g, c->indexes[best], false, tries, r);
+    promise[best] = -1;
+  }
+  for (size_t i = 0; i < c->n_indexes; i++)
+    if (!promise[i]) rank_index(g, c->indexes[i], false, tries, r);
+}
+
+static void rank_indexes(const struct planning *g, bool tries, struct ranking *r) {
+  enum { MOST_BYTES = 12 << 20 }; // of the filter, summed over the indexes whose bounds are computed while others wait
+  const struct collection *c = g->collection;
+  size_t bytes = g->query->filter->len;
   r->n = 0;
+  if (bytes * c->n_indexes > MOST_BYTES) {
+    rank_promising(g, BSON_MAX(MOST_BYTES / bytes, 1), tries, r);
+    return;
+  }
   for (size_t i = 0; i < c->n_indexes && !(r->n && finds_one(r->list)); i++)
     rank_index(g, c->indexes[i], false, tries, r);
 }
