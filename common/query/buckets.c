@@ -29,7 +29,8 @@ static const char bucket_json[] =
     "     'initialValue': '$$value',"
     "     'in': {'$concat': ['$$value', {'$substrBytes': ['0123456789abcdef',"
     "              {'$mod': [{'$toLong': {'$divide': ['$$word', '$$this']}}, 16]}, 1]}]}}}}}}}},"
-    " 'control': {'version': {'$literal': 1}, 'min': {'$mergeObjects': ['$$fields', '$$rounded']}, 'max': '$$fields'},"
+    " 'control': {'version': {'$literal': 1}, 'min': {'$mergeObjects': ['$$fields', '$$rounded']}, 'max': '$$fields',"
+    "             'closed': '$$closed'},"
     " 'meta': '$$meta',"
     " 'data': {'$arrayToObject': {'$map': {'input': {'$objectToArray': '$$fields'},"
     "                                      'in': {'k': '$$this.k', 'v': {'0': '$$this.v'}}}}}}";
@@ -55,12 +56,23 @@ static bson_t *start_expression(struct arena *a, const struct time_series *t, in
   return start;
 }
 
-const bson_t *buckets_pipeline(struct arena *a, const bson_t *options) {
+// MongoDB always sorts, and it compresses its buckets. An uncompressed bucket of a collection that sorts is marked with
+// MongoDB's optional field `closed`, which has no effect if it is false.
+bool bucket_keeps_meta_order(const bson_t *bucket) {
+  bson_t control;
+  return doc_doc(bucket, "control", &control) && (doc_i64(&control, "version", 1) != 1 || doc_has(&control, "closed"));
+}
+
+const bson_t *buckets_pipeline(struct arena *a, const bson_t *options, bool sorts_meta) {
   struct time_series t;
   bson_t *vars = arena_bson(a), *stages = arena_bson(a), *bucket = bucket_expression(a);
   if (!time_series_of(options, &t)) return stages;
   bson_t *start = start_expression(a, &t, time_series_rounding_seconds(options) * 1000);
   BCON_APPEND(vars, "start", BCON_DOCUMENT(start), "rounded", "{", t.time_field, BCON_DOCUMENT(start), "}");
+  if (sorts_meta)
+    BSON_APPEND_BOOL(vars, "closed", false);
+  else
+    BSON_APPEND_UTF8(vars, "closed", "$$REMOVE");
   if (t.meta_field) {
     BSON_APPEND_UTF8(vars, "meta", arena_printf(a, "$%s", t.meta_field));
     BCON_APPEND(vars, "fields", "{", "$unsetField", "{", "field", BCON_UTF8(t.meta_field), "input", "$$ROOT", "}", "}");

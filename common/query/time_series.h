@@ -20,7 +20,7 @@ bool time_series_is_meta(const struct time_series *t, const char *path);
 
 // This flag in `timeseriesFields` of config.collections tells routers that the shards sort the meta field.
 #define SORTS_META_FIELD "sortsMetaFields"
-// The daemons add this flag to the insert of a restored bucket or a replayed oplog entry.
+// The daemons add this flag to the insert of a restored bucket or a replayed update.
 #define KEEP_META_ORDER_FIELD "_keepMetaOrder"
 // Returns whether an insert command restores stored measurements, whose meta field must keep its order.
 bool time_series_is_restore(const bson_t *insert);

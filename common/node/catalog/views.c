@@ -7,6 +7,7 @@
 #include "common/base/map.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/node/catalog/time_series_catalog.h"
 #include "common/node/internal.h"
 #include "common/node/sessions/cursors.h"
 #include "common/query/buckets.h"
@@ -67,7 +68,8 @@ static bool resolve_buckets(struct arena *a, struct store *s, const char *ns, st
   const struct collection *c =
       name ? store_collection(s, arena_printf(a, "%s.%s", namespace_database(a, ns), name)) : NULL;
   if (!c || c->kind != COLLECTION_TIME_SERIES) return false;
-  *out = (struct resolved_view){.ns = arena_strdup(a, c->ns), .pipeline = buckets_pipeline(a, c->options)};
+  *out = (struct resolved_view){.ns = arena_strdup(a, c->ns),
+                                .pipeline = buckets_pipeline(a, c->options, collection_sorts_meta(c))};
   return true;
 }
 
@@ -171,7 +173,7 @@ static bool check_pipeline(struct arena *a, const char *ns, const bson_t *stages
                            struct error *err) {
   bson_value_t argument;
   bson_t *let = arena_bson(a); // each reader brings their own
-  BCON_APPEND(let, "USER_ROLES", "[", "]");
+  BCON_APPEND(let, "USER_ROLES", "[", "]", "CLUSTER_TIME", BCON_TIMESTAMP(0, 0));
   struct variables *vars = variables_new(a, let, clock_wall_ms(), err);
   if (!vars) return false;
   variables_collate(vars, c);

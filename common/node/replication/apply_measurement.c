@@ -59,10 +59,12 @@ static bool find(const struct replay *x, const bson_t *key, const int64_t *hash,
                    MOST_CANDIDATES, x->o->ns);
 }
 
+// Only an update keeps the order within the meta field. A replayed insert sorts it, because its entry may be from a
+// collection that did not.
 static bool insert(const struct replay *x, const bson_t *doc) {
   bson_t *command = begin_command(x, "insert"), *reply;
   BCON_APPEND(command, "documents", "[", BCON_DOCUMENT(doc), "]", "bypassEmptyTsReplacement", BCON_BOOL(true));
-  BSON_APPEND_BOOL(command, KEEP_META_ORDER_FIELD, true);
+  BSON_APPEND_BOOL(command, KEEP_META_ORDER_FIELD, x->o->action == OPLOG_UPDATE);
   return x->run(x->r, x->o->db, command, &reply, x->err);
 }
 

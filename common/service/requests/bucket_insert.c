@@ -16,6 +16,7 @@ struct restore {
   struct arena *unpacked; // holds the current bucket's measurements
   bson_t **docs;
   size_t next, n;
+  bool keeps_order;      // of the current bucket
   bson_t *concern_error; // the first writeConcernError, or empty
 };
 
@@ -32,15 +33,19 @@ static bool read_options(struct restore *x, struct error *err) {
 }
 
 // Decoding can produce strings that are not UTF-8, so each measurement is validated like a client's document.
-static bool fill_batch(struct restore *x, struct bson_array *batch, struct error *err) {
+// Sets *keeps_order to bucket_keeps_meta_order() of the batch's buckets, which all agree in it.
+static bool fill_batch(struct restore *x, struct bson_array *batch, bool *keeps_order, struct error *err) {
   bson_t bucket;
   while (batch->n < BATCH_DOCUMENTS && batch->bytes < BATCH_BYTES) {
     if (x->next == x->n) {
       if (!documents_next(&x->buckets, &bucket)) return true;
       arena_reset(x->unpacked);
       x->next = 0;
+      x->keeps_order = bucket_keeps_meta_order(&bucket);
       if (!bucket_unpack(x->unpacked, &x->series, &bucket, &x->docs, &x->n, err)) return false;
     }
+    if (batch->n && *keeps_order != x->keeps_order) return true;
+    *keeps_order = x->keeps_order;
     const bson_t *doc = x->docs[x->next++];
     if (!doc_validate(bson_get_data(doc), doc->len, err)) return false;
     bson_array_add(batch, doc);
@@ -52,14 +57,15 @@ static bool insert_batch(struct operation *op, void *ctx, bool *more, struct err
   struct restore *x = ctx;
   struct bson_array batch = {.bson = arena_bson(op->arena)};
   bson_t *insert = arena_bson(op->arena), *answer = arena_bson(op->arena), part, first;
-  if (!fill_batch(x, &batch, err)) return false;
+  bool keeps_order = false;
+  if (!fill_batch(x, &batch, &keeps_order, err)) return false;
   *more = batch.n > 0;
   if (!*more) return true;
   BSON_APPEND_UTF8(insert, "insert", x->collection);
   BSON_APPEND_ARRAY(insert, "documents", batch.bson);
   BSON_APPEND_BOOL(insert, "ordered", false);
   BSON_APPEND_BOOL(insert, "bypassEmptyTsReplacement", true);
-  BSON_APPEND_BOOL(insert, KEEP_META_ORDER_FIELD, true);
+  BSON_APPEND_BOOL(insert, KEEP_META_ORDER_FIELD, keeps_order);
   if (doc_doc(x->r->body, "writeConcern", &part) && doc_i64(&part, "w", 1) != 0)
     BSON_APPEND_DOCUMENT(insert, "writeConcern", &part);
   if (!dispatch_local(x->dispatcher, op, x->r->db, insert, answer, err)) return false;

@@ -267,6 +267,17 @@ test('a collection of an earlier release keeps the order of its meta fields', as
   for (const { m, v } of spellings()) assert.deepEqual(await c.distinct('v', { m }), [v]);
 });
 
+test('a restore of an earlier release\'s collection keeps its series whole', async () => {
+  const dump = await buckets('earlier').find().toArray(), updated = { ...await buckets('sorted').findOne(), meta: { z: 1, a: 1 } };
+  await admin.command({ shardCollection: 'weather.renewed', key: { m: 'hashed' }, timeseries });
+  await buckets('renewed').insertMany(dump.toSpliced(40, 0, updated));
+  await buckets('earlier').insertMany(dump);
+  await db.collection('renewed').insertMany(spellings());
+  for (const rack of range(40)) assert.equal(await db.collection('renewed').countDocuments({ m: { host: `h${rack}`, rack } }), 4);
+  assert.equal(await db.collection('renewed').countDocuments({ m: updated.meta }), 1);
+  for (const { m } of spellings()) assert.equal(await db.collection('earlier').countDocuments({ m }), 2);
+});
+
 test('$geoNear sorts the measurements of all shards without an index', async () => {
   await admin.command({ shardCollection: 'weather.cars', key: { m: 'hashed' }, timeseries });
   await db.collection('cars').insertMany(range(50).map(m => ({ t: hoursAgo(1), m, at: [m * 7 % 50 / 10, 47] })));

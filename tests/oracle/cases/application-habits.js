@@ -117,3 +117,9 @@ on('unsharded')
 // Views.
 all(run({create: 'v', viewOn: 'c', pipeline: []}), ...['d', 'd.e', 'd.0', 'd.0.e', 'd.e.0', 'd.1.f', 'd.0.0.e', 'd.x'].map(key => run({distinct: 'v', key})), run({drop: 'v'}))
 //= {}; [[{e: 6}], {'0': {e: 7}, e: null}, {e: 1}, {e: [4, [5]]}, {e: [[3]]}, {f: 2}]; [1, 4, [3], [5], null]; [{e: 1}, {e: 6}, {e: 7}, {e: [4, [5]]}]; [1, 4, 6, 7, [5]]; [3, 4]; [2]; [6]; []; {}
+
+// A view reads the cluster time of each command.
+all(run({create: 'v', viewOn: 'c', pipeline: [{$project: {type: {$type: '$$CLUSTER_TIME'}, set: {$gt: ['$$CLUSTER_TIME', Timestamp(1700000000, 1)]}}}]}),
+  run({find: 'v', filter: {_id: 1}}), run({count: 'v', query: {set: true}}), run({distinct: 'v', key: 'type'}),
+  aggregate([{$match: {_id: 2}}, {$lookup: {from: 'v', localField: '_id', foreignField: '_id', as: 'j'}}, {$project: {j: 1}}]), run({drop: 'v'}))
+//= {}; [{_id: 1, type: 'timestamp', set: true}]; {n: 5}; ['timestamp']; [{_id: 2, j: [{_id: 2, type: 'timestamp', set: true}]}]; {}
