@@ -9,7 +9,10 @@ const db = router.db('d'), direct = await member('sh1'), validator = { sku: { $n
 await sharded('d', range(200).map(_id => ({ _id })));
 const indexes = [{ key: { sku: 1 }, name: 'sku', partialFilterExpression: { stock: { $gt: 0 } } }, { key: { at: 1 }, name: 'at', expireAfterSeconds: 60 }];
 
-/** Pairs of a command and the code of its error. The collection has `indexes` and `options`. */
+/**
+ * Pairs of a command and the code of its error. The collection has `indexes` and `options`. MongoDB 8.0.23 returns the same
+ * codes and aborts no transaction, but its dropIndexes and collMod wait for the commit.
+ */
 const harmless = (name, options) => [
   [{ createIndexes: name, indexes }], [{ createIndexes: name, indexes: [{ key: { _id: 1 }, name: '_id_' }] }],
   [{ createIndexes: name, indexes: [{ ...indexes[0], partialFilterExpression: { stock: { $gt: Long.ZERO } } }] }],

@@ -144,6 +144,7 @@ test('storageEngine is reported, and $out keeps it', async () => {
   assert.deepEqual((await db.listCollections({ name: 'compressed' }).next()).options, { storageEngine });
 });
 
+// The next two tests assert the results of MongoDB 8.0.23. The oracle cannot compare a UUID or run a command on `admin`.
 test('validate accepts system.views', async () => {
   has(await db.command({ validate: 'system.views' }), { valid: true });
   has(await shard.db('d').command({ validate: 'system.views', full: true }), { valid: true, nrecords: 1 });
