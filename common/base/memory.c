@@ -26,6 +26,7 @@ enum {
   SMALL_CONTAINER_BYTES = 1 << 30,
   FIRST_LOOK_BYTES = 8 << 20, // see also memory_accumulates()
   LOOK_EVERY_BYTES = 1 << 20,
+  ALWAYS_ADMITTED_BYTES = 512 << 10,
   RESERVE_DIVISOR = 6, // this part of a small container remains for programs, cached files and the kernel
 };
 
@@ -72,6 +73,15 @@ static uint64_t container_reserve(void) {
 static bool container_has_room(size_t untouched) {
   uint64_t needed = container_reserve() + untouched;
   return cgroup_free_bytes() >= needed || (malloc_trim(0) && cgroup_free_bytes() >= needed);
+}
+
+bool memory_admits(size_t bytes, unsigned copies, struct error *err) {
+  if (bytes <= ALWAYS_ADMITTED_BYTES || !container_reserve() || container_has_room(bytes * copies)) return true;
+  return error_set(
+      err, ERR_ExceededMemoryLimit,
+      "Processing %zu bytes at once needs more memory than is free in the container of %llu MB. Use smaller "
+      "documents or batches, or raise the container's memory limit",
+      bytes, (unsigned long long)(cgroup_memory_bytes() >> 20));
 }
 
 struct memory_account *memory_account_open(void) {
@@ -140,7 +150,8 @@ static void charge(void *block) {
   if (after <= current->limit) {
     if (after < atomic_load_explicit(&current->next_look, memory_order_relaxed)) return;
     current->next_look = after + LOOK_EVERY_BYTES;
-    if (container_has_room(usable)) return;
+    // A command may copy a block before its next check, and a large block can exceed the reserve.
+    if (container_has_room(2 * usable)) return;
     current->container_full = true;
   }
   atomic_store_explicit(&current->exceeded, true, memory_order_relaxed);

@@ -3,18 +3,28 @@
 #ifndef SHARDLET_BASE_MEMORY_SHARES_H
 #define SHARDLET_BASE_MEMORY_SHARES_H
 
+#include <stdbool.h>
 #include <stddef.h>
+
+struct error;
 
 // Both functions return at most `usual`, which is the size in bytes for a machine with enough memory.
 
 // Returns the size of a buffer that can be written out or discarded, such as the memory of a sort.
 size_t memory_for_buffer(size_t usual);
-// Returns the size at which a cursor's batch is full.
+// Returns the size at which a batch of documents is full, such as that of a cursor or of a write to a shard.
 size_t memory_for_batch(size_t usual);
 
 // Announces that the current command accumulates documents. Such a command checks the free memory of a small container
 // from 1 MB on instead of 8 MB, because several of them can fill the container together.
 void memory_accumulates(void);
+
+// The copies of a command or statement that a router makes before it has sent it.
+enum { FORWARDED_COPIES = 3 };
+// Fails with ExceededMemoryLimit if a small container has no room for this number of further copies of a message or
+// document. Call it before work that cannot stop at a memory check, such as applying a write. It does not yield, and it
+// accepts small sizes at once.
+bool memory_admits(size_t bytes, unsigned copies, struct error *err);
 
 // Makes the allocator return freed memory to the system early if memory is scarce. Call it when the process starts.
 void memory_adapt_allocator(void);

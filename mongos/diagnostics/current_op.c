@@ -50,13 +50,19 @@ static void append_row(struct arena *a, const char *shard, const bson_iter_t *ro
   bson_append_document_end(array, &doc);
 }
 
-static void append_rows(struct arena *a, const struct shard_call *call, bson_t *array, uint32_t *n) {
+static bool append_rows(struct arena *a, const struct shard_call *call, bson_t *array, uint32_t *n, struct error *err) {
   bson_t cursor, batch;
   bson_iter_t it;
-  if (!doc_doc(call->reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return;
+  if (!doc_doc(call->reply, "cursor", &cursor) || !doc_doc(&cursor, "firstBatch", &batch)) return true;
+  if (doc_i64(&cursor, "id", 0))
+    return error_set(err, ERR_BSONObjectTooLarge,
+                     "The operations of shard %s exceed 16 MB. Omit idle connections, cursors or sessions, or run "
+                     "$currentOp on that shard",
+                     call->target.shard);
   for (bool more = bson_iter_init(&it, &batch); more && bson_iter_next(&it);) {
     append_row(a, call->target.shard, &it, array, (*n)++);
   }
+  return true;
 }
 
 bool current_operations(struct request *r, const bson_t *options, bson_t *array, struct error *err) {
@@ -80,7 +86,8 @@ bool current_operations(struct request *r, const bson_t *options, bson_t *array,
   n = shard_calls_survey(r, calls, n);
   struct placement none = {.kind = PLACE_NOWHERE, .ns = "admin", .db = "admin"};
   if (!shard_calls_ok(rt, &none, calls, n, err)) return false;
-  for (size_t i = 0; i < n; i++) append_rows(a, &calls[i], array, &rows);
+  for (size_t i = 0; i < n; i++)
+    if (!append_rows(a, &calls[i], array, &rows, err)) return false;
   return true;
 }
 

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/memory_shares.h"
 #include "common/base/tunables.h"
 
 // What a statement takes in a child besides its own bytes: an array element's type and key, with a retryable write also
@@ -53,7 +54,7 @@ static struct batch_child *child_for(struct batch_round *round, const struct tar
 }
 
 static bool has_room(const struct batch *b, const struct batch_child *c, size_t op) {
-  return c->n < BATCH_CHILD_MAX_OPS && c->bytes + cost(b, op) <= BATCH_CHILD_MAX_BYTES;
+  return c->n < BATCH_CHILD_MAX_OPS && c->bytes + cost(b, op) <= memory_for_batch(BATCH_CHILD_MAX_BYTES);
 }
 
 // Whether each of the statement's shards can take it in this round.

@@ -10,6 +10,7 @@
 
 #include <string.h>
 
+#include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/bson/sorted_fields.h"
@@ -162,6 +163,7 @@ static bool target_statement(struct write_targeter *t, size_t op, struct batch_t
     return error_set(err, ERR_BSONObjectTooLarge, "object to %s too large. size in bytes: %u, max size: %d",
                      t->w->kind == WRITE_INSERT ? "insert" : "write with", s->len, DOC_MAX_BYTES);
   }
+  if (!memory_admits(s->len, FORWARDED_COPIES, err)) return false;
   if (t->p->kind == PLACE_CONFIG) {
     t->one = target_config();
     out->targets = &t->one;

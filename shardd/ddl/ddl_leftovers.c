@@ -40,6 +40,9 @@ static bool ask_all(struct operation *op, struct shard *sh, const char *owner, b
   BSON_APPEND_DOCUMENT_BEGIN(find, "readConcern", &concern);
   BSON_APPEND_UTF8(&concern, "level", "majority"); // not what a primary of the past remembers
   bson_append_document_end(find, &concern);
+  // The reply must list all operations, because a missing one loses its critical section.
+  BCON_APPEND(find, "projection", "{", "uuid", BCON_INT32(1), "}", "batchSize", BCON_INT32(INT32_MAX), "singleBatch",
+              BCON_BOOL(true));
   *held = false;
   if (!ddl_all_shards(op, sh, &all, err)) return false;
   for (size_t i = 0; i < all.n && !*held; i++) {

@@ -185,6 +185,22 @@ case_health() {
   ! healthy || fail "a container with a dead server is healthy"
 }
 
+# Each command must work or fail with ExceededMemoryLimit. mongosh runs in another container, because it needs more memory.
+case_small_container() {
+  start --memory 64m --memory-swap 64m "$slim" cluster --restart=false
+  docker run --rm --network "container:$name" "$full" mongosh --quiet app --eval '
+    const attempt = command => { try { command() } catch (e) { if (e.code !== 146) throw e } };
+    for (const megabytes of [15, 8, 3]) {
+      const pad = crypto.randomBytes(megabytes << 19).toString("hex"), session = db.getMongo().startSession();
+      attempt(() => db.c.insertOne({pad}));
+      attempt(() => db.c.findOneAndUpdate({}, {$set: {pad, n: 1}}, {upsert: true}));
+      attempt(() => session.withTransaction(() => session.getDatabase("app").c.insertOne({pad})));
+      attempt(() => db.c.find().toArray());
+    }
+    db.small.insertMany(Array.from({length: 12000}, () => ({pad: "x".repeat(1000)})))' >/dev/null || fail "a large document caused another error"
+  healthy || fail "a large document got a daemon killed"
+}
+
 case_tools() {
   echo '[{"_id": 1}, {"_id": 2}]' >"$work/init/data.json"
   echo 'mongoimport --db app --collection items --jsonArray --file /docker-entrypoint-initdb.d/data.json' >"$work/init/1.sh"
@@ -211,7 +227,7 @@ case_users() {
   docker exec -u root "$name" shardlet status >/dev/null || fail "root does not find the cluster of another user"
 }
 
-[[ $# -gt 0 ]] || set -- health tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster
+[[ $# -gt 0 ]] || set -- health small_container tools interrupted_initialization users slim old_volume failed_script server replica_set replica_set_with_scripts new_container server_becomes_set cluster
 for case; do
   reset
   "case_$case"

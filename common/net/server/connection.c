@@ -68,6 +68,7 @@ static void connection_free(struct connection *c) {
   bson_destroy(c->client);
   buffers_release_request(&s->buffers, &c->large);
   buf_free(&c->frame.bytes);
+  free(c->rejection);
   buf_free(&c->early);
   buf_free(&c->request);
   buf_free(&c->held);
@@ -263,11 +264,31 @@ static void answer(struct connection *c, struct operation *op) {
   bson_destroy(&reply);
 }
 
+// Replies to a request of which discard_frame() has kept only the header and the flags.
+static void answer_discarded(struct connection *c) {
+  struct {
+    uint32_t length, request_id, response_to, opcode, flags;
+  } head;
+  memcpy(&head, c->request.data, sizeof head);
+  bool plain = BSON_UINT32_FROM_LE(head.opcode) == OP_MSG;
+  // A compressed message may expect no reply, but its flags are unknown. Its connection is closed after the reply.
+  if (plain && BSON_UINT32_FROM_LE(head.flags) & MSG_MORE_TO_COME)
+    log_warn("NETWORK", "Discarded an unacknowledged request", "remote:s connectionId:l error:e", c->remote,
+             (int64_t)c->id, c->rejection);
+  else
+    refuse(c, (int32_t)BSON_UINT32_FROM_LE(head.request_id), OP_MSG, plain, c->rejection);
+  free(c->rejection);
+  c->rejection = NULL;
+}
+
 static void run_request(struct operation *op, void *arg) {
   struct connection *c = arg;
   op->fiber->memory = memory_account_open();
   memory_charge_to(op->fiber->memory);
-  answer(c, op);
+  if (c->rejection)
+    answer_discarded(c);
+  else
+    answer(c, op);
   memory_charge_to(NULL);
   memory_account_close(op->fiber->memory);
   op->fiber->memory = NULL;
@@ -302,16 +323,27 @@ static void refuse_frame(struct connection *c, const struct error *err) {
   refuse(c, id, OP_MSG, false, err);
 }
 
+// Skips a message for which the container has no memory. The reply waits for its end, because a client that is still
+// sending would see a closed connection instead of the error.
+static void discard_frame(struct connection *c, const struct error *err) {
+  c->rejection = object_new(sizeof *c->rejection);
+  *c->rejection = *err;
+  frame_discard(&c->frame);
+  buffers_release_request(&c->server->buffers, &c->large);
+}
+
 static void frame_grew(struct connection *c) {
+  struct error err;
   size_t weight = c->large.state == CLAIM_NONE ? frame_weight(&c->frame) : 0;
   if (weight > BUFFERS_SMALL_BYTES && !c->trusted && loop_security(c->server->loop)->access_control) {
-    struct error err; // strangers must not hold the memory that users wait for
+    // strangers must not hold the memory that users wait for
     (void)error_set(&err, ERR_Unauthorized, "A message of %zu bytes requires authentication", weight);
     refuse_frame(c, &err);
     connection_finish(c);
     return;
   }
   if (weight > BUFFERS_SMALL_BYTES) buffers_claim_request(&c->server->buffers, &c->large, weight);
+  if (c->large.state == CLAIM_MOVES && !frame_admit(&c->frame, &err)) discard_frame(c, &err);
   if (frame_whole(&c->frame) && !awaits_turn(c)) start_request(c);
 }
 

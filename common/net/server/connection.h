@@ -38,12 +38,13 @@ struct connection {
   char name[24], remote[64];
   bson_t *client;
 
-  struct frame frame;   // the message that is arriving
-  struct buf early;     // what came while a request was running: not looked at yet
-  struct buf request;   // the message that is being answered
-  struct operation *op; // answers it; NULL = idle
-  bool expects_reply;   // the running request's sender waits for one
-  int32_t last_id;      // requestID of our last message
+  struct frame frame;      // the message that is arriving
+  struct error *rejection; // the reply to that message if it is being discarded, and otherwise NULL
+  struct buf early;        // what came while a request was running: not looked at yet
+  struct buf request;      // the message that is being answered
+  struct operation *op;    // answers it; NULL = idle
+  bool expects_reply;      // the running request's sender waits for one
+  int32_t last_id;         // requestID of our last message
 
   struct claim large;  // of the message that arrives or is answered, if it is large
   struct claim output; // of what waits for the socket

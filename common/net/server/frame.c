@@ -3,10 +3,13 @@
 
 #include <string.h>
 
+#include "common/base/memory_shares.h"
+
 enum {
   SMALL_BYTES = 1000,        // memory for a message whose header comes: enough for most
   FIRST_BYTES = 64 * 1024,   // the same when its length is known, before more of it came
   DIRECT_BYTES = 128 * 1024, // so much must be missing for reading into place
+  ADMITTED_BYTES = 1024 * 1024,
 };
 
 static size_t smaller(size_t a, size_t b) {
@@ -14,12 +17,15 @@ static size_t smaller(size_t a, size_t b) {
 }
 
 static size_t missing(const struct frame *f) {
-  return (f->total ? f->total : MESSAGE_HEADER_BYTES) - f->bytes.len;
+  return (f->total ? f->total : MESSAGE_HEADER_BYTES) - f->bytes.len - f->discarded;
 }
 
 static void take(struct frame *f, const uint8_t *data, size_t len, size_t *used) {
   size_t n = smaller(missing(f), len - *used);
-  buf_add(&f->bytes, data + *used, n);
+  if (f->discarded)
+    f->discarded += n;
+  else
+    buf_add(&f->bytes, data + *used, n);
   *used += n;
 }
 
@@ -37,7 +43,7 @@ bool frame_feed(struct frame *f, const uint8_t *data, size_t len, size_t *used, 
 }
 
 bool frame_whole(const struct frame *f) {
-  return f->total && f->bytes.len == f->total;
+  return f->total && !missing(f);
 }
 
 size_t frame_weight(const struct frame *f) {
@@ -50,6 +56,21 @@ size_t frame_weight(const struct frame *f) {
   return expanded > f->total ? smaller(expanded, MESSAGE_MAX_BYTES) : f->total;
 }
 
+bool frame_admit(struct frame *f, struct error *err) {
+  if (f->bytes.len < f->admitted) return true;
+  f->admitted = f->bytes.len + ADMITTED_BYTES;
+  size_t weight = frame_weight(f);
+  return memory_admits(missing(f) + (weight > f->total ? weight : 0), 1, err);
+}
+
+void frame_discard(struct frame *f) {
+  struct buf header = {0};
+  buf_add(&header, f->bytes.data, MESSAGE_HEADER_BYTES + sizeof(uint32_t));
+  f->discarded = f->bytes.len - header.len;
+  buf_free(&f->bytes);
+  f->bytes = header;
+}
+
 struct buf frame_take(struct frame *f) {
   struct buf bytes = f->bytes;
   *f = (struct frame){0};
@@ -57,7 +78,7 @@ struct buf frame_take(struct frame *f) {
 }
 
 uint8_t *frame_room(struct frame *f, size_t *room) {
-  if (!f->total || missing(f) < DIRECT_BYTES) return NULL;
+  if (!f->total || f->discarded || missing(f) < DIRECT_BYTES) return NULL;
   *room = smaller(missing(f), f->bytes.len + DIRECT_BYTES); // at most doubles
   return buf_reserve(&f->bytes, *room);
 }

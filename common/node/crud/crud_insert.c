@@ -4,6 +4,7 @@
 #include "common/node/catalog/virtual.h"
 #include "common/node/crud/crud.h"
 
+#include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/node/crud/local_database.h"
 #include "common/node/crud/orphans.h"
@@ -26,7 +27,9 @@ struct insert_statement {
 
 static bool make_document(void *statement, struct arena *a, const bson_t *before, struct preparation *out,
                           struct error *err) {
+  enum { COPIES = 2 }; // for the _id, and for the timestamps or the meta field
   struct insert_statement *s = statement;
+  if (!memory_admits(s->doc->len, COPIES, err)) return false;
   if (!s->is_measurement) return document_for_insert(a, document_with_times(s->r, a, s->doc), &out->after, err);
   if (!measurement_for_insert(a, s->doc, &out->after, err)) return false;
   if (s->sorted_field) out->after = doc_sort_within(a, out->after, s->sorted_field, &s->budget, err);

@@ -1,9 +1,15 @@
 #include "common/node/crud/preparation.h"
 
+#include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/executor.h"
+
+enum {
+  OLD_VERSION_COPIES = 2, // for the evaluation, or for a deletion and the history
+  WRITTEN_COPIES = 5,     // the entry, the Raft log, its compression, SQLite's record and its pages
+};
 
 struct task {
   struct batch *batch;
@@ -24,13 +30,15 @@ static bool evaluate(const struct task *t, struct preparation *out, struct error
   const struct batch *b = t->batch;
   const struct recipe *r = &t->recipe;
   *out = (struct preparation){.modified = true};
+  if (t->before && !memory_admits(t->before->len, OLD_VERSION_COPIES, err)) return false;
   if (r->make && !r->make(r->statement, t->arena, t->before, out, err)) return false;
   if (!out->modified && !out->validated) return true;
   if (out->after && !bson_empty(t->collection.options) && !doc_bool(b->r->body, "bypassDocumentValidation", false))
     out->validity = validation_judge(b->n->own->validators, t->arena, &t->collection, t->before, out->after, r->budget);
   if (out->modified && (b->retryable || b->takes_moved))
     out->answer = r->answer(r->statement, t->arena, t->before, out->after);
-  return true;
+  size_t written = (size_t)(out->after ? out->after->len : 0) + (out->answer ? out->answer->len : 0);
+  return !out->modified || memory_admits(written, WRITTEN_COPIES, err);
 }
 
 // What was interrupted is not looked at: the command ends.

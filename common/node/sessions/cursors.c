@@ -117,11 +117,12 @@ static void finish(struct node *n, struct cursor *c) {
 }
 
 // Appends documents to the array until it is full. *more: the cursor may have further ones.
-// A single batch does not shrink in a small container, because its reader cannot fetch the rest.
-static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bool single, bson_t *batch,
+// If `whole` is set, the batch does not shrink in a small container.
+static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bool whole, bson_t *batch,
                        bool *more, struct error *err) {
+  enum { REPLY_COPIES = 3 }; // the batch, the reply and the message, first on the shard and then on the router
   *more = true;
-  size_t most_bytes = single ? CURSOR_BATCH_BYTES : memory_for_batch(CURSOR_BATCH_BYTES);
+  size_t most_bytes = whole ? CURSOR_BATCH_BYTES : memory_for_batch(CURSOR_BATCH_BYTES);
   struct effort *effort = operation_effort(op);
   for (uint32_t i = 0; i < batch_size; i++) {
     const bson_t *doc = c->unread;
@@ -139,6 +140,7 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
       c->unread = doc_copy(c->held, doc);
       return true;
     }
+    if (!memory_admits(doc->len, REPLY_COPIES, err)) return false;
     char text[ARRAY_KEY_BYTES];
     const char *key;
     size_t len = array_key(i, &key, text);
@@ -170,11 +172,18 @@ static bool end_batch(struct request *r, struct cursor *c, const char *batch_nam
   return true;
 }
 
+// Returns whether the command lists collections, indexes or operations. Routers and shards read only the first batch of
+// such a list. The list is in memory already, so a smaller batch would save little.
+static bool is_list(const struct request *r, const struct cursor *c) {
+  return !strncmp(r->name, "list", strlen("list")) || (!r->coll && !c->tailable);
+}
+
 bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool single, bson_t *reply,
                   struct error *err) {
   bson_t *batch = arena_bson(r->op->arena);
   bool more;
-  if (!fill_batch(r->op, c, batch_size, single, batch, &more, err)) return failed_during(err, c->work);
+  bool whole = single || is_list(r, c); // the reader of a single batch cannot fetch the rest
+  if (!fill_batch(r->op, c, batch_size, whole, batch, &more, err)) return failed_during(err, c->work);
   return end_batch(r, c, "firstBatch", batch, (more || c->tailable) && !single, reply, err);
 }
 

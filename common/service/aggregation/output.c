@@ -1,6 +1,7 @@
 // See output.h.
 #include "common/service/aggregation/output.h"
 
+#include "common/base/memory_shares.h"
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
 #include "common/service/requests/collection_uuid.h"
@@ -12,7 +13,7 @@ bool output_documents(struct pipeline_output *o, const bson_t ***docs, size_t *n
   size_t cap = 0;
   *docs = NULL;
   *n = 0;
-  for (size_t bytes = 0; *n < BATCH_DOCUMENTS && bytes < BATCH_BYTES;) {
+  for (size_t bytes = 0; *n < BATCH_DOCUMENTS && bytes < memory_for_batch(BATCH_BYTES);) {
     const bson_t *doc;
     if (!o->host->next(o->read, &doc, err)) return false;
     if (doc == NULL) return true;

@@ -5,6 +5,7 @@
 #include "common/base/buf.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
+#include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/steps.h"
 #include "common/service/requests/known_fields.h"
@@ -97,6 +98,18 @@ static bool answer_help(const struct request *r, const bson_iter_t *help, bson_t
       reply, "help", arena_printf(r->op->arena, "help for: %s %s", c->name, c->help ? c->help : "no help defined"));
 }
 
+// Checks that a small container has room for the copies that precede the command's first memory check. A router checks
+// each statement of a batch of writes instead, unless it is in a transaction. A member checks each inserted document.
+static bool check_memory(const struct dispatcher *d, const struct request *r, struct error *err) {
+  enum { PARSED_COPIES = 2 };
+  size_t bytes = r->body->len;
+  for (size_t i = 0; i < r->message->n_sequences; i++) bytes += r->message->sequences[i].len;
+  if (!d->hooks.routes)
+    return command_counter(r->command) == COUNTER_INSERT || memory_admits(bytes, PARSED_COPIES, err);
+  bool batch = command_is(r->command, TRAIT_WRITES_DOCUMENTS) && strcmp(r->command->name, "findAndModify") != 0;
+  return (batch && !r->autocommit_given) || memory_admits(bytes, FORWARDED_COPIES, err);
+}
+
 static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t *reply, struct error *err) {
   r->command = &e->command;
   r->user = operation_user(r->op);
@@ -115,6 +128,7 @@ static bool run(struct dispatcher *d, struct request *r, struct entry *e, bson_t
   // A getMore's is no limit: so long it waits for more (cursor_time.h).
   if (r->max_time_ms && command_counter(r->command) != COUNTER_GETMORE)
     op_deadline_in(r->op, r->max_time_ms, ERR_MaxTimeMSExpired);
+  if (!check_memory(d, r, err)) return false;
   if (d->hooks.admit && !d->hooks.admit(d->hooks.daemon, r, err)) return false;
   if ((inside && !known_fields_check(e->command.definition, r, err)) || !request_check_statement(r, err)) return false;
   if (!e->command.run(r, reply, err)) return false;

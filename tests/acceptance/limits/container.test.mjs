@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import { after, test } from 'node:test';
-import { Long } from 'mongodb';
+import { Long, MongoClient } from 'mongodb';
 import { fails, has, range } from '../operating/cluster.mjs';
 import { newMemberUnder } from './member.mjs';
 
@@ -17,7 +17,7 @@ const skip = spawnSync(container[0], [...container.slice(1), 'grep', '-q', '^0::
 test('a member in a container of 128 MB', { skip }, async t => {
   fs.writeFileSync(`${group}/memory.max`, `${128 * MB}\n`);
   use(20);
-  const { client, db } = await newMemberUnder(container, '--setParameter', 'internalQuerySpillingMinAvailableDiskSpaceBytes=0'), c = db.collection('c');
+  const { client, db, host } = await newMemberUnder(container, '--setParameter', 'internalQuerySpillingMinAvailableDiskSpaceBytes=0'), c = db.collection('c');
   for (const batch of range(4)) await c.insertMany(range(50).map(i => ({ k: batch * 50 + i, pad: 'x'.repeat(100000) })));
 
   await t.test('has lower limits', async () => {
@@ -43,5 +43,36 @@ test('a member in a container of 128 MB', { skip }, async t => {
     assert.equal(await c.countDocuments({ k: { $lt: 10 } }), 10);
     use(20);
     assert.equal((await large()).n, 100);
+  });
+
+  await t.test('lists all collections in the first batch', async () => {
+    const pipeline = [{ $match: { pad: 'x'.repeat(MB) } }];
+    for (const i of range(5)) await client.db('views').createCollection(`v${i}`, { viewOn: 'c', pipeline });
+    const { cursor } = await client.db('views').command({ listCollections: 1, filter: { type: 'view' } });
+    assert.equal(cursor.firstBatch.length, 5);
+  });
+
+  await t.test('rejects a large document whose copies do not fit', async () => {
+    const large = db.collection('large'), pad = 'x'.repeat(4 * MB), set = () => large.updateOne({ _id: 1 }, { $set: { n: 1 } });
+    await large.insertOne({ _id: 1, pad });
+    use(97); // 10 MB remain beyond the reserve
+    for (const command of [() => large.insertOne({ _id: 2, pad }), set, () => large.findOne()]) await assert.rejects(command, { code: 146, message: /bytes at once/ });
+    use(20);
+    assert.deepEqual(await large.find().toArray(), [{ _id: 1, pad }]);
+    assert.equal((await set()).modifiedCount, 1);
+  });
+
+  await t.test('discards a message that does not fit, and keeps the connection', async () => {
+    const [plain, compressing] = [{}, { compressors: 'zlib' }].map(more => new MongoClient(`mongodb://${host}/`, { directConnection: true, maxPoolSize: 1, ...more }));
+    const insert = (to, options) => to.db('test').collection('discarded').insertMany(range(40).map(() => ({ pad: 'x'.repeat(100000) })), options);
+    const connection = async () => (await plain.db('admin').command({ hello: 1 })).connectionId, before = await connection();
+    use(105);
+    for (const to of [plain, compressing]) await assert.rejects(insert(to), { code: 146, message: /bytes at once/ });
+    await insert(plain, { writeConcern: { w: 0 } });
+    assert.equal(await connection(), before);
+    use(20);
+    await insert(plain);
+    assert.equal(await db.collection('discarded').countDocuments(), 40);
+    await Promise.all([plain.close(), compressing.close()]);
   });
 });

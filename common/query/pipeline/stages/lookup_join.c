@@ -5,6 +5,7 @@
 
 #include "common/base/map.h"
 #include "common/base/memory.h"
+#include "common/base/memory_shares.h"
 #include "common/bson/key.h"
 #include "common/bson/path.h"
 #include "common/query/pipeline/stages/foreign.h"
@@ -244,7 +245,7 @@ static void begin_batch(struct join *j) {
 }
 
 static bool take_docs(struct join *j, struct error *err) {
-  for (size_t bytes = 0; j->n_docs < j->want && bytes < BATCH_BYTES;) {
+  for (size_t bytes = 0; j->n_docs < j->want && bytes < memory_for_batch(BATCH_BYTES);) {
     const bson_t *doc;
     if (!stage_pull(j->stage, &doc, err)) return false;
     if (!doc) {
@@ -322,7 +323,7 @@ static bool take_partners(struct join *j, struct error *err) {
     size_t work = 20 + doc->len / 64;
     add_partner(j, doc);
     if (!budget_spend(pipeline_budget(j->stage->pipeline), work, err)) return false;
-    if (j->partner_bytes > PARTNER_BYTES) {
+    if (j->partner_bytes > memory_for_buffer(PARTNER_BYTES)) {
       j->apart = true;
       break;
     }
