@@ -1,4 +1,4 @@
-# The container images and the packages. deploy/docs/install.md describes them.
+# The container images and the packages. deploy/docs/containers.md and install.md describe them.
 #
 #   docker build -t shardlet -f deploy/Dockerfile .                              the image, with mongosh and the database tools
 #   docker build -t shardlet:slim -f deploy/Dockerfile --target slim .           the image without them
