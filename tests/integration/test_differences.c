@@ -116,7 +116,7 @@ static void filters_and_expressions(void **state) {
       {"shop", "{'find':'c','tailable':true}", 2, "tailable"},
       {"shop", "{'aggregate':'c','pipeline':[{'$set':{'m':'$$SEARCH_META'}}],'cursor':{}}", 115, "$$SEARCH_META"},
       {"shop", "{'aggregate':'c','pipeline':[{'$set':{'m':{'$meta':'searchScore'}}}],'cursor':{}}", 115, "searchScore"},
-      {"shop", "{'create':'v','viewOn':'c','pipeline':[{'$set':{'t':'$$CLUSTER_TIME'}}]}", 115, "$$CLUSTER_TIME"},
+      {"shop", "{'create':'w','validator':{'$expr':'$$CLUSTER_TIME'}}", 115, "$$CLUSTER_TIME"},
       {"shop", "{'create':'w','validator':{'$expr':'$$USER_ROLES'}}", 115, "$$USER_ROLES"},
   };
   all_refused(router, table, sizeof table / sizeof *table);
