@@ -32,7 +32,6 @@ enum {
   GIVE_BACK = 64 << 10, // a smaller WAL's file is not worth it; there may be hundreds
   SMALL_WAL = 1 << 20,  // counts with its whole size as space that a checkpoint needs
   GIVE_BACK_MS = 1000,  // how often, while the disk is nearly full
-  IDLE_MS = 3000,       // a file that has not been written for this long releases its WAL
   LAST_PASS = 2 << 20, // what may be left for the pass during which nothing is applied: some milliseconds, and an fsync
 };
 
@@ -248,7 +247,7 @@ static void forget_cached_wal(void *path) {
 }
 
 static bool is_idle(const struct db *d, int64_t now_ms) {
-  return d->sql && d->written_ms && !d->written && now_ms - d->written_ms >= IDLE_MS;
+  return d->sql && d->written_ms && !d->written && now_ms - d->written_ms >= tunables.idle_ms;
 }
 
 void store_release_idle_wal(struct operation *op, struct store *s, int64_t now_ms) {

@@ -19,10 +19,9 @@ enum {
   MOST_CACHE_BYTES = 1 << 30,
   IDLE_CACHE_BYTES = 2 << 20,
   // The following three are percentages of tunables.replay_us.
-  NEARLY_DUE = 88,   // a snapshot may take the place of the next commit
-  OVERDUE = 120,     // entries wait if the tick cannot commit because it waits for the disk
-  MOST_REPLAY = 150, // the transaction is committed without a tick
-  OLDEST_MS = 30000,
+  NEARLY_DUE = 88,         // a snapshot may take the place of the next commit
+  OVERDUE = 120,           // entries wait if the tick cannot commit because it waits for the disk
+  MOST_REPLAY = 150,       // the transaction is committed without a tick
   INTERACTIVE_WRITES = 32, // single writes during one transaction
   INTERACTIVE_BYTES = 48 << 20,
   WAL_COMMITS = 4,          // a checkpoint copies a page once, however many of these commits have written it
@@ -120,9 +119,10 @@ void policy_entry_applied(struct store *s, struct db *d) {
 }
 
 static bool is_due(const struct store *s, const struct db *d, int64_t now_ms) {
+  if (is_interactive(s, d) && (d->dirty_bytes >= INTERACTIVE_BYTES || now_ms - d->written_ms >= tunables.commit_ms))
+    return true;
   return replay_us(s, d) >= tunables.replay_us || (!is_amplified(d) && d->dirty_bytes >= d->limits->commit_dirty) ||
-         (is_interactive(s, d) && d->dirty_bytes >= INTERACTIVE_BYTES) ||
-         now_ms - d->written_ms >= tunables.commit_ms || now_ms - d->since_ms >= OLDEST_MS;
+         now_ms - d->since_ms >= tunables.idle_ms;
 }
 
 struct db *policy_next_due(struct store *s, int64_t now_ms) {
@@ -215,11 +215,12 @@ void policy_release_memory(struct operation *op, struct store *s, int64_t now_ms
   p->window_ms = now_ms;
   p->window_accesses = accesses;
   if (!quiet) {
+    p->busy_ms = now_ms;
     p->quiet_windows_left = QUIET_WINDOWS;
-    if (now_ms - p->deferred_ms >= WINDOW_MS) shrink_cache(op, p->clean_cache_bytes + p->clean_cache_bytes / 2);
+    if (now_ms - p->deferred_ms >= tunables.idle_ms) shrink_cache(op, p->clean_cache_bytes + p->clean_cache_bytes / 2);
     return;
   }
-  shrink_cache(op, IDLE_CACHE_BYTES);
+  if (now_ms - p->busy_ms >= tunables.idle_ms) shrink_cache(op, IDLE_CACHE_BYTES);
   if (!p->quiet_windows_left) return;
   p->quiet_windows_left--;
   (void)malloc_trim(0);

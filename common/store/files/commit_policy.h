@@ -9,8 +9,9 @@
 //   rows (tables/pending_rows.h) reduce this to as little as one second, because a restart must also compute them.
 // - The deferred transactions fill three quarters of the page cache, or a sixteenth of the free disk space.
 // - Its entries are half as large as its dirty pages, so that further waiting would save little.
-// - It has 48 MiB of dirty pages and has lasted for 32 writes of single documents, because writes wait for a commit.
-// - The file has not been written for one second, or the transaction is 30 seconds old.
+// - It has lasted for 32 writes of single documents, and it has 48 MiB of dirty pages or has not been written for one
+//   second. Such writes wait for a commit, so it should be short or fall into a pause.
+// - It is 30 seconds old. A pause in a bulk load is no reason, because the load would dirty the same pages again.
 //
 // A deferred transaction is written to the WAL in slices of a millisecond. Reads and Raft messages are served between
 // the slices, but no entry is applied.
@@ -40,6 +41,7 @@ struct commit_policy {
   int64_t deferred_ms;         // when a transaction was last seen to be deferred
   int64_t window_ms;           // when the current period of observing the cache began
   size_t window_accesses;      // page_cache_stats().accesses at that time
+  int64_t busy_ms;             // when the last period with many accesses ended
   unsigned quiet_windows_left; // the number of quiet periods after which memory is still returned
 };
 

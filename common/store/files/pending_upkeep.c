@@ -1,9 +1,8 @@
 // Writes the pending index rows (tables/pending_rows.h) of files whose bulk load has ended.
 #include "common/base/clock.h"
+#include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/internal.h"
-
-enum { LOAD_ENDED_MS = 1000 };
 
 struct search {
   int64_t loaded_before_ms;
@@ -36,7 +35,9 @@ static void write_rows(struct operation *op, struct store *s, struct store_file 
 }
 
 bool store_write_pending(struct operation *op, struct store *s, int64_t now_ms) {
-  struct search search = {.loaded_before_ms = s->policy.completions ? INT64_MAX : now_ms - LOAD_ENDED_MS};
+  // A load that only pauses would rewrite the same pages. At the limit, however, its rows would hinder other loads.
+  int64_t pause_ms = pending_rows_cost() < s->limits.pending_cost ? tunables.idle_ms : tunables.commit_ms;
+  struct search search = {.loaded_before_ms = s->policy.completions ? INT64_MAX : now_ms - pause_ms};
   if (!pending_rows_exist() || store_is_full(s)) return false;
   map_each(s->files, consider_file, &search);
   if (search.found) write_rows(op, s, search.found);

@@ -9,8 +9,8 @@
 // rows that the table already has, so readers skip repeated rows and a deletion removes a row from both.
 //
 // The cost of a set estimates both its memory and the work to restore it. A sweep begins when the sets together reach
-// `db_limits.pending_cost`, or when a set has half of the rows of its index. The inserts that follow drive the sweep. If
-// they stop, store_tick() completes it.
+// `db_limits.pending_cost`, and the inserts that follow drive it. If the load has stopped for `tunables.idle_ms`,
+// store_tick() writes all rows.
 #ifndef SHARDLET_STORE_PENDING_ROWS_H
 #define SHARDLET_STORE_PENDING_ROWS_H
 

@@ -112,7 +112,6 @@ void pending_rows_pace(struct table *t) {
     struct pending_rows *p = &i->pending;
     while (p->sweep.owed_rows >= (size_t)tunables.sweep_rows) advance_sweep(t, i);
     if (!p->set) continue;
-    if (!p->sweep.end_rid && (int64_t)row_set_count(p->set) > i->entries / 2) begin_sweep(t, i);
     sweeping |= p->sweep.end_rid != 0;
     if (!largest || p->cost > largest->pending.cost) largest = i;
   }

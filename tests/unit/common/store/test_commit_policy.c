@@ -69,9 +69,12 @@ static void test_reasons_to_commit(void **state) {
   assert_int_equal(d->committed, committed);
   assert_null(policy_next_due(f->s, now));
 
-  assert_ptr_equal(policy_next_due(f->s, now + tunables.commit_ms), d); // the file is idle
+  assert_null(policy_next_due(f->s, now + 10000)); // a bulk load pauses
+  f->s->policy.single_writes += 32;
+  assert_ptr_equal(policy_next_due(f->s, now + tunables.commit_ms), d); // single writes pause
   d->written = true;
   assert_null(policy_next_due(f->s, now + tunables.commit_ms));
+  f->s->policy.single_writes -= 32;
   d->written = true;
   assert_ptr_equal(policy_next_due(f->s, now + 30000), d); // the transaction is old
 
@@ -142,9 +145,11 @@ static void idle_store(struct operation *op, void *arg) {
   struct db *d = load(f);
   int64_t now = clock_mono_ms();
   (void)policy_next_due(f->s, now);
-  store_release_idle_wal(op, f->s, now);
-  policy_release_memory(op, f->s, now);
-  EXPECT(db_wal_file_bytes(d) > 4 * MIB && page_cache_stats().bytes > 4 * MIB);
+  for (int64_t pause = 0; pause <= 20000; pause += 10000) {
+    store_release_idle_wal(op, f->s, now + pause);
+    policy_release_memory(op, f->s, now + pause);
+    EXPECT(db_wal_file_bytes(d) > 4 * MIB && page_cache_stats().bytes > 4 * MIB);
+  }
   store_release_idle_wal(op, f->s, now + 60000);
   policy_release_memory(op, f->s, now + 60000);
   EXPECT(db_wal_file_bytes(d) == 0 && page_cache_stats().bytes <= 2 * MIB);

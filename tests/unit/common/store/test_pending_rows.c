@@ -208,9 +208,18 @@ static void load_ends(struct operation *op, void *arg) {
   struct twins *w = arg;
   struct store *s = w->postponing->s;
   int64_t loaded_ms = s->entry_ms;
+  s->limits.pending_cost = pending_rows_cost() + 1;
+  EXPECT(!store_write_pending(op, s, loaded_ms + 29000));
+  EXPECT(store_write_pending(op, s, loaded_ms + 31000));
+  EXPECT(is_complete(w) && !pending_rows_exist());
+
+  // Rows that occupy the whole limit are written after a short pause.
+  set_limits(w);
+  load(w);
+  loaded_ms = s->entry_ms;
+  s->limits.pending_cost = pending_rows_cost();
   EXPECT(!store_write_pending(op, s, loaded_ms + 900));
   EXPECT(store_write_pending(op, s, loaded_ms + 1100));
-  EXPECT(is_complete(w) && !pending_rows_exist());
 }
 
 static void test_rows_are_written_after_a_load(void **state) {
