@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/strict.h"
+#include "common/net/loop/steps.h"
 #include "common/net/loop/work.h"
 #include "common/node/internal.h"
 #include "common/node/plans/near_rows.h"
@@ -24,6 +25,7 @@ struct executor {
   struct near_rows *near; // rows by distance; NULL: as the scan gives them
   bool in_ring;           // ... one of their rings is being scanned
   bool names_rows;
+  uint64_t steps;               // calls of slice_is_over()
   bool resumed;                 // no row was read since the last pause
   bool saved;                   // other operations may have run since the last row
   const char *ns;               // of the collection when it was opened, in strict mode; otherwise NULL
@@ -185,11 +187,19 @@ static bool has_more(const struct executor *e) {
   return !e->run->done || e->run->held || (e->trial && trial_has_rows(e->trial));
 }
 
+// Reading the clock costs a tenth as much as examining a small document, so a long scan reads it only for some rows.
+// The timer of steps.h reveals rows that are slow.
+static bool slice_is_over(struct executor *e, const struct operation *op) {
+  enum { LONG_SCAN_ROWS = 1024, ROWS_PER_READING = 16 };
+  bool reads_clock = ++e->steps < LONG_SCAN_ROWS || e->steps % ROWS_PER_READING == 0 || step_ticks;
+  return reads_clock && op_yield_due(op);
+}
+
 static enum exec_status next_from_scan(struct executor *e, const struct operation *op, struct exec_row *row,
                                        struct error *err) {
   while (has_more(e)) {
     // Resuming can use up a whole time slice, so a scan that paused again at once would never advance.
-    if (op && !e->resumed && e->run->rows && !e->run->held && op_yield_due(op)) return EXEC_PAUSE;
+    if (op && !e->resumed && e->run->rows && !e->run->held && slice_is_over(e, op)) return EXEC_PAUSE;
     e->resumed = false;
     enum exec_status status = e->trial && trial_take(e->trial, row) ? EXEC_ROW : plan_run_step(e->run, op, row, err);
     if (status == EXEC_ROW && e->names_rows) row->doc = with_name(e, row);

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/base/heap.h"
-#include "common/base/map.h"
+#include "common/base/id_set.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/query/match/bounds_geo.h"
@@ -27,7 +27,7 @@ struct near_rows {
   double done, ring; // all up to `done` was read; the ring that is read ends here
   size_t met;        // rows of the ring
   struct sphere_seen *seen;
-  struct map *rids;
+  struct id_set rids;
   struct waiting *heap; // the nearest first
   size_t n, cap, bytes;
   uint64_t arrived;
@@ -40,6 +40,7 @@ static void free_rows(void *arg) {
   for (size_t i = 0; i < n->n; i++) free(n->heap[i].doc);
   free(n->heap);
   free(n->given);
+  id_set_free(&n->rids);
   sphere_seen_free(n->seen);
 }
 
@@ -47,7 +48,6 @@ struct near_rows *near_rows_new(struct arena *a, const struct plan *p) {
   struct near_rows *n = arena_zalloc(a, sizeof *n);
   *n = (struct near_rows){.arena = a, .scratch = arena_child(a), .plan = p, .near = p->near, .done = -1};
   n->seen = sphere_seen_new();
-  n->rids = map_in_arena(a);
   arena_on_free(a, free_rows, n);
   return n;
 }
@@ -97,8 +97,7 @@ static inline bool is_nearer(const void *a, const void *b, const void *unused) {
 static const struct heap_type nearest_first = {.size = sizeof(struct waiting), .precedes = is_nearer};
 
 bool near_rows_add(struct near_rows *n, const bson_t *doc, int64_t rid, struct error *err) {
-  if (map_get(n->rids, &rid, sizeof rid)) return true;
-  map_put(n->rids, &rid, sizeof rid, n);
+  if (!id_set_add(&n->rids, rid)) return true;
   struct waiting w = {.at = n->arrived++, .len = doc->len};
   arena_reset(n->scratch);
   if (!near_distance(n->near, n->scratch, doc, &w.distance, NULL)) return true;

@@ -16,6 +16,8 @@ static bool is_nan(const bson_value_t *v) {
 
 bool match_test_eq(const struct match_node *n, const bson_value_t *v) {
   if (!v) return n->value.value_type == BSON_TYPE_NULL;
+  if (v->value_type == BSON_TYPE_INT32 && n->value.value_type == BSON_TYPE_INT32)
+    return v->value.v_int32 == n->value.value.v_int32;
   if (value_canonical_type(v->value_type) != value_canonical_type(n->value.value_type)) return false;
   return value_compare_by(n->runtime->collation, v, &n->value) == 0;
 }

@@ -7,8 +7,7 @@
 // where a document lacks it or a scalar stands in the way; an array without a fitting element gives nothing to test.
 #include "common/query/match/match_internal.h"
 
-#include <string.h>
-
+#include "common/bson/elements.h"
 #include "common/query/values.h"
 
 // What a node is evaluated against.
@@ -110,15 +109,11 @@ static bool walk_value(const struct match_node *n, size_t part, const bson_value
 }
 
 static bool walk_doc(const struct match_node *n, size_t part, const uint8_t *data, size_t len, int *position) {
-  bson_iter_t it;
-  const struct path_part *p = &n->parts[part];
-  if (!bson_iter_init_from_data(&it, data, len)) return false;
-  while (bson_iter_next(&it)) {
-    if (bson_iter_key_len(&it) == p->len && memcmp(bson_iter_key(&it), p->name, p->len) == 0) {
-      return walk_value(n, part + 1, bson_iter_value(&it), position);
-    }
-  }
-  return test_value(n, NULL, position);
+  struct elements e = elements_in(data, len);
+  bson_value_t v;
+  if (!elements_find(&e, n->parts[part].name, n->parts[part].len) || !elements_value(&e, &v))
+    return test_value(n, NULL, position);
+  return walk_value(n, part + 1, &v, position);
 }
 
 static bool evaluate_expr(const struct match_node *n, const struct subject *s) {

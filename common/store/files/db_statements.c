@@ -148,8 +148,9 @@ void bind_key(sqlite3_stmt *s, int n, struct key k) {
 }
 
 struct key column_key(sqlite3_stmt *s, int n) {
-  const void *data = sqlite3_column_blob(s, n);
-  return (struct key){.data = data ? data : "", .len = (size_t)sqlite3_column_bytes(s, n)};
+  sqlite3_value *value = sqlite3_column_value(s, n); // needs no protection, because the connection has no mutex
+  const void *data = sqlite3_value_blob(value);
+  return (struct key){.data = data ? data : "", .len = (size_t)sqlite3_value_bytes(value)};
 }
 
 // --- meta ---

@@ -16,6 +16,7 @@ enum {
   FIRST_BUCKETS = 16,
   CACHE_LINE = 64,
   PREFETCH_BYTES = 10 * CACHE_LINE,
+  SCAN_GAP = 16,                          // pages of indexes that may lie between two consecutive pages of a table
   LOCK_PAGE = (1 << 30) / PAGE_BYTES + 1, // SQLite gives a page this number briefly while it reorders pages
 };
 
@@ -45,6 +46,7 @@ struct cache {         // of one connection
   struct page **buckets;
   unsigned n_buckets, n_pages;
   unsigned highest; // no key is higher, except LOCK_PAGE
+  unsigned fetched; // the key of the last page that SQLite requested
 };
 
 static struct {
@@ -226,6 +228,11 @@ static sqlite3_pcache_page *on_fetch(sqlite3_pcache *handle, unsigned key, int c
   struct page *p = *bucket(c, key);
   // SQLite reads its header and the page's cell pointers next. Prefetching them overlaps several cache misses.
   for (size_t at = 0; p && at < PREFETCH_BYTES; at += CACHE_LINE) __builtin_prefetch((const uint8_t *)p + at);
+  // A scan reads the whole page, beginning at its end. A search comes from a root page, which has a low number.
+  if (p && key > c->fetched && key - c->fetched <= SCAN_GAP && c->fetched > SCAN_GAP) {
+    for (size_t at = PAGE_BYTES; at; at -= CACHE_LINE) __builtin_prefetch(&p->data[at - 1], 0, 2);
+  }
+  c->fetched = key;
   p = find(c, key);
   if (p) {
     pin(p);
