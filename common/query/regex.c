@@ -16,6 +16,11 @@ enum { BRIEF_BYTES = 1024, BRIEF_LIMIT = 5000 };
 // The limit applies to each start position, and each item of the pattern can walk the rest of the text from there.
 enum { BRIEF_STEPS = 1 << 27 };
 
+// A short pattern that is searched for often is compiled to machine code. That memory is charged to no command, so the
+// number of such patterns is limited.
+enum { JIT_AFTER_SEARCHES = 256, JIT_PATTERN_BYTES = 256, JIT_PATTERNS = 64 };
+static atomic_int jit_patterns;
+
 enum { MAX_PATTERN_BYTES = 32764 }; // MongoDB's
 
 enum { SHARED_GROUPS = 32 };
@@ -29,6 +34,8 @@ struct regex {
   pcre2_code *watched; // with callouts; NULL if the pattern is too long for them
   size_t class_entries;
   struct wide_regex *wide; // compiled when it is needed
+  bool jit;                // `code` has machine code, and it counts in jit_patterns
+  size_t brief_searches;
   pcre2_match_context *context;
   size_t groups;
   PCRE2_SIZE *offsets; // of the last match: two for each group, and two for the whole match
@@ -63,6 +70,7 @@ static void regex_free(void *arg) {
   wide_regex_free(r->wide);
   pcre2_code_free(r->watched);
   pcre2_code_free(r->code);
+  if (r->jit) jit_patterns--;
 }
 
 static bool parse_options(const char *options, uint32_t *flags, struct error *err) {
@@ -149,10 +157,30 @@ static void return_match_data(pcre2_match_data *data) {
   pcre2_match_data_free(atomic_exchange(&spare_match_data, data));
 }
 
+// Patterns with groups stay with the interpreter, because their machine code is far more complex and needs a stack. If
+// the compilation fails, for example because the system forbids executable memory, the interpreter is used too.
+static void compile_to_machine_code(struct regex *r) {
+  if (r->len > JIT_PATTERN_BYTES || memchr(r->pattern, '(', r->len) || jit_patterns >= JIT_PATTERNS) return;
+  r->jit = pcre2_jit_compile(r->code, PCRE2_JIT_COMPLETE) == 0;
+  if (r->jit) jit_patterns++;
+}
+
+static bool is_ascii(const char *text, size_t len) {
+  uint64_t bits = 0, word;
+  size_t at = 0;
+  for (; at + sizeof word <= len; at += sizeof word) {
+    memcpy(&word, text + at, sizeof word);
+    bits |= word;
+  }
+  for (; at < len; at++) bits |= (uint8_t)text[at];
+  return !(bits & UINT64_C(0x8080808080808080));
+}
+
 static int search_narrow(struct regex *r, const char *text, size_t len, size_t start, struct budget *b,
                          uint32_t match_limit) {
   // Behind the first search of a text it is known to be UTF-8.
-  uint32_t options = start ? PCRE2_NO_UTF_CHECK : 0;
+  uint32_t options = start || is_ascii(text, len) ? PCRE2_NO_UTF_CHECK : 0;
+  if (match_limit != BRIEF_LIMIT) options |= PCRE2_NO_JIT; // machine code counts differently against the limit
   pcre2_match_data *data = take_match_data(r);
   int rc = pcre2_match(prepare(r, b, match_limit), (PCRE2_SPTR)text, len, start, options, data, r->context);
   if (rc > 0) memcpy(r->offsets, pcre2_get_ovector_pointer(data), 2 * (r->groups + 1) * sizeof *r->offsets);
@@ -167,8 +195,9 @@ static int search(struct regex *r, const char *text, size_t len, size_t start, s
   if (!start) wide_regex_forget_text(r->wide);
   if (r->len > BRIEF_BYTES) budget_owe(r->len);
   if (b && rest <= BRIEF_BYTES && (uint64_t)rest * rest * r->len <= BRIEF_STEPS) {
+    if (++r->brief_searches == JIT_AFTER_SEARCHES) compile_to_machine_code(r);
     int rc = search_narrow(r, text, len, start, NULL, BRIEF_LIMIT);
-    if (rc != PCRE2_ERROR_MATCHLIMIT) return rc;
+    if (rc != PCRE2_ERROR_MATCHLIMIT && rc != PCRE2_ERROR_JIT_STACKLIMIT) return rc;
   }
   if (!b || !needs_wide(r, len)) return search_narrow(r, text, len, start, b, MATCH_LIMIT);
   return r->wide ? wide_regex_search(r->wide, text, len, start, r->offsets, 2 * (r->groups + 1), b)
