@@ -32,7 +32,10 @@ struct projection_node *projection_child(const struct projection_node *n, const 
     return place ? n->children[place - 1] : NULL;
   }
   for (size_t i = 0; i < n->n; i++) {
-    if (strncmp(n->children[i]->name, name, len) == 0 && !n->children[i]->name[len]) return n->children[i];
+    const char *candidate = n->children[i]->name;
+    size_t same = 0;
+    while (same < len && candidate[same] && candidate[same] == name[same]) same++;
+    if (same == len && !candidate[len]) return n->children[i];
   }
   return NULL;
 }
@@ -342,6 +345,11 @@ static bool parse_fields(struct parser *p, struct error *err) {
   bool mentions_id = p->id_excluded || p->id_included || projection_child(p->out->root, "_id", 3);
   if (p->out->mode == PROJECT_INCLUDE && !mentions_id) add_child(p, p->out->root, "_id", 3)->kind = NODE_INCLUDE;
   mark_adds(p->out->root);
+  p->out->top_level = p->out->simple;
+  for (size_t i = 0; i < p->out->root->n; i++) {
+    enum projection_kind kind = p->out->root->children[i]->kind;
+    if (kind != NODE_INCLUDE && kind != NODE_EXCLUDE) p->out->top_level = false;
+  }
   return true;
 }
 

@@ -4,6 +4,7 @@
 // of the specification. Below an array a nested projection applies to each element that is a document.
 #include <string.h>
 
+#include "common/bson/elements.h"
 #include "common/query/projection_internal.h"
 #include "common/query/values.h"
 
@@ -212,8 +213,19 @@ static bool cut_down(struct application *x, const char *path, int position, cons
   return true;
 }
 
+static bool omits_field(const char *name, const void *ctx) {
+  const struct projection *p = ctx;
+  const struct projection_node *child = projection_child(p->root, name, strlen(name));
+  return child ? child->kind == NODE_EXCLUDE : p->mode == PROJECT_INCLUDE;
+}
+
 bool projection_apply(const struct projection *p, struct arena *scratch, const bson_t *doc, bson_t *out,
                       struct error *err) {
+  enum { COPIED_AT_ONCE = 16 << 10 }; // bytes; a larger document needs checks of the budget between its fields
+  if (p->top_level && doc->len <= COPIED_AT_ONCE) {
+    elements_append(out, doc, omits_field, p);
+    return budget_spend(p->budget, 1, err);
+  }
   struct application x = {.p = p, .scratch = scratch, .doc = doc, .err = err};
   bson_value_t whole = value_doc(doc);
   if (p->positional) {

@@ -39,7 +39,8 @@ struct projection {
   const struct match *match; // the query, for the positional operator
   struct budget *budget;     // may be NULL
   const char *positional;    // "a.b" of {"a.b.$": 1}, NULL = none
-  bool simple;               // only whole fields included or excluded
+  bool simple;               // fields are only included or excluded
+  bool top_level;            // it is simple, and it names no nested field
   const bson_t *spec;
 };
 

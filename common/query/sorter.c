@@ -8,13 +8,15 @@
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"
 #include "common/bson/key.h"
+#include "common/bson/key_order.h"
 #include "common/query/sort_internal.h"
 #include "common/query/spill/runs.h"
 #include "common/query/values.h"
 
 struct entry {
-  uint8_t *bytes; // of memory_resize(): the key, the document, and its metadata as another if they are kept
-  size_t key_len, value_len;
+  uint8_t *bytes;  // of memory_resize(): the key, the document, and its metadata as another if they are kept
+  uint64_t prefix; // of the key; it decides most comparisons without a cache miss
+  uint32_t key_len, value_len;
   uint64_t at; // order of arrival, so that equal keys keep it
 };
 
@@ -62,6 +64,7 @@ static int compare_bytes(const uint8_t *a, size_t na, const uint8_t *b, size_t n
 
 static int compare_entries(const void *a, const void *b) {
   const struct entry *x = a, *y = b;
+  if (x->prefix != y->prefix) return x->prefix < y->prefix ? -1 : 1;
   int order = compare_bytes(x->bytes, x->key_len, y->bytes, y->key_len);
   return order ? order : (x->at > y->at) - (x->at < y->at);
 }
@@ -74,12 +77,13 @@ static inline bool is_greater(const void *a, const void *b, const void *unused) 
 static const struct heap_type greatest_first = {.size = sizeof(struct entry), .precedes = is_greater};
 
 static size_t entry_bytes(const struct entry *e) {
-  return e->key_len + e->value_len + sizeof *e;
+  return sizeof *e + e->key_len + e->value_len;
 }
 
 static bool add_entry(struct sorter *x, struct key key, struct key doc, const bson_t *metadata, struct error *err) {
   size_t value_len = doc.len + (metadata ? metadata->len : 0);
-  struct entry e = {memory_resize(NULL, key.len + value_len), key.len, value_len, x->arrived++};
+  struct entry e = {memory_resize(NULL, key.len + value_len), key_prefix(key), (uint32_t)key.len, (uint32_t)value_len,
+                    x->arrived++};
   if (key.len) memcpy(e.bytes, key.data, key.len);
   memcpy(e.bytes + key.len, doc.data, doc.len);
   if (metadata) memcpy(e.bytes + key.len + doc.len, bson_get_data(metadata), metadata->len);
@@ -162,6 +166,12 @@ bool sorter_finish(struct sorter *x, struct budget *b, struct error *err) {
 const bson_t *sorter_next(struct sorter *x) {
   if (x->next) release(&x->entries[x->next - 1]);
   if (x->next == x->n) return NULL;
+  enum { PREFETCH_ENTRIES = 8 };
+  if (x->next + PREFETCH_ENTRIES < x->n) {
+    const struct entry *ahead = &x->entries[x->next + PREFETCH_ENTRIES];
+    __builtin_prefetch(ahead->bytes);
+    __builtin_prefetch(ahead->bytes + ahead->key_len + ahead->value_len);
+  }
   const struct entry *e = &x->entries[x->next++];
   const uint8_t *doc = e->bytes + e->key_len;
   uint32_t len;

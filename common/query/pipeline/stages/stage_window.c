@@ -242,6 +242,22 @@ static bool read_partition(struct stage *s, struct window_stage *w, struct error
   return true;
 }
 
+// Returns the document with the results of row `at` appended. Returns NULL unless they are a few new top-level fields.
+static const bson_t *append_results(const struct window_stage *w, struct arena *a, const bson_t *doc, size_t at) {
+  enum { FEW_OUTPUTS = 8 }; // each one searches the whole document
+  if (w->n_outputs > FEW_OUTPUTS) return NULL;
+  for (size_t i = 0; i < w->n_outputs; i++) {
+    if (strchr(w->outputs[i].path, '.') || doc_has(doc, w->outputs[i].path)) return NULL;
+  }
+  bson_t *with = arena_bson(a);
+  bson_concat(with, doc);
+  for (size_t i = 0; i < w->n_outputs; i++) {
+    bson_value_t v = column_at(w->outputs[i].results, at);
+    if (!value_is_missing(&v)) doc_append_value(with, w->outputs[i].path, &v);
+  }
+  return doc_nests_within(bson_get_data(with), with->len, DOC_MAX_RESULT_DEPTH) ? with : NULL;
+}
+
 static bool next_window(struct stage *s, const bson_t **doc, struct error *err) {
   struct window_stage *w = s->state;
   *doc = NULL;
@@ -254,6 +270,11 @@ static bool next_window(struct stage *s, const bson_t **doc, struct error *err) 
   size_t at = w->at++;
   *doc = window_row(&w->rows, at, arena_alloc(s->scratch, sizeof(bson_t)));
   if (!w->n_outputs) return columns_ok(w->rows.columns, err);
+  const bson_t *appended = append_results(w, s->scratch, *doc, at);
+  if (appended) {
+    *doc = appended;
+    return columns_ok(w->rows.columns, err) && budget_spend(w->rows.budget, 1, err);
+  }
   bson_t *with = arena_bson(s->scratch), results;
   bson_concat(with, *doc);
   bson_append_document_begin(with, RESULTS, -1, &results);
