@@ -9,6 +9,7 @@
 #include "common/base/map.h"
 #include "common/bson/array_key.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
 #include "common/service/aggregation/foreign_reads.h"
 #include "common/service/aggregation/spill_files.h"
 #include "common/net/loop/work.h"
@@ -154,13 +155,24 @@ struct fetch_job {
   struct shard_stream **streams;
   bool *ok;
   struct error *errors;
+  int64_t batch_size;
 };
+
+// Returns the batch size for a shard's getMore, or -1 for none. Each shard of a sorted merge could supply the whole limit,
+// but it usually supplies only its share, so it is first asked for a little more than that.
+static int64_t shard_batch_size(const struct router_cursor *c, size_t fetching) {
+  enum { MIN_DOCUMENTS = 1000 }; // keeps the round trips few if one shard has all the documents
+  if (c->fetch_size > 0 || !c->merge || c->pipeline || c->limit < 0) return c->fetch_size;
+  if (c->skip > INT32_MAX || c->limit > INT32_MAX) return -1;
+  int64_t share = (c->skip + c->limit) / (int64_t)(merge_count(c->merge) + fetching);
+  return share + MIN_DOCUMENTS;
+}
 
 static void fetch_branch(struct operation *op, size_t i, void *ctx) {
   struct fetch_job *j = ctx;
   struct router_cursor *c = j->c;
   struct error err = {0};
-  j->ok[i] = stream_fetch(op, c->rt, j->streams[i], &c->session, c->fetch_size, c->arena, &err);
+  j->ok[i] = stream_fetch(op, c->rt, j->streams[i], &c->session, j->batch_size, c->arena, &err);
   if (j->ok[i]) return;
   error_copy(&j->errors[i], &err, c->op->arena); // this branch's memory ends with it
   if (!c->partial_allowed) op_end_siblings(op);
@@ -187,6 +199,7 @@ static bool fetch_missing(struct router_cursor *c, struct error *err) {
     if (wants_fetch(c->streams[i])) j.streams[n++] = c->streams[i];
   }
   if (n == 0) return true;
+  j.batch_size = shard_batch_size(c, n);
   j.ok = arena_zalloc(a, n * sizeof *j.ok);
   j.errors = arena_zalloc(a, n * sizeof *j.errors);
   op_parallel(c->op, n, fetch_branch, &j);
@@ -300,6 +313,10 @@ static bool next_in_window(struct router_cursor *c, const bson_t **doc, struct e
   return true;
 }
 
+static bool is_sort_key(const char *name, const void *unused) {
+  return strcmp(name, "$sortKey") == 0;
+}
+
 // The next document for the client, valid until the next call; NULL at the end.
 static bool cursor_next(struct router_cursor *c, const bson_t **doc, struct error *err) {
   if (c->pipeline != NULL) {
@@ -309,7 +326,7 @@ static bool cursor_next(struct router_cursor *c, const bson_t **doc, struct erro
   if (!next_in_window(c, doc, err)) return false;
   if (*doc == NULL || !c->sort_by_meta) return true;
   bson_t *without_key = arena_bson(c->scratch);
-  bson_copy_to_excluding_noinit(*doc, without_key, "$sortKey", NULL);
+  elements_append(without_key, *doc, is_sort_key, NULL);
   *doc = without_key;
   return true;
 }

@@ -179,3 +179,17 @@ test('a long batch of upserts sees all of its own earlier statements', async () 
   const upserts = range(1000).map(i => ({ updateOne: { filter: { k: i % 500 }, update: { $inc: { n: 1 } }, upsert: true } }));
   has(await c.bulkWrite([...upserts, { updateMany: { filter: { n: { $gt: 1 } }, update: { $set: { twice: true } } } }]), { upsertedCount: 500, modifiedCount: 1000 });
 });
+
+test('a sorted merge with a limit asks each shard for its share, and for more if that is too little', async () => {
+  const c = await sharded('merged', range(12000).map(i => ({ _id: i % 2 ? i + 100 : -i, mixed: i })));
+  const shards = [sh1, await member('sh2')];
+  const returned = async () => {
+    const statuses = await Promise.all(shards.map(shard => shard.db('admin').command({ serverStatus: 1 })));
+    return statuses.reduce((sum, status) => sum + status.metrics.document.returned, 0);
+  };
+  const before = await returned();
+  assert.deepEqual((await c.find().sort({ mixed: 1 }).skip(200).limit(5000).toArray()).map(d => d.mixed), range(5000).map(i => i + 200));
+  const fetched = await returned() - before;
+  assert.ok(fetched >= 5200 && fetched < 8000, `${fetched} documents were fetched`);
+  assert.deepEqual(await ids(c.find().project({ _id: 1 }).sort({ _id: -1 }).limit(5000)), range(5000).map(i => 12099 - 2 * i));
+});
