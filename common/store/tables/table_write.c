@@ -75,11 +75,11 @@ static void charge_growth(struct table_index *i, int64_t rid, const struct index
   if (i->pending.set && rid >= i->pending.first_rid) pending_rows_charge(&i->pending, keys, bytes);
 }
 
+// The _id index is included. An _id keeps its key, but it can get another numeric type, which the traits must record.
 static void replace_keys(struct table *t, struct arena *a, int64_t rid, const bson_t *old, const bson_t *doc) {
   struct arena *own __attribute__((cleanup(arena_cleanup))) = NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
     struct table_index *i = t->indexes[n];
-    if (i->id == 0) continue; // the _id of a document never changes
     if (doc->len > old->len) charge_growth(i, rid, &(struct index_keys){0}, doc->len - old->len);
     if (index_form_untouched(&i->form, old, doc)) continue;
     struct index_keys before, after;

@@ -67,6 +67,13 @@ test('a document is replaced by one with an equal _id in one change', async () =
   assert.equal((await root.db('equal').command({ validate: 'replaced', full: true })).valid, true);
 });
 
+test('a query that reads only the _id index returns the new type of a replaced _id', async () => {
+  const c = root.db('equal').collection('covered');
+  await c.insertOne({ _id: 1 });
+  await apply([{ op: 'i', ns: c.namespace, o: { _id: new Double(1) } }]);
+  assert.deepEqual(await c.find({ _id: { $gte: 0 } }, { projection: { _id: 1 }, promoteValues: false }).toArray(), [{ _id: new Double(1) }]);
+});
+
 test('concurrent diffs lose no change', async () => {
   const c = root.db('race').collection('c');
   await c.insertOne({ _id: 1 });
