@@ -78,10 +78,12 @@ static bool finds_one(const struct candidate *c) {
   return c->unique_point && c->plan.all_points;
 }
 
+enum { REQUIRED = 2000 }; // the promise of an index on the field that $near or $text needs
+
 // Estimates how useful an index is, without computing its bounds. Returns 0 if they are cheap to compute, because the
 // filter names none of the index's fields.
 static int promise_of(const struct query *q, const struct index *index) {
-  enum { LEADING_FIELD = 4, UNIQUE = 1000, REQUIRED = 2000 };
+  enum { LEADING_FIELD = 4, UNIQUE = 1000 };
   const char *required = special_path(q->match);
   bool named = !index->form->plain || index->partial_filter, leads = true;
   int promise = 1 + !index->partial_filter + !index->sparse;
@@ -97,16 +99,18 @@ static int promise_of(const struct query *q, const struct index *index) {
   return named ? promise + (leads && index->unique ? UNIQUE : 0) : 0;
 }
 
-// Ranks at most `most` of the indexes on the filter's fields, and one more if none of them is usable.
+// Ranks at most `most` of the indexes on the filter's fields, and one more if none of them is usable. A query that
+// would fail without an index continues until it has one.
 static void rank_promising(const struct planning *g, size_t most, bool tries, struct ranking *r) {
   const struct collection *c = g->collection;
   int *promise = arena_alloc(g->arena, c->n_indexes * sizeof *promise);
   for (size_t i = 0; i < c->n_indexes; i++) promise[i] = promise_of(g->query, c->indexes[i]);
-  for (size_t n = 0; n < most + !r->n; n++) {
+  for (size_t n = 0;; n++) {
     size_t best = 0;
     for (size_t i = 1; i < c->n_indexes; i++)
       if (promise[i] > promise[best]) best = i;
-    if (promise[best] <= 0) break;
+    bool needed = !r->n && promise[best] >= REQUIRED;
+    if (promise[best] <= 0 || (n >= most + !r->n && !needed)) break;
     rank_index(g, c->indexes[best], false, tries, r);
     promise[best] = -1;
   }

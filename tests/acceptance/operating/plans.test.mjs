@@ -193,3 +193,11 @@ test('a sorted merge with a limit asks each shard for its share, and for more if
   assert.ok(fetched >= 5200 && fetched < 8000, `${fetched} documents were fetched`);
   assert.deepEqual(await ids(c.find().project({ _id: 1 }).sort({ _id: -1 }).limit(5000)), range(5000).map(i => 12099 - 2 * i));
 });
+
+test('$near finds its usable index although a large filter limits the indexes that are considered', async () => {
+  const c = router.db('crowded').collection('c');
+  await c.insertOne({ _id: 1, a: 1, place: [1, 1] });
+  await c.createIndexes([...range(3).map(i => ({ key: { a: 1, place: '2dsphere', [`b${i}`]: 1 }, partialFilterExpression: { other: 1 } })), { key: { place: '2dsphere' } }]);
+  const near = { $near: { $geometry: { type: 'Point', coordinates: [2, 2] } } };
+  assert.deepEqual(await ids(c.find({ a: { $in: [1, 'x'.repeat(5 << 20)] }, place: near })), [1]);
+});
