@@ -29,6 +29,7 @@ static bool run_batch(struct bulk *b, size_t from, size_t n, struct write_result
                             .ordered = b->ordered,
                             .creates = first->kind == WRITE_INSERT,
                             .alone = b->n == 1,
+                            .follows = from > 0,
                             .n = n};
   w.statements = arena_alloc(a, n * sizeof *w.statements);
   for (size_t i = 0; i < n; i++) {

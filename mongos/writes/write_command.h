@@ -18,6 +18,7 @@ struct write_command {
   bool ordered;
   bool creates; // an insert or an upsert is among the statements
   bool alone;   // one statement is all that the client's command has
+  bool follows; // earlier statements of the client's bulkWrite have run
   struct write_statement *statements;
   size_t n;
   const bson_t *base; // the command without its statements: what every child repeats

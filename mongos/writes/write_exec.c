@@ -143,7 +143,8 @@ static bool run_round(struct execution *x, bool *done, struct error *err) {
   *done = p.kind == PLACE_NOWHERE;
   if (*done) {
     // If this attempt has executed a statement, the shards have a record that does not prove a retry.
-    if (x->batch->settled == 0 && x->out->n == 0 && !missing_database_check_retry(x->r, x->w->db, err)) return false;
+    bool executed = x->w->follows || x->batch->settled > 0 || x->out->n > 0;
+    if (!executed && !missing_database_check_retry(x->r, x->w->db, err)) return false;
     check_missing_database(x);
     return true;
   }

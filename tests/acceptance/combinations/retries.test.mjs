@@ -105,6 +105,21 @@ test('a retry on a database that no longer exists fails, and a first attempt mat
   assert.equal((await attempts('gone', update)()).n, 0);
 });
 
+test('the earlier statements of a bulkWrite do not make it count as a retry on a dropped database', async () => {
+  const c = router.db('kept').collection('c'), session = router.startSession();
+  await steps('kept').primary('sh1');
+  await c.insertOne({ _id: 1 });
+  session.startTransaction();
+  await c.updateOne({ _id: 1 }, { $set: { locked: true } }, { session });
+  const ops = [{ insert: 0, document: { _id: 2 } }, { delete: 0, filter: { _id: 1 } }, { delete: 1, filter: { _id: 1 } }];
+  const reply = attempts('kept', { bulkWrite: 1, nsInfo: [{ ns: 'kept.c' }, { ns: 'dropped.c' }], ops })();
+  await until(() => c.findOne({ _id: 2 }));
+  await steps('dropped').dropDatabase();
+  await session.abortTransaction();
+  await session.endSession();
+  assert.deepEqual((await reply).cursor.firstBatch.map(result => [result.ok, result.n]), [[1, 1], [1, 1], [1, 0]]);
+});
+
 test('a retry fails if its records were too many or too large to follow a rename', async () => {
   const step = steps('large'), c = router.db('large').collection('c');
   await step.primary('sh1');
