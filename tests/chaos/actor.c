@@ -11,7 +11,7 @@
 #include "tests/chaos/client.h"
 
 enum {
-  SOCKET_TIMEOUT_S = 45,
+  SOCKET_TIMEOUT_MS = 45000,
   RESOLVE_MS = 60000,
   RETRY_PAUSE_MS = 40,
   PERMANENT_ERRORS = 5, // attempts that fail with an error which no fault explains
@@ -52,9 +52,11 @@ static bool connect_router(struct actor *a) {
   struct sockaddr_in to = {.sin_family = AF_INET,
                            .sin_port = htons((uint16_t)fleet_entry(&a->run->fleet, a->router)->process.port),
                            .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-  struct timeval timeout = {.tv_sec = SOCKET_TIMEOUT_S};
+  long ms = a->timeout_ms ? a->timeout_ms : SOCKET_TIMEOUT_MS;
+  struct timeval timeout = {.tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000};
   int fd = a->sockets[a->router] = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   return fd >= 0 && !setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout) &&
+         !setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout) &&
          !connect(fd, (struct sockaddr *)&to, sizeof to);
 }
 
@@ -162,6 +164,7 @@ int actor_read(struct actor *a, const char *db, const char *command, struct docu
     actor_take_batch(a, reply, out);
     int64_t id = reply_i64(reply, "cursor.id");
     if (!id || !find_path(reply, "cursor.ns", &ns)) return 0;
+    if (a->cursor_pause_ms) wait_ms(a->cursor_pause_ms);
     command = TEXT(a, "'getMore':{'$numberLong':'%lld'},'collection':'%s','batchSize':100", (long long)id,
                    strchr(bson_iter_utf8(&ns, NULL), '.') + 1);
   }

@@ -25,6 +25,8 @@ struct actor {
   struct arena *arena;
   int sockets[MAX_MEMBERS]; // -1 if not connected
   int router;               // receives the next command
+  int timeout_ms;           // of the connections that are opened from now on; 0 selects 45 seconds
+  int cursor_pause_ms;      // before each getMore of actor_read()
   uint64_t operation_time;  // the latest one in any reply
   uint64_t cluster_time;
   struct session session;

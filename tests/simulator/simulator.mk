@@ -36,9 +36,10 @@ $(call announce,LD,$@)
 $(Q)$(LD) -r --force-group-allocation -o $@.all $(filter %.o %.a,$^) -L$(SYSTEM_LIBRARIES) $(1) -l:libbson-static-1.0.a
 $(Q)objcopy --redefine-syms=$(SIMULATOR)/renamed.txt --wildcard --keep-global-symbol='$(2)' $(3) $@.all $@ && rm $@.all
 endef
-$(SIMULATOR)/daemons.o: $(patsubst %,$(SIMULATOR)/%_main.o,mongos configsvr shardd) $(BUILD)/obj/tests/simulator/entry_probe.o \
+SIMULATOR_PROBES := store_apply_long log_file_write consensus_start consensus_receive
+$(SIMULATOR)/daemons.o: $(patsubst %,$(SIMULATOR)/%_main.o,mongos configsvr shardd) $(BUILD)/obj/tests/simulator/probes.o \
 	$(LINK) tests/simulator/daemons.ld $(SIMULATOR)/renamed.txt
-	$(call simulated_part,-T tests/simulator/daemons.ld --wrap=store_apply_long $(RAFT_LIBS) $(SIMULATOR_UV) -l:libsqlite3.a,*_main)
+	$(call simulated_part,-T tests/simulator/daemons.ld $(SIMULATOR_PROBES:%=--wrap=%) $(RAFT_LIBS) $(SIMULATOR_UV) -l:libsqlite3.a,*_main)
 
 # The driver has its own rounds, proxies and hosts. Its objects come first, so they also replace process_launch() and
 # free_port(). libmongoc's constructor is removed, because it would run before the kernel has started.

@@ -7,6 +7,8 @@
 
 // --- scenario.c ---
 
+enum { USUAL_DESCRIPTORS = 1024 };
+
 struct scenario { // everything that the seed decides before the cluster starts
   const struct run_request *request;
   const char *workload;
@@ -36,8 +38,13 @@ void pace_burst(int turns);
 void observer_start(struct run *run);
 // Chooses a random kind of moment among those that have occurred, such as a command, a log message or the sync of a
 // file. Waits until it occurs again, and returns one of the machines that it concerns. That machine has not continued
-// yet. If `of_disk` is true, the moment is a change of a disk. Returns NULL after the timeout.
-struct machine *observer_await_moment(struct rng *rng, bool of_disk, int timeout_ms);
+// yet. If `of_disk` is true, the moment is a change of a disk. If `only` is not NULL, the moment is one of that machine.
+// Returns NULL after the timeout.
+struct machine *observer_await_moment(struct rng *rng, bool of_disk, const struct machine *only, int timeout_ms);
+// Returns the receiving endpoint if the last moment was a message between two daemons, and NULL otherwise.
+struct endpoint *observer_last_message(void);
+// Waits for the machine's next moment of this kind, or for the timeout.
+void observer_await_next(const struct machine *m, enum moment_kind kind, int timeout_ms);
 bool observer_await_election(int timeout_ms); // returns as soon as any replica set has a new primary
 // Must be called before a forced reconfiguration, after which the set may use terms and indexes again.
 void observer_forget_history(int set);
@@ -45,12 +52,16 @@ void observer_forget_history(int set);
 struct member_daemon *observer_last_primary(int set);
 void observer_report(void); // prints the numbers of elections and migrations
 
+// --- promises.c ---
+
+void promises_observe(const struct moment *m); // takes the kinds from MOMENT_STORED on
+
 // --- nemesis.c ---
 
 // Runs episodes of faults. `without` has a bit for each excluded enum fault_kind.
 void nemesis_run(struct run *run, uint64_t seed, int episodes, uint32_t without);
 // Starts a burst, and stops all members of the set at a moment within it, by killing them or by cutting their power.
-// Returns the member that the moment concerns, or NULL.
+// Returns the member that was slow before, or NULL.
 struct member_daemon *nemesis_stop_set(struct run *run, int set);
 
 #endif

@@ -10,16 +10,26 @@
 enum { // the kinds that only a simulation can inject follow those of tests/chaos
   FAULT_POWER_CUT = FAULT_KINDS,
   FAULT_POWER_CUT_SET,
+  FAULT_SUSPEND,
   FAULT_NO_INODES,
   FAULT_SLOW_PROCESSOR,
   FAULT_SLOW_DISK,
   FAULT_SLOW_LINKS, // each link of the target gets its own delay
   FAULT_RESET,      // the connections between two daemons
   FAULT_CLOCK_JUMP,
+  FAULT_KILL_OPERATIONS,
   ALL_KINDS,
 };
 
-enum { MAX_ACTIVE = 4, MOMENT_MS = 400, POLL_MS = 50, PERCENT_ENABLED = 45, PERCENT_SLOWED = 20 };
+enum {
+  MAX_ACTIVE = 4,
+  MOMENT_MS = 400,
+  POLL_MS = 50,
+  PERCENT_ENABLED = 45,
+  PERCENT_SLOWED = 20,
+  LONGEST_MS = 10000,
+  KILL_MS = 500
+};
 
 enum scope { // two active faults of one scope cannot have the same target
   SCOPE_PROCESS,
@@ -53,12 +63,14 @@ static const struct {
     [FAULT_ROUTER_CUT] = {1, SCOPE_NETWORK},
     [FAULT_POWER_CUT] = {6, SCOPE_PROCESS, "fault power cut"},
     [FAULT_POWER_CUT_SET] = {5, SCOPE_PROCESS, "fault power cut of a set"},
+    [FAULT_SUSPEND] = {6, SCOPE_PROCESS, "fault suspend"},
     [FAULT_NO_INODES] = {3, SCOPE_MACHINE, "fault no inodes"},
     [FAULT_SLOW_PROCESSOR] = {2, SCOPE_MACHINE, "fault slow processor"},
     [FAULT_SLOW_DISK] = {2, SCOPE_MACHINE, "fault slow disk"},
     [FAULT_SLOW_LINKS] = {1, SCOPE_NETWORK, "fault slow links"},
     [FAULT_RESET] = {4, SCOPE_MACHINE, "fault reset"},
     [FAULT_CLOCK_JUMP] = {1, SCOPE_MACHINE, "fault clock jump"},
+    [FAULT_KILL_OPERATIONS] = {8, SCOPE_MACHINE, "fault killOp"},
 };
 
 struct active {
@@ -74,6 +86,8 @@ struct injector {
   struct rng rng;
   int weights[ALL_KINDS], total_weight;
   struct active active[MAX_ACTIVE];
+  int delayed_percent; // of the messages that are the moment of a fault
+  int64_t delayed_until_ms;
 };
 
 // --- choosing ---
@@ -88,10 +102,13 @@ static bool is_possible(const struct fleet *f, int kind) {
   return !(needs_peers || kind == FAULT_NO_PEERS) || f->plan.members > 1;
 }
 
-// A partition is the only fault that leaves two members running as primary, which is the hard case of replication.
+// Only these faults leave two members running as primary, which is the hard case of replication.
+static bool leaves_two_primaries(int kind) {
+  return kind == FAULT_ISOLATE || kind == FAULT_NO_PEERS || kind == FAULT_SUSPEND;
+}
+
 static int weight_of(const struct fleet *f, int kind) {
-  bool partitions = kind == FAULT_ISOLATE || kind == FAULT_NO_PEERS;
-  return kinds[kind].weight * (partitions && !fleet_is_sharded(f) ? 3 : 1);
+  return kinds[kind].weight * (leaves_two_primaries(kind) && !fleet_is_sharded(f) ? 3 : 1);
 }
 
 static void enable_kinds(struct injector *in, uint32_t without) {
@@ -115,12 +132,12 @@ static struct member_daemon *draw_target(struct injector *in, int kind, struct m
   struct fleet *f = in->fleet;
   if (is_for_routers(kind))
     return concerned && concerned->set < 0 ? concerned : fleet_router(f, rng_below(&in->rng, FLEET_ROUTERS));
-  bool steps_down = kind == FAULT_STEP_DOWN || kind == FAULT_FAILED_STEP_DOWN;
-  if (concerned && concerned->set >= 0 && !steps_down && rng_chance(&in->rng, 80)) return concerned;
+  bool of_primary = kind == FAULT_STEP_DOWN || kind == FAULT_FAILED_STEP_DOWN || kind == FAULT_SUSPEND;
+  if (concerned && concerned->set >= 0 && !of_primary && rng_chance(&in->rng, 80)) return concerned;
   int set =
       concerned && concerned->set >= 0 ? concerned->set : rng_between(&in->rng, fleet_first_set(f), f->plan.shards);
   struct member_daemon *primary = observer_last_primary(set);
-  if (primary && (steps_down || rng_chance(&in->rng, 60))) return primary;
+  if (primary && (of_primary || rng_chance(&in->rng, 60))) return primary;
   return fleet_member(f, set, rng_below(&in->rng, fleet_members(f, set)));
 }
 
@@ -167,6 +184,22 @@ static void reset_connections(struct injector *in, const struct machine *m) {
     if (rng_chance(&in->rng, 60)) link_reset_connections(m, machine_of(&in->fleet->daemons[i]));
 }
 
+// Kills random operations, including the daemon's own.
+static void kill_operations(struct injector *in, const struct member_daemon *d) {
+  mongoc_client_t *c = fleet_direct_client(d, KILL_MS);
+  bson_t running, reply;
+  bson_iter_t list, it, id;
+  bool listed = command(c, "admin", &running, "{'currentOp':1,'$all':true,'active':true}") &&
+                bson_iter_init_find(&list, &running, "inprog") && bson_iter_recurse(&list, &it);
+  while (listed && bson_iter_next(&it)) {
+    if (!bson_iter_recurse(&it, &id) || !bson_iter_find(&id, "opid") || rng_chance(&in->rng, 30)) continue;
+    listed = command(c, "admin", &reply, "{'killOp':1,'op':%lld}", (long long)bson_iter_as_int64(&id));
+    bson_destroy(&reply);
+  }
+  bson_destroy(&running);
+  mongoc_client_destroy(c);
+}
+
 static void begin_own(struct injector *in, const struct active *a) {
   struct fleet *f = in->fleet;
   struct machine *m = machine_of(a->target);
@@ -175,22 +208,32 @@ static void begin_own(struct injector *in, const struct active *a) {
   case FAULT_POWER_CUT_SET:
     for (int i = 0; i < fleet_members(f, a->target->set); i++) cut_power(f, fleet_member(f, a->target->set, i));
     break;
+  case FAULT_SUSPEND:
+    daemon_stop(f, a->target);
+    machine_suspend(m);
+    break;
   case FAULT_NO_INODES: m->disk_files = machine_used_files(m) + rng_below(&in->rng, 2); break;
   case FAULT_SLOW_PROCESSOR: m->step_time = draw_magnitude(&in->rng, 50 * MICROSECOND, 5 * MILLISECOND); break;
   case FAULT_SLOW_DISK: m->sync_time = draw_magnitude(&in->rng, 20 * MILLISECOND, 300 * MILLISECOND); break;
   case FAULT_SLOW_LINKS: slow_links(in, (int)(a->target - f->daemons)); break;
   case FAULT_RESET: reset_connections(in, m); break;
+  case FAULT_KILL_OPERATIONS: kill_operations(in, a->target); break;
   default: m->wall_offset = rng_between(&in->rng, -1500, 1500) * MILLISECOND;
   }
   report_event(f->report, "%s: %s for %d ms", kinds[a->kind].name, m->name, a->fault.duration_ms);
   report_count(f->report, kinds[a->kind].name, OUTCOME_OK);
 }
 
-static void end_own(struct fleet *f, const struct active *a) {
+static void end_own(struct injector *in, const struct active *a) {
+  struct fleet *f = in->fleet;
   struct machine *m = machine_of(a->target);
   if (a->kind == FAULT_POWER_CUT) daemon_start(f, a->target);
   for (int i = 0; a->kind == FAULT_POWER_CUT_SET && i < fleet_members(f, a->target->set); i++)
     daemon_start(f, fleet_member(f, a->target->set, i));
+  if (a->kind == FAULT_SUSPEND) {
+    machine_resume(m, draw_magnitude(&in->rng, MILLISECOND, 200 * MILLISECOND));
+    daemon_go_on(f, a->target);
+  }
   if (a->kind == FAULT_SLOW_LINKS) proxies_pass_all(f->proxies);
   if (a->kind == FAULT_NO_INODES) m->disk_files = scenario.machine.disk_files;
   if (a->kind == FAULT_SLOW_PROCESSOR) m->step_time = scenario.machine.step_time;
@@ -200,19 +243,22 @@ static void end_own(struct fleet *f, const struct active *a) {
 
 // --- episodes ---
 
-static void inject(struct injector *in, int kind, struct member_daemon *concerned) {
+// Returns the target, or NULL if the fault conflicts with an active one.
+static struct member_daemon *inject(struct injector *in, int kind, struct member_daemon *concerned) {
   struct fleet *f = in->fleet;
   struct rng *rng = &in->rng;
   struct member_daemon *target = draw_target(in, kind, concerned);
   struct active *a = find_place(in, kind, target);
-  if (!a) return;
+  if (!a) return NULL;
   int election_ms = f->plan.election_ms, sets = fleet_sets(f);
   int set = target->set >= 0 ? target->set : rng_below(rng, sets);
   *a = (struct active){.kind = kind, .target = target, .fault = {.kind = (enum fault_kind)kind, .set = set}};
-  a->ends_at_election = rng_chance(rng, kinds[kind].scope == SCOPE_NETWORK ? 60 : 40);
+  a->ends_at_election = rng_chance(rng, kinds[kind].scope == SCOPE_NETWORK || kind == FAULT_SUSPEND ? 60 : 40);
   bool brief = !a->ends_at_election && rng_chance(rng, 60);
   a->fault.duration_ms =
       brief ? (int)draw_magnitude(rng, 1, election_ms) : rng_between(rng, election_ms, 2 * election_ms);
+  // Some outages outlast the timeouts and the retries of the other daemons.
+  if (!brief && rng_chance(rng, 15)) a->fault.duration_ms = rng_between(rng, a->fault.duration_ms, LONGEST_MS);
   a->fault.other_set = (set + 1 + rng_below(rng, sets - 1)) % sets;
   a->fault.delay_ms = (int)draw_magnitude(rng, 2, 300);
   a->fault.reset = rng_chance(rng, 50);
@@ -221,6 +267,24 @@ static void inject(struct injector *in, int kind, struct member_daemon *concerne
   else
     begin_own(in, a);
   a->until_ms = now_ms() + a->fault.duration_ms;
+  return target;
+}
+
+// Returns false if the fault cannot end yet. A former primary often hears from its successor only in the middle of its
+// next step, just as a fault begins at a moment.
+static bool end_fault(struct injector *in, const struct active *a) {
+  const struct member_daemon *primary = leaves_two_primaries(a->kind) ? observer_last_primary(a->target->set) : NULL;
+  const struct machine *target = machine_of(a->target);
+  bool holds = primary && primary != a->target && rng_chance(&in->rng, 70);
+  if (a->kind >= FAULT_KINDS)
+    end_own(in, a);
+  else if (!fault_end(in->fleet, &a->fault, a->target))
+    return false;
+  if (!holds) return true;
+  link_hold(machine_of(primary), target, MOMENT_MS * MILLISECOND);
+  observer_await_next(target, rng_chance(&in->rng, 80) ? MOMENT_ENTRY : MOMENT_DISK, MOMENT_MS);
+  link_hold(machine_of(primary), target, 0);
+  return true;
 }
 
 // Ends the faults that are due, and returns the time at which the next one is.
@@ -229,8 +293,7 @@ static int64_t end_due_faults(struct injector *in) {
   fleet_poll(in->fleet);
   for (struct active *a = in->active; a < in->active + MAX_ACTIVE; a++) {
     if (a->target && now_ms() >= a->until_ms) {
-      if (a->kind >= FAULT_KINDS) end_own(in->fleet, a);
-      if (a->kind >= FAULT_KINDS || fault_end(in->fleet, &a->fault, a->target)) a->target = NULL;
+      if (end_fault(in, a)) a->target = NULL;
       a->until_ms = now_ms() + POLL_MS;
     }
     if (a->target && a->until_ms < next) next = a->until_ms;
@@ -244,13 +307,18 @@ static int64_t draw_steps(struct rng *rng) {
   return draw_magnitude(rng, step / 16, 4 * step);
 }
 
+// Returns how long a new primary works before its predecessor returns.
+static int64_t draw_overlap_ms(struct rng *rng) {
+  return rng_chance(rng, 30) ? 0 : draw_magnitude(rng, 32, 1000);
+}
+
 static void pass_time(struct injector *in, int ms) {
   for (int64_t end = now_ms() + ms, next; next = end_due_faults(in), now_ms() < end;) {
     if (!observer_await_election((int)BSON_MAX(1, BSON_MIN(next, end) - now_ms()))) continue;
     pace_burst(scenario.burst_turns / 2); // a new primary must be correct from its first command
     (void)moment_await(draw_steps(&in->rng));
     for (struct active *a = in->active; a < in->active + MAX_ACTIVE; a++)
-      if (a->ends_at_election) a->until_ms = 0;
+      if (a->ends_at_election) a->until_ms = BSON_MIN(a->until_ms, now_ms() + draw_overlap_ms(&in->rng));
   }
 }
 
@@ -258,48 +326,71 @@ static bool affects_disk(int kind) {
   return kind == FAULT_POWER_CUT || kind == FAULT_POWER_CUT_SET || kind == FAULT_DISK_FULL || kind == FAULT_NO_INODES;
 }
 
-// Returns the daemon that the moment concerns, or NULL.
-static struct member_daemon *await_moment_in_burst(struct injector *in, int kind) {
+// The message may arrive after its sender has repeated it, or after the sender's successor has taken over.
+static void delay_message(struct injector *in, struct endpoint *to, bool resets) {
+  struct rng *rng = &in->rng;
+  int election_ms = in->fleet->plan.election_ms;
+  int ms = rng_chance(rng, 40) ? (int)draw_magnitude(rng, 2, election_ms) : rng_between(rng, 1, 4) * election_ms;
+  endpoint_delay(to, ms * MILLISECOND, resets);
+  in->delayed_until_ms = BSON_MAX(in->delayed_until_ms, now_ms() + ms);
+  report_event(in->fleet->report, "fault late message: by %d ms%s", ms, resets ? ", and its sender sees a reset" : "");
+  report_count(in->fleet->report, "fault late message", OUTCOME_OK);
+}
+
+// Returns the daemon that the moment concerns, or NULL. If `only` is not NULL, the moment is one of that daemon.
+static struct member_daemon *await_moment_in_burst(struct injector *in, int kind, const struct member_daemon *only) {
   struct rng *rng = &in->rng;
   pace_burst(rng_between(rng, scenario.burst_turns / 2, scenario.burst_turns));
   bool of_disk = affects_disk(kind) && rng_chance(rng, 60);
-  const struct machine *m = observer_await_moment(rng, of_disk, MOMENT_MS);
+  const struct machine *m = observer_await_moment(rng, of_disk, only ? machine_of(only) : NULL, MOMENT_MS);
+  bool kills = kind == FAULT_KILL_OPERATIONS; // only an operation that waits can be listed and killed
+  if (observer_last_message() && (kills || rng_chance(rng, in->delayed_percent)))
+    delay_message(in, observer_last_message(), !kills && rng_chance(rng, 50));
   // The fault strikes at the moment itself, or while the steps that follow it are under way.
   if (rng_chance(rng, of_disk ? 40 : 60)) (void)moment_await(draw_steps(rng));
   return m ? daemon_on(in->fleet, m) : NULL;
+}
+
+// Returns the slow daemon, or NULL.
+static struct member_daemon *slow_down(struct injector *in) {
+  static const int slow[] = {FAULT_SLOW_PROCESSOR, FAULT_SLOW_DISK, FAULT_SLOW_DISK, FAULT_SLOW_LINKS};
+  struct fleet *f = in->fleet;
+  return inject(in, slow[rng_below(&in->rng, sizeof slow / sizeof *slow)], &f->daemons[rng_below(&in->rng, f->n)]);
 }
 
 static void run_episode(struct injector *in) {
   struct rng *rng = &in->rng;
   int kind = draw_kind(in), election_ms = in->fleet->plan.election_ms;
   // A slow machine or network widens the windows between steps, so it is often the setting for the next fault.
-  if (rng_chance(rng, PERCENT_SLOWED)) inject(in, rng_between(rng, FAULT_SLOW_PROCESSOR, FAULT_SLOW_LINKS), NULL);
-  struct member_daemon *concerned = await_moment_in_burst(in, kind);
-  inject(in, kind, concerned);
-  while (rng_chance(rng, 25)) inject(in, draw_kind(in), concerned);
+  const struct member_daemon *slow = rng_chance(rng, PERCENT_SLOWED) ? slow_down(in) : NULL;
+  struct member_daemon *concerned = await_moment_in_burst(in, kind, rng_chance(rng, 60) ? slow : NULL);
+  (void)inject(in, kind, concerned);
+  while (rng_chance(rng, 25)) (void)inject(in, draw_kind(in), concerned);
   bool brief = rng_chance(rng, 30);
   pass_time(in, brief ? (int)draw_magnitude(rng, 1, election_ms) : rng_between(rng, election_ms / 2, 2 * election_ms));
 }
 
 struct member_daemon *nemesis_stop_set(struct run *run, int set) {
   struct injector in = {.fleet = &run->fleet, .rng = rng_stream(run->seed, "stopped set")};
-  inject(&in, rng_between(&in.rng, FAULT_SLOW_PROCESSOR, FAULT_SLOW_LINKS), NULL);
-  struct member_daemon *concerned = await_moment_in_burst(&in, FAULT_POWER_CUT_SET);
+  struct member_daemon *slow = slow_down(&in);
+  do (void)await_moment_in_burst(&in, FAULT_POWER_CUT_SET, slow);
+  while (rng_chance(&in.rng, 50));
   bool cuts_power = rng_chance(&in.rng, 50);
   for (int i = 0; i < fleet_members(in.fleet, set); i++)
     (cuts_power ? cut_power : daemon_kill)(in.fleet, fleet_member(in.fleet, set, i));
   report_event(&run->report, "fault: all members have %s", cuts_power ? "lost power" : "been killed");
   while (end_due_faults(&in) != INT64_MAX) wait_ms(POLL_MS);
-  return concerned;
+  return slow;
 }
 
 void nemesis_run(struct run *run, uint64_t seed, int episodes, uint32_t without) {
   struct injector in = {.fleet = &run->fleet, .rng = rng_stream(seed, "faults")};
   enable_kinds(&in, without);
+  in.delayed_percent = rng_chance(&in.rng, 60) ? rng_between(&in.rng, 20, 80) : 0;
   pace_burst(scenario.burst_turns);
   pass_time(&in, MOMENT_MS);
   rare_delays = true;
   for (int i = 0; i < episodes && !rounds_interrupted(); i++) run_episode(&in);
   rare_delays = false; // the final checks expect a calm cluster
-  while (end_due_faults(&in) != INT64_MAX) wait_ms(POLL_MS);
+  while (end_due_faults(&in) != INT64_MAX || now_ms() < in.delayed_until_ms) wait_ms(POLL_MS);
 }

@@ -8,7 +8,8 @@
 #include "tests/simulator/driver/driver.h"
 
 #define RECENT (10 * SECOND)
-#define REPLICATION "log entries" // the kind of the other messages within a replica set
+#define REPLICATION "log entries" // begins the kinds of the other messages within a replica set
+#define PART_FIELD "\3part"       // of an entry that belongs to a group, with its BSON type
 
 enum {
   MAX_KINDS = 512,
@@ -49,11 +50,15 @@ static struct {
   struct run *run;
   struct kind kinds[MAX_KINDS];
   int n_kinds;
+  const struct machine *only; // the moments of other machines are not awaited; NULL accepts all
   struct moment found;
   const struct kind *found_kind;
   struct machine *primaries[MAX_SETS][MAX_TERMS], *last_primary[MAX_SETS];
+  long last_term[MAX_SETS];
   int elections, migrations;
   bool wakes_at_election;
+  const struct machine *next_of; // see observer_await_next()
+  enum moment_kind next_kind;
 } observer;
 
 // --- checks ---
@@ -70,7 +75,10 @@ static void note_primary(const struct moment *m) {
   if (*known && *known != m->machine)
     run_fail("%s and %s were both primary in term %ld", (*known)->name, m->machine->name, term);
   observer.elections += !*known && observer.last_primary[set]; // the first primary is elected without a fault
-  *known = observer.last_primary[set] = m->machine;
+  *known = m->machine;
+  if (term < observer.last_term[set]) return; // a suspended member can complete its transition after its successor
+  observer.last_primary[set] = m->machine;
+  observer.last_term[set] = term;
 }
 
 static void check_entry(const struct moment *m) {
@@ -102,6 +110,7 @@ void observer_forget_history(int set) {
   for (struct applied *e = entries[set]; e < entries[set] + MAX_ENTRIES; e++)
     if (e->machine) *e = (struct applied){0};
   memset(observer.primaries[set], 0, sizeof observer.primaries[set]);
+  observer.last_term[set] = 0;
 }
 
 void observer_report(void) {
@@ -129,8 +138,10 @@ static bool name_message(const struct moment *m, char name[KIND_BYTES]) {
   if (name_command(m, name)) return true;
   const struct member_daemon *from = daemon_on(&observer.run->fleet, m->machine);
   const struct member_daemon *to = daemon_on(&observer.run->fleet, m->peer);
-  memcpy(name, REPLICATION, sizeof REPLICATION);
-  return from && to && from->set == to->set && m->length > HEARTBEAT_BYTES;
+  if (!from || !to || from->set != to->set || m->length <= HEARTBEAT_BYTES) return false;
+  size_t end = BSON_MIN(m->length, LARGE_ENTRY_BYTES); // the field is the last one of its entry
+  bool of_group = memmem(m->data + m->length - end, end, PART_FIELD, sizeof PART_FIELD);
+  return stpcpy(stpcpy(name, REPLICATION), of_group ? " of a group" : "");
 }
 
 static bool name_log_message(const struct moment *m, char name[KIND_BYTES]) {
@@ -174,7 +185,7 @@ static struct kind *kind_of(const struct moment *m) {
 
 static enum moment_class class_of(const struct moment *m, const struct kind *k) {
   if (m->kind == MOMENT_DISK) return CLASS_DISK;
-  if (m->kind == MOMENT_ENTRY || !strcmp(k->name, REPLICATION)) return CLASS_REPLICATION;
+  if (m->kind == MOMENT_ENTRY || !strncmp(k->name, REPLICATION, strlen(REPLICATION))) return CLASS_REPLICATION;
   if (m->kind == MOMENT_LOG) return CLASS_OTHER;
   const struct member_daemon *from = daemon_on(&observer.run->fleet, m->machine);
   const struct member_daemon *to = daemon_on(&observer.run->fleet, m->peer);
@@ -187,13 +198,19 @@ static void await_nothing(void) {
 
 static bool observe(const struct moment *m) {
   int elections = observer.elections;
+  if (m->kind >= MOMENT_STORED) {
+    promises_observe(m);
+    return false;
+  }
   if (m->kind == MOMENT_LOG) check_line(m);
   if (m->kind == MOMENT_ENTRY) check_entry(m);
+  if (m->machine == observer.next_of && m->kind == observer.next_kind) return true;
   struct kind *k = kind_of(m);
   if (!k) return false;
   k->last_time = virtual_now();
   k->classes |= 1U << class_of(m, k);
-  if (!k->awaited || k->skipped-- > 0) return observer.wakes_at_election && observer.elections > elections;
+  bool awaited = k->awaited && (!observer.only || observer.only == m->machine);
+  if (!awaited || k->skipped-- > 0) return observer.wakes_at_election && observer.elections > elections;
   await_nothing();
   observer.found = *m;
   observer.found_kind = k;
@@ -224,6 +241,13 @@ static enum moment_class draw_class(struct rng *rng) {
   return (enum moment_class)rng_between(rng, CLASS_REPLICATION, CLASS_OTHER);
 }
 
+void observer_await_next(const struct machine *m, enum moment_kind kind, int timeout_ms) {
+  observer.next_of = m;
+  observer.next_kind = kind;
+  (void)moment_await(timeout_ms * MILLISECOND);
+  observer.next_of = NULL;
+}
+
 bool observer_await_election(int timeout_ms) {
   observer.wakes_at_election = true;
   bool elected = moment_await(timeout_ms * MILLISECOND);
@@ -231,7 +255,9 @@ bool observer_await_election(int timeout_ms) {
   return elected;
 }
 
-struct machine *observer_await_moment(struct rng *rng, bool of_disk, int timeout_ms) {
+struct machine *observer_await_moment(struct rng *rng, bool of_disk, const struct machine *only, int timeout_ms) {
+  observer.only = only;
+  observer.found = (struct moment){0};
   if (!await_kinds(rng, of_disk ? CLASS_DISK : draw_class(rng))) (void)await_kinds(rng, CLASS_OTHER);
   bool found = moment_await(timeout_ms * MILLISECOND);
   await_nothing();
@@ -239,6 +265,11 @@ struct machine *observer_await_moment(struct rng *rng, bool of_disk, int timeout
   const struct moment *m = &observer.found;
   (void)fprintf(observer.run->report.log, "moment: %s: %s\n", m->machine->name, observer.found_kind->name);
   (void)fflush(observer.run->report.log);
-  bool takes_peer = m->peer && m->peer->index && (!m->machine->index || rng_chance(rng, 50));
+  bool takes_peer = !only && m->peer && m->peer->index && (!m->machine->index || rng_chance(rng, 50));
   return takes_peer ? m->peer : m->machine;
+}
+
+struct endpoint *observer_last_message(void) {
+  const struct moment *m = &observer.found;
+  return m->endpoint && m->machine->index && m->peer->index ? m->endpoint : NULL;
 }

@@ -20,12 +20,13 @@ struct workload {
 };
 
 static const struct workload workloads[] = {
-    {"storage", 25, storage_main, 0},
-    {"replica-set", 15, chaos_main, 0},
-    {"chaos", 25, chaos_main, 2},
-    {"transactions", 20, chaos_main, 2, "transfer,append"},
-    {"administrator", 12, administrator_main, 2},
-    {"combinations", 3, combinations_main, 2},
+    {"storage", 24, storage_main, 0},
+    {"sharded-storage", 19, storage_main, 2},
+    {"replica-set", 17, chaos_main, 0},
+    {"chaos", 13, chaos_main, 2},
+    {"transactions", 15, chaos_main, 2, "transfer,append"},
+    {"administrator", 10, administrator_main, 2},
+    {"combinations", 2, combinations_main, 2},
 };
 enum { WORKLOADS = sizeof workloads / sizeof *workloads };
 
@@ -61,21 +62,23 @@ static void draw_cluster(struct rng *rng, const struct workload *w) {
   scenario.members = sharded ? (rng_chance(rng, scenario.shards > 2 ? 25 : 65) ? 3 : 1) : rng_chance(rng, 15) ? 5 : 3;
   scenario.config_members = !sharded ? 0 : rng_chance(rng, 25) ? 3 : 1;
   scenario.election_ms = (int)draw_magnitude(rng, 500, 2000);
-  scenario.tuned_percent = rng_chance(rng, 5) ? 0 : rng_between(rng, 30, 100);
+  scenario.tuned_percent = rng_chance(rng, 5) ? 0 : BSON_MIN(100, rng_between(rng, 30, 130));
   scenario.episodes = rng_between(rng, 8, 18);
-  scenario.burst_turns = rng_between(rng, 12, 50);
+  scenario.burst_turns = rng_between(rng, 10, 36);
   scenario.checks_members = w->main != chaos_main;
 }
 
 static void draw_hardware(struct rng *rng) {
   bool few_descriptors = !scenario.config_members && rng_chance(rng, 40);
-  scenario.machine = (struct machine){.step_time = draw_magnitude(rng, 200, 15 * MICROSECOND),
-                                      .sync_time = draw_magnitude(rng, 50 * MICROSECOND, 5 * MILLISECOND),
-                                      .stall_time = draw_magnitude(rng, MILLISECOND, 100 * MILLISECOND),
-                                      .descriptor_limit = few_descriptors ? rng_between(rng, 192, 256) : 1024,
-                                      .disk_bytes = INT64_C(64) << 30,
-                                      .disk_files = 1 << 20};
+  scenario.machine =
+      (struct machine){.step_time = draw_magnitude(rng, 200, 15 * MICROSECOND),
+                       .sync_time = draw_magnitude(rng, 50 * MICROSECOND, 5 * MILLISECOND),
+                       .stall_time = draw_magnitude(rng, MILLISECOND, 100 * MILLISECOND),
+                       .descriptor_limit = few_descriptors ? rng_between(rng, 192, 256) : USUAL_DESCRIPTORS,
+                       .disk_bytes = INT64_C(64) << 30,
+                       .disk_files = 1 << 20};
   long_poll_time = rng_chance(rng, 60) ? draw_magnitude(rng, 200 * MICROSECOND, 8 * MILLISECOND) : 20 * MICROSECOND;
+  file_calls_per_delay = (int)draw_magnitude(rng, 16, 4000);
   scenario.disk_spread = rng_between(rng, 1, 10);
   scenario.clock_skew = rng_chance(rng, 50) ? draw_magnitude(rng, MILLISECOND, 500 * MILLISECOND) : 0;
   network = (struct network_settings){.latency = draw_magnitude(rng, 20 * MICROSECOND, 3 * MILLISECOND),

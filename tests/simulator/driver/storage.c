@@ -5,7 +5,7 @@
 
 #include "tests/simulator/driver/driver.h"
 
-enum { OPERATORS = 2, HEAL_MS = 60000, PERCENT_MAJORITY_LOST = 35, DATA_BYTES = 4 << 20 };
+enum { OPERATORS = 2, HEAL_MS = 60000, PERCENT_MAJORITY_LOST = 50, DATA_BYTES = 4 << 20 };
 
 static void *run_writer(void *arg) {
   struct writer *w = arg;
@@ -24,10 +24,17 @@ static void start(struct actor *a, void *(*routine)(void *), void *arg) {
 }
 
 static void draw_sizes(struct storage_run *s, struct rng *rng) {
-  s->collections = rng_chance(rng, 20) ? rng_between(rng, 30, MAX_COLLECTIONS) : rng_between(rng, 1, 4);
+  // Many collections are expensive, and they matter mostly if they compete for descriptors.
+  bool sharded = fleet_is_sharded(&s->run.fleet);
+  bool many = !sharded && rng_chance(rng, scenario.machine.descriptor_limit < USUAL_DESCRIPTORS ? 40 : 3);
+  if (many) scenario.episodes /= 2;
+  s->collections = many ? rng_between(rng, 30, MAX_COLLECTIONS) : rng_between(rng, 1, sharded ? 2 : 4);
   s->slots = (int)draw_magnitude(rng, 2, BSON_MAX(2, MAX_SLOTS / s->collections));
   s->most_changes = (int)draw_magnitude(rng, 2, 24);
   s->largest_document = (int)draw_magnitude(rng, 64, DATA_BYTES / 128 / BSON_MAX(1, s->most_changes / 4));
+  s->impatient_writers = rng_below(rng, STORAGE_WRITERS - 1);
+  s->timeout_ms = (int)draw_magnitude(rng, 200, 2000);
+  s->repeated_percent = rng_below(rng, sharded ? 40 : 10);
 }
 
 static void run_writers(struct storage_run *s) {
@@ -57,6 +64,8 @@ static void work(struct run *run, void *unused, int seconds) {
                s->slots * STORAGE_WRITERS, s->largest_document, s->most_changes);
   for (int i = 0; i < OPERATORS; i++) actor_init(&operators[i], run, "operator", i);
   for (int i = 0; i < STORAGE_WRITERS; i++) actor_init(&s->writers[i].actor, run, "writer", i);
+  bool sharded = fleet_is_sharded(&run->fleet);
+  if (sharded) mover_shard_collections(&operators[0]);
   operator_create_collections(&operators[0]);
   run_writers(s);
   for (int i = 0; i < OPERATORS; i++) start(&operators[i], run_operator, &operators[i]);
@@ -65,15 +74,15 @@ static void work(struct run *run, void *unused, int seconds) {
   if (rounds_interrupted() || !fleet_heal(&run->fleet, HEAL_MS)) return;
   join_writers(s);
   for (int i = 0; i < OPERATORS; i++) (void)pthread_join(operators[i].thread, NULL);
-  if (!operator_restore_members(&operators[0])) return;
+  if (!sharded && !operator_restore_members(&operators[0])) return;
   for (int i = 0; i < STORAGE_WRITERS; i++) writer_check(&s->writers[i]);
-  if (rounds_interrupted() || !rng_chance(&rng, PERCENT_MAJORITY_LOST)) return;
+  if (sharded || rounds_interrupted() || !rng_chance(&rng, PERCENT_MAJORITY_LOST)) return;
   final_check_members(run); // the recovery replaces the data of all members but one
   lose_majority(s, &operators[0]);
 }
 
 int storage_main(int argc, char **argv) {
-  return rounds_run(&(struct rounds){.size = sizeof(struct storage_run),
-                                     .work = work,
-                                     .plan.shard_arguments = "--setParameter enableTestCommands=1 --oplogSize 1"});
+  const char *arguments = "--setParameter enableTestCommands=1 --oplogSize 1 --setParameter orphanCleanupDelaySecs=0";
+  return rounds_run(
+      &(struct rounds){.size = sizeof(struct storage_run), .work = work, .plan.shard_arguments = arguments});
 }

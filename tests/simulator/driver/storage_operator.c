@@ -35,9 +35,10 @@ static bool on_member(struct actor *a, int member, const char *name, const char 
   return ok;
 }
 
+// In a sharded cluster, the result selects a router.
 static int primary_of(void) {
   const struct member_daemon *primary = observer_last_primary(1);
-  return primary ? primary->member : 0;
+  return primary && !scenario.config_members ? primary->member : 0;
 }
 
 static bool on_primary(struct actor *a, const char *name, const char *command) {
@@ -218,11 +219,13 @@ static void change_members(struct actor *a) {
 
 void operator_turn(struct actor *a) {
   int choice = rng_below(&a->rng, 100);
-  if (choice < 30)
+  if (fleet_is_sharded(fleet_of(a)) && (a->id || rng_chance(&a->rng, 70)))
+    mover_turn(a);
+  else if (choice < 30)
     change_indexes(a);
   else if (choice < 60)
     inspect(a);
-  else if (choice < 80 || a->id)
+  else if (choice < 80 || a->id || fleet_is_sharded(fleet_of(a)))
     use_scratch(a);
   else
     (choice < 90 ? hold_member : change_members)(a);

@@ -7,9 +7,9 @@
 
 enum {
   MAX_CHANGES = MAX_COLLECTIONS + 24,
-  IDS_PER_WRITER = 1000,
   TAGS = 11,
   ERROR_PAUSE_MS = 30,
+  LONGEST_PAUSE_MS = 3000,
   PERCENT_OTHER_MEMBER = 8
 };
 
@@ -88,7 +88,11 @@ static int plan_batch(struct writer *w, int collection, int most, struct change 
 
 static void settle(struct writer *w, const char *name, const struct change *changes, int n, enum outcome outcome) {
   report_count(&w->actor.run->report, name, outcome);
-  if (outcome == OUTCOME_OK) report_write_done(&w->actor.run->report);
+  if (outcome == OUTCOME_OK) {
+    report_write_done(&w->actor.run->report);
+    w->last_server = w->actor.router;
+    w->last_collection = changes->collection;
+  }
   for (int i = 0; i < n && outcome != OUTCOME_FAILED; i++) {
     struct record *r = record_of(w, &changes[i]);
     *r = (struct record){.version = r->version + (changes[i].kind != CHANGE_DELETE),
@@ -103,6 +107,14 @@ static void check_reply(struct writer *w, const struct change *changes, int n, c
                    changes->collection, id_of(w, changes->slot), doc_text(w->actor.arena, reply));
 }
 
+// Sends an acknowledged batch again later, as a driver does if the reply was lost.
+static void repeat_batch(struct writer *w, const char *command, const struct change *changes, int n) {
+  struct actor *a = &w->actor;
+  wait_ms((int)draw_magnitude(&a->rng, 8, LONGEST_PAUSE_MS / 4));
+  const bson_t *reply = actor_call_until_known(a, STORAGE_DB, command, ERR_DuplicateKey);
+  if (reply) check_reply(w, changes, n, reply);
+}
+
 static void write_batch(struct writer *w) {
   static const char *const concerns[] = {"'majority'", "'majority'", "1", "2,'wtimeout':2000"};
   struct actor *a = &w->actor;
@@ -110,11 +122,12 @@ static void write_batch(struct writer *w) {
   int most = (int)draw_magnitude(&a->rng, 1, run_of(w)->most_changes);
   int n = plan_batch(w, rng_below(&a->rng, run_of(w)->collections), most, changes);
   if (!n) return;
-  const char *command =
-      TEXT(a, "%s,%s,'writeConcern':{'w':%s}", command_of(w, changes, n), session_next(a, &a->session),
-           concerns[rng_below(&a->rng, sizeof concerns / sizeof *concerns)]);
+  int n_concerns = sizeof concerns / sizeof *concerns - (a->run->fleet.plan.members == 1);
+  const char *command = TEXT(a, "%s,%s,'writeConcern':{'w':%s}", command_of(w, changes, n),
+                             session_next(a, &a->session), concerns[rng_below(&a->rng, n_concerns)]);
   const bson_t *reply = actor_call_until_known(a, STORAGE_DB, command, ERR_DuplicateKey);
   if (reply) check_reply(w, changes, n, reply);
+  if (reply && rng_chance(&a->rng, run_of(w)->repeated_percent)) repeat_batch(w, command, changes, n);
   settle(w, "batch", changes, n, reply ? OUTCOME_OK : OUTCOME_UNKNOWN);
 }
 
@@ -141,6 +154,7 @@ static void write_transaction(struct writer *w) {
     n += count;
   }
   if (!n) return;
+  if (rng_chance(&a->rng, PERCENT_OTHER_MEMBER)) actor_switch_router(a); // as after a failure to send the commit
   const char *commit = TEXT(a, "'commitTransaction':1,%s,'writeConcern':{'w':'majority'}", fields);
   const bson_t *reply = actor_call_until_known(a, "admin", commit, ERR_NoSuchTransaction);
   settle(w, "transaction", changes, n, !reply ? OUTCOME_UNKNOWN : reply_code(reply) ? OUTCOME_FAILED : OUTCOME_OK);
@@ -170,8 +184,9 @@ static void compare(struct writer *w, int collection, const struct documents *fo
   }
 }
 
-// Returns false if the read has failed. `options` must make the read see all of the writer's writes.
-static bool read_collection(struct writer *w, int collection, const char *options) {
+// Returns false if the read has failed. `options` must make the read see all of the writer's writes. If `commit` is not
+// NULL, the read counts only if that command succeeds after it.
+static bool read_collection(struct writer *w, int collection, const char *options, const char *commit) {
   // Every document matches these conditions, which let the planner choose the operator's indexes.
   static const char *const conditions[] = {"", ",'tags':{'$gte':0}", ",'u':{'$gte':0}", ",'s':{'$gt':''}"};
   struct actor *a = &w->actor;
@@ -180,6 +195,7 @@ static bool read_collection(struct writer *w, int collection, const char *option
       TEXT(a, "'find':'c%d','filter':{'$expr':{'$eq':[{'$floor':{'$divide':['$_id',%d]}},%d]}%s},%s", collection,
            IDS_PER_WRITER, a->id, conditions[rng_below(&a->rng, sizeof conditions / sizeof *conditions)], options);
   int code = actor_read(a, STORAGE_DB, command, &found);
+  if (!code && commit) code = reply_code(actor_call(a, "admin", commit));
   report_count(&a->run->report, "read", code ? OUTCOME_FAILED : OUTCOME_OK);
   if (!code && !run_of(w)->may_lose_writes) compare(w, collection, &found, command);
   return !code;
@@ -190,15 +206,29 @@ static void read_from_any_member(struct writer *w) {
   struct actor *a = &w->actor;
   int primary = a->router;
   a->router = rng_below(&a->rng, fleet_entries(&a->run->fleet));
-  (void)read_collection(w, rng_below(&a->rng, run_of(w)->collections),
-                        TEXT(a, "%s,'batchSize':%d,'maxTimeMS':300,'$readPreference':{'mode':'nearest'}",
-                             actor_read_concern(a, levels[rng_below(&a->rng, 3)]),
-                             (int)draw_magnitude(&a->rng, 1, 200)));
+  const char *concern = actor_read_concern(a, levels[rng_below(&a->rng, 3)]);
+  int batch = (int)draw_magnitude(&a->rng, 1, run_of(w)->slots);
+  a->cursor_pause_ms = rng_chance(&a->rng, 50) ? (int)draw_magnitude(&a->rng, 50, LONGEST_PAUSE_MS) : 0;
+  (void)read_collection(
+      w, rng_below(&a->rng, run_of(w)->collections),
+      TEXT(a, "%s,'batchSize':%d,'maxTimeMS':300,'$readPreference':{'mode':'nearest'}", concern, batch), NULL);
+  a->cursor_pause_ms = 0;
   a->router = primary;
 }
 
 static bool read_linearizable(struct writer *w, int collection) {
-  return read_collection(w, collection, "'readConcern':{'level':'linearizable'},'maxTimeMS':10000");
+  return read_collection(w, collection, "'readConcern':{'level':'linearizable'},'maxTimeMS':10000", NULL);
+}
+
+// Reads in one of the ways for which a member must confirm that it is still primary.
+static void read_from_primary(struct writer *w, int collection) {
+  struct actor *a = &w->actor;
+  int way = fleet_is_sharded(&a->run->fleet) ? 0 : rng_below(&a->rng, 3);
+  if (way == 0) return (void)read_linearizable(w, collection);
+  if (way == 1) return (void)read_collection(w, collection, "'readConcern':{'level':'majority'}", NULL);
+  const char *fields = TEXT(a, "%s,'autocommit':false", session_next(a, &a->session));
+  (void)read_collection(w, collection, TEXT(a, "%s,'startTransaction':true", fields),
+                        TEXT(a, "'commitTransaction':1,%s", fields));
 }
 
 // Only a primary answers, but two members may believe that they are primary.
@@ -206,13 +236,24 @@ static void read_from_each_primary(struct writer *w) {
   int collection = rng_below(&w->actor.rng, run_of(w)->collections);
   for (int i = 0; i < fleet_entries(&w->actor.run->fleet); i++) {
     actor_switch_router(&w->actor);
-    (void)read_linearizable(w, collection);
+    read_from_primary(w, collection);
   }
+}
+
+// Waits for an answer of the member that has acknowledged the earlier writes, which may not know its successor yet.
+static void read_from_former_primary(struct writer *w, int former) {
+  struct actor *a = &w->actor;
+  int primary = a->router;
+  a->router = former;
+  a->timeout_ms = 0;
+  read_from_primary(w, w->last_collection);
+  a->router = primary;
 }
 
 void writer_turn(struct writer *w) {
   struct rng *rng = &w->actor.rng;
-  int choice = rng_below(rng, 100);
+  int choice = rng_below(rng, 100), former = w->last_server;
+  w->actor.timeout_ms = w->actor.id < run_of(w)->impatient_writers ? run_of(w)->timeout_ms : 0;
   // Like a client with an outdated view of the set, the writer sometimes turns to another member first.
   if (rng_chance(rng, PERCENT_OTHER_MEMBER)) actor_switch_router(&w->actor);
   if (choice < 58)
@@ -223,11 +264,13 @@ void writer_turn(struct writer *w) {
     read_from_any_member(w);
   else
     read_from_each_primary(w);
+  if (w->last_server != former) read_from_former_primary(w, former);
   arena_reset(w->actor.arena);
 }
 
 void writer_check(struct writer *w) {
   enum { ATTEMPTS = 100, PAUSE_MS = 200 };
+  w->actor.timeout_ms = 0;
   for (int collection = 0, failures = 0; collection < run_of(w)->collections; arena_reset(w->actor.arena)) {
     if (read_linearizable(w, collection)) {
       collection++;

@@ -23,6 +23,8 @@ struct machine {
   int port;
   struct sim_process *process; // NULL if none runs
   struct disk *disk;
+  bool suspended;
+  int64_t suspended_at, suspended_time; // the monotonic clock does not count the suspended time
 
   int64_t wall_offset;
   int64_t step_time;  // the most that reading the clock takes
@@ -40,6 +42,11 @@ struct machine *machine_current(void); // any thread may call it
 pid_t machine_start(struct machine *m, char *const *argv);
 // Discards or tears the unsynced writes. If a process runs, it ends without closing its connections.
 void machine_cut_power(struct machine *m);
+// Disconnects a machine whose process is paused, and stops its monotonic clock, as a hypervisor does. The process
+// therefore cannot notice the pause.
+void machine_suspend(struct machine *m);
+// Reconnects the machine before its process continues. Each connection continues at a random time within `spread`.
+void machine_resume(struct machine *m, int64_t spread);
 void machine_erase_disk(struct machine *m); // no process may run
 int64_t machine_used_bytes(const struct machine *m);
 int64_t machine_used_files(const struct machine *m);
@@ -48,6 +55,8 @@ int64_t machine_used_files(const struct machine *m);
 extern bool rare_delays;
 // The most that a poll without a timeout takes while rare_delays is true.
 extern int64_t long_poll_time;
+// While rare_delays is true, one in this many calls that read or change a file waits for the disk.
+extern int file_calls_per_delay;
 
 // --- the network ---
 
@@ -66,6 +75,13 @@ extern struct network_settings network;
 
 void link_set(const struct machine *from, const struct machine *to, enum link_state state, int64_t delay);
 void link_reset_connections(const struct machine *a, const struct machine *b);
+// Lets nothing arrive on the existing connections for this long. The duration 0 delivers the overdue bytes at once.
+void link_hold(const struct machine *from, const struct machine *to, int64_t duration);
+
+struct endpoint;
+// Delays the bytes that are in transit to the endpoint, as if they had been lost and were sent again. If `resets_sender`
+// is true, the sender sees a reset at once, as if a proxy had failed. Its retry can then overtake the original.
+void endpoint_delay(struct endpoint *to, int64_t delay, bool resets_sender);
 
 // --- observing ---
 
@@ -74,16 +90,21 @@ enum moment_kind {
   MOMENT_LOG,     // the machine has logged a line
   MOMENT_DISK,    // the machine is about to change its disk
   MOMENT_ENTRY,   // the machine is about to apply a log entry
+  // In the following kinds, the index 0 stands for the member's current term.
+  MOMENT_STORED,   // the machine's Raft log has stored an entry
+  MOMENT_SNAPSHOT, // the machine has stored a snapshot up to the index
+  MOMENT_PROMISE,  // the peer has received the machine's vote, or its acknowledgement of an entry
 };
 
 struct moment {
   enum moment_kind kind;
   struct machine *machine;
-  struct machine *peer; // the receiver of a message
-  const char *data;     // the bytes, the line, the entry or the file's name; not terminated
+  struct machine *peer;      // the receiver of a message
+  struct endpoint *endpoint; // receives the message
+  const char *data;          // the bytes, the line, the entry or the file's name; not terminated
   size_t length;
-  const char *call;     // the operation on the disk
-  uint64_t index, time; // of the entry
+  const char *call;           // the operation on the disk
+  uint64_t index, term, time; // of the entry
 };
 
 // The observer runs in the thread that causes the moment, so it must not allocate memory, read the clock or wait. If it

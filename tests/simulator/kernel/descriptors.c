@@ -114,12 +114,13 @@ ssize_t libc_write(int fd, const void *from, size_t n) {
   if (fd == STDOUT_FILENO || fd == STDERR_FILENO) return write_log(from, n);
   struct open_file *f = descriptor_get(fd, NULL);
   if (!f || !f->type->write) return fail_with(EBADF);
+  int64_t deadline = f->write_timeout ? now + f->write_timeout : FOREVER;
   for (size_t done = 0;;) {
     bool blocking = !f->nonblocking;
     ssize_t put = f->type->write(f, (const char *)from + done, n - done);
     if (put > 0) done += (size_t)put;
     if (done == n || !blocking || (put < 0 && errno != EAGAIN)) return done ? (ssize_t)done : put;
-    if (put < 0) (void)file_wait(f, FOREVER);
+    if (put < 0 && !file_wait(f, deadline)) return done ? (ssize_t)done : fail_with(EAGAIN);
   }
 }
 LIBC_ALIAS(send, write);

@@ -10,7 +10,7 @@
 
 #include "tests/simulator/kernel/disk.h"
 
-enum { SYNCS_PER_DELAY = 100, DELAY_FACTOR = 50 };
+enum { SYNCS_PER_DELAY = 100, DELAY_FACTOR = 50, SYNCS_PER_SLOW_CALL = 4 };
 
 struct file {
   struct open_file file;
@@ -31,6 +31,8 @@ struct listing {
   struct dirent entries[];
 };
 
+int file_calls_per_delay;
+
 static const struct file_type file_type;
 static struct mapping *all_mappings;
 
@@ -38,9 +40,16 @@ static struct file *file_of(int fd) {
   return (struct file *)descriptor_get(fd, &file_type);
 }
 
+// A call can miss the page cache, or wait for the file system's journal.
+static void file_work(void) {
+  thread_work();
+  if (random_delay(file_calls_per_delay))
+    thread_sleep(random_below(SYNCS_PER_SLOW_CALL * current_process->machine->sync_time));
+}
+
 // Lets other threads run, and lets the driver inject a fault just before the change.
 static void before_change(const char *call, const char *name) {
-  thread_work();
+  file_work();
   struct machine *m = current_process->machine;
   const char *slash = strrchr(name, '/');
   if (slash) name = slash + 1;
@@ -76,7 +85,7 @@ static struct inode *find(int base, const char *path) {
 // --- contents ---
 
 ssize_t libc_pread(int fd, void *to, size_t n, off_t offset) {
-  thread_work();
+  file_work();
   const struct file *f = file_of(fd);
   if (!f) return -1;
   const struct bytes *content = &f->inode->content;

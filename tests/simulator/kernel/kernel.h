@@ -136,7 +136,7 @@ struct open_file {
   const struct file_type *type;
   int references;
   bool nonblocking;
-  int64_t read_timeout; // 0 if there is none
+  int64_t read_timeout, write_timeout; // 0 if there is none
   struct sim_thread *waiter;
   struct epoll *epoll;
   struct epoll_event interest;
@@ -162,6 +162,8 @@ void file_leave_epoll(struct open_file *f);
 
 // Makes the machine's connections vanish without a message to their peers.
 void sockets_lose_power(const struct machine *m);
+// Sends the segments again that were lost while the machine was suspended.
+void sockets_resume(const struct machine *m, int64_t spread);
 
 // --- files.c ---
 

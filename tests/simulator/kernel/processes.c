@@ -149,6 +149,18 @@ void machine_cut_power(struct machine *m) {
   disk_cut_power(m->disk);
 }
 
+void machine_suspend(struct machine *m) {
+  m->suspended = m->process && m->process->paused;
+  m->suspended_at = now;
+}
+
+void machine_resume(struct machine *m, int64_t spread) {
+  if (!m->suspended) return;
+  m->suspended = false;
+  m->suspended_time += now - m->suspended_at;
+  sockets_resume(m, spread);
+}
+
 void machine_erase_disk(struct machine *m) {
   m->disk = disk_new(m);
 }

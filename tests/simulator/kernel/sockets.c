@@ -41,6 +41,7 @@ struct endpoint {
   struct endpoint *peer;
   struct queue transit, arrived;
   size_t unread; // bytes in both queues
+  int64_t delayed_until;
   int port;
   int error; // is reported once
   bool connected, broken, closed, sent_end, received_end;
@@ -139,7 +140,9 @@ static bool receive(struct endpoint *e, struct segment *s) {
 
 static void deliver(struct timer *t) {
   struct endpoint *e = CONTAINER(t, struct endpoint, timer);
-  if (link_to(e)->state == LINK_SILENT) return; // link_set() sets the timer again
+  if (link_to(e)->state == LINK_SILENT) return;                     // link_set() sets the timer again
+  if (e->machine->suspended || e->peer->machine->suspended) return; // sockets_resume() does
+  if (now < e->delayed_until) return timer_set(t, e->delayed_until);
   if (link_to(e)->state == LINK_CUT) reset_connection(e);
   while (e->transit.first && e->transit.first->arrival <= now) {
     struct segment *s = queue_take(&e->transit);
@@ -172,6 +175,27 @@ void link_set(const struct machine *from, const struct machine *to, enum link_st
   if (state == LINK_CUT) link_reset_connections(from, to);
   for (struct endpoint *e = was_silent ? endpoints : NULL; e; e = e->next)
     if (joins(e, from, to) && e->transit.first) retransmit(e);
+}
+
+void link_hold(const struct machine *from, const struct machine *to, int64_t duration) {
+  for (struct endpoint *e = endpoints; e; e = e->next) {
+    if (!joins(e, from, to)) continue;
+    e->delayed_until = now + duration;
+    if (e->transit.first) timer_set(&e->timer, now);
+  }
+}
+
+void endpoint_delay(struct endpoint *to, int64_t delay, bool resets_sender) {
+  to->delayed_until = now + delay;
+  if (!resets_sender || to->peer->broken) return;
+  break_endpoint(to->peer);
+  send_segment(to, SEGMENT_RESET, NULL, 0)->arrival += delay + random_below(delay);
+}
+
+void sockets_resume(const struct machine *m, int64_t spread) {
+  for (struct endpoint *e = endpoints; e; e = e->next)
+    if (e->transit.first && (e->machine == m || e->peer->machine == m))
+      timer_set(&e->timer, now + random_below(spread));
 }
 
 void sockets_lose_power(const struct machine *m) {
@@ -214,8 +238,12 @@ static ssize_t socket_write(struct open_file *f, const void *from, size_t n) {
   if (first) (void)send_segment(e->peer, SEGMENT_DATA, from, first);
   if (n) (void)send_segment(e->peer, SEGMENT_DATA, (const char *)from + first, n - first);
   trace_add_bytes(from, n);
-  moment_report(&(struct moment){
-      .kind = MOMENT_MESSAGE, .machine = e->machine, .peer = e->peer->machine, .data = from, .length = n});
+  moment_report(&(struct moment){.kind = MOMENT_MESSAGE,
+                                 .machine = e->machine,
+                                 .peer = e->peer->machine,
+                                 .endpoint = e->peer,
+                                 .data = from,
+                                 .length = n});
   return (ssize_t)n;
 }
 
@@ -309,7 +337,9 @@ int libc_connect(int fd, const struct sockaddr_in *address, socklen_t length) {
   e->peer->peer = e;
   (void)send_segment(e->peer, SEGMENT_CONNECT, NULL, 0);
   if (e->file.nonblocking) return fail_with(EINPROGRESS);
-  while (!e->connected && !e->broken) (void)file_wait(&e->file, FOREVER);
+  int64_t deadline = e->file.write_timeout ? now + e->file.write_timeout : FOREVER;
+  while (!e->connected && !e->broken)
+    if (!file_wait(&e->file, deadline)) return fail_with(EINPROGRESS);
   return e->connected ? 0 : (int)take_error(e);
 }
 
@@ -336,9 +366,11 @@ int libc_getpeername(int fd, void *address, socklen_t *length) {
 int libc_setsockopt(int fd, int level, int name, const void *value, socklen_t length) {
   struct endpoint *e = endpoint_of(fd);
   const struct timeval *timeout = value;
-  if (e && level == SOL_SOCKET && name == SO_RCVTIMEO)
-    e->file.read_timeout = timeout->tv_sec * SECOND + timeout->tv_usec * MICROSECOND;
-  return e ? 0 : -1;
+  if (!e) return -1;
+  if (level != SOL_SOCKET || (name != SO_RCVTIMEO && name != SO_SNDTIMEO)) return 0;
+  int64_t *setting = name == SO_RCVTIMEO ? &e->file.read_timeout : &e->file.write_timeout;
+  *setting = timeout->tv_sec * SECOND + timeout->tv_usec * MICROSECOND;
+  return 0;
 }
 
 int libc_getsockopt(int fd, int level, int name, int *value, socklen_t *length) {

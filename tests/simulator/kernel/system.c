@@ -19,7 +19,8 @@ enum { PROCESSORS = 4, MEMORY_PAGES = 2 << 20 };
 
 static int64_t clock_offset(clockid_t clock) {
   bool wall = clock == CLOCK_REALTIME || clock == CLOCK_REALTIME_COARSE;
-  return wall ? WALL_START + current_process->machine->wall_offset : MONOTONIC_START;
+  const struct machine *m = current_process->machine;
+  return wall ? WALL_START + m->wall_offset : MONOTONIC_START - m->suspended_time;
 }
 
 int64_t clock_deadline(clockid_t clock, const struct timespec *at) {

@@ -1,0 +1,75 @@
+// Shows the driver what a member stores in its Raft log, what other members promise it, and what it applies. The linker
+// directs the daemons' calls of the wrapped functions here (see simulator.mk).
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/repl/log/log_file.h"
+#include "common/store/change.h"
+#include "common/store/store.h"
+#include "tests/simulator/kernel/control.h"
+
+#define WRAPPED(name) __typeof__(name) __real_##name, __wrap_##name
+
+WRAPPED(store_apply_long);
+WRAPPED(log_file_write);
+WRAPPED(consensus_start);
+WRAPPED(consensus_receive);
+
+void __wrap_store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void (*pause)(void *ctx),
+                             void *ctx) {
+  moment_report(&(struct moment){.kind = MOMENT_ENTRY,
+                                 .machine = machine_current(),
+                                 .data = (const char *)bson_get_data(entry),
+                                 .length = entry->len,
+                                 .index = index,
+                                 .time = entry_ts(entry)});
+  __real_store_apply_long(s, index, entry, pause, ctx);
+}
+
+static void report_stored(enum moment_kind kind, uint64_t index, uint64_t term) {
+  moment_report(&(struct moment){.kind = kind, .machine = machine_current(), .index = index, .term = term});
+}
+
+// The disk sees the same calls for each of these changes, although some are much rarer than others.
+static void before_log_change(const char *change) {
+  moment_report(&(struct moment){.kind = MOMENT_DISK, .machine = machine_current(), .call = change});
+}
+
+void __wrap_log_file_write(struct log_file *f, struct log_op *const *ops, size_t n) {
+  for (size_t i = 0; i < n; i++) {
+    if (ops[i]->kind == LOG_PUT_VOTE) before_log_change("store a vote");
+    if (ops[i]->kind == LOG_PUT_SNAPSHOT) before_log_change("install a snapshot");
+    if (ops[i]->kind == LOG_PUT_MARK) before_log_change("mark a snapshot");
+    if (ops[i]->replaces) before_log_change("replace log entries");
+  }
+  __real_log_file_write(f, ops, n);
+  for (size_t i = 0; i < n; i++) {
+    const struct log_op *o = ops[i];
+    if (o->kind == LOG_PUT_VOTE) report_stored(MOMENT_STORED, 0, o->term);
+    if (o->kind == LOG_PUT_SNAPSHOT) report_stored(MOMENT_SNAPSHOT, o->mark.index, 0);
+    for (size_t k = 0; o->kind == LOG_PUT_ENTRIES && k < o->n; k++)
+      report_stored(MOMENT_STORED, o->first + k, o->entries[k]->term);
+  }
+}
+
+// The previous process may have been killed during a write that has reached the disk.
+bool __wrap_consensus_start(struct consensus *c, uint64_t now, const struct consensus_state *s, struct error *err) {
+  report_stored(MOMENT_STORED, 0, s->term);
+  report_stored(MOMENT_SNAPSHOT, s->snapshot.index, 0);
+  for (size_t i = 0; i < s->n; i++) report_stored(MOMENT_STORED, (s->first ? s->first : 1) + i, s->heads[i].term);
+  return __real_consensus_start(c, now, s, err);
+}
+
+static void report_promise(const struct consensus_message *m, uint64_t index, uint64_t term) {
+  struct machine *sender = machine_at((int)strtol(strrchr(m->address, ':') + 1, NULL, 10));
+  moment_report(&(struct moment){
+      .kind = MOMENT_PROMISE, .machine = sender, .peer = machine_current(), .index = index, .term = term});
+}
+
+void __wrap_consensus_receive(struct consensus *c, uint64_t now, const struct consensus_message *m) {
+  bool votes = !m->pre_vote && (m->kind == RAFT_MSG_VOTE || (m->kind == RAFT_MSG_VOTE_RESULT && m->granted));
+  bool acknowledges = m->kind == RAFT_MSG_APPEND_RESULT && !m->rejected && m->term == consensus_term(c);
+  if (votes || acknowledges) report_promise(m, 0, m->term);
+  if (acknowledges && m->last) report_promise(m, m->last, consensus_term_of(c, m->last));
+  __real_consensus_receive(c, now, m);
+}
