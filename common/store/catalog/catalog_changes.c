@@ -97,9 +97,13 @@ static void new_file(struct collection_core *c, uint32_t id, enum file_state sta
 // Makes the files of a creation's entry. Not only with the catalog's own change: that can be durable without the files.
 static void make_files(struct store *s, const struct change *ch) {
   struct store_file *f = file_find(s, ch->file);
-  if (!f || !f->core) return;
-  (void)file_touch(f);
-  if (!f->table.own_id) (void)ids_touch(f->core);
+  struct collection_core *c = core_by_uuid(s, ch->uuid);
+  bool exists = f && f->core;
+  if (exists) (void)file_touch(f);
+  if (exists && !f->table.own_id) (void)ids_touch(f->core);
+  // In a replay, the catalog may have forgotten the range file already. The ids file must exist after this entry
+  // nevertheless, because a snapshot or a shutdown can follow before another entry writes to it.
+  if (!exists && c && c->ids_since == s->entry) (void)ids_touch(c);
 }
 
 // --- collections ---

@@ -190,6 +190,34 @@ static void test_random_mixes(void **state) {
   }
 }
 
+// A power cut has left only the catalog, which has forgotten the collection's first file. The clean shutdown after the
+// first replayed entry declares all files of that entry complete.
+static void test_shutdown_during_replay(void **state) {
+  struct fixture *f = *state;
+  struct key min = extreme(f, BSON_TYPE_MINKEY), max = extreme(f, BSON_TYPE_MAXKEY);
+  create(f, UUID_A, "test.a", 1, "{\"k\": 1}", "{}");
+  change_file(f->list, UUID_A, 2, min, max);
+  apply(f);
+  change_adopt(f->list, UUID_A, 2, min, max);
+  apply(f);
+  change_unfile(f->list, UUID_A, 1);
+  apply(f);
+  store_commit_all(f->s);
+  const char *path = arena_printf(f->a, "%s/survived", f->dir);
+  assert_int_equal(mkdir(path, 0700), 0);
+  copy_database(f->dir, path, "catalog.sqlite");
+  copy_database(f->dir, path, "internal.sqlite");
+  store_close(f->s);
+
+  f->s = open_at(path);
+  f->index = 0;
+  create(f, UUID_A, "test.a", 1, "{\"k\": 1}", "{}");
+  store_close(f->s);
+  f->s = NULL;
+  f->s = open_at(path);
+  assert_int_equal(store_applied(f->s), 1);
+}
+
 static char *seed; // of the command line
 
 static int setup_seeded(void **state) {
@@ -203,5 +231,7 @@ int main(int argc, char **argv) {
       cmocka_unit_test(test_every_pair),
       cmocka_unit_test(test_random_mixes),
   };
-  return cmocka_run_group_tests(tests, setup_seeded, teardown);
+  const struct CMUnitTest others[] = {
+      cmocka_unit_test_setup_teardown(test_shutdown_during_replay, fixture_setup, fixture_teardown)};
+  return cmocka_run_group_tests(tests, setup_seeded, teardown) + cmocka_run_group_tests(others, NULL, NULL);
 }
