@@ -1,5 +1,6 @@
 // Shows the driver what a member stores in its Raft log, what other members promise it, and what it applies. The linker
 // directs the daemons' calls of the wrapped functions here (see simulator.mk).
+#include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +15,13 @@ WRAPPED(store_apply_long);
 WRAPPED(log_file_write);
 WRAPPED(consensus_start);
 WRAPPED(consensus_receive);
+WRAPPED(sqlite3_step);
+
+// A statement on cached pages makes no system call. It would otherwise take no time, so no time slice could end during it.
+int __wrap_sqlite3_step(sqlite3_stmt *statement) {
+  machine_compute();
+  return __real_sqlite3_step(statement);
+}
 
 void __wrap_store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void (*pause)(void *ctx),
                              void *ctx) {

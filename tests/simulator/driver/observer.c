@@ -26,6 +26,7 @@ enum {
 
 enum moment_class {
   CLASS_PROTOCOL, // a command of a shard or a config server to another replica set
+  CLASS_DECISION, // such a command with a write concern, which the other set must never forget
   CLASS_REPLICATION,
   CLASS_DISK,
   CLASS_OTHER,
@@ -189,7 +190,8 @@ static enum moment_class class_of(const struct moment *m, const struct kind *k) 
   if (m->kind == MOMENT_LOG) return CLASS_OTHER;
   const struct member_daemon *from = daemon_on(&observer.run->fleet, m->machine);
   const struct member_daemon *to = daemon_on(&observer.run->fleet, m->peer);
-  return from && to && from->set >= 0 && from->set != to->set ? CLASS_PROTOCOL : CLASS_OTHER;
+  if (!from || !to || from->set < 0 || from->set == to->set) return CLASS_OTHER;
+  return after(m, "writeConcern") ? CLASS_DECISION : CLASS_PROTOCOL;
 }
 
 static void await_nothing(void) {
@@ -229,14 +231,14 @@ static bool await_kinds(struct rng *rng, enum moment_class class) {
     struct kind *k = &observer.kinds[rng_below(rng, observer.n_kinds)];
     if (virtual_now() - k->last_time > RECENT || !(k->classes & 1U << class) || k->awaited) continue;
     k->awaited = true;
-    k->skipped = rng_below(rng, n++ ? 4 * n : class == CLASS_REPLICATION ? 12 : 2);
+    k->skipped = rng_below(rng, n++ ? 4 * n : class == CLASS_REPLICATION ? 12 : class == CLASS_DECISION ? 1 : 2);
   }
   return n > 0;
 }
 
 static enum moment_class draw_class(struct rng *rng) {
-  static const enum moment_class sharded[] = {CLASS_PROTOCOL, CLASS_PROTOCOL, CLASS_PROTOCOL,    CLASS_PROTOCOL,
-                                              CLASS_PROTOCOL, CLASS_DISK,     CLASS_REPLICATION, CLASS_OTHER};
+  static const enum moment_class sharded[] = {CLASS_PROTOCOL, CLASS_PROTOCOL, CLASS_PROTOCOL,    CLASS_DECISION,
+                                              CLASS_DECISION, CLASS_DISK,     CLASS_REPLICATION, CLASS_OTHER};
   if (fleet_is_sharded(&observer.run->fleet)) return sharded[rng_below(rng, sizeof sharded / sizeof *sharded)];
   return (enum moment_class)rng_between(rng, CLASS_REPLICATION, CLASS_OTHER);
 }
@@ -258,7 +260,8 @@ bool observer_await_election(int timeout_ms) {
 struct machine *observer_await_moment(struct rng *rng, bool of_disk, const struct machine *only, int timeout_ms) {
   observer.only = only;
   observer.found = (struct moment){0};
-  if (!await_kinds(rng, of_disk ? CLASS_DISK : draw_class(rng))) (void)await_kinds(rng, CLASS_OTHER);
+  if (!await_kinds(rng, of_disk ? CLASS_DISK : draw_class(rng)) && !await_kinds(rng, CLASS_PROTOCOL))
+    (void)await_kinds(rng, CLASS_OTHER);
   bool found = moment_await(timeout_ms * MILLISECOND);
   await_nothing();
   if (!found) return NULL;

@@ -28,7 +28,7 @@ static void draw_sizes(struct storage_run *s, struct rng *rng) {
   bool sharded = fleet_is_sharded(&s->run.fleet);
   bool many = !sharded && rng_chance(rng, scenario.machine.descriptor_limit < USUAL_DESCRIPTORS ? 40 : 3);
   if (many) scenario.episodes /= 2;
-  s->collections = many ? rng_between(rng, 30, MAX_COLLECTIONS) : rng_between(rng, 1, sharded ? 2 : 4);
+  s->collections = many ? (int)draw_magnitude(rng, 16, MAX_COLLECTIONS) : rng_between(rng, 1, sharded ? 2 : 4);
   s->slots = (int)draw_magnitude(rng, 2, BSON_MAX(2, MAX_SLOTS / s->collections));
   s->most_changes = (int)draw_magnitude(rng, 2, 24);
   s->largest_document = (int)draw_magnitude(rng, 64, DATA_BYTES / 128 / BSON_MAX(1, s->most_changes / 4));

@@ -38,6 +38,8 @@ struct machine *machine_new(const char *name, int port);
 struct machine *machine_at(int port); // NULL if there is none
 struct machine *machine_driver(void);
 struct machine *machine_current(void); // any thread may call it
+// Advances the time by that of a short computation. Any thread may call it.
+void machine_compute(void);
 // Starts a daemon with a copy of `argv`, whose first word selects the program. kill() and waitpid() accept the result.
 pid_t machine_start(struct machine *m, char *const *argv);
 // Discards or tears the unsynced writes. If a process runs, it ends without closing its connections.

@@ -246,6 +246,12 @@ void thread_sleep(int64_t duration) {
   suspend();
 }
 
+void machine_compute(void) {
+  int64_t duration = random_below(SHORT_STEP);
+  processor_time_add(duration);
+  now += duration;
+}
+
 void thread_work(void) {
   const struct machine *m = current_process->machine;
   int64_t duration = 1 + random_below(random_delay(STEPS_PER_STALL) ? m->stall_time : m->step_time);
