@@ -49,6 +49,18 @@ static bool insert_accounts(mongoc_client_session_t *session, void *unused, bson
   return ok;
 }
 
+// A router's snapshots include only the writes that the router has seen, and its own clock may be behind.
+static bool show_accounts(struct run *run, int router, bson_error_t *why) {
+  mongoc_client_t *c = fleet_router_client(&run->fleet, 1 << router);
+  mongoc_collection_t *coll = collection_of(c, "transfer", PLACE_HASHED);
+  bson_t *doc;
+  bool ok = read_one(coll, key_of(0), &(struct reading){0}, &doc, why);
+  bson_destroy(doc);
+  mongoc_collection_destroy(coll);
+  mongoc_client_destroy(c);
+  return ok;
+}
+
 // One transaction inserts the accounts, so that a snapshot of a lagging secondary has either all of them or none.
 bool transfers_setup(struct run *run) {
   run->transfers = calloc(1, sizeof *run->transfers);
@@ -57,6 +69,7 @@ bool transfers_setup(struct run *run) {
   bson_error_t why = {0};
   mongoc_client_session_t *session = mongoc_client_start_session(c, NULL, &why);
   bool ok = session && mongoc_client_session_with_transaction(session, insert_accounts, NULL, NULL, NULL, &why);
+  for (int i = 1; ok && i < FLEET_ROUTERS; i++) ok = show_accounts(run, i, &why);
   if (!ok) report_event(&run->report, "failed to insert the accounts: %s", why.message);
   if (session) mongoc_client_session_destroy(session);
   mongoc_client_destroy(c);
