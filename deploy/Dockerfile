@@ -18,8 +18,9 @@ COPY deploy/install-packages.sh deploy/check-system.sh deploy/
 COPY deploy/libraries/ deploy/libraries/
 RUN deploy/install-packages.sh
 ARG TARGETARCH
-# For example --build-arg MAKE_ARGUMENTS="JOBS=2 CFLAGS=-O1".
-ARG MAKE_ARGUMENTS
+# For example --build-arg MAKE_ARGUMENTS="JOBS=2 CFLAGS=-O1". The default equals the value that compose.yaml passes,
+# because an unset argument would have a cache of its own.
+ARG MAKE_ARGUMENTS=""
 COPY deploy/image/build-step.sh /usr/local/bin/step
 RUN step 'Compiling QuickJS, step 1 of 4' libraries-quickjs
 RUN step 'Compiling S2, step 2 of 4' libraries-s2
