@@ -16,13 +16,14 @@ fail() {
   exit 1
 }
 
-# as_shardlet COMMAND...: replaces this process, which must be root's, with the command as the server's user.
+# as_shardlet COMMAND...: replaces this process, which must be root's, with the command as the server's user. The
+# variable server_gid selects another group.
 as_shardlet() {
-  local program
+  local program ids=(-S "$server_uid" -G "${server_gid:-$server_uid}")
   program=$(command -v "$1")
-  busybox nsenter --no-fork -S "$server_uid" -G "$server_uid" -- true 2>/dev/null ||
+  busybox nsenter --no-fork "${ids[@]}" -- true 2>/dev/null ||
     fail "Root cannot become user $server_uid without the capabilities SETUID and SETGID. Start the container with --user $server_uid."
-  HOME=/home/shardlet exec busybox nsenter --no-fork -S $server_uid -G $server_uid -- "$program" "${@:2}"
+  HOME=/home/shardlet exec busybox nsenter --no-fork "${ids[@]}" -- "$program" "${@:2}"
 }
 
 # Prints the default cluster's data folder. A volume that version 0.1 wrote has the cluster directly in /data.

@@ -5,7 +5,8 @@
 . /usr/lib/shardlet/image/common.sh
 if [[ $EUID -eq 0 ]]; then
   pid=$(launcher_pid)
-  [[ -z $pid ]] || server_uid=$(stat -c %u "/proc/$pid")
+  # The group must match too, and `--user 1000` alone keeps the group 0.
+  [[ -z $pid ]] || server_uid=$(stat -c %u "/proc/$pid") server_gid=$(stat -c %g "/proc/$pid")
   [[ $server_uid == 0 ]] || as_shardlet /usr/lib/shardlet/bin/shardlet "$@"
 fi
 exec /usr/lib/shardlet/bin/shardlet "$@"

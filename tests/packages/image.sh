@@ -124,7 +124,7 @@ case_server_becomes_set() {
   prints 'mongo:27017 2' "rs.initiate(); $primary db.items.insertOne({}); print(db.hello().me, db.items.countDocuments())" "${login[@]}"
   remove
   start -v "$name:/data/db" "${root[@]}" "$full" mongod
-  prints 'undefined 3' 'db.items.insertOne({}); print(db.hello().setName, db.items.countDocuments())' "${login[@]}"
+  prints 'false 3' 'db.items.insertOne({}); print("setName" in db.hello(), db.items.countDocuments())' "${login[@]}"
 }
 
 case_failed_script() {
