@@ -7,6 +7,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/period.h"
 #include "shardd/peer.h"
 
 enum { KEEP_MS = 1000 };
@@ -131,7 +132,7 @@ static bool tell_own_hosts(struct operation *op, struct shard *sh, char **told, 
 void identity_keep(struct operation *op, void *arg) {
   struct shard *sh = arg;
   char *told = NULL;
-  while (op_sleep(op, KEEP_MS, NULL)) {
+  while (op_sleep_periodic(op, KEEP_MS, NULL)) {
     struct error err = {0};
     arena_reset(op->arena);
     if (sh->name && !(store_config_hosts(op, sh, &err) && tell_own_hosts(op, sh, &told, &err)))

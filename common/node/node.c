@@ -11,6 +11,7 @@
 #include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/period.h"
 #include "common/net/remote/isolation.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/members/standalone.h"
@@ -54,7 +55,7 @@ static const struct command *const node_tables[] = {
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
-  for (unsigned i = 1; op_sleep(op, TICK_MS, NULL); i++) {
+  for (unsigned i = 1; op_sleep_periodic(op, TICK_MS, NULL); i++) {
     arena_reset(op->arena);
     store_tick(op, n->store);
     node_topology_check(n);

@@ -6,6 +6,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/period.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
 
@@ -110,7 +111,7 @@ void standing_founded(struct repl *r) {
 
 static void standing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
-  while (op_sleep(op, CHECK_MS, NULL)) {
+  while (op_sleep_periodic(op, CHECK_MS, NULL)) {
     standing_update(r);
     if (consensus_caretaker(r->consensus) || (r->pause.disk_full && r->role.leading))
       standing_hand_over(r); // removed, priority 0 now, without room, or elected for want of others

@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/period.h"
 #include "shardd/ddl/ddl_coordinator.h"
 #include "shardd/metadata/critical_section.h"
 #include "shardd/peer.h"
@@ -91,7 +92,7 @@ static void end_leftovers(struct operation *op, struct shard *sh) {
 
 void ddl_end_leftovers(struct operation *op, void *shard) {
   struct shard *sh = shard;
-  while (op_sleep(op, LOOK_MS, NULL)) {
+  while (op_sleep_periodic(op, LOOK_MS, NULL)) {
     arena_reset(op->arena);
     if (sh->name) end_leftovers(op, sh);
   }

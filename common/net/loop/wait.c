@@ -5,6 +5,7 @@
 #include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/operation_internal.h"
+#include "common/net/loop/period.h"
 #include "common/net/loop/timers.h"
 
 static void event_add(struct event *e, struct wait *w) {
@@ -38,6 +39,15 @@ bool op_sleep(struct operation *op, int64_t ms, struct error *err) {
   int64_t now = loop_now_ms(op->loop);
   (void)wait_for(op, NULL, ms < INT64_MAX - now ? now + ms : INT64_MAX);
   return op_check(op, err);
+}
+
+int64_t period_remaining_ms(struct operation *op, int64_t period_ms) {
+  uv_update_time(&op->loop->uv);
+  return period_ms - loop_now_ms(op->loop) % period_ms;
+}
+
+bool op_sleep_periodic(struct operation *op, int64_t period_ms, struct error *err) {
+  return op_sleep(op, period_remaining_ms(op, period_ms), err);
 }
 
 // Yields check the memory limit, and waits do not: a command that has proposed a write still learns its outcome.

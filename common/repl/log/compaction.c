@@ -4,6 +4,7 @@
 // for a tail that members which are a little behind, change capture and local.oplog.rs still read.
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/period.h"
 #include "common/repl/log/groups.h"
 #include "common/repl/members/initial_sync.h"
 #include "common/repl/repl_internal.h"
@@ -169,7 +170,7 @@ bool pacing_snapshot(struct operation *op, struct repl *r) {
 
 static void pacing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
-  while (op_sleep(op, CHECK_MS, NULL)) {
+  while (op_sleep_periodic(op, CHECK_MS, NULL)) {
     uint64_t since = raft_log_bytes_after(r->log, consensus_last_snapshot(r->consensus)->index);
     since += store_patched_bytes(r->store) / PATCH_FACTOR;
     if (since <= r->retention.log_bytes || r->apply.replay_target) continue;

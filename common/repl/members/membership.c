@@ -4,6 +4,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/period.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
@@ -238,7 +239,8 @@ static void membership_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   if (r->election.founder && r->remotes) tell_silent(op, r);
   bool timed_out;
-  for (size_t steps = 1; event_wait_for(op, &r->members.due, STEP_MS, &timed_out, NULL) || timed_out;
+  for (size_t steps = 1;
+       event_wait_for(op, &r->members.due, period_remaining_ms(op, STEP_MS), &timed_out, NULL) || timed_out;
        steps += timed_out) {
     arena_reset(op->arena);
     if (steps > FOUNDING_STEPS) standing_founded(r);

@@ -7,6 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/period.h"
 #include "common/repl/members/addresses.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/consensus/transport.h"
@@ -104,7 +105,7 @@ static void removal_fiber(struct operation *op, void *arg) {
     standing_update(r);
     drive_settle(r);
   }
-  for (size_t turn = 0; op_sleep(op, LOOK_MS, NULL); turn++) {
+  for (size_t turn = 0; op_sleep_periodic(op, LOOK_MS, NULL); turn++) {
     arena_reset(op->arena);
     if (r->members.removed) continue;
     struct others o = others_of(op, r);
