@@ -10,7 +10,6 @@
 #include "mongos/chaos/fault.h"
 #include "mongos/chaos/first_commits.h"
 #include "mongos/live_view/live_view.h"
-#include "mongos/testing/peers.h"
 #include "mongos/testing/testing.h"
 #include "proto/reply.h"
 
@@ -144,22 +143,18 @@ static bool count_operation(struct chaos *c, struct request *r, struct error *er
   return fault_await(f, r->op, wait_for_kind(kind, r), err);
 }
 
-static void note_forced_retry(struct chaos *c, const struct request *r) {
+static void note_forced_retry(struct chaos *c, const struct request *r, bool other_routers) {
   struct arena *a = r->op->arena;
   struct fault_event e = {.kind = FAULT_RETRY,
                           .moment = IN_TRANSACTION,
                           .at_ms = clock_wall_ms(),
                           .operation = c->faults.schedule.operations,
                           .target = "a transaction"};
-  bson_t *ping = arena_bson(a), *labels = arena_bson(a);
-  struct router_reply *others;
-  struct error ignored;
-  size_t n;
+  bson_t *labels = arena_bson(a);
   fault_history_add(&c->faults.history, &e);
   view_chaos_injected(c->faults.rt, fault_names[FAULT_RETRY].action, e.target, NULL);
-  BSON_APPEND_INT32(ping, "ping", 1);
   // With several routers the retry may go to another one, and this router cannot tell whether there was one.
-  if (!other_routers_call(r->op, c->faults.rt, ping, &others, &n, &ignored) || n > 0) return;
+  if (other_routers) return;
   BCON_APPEND(labels, "errorLabels", "[", "TransientTransactionError", "]");
   aborted_add(&c->aborted, r, labels, arena_printf(a, "its commit at %s", time_of_day(a, e.at_ms)));
 }
@@ -170,8 +165,10 @@ bool chaos_admit(struct request *r, struct error *err) {
   if (!c->kinds || !r->conn) return true;
   enum retry_class class = retry_class_of(r);
   c->faults.history.errors += aborted_see_request(&c->aborted, r);
-  if (c->kinds & 1u << FAULT_RETRY && testing_is_application(r) && first_commits_abort(&c->first_commits, r, err)) {
-    note_forced_retry(c, r);
+  bool other_routers;
+  if (c->kinds & 1u << FAULT_RETRY && testing_is_application(r) &&
+      first_commits_abort(&c->first_commits, r, &other_routers, err)) {
+    note_forced_retry(c, r, other_routers);
     return false;
   }
   if (is_operation(c, r, class) && !count_operation(c, r, err)) return false;
@@ -316,7 +313,6 @@ bool chaos_finish(struct request *r, bson_t *reply, const struct error *err) {
 
 void chaos_note_retry(struct router *rt, const uint8_t lsid[16]) {
   aborted_forget(&rt->chaos->aborted, lsid);
-  first_commits_note_retry(&rt->chaos->first_commits, lsid);
 }
 
 // --- the report ---

@@ -6,17 +6,14 @@
 #include "common/base/map.h"
 #include "mongos/router.h"
 
-struct first_commits {  // all zero: none
-  struct map *shapes;   // the set of shapes that have failed once
-  struct map *retrying; // session id -> int64_t *, the number of its transaction that was aborted last
+struct first_commits { // all zero: none
+  struct map *shapes;  // the set of shapes that have failed once
 };
 
-// Notes that the retry of a session has ended without a commit, so that its next transaction may be aborted again.
-void first_commits_note_retry(struct first_commits *all, const uint8_t lsid[16]);
 // Forgets and frees everything.
 void first_commits_clear(struct first_commits *all);
 // Aborts the request's transaction if the request is the first commit of its shape. Returns true in that case, and sets
-// *err to the error for the client. Yields only then.
-bool first_commits_abort(struct first_commits *all, struct request *r, struct error *err);
+// *err to the error for the client and *other_routers to whether the retry may go to another router. Yields only then.
+bool first_commits_abort(struct first_commits *all, struct request *r, bool *other_routers, struct error *err);
 
 #endif

@@ -1,41 +1,35 @@
 // Finds mistakes in the use of transactions: retries that lose a write, parallel statements, and forgotten sessions.
+#include "mongos/testing/attempts.h"
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/invariant.h"
 #include "common/bson/doc.h"
 #include "mongos/chaos/chaos.h"
-#include "mongos/testing/internal.h"
 
 enum { LIFETIME_MS = 60 * 1000, SWEEP_FROM = 1000, MAX_STEPS = 1000 };
-
-// One statement of a transaction.
-struct step {
-  uint64_t hash; // of the namespace, the method and the shape
-  struct finding subject;
-  struct origin origin;
-  bool writes;
-  bool had_effect; // it may have changed a document
-  bool matched;    // a step of the other attempt corresponds to it
-};
-
-// One attempt of a transaction.
-struct attempt {
-  struct arena *arena;
-  int64_t number, last_used_ms;
-  int64_t began;                 // the value of testing.changes at its start
-  const struct request *running; // the statement that is running, or NULL
-  struct step *steps;            // only while chaos forces retries
-  size_t n, capacity;
-  bool failed;            // chaos has failed its commit
-  struct attempt *before; // the failed attempt that preceded it in its session, or NULL
-};
 
 // The last writes to a collection that other clients could see.
 struct last_change {
   uint8_t session[16];
-  int64_t by_session, by_others; // values of testing.changes
+  int64_t by_session_us, by_others_us;
 };
+
+static int64_t wall_us(void) {
+  struct timeval now;
+  (void)bson_gettimeofday(&now);
+  return (int64_t)now.tv_sec * 1000000 + now.tv_usec;
+}
+
+static bool writes(const struct step *s) {
+  return s->method >= METHOD_INSERT;
+}
+
+static struct finding describe_step(const struct step *s) {
+  return describe_statement(FINDING_RETRY_DIFFERS, &(struct statement){.method = s->method, .ns = s->ns}, s->shape);
+}
 
 void attempt_free(void *attempt) {
   struct attempt *x = attempt;
@@ -55,14 +49,13 @@ static bool forget_if_expired(void *ctx, const void *key, size_t len, void *valu
   return true;
 }
 
-static struct attempt *begin_attempt(const struct request *r) {
-  struct testing *t = testing_of(r);
+struct attempt *attempts_begin(struct testing *t, const uint8_t lsid[16], int64_t number, int64_t began_us) {
   if (map_count(t->attempts) % SWEEP_FROM == SWEEP_FROM - 1) map_each(t->attempts, forget_if_expired, t->attempts);
   struct arena *a = arena_new();
   struct attempt *x = arena_alloc(a, sizeof *x);
-  *x = (struct attempt){.arena = a, .number = r->txn_number, .began = t->changes};
-  struct attempt *last = map_put(t->attempts, r->lsid, sizeof r->lsid, x);
-  if (last != NULL && last->failed && last->number == x->number - 1) {
+  *x = (struct attempt){.arena = a, .number = number, .last_used_ms = clock_mono_ms(), .began_us = began_us};
+  struct attempt *last = map_put(t->attempts, lsid, 16, x);
+  if (last != NULL && last->failed && number > last->number && last->number == number - 1) {
     attempt_free(last->before);
     last->before = NULL;
     x->before = last;
@@ -72,6 +65,18 @@ static struct attempt *begin_attempt(const struct request *r) {
   return x;
 }
 
+void attempt_add_step(struct attempt *x, const struct step *step) {
+  if (x->n == MAX_STEPS) return;
+  struct finding subject = describe_step(step);
+  x->steps = arena_grow(x->arena, x->steps, x->n, &x->capacity, sizeof *x->steps);
+  x->steps[x->n++] = (struct step){.method = step->method,
+                                   .ns = arena_strdup(x->arena, step->ns),
+                                   .shape = doc_copy(x->arena, step->shape),
+                                   .origin = step->origin,
+                                   .hash = finding_id(&subject),
+                                   .had_effect = step->had_effect};
+}
+
 // --- changes by other clients ---
 
 static void note_change(const struct request *r, const char *ns) {
@@ -79,21 +84,22 @@ static void note_change(const struct request *r, const char *ns) {
   struct last_change *c = map_gets(t->last_changes, ns);
   if (c == NULL && map_count(t->last_changes) == MAX_COLLECTIONS) return;
   if (c == NULL) map_puts(t->last_changes, ns, c = object_new(sizeof *c));
-  if (!r->autocommit_given || memcmp(c->session, r->lsid, sizeof c->session) != 0) c->by_others = c->by_session;
+  if (!r->autocommit_given || memcmp(c->session, r->lsid, sizeof c->session) != 0) c->by_others_us = c->by_session_us;
   memset(c->session, 0, sizeof c->session);
   if (r->autocommit_given) memcpy(c->session, r->lsid, sizeof c->session);
-  c->by_session = ++t->changes;
+  c->by_session_us = wall_us();
 }
 
 static void note_commit(const struct request *r, const struct attempt *x) {
   for (size_t i = 0; i < x->n; i++) {
-    if (x->steps[i].writes) note_change(r, x->steps[i].subject.ns);
+    if (writes(&x->steps[i])) note_change(r, x->steps[i].ns);
   }
 }
 
-static bool was_changed_by_others(const struct testing *t, const uint8_t lsid[16], const char *ns, int64_t since) {
+bool was_changed_by_others(const struct testing *t, const uint8_t lsid[16], const char *ns, int64_t since_us) {
   const struct last_change *c = map_gets(t->last_changes, ns);
-  return c != NULL && (memcmp(c->session, lsid, sizeof c->session) == 0 ? c->by_others : c->by_session) > since;
+  return c != NULL &&
+         (memcmp(c->session, lsid, sizeof c->session) == 0 ? c->by_others_us : c->by_session_us) > since_us;
 }
 
 // --- comparing two attempts ---
@@ -110,7 +116,7 @@ static void match_steps(struct attempt *first, struct attempt *second, bool same
 
 static bool uses_collection(const struct attempt *x, const char *ns) {
   for (size_t i = 0; i < x->n; i++) {
-    if (strcmp(x->steps[i].subject.ns, ns) == 0) return true;
+    if (strcmp(x->steps[i].ns, ns) == 0) return true;
   }
   return false;
 }
@@ -119,7 +125,7 @@ static bool uses_collection(const struct attempt *x, const char *ns) {
 static bool is_retry(const struct attempt *first, const struct attempt *second) {
   bool nothing_new = true;
   for (const struct step *s = second->steps; s < second->steps + second->n; s++)
-    nothing_new &= s->matched || (!s->writes && uses_collection(first, s->subject.ns));
+    nothing_new &= s->matched || (!writes(s) && uses_collection(first, s->ns));
   for (size_t i = 0; i < first->n; i++) {
     if (first->steps[i].origin.in_callback) return true;
   }
@@ -131,7 +137,7 @@ static bool is_retry(const struct attempt *first, const struct attempt *second) 
 static void note_missing_writes(struct testing *t, const uint8_t lsid[16], const struct attempt *first) {
   for (const struct step *s = first->steps; s < first->steps + first->n; s++) {
     if (s->had_effect && !s->matched) {
-      struct finding f = s->subject;
+      struct finding f = describe_step(s);
       f.explanation =
           "The first attempt of the transaction sent this write, but the retry committed without it, so the "
           "write was lost.";
@@ -139,15 +145,25 @@ static void note_missing_writes(struct testing *t, const uint8_t lsid[16], const
                  "With Mongoose, use connection.transaction() of a current version.";
       finding_count_from(t, &s->origin, records_finding(t->records, &f));
     }
-    if (s->matched && was_changed_by_others(t, lsid, s->subject.ns, first->began)) return;
+    if (s->matched && (s->saw_change || was_changed_by_others(t, lsid, s->ns, first->began_us))) return;
   }
 }
 
-static void compare_attempts(const struct request *r, struct attempt *first, struct attempt *second) {
+static bool lacks_write(const struct attempt *first) {
+  for (const struct step *s = first->steps; s < first->steps + first->n; s++) {
+    if (s->had_effect && !s->matched) return true;
+  }
+  return false;
+}
+
+// May yield.
+static void compare_attempts(struct request *r, struct attempt *first, struct attempt *second) {
   if (first->n == 0 || second->n == 0 || first->n == MAX_STEPS || second->n == MAX_STEPS) return;
   match_steps(first, second, true);
   match_steps(first, second, false);
-  if (is_retry(first, second)) note_missing_writes(testing_of(r), r->lsid, first);
+  if (!lacks_write(first) || !is_retry(first, second)) return;
+  attempt_query_changes(r, first);
+  note_missing_writes(testing_of(r), r->lsid, first);
 }
 
 void attempts_note_empty_retry(struct testing *t, const uint8_t lsid[16]) {
@@ -170,7 +186,7 @@ static void note_mistake(const struct request *r, enum finding_kind kind, const 
 void attempts_arrive(const struct request *r) {
   if (!r->autocommit_given) return;
   struct attempt *x = attempt_of(r);
-  if (x == NULL && r->starts_transaction) x = begin_attempt(r);
+  if (x == NULL && r->starts_transaction) x = attempts_begin(testing_of(r), r->lsid, r->txn_number, wall_us());
   if (x == NULL) return;
   x->last_used_ms = clock_mono_ms();
   if (is_command(r, "commitTransaction")) note_commit(r, x); // other clients may see the writes before it returns
@@ -179,15 +195,16 @@ void attempts_arrive(const struct request *r) {
     note_mistake(r, FINDING_PARALLEL_IN_TRANSACTION,
                  "The operation started while another operation of the same transaction was running. Drivers do not "
                  "support that, and the transaction fails at random.",
-                 "Await each operation before starting the next. Do not use Promise.all in a transaction.");
+                 "Await each operation before starting the next. Replace Promise.all with a loop, and read a cursor "
+                 "with for await or toArray(), because a stream reads ahead.");
   }
   if (x->running == NULL) x->running = r;
 }
 
 void attempts_note_statement(const struct request *r, const struct statement *s, const bson_t *shape, bool had_effect) {
   struct testing *t = testing_of(r);
-  bool writes = s->method >= METHOD_INSERT;
-  if (writes && !r->autocommit_given && origin_of(r).in_callback) {
+  bool is_write = s->method >= METHOD_INSERT;
+  if (is_write && !r->autocommit_given && origin_of(r).in_callback) {
     struct finding f = describe_statement(FINDING_OUTSIDE_TRANSACTION, s, shape);
     f.explanation = "The write was called inside the callback of a transaction, but without its session. It is not "
                     "rolled back with the transaction, and each retry repeats it.";
@@ -196,47 +213,48 @@ void attempts_note_statement(const struct request *r, const struct statement *s,
     finding_note(r, &f);
   }
   if (!testing_chaos_includes(t->rt, "retries")) return;
-  if (writes && !r->autocommit_given) note_change(r, s->ns);
+  if (is_write && !r->autocommit_given) note_change(r, s->ns);
   struct attempt *x = attempt_of(r);
-  if (x == NULL || x->n == MAX_STEPS) return;
-  x->steps = arena_grow(x->arena, x->steps, x->n, &x->capacity, sizeof *x->steps);
-  struct step *step = &x->steps[x->n++];
-  *step = (struct step){.subject = describe_statement(FINDING_RETRY_DIFFERS, s, doc_copy(x->arena, shape)),
-                        .origin = origin_of(r),
-                        .writes = writes,
-                        .had_effect = writes && had_effect && !request_is_exempt(r)};
-  step->subject.ns = arena_strdup(x->arena, s->ns);
-  step->hash = finding_id(&step->subject);
+  if (x == NULL) return;
+  attempt_add_step(x, &(struct step){.method = s->method,
+                                     .ns = s->ns,
+                                     .shape = shape,
+                                     .origin = origin_of(r),
+                                     .had_effect = is_write && had_effect && !request_is_exempt(r)});
 }
 
 uint64_t testing_transaction_shape(const struct request *r) {
   const struct attempt *x = attempt_of(r);
   uint64_t hash = 0;
+  if (x == NULL || x->before != NULL) return 0;
   // Only the distinct writes count, so that the length of a loop makes no new shape.
-  for (size_t i = 0; x != NULL && i < x->n; i++) {
+  for (size_t i = 0; i < x->n; i++) {
     const struct step *s = &x->steps[i], *earlier = x->steps;
     while (earlier->hash != s->hash || earlier->origin.file != s->origin.file || earlier->origin.line != s->origin.line)
       earlier++;
-    if (!s->writes || earlier != s) continue;
+    if (!writes(s) || earlier != s) continue;
     hash = hash_bytes(hash_bytes(hash, &s->hash, sizeof s->hash), &s->origin.line, sizeof s->origin.line);
     if (s->origin.file != NULL) hash = hash_bytes(hash, s->origin.file, strlen(s->origin.file));
   }
   return hash;
 }
 
-void testing_note_failed_commit(const struct request *r) {
+bool testing_note_failed_commit(struct request *r) {
   struct attempt *x = attempt_of(r);
-  if (x != NULL) x->failed = true;
+  INVARIANT(x != NULL);
+  x->failed = true;
+  return attempt_share(r, x);
 }
 
-void attempts_finish(const struct request *r, const struct error *err) {
+void attempts_finish(struct request *r, const struct error *err) {
   struct attempt *x = attempt_of(r);
   if (x == NULL) return;
   if (x->running == r) x->running = NULL;
   if (!(r->command->flags & CMD_ENDS_TRANSACTION)) return;
   bool commits = is_command(r, "commitTransaction");
   if (x->failed || (commits && err != NULL)) return; // a retry of the transaction or of its commit follows
-  if (commits && x->before != NULL) compare_attempts(r, x->before, x);
+  map_remove(testing_of(r)->attempts, r->lsid, sizeof r->lsid);
   if (commits) note_commit(r, x);
-  attempt_free(map_remove(testing_of(r)->attempts, r->lsid, sizeof r->lsid));
+  if (commits && x->before != NULL) compare_attempts(r, x->before, x);
+  attempt_free(x);
 }

@@ -40,7 +40,6 @@ struct testing {
   struct site_reader *sites;
   struct map *attempts;     // session id -> struct attempt (attempts.c)
   struct map *last_changes; // namespace -> struct last_change (attempts.c)
-  int64_t changes;          // the number of changes that `last_changes` has seen
 
   const char *set_name;    // the replica set for which the router stands in, or NULL (stand_in.c)
   const char *member_host; // its name in that set; NULL before replSetInitiate
@@ -117,12 +116,16 @@ bool finding_enforce(const struct request *r, const struct finding *description,
 // for any other error. The caller fills in the namespace, the command, the method and the shape.
 bool describe_rejection(const struct request *r, int32_t code, unsigned noted, struct finding *out);
 
-// attempts.c: no function here yields.
+// attempts.c: only attempts_finish() yields.
 void attempts_arrive(const struct request *r);
 void attempts_note_statement(const struct request *r, const struct statement *s, const bson_t *shape, bool had_effect);
-void attempts_finish(const struct request *r, const struct error *err);
+void attempts_finish(struct request *r, const struct error *err);
 void attempts_note_empty_retry(struct testing *t, const uint8_t lsid[16]);
 void attempt_free(void *attempt); // accepts NULL
+
+// attempts_peers.c
+bool run_failed_attempt(struct request *r, bson_t *reply, struct error *err);
+bool run_changed_steps(struct request *r, bson_t *reply, struct error *err);
 
 // saved_records.c: `chaos` is a document that may have the report's field of that name.
 // Writes the records if the router stands in for a server of the suite. Fails with OperationFailed.
@@ -162,7 +165,8 @@ bool transactions_are_open(struct testing *t);
 void observed_transaction_free(void *transaction);
 
 // patterns.c
-bool is_temporary_of_out(const char *ns); // the collection in which $out collects its documents
+bool is_temporary_of_out(const char *ns);           // the collection in which $out collects its documents
+bool is_gridfs(const char *ns, const char *suffix); // `suffix` is ".files" or ".chunks"
 // Returns the pattern of the first entry of an array of rules that matches, or NULL. The result points into `rules`.
 const char *first_matching_pattern(const bson_t *rules, const char *ns);
 bool rule_leaves_unsharded(const struct testing *t, const char *ns); // the first rule that matches has the key `false`

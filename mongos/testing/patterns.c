@@ -4,6 +4,11 @@
 #include "common/bson/doc.h"
 #include "mongos/testing/internal.h"
 
+bool is_gridfs(const char *ns, const char *suffix) {
+  const char *last = strrchr(collection_name(ns), '.');
+  return last != NULL && strcmp(last, suffix) == 0;
+}
+
 bool is_temporary_of_out(const char *ns) {
   return strncmp(collection_name(ns), "tmp.agg_out.", strlen("tmp.agg_out.")) == 0;
 }
@@ -45,7 +50,6 @@ const bson_t *rule_for(struct arena *a, const struct testing *t, const char *ns,
   if (!t->settings.shard_all) return NULL;
   *is_default = true;
   bson_t *key = arena_bson(a);
-  const char *suffix = strrchr(name, '.');
-  BSON_APPEND_UTF8(key, suffix != NULL && strcmp(suffix, ".chunks") == 0 ? "files_id" : "_id", "hashed"); // GridFS
+  BSON_APPEND_UTF8(key, is_gridfs(ns, ".chunks") ? "files_id" : "_id", "hashed");
   return key;
 }

@@ -214,21 +214,26 @@ static struct source_file *file_in_comment(struct site_reader *s, const char *co
   return NULL;
 }
 
+// `f` may be NULL.
+static struct origin origin_in(const struct testing *t, struct source_file *f, int32_t line) {
+  if (f == NULL) return (struct origin){0};
+  if (f->version != t->settings.version) f->is_test = is_test_file(f->path, t->settings.test_files);
+  f->version = t->settings.version;
+  return (struct origin){.file = f->path, .line = line, .is_test = f->is_test};
+}
+
+struct origin origin_at(const struct testing *t, const char *path, int32_t line) {
+  return origin_in(t, file_named(t->sites, path, strlen(path)), line);
+}
+
 struct origin origin_of(const struct request *r) {
   const struct testing *t = testing_of(r);
   const struct sent_message *m = message_of(t->sites, r);
-  struct origin o = {.in_callback = m != NULL && m->flags & IN_CALLBACK,
-                     .concurrent = m != NULL && m->flags & CONCURRENT};
+  int32_t line = 0;
   struct source_file *f =
-      r->comment != NULL ? file_in_comment(t->sites, doc_str(r->comment, "comment", ""), &o.line) : NULL;
-  if (f == NULL && m != NULL) {
-    f = m->file;
-    o.line = m->line;
-  }
-  if (f == NULL) return (struct origin){.in_callback = o.in_callback, .concurrent = o.concurrent};
-  if (f->version != t->settings.version) f->is_test = is_test_file(f->path, t->settings.test_files);
-  f->version = t->settings.version;
-  o.file = f->path;
-  o.is_test = f->is_test;
+      r->comment != NULL ? file_in_comment(t->sites, doc_str(r->comment, "comment", ""), &line) : NULL;
+  struct origin o = f == NULL && m != NULL ? origin_in(t, m->file, m->line) : origin_in(t, f, line);
+  o.in_callback = m != NULL && m->flags & IN_CALLBACK;
+  o.concurrent = m != NULL && m->flags & CONCURRENT;
   return o;
 }

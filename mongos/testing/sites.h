@@ -28,6 +28,8 @@ struct site_reader *site_reader_new(struct router *rt, void (*on_retry)(struct t
 void site_reader_free(struct site_reader *s);
 void sites_read(struct site_reader *s); // reads the new lines of the file
 
+// Returns the origin for a position that another router has found. The path may be empty.
+struct origin origin_at(const struct testing *t, const char *path, int32_t line);
 // Returns the position in the request's comment, or else the one that a hook has reported.
 struct origin origin_of(const struct request *r);
 

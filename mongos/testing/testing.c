@@ -146,5 +146,9 @@ const struct command router_testing_commands[] = {
     {"shardletExpire", NULL, ADMIN, run_expire, "Runs one TTL pass on all shards."},
     {"_shardletReload", NULL, ADMIN | CMD_INTERNAL, run_reload, "Reloads the settings of shardletConfigure."},
     {"_shardletRecords", NULL, ADMIN | CMD_INTERNAL, run_export_records, "Returns this router's records."},
+    {"_shardletFailedAttempt", NULL, ADMIN | CMD_INTERNAL, run_failed_attempt,
+     "Stores the statements of a transaction whose commit chaos has failed on another router."},
+    {"_shardletChangedSteps", NULL, ADMIN | CMD_INTERNAL, run_changed_steps,
+     "Returns which collections of a transaction other clients have changed through this router."},
     {NULL, NULL, 0, NULL, NULL},
 };

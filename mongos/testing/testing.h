@@ -62,10 +62,11 @@ bool testing_is_application(const struct request *r);
 // explanation of a new finding. Does nothing if recording is off or the comment contains shardlet:allow. Never yields.
 void testing_record_finding(const struct request *r, enum finding_kind kind, const char *detail);
 // Returns a hash of the namespaces, methods, shapes and sites of the writes of the request's transaction. Returns 0 if
-// it has no writes, or if the chaos kind `retries` or recording is off. Never yields.
+// it has no writes, if it retries a failed commit, or if the chaos kind `retries` or recording is off. Never yields.
 uint64_t testing_transaction_shape(const struct request *r);
-// Notes that chaos has aborted the request's transaction at its commit. Call it before testing_finish(). Never yields.
-void testing_note_failed_commit(const struct request *r);
+// Notes that chaos has aborted the request's transaction at its commit. The transaction must have a shape. Call it
+// before testing_finish(). Returns whether the retry may go to another router. Yields.
+bool testing_note_failed_commit(struct request *r);
 
 // --- Hooks in the router. Each returns at once if the feature that it serves is off. ---
 

@@ -1,7 +1,17 @@
 // Transactions with mistakes, and correct ones that resemble them. sites.test.mjs finds the mistakes by their comments.
+import { once } from 'node:events';
 import { MongoClient } from 'mongodb';
 
-const client = new MongoClient(process.env.MONGODB_URI), other = new MongoClient(process.env.MONGODB_URI);
+// If there are two routers, the attempts of a transaction alternate between them, and the other client uses the first one.
+const routers = process.env.MONGODB_URI.split('/')[2].split(',');
+const client = new MongoClient(process.env.MONGODB_URI), other = new MongoClient(`mongodb://${routers[0]}`);
+let turn = 0;
+await client.connect();
+const { topology } = client, { selectServer } = topology;
+while ([...topology.description.servers.values()].some(server => server.type !== 'Mongos')) await once(client, 'topologyDescriptionChanged');
+topology.selectServer = (_, options) =>
+  selectServer.call(topology, (description, servers) => servers.filter(s => s.address === routers[turn % routers.length]), options);
+
 const accounts = client.db('bank').collection('accounts'), log = client.db('bank').collection('log');
 const increment = { $inc: { n: 1 } };
 await accounts.insertOne({ same: 1, alone: 1, first: 1, second: 1, open: true });
@@ -10,7 +20,10 @@ await log.insertOne({});
 /** Runs a transaction. The callback also gets the number of its attempt. */
 function transaction(body) {
   let attempt = 0;
-  return client.withSession(session => session.withTransaction(() => body({ session }, ++attempt)));
+  return client.withSession(session => session.withTransaction(() => {
+    turn = attempt++;
+    return body({ session }, attempt);
+  }));
 }
 
 await transaction(async (options, attempt) => {

@@ -1,0 +1,46 @@
+// The attempts of transactions, as attempts.c compares them and as attempts_peers.c exchanges them with other routers.
+// Times are microseconds of the wall clock, so that the routers can compare them.
+#ifndef SHARDLET_MONGOS_TESTING_ATTEMPTS_H
+#define SHARDLET_MONGOS_TESTING_ATTEMPTS_H
+
+#include "mongos/testing/internal.h"
+
+// One statement of a transaction.
+struct step {
+  enum method method;
+  const char *ns;
+  const bson_t *shape;
+  struct origin origin;
+  uint64_t hash;   // of the namespace, the method and the shape
+  bool had_effect; // it is a write that may have changed a document
+  bool matched;    // a step of the other attempt corresponds to it
+  bool saw_change; // a client of another router has changed its collection since the attempt began
+};
+
+// One attempt of a transaction.
+struct attempt {
+  struct arena *arena;
+  int64_t number, last_used_ms;
+  int64_t began_us;
+  const struct request *running; // the statement that is running, or NULL
+  struct step *steps;            // only while chaos forces retries
+  size_t n, capacity;
+  bool failed;            // chaos has failed its commit
+  struct attempt *before; // the failed attempt that preceded it in its session, or NULL
+};
+
+// attempts.c: these functions do not yield.
+// Replaces the attempt of a session. The router owns the result.
+struct attempt *attempts_begin(struct testing *t, const uint8_t lsid[16], int64_t number, int64_t began_us);
+// Appends a copy of the step's first four fields and of `had_effect`, unless the attempt has too many steps.
+void attempt_add_step(struct attempt *x, const struct step *step);
+// Returns whether a write outside the session's transactions has reached the collection through this router.
+bool was_changed_by_others(const struct testing *t, const uint8_t lsid[16], const char *ns, int64_t since_us);
+
+// attempts_peers.c: both functions yield.
+// Sends the request's failed attempt to the other routers. Returns false if there are none.
+bool attempt_share(struct request *r, const struct attempt *x);
+// Sets `saw_change` in the steps of an attempt of the request's session. The caller must own the attempt.
+void attempt_query_changes(struct request *r, struct attempt *x);
+
+#endif
