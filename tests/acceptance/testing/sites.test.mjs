@@ -137,13 +137,30 @@ test('the hooks of an outer run stay inactive, and an old baseline accepts a rej
   assert.doesNotMatch(output, /sitecustomize/);
 });
 
-test('mistakes in transactions are told from correct code', async () => {
+for (const routers of ['1', '2']) test(`mistakes in transactions are told from correct code, with --routers ${routers}`, async () => {
   fs.copyFileSync(path.join(root, 'tests/acceptance/testing/transactions-application.mjs'), path.join(work, 'bank.mjs'));
-  const { code, output, findings } = await run('node bank.mjs', ['--chaos=retries', '--members', '1', '--unsharded', 'bank.*']);
+  const { code, output, findings } = await run('node bank.mjs', ['--chaos=retries', '--members', '1', '--routers', routers, '--unsharded', 'bank.*']);
   assert.equal(code, 0, output);
   const marked = (kind, fields, mark) => `${kind} ${fields} ${lineOf('bank.mjs', `// ${mark}`)}`;
   assert.deepEqual(findings, [marked('outside-transaction', '', 'forgotten'), marked('parallel-in-transaction', 'second', 'parallel'),
     marked('retry-differs', 'alone', 'lost alone'), marked('retry-differs', 'first', 'lost next'), marked('retry-differs', 'same', 'lost')]);
+});
+
+test('the timer that a driver leaves behind after a retry does not keep the process alive', () => {
+  // This package has the files and the fault of version 7.0.0 of the driver.
+  const lib = 'leaky/node_modules/mongodb/lib';
+  fs.mkdirSync(path.join(work, lib, 'sdam'), { recursive: true });
+  write(`${lib}/../package.json`, '{"name": "mongodb"}');
+  write(`${lib}/timeout.js`, `exports.Timeout = { expires(ms) {
+    const id = setTimeout(() => console.log('the timer fired'), ms);
+    return { clear: () => clearTimeout(id) };
+  } };`);
+  write(`${lib}/sdam/topology.js`, `const { Timeout } = require('../timeout.js');
+    exports.Topology = class { async selectServer() { Timeout.expires(1000); return 'selected'; } };`);
+  write('leaky/main.cjs', `new (require('mongodb/lib/sdam/topology.js').Topology)().selectServer({}, {}).then(console.log);`);
+  const hook = path.join(root, 'deploy/launcher/testing/hooks/preload.cjs');
+  const { stdout } = spawnSync(process.execPath, ['--require', hook, path.join(work, 'leaky/main.cjs')], { encoding: 'utf8' });
+  assert.equal(stdout, 'selected\n');
 });
 
 test('each server that a suite starts is a separate cluster, and all are in the report', async () => {

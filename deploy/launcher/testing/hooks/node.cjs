@@ -170,6 +170,21 @@ function keepContext(object, name) {
   });
 }
 
+/** @type {{clear(): void} | undefined} the driver's newest timer */
+let lastTimer;
+
+/**
+ * Some versions of the driver, such as 7.0.0, never clear the timer of the server selection for a retry. It would keep the process
+ * alive for 30 seconds after each retry that chaos causes, and some test runners then fail.
+ * @param {Method} original the driver's selectServer
+ */
+const clearingTimer = original => /** @this {any} */ function (/** @type {any[]} */ ...args) {
+  lastTimer = undefined;
+  const result = Reflect.apply(original, this, args), timer = /** @type {any} */ (lastTimer);
+  if (timer && !args[1]?.timeoutContext) result.then(() => timer.clear(), () => timer.clear());
+  return result;
+};
+
 /** @param {Method} original the driver's withTransaction */
 function watchTransaction(original) {
   /**
@@ -232,7 +247,13 @@ onLoad({
   'mongodb/lib/sessions.js': exports => replace(exports.ClientSession.prototype, 'withTransaction', watchTransaction),
   'mongodb/lib/core/sessions.js': exports => replace(exports.ClientSession.prototype, 'withTransaction', watchTransaction),
   'mongodb/lib/cmap/connection_pool.js': exports => keepContext(exports.ConnectionPool.prototype, 'checkOut'),
-  'mongodb/lib/sdam/topology.js': exports => keepContext(exports.Topology.prototype, 'selectServer'),
+  'mongodb/lib/sdam/topology.js'(exports) {
+    keepContext(exports.Topology.prototype, 'selectServer');
+    replace(exports.Topology.prototype, 'selectServer', clearingTimer);
+  },
+  'mongodb/lib/timeout.js': exports => replace(exports.Timeout, 'expires', original => /** @this {any} */ function (...args) {
+    return (lastTimer = Reflect.apply(original, this, args));
+  }),
   'mongodb/lib/core/sdam/topology.js': exports => keepContext(exports.Topology.prototype, 'selectServer'),
   // The legacy topology of version 3 writes the messages of all operations from one loop.
   'mongodb/lib/core/connection/pool.js': exports => replace(exports.prototype, 'write', original => /** @this {any} */ function (...args) {
