@@ -20,9 +20,11 @@ process.env.SHARDLET = program;
 process.env.TMPDIR = temporary;
 delete process.env.NODE_TEST_CONTEXT; // otherwise a nested `node --test` runs nothing
 
+// An `after` hook would run before those of the test file, while a cluster may still be writing into the directory.
+process.on('exit', () => fs.rmSync(work, { recursive: true, force: true }));
+
 after(() => {
   const reports = fs.readdirSync(work).filter(name => name.startsWith('sanitizer')).map(read);
-  fs.rmSync(work, { recursive: true });
   if (reports.length) process.exitCode = 1;
   assert.deepEqual(reports, []);
 });
