@@ -151,7 +151,7 @@ static const char *decide(struct arena *a, const struct family *f, const struct 
   }
   bool id_serves = current->operations[REACH_ONE_KEY] >= ENOUGH_OPERATIONS &&
                    2 * current->operations[REACH_NO_KEY] < current->operations[REACH_ONE_KEY];
-  return c->sharded && id_serves ? "keep" : "no-clear-key";
+  return c->sharded && (id_serves || is_gridfs(f->first, ".files")) ? "keep" : "no-clear-key";
 }
 
 const bson_t *advise(const struct advisor *x, const struct family *f, struct arena *keep) {

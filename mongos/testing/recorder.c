@@ -312,10 +312,11 @@ static void note_new_indexes(const struct request *r) {
   }
 }
 
-// A test that counts indexes fails at the index of the shard key.
+// A test that counts indexes fails at the index of the shard key. Drivers list the indexes of GridFS themselves.
 static void note_listed_indexes(const struct request *r, const bson_t *reply) {
   const struct collection_record *c = map_gets(testing_of(r)->records->collections, r->ns);
-  if (c != NULL && c->sharded && doc_has(reply, "cursor")) suspect_note(r, "index");
+  bool is_from_driver = (is_gridfs(r->ns, ".files") || is_gridfs(r->ns, ".chunks")) && !origin_of(r).is_test;
+  if (c != NULL && c->sharded && doc_has(reply, "cursor") && !is_from_driver) suspect_note(r, "index");
 }
 
 // A command that went to several shards reports its failure in the reply.

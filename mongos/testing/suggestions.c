@@ -345,6 +345,10 @@ static const char *doubt_about(const struct search *x, const struct suggestion *
   if (looks != NULL) return arena_printf(x->arena, "%s %s", path, looks);
   if (role != ROLE_OWNER && namespace_suggests_small(x->family->first))
     return "a collection with this name usually stays small";
+  if (is_gridfs(x->family->first, ".files") && strcmp(path, "_id") != 0)
+    return "drivers read, rename and delete the files of GridFS by _id";
+  if (reach_sum(s->coverage.places) < 2 && x->c->most_documents == 0)
+    return "the collection has had only one query and no documents";
   if (s->coverage.places[REACH_ONE_KEY] < 2 && s->shared_by < 2 && !identifies(role) && !is_unique(x->c, &s->key))
     return "only one query uses it";
   bool is_sampled = strchr(path, '.') == NULL && strcmp(path, "_id") != 0 && map_count(x->c->fields) < MAX_FIELDS;

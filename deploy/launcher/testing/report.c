@@ -77,6 +77,16 @@ static const char *probe_text(const struct report *r) {
                       text_count(r->arena, n, "finding"));
 }
 
+static void note_clean_ups(const struct report *r, struct sentences *notes) {
+  int64_t n = 0;
+  for (const struct issue *issue = r->issues; issue < r->issues + r->n_issues; issue++)
+    n += issue->is_clean_up && !issue->known && !issue->of_probe && !issue->fails;
+  if (n)
+    sentences_add(r->arena, notes,
+                  arena_printf(r->arena, "The application empties %s with deleteMany({}), which no key can target.",
+                               text_count(r->arena, n, "collection")));
+}
+
 static void note_newer_kinds(const struct report *r, struct sentences *notes) {
   int64_t n = 0;
   for (const struct finding *f = r->findings; f < r->findings + r->n_findings; f++)
@@ -145,6 +155,7 @@ void report_read(struct arena *a, const bson_t *reply, const struct report_setti
   read_findings(r);
   read_failure(r);
   note_newer_kinds(r, &notes);
+  note_clean_ups(r, &notes);
   sentences_add_array(a, &notes, reply, "notes");
   read_chaos(r, &notes);
   r->notes = sentences_finish(a, &notes);

@@ -38,7 +38,8 @@ struct issue {
   struct sites sites;
   int64_t count, variants;
   bool known, fails;
-  bool of_probe; // it results only from the default key, which nobody has chosen
+  bool of_probe;    // it results only from the default key, which nobody has chosen
+  bool is_clean_up; // it is a deleteMany({}) of the application, which no key can target
 };
 
 // One collection, or the collections with the same name in all databases with generated names.

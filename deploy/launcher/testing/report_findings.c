@@ -51,6 +51,7 @@ static struct issue *begin_issue(struct report *r, const struct finding *f, cons
   struct issue *issue = &r->issues[r->n_issues++];
   *issue = (struct issue){.first = f, .collection = c, .ns = c ? c->ns : f->ns, .known = f->known, .fails = f->fails};
   issue->of_probe = finding_is_of_probe(r, f);
+  issue->is_clean_up = !strcmp(f->kind->name, "broadcast-write"); // until a variant with a filter joins it
   return issue;
 }
 
@@ -71,6 +72,7 @@ static void group_findings(struct report *r) {
     if (!issue) issue = begin_issue(r, f, c);
     (void)map_puts(issues, line, issue);
     (void)map_puts(issues, group, issue);
+    issue->is_clean_up &= !strcmp(f->operation, "deleteMany {}");
     issue->count += f->count;
     issue->variants += !map_puts(variants, arena_printf(a, "%p %s", (void *)issue, f->operation), issue);
     sites_add(a, &issue->sites, f->source);
@@ -90,7 +92,7 @@ void read_findings(struct report *r) {
 }
 
 bool issue_is_urgent(const struct issue *issue) {
-  return issue->fails || !(issue->known || issue->of_probe);
+  return issue->fails || !(issue->known || issue->of_probe || issue->is_clean_up);
 }
 
 size_t report_most_urgent(const struct report *r, size_t limit, const struct issue **out, size_t *omitted) {

@@ -71,6 +71,23 @@ test('a chosen key is kept although it has few values or only its prefix is used
   assert.match(r.text, /\{owner: 1, _id: 1\} targets 100% of 12 operations/);
 });
 
+test('GridFS keeps _id, an unused collection gets no key, and emptying a collection is not urgent', async () => {
+  await rules({ 'mail.cache': { user: 1 } });
+  const db = client.db('mail');
+  await db.createCollection('audits');
+  for (const name of ['storage.files', 'storage', 'cache']) await db.collection(name).insertOne({ user: 1 });
+  for (const name of ['storage.files', 'storage', 'audits']) {
+    for (const user of range(12)) await db.collection(name).findOne({ user }, at('src/mail.go:1'));
+  }
+  await db.collection('cache').deleteMany({}, at('src/cache.go:1'));
+  for (const name of ['storage.files', 'storage']) await db.collection(name).indexes();
+  const r = await report();
+  assert.deepEqual(r.saved, ['"mail.cache": {"user": 1}', '"mail.storage": {"user": 1}', '"mail.storage.files": {"_id": "hashed"}']);
+  assert.deepEqual(r.suspects.map(s => s.ns), ['mail.storage']);
+  assert.doesNotMatch(r.text, /Fix first/);
+  assert.match(r.text, /empties 1 collection with deleteMany/);
+});
+
 test('the owner beats free text, and the operations of tests do not count', async () => {
   const db = client.db('app'), events = db.collection('events');
   await events.insertMany(range(120).map(n => ({ user: n % 4, summary: `text ${n}` })));
