@@ -5,6 +5,8 @@
 
 #include "mongos/testing/internal.h"
 
+enum { MAX_STEPS = 1000 }; // of an attempt; longer attempts are not compared
+
 // One statement of a transaction.
 struct step {
   enum method method;
@@ -29,11 +31,19 @@ struct attempt {
   struct attempt *before; // the failed attempt that preceded it in its session, or NULL
 };
 
-// attempts.c: these functions do not yield.
+// attempts_state.c: these functions do not yield.
+// Returns the attempt of the request's transaction, or NULL.
+struct attempt *attempt_of(const struct request *r);
 // Replaces the attempt of a session. The router owns the result.
 struct attempt *attempts_begin(struct testing *t, const uint8_t lsid[16], int64_t number, int64_t began_us);
+// Calls attempts_begin() for the transaction that the request starts.
+struct attempt *attempt_begin_now(const struct request *r);
 // Appends a copy of the step's first four fields and of `had_effect`, unless the attempt has too many steps.
 void attempt_add_step(struct attempt *x, const struct step *step);
+// Returns the finding that reports the loss of the step's write.
+struct finding describe_step(const struct step *s);
+// Notes that other clients can now see the request's writes to a collection.
+void note_change(const struct request *r, const char *ns);
 // Returns whether a write outside the session's transactions has reached the collection through this router.
 bool was_changed_by_others(const struct testing *t, const uint8_t lsid[16], const char *ns, int64_t since_us);
 

@@ -38,8 +38,8 @@ struct testing {
   struct known_client clients[CLIENT_SLOTS]; // a cache by connection id (requests.c)
 
   struct site_reader *sites;
-  struct map *attempts;     // session id -> struct attempt (attempts.c)
-  struct map *last_changes; // namespace -> struct last_change (attempts.c)
+  struct map *attempts;     // session id -> struct attempt (attempts.h)
+  struct map *last_changes; // namespace -> struct last_change (attempts_state.c)
 
   const char *set_name;    // the replica set for which the router stands in, or NULL (stand_in.c)
   const char *member_host; // its name in that set; NULL before replSetInitiate
@@ -121,6 +121,8 @@ void attempts_arrive(const struct request *r);
 void attempts_note_statement(const struct request *r, const struct statement *s, const bson_t *shape, bool had_effect);
 void attempts_finish(struct request *r, const struct error *err);
 void attempts_note_empty_retry(struct testing *t, const uint8_t lsid[16]);
+
+// attempts_state.c
 void attempt_free(void *attempt); // accepts NULL
 
 // attempts_peers.c

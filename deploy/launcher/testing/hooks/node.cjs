@@ -181,7 +181,7 @@ let lastTimer;
 const clearingTimer = original => /** @this {any} */ function (/** @type {any[]} */ ...args) {
   lastTimer = undefined;
   const result = Reflect.apply(original, this, args), timer = /** @type {any} */ (lastTimer);
-  if (timer && !args[1]?.timeoutContext) result.then(() => timer.clear(), () => timer.clear());
+  if (timer && !args[1]?.timeoutContext) result?.then?.(() => timer.clear(), () => timer.clear());
   return result;
 };
 

@@ -1,0 +1,95 @@
+// Stores the current attempt of each session, and the time of the last change of each collection.
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "mongos/testing/attempts.h"
+
+enum { LIFETIME_MS = 60 * 1000, SWEEP_FROM = 1000 };
+
+// The last writes to a collection that other clients could see.
+struct last_change {
+  uint8_t session[16];
+  int64_t by_session_us, by_others_us;
+};
+
+static int64_t wall_us(void) {
+  struct timeval now;
+  (void)bson_gettimeofday(&now);
+  return (int64_t)now.tv_sec * 1000000 + now.tv_usec;
+}
+
+// --- attempts ---
+
+struct finding describe_step(const struct step *s) {
+  return describe_statement(FINDING_RETRY_DIFFERS, &(struct statement){.method = s->method, .ns = s->ns}, s->shape);
+}
+
+void attempt_free(void *attempt) {
+  struct attempt *x = attempt;
+  if (x == NULL) return;
+  attempt_free(x->before);
+  arena_free(x->arena);
+}
+
+struct attempt *attempt_of(const struct request *r) {
+  struct attempt *x = r->autocommit_given ? map_get(testing_of(r)->attempts, r->lsid, sizeof r->lsid) : NULL;
+  return x != NULL && x->number == r->txn_number ? x : NULL;
+}
+
+static bool forget_if_expired(void *ctx, const void *key, size_t len, void *value) {
+  const struct attempt *x = value;
+  if (clock_mono_ms() > x->last_used_ms + LIFETIME_MS) attempt_free(map_remove(ctx, key, len));
+  return true;
+}
+
+struct attempt *attempts_begin(struct testing *t, const uint8_t lsid[16], int64_t number, int64_t began_us) {
+  if (map_count(t->attempts) % SWEEP_FROM == SWEEP_FROM - 1) map_each(t->attempts, forget_if_expired, t->attempts);
+  struct arena *a = arena_new();
+  struct attempt *x = arena_alloc(a, sizeof *x);
+  *x = (struct attempt){.arena = a, .number = number, .last_used_ms = clock_mono_ms(), .began_us = began_us};
+  struct attempt *last = map_put(t->attempts, lsid, 16, x);
+  if (last != NULL && last->failed && number > last->number && last->number == number - 1) {
+    attempt_free(last->before);
+    last->before = NULL;
+    x->before = last;
+  } else {
+    attempt_free(last);
+  }
+  return x;
+}
+
+struct attempt *attempt_begin_now(const struct request *r) {
+  return attempts_begin(testing_of(r), r->lsid, r->txn_number, wall_us());
+}
+
+void attempt_add_step(struct attempt *x, const struct step *step) {
+  if (x->n == MAX_STEPS) return;
+  struct finding subject = describe_step(step);
+  x->steps = arena_grow(x->arena, x->steps, x->n, &x->capacity, sizeof *x->steps);
+  x->steps[x->n++] = (struct step){.method = step->method,
+                                   .ns = arena_strdup(x->arena, step->ns),
+                                   .shape = doc_copy(x->arena, step->shape),
+                                   .origin = step->origin,
+                                   .hash = finding_id(&subject),
+                                   .had_effect = step->had_effect};
+}
+
+// --- changes by other clients ---
+
+void note_change(const struct request *r, const char *ns) {
+  struct testing *t = testing_of(r);
+  struct last_change *c = map_gets(t->last_changes, ns);
+  if (c == NULL && map_count(t->last_changes) == MAX_COLLECTIONS) return;
+  if (c == NULL) map_puts(t->last_changes, ns, c = object_new(sizeof *c));
+  if (!r->autocommit_given || memcmp(c->session, r->lsid, sizeof c->session) != 0) c->by_others_us = c->by_session_us;
+  memset(c->session, 0, sizeof c->session);
+  if (r->autocommit_given) memcpy(c->session, r->lsid, sizeof c->session);
+  c->by_session_us = wall_us();
+}
+
+bool was_changed_by_others(const struct testing *t, const uint8_t lsid[16], const char *ns, int64_t since_us) {
+  const struct last_change *c = map_gets(t->last_changes, ns);
+  return c != NULL &&
+         (memcmp(c->session, lsid, sizeof c->session) == 0 ? c->by_others_us : c->by_session_us) > since_us;
+}
