@@ -40,8 +40,8 @@
 
 enum {
   TICK_MS = 100,
-  CURSOR_SWEEP_TICKS = 40, // every four seconds
-  DEFAULTS_TICKS = 10,
+  CURSOR_SWEEP_MS = 4000,
+  DEFAULTS_MS = 1000,
   SHUTDOWN_GRACE_MS = 5000, // for replies on their way out
   OPLOG_MB = 256,
   RECORDS_TIMEOUT_MS = 60000,
@@ -55,17 +55,18 @@ static const struct command *const node_tables[] = {
 
 static void tick(struct operation *op, void *arg) {
   struct node *n = arg;
-  for (unsigned i = 1; op_sleep_periodic(op, TICK_MS, NULL); i++) {
+  int64_t period = period_effective_ms(TICK_MS);
+  for (int64_t ms = period; op_sleep_periodic(op, period, NULL); ms += period) {
     arena_reset(op->arena);
     store_tick(op, n->store);
     node_topology_check(n);
     transactions_tick(n);
-    if (i % CURSOR_SWEEP_TICKS == 0) {
+    if (ms % CURSOR_SWEEP_MS < period) {
       logical_sessions_expire(n->sessions);
       cursors_expire(n);
     }
-    if (i % DEFAULTS_TICKS == 0) rw_defaults_load(n);
-    if (i % DEFAULTS_TICKS == 0) maintenance_tick(n);
+    if (ms % DEFAULTS_MS < period) rw_defaults_load(n);
+    if (ms % DEFAULTS_MS < period) maintenance_tick(n);
   }
 }
 
@@ -235,6 +236,7 @@ bool node_start(struct operation *op, struct node *n, struct loop *l, const stru
   make_private(n, o);
   if (!node_options_check(n->program, o->options, err)) return false;
   parameters_add_bool(&n->parameters, "syncFiles", &sync_files, false);
+  parameters_add_int(&n->parameters, "minBackgroundPeriodMillis", &min_period_ms, 0, MIN_PERIOD_LIMIT_MS, false);
   parameters_add_bool(&n->parameters, "skipShardingConfigurationChecks", &replica_sets_isolated, false);
   parameters_add_cursor_timeout(&n->parameters, &n->cursor_timeout_ms);
   parameters_add_slow_step(&n->parameters);

@@ -12,6 +12,7 @@
 #include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
+#include "common/net/loop/period.h"
 #include "common/repl/breathe.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/log/groups.h"
@@ -297,10 +298,22 @@ static void on_timer(uv_timer_t *timer) {
   if (r->shutdown.stopping || !r->consensus) return;
   notice_gap(r);
   if (drive_now() >= consensus_timer(r->consensus)) consensus_timeout(r->consensus, drive_now());
+  r->role.quiet_timers++;
   drive_settle(r);
 }
 
+// Followers learn of the last commit from a heartbeat, so minBackgroundPeriodMillis delays only the later heartbeats.
+static void pace_heartbeats(struct repl *r) {
+  enum { PROMPT_HEARTBEATS = 2 };
+  uint64_t commit = consensus_commit(r->consensus);
+  if (commit != r->role.quiet_commit || commit != consensus_last(r->consensus)) r->role.quiet_timers = 0;
+  r->role.quiet_commit = commit;
+  bool idle = r->role.leading && r->role.quiet_timers >= PROMPT_HEARTBEATS;
+  consensus_set_heartbeat(r->consensus, idle ? (uint32_t)period_effective_ms(HEARTBEAT_MS) : HEARTBEAT_MS);
+}
+
 static void set_timer(struct repl *r) {
+  pace_heartbeats(r);
   uint64_t now = drive_now(), at = consensus_timer(r->consensus);
   (void)uv_timer_start(&r->timer, on_timer, at > now ? at - now : 1, 0);
 }

@@ -66,6 +66,8 @@ struct repl_role {
   int64_t state_since_ms, elected_ms; // wall clock
   int64_t led_ms;                     // loop_now_ms() of the last message from a leader
   uint64_t ticked;                    // drive_now() of the last event, which detects stalls
+  uint64_t quiet_commit;              // the commit index when the timer was last set
+  uint64_t quiet_timers;              // the timer events since that index changed or an entry was uncommitted
 };
 
 // Eligibility for elections (elections.c).

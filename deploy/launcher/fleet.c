@@ -14,7 +14,7 @@
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/ports.h"
 
-enum { END_MS = 30000, POLL_MS = 20, MAX_ARGUMENTS = 26 };
+enum { END_MS = 30000, POLL_MS = 20, MAX_ARGUMENTS = 28 };
 
 // --- the members ---
 
@@ -58,6 +58,8 @@ static void add_settings(const struct settings *s, struct member *m, const char 
   // Temporary data does not outlive the machine. The user's parameters come later and take precedence.
   if (s->temporary && !is_router(m))
     add_arguments(m, (const char *const[]){"--setParameter", "syncFiles=false", NULL, NULL});
+  if (s->long_periods && !is_router(m))
+    add_arguments(m, (const char *const[]){"--setParameter", "minBackgroundPeriodMillis=500", NULL, NULL});
   for (const char *const *p = server_parameters_of(&s->parameters, program); *p; p++)
     add_arguments(m, (const char *const[]){"--setParameter", *p, NULL, NULL});
   if (!s->access.config_file) return;

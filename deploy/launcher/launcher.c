@@ -332,6 +332,7 @@ int launcher_run(struct arena *a, const struct launch *launch) {
     return print_error(&err);
   }
   f->settings.configure = launch->configure;
+  f->settings.long_periods = launch->long_periods;
   f->loop = loop_new();
   loop_secure(f->loop, f->settings.access.security);
   f->remotes = remotes_new(f->loop, "shardlet");

@@ -10,6 +10,7 @@ struct launch {
   const struct report_settings *report; // for the report when the cluster stops, or NULL
   // If this is not -1, the launcher writes a byte to it when the cluster is ready, and then prints to cluster.log.
   int ready_fd;
+  bool long_periods; // see struct settings
 };
 
 // Runs a cluster in this process until it is stopped. Changes the working directory. Returns the exit code.

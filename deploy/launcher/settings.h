@@ -19,10 +19,11 @@ struct settings {
   int port; // of the first router. The replica sets use the ports above it, and further routers the ports below it.
   int router_port; // replaces `port` for the first router; 0 if it does not
   int shards, members, routers;
-  long with;      // the process that the cluster ends with; 0 = none
-  bool temporary; // the folder goes with the cluster
-  bool first;     // the folder keeps no cluster yet
-  bool inferred;  // cluster.shape was missing or damaged, and only a successful start confirms the shape
+  long with;         // the process that the cluster ends with; 0 = none
+  bool temporary;    // the folder goes with the cluster
+  bool first;        // the folder keeps no cluster yet
+  bool inferred;     // cluster.shape was missing or damaged, and only a successful start confirms the shape
+  bool long_periods; // the members wake up less often while they are idle
   bool detach, restart, json, demo, view_forwarded;
   int lock; // held on the folder's cluster.pid for as long as the process lives
 };

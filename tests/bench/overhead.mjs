@@ -9,7 +9,8 @@ import { Cluster } from '../../deploy/npm/index.mjs';
 
 process.env.SHARDLET = path.resolve(import.meta.dirname, '../..', process.env.BIN ?? 'build', 'shardlet');
 const testing = { shardAll: true, record: true, strict: true, seed: 1 };
-const modes = { unsharded: {}, sharded: testing, chaos: { ...testing, chaos: true, members: 3 } };
+const chaos = { ...testing, chaos: true, members: 3, setParameter: { minBackgroundPeriodMillis: 500 } };
+const modes = { unsharded: {}, sharded: testing, chaos };
 const [databases = '100', ...chosen] = process.argv.slice(2);
 
 /** One test file: it declares three models as Mongoose does, runs five tests, and drops its database. @param {import('mongodb').Db} db */

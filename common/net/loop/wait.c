@@ -41,7 +41,14 @@ bool op_sleep(struct operation *op, int64_t ms, struct error *err) {
   return op_check(op, err);
 }
 
+int64_t min_period_ms;
+
+int64_t period_effective_ms(int64_t period_ms) {
+  return period_ms > min_period_ms ? period_ms : min_period_ms;
+}
+
 int64_t period_remaining_ms(struct operation *op, int64_t period_ms) {
+  period_ms = period_effective_ms(period_ms);
   uv_update_time(&op->loop->uv);
   return period_ms - loop_now_ms(op->loop) % period_ms;
 }

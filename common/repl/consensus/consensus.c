@@ -401,3 +401,7 @@ uint64_t consensus_timer(const struct consensus *c) {
 void consensus_set_election_timeout(struct consensus *c, uint32_t ms) {
   raft_set_election_timeout(&c->raft, ms);
 }
+
+void consensus_set_heartbeat(struct consensus *c, uint32_t ms) {
+  raft_set_heartbeat_timeout(&c->raft, ms);
+}

@@ -192,6 +192,7 @@ bool consensus_force(struct consensus *c, uint64_t now, uint64_t term, const str
 // down or is syncing. It then votes but does not stand, even in a leadership transfer. See consensus_caretaker().
 void consensus_set_eligible(struct consensus *c, bool eligible);
 void consensus_set_election_timeout(struct consensus *c, uint32_t ms);
+void consensus_set_heartbeat(struct consensus *c, uint32_t ms);
 
 // --- State ---
 enum consensus_role consensus_role(const struct consensus *c);

@@ -1,6 +1,7 @@
 // What a set's configuration document says, and which may follow it.
 #include <string.h>
 
+#include "common/net/loop/period.h"
 #include "common/repl/members/config.h"
 #include "common/bson/doc.h"
 #include "common/repl/repl_internal.h"
@@ -28,12 +29,17 @@ bool config_next_member(const bson_t *config, struct config_walk *walk, struct c
   return true;
 }
 
+// A quarter of the election timeout without an event counts as a stall, and must therefore exceed an idle heartbeat.
+enum { MIN_ELECTION_PERIODS = 8 };
+
 int64_t config_election_timeout(const bson_t *config) {
   bson_t settings;
   int64_t ms = config && doc_doc(config, "settings", &settings)
                    ? doc_i64(&settings, "electionTimeoutMillis", DEFAULT_ELECTION_MS)
                    : DEFAULT_ELECTION_MS;
-  return ms < MIN_ELECTION_MS ? MIN_ELECTION_MS : ms;
+  int64_t least = MIN_ELECTION_PERIODS * min_period_ms;
+  if (least < MIN_ELECTION_MS) least = MIN_ELECTION_MS;
+  return ms < least ? least : ms;
 }
 
 int64_t config_heartbeat_interval(const bson_t *config) {

@@ -24,7 +24,11 @@ static int run_launcher(struct test_cluster *c, pid_t parent, int description_fd
   if (c->stand_in) (void)setenv(STAND_IN_VARIABLE, c->stand_in, 1);
   options_set(o, "json", "true");
   options_set(o, "with", arena_printf(c->arena, "%ld", (long)parent));
-  return launcher_run(c->arena, &(struct launch){.options = o, .configure = c->configure, .ready_fd = description_fd});
+  // The nine members of a chaos cluster would otherwise spend more time on heartbeats than on a typical suite. The
+  // failovers of chaos are leadership transfers, so they do not wait for the longer election timeout.
+  struct launch launch = {
+      .options = o, .configure = c->configure, .ready_fd = description_fd, .long_periods = options_has(o, "chaos")};
+  return launcher_run(c->arena, &launch);
 }
 
 // Returns the launcher's exit code.

@@ -85,3 +85,26 @@ test('no process and no directory is left after SIGKILL', async () => {
   await until(() => !pids.some(isRunning));
   assert.deepEqual(fs.readdirSync(temporary), []);
 });
+
+test('the idle members of a chaos run wake up rarely, and still fail over', async () => {
+  write('idle.mjs', `import fs from 'node:fs';
+    import { setTimeout as sleep } from 'node:timers/promises';
+    import { MongoClient } from 'mongodb';
+    import { Cluster } from '${root}/deploy/npm/index.mjs';
+    const cluster = await Cluster.current(), client = new MongoClient(cluster.uri), items = client.db('shop').collection('items');
+    const pids = (await cluster.status()).filter(member => member.set === 'sh1').map(member => member.pid);
+    const wakeUps = () => pids.reduce((sum, pid) => sum + Number(/^voluntary\\D*(\\d+)/m.exec(fs.readFileSync('/proc/' + pid + '/status', 'utf8'))[1]), 0);
+    let lowest = Infinity;
+    for (let round = 0; round < 10 && lowest >= 60; round++) {
+      const start = performance.now(), before = wakeUps();
+      await sleep(1000);
+      lowest = Math.min(lowest, (wakeUps() - before) * 1000 / (performance.now() - start));
+    }
+    for (let _id = 0; _id < 20; _id++) await items.insertOne({ _id });
+    await client.close();
+    console.log('wake-ups per second:', lowest);`);
+  const output = await expectExit(0, ['test', '--shards', '1', '--chaos=failovers', '--seed', '1', '--', process.execPath, 'idle.mjs']);
+  // With the default periods, the three members wake up more than 100 times a second.
+  assert.ok(Number(/per second: (.*)/.exec(output)[1]) < 60, output);
+  assert.match(output, /\d+ failovers?\. No error reached/);
+});
