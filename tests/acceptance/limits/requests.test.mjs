@@ -29,6 +29,17 @@ test('a command that exceeds its memory limit fails and changes nothing', () => 
   has(await one.findOne({}, { projection: { a: { $slice: 1 }, s: 0 } }), { a: [{ i: 0 }], n: undefined });
 }));
 
+test('a validator that exceeds the memory limit accepts no document', async () => {
+  const length = n => ({ $strLenBytes: { $concat: Array(n).fill('$s') } });
+  const validator = { $expr: { $and: [{ $gt: [length(167), length(166)] }, { $gt: ['$n', 0] }] } };
+  const checked = await db.createCollection('checked', { validator, validationLevel: 'moderate' });
+  await checked.insertOne({ n: 1, s: MB.slice(0, 100000) });
+  await withLimit(sh1, 16, async () => {
+    for (let i = 0; i < 10; i++) await exceeds(checked.updateOne({}, { $set: { n: -1 } }));
+  });
+  has(await checked.findOne(), { n: 1 });
+});
+
 test('freed memory does not count towards the limit', () => withLimit(sh1, 16, async () => {
   const many = db.collection('many');
   for (let i = 0; i < 10; i++) await many.insertMany(range(20).map(() => ({ s: MB.slice(0, 200000) })));
