@@ -317,6 +317,11 @@ static bool parse_pull(struct update_parser *p, struct update_leaf *l) {
   return l->match != NULL;
 }
 
+// Returns whether the element is tested with the condition of $pull. A query on documents skips other elements.
+static bool is_tested(const struct update_leaf *l, const bson_value_t *v) {
+  return l->match && (value_is_doc(v) || !queries_documents(&l->value));
+}
+
 static bool is_pulled(const struct update_leaf *l, const struct lookup *among, const bson_value_t *v) {
   if (!l->match) return value_compare_by(l->collation, &l->value, v) == 0;
   if (!queries_documents(&l->value)) return match_value(l->match, v);
@@ -337,7 +342,8 @@ static bool keep_if(const struct update_leaf *l, struct update_run *r, const bso
   for (value_iter(old, &it); bson_iter_next(&it);) {
     if (!budget_spend(r->budget, 1, r->err)) return false;
     if (!goes(l, among, bson_iter_value(&it))) list_add(&kept, bson_iter_value(&it));
-    if (l->match && !match_ok(l->match, r->err)) return false;
+    // Until its next test, a match still reports the interruption of an earlier evaluation of this update.
+    if (is_tested(l, bson_iter_value(&it)) && !match_ok(l->match, r->err)) return false;
   }
   *out = list_value(&kept, r->budget);
   return true;

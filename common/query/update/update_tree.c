@@ -163,7 +163,9 @@ struct update_node *update_tree_merge(const struct update_run *r, struct update_
         struct update_node *found = update_tree_child(nodes[other], child->name, strlen(child->name));
         if (found) same[count++] = found;
       }
-      struct update_node *joined = update_tree_merge(r, same, count);
+      // Sorting sets a node's `place`, so a node that still belongs to its own parent is copied.
+      struct update_node *joined =
+          count == 1 ? arena_memdup(a, child, sizeof *child) : update_tree_merge(r, same, count);
       if (!joined) return NULL;
       add_child(a, out, joined);
     }

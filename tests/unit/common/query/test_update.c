@@ -163,6 +163,13 @@ static void positional(void **state) {
        "{'a': [{'b': 1, 'd': 1}, {'b': 2, 'c': 0, 'd': 1}]}"},
       {"{'a': [{'b': [1, 2]}, {'b': [2]}]}", "{'$set': {'a.$[].b.$[x]': 0}}", "[{'x': 2}]", -1,
        "{'a': [{'b': [1, 0]}, {'b': [0]}]}"},
+      // Two steps apply to the first element, and only one of them applies to the second.
+      {"{'a': [{'k': 1, 'p': 10}, {'k': 2, 'p': 10}]}", "{'$inc': {'a.$[].p': 1}, '$set': {'a.$[e].b': 3}}",
+       "[{'e.k': 1}]", -1, "{'a': [{'k': 1, 'p': 11, 'b': 3}, {'k': 2, 'p': 11}]}"},
+      {"{'a': [{'p': 1}, {'p': 2}]}", "{'$mul': {'a.$[].p': 2}, '$set': {'a.$[e].b': 0, 'a.$[e].c': 0}}",
+       "[{'e.p': 1}]", -1, "{'a': [{'p': 2, 'b': 0, 'c': 0}, {'p': 4}]}"},
+      {"{'a': [{'d': {'p': [1]}}, {'d': {'p': [2]}}]}", "{'$push': {'a.$[].d.p': 9}, '$set': {'a.$[e].d.b': 0}}",
+       "[{'e.d.p': 1}]", -1, "{'a': [{'d': {'p': [1, 9], 'b': 0}}, {'d': {'p': [2, 9]}}]}"},
   };
   for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -353,13 +360,41 @@ static void upsert_makes_an_id(void **state) {
   assert_int_equal(bson_count_keys(out), 3);
 }
 
+static bool interrupt(struct budget *b, struct error *err) {
+  return error_set(err, ERR_Interrupted, "interrupted");
+}
+
+// A write evaluates its update again if the first evaluation took too long for a step that cannot yield.
+static void interrupted_update_can_be_repeated(void **state) {
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  const bson_t *doc = json(a, "{'a': [null, {'k': 1}, 2, {'k': 2}]}"), *out;
+  bool modified, finished = false;
+  for (int work = 1; !finished; work++) {
+    struct budget budget = {0};
+    struct error err = {0};
+    struct match_options options = {.budget = &budget};
+    struct update *u = update_parse(a, json(a, "{'$pull': {'a': {'k': 1}}}"), false, NULL, &options, &err);
+    budget = (struct budget){.left = work, .look = interrupt};
+    finished = update_apply(u, a, doc, -1, NOW, false, &out, &modified, &err);
+    budget = (struct budget){0};
+    assert_true(update_apply(u, a, doc, -1, NOW, false, &out, &modified, &err));
+    assert_same_doc(a, "$pull", out, json(a, "{'a': [null, 2, {'k': 2}]}"));
+  }
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(fields),       cmocka_unit_test(numbers),
-      cmocka_unit_test(arrays),       cmocka_unit_test(replacements_and_pipelines),
-      cmocka_unit_test(positional),   cmocka_unit_test(parse_errors),
-      cmocka_unit_test(apply_errors), cmocka_unit_test(too_large),
-      cmocka_unit_test(upserts),      cmocka_unit_test(upsert_makes_an_id),
+      cmocka_unit_test(fields),
+      cmocka_unit_test(numbers),
+      cmocka_unit_test(arrays),
+      cmocka_unit_test(replacements_and_pipelines),
+      cmocka_unit_test(positional),
+      cmocka_unit_test(parse_errors),
+      cmocka_unit_test(apply_errors),
+      cmocka_unit_test(too_large),
+      cmocka_unit_test(upserts),
+      cmocka_unit_test(upsert_makes_an_id),
+      cmocka_unit_test(interrupted_update_can_be_repeated),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
