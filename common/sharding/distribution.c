@@ -141,10 +141,25 @@ static int key_order(const void *a, const void *b) {
   return doc_compare_values(*(const bson_t *const *)a, *(const bson_t *const *)b);
 }
 
+static bool is_inner_bound(const struct distribution *d, const bson_t *key) {
+  return shard_key_is_bound(d->key, key) && !bound_is_all(key, BSON_TYPE_MINKEY) &&
+         !bound_is_all(key, BSON_TYPE_MAXKEY);
+}
+
 // Of the sorted sample: whether a piece can begin with key i.
 static bool may_cut(const struct distribution *d, const bson_t *const *sample, size_t i) {
-  return doc_compare_values(sample[i - 1], sample[i]) != 0 && shard_key_is_bound(d->key, sample[i]) &&
-         !bound_is_all(sample[i], BSON_TYPE_MAXKEY);
+  return doc_compare_values(sample[i - 1], sample[i]) != 0 && is_inner_bound(d, sample[i]);
+}
+
+// Counts the distinct bounds of the zones that lie inside the key space. Each begins a chunk, whatever the sample is.
+static size_t count_zone_bounds(const struct distribution *d) {
+  size_t n = 0;
+  for (size_t i = 0; i < d->n_zones; i++) {
+    bool follows = i > 0 && doc_compare_values(d->zones[i - 1].max, d->zones[i].min) == 0;
+    n += !follows && !bound_is_all(d->zones[i].min, BSON_TYPE_MINKEY);
+    n += !bound_is_all(d->zones[i].max, BSON_TYPE_MAXKEY);
+  }
+  return n;
 }
 
 // Each piece gets an even share of what the ones before it have left: a frequent key takes more than its own.
@@ -153,10 +168,15 @@ static bool cut_by_sample(const struct distribution *d, const bson_t **sample, s
   size_t possible = 0, left = pieces(d), begin = 0;
   if (n) qsort(sample, n, sizeof(const bson_t *), key_order);
   for (size_t i = 1; i < n; i++) possible += may_cut(d, sample, i);
-  // The bounds of zones divide an empty collection.
-  if (possible + 1 < d->n_chunks && (n || !d->n_zones))
+  size_t most = possible + count_zone_bounds(d) + 1;
+  // As in MongoDB, the empty range below the smallest key can be a chunk too.
+  if (most < d->n_chunks && n && is_inner_bound(d, sample[0])) {
+    c->at[c->n++] = sample[0];
+    most++;
+  }
+  if (most < d->n_chunks)
     return error_set(err, TOO_FEW_KEYS, "The shard key does not have enough cardinality for %zu chunks, only for %zu",
-                     d->n_chunks, possible + 1);
+                     d->n_chunks, most);
   for (size_t i = 1; i < n && left > 1; i++) {
     if (!may_cut(d, sample, i)) continue;
     bool needed = possible-- < left;

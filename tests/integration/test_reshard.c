@@ -182,7 +182,7 @@ static void bad_requests(void **state) {
       {2, "'unique':true"},
       {2, "'collation':{'locale':'fr'}"},
       {4952602, "'numInitialChunks':0"},
-      {4952606, "'numInitialChunks':101"},
+      {4952606, "'numInitialChunks':102"},
       {72, "'numInitialChunks':1e18"},
       {2, "'zones':[1]"},
       {72, "'zones':[{'zone':'z','min':{'k':1},'max':{'k':2}}]"},
