@@ -151,6 +151,7 @@ run_server() {
     has_option --auth --noauth || arguments+=(--auth)
   fi
   if needs_initialization "$data" has_server_data "$data"; then initialize_server "$data"; fi
+  [[ ! -e $data/$PROVISIONAL ]] || export SHARDLET_PROVISIONAL_SET=$data/$PROVISIONAL
   unset MONGO_INITDB_ROOT_USERNAME MONGO_INITDB_ROOT_PASSWORD
   exec "${arguments[@]}"
 }

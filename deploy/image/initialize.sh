@@ -7,6 +7,8 @@ INIT_FOLDER=/docker-entrypoint-initdb.d
 PENDING=initialization-pending
 # This file replaces it, and stays if a script fails or is interrupted.
 UNFINISHED=initialization-unfinished
+# This file marks a replica set that was initiated for the scripts. The server deletes it when the user configures the set.
+PROVISIONAL=initiation-provisional
 
 init_scripts() {
   local file
@@ -129,7 +131,8 @@ initialize_server() {
     # The member's name must be one by which clients reach the container. If it is a random name, the server replaces it
     # in the next container.
     say "Initiating the replica set with the single member $initiate, so that the scripts can write." \
-      "To use another name, set the container's host name, or change the host with rs.reconfig(config, {force: true})."
+      "To use another name, set the container's host name, or pass a configuration to rs.initiate()."
+    touch "$data/$PROVISIONAL"
     SHARDLET_ROOT_USERNAME='' SHARDLET_ROOT_PASSWORD='' start_temporary "$port" "${temporary[@]}" --bind_ip_all --initiate "$initiate"
     await_primary "$port"
     stop_temporary

@@ -98,6 +98,9 @@ case_replica_set_with_scripts() {
   echo 'db.items.insertOne({})' >"$work/init/1.js"
   start_with_key --hostname mongo "${scripts[@]}"
   prints 'mongo:27017 1' 'while (!db.hello().isWritablePrimary) sleep(100); print(db.hello().me, db.items.countDocuments())' "${login[@]}"
+  prints 'localhost:27017 1' 'rs.initiate({_id: "rs0", members: [{_id: 1, host: "localhost:27017"}]});
+    print(db.hello().me, db.items.countDocuments())' "${login[@]}"
+  prints 'already initialized' 'rs.initiate()' "${login[@]}"
 }
 
 primary='while (!db.hello().isWritablePrimary) sleep(100);'

@@ -1,7 +1,9 @@
 // replSet*: the administration of this member's replica set.
 #include "common/node/commands.h"
 
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
@@ -14,10 +16,29 @@
 enum { STEP_DOWN_S = 60, CATCH_UP_S = 10 }; // of a step-down that does not say
 enum { LEAST_LOG_MB = 990, MOST_LOG_MB = 1 << 30 };
 
+// The container image initiates a set for its initialization scripts, whereas MongoDB's image leaves that to the user.
+// The user's own replSetInitiate may therefore replace that configuration. The image passes the name of a file that
+// exists until the user has configured the set.
+#define PROVISIONAL_VARIABLE "SHARDLET_PROVISIONAL_SET"
+
+static bool is_provisional(const struct repl *repl) {
+  const char *file = getenv(PROVISIONAL_VARIABLE);
+  return file && repl_config(repl) && config_members(repl_config(repl)) == 1 && access(file, F_OK) == 0;
+}
+
+static void end_provisional(void) {
+  const char *file = getenv(PROVISIONAL_VARIABLE);
+  if (file) (void)unlink(file);
+}
+
 static bool initiate_run(struct request *r, bson_t *reply, struct error *err) {
   bson_iter_t it = r->first;
   const bson_t *config = iter_child(r->op->arena, &it); // replSetInitiate: 1 or {}: this member alone
-  return repl_initiate(r->op, request_node(r)->repl, config, err);
+  struct repl *repl = request_node(r)->repl;
+  if (!is_provisional(repl)) return repl_initiate(r->op, repl, config, err);
+  if (config && !bson_empty(config) && !repl_reconfig(r->op, repl, config, true, err)) return false;
+  end_provisional();
+  return true;
 }
 
 static bool needs_config(struct request *r, struct error *err) {
@@ -49,7 +70,10 @@ static bool reconfig_run(struct request *r, bson_t *reply, struct error *err) {
     return error_set(err, ERR_TypeMismatch, "replSetReconfig takes the new configuration, an object");
   }
   bool force = doc_bool(r->body, "force", false);
-  return needs_config(r, err) && repl_reconfig(r->op, request_node(r)->repl, iter_child(r->op->arena, &it), force, err);
+  if (!needs_config(r, err) || !repl_reconfig(r->op, request_node(r)->repl, iter_child(r->op->arena, &it), force, err))
+    return false;
+  end_provisional();
+  return true;
 }
 
 // Longer than a lifetime is as good as that.
