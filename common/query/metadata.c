@@ -3,7 +3,7 @@
 
 #include "common/query/values.h"
 
-static const char *const FIELDS[META_KINDS] = {"$textScore", "$dis", "$pt"};
+static const char *const FIELDS[META_KINDS] = {"$textScore", "$dis", "$pt", "$sortValues", "$indexKey"};
 
 void metadata_forget(struct metadata *m) {
   for (size_t i = 0; i < META_KINDS; i++) m->value[i] = value_missing();
@@ -34,6 +34,7 @@ void metadata_read(struct metadata *m, const bson_t *from) {
 const bson_t *metadata_take(struct metadata *m, struct arena *a, const bson_t *from) {
   bson_t *rest = arena_bson(a);
   metadata_read(m, from);
-  bson_copy_to_excluding_noinit(from, rest, FIELDS[META_SCORE], FIELDS[META_DISTANCE], FIELDS[META_PLACE], NULL);
+  bson_copy_to_excluding_noinit(from, rest, FIELDS[META_SCORE], FIELDS[META_DISTANCE], FIELDS[META_PLACE],
+                                FIELDS[META_SORT_KEY], FIELDS[META_INDEX_KEY], NULL);
   return rest;
 }

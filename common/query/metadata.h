@@ -9,7 +9,7 @@
 
 #include "common/base/arena.h"
 
-enum metadata_kind { META_SCORE, META_DISTANCE, META_PLACE, META_KINDS };
+enum metadata_kind { META_SCORE, META_DISTANCE, META_PLACE, META_SORT_KEY, META_INDEX_KEY, META_KINDS };
 
 struct metadata {
   bool given[META_KINDS];         // the query has it: expressions that ask for another one are refused
@@ -20,7 +20,8 @@ struct metadata {
 // A bit for each kind that is asked for; m may be NULL.
 static inline int metadata_asked(const struct metadata *m) {
   return m ? m->asked[META_SCORE] << META_SCORE | m->asked[META_DISTANCE] << META_DISTANCE |
-                 m->asked[META_PLACE] << META_PLACE
+                 m->asked[META_PLACE] << META_PLACE | m->asked[META_SORT_KEY] << META_SORT_KEY |
+                 m->asked[META_INDEX_KEY] << META_INDEX_KEY
            : 0;
 }
 void metadata_forget(struct metadata *m); // the present document has none

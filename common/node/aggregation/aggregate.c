@@ -8,6 +8,7 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/expected_uuid.h"
+#include "common/node/crud/row_metadata.h"
 #include "common/query/sort_internal.h"
 #include "common/service/aggregation/file_md5.h"
 #include "common/service/logical_sessions.h"
@@ -59,7 +60,7 @@ static bool next_read(void *ctx, const bson_t **doc, struct error *err) {
   // A stage that takes long lets others run: it gets a copy, for the document may stand in an active scan.
   arena_reset(g->row);
   *doc = doc_copy(g->row, *doc);
-  match_tell(g->reading.query.match, g->row, *doc, g->reading.query.options.metadata);
+  row_describe(&g->reading, g->row, *doc);
   return true;
 }
 
@@ -194,15 +195,17 @@ static bool open_collection(struct request *r, struct arena *a, const bson_t *co
   }
   const bson_t *sort;
   int64_t limit = 0;
+  // The keys and the text score are computed from the whole document, as it comes out of the sort.
+  const bool *asked = q->options.metadata->asked;
+  bool needs_keys = asked[META_SORT_KEY] || asked[META_INDEX_KEY];
   if (pipeline_leading_sort(g->pipeline, &sort, &limit)) {
     if (!query_parse_sort(a, sort, q, err)) return false;
     const bson_t *needed = q->sort ? pipeline_drop_leading_sort(g->pipeline) : NULL;
-    // A text score is computed from the document as it comes out of the sort.
-    if (needed && !q->options.metadata->asked[META_SCORE])
+    if (needed && !asked[META_SCORE] && !needs_keys)
       q->sort_keeps = projection_parse(a, needed, false, NULL, NULL, NULL);
   }
   struct pipeline_demand demand = pipeline_demand(a, g->pipeline);
-  q->needs = demand.paths;
+  q->needs = needs_keys ? NULL : demand.paths;
   if (q->needs && bson_empty(q->needs) && !metadata_asked(q->options.metadata)) g->blank = q->needs;
   q->distinct = demand.first_of;
   q->sample = pipeline_leading_sample(g->pipeline);

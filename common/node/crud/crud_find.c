@@ -6,18 +6,16 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
-#include "common/bson/hash.h"
-#include "common/bson/path.h"
 #include "common/net/loop/work.h"
 #include "common/node/catalog/virtual.h"
+#include "common/node/crud/row_metadata.h"
 #include "common/node/crud/write_batch.h"
 #include "common/node/internal.h"
 #include "common/node/plans/explain_plan.h"
 #include "common/node/plans/reading.h"
 #include "common/node/sessions/cursors.h"
 #include "common/query/geo/near.h"
-#include "common/query/index/index_form.h"
-#include "common/query/match/bounds_checker.h"
+#include "common/query/metadata.h"
 #include "common/query/projection.h"
 #include "common/store/catalog/description.h"
 
@@ -145,6 +143,8 @@ static bool parse_projection(struct operation *op, struct arena *a, const bson_t
   if (!check_sort_keys(f, err)) return false;
   if (bson_empty(spec)) return true;
   f->projection_spec = spec;
+  q->options.metadata->given[META_SORT_KEY] = q->sort != NULL;
+  q->options.metadata->given[META_INDEX_KEY] = true;
   work_yields(op, q->options.budget, NULL, NULL); // no scan is open yet
   f->projection = projection_parse(a, spec, true, q->match, &q->options, err);
   work_rests(q->options.budget);
@@ -239,51 +239,12 @@ static bool project(struct operation *op, struct find *f, const bson_t **origina
   if (projection_evaluates(f->projection)) {
     *original = doc_copy(f->scratch, *original);
     work_yields(op, b, find_save, f);
-    match_tell(q->match, f->scratch, *original, q->options.metadata);
+    row_describe(&f->reading, f->scratch, *original);
   }
   bool ok = projection_apply(f->projection, f->scratch, *original, out, err);
   work_rests(b);
   *doc = out;
   return ok;
-}
-
-static bool is_scanned(const struct plan *p, struct key key) {
-  struct buf next __attribute__((cleanup(buf_cleanup))) = {0};
-  if (p->sieve && !sieve_passes(p->sieve, key, p->backward, &next)) return false;
-  for (size_t i = 0; i < p->n_ranges; i++) {
-    const struct key_range *r = &p->ranges[i];
-    if (key_compare(r->low, key) <= 0 && (!r->high.len || key_compare(key, r->high) < 0)) return true;
-  }
-  return !p->n_ranges;
-}
-
-// Of an array the first key that the scan meets.
-static bool multikey_values(const struct find *f, const bson_t *doc, bson_t *out) {
-  const struct plan *p = &f->reading.plan;
-  struct index_keys keys;
-  const struct index *collated = p->collated ? collection_index(f->reading.collection, p->index_name) : NULL;
-  const struct collation *collation = collated ? collated->form->collation : NULL;
-  if (!index_keys_by(f->scratch, collation, p->index_key, doc, &keys, NULL)) return false;
-  for (size_t i = 0; i < keys.n; i++) {
-    struct key key = keys.keys[p->backward ? keys.n - 1 - i : i];
-    if (is_scanned(p, key)) return index_values_of_key(f->scratch, collation, p->index_key, doc, key, out);
-  }
-  return false;
-}
-
-static const bson_t *key_of_row(const struct find *f, const bson_t *doc) {
-  const struct plan *p = &f->reading.plan;
-  bson_t *out = arena_bson(f->scratch);
-  bson_iter_t it;
-  if (!p->index_key || (p->multikey && multikey_values(f, doc, out))) return out;
-  bson_reinit(out);
-  for (bson_iter_init(&it, p->index_key); bson_iter_next(&it);) {
-    bson_value_t v;
-    if (!path_get(doc, bson_iter_key(&it), &v)) v = value_null();
-    if (BSON_ITER_HOLDS_UTF8(&it)) v = value_int64(bson_hash64(&v, 0));
-    doc_append_value(out, bson_iter_key(&it), &v);
-  }
-  return out;
 }
 
 static bool shape(struct operation *op, struct find *f, const bson_t **doc, struct error *err) {
@@ -293,9 +254,9 @@ static bool shape(struct operation *op, struct find *f, const bson_t **doc, stru
   bson_iter_t record;
   bool named = f->record_id && doc_get(original, EXECUTOR_ROW, &record);
   if (f->return_key || !f->projection || !projection_evaluates(f->projection)) // otherwise project() does it
-    match_tell(f->reading.query.match, f->scratch, original, f->reading.query.options.metadata);
+    row_describe(&f->reading, f->scratch, original);
   if (f->return_key)
-    *doc = key_of_row(f, original);
+    *doc = row_index_key(&f->reading, f->scratch, original);
   else if (f->projection && !project(op, f, &original, doc, err))
     return false;
   if (f->sort_key_fields) *doc = with_sort_keys(f, original, *doc);

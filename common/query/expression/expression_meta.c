@@ -9,14 +9,13 @@ static const struct {
   enum metadata_kind kind;
   const char *text;
 } KINDS[META_KINDS] = {
-    {"textScore", META_SCORE, "text score"},
-    {"geoNearDistance", META_DISTANCE, "$geoNear distance"},
-    {"geoNearPoint", META_PLACE, "$geoNear point"},
+    {"textScore", META_SCORE, "text score"},        {"geoNearDistance", META_DISTANCE, "$geoNear distance"},
+    {"geoNearPoint", META_PLACE, "$geoNear point"}, {"sortKey", META_SORT_KEY, "sort key"},
+    {"indexKey", META_INDEX_KEY, "index key"},
 };
 
 // What MongoDB has besides: refused as what is missing here, not as a slip of the pen.
 static const char *const MISSING[] = {
-    "indexKey",
     "randVal",
     "recordId",
     "score",
@@ -25,7 +24,6 @@ static const char *const MISSING[] = {
     "searchScoreDetails",
     "searchHighlights",
     "searchSequenceToken",
-    "sortKey",
     "vectorSearchScore",
 };
 
@@ -34,6 +32,8 @@ static bool parse_meta(struct expr_parser *p, struct expression *e, const bson_v
   struct metadata *m = p->vars->metadata;
   for (size_t i = 0; i < META_KINDS; i++) {
     if (!value_equals_text(spec, KINDS[i].name)) continue;
+    if (!m->given[i] && i == META_SORT_KEY)
+      return error_set(p->err, ERR_BadValue, "cannot use sortKey $meta projection without a sort");
     if (!m->given[i])
       return error_set(p->err, 40218, "query requires %s metadata, but it is not available", KINDS[i].text);
     m->asked[i] = true;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/query/pipeline/pipeline_internal.h"
+#include "common/query/variables.h"
 
 static bool check_place(struct stage_parser *p, const struct stage_type *type) {
   const struct pipeline *pipe = p->pipeline;
@@ -99,5 +100,6 @@ struct pipeline *pipeline_parse_stages(struct stage_parser *outer, const bson_t 
 
 struct pipeline *pipeline_parse(struct arena *a, const bson_t *stages, struct variables *vars, struct error *err) {
   struct stage_parser p = {.arena = a, .vars = vars, .err = err};
+  vars->metadata->given[META_INDEX_KEY] = true; // it is missing if the source scans no index
   return pipeline_parse_stages(&p, stages);
 }

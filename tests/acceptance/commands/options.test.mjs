@@ -157,6 +157,23 @@ test('an empty collection can be resharded into zones', async () => {
   has(await router.db('config').collection('chunks').findOne({ min: { b: 0 } }), { max: { b: 10 }, shard: 'sh2' });
 });
 
+test('the bounds of zones count as initial chunks of a resharding', async () => {
+  await admin.command({ shardCollection: 'd.few', key: { a: 1 } });
+  await db.collection('few').insertOne({ a: 1, b: 50 });
+  const reshard = numInitialChunks => admin.command({ reshardCollection: 'd.few', key: { b: 1 }, numInitialChunks, zones: [{ zone: 'east', min: { b: 0 }, max: { b: 10 } }] });
+  await assert.rejects(reshard(5), { code: 4952606 });
+  await reshard(4);
+  has(await router.db('config').collection('chunks').findOne({ min: { b: 10 }, max: { b: 50 } }), { max: { b: 50 } });
+});
+
+// MongoDB loses the sort key in this pipeline, so there is no recorded answer.
+test('$meta returns the key of the latest $sort', async () => {
+  const c = db.collection('sorted'), key = { $meta: 'sortKey' };
+  await c.insertMany([{ n: 1, s: 'b' }, { n: 2, s: 'a' }]);
+  assert.deepEqual(await c.aggregate([{ $sort: { n: -1 } }, { $project: { _id: 0, s: 1, first: key } }, { $sort: { s: -1 } }, { $set: { second: key } }]).toArray(),
+    [{ s: 'b', first: [1], second: ['b'] }, { s: 'a', first: [2], second: ['a'] }]);
+});
+
 test('returnKey and a duplicate key error name the value within an array of documents', async () => {
   const c = db.collection('items'), collation = { locale: 'en', strength: 2 };
   await c.createIndex({ 'items.sku': 1 }, { unique: true, collation });

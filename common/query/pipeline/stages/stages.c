@@ -73,6 +73,7 @@ static bool parse_sort(struct stage_parser *p, struct stage *s, bool *added) {
   s->state = state;
   if (!state->sort) return false;
   sort_collate(state->sort, pipeline_collation(p->pipeline));
+  p->vars->metadata->given[META_SORT_KEY] = true;
   return sort_describe_by(state->sort, p->vars->metadata, p->err);
 }
 
@@ -88,7 +89,15 @@ static bool next_sort(struct stage *s, const bson_t **doc, struct error *err) {
     if (!sorter_finish(sorter, pipeline_budget(s->pipeline), err)) return false;
     state->sorter = sorter;
   }
-  return stage_next_sorted(state->sorter, doc, err);
+  if (!stage_next_sorted(state->sorter, doc, err)) return false;
+  struct metadata *m = pipeline_metadata(s->pipeline);
+  if (*doc && m->asked[META_SORT_KEY]) {
+    arena_reset(s->scratch);
+    bson_t *key = arena_bson(s->scratch);
+    sort_key_values(state->sort, *doc, key);
+    m->value[META_SORT_KEY] = value_array(key);
+  }
+  return true;
 }
 
 static void describe_sort(const struct stage *s, bson_t *out) {

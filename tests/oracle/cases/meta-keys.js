@@ -1,0 +1,39 @@
+// The sort key and the index key of a document, as values of $meta.
+
+documents({_id: 1, n: 5, s: 'e', t: [3, 9]}, {_id: 2, n: 3, s: 'c', t: [4]}, {_id: 3, n: 4, s: 'd'}, {_id: 4, n: 1, s: 'a', t: [8, 1]}, {_id: 5, n: 2, s: 'b', t: 6})
+index({n: 1})
+index({t: 1})
+other('o', {_id: 1, v: 2}, {_id: 2, v: 1})
+
+aggregate([{$sort: {n: 1}}, {$project: {k: {$meta: 'sortKey'}}}])
+//= [{_id: 4, k: [1]}, {_id: 5, k: [2]}, {_id: 2, k: [3]}, {_id: 3, k: [4]}, {_id: 1, k: [5]}]
+aggregate([{$sort: {t: -1, s: 1}}, {$limit: 3}, {$project: {k: {$meta: 'sortKey'}}}])
+//= [{_id: 1, k: [9, 'e']}, {_id: 4, k: [8, 'a']}, {_id: 5, k: [6, 'b']}]
+aggregate([{$sort: {s: 1}}, {$unwind: '$t'}, {$group: {_id: null, keys: {$push: {$meta: 'sortKey'}}}}])
+//= [{_id: null, keys: [['a'], ['a'], ['b'], ['c'], ['e'], ['e']]}]
+aggregate([{$sort: {n: 1}}, {$facet: {a: [{$limit: 2}, {$project: {k: {$meta: 'sortKey'}}}], b: [{$count: 'n'}]}}])
+//= [{a: [{_id: 4, k: [1]}, {_id: 5, k: [2]}], b: [{n: 5}]}]
+aggregate([{$sort: {n: 1}}, {$limit: 1}, {$lookup: {from: 'o', pipeline: [{$sort: {v: 1}}, {$project: {k: {$meta: 'sortKey'}}}], as: 'j'}}, {$project: {j: 1, k: {$meta: 'sortKey'}}}])
+//= [{_id: 4, j: [{_id: 2, k: [1]}, {_id: 1, k: [2]}], k: [1]}]
+aggregate([{$project: {k: {$meta: 'sortKey'}}}])
+//= error 2 BadValue
+//: Failed to determine whether query system can provide a DISTINCT_SCAN grouping :: caused by :: cannot use sortKey $meta projection without a sort
+find({}, {sort: {s: -1}, projection: {k: {$first: {$meta: 'sortKey'}}}})
+//= [{_id: 1, k: 'e'}, {_id: 3, k: 'd'}, {_id: 2, k: 'c'}, {_id: 5, k: 'b'}, {_id: 4, k: 'a'}]
+
+find({n: 5}, {projection: {k: {$meta: 'indexKey'}}})
+//= [{_id: 1, n: 5, s: 'e', t: [3, 9], k: {n: 5}}]
+find({n: {$gt: 3}}, {projection: {_id: 1, k: {$meta: 'indexKey'}}, sort: {s: 1}, hint: {n: 1}})
+//= [{_id: 3, k: {n: 4}}, {_id: 1, k: {n: 5}}]
+find({t: {$gt: 7}}, {projection: {s: 0, k: {$meta: 'indexKey'}}})
+//= [{_id: 1, n: 5, t: [3, 9], k: {t: 9}}, {_id: 4, n: 1, t: [8, 1], k: {t: 8}}]
+find({s: 'a'}, {projection: {k: {$meta: 'indexKey'}}})
+//= [{_id: 4, n: 1, s: 'a', t: [8, 1]}]
+aggregate([{$match: {n: {$lt: 3}}}, {$project: {k: {$meta: 'indexKey'}}}])
+//= [{_id: 4, k: {n: 1}}, {_id: 5, k: {n: 2}}]
+unsharded: aggregate([{$match: {n: {$lt: 4}}}, {$sort: {s: -1}}, {$limit: 2}, {$project: {k: {$meta: 'indexKey'}}}])
+//= [{_id: 2, k: {n: 3}}, {_id: 5, k: {n: 2}}]
+aggregate([{$match: {n: {$gt: 0}}}, {$group: {_id: null, sum: {$sum: {$getField: {field: 'n', input: {$meta: 'indexKey'}}}}}}])
+//= [{_id: null, sum: 15}]
+aggregate([{$match: {s: 'a'}}, {$set: {k: {$meta: 'indexKey'}}}])
+//= [{_id: 4, n: 1, s: 'a', t: [8, 1]}]
