@@ -12,6 +12,10 @@
 // a very large record, and of all records of a write with many statements.
 bool store_sessions_for_name(struct store *s, const char *name, struct session_place *at, bson_t *array);
 
+// Returns true if the statement has a record, and the record belongs to the collection with this UUID.
+bool store_session_wrote_to(struct store *s, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id,
+                            const uint8_t collection[16]);
+
 // Returns the record with the namespace in its reply. A record that was read from a log entry may not have one yet.
 const bson_t *session_record_with_name(struct arena *a, const bson_t *record, const char *ns);
 

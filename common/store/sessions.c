@@ -191,12 +191,14 @@ int64_t store_session_txn_number(struct store *s, const uint8_t lsid[16]) {
   return session ? session->txn : -1;
 }
 
-// Stands on the statement's record, which is (reply, key). false: there is none. To be reset afterwards.
+// Steps to the statement's record, which is (reply, key, uuid). Returns false if there is none. Otherwise the caller must
+// reset the query.
 static bool find_record(struct store *s, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id) {
   struct sessions *t = s->sessions;
   if (store_session_txn_number(s, lsid) != txn_number) return false;
   if (!t->find)
-    t->find = db_prepare(&s->catalog, "SELECT reply, key FROM statements WHERE lsid = ? AND stmt = ? AND txn = ?");
+    t->find =
+        db_prepare(&s->catalog, "SELECT reply, key, uuid FROM statements WHERE lsid = ? AND stmt = ? AND txn = ?");
   db_read(&s->catalog);
   bind_blob(t->find, 1, lsid, 16);
   sqlite3_bind_int(t->find, 2, stmt_id);
@@ -236,6 +238,15 @@ bool store_session_key(struct store *s, struct arena *a, const uint8_t lsid[16],
   if (keyed) out->key = (struct key){.data = arena_memdup(a, key.data, key.len), .len = key.len};
   sqlite3_reset(s->sessions->find);
   return keyed;
+}
+
+bool store_session_wrote_to(struct store *s, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id,
+                            const uint8_t collection[16]) {
+  if (!find_record(s, lsid, txn_number, stmt_id)) return false;
+  struct key uuid = column_key(s->sessions->find, 2);
+  bool same = uuid.len == 16 && !memcmp(uuid.data, collection, 16);
+  sqlite3_reset(s->sessions->find);
+  return same;
 }
 
 // --- markers ---

@@ -5,6 +5,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/node/internal.h"
 #include "common/sharding/chunk_map.h"
+#include "common/store/session_names.h"
 #include "common/store/session_time.h"
 
 bool session_txn_is_current(const struct request *r, struct error *err) {
@@ -30,9 +31,12 @@ void session_note_event(const struct request *r, int32_t stmt_id) {
 
 bool session_moved_away(const struct request *r, const struct access *x, struct arena *a, int32_t stmt_id) {
   struct shard_point at;
-  return x->filtered && x->owner_map &&
-         store_session_key(request_node(r)->store, a, r->lsid, r->txn_number, stmt_id, &at) &&
-         !chunk_map_owned_by(x->owner_map, at, x->shard);
+  struct store *s = request_node(r)->store;
+  if (!x->filtered || !x->owner_map || !store_session_key(s, a, r->lsid, r->txn_number, stmt_id, &at)) return false;
+  // The shard key of an earlier collection with this name means nothing in the current routing table.
+  const struct collection *c = store_collection(s, x->ns);
+  if (c && !store_session_wrote_to(s, r->lsid, r->txn_number, stmt_id, c->uuid)) return false;
+  return !chunk_map_owned_by(x->owner_map, at, x->shard);
 }
 
 void session_statement_ids(struct arena *a, const bson_t *command, struct statement_ids *out) {
