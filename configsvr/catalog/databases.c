@@ -149,6 +149,7 @@ bool config_create_database(struct request *r, bson_t *reply, struct error *err)
 struct transition {
   const char *db, *to;
   struct database_version expected;
+  const bson_t *informed; // has a field for each shard that has received the records of a drop; may be NULL
 };
 
 static bool commit_move(struct commit *c, void *args, struct error *err) {
@@ -186,6 +187,21 @@ bool config_commit_move_primary(struct request *r, bson_t *reply, struct error *
   return commit_run(r->op, config_of(r), database_namespaces, N_NAMESPACES, commit_move, &x, err);
 }
 
+// The next database of this name can get any primary shard, so each shard needs the records of the retryable writes
+// (shardd/ddl/retry_records.h). After this error, the coordinator sends them again.
+static bool check_all_informed(struct commit *c, const struct transition *x, struct error *err) {
+  struct shard_type *shards;
+  size_t n;
+  if (!x->informed) return true;
+  if (!catalog_read_shards(c->cs, c->arena, &shards, &n, err)) return false;
+  for (size_t i = 0; i < n; i++) {
+    if (!doc_has(x->informed, shards[i].name))
+      return error_set(err, ERR_ConflictingOperationInProgress, "Shard %s was added during the drop of %s",
+                       shards[i].name, x->db);
+  }
+  return true;
+}
+
 static bool commit_drop(struct commit *c, void *args, struct error *err) {
   struct transition *x = args;
   struct database_type d;
@@ -193,6 +209,7 @@ static bool commit_drop(struct commit *c, void *args, struct error *err) {
   if (!catalog_read_database(c->cs, c->arena, x->db, &d, &found, err)) return false;
   // Gone, or another incarnation: this one is dropped already.
   if (!found || memcmp(d.version.uuid, x->expected.uuid, 16) != 0) return true;
+  if (!check_all_informed(c, x, err)) return false;
   // Zones may have been defined for collections that nobody made, or sharded.
   return commit_delete_str(c, "config.databases", x->db, err) && delete_tags_of_database(c, x->db, err) &&
          commit_placement(c, x->db, NULL, NULL, 0, err);
@@ -202,5 +219,7 @@ bool config_commit_drop_database(struct request *r, bson_t *reply, struct error 
   struct transition x = {.db = r->coll};
   if (!r->coll) return error_set(err, ERR_BadValue, "%s needs a database name", r->name);
   if (!parse_version(r, "version", &x.expected, err)) return false;
+  bson_t informed;
+  if (doc_doc(r->body, "informed", &informed)) x.informed = &informed;
   return commit_run(r->op, config_of(r), database_namespaces, N_NAMESPACES, commit_drop, &x, err);
 }

@@ -19,7 +19,10 @@
 #include "configsvr/shards/shard_check.h"
 #include "configsvr/shards/shard_sets.h"
 
-enum { CALL_TIMEOUT_MS = 10000 };
+enum {
+  CALL_TIMEOUT_MS = 10000,
+  RECORD_MINUTES = 30, // the lifetime of the record of a retryable write
+};
 
 struct add {
   struct shard_candidate set; // what is to be added
@@ -104,7 +107,17 @@ static bool give_identity(struct operation *op, struct config_server *cs, const 
   return call(op, cs, x->set.primary, body, &reply, err) || error_prefix(err, "could not make %s a shard", x->set.text);
 }
 
-// Each shard has these records, so the first one that answers sends them. If none does, the shard is added without them.
+static bool has_recent_database_drop(struct config_server *cs, struct arena *a) {
+  bson_t *filter = arena_bson(a);
+  const bson_t *row;
+  int32_t since = (int32_t)(clock_wall_ms() / 1000 - (int64_t)RECORD_MINUTES * 60);
+  BCON_APPEND(filter, "timestamp", "{", "$gte", BCON_TIMESTAMP(since, 0), "}", "uuid", "{", "$exists", BCON_BOOL(false),
+              "}", "shards", "[", "]");
+  return local_find_one(&cs->node, a, "config.placementHistory", filter, &row);
+}
+
+// Each shard has these records, so the first one that answers sends them. If none does, the shard is added only if no
+// such record can exist. A shard of version 0.2 does not know the command and must not block the addition.
 static bool give_retry_records(struct operation *op, struct config_server *cs, const struct add *x, struct error *err) {
   struct shard_type *shards;
   size_t n;
@@ -112,15 +125,22 @@ static bool give_retry_records(struct operation *op, struct config_server *cs, c
   bson_t *body = arena_bson(op->arena);
   bson_append_int32(body, "_shardsvrSendRetryRecords", -1, 1);
   bson_append_utf8(body, "host", -1, x->set.primary, -1);
+  bool optional = n == 0;
   for (size_t i = 0; i < n; i++) {
-    struct error ignored;
+    struct error why = {0};
     const bson_t *reply;
-    struct replica_set *set = shard_set(op, cs, shards[i].name, &ignored);
+    struct replica_set *set = shard_set(op, cs, shards[i].name, &why);
     if (set && replica_set_answers(op, set) &&
-        shard_call_for(op, cs, shards[i].name, "admin", body, CALL_TIMEOUT_MS, &reply, &ignored))
-      break;
+        shard_call_for(op, cs, shards[i].name, "admin", body, CALL_TIMEOUT_MS, &reply, &why))
+      return true;
+    optional |= why.code == ERR_CommandNotFound;
   }
-  return op_check(op, err);
+  if (!op_check(op, err)) return false;
+  return optional || !has_recent_database_drop(cs, op->arena) ||
+         error_set(err, ERR_FailedToSatisfyReadPreference,
+                   "Cannot add '%s', because no shard could send it the records of retryable writes on a recently "
+                   "dropped database. Start one of the shards, or try again %d minutes after the drop",
+                   x->set.text, RECORD_MINUTES);
 }
 
 static bool was_removed(struct config_server *cs, struct arena *a, const struct add *x) {

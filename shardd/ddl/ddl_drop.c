@@ -163,16 +163,21 @@ static bool call_all(struct operation *op, struct shard *sh, const char *command
   return ddl_all_shards(op, sh, &all, err) && ddl_call(op, sh, &all, cmd, err);
 }
 
-static bool spread_records(struct operation *op, struct shard *sh, const char *db, struct error *err) {
+// Sends the records of retryable writes to all shards, and adds a field with the name of each shard to `informed`.
+static bool spread_records(struct operation *op, struct shard *sh, const char *db, bson_t *informed,
+                           struct error *err) {
   struct shard_list all;
-  return ddl_all_shards(op, sh, &all, err) && retry_records_send(op, sh, db, &all, err);
+  if (!ddl_all_shards(op, sh, &all, err)) return false;
+  for (size_t i = 0; i < all.n; i++) BSON_APPEND_BOOL(informed, all.names[i], true);
+  return retry_records_send(op, sh, db, &all, err);
 }
 
 static bool tell_config_of_database(struct operation *op, struct shard *sh, const char *db,
-                                    const struct database_version *v, struct error *err) {
+                                    const struct database_version *v, const bson_t *informed, struct error *err) {
   bson_t *cmd = arena_bson(op->arena);
   BSON_APPEND_UTF8(cmd, "_configsvrCommitDropDatabase", db);
   database_version_append(cmd, "version", v);
+  BSON_APPEND_DOCUMENT(cmd, "informed", informed);
   append_majority(cmd);
   return config_call(op, sh, cmd, NULL, err);
 }
@@ -183,13 +188,15 @@ static bool drop_database_steps(struct operation *op, struct shard *sh, const ch
                                 const struct database_version *v, const bson_t *doc, struct error *err) {
   struct database_type now;
   bool exists;
+  bson_t *informed = arena_bson(op->arena);
   metadata_block_database(sh->metadata, db, true);
   if (!metadata_load_database(op, sh->metadata, db, &now, &exists, err)) return false;
   bool there = exists && database_version_equal(&now.version, v); // else done before, and the name is another one's
-  if (there && !(cache_forget_database(op, sh, db, err) && drop_tracked_of(op, sh, db, err) &&
-                 call_all(op, sh, "_shardsvrDropDatabaseParticipant", db, err) && spread_records(op, sh, db, err) &&
-                 ddl_tell(op, sh, doc, &(struct ddl_news){.what = "dropDatabase", .from = db}, err) &&
-                 tell_config_of_database(op, sh, db, v, err) && call_all(op, sh, "_shardsvrInvalidate", db, err)))
+  if (there &&
+      !(cache_forget_database(op, sh, db, err) && drop_tracked_of(op, sh, db, err) &&
+        call_all(op, sh, "_shardsvrDropDatabaseParticipant", db, err) && spread_records(op, sh, db, informed, err) &&
+        ddl_tell(op, sh, doc, &(struct ddl_news){.what = "dropDatabase", .from = db}, err) &&
+        tell_config_of_database(op, sh, db, v, informed, err) && call_all(op, sh, "_shardsvrInvalidate", db, err)))
     return false;
   ddl_joined_no_more(sh, db);
   metadata_block_database(sh->metadata, db, false);

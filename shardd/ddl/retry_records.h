@@ -10,6 +10,7 @@
 //   movePrimary       The primary shard sends the records of the names without a collection to its successor.
 //   dropDatabase      The primary shard sends the database's records to all shards, because any of them can be the next
 //                     primary shard. For the same reason, addShard has one shard send such records to the new shard.
+//                     If a shard is added meanwhile, the config server rejects the commit, and the records are sent again.
 #ifndef SHARDLET_SHARDD_RETRY_RECORDS_H
 #define SHARDLET_SHARDD_RETRY_RECORDS_H
 

@@ -4,9 +4,10 @@ import { test } from 'node:test';
 import { Long } from 'mongodb';
 import { fails, range, start, until } from '../operating/cluster.mjs';
 
-const { router, admin } = await start({ shards: 3 });
+const { router, admin, member } = await start({ shards: 3, setParameter: { enableTestCommands: true } });
 const spare = await router.db('config').collection('shards').findOne({ _id: 'sh3' });
-await until(async () => (await admin.command({ removeShard: 'sh3' })).state === 'completed');
+const removeSpare = () => until(async () => (await admin.command({ removeShard: 'sh3' })).state === 'completed');
+await removeSpare();
 
 // sh2 owns the keys from 100 on after shard(), and sh1 is the primary shard.
 const documents = () => [1, 2, 3, 101, 102, 103, 104, 105].map(_id => ({ _id, n: 0, tag: `t${_id}` }));
@@ -19,6 +20,7 @@ const commands = db => [
   { delete: 'c', deletes: [2, 103].map(_id => ({ q: { _id }, limit: 1 })) },
   { findAndModify: 'c', query: { tag: 't104' }, update: { $inc: { n: 1 } }, new: true },
   { bulkWrite: 1, nsInfo: [{ ns: `${db}.c` }], ops: [{ insert: 0, document: { _id: 140 } }, { update: 0, filter: { _id: 105 }, updateMods: { $inc: { n: 1 } } }, { delete: 0, filter: { _id: 3 } }] },
+  { update: 'c', updates: [{ q: { _id: 30, n: 0 }, u: { $set: { tag: 't30' } }, upsert: true }] },
 ];
 
 /** Returns a function that sends the command with the same session and transaction number at each call. */
@@ -49,6 +51,11 @@ const steps = db => {
     create: () => router.db(db).createCollection('c'),
     rename: () => rename('c', 'renamed'),
     hash: () => admin.command({ shardCollection: ns, key: { tag: 'hashed' } }),
+    // sh1 gets all documents, but the earlier values of the shard key fall into the range of sh2.
+    otherKey: async () => {
+      await admin.command({ shardCollection: ns, key: { n: 1 } });
+      await admin.command({ moveRange: ns, min: { n: 1 }, toShard: 'sh2' });
+    },
     move: () => admin.command({ moveCollection: ns, toShard: 'sh2' }),
     movePrimary: () => admin.command({ movePrimary: db, to: 'sh2' }),
     unshard: () => admin.command({ unshardCollection: ns, toShard: 'sh1' }),
@@ -60,9 +67,42 @@ const steps = db => {
   };
 };
 
+const failCommand = (shard, mode, data) => shard.db('admin').command({ configureFailPoint: 'failCommand', mode, data });
+
+test('addShard fails after a dropDatabase if no shard can send the records', async () => {
+  const step = steps('unsent'), shards = [await member('sh1'), await member('sh2')];
+  await step.primary('sh1');
+  await step.dropDatabase();
+  for (const shard of shards) await failCommand(shard, 'alwaysOn', { failCommands: ['_shardsvrSendRetryRecords'], errorCode: 8 });
+  try {
+    await fails(admin.command({ addShard: spare.host, name: 'sh3' }), 133);
+  } finally {
+    for (const shard of shards) await failCommand(shard, 'off', {});
+  }
+});
+
+test('a shard that is added during a dropDatabase receives the records', async () => {
+  const step = steps('racing'), sh1 = await member('sh1'), write = attempts('racing', commands('racing')[0]);
+  await step.primary('sh2');
+  const first = await write();
+  await failCommand(sh1, { times: 1 }, { failCommands: ['_shardsvrStoreRetryRecords'], blockConnection: true, blockTimeMS: 1000 });
+  let dropped = false;
+  const drop = step.dropDatabase().finally(() => { dropped = true; });
+  await until(async () => dropped || (await sh1.db('admin').command({ currentOp: 1 })).inprog.some(op => op.command?._shardsvrStoreRetryRecords));
+  await admin.command({ addShard: spare.host, name: 'sh3' });
+  await drop;
+  await step.primary('sh3');
+  assert.deepEqual(await write(), first);
+  assert.deepEqual(await router.db('racing').collection('c').find().toArray(), []);
+  await step.dropDatabase();
+  await removeSpare();
+});
+
 const histories = [
   'shard; rename',
   'shard; drop hash',
+  'shard; drop otherKey',
+  'shard; rename otherKey',
   'shard; drop movePrimary',
   'shard; reshard drop shard',
   'shard; unshard rename create move',
@@ -86,7 +126,7 @@ for (const [i, history] of histories.entries()) {
     for (const name of before) await step[name]();
     const writes = commands(db).map(command => attempts(db, command)), first = [];
     for (const write of writes) first.push(await write());
-    assert.deepEqual(first.map(r => r.n ?? r.lastErrorObject?.n ?? r.nInserted + r.nModified + r.nDeleted), [2, 8, 2, 1, 1, 2, 1, 3]);
+    assert.deepEqual(first.map(r => r.n ?? r.lastErrorObject?.n ?? r.nInserted + r.nModified + r.nDeleted), [2, 8, 2, 1, 1, 2, 1, 3, 1]);
     for (const name of between) await step[name]();
     await c.insertMany(documents());
     for (const [k, write] of writes.entries()) assert.deepEqual(await write(), first[k]);
