@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/repl/consensus/consensus_internal.h"
 #include "common/repl/log/log_file.h"
 #include "common/store/change.h"
 #include "common/store/store.h"
@@ -13,7 +14,9 @@
 
 WRAPPED(store_apply_long);
 WRAPPED(log_file_write);
+WRAPPED(log_file_cut);
 WRAPPED(consensus_start);
+WRAPPED(consensus_persisted);
 WRAPPED(consensus_receive);
 WRAPPED(sqlite3_step);
 
@@ -54,10 +57,17 @@ void __wrap_log_file_write(struct log_file *f, struct log_op *const *ops, size_t
   for (size_t i = 0; i < n; i++) {
     const struct log_op *o = ops[i];
     if (o->kind == LOG_PUT_VOTE) report_stored(MOMENT_STORED, 0, o->term);
-    if (o->kind == LOG_PUT_SNAPSHOT) report_stored(MOMENT_SNAPSHOT, o->mark.index, 0);
+    if (o->kind == LOG_PUT_SNAPSHOT || o->kind == LOG_PUT_MARK) report_stored(MOMENT_SNAPSHOT, o->mark.index, 0);
     for (size_t k = 0; o->kind == LOG_PUT_ENTRIES && k < o->n; k++)
       report_stored(MOMENT_STORED, o->first + k, o->entries[k]->term);
   }
+}
+
+bool __wrap_log_file_cut(struct log_file *f, uint64_t below, uint64_t keep, uint64_t *oldest) {
+  uint64_t before = *oldest;
+  bool more = __real_log_file_cut(f, below, keep, oldest);
+  if (*oldest != before) report_stored(MOMENT_CUT, *oldest - 1, 0);
+  return more;
 }
 
 // The previous process may have been killed during a write that has reached the disk.
@@ -66,6 +76,14 @@ bool __wrap_consensus_start(struct consensus *c, uint64_t now, const struct cons
   report_stored(MOMENT_SNAPSHOT, s->snapshot.index, 0);
   for (size_t i = 0; i < s->n; i++) report_stored(MOMENT_STORED, (s->first ? s->first : 1) + i, s->heads[i].term);
   return __real_consensus_start(c, now, s, err);
+}
+
+// A primary counts its own stored entries towards the majority, and no message shows that.
+void __wrap_consensus_persisted(struct consensus *c, uint64_t now, size_t writes) {
+  uint64_t before = c->raft.last_stored;
+  __real_consensus_persisted(c, now, writes);
+  uint64_t index = c->raft.last_stored;
+  if (index > before) report_stored(MOMENT_COUNTED, index, consensus_term_of(c, index));
 }
 
 static void report_promise(const struct consensus_message *m, uint64_t index, uint64_t term) {

@@ -36,7 +36,7 @@ $(call announce,LD,$@)
 $(Q)$(LD) -r --force-group-allocation -o $@.all $(filter %.o %.a,$^) -L$(SYSTEM_LIBRARIES) $(1) -l:libbson-static-1.0.a
 $(Q)objcopy --redefine-syms=$(SIMULATOR)/renamed.txt --wildcard --keep-global-symbol='$(2)' $(3) $@.all $@ && rm $@.all
 endef
-SIMULATOR_PROBES := store_apply_long log_file_write consensus_start consensus_receive sqlite3_step
+SIMULATOR_PROBES := store_apply_long log_file_write log_file_cut consensus_start consensus_persisted consensus_receive sqlite3_step
 $(SIMULATOR)/daemons.o: $(patsubst %,$(SIMULATOR)/%_main.o,mongos configsvr shardd) $(BUILD)/obj/tests/simulator/probes.o \
 	$(LINK) tests/simulator/daemons.ld $(SIMULATOR)/renamed.txt
 	$(call simulated_part,-T tests/simulator/daemons.ld $(SIMULATOR_PROBES:%=--wrap=%) $(RAFT_LIBS) $(SIMULATOR_UV) -l:libsqlite3.a,*_main)

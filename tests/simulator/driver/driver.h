@@ -13,9 +13,10 @@ struct scenario { // everything that the seed decides before the cluster starts
   const struct run_request *request;
   const char *workload;
   int shards, members, config_members, election_ms, tuned_percent;
-  int episodes;           // each has a burst of operations and one fault
-  int burst_turns;        // the most operations of a burst
-  struct machine machine; // the settings with which every machine starts
+  int background_period_ms; // minBackgroundPeriodMillis of the members
+  int episodes;             // each has a burst of operations and one fault
+  int burst_turns;          // the most operations of a burst
+  struct machine machine;   // the settings with which every machine starts
   int64_t clock_skew;
   int disk_spread;     // the disks of some machines are up to this many times slower
   bool checks_members; // the workload does not compare and validate the members itself
@@ -43,6 +44,11 @@ void observer_start(struct run *run);
 struct machine *observer_await_moment(struct rng *rng, bool of_disk, const struct machine *only, int timeout_ms);
 // Returns the receiving endpoint if the last moment was a message between two daemons, and NULL otherwise.
 struct endpoint *observer_last_message(void);
+// Chooses a kind of command that the replica sets send to each other, and waits until one of them sends it. Returns the
+// receiving endpoint, or NULL after the timeout.
+struct endpoint *observer_await_request(struct rng *rng, int timeout_ms);
+// Waits until the sender of the last request sends that command again. Returns as observer_await_request() does.
+struct endpoint *observer_await_retry(int timeout_ms);
 // Waits for the machine's next moment of this kind, or for the timeout.
 void observer_await_next(const struct machine *m, enum moment_kind kind, int timeout_ms);
 bool observer_await_election(int timeout_ms); // returns as soon as any replica set has a new primary

@@ -14,8 +14,10 @@ enum { // the kinds that only a simulation can inject follow those of tests/chao
   FAULT_NO_INODES,
   FAULT_SLOW_PROCESSOR,
   FAULT_SLOW_DISK,
+  FAULT_STALLED_DISK,
   FAULT_SLOW_LINKS, // each link of the target gets its own delay
   FAULT_RESET,      // the connections between two daemons
+  FAULT_LOST_REPLIES,
   FAULT_CLOCK_JUMP,
   FAULT_KILL_OPERATIONS,
   ALL_KINDS,
@@ -28,7 +30,9 @@ enum {
   PERCENT_ENABLED = 45,
   PERCENT_SLOWED = 20,
   LONGEST_MS = 10000,
-  KILL_MS = 500
+  KILL_MS = 500,
+  RETRY_MS = 1000, // a daemon repeats a failed request within this time
+  MOST_LOST_REPLIES = 8,
 };
 
 enum scope { // two active faults of one scope cannot have the same target
@@ -67,8 +71,10 @@ static const struct {
     [FAULT_NO_INODES] = {3, SCOPE_MACHINE, "fault no inodes"},
     [FAULT_SLOW_PROCESSOR] = {2, SCOPE_MACHINE, "fault slow processor"},
     [FAULT_SLOW_DISK] = {2, SCOPE_MACHINE, "fault slow disk"},
+    [FAULT_STALLED_DISK] = {2, SCOPE_MACHINE, "fault stalled disk"},
     [FAULT_SLOW_LINKS] = {1, SCOPE_NETWORK, "fault slow links"},
     [FAULT_RESET] = {4, SCOPE_MACHINE, "fault reset"},
+    [FAULT_LOST_REPLIES] = {10, SCOPE_MACHINE, "fault lost replies"},
     [FAULT_CLOCK_JUMP] = {1, SCOPE_MACHINE, "fault clock jump"},
     [FAULT_KILL_OPERATIONS] = {8, SCOPE_MACHINE, "fault killOp"},
 };
@@ -79,6 +85,7 @@ struct active {
   struct member_daemon *target; // NULL if the place is free
   int64_t until_ms;
   bool ends_at_election; // the old primary then returns while its successor takes its first steps
+  bool stalls_disk;
 };
 
 struct injector {
@@ -97,7 +104,7 @@ static bool is_for_routers(int kind) {
 }
 
 static bool is_possible(const struct fleet *f, int kind) {
-  if (is_for_routers(kind) || kind == FAULT_SETS_APART) return fleet_is_sharded(f);
+  if (is_for_routers(kind) || kind == FAULT_SETS_APART || kind == FAULT_LOST_REPLIES) return fleet_is_sharded(f);
   bool needs_peers = kind == FAULT_WIPE || kind == FAULT_STEP_DOWN || kind == FAULT_FAILED_STEP_DOWN;
   return !(needs_peers || kind == FAULT_NO_PEERS) || f->plan.members > 1;
 }
@@ -200,6 +207,17 @@ static void kill_operations(struct injector *in, const struct member_daemon *d) 
   mongoc_client_destroy(c);
 }
 
+// A request and its retries reach their receiver, but the sender sees a reset each time. The sender may give up on a
+// request that has succeeded.
+static void lose_replies(struct injector *in) {
+  pace_burst(scenario.burst_turns);
+  int left = rng_between(&in->rng, 1, MOST_LOST_REPLIES);
+  for (struct endpoint *to = observer_await_request(&in->rng, RETRY_MS); to;) {
+    endpoint_delay(to, draw_magnitude(&in->rng, MILLISECOND, 100 * MILLISECOND), true);
+    to = --left ? observer_await_retry(RETRY_MS) : NULL;
+  }
+}
+
 static void begin_own(struct injector *in, const struct active *a) {
   struct fleet *f = in->fleet;
   struct machine *m = machine_of(a->target);
@@ -215,8 +233,10 @@ static void begin_own(struct injector *in, const struct active *a) {
   case FAULT_NO_INODES: m->disk_files = machine_used_files(m) + rng_below(&in->rng, 2); break;
   case FAULT_SLOW_PROCESSOR: m->step_time = draw_magnitude(&in->rng, 50 * MICROSECOND, 5 * MILLISECOND); break;
   case FAULT_SLOW_DISK: m->sync_time = draw_magnitude(&in->rng, 20 * MILLISECOND, 300 * MILLISECOND); break;
+  case FAULT_STALLED_DISK: break; // see stall_disk()
   case FAULT_SLOW_LINKS: slow_links(in, (int)(a->target - f->daemons)); break;
   case FAULT_RESET: reset_connections(in, m); break;
+  case FAULT_LOST_REPLIES: lose_replies(in); break;
   case FAULT_KILL_OPERATIONS: kill_operations(in, a->target); break;
   default: m->wall_offset = rng_between(&in->rng, -1500, 1500) * MILLISECOND;
   }
@@ -241,6 +261,22 @@ static void end_own(struct injector *in, const struct active *a) {
   report_event(f->report, "%s: %s: over", kinds[a->kind].name, m->name);
 }
 
+// A disk that is attached through the network also stalls during a partition. Its member then still has writes of its
+// own term under way when it hears from its successor.
+static void stall_disk(struct injector *in, struct active *a) {
+  bool is_attached = in->weights[FAULT_STALLED_DISK] && leaves_two_primaries(a->kind) && rng_chance(&in->rng, 50);
+  a->stalls_disk = a->kind == FAULT_STALLED_DISK || is_attached;
+  if (a->stalls_disk) machine_of(a->target)->syncs_from = INT64_MAX;
+  if (is_attached) report_event(in->fleet->report, "fault stalled disk: %s", a->target->process.name);
+}
+
+// The disk continues a little after the fault has ended.
+static void release_disk(struct injector *in, const struct active *a) {
+  int64_t ms = draw_magnitude(&in->rng, 16, 2 * MOMENT_MS);
+  machine_of(a->target)->syncs_from = virtual_now() + ms * MILLISECOND;
+  in->delayed_until_ms = BSON_MAX(in->delayed_until_ms, now_ms() + ms);
+}
+
 // --- episodes ---
 
 // Returns the target, or NULL if the fault conflicts with an active one.
@@ -262,6 +298,7 @@ static struct member_daemon *inject(struct injector *in, int kind, struct member
   a->fault.other_set = (set + 1 + rng_below(rng, sets - 1)) % sets;
   a->fault.delay_ms = (int)draw_magnitude(rng, 2, 300);
   a->fault.reset = rng_chance(rng, 50);
+  stall_disk(in, a);
   if (kind < FAULT_KINDS)
     fault_begin(f, &a->fault, target);
   else
@@ -280,6 +317,7 @@ static bool end_fault(struct injector *in, const struct active *a) {
     end_own(in, a);
   else if (!fault_end(in->fleet, &a->fault, a->target))
     return false;
+  if (a->stalls_disk) release_disk(in, a);
   if (!holds) return true;
   link_hold(machine_of(primary), target, MOMENT_MS * MILLISECOND);
   observer_await_next(target, rng_chance(&in->rng, 80) ? MOMENT_ENTRY : MOMENT_DISK, MOMENT_MS);

@@ -52,8 +52,9 @@ static struct {
   struct kind kinds[MAX_KINDS];
   int n_kinds;
   const struct machine *only; // the moments of other machines are not awaited; NULL accepts all
+  bool between_sets;          // only a command of one replica set to another is awaited
   struct moment found;
-  const struct kind *found_kind;
+  struct kind *found_kind;
   struct machine *primaries[MAX_SETS][MAX_TERMS], *last_primary[MAX_SETS];
   long last_term[MAX_SETS];
   int elections, migrations;
@@ -210,8 +211,10 @@ static bool observe(const struct moment *m) {
   struct kind *k = kind_of(m);
   if (!k) return false;
   k->last_time = virtual_now();
-  k->classes |= 1U << class_of(m, k);
-  bool awaited = k->awaited && (!observer.only || observer.only == m->machine);
+  enum moment_class class = class_of(m, k);
+  k->classes |= 1U << class;
+  bool awaited = k->awaited && (!observer.only || observer.only == m->machine) &&
+                 (!observer.between_sets || class == CLASS_PROTOCOL || class == CLASS_DECISION);
   if (!awaited || k->skipped-- > 0) return observer.wakes_at_election && observer.elections > elections;
   await_nothing();
   observer.found = *m;
@@ -224,10 +227,10 @@ void observer_start(struct run *run) {
   moment_observer = observe;
 }
 
-// Returns false if no kind of the class has occurred recently.
-static bool await_kinds(struct rng *rng, enum moment_class class) {
+// Chooses up to `most` kinds of the class. Returns false if none has occurred recently.
+static bool await_kinds(struct rng *rng, enum moment_class class, int most) {
   int n = 0;
-  for (int tries = 0; observer.n_kinds && n < AWAITED_KINDS && tries < MAX_KINDS; tries++) {
+  for (int tries = 0; observer.n_kinds && n < most && tries < MAX_KINDS; tries++) {
     struct kind *k = &observer.kinds[rng_below(rng, observer.n_kinds)];
     if (virtual_now() - k->last_time > RECENT || !(k->classes & 1U << class) || k->awaited) continue;
     k->awaited = true;
@@ -257,17 +260,24 @@ bool observer_await_election(int timeout_ms) {
   return elected;
 }
 
-struct machine *observer_await_moment(struct rng *rng, bool of_disk, const struct machine *only, int timeout_ms) {
+// Waits for a moment of the awaited kinds. Returns false after the timeout.
+static bool find_moment(const struct machine *only, int timeout_ms) {
   observer.only = only;
   observer.found = (struct moment){0};
-  if (!await_kinds(rng, of_disk ? CLASS_DISK : draw_class(rng)) && !await_kinds(rng, CLASS_PROTOCOL))
-    (void)await_kinds(rng, CLASS_OTHER);
   bool found = moment_await(timeout_ms * MILLISECOND);
   await_nothing();
-  if (!found) return NULL;
-  const struct moment *m = &observer.found;
-  (void)fprintf(observer.run->report.log, "moment: %s: %s\n", m->machine->name, observer.found_kind->name);
+  if (!found) return false;
+  (void)fprintf(observer.run->report.log, "moment: %s: %s\n", observer.found.machine->name, observer.found_kind->name);
   (void)fflush(observer.run->report.log);
+  return true;
+}
+
+struct machine *observer_await_moment(struct rng *rng, bool of_disk, const struct machine *only, int timeout_ms) {
+  if (!await_kinds(rng, of_disk ? CLASS_DISK : draw_class(rng), AWAITED_KINDS) &&
+      !await_kinds(rng, CLASS_PROTOCOL, AWAITED_KINDS))
+    (void)await_kinds(rng, CLASS_OTHER, AWAITED_KINDS);
+  if (!find_moment(only, timeout_ms)) return NULL;
+  const struct moment *m = &observer.found;
   bool takes_peer = !only && m->peer && m->peer->index && (!m->machine->index || rng_chance(rng, 50));
   return takes_peer ? m->peer : m->machine;
 }
@@ -275,4 +285,22 @@ struct machine *observer_await_moment(struct rng *rng, bool of_disk, const struc
 struct endpoint *observer_last_message(void) {
   const struct moment *m = &observer.found;
   return m->endpoint && m->machine->index && m->peer->index ? m->endpoint : NULL;
+}
+
+static struct endpoint *find_request(const struct machine *sender, int timeout_ms) {
+  observer.between_sets = true;
+  bool found = find_moment(sender, timeout_ms);
+  observer.between_sets = false;
+  return found ? observer.found.endpoint : NULL;
+}
+
+struct endpoint *observer_await_request(struct rng *rng, int timeout_ms) {
+  bool chosen = (rng_chance(rng, 70) && await_kinds(rng, CLASS_DECISION, 1)) || await_kinds(rng, CLASS_PROTOCOL, 1);
+  return chosen ? find_request(NULL, timeout_ms) : NULL;
+}
+
+struct endpoint *observer_await_retry(int timeout_ms) {
+  observer.found_kind->awaited = true;
+  observer.found_kind->skipped = 0;
+  return find_request(observer.found.machine, timeout_ms);
 }

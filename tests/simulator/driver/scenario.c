@@ -84,6 +84,7 @@ static void draw_hardware(struct rng *rng) {
   network = (struct network_settings){.latency = draw_magnitude(rng, 20 * MICROSECOND, 3 * MILLISECOND),
                                       .buffer_bytes = (size_t)draw_magnitude(rng, 4096, 4 << 20),
                                       .split_percent = rng_chance(rng, 50) ? rng_below(rng, 10) : 0};
+  scenario.background_period_ms = rng_chance(rng, 10) ? 500 : 0;
 }
 
 int driver_main(const struct run_request *request) {
@@ -109,8 +110,11 @@ int driver_main(const struct run_request *request) {
 
 static void print_settings(const struct fleet *f) {
   const struct machine *m = &scenario.machine;
-  (void)printf("cluster: %d config servers, %d sets of %d members, electionTimeoutMillis %d, %d episodes\n",
-               f->plan.config_members, f->plan.shards, f->plan.members, f->plan.election_ms, scenario.episodes);
+  (void)printf(
+      "cluster: %d config servers, %d sets of %d members, electionTimeoutMillis %d, minBackgroundPeriodMillis %d, "
+      "%d episodes\n",
+      f->plan.config_members, f->plan.shards, f->plan.members, f->plan.election_ms, scenario.background_period_ms,
+      scenario.episodes);
   (void)printf("machines: step %lld ns, sync %lld us, stall %lld ms, latency %lld us, clock skew %lld ms, "
                "%d descriptors\n",
                (long long)m->step_time, (long long)(m->sync_time / MICROSECOND),

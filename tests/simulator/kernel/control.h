@@ -30,6 +30,7 @@ struct machine {
   int64_t step_time;  // the most that reading the clock takes
   int64_t sync_time;  // the most that a sync usually takes
   int64_t stall_time; // the most that a thread is occasionally kept from running
+  int64_t syncs_from; // no sync completes before this time
   int descriptor_limit;
   int64_t disk_bytes, disk_files; // the capacity of the disk
 };
@@ -95,6 +96,8 @@ enum moment_kind {
   // In the following kinds, the index 0 stands for the member's current term.
   MOMENT_STORED,   // the machine's Raft log has stored an entry
   MOMENT_SNAPSHOT, // the machine has stored a snapshot up to the index
+  MOMENT_CUT,      // the machine has removed its entries up to the index
+  MOMENT_COUNTED,  // the machine's Raft state counts an entry as stored
   MOMENT_PROMISE,  // the peer has received the machine's vote, or its acknowledgement of an entry
 };
 

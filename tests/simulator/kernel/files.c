@@ -10,6 +10,8 @@
 
 #include "tests/simulator/kernel/disk.h"
 
+#define STALL_POLL_TIME (4 * MILLISECOND)
+
 enum { SYNCS_PER_DELAY = 100, DELAY_FACTOR = 50, SYNCS_PER_SLOW_CALL = 4 };
 
 struct file {
@@ -151,6 +153,7 @@ int libc_fsync(int fd) {
   uint64_t last_change = node->disk->last_change;
   before_change("sync", f->name);
   thread_sleep(random_below(node->disk->machine->sync_time * (random_delay(SYNCS_PER_DELAY) ? DELAY_FACTOR : 1)));
+  while (now < node->disk->machine->syncs_from) thread_sleep(STALL_POLL_TIME);
   inode_sync(node, last_change);
   return 0;
 }
