@@ -217,12 +217,31 @@ static size_t call_through_primary(struct operation *op, const struct broadcast_
   return n;
 }
 
+// Returns the number of shards if all of them have built the indexes, and otherwise 0. Changes nothing on the shards.
+static size_t confirm_indexes(struct operation *op, const struct broadcast_job *j, const struct placement *p,
+                              struct shard_call **calls) {
+  struct target *targets;
+  size_t n = placement_all(op->arena, p, &targets);
+  bson_t *body = arena_bson(op->arena);
+  bson_copy_to_excluding_noinit(j->body, body, "clientOperationKey", "$_onlyIfPresent", NULL);
+  BSON_APPEND_BOOL(body, "$_onlyIfPresent", true);
+  *calls = shard_calls_new(op->arena, targets, n, body);
+  shard_calls_run(j->b->r, op, *calls, n, CALL_DDL);
+  for (size_t i = 0; i < n; i++) {
+    if (!(*calls)[i].ok) return 0;
+  }
+  return n;
+}
+
 // How many were called. 0: err.
 static size_t call_shards(struct operation *op, const struct broadcast_job *j, const struct placement *p,
                           struct shard_call **calls, struct error *err) {
   const struct broadcast *b = j->b;
   bool several = b->plain ? p->kind == PLACE_CHUNKS : placement_sharded(p);
-  if (b->led && several && b->r->transaction == NULL) return call_through_primary(op, j, p, calls, err);
+  if (b->led && several && b->r->transaction == NULL) {
+    size_t confirmed = b->probably_done ? confirm_indexes(op, j, p, calls) : 0;
+    return confirmed > 0 ? confirmed : call_through_primary(op, j, p, calls, err);
+  }
   struct target *targets;
   size_t n = placement_all(op->arena, p, &targets);
   if (b->also_primary) n = with_primary(op->arena, p, &targets, n);

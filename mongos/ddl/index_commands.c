@@ -27,6 +27,11 @@ static bool check_unique(struct broadcast *b, const struct placement *p, struct 
   return true;
 }
 
+static bool prepare_creation(struct broadcast *b, const struct placement *p, struct error *err) {
+  b->probably_done = testing_repeats_indexes(b->r, p);
+  return check_unique(b, p, err);
+}
+
 static bool create_indexes(struct request *r, bson_t *reply, struct error *err) {
   bson_t indexes;
   if (!request_needs_collection(r, err) || !request_required_doc(r, "indexes", &indexes, err)) return false;
@@ -35,7 +40,7 @@ static bool create_indexes(struct request *r, bson_t *reply, struct error *err) 
                         .create = true,
                         .flat_if_single = true,
                         .led = true,
-                        .check = check_unique};
+                        .check = prepare_creation};
   return broadcast_run(&b, r->ns, reply, err);
 }
 

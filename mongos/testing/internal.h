@@ -20,6 +20,8 @@ struct known_client {
   bool is_application;
 };
 
+enum { INDEX_COMMAND_SLOTS = 4093 };
+
 struct testing {
   struct router *rt;
   struct testing_settings settings;
@@ -49,6 +51,8 @@ struct testing {
   struct map *spreads;       // namespace -> struct spread (spread.c)
   struct map *needless_keys; // collection name -> int64_t, the length of its streak (postponed.c)
   struct map *postponed;     // the set of namespaces whose default key is postponed
+
+  uint64_t index_commands[INDEX_COMMAND_SLOTS]; // hashes of recent createIndexes commands (repeated_indexes.c)
 };
 
 static inline struct testing *testing_of(const struct request *r) {

@@ -14,10 +14,12 @@ struct ddl {
   struct node *node;
   struct access *access; // NULL: no version check
   const bson_t
-      *command;   // whose clientOperationKey is noted with the change (ddl_retries.h); NULL: nobody sends it again
-  bool quiet;     // the change is part of an operation on several shards, whose coordinator reports the change event
-  bson_t *builds; // index builds are described in here instead of waited for; NULL: they are waited for
-  uint64_t index; // out: log position of the last change, for the write concern
+      *command; // whose clientOperationKey is noted with the change (ddl_retries.h); NULL: nobody sends it again
+  bool quiet;   // the change is part of an operation on several shards, whose coordinator reports the change event
+  bool
+      only_if_present; // ddl_create_indexes() changes nothing, and fails with IndexNotFound unless all indexes are ready
+  bson_t *builds;      // index builds are described in here instead of waited for; NULL: they are waited for
+  uint64_t index;      // out: log position of the last change, for the write concern
 };
 
 struct collection_spec {

@@ -151,6 +151,7 @@ static bool create_for_indexes(struct request *r, struct ddl *d, bool *created, 
   *created = false;
   if (!namespace_allows(n->store, r->ns, FEATURE_INDEXES, err)) return false;
   if (request_collection(r, r->ns)) return true;
+  if (d->only_if_present) return error_set(err, ERR_NamespaceNotFound, "collection %s does not exist", r->ns);
   if (asks_for_clustered(r->body))
     return error_set(err, 6100900, "Cannot implicitly create a new collection with createIndex 'clustered' option");
   if (r->transaction) return *created = creation_add(r, r->ns, arena_bson(r->op->arena), err);
@@ -173,7 +174,9 @@ static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, str
   }
   if (!specs)
     return error_set(err, ERR_IDLFailedToParse, "BSON field 'createIndexes.indexes' is missing but a required field");
-  if (!ddl_begin(&d, r, r->ns, err) || !create_for_indexes(r, &d, &created, err)) return false;
+  if (!ddl_begin(&d, r, r->ns, err)) return false;
+  d.only_if_present = doc_bool(r->body, "$_onlyIfPresent", false);
+  if (!create_for_indexes(r, &d, &created, err)) return false;
   d.builds = builds;
   bool ok = r->transaction ? ddl_create_indexes_in(&d, transaction_write(r->transaction), request_collection(r, r->ns),
                                                    specs, &done, err)
@@ -184,6 +187,7 @@ static bool create_indexes(struct request *r, bson_t *builds, bson_t *reply, str
   if (created || !done.all_existed) BSON_APPEND_BOOL(reply, "createdCollectionAutomatically", created);
   BSON_APPEND_UTF8(reply, "commitQuorum", "votingMembers");
   if (done.all_existed) BSON_APPEND_UTF8(reply, "note", "all indexes already exist");
+  if (d.only_if_present) d.index = store_applied(d.node->store); // as after a coordinated command
   if (d.index) node_write_concern(r, d.index, reply);
   return true;
 }

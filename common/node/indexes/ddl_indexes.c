@@ -288,6 +288,8 @@ static enum ddl_effect evaluate_creation(struct ddl *d, struct write *w, void *c
   bool ok = normalise_all(d, c, x->specs, x->want, err) &&
             (c || error_set(err, ERR_NamespaceNotFound, "collection %s does not exist", x->ns)) &&
             declare(d, w, c, x->want, x->result, err);
+  if (ok && d->only_if_present && (!x->result->all_existed || x->want->n_ids))
+    ok = error_set(err, ERR_IndexNotFound, "An index of %s is missing or is still being built", x->ns);
   return !ok ? DDL_FAILS : x->result->all_existed ? DDL_COMPATIBLE : DDL_EXCLUSIVE;
 }
 

@@ -17,7 +17,7 @@ static const char generic[] =
     "$db lsid $clusterTime txnNumber $readPreference readConcern writeConcern maxTimeMS comment shardVersion "
     "databaseVersion apiVersion apiStrict apiDeprecationErrors autocommit startTransaction clientOperationKey "
     "maxTimeMSOpOnly mayBypassWriteBlocking rawData $configTime $topologyTime $audit $client $queryOptions "
-    "$replData $oplogQueryData $_strict $_moves $_replacesOrphans help stmtId";
+    "$replData $oplogQueryData $_strict $_moves $_onlyIfPresent $_replacesOrphans help stmtId";
 
 // The word of `name` in a list: NULL when it is not there. `*len`: of the whole word.
 static const char *find_word(const char *words, const char *name, size_t *len) {

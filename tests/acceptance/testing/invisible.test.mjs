@@ -155,6 +155,25 @@ test('a name that keeps getting a unique index is sharded only if a write comes 
   assert.deepEqual([(await rowOf(c)).key, (await created(5))[1]], [{ _id: 'hashed' }, true]);
 });
 
+test('a repeated createIndexes needs no coordinator, unless a shard lacks the index', async () => {
+  await filled('repeated.c', range(20).map(_id => ({ _id, a: _id })));
+  const shards = (await cluster.status()).filter(m => m.set.startsWith('sh')).map(m => connect(`mongodb://${m.host}/?directConnection=true`));
+  const coordinated = async () => (await Promise.all(shards.map(shard => shard.db('admin').command({ serverStatus: 1 }))))
+    .reduce((sum, status) => sum + status.metrics.commands._shardsvrChangeDefinition.total, 0);
+  const command = { createIndexes: 'c', indexes: [{ key: { a: 1 }, name: 'a_1' }] }, create = router => router.db('repeated').command(command);
+  await create(client);
+  const expected = (await create(other)).raw, before = await coordinated();
+  assert.deepEqual((await create(client)).raw, expected);
+  assert.equal(await coordinated(), before);
+  for (const dropper of [other, shards.at(-1)]) {
+    await dropper.db('repeated').collection('c').dropIndex('a_1');
+    const dropped = await coordinated();
+    await create(client);
+    assert.equal(await coordinated(), dropped + 1);
+    for (const shard of shards) assert.ok(await shard.db('repeated').collection('c').indexExists('a_1'));
+  }
+});
+
 test("the application's own _id_hashed index and its own hashed key stay", async () => {
   const c = await filled('own.c', [{ email: 1 }]);
   await other.db('own').collection('c').createIndex({ _id: 'hashed' });
