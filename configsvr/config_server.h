@@ -22,6 +22,7 @@ struct config_server {
   struct operation *upkeep; // setup.h: runs while primary; NULL otherwise
   int64_t upkeep_term;      // the term that upkeep is for
   bool started;             // node_start() has returned: hooks may use the node
+  uint64_t database_drops;  // the drops that this process has tried to commit; addShard watches it
 
   // Parameters (setParameter)
   int64_t history_window_seconds;       // minSnapshotHistoryWindowInSeconds

@@ -210,6 +210,7 @@ static bool commit_drop(struct commit *c, void *args, struct error *err) {
   // Gone, or another incarnation: this one is dropped already.
   if (!found || memcmp(d.version.uuid, x->expected.uuid, 16) != 0) return true;
   if (!check_all_informed(c, x, err)) return false;
+  c->cs->database_drops++;
   // Zones may have been defined for collections that nobody made, or sharded.
   return commit_delete_str(c, "config.databases", x->db, err) && delete_tags_of_database(c, x->db, err) &&
          commit_placement(c, x->db, NULL, NULL, 0, err);

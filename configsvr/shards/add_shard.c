@@ -22,6 +22,7 @@
 enum {
   CALL_TIMEOUT_MS = 10000,
   RECORD_MINUTES = 30, // the lifetime of the record of a retryable write
+  MAX_COPIES = 100,    // of those records, if databases are dropped meanwhile
 };
 
 struct add {
@@ -32,6 +33,8 @@ struct add {
   const char **databases;
   size_t n_databases;
   const char *existing; // id of the same shard, when it is registered already
+  uint64_t drops;       // the config server's database_drops before the records of retryable writes were copied
+  bool overtaken;       // a database has been dropped since, and the copy may lack its records
 };
 
 static bool call(struct operation *op, struct config_server *cs, const char *host, const bson_t *body,
@@ -201,11 +204,14 @@ static bool commit_add(struct commit *c, void *args, struct error *err) {
   struct add *x = args;
   struct shard_type s;
   bool found;
+  x->overtaken = false;
   if (!look_for_existing(c->cs, c->arena, x, err)) return false;
   if (x->existing) return true;
   if (!catalog_read_shard(c->cs, c->arena, x->id, &s, &found, err)) return false;
   if (found) return error_set(err, ERR_IllegalOperation, "A shard named '%s' exists already: %s", x->id, s.host);
   if (!check_databases(c, x, err)) return false;
+  x->overtaken = x->drops != c->cs->database_drops;
+  if (x->overtaken) return true;
   s = (struct shard_type){.name = x->id, .host = x->set.host_string, .topology_time = c->now};
   bson_t *details = arena_bson(c->arena);
   bson_append_utf8(details, "name", -1, s.name, -1);
@@ -214,11 +220,22 @@ static bool commit_add(struct commit *c, void *args, struct error *err) {
          commit_log(c, "addShard", "", details, err);
 }
 
+// A dropDatabase sends its records only to the registered shards, so each drop before the commit requires another copy.
+static bool copy_and_commit(struct operation *op, struct config_server *cs, struct add *x, struct error *err) {
+  static const char *const namespaces[] = {"config.shards", "config.databases"};
+  for (int i = 0; i < MAX_COPIES; i++) {
+    x->drops = cs->database_drops;
+    if (!give_retry_records(op, cs, x, err) || !commit_run(op, cs, namespaces, 2, commit_add, x, err)) return false;
+    if (!x->overtaken) return true;
+  }
+  return error_set(err, ERR_ConflictingOperationInProgress,
+                   "Cannot add '%s' while databases are dropped continuously. Try again later", x->set.text);
+}
+
 static bool add(struct request *r, struct add *x, struct error *err) {
   struct config_server *cs = config_of(r);
   struct operation *op = r->op;
   const bson_t *hello;
-  static const char *const namespaces[] = {"config.shards", "config.databases"};
   if (!setup_wait(op, cs, err) || !look_for_existing(cs, op->arena, x, err)) return false;
   if (x->existing) return true;
   if (!find_primary(op, cs, x, &hello, err) || !shard_candidate_check(op->arena, &x->set, hello, err)) return false;
@@ -226,9 +243,8 @@ static bool add(struct request *r, struct add *x, struct error *err) {
   if (strcmp(x->id, "config") == 0) {
     return error_set(err, ERR_BadValue, "use of shard replica set with name 'config' is not allowed");
   }
-  if (!find_databases(op, cs, x, err) || !give_identity(op, cs, x, err) || !give_retry_records(op, cs, x, err))
+  if (!find_databases(op, cs, x, err) || !give_identity(op, cs, x, err) || !copy_and_commit(op, cs, x, err))
     return false;
-  if (!commit_run(op, cs, namespaces, 2, commit_add, x, err)) return false;
   if (!x->existing) log_info("SHARDING", "Added shard", "shardId:s host:s", x->id, x->set.host_string);
   return true;
 }

@@ -11,6 +11,7 @@
 //   dropDatabase      The primary shard sends the database's records to all shards, because any of them can be the next
 //                     primary shard. For the same reason, addShard has one shard send such records to the new shard.
 //                     If a shard is added meanwhile, the config server rejects the commit, and the records are sent again.
+//                     If the drop commits during an addShard, that command has the records sent again.
 #ifndef SHARDLET_SHARDD_RETRY_RECORDS_H
 #define SHARDLET_SHARDD_RETRY_RECORDS_H
 

@@ -6,6 +6,7 @@ import { fails, range, start, until } from '../operating/cluster.mjs';
 
 const { router, admin, member } = await start({ shards: 3, setParameter: { enableTestCommands: true } });
 const spare = await router.db('config').collection('shards').findOne({ _id: 'sh3' });
+const sh3 = await member('sh3');
 const removeSpare = () => until(async () => (await admin.command({ removeShard: 'sh3' })).state === 'completed');
 await removeSpare();
 
@@ -94,6 +95,24 @@ test('a shard that is added during a dropDatabase receives the records', async (
   await step.primary('sh3');
   assert.deepEqual(await write(), first);
   assert.deepEqual(await router.db('racing').collection('c').find().toArray(), []);
+  await step.dropDatabase();
+  await removeSpare();
+});
+
+test('a shard receives the records of a database that is dropped during addShard', async () => {
+  const step = steps('overtaking'), write = attempts('overtaking', commands('overtaking')[0]);
+  await step.primary('sh2');
+  const first = await write();
+  // The records of the previous test are on their way to the new shard.
+  await failCommand(sh3, { times: 1 }, { failCommands: ['_shardsvrStoreRetryRecords'], blockConnection: true, blockTimeMS: 1000 });
+  let added = false;
+  const add = admin.command({ addShard: spare.host, name: 'sh3' }).finally(() => { added = true; });
+  await until(async () => added || (await sh3.db('admin').command({ currentOp: 1 })).inprog.some(op => op.command?._shardsvrStoreRetryRecords));
+  await step.dropDatabase();
+  await add;
+  await step.primary('sh3');
+  assert.deepEqual(await write(), first);
+  assert.deepEqual(await router.db('overtaking').collection('c').find().toArray(), []);
   await step.dropDatabase();
   await removeSpare();
 });
