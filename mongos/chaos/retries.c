@@ -6,7 +6,7 @@
 #include "mongos/chaos/idempotence.h"
 #include "mongos/testing/statements.h"
 
-static bool writes_output(const struct request *r) {
+bool request_writes_output(const struct request *r) {
   bson_t pipeline, stage;
   bson_iter_t it;
   if (!doc_doc(r->body, "pipeline", &pipeline)) return doc_has(r->body, "out"); // mapReduce
@@ -22,7 +22,8 @@ enum retry_class retry_class_of(const struct request *r) {
   if (c->flags & CMD_ENDS_TRANSACTION) return strcmp(c->name, "abortTransaction") ? RETRY_BY_DRIVER : RETRY_NOT_NEEDED;
   if (r->autocommit_given) return RETRY_BY_TRANSACTION;
   if (command_is(c, TRAIT_WRITES_DOCUMENTS)) return r->has_txn_number ? RETRY_BY_DRIVER : RETRY_NEVER_WRITE;
-  if (c->flags & CMD_WRITE || (command_is(c, TRAIT_MAY_WRITE) && writes_output(r))) return RETRY_NEVER_DEFINITION;
+  if (c->flags & CMD_WRITE || (command_is(c, TRAIT_MAY_WRITE) && request_writes_output(r)))
+    return RETRY_NEVER_DEFINITION;
   return RETRY_NOT_NEEDED;
 }
 

@@ -128,7 +128,6 @@ void attempts_note_statement(const struct request *r, const struct statement *s,
     finding_note(r, &f);
   }
   if (!testing_chaos_includes(t->rt, "retries")) return;
-  if (is_write && !r->autocommit_given) note_change(r, s->ns);
   struct attempt *x = attempt_of(r);
   if (x == NULL) return;
   attempt_add_step(x, &(struct step){.method = s->method,
@@ -162,6 +161,9 @@ bool testing_note_failed_commit(struct request *r) {
 }
 
 void attempts_finish(struct request *r, const struct error *err) {
+  // A command that has failed may have changed documents too.
+  const char *changed = testing_chaos_includes(router_of(r), "retries") ? changed_name(r) : NULL;
+  if (changed != NULL) note_change(r, changed);
   struct attempt *x = attempt_of(r);
   if (x == NULL) return;
   if (x->running == r) x->running = NULL;

@@ -42,9 +42,13 @@ struct attempt *attempt_begin_now(const struct request *r);
 void attempt_add_step(struct attempt *x, const struct step *step);
 // Returns the finding that reports the loss of the step's write.
 struct finding describe_step(const struct step *s);
-// Notes that other clients can now see the request's writes to a collection.
-void note_change(const struct request *r, const char *ns);
-// Returns whether a write outside the session's transactions has reached the collection through this router.
+// Returns the namespace or the database whose documents a request outside a transaction may change. The empty name stands
+// for all databases. Returns NULL if the request changes no documents.
+const char *changed_name(const struct request *r);
+// Notes that other clients can now see the request's writes to a name of that kind.
+void note_change(const struct request *r, const char *name);
+// Returns whether a write outside the session's transactions has reached the collection through this router, or is
+// running.
 bool was_changed_by_others(const struct testing *t, const uint8_t lsid[16], const char *ns, int64_t since_us);
 
 // attempts_peers.c: both functions yield.

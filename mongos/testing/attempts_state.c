@@ -3,6 +3,8 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/operation_internal.h"
+#include "mongos/chaos/retries.h"
 #include "mongos/testing/attempts.h"
 
 enum { LIFETIME_MS = 60 * 1000, SWEEP_FROM = 1000 };
@@ -77,19 +79,49 @@ void attempt_add_step(struct attempt *x, const struct step *step) {
 
 // --- changes by other clients ---
 
-void note_change(const struct request *r, const char *ns) {
+const char *changed_name(const struct request *r) {
+  if (r->command == NULL || r->autocommit_given) return NULL;
+  bool has_output = (is_command(r, "aggregate") || is_command(r, "mapReduce")) && request_writes_output(r);
+  if (has_output || is_command(r, "bulkWrite") || is_command(r, "renameCollection") || is_command(r, "shardletReset") ||
+      is_command(r, "shardletExpire"))
+    return "";
+  if (is_command(r, "dropDatabase")) return r->db;
+  return command_is(r->command, TRAIT_WRITES_DOCUMENTS) || is_command(r, "drop") ? r->ns : NULL;
+}
+
+void note_change(const struct request *r, const char *name) {
   struct testing *t = testing_of(r);
-  struct last_change *c = map_gets(t->last_changes, ns);
-  if (c == NULL && map_count(t->last_changes) == MAX_COLLECTIONS) return;
-  if (c == NULL) map_puts(t->last_changes, ns, c = object_new(sizeof *c));
+  if (map_count(t->last_changes) >= MAX_COLLECTIONS && map_gets(t->last_changes, name) == NULL) name = "";
+  struct last_change *c = map_gets(t->last_changes, name);
+  if (c == NULL) map_puts(t->last_changes, name, c = object_new(sizeof *c));
   if (!r->autocommit_given || memcmp(c->session, r->lsid, sizeof c->session) != 0) c->by_others_us = c->by_session_us;
   memset(c->session, 0, sizeof c->session);
   if (r->autocommit_given) memcpy(c->session, r->lsid, sizeof c->session);
   c->by_session_us = wall_us();
 }
 
+struct search {
+  const char *ns;
+  bool found;
+};
+
+static bool find_running_change(void *ctx, struct operation *op) {
+  struct search *x = ctx;
+  const struct request *r = operation_request(op);
+  const char *name = r != NULL ? changed_name(r) : NULL;
+  size_t n = name != NULL ? strlen(name) : 0;
+  x->found |= name != NULL && (n == 0 || (strncmp(x->ns, name, n) == 0 && (x->ns[n] == '\0' || x->ns[n] == '.')));
+  return !x->found;
+}
+
 bool was_changed_by_others(const struct testing *t, const uint8_t lsid[16], const char *ns, int64_t since_us) {
-  const struct last_change *c = map_gets(t->last_changes, ns);
-  return c != NULL &&
-         (memcmp(c->session, lsid, sizeof c->session) == 0 ? c->by_others_us : c->by_session_us) > since_us;
+  const size_t lengths[] = {strlen(ns), strcspn(ns, "."), 0}; // of the namespace, its database and the empty name
+  for (size_t i = 0; i < sizeof lengths / sizeof *lengths; i++) {
+    const struct last_change *c = map_get(t->last_changes, ns, lengths[i]);
+    if (c != NULL && (memcmp(c->session, lsid, sizeof c->session) == 0 ? c->by_others_us : c->by_session_us) > since_us)
+      return true;
+  }
+  struct search running = {.ns = ns};
+  operations_each(t->rt->loop, find_running_change, &running);
+  return running.found;
 }

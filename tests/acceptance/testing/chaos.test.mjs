@@ -96,6 +96,40 @@ test('the first commit of each shape fails once, and a retry that loses a write 
   assert.deepEqual([careless.result, careless.errors, careless.findings.length], [1, 1, 1]);
 });
 
+test('a retry that sees any kind of change by another client is no finding', async () => {
+  await underChaos(['retries'], 1, async client => {
+    const holder = client.startSession();
+    let running;
+    const changes = {
+      merge: jobs => jobs.aggregate([{ $set: { open: false } }, { $merge: 'jobs' }]).toArray(),
+      drop: jobs => jobs.drop(),
+      rename: jobs => jobs.rename('old'),
+      failed: jobs => assert.rejects(jobs.updateMany({ _id: { $gt: 0 } }, [{ $set: { open: false, n: { $divide: [1, '$n'] } } }])),
+      async running(jobs) { // The second statement waits for the holder's lock until the retry has committed.
+        holder.startTransaction();
+        await jobs.deleteOne({ _id: 2 }, { session: holder });
+        running = jobs.bulkWrite([1, 2].map(_id => ({ updateOne: { filter: { _id }, update: { $set: { open: false } } } })));
+        await until(async () => !(await jobs.findOne({ _id: 1 })).open);
+      },
+    };
+    for (const [name, change] of Object.entries(changes)) {
+      const db = client.db(`changed_${name}`), jobs = db.collection('jobs'), log = db.collection('log');
+      await admin.command({ shardCollection: jobs.namespace, key: { _id: 1 } });
+      await jobs.insertMany([{ _id: 1, open: true, n: 1 }, { _id: 2, open: true, n: 0 }]);
+      await log.insertOne({});
+      let attempts = 0;
+      await client.withSession(s => s.withTransaction(async session => {
+        if (++attempts === 2) await change(jobs);
+        if ((await jobs.findOne({ _id: 1 }, { session }))?.open) await log.insertOne({}, { session });
+      }));
+      assert.equal(await log.countDocuments(), 1, name);
+    }
+    await holder.abortTransaction();
+    await running;
+  });
+  assert.deepEqual((await cluster.report()).findings.filter(f => f.kind === 'retry-differs').map(f => f.ns), []);
+});
+
 test('the seed fixes the sequence of faults', async () => {
   const sequence = async (seed, name) => (await underChaos(['lost-replies'], seed, async client => {
     for (let i = 0; i < 30; i++) await client.db(name).collection('c').insertOne({ _id: i });
