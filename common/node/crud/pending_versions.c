@@ -131,7 +131,7 @@ bool pending_may_match(struct pending_versions *p, const struct operation *op, c
   bool matches = false;
   work_pauses(op, q->options.budget);
   for (size_t i = 0; i < p->n_copies && !matches; i++)
-    matches = match_doc(q->match, p->copies[i]) || q->options.budget->paused;
+    matches = match_doc(q->match, p->copies[i]) || q->options.budget->paused || !match_ok(q->match, NULL);
   work_rests(q->options.budget);
   return matches;
 }

@@ -7,6 +7,7 @@
 #include "common/auth/builtin_roles.h"
 #include "common/auth/restrictions.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/node/internal.h"
 #include "common/node/local.h"
@@ -102,7 +103,8 @@ bool directory_edit(struct request *r, bool (*change)(struct edit *e), bson_t *f
   struct arena *a = r->op->arena;
   struct edit e = {r, n, a, write_begin(r->op, n->repl), fields ? fields : arena_bson(a), reply, err};
   if (!directory_check_name(r, err) || !begin_edit(r->op, &e)) return false;
-  if (!change(&e) || !op_check(r->op, err) || !note_schema(&e)) {
+  // The lists of users and roles are incomplete if the operation has ended or has exceeded its memory limit.
+  if (!change(&e) || !op_check(r->op, err) || !memory_check(err) || !note_schema(&e)) {
     write_abandon(e.write);
     return false;
   }

@@ -542,7 +542,7 @@ bool expression_eval_within(const struct expression *e, struct arena *scratch, c
   // Callers evaluate in loops and copy each result.
   if (!memory_check(err) || !budget_check(e->budget, err)) return false;
   if (e->n_slots) v.slots = arena_alloc(scratch, e->n_slots * sizeof *v.slots);
-  return e->eval(e, &v, out);
+  return e->eval(e, &v, out) && !v.stopped; // a stopped evaluation may have built only a part of its value
 }
 
 bool expression_is_operator(const char *name) {

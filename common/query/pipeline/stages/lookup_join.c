@@ -93,7 +93,7 @@ static bool has_regex(const bson_t *values) {
   return false;
 }
 
-const bson_t *join_filter(struct arena *a, const char *path, const bson_t *values) {
+const bson_t *join_filter(struct arena *a, const char *path, const bson_t *values, struct error *err) {
   bson_t *filter = arena_bson(a), condition, list;
   if (!has_regex(values)) {
     bson_append_document_begin(filter, path, -1, &condition);
@@ -113,7 +113,7 @@ const bson_t *join_filter(struct arena *a, const char *path, const bson_t *value
     bson_append_document_end(&list, &one);
   }
   bson_append_array_end(filter, &list);
-  return filter;
+  return memory_check(err) ? filter : NULL;
 }
 
 // --- a batch ---
@@ -222,7 +222,8 @@ static struct probe *probe_of(struct join *j, const bson_t *doc, struct error *e
   if (p) return p;
   p = arena_zalloc(j->arena, sizeof *p);
   (void)map_put(j->probes, j->key.data, j->key.len, p);
-  p->filter = join_filter(j->arena, j->foreign, values);
+  p->filter = join_filter(j->arena, j->foreign, values, err);
+  if (!p->filter) return NULL;
   struct match_options o = {.collation = pipeline_collation(j->stage->pipeline),
                             .budget = pipeline_budget(j->stage->pipeline)};
   p->match = match_parse(j->arena, p->filter, &o, err);
@@ -315,7 +316,8 @@ static bool open_read(struct join *j, const bson_t *filter, struct error *err) {
 
 static bool take_partners(struct join *j, struct error *err) {
   const struct pipeline_host *host = stage_host(j->stage);
-  if (!open_read(j, join_filter(j->arena, j->foreign, j->values.array), err)) return false;
+  const bson_t *filter = join_filter(j->arena, j->foreign, j->values.array, err);
+  if (!filter || !open_read(j, filter, err)) return false;
   for (;;) {
     const bson_t *doc;
     if (!host->next(j->read, &doc, err)) return false;

@@ -10,7 +10,8 @@ const bson_t *path_values(struct arena *a, const bson_t *doc, const char *path);
 // The values by which a document is joined: those, or null where there are none.
 const bson_t *join_values(struct arena *a, const bson_t *doc, const char *path);
 // The filter for documents in which `path` has one of the values, as equality has it (also of regular expressions).
-const bson_t *join_filter(struct arena *a, const char *path, const bson_t *values);
+// Returns NULL if the command has exceeded its memory limit.
+const bson_t *join_filter(struct arena *a, const char *path, const bson_t *values, struct error *err);
 
 struct join;
 // Takes the stage's source as its documents.

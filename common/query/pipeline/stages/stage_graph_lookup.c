@@ -155,8 +155,9 @@ static const bson_t *join_two(struct arena *a, const char *operator, const bson_
   return both;
 }
 
-static const bson_t *stages_for(const struct search *x) {
-  const bson_t *filter = join_filter(x->arena, x->g->connect_to, x->frontier);
+static const bson_t *stages_for(const struct search *x, struct error *err) {
+  const bson_t *filter = join_filter(x->arena, x->g->connect_to, x->frontier, err);
+  if (!filter) return NULL;
   if (x->null_next) {
     bson_t *null = arena_bson(x->arena), type;
     bson_append_document_begin(null, x->g->connect_to, -1, &type);
@@ -169,9 +170,9 @@ static const bson_t *stages_for(const struct search *x) {
 
 static bool search_at(struct search *x, int64_t depth, struct error *err) {
   const struct pipeline_host *host = stage_host(x->stage);
-  const bson_t *stages = stages_for(x), *doc = NULL;
+  const bson_t *stages = stages_for(x, err), *doc = NULL;
   struct foreign_read *read;
-  if (!host->open(host->ctx, x->g->from, stages, stage_let(x->stage), &read, err)) return false;
+  if (!stages || !host->open(host->ctx, x->g->from, stages, stage_let(x->stage), &read, err)) return false;
   begin_frontier(x);
   bool ok = host->next(read, &doc, err);
   while (ok && doc) {

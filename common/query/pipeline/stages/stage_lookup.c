@@ -195,9 +195,10 @@ static bool evaluate_let(const struct stage *s, const struct lookup *l, const bs
 }
 
 // The pipeline over the documents that the fields join with this one.
-static const bson_t *stages_for(const struct lookup *l) {
+static const bson_t *stages_for(const struct lookup *l, struct error *err) {
   if (!l->local) return l->stages;
-  const bson_t *filter = join_filter(l->held, l->foreign, join_values(l->held, l->doc, l->local));
+  const bson_t *filter = join_filter(l->held, l->foreign, join_values(l->held, l->doc, l->local), err);
+  if (!filter) return NULL;
   bson_t *stages = arena_bson(l->held), stage;
   uint32_t n = 0;
   bson_iter_t it;
@@ -230,7 +231,8 @@ static bool next_by_pipeline(struct stage *s, struct lookup *l, struct error *er
   l->next_kept = 0;
   if (l->kept.whole) return true;
   l->kept.n = 0;
-  return evaluate_let(s, l, &let, err) && host->open(host->ctx, l->from, stages_for(l), let, &l->read, err);
+  const bson_t *stages = stages_for(l, err);
+  return stages && evaluate_let(s, l, &let, err) && host->open(host->ctx, l->from, stages, let, &l->read, err);
 }
 
 static void keep(struct kept *k, const bson_t *doc) {
