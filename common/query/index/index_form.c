@@ -7,6 +7,7 @@
 #include "common/bson/doc.h"
 #include "common/query/index/index_types.h"
 #include "common/query/index/wildcard.h"
+#include "common/query/match/match_internal.h"
 
 static bool field_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                        struct error *err) {
@@ -71,9 +72,17 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
   return (!out->type || !out->type->open || out->type->open(a, spec, out, ok ? err : NULL)) && ok;
 }
 
+// The index omits a document on which a regular expression exceeds PCRE2's limits. The filter lives as long as the
+// index, so it must forget that failure. Otherwise no later document would match.
+static bool passes_filter(const struct match *filter, const bson_t *doc) {
+  if (match_doc(filter, doc)) return true;
+  if (!match_ok(filter, NULL)) filter->runtime->failure.code = 0;
+  return false;
+}
+
 static bool add_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                      struct error *err) {
-  if (!f->type || (f->partial && !match_doc(f->partial, doc))) return true;
+  if (!f->type || (f->partial && !passes_filter(f->partial, doc))) return true;
   if (!f->type->keys(a, f, doc, out, err)) return false;
   if (f->sparse && out->all_missing) *out = (struct index_keys){.all_missing = true};
   return true;

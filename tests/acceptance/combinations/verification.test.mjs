@@ -105,6 +105,15 @@ test('validate counts the keys of every kind of index', async () => {
   });
 });
 
+test('a partial index stays complete after its filter has failed on a document', async () => {
+  const c = await create('undecided', [{ _id: 0, u: 0, s: 'k' }]);
+  await c.createIndex({ u: 1 }, { unique: true, partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('^(a+)+(?>b)$'), 'k'] } } });
+  await c.insertMany([{ _id: 1, u: 1, s: `${'a'.repeat(40)}cb` }, { _id: 2, u: 2, s: 'k' }]);
+  await assert.rejects(c.insertOne({ _id: 3, u: 2, s: 'k' }), { code: 11000 });
+  await c.deleteOne({ _id: 0 });
+  has(Object.values((await validate(c)).raw)[0], { valid: true, keysPerIndex: { _id_: 2, u_1: 1 } });
+});
+
 test('collMod finds a duplicate while pending index rows are written', async () => {
   // The keys are long, so that a few documents make the index large enough for pending rows.
   const token = n => `m${createHash('md5').update(String(n)).digest('hex').repeat(10)}`;
