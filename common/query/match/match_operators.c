@@ -55,7 +55,8 @@ static bool matches_regex(const struct match_node *n, size_t i, const bson_value
     return false;
   }
   struct match_runtime *r = n->runtime;
-  int found = regex_test(n->regexes[i], text, len, r->budget, r->failure.code ? NULL : &r->failure);
+  if (r->failure.code) return false; // the filter cannot match any more, and each further search could take as long
+  int found = regex_test(n->regexes[i], text, len, r->budget, &r->failure);
   if (found < 0 && r->budget && r->budget->left <= 0) r->interrupted = true;
   return found == 1;
 }
