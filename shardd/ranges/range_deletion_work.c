@@ -69,6 +69,7 @@ static bool delete_slice(struct operation *op, struct shard *sh, const struct ra
   const char *slice = arena_printf(op->arena, "slice/%s", uuid);               // one pacer of a collection at a time
   while (!write_lock_name(w, slice) || !write_lock_namespace(w, t->ns, false)) // a wait for one frees the other
     if (!write_wait(op, w, err)) return false;
+  write_atomic(w); // a `depart` change preserves only the documents that its own entry deletes
   if (!local_put(&sh->node, w, RANGE_DELETIONS_NS, range_deletion_doc_make(op->arena, t), err)) return false;
   struct collection *c = store_collection_by_uuid(sh->node.store, t->collection);
   bson_t *ids = arena_bson(op->arena);

@@ -175,6 +175,7 @@ static bool conclude(struct operation *op, struct index_build *b, const struct e
     write_abandon(w);
     return true;
   }
+  write_atomic(w);
   if (ready) {
     change_index_ready(write_changes(w), c->uuid, i->id);
   } else {

@@ -105,6 +105,7 @@ bool config_write(struct operation *op, struct repl *r, const bson_t *config, st
   if (!doc_value(config, "_id", &id) || !store_find_id(c, op->arena, &id, &file, &rid, &old))
     rid = collection_next_rid(c);
   struct write *w = write_begin(op, r);
+  write_atomic(w);
   change_put(write_changes(w), c, file, rid, config);
   id = value_str(STANDALONE_SET);
   if (strcmp(r->set_name, STANDALONE_SET) != 0 && store_find_id(c, op->arena, &id, &file, &rid, &old))

@@ -82,6 +82,19 @@ test('a snapshot survives migrations, the deletion of orphans, splits and merges
   }
 });
 
+test('a snapshot survives the deletion of ranges whose bounds almost fill a log entry', async t => {
+  const FIRST_ENTRY_BYTES = 64 << 10, c = db.collection('bounds'), names = [...'abcdefghij'];
+  await admin.command({ shardCollection: c.namespace, key: { k: 1 } });
+  await c.insertMany(names.map(name => ({ _id: name, k: `${name}1` })));
+  for (const [i, name] of names.entries()) {
+    await split(c, name.padEnd(FIRST_ENTRY_BYTES - 200 - 50 * i, '0'));
+    await split(c, `${name}2`);
+  }
+  const session = await snapshot(t);
+  for (const name of names) await move(c, `${name}1`, 'sh2');
+  assert.deepEqual(await c.find({}, { session }).sort({ _id: 1 }).map(d => d._id).toArray(), names);
+});
+
 test('open cursors continue across a migration', async t => {
   const c = await sharded('cursors'), session = await snapshot(t);
   const onPrimary = c.find({}, { session, batchSize: 2 }), first = await onPrimary.next();
