@@ -342,3 +342,9 @@ const char *regex_prefix(struct arena *a, const char *pattern, size_t pattern_le
   *exact = n > 0 && rest_accepts_all(p, end, dotall);
   return out;
 }
+
+const char *regex_version(struct arena *a) {
+  char *text = arena_alloc(a, (size_t)pcre2_config(PCRE2_CONFIG_VERSION, NULL));
+  pcre2_config(PCRE2_CONFIG_VERSION, text);
+  return arena_printf(a, "PCRE2 %s", text);
+}

@@ -32,4 +32,7 @@ bool regex_group(const struct regex *r, size_t i, size_t *from, size_t *to);
 const char *regex_prefix(struct arena *a, const char *pattern, size_t pattern_len, const char *options, size_t *len,
                          bool *exact);
 
+// Returns the name and version of the loaded PCRE2 library, in `a`.
+const char *regex_version(struct arena *a);
+
 #endif

@@ -121,9 +121,23 @@ bool index_form_may_exceed_limit(const struct index_form *f, const bson_t *doc) 
   return doc->len > SMALL || f->collation || f->type == &INDEX_2DSPHERE || f->type == &INDEX_2D;
 }
 
+static bool has_regex(const struct match_node *n) {
+  for (size_t i = 0; i < n->n; i++) {
+    if (has_regex(n->children[i])) return true;
+  }
+  return n->n_regexes > 0;
+}
+
+static const char *add_version(struct arena *a, const char *list, const char *version) {
+  return arena_printf(a, "%s%s%s", list, *list ? ", " : "", version);
+}
+
 const char *index_form_key_version(struct arena *a, const struct index_form *f) {
-  const char *own = f->type && f->type->key_version ? f->type->key_version() : "";
-  return f->collation ? arena_printf(a, "%s%s%s", own, *own ? ", " : "", collation_version(f->collation)) : own;
+  const char *list = f->type && f->type->key_version ? f->type->key_version() : "";
+  if (f->collation) list = add_version(a, list, collation_version(f->collation));
+  // PCRE2's Unicode tables and limits decide which documents such an index contains.
+  if (f->partial && has_regex(f->partial->root)) list = add_version(a, list, regex_version(a));
+  return list;
 }
 
 bool index_form_untouched(const struct index_form *f, const bson_t *before, const bson_t *after) {

@@ -125,8 +125,8 @@ static void note_applied(struct store *s, const struct db *d) {
 static void renew_indexes(struct store_file *f) {
   struct db *d = f->table.db;
   if (!table_outdated(&f->table)) return;
-  log_info("STORAGE", "Rebuilding indexes whose keys were made by another version of ICU, Snowball or S2", "file:s",
-           d->path);
+  log_info("STORAGE", "Rebuilding indexes whose keys were made by another version of ICU, Snowball, S2 or PCRE2",
+           "file:s", d->path);
   db_write(d);
   table_renew(&f->table);
   db_commit(d);

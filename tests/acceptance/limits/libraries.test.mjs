@@ -1,4 +1,4 @@
-// Indexes after an upgrade of ICU, Snowball or S2. Editing the stored definitions stands in for the upgrade.
+// Indexes after an upgrade of ICU, Snowball, S2 or PCRE2. Editing the stored definitions stands in for the upgrade.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
@@ -17,6 +17,8 @@ await c('text').createIndex({ s: 'text' }, { default_language: 'none' });
 await c('text').insertOne({ s: 'running' });
 await c('geo').createIndex({ g: '2dsphere' });
 await c('geo').insertOne({ g: [1, 2] });
+await c('partial').createIndex({ n: 1 }, { partialFilterExpression: { $or: [{ n: 0 }, { s: { $in: [/^alph+a/] } }] } });
+await c('partial').insertMany([{ n: 1, s: 'alpha' }, { n: 2, s: 'gamma' }]);
 await m.stop();
 
 // Each replacement has the length of the text that it replaces.
@@ -25,6 +27,7 @@ const edits = [
   ['phonebook', 'forgotten'],
   ['\x05\0\0\0none\0', '\x05\0\0\0en\0\0\0'], ['stems ', 'Stems '],
   ['S2 ', 'S1 '],
+  ['^alph+a', '^gamm+a'], ['PCRE2 ', 'PCRE1 '],
 ];
 for (const name of m.files().filter(file => file.endsWith('.sqlite') && !file.startsWith('raft'))) {
   const bytes = fs.readFileSync(`${m.data}/${name}`, 'latin1');
@@ -34,7 +37,8 @@ assert.equal(await m.start(), undefined);
 const log = fs.readFileSync(m.log, 'utf8');
 
 test('every index whose keys depend on a library is rebuilt', async () => {
-  assert.equal(log.match(/Rebuilding indexes/g)?.length, 5);
+  assert.equal(log.match(/Rebuilding indexes/g)?.length, 6);
+  assert.deepEqual(await c('partial').find().hint('n_1').map(d => d.s).toArray(), ['gamma']);
   assert.equal(await c('text').countDocuments({ $text: { $search: 'runs' } }), 1);
   assert.equal(await c('geo').countDocuments({ g: { $geoWithin: { $centerSphere: [[1, 2], 0.01] } } }), 1);
 });
