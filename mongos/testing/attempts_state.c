@@ -86,7 +86,8 @@ const char *changed_name(const struct request *r) {
       is_command(r, "shardletExpire"))
     return "";
   if (is_command(r, "dropDatabase")) return r->db;
-  return command_is(r->command, TRAIT_WRITES_DOCUMENTS) || is_command(r, "drop") ? r->ns : NULL;
+  bool removes = is_command(r, "drop") || is_command(r, "convertToCapped");
+  return removes || command_is(r->command, TRAIT_WRITES_DOCUMENTS) ? r->ns : NULL;
 }
 
 void note_change(const struct request *r, const char *name) {

@@ -104,6 +104,7 @@ test('a retry that sees any kind of change by another client is no finding', asy
       merge: jobs => jobs.aggregate([{ $set: { open: false } }, { $merge: 'jobs' }]).toArray(),
       drop: jobs => jobs.drop(),
       rename: jobs => jobs.rename('old'),
+      capped: jobs => client.db(jobs.dbName).command({ convertToCapped: 'jobs', size: 4096 }), // keeps only the second document
       failed: jobs => assert.rejects(jobs.updateMany({ _id: { $gt: 0 } }, [{ $set: { open: false, n: { $divide: [1, '$n'] } } }])),
       async running(jobs) { // The second statement waits for the holder's lock until the retry has committed.
         holder.startTransaction();
@@ -114,8 +115,9 @@ test('a retry that sees any kind of change by another client is no finding', asy
     };
     for (const [name, change] of Object.entries(changes)) {
       const db = client.db(`changed_${name}`), jobs = db.collection('jobs'), log = db.collection('log');
-      await admin.command({ shardCollection: jobs.namespace, key: { _id: 1 } });
-      await jobs.insertMany([{ _id: 1, open: true, n: 1 }, { _id: 2, open: true, n: 0 }]);
+      if (name === 'capped') await jobs.createIndex({ n: 1 }, { unique: true }); // keeps the collection unsharded
+      else await admin.command({ shardCollection: jobs.namespace, key: { _id: 1 } });
+      await jobs.insertMany([1, 0].map(n => ({ _id: 2 - n, open: true, n, pad: 'x'.repeat(3000) })));
       await log.insertOne({});
       let attempts = 0;
       await client.withSession(s => s.withTransaction(async session => {
