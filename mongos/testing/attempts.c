@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/invariant.h"
+#include "common/service/requests/transaction_protocol.h"
 #include "mongos/chaos/chaos.h"
 
 static bool writes(const struct step *s) {
@@ -160,6 +161,12 @@ bool testing_note_failed_commit(struct request *r) {
   return attempt_share(r, x);
 }
 
+static bool causes_retry(const struct request *r, const struct error *err) {
+  if (err == NULL || is_command(r, "abortTransaction")) return false;
+  const char *label = transaction_error_label(r->command, err->code);
+  return label != NULL && strcmp(label, "TransientTransactionError") == 0;
+}
+
 void attempts_finish(struct request *r, const struct error *err) {
   // A command that has failed may have changed documents too.
   const char *changed = testing_chaos_includes(router_of(r), "retries") ? changed_name(r) : NULL;
@@ -167,9 +174,11 @@ void attempts_finish(struct request *r, const struct error *err) {
   struct attempt *x = attempt_of(r);
   if (x == NULL) return;
   if (x->running == r) x->running = NULL;
+  x->interrupted |= x->before != NULL && causes_retry(r, err);
   if (!(r->command->flags & CMD_ENDS_TRANSACTION)) return;
   bool commits = is_command(r, "commitTransaction");
-  if (x->failed || (commits && err != NULL)) return; // a retry of the transaction or of its commit follows
+  if (x->failed || x->interrupted || (commits && err != NULL))
+    return; // a retry of the transaction or of its commit follows
   map_remove(testing_of(r)->attempts, r->lsid, sizeof r->lsid);
   if (commits) note_commit(r, x);
   if (commits && x->before != NULL) compare_attempts(r, x->before, x);

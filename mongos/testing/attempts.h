@@ -28,7 +28,8 @@ struct attempt {
   struct step *steps;            // only while chaos forces retries
   size_t n, capacity;
   bool failed;            // chaos has failed its commit
-  struct attempt *before; // the failed attempt that preceded it in its session, or NULL
+  bool interrupted;       // it is a retry and has met a transient error, so the next attempt inherits `before`
+  struct attempt *before; // the failed attempt that it retries, or NULL
 };
 
 // attempts_state.c: these functions do not yield.

@@ -51,7 +51,12 @@ struct attempt *attempts_begin(struct testing *t, const uint8_t lsid[16], int64_
   struct attempt *x = arena_alloc(a, sizeof *x);
   *x = (struct attempt){.arena = a, .number = number, .last_used_ms = clock_mono_ms(), .began_us = began_us};
   struct attempt *last = map_put(t->attempts, lsid, 16, x);
-  if (last != NULL && last->failed && number > last->number && last->number == number - 1) {
+  bool follows = last != NULL && number > last->number && last->number == number - 1;
+  if (follows && last->interrupted) {
+    x->before = last->before;
+    last->before = NULL;
+    attempt_free(last);
+  } else if (follows && last->failed) {
     attempt_free(last->before);
     last->before = NULL;
     x->before = last;

@@ -132,6 +132,26 @@ test('a retry that sees any kind of change by another client is no finding', asy
   assert.deepEqual((await cluster.report()).findings.filter(f => f.kind === 'retry-differs').map(f => f.ns), []);
 });
 
+test('a lost write is also caught if the first retry meets a transient error', async () => {
+  const { result } = await underChaos(['retries'], 3, async client => {
+    const c = client.db('interrupted').collection('c'), increment = session => c.updateOne({ _id: 0 }, { $inc: { n: 1 } }, { session });
+    await c.insertOne({ _id: 0 });
+    let attempt = 0;
+    await client.withSession(s => s.withTransaction(async session => {
+      if (++attempt === 1) await c.insertOne({ _id: 1 }, { session });
+      if (attempt !== 2) return increment(session);
+      return client.withSession(async rival => {
+        rival.startTransaction();
+        await increment(rival);
+        await increment(session);
+      });
+    }));
+    return attempt;
+  });
+  assert.deepEqual((await cluster.report()).findings.filter(f => f.kind === 'retry-differs').map(f => f.method), ['insert']);
+  assert.equal(result, 3);
+});
+
 test('the seed fixes the sequence of faults', async () => {
   const sequence = async (seed, name) => (await underChaos(['lost-replies'], seed, async client => {
     for (let i = 0; i < 30; i++) await client.db(name).collection('c').insertOne({ _id: i });
