@@ -1,12 +1,13 @@
 // Starts `shardlet up` as a child process and controls it through its control socket. The launcher watches this process, so the
 // cluster stops when this process exits, even if it is killed.
 'use strict';
-const { spawn } = require('node:child_process');
-const { EventEmitter, once } = require('node:events');
-const fs = require('node:fs');
-const net = require('node:net');
-const path = require('node:path');
-const { createInterface } = require('node:readline');
+// Old versions of Jest, such as 26, cannot resolve the prefix `node:`.
+const { spawn } = require('child_process');
+const { EventEmitter, once } = require('events');
+const fs = require('fs');
+const net = require('net');
+const path = require('path');
+const { createInterface } = require('readline');
 const { checkPlatform } = require('./platform.cjs');
 
 /** @typedef {import('./index.d.ts').Options} Options */
