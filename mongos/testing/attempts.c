@@ -36,7 +36,8 @@ static bool is_retry(const struct attempt *first, const struct attempt *second) 
   bool nothing_new = true;
   for (const struct step *s = second->steps; s < second->steps + second->n; s++)
     nothing_new &= s->matched || (!writes(s) && uses_collection(first, s->ns));
-  for (size_t i = 0; i < first->n; i++) {
+  // The driver always calls a callback again after a failed commit, but not if the callback has replaced an error.
+  for (size_t i = 0; i < first->n && !first->may_be_abandoned; i++) {
     if (first->steps[i].origin.in_callback) return true;
   }
   return nothing_new;

@@ -29,6 +29,7 @@ struct attempt {
   size_t n, capacity;
   bool failed;            // chaos has failed its commit
   bool interrupted;       // it is a retry and has met a transient error, so the next attempt inherits `before`
+  bool may_be_abandoned;  // one of its retries was interrupted, and the application may have given up
   struct attempt *before; // the failed attempt that it retries, or NULL
 };
 

@@ -54,6 +54,7 @@ struct attempt *attempts_begin(struct testing *t, const uint8_t lsid[16], int64_
   bool follows = last != NULL && number > last->number && last->number == number - 1;
   if (follows && last->interrupted) {
     x->before = last->before;
+    x->before->may_be_abandoned = true;
     last->before = NULL;
     attempt_free(last);
   } else if (follows && last->failed) {

@@ -54,6 +54,21 @@ await transaction(async (options, attempt) => {
   if (await accounts.findOne({ open: true }, options)) await log.insertOne({ opened: true }, options);
 });
 
+// The callback wraps the write conflict of its retry, so the driver gives up. An unrelated transaction then uses the session.
+await client.withSession(async session => {
+  const rival = other.startSession();
+  let attempt = 0;
+  await session.withTransaction(async () => {
+    if (++attempt === 2) {
+      rival.startTransaction();
+      await other.db('bank').collection('accounts').updateOne({}, increment, { session: rival });
+    }
+    await accounts.updateOne({ second: 1 }, increment, { session }).catch(cause => { throw new Error('the transfer failed', { cause }); });
+  }).catch(error => { if (!error.cause) throw error; });
+  await rival.endSession();
+  await session.withTransaction(() => log.insertOne({ unrelated: true }, { session }));
+});
+
 // Unrelated writes run during a transaction, whose values differ in each attempt and whose cursor is read in batches.
 await Promise.all([
   transaction(async options => {
