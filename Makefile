@@ -19,7 +19,7 @@
 #   make simulate      SEED=1 SHARDS=1000 CHUNKS=1000000: routing, balancing and migrations under faults, in one process
 #   make simulate-cluster SEED=1 or SEEDS=1-100: run the real daemons on a simulated clock, network and disk, under faults
 #   make bench         measure speed and footprint against this machine's limits;  AGAINST=DIR: compare with other daemons
-#   make bench-mongodb MONGODB=DIR: run application workloads and YCSB on shardlet and on the MongoDB in DIR
+#   make bench-mongodb MONGODB=DIR: run application workloads and YCSB on shardlet and on the MongoDB in DIR, through the driver
 #   make               build/mongos, build/configsvr, build/shardd, build/shardlet, build/mongod
 #   make deps          only install the packages for building;  make test-deps: also those for testing
 #   make BUILD=DIR     build in another folder;  SAN=1: with ASan and UBSan;  TSAN=1: with TSan;  CC=clang: with clang

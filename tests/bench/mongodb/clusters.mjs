@@ -2,13 +2,15 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
+import net from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MongoClient } from 'mongodb';
 import { Cluster } from '../../../deploy/npm/index.mjs';
 import { freePort } from '../../cluster.mjs';
-import { Connection } from './wire.mjs';
 
+export const ELECTION_TIMEOUT_MS = 2000; // shardlet's default; MongoDB's is 10,000
 const TICK_MS = 1000 / Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
 
 /** Creates a data directory that is also removed if the benchmark is interrupted. */
@@ -20,11 +22,21 @@ function newFolder() {
 const folders = [];
 process.once('exit', () => folders.forEach(folder => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 5 })));
 
-/** Runs a command on a new connection. */
+/** Returns a client whose writes are retryable, and are acknowledged only after a majority has synced them. */
+export const connect = port => new MongoClient(`mongodb://127.0.0.1:${port}/?directConnection=true&w=majority&journal=true`).connect();
+
+/** Runs an administrative command on a new connection. */
 export async function command(port, body) {
-  const connection = await Connection.open(port);
-  return connection.run(body).finally(() => connection.close());
+  const client = await connect(port);
+  return client.db('admin').command(body).finally(() => client.close());
 }
+
+// The driver would wait half a second between its attempts, and that would count as time of the start.
+const listens = port => eventually(async () => {
+  const socket = net.connect(port, '127.0.0.1');
+  await once(socket, 'connect');
+  socket.destroy();
+});
 
 /** Repeats an action until it succeeds, for at most a minute. */
 export async function eventually(action) {
@@ -39,11 +51,11 @@ export async function eventually(action) {
 
 // Both functions return {port, folder, daemons: [{set, port, pid}], stop}.
 
-export async function startShardlet({ shards, members, temporary }) {
-  const folder = temporary ? undefined : newFolder();
+export async function startShardlet({ shards, members }) {
+  const folder = newFolder();
   const cluster = await Cluster.start({ shards, members, data: folder });
   const daemons = (await cluster.status()).map(({ set, host, pid }) => ({ set, port: Number(host.split(':')[1]), pid }));
-  const stop = () => cluster.stop().then(() => folder && fs.rmSync(folder, { recursive: true }));
+  const stop = () => cluster.stop().then(() => fs.rmSync(folder, { recursive: true }));
   return { port: daemons.find(daemon => daemon.set === 'mongos').port, folder, daemons, stop };
 }
 
@@ -60,20 +72,21 @@ export async function startMongoDB(programs, { shards, members }) {
     await once(child, 'spawn');
     children.push(child);
     daemons.push({ set, port, pid: child.pid });
-    await eventually(() => command(port, { hello: 1 }));
+    await listens(port);
     return port;
   }
 
   async function startSet(set, role) {
     const ports = await Promise.all(Array.from({ length: members }, () => start('mongod', set, role, '--wiredTigerCacheSizeGB', '1')));
     const hosts = ports.map(port => `127.0.0.1:${port}`);
-    await command(ports[0], { replSetInitiate: { _id: set, configsvr: set === 'cfg', members: hosts.map((host, _id) => ({ _id, host })) }, $db: 'admin' });
+    const settings = { electionTimeoutMillis: ELECTION_TIMEOUT_MS, heartbeatIntervalMillis: ELECTION_TIMEOUT_MS / 4 };
+    await command(ports[0], { replSetInitiate: { _id: set, configsvr: set === 'cfg', members: hosts.map((host, _id) => ({ _id, host })), ...members > 1 && { settings } } });
     return `${set}/${hosts}`;
   }
 
   const [config, ...sets] = await Promise.all([startSet('cfg', '--configsvr'), ...Array.from({ length: shards }, (_, i) => startSet(`sh${i + 1}`, '--shardsvr'))]);
   const port = await start('mongos', 'mongos', '--configdb', config);
-  for (const addShard of sets) await eventually(() => command(port, { addShard, $db: 'admin' }));
+  for (const addShard of sets) await eventually(() => command(port, { addShard }));
 
   async function stop() {
     const ended = children.filter(child => child.exitCode === null && !child.signalCode).map(child => once(child, 'exit'));
@@ -99,7 +112,7 @@ export function resources(cluster) {
 }
 
 /** Makes the members write the changes that they hold in memory, so that a workload pays for its deferred work. */
-export const flush = cluster => command(cluster.port, { fsync: 1, $db: 'admin' });
+export const flush = cluster => cluster.client.db('admin').command({ fsync: 1 });
 
 /** Returns the disk space of the data directories, without the daemons' log files. */
 export const diskBytes = cluster => fs.readdirSync(cluster.folder, { recursive: true }).filter(name => !name.endsWith('.log'))

@@ -1,16 +1,21 @@
-// `make bench-mongodb`: runs the same workloads on shardlet and on MongoDB in turn, and prints the medians as Markdown.
+// `make bench-mongodb`: runs the same workloads on shardlet and on MongoDB in turn, through the official Node.js driver.
 // tests/bench/README.md describes the method and the variables.
+import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
+import { createRequire } from 'node:module';
+import os from 'node:os';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { command, diskBytes, eventually, flush, resources, startMongoDB, startShardlet } from './clusters.mjs';
-import { Connection } from './wire.mjs';
-import { createAndDrop, groups, range } from './workloads.mjs';
+import { ELECTION_TIMEOUT_MS, command, connect, diskBytes, eventually, flush, resources, startMongoDB, startShardlet } from './clusters.mjs';
+import { SIZE, figure } from './data.mjs';
+import { SYSTEMS, printTables, record } from './table.mjs';
+import { groups as applications } from './workloads.mjs';
 import { ycsb } from './ycsb.mjs';
 
-const MB = 2 ** 20, programs = process.env.MONGODB, runs = Number(process.env.RUNS || 3);
-const workloads = { ...groups, ycsb }, allGroups = [...Object.keys(workloads), 'suite', 'failover'];
-const chosen = process.env.ROWS?.match(/\S+/g) ?? allGroups;
+const MB = 2 ** 20, SETTLING_MS = 2000, programs = process.env.MONGODB, runs = Number(process.env.RUNS || 3);
+const groups = { ...applications, ycsb };
+const names = [...Object.entries(groups).flatMap(([group, workloads]) => [group, ...workloads.map(({ id }) => id)]), 'footprint', 'failover'];
+const chosen = process.env.ROWS?.match(/\S+/g) ?? names;
 process.env.SHARDLET = path.resolve(process.env.BIN ?? 'build', 'shardlet');
 
 function giveUp(message) {
@@ -19,100 +24,110 @@ function giveUp(message) {
 }
 if (!programs || !['mongod', 'mongos'].every(name => fs.existsSync(path.join(programs, name))))
   giveUp('Set MONGODB to the directory that contains the programs mongod and mongos of MongoDB.');
-if (!chosen.every(name => allGroups.includes(name))) giveUp(`ROWS can contain: ${allGroups.join(' ')}.`);
+if (!chosen.every(name => names.includes(name))) giveUp(`ROWS can contain: ${names.join(' ')}.`);
 if (!(Number.isInteger(runs) && runs > 0)) giveUp('RUNS must be a positive integer.');
-if (process.env.DOCUMENTS && !(process.env.DOCUMENTS % 500000 === 0 && process.env.DOCUMENTS > 0)) giveUp('DOCUMENTS must be a multiple of 500000.');
+if (!(SIZE >= 0.01 && SIZE <= 100)) giveUp('SIZE must be a number from 0.01 to 100.');
 for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
 
-const systems = [startShardlet, shape => startMongoDB(programs, shape)];
-const percentile = (values, share) => values.toSorted((a, b) => a - b)[Math.floor(values.length * share)];
+const starters = [startShardlet, shape => startMongoDB(programs, shape)];
 
-// For each row, the samples of shardlet and of MongoDB. A sample of a workload has all columns, and a figure has one.
-const samples = new Map();
-function record(row, system, sample) {
-  if (!samples.has(row)) samples.set(row, systems.map(() => []));
-  samples.get(row)[system].push(sample);
-  console.error(`${['shardlet', 'MongoDB'][system]}: ${row}: ${Object.entries(sample).map(([name, value]) => `${name} ${format(value)}`).join(', ')}`);
+function clientMs() {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
 }
 
-async function measure(cluster, system, { name, items = 1, before, run }) {
-  await before?.(cluster.port);
-  await flush(cluster);
-  const begin = resources(cluster), { ms, latencies, slowdown } = await run(cluster.port), { residentBytes } = resources(cluster);
-  await flush(cluster);
-  const end = resources(cluster);
-  record(name, system, {
-    rate: latencies.length * items * 1000 / ms, median: percentile(latencies, 0.5), tail: percentile(latencies, 0.99),
-    processor: (end.processorMs - begin.processorMs) / 1000, memory: residentBytes / MB, written: (end.writtenBytes - begin.writtenBytes) / MB,
-  });
-  if (slowdown) record('Time for the last fifth of that load, relative to the first', system, { figure: slowdown });
+/** Runs an action, and adds the daemons' processor time to the sample. */
+async function charge(cluster, sample, action) {
+  const before = resources(cluster).processorMs, result = await action();
+  sample.daemons += resources(cluster).processorMs - before;
+  return result;
 }
 
-async function measureSuite(cluster, system) {
-  const connections = await Promise.all(range(8, () => Connection.open(cluster.port)));
-  await measure(cluster, system, { name: 'Create 8 collections with 16 indexes, drop the database', run: () => createAndDrop(connections) });
-  for (const connection of connections) connection.close();
-}
+const runTurn = (cluster, sample, action) => charge(cluster, sample, async () => {
+  const begin = performance.now(), clientBefore = clientMs(), result = await action();
+  sample.elapsed += performance.now() - begin;
+  sample.client += clientMs() - clientBefore;
+  return result;
+});
 
-async function startAndMeasure(system) {
-  const begin = performance.now(), cluster = await systems[system]({ shards: 2, members: 1 });
-  record('Start of the cluster (ms)', system, { figure: performance.now() - begin });
-  await command(cluster.port, { balancerStop: 1, $db: 'admin' });
-  await sleep(3000);
-  record('Resident memory of the idle cluster (MB)', system, { figure: resources(cluster).residentBytes / MB });
-  return cluster;
+/** Runs a workload on both clusters, and returns their samples. Fails if the clusters' results differ. */
+async function measure(clusters, order, group, { name, before, run, turns = 1, writes }) {
+  const dbs = clusters.map(cluster => cluster.client.db(group));
+  for (const system of before ? order : []) await before(dbs[system]).then(() => flush(clusters[system]));
+  const written = () => clusters.map(cluster => resources(cluster).writtenBytes / MB), writtenBefore = written();
+  const samples = clusters.map(() => ({ elapsed: 0, daemons: 0, client: 0 }));
+  for (let turn = 0; turn < turns; turn++) {
+    const results = [];
+    for (const system of order) {
+      results[system] = await runTurn(clusters[system], samples[system], () => run(dbs[system], turn));
+      if (writes && turn === turns - 1) await charge(clusters[system], samples[system], () => flush(clusters[system]));
+    }
+    if (!(results[0] > 0 && results[0] === results[1])) throw new Error(`${name}: the results are ${results.join(' and ')}.`);
+  }
+  return written().map((total, system) => ({ ...samples[system], written: total - writtenBefore[system] }));
 }
 
 async function runWorkloads(order) {
-  const clusters = [], selected = chosen.flatMap(name => workloads[name] ?? []);
+  const clusters = [], footprint = (name, system, value) => chosen.includes('footprint') && record(name, system, { figure: value });
   try {
-    for (const system of order) clusters[system] = await startAndMeasure(system);
-    for (const workload of selected) for (const system of order) await measure(clusters[system], system, workload);
-    if (chosen.includes('suite')) {
-      clusters.push(await startShardlet({ shards: 2, members: 1, temporary: true }));
-      for (const system of order) await measureSuite(system ? clusters[system] : clusters.at(-1), system);
+    for (const system of order) {
+      const begin = performance.now(), cluster = clusters[system] = await starters[system]({ shards: 2, members: 1 });
+      footprint('Start of the cluster (ms)', system, performance.now() - begin);
+      cluster.client = await connect(cluster.port);
+      await command(cluster.port, { balancerStop: 1 });
+      await sleep(SETTLING_MS);
+      footprint('Resident memory of the new cluster (MB)', system, resources(cluster).residentBytes / MB);
     }
-    if (selected.length) for (const system of order) record('Disk space after these workloads (MB)', system, { figure: diskBytes(clusters[system]) / MB });
+    for (const [group, workloads] of Object.entries(groups)) {
+      const isChosen = ({ id }) => chosen.includes(group) || chosen.includes(id);
+      for (const workload of workloads.slice(0, workloads.findLastIndex(isChosen) + 1).filter(each => each.needed || isChosen(each))) {
+        const samples = await measure(clusters, order, group, workload);
+        if (isChosen(workload)) samples.forEach((sample, system) => record(workload.name, system, sample));
+      }
+    }
+    for (const system of order) {
+      footprint('Resident memory after the workloads (MB)', system, resources(clusters[system]).residentBytes / MB);
+      footprint('Disk space after the workloads (MB)', system, diskBytes(clusters[system]) / MB);
+    }
   } finally {
-    for (const cluster of clusters) await cluster?.stop();
+    for (const cluster of clusters.filter(Boolean)) {
+      await cluster.client?.close();
+      await cluster.stop();
+    }
   }
 }
 
 async function runFailover(system) {
-  const cluster = await systems[system]({ shards: 1, members: 3 });
+  const cluster = await starters[system]({ shards: 1, members: 3 }), client = await connect(cluster.port);
   try {
-    const write = () => eventually(() => command(cluster.port, { insert: 'failover', documents: [{}], writeConcern: { w: 'majority' } }));
-    await eventually(() => command(cluster.port, { insert: 'failover', documents: [{}], writeConcern: { w: 3, wtimeout: 5000 } }));
-    await sleep(3000);
+    const write = writeConcern => eventually(() => client.db('failover').collection('writes').insertOne({}, { writeConcern }));
+    await write({ w: 3, wtimeoutMS: 5000 });
+    await sleep(SETTLING_MS);
     const members = cluster.daemons.filter(daemon => daemon.set === 'sh1');
     const hellos = await Promise.all(members.map(member => command(member.port, { hello: 1 })));
+    const { config } = await command(members[0].port, { replSetGetConfig: 1 });
+    if (config.settings.electionTimeoutMillis !== ELECTION_TIMEOUT_MS) throw new Error(`${SYSTEMS[system]} has another election timeout.`);
     const begin = performance.now();
     process.kill(members[hellos.findIndex(hello => hello.isWritablePrimary)].pid, 'SIGKILL');
     await write();
-    record('From `kill -9` of a primary to the next acknowledged write (ms)', system, { figure: performance.now() - begin });
+    record(`From \`kill -9\` of a primary to the next acknowledged write, with an election timeout of ${figure(ELECTION_TIMEOUT_MS)} ms (ms)`, system, { figure: performance.now() - begin });
   } finally {
+    await client.close();
     await cluster.stop();
   }
 }
 
-function format(value) {
-  return value.toLocaleString('en', value < 100 ? { maximumSignificantDigits: 2 } : { maximumSignificantDigits: 3 });
-}
-
-function printRow(name, [ours, theirs]) {
-  const median = (list, column) => percentile(list.map(sample => sample[column]), 0.5);
-  const pair = column => `${format(median(ours, column))} / ${format(median(theirs, column))}`;
-  const isFigure = 'figure' in ours[0];
-  const ratio = percentile(ours.map((sample, i) => isFigure ? theirs[i].figure / sample.figure : sample.rate / theirs[i].rate), 0.5);
-  const costs = ['median', 'tail', 'processor', 'memory', 'written'].map(column => isFigure ? '' : pair(column));
-  console.log(`| ${[name, format(ratio), pair(isFigure ? 'figure' : 'rate'), ...costs].join(' | ')} |`);
+function printConditions() {
+  const version = program => /\d+\.\d+\.\d+/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))[0];
+  const driver = createRequire(import.meta.url)('mongodb/package.json').version;
+  console.log(`The figures are ${runs > 1 ? `the medians of ${runs} runs` : 'from one run'} of shardlet ${version(process.env.SHARDLET)}, MongoDB`
+    + ` ${version(path.join(programs, 'mongod'))} and the driver ${driver}, on ${os.availableParallelism()} cores with ${Math.round(os.totalmem() / 2 ** 30)} GB of memory.`);
 }
 
 for (let run = 0; run < runs; run++) {
   const order = run % 2 ? [1, 0] : [0, 1];
-  await runWorkloads(order);
+  if (chosen.some(name => name !== 'failover')) await runWorkloads(order);
   if (chosen.includes('failover')) for (const system of order) await runFailover(system);
 }
-console.log('| Workload | Ratio | Per second, or the figure | Median (ms) | 99th percentile (ms) | Processor (s) | Memory (MB) | Written (MB) |');
-console.log(`|${' --- |'.repeat(8)}`);
-for (const figures of [false, true]) for (const [name, both] of samples) if ('figure' in both[0][0] === figures) printRow(name, both);
+printTables();
+printConditions();

@@ -1,124 +1,139 @@
-// The workloads that run on a cluster of two shards. Each one has a name, an optional `before` that is not measured, and
-// a `run` that returns drive()'s result. `items` is the number of documents in an operation, if that is not 1.
-import { createHash } from 'node:crypto';
-import { ObjectId } from 'mongodb';
-import { command } from './clusters.mjs';
-import { batchLength, drive } from './wire.mjs';
+// The workloads of applications and their test suites. The workloads of a group share a database and run in their order.
+//
+//   id, name   The name for ROWS, and the text in the table.
+//   before     Prepares the database. It is not measured.
+//   run        Receives the database and the number of the turn. Returns a positive number, which must be the same on both systems.
+//   turns      How often `run` is called. The systems alternate, and the times are added up. The default is 1.
+//   writes     The workload is followed by an `fsync` command.
+//   needed     Later workloads of the group depend on it, so it runs even if it is not selected.
+import { BATCH, concurrently, createSharded, figure, load, randomSequence, range, scaled } from './data.mjs';
 
-export const range = (n, make) => Array.from({ length: n }, (_, i) => make(i));
-export const BATCH = 1000;
-const ORDERS = 100000, DOCUMENTS = Number(process.env.DOCUMENTS ?? 1000000);
+const DOCUMENTS = scaled(100000), EVENTS_PER_STEP = scaled(50000), CUSTOMERS = 5000, ACCOUNTS = 1000;
+const pad = 'x'.repeat(200), chunk = Buffer.alloc(255 * 1024, 'abcdefghij'), score = { score: { $meta: 'textScore' } };
+const words = range(5000, i => `w${(i * 2654435761 % 1e6).toString(36)}`);
+const token = random => Math.floor(random() * 2 ** 32).toString(36);
+const count = async cursor => (await cursor.toArray()).length;
+const createIndex = async (collection, key) => (await collection.createIndex(key)).length;
+const items = db => db.collection('items'), orders = db => db.collection('orders'), accounts = db => db.collection('accounts');
 
-/** Returns a function that gives the same sequence of numbers in [0, 1) for the same seed. */
-export function randomSequence(seed) {
-  let state = seed;
-  return () => {
-    state = state + 0x9e3779b9 | 0;
-    let x = Math.imul(state ^ state >>> 16, 0x21f0aaad);
-    x = Math.imul(x ^ x >>> 15, 0x735a2d97);
-    return ((x ^ x >>> 15) >>> 0) / 2 ** 32;
-  };
-}
-
-export async function createSharded(port, name, keys = []) {
-  await command(port, { shardCollection: `bench.${name}`, key: { _id: 'hashed' }, $db: 'admin' });
-  if (keys.length) await command(port, { createIndexes: name, indexes: keys.map(index) });
-}
-
-export const load = (port, name, from, to, make, clients = 2) => drive(port, {
-  count: (to - from) / BATCH, clients, check: reply => reply.n === BATCH,
-  operation: batch => ({ insert: name, ordered: false, documents: range(BATCH, i => make(from + batch * BATCH + i)) }),
+const item = k => ({
+  k, group: k % 1000, name: `name${k * 7919 % DOCUMENTS}`, amount: k % 997, tags: [`a${k % 7}`, `b${k % 11}`], size: { x: k % 100, y: k },
+  at: new Date(1.7e12 + k * 1000), pad,
 });
 
-const index = key => ({ key, name: Object.keys(key).join('_') });
-const digest = i => createHash('md5').update(String(i)).digest('hex');
-const word = i => `w${(i * 2654435761 % 1e6).toString(36)}`;
-const once = body => port => drive(port, { count: 1, operation: () => body });
-
+// The places lie on two lines, so most points of the map have many places at a similar distance.
 function order(_id) {
-  const random = randomSequence(_id), below = n => Math.floor(random() * n);
+  const random = randomSequence(_id), below = n => Math.floor(random() * n), longitude = random() * 20;
   return {
-    _id, customer: below(5000), total: _id % 997, token: digest(_id).slice(0, 14), at: new Date(1.7e12 + _id * 1000),
-    text: range(12, () => word(below(5000))).join(' '), place: { type: 'Point', coordinates: [random() * 20, random() * 20] },
+    _id, customer: below(CUSTOMERS), total: _id % 997, token: token(random) + token(random), at: new Date(1.7e12 + _id * 1000),
+    text: range(12, () => words[below(words.length)]).join(' '), place: { type: 'Point', coordinates: [longitude, (longitude + 15) % 20] },
   };
 }
 
 function event(i) {
   const random = randomSequence(i);
-  return { _id: new ObjectId(i.toString(16).padStart(24, '0')), a: digest(i), b: random(), c: Math.floor(random() * 1e5), d: new Date(1.7e12 + i), pad: 'x'.repeat(100) };
+  return { a: range(5, () => token(random)).join('-'), b: random(), c: Math.floor(random() * 1e5), d: new Date(1.7e12 + i), pad: pad.slice(100) };
 }
 
-// The messages are prepared in tenths of a million documents to bound the client's memory.
-async function loadEvents(port) {
-  const step = Math.min(DOCUMENTS / 5, 100000), parts = [];
-  for (let from = 0; from < DOCUMENTS; from += step) parts.push(await load(port, 'events', from, from + step, event));
-  const time = list => list.reduce((sum, part) => sum + part.ms, 0), fifth = parts.length / 5;
-  return { ms: time(parts), latencies: parts.flatMap(part => part.latencies), slowdown: time(parts.slice(-fifth)) / time(parts.slice(0, fifth)) };
+/** Returns a workload that runs `operation(db, i)` for `total` values of i in one turn. */
+const repeated = (id, name, total, clients, operation, options) => ({
+  id, name: `${name}, ${figure(scaled(total))} times${clients > 1 ? ` on ${clients} connections` : ''}`, ...options,
+  run: db => concurrently(scaled(total), clients, i => operation(db, i)),
+});
+
+/** Returns a workload that runs `run` in several turns. */
+const inTurns = (id, name, turns, run, options) => ({ id, name: `${name}, ${turns} times`, turns, run, ...options });
+
+const transfer = (db, i) => db.client.withSession(session => session.withTransaction(async () => {
+  await accounts(db).updateOne({ _id: i * 7 % ACCOUNTS }, { $inc: { money: -1 } }, { session });
+  return (await accounts(db).updateOne({ _id: (i * 7 + 501) % ACCOUNTS }, { $inc: { money: 1 } }, { session })).modifiedCount;
+}));
+
+async function createAndDrop(db) {
+  await Promise.all(range(8, async i => {
+    await db.collection(`c${i}`).createIndexes([{ key: { a: 1 }, unique: true }, { key: { b: 1, c: -1 } }]);
+    await db.collection(`c${i}`).insertOne({ a: 1 });
+  }));
+  return Number(await db.dropDatabase());
 }
 
-const score = { score: { $meta: 'textScore' } }, chunk = Buffer.alloc(255 * 1024, 'abcdefghij');
+async function readAll(db) {
+  let sum = 0;
+  for await (const { amount } of items(db).find({}, { batchSize: 5000 })) sum += amount;
+  return sum;
+}
 
-// The workloads of a group share a collection, and run in this order.
+const runningSum = [
+  { $setWindowFields: { partitionBy: '$customer', sortBy: { at: 1 }, output: { sum: { $sum: '$total', window: { documents: ['unbounded', 'current'] } } } } },
+  { $group: { _id: null, highest: { $max: '$sum' } } },
+];
+
+const salesByRegion = [
+  { $match: { total: { $lt: 20 } } }, { $lookup: { from: 'customers', localField: 'customer', foreignField: '_id', as: 'buyer' } },
+  { $unwind: '$buyer' }, { $group: { _id: '$buyer.region', total: { $sum: '$total' } } },
+];
+
 export const groups = {
-  orders: [{
-    name: 'Bulk load with 3 indexes (documents)', items: BATCH,
-    before: port => createSharded(port, 'orders', [{ customer: 1, at: -1 }, { token: 1 }, { total: 1 }]),
-    run: port => load(port, 'orders', 0, ORDERS, order, 1),
-  }, {
-    name: 'Index range reads of 100 documents',
-    run: port => drive(port, {
-      count: 2000, clients: 8, check: reply => batchLength(reply) === 100,
-      operation: i => ({ find: 'orders', filter: { token: { $gte: `${i % 10}${digest(i)}` } }, sort: { token: 1 }, limit: 100, singleBatch: true }),
+  items: [
+    { id: 'load', name: `Load ${figure(DOCUMENTS)} documents`, writes: true, needed: true, before: db => createSharded(items(db), 'k'), run: db => load(items(db), DOCUMENTS, item) },
+    { id: 'index', name: 'Build an index on a string', writes: true, needed: true, run: db => createIndex(items(db), { name: 1 }) },
+    { id: 'compound', name: 'Build a compound index', writes: true, needed: true, run: db => createIndex(items(db), { group: 1, amount: 1 }) },
+    inTurns('scan', 'Scan without an index', 10, db => count(items(db).find({ 'size.x': 5, amount: 5 }))),
+    inTurns('group', '`$group` over all documents', 5, db => count(items(db).aggregate([{ $group: { _id: '$group', n: { $sum: 1 }, mean: { $avg: '$amount' } } }]))),
+    inTurns('top', 'Sort without an index, limit 100', 5, db => count(items(db).find().sort({ amount: 1, k: 1 }).limit(100))),
+    inTurns('merge', `Sorted merge of ${figure(scaled(20000))} documents`, 5, db => count(items(db).find().project({ name: 1 }).sort({ name: 1 }).limit(scaled(20000)))),
+    repeated('find', 'Find by a secondary index', 3000, 32, async (db, i) => Number(await items(db).findOne({ name: `name${i}` }) !== null)),
+    repeated('range', 'Read one of 1,000 groups by an index', 500, 32, (db, i) => count(items(db).find({ group: i }))),
+    inTurns('all', 'Read the whole collection', 3, readAll),
+    repeated('update', '`updateOne` by the shard key', 3000, 32, async (db, i) => (await items(db).updateOne({ k: i * 7 }, { $inc: { amount: 1 } })).modifiedCount, { writes: true }),
+    repeated('insert', '`insertOne`', 500, 1, async (db, i) => Number((await items(db).insertOne({ k: DOCUMENTS + i, pad })).acknowledged), { writes: true }),
+    inTurns('ordered', 'Ordered bulk of 1,000 inserts for one shard', 20, async (db, turn) =>
+      (await items(db).insertMany(range(BATCH, () => ({ k: -1 - turn, pad })), { ordered: true })).insertedCount, { writes: true }),
+    { id: 'many', name: '`updateMany` of a tenth of the documents', writes: true, run: async db => (await items(db).updateMany({ 'size.x': { $lt: 10 } }, { $inc: { n: 1 } })).modifiedCount },
+  ],
+  orders: [
+    {
+      id: 'indexed-load', name: `Load ${figure(DOCUMENTS)} documents with 3 indexes`, writes: true, needed: true,
+      before: db => createSharded(orders(db), '_id', [{ customer: 1, at: -1 }, { token: 1 }, { total: 1 }]), run: db => load(orders(db), DOCUMENTS, order),
+    },
+    inTurns('regex', 'Regular expression scan', 5, db => orders(db).countDocuments({ text: /w1[a-z]+ w2/i })),
+    inTurns('window', 'Running sum over a window', 3, async db => (await orders(db).aggregate(runningSum).next()).highest),
+    {
+      id: 'lookup', name: '`$lookup` for 2% of the documents', run: db => count(orders(db).aggregate(salesByRegion)),
+      before: db => load(db.collection('customers'), CUSTOMERS, _id => ({ _id, name: `customer${_id}`, region: _id % 20 })),
+    },
+    {
+      id: 'near', name: '`$near`, limit 10, 16 times on 8 connections', before: db => orders(db).createIndex({ place: '2dsphere' }),
+      run: db => concurrently(16, 8, i => count(orders(db).find({ place: { $near: { $geometry: { type: 'Point', coordinates: [i * 7 % 20, i] } } } }).limit(10))),
+    },
+    { id: 'text-index', name: 'Build a text index', writes: true, run: db => createIndex(orders(db), { text: 'text' }) },
+    repeated('text', 'Text search, top 10 by score', 300, 8, (db, i) => count(orders(db).find({ $text: { $search: `${words[i % 2000]} ${words[i % 2000 + 2000]}` } }).project(score).sort(score).limit(10)),
+      { before: db => createIndex(orders(db), { text: 'text' }) }),
+    {
+      id: 'upserts', name: `Bulk of ${figure(scaled(5000))} upserts`, writes: true,
+      run: async db => (await orders(db).bulkWrite(range(scaled(5000), i => ({
+        updateOne: { filter: { _id: DOCUMENTS - scaled(2500) + i }, update: { $set: { seen: true } }, upsert: true },
+      })), { ordered: false })).upsertedCount,
+    },
+  ],
+  transactions: [
+    repeated('transfer', 'Transaction with 2 updates', 500, 16, transfer, {
+      writes: true, before: db => createSharded(accounts(db), '_id').then(() => load(accounts(db), ACCOUNTS, _id => ({ _id, money: 100 }))),
     }),
-  }, {
-    name: '`$group` over all documents (documents)', items: ORDERS,
-    run: port => drive(port, {
-      count: 10, check: reply => batchLength(reply) === 997,
-      operation: () => ({ aggregate: 'orders', pipeline: [{ $group: { _id: '$total', n: { $sum: '$customer' } } }], cursor: { batchSize: BATCH } }),
+  ],
+  large: [
+    repeated('large-update', '`$inc` in a 1 MB document', 200, 1, async db => (await db.collection('large').updateOne({ _id: 1 }, { $inc: { n: 1 } })).modifiedCount, {
+      writes: true, before: db => db.collection('large').insertOne({ _id: 1, n: 0, items: range(10000, i => ({ i, s: 'x'.repeat(80) })) }),
     }),
-  }, {
-    name: 'Text index build (documents)', items: ORDERS,
-    run: once({ createIndexes: 'orders', indexes: [index({ text: 'text' })] }),
-  }, {
-    name: 'Text search, top 10 by score',
-    run: port => drive(port, {
-      count: 1000, clients: 8, check: reply => batchLength(reply) === 10,
-      operation: i => ({ find: 'orders', filter: { $text: { $search: `${word(i)} ${word(i + 2000)}` } }, projection: score, sort: score, limit: 10 }),
+    repeated('large-insert', 'Insert a 255 KB document', 200, 1, async db => Number((await db.collection('chunks').insertOne({ data: chunk })).acknowledged), {
+      writes: true, before: db => db.createCollection('chunks'),
     }),
-  }, {
-    name: 'Bulk upserts (documents)', items: BATCH,
-    run: port => drive(port, {
-      count: 20, check: reply => reply.n === BATCH,
-      operation: batch => ({ update: 'orders', ordered: false, updates: range(BATCH, i => ({ q: { _id: ORDERS - 10 * BATCH + batch * BATCH + i }, u: { $set: { seen: true } }, upsert: true })) }),
-    }),
-  }],
-  large: [{
-    name: '`$inc` in a 1 MB document',
-    before: port => command(port, { insert: 'large', documents: [{ _id: 1, n: 0, items: range(10000, i => ({ i, s: 'x'.repeat(80) })) }] }),
-    run: port => drive(port, { count: 500, check: reply => reply.nModified === 1, operation: () => ({ update: 'large', updates: [{ q: { _id: 1 }, u: { $inc: { n: 1 } } }] }) }),
-  }, {
-    name: 'Inserts of 255 KB documents',
-    before: port => command(port, { create: 'chunks' }),
-    run: port => drive(port, { count: 400, operation: _id => ({ insert: 'chunks', documents: [{ _id, data: chunk }] }) }),
-  }],
-  scale: [{
-    name: `Load of ${DOCUMENTS.toLocaleString('en')} documents with 3 random indexes (documents)`, items: BATCH,
-    before: port => createSharded(port, 'events', [{ a: 1 }, { b: 1 }, { c: 1, d: 1 }]),
-    run: loadEvents,
+  ],
+  suite: [inTurns('create', 'Create 8 collections with 16 indexes and drop the database', 5, createAndDrop, { writes: true })],
+  // Each system is idle during the other one's turns, as it would be while an application prepares the next step.
+  steps: [{
+    id: 'paused-load', name: `Load ${figure(10 * EVENTS_PER_STEP)} documents with 3 random indexes in 10 steps with pauses`, turns: 10, writes: true,
+    before: db => createSharded(db.collection('events'), '_id', [{ a: 1 }, { b: 1 }, { c: 1, d: 1 }]),
+    run: (db, turn) => load(db.collection('events'), EVENTS_PER_STEP, i => event(turn * EVENTS_PER_STEP + i), 2),
   }],
 };
-
-/** Creates 8 collections with 16 indexes concurrently and drops their database, as a test suite does between tests. */
-export async function createAndDrop(connections) {
-  const $db = 'bench_suite', indexes = [{ ...index({ a: 1 }), unique: true }, index({ b: 1, c: -1 })], latencies = [];
-  for (let round = 0; round < 20; round++) {
-    const begin = performance.now();
-    await Promise.all(connections.map(async (connection, i) => {
-      await connection.run({ createIndexes: `c${i}`, indexes, $db });
-      await connection.run({ insert: `c${i}`, documents: [{ a: 1 }], $db });
-    }));
-    await connections[0].run({ dropDatabase: 1, $db });
-    latencies.push(performance.now() - begin);
-  }
-  return { ms: latencies.reduce((a, b) => a + b), latencies };
-}
