@@ -43,9 +43,10 @@ include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
 # discarded with (void); the builds without them still check the project's own warn_unused_result functions.
 HARDENING := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wno-unused-result -Wformat-security -fstack-protector-strong -fstack-clash-protection
-# Sanitizers report lines but no variables, and -g1 saves a quarter of the compile time. The fuzzers compile for
-# longer than they run, so they are optimized less.
-CFLAGS ?= $(if $(FUZZ),-O1,-O2) $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g $(HARDENING))
+# Sanitizers report lines but no variables, and -g1 saves a quarter of the compile time.
+DEBUG_INFO ?= $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g)
+# The fuzzers compile for longer than they run, so they are optimized less.
+CFLAGS ?= $(if $(FUZZ),-O1,-O2) $(DEBUG_INFO) $(if $(SAN)$(TSAN)$(FUZZ),,$(HARDENING))
 LDFLAGS += -Wl,-z,relro,-z,now
 # A newer compiler may have new warnings, so warnings are errors by default only with the compilers that CI uses.
 WERROR ?= $(if $(filter $(if $(findstring clang,$(CC)),14.%,12),$(shell $(CC) -dumpversion 2>/dev/null)),1,0)
