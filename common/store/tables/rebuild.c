@@ -65,6 +65,13 @@ void table_renew(struct table *t) {
   t->changed = true;
 }
 
+void table_admit_duplicates(struct table *t) {
+  for (size_t n = 0; n < t->n_indexes; n++) {
+    struct table_index *i = t->indexes[n];
+    if (i->conflict && i->ready && *i->key_version) rebuild(t, i);
+  }
+}
+
 // Reads the whole index, so it is called only after a rebuild has found conflicts.
 static bool has_duplicates(struct table *t, struct table_index *i) {
   struct buf previous __attribute__((cleanup(buf_cleanup))) = {0};

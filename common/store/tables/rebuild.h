@@ -1,8 +1,14 @@
-// Reports the conflicts that remain after indexes were rebuilt for another version of a library.
+// Handles the duplicates that another version of a library has caused in unique indexes.
 #ifndef SHARDLET_STORE_REBUILD_H
 #define SHARDLET_STORE_REBUILD_H
 
 #include "common/store/store.h"
+
+struct table;
+
+// Rebuilds each unique index whose keys depend on a library and that has just met a duplicate. A primary with another
+// version of the library can accept such a document. Requires a write transaction.
+void table_admit_duplicates(struct table *t);
 
 // Fails with DuplicateKey if a rebuild found duplicates in a unique index, and some of them are still there.
 bool index_check_rebuilt(const struct collection *c, const struct index *index, struct error *err);

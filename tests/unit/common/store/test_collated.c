@@ -3,6 +3,7 @@
 
 #include "common/bson/collation.h"
 #include "common/query/index/index_form.h"
+#include "common/store/tables/rebuild.h"
 
 #define EN "\"collation\": {\"locale\": \"en\", \"strength\": 2}"
 
@@ -93,11 +94,27 @@ static void another_icu(void **state) {
   assert_true(finds(f, "d", 4));
 }
 
+// A primary with another version of ICU can take two keys for different that are equal on this member.
+static void duplicate_from_the_log(void **state) {
+  struct fixture *f = *state;
+  create_collated(f);
+  put(f, UUID_A, 1, 4, "{\"_id\": 4, \"s\": \"B\"}");
+  put(f, UUID_A, 1, 5, "{\"_id\": 5, \"s\": \"c\"}");
+  for (int start = 0; start < 2; start++) {
+    const struct scan_spec by_s = {.index = coll(f, UUID_A)->indexes[1]};
+    struct error err = {0};
+    assert_string_equal(ids_of(f, UUID_A, by_s, 1), "3 1 4 2 5");
+    assert_false(collection_check_rebuilt(coll(f, UUID_A), &err));
+    reopen(f);
+  }
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(strings_in_their_order, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(ids, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(another_icu, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(duplicate_from_the_log, fixture_setup, fixture_teardown),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
