@@ -31,7 +31,7 @@ for (const [heading, byName] of Object.entries(cases)) {
 }
 
 const queue = Object.entries(cases).flatMap(([heading, byName]) => Object.entries(byName).flatMap(([name, list]) => list.map((one, i) => ({ ...one, title: `${heading}: ${name} (${i + 1})` }))))
-  .filter(one => !wanted.length || wanted.some(word => one.title.includes(word)));
+  .map((one, number) => ({ ...one, number })).filter(one => !wanted.length || wanted.some(word => one.title.includes(word)));
 
 // --- the daemons ---
 
@@ -111,16 +111,16 @@ async function measure({ entry, daemons }, one, stop) {
 // Restarting after SIGTERM takes longer than most cases, so by default the ways to stop a command share the cases.
 const stopsOf = i => options.stop?.split(',') ?? [i % 24 === 23 ? 'SIGTERM' : i % 4 === 3 ? 'killOp' : 'maxTimeMS'];
 const failures = [], slow = [];
-let count = 0;
+const restart = target => Promise.all(target.daemons.filter(daemon => !daemon.running).map(daemon => daemon.start()));
 
 async function work(target, list) {
   for (let one; (one = list.shift());) {
     if (target.loaded) await prepare(target, one);
-    for (const stop of stopsOf(count++)) {
+    for (const stop of stopsOf(one.number)) {
       try {
         let longest = await measure(target, one, stop);
         // A virtual machine's stolen time can count as processor time, but it does not hit the same case twice.
-        if (longest >= LIMIT && stop !== 'SIGTERM') longest = await measure(target, one, stop);
+        if (longest >= LIMIT) longest = await restart(target).then(() => measure(target, one, stop));
         assert.ok(longest < LIMIT, `a step took ${longest} ms`);
         if (longest) slow.push({ title: one.title, longest });
       } catch (error) {
@@ -129,7 +129,7 @@ async function work(target, list) {
         for (const daemon of target.daemons) daemon.child.kill('SIGKILL');
         await Promise.all(target.daemons.map(daemon => daemon.exited));
       }
-      await Promise.all(target.daemons.filter(daemon => !daemon.running).map(daemon => daemon.start()));
+      await restart(target);
     }
   }
 }

@@ -144,11 +144,11 @@ static int narrowness(const struct interval_set *s) {
   return s->list[0].low.value_type != BSON_TYPE_MINKEY && s->list[s->n - 1].high.value_type != BSON_TYPE_MAXKEY ? 2 : 1;
 }
 
-// Counts the work of combining `n` intervals. Returns false once the work has reached its limit, and the caller then
+// Counts the work of combining `n` intervals. Returns false if the work would exceed its limit, and the caller then
 // keeps wider bounds. Planning cannot yield, and a filter can make it combine a large set again and again.
 static bool may_combine(const struct builder *b, size_t n) {
   enum { MOST_COMBINED = 1 << 20 };
-  if (*b->combined > MOST_COMBINED) return false;
+  if (*b->combined + n > MOST_COMBINED) return false;
   *b->combined += n;
   return true;
 }

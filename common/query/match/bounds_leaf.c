@@ -121,17 +121,24 @@ static void regex_intervals(const struct leaf_field *b, const bson_value_t *re, 
   out[0].high = value_strn(after, len);
 }
 
+// Returns true if an equality with the value matches exactly one key, which is the value itself.
+static bool is_own_key(const bson_value_t *v) {
+  return v->value_type != BSON_TYPE_ARRAY && v->value_type != BSON_TYPE_NULL;
+}
+
 static struct interval_set in_set(const struct leaf_field *b, const struct match_node *n, bool *exact) {
   struct arena *a = b->arena;
-  struct interval *list = arena_alloc(a, (2 * n->n_in + 2 * n->n_regexes) * sizeof *list);
-  size_t count = 0;
+  // The plain values are sorted already. They stay apart from the other intervals, which need a sort.
+  struct interval *points = arena_alloc(a, n->n_in * sizeof *points);
+  size_t n_points = 0, count = 0;
+  for (size_t i = 0; i < n->n_in; i++) {
+    if (is_own_key(&n->in[i])) points[n_points++] = interval_point(n->in[i]);
+  }
+  struct interval *list = arena_alloc(a, 2 * (n->n_in - n_points + n->n_regexes) * sizeof *list);
   *exact = true;
   for (size_t i = 0; i < n->n_in; i++) {
     bool one_exact;
-    if (n->in[i].value_type != BSON_TYPE_ARRAY && n->in[i].value_type != BSON_TYPE_NULL) {
-      list[count++] = interval_point(n->in[i]);
-      continue;
-    }
+    if (is_own_key(&n->in[i])) continue;
     struct interval_set s = equal_to(b, &n->in[i], &one_exact);
     for (size_t k = 0; k < s.n; k++) list[count++] = s.list[k];
     *exact &= one_exact;
@@ -142,7 +149,8 @@ static struct interval_set in_set(const struct leaf_field *b, const struct match
     count += 2;
     *exact &= one_exact;
   }
-  return intervals_from(a, list, count);
+  struct interval_set parts[] = {intervals_in_place(points, n_points), intervals_in_place(list, count)};
+  return count ? intervals_union(a, parts, 2) : parts[0];
 }
 
 static struct interval_set type_set(struct arena *a, const struct match_node *n) {
@@ -196,5 +204,5 @@ struct interval_set bounds_of_hashes(struct arena *a, const struct match_node *n
   }
   if (count > 1) qsort(hashes, count, sizeof *hashes, ascending);
   for (size_t i = 0; i < count; i++) list[i] = interval_point(value_int64(hashes[i]));
-  return intervals_from(a, list, count);
+  return intervals_in_place(list, count);
 }

@@ -79,40 +79,63 @@ static bool touches(const struct interval *x, const struct interval *next) {
   return c < 0 || (c == 0 && (next->low_inclusive || x->high_inclusive));
 }
 
-struct interval_set intervals_from(struct arena *a, const struct interval *list, size_t n) {
-  struct interval_set out = {arena_alloc(a, n * sizeof *list), 0};
-  size_t kept = 0;
-  for (size_t i = 0; i < n; i++) {
-    if (!interval_is_empty(&list[i])) out.list[kept++] = list[i];
+// Appends an interval that begins no earlier than the set's last one. The list must have room for it.
+static void append(struct interval_set *s, const struct interval *next) {
+  struct interval *last = s->n ? &s->list[s->n - 1] : NULL;
+  if (!last || !touches(last, next)) {
+    s->list[s->n++] = *next;
+  } else if (compare_highs(next, last) > 0) {
+    last->high = next->high;
+    last->high_inclusive = next->high_inclusive;
   }
-  // The values of an $in, which may be a hundred thousand, are sorted points.
-  while (out.n < kept && interval_is_point(&out.list[out.n]) &&
-         (!out.n || value_compare(&out.list[out.n - 1].low, &out.list[out.n].low) < 0))
+}
+
+struct interval_set intervals_in_place(struct interval *list, size_t n) {
+  struct interval_set out = {list, 0};
+  // The values of an $in, which may be a million, are sorted points.
+  while (out.n < n && interval_is_point(&list[out.n]) &&
+         (!out.n || value_compare(&list[out.n - 1].low, &list[out.n].low) < 0))
     out.n++;
-  if (out.n == kept) return out;
+  if (out.n == n) return out;
+  size_t kept = out.n;
+  for (size_t i = kept; i < n; i++) {
+    if (!interval_is_empty(&list[i])) list[kept++] = list[i];
+  }
   out.n = 0;
-  qsort(out.list, kept, sizeof *out.list, by_low);
-  for (size_t i = 0; i < kept; i++) {
-    struct interval *last = out.n ? &out.list[out.n - 1] : NULL;
-    if (!last || !touches(last, &out.list[i])) {
-      out.list[out.n++] = out.list[i];
-    } else if (compare_highs(&out.list[i], last) > 0) {
-      last->high = out.list[i].high;
-      last->high_inclusive = out.list[i].high_inclusive;
-    }
+  qsort(list, kept, sizeof *list, by_low);
+  for (size_t i = 0; i < kept; i++) append(&out, &list[i]);
+  return out;
+}
+
+struct interval_set intervals_from(struct arena *a, const struct interval *list, size_t n) {
+  return intervals_in_place(arena_memdup(a, list, n * sizeof *list), n);
+}
+
+static struct interval_set unite_two(struct arena *a, const struct interval_set *x, const struct interval_set *y) {
+  struct interval_set out = {arena_alloc(a, (x->n + y->n) * sizeof *out.list), 0};
+  for (size_t i = 0, k = 0; i < x->n || k < y->n;) {
+    bool from_x = k == y->n || (i < x->n && compare_lows(&x->list[i], &y->list[k]) <= 0);
+    append(&out, from_x ? &x->list[i++] : &y->list[k++]);
   }
   return out;
 }
 
+// The largest set is merged with the others, because sorting a large $in again would block the event loop.
 struct interval_set intervals_union(struct arena *a, const struct interval_set *sets, size_t n) {
-  size_t total = 0, at = 0;
-  for (size_t i = 0; i < n; i++) total += sets[i].n;
-  struct interval *list = arena_alloc(a, total * sizeof *list);
+  if (!n) return (struct interval_set){NULL, 0};
+  size_t total = 0, at = 0, largest = 0;
   for (size_t i = 0; i < n; i++) {
-    if (sets[i].n) memcpy(list + at, sets[i].list, sets[i].n * sizeof *list);
+    total += sets[i].n;
+    if (sets[i].n > sets[largest].n) largest = i;
+  }
+  struct interval *list = arena_alloc(a, (total - sets[largest].n) * sizeof *list);
+  for (size_t i = 0; i < n; i++) {
+    if (i == largest || !sets[i].n) continue;
+    memcpy(list + at, sets[i].list, sets[i].n * sizeof *list);
     at += sets[i].n;
   }
-  return intervals_from(a, list, total);
+  struct interval_set others = intervals_in_place(list, at);
+  return unite_two(a, &sets[largest], &others);
 }
 
 struct interval_set intervals_intersect(struct arena *a, const struct interval_set *x, const struct interval_set *y) {
@@ -139,14 +162,18 @@ struct interval_set intervals_intersect(struct arena *a, const struct interval_s
 }
 
 struct interval_set intervals_complement(struct arena *a, const struct interval_set *s) {
-  struct interval *gaps = arena_alloc(a, (s->n + 1) * sizeof *gaps);
-  bson_value_t from = type_only(BSON_TYPE_MINKEY);
-  bool inclusive = true;
-  for (size_t i = 0; i < s->n; i++) {
-    gaps[i] = interval_of(from, inclusive, s->list[i].low, !s->list[i].low_inclusive);
-    from = s->list[i].high;
-    inclusive = !s->list[i].high_inclusive;
+  struct interval_set gaps = {arena_alloc(a, (s->n + 1) * sizeof *gaps.list), 0};
+  for (size_t i = 0; i <= s->n; i++) {
+    struct interval gap = interval_of(type_only(BSON_TYPE_MINKEY), true, type_only(BSON_TYPE_MAXKEY), true);
+    if (i > 0) {
+      gap.low = s->list[i - 1].high;
+      gap.low_inclusive = !s->list[i - 1].high_inclusive;
+    }
+    if (i < s->n) {
+      gap.high = s->list[i].low;
+      gap.high_inclusive = !s->list[i].low_inclusive;
+    }
+    if (!interval_is_empty(&gap)) gaps.list[gaps.n++] = gap;
   }
-  gaps[s->n] = interval_of(from, inclusive, type_only(BSON_TYPE_MAXKEY), true);
-  return intervals_from(a, gaps, s->n + 1);
+  return gaps;
 }

@@ -19,6 +19,8 @@ bool intervals_are_points(const struct interval_set *s); // an empty set as well
 
 // Of n intervals in any order, overlapping or not; an interval that holds nothing is dropped.
 struct interval_set intervals_from(struct arena *a, const struct interval *list, size_t n);
+// Does the same without a copy. The result uses the memory of `list`.
+struct interval_set intervals_in_place(struct interval *list, size_t n);
 struct interval_set intervals_union(struct arena *a, const struct interval_set *sets, size_t n);
 struct interval_set intervals_intersect(struct arena *a, const struct interval_set *x, const struct interval_set *y);
 struct interval_set intervals_complement(struct arena *a, const struct interval_set *s);
