@@ -55,11 +55,6 @@ static void remember(void *file, int64_t rid, const bson_t *old) {
   history_add(&f->store->history, f->store->entry_at, f->core->number, rid, old);
 }
 
-// A staged file keeps its conflict, because that makes its migration or merge fail.
-static void keep_indexes_complete(struct store_file *f) {
-  if (f->state == FILE_ACTIVE) table_admit_duplicates(&f->table);
-}
-
 static void apply_put(struct store *s, const struct change *c) {
   struct store_file *f = file_find(s, c->file);
   if (!f) return;
@@ -71,7 +66,7 @@ static void apply_put(struct store *s, const struct change *c) {
     if (f->table.bulk && c->rid >= f->table.next_rid) f->loaded_ms = s->entry_ms;
     watchers_notify(f, VERSION_BEFORE, c->rid);
     was_there = table_put(&f->table, s->arena, c->rid, &c->doc, recorded ? remember : NULL, f);
-    keep_indexes_complete(f);
+    file_admit_duplicates(f);
     watchers_notify(f, VERSION_AFTER, c->rid);
     show_changes(f);
   }
@@ -91,7 +86,7 @@ static void apply_patch(struct store *s, const struct change *c) {
     log_fatal("STORAGE", "A stored document is not the version that the Raft log updates; exiting",
               "path:s rid:l index:l advice:s", f->table.db->path, c->rid, (int64_t)s->entry,
               "the file is damaged: restore the data directory, or empty it and let this member sync from its set");
-  keep_indexes_complete(f);
+  file_admit_duplicates(f);
   watchers_notify(f, VERSION_AFTER, c->rid);
   show_changes(f);
 }

@@ -10,6 +10,7 @@
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
 #include "common/store/internal.h"
+#include "common/store/tables/rebuild.h"
 
 // Whether the catalog needs the entry.
 static bool needed(struct store *s) {
@@ -213,6 +214,7 @@ static void each_file(struct collection_core *c, const struct change *ch,
   for (size_t i = 0; i < c->n_files; i++) {
     if (!file_touch(c->files[i])) continue;
     fn(&c->files[i]->table, ch);
+    file_admit_duplicates(c->files[i]);
     store_end_file(c->store, c->files[i]->table.db);
   }
 }
@@ -327,6 +329,12 @@ static void stage_file(struct store *s, const struct change *ch) {
   make_files(s, ch);
 }
 
+static void activate(struct store_file *f) {
+  f->state = FILE_ACTIVE;
+  catalog_set_file_active(f);
+  file_admit_duplicates(f);
+}
+
 static void adopt_file(struct store *s, const struct change *ch) {
   struct collection_core *c = core_by_uuid(s, ch->uuid);
   if (!needed(s) || !c) return;
@@ -334,9 +342,8 @@ static void adopt_file(struct store *s, const struct change *ch) {
   if (!f) return;
   struct key min = field_key(&ch->raw, "min"), max = field_key(&ch->raw, "max");
   shard_key_normalize_range(c->shard_key, &min, &max);
-  f->state = FILE_ACTIVE;
   c->adopted = s->last_ts;
-  catalog_set_file_active(f);
+  activate(f);
   intervals_set(&c->intervals, min, max, ch->file);
   catalog_put_intervals(c);
   core_mark_stale(c);
@@ -385,8 +392,7 @@ static void merge_files(struct store *s, const struct change *ch) {
     ignored(ch, "there is no such file");
     return;
   }
-  heir->state = FILE_ACTIVE;
-  catalog_set_file_active(heir);
+  activate(heir);
   while (bson_iter_next(&it)) forget_merged(c, (uint32_t)iter_i64(&it), heir);
   catalog_put_intervals(c);
   core_mark_stale(c);

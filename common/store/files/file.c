@@ -17,6 +17,7 @@
 #include "common/base/tunables.h"
 #include "common/store/files/disk_space.h"
 #include "common/store/internal.h"
+#include "common/store/tables/rebuild.h"
 
 enum { MAX_KEPT_OPEN = 256, MAX_KEPT_IDLE = 64 }; // forgotten files, if the limit on descriptors allows it
 
@@ -156,6 +157,7 @@ static bool load_range(struct store_file *f, struct error *err) {
   renew_indexes(f);
   note_applied(f->store, d);
   store_opened(f->store, d);
+  file_admit_duplicates(f);
   return true;
 }
 
@@ -169,6 +171,7 @@ bool file_load(struct store_file *f, const bson_t *definitions, struct error *er
   if (!db_meta_blob(&f->store->internal, name).data) return true;
   if (!table_load(&f->table, err)) return false;
   renew_indexes(f);
+  file_admit_duplicates(f);
   return true;
 }
 

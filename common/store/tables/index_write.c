@@ -53,10 +53,12 @@ static bool insert_row(struct table *t, struct table_index *i, struct key k, int
 // false: a unique key that another document has.
 static bool insert_key(struct table *t, struct table_index *i, struct key k, int64_t rid) {
   if (i->pending.set && row_set_has(i->pending.set, (struct index_row){k, rid})) return true;
+  int64_t owner;
+  // The SQL table of such an index accepts duplicates (rebuild.c).
+  if (i->checked_distinct && index_get(t, i, k, &owner)) i->checked_distinct = false;
   t->db->dirty_bytes += note_key(i, k);
   if (!insert_row(t, i, k, rid)) {
     // Not unique: the very row is there, which a build slice has added before.
-    int64_t owner;
     return !i->unique || (index_get(t, i, k, &owner) && owner == rid);
   }
   i->entries++;
@@ -130,7 +132,8 @@ void table_write_sorted(struct table *t, struct table_index *i, const struct ind
 }
 
 void table_flush_rows(struct table *t, struct index_rows *r) {
-  for (size_t n = r->n == INDEX_ROWS && !r->index->pending.set ? insert_rows(t, r) : 0; n < r->n; n++) {
+  bool together = r->n == INDEX_ROWS && !r->index->pending.set && !r->index->checked_distinct;
+  for (size_t n = together ? insert_rows(t, r) : 0; n < r->n; n++) {
     if (insert_key(t, r->index, r->keys[n], r->rids[n])) continue;
     r->index->conflict = true;
     if (!r->duplicate_rid) r->duplicate_rid = r->rids[n];

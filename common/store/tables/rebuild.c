@@ -65,10 +65,21 @@ void table_renew(struct table *t) {
   t->changed = true;
 }
 
-void table_admit_duplicates(struct table *t) {
-  for (size_t n = 0; n < t->n_indexes; n++) {
-    struct table_index *i = t->indexes[n];
-    if (i->conflict && i->ready && *i->key_version) rebuild(t, i);
+static bool lacks_duplicates(const struct table_index *i) {
+  return i->conflict && i->ready && *i->key_version;
+}
+
+void file_admit_duplicates(struct store_file *f) {
+  struct table *t = &f->table;
+  for (size_t n = 0; f->state == FILE_ACTIVE && n < t->n_indexes; n++) {
+    if (!lacks_duplicates(t->indexes[n])) continue;
+    // At the start, and in a replay of an entry that the file already has, the rebuild needs its own transaction.
+    bool in_entry = f->store->entry && file_touch(f);
+    if (!in_entry && !file_read(f)) return;
+    db_write(t->db);
+    rebuild(t, t->indexes[n]);
+    t->changed = true;
+    if (!in_entry) db_commit(t->db);
   }
 }
 
@@ -94,13 +105,13 @@ bool index_check_rebuilt(const struct collection *c, const struct index *index, 
   for (size_t n = 0; n < c->n_files; n++) {
     struct store_file *f = c->files[n]->handle;
     struct table_index *i = table_index(&f->table, index->id);
-    if (!i || !i->rebuild_conflicts || !i->unique || !file_read(f)) continue;
+    if (!i || !i->rebuild_conflicts || i->checked_distinct || !i->unique || !file_read(f)) continue;
     if (has_duplicates(&f->table, i))
       return error_set(err, ERR_DuplicateKey,
                        "The unique index %s of %s has duplicate keys, because a library upgrade made different values "
                        "equal. The log names the documents; change or delete them",
                        index->name, c->ns);
-    i->rebuild_conflicts = 0; // writes cannot add duplicates
+    i->checked_distinct = true;
   }
   return true;
 }

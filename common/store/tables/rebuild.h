@@ -4,11 +4,13 @@
 
 #include "common/store/store.h"
 
-struct table;
+struct store_file;
 
-// Rebuilds each unique index whose keys depend on a library and that has just met a duplicate. A primary with another
-// version of the library can accept such a document. Requires a write transaction.
-void table_admit_duplicates(struct table *t);
+// Rebuilds each ready index of an active file whose keys depend on a library and that has met a duplicate. A primary
+// with another version of the library can accept such a document. Call it after a document is written, an index becomes
+// ready, or a file is loaded or becomes active. Until then, a conflict must remain, because it makes the index build or
+// the merge fail on the primary. Does not yield.
+void file_admit_duplicates(struct store_file *f);
 
 // Fails with DuplicateKey if a rebuild found duplicates in a unique index, and some of them are still there.
 bool index_check_rebuilt(const struct collection *c, const struct index *index, struct error *err);

@@ -319,7 +319,7 @@ void table_reset_index(struct table *t, struct table_index *i, bool duplicates) 
   pending_rows_free(&i->pending);
   db_drop_table(t->db, name);
   create_index_table(t, i, duplicates);
-  i->outdated = i->conflict = false;
+  i->outdated = i->conflict = i->checked_distinct = false;
   i->entries = i->key_bytes = 0;
 }
 

@@ -43,6 +43,7 @@ struct table_index {
   bool outdated;               // its keys were made by another version of a library: table_renew() rebuilds it
   const char *key_version;     // index_form_key_version()
   int64_t rebuild_conflicts;   // documents that the last rebuild found to violate the index
+  bool checked_distinct;       // these duplicates are known to be gone, and no write has added one; not stored
   bool ready;                  // the primary says that the build is complete
   bool multikey;               // a document has had an array here; never reset
   bool multikey_shown;         // readers have been shown that flag

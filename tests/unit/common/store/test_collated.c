@@ -94,19 +94,84 @@ static void another_icu(void **state) {
   assert_true(finds(f, "d", 4));
 }
 
+static void assert_duplicates(struct fixture *f, size_t index, const char *ids) {
+  for (int start = 0; start < 2; start++) {
+    const struct scan_spec spec = {.index = coll(f, UUID_A)->indexes[index]};
+    struct error err = {0};
+    assert_string_equal(ids_of(f, UUID_A, spec, 1), ids);
+    assert_false(collection_check_rebuilt(coll(f, UUID_A), &err));
+    reopen(f);
+  }
+}
+
 // A primary with another version of ICU can take two keys for different that are equal on this member.
 static void duplicate_from_the_log(void **state) {
   struct fixture *f = *state;
   create_collated(f);
   put(f, UUID_A, 1, 4, "{\"_id\": 4, \"s\": \"B\"}");
   put(f, UUID_A, 1, 5, "{\"_id\": 5, \"s\": \"c\"}");
-  for (int start = 0; start < 2; start++) {
-    const struct scan_spec by_s = {.index = coll(f, UUID_A)->indexes[1]};
-    struct error err = {0};
-    assert_string_equal(ids_of(f, UUID_A, by_s, 1), "3 1 4 2 5");
-    assert_false(collection_check_rebuilt(coll(f, UUID_A), &err));
-    reopen(f);
-  }
+  assert_duplicates(f, 1, "3 1 4 2 5");
+}
+
+static void duplicate_after_a_repair(void **state) {
+  struct fixture *f = *state;
+  create_collated(f);
+  put(f, UUID_A, 1, 4, "{\"_id\": 4, \"s\": \"B\"}");
+  del(f, UUID_A, 1, 4, 4);
+  assert_true(collection_check_rebuilt(coll(f, UUID_A), NULL));
+  put(f, UUID_A, 1, 5, "{\"_id\": 5, \"s\": \"c\"}");
+  assert_duplicates(f, 1, "3 1 2 5");
+}
+
+static void duplicate_in_a_build(void **state) {
+  struct fixture *f = *state;
+  create(f, UUID_A, "db.a", 1, "{}", "[]");
+  put(f, UUID_A, 1, 1, "{\"_id\": 1, \"s\": \"b\"}");
+  put(f, UUID_A, 1, 2, "{\"_id\": 2, \"s\": \"B\"}");
+  change_index(f->list, UUID_A, 1,
+               json(f, "{\"v\": 2, \"key\": {\"s\": 1}, \"name\": \"s\", \"unique\": true, " EN "}"));
+  change_index_build(f->list, UUID_A, 1, 1, 0, 10);
+  apply(f);
+  assert_false(collection_file_whole(coll(f, UUID_A), 1));
+  change_index_ready(f->list, UUID_A, 1);
+  apply(f);
+  assert_duplicates(f, 1, "1 2");
+}
+
+static void stage_duplicates(struct fixture *f) {
+  create_collated(f);
+  change_file(f->list, UUID_A, 2, (struct key){0}, (struct key){0});
+  apply(f);
+  put(f, UUID_A, 2, 4, "{\"_id\": 4, \"s\": \"d\"}");
+  put(f, UUID_A, 2, 5, "{\"_id\": 5, \"s\": \"D\"}");
+  reopen(f);
+  assert_false(collection_file_whole(coll(f, UUID_A), 2));
+}
+
+static void duplicate_in_a_migration(void **state) {
+  struct fixture *f = *state;
+  stage_duplicates(f);
+  change_adopt(f->list, UUID_A, 2, (struct key){0}, (struct key){0});
+  apply(f);
+  assert_duplicates(f, 1, "3 1 2 4 5");
+}
+
+static void duplicate_in_a_merge(void **state) {
+  struct fixture *f = *state;
+  stage_duplicates(f);
+  change_merge(f->list, UUID_A, 2, (uint32_t[]){1}, 1);
+  apply(f);
+  assert_duplicates(f, 1, "4 5");
+}
+
+// After a crash, the catalog can have the adoption while the file lacks the rebuild.
+static void duplicate_at_the_start(void **state) {
+  struct fixture *f = *state;
+  stage_duplicates(f);
+  db_write(&f->s->catalog);
+  catalog_set_file_active(file_find(f->s, 2));
+  reopen(f);
+  assert_duplicates(f, 1, "3 1 2 4 5");
 }
 
 int main(void) {
@@ -115,6 +180,11 @@ int main(void) {
       cmocka_unit_test_setup_teardown(ids, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(another_icu, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_from_the_log, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(duplicate_after_a_repair, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(duplicate_in_a_build, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(duplicate_in_a_migration, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(duplicate_in_a_merge, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(duplicate_at_the_start, fixture_setup, fixture_teardown),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
