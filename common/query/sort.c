@@ -226,6 +226,8 @@ static void expand(struct search *x, struct cursor *at, const bool *is_element) 
       x->fault = SORT_KEY_PARALLEL;
     if (!array) array = entered.value.v_doc.data;
   }
+  // Parallel arrays have as many combinations as the product of their lengths.
+  if (x->fault != SORT_KEY_FINE) return;
   if (!array) {
     consider(x, at);
     return;
@@ -234,7 +236,7 @@ static void expand(struct search *x, struct cursor *at, const bool *is_element) 
   bool any = false;
   struct cursor next[x->sort->n]; // at most SORT_MAX_FIELDS; usually few, which matters as this recurses
   bool element[x->sort->n];
-  for (value_iter(&entered, &it); bson_iter_next(&it); any = true) {
+  for (value_iter(&entered, &it); x->fault == SORT_KEY_FINE && bson_iter_next(&it); any = true) {
     memcpy(next, at, x->sort->n * sizeof *next);
     memcpy(element, is_element, x->sort->n * sizeof *element);
     for (size_t i = 0; i < x->sort->n; i++) {

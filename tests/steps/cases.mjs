@@ -8,6 +8,7 @@ import { FULL, HALF, binary, decimal, fields, halfIntegers, integers, lazy, list
 const MEMORY = 146, TOO_LARGE = 10334, UPDATE_TOO_LARGE = 17419, INVALID = 121, BUFFER = 13548, BAD_VALUE = 2;
 const collation = { locale: 'fr', strength: 2 };
 const each = (names, make) => Object.fromEntries(names.split(' ').map(name => [name, make(name)]));
+const sequence = (length, first = 0) => Array.from({ length }, (_, i) => first + i);
 const onRouter = one => ({ ...one, router: true });
 
 // The optimizer cannot move this stage, and it keeps large results out of the reply.
@@ -56,7 +57,8 @@ const expressions = {
   $switch: [once('wide', { $switch: { branches: list({ case: '$a.x', then: 1 }, FULL / 4), default: 0 } })],
   ...each('$literal $const', name => [once('small', { [name]: integers })]),
   $expr: [once('small', { $expr: integers }, {}, [MEMORY])],
-  $meta: [aggregate('prose', [{ $match: { $text: { $search: 'needle' } } }, { $project: { v: { $meta: 'textScore' } } }])],
+  $meta: [aggregate('prose', [{ $match: { $text: { $search: 'needle' } } }, { $project: { v: { $meta: 'textScore' } } }]),
+    aggregate('multikey', [{ $match: { a: { $in: sequence(20000, 99999) } } }, { $project: { v: { $meta: 'indexKey' } } }])],
   $let: [once('small', { $let: { vars: fields(1, HALF / 2), in: list('$$f0000000', HALF / 2) } }, {}, [MEMORY]),
     once('small', 1, { let: fields('$$NOW', FULL / 4) }, [MEMORY])],
   $map: [once('integers', { $map: { input: '$a', in: { $sin: { $toDecimal: '$$this' } } } })],
@@ -197,7 +199,8 @@ const stages = {
   $count: [unwound('integers', { $count: 'n' })],
   $sortByCount: [unwound('strings', { $sortByCount: '$a' }, { collation })],
   $group: [...both(stage('small', { $group: lazy(() => withId(fields({ $push: '$a' }, HALF))) }, {}, [MEMORY, TOO_LARGE])), stage('strings', { $group: { _id: '$a' } }, { collation })],
-  $sort: [stage('uneven', { $sort: { b: 1, a: 1 } }, { collation }), stage('documents', { $sort: lazy(() => ({ [longPath()]: 1 })) }), unwound('integers', { $sort: { a: 1 } })],
+  $sort: [stage('uneven', { $sort: { b: 1, a: 1 } }, { collation }), stage('documents', { $sort: lazy(() => ({ [longPath()]: 1 })) }), unwound('integers', { $sort: { a: 1 } }),
+    aggregate('pair', [{ $project: { o: [{ a: '$a', b: '$b' }] } }, { $sort: { 'o.a': 1, 'o.b': 1 } }], {}, [BAD_VALUE])],
   $limit: [unwound('integers', { $limit: 2e6 })],
   $skip: [unwound('integers', { $skip: 2e6 })],
   $sample: [unwound('integers', { $sample: { size: 2e6 } })],
@@ -313,5 +316,6 @@ export const cases = {
 export const indexed = {
   prose: { document: { a: lazy(() => `needle ${'considerations '.repeat(FULL / 15)}`) }, key: { a: 'text' } },
   places: { document: { a: polygon(100000), b: list([50, 50], 1e6) }, key: { a: '2dsphere' } },
+  multikey: { document: { a: sequence(100000) }, key: { a: 1 } },
   overindexed: { document: { a: 1 }, key: Array.from({ length: 20 }, (_, i) => ({ a: 1, [`b${i}`]: 1 })) },
 };

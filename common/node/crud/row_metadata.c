@@ -6,6 +6,7 @@
 #include "common/bson/path.h"
 #include "common/node/crud/write_batch.h"
 #include "common/query/index/index_form.h"
+#include "common/query/index/wildcard.h"
 #include "common/query/match/bounds_checker.h"
 #include "common/query/metadata.h"
 #include "common/query/values.h"
@@ -13,39 +14,81 @@
 static bool is_scanned(const struct plan *p, struct key key) {
   struct buf next __attribute__((cleanup(buf_cleanup))) = {0};
   if (p->sieve && !sieve_passes(p->sieve, key, p->backward, &next)) return false;
-  for (size_t i = 0; i < p->n_ranges; i++) {
-    const struct key_range *r = &p->ranges[i];
-    if (key_compare(r->low, key) <= 0 && (!r->high.len || key_compare(key, r->high) < 0)) return true;
+  size_t low = 0, high = p->n_ranges;
+  while (low < high) {
+    size_t middle = low + (high - low) / 2;
+    const struct key_range *r = &p->ranges[middle];
+    if (key_compare(key, r->low) < 0)
+      high = middle;
+    else if (r->high.len && key_compare(key, r->high) >= 0)
+      low = middle + 1;
+    else
+      return true;
   }
   return !p->n_ranges;
 }
 
-// Appends the values of the first of the document's keys that the scan reaches.
-static bool multikey_values(const struct reading *x, struct arena *a, const bson_t *doc, bson_t *out) {
-  const struct plan *p = &x->plan;
+// Finds the first of the document's keys that the scan reaches.
+static bool first_key(const struct plan *p, const struct index_form *f, struct arena *a, const bson_t *doc,
+                      struct key *out) {
   struct index_keys keys;
-  const struct index *collated = p->collated ? collection_index(x->collection, p->index_name) : NULL;
-  const struct collation *collation = collated ? collated->form->collation : NULL;
-  if (!index_keys_by(a, collation, p->index_key, doc, &keys, NULL)) return false;
+  if (!index_form_keys(a, f, doc, &keys, NULL)) return false;
   for (size_t i = 0; i < keys.n; i++) {
-    struct key key = keys.keys[p->backward ? keys.n - 1 - i : i];
-    if (is_scanned(p, key)) return index_values_of_key(a, collation, p->index_key, doc, key, out);
+    *out = keys.keys[p->backward ? keys.n - 1 - i : i];
+    if (is_scanned(p, *out)) return true;
   }
   return false;
 }
 
-const bson_t *row_index_key(const struct reading *x, struct arena *a, const bson_t *doc) {
-  const struct plan *p = &x->plan;
-  bson_t *out = arena_bson(a);
+// Appends the values of a wildcard index's key. Returns false if the key belongs to a field below the filter's path.
+static bool wildcard_values(const struct plan *p, const struct index_form *f, struct arena *a, const bson_t *doc,
+                            bson_t *out) {
+  struct buf prefix __attribute__((cleanup(buf_cleanup))) = {0};
+  const struct field_bounds *path = &p->bounds.fields[0];
+  struct key key;
+  if (!path->n || !first_key(p, f, a, doc, &key)) return false;
+  key_append(&prefix, &path->intervals[0].low, false);
+  if (key.len < prefix.len || memcmp(key.data, prefix.data, prefix.len) != 0) return false;
+  bson_t *pattern = arena_bson(a);
+  bson_copy_to_excluding_noinit(p->index_key, pattern, path->path, NULL);
+  doc_append_value(out, path->path, &path->intervals[0].low);
+  return index_values_of_key(a, f->collation, pattern, doc, (struct key){key.data + prefix.len, key.len - prefix.len},
+                             out);
+}
+
+// Returns false for a text or geospatial index, whose keys are not values of the document.
+static bool field_values(const bson_t *pattern, const bson_t *doc, bson_t *out) {
   bson_iter_t it;
-  if (!p->index_key || (p->multikey && multikey_values(x, a, doc, out))) return out;
-  bson_reinit(out);
-  for (bson_iter_init(&it, p->index_key); bson_iter_next(&it);) {
+  for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
     bson_value_t v;
     if (!path_get(doc, bson_iter_key(&it), &v)) v = value_null();
-    if (BSON_ITER_HOLDS_UTF8(&it)) v = value_int64(bson_hash64(&v, 0));
+    if (BSON_ITER_HOLDS_UTF8(&it)) {
+      if (strcmp(bson_iter_utf8(&it, NULL), "hashed") != 0) return false;
+      v = value_int64(bson_hash64(&v, 0));
+    }
     doc_append_value(out, bson_iter_key(&it), &v);
   }
+  return true;
+}
+
+static bool append_key(const struct reading *x, struct arena *a, const bson_t *doc, bson_t *out) {
+  const struct plan *p = &x->plan;
+  // A sorted result can outlive its index.
+  const struct index *index = collection_index(x->collection, p->index_name);
+  const struct index_form *f = index && index->id == p->index_id ? index->form : NULL;
+  struct key key;
+  if (!f) return p->plain && !p->multikey && field_values(p->index_key, doc, out);
+  if (f->type == &wildcard_type) return wildcard_values(p, f, a, doc, out);
+  if (p->multikey && index_form_is_of_values(f) && first_key(p, f, a, doc, &key) &&
+      index_values_of_key(a, f->collation, p->index_key, doc, key, out))
+    return true;
+  bson_reinit(out);
+  return field_values(p->index_key, doc, out);
+}
+
+const bson_t *row_index_key(const struct reading *x, struct arena *a, const bson_t *doc) {
+  bson_t *out = arena_bson(a);
+  if (x->plan.index_key && !append_key(x, a, doc, out)) bson_reinit(out);
   return out;
 }
 
@@ -59,5 +102,8 @@ void row_describe(const struct reading *x, struct arena *a, const bson_t *doc) {
     sort_key_values(q->sort, doc, key);
     m->value[META_SORT_KEY] = value_array(key);
   }
-  if (m->asked[META_INDEX_KEY] && x->plan.index_key) m->value[META_INDEX_KEY] = value_doc(row_index_key(x, a, doc));
+  if (m->asked[META_INDEX_KEY]) {
+    const bson_t *key = row_index_key(x, a, doc);
+    m->value[META_INDEX_KEY] = bson_empty(key) ? value_missing() : value_doc(key);
+  }
 }

@@ -4,7 +4,8 @@
 
 #include "common/node/plans/reading.h"
 
-// Returns the index key by which the plan found the document, in `a`. It is empty unless the plan scans one index.
+// Returns the index key by which the plan found the document, in `a`. It is empty unless the plan scans one index whose
+// keys are values or hashes of the document's fields.
 const bson_t *row_index_key(const struct reading *x, struct arena *a, const bson_t *doc);
 // Computes the metadata that the query's expressions use. The values point into `a` and `doc`.
 void row_describe(const struct reading *x, struct arena *a, const bson_t *doc);

@@ -37,3 +37,19 @@ aggregate([{$match: {n: {$gt: 0}}}, {$group: {_id: null, sum: {$sum: {$getField:
 //= [{_id: null, sum: 15}]
 aggregate([{$match: {s: 'a'}}, {$set: {k: {$meta: 'indexKey'}}}])
 //= [{_id: 4, n: 1, s: 'a', t: [8, 1]}]
+find({t: {$in: [0, 2, 4, 5, 7, 9, 11]}}, {returnKey: true, hint: {t: 1}})
+//= [{t: 4}, {t: 9}]
+
+documents({_id: 1, w: {x: 'a', y: [1, 7]}, s: 'red fox', o: [{a: [1, 2], b: [3, 4]}]})
+index({'w.$**': 1})
+index({s: 'text'})
+
+find({'w.y': 7}, {projection: {_id: 1, k: {$meta: 'indexKey'}}})
+//= [{_id: 1, k: {$_path: 'w.y', 'w.y': 7}}]
+find({'w.x': {$gt: ''}}, {returnKey: true})
+//= [{$_path: 'w.x', 'w.x': 'a'}]
+find({$text: {$search: 'fox'}}, {projection: {_id: 1, k: {$meta: 'indexKey'}}})
+//= [{_id: 1}]
+find({}, {sort: {'o.a': 1, 'o.b': 1}})
+//= error 2 BadValue
+//: Encountered non-retryable error during query :: caused by :: Executor error during find command: DB.c :: caused by :: cannot sort with keys that are parallel arrays
