@@ -181,6 +181,7 @@ static void send_bytes(struct connection *c, struct buf *bytes) {
 static void send_message(struct connection *c, int32_t response_to, int32_t opcode, uint32_t flags, bool compress,
                          const bson_t *body) {
   struct buf *out = &c->server->out;
+  memory_expect_copies(c->request.len + body->len);
   buf_clear(out);
   if (opcode == OP_QUERY)
     message_write_op_reply(out, ++c->last_id, response_to, body);
