@@ -153,8 +153,9 @@ bool duplicate_error(struct error *err, struct arena *a, const char *ns, const s
   return error_extra(err, a, extra);
 }
 
-// Finds a stored document with the key that the transaction has not written. An index with prepareUnique can have several
-// documents with one key, and a single lookup may return one that the transaction has changed or deleted.
+// Finds a stored document with the key that the transaction has not written. An index can have several documents with
+// one key after prepareUnique or a library upgrade, and a single lookup may return one that the transaction has changed
+// or deleted.
 static bool find_unwritten_owner(struct batch *b, struct collection *c, const struct index *i, struct key key,
                                  int64_t *rid) {
   struct scan *s = key_owners_scan(b->scratch, c, i, key);
@@ -180,7 +181,7 @@ static enum step find_owner(struct batch *b, struct collection *c, const struct 
     return STEP_DONE;
   }
   bool then = view_find_unique(v, c, i, key, &seen);
-  if (!then && now && !i->unique && find_unwritten_owner(b, c, i, key, &applied)) {
+  if (!then && now && (i->id != 0 || i->form->collation) && find_unwritten_owner(b, c, i, key, &applied)) {
     seen = applied;
     then = true;
   }

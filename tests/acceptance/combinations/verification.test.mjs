@@ -182,5 +182,11 @@ test('validate finds damaged indexes, and a migration keeps both duplicates', as
   assert.match((await report(twice)).errors.join(), /^Unique index 'u_1' has duplicate key: .*twin/);
   assert.match((await report(unindexed)).errors.join(), /Unique index 'u_1' has duplicate key: .*one/);
   await assert.rejects(admin.command({ moveCollection: twice.namespace, toShard: 'sh2' }), /same key as another document/);
+  for (const _id of [1, 2]) {
+    await fails(router.withSession(session => session.withTransaction(async () => {
+      await twice.deleteOne({ _id }, { session });
+      await twice.insertOne({ _id: 3, u: 'twin' }, { session });
+    })), DUPLICATE_KEY);
+  }
   assert.equal(await twice.countDocuments(), 2);
 });
