@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "common/bson/path.h"
+#include "common/net/loop/steps.h"
 #include "common/net/loop/work.h"
 #include "common/node/plans/plan_keys.h"
 #include "common/query/pipeline/pipeline.h"
@@ -209,6 +210,32 @@ static bool owns_all(const struct plan_run *r) {
   return ownership_proved(&r->x->proof, r->x->collection, r->x->access);
 }
 
+// Returns true for a long scan of the stored documents, without an index. A script can take long for a single row.
+static bool is_long_scan(const struct plan_run *r) {
+  enum { LEAST_ROWS = 256 };
+  return r->counters.docs >= LEAST_ROWS && !r->indexed && !r->draws && !r->x->view &&
+         !match_runs_scripts(r->x->query->match);
+}
+
+// Continues a long scan after a row that did not match, until a row matches. The shard must own all documents.
+static enum exec_status scan_further(struct plan_run *r, const struct operation *op, struct scan_counters *counters,
+                                     struct exec_row *row, struct error *err) {
+  enum { MOST_ROWS = 15 };
+  struct scan *scan = plan_rows_scan(r->rows);
+  for (int n = 0; n < MOST_ROWS && !step_ticks; n++) {
+    struct scan_row at;
+    if (!scan_next(scan, &at, err)) return err->code ? EXEC_ERROR : EXEC_END; // the next step notices the end
+    counters->rows++;
+    r->counters.scanned_rows++;
+    *row = (struct exec_row){scan_document(scan, &at), at.file, at.rid};
+    if (!row->doc) continue;
+    r->counters.docs++;
+    enum exec_status status = accept_document(r, op, row, true, err);
+    if (status != EXEC_END) return status;
+  }
+  return EXEC_END;
+}
+
 enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row,
                                struct error *err) {
   struct plan_row at;
@@ -222,7 +249,10 @@ enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, s
   r->leaps = false;
   bool owned = owns_all(r);
   enum rows_step got = plan_rows_next(r->rows, &at, err);
-  if (got == ROWS_ROW) return accept_row(r, op, &at, owned, row, err);
+  if (got == ROWS_ROW) {
+    enum exec_status status = accept_row(r, op, &at, owned, row, err);
+    return status == EXEC_END && owned && is_long_scan(r) ? scan_further(r, op, at.counters, row, err) : status;
+  }
   r->done = got == ROWS_END;
   return got == ROWS_ERROR ? EXEC_ERROR : EXEC_END;
 }

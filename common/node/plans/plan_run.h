@@ -57,7 +57,8 @@ struct plan_run {
 };
 
 bool plan_run_open(struct plan_run *r, struct run_context *x, const struct plan *p, struct error *err);
-// Looks at one row. EXEC_END: it does not pass, or there is none (r->done). EXEC_PAUSE: the judge has work.
+// Examines one row, or a few rows of a long collection scan. Returns EXEC_END if no row has passed, and sets r->done at
+// the end of the rows. Returns EXEC_PAUSE if the judge has work.
 enum exec_status plan_run_step(struct plan_run *r, const struct operation *op, struct exec_row *row, struct error *err);
 // Takes back a row that was given: the next step looks at it as it is then.
 void plan_run_again(struct plan_run *r, const struct exec_row *row);

@@ -219,6 +219,11 @@ static int on_count(sqlite3_pcache *handle) {
 }
 
 // If `create` is IF_EASY and the result is NULL, SQLite spills a dirty page and calls again with ALWAYS.
+// A scan reads the whole page, beginning at its end. Unless this is inlined, gcc removes the call as having no effect.
+__attribute__((always_inline)) static inline void prefetch_page(const struct page *p) {
+  for (ptrdiff_t at = sizeof *p - 1; p && at >= 0; at -= CACHE_LINE) __builtin_prefetch((const uint8_t *)p + at, 0, 2);
+}
+
 static sqlite3_pcache_page *on_fetch(sqlite3_pcache *handle, unsigned key, int create) {
   enum { NEVER, IF_EASY, ALWAYS };
   struct cache *c = cache_of(handle);
@@ -228,9 +233,10 @@ static sqlite3_pcache_page *on_fetch(sqlite3_pcache *handle, unsigned key, int c
   struct page *p = *bucket(c, key);
   // SQLite reads its header and the page's cell pointers next. Prefetching them overlaps several cache misses.
   for (size_t at = 0; p && at < PREFETCH_BYTES; at += CACHE_LINE) __builtin_prefetch((const uint8_t *)p + at);
-  // A scan reads the whole page, beginning at its end. A search comes from a root page, which has a low number.
+  // A search comes from a root page, which has a low number. A scan most often continues with the following page.
   if (p && key > c->fetched && key - c->fetched <= SCAN_GAP && c->fetched > SCAN_GAP) {
-    for (size_t at = PAGE_BYTES; at; at -= CACHE_LINE) __builtin_prefetch(&p->data[at - 1], 0, 2);
+    if (key != c->fetched + 1) prefetch_page(p);
+    prefetch_page(*bucket(c, key + 1));
   }
   c->fetched = key;
   p = find(c, key);

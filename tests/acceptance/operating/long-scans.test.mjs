@@ -1,0 +1,29 @@
+// A long collection scan examines several rows in one step.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { fails, has, range, start } from './cluster.mjs';
+
+const DOCUMENTS = 3000, BAD_VALUE = 2;
+const cluster = await start({ shards: 2, members: 1 }), c = await cluster.sharded('scans', range(DOCUMENTS).map(n => ({ _id: n, n })));
+const multiples = divisor => c.find({ n: { $mod: [divisor, 0] } }, { batchSize: 7 });
+
+async function assertFindsMultiples(divisor) {
+  const found = await multiples(divisor).map(({ n }) => n).toArray();
+  assert.deepEqual(found.sort((a, b) => a - b), range(DOCUMENTS).filter(n => n % divisor === 0));
+}
+
+test('a long scan returns and counts each document once', async () => {
+  for (const divisor of [2, 15, 16, 17, DOCUMENTS - 1, DOCUMENTS]) {
+    await assertFindsMultiples(divisor);
+    has((await multiples(divisor).explain('executionStats')).executionStats, { totalDocsExamined: DOCUMENTS });
+  }
+});
+
+test('a long scan reports the error of a late document', async () => {
+  await fails(c.find({ $expr: { $gt: [{ $divide: [1, { $subtract: ['$n', 2005] }] }, 2] } }).toArray(), BAD_VALUE);
+});
+
+test('a long scan omits orphans', async () => {
+  await (await cluster.member('sh2')).db('scans').collection('c').insertMany(range(100).map(n => ({ _id: n, n })));
+  await assertFindsMultiples(17);
+});
