@@ -45,8 +45,8 @@ include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 HARDENING := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wno-unused-result -Wformat-security -fstack-protector-strong -fstack-clash-protection
 # Sanitizers report lines but no variables, and -g1 saves a quarter of the compile time.
 DEBUG_INFO ?= $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g)
-# The fuzzers compile for longer than they run, so they are optimized less.
-CFLAGS ?= $(if $(FUZZ),-O1,-O2) $(DEBUG_INFO) $(if $(SAN)$(TSAN)$(FUZZ),,$(HARDENING))
+# The fuzzers and most tests under sanitizers compile for longer than they run, so they are optimized less.
+CFLAGS ?= $(if $(SAN)$(FUZZ),-O1,-O2) $(DEBUG_INFO) $(if $(SAN)$(TSAN)$(FUZZ),,$(HARDENING))
 LDFLAGS += -Wl,-z,relro,-z,now
 # A newer compiler may have new warnings, so warnings are errors by default only with the compilers that CI uses.
 WERROR ?= $(if $(filter $(if $(findstring clang,$(CC)),14.%,12),$(shell $(CC) -dumpversion 2>/dev/null)),1,0)

@@ -11,8 +11,8 @@ cd "$(dirname "$0")/.." || exit
 jobs=$(nproc)
 RAN_NOTHING=77 # the exit code of a suite that has run no test
 # The last suites need programs of their own, which build_ahead() makes.
-late_suites=(simulation simulator fuzz)
-suites=(build unit integration chaos oracle docs page packages acceptance applications auth limits steps scenarios upgrade
+late_suites=(packages simulation simulator fuzz)
+suites=(build unit integration chaos oracle docs page acceptance applications auth limits steps scenarios upgrade
   conformance "${late_suites[@]}")
 
 release() { make --no-print-directory -s -j"$jobs" -Otarget "$@"; }
@@ -121,6 +121,8 @@ build_ahead() {
   nice -n 19 make build/simulation/simulate build/simulator/simulate-cluster >/dev/null 2>&1 &
   builders+=($!)
   nice -n 19 make CC=clang FUZZ=1 BUILD=build-fuzz fuzz-programs >/dev/null 2>&1 &
+  builders+=($!)
+  nice -n 19 make JOBS=1 static >/dev/null 2>&1 &
   builders+=($!)
 }
 
