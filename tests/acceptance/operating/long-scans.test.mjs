@@ -24,6 +24,6 @@ test('a long scan reports the error of a late document', async () => {
 });
 
 test('a long scan omits orphans', async () => {
-  await (await cluster.member('sh2')).db('scans').collection('c').insertMany(range(100).map(n => ({ _id: n, n })));
-  await assertFindsMultiples(17);
+  await (await cluster.member('sh2')).db('scans').collection('c').insertMany(range(1000).map(n => ({ _id: -n, n })));
+  await assertFindsMultiples(5);
 });
