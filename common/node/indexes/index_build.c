@@ -82,9 +82,10 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
                    c ? c->ns : "(dropped)", c ? doc_text(b->arena, i->key) : "(dropped)",
                    code == ERR_CannotIndexParallelArrays ? ": it has arrays in two of the fields"
                    : code == INDEX_AMBIGUOUS             ? ": an array has the position and documents with that name"
-                   : code == ERR_CannotBuildIndexKeys    ? ": its keys are too many or too large"
-                   : code == INDEX_HASHED_ARRAY          ? ": hashed indexes do not support arrays"
-                                                         : "");
+                   : code == ERR_CannotBuildIndexKeys
+                       ? ": its keys are too many or too large, or the partial filter fails on it"
+                   : code == INDEX_HASHED_ARRAY ? ": hashed indexes do not support arrays"
+                                                : "");
 }
 
 // Proposes the next slices and waits until they are applied.

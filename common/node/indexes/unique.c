@@ -300,6 +300,7 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
                              const bson_t *before, const bson_t *after, int64_t rid, struct error *err) {
   struct index_keys old = {0}, new;
   if (before && after && index_form_untouched(i->form, before, after)) return STEP_DONE;
+  if (after && !index_form_check_filter(i->form, after, err)) return STEP_FAILED;
   if (!index_keys_in(i, a, after, &new, err)) return STEP_FAILED;
   if (new.n >= KEYS_PER_CHECK && !op_check(b->op, err)) return STEP_FAILED;
   enum step step = new.n ? take(b, i, before, after, err) : STEP_DONE;
@@ -329,7 +330,7 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
 // Whether an index can refuse a document: two arrays in a compound key, an array beside a hashed field, a field that an
 // array has by position and by name, or keys that are too large. The index of the shard key refuses no new document: its shard key has been made from it, which takes no arrays.
 static bool may_refuse(const struct collection *c, const struct index *i, const bson_t *doc, bool is_new) {
-  if (index_form_may_exceed_limit(i->form, doc)) return true;
+  if (i->form->has_regex || index_form_may_exceed_limit(i->form, doc)) return true;
   if (is_new && doc_equal_bytes(i->key, c->shard_key)) return false;
   return bson_count_keys(i->key) > 1 || index_is_choosy(i->key);
 }

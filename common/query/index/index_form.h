@@ -13,6 +13,7 @@ struct index_form {
   const struct index_type *type;
   const struct collation *collation; // NULL = simple
   const struct match *partial;       // NULL = every document
+  bool has_regex;                    // `partial` contains a regular expression
   bool sparse;
   bool plain;          // index_form_is_of_values(), and no path names a position in an array
   const char *summary; // index_summary()
@@ -51,6 +52,11 @@ const char *index_summary(struct arena *a, const bson_t *pattern);
 // false: something in the spec cannot be read. The form does without it then and can be used: a member that applies
 // what its primary has checked goes on.
 bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err);
+
+// Fails with CannotBuildIndexKeys if a regular expression of the partial filter fails on the document, or needs more than
+// half a second of the event loop. The functions below cannot be interrupted, so call this for a new document first. The
+// result can differ between members. Does not yield.
+bool index_form_check_filter(const struct index_form *f, const bson_t *doc, struct error *err);
 
 // None for a document that a partial or sparse index leaves out. err: CannotIndexParallelArrays...
 bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,

@@ -47,7 +47,7 @@ struct table_index {
   bool ready;                  // the primary says that the build is complete
   bool multikey;               // a document has had an array here; never reset
   bool multikey_shown;         // readers have been shown that flag
-  bool conflict;               // a put has met another document's key, so the index is incomplete
+  bool conflict;               // the index is incomplete: a put has met a duplicate, or a build has skipped a document
   struct key_traits traits;    // these only accumulate
   struct key_batches batches;  // the part of `buffer` that is still being computed; empty if that is NULL
   struct build_progress built; // the progress since the process started; not stored

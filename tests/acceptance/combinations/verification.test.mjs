@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { BSON } from 'mongodb';
 import { fails, has, logged, range, start, until } from '../operating/cluster.mjs';
 
-const DUPLICATE_KEY = 11000, CANNOT_CONVERT = 359, DIFFERS = /differs from the original/;
+const DUPLICATE_KEY = 11000, CANNOT_BUILD_KEYS = 201, CANNOT_CONVERT = 359, DIFFERS = /differs from the original/;
 const cluster = await start({ shards: 2, members: 1, setParameter: { enableTestCommands: true } }), { router, admin } = cluster;
 const [sh1, sh2] = [await cluster.member('sh1'), await cluster.member('sh2')];
 const failPoint = (daemon, name, mode, data = {}) => daemon.db('admin').command({ configureFailPoint: name, mode, data });
@@ -108,10 +108,24 @@ test('validate counts the keys of every kind of index', async () => {
 test('a partial index stays complete after its filter has failed on a document', async () => {
   const c = await create('undecided', [{ _id: 0, u: 0, s: 'k' }]);
   await c.createIndex({ u: 1 }, { unique: true, partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('^(a+)+(?>b)$'), 'k'] } } });
-  await c.insertMany([{ _id: 1, u: 1, s: `${'a'.repeat(40)}cb` }, { _id: 2, u: 2, s: 'k' }]);
+  await fails(c.insertOne({ _id: 1, u: 1, s: `${'a'.repeat(40)}cb` }), CANNOT_BUILD_KEYS);
+  await c.insertOne({ _id: 2, u: 2, s: 'k' });
   await assert.rejects(c.insertOne({ _id: 3, u: 2, s: 'k' }), { code: 11000 });
   await c.deleteOne({ _id: 0 });
-  has(Object.values((await validate(c)).raw)[0], { valid: true, keysPerIndex: { _id_: 2, u_1: 1 } });
+  has(Object.values((await validate(c)).raw)[0], { valid: true, keysPerIndex: { _id_: 1, u_1: 1 } });
+});
+
+test('a slow partial filter fails the index build and the write', async () => {
+  // Each start position stays below PCRE2's limit, but the whole search would take minutes.
+  const s = `${`${'a'.repeat(18)}c`.repeat(20000)}b`, options = { partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('(a+)+(?>b)')] } } };
+  const c = await create('slow', [{ _id: 0, s: 'ab' }, { _id: 1, s }]);
+  await fails(c.createIndex({ u: 1 }, options), CANNOT_BUILD_KEYS);
+  await c.deleteOne({ _id: 1 });
+  await c.createIndex({ u: 1 }, options);
+  await fails(c.insertOne({ s }), CANNOT_BUILD_KEYS);
+  await fails(c.updateOne({ _id: 0 }, { $set: { s } }), CANNOT_BUILD_KEYS);
+  await c.insertOne({ s: 'aab' });
+  has(Object.values((await validate(c)).raw)[0], { valid: true, keysPerIndex: { _id_: 2, u_1: 2 } });
 });
 
 test('collMod finds a duplicate while pending index rows are written', async () => {

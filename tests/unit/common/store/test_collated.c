@@ -1,4 +1,4 @@
-// Indexes with collations, whose keys are ICU's.
+// Indexes whose keys depend on a library, such as ICU for a collation.
 #include "tests/unit/common/store/fixture.h"
 
 #include "common/bson/collation.h"
@@ -138,6 +138,24 @@ static void duplicate_in_a_build(void **state) {
   assert_duplicates(f, 1, "1 2");
 }
 
+// The primary can complete a build that fails on this member.
+static void filter_fails_in_a_build(void **state) {
+  struct fixture *f = *state;
+  create(f, UUID_A, "db.a", 1, "{}", "[]");
+  put(f, UUID_A, 1, 1, "{\"_id\": 1, \"s\": \"aaaaaaaaaaaaaaaaaaaacb\"}");
+  put(f, UUID_A, 1, 2, "{\"_id\": 2, \"s\": \"ab\"}");
+  change_index(f->list, UUID_A, 1,
+               json(f, "{\"v\": 2, \"key\": {\"s\": 1}, \"name\": \"s\", \"partialFilterExpression\": "
+                       "{\"s\": {\"$in\": [{\"$regex\": \"(*LIMIT_MATCH=100)^(a+)+b$\", \"$options\": \"\"}]}}}"));
+  change_index_build(f->list, UUID_A, 1, 1, 0, 10);
+  apply(f);
+  assert_int_equal(build_progress_of(coll(f, UUID_A)->files[0], 1)->failed, ERR_CannotBuildIndexKeys);
+  reopen(f);
+  change_index_ready(f->list, UUID_A, 1);
+  apply(f);
+  assert_string_equal(ids_of(f, UUID_A, (struct scan_spec){.index = coll(f, UUID_A)->indexes[1]}, 1), "2");
+}
+
 static void stage_duplicates(struct fixture *f) {
   create_collated(f);
   change_file(f->list, UUID_A, 2, (struct key){0}, (struct key){0});
@@ -182,6 +200,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(duplicate_from_the_log, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_after_a_repair, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_in_a_build, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(filter_fails_in_a_build, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_in_a_migration, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_in_a_merge, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_at_the_start, fixture_setup, fixture_teardown),
