@@ -23,12 +23,8 @@
 #include "proto/reply.h"
 
 enum {
-  RETRY_MS = 1000, // between attempts after an error that the documents did not cause
-  // The slices of a round share a sync of the log, and a write may have to wait for them all. Rounds therefore grow only
-  // while they are short and no other write arrives.
-  LEAST_SLICES = 10,
-  MOST_SLICES = 80,
-  SHORT_ROUND_MS = 25,
+  RETRY_MS = 1000,     // between attempts after an error that the documents did not cause
+  SLICES_AT_ONCE = 10, // they share a sync of the log; a write may have to wait for them all
 };
 
 struct build_key {
@@ -43,7 +39,6 @@ struct index_build {
   struct error err;
   bool done;
   bool incomplete; // the last step found a file that needs another slice
-  size_t slices;   // the limit for the next round
   size_t waiters;
 };
 
@@ -91,30 +86,21 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
 // Proposes the next slices and waits until they are applied.
 static bool build_slices(struct operation *op, struct index_build *b, const struct range_file *f,
                          const struct build_progress *p, struct error *err) {
-  int64_t after = p->up_to, starts[MOST_SLICES] = {after}, begun_ms = clock_mono_ms();
-  uint64_t applied = store_applied(b->node->store);
+  int64_t after = p->up_to, starts[SLICES_AT_ONCE] = {after};
   int32_t rids = p->rows_to_write ? 0 : (int32_t)tunables.build_slice_rids;
   size_t n = 1;
   uint32_t file = f->id;
-  size_t most = rids ? b->slices : LEAST_SLICES; // a slice that writes buffered rows takes longer
-  while (n < most && (rids ? build_slice_end(f, rids, &after) : n * BUILD_WRITE_ROWS < p->rows_to_write))
+  while (n < SLICES_AT_ONCE && (rids ? build_slice_end(f, rids, &after) : n * BUILD_WRITE_ROWS < p->rows_to_write))
     starts[n++] = after;
   struct write *w = write_begin(op, b->node->repl);
   for (size_t k = 0; k < n; k++) {
     change_index_build(write_changes(w), b->key.uuid, b->key.id, file, starts[k], rids);
     if (!write_propose(w, err)) return false;
   }
-  if (!write_commit(op, w, err)) return false;
-  int64_t took_ms = clock_mono_ms() - begun_ms;
-  if (store_applied(b->node->store) != applied + n || took_ms > 4L * SHORT_ROUND_MS)
-    b->slices = LEAST_SLICES;
-  else if (rids && n == b->slices && n < MOST_SLICES && took_ms < SHORT_ROUND_MS)
-    b->slices *= 2;
-  return true;
+  return write_commit(op, w, err);
 }
 
 static bool build_file(struct operation *op, struct index_build *b, uint32_t file, struct error *err) {
-  b->slices = LEAST_SLICES;
   for (bool first = true;; first = false) {
     const struct index *i;
     arena_reset(op->arena);
