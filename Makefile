@@ -72,6 +72,8 @@ endif
 CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=gnu++17 -DNDEBUG -Wno-psabi,$(CFLAGS_ALL)))
 ifeq ($(SAN),1)
 CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined -DSLOW_INVARIANTS=1
+# At -O1, gcc takes two fields of one struct for overlapping arguments of snprintf.
+CFLAGS_ALL += $(if $(findstring clang,$(CC)),,-Wno-restrict)
 LDFLAGS += -fsanitize=address,undefined
 endif
 ifeq ($(TSAN),1)
