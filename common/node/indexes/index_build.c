@@ -23,8 +23,9 @@
 #include "proto/reply.h"
 
 enum {
-  RETRY_MS = 1000,     // between attempts after an error that the documents did not cause
-  SLICES_AT_ONCE = 10, // they share a sync of the log; a write may have to wait for them all
+  RETRY_MS = 1000,      // between attempts after an error that the documents did not cause
+  REGEX_SLICE_RIDS = 8, // a regular expression in a partial filter can take long for each document
+  SLICES_AT_ONCE = 10,  // they share a sync of the log; a write may have to wait for them all
 };
 
 struct build_key {
@@ -84,10 +85,11 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
 }
 
 // Proposes the next slices and waits until they are applied.
-static bool build_slices(struct operation *op, struct index_build *b, const struct range_file *f,
+static bool build_slices(struct operation *op, struct index_build *b, const struct index *i, const struct range_file *f,
                          const struct build_progress *p, struct error *err) {
   int64_t after = p->up_to, starts[SLICES_AT_ONCE] = {after};
   int32_t rids = p->rows_to_write ? 0 : (int32_t)tunables.build_slice_rids;
+  if (i->form->has_regex && rids > REGEX_SLICE_RIDS) rids = REGEX_SLICE_RIDS;
   size_t n = 1;
   uint32_t file = f->id;
   while (n < SLICES_AT_ONCE && (rids ? build_slice_end(f, rids, &after) : n * BUILD_WRITE_ROWS < p->rows_to_write))
@@ -113,7 +115,7 @@ static bool build_file(struct operation *op, struct index_build *b, uint32_t fil
     if (p->failed) return report_failure(b, p->failed, err);
     if (p->duplicate) return report_duplicate(b, file, p->duplicate_rid, err);
     if (p->done && !first) return true; // a new primary learns by one more slice of duplicates that came since
-    if (!build_slices(op, b, f, p, err)) return false;
+    if (!build_slices(op, b, i, f, p, err)) return false;
   }
 }
 

@@ -344,6 +344,9 @@ enum step unique_check(struct batch *b, struct collection *c, const bson_t *befo
   breath = (struct breath){.pause = repl_breathe, .ctx = b->n->repl}; // a document can have millions of keys
   for (size_t k = 1; k < c->n_indexes && step == STEP_DONE; k++) {
     const struct index *i = c->indexes[k];
+    // Applying the change evaluates the filter on the old version. If that is slow, doing it here too ends the batch's
+    // time slice, which keeps the log entry small.
+    if (before) (void)index_form_check_filter(i->form, before, NULL);
     if (!i->unique && !i->prepare_unique && (!after || !may_refuse(c, i, after, !before))) continue;
     // Large keys are freed after each index, so that their memory does not add up.
     struct arena *own __attribute__((cleanup(arena_cleanup))) =
