@@ -227,7 +227,7 @@ static void expand(struct search *x, struct cursor *at, const bool *is_element) 
     if (!array) array = entered.value.v_doc.data;
   }
   // Parallel arrays have as many combinations as the product of their lengths.
-  if (x->fault != SORT_KEY_FINE) return;
+  if (x->fault == SORT_KEY_PARALLEL) return;
   if (!array) {
     consider(x, at);
     return;
@@ -236,7 +236,7 @@ static void expand(struct search *x, struct cursor *at, const bool *is_element) 
   bool any = false;
   struct cursor next[x->sort->n]; // at most SORT_MAX_FIELDS; usually few, which matters as this recurses
   bool element[x->sort->n];
-  for (value_iter(&entered, &it); x->fault == SORT_KEY_FINE && bson_iter_next(&it); any = true) {
+  for (value_iter(&entered, &it); x->fault != SORT_KEY_PARALLEL && bson_iter_next(&it); any = true) {
     memcpy(next, at, x->sort->n * sizeof *next);
     memcpy(element, is_element, x->sort->n * sizeof *element);
     for (size_t i = 0; i < x->sort->n; i++) {
@@ -284,6 +284,17 @@ enum sort_key_fault sort_key_of(const struct sort *s, const bson_t *doc, bson_va
   for (size_t i = 0; s->collation && i < s->n; i++) buf_free(&best_keys[i]);
   buf_free(&x.key);
   return x.fault;
+}
+
+bool sort_key_append_checked(const struct sort *s, const bson_t *doc, struct buf *to, struct error *err) {
+  bson_value_t key[SORT_MAX_FIELDS];
+  enum sort_key_fault fault = sort_key_of(s, doc, key);
+  if (fault == SORT_KEY_PARALLEL) return error_set(err, ERR_BadValue, "cannot sort with keys that are parallel arrays");
+  for (size_t i = 0; i < s->n; i++) key_append_by(s->collation, to, &key[i], s->fields[i].descending);
+  return fault == SORT_KEY_FINE ||
+         error_set(
+             err, SORT_AMBIGUOUS_PATH,
+             "Ambiguous field name found in array (do not use numeric field names in embedded elements in an array)");
 }
 
 void sort_key_append(const struct sort *s, const bson_t *doc, struct buf *to) {

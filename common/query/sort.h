@@ -30,6 +30,10 @@ void sort_collate(struct sort *s, const struct collation *c); // how it compares
 // lead into one array, the key is the least that one element gives; paths into different arrays, which MongoDB refuses
 // to sort by (see sorter_add), each take their own least element.
 void sort_key_append(const struct sort *s, const bson_t *doc, struct buf *to);
+// Does the same for a document that no sort or index has accepted yet. Fails with BadValue for parallel arrays. Fails
+// with SORT_AMBIGUOUS_PATH, but still appends a key, if a path names both a position and a field in an array.
+enum { SORT_AMBIGUOUS_PATH = 16746 };
+bool sort_key_append_checked(const struct sort *s, const bson_t *doc, struct buf *to, struct error *err);
 // The key of an array's element, for $sortArray and $push: an array in it is a value like any other.
 void sort_element_key_append(const struct sort *s, const bson_value_t *element, struct buf *to);
 // A document's key as values, in the form of `$sortKey` that shards send to routers: [v1, v2, ...].

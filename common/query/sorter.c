@@ -116,19 +116,8 @@ static bool add_document(struct sorter *x, struct key key, const bson_t *doc, st
 }
 
 static bool make_key(struct sorter *x, const bson_t *doc, struct error *err) {
-  bson_value_t key[SORT_MAX_FIELDS];
-  switch (sort_key_of(x->sort, doc, key)) {
-  case SORT_KEY_PARALLEL: return error_set(err, ERR_BadValue, "cannot sort with keys that are parallel arrays");
-  case SORT_KEY_AMBIGUOUS:
-    return error_set(err, 16746,
-                     "Ambiguous field name found in array (do not use numeric field names in embedded elements in an "
-                     "array)");
-  default: break;
-  }
   buf_clear(&x->key);
-  for (size_t i = 0; i < x->sort->n; i++)
-    key_append_by(x->sort->collation, &x->key, &key[i], x->sort->fields[i].descending);
-  return true;
+  return sort_key_append_checked(x->sort, doc, &x->key, err);
 }
 
 bool sorter_add(struct sorter *x, const bson_t *doc, struct error *err) {

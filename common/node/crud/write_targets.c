@@ -92,10 +92,10 @@ static enum step least_row(struct batch *b, struct collection **c, const struct 
     }
     buf_clear(&key);
     if (q->sort && sort_by_metadata(q->sort)) match_tell(q->match, b->scratch, at.doc, q->options.metadata);
-    if (q->sort)
-      sort_key_append(q->sort, at.doc, &key);
-    else
+    if (!q->sort)
       append_distance(b, q, at.doc, &key);
+    else if (!sort_key_append_checked(q->sort, at.doc, &key, err))
+      return STEP_FAILED;
     struct key now = {key.data, key.len}, least = {best.data, best.len};
     if (*found && key_compare(now, least) >= 0) continue;
     buf_clear(&best);

@@ -62,7 +62,10 @@ static bool add_ranked(struct accumulator *a, struct buf *key, const bson_value_
 
 static bool add_sorted(struct accumulator *a, const bson_value_t *v, struct error *err) {
   struct buf key __attribute__((cleanup(buf_cleanup))) = {0};
-  sort_key_append(a->call->sort, a->doc, &key);
+  struct error why;
+  // MongoDB accepts an ambiguous path here.
+  if (!sort_key_append_checked(a->call->sort, a->doc, &key, &why) && why.code != SORT_AMBIGUOUS_PATH)
+    return error_set(err, why.code, "%s", why.message);
   return add_ranked(a, &key, v);
 }
 
