@@ -23,9 +23,11 @@
 #include "proto/reply.h"
 
 enum {
-  RETRY_MS = 1000,      // between attempts after an error that the documents did not cause
-  REGEX_SLICE_RIDS = 8, // a regular expression in a partial filter can take long for each document
-  SLICES_AT_ONCE = 10,  // they share a sync of the log; a write may have to wait for them all
+  RETRY_MS = 1000,     // between attempts after an error that the documents did not cause
+  SLICES_AT_ONCE = 10, // they share a sync of the log; a write may have to wait for them all
+  // A regular expression in a partial filter can take long for each document, and reads wait for a whole slice.
+  REGEX_SLICE_RIDS = 8,
+  REGEX_SLICES_AT_ONCE = 100,
 };
 
 struct build_key {
@@ -87,12 +89,12 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
 // Proposes the next slices and waits until they are applied.
 static bool build_slices(struct operation *op, struct index_build *b, const struct index *i, const struct range_file *f,
                          const struct build_progress *p, struct error *err) {
-  int64_t after = p->up_to, starts[SLICES_AT_ONCE] = {after};
+  int64_t after = p->up_to, starts[REGEX_SLICES_AT_ONCE] = {after};
   int32_t rids = p->rows_to_write ? 0 : (int32_t)tunables.build_slice_rids;
   if (i->form->has_regex && rids > REGEX_SLICE_RIDS) rids = REGEX_SLICE_RIDS;
-  size_t n = 1;
+  size_t n = 1, most = rids && i->form->has_regex ? REGEX_SLICES_AT_ONCE : SLICES_AT_ONCE;
   uint32_t file = f->id;
-  while (n < SLICES_AT_ONCE && (rids ? build_slice_end(f, rids, &after) : n * BUILD_WRITE_ROWS < p->rows_to_write))
+  while (n < most && (rids ? build_slice_end(f, rids, &after) : n * BUILD_WRITE_ROWS < p->rows_to_write))
     starts[n++] = after;
   struct write *w = write_begin(op, b->node->repl);
   for (size_t k = 0; k < n; k++) {

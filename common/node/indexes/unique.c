@@ -306,6 +306,7 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
   enum step step = new.n ? take(b, i, before, after, err) : STEP_DONE;
   if (step != STEP_DONE) return step;
   if (!i->unique && !i->prepare_unique) return STEP_DONE; // that the document can be indexed is all there is to know
+  if (before && !i->ready && !index_form_check_filter(i->form, before, err)) return STEP_FAILED;
   if (before && !(i->ready ? index_form_stored_keys : index_form_keys)(a, i->form, before, &old, err))
     return STEP_FAILED;
   for (size_t k = 0; k < old.n; k++) {

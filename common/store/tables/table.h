@@ -136,9 +136,9 @@ size_t index_rows_bytes(const struct table_index *i);                         //
 void table_note_traits(struct table_index *i, const struct index_keys *keys); // Records arrays and numeric types.
 // Computes a document's keys in the index. There are none if a sparse or partial index omits the document. There are
 // also none if the keys cannot be computed, and *failed then receives the error code. The size of the keys is limited
-// only during a build, because the primary has checked every document of a ready index.
-void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
-                int32_t *failed);
+// only during a build, because the primary has checked every document of a ready index. If the partial filter fails on
+// the document, a build of the index fails.
+void table_keys(struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out, int32_t *failed);
 
 // --- Slices of index builds and range deletions ---
 enum { MAX_SLICE = 100000 }; // documents

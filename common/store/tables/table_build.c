@@ -11,7 +11,6 @@
 // In a large table, a slice only copies its documents into batches, and compute threads turn these into sorted runs. A
 // pending batch counts as a part of the buffer: the span covers its documents, and a write to one of them omits its
 // rows. All batches are collected before any buffered row is written, and thus before the build can end.
-#include "common/base/breath.h"
 #include "common/bson/doc.h"
 #include "common/store/tables/build_buffer.h"
 #include "common/store/tables/table.h"
@@ -34,23 +33,11 @@ static void buffer_document(struct table_index *i, const struct index_keys *keys
   build_buffer_add(i->buffer, keys, rid, doc->len);
 }
 
-// Returns true if the build must skip the document, because the filter's regular expression could block the member. If
-// the primary completes the build nevertheless, the conflict makes this member rebuild the index (rebuild.h).
-static bool fails_on_filter(struct table_index *i, const bson_t *doc) {
-  if (i->ready || !i->form.has_regex) return false;
-  struct error err;
-  breath_pause_if_due();
-  if (!i->built.failed && !index_form_check_filter(&i->form, doc, &err)) i->built.failed = err.code;
-  i->conflict |= i->built.failed != 0;
-  return i->built.failed != 0;
-}
-
 static void build_document(struct table *t, struct arena *a, struct index_rows *rows, int64_t rid, const bson_t *doc) {
   struct table_index *i = rows->index;
   struct index_keys keys;
   int32_t failed;
   struct error refused;
-  if (fails_on_filter(i, doc)) return;
   table_keys(i, a, doc, &keys, &failed);
   if (!failed && keys.n && !index_form_takes(&i->form, doc, &refused))
     failed = refused.code; // the keys are added anyway
@@ -192,5 +179,6 @@ void table_build(struct table *t, uint32_t index_id, int64_t after_rid, int64_t 
   p->rows_to_write = i->buffer && (p->read_all || build_buffer_is_large(i->buffer)) ? build_buffer_rows(i->buffer) : 0;
   // Also of a document that was put meanwhile, behind the slices, with a key that one of them had added.
   p->duplicate = i->conflict;
+  if (i->conflict && !i->unique && !p->failed) p->failed = ERR_CannotBuildIndexKeys; // failed before a restart
   t->changed = true;
 }

@@ -138,15 +138,31 @@ static void duplicate_in_a_build(void **state) {
   assert_duplicates(f, 1, "1 2");
 }
 
-// The primary can complete a build that fails on this member.
-static void filter_fails_in_a_build(void **state) {
-  struct fixture *f = *state;
+// The filter fails on the first document.
+static void declare_partial_index(struct fixture *f) {
   create(f, UUID_A, "db.a", 1, "{}", "[]");
   put(f, UUID_A, 1, 1, "{\"_id\": 1, \"s\": \"aaaaaaaaaaaaaaaaaaaacb\"}");
   put(f, UUID_A, 1, 2, "{\"_id\": 2, \"s\": \"ab\"}");
   change_index(f->list, UUID_A, 1,
                json(f, "{\"v\": 2, \"key\": {\"s\": 1}, \"name\": \"s\", \"partialFilterExpression\": "
                        "{\"s\": {\"$in\": [{\"$regex\": \"(*LIMIT_MATCH=100)^(a+)+b$\", \"$options\": \"\"}]}}}"));
+  apply(f);
+}
+
+static void filter_fails_in_a_delete(void **state) {
+  struct fixture *f = *state;
+  declare_partial_index(f);
+  del(f, UUID_A, 1, 1, 1);
+  reopen(f);
+  change_index_build(f->list, UUID_A, 1, 1, 0, 10);
+  apply(f);
+  assert_int_equal(build_progress_of(coll(f, UUID_A)->files[0], 1)->failed, ERR_CannotBuildIndexKeys);
+}
+
+// The primary can complete a build that fails on this member.
+static void filter_fails_in_a_build(void **state) {
+  struct fixture *f = *state;
+  declare_partial_index(f);
   change_index_build(f->list, UUID_A, 1, 1, 0, 10);
   apply(f);
   assert_int_equal(build_progress_of(coll(f, UUID_A)->files[0], 1)->failed, ERR_CannotBuildIndexKeys);
@@ -200,6 +216,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(duplicate_from_the_log, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_after_a_repair, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_in_a_build, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(filter_fails_in_a_delete, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(filter_fails_in_a_build, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_in_a_migration, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_in_a_merge, fixture_setup, fixture_teardown),
