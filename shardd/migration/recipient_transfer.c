@@ -231,7 +231,7 @@ static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t 
   INVARIANT_SLOW(!shard_key_equal_patterns(x->c->shard_key, r->key_pattern) || is_in_range(x, doc));
   int64_t rid = may_exist ? reception_staged_rid_of_id(r, x->c, x->scratch, id) : 0;
   if (!rid && may_exist) rid = kept_position(x, id);
-  if (!indexes_check_key_sizes(x->c, doc, err)) return PUT_FAILED;
+  if (!indexes_check_limits(x->c, doc, err)) return PUT_FAILED;
   enum put displaced;
   while ((displaced = displace_all(x, doc, rid, err)) == PUT_AGAIN) // waits, so it comes before the lock
     if (!writer_settle(x, err) || !still_staged(x, err)) return PUT_FAILED;

@@ -101,7 +101,7 @@ static int64_t new_rid(const struct receiving *x, struct collection *c) {
 static enum step put_document(struct receiving *x, struct collection *c, const bson_t *doc, struct error *err) {
   struct present p = {0};
   enum step step = x->appends ? STEP_DONE : find_present(x, c, doc, &p, err);
-  if (step == STEP_DONE && !indexes_check_key_sizes(c, doc, err)) return STEP_FAILED;
+  if (step == STEP_DONE && !indexes_check_limits(c, doc, err)) return STEP_FAILED;
   if (step == STEP_DONE) step = claim_keys(x, c, doc, &p, err);
   if (step == STEP_FAILED && err->code == ERR_DuplicateKey && !x->last) {
     doc_append_value(x->refused, arena_printf(x->scratch, "%u", x->n_refused++), &p.id);

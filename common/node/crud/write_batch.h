@@ -188,9 +188,9 @@ bool document_id(const bson_t *doc, bson_value_t *id); // Returns false if there
 // Computes the keys of `doc` in the index. There are none if `doc` is NULL, or if a partial or sparse index omits it.
 bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
                    struct error *err);
-// Checks that the keys of a document fit INDEX_KEYS_MAX_BYTES in every index. Code that proposes a document without
-// unique_check(), such as a migration, must call this. Fails with CannotBuildIndexKeys.
-bool indexes_check_key_sizes(const struct collection *c, const bson_t *doc, struct error *err);
+// Checks a document against INDEX_KEYS_MAX_BYTES and index_form_check_filter() in every index. Code that proposes it
+// without unique_check(), such as a migration, must call this. Fails with CannotBuildIndexKeys.
+bool indexes_check_limits(const struct collection *c, const bson_t *doc, struct error *err);
 // index_values_of_key() appends the {field: value} pairs from which `key` was computed. It returns false if `key` is
 // not one of the document's keys or is hashed.
 struct collation;

@@ -26,8 +26,10 @@ bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, st
   return index_form_keys(a, i->form, doc, out, err);
 }
 
-bool indexes_check_key_sizes(const struct collection *c, const bson_t *doc, struct error *err) {
+bool indexes_check_limits(const struct collection *c, const bson_t *doc, struct error *err) {
   for (size_t k = 0; k < c->n_indexes; k++) {
+    if (!index_form_check_filter(c->indexes[k]->form, doc, err))
+      return error_prefix(err, "Index %s of %s rejects a document", c->indexes[k]->name, c->ns);
     if (!index_form_may_exceed_limit(c->indexes[k]->form, doc)) continue;
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
     struct index_keys keys;
@@ -213,7 +215,7 @@ static enum step check_id(struct batch *b, struct collection *c, const bson_t *b
   if (!collation_check_available(c->indexes[0]->form->collation, err)) return STEP_FAILED;
   struct buf encoded __attribute__((cleanup(buf_cleanup))) = {0};
   collection_id_key(c, &encoded, &id);
-  if (encoded.len > DOC_MAX_BYTES && !indexes_check_key_sizes(c, after, err)) return STEP_FAILED;
+  if (encoded.len > DOC_MAX_BYTES && !indexes_check_limits(c, after, err)) return STEP_FAILED;
   if (!collection_id_is_unique(c)) return STEP_DONE;
   struct key key = {encoded.data, encoded.len};
   if (!write_lock_unique(b->w, c, 0, key)) return STEP_WAIT;

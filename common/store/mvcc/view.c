@@ -182,6 +182,11 @@ static void add_rows(struct view *v, struct view_index *x, const struct version 
     ordered_put(x->rows, (struct key){0}, version->rid, version);
     return;
   }
+  // The version can be older than the index, so neither a write nor the build may have checked it.
+  if (!version->own && x->form.has_regex && (x->failed || !index_form_check_filter(&x->form, version->doc, NULL))) {
+    x->failed = ERR_CannotBuildIndexKeys;
+    return;
+  }
   struct index_keys keys;
   struct error err = {0};
   if (!index_form_keys(v->arena, &x->form, version->doc, &keys, &err)) {

@@ -128,6 +128,22 @@ test('a slow partial filter fails the index build and the write', async () => {
   has(Object.values((await validate(c)).raw)[0], { valid: true, keysPerIndex: { _id_: 2, u_1: 2 } });
 });
 
+test('a partial filter is checked for migrating documents and for old snapshots', async () => {
+  const c = await cluster.sharded('unchecked', [{ _id: 0, s: `${'a'.repeat(40)}cb` }, { _id: 1, s: 'ab' }]);
+  const createIndex = on => on.createIndex({ u: 1 }, { partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('^(a+)+(?>b)$')] } } });
+  await createIndex(sh2.db('unchecked').collection('c'));
+  await assert.rejects(admin.command({ moveChunk: c.namespace, find: { _id: 0 }, to: 'sh2' }), /partial index/);
+  const other = router.db('unchecked').collection('other');
+  await other.insertOne({});
+  await router.withSession(async session => {
+    session.startTransaction({ readConcern: { level: 'snapshot' } });
+    await other.findOne({}, { session });
+    await c.deleteOne({ _id: 0 });
+    await createIndex(c);
+    await assert.rejects(c.find({}, { session, hint: 'u_1' }).toArray(), { codeName: 'SnapshotUnavailable' });
+  });
+});
+
 test('collMod finds a duplicate while pending index rows are written', async () => {
   // The keys are long, so that a few documents make the index large enough for pending rows.
   const token = n => `m${createHash('md5').update(String(n)).digest('hex').repeat(10)}`;
