@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/breath.h"
+#include "common/base/budget.h"
 #include "common/bson/doc.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view_internal.h"
@@ -182,11 +183,6 @@ static void add_rows(struct view *v, struct view_index *x, const struct version 
     ordered_put(x->rows, (struct key){0}, version->rid, version);
     return;
   }
-  // The version can be older than the index, so neither a write nor the build may have checked it.
-  if (!version->own && x->form.has_regex && (x->failed || !index_form_check_filter(&x->form, version->doc, NULL))) {
-    x->failed = ERR_CannotBuildIndexKeys;
-    return;
-  }
   struct index_keys keys;
   struct error err = {0};
   if (!index_form_keys(v->arena, &x->form, version->doc, &keys, &err)) {
@@ -201,13 +197,28 @@ static void add_rows(struct view *v, struct view_index *x, const struct version 
   }
 }
 
+// Returns true if the version must be skipped, because the regular expression of a partial filter takes too long for it
+// or for all versions since `first_tick`. An old version can precede the index, so it may never have been checked.
+static bool fails_on_filter(struct view_index *x, const struct version *version, unsigned first_tick) {
+  enum { MOST_TICKS = 500 / BUDGET_TICK_MS };
+  if (x->by_rid || !x->form.has_regex || !version->doc) return false;
+  breath_pause_if_due();
+  if (version->own) return false;
+  if (!x->failed && (budget_ticks - first_tick >= MOST_TICKS || !index_form_check_filter(&x->form, version->doc, NULL)))
+    x->failed = ERR_CannotBuildIndexKeys;
+  return x->failed != 0;
+}
+
 struct view_index *view_rows(struct view *v, struct view_collection *p, const struct index *i) {
   struct view_index *x = p->indexes;
   while (x && (x->by_rid != !i || (i && x->id != i->id))) x = x->next;
   if (!x) x = new_index(v, p, i);
   bool owns_step = x->done < p->n && !breath.pause;
   if (owns_step) breath = (struct breath){.pause = v->pause, .ctx = v->pause_ctx};
-  while (x->done < p->n) add_rows(v, x, p->versions[x->done++]);
+  for (unsigned first_tick = budget_ticks; x->done < p->n;) {
+    const struct version *version = p->versions[x->done++];
+    if (!fails_on_filter(x, version, first_tick)) add_rows(v, x, version);
+  }
   if (owns_step) breath = (struct breath){0};
   return x;
 }

@@ -144,6 +144,18 @@ test('a partial filter is checked for migrating documents and for old snapshots'
   });
 });
 
+test('an old snapshot limits the total time of a partial filter', async () => {
+  const c = await create('versions', range(3000).map(_id => ({ _id, s: `${'a'.repeat(18)}cb` }))), other = router.db('versions').collection('other');
+  await other.insertOne({});
+  await router.withSession(async session => {
+    session.startTransaction({ readConcern: { level: 'snapshot' } });
+    await other.findOne({}, { session });
+    await c.deleteMany({});
+    await c.createIndex({ u: 1 }, { partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('^(a+)+(?>b)$')] } } });
+    await assert.rejects(c.find({}, { session, hint: 'u_1' }).toArray(), { codeName: 'SnapshotUnavailable' });
+  });
+});
+
 test('collMod finds a duplicate while pending index rows are written', async () => {
   // The keys are long, so that a few documents make the index large enough for pending rows.
   const token = n => `m${createHash('md5').update(String(n)).digest('hex').repeat(10)}`;
