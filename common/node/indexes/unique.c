@@ -188,7 +188,8 @@ static enum step find_owner(struct batch *b, struct collection *c, const struct 
     then = true;
   }
   // Its own writes count: they take keys, and free them.
-  bool conflict = then ? view_changed(v, c, seen) : now && !view_wrote(v, c, applied);
+  bool conflict =
+      then ? view_changed(v, c, seen) : (now && !view_wrote(v, c, applied)) || view_skipped_versions(v, c, i);
   *taken = then && seen != rid;
   if (!conflict) return STEP_DONE;
   error_set(err, ERR_WriteConflict,

@@ -228,6 +228,11 @@ bool view_multikey(struct view *v, const struct collection *c, const struct inde
   return i->multikey || (p && p->n && view_rows(v, p, i)->multikey);
 }
 
+bool view_skipped_versions(struct view *v, const struct collection *c, const struct index *i) {
+  struct view_collection *p = i->form->has_regex ? view_part(v, c) : NULL;
+  return p && p->n && view_rows(v, p, i)->failed;
+}
+
 void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to) {
   struct view_collection *p = view_part(v, c);
   if (p && p->n) key_traits_add(to, &view_rows(v, p, i)->traits);

@@ -53,6 +53,8 @@ bool view_find_id(struct view *v, struct collection *c, struct arena *a, const b
 bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t file, int64_t rid,
                    const bson_t **doc);
 bool view_find_unique(struct view *v, struct collection *c, const struct index *i, struct key key, int64_t *rid);
+// Returns true if view_find_unique() can miss an old version, because the index's partial filter took too long.
+bool view_skipped_versions(struct view *v, const struct collection *c, const struct index *i);
 // Returns true if the index is multikey, or if a version in the view would make it so.
 bool view_multikey(struct view *v, const struct collection *c, const struct index *i);
 // Adds the key traits of the versions that the view holds in addition to the files.

@@ -144,17 +144,20 @@ test('a partial filter is checked for migrating documents and for old snapshots'
   });
 });
 
-test('an old snapshot limits the total time of a partial filter', async () => {
-  const c = await create('versions', range(3000).map(_id => ({ _id, s: `${'a'.repeat(18)}cb` }))), other = router.db('versions').collection('other');
-  await other.insertOne({});
-  await router.withSession(async session => {
-    session.startTransaction({ readConcern: { level: 'snapshot' } });
-    await other.findOne({}, { session });
-    await c.deleteMany({});
-    await c.createIndex({ u: 1 }, { partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('^(a+)+(?>b)$')] } } });
-    await assert.rejects(c.find({}, { session, hint: 'u_1' }).toArray(), { codeName: 'SnapshotUnavailable' });
+const snapshotUses = { SnapshotUnavailable: (c, session) => c.find({}, { session, hint: 'u_1' }).toArray(), WriteConflict: (c, session) => c.insertOne({ s: 'ab' }, { session }) };
+for (const [codeName, use] of Object.entries(snapshotUses)) {
+  test(`an old snapshot limits the total time of a partial filter with ${codeName}`, async () => {
+    const c = await create(codeName, [...range(3000).map(() => ({ s: `${'a'.repeat(18)}cb` })), { s: 'ab' }]), other = router.db(codeName).collection('other');
+    await other.insertOne({});
+    await router.withSession(async session => {
+      session.startTransaction({ readConcern: { level: 'snapshot' } });
+      await other.findOne({}, { session });
+      await c.deleteMany({});
+      await c.createIndex({ u: 1 }, { unique: true, partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('^(a+)+(?>b)$')] } } });
+      await assert.rejects(use(c, session), { codeName });
+    });
   });
-});
+}
 
 test('collMod finds a duplicate while pending index rows are written', async () => {
   // The keys are long, so that a few documents make the index large enough for pending rows.
