@@ -220,6 +220,11 @@ struct view_index *view_rows(struct view *v, struct view_collection *p, const st
     if (!fails_on_filter(x, version, first_tick)) add_rows(v, x, version);
   }
   if (owns_step) breath = (struct breath){0};
+  // A version without rows can have arrays anywhere. The planner must not conclude that nothing matches.
+  if (x->failed) {
+    x->multikey = true;
+    memset(x->traits.arrays, UINT8_MAX, sizeof x->traits.arrays);
+  }
   return x;
 }
 

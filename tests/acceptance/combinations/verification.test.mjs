@@ -144,6 +144,18 @@ test('a partial filter is checked for migrating documents and for old snapshots'
   });
 });
 
+test('an old snapshot does not miss a document that a new index cannot hold', async () => {
+  const c = await create('parallel', [{ v: [0, -5], w: [1, 2] }]), other = router.db('parallel').collection('other');
+  await other.insertOne({});
+  await router.withSession(async session => {
+    session.startTransaction({ readConcern: { level: 'snapshot' } });
+    await other.findOne({}, { session });
+    await c.deleteMany({});
+    const hint = await c.createIndex({ v: 1, w: 1 });
+    await assert.rejects(c.find({ v: { $gt: -1, $lt: -3 } }, { session, hint }).toArray(), { codeName: 'SnapshotUnavailable' });
+  });
+});
+
 const snapshotUses = { SnapshotUnavailable: (c, session) => c.find({}, { session, hint: 'u_1' }).toArray(), WriteConflict: (c, session) => c.insertOne({ s: 'ab' }, { session }) };
 for (const [codeName, use] of Object.entries(snapshotUses)) {
   test(`an old snapshot limits the total time of a partial filter with ${codeName}`, async () => {
