@@ -110,8 +110,14 @@ run() {
     echo "There is no suite or test named '$1'. The suites are: ${suites[*]}." >&2
     return 2
   fi
-  if ((${#programs[@]})); then sanitized "${programs[@]}"; fi
-  if ((${#files[@]})); then javascript_tests "${files[@]}"; fi
+  {
+    if ((${#programs[@]})); then sanitized "${programs[@]}"; fi
+    if ((${#files[@]})); then javascript_tests "${files[@]}"; fi
+  } | tee "$output.cases"
+  if [[ -n ${CASE:-} ]] && ! grep -qaE '^\[       OK \]|^ℹ pass [1-9]' "$output.cases"; then
+    skip "$1 has run no case that matches '$CASE'"
+    return $RAN_NOTHING
+  fi
 }
 
 # Builds the programs of the late suites at the lowest priority, in the time that the other suites spend waiting. Errors
@@ -129,7 +135,7 @@ build_ahead() {
 all_suites=$(($# == 0))
 ((!all_suites)) || set -- "${suites[@]}"
 output=$(mktemp)
-trap 'rm -f "$output"; kill "${builders[@]}" 2>/dev/null' EXIT
+trap 'rm -f "$output" "$output.cases"; kill "${builders[@]}" 2>/dev/null' EXIT
 summary=() failed=0 not_run=0
 for name; do
   printf '\n== %s (after %d s)\n' "$name" $SECONDS
