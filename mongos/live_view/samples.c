@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/clock.h"
+#include "common/base/fast_hash.h"
 #include "common/bson/doc.h"
 #include "common/query/match/bounds.h"
 #include "mongos/routing/routing_cache.h"
@@ -84,8 +85,7 @@ void samples_free(struct samples *s) {
 // --- what runs ---
 
 static struct running **place_of(struct samples *s, const struct request *r) {
-  uint64_t hash = (uint64_t)(uintptr_t)r * 0x9e3779b97f4a7c15;
-  struct running **at = &s->buckets[hash >> 56];
+  struct running **at = &s->buckets[hash_mix((uintptr_t)r) >> 56];
   while (*at && (*at)->r != r) at = &(*at)->next;
   return at;
 }

@@ -17,6 +17,7 @@
 
 #include <cmocka.h>
 
+#include "common/base/fast_hash.h"
 #include "proto/message.h"
 #include "tests/integration/harness.h"
 
@@ -82,13 +83,13 @@ static void broken_bytes(struct process *p) {
   struct buf good = {0};
   good_message(&good);
   for (size_t n = 0; n < good.len; n += 3) (void)throw_at(p, good.data, n);
-  unsigned seed = 12345;
+  uint64_t seed = 12345;
   for (int i = 0; i < 300; i++) {
     uint8_t *copy = malloc(good.len);
     memcpy(copy, good.data, good.len);
     for (int k = 0; k < 3; k++) {
-      seed = seed * 1103515245U + 12345U;
-      copy[(seed >> 8) % good.len] = (uint8_t)(seed >> 24);
+      uint64_t bits = splitmix64(&seed);
+      copy[(bits >> 8) % good.len] = (uint8_t)bits;
     }
     (void)throw_at(p, copy, good.len);
     free(copy);

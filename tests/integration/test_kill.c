@@ -12,6 +12,7 @@
 
 #include <cmocka.h>
 
+#include "common/base/fast_hash.h"
 #include "tests/integration/harness.h"
 
 enum { KILLS = 100, MAX_KEYS = 2000000 };
@@ -23,12 +24,11 @@ struct run {
   char folder[256];
   uint8_t *acknowledged; // by key: 1 = inserted, 2 = deleted again; 0 = unknown
   int next;              // key
-  unsigned seed;
+  uint64_t seed;
 };
 
 static unsigned below(struct run *r, unsigned n) {
-  r->seed = r->seed * 1103515245U + 12345U;
-  return (r->seed >> 8) % n;
+  return (unsigned)(splitmix64(&r->seed) % n);
 }
 
 // Inserts in batches of one to twenty, deletes a few of what is known to be there; until the connection breaks.
@@ -114,8 +114,8 @@ static void kill_after(struct run *r, int ms) {
 static void nothing_acknowledged_is_lost(void **state) {
   struct run *r = calloc(1, sizeof *r);
   r->acknowledged = calloc(MAX_KEYS, 1);
-  r->seed = (unsigned)time(NULL);
-  print_message("seed %u\n", r->seed);
+  r->seed = (uint64_t)time(NULL);
+  print_message("seed %lu\n", (unsigned long)r->seed);
   folder_make(r->folder);
   member_start(&r->member, r->folder, "shardd", "rs", "");
   mongoc_client_t *c = client_of(&r->member);

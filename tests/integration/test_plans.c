@@ -14,6 +14,7 @@
 
 #include <cmocka.h>
 
+#include "common/base/fast_hash.h"
 #include "tests/integration/harness.h"
 
 enum { DOCS = 150, QUERIES = 60, TEXT = 1000 };
@@ -23,8 +24,7 @@ static uint32_t with_arrays; // of this collection: a bit for each of a, b, c, d
 static bool with_longs;
 
 static uint32_t pick(uint32_t below) {
-  seed = seed * UINT64_C(6364136223846793005) + 1442695040888963407u;
-  return (uint32_t)(seed >> 33) % below;
+  return (uint32_t)(splitmix64(&seed) % below);
 }
 
 static void add(char *text, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

@@ -12,6 +12,8 @@
 
 #include <cmocka.h>
 
+#include "common/base/fast_hash.h"
+
 enum { COUNTERS = 40, MAX_DOCUMENTS = 200000, PAUSE_AFTER_ERROR_MS = 20 };
 
 enum fate { NOT_TRIED, UNKNOWN, INSERTED, DELETED };
@@ -25,7 +27,7 @@ struct writer {
   const struct process *router;
   atomic_bool *stop;
   pthread_t thread;
-  unsigned seed;
+  uint64_t seed;
   struct counter counters[COUNTERS];
   uint8_t fate[MAX_DOCUMENTS]; // of document number i
   int next;
@@ -39,8 +41,7 @@ struct writers {
 };
 
 static unsigned below(struct writer *w, unsigned n) {
-  w->seed = w->seed * 1103515245U + 12345U;
-  return (w->seed >> 8) % n;
+  return (unsigned)(splitmix64(&w->seed) % n);
 }
 
 static int key_of_document(const struct writer *w, int i) {
@@ -126,7 +127,7 @@ struct writers *writers_start(const struct process *const *routers, int n) {
     w->all[i].id = i;
     w->all[i].router = routers[i];
     w->all[i].stop = &w->stop;
-    w->all[i].seed = (unsigned)i * 7919U + 1U;
+    w->all[i].seed = (uint64_t)i;
     assert_int_equal(pthread_create(&w->all[i].thread, NULL, run, &w->all[i]), 0);
   }
   return w;

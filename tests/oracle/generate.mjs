@@ -1,20 +1,10 @@
 // Random documents and statements, from a seed. Only what has one right answer is made: a sort tells the whole order, and what
 // depends on the order of documents follows a sort.
 import { BSON } from 'mongodb';
+import { randomNumbers } from '../random.mjs';
 
 /** @typedef {{ name: string, args: any[] }} Statement as in a case file: NAME(ARGS) */
 /** @typedef {{ documents: object[], indexes: object[], statements: Statement[] }} Round */
-
-/** A generator of numbers from 0 to 1. @param {number} seed */
-function random(seed) {
-  let state = seed >>> 0;
-  return () => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let t = Math.imul(state ^ (state >>> 15), state | 1);
-    t ^= t + Math.imul(t ^ (t >>> 7), t | 61);
-    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
 
 const long = (/** @type {string} */ text) => BSON.Long.fromString(text), decimal = BSON.Decimal128.fromString;
 const double = (/** @type {number} */ n) => new BSON.Double(n), date = (/** @type {string} */ text) => new Date(text);
@@ -59,7 +49,7 @@ const operators = {
 /** What a seed makes. @param {number} seed */
 export class Generator {
   constructor(seed) {
-    this.random = random(seed);
+    this.random = randomNumbers(seed);
   }
 
   /** @param {number} n */ below(n) { return Math.floor(this.random() * n); }

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "common/base/fast_hash.h"
 #include "common/base/heap.h"
 #include "common/base/memory.h"
 #include "common/bson/doc.h"
@@ -58,7 +59,7 @@ struct text_ranking *text_ranking_open(struct plan_run *r) {
 // --- adding up the scores ---
 
 static uint32_t *slot_of(const struct text_ranking *t, int64_t rid) {
-  for (size_t i = (size_t)((uint64_t)rid * UINT64_C(0x9E3779B97F4A7C15) >> 32);; i++) {
+  for (size_t i = (size_t)((uint64_t)rid * GOLDEN_RATIO_64 >> 32);; i++) {
     uint32_t *slot = &t->slots[i & (t->n_slots - 1)];
     if (!*slot || t->list[*slot - 1].rid == rid) return slot;
   }

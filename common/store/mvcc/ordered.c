@@ -1,5 +1,7 @@
 #include "common/store/mvcc/ordered.h"
 
+#include "common/base/fast_hash.h"
+
 enum { LEVELS = 16 };
 
 struct node {
@@ -16,16 +18,12 @@ struct ordered {
 struct ordered *ordered_new(struct arena *a) {
   struct ordered *o = arena_zalloc(a, sizeof *o);
   o->arena = a;
-  o->random = UINT64_C(0x9E3779B97F4A7C15);
   return o;
 }
 
 static int height_of_next(struct ordered *o) { // one in four has another level
-  o->random ^= o->random << 13;
-  o->random ^= o->random >> 7;
-  o->random ^= o->random << 17;
   int height = 1;
-  for (uint64_t bits = o->random >> 20; height < LEVELS && !(bits & 3); bits >>= 2) height++;
+  for (uint64_t bits = splitmix64(&o->random); height < LEVELS && !(bits & 3); bits >>= 2) height++;
   return height;
 }
 

@@ -2,16 +2,9 @@
 import fs from 'node:fs';
 import path from 'node:path';
 import { BSON, ObjectId } from 'mongodb';
+import { randomNumbers } from '../../random.mjs';
 
-/** Returns a generator of repeatable numbers in [0, 1). */
-export function randomNumbers(seed) {
-  return () => {
-    seed = (seed + 0x9e3779b9) | 0;
-    let x = Math.imul(seed ^ (seed >>> 16), 0x21f0aaad);
-    x = Math.imul(x ^ (x >>> 15), 0x735a2d97);
-    return ((x ^ (x >>> 15)) >>> 0) / 2 ** 32;
-  };
-}
+export { randomNumbers };
 
 const START = 1700000000;
 export const objectId = i => new ObjectId((START + i).toString(16) + i.toString(16).padStart(16, '0'));

@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "common/base/fast_hash.h"
 #include "shardd/ranges/file_merge_policy.h"
 
 enum { KB = 1024, MB = 1024 * 1024, TARGET = 64 * MB, MANY = 200 };
@@ -58,10 +59,9 @@ static void it_converges(void **state) {
   struct mergeable files[MANY];
   size_t n = 0;
   int64_t came = 0, written = 0;
-  unsigned seed = 1;
+  uint64_t seed = 1;
   for (uint32_t id = 1; id <= 5000; id++) {
-    seed = seed * 1103515245U + 12345U;
-    files[n++] = (struct mergeable){.file = id, .bytes = (int64_t)((seed >> 8) % (2 * MB))};
+    files[n++] = (struct mergeable){.file = id, .bytes = (int64_t)(splitmix64(&seed) % (2 * MB))};
     came += files[n - 1].bytes;
     struct merge_run run;
     while (merge_run_choose(files, n, TARGET, &run)) {

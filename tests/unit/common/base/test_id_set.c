@@ -7,6 +7,7 @@
 
 #include <cmocka.h>
 
+#include "common/base/fast_hash.h"
 #include "common/base/id_set.h"
 
 enum { RIDS = 20000 };
@@ -14,11 +15,10 @@ enum { RIDS = 20000 };
 static void holds_what_was_added(void **state) {
   struct id_set s = {0};
   uint8_t *added = calloc(RIDS, 1);
-  unsigned seed = 7;
+  uint64_t seed = 7;
   assert_false(id_set_has(&s, 1));
   for (int i = 0; i < RIDS; i++) {
-    seed = seed * 1103515245U + 12345U;
-    int64_t rid = 1 + (seed >> 8) % (RIDS - 1);
+    int64_t rid = 1 + (int64_t)(splitmix64(&seed) % (RIDS - 1));
     assert_int_equal(id_set_add(&s, rid), !added[rid]);
     added[rid] = 1;
   }

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "common/base/arena.h"
+#include "common/base/fast_hash.h"
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/key.h"
@@ -146,10 +147,9 @@ static void known_order(void **state) {
   arena_free(a);
 }
 
-static unsigned seed;
+static uint64_t seed;
 static unsigned below(unsigned n) {
-  seed = seed * 1103515245U + 12345U;
-  return (seed >> 8) % n;
+  return (unsigned)(splitmix64(&seed) % n);
 }
 
 static void append_random(bson_t *doc, const char *name, int depth) {
@@ -206,7 +206,7 @@ static void append_random(bson_t *doc, const char *name, int depth) {
 
 static void random_pairs(void **state) {
   for (seed = 1; seed < 3000; seed = seed + 1) {
-    unsigned start = seed;
+    uint64_t start = seed;
     struct arena *a = arena_new();
     bson_t *doc = arena_bson(a);
     bson_value_t values[12];

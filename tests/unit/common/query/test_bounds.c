@@ -1,6 +1,7 @@
 // Bounds: texts for known filters, and, for random filters and documents, that no matching document is outside.
 #include "json.h"
 
+#include "common/base/fast_hash.h"
 #include "common/bson/index_keys.h"
 #include "common/bson/key.h"
 #include "common/bson/collation.h"
@@ -113,8 +114,7 @@ struct dice {
 };
 
 static unsigned roll(struct dice *d, unsigned n) {
-  d->state = d->state * 6364136223846793005ULL + 1442695040888963407ULL;
-  return (unsigned)(d->state >> 33) % n;
+  return (unsigned)(splitmix64(&d->state) % n);
 }
 
 static const char *const VALUES[] = {

@@ -4,6 +4,7 @@
 #include <math.h>
 #include <stdlib.h>
 
+#include "common/base/fast_hash.h"
 #include "common/geo/plane.h"
 #include "common/query/geo/near.h"
 #include "common/query/index/index_form.h"
@@ -12,8 +13,7 @@
 static uint64_t seed = 20260101;
 
 static double between(double low, double high) {
-  seed = seed * 6364136223846793005U + 1442695040888963407U;
-  return low + (high - low) * (double)(seed >> 11) / 9007199254740992.0;
+  return low + (high - low) * (double)(splitmix64(&seed) >> 11) / 9007199254740992.0;
 }
 
 static int roll(int n) {

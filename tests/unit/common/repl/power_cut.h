@@ -9,6 +9,7 @@
 #include <dirent.h>
 
 #include "common/base/buf.h"
+#include "common/base/fast_hash.h"
 #include "tests/unit/common/repl/faulty_disk.h"
 
 enum { CUT_FILES = 4096, CUT_SECTOR = 512, CUT_PATH = 160 };
@@ -45,8 +46,7 @@ struct cut {
 };
 
 static uint32_t cut_pick(struct cut *c, uint32_t below) {
-  c->random = c->random * UINT64_C(6364136223846793005) + 1442695040888963407u;
-  return (uint32_t)(c->random >> 33) % below;
+  return (uint32_t)(splitmix64(&c->random) % below);
 }
 
 static int cut_node_new(struct cut *c, uint64_t inode, bool directory) {

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/fast_hash.h"
 #include "common/repl/log/log_file.h"
 
 enum { BYTES = 1 << 20, ENTRIES = 30, NOISY = 7 };
@@ -16,9 +17,9 @@ enum { BYTES = 1 << 20, ENTRIES = 30, NOISY = 7 };
 // Only the entry NOISY cannot be compressed.
 static struct entry *make_entry(uint64_t index) {
   struct entry *e = entry_new(ENTRY_COMMAND, 1, NULL, BYTES);
-  uint64_t x = index;
+  uint64_t seed = index, x = 0;
   for (size_t i = 0; i < BYTES; i++) {
-    if (index == NOISY || i % 4096 == 0) x = x * 6364136223846793005U + 1442695040888963407U;
+    if (index == NOISY || i % 4096 == 0) x = splitmix64(&seed);
     e->data[i] = (uint8_t)(x >> 56);
   }
   return e;

@@ -5,6 +5,7 @@
 #ifndef SHARDLET_TEST_STORE_SCRIPT_H
 #define SHARDLET_TEST_STORE_SCRIPT_H
 
+#include "common/base/fast_hash.h"
 #include "tests/unit/common/store/fixture.h"
 
 enum { SCRIPT_FILES = 8, SCRIPT_DOCS = 20000, SCRIPT_COLLECTIONS = 4, SCRIPT_FIRST_FILE = 100 };
@@ -42,8 +43,7 @@ struct script {
 };
 
 static uint32_t pick(struct script *s, uint32_t below) {
-  s->random = s->random * UINT64_C(6364136223846793005) + 1442695040888963407u;
-  return (uint32_t)(s->random >> 33) % below;
+  return (uint32_t)(splitmix64(&s->random) % below);
 }
 
 // change.h takes collections where it only needs their uuid.

@@ -4,6 +4,7 @@
 // An argument is the seed.
 #include <fcntl.h>
 
+#include "common/base/fast_hash.h"
 #include "common/store/files/copy.h"
 #include "common/store/files/pairing.h"
 #include "tests/unit/common/store/script.h"
@@ -28,8 +29,7 @@ static bool the_generation(const char *dbpath, struct log_summary *out, struct e
 }
 
 static uint32_t below(struct copying *c, uint32_t n) {
-  c->seed = c->seed * 6364136223846793005ULL + 1442695040888963407ULL;
-  return (uint32_t)(c->seed >> 33) % n;
+  return (uint32_t)(splitmix64(&c->seed) % n);
 }
 
 // As the two sides of an initial sync do it together. false: the file was dropped meanwhile.

@@ -1,4 +1,5 @@
 // Files that are merged: the entry, what readers find afterwards, and scans that were open while it happened.
+#include "common/base/fast_hash.h"
 #include "tests/unit/common/store/fixture.h"
 
 enum { FILES = 6, DOCS = 300, ROUNDS = 40, SEEDS = 25, X = 40, MANY = 80 };
@@ -199,8 +200,7 @@ struct model {
 };
 
 static uint32_t pick(struct model *m, uint32_t below) {
-  m->random = m->random * UINT64_C(6364136223846793005) + 1442695040888963407u;
-  return (uint32_t)(m->random >> 33) % below;
+  return (uint32_t)(splitmix64(&m->random) % below);
 }
 
 static const bson_t *content(struct model *m, const struct model_doc *d) {

@@ -1,5 +1,6 @@
 // Pending index rows. Two stores apply the same random entries, and only one of them postpones rows. Their indexes must
 // always read the same.
+#include "common/base/fast_hash.h"
 #include "tests/unit/common/net/net_test.h"
 #include "tests/unit/common/store/fixture.h"
 
@@ -7,14 +8,13 @@ enum { BATCH = 60, STEPS = 240, KEYS = 3000, INDEXES = 3, LONG_KEY = 1100, COST 
 
 struct twins {
   struct fixture *postponing, *direct;
-  uint32_t random;
+  uint64_t random;
   int32_t rids;
   int sweeps, restarts_in_sweep;
 };
 
 static int32_t below(struct twins *w, int32_t n) {
-  w->random = w->random * 1664525U + 1013904223U;
-  return (int32_t)((w->random >> 8) % (uint32_t)n);
+  return (int32_t)(splitmix64(&w->random) % (uint32_t)n);
 }
 
 static struct table *table_of(struct fixture *f) {

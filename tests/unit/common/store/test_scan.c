@@ -1,5 +1,6 @@
 // Scans against a plain list: random documents over several files, every kind of scan, saved and changed at random
 // moments.
+#include "common/base/fast_hash.h"
 #include "tests/unit/common/store/fixture.h"
 
 enum { FILES = 4, DOCS = 400, X = 40 };
@@ -18,8 +19,7 @@ struct model {
 };
 
 static uint32_t pick(struct model *m, uint32_t below) {
-  m->random = m->random * UINT64_C(6364136223846793005) + 1442695040888963407u;
-  return (uint32_t)(m->random >> 33) % below;
+  return (uint32_t)(splitmix64(&m->random) % below);
 }
 
 static void write_doc(struct fixture *f, struct model_doc *d) {

@@ -1,4 +1,5 @@
 // Large documents are stored compressed, and every way of reading or changing them sees the original.
+#include "common/base/fast_hash.h"
 #include "common/bson/patch.h"
 #include "tests/unit/common/store/fixture.h"
 
@@ -6,11 +7,8 @@ enum { DOCUMENTS = 20, PAD = 200000 };
 
 static const bson_t *large(struct fixture *f, int32_t id, int32_t x, bool random) {
   uint8_t *pad = arena_alloc(f->a, PAD);
-  uint32_t state = (uint32_t)id;
-  for (size_t i = 0; i < PAD; i++) {
-    state = state * 1664525 + 1013904223;
-    pad[i] = random ? (uint8_t)(state >> 24) : (uint8_t)(i % 10 + (size_t)id);
-  }
+  uint64_t seed = (uint64_t)id;
+  for (size_t i = 0; i < PAD; i++) pad[i] = random ? (uint8_t)splitmix64(&seed) : (uint8_t)(i % 10 + (size_t)id);
   bson_t *doc = arena_bson(f->a);
   BSON_APPEND_INT32(doc, "_id", id);
   BSON_APPEND_BINARY(doc, "pad", BSON_SUBTYPE_BINARY, pad, PAD);

@@ -1,4 +1,5 @@
 // Views against a copy of what was there at their time, while others write, files are merged, and their owners write.
+#include "common/base/fast_hash.h"
 #include "tests/unit/common/store/fixture.h"
 
 #include "common/store/mvcc/view.h"
@@ -20,8 +21,7 @@ struct model { // by rid
 };
 
 static uint32_t pick(struct model *m, uint32_t below) {
-  m->random = m->random * UINT64_C(6364136223846793005) + 1442695040888963407u;
-  return (uint32_t)(m->random >> 33) % below;
+  return (uint32_t)(splitmix64(&m->random) % below);
 }
 
 static const bson_t *make_doc(struct model *m, int64_t rid) {
