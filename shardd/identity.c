@@ -123,7 +123,14 @@ static bool tell_own_hosts(struct operation *op, struct shard *sh, char **told, 
   const bson_t *reply;
   BSON_APPEND_UTF8(body, "_configsvrSetShardHosts", sh->name);
   BSON_APPEND_UTF8(body, "host", now);
-  if (!config_call(op, sh, body, &reply, err)) return false;
+  if (!config_call(op, sh, body, &reply, err)) {
+    if (err->code != ERR_IllegalOperation) return false;
+    // The request is not repeated, because it would succeed as soon as the original has no primary.
+    log_warn("SHARDING",
+             "The config servers reject this replica set as a copy of a running shard. Restart it with "
+             "skipShardingConfigurationChecks=true",
+             "error:e", err);
+  }
   free(*told);
   *told = string_new("%s", now);
   return true;

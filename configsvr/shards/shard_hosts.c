@@ -11,6 +11,8 @@
 #include "configsvr/commands.h"
 #include "configsvr/shards/shard_sets.h"
 
+enum { HELLO_MS = 1000 };
+
 struct hosts {
   const char *shard, *was, *is;
 };
@@ -61,18 +63,50 @@ void shard_hosts_update(struct operation *op, struct config_server *cs) {
   log_warn("SHARDING", "The hosts of the shards could not be updated", "error:e", &err);
 }
 
+static bool lists_any(const bson_t *hello, const char *const *hosts, size_t n) {
+  bson_t listed;
+  bson_iter_t it;
+  if (!doc_doc(hello, "hosts", &listed)) return false;
+  for (bson_iter_init(&it, &listed); bson_iter_next(&it);) {
+    for (size_t i = 0; BSON_ITER_HOLDS_UTF8(&it) && i < n; i++)
+      if (!strcmp(bson_iter_utf8(&it, NULL), hosts[i])) return true;
+  }
+  return false;
+}
+
+// Fails if the shard has a primary at its stored hosts, and none of the new `hosts` is a member of that primary's set.
+// The request then comes from a restored copy of the shard, to which the routers must not turn.
+static bool check_not_copy(struct operation *op, struct config_server *cs, const struct shard_type *s,
+                           const char *const *hosts, size_t n, struct error *err) {
+  const char *set, **stored;
+  size_t n_stored;
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "hello", 1);
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = HELLO_MS};
+  if (!replica_set_parse(op->arena, s->host, &set, &stored, &n_stored, err)) return false;
+  for (size_t i = 0; i < n_stored; i++) {
+    const bson_t *hello;
+    struct error ignored = {0};
+    if (remote_call(op, cs->node.remotes, stored[i], &cmd, &hello, &ignored) &&
+        doc_bool(hello, "isWritablePrimary", false) && !strcmp(doc_str(hello, "setName", ""), set) &&
+        !lists_any(hello, hosts, n))
+      return error_set(err, ERR_IllegalOperation, "Shard %s is still running at %s", s->name, stored[i]);
+  }
+  return op_check(op, err);
+}
+
 // {_configsvrSetShardHosts: shard, host: "set/host:port,..."}, by the shard's primary.
 bool config_set_shard_hosts(struct request *r, bson_t *reply, struct error *err) {
   struct config_server *cs = config_of(r);
   struct hosts h = {.shard = r->coll, .is = doc_str(r->body, "host", "")};
   struct shard_type s;
-  const char *set, *was_set, **hosts;
-  size_t n;
+  const char *set, *was_set, **hosts, **was_hosts;
+  size_t n, n_was;
   if (!setup_wait(r->op, cs, err) || !catalog_need_shard(cs, r->op->arena, h.shard, &s, err) ||
       !replica_set_parse(r->op->arena, h.is, &set, &hosts, &n, err) ||
-      !replica_set_parse(r->op->arena, s.host, &was_set, &hosts, &n, err))
+      !replica_set_parse(r->op->arena, s.host, &was_set, &was_hosts, &n_was, err))
     return false;
   if (strcmp(set, was_set) != 0) return error_set(err, ERR_BadValue, "%s is the set %s, not %s", s.name, was_set, set);
   h.was = s.host;
-  return update(r->op, cs, &h, err);
+  return !strcmp(h.was, h.is) || (check_not_copy(r->op, cs, &s, hosts, n, err) && update(r->op, cs, &h, err));
 }

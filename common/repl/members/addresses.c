@@ -49,6 +49,15 @@ static bool names_host(const bson_t *config, const char *host) {
   return false;
 }
 
+bool addresses_are_withheld(const struct repl *r, const char *host) {
+  const struct members *members = consensus_members(r->consensus);
+  size_t kept = 0;
+  if (!addresses_have_moved(r->config) || consensus_leader(r->consensus) || names_host(r->config, host)) return false;
+  for (size_t i = 0; i < members->n; i++)
+    kept += members->list[i].role == ROLE_VOTER && names_host(r->config, members->list[i].address);
+  return 2 * kept <= members_voters(members);
+}
+
 static void append_move(bson_t *list, uint64_t id, const char *host) {
   char text[16];
   const char *key;

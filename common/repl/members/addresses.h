@@ -18,6 +18,9 @@ struct members;
 // Returns the address to which the member has moved, or NULL if it has not moved. The address points into `config`.
 const char *addresses_find(const bson_t *config, uint64_t id);
 bool addresses_have_moved(const bson_t *config);
+// Returns true if the moves of r->config must not be sent to `host`, because this member is leaving the set
+// with a minority of the voters. It may be a restored copy, and the moves would then disable the set of the original.
+bool addresses_are_withheld(const struct repl *r, const char *host);
 // Appends MOVED_FIELD to a normalized configuration, with the earlier moves that still matter and the new `moves`.
 void addresses_append(const struct repl *r, const struct members *moves, bson_t *config);
 // Passes the addresses of r->config to Raft and updates r->self. Call it whenever r->config changes.

@@ -64,6 +64,7 @@ static void tell_silent(struct operation *op, struct repl *r) {
     bool uninformed = transport_heard(r->transport, id) < 0 || unwritten || (moved && is_silent(r, id, SILENT_MS));
     if (id == r->id || !(uninformed || (r->forced.has_former && is_silent(r, id, SILENT_MS)))) continue;
     const char *host = arena_strdup(op->arena, m->list[i].address);
+    if (addresses_are_withheld(r, host)) continue;
     struct error err;
     if (r->forced.has_former && r->role.leading) survivors_tell(op, r, host, id);
     if (uninformed && !membership_tell(op, r, host, id, &err))

@@ -119,24 +119,33 @@ static bool check_not_copied(struct operation *op, struct repl *r, const struct 
                    p->former);
 }
 
-static bool check_places(struct operation *op, const struct survey *s, const bson_t *config, struct error *err) {
-  bool some_stay = false;
-  if (!place_of(s, s->r->id)) return config_elects(s->r, config, NULL, err);
-  for (const struct place *p = s->places; p < s->places + s->n; p++) {
-    if (p->reply && !check_answer(s->r, p, err)) return false;
-    some_stay = some_stay || (p->id && !p->former);
-  }
-  for (const struct place *p = s->places; some_stay && p < s->places + s->n; p++)
-    if (p->reply && p->former && !check_not_copied(op, s->r, p, err)) return false;
-  return op_check(op, err);
-}
-
 static bool keeps_majority(const struct survey *s) {
   const struct members *members = consensus_members(s->r->consensus);
   size_t kept = 0;
   for (size_t i = 0; i < members->n; i++)
     kept += members->list[i].role == ROLE_VOTER && place_of(s, members->list[i].id);
   return 2 * kept > members_voters(members);
+}
+
+// Returns true if the moved members will exchange Raft messages with a member at its former address. If they keep a
+// majority, they also do so with each member that the configuration drops, until their primary has removed it.
+static bool contacts_unmoved_member(const struct survey *s) {
+  const struct members *members = consensus_members(s->r->consensus);
+  for (size_t i = 0; i < members->n; i++) {
+    const struct place *p = place_of(s, members->list[i].id);
+    if (p ? !p->former : keeps_majority(s)) return true;
+  }
+  return false;
+}
+
+static bool check_places(struct operation *op, const struct survey *s, const bson_t *config, struct error *err) {
+  if (!place_of(s, s->r->id)) return config_elects(s->r, config, NULL, err);
+  for (const struct place *p = s->places; p < s->places + s->n; p++)
+    if (p->reply && !check_answer(s->r, p, err)) return false;
+  bool mixed = contacts_unmoved_member(s);
+  for (const struct place *p = s->places; mixed && p < s->places + s->n; p++)
+    if (p->reply && p->former && !check_not_copied(op, s->r, p, err)) return false;
+  return op_check(op, err);
 }
 
 // Returns true if the configuration repeats a move that still waits for a majority of the members. It must not be taken

@@ -101,6 +101,42 @@ test('a copy of a running member cannot take its place', async t => {
   await assert.rejects(force(members[0], [members[0].hostPort, copy.hostPort]), /still running/);
 });
 
+/** Starts a backup of a running member on another port. */
+async function startCopy(cluster, member) {
+  const name = `copy-${member.name}`;
+  await run(member, { fsync: 1, lock: true });
+  fs.cpSync(path.join(cluster.dir, member.name), path.join(cluster.dir, name), { recursive: true });
+  await run(member, { fsyncUnlock: 1 });
+  return cluster.daemon(member.kind, name, member.argv);
+}
+
+test('a copy becomes a separate set without disturbing the original set', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 3), hosts = members.map(m => m.hostPort);
+  await insert(await primaryOf(members), 3);
+  const copy = await startCopy(cluster, members[0]), second = await startCopy(cluster, members[1]);
+  await assert.rejects(force(copy, [copy.hostPort, second.hostPort]), /still running/);
+  await force(copy, [copy.hostPort]);
+  await insert(await primaryOf([copy]));
+  for (const member of members) assert.deepEqual((await hello(member)).hosts, hosts);
+  await insert(await primaryOf(members), 3);
+  assert.deepEqual(await Promise.all([copy, ...members].map(count)), [2, 2, 2, 2]);
+});
+
+test('the cluster follows a shard that has moved, but not a copy of a running shard', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
+  const registered = async () => (await run(router, { listShards: 1 })).shards[0].host;
+  await run(router, { addShard: hosts });
+  const copy = await startCopy(cluster, shard);
+  await force(copy, [copy.hostPort]);
+  await until(async () => /copy of a running shard/.test(fs.readFileSync(copy.log, 'utf8')) || await registered() !== hosts);
+  assert.equal(await registered(), hosts);
+  await restart(shard, { port: 0 });
+  await force(shard, [shard.hostPort]);
+  await until(async () => await registered() === `sh1/${shard.hostPort}`);
+});
+
 test('a standalone server becomes a replica set, is opened alone, and grows', async t => {
   const cluster = newCluster(t), server = await cluster.daemon('shardd', 'server', ['--standalone']);
   const asSet = { argv: ['--replSet', 'rs0'] };
