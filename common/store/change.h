@@ -81,15 +81,17 @@
 #ifndef SHARDLET_STORE_CHANGE_H
 #define SHARDLET_STORE_CHANGE_H
 
+#include "common/base/buf.h"
 #include "common/bson/patch.h"
 #include "common/store/store.h"
 
-struct change_list {   // an entry under construction; it must stay at its address
-  bson_t doc, changes; // `changes` is built in place in `doc`; the first change initializes both
+struct change_list { // an entry under construction
+  bson_t finished;   // a view of `entry`
+  struct buf entry;  // the first change begins it
+  size_t change_at;  // the offset of the newest change
   uint32_t n;
   size_t bytes;         // the current size of the entry
   size_t patched_bytes; // the total size of the documents that its patches produce
-  bool made, open;
   uint64_t at;          // the field `at`; 0 = none
   uint64_t prepared_at; // when this shard prepared the transaction that the entry commits; 0 = it did not
   uint32_t position;    // if not 0, every change gets `z`: the position of its statement in the client's batch
@@ -101,8 +103,10 @@ struct change_list {   // an entry under construction; it must stay at its addre
 void changes_init(struct change_list *l);
 void changes_clear(struct change_list *l);
 void changes_cleanup(struct change_list *l);
+// Sets *array to a view of the changes of an open list that is not empty. The view is valid until the list changes.
+void changes_so_far(const struct change_list *l, bson_t *array);
 // Closes the list and returns the entry with its times set. The entry is valid until changes_clear() or
-// changes_cleanup().
+// changes_cleanup(), and one of them must be the next call.
 const bson_t *changes_finish(struct change_list *l, uint64_t ts, int64_t wall_ms);
 
 void change_put(struct change_list *l, const struct collection *c, uint32_t file, int64_t rid, const bson_t *doc);
@@ -171,8 +175,8 @@ struct change {
   uint32_t file;
   int64_t rid;
   struct patch patch; // if a put has a patch, `doc` is only an excerpt
-  bson_t doc;         // the field `d` of a put
   bson_value_t id;    // the _id of a put or a delete
+  bson_t doc;         // the field `d` of a put
   bson_t raw;         // the whole change
 };
 // Calls fn for each change of the entry, until fn returns false.

@@ -38,7 +38,9 @@ void write_save(const struct write *w, bson_t *out) {
   BSON_APPEND_ARRAY_BEGIN(out, "locks", &array);
   if (w->open) lock_each(&w->open->owner, save_lock, &(struct saving){.array = &array});
   bson_append_array_end(out, &array);
-  if (w->list.n) BSON_APPEND_ARRAY(out, "c", &w->list.changes);
+  if (!w->list.n) return;
+  changes_so_far(&w->list, &array);
+  BSON_APPEND_ARRAY(out, "c", &array);
 }
 
 struct part_saving {
