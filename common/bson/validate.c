@@ -177,6 +177,38 @@ static bool next_element(struct walk *w, size_t end) {
   }
 }
 
+// Returns the size of a value that is certain to be valid and has no document in it, or SIZE_MAX. `room` bytes are left.
+static inline size_t plain_value_size(uint8_t type, const uint8_t *value, size_t room, bool checks_text) {
+  switch (type) {
+  case BSON_TYPE_INT32: return 4;
+  case BSON_TYPE_DOUBLE:
+  case BSON_TYPE_DATE_TIME:
+  case BSON_TYPE_INT64: return 8;
+  case BSON_TYPE_OID: return 12;
+  case BSON_TYPE_UTF8: {
+    size_t n = room >= 5 ? read_u32(value) : 0;
+    return n && n <= room - 4 && !value[3 + n] && (!checks_text || is_ascii(value + 4, n)) ? 4 + n : SIZE_MAX;
+  }
+  default: return SIZE_MAX;
+  }
+}
+
+// Skips the most common elements, and stops at the first one that next_element() must examine. The loop keeps its state in
+// registers, and the processor predicts the lengths of the names if the documents are alike.
+static void skip_plain_elements(struct walk *w, size_t end) {
+  const uint8_t *data = w->data;
+  size_t at = w->at;
+  while (at < end) {
+    size_t zero = at + 1;
+    while ((int8_t)data[zero] > 0) zero++; // data[end] is 0
+    if (zero == end || data[zero]) break;
+    size_t room = end - zero - 1, size = plain_value_size(data[at], data + zero + 1, room, w->checks_text);
+    if (size > room) break;
+    at = zero + 1 + size;
+  }
+  w->at = at;
+}
+
 static bool validate(const uint8_t *data, size_t len, size_t max_depth, bool checks_text, struct error *err) {
   struct walk w;
   w.data = data;
@@ -188,6 +220,7 @@ static bool validate(const uint8_t *data, size_t len, size_t max_depth, bool che
   if (w.levels[0].end + 1 != len) return bad(err, "its length is not the document's");
   while (w.depth) {
     const struct level *l = &w.levels[w.depth - 1];
+    if (!l->is_code) skip_plain_elements(&w, l->end);
     if (w.at < l->end) {
       if (l->is_code) return bad(err, "the scope of code does not end where the code does");
       if (!next_element(&w, l->end)) return false;
