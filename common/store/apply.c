@@ -181,6 +181,8 @@ static void apply_change(struct store *s, const struct change *c) {
     apply_patch(s, c);
   } else if (strcmp(c->kind, "p") == 0 || strcmp(c->kind, "copy") == 0) {
     apply_put(s, c);
+  } else if (strcmp(c->kind, "session") == 0) {
+    sessions_apply(s, c);
   } else if (strcmp(c->kind, "d") == 0 || strcmp(c->kind, "uncopy") == 0) {
     apply_delete(s, c);
   } else if (strcmp(c->kind, "build") == 0) {
@@ -189,9 +191,9 @@ static void apply_change(struct store *s, const struct change *c) {
     apply_range(s, c);
   } else if (strcmp(c->kind, "depart") == 0) {
     departure_apply(s, c);
-  } else if (strcmp(c->kind, "session") == 0) {
-    sessions_apply(s, c);
-  } else if (strcmp(c->kind, "noop") != 0 && !apply_catalog_change(s, c)) {
+  } else if (strcmp(c->kind, "noop") != 0) {
+    sessions_end_run(s->sessions);
+    if (apply_catalog_change(s, c)) return;
     log_fatal("STORAGE", "The Raft log contains an unknown kind of change; exiting", "kind:s advice:s", c->kind,
               "it was written by a newer version: start that one");
   }
@@ -248,6 +250,7 @@ void store_apply_long(struct store *s, uint64_t index, const bson_t *entry, void
   if (doc_doc(entry, "c", &list)) a.end = bson_get_data(&list) + list.len - 1;
   s->policy.bulk_entry = a.end && is_bulk(&list);
   changes_each(entry, apply_next, &a);
+  sessions_end_run(s->sessions);
   breath = (struct breath){0};
   s->policy.apply_us += clock_mono_us() - start_us;
   s->policy.single_writes += s->policy.entry_documents == 1;

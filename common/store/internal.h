@@ -293,7 +293,9 @@ bool changes_each_file(const struct change *c);                     // of its co
 struct sessions *sessions_load(struct store *s);
 void sessions_free(struct sessions *t);
 void sessions_finalize(struct sessions *t);
+// A record may wait in memory until sessions_end_run(), which must precede a change of the catalog and the end of the entry.
 void sessions_apply(struct store *s, const struct change *c);
+void sessions_end_run(struct sessions *t);
 void sessions_forget_keys(struct store *s, const uint8_t collection[16]); // its shard key is another one now
 
 // --- stale rows of ids files (ids_purge.c) ---

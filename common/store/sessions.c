@@ -9,6 +9,8 @@
 
 #include "common/bson/array.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
+#include "common/bson/writer.h"
 #include "common/store/internal.h"
 #include "common/store/catalog/successor.h"
 #include "common/store/session_names.h"
@@ -21,19 +23,38 @@ enum { MINUTE_MS = 60 * 1000, IDLE_MS = 30 * MINUTE_MS };
 
 struct session {
   int64_t txn, wall_ms;
-  int32_t stmt; // the last one recorded
-  bool several; // there may be more records than that one
+  int32_t highest; // the highest statement id that has a record
+  bool several;    // there may be more records than that one
   // A summary, so that a search by name need not read the records. It is not stored.
   bool one_name; // all records are known to have the same namespace
   uint32_t ns_hash, db_hash;
   size_t written; // at least the number of records
 };
 
+// The fields of a change. They point into the entry, and each pointer is NULL if its field is missing.
+struct record {
+  const uint8_t *lsid, *uuid;
+  int64_t txn;
+  int32_t stmt;
+  struct key reply, key;
+};
+
+// Consecutive records of one entry that have the same reply and new statement ids, as those of a bulk write do.
+// Inserting many of them with one SQL statement takes half the time.
+enum { RUN_ROWS = 16 };
+struct run {
+  struct session *session; // NULL if there is no run
+  struct record first, waiting[RUN_ROWS];
+  size_t n;         // the records that are not written yet
+  struct buf reply; // as it is stored
+};
+
 struct sessions {
   struct store *store;
   struct map *by_lsid;
   int64_t expired_minute;
-  sqlite3_stmt *put, *remove, *find;
+  struct run run;
+  sqlite3_stmt *put, *put_many, *remove, *find;
 };
 
 struct sessions *sessions_load(struct store *s) {
@@ -47,7 +68,7 @@ struct sessions *sessions_load(struct store *s) {
     struct session *session = object_new(sizeof *session);
     session->txn = sqlite3_column_int64(q, 1);
     session->wall_ms = sqlite3_column_int64(q, 2);
-    session->stmt = sqlite3_column_int(q, 3);
+    session->highest = sqlite3_column_int(q, 3);
     session->several = sqlite3_column_int64(q, 4) > 1;
     struct key lsid = column_key(q, 0);
     free(map_put(t->by_lsid, lsid.data, lsid.len, session));
@@ -58,15 +79,17 @@ struct sessions *sessions_load(struct store *s) {
 
 void sessions_finalize(struct sessions *t) {
   sqlite3_finalize(t->put);
+  sqlite3_finalize(t->put_many);
   sqlite3_finalize(t->remove);
   sqlite3_finalize(t->find);
-  t->put = t->remove = t->find = NULL;
+  t->put = t->put_many = t->remove = t->find = NULL;
 }
 
 void sessions_free(struct sessions *t) {
   if (!t) return;
   sessions_finalize(t);
   map_free(t->by_lsid, free);
+  buf_free(&t->run.reply);
   free(t);
 }
 
@@ -115,66 +138,151 @@ static void summarize(struct session *session, const char *ns) {
   session->written = 1;
 }
 
-static void put_record(struct sessions *t, struct session *session, const uint8_t lsid[16], const bson_t *change) {
-  struct db *d = &t->store->catalog;
+// Returns false if the change has no session id.
+static bool read_record(const bson_t *change, struct record *r) {
+  enum { BINARY_HEAD = 5, UUID_BYTES = 16 };
+  *r = (struct record){0};
+  for (struct elements e = elements_of(change); elements_next(&e);) {
+    const char *name = elements_name(&e);
+    struct key value = {e.data + e.value, e.next - e.value};
+    bool binary = e.data[e.at] == BSON_TYPE_BINARY, uuid = binary && value.len == BINARY_HEAD + UUID_BYTES;
+    if (binary && *name == 's' && !strcmp(name, "sk"))
+      r->key = (struct key){value.data + BINARY_HEAD, value.len - BINARY_HEAD};
+    if (elements_name_length(&e) != 1) continue;
+    if (*name == 'l' && uuid) r->lsid = value.data + BINARY_HEAD;
+    if (*name == 'u' && uuid) r->uuid = value.data + BINARY_HEAD;
+    if (*name == 't') r->txn = elements_integer(&e);
+    if (*name == 's') r->stmt = (int32_t)elements_integer(&e);
+    if (*name == 'r' && e.data[e.at] == BSON_TYPE_DOCUMENT) r->reply = value;
+  }
+  return r->lsid != NULL;
+}
+
+static void bind_optional(sqlite3_stmt *q, int n, const void *data, size_t len) {
+  if (data)
+    bind_blob(q, n, data, len);
+  else
+    sqlite3_bind_null(q, n);
+}
+
+// Writes n records that differ from the first one of the run only in their statement ids and shard keys.
+static void write_rows(struct sessions *t, sqlite3_stmt *q, const struct record *records, int n) {
+  const struct run *run = &t->run;
+  bind_blob(q, 1, run->first.lsid, 16);
+  sqlite3_bind_int64(q, 2, run->first.txn);
+  sqlite3_bind_int64(q, 3, t->store->entry_wall);
+  bind_blob(q, 4, run->reply.data, run->reply.len);
+  bind_optional(q, 5, run->first.uuid, 16);
+  for (int i = 0; i < n; i++) {
+    sqlite3_bind_int(q, 6 + 2 * i, records[i].stmt);
+    bind_optional(q, 7 + 2 * i, records[i].key.data, records[i].key.len);
+  }
+  db_run(&t->store->catalog, q);
+  t->store->catalog.dirty_bytes += (size_t)n * (run->reply.len + 100);
+}
+
+#define COLUMNS " INTO statements (lsid, txn, wall, reply, uuid, stmt, key) VALUES (?1, ?2, ?3, ?4, ?5, ?, ?)"
+
+static void write_one(struct sessions *t, const struct record *r) {
   // A statement that moved a document to another shard has a record under the old key and another under the new key. If
   // a migration brings them together, the record loses its key, so that it stays valid for both ranges.
   static const char put[] =
-      "INSERT INTO statements VALUES (?, ?, ?, ?, ?, ?, ?) ON CONFLICT (lsid, stmt) DO UPDATE SET "
+      "INSERT" COLUMNS " ON CONFLICT (lsid, stmt) DO UPDATE SET "
       "txn = excluded.txn, wall = excluded.wall, reply = excluded.reply, uuid = excluded.uuid, "
       "key = CASE WHEN txn = excluded.txn AND key IS NOT excluded.key THEN NULL ELSE excluded.key END";
-  if (!t->put) t->put = db_prepare(d, put);
-  sqlite3_clear_bindings(t->put);
-  bind_blob(t->put, 1, lsid, 16);
-  sqlite3_bind_int(t->put, 2, session->stmt);
-  sqlite3_bind_int64(t->put, 3, session->txn);
-  sqlite3_bind_int64(t->put, 4, t->store->entry_wall);
-  bson_t given, reply = BSON_INITIALIZER;
-  if (doc_doc(change, "r", &given)) bson_concat(&reply, &given);
-  uint8_t uuid[16];
-  if (doc_uuid(change, "u", uuid)) {
-    bind_blob(t->put, 6, uuid, sizeof uuid);
-    const struct collection *c = store_collection_by_uuid(t->store, uuid);
-    if (c && !doc_has(&reply, NAME_FIELD)) BSON_APPEND_UTF8(&reply, NAME_FIELD, c->ns);
+  if (!t->put) t->put = db_prepare(&t->store->catalog, put);
+  write_rows(t, t->put, r, 1);
+}
+
+static void write_waiting(struct sessions *t) {
+  if (!t->put_many) {
+    struct buf sql __attribute__((cleanup(buf_cleanup))) = {0};
+    buf_printf(&sql, "INSERT OR FAIL" COLUMNS); // OR FAIL needs no statement journal
+    for (int i = 1; i < RUN_ROWS; i++) buf_printf(&sql, ", (?1, ?2, ?3, ?4, ?5, ?, ?)");
+    t->put_many = db_prepare(&t->store->catalog, buf_str(&sql));
   }
-  if (!doc_has(&reply, TIME_FIELD)) doc_append_ts(&reply, TIME_FIELD, t->store->entry_at);
-  summarize(session, doc_str(&reply, NAME_FIELD, ""));
-  bind_blob(t->put, 5, bson_get_data(&reply), reply.len);
-  bson_value_t key;
-  if (doc_value(change, "sk", &key) && key.value_type == BSON_TYPE_BINARY)
-    bind_blob(t->put, 7, key.value.v_binary.data, key.value.v_binary.data_len);
-  db_run(d, t->put);
-  d->dirty_bytes += reply.len + 100;
-  bson_destroy(&reply);
+  write_rows(t, t->put_many, t->run.waiting, RUN_ROWS);
+  t->run.n = 0;
+}
+
+void sessions_end_run(struct sessions *t) {
+  enum { KEPT_BYTES = 4096 };
+  struct run *run = &t->run;
+  for (size_t i = 0; i < run->n; i++) write_one(t, &run->waiting[i]);
+  run->n = 0;
+  run->session = NULL;
+  if (run->reply.cap > KEPT_BYTES) buf_free(&run->reply);
+}
+
+// Writes the record, and makes it the first one of a run.
+static void begin_run(struct sessions *t, struct session *session, const struct record *r) {
+  struct buf *reply = &t->run.reply;
+  bson_t given;
+  t->run.session = session;
+  t->run.first = *r;
+  if (r->reply.len)
+    doc_view(&given, r->reply.data, r->reply.len);
+  else
+    bson_init(&given);
+  const struct collection *c = r->uuid ? store_collection_by_uuid(t->store, r->uuid) : NULL;
+  bool needs_name = c && c->ns && !doc_has(&given, NAME_FIELD);
+  buf_clear(reply);
+  size_t start = writer_begin(reply);
+  writer_fields(reply, &given);
+  if (needs_name) writer_string(reply, NAME_FIELD, c->ns);
+  if (!doc_has(&given, TIME_FIELD)) writer_u64(reply, BSON_TYPE_TIMESTAMP, TIME_FIELD, t->store->entry_at);
+  writer_end(reply, start);
+  summarize(session, needs_name ? c->ns : doc_str(&given, NAME_FIELD, ""));
+  write_one(t, r);
+}
+
+static bool continues_run(const struct run *run, const struct record *r) {
+  const struct record *first = &run->first;
+  return run->session && r->stmt > run->session->highest && r->txn == first->txn && !memcmp(r->lsid, first->lsid, 16) &&
+         r->uuid && first->uuid && !memcmp(r->uuid, first->uuid, 16) && key_compare(r->reply, first->reply) == 0;
+}
+
+static void extend_run(struct sessions *t, const struct record *r) {
+  struct session *session = t->run.session;
+  session->highest = r->stmt;
+  session->several = true;
+  session->written++;
+  t->run.waiting[t->run.n++] = *r;
+  if (t->run.n == RUN_ROWS) write_waiting(t);
 }
 
 void sessions_apply(struct store *s, const struct change *c) {
   if (!store_touch(s, &s->catalog)) return;
   struct sessions *t = s->sessions;
+  struct record r;
+  bool valid = read_record(&c->raw, &r);
+  if (valid && continues_run(&t->run, &r)) {
+    extend_run(t, &r);
+    return;
+  }
+  sessions_end_run(t);
   expire(t);
-  uint8_t lsid[16];
-  if (!doc_uuid(&c->raw, "l", lsid)) return;
-  int64_t txn = doc_i64(&c->raw, "t", 0);
-  int32_t stmt = (int32_t)doc_i64(&c->raw, "s", 0);
-  struct session *session = map_get(t->by_lsid, lsid, sizeof lsid);
+  if (!valid) return;
+  struct session *session = map_get(t->by_lsid, r.lsid, 16);
   if (!session) {
     session = object_new(sizeof *session);
-    session->txn = txn;
-    session->stmt = stmt;
-    (void)map_put(t->by_lsid, lsid, sizeof lsid, session);
+    session->txn = r.txn;
+    session->highest = r.stmt;
+    (void)map_put(t->by_lsid, r.lsid, 16, session);
   }
-  if (txn < session->txn) return; // of a chunk that came here: the session has gone on since
-  if (txn > session->txn) {
+  if (r.txn < session->txn) return; // of a chunk that came here: the session has gone on since
+  if (r.txn > session->txn) {
     // The common case, one statement after the other, replaces the one row.
-    if (session->several || session->stmt != stmt) remove_records(t, lsid, sizeof lsid);
+    if (session->several || session->highest != r.stmt) remove_records(t, r.lsid, 16);
     session->several = false;
-  } else if (session->stmt != stmt) {
+    session->highest = r.stmt;
+  } else if (session->highest != r.stmt) {
     session->several = true;
+    session->highest = BSON_MAX(session->highest, r.stmt);
   }
-  session->txn = txn;
-  session->stmt = stmt;
+  session->txn = r.txn;
   session->wall_ms = s->entry_wall;
-  put_record(t, session, lsid, &c->raw);
+  begin_run(t, session, &r);
 }
 
 void sessions_forget_keys(struct store *s, const uint8_t collection[16]) {
@@ -195,7 +303,8 @@ int64_t store_session_txn_number(struct store *s, const uint8_t lsid[16]) {
 // reset the query.
 static bool find_record(struct store *s, const uint8_t lsid[16], int64_t txn_number, int32_t stmt_id) {
   struct sessions *t = s->sessions;
-  if (store_session_txn_number(s, lsid) != txn_number) return false;
+  const struct session *session = map_get(t->by_lsid, lsid, 16);
+  if (!session || session->txn != txn_number || stmt_id > session->highest) return false;
   if (!t->find)
     t->find =
         db_prepare(&s->catalog, "SELECT reply, key, uuid FROM statements WHERE lsid = ? AND stmt = ? AND txn = ?");

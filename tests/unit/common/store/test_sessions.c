@@ -1,4 +1,6 @@
 // Retryable-write records: found again, bounded, taken along with a range.
+#include "common/base/fast_hash.h"
+#include "common/store/session_names.h"
 #include "tests/unit/common/store/fixture.h"
 
 static const uint8_t ALICE[16] = {1}, BOB[16] = {2};
@@ -106,12 +108,66 @@ static void test_many_records(void **state) {
   bson_destroy(&array);
 }
 
+static void assert_same_records(struct fixture *f, int32_t statements) {
+  int64_t txn = store_session_txn_number(f->s, BOB);
+  assert_int_equal(store_session_txn_number(f->s, ALICE), txn);
+  for (int32_t stmt = 0; stmt < statements; stmt++) {
+    struct shard_point together = {0}, alone = {0};
+    assert_int_equal(answer(f, ALICE, txn, stmt), answer(f, BOB, txn, stmt));
+    assert_int_equal(store_session_wrote_to(f->s, ALICE, txn, stmt, UUID_A),
+                     store_session_wrote_to(f->s, BOB, txn, stmt, UUID_A));
+    assert_int_equal(store_session_key(f->s, f->a, ALICE, txn, stmt, &together),
+                     store_session_key(f->s, f->a, BOB, txn, stmt, &alone));
+    assert_int_equal(key_compare(together.key, alone.key), 0);
+  }
+}
+
+// ALICE gets many records in one entry, and BOB gets the same records in one entry each.
+static void test_records_of_one_entry(void **state) {
+  enum { ROUNDS = 60, RECORDS = 100, RARELY = 50 };
+  struct fixture *f = *state;
+  create(f, UUID_A, "db.a", 1, "{\"x\": 1}", "[]");
+  create(f, UUID_B, "db.b", 2, "{\"x\": 1}", "[]");
+  for (uint64_t round = 0; round < ROUNDS; round++) {
+    for (int alone = 0; alone < 2; alone++) {
+      uint64_t random = round;
+      int64_t txn = (int64_t)round;
+      for (int32_t i = 0; i < RECORDS; i++) {
+        struct key k = num(f, i);
+        txn += splitmix64(&random) % ((uint64_t)RARELY * 4) == 0;
+        int32_t stmt = splitmix64(&random) % RARELY ? i : i / 2;
+        const bson_t *reply = json(f, "{\"n\": %d}", splitmix64(&random) % RARELY != 0);
+        struct collection *c = coll(f, splitmix64(&random) % RARELY ? UUID_A : UUID_B);
+        change_session(f->list, alone ? BOB : ALICE, txn, stmt, reply, c, splitmix64(&random) % RARELY ? &k : NULL);
+        if (alone) apply(f);
+      }
+      apply(f);
+    }
+    if (round % 10 == 0) reopen(f);
+    assert_same_records(f, RECORDS);
+  }
+}
+
+static void test_new_shard_key_within_an_entry(void **state) {
+  struct fixture *f = *state;
+  struct shard_point at;
+  create(f, UUID_A, "db.a", 1, "{\"x\": 1}", "[]");
+  struct key k = num(f, 1);
+  for (int32_t i = 0; i < 3; i++) change_session(f->list, ALICE, 1, i, json(f, "{\"n\": 1}"), coll(f, UUID_A), &k);
+  change_shard_key(f->list, UUID_A, json(f, "{\"y\": 1}"));
+  apply(f);
+  assert_int_equal(answer(f, ALICE, 1, 2), 1);
+  assert_false(store_session_key(f->s, f->a, ALICE, 1, 2, &at));
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(test_records, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_idle_sessions_go, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_records_of_a_range, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_many_records, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_records_of_one_entry, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_new_shard_key_within_an_entry, fixture_setup, fixture_teardown),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
