@@ -7,9 +7,9 @@
 #include "common/base/arena_held.h"
 #include "common/base/clock.h"
 #include "common/base/map.h"
-#include "common/bson/array_key.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
+#include "common/bson/writer.h"
 #include "common/service/aggregation/foreign_reads.h"
 #include "common/service/aggregation/spill_files.h"
 #include "common/net/loop/work.h"
@@ -334,20 +334,17 @@ static bool cursor_next(struct router_cursor *c, const bson_t **doc, struct erro
 // --- batches ---
 
 struct batch {
-  bson_t array;
+  struct buf array;
   uint32_t n;
   size_t most_bytes;
 };
 
 static void batch_add(struct batch *b, const bson_t *doc) {
-  char text[ARRAY_KEY_BYTES];
-  const char *key;
-  size_t len = array_key(b->n++, &key, text);
-  bson_append_document(&b->array, key, (int)len, doc);
+  writer_add_element(&b->array, b->n++, doc);
 }
 
 static bool batch_fits(const struct batch *b, const bson_t *doc) {
-  return b->n == 0 || (uint64_t)b->array.len + doc->len < b->most_bytes;
+  return b->n == 0 || (uint64_t)b->array.len + 1 + doc->len < b->most_bytes;
 }
 
 // Whether the next document can be had without asking a shard.
@@ -355,8 +352,7 @@ static bool at_hand(const struct router_cursor *c) {
   if (c->pipeline != NULL || c->merge != NULL) return true;
   for (size_t i = 0; i < c->n_streams; i++) {
     const struct shard_stream *s = c->streams[i];
-    bson_iter_t peek = s->at;
-    if (s->has && ((ptrdiff_t)i != c->at || bson_iter_next(&peek))) return true;
+    if (s->has && ((ptrdiff_t)i != c->at || s->at.next < s->at.end)) return true;
   }
   return false;
 }
@@ -398,6 +394,7 @@ static bool fill_from_tail(struct router_cursor *c, struct batch *b, int64_t mos
 }
 
 static bool fill(struct router_cursor *c, struct batch *b, bool first, int64_t batch_size, struct error *err) {
+  enum { DOCUMENTS_PER_CHECK = 32 };
   int64_t most = batch_size >= 0 ? batch_size : first ? FIRST_BATCH_DOCUMENTS : INT64_MAX;
   if (most > 0) take_pending(c, b);
   if (c->tail.next) return fill_from_tail(c, b, most, err);
@@ -405,7 +402,9 @@ static bool fill(struct router_cursor *c, struct batch *b, bool first, int64_t b
     // Without a size asked for, a getMore gives what has arrived rather than wait to fill 16 MiB.
     if (!first && batch_size < 0 && b->n > 0 && !at_hand(c)) return true;
     const bson_t *doc;
-    if (!op_yield_if_due(c->op, err) || !cursor_next(c, &doc, err)) return false;
+    // Reading the clock takes longer than passing on a small document of a shard's batch.
+    bool cheap = b->n % DOCUMENTS_PER_CHECK && c->pipeline == NULL && c->merge == NULL && c->tap == NULL;
+    if (!(cheap || op_yield_if_due(c->op, err)) || !cursor_next(c, &doc, err)) return false;
     if (doc == NULL) {
       c->ended = true;
     } else if (batch_fits(b, doc)) {
@@ -426,22 +425,24 @@ bool cursor_append_batch(struct operation *op, struct router_cursor *c, bool fir
   c->fetch_size = c->pipeline == NULL && batch_size > 0 ? batch_size : -1;
   // A single batch does not shrink in a small container, because its reader cannot fetch the rest.
   struct batch b = {.most_bytes = single ? BATCH_MAX_BYTES : memory_for_batch(BATCH_MAX_BYTES)};
-  bson_init(&b.array);
+  size_t start = writer_begin(&b.array);
   bool ok = fill(c, &b, first, batch_size, err);
   *more = ok && !single && (c->has_pending || !nothing_left(c));
   if (*more) ok = *more = cursor_memory_book(&c->rt->cursor_memory, &c->booked, arena_held(c->arena), err);
   if (ok && *more && c->id == 0 && !c->killed) cursor_register(c);
   if (ok) {
-    bson_t cursor;
+    bson_t cursor, array;
+    writer_end(&b.array, start);
+    doc_view(&array, b.array.data, b.array.len);
     bson_append_document_begin(reply, "cursor", -1, &cursor);
-    bson_append_array(&cursor, first ? "firstBatch" : "nextBatch", -1, &b.array);
-    if (c->tail.describe) c->tail.describe(c->tail.ctx, &b.array, &cursor);
+    bson_append_array(&cursor, first ? "firstBatch" : "nextBatch", -1, &array);
+    if (c->tail.describe) c->tail.describe(c->tail.ctx, &array, &cursor);
     bson_append_int64(&cursor, "id", -1, *more ? c->id : 0); // 0 also when it was killed meanwhile
     bson_append_utf8(&cursor, "ns", -1, c->ns, -1);
     if (c->partial) bson_append_bool(&cursor, "partialResultsReturned", -1, true);
     bson_append_document_end(reply, &cursor);
   }
-  bson_destroy(&b.array);
+  buf_free(&b.array);
   c->op = NULL;
   c->session.transaction = NULL;
   return ok;

@@ -6,6 +6,7 @@
 #include <utlist.h>
 
 #include "common/bson/doc.h"
+#include "common/bson/writer.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/transactions/transaction.h"
 
@@ -15,15 +16,14 @@ enum { KILL_TIMEOUT_MS = 5000 };
 enum { KILLS_AT_ONCE = 64 };
 
 static void take_first(struct shard_stream *s) {
-  bson_t array;
-  doc_view(&array, s->batch.data, s->batch.len);
-  s->has = false;
-  if (bson_iter_init(&s->at, &array)) stream_advance(s);
+  s->at = elements_in(s->batch.data, s->batch.len);
+  stream_advance(s);
 }
 
 void stream_advance(struct shard_stream *s) {
-  s->has = bson_iter_next(&s->at) && BSON_ITER_HOLDS_DOCUMENT(&s->at);
-  if (s->has) iter_doc(&s->doc, &s->at);
+  struct elements *e = &s->at;
+  s->has = elements_next(e) && e->data[e->at] == BSON_TYPE_DOCUMENT;
+  if (s->has) doc_view(&s->doc, e->data + e->value, e->next - e->value);
 }
 
 static bool no_cursor(const char *what, struct error *err) {
@@ -52,16 +52,10 @@ bool stream_load(struct shard_stream *s, struct arena *a, const bson_t *reply, s
 }
 
 void stream_load_documents(struct shard_stream *s, const bson_t *const *docs, size_t n) {
-  bson_t array = BSON_INITIALIZER;
-  for (size_t i = 0; i < n; i++) {
-    char text[16];
-    const char *key;
-    size_t len = bson_uint32_to_string((uint32_t)i, &key, text, sizeof text);
-    bson_append_document(&array, key, (int)len, docs[i]);
-  }
   buf_clear(&s->batch);
-  buf_add(&s->batch, bson_get_data(&array), array.len);
-  bson_destroy(&array);
+  size_t start = writer_begin(&s->batch);
+  for (size_t i = 0; i < n; i++) writer_add_element(&s->batch, (uint32_t)i, docs[i]);
+  writer_end(&s->batch, start);
   s->id = 0;
   take_first(s);
 }

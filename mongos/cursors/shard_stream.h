@@ -3,6 +3,7 @@
 #define SHARDLET_MONGOS_SHARD_STREAM_H
 
 #include "common/base/buf.h"
+#include "common/bson/elements.h"
 #include "mongos/router.h"
 
 // What a getMore for a shard's cursor must repeat of the command that opened it.
@@ -19,7 +20,7 @@ struct shard_stream {
   int64_t id;              // the shard's cursor; 0 = it has no more than the batch
   uint64_t operation_time; // of its last reply
   struct buf batch;        // the bytes of the reply's array
-  bson_iter_t at;
+  struct elements at;
   bool has;       // `doc` is the next document
   bson_t doc;     // view into batch
   struct buf key; // its sort key, when the cursor sorts

@@ -8,8 +8,8 @@
 #include "common/base/clock.h"
 #include "common/base/map.h"
 #include "common/base/memory_shares.h"
-#include "common/bson/array_key.h"
 #include "common/bson/doc.h"
+#include "common/bson/writer.h"
 #include "common/service/cursors/cursor_memory.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/logical_sessions.h"
@@ -118,7 +118,7 @@ static void finish(struct node *n, struct cursor *c) {
 
 // Appends documents to the array until it is full. *more: the cursor may have further ones.
 // If `whole` is set, the batch does not shrink in a small container.
-static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bool whole, bson_t *batch,
+static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_size, bool whole, struct buf *batch,
                        bool *more, struct error *err) {
   enum { REPLY_COPIES = 3 }; // the batch, the reply and the message, first on the shard and then on the router
   *more = true;
@@ -141,10 +141,7 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
       return true;
     }
     if (!memory_admits(doc->len, REPLY_COPIES, err)) return false;
-    char text[ARRAY_KEY_BYTES];
-    const char *key;
-    size_t len = array_key(i, &key, text);
-    bson_append_document(batch, key, (int)len, doc);
+    writer_add_element(batch, i, doc);
     c->unread = NULL;
     c->returned++;
     if (effort) effort->returned++;
@@ -154,16 +151,18 @@ static bool fill_batch(struct operation *op, struct cursor *c, int64_t batch_siz
 }
 
 // Answers with the batch, and keeps the cursor or frees it.
-static bool end_batch(struct request *r, struct cursor *c, const char *batch_name, const bson_t *batch, bool keep,
+static bool end_batch(struct request *r, struct cursor *c, const char *batch_name, struct buf *batch, bool keep,
                       bson_t *reply, struct error *err) {
   if (keep && !cursor_memory_book(&request_node(r)->cursors->memory, &c->booked, arena_held(c->arena), err))
     return false;
-  bson_t doc;
+  bson_t doc, array;
+  writer_end(batch, 0);
+  doc_view(&array, batch->data, batch->len);
   if (keep && !c->plans) c->plans = arena_strdup(c->arena, r->plans);
   if (keep) give_back(request_node(r), c);
   BSON_APPEND_DOCUMENT_BEGIN(reply, "cursor", &doc);
-  BSON_APPEND_ARRAY(&doc, batch_name, batch);
-  if (c->describe) c->describe(c->ctx, batch, &doc);
+  BSON_APPEND_ARRAY(&doc, batch_name, &array);
+  if (c->describe) c->describe(c->ctx, &array, &doc);
   BSON_APPEND_INT64(&doc, "id", keep ? c->id : 0);
   BSON_APPEND_UTF8(&doc, "ns", c->ns);
   if (c->at_cluster_time) doc_append_ts(&doc, "atClusterTime", c->at_cluster_time);
@@ -180,11 +179,12 @@ static bool is_list(const struct request *r, const struct cursor *c) {
 
 bool cursor_reply(struct request *r, struct cursor *c, int64_t batch_size, bool single, bson_t *reply,
                   struct error *err) {
-  bson_t *batch = arena_bson(r->op->arena);
+  struct buf batch __attribute__((cleanup(buf_cleanup))) = {0};
+  (void)writer_begin(&batch);
   bool more;
   bool whole = single || is_list(r, c); // the reader of a single batch cannot fetch the rest
-  if (!fill_batch(r->op, c, batch_size, whole, batch, &more, err)) return failed_during(err, c->work);
-  return end_batch(r, c, "firstBatch", batch, (more || c->tailable) && !single, reply, err);
+  if (!fill_batch(r->op, c, batch_size, whole, &batch, &more, err)) return failed_during(err, c->work);
+  return end_batch(r, c, "firstBatch", &batch, (more || c->tailable) && !single, reply, err);
 }
 
 bool cursor_batch_size(const bson_t *command, bool required, int64_t *batch_size, struct error *err) {
@@ -282,15 +282,16 @@ static struct cursor *find_for_get_more(struct request *r, int64_t id, const cha
 }
 
 // As fill_batch(); of a cursor that awaits data not before there is some.
-static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size, bson_t *batch, bool *more,
+static bool await_batch(struct request *r, struct cursor *c, int64_t batch_size, struct buf *batch, bool *more,
                         struct error *err) {
   struct repl *repl = request_node(r)->repl;
   int64_t until_ms = cursor_awaits_until(r);
+  size_t empty = batch->len;
   for (;;) {
     uint64_t seen = repl_last_applied(repl).index;
     if (!fill_batch(r->op, c, batch_size, false, batch, more, err)) return false;
     *more = *more || c->tailable;
-    if (!c->awaits || !c->tailable || !bson_empty(batch) || (c->tells && c->tells(c->ctx))) return true;
+    if (!c->awaits || !c->tailable || batch->len > empty || (c->tells && c->tells(c->ctx))) return true;
     if (c->save) c->save(c->ctx);
     r->waited = true;
     if (!repl_await_news(r->op, repl, seen, until_ms, err)) return !err->code;
@@ -318,10 +319,11 @@ bool cursor_get_more(struct request *r, bson_t *reply, struct error *err) {
   if (c->command->len <= REPORT_COMMAND_BYTES) r->originating = doc_copy(r->op->arena, c->command);
   lend(r, c);
   if (!c->tailable) cursor_time_resume(&c->time, r->op);
-  bson_t *batch = arena_bson(r->op->arena);
+  struct buf batch __attribute__((cleanup(buf_cleanup))) = {0};
+  (void)writer_begin(&batch);
   bool more;
-  if (!await_batch(r, c, batch_size, batch, &more, err)) return failed_during(err, "Executor error during getMore");
-  return end_batch(r, c, "nextBatch", batch, more && !c->killed, reply, err);
+  if (!await_batch(r, c, batch_size, &batch, &more, err)) return failed_during(err, "Executor error during getMore");
+  return end_batch(r, c, "nextBatch", &batch, more && !c->killed, reply, err);
 }
 
 struct cursor *cursor_find(const struct node *n, int64_t id) {
