@@ -5,6 +5,7 @@
 
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
+#include "common/bson/with_id.h"
 #include "common/node/internal.h"
 #include "common/query/type_names.h"
 
@@ -63,30 +64,31 @@ const bson_t *document_with_times(struct request *r, struct arena *a, const bson
   return out;
 }
 
-// Where the _id is, and whether it can be one.
-static bool inspect(const bson_t *doc, bool allows_array, bool *has_id, bool *id_first, struct error *err) {
+// Finds the _id and checks its value. id->at stays 0 if the document has none.
+static bool inspect(const bson_t *doc, bool allows_array, struct elements *id, struct error *err) {
   bson_iter_t it;
-  struct elements e = elements_of(doc);
-  *has_id = *id_first = false;
-  for (bool first = true; elements_next(&e); first = false) {
+  for (struct elements e = elements_of(doc); elements_next(&e);) {
     const char *name = elements_name(&e);
     if (name[0] != '_' || strcmp(name, "_id") || !elements_iter(&e, &it)) continue;
-    if (*has_id) return error_set(err, ERR_BadValue, "can't have multiple _id fields in one document");
+    if (id->at) return error_set(err, ERR_BadValue, "can't have multiple _id fields in one document");
     if (!(allows_array && BSON_ITER_HOLDS_ARRAY(&it) ? names_can_be_id : id_can_be)(&it, err)) return false;
-    *has_id = true;
-    *id_first = first;
+    *id = e;
   }
   return true;
 }
 
-static bool is_named(const char *name, const void *wanted) {
-  return strcmp(name, wanted) == 0;
+static const bson_t *move_to_front(struct arena *a, const struct elements *e) {
+  enum { HEAD = sizeof(uint32_t) };
+  uint8_t *moved = arena_memdup(a, e->data, e->end + 1);
+  memcpy(moved + HEAD, e->data + e->at, e->next - e->at);
+  memcpy(moved + HEAD + e->next - e->at, e->data + HEAD, e->at - HEAD);
+  return arena_bson_view(a, moved, e->end + 1);
 }
 
 static bool with_id_first(struct arena *a, const bson_t *doc, bool allows_array, const bson_t **out,
                           struct error *err) {
-  bool has_id, id_first;
-  if (!inspect(doc, allows_array, &has_id, &id_first, err)) return false;
+  struct elements id = {0};
+  if (!inspect(doc, allows_array, &id, err)) return false;
   if (doc->len > DOC_MAX_BYTES) {
     return error_set(err, ERR_BSONObjectTooLarge, "object to insert too large. size in bytes: %u, max size: %d",
                      doc->len, DOC_MAX_BYTES);
@@ -95,20 +97,7 @@ static bool with_id_first(struct arena *a, const bson_t *doc, bool allows_array,
     return error_set(err, ERR_Overflow, "cannot insert document because it exceeds %d levels of nesting",
                      DOC_MAX_STORED_DEPTH + 1);
   }
-  *out = doc;
-  if (id_first) return true;
-  bson_t *fixed = arena_bson(a);
-  bson_iter_t it;
-  if (!has_id) {
-    bson_oid_t oid;
-    bson_oid_init(&oid, NULL);
-    BSON_APPEND_OID(fixed, "_id", &oid);
-  } else {
-    (void)doc_get(doc, "_id", &it);
-    doc_append_iter(fixed, NULL, &it);
-  }
-  elements_append(fixed, doc, is_named, "_id");
-  *out = fixed;
+  *out = !id.at ? doc_with_id(a, doc) : id.at == sizeof(uint32_t) ? doc : move_to_front(a, &id);
   return true;
 }
 

@@ -10,6 +10,7 @@
 #include "common/base/breath.h"
 #include "common/base/fast_hash.h"
 #include "common/base/log.h"
+#include "common/base/memory.h"
 #include "common/bson/array.h"
 #include "common/net/loop/wait_reason.h"
 #include "common/service/requests/command.h"
@@ -113,10 +114,9 @@ static struct lock *find_or_make(struct lock_table *t, enum lock_kind kind, cons
   struct lock *l = find(t, kind, key, len, hash);
   if (l) return l;
   if (t->n == t->n_slots) grow(t);
-  l = allocate(sizeof *l + len);
-  l->hash = hash;
-  l->kind = (uint8_t)kind;
-  l->key_len = len;
+  l = malloc(sizeof *l + len); // calloc() would bypass the allocator's cache of small blocks
+  if (!l) memory_exhausted(sizeof *l + len);
+  *l = (struct lock){.hash = hash, .kind = (uint8_t)kind, .key_len = len};
   memcpy(l->key, key, len);
   add(t, l);
   t->n++;
