@@ -7,17 +7,6 @@ export const scaled = count => Math.ceil(count * SIZE);
 export const figure = count => count.toLocaleString('en');
 export const range = (n, make) => Array.from({ length: n }, (_, i) => make(i));
 
-/** Returns a function that gives the same sequence of numbers in [0, 1) for the same seed. */
-export function randomSequence(seed) {
-  let state = seed;
-  return () => {
-    state = state + 0x9e3779b9 | 0;
-    let x = Math.imul(state ^ state >>> 16, 0x21f0aaad);
-    x = Math.imul(x ^ x >>> 15, 0x735a2d97);
-    return ((x ^ x >>> 15) >>> 0) / 2 ** 32;
-  };
-}
-
 /** Calls `operation(i)` for each i below `count`, with at most `clients` calls at a time. Returns the sum of the results. */
 export async function concurrently(count, clients, operation) {
   let next = 0, sum = 0;

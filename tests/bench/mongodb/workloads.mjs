@@ -6,7 +6,8 @@
 //   turns      How often `run` is called. The systems alternate, and the times are added up. The default is 1.
 //   writes     The workload is followed by an `fsync` command.
 //   needed     Later workloads of the group depend on it, so it runs even if it is not selected.
-import { BATCH, concurrently, createSharded, figure, load, randomSequence, range, scaled } from './data.mjs';
+import { randomNumbers } from '../../random.mjs';
+import { BATCH, concurrently, createSharded, figure, load, range, scaled } from './data.mjs';
 
 const DOCUMENTS = scaled(100000), EVENTS_PER_STEP = scaled(50000), CUSTOMERS = 5000, ACCOUNTS = 1000;
 const pad = 'x'.repeat(200), chunk = Buffer.alloc(255 * 1024, 'abcdefghij'), score = { score: { $meta: 'textScore' } };
@@ -23,7 +24,7 @@ const item = k => ({
 
 // The places lie on two lines, so most points of the map have many places at a similar distance.
 function order(_id) {
-  const random = randomSequence(_id), below = n => Math.floor(random() * n), longitude = random() * 20;
+  const random = randomNumbers(_id), below = n => Math.floor(random() * n), longitude = random() * 20;
   return {
     _id, customer: below(CUSTOMERS), total: _id % 997, token: token(random) + token(random), at: new Date(1.7e12 + _id * 1000),
     text: range(12, () => words[below(words.length)]).join(' '), place: { type: 'Point', coordinates: [longitude, (longitude + 15) % 20] },
@@ -31,7 +32,7 @@ function order(_id) {
 }
 
 function event(i) {
-  const random = randomSequence(i);
+  const random = randomNumbers(i);
   return { a: range(5, () => token(random)).join('-'), b: random(), c: Math.floor(random() * 1e5), d: new Date(1.7e12 + i), pad: pad.slice(100) };
 }
 

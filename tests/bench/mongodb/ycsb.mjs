@@ -1,7 +1,8 @@
 // The core workloads A to F of the Yahoo! Cloud Serving Benchmark (Cooper and others, 2010), with its default record of
 // ten fields of 100 bytes and its Zipfian constant of 0.99.
 import { createHash } from 'node:crypto';
-import { concurrently, createSharded, figure, load, randomSequence, range, scaled } from './data.mjs';
+import { randomNumbers } from '../../random.mjs';
+import { concurrently, createSharded, figure, load, range, scaled } from './data.mjs';
 
 const RECORDS = scaled(100000), FIELDS = 10, CLIENTS = 16;
 
@@ -53,7 +54,7 @@ const mix = (letter, name, count, share, main, other, firstNew = RECORDS) => ({
     await load(db.collection('records'), RECORDS, record, 2);
   },
   run(db) {
-    const state = { records: db.collection('records'), random: randomSequence(letter.charCodeAt(0)), next: firstNew };
+    const state = { records: db.collection('records'), random: randomNumbers(letter.charCodeAt(0)), next: firstNew };
     return concurrently(scaled(count), CLIENTS, () => operations[state.random() < share ? main : other](state));
   },
 });
