@@ -101,7 +101,8 @@ static void set_environment(const struct test_run *t) {
   }
 }
 
-// The routers of an earlier run on the same data directory may have left files.
+// The routers of an earlier run on the same data directory may have left files. The data directory can also hold the
+// user's own files, so the name of the run's directory must be one that only shardlet uses.
 static void clear_earlier_run(const struct test_run *t) {
   const char *data = options_string(t->line->options, "data", NULL);
   if (data && !folder_in_use(data)) folder_remove(arena_printf(t->arena, "%s/%s", data, t->cluster.run));
@@ -177,7 +178,7 @@ static int conclude(const struct test_run *t) {
 int command_test(const char *name, struct command_line *line) {
   struct test_run t = {.arena = line->arena,
                        .line = line,
-                       .cluster = {.arena = line->arena, .options = line->options, .run = "test-run"}};
+                       .cluster = {.arena = line->arena, .options = line->options, .run = "shardlet-test-run"}};
   struct error err = {0};
   if (!read_options(&t, &err)) return print_error(&err);
   int code = child_check_program(t.arena, line->words[0], &err);
