@@ -21,6 +21,7 @@ struct field {
   bson_value_t value; // where the walk stands; EOD = missing
   const char *name;   // the whole path, for errors
   bool descending, hashed;
+  bson_value_t stored; // the final value as the keys have it; EOD until it is computed
 };
 
 struct extraction {
@@ -35,24 +36,22 @@ struct extraction {
 // Walks a field on through documents until its end, a dead end, or an array that has to be expanded.
 static void walk(struct field *f) {
   while (f->rest) {
-    if (f->value.value_type == BSON_TYPE_ARRAY) {
-      // A numeric component indexes into the array; otherwise the array is expanded by the caller.
-      size_t digits = strspn(f->rest, "0123456789");
-      if (!digits || (f->rest[digits] && f->rest[digits] != '.')) return;
-    } else if (f->value.value_type != BSON_TYPE_DOCUMENT) {
+    bool array = f->value.value_type == BSON_TYPE_ARRAY;
+    if (!array && f->value.value_type != BSON_TYPE_DOCUMENT) {
       f->value = (bson_value_t){.value_type = BSON_TYPE_EOD};
       f->rest = NULL;
       return;
     }
     bson_t doc;
     doc_view(&doc, f->value.value.v_doc.data, f->value.value.v_doc.data_len);
-    const char *dot = strchr(f->rest, '.');
+    size_t len = path_part_length(f->rest, doc.len);
+    // A numeric component indexes into the array; otherwise the array is expanded by the caller.
+    if (array && !path_part_is_digits(f->rest, len)) return;
     bson_iter_t it;
-    bool found = doc_get_n(&doc, f->rest, dot ? (size_t)(dot - f->rest) : strlen(f->rest), &it);
-    if (!found && f->value.value_type == BSON_TYPE_ARRAY)
-      return; // no such position: as a name in the array's documents
+    bool found = doc_get_n(&doc, f->rest, len, &it);
+    if (!found && array) return; // no such position: as a name in the array's documents
     f->value = found ? *bson_iter_value(&it) : (bson_value_t){.value_type = BSON_TYPE_EOD};
-    f->rest = found && dot ? dot + 1 : NULL;
+    f->rest = found && f->rest[len] ? f->rest + len + 1 : NULL;
   }
 }
 
@@ -81,21 +80,25 @@ bool index_keys_add(struct arena *a, struct index_keys *to, const struct buf *ke
   return true;
 }
 
-static void append_field(struct arena *a, const struct collation *c, struct buf *key, bson_value_t v, bool hashed,
-                         bool descending) {
+static bson_value_t stored_value(struct arena *a, const struct collation *c, bson_value_t v, bool hashed) {
   if (c) v = collation_value(a, c, &v);
-  if (hashed) v = value_int64(bson_hash64(&v, 0));
-  key_append(key, &v, descending);
+  return hashed ? value_int64(bson_hash64(&v, 0)) : v;
 }
 
-static bool add_key(struct extraction *x, const struct field *fields, struct error *err) {
+// Computes what the keys contain for a field whose value is final, unless that has been done.
+static void settle(struct extraction *x, struct field *f, size_t position) {
+  if (f->stored.value_type != BSON_TYPE_EOD) return;
+  bson_value_t v = f->value.value_type == BSON_TYPE_EOD ? value_null() : f->value;
+  if (f->value.value_type != BSON_TYPE_EOD) x->any_present = true;
+  x->out->traits.types[position] |= key_type_bit(&v);
+  f->stored = stored_value(x->arena, x->collation, v, f->hashed);
+}
+
+static bool add_key(struct extraction *x, struct field *fields, struct error *err) {
   buf_clear(&x->key);
   for (size_t i = 0; i < x->n_fields; i++) {
-    const struct field *f = &fields[i];
-    bson_value_t v = f->value.value_type == BSON_TYPE_EOD ? value_null() : f->value;
-    if (f->value.value_type != BSON_TYPE_EOD) x->any_present = true;
-    x->out->traits.types[i] |= key_type_bit(&v);
-    append_field(x->arena, x->collation, &x->key, v, f->hashed, f->descending);
+    settle(x, &fields[i], i);
+    key_append(&x->key, &fields[i].stored, fields[i].descending);
     if (x->key.len > INDEX_KEYS_MAX_BYTES && !x->out->unlimited) break;
   }
   return index_keys_add(x->arena, x->out, &x->key, err);
@@ -123,6 +126,10 @@ static bool extract(struct extraction *x, const struct field *from, int depth, s
   }
   if (!expanded) return add_key(x, fields, err);
   x->out->multikey = true;
+  // A long value can have a short collation key or hash, so the limit on the keys' size does not bound that work.
+  for (size_t i = 0; i < x->n_fields; i++) {
+    if (fields[i].value.value_type != BSON_TYPE_ARRAY) settle(x, &fields[i], i);
+  }
   const uint8_t *array_data = expanded->value.value.v_doc.data;
   bson_t array;
   doc_view(&array, array_data, expanded->value.value.v_doc.data_len);
@@ -189,7 +196,8 @@ static bool plain_key(struct arena *a, const struct collation *c, const bson_t *
     any_present = any_present || there;
     if (!there) v = value_null();
     out->traits.types[n] = key_type_bit(&v);
-    append_field(a, c, &key, v, kind.value_type == BSON_TYPE_UTF8, value_is_number(&kind) && value_i64(&kind) < 0);
+    v = stored_value(a, c, v, kind.value_type == BSON_TYPE_UTF8);
+    key_append(&key, &v, value_is_number(&kind) && value_i64(&kind) < 0);
     if (key.len > INDEX_KEYS_MAX_BYTES) return false; // the general case reports it
   }
   out->keys = arena_alloc(a, sizeof *out->keys);
@@ -223,6 +231,7 @@ bool index_keys_add_fields(struct arena *a, const struct collation *c, const bso
     struct field *f = &fields[x.n_fields++];
     f->rest = f->name = bson_iter_key(&it);
     f->value = value_doc(doc);
+    f->stored.value_type = BSON_TYPE_EOD;
     f->hashed = BSON_ITER_HOLDS_UTF8(&it);
     f->descending = iter_is_number(&it) && iter_i64(&it) < 0;
   }
@@ -254,10 +263,6 @@ bool index_fields_same(const bson_t *pattern, const bson_t *x, const bson_t *y) 
 
 // --- what an index takes ---
 
-static bool is_number(const char *component, size_t len) {
-  return len && strspn(component, "0123456789") == len;
-}
-
 bool index_is_choosy(const bson_t *pattern) {
   bson_iter_t it;
   for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
@@ -271,7 +276,7 @@ bool index_has_positions(const bson_t *pattern) {
   for (bson_iter_init(&it, pattern); bson_iter_next(&it);) {
     for (const char *at = strchr(bson_iter_key(&it), '.'); at; at = strchr(at, '.')) {
       at++;
-      if (is_number(at, strcspn(at, "."))) return true;
+      if (path_part_is_digits(at, strcspn(at, "."))) return true;
     }
   }
   return false;
@@ -298,8 +303,8 @@ static bool is_clear(const bson_iter_t *at, const char *path, struct error *err)
 // The path goes on into an array: by position, if the component has one, else through each of its documents.
 static bool is_clear_in_array(const bson_t *array, const char *path, struct error *err) {
   bson_iter_t it, element;
-  size_t len = strcspn(path, ".");
-  bool by_position = is_number(path, len) && doc_get_n(array, path, len, &element);
+  size_t len = path_part_length(path, array->len);
+  bool by_position = path_part_is_digits(path, len) && doc_get_n(array, path, len, &element);
   for (bson_iter_init(&it, array); bson_iter_next(&it);) {
     bson_t doc;
     bson_iter_t field;
@@ -323,7 +328,7 @@ static bool is_clear(const bson_iter_t *at, const char *path, struct error *err)
   if (!BSON_ITER_HOLDS_DOCUMENT(at) && !BSON_ITER_HOLDS_ARRAY(at)) return true;
   iter_doc(&doc, at);
   if (BSON_ITER_HOLDS_ARRAY(at)) return is_clear_in_array(&doc, path, err);
-  size_t len = strcspn(path, ".");
+  size_t len = path_part_length(path, doc.len);
   return !path[len] || !doc_get_n(&doc, path, len, &it) || is_clear(&it, path + len + 1, err);
 }
 

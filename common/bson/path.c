@@ -69,9 +69,17 @@ bool path_get(const bson_t *doc, const char *path, bson_value_t *out) {
   }
 }
 
-static bool is_index(const char *path) {
-  size_t digits = strspn(path, "0123456789");
-  return digits > 0 && (path[digits] == 0 || path[digits] == '.') && (digits == 1 || path[0] != '0');
+bool path_part_is_digits(const char *path, size_t len) {
+  size_t digits = 0;
+  while (digits < len && path[digits] >= '0' && path[digits] <= '9') digits++;
+  return len > 0 && digits == len;
+}
+
+// The answer matters even for a component that the array is too small to contain, so more of it is read.
+static bool is_index(const char *path, const bson_t *array) {
+  enum { LEAST_READ = 128 };
+  size_t len = path_part_length(path, BSON_MAX(array->len, LEAST_READ));
+  return path_part_is_digits(path, len) && (len == 1 || path[0] != '0');
 }
 
 static bool each_in_document(const bson_t *doc, const char *path, bool (*fn)(void *ctx, const bson_value_t *v),
@@ -81,7 +89,7 @@ static bool each_in_array(const bson_t *array, const char *path, bool (*fn)(void
                           void *ctx) {
   bson_iter_t it;
   const char *rest;
-  if (is_index(path)) {
+  if (is_index(path, array)) {
     if (!find_component(array, path, &it, &rest)) return true;
     if (!rest) return fn(ctx, bson_iter_value(&it));
     if (!is_container(&it)) return true;

@@ -40,5 +40,7 @@ bool path_shard_point(struct arena *a, const bson_t *doc, const bson_t *pattern,
 // Returns the length of the path's first component, but at most `most`. A caller that searches many small documents
 // passes a document's size, which no name in it can reach, so that a long path is not read again for each of them.
 size_t path_part_length(const char *path, size_t most);
+// Returns whether the first `len` characters are all digits, and there is at least one.
+bool path_part_is_digits(const char *path, size_t len);
 
 #endif

@@ -17,8 +17,8 @@ struct visitor {
 };
 
 bool path_starts_with(const char *path, const char *prefix) {
-  size_t n = strlen(prefix);
-  return strncmp(path, prefix, n) == 0 && (path[n] == '\0' || path[n] == '.');
+  for (; *prefix && *path == *prefix; path++) prefix++; // either string can be megabytes long
+  return !*prefix && (*path == '\0' || *path == '.');
 }
 
 // --- the conditions that a shape requires ---

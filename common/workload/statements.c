@@ -108,7 +108,10 @@ static bool depends_on_changed(const struct leading_filter *f, const bson_iter_t
   return false;
 }
 
+// Each condition is compared with each changed field, so a huge filter after a huge stage is not analyzed.
 static void add_match(struct leading_filter *f, const bson_t *filter) {
+  enum { MAX_COMPARED_BYTES = 1 << 26 };
+  if (f->n_changed * filter->len > MAX_COMPARED_BYTES) return;
   bson_t *kept = arena_bson(f->arena);
   bson_iter_t it;
   for (bson_iter_init(&it, filter); bson_iter_next(&it);) {

@@ -9,8 +9,9 @@
 #include "mongos/testing/statements.h"
 
 enum {
-  MAX_WRITTEN_PATHS = 200, // a pipeline that writes more is treated as if it wrote the whole document
-  MAX_DRY_RUNS = 16,       // for one command
+  MAX_WRITTEN_PATHS = 200,    // a pipeline that writes more is treated as if it wrote the whole document
+  MAX_DRY_RUNS = 16,          // for one command
+  MAX_JUDGED_BYTES = 1 << 20, // of a statement's filter and update, which are read once for each written path
 };
 
 // --- the fields that an update reads and writes ---
@@ -112,6 +113,7 @@ static bool feeds_itself(const struct statement *s) {
   bson_t update;
   if (s->update.value_type != BSON_TYPE_DOCUMENT && s->update.value_type != BSON_TYPE_ARRAY) return false;
   doc_view(&update, s->update.value.v_doc.data, s->update.value.v_doc.data_len);
+  if (s->filter->len + update.len > MAX_JUDGED_BYTES) return false;
   if (s->update.value_type == BSON_TYPE_ARRAY) return pipeline_feeds_itself(&update);
   for (size_t i = 0; i < sizeof operators / sizeof *operators; i++)
     if (doc_has(&update, operators[i])) return !disarms_its_filter(s);

@@ -250,9 +250,9 @@ static bool check_key_values(struct request *r, int64_t needed, struct error *er
   struct arena *a = r->op->arena;
   struct error ignored;
   bson_t *fields = arena_bson(a);
-  bson_iter_t it;
-  for (bson_iter_init(&it, part_at(a, r->body, "key")); bson_iter_next(&it);)
-    append_text(fields, arena_printf(a, "$%s", bson_iter_key(&it)));
+  struct shard_key key;
+  if (!shard_key_parse(a, part_at(a, r->body, "key"), &key, &ignored)) return true;
+  for (size_t i = 0; i < key.n; i++) append_text(fields, arena_printf(a, "$%s", key.paths[i]));
   bson_t *body = BCON_NEW("aggregate", BCON_UTF8(collection_name(r->coll)), "cursor", "{", "}");
   BCON_APPEND(body, "pipeline", "[", "{", "$group", "{", "_id", BCON_ARRAY(fields), "}", "}", "{", "$count", "n", "}",
               "]");

@@ -1,7 +1,8 @@
 // The cases for each name in the feature table, and for each keyword of $jsonSchema.
 //
-// A case is { command, fails?, collection?, router? }. `fails` lists the codes of limits that the command may reach.
-// `collection` describes a collection that is created for the case. A case with `router` is sent to a router.
+// A case is { command, fails?, validator?, index?, router?, settings? }. `fails` lists the codes of limits that the command may reach.
+// The collection `fresh` is created with the `validator` or the `index`. A case with `router` is sent to a router, which first gets the
+// `settings` of shardletConfigure and keeps them for the later cases.
 import { BSONRegExp, Code } from 'mongodb';
 import { FULL, HALF, binary, decimal, fields, halfIntegers, integers, lazy, list, nested, polygon, text, wide, words } from './operands.mjs';
 
@@ -272,7 +273,7 @@ const windows = {
 
 const schema = (from, a) => find(from, { $jsonSchema: { properties: { a } } }, {}, [MEMORY]);
 /** The validator rejects the document, so the server also explains why. */
-const validated = (a, document) => ({ command: { insert: 'validated', documents: [{ a: document }] }, validator: { $jsonSchema: { properties: { a } } }, fails: [INVALID, MEMORY] });
+const validated = (a, document) => ({ command: { insert: 'fresh', documents: [{ a: document }] }, validator: { $jsonSchema: { properties: { a } } }, fails: [INVALID, MEMORY] });
 const often = (from, one) => [schema(from, { allOf: list(one, 1e6) })];
 const names = list('f#######', HALF);
 
@@ -312,10 +313,40 @@ export const cases = {
   'Schema keywords': keywords,
 };
 
+// --- work that belongs to no operator ---
+
+const insertion = (index, document) => ({ command: { insert: 'fresh', documents: [document] }, index });
+const planned = (index, filter, fails) => ({ ...find('fresh', filter, {}, fails), index });
+const longName = 'x'.repeat(1e6), longValue = text('a', 5e4), longDigits = '1'.repeat(1e6);
+const triangle = x => ({ type: 'Polygon', coordinates: [[[x, 0], [x + 5, 0], [x, 7], [x, 0]]] });
+const strictly = (command, fails, database) => onRouter({ command, settings: { strict: true }, fails, database });
+
+export const otherCases = {
+  Indexes: {
+    keys: [insertion({ key: { a: 1, b: 1 }, collation: { ...collation, alternate: 'shifted' } }, { a: list(undefined, 1e6), b: text(' ', 1e6) }),
+      insertion({ key: { [`a.${longName}`]: 1 } }, { a: list({ b: 1 }, HALF) })],
+    text: [insertion({ key: { t: 'text' } }, { [longName]: list('a', HALF) }), insertion({ key: { '$**': 'text' } }, { [longName]: fields('a', 2e4) }),
+      insertion({ key: { '$**': 'text' }, weights: fields(2, 3e5, 'g#######') }, fields('word', 3e6))],
+    wildcard: [insertion({ key: { '$**': 1 }, wildcardProjection: fields(0, 1e6, 'g#######') }, fields(1, 1e6))],
+  },
+  Planning: {
+    ranges: [planned({ key: { a: 1, b: 1 } }, { a: longValue, b: { $in: list(undefined, 1e5) } }), planned({ key: { a: 1, t: 'text' } }, { a: longValue, $text: { $search: words(1e5) } })],
+    bounds: [planned({ key: { '$**': 1 } }, { $and: [...sequence(64).map(i => ({ a: { $gt: -i } })), { a: { $in: halfIntegers } }] }, [MEMORY]),
+      planned({ key: { g: '2dsphere' } }, { $or: lazy(() => sequence(20000).map(i => ({ g: { $geoIntersects: { $geometry: triangle(i / 200) } } }))) }),
+      find('compound', fields(1, 15e5), {}, [MEMORY])],
+  },
+  Commands: { distinct: [{ command: { distinct: 'arrays', key: `a.b.${longDigits}` } }] },
+  'Test tools': {
+    strict: [strictly({ aggregate: 'spread', pipeline: [{ $set: fields(1, 1e6, 'g#######') }, { $match: fields(1, 1e6) }], cursor: {} }),
+      strictly({ analyzeShardKey: 'steps.spread', key: fields(1, 3e6) }, [BAD_VALUE], 'admin')],
+  },
+};
+
 /** Collections that need an index. */
 export const indexed = {
   prose: { document: { a: lazy(() => `needle ${'considerations '.repeat(FULL / 15)}`) }, key: { a: 'text' } },
   places: { document: { a: polygon(100000), b: list([50, 50], 1e6) }, key: { a: '2dsphere' } },
   multikey: { document: { a: sequence(100000) }, key: { a: 1 } },
+  compound: { document: { a: 1 }, key: sequence(60).map(i => Object.fromEntries(sequence(16).map(k => [`k${k}_${i}`, 1]))) },
   overindexed: { document: { a: 1 }, key: Array.from({ length: 20 }, (_, i) => ({ a: 1, [`b${i}`]: 1 })) },
 };

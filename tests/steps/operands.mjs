@@ -89,6 +89,7 @@ export const collections = {
   uneven: { b: text('a', HALF), a: list(`b${MARK}`, HALF) },
   decimals: { a: list(decimal) },
   documents: { a: list({ k: MARK, v: 1 }) },
+  arrays: { a: list({ b: [1] }) },
   wide: { a: wide },
   deep: { a: nested(90, a => ({ a }), integers) },
   text: { a: text('a') },

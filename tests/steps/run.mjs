@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { cases, indexed } from './cases.mjs';
+import { cases, indexed, otherCases } from './cases.mjs';
 import { Daemon, run, send, until } from './daemons.mjs';
 import { collections } from './operands.mjs';
 
@@ -30,7 +30,7 @@ for (const [heading, byName] of Object.entries(cases)) {
   assert.deepEqual(covered.sort(), supportedNames(heading).sort(), `${heading}: each name needs a case in tests/steps/cases.mjs`);
 }
 
-const queue = Object.entries(cases).flatMap(([heading, byName]) => Object.entries(byName).flatMap(([name, list]) => list.map((one, i) => ({ ...one, title: `${heading}: ${name} (${i + 1})` }))))
+const queue = Object.entries({ ...cases, ...otherCases }).flatMap(([heading, byName]) => Object.entries(byName).flatMap(([name, list]) => list.map((one, i) => ({ ...one, title: `${heading}: ${name} (${i + 1})` }))))
   .map((one, number) => ({ ...one, number })).filter(one => !wanted.length || wanted.some(word => one.title.includes(word)));
 
 // --- the daemons ---
@@ -52,7 +52,7 @@ async function newCluster() {
 }
 
 /** Creates the collections that a case names. */
-async function prepare({ entry: { port }, loaded }, { command, validator }) {
+async function prepare({ entry: { port }, loaded }, { command, validator, index }) {
   const names = [...new Set([Object.values(command)[0], 'integers', 'wide'])]; // joins read the last two
   for (const name of names.filter(each => (collections[each] || indexed[each]) && !loaded.has(each))) {
     loaded.add(name);
@@ -60,9 +60,9 @@ async function prepare({ entry: { port }, loaded }, { command, validator }) {
     if (indexed[name]) await run(port, { createIndexes: name, indexes: [indexed[name].key].flat().map((key, i) => ({ name: `${name}${i}`, key })) }, DATABASE);
     await run(port, { collMod: name, validator: { _id: null } }, DATABASE);
   }
-  if (!validator) return;
-  await send(port, { drop: 'validated' }, DATABASE);
-  await run(port, { create: 'validated', validator }, DATABASE);
+  if (!validator && !index) return;
+  await send(port, { drop: 'fresh' }, DATABASE);
+  await run(port, validator ? { create: 'fresh', validator } : { createIndexes: 'fresh', indexes: [{ name: 'index', ...index }] }, DATABASE);
 }
 
 // --- one case ---
@@ -116,6 +116,7 @@ const restart = target => Promise.all(target.daemons.filter(daemon => !daemon.ru
 async function work(target, list) {
   for (let one; (one = list.shift());) {
     if (target.loaded) await prepare(target, one);
+    if (one.settings) await run(target.entry.port, { shardletConfigure: 1, ...one.settings });
     for (const stop of stopsOf(one.number)) {
       try {
         let longest = await measure(target, one, stop);

@@ -9,6 +9,7 @@ struct planning {
   const struct collection *collection;
   const struct query *query;
   const struct access *access; // NULL: everything is seen, as it is now
+  const char *required;        // special_path() of the filter
 };
 
 struct candidate {

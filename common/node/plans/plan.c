@@ -6,7 +6,7 @@
 
 void plan_set_ranges(struct arena *a, struct plan *p) {
   const struct index_bounds *b = &p->bounds;
-  bool fit = b->all_points || (bounds_fit_ranges(b) && bounds_range_count(b) <= PLAN_MAX_RANGES);
+  bool fit = b->all_points || (bounds_fit_ranges(b) && !bounds_join_ranges(b, PLAN_MAX_RANGES));
   p->sieve = p->plain && !fit ? sieve_new(a, b) : NULL;
   if (b->n_constrained == 0) return;
   p->n_ranges = bounds_ranges(a, b, p->index_key, PLAN_MAX_RANGES, &p->ranges);

@@ -66,7 +66,8 @@ static void rank_index(const struct planning *g, const struct index *index, bool
                        struct ranking *r) {
   enum { MOST_CHOICES = 4 };
   struct candidate c;
-  if (!candidate_consider(g, index, hinted, 0, &c)) return;
+  bool needed = hinted || (g->required && !r->n && !index->form->plain);
+  if ((!needed && match_planning_is_late(g->query->match)) || !candidate_consider(g, index, hinted, 0, &c)) return;
   size_t choices = tries && c.plan.plain && c.constrained ? c.plan.bounds.conflicts + 1 : 1;
   if (choices == 1 || choices > MOST_CHOICES) rank(r, &c);
   for (size_t i = 1; choices > 1 && i <= choices && i <= MOST_CHOICES; i++) {
@@ -80,21 +81,21 @@ static bool finds_one(const struct candidate *c) {
 
 enum { REQUIRED = 2000 }; // the promise of an index on the field that $near or $text needs
 
-// Estimates how useful an index is, without computing its bounds. Returns 0 if they are cheap to compute, because the
-// filter names none of the index's fields.
-static int promise_of(const struct query *q, const struct index *index) {
+// Estimates how useful an index is, without computing its bounds. Returns 0 if the filter names none of the index's
+// fields, or if the time for planning is up and the query can do without the index.
+static int promise_of(const struct planning *g, const struct index *index) {
   enum { LEADING_FIELD = 4, UNIQUE = 1000 };
-  const char *required = special_path(q->match);
+  const struct match *m = g->query->match;
   bool named = !index->form->plain || index->partial_filter, leads = true;
   int promise = 1 + !index->partial_filter + !index->sparse;
   bson_iter_t it;
   if (!index->ready || index->hidden) return 0;
   for (bson_iter_init(&it, index->key); bson_iter_next(&it);) {
-    bool bounded = match_may_bound(q->match, bson_iter_key(&it));
+    bool bounded = !match_planning_is_late(m) && match_may_bound(m, bson_iter_key(&it));
     named |= bounded;
     leads &= bounded;
     if (leads) promise += LEADING_FIELD;
-    if (required && BSON_ITER_HOLDS_UTF8(&it) && !strcmp(required, bson_iter_key(&it))) promise += REQUIRED;
+    if (g->required && BSON_ITER_HOLDS_UTF8(&it) && !strcmp(g->required, bson_iter_key(&it))) promise += REQUIRED;
   }
   return named ? promise + (leads && index->unique ? UNIQUE : 0) : 0;
 }
@@ -104,7 +105,7 @@ static int promise_of(const struct query *q, const struct index *index) {
 static void rank_promising(const struct planning *g, size_t most, bool tries, struct ranking *r) {
   const struct collection *c = g->collection;
   int *promise = arena_alloc(g->arena, c->n_indexes * sizeof *promise);
-  for (size_t i = 0; i < c->n_indexes; i++) promise[i] = promise_of(g->query, c->indexes[i]);
+  for (size_t i = 0; i < c->n_indexes; i++) promise[i] = promise_of(g, c->indexes[i]);
   for (size_t n = 0;; n++) {
     size_t best = 0;
     for (size_t i = 1; i < c->n_indexes; i++)
@@ -119,11 +120,14 @@ static void rank_promising(const struct planning *g, size_t most, bool tries, st
 }
 
 static void rank_indexes(const struct planning *g, bool tries, struct ranking *r) {
-  enum { MOST_BYTES = 12 << 20 }; // of the filter, summed over the indexes whose bounds are computed while others wait
+  enum {
+    MOST_BYTES = 12 << 20,   // of the filter, summed over the indexes whose bounds are computed while others wait
+    LARGE_BYTES = 128 << 10, // a larger filter may use up the time for planning, so the best indexes come first
+  };
   const struct collection *c = g->collection;
   size_t bytes = g->query->filter->len;
   r->n = 0;
-  if (bytes * c->n_indexes > MOST_BYTES) {
+  if (bytes > LARGE_BYTES) {
     rank_promising(g, BSON_MAX(MOST_BYTES / bytes, 1), tries, r);
     return;
   }
@@ -355,18 +359,19 @@ static bool is_lookup_by_id(const struct query *q, const struct plan *p) {
 bool plan_choose(struct arena *a, const struct collection *c, const struct query *q, const struct access *x,
                  struct plan *out, struct error *err) {
   enum { MOST_BYTES = 256 << 10 }; // of a filter for which several plans are made, while others wait
-  const struct planning g = {a, c, q, x};
+  const struct planning g = {a, c, q, x, special_path(q->match)};
   const struct near *near = match_near(q->match);
   bool ends = q->min || q->max, hinted = q->hint_name || q->hint_key;
   bool tries = x && !ends && !near && q->filter->len <= MOST_BYTES;
   struct ranking r;
   r.n = 0;
+  match_begin_planning(q->match);
   if (!check_query(q, err) || !bind_text(c, q, err) || (hinted && !rank_hinted(&g, tries, &r, err))) return false;
   if (!hinted && !q->natural) rank_indexes(&g, tries, &r);
-  if (!r.n && special_path(q->match) && !(near && q->near_may_scan)) // Parse Server makes the index from "field=NAME "
+  if (!r.n && g.required && !(near && q->near_may_scan)) // Parse Server makes the index from "field=NAME "
     return error_set(err, ERR_NoQueryExecutionPlans,
                      "error processing query: ns=%s field=%s planner returned error :: caused by :: %s", c->ns,
-                     special_path(q->match),
+                     g.required,
                      near ? "unable to find index for $geoNear query"
                           : "failed to use text index to satisfy $text query (if text index is compound, are equality "
                             "predicates given for all prefix fields?)");

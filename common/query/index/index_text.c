@@ -44,8 +44,13 @@ static bool add_weight(bson_t *weights, const char *path, const bson_value_t *v,
   return true;
 }
 
-static int by_name(const void *a, const void *b) {
-  return strcmp(*(const char *const *)a, *(const char *const *)b);
+struct weight {
+  const char *path;
+  bson_value_t value;
+};
+
+static int by_path(const void *a, const void *b) {
+  return strcmp(((const struct weight *)a)->path, ((const struct weight *)b)->path);
 }
 
 // Those that are given, and 1 for the other fields of the key; by name.
@@ -69,14 +74,16 @@ static bool append_weights(struct arena *a, const bson_t *spec, bson_t *made, st
     }
   }
   size_t n = 0;
-  const char **names = arena_alloc(a, bson_count_keys(all) * sizeof *names);
-  for (bson_iter_init(&it, all); bson_iter_next(&it);) names[n++] = bson_iter_key(&it);
-  qsort(names, n, sizeof *names, by_name);
+  struct weight *weights = arena_alloc(a, bson_count_keys(all) * sizeof *weights);
+  for (bson_iter_init(&it, all); bson_iter_next(&it);)
+    weights[n++] = (struct weight){bson_iter_key(&it), *bson_iter_value(&it)};
+  (void)budget_sort(NULL, weights, n, sizeof *weights, by_path, NULL);
+  for (size_t i = 1; i < n; i++) {
+    if (!by_path(&weights[i - 1], &weights[i])) weights[i] = weights[i - 1]; // the first weight of a path counts
+  }
   bson_t sorted;
   bson_append_document_begin(made, "weights", -1, &sorted);
-  for (size_t i = 0; i < n; i++) {
-    if (bson_iter_init_find(&it, all, names[i])) doc_append_iter(&sorted, NULL, &it);
-  }
+  for (size_t i = 0; i < n; i++) doc_append_value(&sorted, weights[i].path, &weights[i].value);
   bson_append_document_end(made, &sorted);
   return true;
 }

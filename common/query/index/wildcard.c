@@ -24,7 +24,7 @@ struct wildcard {
   int direction;
   const bson_t *before, *after; // the pattern's other fields; of a compound one
   bool compound;
-  struct chosen_path *paths; // of the projection
+  struct chosen_path *paths; // of the projection, sorted by read_spec(); none is below another
   size_t n, cap;
   bool includes; // what it names, and nothing else
   bool id;       // _id, too
@@ -51,13 +51,24 @@ static bool is_below(const char *path, const char *of) {
   return !len || (!strncmp(path, of, len) && (!path[len] || path[len] == '.'));
 }
 
+// Compares two paths as if each ended with a dot. Returns 0 if `path` is the chosen path or lies below it.
+static int compare_with_chosen(const void *path, const void *chosen) {
+  const uint8_t *x = path, *y = (const uint8_t *)((const struct chosen_path *)chosen)->path;
+  for (; *y && *x == *y; x++) y++;
+  int order = (*x ? *x : '.') - (*y ? *y : '.');
+  return order || !*y ? order : -1;
+}
+
+static int compare_chosen(const void *a, const void *b) {
+  return compare_with_chosen(((const struct chosen_path *)a)->path, b);
+}
+
 static bool takes(const struct wildcard *w, const char *path) {
   if (!is_below(path, w->below)) return false;
   if (!*w->below && is_below(path, "_id")) return w->id;
-  bool named = false;
-  for (size_t i = 0; i < w->n; i++)
-    named = named || (w->paths[i].taken == w->includes && is_below(path, w->paths[i].path));
-  return !w->n || named == w->includes;
+  if (!w->n) return true;
+  const struct chosen_path *named = bsearch(path, w->paths, w->n, sizeof *w->paths, compare_with_chosen);
+  return named ? named->taken : !w->includes;
 }
 
 static void add_paths(struct arena *a, struct wildcard *w, const char *prefix, const bson_t *projection) {
@@ -97,6 +108,7 @@ static bool read_spec(struct arena *a, const bson_t *spec, struct index_form *f,
   w->before = before;
   w->after = after;
   if (doc_doc(spec, "wildcardProjection", &projection)) add_paths(a, w, "", &projection);
+  if (w->n) qsort(w->paths, w->n, sizeof *w->paths, compare_chosen);
   f->state = w;
   return true;
 }
@@ -375,6 +387,10 @@ struct search {
   struct index_bounds best;
 };
 
+static bool may_look(struct search *s) {
+  return !s->looks++ || (s->looks <= MOST_LOOKS && !match_planning_is_late(s->match));
+}
+
 static int narrowness(const struct field_bounds *f) {
   struct interval_set set = {f->intervals, f->n};
   return intervals_is_all(&set) ? 0 : intervals_are_points(&set) ? 2 : 1;
@@ -427,7 +443,7 @@ static void look_at(struct search *s, const char *path) {
   struct index_bounds b;
   const struct wildcard *w = s->form->state;
   size_t n = 0, place = bson_count_keys(w->before);
-  if (!*path || !takes(w, path) || (has_number(path) && !s->hinted) || s->looks++ >= MOST_LOOKS) return;
+  if (!*path || !takes(w, path) || (has_number(path) && !s->hinted) || !may_look(s)) return;
   (void)bounds_build_by(s->arena, s->match, s->form->collation, pattern_for(s, path), true, &b);
   if (!narrowness(&b.fields[place]) || !is_answered(s->arena, &b.fields[place])) return;
   add_variants(s->arena, "", path, paths, &n, MOST);
@@ -452,8 +468,7 @@ static void look_at_existence(struct search *s, const char *path) {
   struct interval paths[] = {interval_point(value_str(path)),
                              interval_of(value_str(arena_printf(s->arena, "%s.", path)), true,
                                          value_str(arena_printf(s->arena, "%s/", path)), false)};
-  if (*path && !w->n && takes(w, path) && !has_number(path) && s->looks++ < MOST_LOOKS)
-    look_at_others(s, path, paths, 2);
+  if (*path && !w->n && takes(w, path) && !has_number(path) && may_look(s)) look_at_others(s, path, paths, 2);
 }
 
 static void search(struct search *s, const struct match_node *n, const char *prefix) {

@@ -13,6 +13,7 @@
 #include "common/query/match/bounds_geo.h"
 #include "common/query/match/bounds_leaf.h"
 #include "common/query/match/match_internal.h"
+#include "common/query/match/match_part.h"
 #include "common/query/values.h"
 
 struct field_set {
@@ -29,6 +30,7 @@ struct node_bounds {
 
 struct builder {
   struct arena *arena;
+  const struct match *match;
   size_t n_fields;
   const int *directions;
   const char *const *kinds; // "hashed", "2dsphere"...; NULL = by a direction
@@ -115,6 +117,7 @@ static struct node_bounds leaf_bounds(const struct builder *b, const struct matc
     if (!paths[i] || strcmp(paths[i], n->path) != 0) continue;
     struct field_set *f = &out.fields[i];
     if (b->kinds[i] && strcmp(b->kinds[i], "hashed") != 0) {
+      if (n->kind == MATCH_GEO && match_planning_is_late(b->match)) continue;
       f->touched = bounds_of_place(b->arena, b->kinds[i], n, &f->set);
       f->exact = false;
       continue;
@@ -371,6 +374,7 @@ static bool build(struct arena *a, const struct match *m, const struct bounds_in
   }
   size_t combined = 0;
   struct builder b = {.arena = a,
+                      .match = m,
                       .combined = &combined,
                       .n_fields = out->n_fields,
                       .directions = directions,

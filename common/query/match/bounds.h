@@ -59,12 +59,15 @@ bool bounds_build_for(struct arena *a, const struct match *m, const struct bound
 
 // As ranges of encoded keys for a scan, in the pattern's directions: leading point fields are fixed, the first field
 // with several intervals multiplies, later fields contribute their overall range (exactness is the filter's job).
-// At most `limit` ranges: beyond it neighbouring ones are joined. No range at all: nothing can match.
+// Neighbouring ranges are joined if there are more than `limit`, or if they would repeat long values too often. If there
+// is no range, nothing can match.
 struct key_range {
   struct key low, high; // high exclusive; len 0 of high = to the end
 };
 size_t bounds_ranges(struct arena *a, const struct index_bounds *b, const bson_t *pattern, size_t limit,
                      struct key_range **out);
+// Returns whether bounds_ranges() joins ranges. They then contain keys that are outside the intervals.
+bool bounds_join_ranges(const struct index_bounds *b, size_t limit);
 // Whether these have no keys but those with each field in its intervals, when none is joined.
 bool bounds_fit_ranges(const struct index_bounds *b);
 // How many ranges there are when none is joined.

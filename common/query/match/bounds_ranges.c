@@ -43,6 +43,27 @@ size_t bounds_range_count(const struct index_bounds *b) {
   return m < b->n_fields ? b->fields[m].n : 1;
 }
 
+// Every range repeats the values of the other fields, so long values allow fewer ranges.
+static size_t affordable_ranges(const struct index_bounds *b, size_t limit) {
+  enum { MOST_BYTES = 1 << 20, BYTES_PER_RANGE = 128 };
+  size_t n = bounds_range_count(b), m = multiplying_field(b);
+  if (n <= 1) return n;
+  if (n > limit) n = limit;
+  __attribute__((cleanup(buf_cleanup))) struct buf ends = {0};
+  for (size_t i = 0; i < b->n_fields; i++) {
+    if (i == m) continue;
+    key_append(&ends, &b->fields[i].intervals[0].low, false);
+    key_append(&ends, &b->fields[i].intervals[b->fields[i].n - 1].high, false);
+  }
+  size_t bytes = MOST_BYTES + n * BYTES_PER_RANGE;
+  if (n * ends.len > bytes) n = bytes / ends.len;
+  return n ? n : 1;
+}
+
+bool bounds_join_ranges(const struct index_bounds *b, size_t limit) {
+  return affordable_ranges(b, limit) < bounds_range_count(b);
+}
+
 // The lowest key of a range: `prefix`, the start of field m's interval from, and, as long as the starts are inclusive,
 // the starts of the fields behind it. key: memory for the work, from call to call.
 static struct key range_low(struct arena *a, const struct index_bounds *b, const struct buf *prefix, size_t m,
@@ -79,8 +100,7 @@ size_t bounds_ranges(struct arena *a, const struct index_bounds *b, const bson_t
   *out = NULL;
   size_t wanted = bounds_range_count(b);
   if (wanted == 0) return 0;
-  if (limit == 0) limit = 1;
-  size_t m = multiplying_field(b), n = wanted < limit ? wanted : limit;
+  size_t m = multiplying_field(b), n = affordable_ranges(b, limit);
   __attribute__((cleanup(buf_cleanup))) struct buf prefix = {0}, key = {0};
   for (size_t i = 0; i < m; i++) key_append(&prefix, &b->fields[i].intervals[0].low, b->fields[i].direction < 0);
   *out = arena_alloc(a, n * sizeof **out);

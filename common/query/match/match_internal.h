@@ -99,6 +99,8 @@ struct match_runtime {
   bool interrupted;      // ... by the budget: a failure only until the filter is used again
   struct arena *scratch; // created at the first use
   struct error failure;  // code 0 = none
+  bool planned;          // match_begin_planning() was called, at the following value of budget_ticks
+  unsigned planning_tick;
 };
 
 struct match {

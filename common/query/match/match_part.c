@@ -61,3 +61,13 @@ static bool may_bound(const struct match_node *n, const char *path) {
 bool match_may_bound(const struct match *m, const char *path) {
   return may_bound(m->root, path);
 }
+
+void match_begin_planning(const struct match *m) {
+  m->runtime->planned = true;
+  m->runtime->planning_tick = budget_ticks;
+}
+
+bool match_planning_is_late(const struct match *m) {
+  enum { PLANNING_MS = 250 };
+  return m->runtime->planned && budget_ticks - m->runtime->planning_tick >= PLANNING_MS / BUDGET_TICK_MS;
+}

@@ -17,4 +17,9 @@ bool match_may_bound(const struct match *m, const char *path);
 // Whether the filter has {path: {$exists: true}} among what it demands.
 bool match_demands_field(const struct match *m, const char *path);
 
+// Planning cannot yield, so its processor time is limited. Once the time is up, the planner skips all work that is not
+// needed for a correct result. The time is never up for a filter whose planning has not begun.
+void match_begin_planning(const struct match *m);
+bool match_planning_is_late(const struct match *m);
+
 #endif

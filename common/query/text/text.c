@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/breath.h"
 #include "common/base/map.h"
 #include "common/bson/key.h"
 #include "common/query/type_names.h"
@@ -12,18 +13,43 @@
 
 // --- the fields of an index ---
 
+struct weight {
+  const char *path;
+  double value;
+};
+
 struct text_fields {
-  const bson_t *weights; // {path: number}
-  double others;         // of fields that are not named: from "$**"; 0 = they do not count
+  struct weight *weights; // sorted by path
+  size_t n_weights;
+  double others; // of fields that are not named: from "$**"; 0 = they do not count
   const struct language *language;
   const char *language_field;
 };
+
+static int compare_with_path(const void *path, const void *weight) {
+  return strcmp(path, ((const struct weight *)weight)->path);
+}
+
+static int by_path(const void *a, const void *b) {
+  return compare_with_path(((const struct weight *)a)->path, b);
+}
+
+// Returns 0 if the weighted field lies below the path.
+static int compare_with_parent(const void *path, const void *weight) {
+  const uint8_t *x = path, *y = (const uint8_t *)((const struct weight *)weight)->path;
+  for (; *x && *x == *y; x++) y++;
+  return (*x ? *x : '.') - *y;
+}
 
 const struct text_fields *text_fields_read(struct arena *a, const bson_t *spec) {
   struct text_fields *f = arena_zalloc(a, sizeof *f);
   bson_t *weights = arena_alloc(a, sizeof *weights);
   if (!doc_doc(spec, "weights", weights)) weights = arena_bson(a);
-  f->weights = weights;
+  f->weights = arena_alloc(a, bson_count_keys(weights) * sizeof *f->weights);
+  bson_iter_t it;
+  for (bson_iter_init(&it, weights); bson_iter_next(&it);)
+    f->weights[f->n_weights++] = (struct weight){bson_iter_key(&it), value_double(bson_iter_value(&it))};
+  qsort(f->weights, f->n_weights, sizeof *f->weights, by_path);
   f->others = doc_double(weights, "$**", 0);
   f->language = language_named(doc_str(spec, "default_language", "english"));
   if (!f->language) f->language = language_named("none");
@@ -40,25 +66,21 @@ struct text { // one string of a document
 
 struct walk {
   const struct text_fields *fields;
-  struct arena *arena;
+  struct buf path; // of the current value
   void (*fn)(void *ctx, const struct text *t);
   void *ctx;
   struct error *err;
 };
 
+// These two run for each value of a document, so their cost must not grow with the length of its path.
 static double weight_of(const struct text_fields *f, const char *path) {
-  return doc_double(f->weights, path, f->others);
+  const struct weight *w = bsearch(path, f->weights, f->n_weights, sizeof *w, compare_with_path);
+  return w ? w->value : f->others;
 }
 
-// Whether a weighted field lies below the path.
+// Returns whether a weighted field lies below the path.
 static bool leads_on(const struct text_fields *f, const char *path) {
-  size_t len = strlen(path);
-  bson_iter_t it;
-  if (f->others > 0) return true;
-  for (bson_iter_init(&it, f->weights); bson_iter_next(&it);) {
-    if (strncmp(bson_iter_key(&it), path, len) == 0 && bson_iter_key(&it)[len] == '.') return true;
-  }
-  return false;
+  return f->others > 0 || bsearch(path, f->weights, f->n_weights, sizeof *f->weights, compare_with_parent);
 }
 
 // Returns the next top-level element that can affect the words, or a length of 0 at the end.
@@ -93,45 +115,48 @@ static bool language_of(const struct walk *w, const bson_t *doc, const struct la
   return true;
 }
 
-static bool walk_document(const struct walk *w, const bson_value_t *doc, const char *above,
-                          const struct language *language);
+static bool walk_document(struct walk *w, const bson_value_t *doc, const struct language *language);
 
-static bool walk_value(const struct walk *w, const bson_value_t *v, const char *path, const struct language *language) {
+static bool walk_value(struct walk *w, const bson_value_t *v, const struct language *language) {
   bson_iter_t it;
   double weight;
-  if (value_is_string(v) && (weight = weight_of(w->fields, path)) > 0) {
+  if (value_is_string(v) && (weight = weight_of(w->fields, buf_str(&w->path))) > 0) {
     w->fn(w->ctx, &(struct text){v->value.v_utf8.str, v->value.v_utf8.len, weight, language});
-  } else if (value_is_doc(v) && leads_on(w->fields, path)) {
-    return walk_document(w, v, path, language);
+  } else if (value_is_doc(v) && leads_on(w->fields, buf_str(&w->path))) {
+    return walk_document(w, v, language);
   } else if (value_is_array(v)) {
     for (value_iter(v, &it); bson_iter_next(&it);) {
-      if (!walk_value(w, bson_iter_value(&it), path, language)) return false;
+      if (!walk_value(w, bson_iter_value(&it), language)) return false;
     }
   }
   return true;
 }
 
 // Recurses as deep as documents nest.
-static bool walk_document(const struct walk *w, const bson_value_t *doc, const char *above,
-                          const struct language *language) {
+static bool walk_document(struct walk *w, const bson_value_t *doc, const struct language *language) {
   bson_t view;
   bson_iter_t it;
+  size_t parent_len = w->path.len;
   doc_view(&view, doc->value.v_doc.data, doc->value.v_doc.data_len);
   if (!language_of(w, &view, &language)) return false;
   for (bson_iter_init(&it, &view); bson_iter_next(&it);) {
-    const char *name = bson_iter_key(&it);
-    if (strcmp(name, w->fields->language_field) == 0) continue;
-    const char *path = *above ? arena_printf(w->arena, "%s.%s", above, name) : name;
-    if (!walk_value(w, bson_iter_value(&it), path, language)) return false;
+    if (strcmp(bson_iter_key(&it), w->fields->language_field) == 0) continue;
+    if (parent_len) buf_add_byte(&w->path, '.');
+    buf_add(&w->path, bson_iter_key(&it), bson_iter_key_len(&it));
+    if (!walk_value(w, bson_iter_value(&it), language)) return false;
+    w->path.len = parent_len;
+    if (w->path.data) w->path.data[parent_len] = 0;
   }
   return true;
 }
 
-static bool each_text(const struct text_fields *f, struct arena *a, const bson_t *doc,
-                      void (*fn)(void *ctx, const struct text *t), void *ctx, struct error *err) {
-  struct walk w = {f, a, fn, ctx, err};
+static bool each_text(const struct text_fields *f, const bson_t *doc, void (*fn)(void *ctx, const struct text *t),
+                      void *ctx, struct error *err) {
+  struct walk w = {.fields = f, .fn = fn, .ctx = ctx, .err = err};
   bson_value_t whole = value_doc(doc);
-  return walk_document(&w, &whole, "", f->language);
+  bool ok = walk_document(&w, &whole, f->language);
+  buf_free(&w.path);
+  return ok;
 }
 
 // --- scores ---
@@ -181,6 +206,7 @@ static struct counted *find_or_add(struct scoring *s, const char *word, size_t l
 
 static void count_word(void *ctx, const char *word, size_t len) {
   struct scoring *s = ctx;
+  breath_tick();
   s->tokens++;
   if (s->only && !listed(s->only, word, len)) return;
   struct counted *c = find_or_add(s, word, len);
@@ -227,7 +253,7 @@ static bool score_words(const struct text_fields *f, const struct word_list *onl
                         struct text_word **out, size_t *n, struct error *err) {
   struct counted first[FEW_WORDS];
   struct scoring s = {.arena = a, .first = first, .only = only};
-  bool ok = each_text(f, a, doc, score_text, &s, err);
+  bool ok = each_text(f, doc, score_text, &s, err);
   struct listing l = {.list = arena_alloc(a, s.n * sizeof *l.list)};
   if (s.all) map_each(s.all, list_word, &l);
   for (; l.n < s.n; l.n++) l.list[l.n] = first[l.n].word;
@@ -421,7 +447,7 @@ static void look_at_text(void *ctx, const struct text *t) {
 
 bool text_query_matches(const struct text_query *q, struct arena *a, const bson_t *doc, struct budget *b) {
   struct search s = {.query = q, .budget = b, .phrases = arena_zalloc(a, q->n_phrases)};
-  if (!q->fields || !each_text(q->fields, a, doc, look_at_text, &s, NULL) || !s.found || s.refused) return false;
+  if (!q->fields || !each_text(q->fields, doc, look_at_text, &s, NULL) || !s.found || s.refused) return false;
   for (size_t i = 0; i < q->n_phrases; i++) {
     if (s.phrases[i] == q->phrases[i].negated) return false;
   }

@@ -27,3 +27,12 @@ test('a long scan omits orphans', async () => {
   await (await cluster.member('sh2')).db('scans').collection('c').insertMany(range(1000).map(n => ({ _id: -n, n })));
   await assertFindsMultiples(5);
 });
+
+test('an $in beside a long value finds exactly its documents, although its ranges are joined', async () => {
+  const long = 'a'.repeat(50000), values = range(2000).map(n => 2 * n);
+  for (const [name, key] of Object.entries({ ascending: { a: 1, n: 1 }, descending: { n: -1, a: 1 }, hashed: { a: 1, n: 1, _id: 'hashed' } })) {
+    const joined = await cluster.sharded(name, range(50).map(n => ({ _id: n, n, a: long })));
+    await joined.createIndex(key);
+    assert.equal(await joined.countDocuments({ a: long, n: { $in: values } }, { hint: key }), 25);
+  }
+});

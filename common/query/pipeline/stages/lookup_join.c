@@ -41,19 +41,14 @@ static void add_last(struct value_list *l, const bson_value_t *v) {
   for (value_iter(v, &it); bson_iter_next(&it);) add_value(l, bson_iter_value(&it));
 }
 
-static bool is_index(const char *part, size_t len) {
-  size_t digits = 0;
-  while (digits < len && part[digits] >= '0' && part[digits] <= '9') digits++;
-  return len > 0 && digits == len;
-}
-
 // The first component is a field's name also when it is a number; later ones are places in arrays as well.
 static void collect(struct value_list *l, const uint8_t *data, size_t len, const char *path) {
   size_t part = path_part_length(path, len);
   bson_iter_t it;
   if (!bson_iter_init_from_data(&it, data, len) || !bson_iter_find_w_len(&it, path, (int)part)) return;
   bson_value_t v = *bson_iter_value(&it);
-  for (path += part; *path == '.' && value_is_array(&v) && is_index(path + 1, path_part_length(path + 1, len));) {
+  for (path += part;
+       *path == '.' && value_is_array(&v) && path_part_is_digits(path + 1, path_part_length(path + 1, len));) {
     part = path_part_length(++path, len);
     if (!value_iter(&v, &it) || !bson_iter_find_w_len(&it, path, (int)part)) return;
     v = *bson_iter_value(&it);
