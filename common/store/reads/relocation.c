@@ -108,7 +108,7 @@ static void align_sources(struct scan *s) {
   const struct source *lead = s->n_heap ? s->heap[0] : NULL;
   for (struct source *x = s->sources; lead && lead->placed && x < s->sources + s->n_sources; x++) {
     if (x == lead) continue;
-    x->ended = false;
+    x->ended = x->parked = false;
     x->placed = true;
     x->range = lead->range;
     buf_clear(&x->at_key);

@@ -121,27 +121,38 @@ static inline void sift_down(struct scan *s, size_t at) {
   heap_sift_down(next_first, s->heap, s->n_heap, at, &moved);
 }
 
+// A scan can merge more files than the process may keep open. The sources beyond that limit do not pin their files.
+static inline bool pins_too_many(const struct scan *s) {
+  return s->store->n_open > s->store->most_open;
+}
+
 static enum step fill_heap(struct scan *s, struct error *err) {
   s->n_heap = 0;
-  for (size_t i = 0; i < s->n_sources; i++) {
-    enum step got = source_next(&s->sources[i], err);
+  for (struct source *x = s->sources; x < s->sources + s->n_sources; x++) {
+    enum step got = x->parked ? STEP_ROW : source_next(x, err);
     if (got == STEP_KILLED) return got;
-    if (got == STEP_ROW) s->heap[s->n_heap++] = &s->sources[i];
+    if (got == STEP_END) continue;
+    s->heap[s->n_heap++] = x;
+    if (!x->parked && x->file && pins_too_many(s)) source_park(x);
   }
   for (size_t i = s->n_heap / 2; i-- > 0;) sift_down(s, i);
   s->heap_ready = true;
   return s->n_heap ? STEP_ROW : STEP_END;
 }
 
+static inline enum step advance_first(struct scan *s, struct error *err) {
+  struct source *x = s->heap[0];
+  enum step got = source_next(x, err);
+  if (got == STEP_KILLED) return got;
+  if (got == STEP_END) s->heap[0] = s->heap[--s->n_heap];
+  sift_down(s, 0);
+  if (got == STEP_ROW && x != s->heap[0] && x->file && pins_too_many(s)) source_park(x);
+  return got;
+}
+
 static enum step next_merged(struct scan *s, struct source **from, struct error *err) {
-  enum step got = STEP_ROW;
-  if (!s->heap_ready) {
-    got = fill_heap(s, err);
-  } else if (s->n_heap) {
-    got = source_next(s->heap[0], err);
-    if (got == STEP_END) s->heap[0] = s->heap[--s->n_heap];
-    if (got != STEP_KILLED) sift_down(s, 0);
-  }
+  enum step got = !s->heap_ready ? fill_heap(s, err) : s->n_heap ? advance_first(s, err) : STEP_END;
+  while (got != STEP_KILLED && s->n_heap && s->heap[0]->parked) got = advance_first(s, err);
   if (got == STEP_KILLED) return got;
   if (!s->n_heap) return STEP_END;
   *from = s->heap[0];

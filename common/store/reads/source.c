@@ -89,6 +89,7 @@ static enum step seek_ids(struct source *s) {
 static enum step seek(struct source *s, struct error *err) {
   struct scan *scan = s->scan;
   if (!s->placed) scan->seeks++;
+  s->parked = false;
   if (!s->file) return seek_ids(s);
   struct table *t = &s->file->table;
   if (!file_read(s->file)) {
@@ -222,6 +223,12 @@ void source_save(struct source *s, bool pending) {
   }
   give_back(s);
   s->key = (struct key){0};
+}
+
+void source_park(struct source *s) {
+  source_save(s, true);
+  s->key = (struct key){s->at_key.data, s->at_key.len};
+  s->parked = true;
 }
 
 void source_skip(struct source *s, struct key to) {

@@ -27,6 +27,7 @@ struct source {
   struct buf leap; // the next step goes here
   // Without a statement, and if `placed`: where to go on, exclusively.
   bool placed;
+  bool parked; // see source_park()
   struct buf at_key;
   uint32_t at_file;
   int64_t at_rid;
@@ -71,6 +72,9 @@ enum step { STEP_ROW, STEP_END, STEP_KILLED };
 enum step source_next(struct source *s, struct error *err);
 // Keeps the place: behind the row it stands on, or (pending) before it.
 void source_save(struct source *s, bool pending);
+// Lets the file be closed while the source waits in the heap of an ordered scan. `key` and `rid` remain as a lower bound
+// of its next row. source_next() reads that row again.
+void source_park(struct source *s);
 // Goes on at this key or behind it; backward: before it.
 void source_skip(struct source *s, struct key to);
 void source_free(struct source *s);
