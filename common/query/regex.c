@@ -165,6 +165,10 @@ static void compile_to_machine_code(struct regex *r) {
   if (r->jit) jit_patterns++;
 }
 
+void regex_keep_interpreted(struct regex *r) {
+  r->brief_searches = JIT_AFTER_SEARCHES;
+}
+
 static bool is_ascii(const char *text, size_t len) {
   uint64_t bits = 0, word;
   size_t at = 0;

@@ -14,6 +14,10 @@ struct regex;
 // options: letters of "imsxu". Belongs to the arena. err: Location51091 (pattern), Location51108 (options).
 struct regex *regex_compile(struct arena *a, const char *pattern, size_t len, const char *options, struct error *err);
 
+// Prevents the compilation to machine code, which reaches PCRE2's limits on other texts. The result of a search then does
+// not depend on the number of earlier searches. Call it before the first search.
+void regex_keep_interpreted(struct regex *r);
+
 // Searches text[start..len); start > 0 only after a search from 0 in the same text. 1: found, 0: not found, -1: it
 // could not be decided: too much backtracking (err Location51156), or the budget ended it (err is the budget's). b
 // NULL: no budget. Not to be called on one regex from two threads, nor while another call looks up.

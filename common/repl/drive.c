@@ -13,6 +13,7 @@
 #include "common/base/tunables.h"
 #include "common/net/loop/atomic.h"
 #include "common/net/loop/period.h"
+#include "common/net/loop/work.h"
 #include "common/repl/breathe.h"
 #include "common/repl/full_disk.h"
 #include "common/repl/log/groups.h"
@@ -22,6 +23,7 @@
 #include "common/service/faults/faults.h"
 #include "common/store/backpressure.h"
 #include "common/store/entry_cost.h"
+#include "common/store/lookahead.h"
 
 enum {
   READ_ENTRIES = 256,
@@ -150,6 +152,41 @@ static void apply_next(struct repl *r, struct entry *e) {
   consensus_applied(r->consensus, drive_now(), index, e);
 }
 
+// Tells everybody about what was applied since the last time. Locks are freed before anyone runs.
+static void announce(struct repl *r) {
+  ATOMIC_SECTION();
+  proposals_applied(&r->proposals, r->apply.index, r->apply.term);
+  initial_sync_applied(r);
+  raft_log_release(r->log, repl_confirmed(r));
+  roles_applied(r);
+  event_signal(&r->progressed);
+  if (!r->role.leading) transport_tell(r->transport, r->role.known_leader);
+}
+
+static void announce_before_yield(void *repl) {
+  announce(repl);
+}
+
+// Evaluates slow partial filters for the next entries, which are one entry or the parts of a group. May yield. Returns
+// false if the entries must not be applied now.
+static bool look_ahead(struct operation *op, struct repl *r, struct entry *const *entries, size_t n) {
+  bson_t doc;
+  bool concerned = false;
+  for (size_t i = 0; i < n && !concerned && entries[i]->type == ENTRY_COMMAND; i++) {
+    entry_doc(entries[i], &doc);
+    concerned = lookahead_may_concern(&doc);
+  }
+  if (!concerned) return true;
+  struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
+  bson_t *docs = arena_alloc(a, n * sizeof *docs);
+  for (size_t i = 0; i < n; i++) entry_doc(entries[i], &docs[i]);
+  struct budget budget;
+  struct error err;
+  work_yields(op, &budget, announce_before_yield, r);
+  return lookahead_entries(r->store, r->apply.index + 1, docs, n, &budget, &err) && !is_held(r, entries[0]) &&
+         !store_holds(r->store);
+}
+
 // Applies the parts of a complete group in one step, so that no fiber sees only some of them. A snapshot of the store
 // is taken by a fiber, so it never ends inside the group either.
 static void apply_parts(struct repl *r, struct entry *const *parts, size_t n) {
@@ -178,14 +215,16 @@ static void apply_group(struct operation *op, struct repl *r, const struct entry
     entry_unref(empty);
   }
   struct entry **parts = state == GROUP_COMPLETE ? group_read(op, r->log, a, index, (size_t)left + 1) : NULL;
+  if (!parts || !look_ahead(op, r, parts, (size_t)left + 1)) return;
   // A pause or the last pass of a checkpoint may have begun during the reads.
-  if (parts && !repl_holds_changes(r) && !store_holds(r->store)) apply_parts(r, parts, (size_t)left + 1);
+  if (!repl_holds_changes(r) && !store_holds(r->store)) apply_parts(r, parts, (size_t)left + 1);
 }
 
+// May yield, and may return without having applied anything.
 static void apply_entry_or_group(struct operation *op, struct repl *r, struct entry *e) {
   if (group_is_part(e, NULL))
     apply_group(op, r, e);
-  else
+  else if (look_ahead(op, r, &e, 1))
     apply_next(r, e);
   while (proposals_release_some(&r->proposals, r->apply.index)) // one document can have millions of unique keys
     if (op_yield_due(op)) breathe(r);
@@ -200,17 +239,6 @@ static void apply_entry_or_group(struct operation *op, struct repl *r, struct en
 static bool has_committed_work(const struct repl *r) {
   uint64_t commit = last_applicable(r);
   return r->apply.index < commit && r->apply.pending_at != commit;
-}
-
-// Tells everybody about what was applied since the last time. Locks are freed before anyone runs.
-static void announce(struct repl *r) {
-  ATOMIC_SECTION();
-  proposals_applied(&r->proposals, r->apply.index, r->apply.term);
-  initial_sync_applied(r);
-  raft_log_release(r->log, repl_confirmed(r));
-  roles_applied(r);
-  event_signal(&r->progressed);
-  if (!r->role.leading) transport_tell(r->transport, r->role.known_leader);
 }
 
 // Reads the next entries from the disk into `entries`, and applies them until one has to wait. May yield.

@@ -5,12 +5,14 @@
 
 #include "common/base/tunables.h"
 #include "common/store/internal.h"
+#include "common/store/lookahead.h"
 
 enum { KEY_BYTES = 8 }; // an array element or a word takes about this much of a document
 
 struct estimate {
   struct store *store;
   int64_t keys;
+  bool searches; // a partial filter may have to search a document for a regular expression
 };
 
 // Returns how many keys the indexes have beyond one for each document. One stored document can have all of them.
@@ -23,8 +25,12 @@ static int64_t surplus_keys(const struct table *t) {
 
 static bool add_change(void *ctx, const struct change *c) {
   struct estimate *e = ctx;
+  // The entry can put documents into an index that it declares itself. A build's last entry can read documents again.
+  if (!c->file && (!strcmp(c->kind, "index") || !strcmp(c->kind, "ready")))
+    e->searches |= lookahead_may_concern(&c->raw);
   const struct store_file *f = c->file ? file_find(e->store, c->file) : NULL;
   if (!f) return true;
+  e->searches |= table_has_regex_filter(&f->table);
   const struct table *t = &f->table;
   int64_t bytes = c->patch.data ? (int64_t)patch_new_size(c->patch) : c->raw.len;
   int64_t indexes = (int64_t)t->n_indexes - t->own_id; // an _id has one key
@@ -36,5 +42,5 @@ static bool add_change(void *ctx, const struct change *c) {
 bool store_may_take_long(struct store *s, const bson_t *entry) {
   struct estimate e = {.store = s};
   changes_each(entry, add_change, &e);
-  return e.keys > tunables.long_entry_keys;
+  return e.searches || e.keys > tunables.long_entry_keys;
 }

@@ -4,8 +4,8 @@
 
 #include "common/store/store.h"
 
-// Returns true if the entry may write or delete so many index keys that the caller should use store_apply_long(). It
-// reads no file, and judges by the sizes of the documents and the counters of the indexes.
+// Returns true if the entry may write or delete so many index keys that the caller should use store_apply_long(), or if it
+// may need lookahead_entries(). It reads no file, and judges by the sizes of the documents and the counters of the indexes.
 bool store_may_take_long(struct store *s, const bson_t *entry);
 
 #endif

@@ -16,7 +16,9 @@
 #include "common/base/id_set.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "common/node/crud/write_batch.h"
+#include "common/query/index/regex_filter.h"
 #include "shardd/peer.h"
 #include "shardd/ranges/id_group.h"
 #include "shardd/ranges/range_deleter.h"
@@ -247,9 +249,20 @@ static enum put try_put(struct writer *x, const bson_t *doc, const bson_value_t 
   return PUT_DONE;
 }
 
+// Evaluates slow partial filters before try_put() needs their verdicts. Proposes before it yields.
+static bool decide_filters(struct writer *x, const bson_t *doc, struct error *err) {
+  struct budget budget;
+  for (struct filter_job *job; (job = indexes_next_job(x->scratch, x->c, doc));) {
+    work_yields(x->op, &budget, NULL, NULL);
+    if (!write_propose(x->w, err) || !filter_job_run(job, &budget, err) || !lock_namespace(x, err)) return false;
+  }
+  return true;
+}
+
 static bool put_document(struct writer *x, const bson_t *doc, bool may_exist, struct error *err) {
   bson_value_t id;
   if (!doc_value(doc, "_id", &id)) return error_set(err, ERR_NoSuchKey, "A document of the range has no _id");
+  if (!decide_filters(x, doc, err)) return false;
   for (enum put p; (p = try_put(x, doc, &id, may_exist, err)) != PUT_DONE;)
     if (p == PUT_FAILED || !write_wait(x->op, x->w, err) || !lock_namespace(x, err)) return false;
   x->n++;

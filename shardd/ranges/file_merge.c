@@ -7,6 +7,8 @@
 #include "common/base/log.h"
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
+#include "common/query/index/index_form.h"
+#include "common/query/index/regex_filter.h"
 #include "common/store/reads/scan.h"
 #include "common/service/faults/fail_points.h"
 #include "shardd/migration/migrations.h"
@@ -106,6 +108,14 @@ static void open_scan(struct file_merge *m, struct collection *c) {
   m->scan = scan_open(m->arena, c, &(struct scan_spec){.only_file = m->run.files[m->at]});
 }
 
+// Returns the share of a batch that a document takes. All writes wait while the applier evaluates a slow partial filter, so
+// such a document ends its batch.
+static size_t batch_share(const struct collection *c, const bson_t *doc) {
+  for (size_t k = 1; k < c->n_indexes; k++)
+    if (!regex_filter_is_decided(c->indexes[k]->form->regex_filter, doc)) return BATCH_BYTES;
+  return doc->len;
+}
+
 // One document. In the step in which it is read its place is noted, so that what changes it from here on is, too.
 static bool copy_next(struct file_merge *m, struct collection *c, struct write *w, size_t *bytes, struct error *err) {
   struct scan_row row;
@@ -121,7 +131,7 @@ static bool copy_next(struct file_merge *m, struct collection *c, struct write *
   const bson_t *doc = scan_document(m->scan, &row);
   if (!doc) return true;
   change_copy(write_changes(w), c, m->target, row.rid, doc);
-  *bytes += doc->len;
+  *bytes += batch_share(c, doc);
   m->documents++;
   m->bytes += doc->len;
   return true;

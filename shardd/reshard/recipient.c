@@ -2,8 +2,10 @@
 #include "shardd/reshard/recipient.h"
 
 #include "common/bson/doc.h"
+#include "common/net/loop/work.h"
 #include "common/node/crud/write_batch.h"
 #include "common/query/index/index_form.h"
+#include "common/query/index/regex_filter.h"
 #include "common/store/catalog/description.h"
 #include "common/store/catalog/successor.h"
 #include "common/service/faults/fail_points.h"
@@ -129,6 +131,11 @@ static bool take_element(struct receiving *x, const bson_t *element, element_fn 
     if (!c || !namespace_is_aside(c->ns))
       return error_set(err, ERR_NoSuchReshardCollection, "The recipient has given up this resharding");
     arena_reset(x->scratch);
+    struct filter_job *job = fn == put_document ? indexes_next_job(x->scratch, c, element) : NULL;
+    if (job) {
+      if (!write_propose(x->w, err) || !filter_job_run(job, work_yielding(x->op), err)) return false;
+      continue;
+    }
     enum step step = write_lock_namespace(x->w, c->ns, false) ? fn(x, c, element, err) : STEP_WAIT;
     if (step != STEP_WAIT) return step == STEP_DONE;
     if (!write_wait(x->op, x->w, err)) return false;

@@ -188,8 +188,11 @@ bool document_id(const bson_t *doc, bson_value_t *id); // Returns false if there
 // Computes the keys of `doc` in the index. There are none if `doc` is NULL, or if a partial or sparse index omits it.
 bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
                    struct error *err);
-// Checks a document against INDEX_KEYS_MAX_BYTES and index_form_check_filter() in every index. Code that proposes it
-// without unique_check(), such as a migration, must call this. Fails with CannotBuildIndexKeys.
+// Decides a document for the regular expressions in all partial filters (common/query/index/regex_filter.h), without a time
+// limit. Returns the job that the caller must run before it calls the function again, or NULL. Does not yield.
+struct filter_job *indexes_next_job(struct arena *a, const struct collection *c, const bson_t *doc);
+// Checks a document against INDEX_KEYS_MAX_BYTES and PCRE2's limits in every index. Code that proposes it without
+// unique_check(), such as a migration, must call this after indexes_next_job(). Fails with CannotBuildIndexKeys.
 bool indexes_check_limits(const struct collection *c, const bson_t *doc, struct error *err);
 // index_values_of_key() appends the {field: value} pairs from which `key` was computed. It returns false if `key` is
 // not one of the document's keys or is hashed.

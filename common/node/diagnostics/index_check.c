@@ -18,9 +18,11 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/key_fields.h"
+#include "common/net/loop/work.h"
 #include "common/node/indexes/key_owners.h"
 #include "common/node/internal.h"
 #include "common/query/index/index_form.h"
+#include "common/query/index/regex_filter.h"
 #include "common/store/reads/index_row.h"
 
 enum {
@@ -92,6 +94,18 @@ static bool pause_if_due(struct checker *x, struct error *err) {
   if (!op_yield_due(x->op)) return true;
   scan_save(x->scan);
   return op_yield(x->op, err) && current(x, err);
+}
+
+static void save_scan(void *scan) {
+  scan_save(scan);
+}
+
+// Evaluates a slow partial filter before expected_keys() needs its verdict. May yield.
+static bool decide(struct checker *x, const struct index *i, const bson_t *doc, struct error *err) {
+  struct budget budget;
+  if (!i->form->regex_filter) return true;
+  work_yields(x->op, &budget, save_scan, x->scan);
+  return regex_filter_decide(i->form->regex_filter, doc, FILTER_UNLIMITED, &budget, err) && current(x, err);
 }
 
 typedef bool (*row_fn)(struct checker *x, struct index_findings *f, const struct scan_row *row, struct error *err);
@@ -170,6 +184,7 @@ static bool add_expected_rows(struct checker *x, struct index_findings *unused, 
   for (size_t n = 0; n < x->out->n_indexes; n++) {
     const struct index *i = x->out->indexes[n].index;
     if (!is_comparable(i)) continue;
+    if (!decide(x, i, doc, err)) return false;
     struct index_keys keys = expected_keys(x, i, doc);
     for (size_t k = 0; k < keys.n; k++) *balance_of(x, row->rid) += row_hash(i, keys.keys[k], row->rid);
     if (!pause_if_due(x, err)) return false;
@@ -207,6 +222,7 @@ static bool has_other_owner(const struct checker *x, const struct index *i, stru
 
 static bool find_missing_keys(struct checker *x, struct index_findings *f, const struct scan_row *row,
                               const bson_t *doc, struct error *err) {
+  if (!decide(x, f->index, doc, err)) return false;
   struct index_keys keys = expected_keys(x, f->index, doc);
   for (size_t k = 0; k < keys.n; k++) {
     if (!pause_if_due(x, err)) return false;
@@ -267,9 +283,16 @@ static bool is_expected(struct checker *x, const struct index *i, const struct s
 
 // After a merge of files, the scan can return a row that no longer exists.
 static bool find_extra(struct checker *x, struct index_findings *f, const struct scan_row *row, struct error *err) {
-  if (!*balance_of(x, row->rid) || is_expected(x, f->index, row) ||
-      !store_index_has_row(x->c, f->index, row->file, row->key, row->rid))
-    return true;
+  if (!*balance_of(x, row->rid)) return true;
+  struct scan_row copy = {.file = row->file, .rid = row->rid};
+  const bson_t *doc;
+  if (f->index->form->regex_filter && store_find_rid(x->c, x->document, row->file, row->rid, &doc)) {
+    copy.key = (struct key){arena_memdup(x->document, row->key.data, row->key.len), row->key.len};
+    if (row->traits) copy.traits = arena_memdup(x->document, row->traits, sizeof *row->traits);
+    row = &copy;
+    if (!decide(x, f->index, doc, err)) return false;
+  }
+  if (is_expected(x, f->index, row) || !store_index_has_row(x->c, f->index, row->file, row->key, row->rid)) return true;
   f->extra++;
   list_entry(&x->out->extra, f->index, row->rid, NULL, row->key, row->traits);
   return true;

@@ -13,11 +13,13 @@
 #include "common/base/tunables.h"
 #include "common/bson/doc.h"
 #include "common/net/loop/event_time.h"
+#include "common/net/loop/work.h"
 #include "common/node/catalog/ddl.h"
 #include "common/node/catalog/ddl_retries.h"
 #include "common/node/crud/write_batch.h"
 #include "common/node/internal.h"
 #include "common/query/index/index_form.h"
+#include "common/store/lookahead.h"
 #include "common/store/tables/build_progress.h"
 #include "common/store/reads/scan.h"
 #include "proto/reply.h"
@@ -25,9 +27,6 @@
 enum {
   RETRY_MS = 1000,     // between attempts after an error that the documents did not cause
   SLICES_AT_ONCE = 10, // they share a sync of the log; a write may have to wait for them all
-  // A regular expression in a partial filter can take long for each document, and reads wait for a whole slice.
-  REGEX_SLICE_RIDS = 8,
-  REGEX_SLICES_AT_ONCE = 100,
 };
 
 struct build_key {
@@ -65,8 +64,8 @@ static bool report_duplicate(struct index_build *b, uint32_t file, int64_t rid, 
   struct collection *c = build_target(b, &i);
   const bson_t *doc;
   struct index_keys keys;
-  if (c && store_find_rid(c, b->arena, file, rid, &doc) && index_form_keys(b->arena, i->form, doc, &keys, NULL) &&
-      keys.n) {
+  if (c && store_find_rid(c, b->arena, file, rid, &doc) &&
+      index_form_unfiltered_keys(b->arena, i->form, doc, &keys, NULL) && keys.n) {
     return duplicate_error(err, b->arena, c->ns, i, doc, keys.keys[0]);
   }
   return error_set(err, ERR_DuplicateKey, "E11000 duplicate key error collection: %s index: %s",
@@ -86,26 +85,41 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
                                                 : "");
 }
 
-// Proposes the next slices and waits until they are applied.
-static bool build_slices(struct operation *op, struct index_build *b, const struct index *i, const struct range_file *f,
-                         const struct build_progress *p, struct error *err) {
-  int64_t after = p->up_to, starts[REGEX_SLICES_AT_ONCE] = {after};
-  int32_t rids = p->rows_to_write ? 0 : (int32_t)tunables.build_slice_rids;
-  if (i->form->has_regex && rids > REGEX_SLICE_RIDS) rids = REGEX_SLICE_RIDS;
-  size_t n = 1, most = rids && i->form->has_regex ? REGEX_SLICES_AT_ONCE : SLICES_AT_ONCE;
-  uint32_t file = f->id;
-  while (n < most && (rids ? build_slice_end(f, rids, &after) : n * BUILD_WRITE_ROWS < p->rows_to_write))
-    starts[n++] = after;
+struct round {
+  int64_t starts[SLICES_AT_ONCE];
+  size_t n;
+  int32_t rids; // of each slice
+};
+
+static struct round next_round(const struct range_file *f, const struct build_progress *p) {
+  int64_t after = p->up_to;
+  struct round r = {.starts = {after}, .n = 1, .rids = p->rows_to_write ? 0 : (int32_t)tunables.build_slice_rids};
+  while (r.n < SLICES_AT_ONCE &&
+         (r.rids ? build_slice_end(f, r.rids, &after) : r.n * BUILD_WRITE_ROWS < p->rows_to_write))
+    r.starts[r.n++] = after;
+  return r;
+}
+
+// Returns the last record id that the round reads, or INT64_MAX if it reaches the end of the file.
+static int64_t round_end(const struct range_file *f, const struct round *r) {
+  int64_t last = r->starts[r->n - 1];
+  return !r->rids || build_slice_end(f, r->rids, &last) ? last : INT64_MAX;
+}
+
+// Proposes the slices and waits until they are applied.
+static bool build_slices(struct operation *op, struct index_build *b, uint32_t file, const struct round *r,
+                         struct error *err) {
   struct write *w = write_begin(op, b->node->repl);
-  for (size_t k = 0; k < n; k++) {
-    change_index_build(write_changes(w), b->key.uuid, b->key.id, file, starts[k], rids);
+  for (size_t k = 0; k < r->n; k++) {
+    change_index_build(write_changes(w), b->key.uuid, b->key.id, file, r->starts[k], r->rids);
     if (!write_propose(w, err)) return false;
   }
   return write_commit(op, w, err);
 }
 
 static bool build_file(struct operation *op, struct index_build *b, uint32_t file, struct error *err) {
-  for (bool first = true;; first = false) {
+  int64_t decided = 0; // the last record id for which a slow partial filter has been evaluated
+  for (bool first = true;;) {
     const struct index *i;
     arena_reset(op->arena);
     struct collection *c = build_target(b, &i);
@@ -117,7 +131,16 @@ static bool build_file(struct operation *op, struct index_build *b, uint32_t fil
     if (p->failed) return report_failure(b, p->failed, err);
     if (p->duplicate) return report_duplicate(b, file, p->duplicate_rid, err);
     if (p->done && !first) return true; // a new primary learns by one more slice of duplicates that came since
-    if (!build_slices(op, b, i, f, p, err)) return false;
+    struct round r = next_round(f, p);
+    int64_t end = i->form->regex_filter ? round_end(f, &r) : 0;
+    if (end > decided) { // Otherwise the applier would evaluate the filter, and all writes would wait for it.
+      if (!lookahead_build(b->node->store, file, i->id, BSON_MAX(decided, p->up_to), end, work_yielding(op), err))
+        return false;
+      decided = end;
+      continue;
+    }
+    if (!build_slices(op, b, file, &r, err)) return false;
+    first = false;
   }
 }
 

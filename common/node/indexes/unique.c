@@ -12,9 +12,11 @@
 #include "common/bson/doc.h"
 #include "common/bson/path.h"
 #include "common/net/loop/atomic.h"
+#include "common/net/loop/work.h"
 #include "common/node/indexes/key_owners.h"
 #include "common/node/transactions/prepared_wait.h"
 #include "common/query/index/index_form.h"
+#include "common/query/index/regex_filter.h"
 #include "common/repl/breathe.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view.h"
@@ -26,9 +28,18 @@ bool index_keys_in(const struct index *i, struct arena *a, const bson_t *doc, st
   return index_form_keys(a, i->form, doc, out, err);
 }
 
+struct filter_job *indexes_next_job(struct arena *a, const struct collection *c, const bson_t *doc) {
+  struct filter_job *job = NULL;
+  for (size_t k = 1; k < c->n_indexes && !job; k++)
+    job = filter_job_new(a, c->indexes[k]->form->regex_filter, doc, FILTER_UNLIMITED);
+  return job;
+}
+
 bool indexes_check_limits(const struct collection *c, const bson_t *doc, struct error *err) {
   for (size_t k = 0; k < c->n_indexes; k++) {
-    if (!index_form_check_filter(c->indexes[k]->form, doc, err))
+    const struct regex_filter *filter = c->indexes[k]->form->regex_filter;
+    bool matches;
+    if (filter && !regex_filter_test(filter, doc, &matches, err))
       return error_prefix(err, "Index %s of %s rejects a document", c->indexes[k]->name, c->ns);
     if (!index_form_may_exceed_limit(c->indexes[k]->form, doc)) continue;
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -188,8 +199,7 @@ static enum step find_owner(struct batch *b, struct collection *c, const struct 
     then = true;
   }
   // Its own writes count: they take keys, and free them.
-  bool conflict =
-      then ? view_changed(v, c, seen) : (now && !view_wrote(v, c, applied)) || view_skipped_versions(v, c, i);
+  bool conflict = then ? view_changed(v, c, seen) : now && !view_wrote(v, c, applied);
   *taken = then && seen != rid;
   if (!conflict) return STEP_DONE;
   error_set(err, ERR_WriteConflict,
@@ -267,7 +277,8 @@ static bool takes_long(const struct index *i, const bson_t *after) {
 
 bool unique_check_takes_long(const struct collection *c, const bson_t *after) {
   for (size_t k = 1; k < c->n_indexes; k++)
-    if (takes_long(c->indexes[k], after)) return true;
+    if (takes_long(c->indexes[k], after) || !regex_filter_is_decided(c->indexes[k]->form->regex_filter, after))
+      return true;
   return false;
 }
 
@@ -290,6 +301,36 @@ static enum step take(struct batch *b, const struct index *i, const bson_t *befo
   return STEP_LONG;
 }
 
+// The next two functions ignore errors. An interrupted batch fails at its next pause, and filter_job_check() reports the
+// time limit in the next attempt.
+static void run_filter_job(struct operation *op, void *job) {
+  struct budget budget;
+  struct error ignored;
+  work_yields(op, &budget, NULL, NULL);
+  (void)filter_job_run(job, &budget, &ignored);
+}
+
+static void run_view_work(struct operation *op, void *view) {
+  struct budget budget;
+  struct error ignored;
+  work_yields(op, &budget, NULL, NULL);
+  (void)view_work(view, &budget, &ignored);
+}
+
+// Returns STEP_LONG if check_index() would need the verdict of a slow partial filter.
+static enum step await_verdicts(struct batch *b, const struct collection *c, const struct index *i,
+                                const bson_t *before, const bson_t *after, struct error *err) {
+  const struct regex_filter *filter = i->form->regex_filter;
+  bool unique = i->unique || i->prepare_unique;
+  struct filter_job *job = after ? filter_job_new(b->scratch, filter, after, FILTER_LIMITED) : NULL;
+  if (!job && before && unique) job = filter_job_new(b->scratch, filter, before, FILTER_UNLIMITED);
+  if (job && !filter_job_check(job, err)) return STEP_FAILED;
+  if (!job && !(after && unique && b->transaction && !view_has_rows(b->access->view, c, i))) return STEP_DONE;
+  b->work = job ? run_filter_job : run_view_work;
+  b->work_ctx = job ? (void *)job : b->access->view;
+  return STEP_LONG;
+}
+
 enum { KEYS_PER_CHECK = 4096 };
 
 // Reports key number `k` of a loop. Fails if a long loop has been killed or has exceeded its time limit. May pause.
@@ -303,13 +344,11 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
                              const bson_t *before, const bson_t *after, int64_t rid, struct error *err) {
   struct index_keys old = {0}, new;
   if (before && after && index_form_untouched(i->form, before, after)) return STEP_DONE;
-  if (after && !index_form_check_filter(i->form, after, err)) return STEP_FAILED;
   if (!index_keys_in(i, a, after, &new, err)) return STEP_FAILED;
   if (new.n >= KEYS_PER_CHECK && !op_check(b->op, err)) return STEP_FAILED;
   enum step step = new.n ? take(b, i, before, after, err) : STEP_DONE;
   if (step != STEP_DONE) return step;
   if (!i->unique && !i->prepare_unique) return STEP_DONE; // that the document can be indexed is all there is to know
-  if (before && !i->ready && !index_form_check_filter(i->form, before, err)) return STEP_FAILED;
   if (before && !(i->ready ? index_form_stored_keys : index_form_keys)(a, i->form, before, &old, err))
     return STEP_FAILED;
   for (size_t k = 0; k < old.n; k++) {
@@ -334,7 +373,7 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
 // Whether an index can refuse a document: two arrays in a compound key, an array beside a hashed field, a field that an
 // array has by position and by name, or keys that are too large. The index of the shard key refuses no new document: its shard key has been made from it, which takes no arrays.
 static bool may_refuse(const struct collection *c, const struct index *i, const bson_t *doc, bool is_new) {
-  if (i->form->has_regex || index_form_may_exceed_limit(i->form, doc)) return true;
+  if (i->form->regex_filter || index_form_may_exceed_limit(i->form, doc)) return true;
   if (is_new && doc_equal_bytes(i->key, c->shard_key)) return false;
   return bson_count_keys(i->key) > 1 || index_is_choosy(i->key);
 }
@@ -343,14 +382,14 @@ enum { KEPT_KEY_BYTES = 1 << 20 };
 
 enum step unique_check(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after, int64_t rid,
                        struct error *err) {
-  enum step step = check_id(b, c, before, after, err);
+  enum step step = STEP_DONE;
+  for (size_t k = 1; k < c->n_indexes && step == STEP_DONE; k++)
+    if (c->indexes[k]->form->regex_filter) step = await_verdicts(b, c, c->indexes[k], before, after, err);
+  if (step == STEP_DONE) step = check_id(b, c, before, after, err);
   ATOMIC_SECTION();
   breath = (struct breath){.pause = repl_breathe, .ctx = b->n->repl}; // a document can have millions of keys
   for (size_t k = 1; k < c->n_indexes && step == STEP_DONE; k++) {
     const struct index *i = c->indexes[k];
-    // Applying the change evaluates the filter on the old version. If that is slow, doing it here too ends the batch's
-    // time slice, which keeps the log entry small.
-    if (before) (void)index_form_check_filter(i->form, before, NULL);
     if (!i->unique && !i->prepare_unique && (!after || !may_refuse(c, i, after, !before))) continue;
     // Large keys are freed after each index, so that their memory does not add up.
     struct arena *own __attribute__((cleanup(arena_cleanup))) =

@@ -14,6 +14,7 @@
 #include "common/node/plans/trial.h"
 #include "common/query/projection.h"
 #include "common/store/catalog/successor.h"
+#include "common/store/mvcc/view.h"
 
 struct executor {
   struct node *node;
@@ -149,7 +150,8 @@ bool executor_alive(const struct executor *e, struct error *err) {
 }
 
 bool executor_has_work(const struct executor *e) {
-  return e->to_sort || (e->sorter && sorter_has_work(e->sorter)) || judge_has_work(&e->x.judge);
+  return e->to_sort || (e->sorter && sorter_has_work(e->sorter)) || judge_has_work(&e->x.judge) ||
+         (e->x.view && view_has_work(e->x.view));
 }
 
 bool executor_work(struct operation *op, struct executor *e, struct error *err) {
@@ -163,8 +165,10 @@ bool executor_work(struct operation *op, struct executor *e, struct error *err) 
     e->to_sort = false;
   } else if (e->sorter && sorter_has_work(e->sorter)) {
     ok = sorter_work(e->sorter, err);
-  } else {
+  } else if (judge_has_work(&e->x.judge)) {
     ok = judge_work(op, &e->x.judge, err);
+  } else {
+    ok = view_work(e->x.view, b, err);
   }
   work_rests(b);
   return ok;

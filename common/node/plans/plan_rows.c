@@ -104,7 +104,7 @@ static enum rows_step step(struct plan_rows *r, struct plan_row *row, struct err
   if (c->ended) return err->code ? ROWS_ERROR : ROWS_END;
   row->plan = b->plan;
   row->counters = c;
-  c->sifted += row->at.sifted;
+  c->sifted += row->at.sifted && row->at.rid; // a view scan that waits has examined no key
   c->rows += !row->at.sifted;
   return row->at.sifted ? ROWS_AGAIN : ROWS_ROW;
 }

@@ -6,8 +6,9 @@
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/query/index/index_types.h"
+#include "common/query/index/regex_filter.h"
 #include "common/query/index/wildcard.h"
-#include "common/query/match/match_internal.h"
+#include "common/query/regex.h"
 
 static bool field_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                        struct error *err) {
@@ -54,13 +55,6 @@ const char *index_summary(struct arena *a, const bson_t *pattern) {
   return arena_printf(a, "IXSCAN {%s }", buf_str(&fields));
 }
 
-static bool has_regex(const struct match_node *n) {
-  for (size_t i = 0; i < n->n; i++) {
-    if (has_regex(n->children[i])) return true;
-  }
-  return n->n_regexes > 0;
-}
-
 bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err) {
   const char *word;
   bson_t *pattern = arena_alloc(a, sizeof *pattern), filter;
@@ -75,48 +69,32 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
   if (doc_doc(spec, "partialFilterExpression", &filter)) {
     out->partial = match_parse(a, &filter, &(struct match_options){.collation = out->collation}, ok ? err : NULL);
     ok = out->partial && ok;
-    out->has_regex = out->partial && has_regex(out->partial->root);
+    if (out->partial) out->regex_filter = regex_filter_new(a, spec, out->partial);
   }
   return (!out->type || !out->type->open || out->type->open(a, spec, out, ok ? err : NULL)) && ok;
 }
 
-enum { FILTER_MS = 500 };
-
-static bool limit_filter(struct budget *b, struct error *err) {
-  const unsigned *first_tick = b->ctx;
-  return budget_ticks - *first_tick < FILTER_MS / BUDGET_TICK_MS ||
-         error_set(err, ERR_CannotBuildIndexKeys, "the search takes more than %d ms", FILTER_MS);
-}
-
-bool index_form_check_filter(const struct index_form *f, const bson_t *doc, struct error *err) {
-  if (!f->has_regex) return true;
-  unsigned first_tick = budget_ticks;
-  struct budget budget = {.left = BUDGET_ROUND, .look = limit_filter, .ctx = &first_tick};
-  struct match_runtime *r = f->partial->runtime;
-  r->budget = &budget;
-  (void)match_doc(f->partial, doc);
-  r->budget = NULL;
-  if (!r->failure.code) return true;
-  r->failure.code = 0;
-  return error_set(err, ERR_CannotBuildIndexKeys,
-                   "A regular expression in the filter of a partial index cannot be evaluated for the document: %s",
-                   r->failure.message);
-}
-
-// An earlier release can have stored a document on which a regular expression exceeds PCRE2's limits. The index omits it.
-// The filter lives as long as the index, so it must forget that failure. Otherwise no later document would match.
-static bool passes_filter(const struct match *filter, const bson_t *doc) {
-  if (match_doc(filter, doc)) return true;
-  if (!match_ok(filter, NULL)) filter->runtime->failure.code = 0;
-  return false;
+static bool add_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
+                                struct error *err) {
+  if (!f->type) return true;
+  if (!f->type->keys(a, f, doc, out, err)) return false;
+  if (f->sparse && out->all_missing) *out = (struct index_keys){.all_missing = true};
+  return true;
 }
 
 static bool add_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                      struct error *err) {
-  if (!f->type || (f->partial && !passes_filter(f->partial, doc))) return true;
-  if (!f->type->keys(a, f, doc, out, err)) return false;
-  if (f->sparse && out->all_missing) *out = (struct index_keys){.all_missing = true};
-  return true;
+  bool passes = !f->partial || (!f->regex_filter && match_doc(f->partial, doc));
+  // An earlier release can have stored a document on which a search fails. A ready index omits it.
+  if (f->regex_filter && !regex_filter_test(f->regex_filter, doc, &passes, out->unlimited ? NULL : err))
+    return out->unlimited;
+  return !passes || add_unfiltered_keys(a, f, doc, out, err);
+}
+
+bool index_form_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
+                                struct error *err) {
+  *out = (struct index_keys){0};
+  return add_unfiltered_keys(a, f, doc, out, err);
 }
 
 bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
@@ -160,12 +138,12 @@ const char *index_form_key_version(struct arena *a, const struct index_form *f) 
   const char *list = f->type && f->type->key_version ? f->type->key_version() : "";
   if (f->collation) list = add_version(a, list, collation_version(f->collation));
   // PCRE2's Unicode tables and limits decide which documents such an index contains.
-  if (f->has_regex) list = add_version(a, list, regex_version(a));
+  if (f->regex_filter) list = add_version(a, list, regex_version(a));
   return list;
 }
 
 bool index_form_untouched(const struct index_form *f, const bson_t *before, const bson_t *after) {
-  if (f->partial) return false;
+  if (f->partial && !(f->regex_filter && regex_filter_untouched(f->regex_filter, before, after))) return false;
   if (f->plain) return index_fields_same(f->pattern, before, after);
   return f->type && f->type->untouched && f->type->untouched(f, before, after);
 }

@@ -11,9 +11,9 @@
 struct index_form {
   const bson_t *pattern;
   const struct index_type *type;
-  const struct collation *collation; // NULL = simple
-  const struct match *partial;       // NULL = every document
-  bool has_regex;                    // `partial` contains a regular expression
+  const struct collation *collation;       // NULL = simple
+  const struct match *partial;             // NULL = every document
+  const struct regex_filter *regex_filter; // NULL unless `partial` contains a regular expression (regex_filter.h)
   bool sparse;
   bool plain;          // index_form_is_of_values(), and no path names a position in an array
   const char *summary; // index_summary()
@@ -53,18 +53,17 @@ const char *index_summary(struct arena *a, const bson_t *pattern);
 // what its primary has checked goes on.
 bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out, struct error *err);
 
-// Fails with CannotBuildIndexKeys if a regular expression of the partial filter fails on the document, or needs more than
-// half a second of the event loop. The functions below cannot be interrupted, so call this for a new document first. The
-// result can differ between members. Does not yield.
-bool index_form_check_filter(const struct index_form *f, const bson_t *doc, struct error *err);
-
-// None for a document that a partial or sparse index leaves out. err: CannotIndexParallelArrays...
+// Computes the keys of a document. There are none if a partial or sparse index omits it. Fails with one of the codes of
+// index_form_refuses_with(). If the form has a `regex_filter`, the caller should have decided the document ahead.
 bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
                      struct error *err);
 // Works like index_form_keys() with the lower limit *allowance, and subtracts the size of the keys from it. A single key
 // of an ordinary index does not count. out->bytes has no meaning afterwards.
 bool index_form_keys_within(struct arena *a, const struct index_form *f, const bson_t *doc, size_t *allowance,
                             struct index_keys *out, struct error *err);
+// Works like index_form_keys(), but ignores the partial filter.
+bool index_form_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
+                                struct error *err);
 // Returns true if several threads may compute keys and call index_form_takes() with this form at the same time.
 bool index_form_is_thread_safe(const struct index_form *f);
 // Makes the keys of a document that a ready index already has. INDEX_KEYS_MAX_BYTES does not apply, because the

@@ -6,6 +6,7 @@
 #include "common/base/breath.h"
 #include "common/base/budget.h"
 #include "common/bson/doc.h"
+#include "common/query/index/regex_filter.h"
 #include "common/store/catalog/description.h"
 #include "common/store/mvcc/view_internal.h"
 
@@ -169,6 +170,7 @@ static struct view_index *new_index(struct view *v, struct view_collection *p, c
   x->next = p->indexes;
   p->indexes = x;
   x->rows = ordered_new(v->arena);
+  x->part = p;
   x->by_rid = !i;
   if (!i) return x;
   x->id = i->id;
@@ -197,50 +199,71 @@ static void add_rows(struct view *v, struct view_index *x, const struct version 
   }
 }
 
-// Returns true if the version must be skipped, because the regular expression of a partial filter takes too long for it
-// or for all versions since `first_tick`. An old version can precede the index, so it may never have been checked.
-static bool fails_on_filter(struct view_index *x, const struct version *version, unsigned first_tick) {
-  enum { MOST_TICKS = 500 / BUDGET_TICK_MS };
-  if (x->by_rid || !x->form.has_regex || !version->doc) return false;
-  breath_pause_if_due();
-  if (version->own) return false;
-  if (!x->failed && (budget_ticks - first_tick >= MOST_TICKS || !index_form_check_filter(&x->form, version->doc, NULL)))
-    x->failed = ERR_CannotBuildIndexKeys;
-  return x->failed != 0;
+// Adds the rows of the new versions. Under a filter with a regular expression, it stops at an undecided version or at a
+// tick of the timer.
+static void add_versions(struct view *v, struct view_index *x) {
+  const struct view_collection *p = x->part;
+  const struct regex_filter *filter = x->form.regex_filter;
+  bool owns_step = !breath.pause;
+  if (owns_step) breath = (struct breath){.pause = v->pause, .ctx = v->pause_ctx};
+  for (unsigned tick = budget_ticks; x->done < p->n;) {
+    const struct version *version = p->versions[x->done];
+    if (version->doc && !regex_filter_is_decided(filter, version->doc)) break;
+    add_rows(v, x, version);
+    x->done++;
+    if (filter && tick != budget_ticks) break;
+  }
+  if (owns_step) breath = (struct breath){0};
+  x->unfinished = x->done < p->n;
 }
 
 struct view_index *view_rows(struct view *v, struct view_collection *p, const struct index *i) {
   struct view_index *x = p->indexes;
   while (x && (x->by_rid != !i || (i && x->id != i->id))) x = x->next;
   if (!x) x = new_index(v, p, i);
-  bool owns_step = x->done < p->n && !breath.pause;
-  if (owns_step) breath = (struct breath){.pause = v->pause, .ctx = v->pause_ctx};
-  for (unsigned first_tick = budget_ticks; x->done < p->n;) {
-    const struct version *version = p->versions[x->done++];
-    if (!fails_on_filter(x, version, first_tick)) add_rows(v, x, version);
-  }
-  if (owns_step) breath = (struct breath){0};
-  // A version without rows can have arrays anywhere. The planner must not conclude that nothing matches.
-  if (x->failed) {
-    x->multikey = true;
-    memset(x->traits.arrays, UINT8_MAX, sizeof x->traits.arrays);
-  }
+  if (x->done < p->n && !x->unfinished) add_versions(v, x);
   return x;
+}
+
+bool view_has_rows(struct view *v, const struct collection *c, const struct index *i) {
+  struct view_collection *p = view_part(v, c);
+  struct view_index *x = p && p->n ? view_rows(v, p, i) : NULL;
+  if (!x || !x->unfinished) return true;
+  v->awaited = x;
+  return false;
+}
+
+bool view_has_work(const struct view *v) {
+  return v->awaited != NULL;
+}
+
+bool view_work(struct view *v, struct budget *b, struct error *err) {
+  struct view_index *x = v->awaited;
+  for (v->awaited = NULL; x && x->unfinished; add_versions(v, x)) {
+    const bson_t *doc = x->part->versions[x->done]->doc;
+    if (!(doc ? regex_filter_decide(x->form.regex_filter, doc, FILTER_UNLIMITED, b, err) : budget_look(b, err)))
+      return false;
+  }
+  return true;
+}
+
+// A version without rows can have arrays anywhere. The planner must not conclude that nothing matches.
+static bool lacks_versions(const struct view_index *x) {
+  return x->failed || x->unfinished;
 }
 
 bool view_multikey(struct view *v, const struct collection *c, const struct index *i) {
   struct view_collection *p = i->multikey ? NULL : view_part(v, c);
-  return i->multikey || (p && p->n && view_rows(v, p, i)->multikey);
-}
-
-bool view_skipped_versions(struct view *v, const struct collection *c, const struct index *i) {
-  struct view_collection *p = i->form->has_regex ? view_part(v, c) : NULL;
-  return p && p->n && view_rows(v, p, i)->failed;
+  const struct view_index *x = p && p->n ? view_rows(v, p, i) : NULL;
+  return i->multikey || (x && (x->multikey || lacks_versions(x)));
 }
 
 void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to) {
   struct view_collection *p = view_part(v, c);
-  if (p && p->n) key_traits_add(to, &view_rows(v, p, i)->traits);
+  if (!p || !p->n) return;
+  const struct view_index *x = view_rows(v, p, i);
+  key_traits_add(to, &x->traits);
+  if (lacks_versions(x)) memset(to->arrays, UINT8_MAX, sizeof to->arrays);
 }
 
 // --- single documents ---

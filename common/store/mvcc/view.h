@@ -1,6 +1,6 @@
 // MVCC read views, for snapshot reads and transactions. A view shows the documents as of a time, with its owner's own
 // writes. It reads the current files, and substitutes an old version (history.h) for each document that has changed
-// since that time. No function here yields.
+// since that time. Only view_work() yields.
 //
 // Invariant: a view's results depend only on its time and its own writes, regardless of concurrent entries, file merges
 // and saved scans. Before it returns a row, it takes all newly applied changes into account.
@@ -9,6 +9,7 @@
 #ifndef SHARDLET_STORE_VIEW_H
 #define SHARDLET_STORE_VIEW_H
 
+#include "common/base/budget.h"
 #include "common/store/reads/scan.h"
 
 struct view;
@@ -41,6 +42,7 @@ bool view_predates(const struct view *v, const struct collection *c);
 // --- Reading. These work as in reads/scan.h, except that rows are always merged in order. ---
 struct view_scan;
 struct view_scan *view_scan_open(struct arena *a, struct view *v, struct collection *c, const struct scan_spec *spec);
+// Returns a sifted row with the record id 0 if the scan cannot advance before view_work() has run.
 bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err);
 const bson_t *view_scan_document(struct view_scan *s, const struct scan_row *row);
 void view_scan_save(struct view_scan *s);
@@ -52,10 +54,15 @@ bool view_find_id(struct view *v, struct collection *c, struct arena *a, const b
                   int64_t *rid, const bson_t **doc);
 bool view_find_rid(struct view *v, struct collection *c, struct arena *a, uint32_t file, int64_t rid,
                    const bson_t **doc);
+// Requires that view_has_rows() has returned true in the same step.
 bool view_find_unique(struct view *v, struct collection *c, const struct index *i, struct key key, int64_t *rid);
-// Returns true if view_find_unique() can miss an old version, because the index's partial filter took too long.
-bool view_skipped_versions(struct view *v, const struct collection *c, const struct index *i);
-// Returns true if the index is multikey, or if a version in the view would make it so.
+// Returns true if the view has the rows of all its versions in the index. Otherwise, view_work() must add them.
+bool view_has_rows(struct view *v, const struct collection *c, const struct index *i);
+// Evaluates the slow partial filter (common/query/index/regex_filter.h) that has stopped a scan or view_has_rows(), if
+// there is one. May yield through `b`, and fails with its error.
+bool view_work(struct view *v, struct budget *b, struct error *err);
+bool view_has_work(const struct view *v);
+// Returns true if the index is multikey, or if a version in the view may make it so.
 bool view_multikey(struct view *v, const struct collection *c, const struct index *i);
 // Adds the key traits of the versions that the view holds in addition to the files.
 void view_index_traits(struct view *v, const struct collection *c, const struct index *i, struct key_traits *to);

@@ -23,6 +23,8 @@ struct view_index { // the versions' rows in an index, or in order of insertion;
   int32_t failed; // a version has no keys in the index: this code
   struct ordered *rows;
   size_t done; // versions that it has
+  struct view_collection *part;
+  bool unfinished; // its partial filter was too slow for one step, and only view_work() adds further versions
 };
 
 struct view_collection {
@@ -46,6 +48,7 @@ struct view {
   struct map *collections;  // number -> view_collection
   void (*pause)(void *ctx); // NULL = none
   void *pause_ctx;
+  struct view_index *awaited; // the unfinished index that view_work() completes; NULL = none
 };
 
 // The view's part for a collection, with all that was applied. NULL: it has no history, or the view is lost.
@@ -53,7 +56,8 @@ struct view_collection *view_part(struct view *v, const struct collection *c);
 static inline const struct version *version_of(const struct view_collection *p, int64_t rid) {
   return p && p->n ? map_get(p->by_rid, &rid, sizeof rid) : NULL;
 }
-// i NULL: in order of insertion. With all the versions that the part has.
+// Returns the rows of all versions of the part, unless the result is `unfinished`. If `i` is NULL, they are in the order
+// of insertion.
 struct view_index *view_rows(struct view *v, struct view_collection *p, const struct index *i);
 bool view_lost(struct view *v, struct error *err); // err SnapshotTooOld
 

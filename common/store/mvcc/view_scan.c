@@ -190,7 +190,12 @@ bool view_scan_next(struct view_scan *s, struct scan_row *row, struct error *err
     return error_set(err, ERR_QueryPlanKilled, "collection dropped: %s was dropped while it was read",
                      s->collection->ns);
   struct view_collection *p = view_part(s->view, s->collection);
-  if (view_lost(s->view, err) || !peek(s, p, err) || !next_version(s, p, err)) return false;
+  if (view_lost(s->view, err)) return false;
+  if (s->index && s->index->form->regex_filter && !view_has_rows(s->view, s->collection, s->index)) {
+    *row = (struct scan_row){.sifted = true};
+    return true;
+  }
+  if (!peek(s, p, err) || !next_version(s, p, err)) return false;
   if (!s->peeked && !s->version) return false;
   const struct ordered_row *x = s->version;
   if (x && (!s->peeked || compare(s, x->key, x->rid, s->row.key, s->row.rid) < 0)) {

@@ -19,25 +19,12 @@ size_t dirty_estimate(double *dirty_pages, int64_t bytes) {
   return (size_t)(clean * DB_PAGE);
 }
 
-// Returns true if an unfinished index must skip the document, because its regular expression could block the member. If
-// the primary completes the build nevertheless, the conflict makes this member rebuild the index (rebuild.h).
-static bool fails_on_filter(struct table_index *i, const bson_t *doc) {
-  if (i->ready || !i->form.has_regex) return false;
-  struct error err;
-  breath_pause_if_due();
-  if (!i->built.failed && !index_form_check_filter(&i->form, doc, &err)) i->built.failed = err.code;
-  i->conflict |= i->built.failed != 0;
-  return i->built.failed != 0;
-}
-
-void table_keys(struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out, int32_t *failed) {
+void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
+                int32_t *failed) {
   *failed = 0;
   struct error err;
   err.code = 0; // not its kilobyte of text, for each key
-  if (fails_on_filter(i, doc))
-    err.code = i->built.failed;
-  else if ((i->ready ? index_form_stored_keys : index_form_keys)(a, &i->form, doc, out, &err))
-    return;
+  if ((i->ready ? index_form_stored_keys : index_form_keys)(a, &i->form, doc, out, &err)) return;
   *failed = err.code;
   *out = (struct index_keys){0};
 }

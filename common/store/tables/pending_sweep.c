@@ -23,9 +23,11 @@ static bool is_scattered(const struct table_index *i, const struct index_keys *k
   return keys->n && i->highest.len && key_compare(keys->keys[0], (struct key){i->highest.data, i->highest.len}) <= 0;
 }
 
+// A restart would have to repeat the searches of a regular expression in a partial filter, so such an index is exempt.
 static bool may_postpone(const struct table *t, const struct table_index *i, const struct index_keys *keys) {
   const struct db_limits *limits = t->db->limits;
-  return t->bulk && !i->unique && i->id != 0 && i->ready && index_rows_bytes(i) >= limits->pending_from &&
+  return t->bulk && !i->unique && i->id != 0 && i->ready && !i->form.regex_filter &&
+         index_rows_bytes(i) >= limits->pending_from &&
          pending_rows_cost() < limits->pending_cost + limits->pending_cost / 4 && is_scattered(i, keys) &&
          keys_fit(keys);
 }

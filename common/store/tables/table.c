@@ -40,6 +40,13 @@ struct table_index *table_index(const struct table *t, uint32_t id) {
   return NULL;
 }
 
+bool table_has_regex_filter(const struct table *t) {
+  for (size_t i = 0; i < t->n_indexes; i++) {
+    if (t->indexes[i]->form.regex_filter) return true;
+  }
+  return false;
+}
+
 static struct table_index *index_new(uint32_t id, const bson_t *spec) {
   struct arena *a = arena_new();
   struct table_index *i = arena_zalloc(a, sizeof *i);

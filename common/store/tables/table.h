@@ -47,7 +47,7 @@ struct table_index {
   bool ready;                  // the primary says that the build is complete
   bool multikey;               // a document has had an array here; never reset
   bool multikey_shown;         // readers have been shown that flag
-  bool conflict;               // the index is incomplete: a put has met a duplicate, or a build has skipped a document
+  bool conflict;               // the index is incomplete: a put has met a duplicate
   struct key_traits traits;    // these only accumulate
   struct key_batches batches;  // the part of `buffer` that is still being computed; empty if that is NULL
   struct build_progress built; // the progress since the process started; not stored
@@ -93,6 +93,7 @@ void table_free(struct table *t);     // Frees the table's memory, but not the s
 
 // --- Definitions. Changes require a write transaction. ---
 struct table_index *table_index(const struct table *t, uint32_t id); // Returns NULL if there is no such index.
+bool table_has_regex_filter(const struct table *t);                  // Returns true if any index has a `regex_filter`.
 void table_add_index(struct table *t, uint32_t id, const bson_t *spec);
 void table_remove_index(struct table *t, uint32_t id);
 void table_index_ready(struct table *t, uint32_t id); // Also writes all rows that the build has buffered.
@@ -136,9 +137,9 @@ size_t index_rows_bytes(const struct table_index *i);                         //
 void table_note_traits(struct table_index *i, const struct index_keys *keys); // Records arrays and numeric types.
 // Computes a document's keys in the index. There are none if a sparse or partial index omits the document. There are
 // also none if the keys cannot be computed, and *failed then receives the error code. The size of the keys is limited
-// only during a build, because the primary has checked every document of a ready index. If the partial filter fails on
-// the document, a build of the index fails.
-void table_keys(struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out, int32_t *failed);
+// only during a build, because the primary has checked every document of a ready index.
+void table_keys(const struct table_index *i, struct arena *a, const bson_t *doc, struct index_keys *out,
+                int32_t *failed);
 
 // --- Slices of index builds and range deletions ---
 enum { MAX_SLICE = 100000 }; // documents

@@ -179,6 +179,5 @@ void table_build(struct table *t, uint32_t index_id, int64_t after_rid, int64_t 
   p->rows_to_write = i->buffer && (p->read_all || build_buffer_is_large(i->buffer)) ? build_buffer_rows(i->buffer) : 0;
   // Also of a document that was put meanwhile, behind the slices, with a key that one of them had added.
   p->duplicate = i->conflict;
-  if (i->conflict && !i->unique && !p->failed) p->failed = ERR_CannotBuildIndexKeys; // failed before a restart
   t->changed = true;
 }

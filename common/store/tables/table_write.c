@@ -2,6 +2,7 @@
 // document before it proposed it.
 #include "common/base/invariant.h"
 #include "common/bson/doc.h"
+#include "common/query/index/regex_filter.h"
 #include "common/store/tables/build_buffer.h"
 #include "common/store/tables/index_write.h"
 
@@ -70,6 +71,23 @@ static void insert_document(struct table *t, struct arena *a, int64_t rid, const
   pending_rows_pace(t);
 }
 
+// Erases the rows of a stored document. A missing row is ignored, so a slow filter need not be evaluated: the keys without
+// the filter include all rows. A large document can have many such keys, so it is worth a short attempt at the verdict. If
+// the keys exceed their limit, only the filter can tell whether they must be computed.
+static void erase_keys(struct table *t, struct table_index *i, struct arena *a, int64_t rid, const bson_t *doc) {
+  enum { LARGE_BYTES = 64 << 10 };
+  const struct regex_filter *filter = i->form.regex_filter;
+  struct index_keys keys;
+  int32_t failed;
+  if (!filter || (doc->len >= LARGE_BYTES && regex_filter_is_decided(filter, doc))) {
+    table_keys(i, a, doc, &keys, &failed);
+  } else if (!index_form_unfiltered_keys(a, &i->form, doc, &keys, NULL)) {
+    if (keys.bytes <= INDEX_KEYS_MAX_BYTES) return;
+    table_keys(i, a, doc, &keys, &failed);
+  }
+  for (size_t k = 0; k < keys.n; k++) index_erase_key(t, i, keys.keys[k], rid);
+}
+
 // A restart would read the document as it is now, so its growth adds to the cost of the index's pending rows.
 static void charge_growth(struct table_index *i, int64_t rid, const struct index_keys *keys, size_t bytes) {
   if (i->pending.set && rid >= i->pending.first_rid) pending_rows_charge(&i->pending, keys, bytes);
@@ -82,10 +100,13 @@ static void replace_keys(struct table *t, struct arena *a, int64_t rid, const bs
     struct table_index *i = t->indexes[n];
     if (doc->len > old->len) charge_growth(i, rid, &(struct index_keys){0}, doc->len - old->len);
     if (index_form_untouched(&i->form, old, doc)) continue;
-    struct index_keys before, after;
+    struct index_keys before = {0}, after;
     int32_t failed;
     struct arena *memory = arena_for_keys(a, &own);
-    table_keys(i, memory, old, &before, &failed);
+    if (i->form.regex_filter)
+      erase_keys(t, i, memory, rid, old);
+    else
+      table_keys(i, memory, old, &before, &failed);
     table_keys(i, memory, doc, &after, &failed);
     index_change_keys(t, i, &before, &after, rid);
     if (after.n > before.n) charge_growth(i, rid, &(struct index_keys){.keys = after.keys, .n = after.n - before.n}, 0);
@@ -174,10 +195,7 @@ size_t table_remove(struct table *t, struct arena *a, int64_t rid,
   doc_view(&doc, bytes.data, bytes.len);
   struct arena *own __attribute__((cleanup(arena_cleanup))) = NULL;
   for (size_t n = 0; n < t->n_indexes; n++) {
-    struct index_keys keys;
-    int32_t failed;
-    table_keys(t->indexes[n], arena_for_keys(a, &own), &doc, &keys, &failed);
-    for (size_t k = 0; k < keys.n; k++) index_erase_key(t, t->indexes[n], keys.keys[k], rid);
+    erase_keys(t, t->indexes[n], arena_for_keys(a, &own), rid, &doc);
     (void)unbuffer(t->indexes[n], rid);
   }
   if (gone) gone(ctx, rid, &doc);

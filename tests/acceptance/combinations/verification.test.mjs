@@ -115,19 +115,6 @@ test('a partial index stays complete after its filter has failed on a document',
   has(Object.values((await validate(c)).raw)[0], { valid: true, keysPerIndex: { _id_: 1, u_1: 1 } });
 });
 
-test('a slow partial filter fails the index build and the write', async () => {
-  // Each start position stays below PCRE2's limit, but the whole search would take minutes.
-  const s = `${`${'a'.repeat(18)}c`.repeat(20000)}b`, options = { partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('(a+)+(?>b)')] } } };
-  const c = await create('slow', [{ _id: 0, s: 'ab' }, { _id: 1, s }]);
-  await fails(c.createIndex({ u: 1 }, options), CANNOT_BUILD_KEYS);
-  await c.deleteOne({ _id: 1 });
-  await c.createIndex({ u: 1 }, options);
-  await fails(c.insertOne({ s }), CANNOT_BUILD_KEYS);
-  await fails(c.updateOne({ _id: 0 }, { $set: { s } }), CANNOT_BUILD_KEYS);
-  await c.insertOne({ s: 'aab' });
-  has(Object.values((await validate(c)).raw)[0], { valid: true, keysPerIndex: { _id_: 2, u_1: 2 } });
-});
-
 test('a partial filter is checked for migrating documents and for old snapshots', async () => {
   const c = await cluster.sharded('unchecked', [{ _id: 0, s: `${'a'.repeat(40)}cb` }, { _id: 1, s: 'ab' }]);
   const createIndex = on => on.createIndex({ u: 1 }, { partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('^(a+)+(?>b)$')] } } });
@@ -155,21 +142,6 @@ test('an old snapshot does not miss a document that a new index cannot hold', as
     await assert.rejects(c.find({ v: { $gt: -1, $lt: -3 } }, { session, hint }).toArray(), { codeName: 'SnapshotUnavailable' });
   });
 });
-
-const snapshotUses = { SnapshotUnavailable: (c, session) => c.find({}, { session, hint: 'u_1' }).toArray(), WriteConflict: (c, session) => c.insertOne({ s: 'ab' }, { session }) };
-for (const [codeName, use] of Object.entries(snapshotUses)) {
-  test(`an old snapshot limits the total time of a partial filter with ${codeName}`, async () => {
-    const c = await create(codeName, [...range(3000).map(() => ({ s: `${'a'.repeat(18)}cb` })), { s: 'ab' }]), other = router.db(codeName).collection('other');
-    await other.insertOne({});
-    await router.withSession(async session => {
-      session.startTransaction({ readConcern: { level: 'snapshot' } });
-      await other.findOne({}, { session });
-      await c.deleteMany({});
-      await c.createIndex({ u: 1 }, { unique: true, partialFilterExpression: { s: { $in: [new BSON.BSONRegExp('^(a+)+(?>b)$')] } } });
-      await assert.rejects(use(c, session), { codeName });
-    });
-  });
-}
 
 test('collMod finds a duplicate while pending index rows are written', async () => {
   // The keys are long, so that a few documents make the index large enough for pending rows.

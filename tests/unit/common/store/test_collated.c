@@ -149,17 +149,17 @@ static void declare_partial_index(struct fixture *f) {
   apply(f);
 }
 
-static void filter_fails_in_a_delete(void **state) {
+static void delete_ignores_the_filter(void **state) {
   struct fixture *f = *state;
   declare_partial_index(f);
   del(f, UUID_A, 1, 1, 1);
   reopen(f);
   change_index_build(f->list, UUID_A, 1, 1, 0, 10);
   apply(f);
-  assert_int_equal(build_progress_of(coll(f, UUID_A)->files[0], 1)->failed, ERR_CannotBuildIndexKeys);
+  assert_int_equal(build_progress_of(coll(f, UUID_A)->files[0], 1)->failed, 0);
 }
 
-// The primary can complete a build that fails on this member.
+// An earlier release has completed such builds.
 static void filter_fails_in_a_build(void **state) {
   struct fixture *f = *state;
   declare_partial_index(f);
@@ -216,7 +216,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(duplicate_from_the_log, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_after_a_repair, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_in_a_build, fixture_setup, fixture_teardown),
-      cmocka_unit_test_setup_teardown(filter_fails_in_a_delete, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(delete_ignores_the_filter, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(filter_fails_in_a_build, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_in_a_migration, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(duplicate_in_a_merge, fixture_setup, fixture_teardown),
