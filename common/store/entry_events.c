@@ -17,10 +17,11 @@ static bool is_user_namespace(const char *ns) {
   return *ns != 0;
 }
 
+// The entry that creates an internal collection names it too.
 static bool is_user_write(struct search *s, const struct change *c) {
   if (doc_has(&c->raw, "ns")) {
     memcpy(s->named, c->uuid, sizeof s->named);
-    s->has_named = true;
+    s->has_named = is_user_namespace(doc_str(&c->raw, "ns", ""));
   }
   return s->has_named && !memcmp(s->named, c->uuid, sizeof s->named);
 }

@@ -22,7 +22,7 @@ await admin.command({ enableSharding: 'clock', primaryShard: 'sh1' });
 
 const db = router.db('times');
 await admin.command({ enableSharding: 'times', primaryShard: 'sh1' });
-await admin.command({ shardCollection: 'times.c', key: { k: 1 } });
+const firstCommand = await admin.command({ shardCollection: 'times.c', key: { k: 1 } });
 await admin.command({ split: 'times.c', middle: { k: 100 } });
 await admin.command({ moveChunk: 'times.c', find: { k: 100 }, to: 'sh2', _waitForDelete: true });
 
@@ -70,6 +70,11 @@ test('document keys that round to the same double have different tokens', async 
   const [token] = tokens(await eventsFrom('rounded', { startAtOperationTime: operationTime }));
   assert.notEqual(withoutShard(token), token);
   assert.deepEqual(await eventsFrom('rounded', { resumeAfter: { _data: withoutShard(token) } }), []);
+});
+
+test('the operationTime of the first DDL command on a shard ignores the internal collections that it creates', async () => {
+  const [first] = await eventsFrom('times', { startAtOperationTime: firstCommand.operationTime });
+  assert.equal(first?.operationType, 'shardCollection');
 });
 
 // Other clients write on both shards during each case.
