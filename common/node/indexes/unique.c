@@ -370,14 +370,6 @@ static enum step check_index(struct batch *b, struct arena *a, struct collection
   return STEP_DONE;
 }
 
-// Whether an index can refuse a document: two arrays in a compound key, an array beside a hashed field, a field that an
-// array has by position and by name, or keys that are too large. The index of the shard key refuses no new document: its shard key has been made from it, which takes no arrays.
-static bool may_refuse(const struct collection *c, const struct index *i, const bson_t *doc, bool is_new) {
-  if (i->form->regex_filter || index_form_may_exceed_limit(i->form, doc)) return true;
-  if (is_new && doc_equal_bytes(i->key, c->shard_key)) return false;
-  return bson_count_keys(i->key) > 1 || index_is_choosy(i->key);
-}
-
 enum { KEPT_KEY_BYTES = 1 << 20 };
 
 enum step unique_check(struct batch *b, struct collection *c, const bson_t *before, const bson_t *after, int64_t rid,
@@ -390,7 +382,7 @@ enum step unique_check(struct batch *b, struct collection *c, const bson_t *befo
   breath = (struct breath){.pause = repl_breathe, .ctx = b->n->repl}; // a document can have millions of keys
   for (size_t k = 1; k < c->n_indexes && step == STEP_DONE; k++) {
     const struct index *i = c->indexes[k];
-    if (!i->unique && !i->prepare_unique && (!after || !may_refuse(c, i, after, !before))) continue;
+    if (!i->unique && !i->prepare_unique && (!after || !index_form_may_refuse(i->form, after))) continue;
     // Large keys are freed after each index, so that their memory does not add up.
     struct arena *own __attribute__((cleanup(arena_cleanup))) =
         arena_bytes(b->scratch) > KEPT_KEY_BYTES ? arena_new() : NULL;

@@ -5,6 +5,8 @@
 
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
+#include "common/bson/elements.h"
+#include "common/bson/path.h"
 #include "common/query/index/index_types.h"
 #include "common/query/index/regex_filter.h"
 #include "common/query/index/wildcard.h"
@@ -62,8 +64,8 @@ bool index_form_read(struct arena *a, const bson_t *spec, struct index_form *out
   *out = (struct index_form){
       .pattern = pattern, .type = index_type_of(pattern, &word), .sparse = doc_bool(spec, "sparse", false)};
   out->summary = index_summary(a, pattern);
-  out->plain =
-      index_form_is_of_values(out) && !index_has_positions(pattern) && bson_count_keys(pattern) <= KEY_MAX_FIELDS;
+  out->n_fields = bson_count_keys(pattern);
+  out->plain = index_form_is_of_values(out) && !index_has_positions(pattern) && out->n_fields <= KEY_MAX_FIELDS;
   bool ok = out->type || error_set(err, ERR_CannotCreateIndex, "Unknown index plugin '%s'", word);
   ok = collation_of_index(a, spec, &out->collation, ok ? err : NULL) && ok;
   if (doc_doc(spec, "partialFilterExpression", &filter)) {
@@ -125,9 +127,24 @@ bool index_form_stored_keys(struct arena *a, const struct index_form *f, const b
 bool index_form_may_exceed_limit(const struct index_form *f, const bson_t *doc) {
   // A document has fewer keys than bytes. No key of a small document is much longer than the document itself.
   enum { SMALL = 2048, SMALL_IF_LINEAR = 1 << 20 };
-  bool linear = index_form_is_of_values(f) && bson_count_keys(f->pattern) == 1;
+  bool linear = index_form_is_of_values(f) && f->n_fields == 1;
   if (linear) return doc->len > SMALL_IF_LINEAR;
   return doc->len > SMALL || f->collation || f->type == &INDEX_2DSPHERE || f->type == &INDEX_2D;
+}
+
+static bool meets_array(const bson_t *pattern, const bson_t *doc) {
+  bool array = false;
+  bson_value_t ignored;
+  for (struct elements e = elements_of(pattern); !array && elements_next(&e);)
+    (void)path_get_single(doc, elements_name(&e), &ignored, &array);
+  return array;
+}
+
+bool index_form_may_refuse(const struct index_form *f, const bson_t *doc) {
+  if (f->regex_filter || index_form_may_exceed_limit(f, doc)) return true;
+  if (!f->plain) return f->n_fields > 1 || index_is_choosy(f->pattern);
+  // A plain index rejects only parallel arrays, and an array beside a hashed field.
+  return (f->n_fields > 1 || f->type == &HASHED) && meets_array(f->pattern, doc);
 }
 
 static const char *add_version(struct arena *a, const char *list, const char *version) {

@@ -16,6 +16,7 @@ struct index_form {
   const struct regex_filter *regex_filter; // NULL unless `partial` contains a regular expression (regex_filter.h)
   bool sparse;
   bool plain;          // index_form_is_of_values(), and no path names a position in an array
+  size_t n_fields;     // of `pattern`
   const char *summary; // index_summary()
   const void *state;   // the type's own
 };
@@ -72,6 +73,9 @@ bool index_form_stored_keys(struct arena *a, const struct index_form *f, const b
                             struct error *err);
 // Reports cheaply whether the keys of a document can exceed INDEX_KEYS_MAX_BYTES.
 bool index_form_may_exceed_limit(const struct index_form *f, const bson_t *doc);
+// Returns false if the keys of the document can certainly be computed, and index_form_takes() accepts it. This is cheaper
+// than computing them.
+bool index_form_may_refuse(const struct index_form *f, const bson_t *doc);
 // Returns the versions of the libraries that make the keys, or "". An index is rebuilt if this text changes.
 const char *index_form_key_version(struct arena *a, const struct index_form *f);
 // Whether two versions of a document are sure to have the same keys, as after most updates: cheaper than making them.
