@@ -327,6 +327,7 @@ export const otherCases = {
       insertion({ key: { [`a.${longName}`]: 1 } }, { a: list({ b: 1 }, HALF) })],
     text: [insertion({ key: { t: 'text' } }, { [longName]: list('a', HALF) }), insertion({ key: { '$**': 'text' } }, { [longName]: fields('a', 2e4) }),
       insertion({ key: { '$**': 'text' }, weights: fields(2, 3e5, 'g#######') }, fields('word', 3e6))],
+    partial: [insertion({ key: { b: 1 }, partialFilterExpression: { $or: list({ a: { $lt: -1 } }, 2e5) } }, { a: halfIntegers })],
     wildcard: [insertion({ key: { '$**': 1 }, wildcardProjection: fields(0, 1e6, 'g#######') }, fields(1, 1e6))],
   },
   Planning: {

@@ -13,7 +13,7 @@ struct index_form {
   const struct index_type *type;
   const struct collation *collation;       // NULL = simple
   const struct match *partial;             // NULL = every document
-  const struct regex_filter *regex_filter; // NULL unless `partial` contains a regular expression (regex_filter.h)
+  const struct regex_filter *regex_filter; // NULL unless `partial` can take long (regex_filter.h)
   bool sparse;
   bool plain;          // index_form_is_of_values(), and no path names a position in an array
   size_t n_fields;     // of `pattern`

@@ -17,6 +17,7 @@
 #include "common/query/match/match_internal.h"
 
 enum {
+  FEW_CONDITIONS = 16, // each one can read a whole document
   CACHED_FROM_US = 10,
   ATTEMPT_US = 1000,
   LIMIT_SECONDS = 10,   // of processor time
@@ -56,6 +57,12 @@ static bool prepare_regexes(const struct match_node *n) {
   return any;
 }
 
+static size_t count_conditions(const struct match_node *n) {
+  size_t count = n->n == 0;
+  for (size_t i = 0; i < n->n; i++) count += count_conditions(n->children[i]);
+  return count;
+}
+
 static void note_fields(struct regex_filter *f, const struct match_node *n) {
   if (n->n_parts)
     (void)map_put(f->fields, n->parts[0].name, n->parts[0].len, f);
@@ -71,7 +78,7 @@ static void free_filter(void *arg) {
 }
 
 const struct regex_filter *regex_filter_new(struct arena *a, const bson_t *spec, const struct match *m) {
-  if (!prepare_regexes(m->root)) return NULL;
+  if (!prepare_regexes(m->root) && count_conditions(m->root) <= FEW_CONDITIONS) return NULL;
   struct regex_filter *f = arena_alloc(a, sizeof *f);
   *f = (struct regex_filter){.spec = spec, .match = m, .fields = map_new()};
   note_fields(f, m->root);
@@ -254,8 +261,7 @@ struct filter_job *filter_job_new(struct arena *a, const struct regex_filter *f,
 bool filter_job_check(const struct filter_job *job, struct error *err) {
   return job->limit == FILTER_UNLIMITED || recall(&job->subject) != TOO_SLOW ||
          error_set(err, ERR_CannotBuildIndexKeys,
-                   "A regular expression in the filter of a partial index needs more than %d seconds for a document",
-                   LIMIT_SECONDS);
+                   "The filter of a partial index needs more than %d seconds for a document", LIMIT_SECONDS);
 }
 
 static bool look_from_job(struct budget *b, struct error *err) {

@@ -1,4 +1,4 @@
-// Evaluates the filter of a partial index if it contains a regular expression.
+// Evaluates the filter of a partial index if it contains a regular expression or more than 16 conditions.
 //
 // Such a filter can take minutes for one document, but its verdict is needed in steps that cannot yield, such as applying
 // a log entry. Code that may yield therefore decides the document ahead of such a step, and the process remembers the
@@ -13,8 +13,8 @@
 
 struct regex_filter;
 
-// Returns NULL if `m`, which is the parsed filter of the index specification, has no regular expression. The result lives
-// in `a`, and `spec` and `m` must live as long.
+// Returns NULL if `m`, which is the parsed filter of the index specification, is not such a filter. The result lives in
+// `a`, and `spec` and `m` must live as long.
 const struct regex_filter *regex_filter_new(struct arena *a, const bson_t *spec, const struct match *m);
 bool regex_filters_exist(void); // Returns true if the process has any such filter.
 
