@@ -163,7 +163,8 @@ struct finding describe_duplicate_ids(struct arena *a, const char *ns, const bso
                                   "Documents on different shards have the same _id. With the shard key %s, each shard "
                                   "enforces the uniqueness of _id only for its own documents.",
                                   pattern_text(a, key)),
-      .remedy = "Generate globally unique _id values, or shard by _id. Do not rely on a duplicate key error for _id."};
+      .remedy = "Generate globally unique _id values, or shard by _id without a default collation. Do not rely on a "
+                "duplicate key error for _id."};
 }
 
 // --- occurrences ---

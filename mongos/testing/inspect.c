@@ -151,3 +151,9 @@ bool key_is_only_id(const struct shard_key *key) {
   }
   return true;
 }
+
+// A shard key ignores the collation by which the _id index compares.
+bool ids_may_repeat(const struct shard_key *key, const struct routing *routing) {
+  return !key_is_only_id(key) ||
+         (routing != NULL && routing->tracked && is_collated(NULL, routing->collection.default_collation));
+}

@@ -95,6 +95,8 @@ const bson_t *index_on(struct arena *a, const bson_t *indexes, const bson_t *pat
 int64_t count_duplicate_ids(struct operation *op, struct router *rt, const char *ns);
 enum reach statement_reach(const struct statement *s, const struct placement *p); // of a sharded collection
 bool key_is_only_id(const struct shard_key *key);
+// Returns whether equal _id values can be on different shards. `routing` is NULL if the collation is not known.
+bool ids_may_repeat(const struct shard_key *key, const struct routing *routing);
 
 // findings.c: the wording of findings. The descriptions are allocated from the arena.
 struct finding describe_broadcast(struct arena *a, const struct statement *s, const bson_t *shape,

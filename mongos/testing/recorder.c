@@ -237,10 +237,10 @@ static void note_key_update(const struct observation *o, const struct statement 
 }
 
 static void record_effects(struct observation *o, const struct statement *s, struct collection_record *c,
-                           const bson_t *shape) {
+                           const bson_t *shape, const struct routing *routing) {
   if (adds_document(o, s)) {
     sample_document(o->t->records, c, s->filter);
-    c->ids_unchecked = c->sharded && !key_is_only_id(c->key);
+    c->ids_unchecked |= c->sharded && ids_may_repeat(c->key, routing);
   }
   bool is_fixture = o->origin.is_test && o->t->records->from_application > 0;
   if (s->update.value_type != BSON_TYPE_EOD && !is_fixture) sample_update(o->t->records, c, s, shape);
@@ -282,7 +282,7 @@ static bool record_statement(void *ctx, const struct statement *s) {
     note_rejection(o, s, shape, &rejection);
     if (c->sharded && strstr(rejection.cause, "update") != NULL) note_key_update(o, s, c->key, shape);
   }
-  if (!failed && s->method >= METHOD_INSERT) record_effects(o, s, c, shape);
+  if (!failed && s->method >= METHOD_INSERT) record_effects(o, s, c, shape, routing);
   return o->err == NULL;
 }
 
@@ -420,8 +420,9 @@ static bool end_generation(void *ctx, const void *key, size_t len, void *value) 
   if (x->database != NULL && !path_starts_with(c->ns, x->database)) return true;
   c->generation++;
   c->documents = 0;
-  if (!c->ids_unchecked) return true;
+  bool searches = c->ids_unchecked && c->sharded;
   c->ids_unchecked = false;
+  if (!searches) return true;
   x->searches = arena_grow(x->arena, x->searches, x->n, &x->capacity, sizeof *x->searches);
   x->searches[x->n++] = describe_duplicate_ids(x->arena, arena_strdup(x->arena, c->ns), c->key->pattern);
   return true;

@@ -175,7 +175,7 @@ static void inspect(struct report *x, struct collection_record *c) {
   note_unique_indexes(x->all, c->ns, indexes);
   records_set_key(x->all, c, placement_sharded(&p) ? p.routing->collection.key : NULL);
   if (!c->sharded) inspect_options(x, c);
-  int64_t duplicates = c->sharded && !key_is_only_id(c->key) ? count_duplicate_ids(op, rt, c->ns) : 0;
+  int64_t duplicates = c->sharded && ids_may_repeat(c->key, p.routing) ? count_duplicate_ids(op, rt, c->ns) : 0;
   if (duplicates > 0) {
     struct finding f = describe_duplicate_ids(op->arena, c->ns, c->key->pattern);
     add_finding(x, c, &f, duplicates);

@@ -203,6 +203,15 @@ test('the seed of chaos does not change the order of results', async () => {
   assert.deepEqual(await order({ seed: 2, chaos: ['lost-replies'] }), plain);
 });
 
+test('the report names _id values that only the default collation makes equal, before and after a reset', async () => {
+  const c = await client.db('cased').createCollection('c', { collation: { locale: 'en', strength: 2 } });
+  const documents = range(30).flatMap(i => [{ _id: `ada${i}` }, { _id: `ADA${i}` }]);
+  await c.insertMany(documents, { ordered: false }).catch(e => assert.equal(e.code, 11000));
+  assert.equal((await findings('duplicate-id')).length, 1);
+  await admin.command({ shardletReset: 1 });
+  assert.equal((await findings('duplicate-id')).length, 1);
+});
+
 test('only an index that covers all results makes paging stable, and a time series may repeat an _id', async () => {
   await configure({ shardAll: false });
   const c = await filled('paging.c', [{ a: 1, b: 1, live: true }]);
