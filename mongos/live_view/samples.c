@@ -27,7 +27,7 @@ enum {
   WAITS_US = 150 * 1000, // a write that takes longer waits for something
   MOST_WAITING = 24,     // whose places are told
   TEXT_BYTES = 160,
-  PRINTED_BYTES = 4096, // a larger document is not made into text for the sake of its first line
+  PRINTED_BYTES = 4096, // a larger document is neither printed nor parsed as a filter
 };
 
 struct view_leg {
@@ -171,7 +171,7 @@ static void add_bounds(struct buf *to, struct arena *a, const struct shard_key *
   struct error err;
   struct index_bounds bounds;
   struct key_range *ranges;
-  const struct match *m = match_parse(a, filter, &o, &err);
+  const struct match *m = filter->len <= PRINTED_BYTES ? match_parse(a, filter, &o, &err) : NULL;
   if (!m || !bounds_build(a, m, k->pattern, false, &bounds) || !bounds_ranges(a, &bounds, k->pattern, 1, &ranges)) {
     buf_printf(to, ",\"from\":null,\"to\":null");
     return;

@@ -6,9 +6,11 @@
 
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/bson/elements.h"
+#include "common/net/loop/work.h"
 #include "common/service/requests/collection_uuid.h"
 #include "common/service/requests/known_fields.h"
 #include "common/query/match/match.h"
@@ -30,18 +32,19 @@ static bool has_fields(const bson_value_t *v, bson_t *view) {
 }
 
 // A filter with $near says the order, too. Most have no such word, and are not parsed here.
-static bool is_by_distance(const bson_value_t *given) {
+static bool is_by_distance(struct operation *op, const bson_value_t *given) {
   bson_t filter;
   if (!has_fields(given, &filter)) return false;
   const uint8_t *data = bson_get_data(&filter);
   if (!memchr(data, '$', filter.len)) return false;
   if (!memmem(data, filter.len, "$near", 5) && !memmem(data, filter.len, "$geoNear", 8)) return false;
   struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
-  const struct match *m = match_parse(a, &filter, &(struct match_options){.names_only = true}, NULL);
+  const struct match *m =
+      match_parse(a, &filter, &(struct match_options){.names_only = true, .budget = work_yielding(op)}, NULL);
   return m && match_near(m);
 }
 
-bool find_window_parse(const bson_t *body, struct find_window *out, struct error *err) {
+bool find_window_parse(struct operation *op, const bson_t *body, struct find_window *out, struct error *err) {
   enum { SKIP, LIMIT, SORT, PROJECTION, FILTER, FIELDS };
   static const char *const names[FIELDS] = {"skip", "limit", "sort", "projection", "filter"};
   bson_value_t given[FIELDS];
@@ -53,8 +56,9 @@ bool find_window_parse(const bson_t *body, struct find_window *out, struct error
   out->has_sort = has_fields(&given[SORT], &out->sort) && !doc_has(&out->sort, "$natural");
   out->has_projection = has_fields(&given[PROJECTION], &out->projection);
   out->by_score = out->has_sort && memmem(bson_get_data(&out->sort), out->sort.len, "$meta", 5);
-  out->by_distance = !out->has_sort && is_by_distance(&given[FILTER]);
-  return true;
+  if (out->has_sort) return true;
+  out->by_distance = is_by_distance(op, &given[FILTER]);
+  return op_check(op, err) && memory_check(err); // The shards report other errors in the filter.
 }
 
 // With a sort the documents need their sort key along when a projection may take its fields away.
@@ -199,7 +203,7 @@ bool run_find(struct request *r, bson_t *reply, struct error *err) {
   bson_t checked;
   if (!request_needs_collection(r, err) || !body_document(r, "filter", &j.filter, err) ||
       !body_document(r, "sort", &checked, err) || !body_document(r, "projection", &checked, err) ||
-      !find_window_parse(r->body, &j.window, err)) {
+      !find_window_parse(r->op, r->body, &j.window, err)) {
     return false;
   }
   return snapshot_routed_run(r, "find", find_attempt, &j, err);

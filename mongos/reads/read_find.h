@@ -15,8 +15,9 @@ struct find_window {
   bson_t projection;
 };
 
-// err: BadValue for negative numbers.
-bool find_window_parse(const bson_t *body, struct find_window *out, struct error *err);
+// Reads the window of a find command, and may yield. Fails with BadValue for negative numbers, and if the operation is
+// interrupted or exceeds its memory limit.
+bool find_window_parse(struct operation *op, const bson_t *body, struct find_window *out, struct error *err);
 // The find for each of several shards: skip is left to the router, limit becomes limit + skip.
 bson_t *find_for_shards(struct arena *a, const bson_t *body, const struct find_window *w);
 

@@ -48,10 +48,10 @@ bool attempt_again(struct attempts *x, struct request *r, struct error *err) {
 // --- find ---
 
 // Returns whether the order depends on a text score or a distance, which only the shards can compute.
-static bool needs_sort_key(const bson_t *find) {
+static bool needs_sort_key(struct operation *op, const bson_t *find) {
   struct find_window w;
-  struct error ignored; // the shards report it
-  return find_window_parse(find, &w, &ignored) && (w.by_score || w.by_distance);
+  struct error ignored; // If the order is unknown, asking for the key is safe: a shard returns it or fails.
+  return !find_window_parse(op, find, &w, &ignored) || w.by_score || w.by_distance;
 }
 
 static void append_key_projection(bson_t *body, const struct shard_key *k, bool with_sort_key) {
@@ -74,7 +74,7 @@ const bson_t *two_phase_find_command(struct arena *a, const struct placement *p,
   bson_append_utf8(body, "find", -1, strchr(p->ns, '.') + 1, -1);
   bson_append_document(body, "filter", -1, f->filter);
   if (sort != NULL) bson_append_document(body, "sort", -1, sort);
-  bool with_sort_key = needs_sort_key(body);
+  bool with_sort_key = needs_sort_key(f->op, body);
   // With a sort by fields whole documents come back, and the router computes their sort keys.
   if (sort == NULL || with_sort_key) append_key_projection(body, placement_key(p), with_sort_key);
   bson_append_int32(body, "limit", -1, 1);
@@ -121,7 +121,7 @@ bool two_phase_find(struct request *r, const struct placement *p, const struct f
   bson_concat(find, two_phase_find_command(a, p, f, sort));
   bson_append_bool(find, "$_forWrite", -1, true); // common/node/transactions/prepared_wait.h
   bson_append_int32(distance, "distance", -1, 1);
-  bool with_sort_key = needs_sort_key(find);
+  bool with_sort_key = needs_sort_key(f->op, find);
   if ((sort != NULL || with_sort_key) && (order = sort_parse(a, sort != NULL ? sort : distance, err)) == NULL)
     return false;
   if (!collation_of(a, body_collated(a, p, NULL, f->options), &collation, err)) return false;

@@ -318,6 +318,7 @@ export const cases = {
 const insertion = (index, document) => ({ command: { insert: 'fresh', documents: [document] }, index });
 const planned = (index, filter, fails) => ({ ...find('fresh', filter, {}, fails), index });
 const longName = 'x'.repeat(1e6), longValue = text('a', 5e4), longDigits = '1'.repeat(1e6);
+const repeatedPath = { [longName]: { $all: list(undefined, 1e4) } };
 const triangle = x => ({ type: 'Polygon', coordinates: [[[x, 0], [x + 5, 0], [x, 7], [x, 0]]] });
 const strictly = (command, fails, database) => onRouter({ command, settings: { strict: true }, fails, database });
 
@@ -337,6 +338,11 @@ export const otherCases = {
       find('compound', fields(1, 15e5), {}, [MEMORY])],
   },
   Commands: { distinct: [{ command: { distinct: 'arrays', key: `a.b.${longDigits}` } }] },
+  Parsing: {
+    prefixes: [planned({ key: { '$**': 1 } }, { [longName]: { $elemMatch: fields(1, 2e4) } }, [MEMORY])],
+    router: [onRouter(find('spread', { a: '$near', ...repeatedPath }, {}, [MEMORY])),
+      onRouter({ command: { aggregate: 'spread', pipeline: [{ $changeStream: {} }, { $match: repeatedPath }], cursor: {} }, fails: [MEMORY] })],
+  },
   'Test tools': {
     strict: [strictly({ aggregate: 'spread', pipeline: [{ $set: fields(1, 1e6, 'g#######') }, { $match: fields(1, 1e6) }], cursor: {} }),
       strictly({ analyzeShardKey: 'steps.spread', key: fields(1, 3e6) }, [BAD_VALUE], 'admin')],

@@ -10,6 +10,7 @@
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/map.h"
+#include "common/base/memory_budget.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/query/schema/validator.h"
@@ -39,7 +40,7 @@ bool validation_check(struct arena *a, const char *ns, const bson_t *command, st
   if (!strcmp(db, "admin") || !strcmp(db, "config") || !strcmp(db, "local"))
     return error_set(err, ERR_InvalidOptions,
                      "Document validators are not allowed on collection %s in the %s internal database", ns, db);
-  return validator_parse(a, &filter, &(struct match_options){0}, err) != NULL;
+  return validator_parse(a, &filter, &(struct match_options){.budget = memory_budget_new(a)}, err) != NULL;
 }
 
 const bson_t *validation_options(struct arena *a, const bson_t *options, const bson_t *command, bool modifies) {

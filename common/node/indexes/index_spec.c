@@ -2,6 +2,7 @@
 #include <math.h>
 #include <string.h>
 
+#include "common/base/memory_budget.h"
 #include "common/bson/doc.h"
 #include "common/node/catalog/create_options.h"
 #include "common/node/catalog/ddl.h"
@@ -178,7 +179,8 @@ static bool keep_option(struct arena *a, const bson_iter_t *it, enum value_kind 
       return error_set(err, ERR_BadValue, "The field 'collation' cannot be an empty object.");
     return collation_append(a, holder, out, err);
   }
-  const struct match *m = match_parse_without_where(a, iter_child(a, it), &(struct match_options){0}, err);
+  const struct match *m =
+      match_parse_without_where(a, iter_child(a, it), &(struct match_options){.budget = memory_budget_new(a)}, err);
   if (!m || !match_fits_index(m, err)) return false;
   BSON_APPEND_DOCUMENT(out, name, iter_child(a, it));
   return true;

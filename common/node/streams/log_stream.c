@@ -1,6 +1,7 @@
 // Reading the log for a change stream. See log_stream.h.
 #include "common/node/streams/log_stream.h"
 
+#include "common/base/memory.h"
 #include "common/base/tunables.h"
 #include "common/node/internal.h"
 #include "common/node/streams/late_commits.h"
@@ -109,7 +110,7 @@ static bool fill(struct operation *op, struct log_stream *s, struct error *err) 
   if (!f.stopped && s->next <= last) s->next = last + 1; // entries that are no documents
   struct stream_place end = place_before(f.settled + 1);
   if (add_late(&f, &end) && !s->events.n && f.settled > s->read) s->read = f.settled;
-  return f.ok;
+  return f.ok && memory_check(err); // An update description may be incomplete otherwise.
 }
 
 bool log_stream_next(struct operation *op, void *ctx, const bson_t **event, struct error *err) {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/memory_budget.h"
 #include "common/bson/collation.h"
 #include "common/bson/doc.h"
 #include "common/query/match/intervals.h"
@@ -270,7 +271,8 @@ static bool check_projection(struct arena *a, const bson_t *spec, const bson_t *
                      "The field 'wildcardProjection' is only allowed when 'key' is {\"$**\": \u00b11}");
   if (bson_empty(&projection))
     return error_set(err, ERR_FailedToParse, "The 'wildcardProjection' field can't be an empty object");
-  struct projection *p = projection_parse(a, &projection, false, NULL, &(struct match_options){0}, err);
+  struct projection *p =
+      projection_parse(a, &projection, false, NULL, &(struct match_options){.budget = memory_budget_new(a)}, err);
   if (!p) return error_prefix(err, "Failed to parse projection: wildcardProjection");
   if (projection_evaluates(p))
     return error_set(err, 51271,
@@ -377,12 +379,15 @@ static bool has_number(const char *path) {
 
 enum { MOST_LOOKS = 64 }; // at paths of a filter, each of which reads the whole of it
 
+enum { MOST_COPIED_BYTES = 16 << 20 };
+
 struct search {
   struct arena *arena;
   const struct match *match;
   const struct index_form *form;
   bool hinted, found;
   int score, looks;
+  size_t copied; // bytes of prefixes
   const bson_t *pattern;
   struct index_bounds best;
 };
@@ -472,6 +477,9 @@ static void look_at_existence(struct search *s, const char *path) {
 }
 
 static void search(struct search *s, const struct match_node *n, const char *prefix) {
+  // Each condition below an $elemMatch copies the prefix.
+  if (*prefix && s->copied > MOST_COPIED_BYTES) return;
+  s->copied += strlen(prefix);
   const char *path = !n->path ? prefix : !*prefix ? n->path : arena_printf(s->arena, "%s.%s", prefix, n->path);
   switch (n->kind) {
   case MATCH_AND:

@@ -24,6 +24,7 @@ void outline_excerpt(const bson_t *outline, const bson_t *after, bson_t *out);
 // The form with values.
 void outline_diff(struct arena *a, const bson_t *outline, const bson_t *after, bson_t *out);
 // The fields of a change event's updateDescription. expanded: also disambiguatedPaths.
+// The result is incomplete if the command exceeds its memory limit, so the caller must call memory_check() afterwards.
 void outline_description(struct arena *a, const bson_t *outline, const bson_t *after, bool expanded, bson_t *out);
 
 #endif

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/memory.h"
 #include "common/query/update/outline_builder.h"
 #include "common/query/values.h"
 
@@ -173,7 +174,7 @@ static void describe(struct description *d, const struct path *at, const bson_t 
   bool array = doc_bool(outline, "a", false);
   struct field_finder fields = {0};
   if (!bson_iter_init(&it, outline) || !bson_iter_init(&fields.begin, after)) return;
-  while (bson_iter_next(&it)) {
+  while (bson_iter_next(&it) && memory_check(NULL)) { // Every path repeats the names of its parents.
     const char *name = bson_iter_key(&it);
     if (name[0] == 's') {
       struct path p = step(d, at, name + 1, array);
@@ -181,7 +182,7 @@ static void describe(struct description *d, const struct path *at, const bson_t 
       iter_doc(&below, &it);
       if (find_below(&fields, name + 1, &value)) describe(d, &p, &below, &value);
     } else if (BSON_ITER_HOLDS_DOCUMENT(&it)) {
-      for (bool more = bson_iter_recurse(&it, &field); more && bson_iter_next(&field);) {
+      for (bool more = bson_iter_recurse(&it, &field); more && bson_iter_next(&field) && memory_check(NULL);) {
         struct path p = step(d, at, bson_iter_key(&field), false);
         describe_field(d, &p, &fields, name[0] == 'd');
       }

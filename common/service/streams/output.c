@@ -132,6 +132,7 @@ static bool parse_stages(struct stream_output *o, const struct request *r, struc
   struct variables *vars = variables_new(o->arena, let, clock_wall_ms(), err);
   if (!vars) return false;
   variables_collate(vars, collation);
+  work_yields(r->op, variables_budget(vars), NULL, NULL);
   o->pipeline = pipeline_parse(o->arena, doc_copy(o->arena, stages), vars, err);
   if (!o->pipeline) return false;
   pipeline_start(o->pipeline, (struct doc_source){.next = next_event, .ctx = o});

@@ -40,6 +40,22 @@ test('a validator that exceeds the memory limit accepts no document', async () =
   has(await checked.findOne(), { n: 1 });
 });
 
+const manyFields = value => Object.fromEntries(range(200).map(i => [`f${i}`, value]));
+
+test('a definition that repeats a long path is held to the memory limit', () => withLimit(sh1, 16, async () => {
+  const filter = { [MB]: { $all: range(500) } };
+  await exceeds(db.command({ collMod: 'one', validator: filter }));
+  await fails(one.createIndex({ a: 1 }, { partialFilterExpression: filter }), 146);
+  await fails(one.createIndex({ '$**': 1 }, { wildcardProjection: { [MB]: manyFields(1) } }), 146);
+}));
+
+test('an update description that exceeds the memory limit is not delivered in part', async () => {
+  const c = db.collection('described');
+  await c.insertOne({ [MB]: { ...manyFields(1), unchanged: MB } });
+  const { operationTime } = await db.command({ update: 'described', updates: [{ q: {}, u: [{ $set: { [MB]: { $mergeObjects: [`$${MB}`, { $literal: manyFields(2) }] } } }] }] });
+  await withLimit(sh1, 32, () => exceeds(c.watch([{ $project: { operationType: 1 } }], { startAtOperationTime: operationTime }).next()));
+});
+
 test('freed memory does not count towards the limit', () => withLimit(sh1, 16, async () => {
   const many = db.collection('many');
   for (let i = 0; i < 10; i++) await many.insertMany(range(20).map(() => ({ s: MB.slice(0, 200000) })));
