@@ -32,7 +32,7 @@ static bool is_scanned(const struct plan *p, struct key key) {
 static bool first_key(const struct plan *p, const struct index_form *f, struct arena *a, const bson_t *doc,
                       struct key *out) {
   struct index_keys keys;
-  if (!index_form_unfiltered_keys(a, f, doc, &keys, NULL)) return false;
+  if (!index_form_unfiltered_keys(a, f, doc, INDEX_KEYS_MAX_BYTES, &keys)) return false;
   for (size_t i = 0; i < keys.n; i++) {
     *out = keys.keys[p->backward ? keys.n - 1 - i : i];
     if (is_scanned(p, *out)) return true;

@@ -65,7 +65,7 @@ static bool report_duplicate(struct index_build *b, uint32_t file, int64_t rid, 
   const bson_t *doc;
   struct index_keys keys;
   if (c && store_find_rid(c, b->arena, file, rid, &doc) &&
-      index_form_unfiltered_keys(b->arena, i->form, doc, &keys, NULL) && keys.n) {
+      index_form_unfiltered_keys(b->arena, i->form, doc, INDEX_KEYS_MAX_BYTES, &keys) && keys.n) {
     return duplicate_error(err, b->arena, c->ns, i, doc, keys.keys[0]);
   }
   return error_set(err, ERR_DuplicateKey, "E11000 duplicate key error collection: %s index: %s",

@@ -93,10 +93,10 @@ static bool add_keys(struct arena *a, const struct index_form *f, const bson_t *
   return !passes || add_unfiltered_keys(a, f, doc, out, err);
 }
 
-bool index_form_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                                struct error *err) {
-  *out = (struct index_keys){0};
-  return add_unfiltered_keys(a, f, doc, out, err);
+bool index_form_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, size_t most_bytes,
+                                struct index_keys *out) {
+  *out = (struct index_keys){.bytes = INDEX_KEYS_MAX_BYTES - most_bytes};
+  return add_unfiltered_keys(a, f, doc, out, NULL);
 }
 
 bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,

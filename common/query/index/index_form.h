@@ -62,9 +62,10 @@ bool index_form_keys(struct arena *a, const struct index_form *f, const bson_t *
 // of an ordinary index does not count. out->bytes has no meaning afterwards.
 bool index_form_keys_within(struct arena *a, const struct index_form *f, const bson_t *doc, size_t *allowance,
                             struct index_keys *out, struct error *err);
-// Works like index_form_keys(), but ignores the partial filter.
-bool index_form_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, struct index_keys *out,
-                                struct error *err);
+// Works like index_form_keys(), but ignores the partial filter and reports no error. `most_bytes` limits the keys like
+// the allowance of index_form_keys_within(). If they exceed it, out->bytes is above INDEX_KEYS_MAX_BYTES.
+bool index_form_unfiltered_keys(struct arena *a, const struct index_form *f, const bson_t *doc, size_t most_bytes,
+                                struct index_keys *out);
 // Returns true if several threads may compute keys and call index_form_takes() with this form at the same time.
 bool index_form_is_thread_safe(const struct index_form *f);
 // Makes the keys of a document that a ready index already has. INDEX_KEYS_MAX_BYTES does not apply, because the

@@ -71,20 +71,24 @@ static void insert_document(struct table *t, struct arena *a, int64_t rid, const
   pending_rows_pace(t);
 }
 
-// Erases the rows of a stored document. A missing row is ignored, so a slow filter need not be evaluated: the keys without
-// the filter include all rows. A large document can have many such keys, so it is worth a short attempt at the verdict. If
-// the keys exceed their limit, only the filter can tell whether they must be computed.
+// Computes the keys that a document would have without a slow filter. They include all of its rows. Returns false if the
+// caller should use the filter instead. That is the case if the keys are costly and the verdict is not, or if the keys
+// exceed their limit.
+static bool keys_without_verdict(const struct index_form *f, struct arena *a, const bson_t *doc,
+                                 struct index_keys *keys) {
+  enum { CHEAP_BYTES = 32 << 10 }; // of the document, and of its keys
+  if (doc->len < CHEAP_BYTES && index_form_unfiltered_keys(a, f, doc, CHEAP_BYTES, keys)) return true;
+  if (regex_filter_is_decided(f->regex_filter, doc)) return false;
+  if (index_form_unfiltered_keys(a, f, doc, INDEX_KEYS_MAX_BYTES, keys)) return true;
+  keys->n = 0; // a document with invalid keys has no rows
+  return keys->bytes <= INDEX_KEYS_MAX_BYTES;
+}
+
+// Erases the rows of a stored document. A missing row is ignored.
 static void erase_keys(struct table *t, struct table_index *i, struct arena *a, int64_t rid, const bson_t *doc) {
-  enum { LARGE_BYTES = 64 << 10 };
-  const struct regex_filter *filter = i->form.regex_filter;
   struct index_keys keys;
   int32_t failed;
-  if (!filter || (doc->len >= LARGE_BYTES && regex_filter_is_decided(filter, doc))) {
-    table_keys(i, a, doc, &keys, &failed);
-  } else if (!index_form_unfiltered_keys(a, &i->form, doc, &keys, NULL)) {
-    if (keys.bytes <= INDEX_KEYS_MAX_BYTES) return;
-    table_keys(i, a, doc, &keys, &failed);
-  }
+  if (!i->form.regex_filter || !keys_without_verdict(&i->form, a, doc, &keys)) table_keys(i, a, doc, &keys, &failed);
   for (size_t k = 0; k < keys.n; k++) index_erase_key(t, i, keys.keys[k], rid);
 }
 

@@ -139,6 +139,15 @@ test('a document outside the filter may have invalid keys', async () => {
   await check(c, [0]);
 });
 
+test('a document outside the filter may have very large keys', async () => {
+  const c = await create('large');
+  await c.createIndex({ v: 1, w: 1 }, partial);
+  await c.insertMany(range(300).map(_id => ({ _id, s: 'b', v: range(1500), w: 'x'.repeat(15000) })));
+  await c.insertMany([true, false].flatMap(matches => ['ab', slow(matches)].map(s => ({ s, v: range(1000), w: 1 }))));
+  await c.deleteMany({});
+  await check(c, []);
+});
+
 test('a search that would take minutes can be interrupted, and fails a write or a build', async () => {
   const c = await create('endless', null), s = slow(true, 50000);
   await c.insertMany([{ _id: 0, s: 'ab' }, { _id: 1, s }]);
