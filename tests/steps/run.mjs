@@ -104,8 +104,8 @@ async function measure({ entry, daemons }, one, stop) {
   let pinged = false;
   Promise.all(daemons.filter(daemon => daemon.running).map(daemon => send(daemon.port, { ping: 1 }))).then(() => (pinged = true));
   while (!pinged) assert.ok(await sleep(1, used() <= allowed + LIMIT), `a daemon was still busy after ${used()} ms of processor time`);
-  const longest = Math.max(0, ...daemons.flatMap(daemon => daemon.takeSlowSteps()).map(step => step.durationMillis));
-  return longest;
+  const uninterrupted = daemons.flatMap(daemon => daemon.takeSlowSteps()).filter(step => !step.answeredPing);
+  return Math.max(0, ...uninterrupted.map(step => step.durationMillis));
 }
 
 // Restarting after SIGTERM takes longer than most cases, so by default the ways to stop a command share the cases.
@@ -145,6 +145,11 @@ async function checkLog(target) {
   target.entry.takeSlowSteps();
   await run(port, command, DATABASE);
   await until(() => target.entry.takeSlowSteps().some(step => step.command.comment === 'slow' && step.db === DATABASE && step.durationMillis >= 10));
+  // Computing these keys pauses for ping about every millisecond.
+  await run(port, { createIndexes: 'paused', indexes: [{ key: { a: 1 }, name: 'a', unique: true }] }, DATABASE);
+  await run(port, { insert: 'paused', documents: [{ a: Array.from({ length: 300000 }, (_, i) => i) }] }, DATABASE);
+  await until(() => target.entry.takeSlowSteps().some(step => step.answeredPing && step.command.insert === 'paused' && step.durationMillis >= 10));
+  await run(port, { drop: 'paused' }, DATABASE);
   await run(port, { setParameter: 1, slowStepThresholdMS: was });
 }
 

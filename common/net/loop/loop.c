@@ -182,8 +182,11 @@ void fiber_join_writers(struct loop *l) {
 void fiber_breathe(struct loop *l) {
   const char *section = atomic_section_begin(NULL); // a probe may wait although this fiber must not
   struct memory_account *account = memory_charge_to(NULL);
+  int64_t ticks = step_earlier_ticks + step_ticks;
+  step_earlier_ticks = 0; // the probes have steps of their own
   l->alone = l->current;
   stack_leave(&l->current->stack);
+  step_earlier_ticks = ticks;
   memory_charge_to(account);
   atomic_section_end(&section);
 }

@@ -13,10 +13,11 @@
 
 int64_t steps_threshold_ms = 1000;
 _Thread_local volatile sig_atomic_t step_ticks;
+_Thread_local int64_t step_earlier_ticks;
 
 static timer_t timer;
-static void (*reporter)(const struct operation *op, int64_t ms); // NULL if there is no timer
-static sig_atomic_t reported_ticks;                              // the part of the current step that was reported
+static step_report_fn reporter;     // NULL if there is no timer
+static sig_atomic_t reported_ticks; // the part of the current step that was reported
 
 static void on_tick(int number, siginfo_t *info, void *context) {
   if (info->si_code != SI_TIMER) return;
@@ -25,7 +26,7 @@ static void on_tick(int number, siginfo_t *info, void *context) {
   budget_debt = BUDGET_ROUND;
 }
 
-void steps_watch(void (*report)(const struct operation *op, int64_t ms)) {
+void steps_watch(step_report_fn report) {
   // Debuggers pass SIGVTALRM on without stopping, and profilers use SIGPROF instead.
   struct sigaction action = {.sa_sigaction = on_tick, .sa_flags = SA_SIGINFO | SA_RESTART};
   struct sigevent event = {.sigev_notify = SIGEV_THREAD_ID, .sigev_signo = SIGVTALRM};
@@ -49,10 +50,18 @@ static bool is_slow(void) {
   return step_ticks && reporter && (int64_t)(step_ticks - reported_ticks) * BUDGET_TICK_MS >= steps_threshold_ms;
 }
 
+static bool is_slow_in_sum(void) {
+  return step_earlier_ticks && reporter && (step_earlier_ticks + step_ticks) * BUDGET_TICK_MS >= steps_threshold_ms;
+}
+
 void step_report_if_slow(const struct operation *op) {
+  if (is_slow_in_sum()) {
+    reporter(op, (step_earlier_ticks + step_ticks) * BUDGET_TICK_MS, true);
+    step_earlier_ticks = 0;
+  }
   if (!is_slow()) return;
   reported_ticks = step_ticks;
-  reporter(op, (int64_t)reported_ticks * BUDGET_TICK_MS);
+  reporter(op, (int64_t)reported_ticks * BUDGET_TICK_MS, false);
 }
 
 static bool find_running(void *found, struct operation *op) {
@@ -61,10 +70,11 @@ static bool find_running(void *found, struct operation *op) {
 }
 
 void step_end_measured(struct loop *l) {
-  if (is_slow()) {
+  if (is_slow() || is_slow_in_sum()) {
     const struct operation *op = NULL;
     if (l->current) operations_each(l, find_running, &op);
     step_report_if_slow(op);
   }
   step_ticks = reported_ticks = 0;
+  step_earlier_ticks = 0;
 }

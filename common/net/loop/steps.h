@@ -4,10 +4,14 @@
 // A timer signals the loop's thread after every few milliseconds of that thread's processor time, so an idle daemon
 // receives no signals. Each tick also makes the next budget_spend() look up (common/base/budget.h). A wrong estimate of
 // an evaluation's cost therefore cannot delay a yield. No function here yields.
+//
+// A step can pause for probes and Raft while all other commands keep waiting (fiber_breathe()). Each part of such a step is
+// measured like a step, and so is the sum of its parts.
 #ifndef SHARDLET_NET_STEPS_H
 #define SHARDLET_NET_STEPS_H
 
 #include <signal.h>
+#include <stdbool.h>
 #include <stdint.h>
 
 struct loop;
@@ -17,12 +21,16 @@ struct operation;
 extern int64_t steps_threshold_ms;
 
 // Starts the timer for the calling thread. report() is then called once for each step that reaches the threshold. Its
-// `op` is NULL if the step belongs to no running operation. If the system has no such timer, a warning is logged.
-void steps_watch(void (*report)(const struct operation *op, int64_t ms));
+// `op` is NULL if the step belongs to no running operation, and `paused` is true if `ms` is a sum of parts. If the system has
+// no such timer, a warning is logged.
+typedef void (*step_report_fn)(const struct operation *op, int64_t ms, bool paused);
+void steps_watch(step_report_fn report);
 void steps_unwatch(void);
 
 // The ticks of the current step. Only this module changes it.
 extern _Thread_local volatile sig_atomic_t step_ticks;
+// The ticks of the current step before its last pause. fiber_breathe() sets it, and the end of the step clears it.
+extern _Thread_local int64_t step_earlier_ticks;
 
 // Reports the current step if it has reached the threshold. Call it before a command ends, so that the report can name
 // the command.
@@ -31,7 +39,7 @@ void step_report_if_slow(const struct operation *op);
 // Ends the current step. The scheduler calls it before it clears the loop's current fiber.
 void step_end_measured(struct loop *l);
 static inline void step_end(struct loop *l) {
-  if (step_ticks) step_end_measured(l);
+  if (step_ticks || step_earlier_ticks) step_end_measured(l);
 }
 
 #endif

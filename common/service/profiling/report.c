@@ -239,14 +239,15 @@ void report_log(const struct request *r, const bson_t *report) {
   bson_destroy(&attr);
 }
 
-void report_slow_step(const struct operation *op, int64_t ms) {
+void report_slow_step(const struct operation *op, int64_t ms, bool paused) {
   while (op && op->parent && !operation_request(op)) op = op->parent;
   const struct request *r = op ? operation_request(op) : NULL;
   bson_t command = BSON_INITIALIZER, truncated = BSON_INITIALIZER, shown;
   if (r) append_command(r, &command, &truncated);
   if (!doc_doc(&command, "command", &shown)) bson_init(&shown);
-  log_warn("COMMAND", "Slow step blocked the event loop", "durationMillis:l operation:s db:s command:b truncated:b", ms,
-           op ? op->what : NULL, r ? r->db : NULL, &shown, &truncated);
+  log_warn("COMMAND", "Slow step blocked the event loop",
+           "durationMillis:l answeredPing:o operation:s db:s command:b truncated:b", ms, paused, op ? op->what : NULL,
+           r ? r->db : NULL, &shown, &truncated);
   bson_destroy(&command);
   bson_destroy(&truncated);
 }

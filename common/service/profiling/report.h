@@ -23,6 +23,6 @@ bool report_check_filter(const bson_t *filter, struct error *err);
 
 // Logs a slow step of the event loop with the command that `op` runs. `op` may be NULL. See common/net/loop/steps.h.
 struct operation;
-void report_slow_step(const struct operation *op, int64_t ms);
+void report_slow_step(const struct operation *op, int64_t ms, bool paused);
 
 #endif
