@@ -28,7 +28,7 @@ void changes_cleanup(struct change_list *l) {
 
 void changes_clear(struct change_list *l) {
   l->n = 0;
-  l->patched_bytes = 0;
+  l->stored_bytes = 0;
   l->bytes = ENTRY_OVERHEAD;
 }
 
@@ -198,6 +198,7 @@ void change_update(struct change_list *l, const struct collection *c, struct doc
   writer_document(change, "d", after);
   writer_true(change, "o");
   if (outline) writer_document(change, "w", outline);
+  if (before->len > after->len) l->stored_bytes += before->len - after->len;
   if (!append_measurement_key(change, c, before) && !has_same_key(c->shard_key, before, after))
     append_document_key(change, c->shard_key, before);
   if (keeps_images(c)) writer_document(change, "b", before);
@@ -212,7 +213,7 @@ void change_patch(struct change_list *l, const struct collection *c, struct docu
   writer_true(change, "o");
   writer_document(change, "w", outline);
   writer_binary(change, "p", BSON_SUBTYPE_BINARY, patch.data, patch.len);
-  l->patched_bytes += patch_new_size(patch);
+  l->stored_bytes += BSON_MAX(patch_new_size(patch), before->len);
   if (!append_measurement_key(change, c, before) && !has_same_key(c->shard_key, before, excerpt))
     append_document_key(change, c->shard_key, before);
   if (keeps_images(c)) writer_document(change, "b", before);
@@ -227,6 +228,7 @@ void change_remove(struct change_list *l, const struct collection *c, struct doc
     writer_value(change, "i", &id);
   else
     (void)writer_field(change, BSON_TYPE_NULL, "i", 0);
+  l->stored_bytes += before->len;
   if (!append_measurement_key(change, c, before) && !is_id_only(c->shard_key))
     append_document_key(change, c->shard_key, before);
   if (keeps_images(c)) writer_document(change, "b", before);
@@ -244,6 +246,8 @@ static void take_out(struct change_list *l, const char *kind, const struct colle
   writer_number(change, "f", file);
   writer_number(change, "r", rid);
   writer_value(change, "i", id);
+  const struct range_file *f = collection_file(c, file);
+  if (f) l->stored_bytes += range_file_mean_bytes(f); // the caller has not read the document
   if (!kind[1]) append_name(l, change, c);
   end(l);
 }

@@ -90,8 +90,10 @@ struct change_list { // an entry under construction
   struct buf entry;  // the first change begins it
   size_t change_at;  // the offset of the newest change
   uint32_t n;
-  size_t bytes;         // the current size of the entry
-  size_t patched_bytes; // the total size of the documents that its patches produce
+  size_t bytes; // the current size of the entry
+  // The size of the stored data that its patches, deletes and updates process without containing it. Applying the entry
+  // takes as long as if it were larger by this much.
+  size_t stored_bytes;
   uint64_t at;          // the field `at`; 0 = none
   uint64_t prepared_at; // when this shard prepared the transaction that the entry commits; 0 = it did not
   uint32_t position;    // if not 0, every change gets `z`: the position of its statement in the client's batch
@@ -192,7 +194,8 @@ struct slice_result {
 };
 bool store_last_slice(const struct store *s, const uint8_t uuid[16], struct slice_result *out);
 // Appends to `ids` the _id values that change_range_delete() would delete now. Returns the `n` to pass to that
-// function, which is less than the given `n` if the values would make the entry too large.
+// function, which is less than the given `n` if the values would make the entry too large, or if the documents would
+// take long to delete.
 int32_t store_next_slice(struct collection *c, uint32_t file, struct key min, struct key max, int32_t n, bson_t *ids);
 
 #endif

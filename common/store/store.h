@@ -165,6 +165,7 @@ void store_each_collection(struct store *s, bool (*fn)(void *ctx, struct collect
 const struct index *collection_index(const struct collection *c, const char *name);
 const struct index *collection_index_by_key(const struct collection *c, const bson_t *key);
 struct range_file *collection_file(const struct collection *c, uint32_t id);
+size_t range_file_mean_bytes(const struct range_file *f); // Returns the mean size of its documents, or 0.
 // Returns the id of the file that now has the documents of file `id`. It differs from `id` if that file has been merged
 // into another one since this version of the collection.
 uint32_t collection_file_now(const struct collection *c, uint32_t id);

@@ -134,9 +134,9 @@ enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *
 
 // --- convertToCapped ---
 
-enum { SLICE = 500 };
+enum { SLICE = 500, SLICE_BYTES = 256 << 10 };
 
-// Deletes up to SLICE of the oldest documents that are too many. Under the namespace's exclusive lock.
+// Deletes a slice of the oldest documents that are too many. Under the namespace's exclusive lock.
 static bool trim(struct ddl *d, struct write *w, struct collection *c, bool *more) {
   struct capped_limits most;
   struct collection_stats stats;
@@ -144,10 +144,10 @@ static bool trim(struct ddl *d, struct write *w, struct collection *c, bool *mor
   struct scan *s = scan_open(a, c, &(struct scan_spec){.by_order = true});
   struct scan_row row;
   struct error ended;
-  size_t n = 0;
+  size_t n = 0, bytes = 0;
   collection_stats(c, &stats);
   bool capped = capped_limits(c, &most);
-  while (capped && n < SLICE && (stats.count > most.documents || stats.bytes > most.bytes) &&
+  while (capped && n < SLICE && bytes < SLICE_BYTES && (stats.count > most.documents || stats.bytes > most.bytes) &&
          scan_next(s, &row, &ended)) {
     const bson_t *doc = scan_document(s, &row);
     bson_value_t id;
@@ -155,10 +155,11 @@ static bool trim(struct ddl *d, struct write *w, struct collection *c, bool *mor
     change_delete(write_changes(w), c, row.file, row.rid, &id);
     stats.count--;
     stats.bytes -= doc->len;
+    bytes += doc->len;
     n++;
   }
   scan_close(s);
-  *more = n == SLICE;
+  *more = n == SLICE || bytes >= SLICE_BYTES;
   return n > 0;
 }
 

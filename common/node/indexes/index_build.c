@@ -87,23 +87,24 @@ static bool report_failure(struct index_build *b, int32_t code, struct error *er
 
 struct round {
   int64_t starts[SLICES_AT_ONCE];
+  int32_t rids[SLICES_AT_ONCE]; // 0 writes buffered rows
   size_t n;
-  int32_t rids; // of each slice
+  int64_t end; // the last record id that the round reads, or INT64_MAX if it reaches the end of the file
 };
 
 static struct round next_round(const struct range_file *f, const struct build_progress *p) {
-  int64_t after = p->up_to;
-  struct round r = {.starts = {after}, .n = 1, .rids = p->rows_to_write ? 0 : (int32_t)tunables.build_slice_rids};
-  while (r.n < SLICES_AT_ONCE &&
-         (r.rids ? build_slice_end(f, r.rids, &after) : r.n * BUILD_WRITE_ROWS < p->rows_to_write))
-    r.starts[r.n++] = after;
+  struct round r = {.end = p->up_to};
+  for (bool more = true; more && r.n < SLICES_AT_ONCE; r.n++) {
+    r.starts[r.n] = r.end;
+    if (p->rows_to_write) {
+      more = (r.n + 1) * BUILD_WRITE_ROWS < p->rows_to_write;
+      continue;
+    }
+    r.rids[r.n] = (int32_t)tunables.build_slice_rids;
+    more = build_slice_end(f, &r.rids[r.n], &r.end);
+    if (!more) r.end = INT64_MAX;
+  }
   return r;
-}
-
-// Returns the last record id that the round reads, or INT64_MAX if it reaches the end of the file.
-static int64_t round_end(const struct range_file *f, const struct round *r) {
-  int64_t last = r->starts[r->n - 1];
-  return !r->rids || build_slice_end(f, r->rids, &last) ? last : INT64_MAX;
 }
 
 // Proposes the slices and waits until they are applied.
@@ -111,7 +112,7 @@ static bool build_slices(struct operation *op, struct index_build *b, uint32_t f
                          struct error *err) {
   struct write *w = write_begin(op, b->node->repl);
   for (size_t k = 0; k < r->n; k++) {
-    change_index_build(write_changes(w), b->key.uuid, b->key.id, file, r->starts[k], r->rids);
+    change_index_build(write_changes(w), b->key.uuid, b->key.id, file, r->starts[k], r->rids[k]);
     if (!write_propose(w, err)) return false;
   }
   return write_commit(op, w, err);
@@ -132,7 +133,7 @@ static bool build_file(struct operation *op, struct index_build *b, uint32_t fil
     if (p->duplicate) return report_duplicate(b, file, p->duplicate_rid, err);
     if (p->done && !first) return true; // a new primary learns by one more slice of duplicates that came since
     struct round r = next_round(f, p);
-    int64_t end = i->form->regex_filter ? round_end(f, &r) : 0;
+    int64_t end = i->form->regex_filter ? r.end : 0;
     if (end > decided) { // Otherwise the applier would evaluate the filter, and all writes would wait for it.
       if (!lookahead_build(b->node->store, file, i->id, BSON_MAX(decided, p->up_to), end, work_yielding(op), err))
         return false;

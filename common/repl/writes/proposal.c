@@ -123,7 +123,7 @@ bool proposal_send_entry(struct proposals *ps, struct proposal *p, struct entry 
     return false;
   }
   p->ts = ts;
-  p->bytes = e->len;
+  p->bytes = e->len + p->stored_bytes;
   p->refs++;
   ps->bytes += p->bytes;
   return true;

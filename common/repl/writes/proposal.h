@@ -25,7 +25,8 @@ struct proposal {
   uint64_t term;       // of its entry, once it is sent
   uint64_t event_time; // see common/store/entry_events.h
   struct entry *entry; // while it is deferred
-  size_t bytes;
+  size_t stored_bytes; // see struct change_list
+  size_t bytes;        // of the entry, plus `stored_bytes`
   struct lock_owner owner;
   struct event done;
   struct proposal *next; // in the queue, or among the ended proposals

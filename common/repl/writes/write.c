@@ -199,6 +199,7 @@ static int32_t send_entry(struct write *w, uint64_t *ts) {
   const bson_t *doc = changes_finish(&w->list, *ts, clock_wall_ms());
   int32_t code = check_entry(w, doc);
   w->open->event_time = entry_event_time(doc);
+  w->open->stored_bytes = w->list.stored_bytes;
   return code ? code : proposal_send(w->ps, w->open, doc, *ts) ? 0 : ERR_NotWritablePrimary;
 }
 
@@ -263,7 +264,7 @@ struct change_list *write_changes(struct write *w) {
   write_expect(w, 0);
   // The first entry is smaller, so that the log writes it while the rest of the batch is evaluated.
   size_t full = (size_t)tunables.entry_bytes / (w->n_sent ? 1 : 4);
-  if (!w->atomic && w->list.n && w->list.bytes + w->list.patched_bytes >= full) continue_in_new_entry(w);
+  if (!w->atomic && w->list.n && w->list.bytes + w->list.stored_bytes >= full) continue_in_new_entry(w);
   if (!w->held) w->open->owner.mark = w->ps->locks.next_hold; // what is locked from now on is for the next statement
   return &w->list;
 }

@@ -340,6 +340,10 @@ struct range_file *collection_file(const struct collection *c, uint32_t id) {
   return NULL;
 }
 
+size_t range_file_mean_bytes(const struct range_file *f) {
+  return f->count > 0 ? (size_t)(f->bytes / f->count) : 0;
+}
+
 uint32_t collection_file_now(const struct collection *c, uint32_t id) {
   for (size_t i = 0; i < c->n_files; i++) {
     struct store_file *now = file_now(c->files[i]->handle);

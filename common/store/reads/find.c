@@ -101,12 +101,13 @@ int32_t store_next_slice(struct collection *c, uint32_t file, struct key min, st
   struct arena *row __attribute__((cleanup(arena_cleanup))) = arena_new();
   int64_t *rids = arena_alloc(a, (size_t)n * sizeof *rids);
   size_t found = table_range_rids(&f->table, min, max, (size_t)n, rids);
-  for (size_t i = 0, named = 0; i < found; i++, arena_reset(row)) {
+  for (size_t i = 0, named = 0, bytes = 0; i < found; i++, arena_reset(row)) {
     const bson_t *doc;
     bson_value_t id;
-    if (ids->len >= tunables.entry_bytes) return (int32_t)i;
-    if (fetch(f, row, rids[i], &doc) && doc_value(doc, "_id", &id))
-      doc_append_value(ids, arena_printf(row, "%zu", named++), &id);
+    if (bytes >= (size_t)tunables.entry_bytes) return (int32_t)i;
+    if (!fetch(f, row, rids[i], &doc)) continue;
+    bytes += doc->len;
+    if (doc_value(doc, "_id", &id)) doc_append_value(ids, arena_printf(row, "%zu", named++), &id);
   }
   return n;
 }

@@ -24,7 +24,8 @@ const struct build_progress *build_progress_of(const struct range_file *f, uint3
 // Returns whether the index lacks keys in the file or has met a duplicate key there, also one from a write after the last
 // slice. The next slice reports such a duplicate in its progress.
 bool build_needs_slice(const struct range_file *f, uint32_t index_id);
-// Moves *rid to where a slice of n documents behind it would end now. false: the file ends before.
-bool build_slice_end(const struct range_file *f, int64_t n, int64_t *rid);
+// Moves *rid to the end of a slice of *n documents that follow it. Lowers *n if so many documents would take long to
+// index. Returns false, and changes neither, if the file ends within the slice.
+bool build_slice_end(const struct range_file *f, int32_t *n, int64_t *rid);
 
 #endif

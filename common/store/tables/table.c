@@ -353,7 +353,7 @@ sqlite3_stmt *table_cursor(struct table *t, enum cursor_kind kind) {
       [CURSOR_FORWARD] = "SELECT rid, doc FROM %s WHERE rid > ?1 ORDER BY rid",
       [CURSOR_BACKWARD] = "SELECT rid, doc FROM %s WHERE rid < ?1 ORDER BY rid DESC",
       [CURSOR_GET] = "SELECT rid, doc FROM %s WHERE rid = ?1",
-      [CURSOR_AHEAD] = "SELECT rid FROM %s WHERE rid > ?1 ORDER BY rid LIMIT 1 OFFSET ?2",
+      [CURSOR_AHEAD] = "SELECT rid, length(doc) FROM %s WHERE rid > ?1 ORDER BY rid",
   };
   sqlite3_stmt *s = take(&t->idle[kind]);
   if (s) return s;

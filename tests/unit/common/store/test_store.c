@@ -163,9 +163,10 @@ static void test_index_build(void **state) {
   assert_int_equal(r.up_to, 4);
   assert_false(r.done);
   int64_t end = 4;
-  assert_true(build_slice_end(c->files[0], 4, &end));
+  int32_t documents = 4;
+  assert_true(build_slice_end(c->files[0], &documents, &end));
   assert_int_equal(end, 8);
-  assert_false(build_slice_end(c->files[0], 4, &end));
+  assert_false(build_slice_end(c->files[0], &documents, &end));
   r = build(f, 8, 4); // behind a gap
   assert_int_equal(r.up_to, 4);
   assert_false(r.done);
@@ -415,6 +416,22 @@ static void test_few_open_files(void **state) {
   assert_string_equal(ids_of(f, UUID_A, (struct scan_spec){.index = y, .by_order = true}, 1), merged);
 }
 
+// The documents have 4,000 bytes each, and an entry should process about 256 KiB.
+static void test_slices_of_large_documents(void **state) {
+  struct fixture *f = *state;
+  create(f, UUID_A, "db.a", 1, "{\"_id\": 1}", "[]");
+  for (int i = 0; i < 4; i++) apply_quarter_mib(f);
+  struct collection *c = coll(f, UUID_A);
+  int32_t documents = 200;
+  int64_t end = 0;
+  assert_true(build_slice_end(c->files[0], &documents, &end));
+  assert_in_range(documents, 60, 70);
+  assert_int_equal(end, documents);
+  bson_t *ids = arena_bson(f->a);
+  assert_int_equal(store_next_slice(c, 1, (struct key){0}, (struct key){0}, 200, ids), documents);
+  assert_int_equal(bson_count_keys(ids), documents);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(test_documents, fixture_setup, fixture_teardown),
@@ -432,6 +449,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(test_views_and_listing, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_internal_collections, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_few_open_files, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_slices_of_large_documents, fixture_setup, fixture_teardown),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
