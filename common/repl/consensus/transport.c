@@ -268,13 +268,28 @@ struct fetch {
   struct consensus_message m;
 };
 
+static void send_due(struct peer *p, struct consensus_message m);
+
+// libraft takes all entries that it has asked for as sent. If a read has covered only some of them, the others would
+// otherwise wait for the next heartbeat.
+static void send_rest(struct peer *p, struct consensus_message m) {
+  if (p->window.term != m.term || p->window.sent >= p->window.asked) return;
+  m.index = p->window.sent;
+  m.index_term = p->window.sent_term;
+  m.n_entries = 0;
+  send_due(p, m);
+}
+
 static void fetch_entries(struct operation *op, void *arg) {
   struct fetch f = *(struct fetch *)arg;
   free(arg);
   struct entry **entries = arena_alloc(op->arena, f.m.n_entries * sizeof(struct entry *));
   size_t n = raft_log_read(op, f.p->t->r->log, f.m.index + 1, f.m.n_entries, (size_t)tunables.append_bytes, entries);
   f.p->reading = false;
-  if (n && consensus_term(f.p->t->r->consensus) == f.m.term) send_append(f.p, &f.m, entries, n);
+  if (n && consensus_term(f.p->t->r->consensus) == f.m.term) {
+    send_append(f.p, &f.m, entries, n);
+    send_rest(f.p, f.m);
+  }
   for (size_t i = 0; i < n; i++) entry_unref(entries[i]);
 }
 
