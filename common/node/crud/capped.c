@@ -69,7 +69,7 @@ static void evict(struct batch *b, struct collection *c, const struct scan_row *
                   struct capped_room *room) {
   bson_value_t id;
   if (!document_id(doc, &id)) id = value_null();
-  change_delete(write_changes(b->w), c, row->file, row->rid, &id);
+  change_delete(write_preceding_changes(b->w), c, row->file, row->rid, &id);
   room->count--;
   room->bytes -= doc->len;
   room->after = row->rid;
@@ -119,6 +119,7 @@ enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *
     collection_stats(c, &stats);
     *room = (struct capped_room){.entry = write_entry(b->w), .count = stats.count, .bytes = stats.bytes};
   }
+  write_reserve_locks(b->w); // on the keys of the new document
   bool found = true;
   while (room->count && (room->count >= most.documents || room->bytes + doc->len > most.bytes)) {
     enum step step = evict_oldest(b, c, room, &found, err);

@@ -213,18 +213,19 @@ void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most) 
   }
 }
 
-void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to, uint64_t since) {
+void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to, struct hold_range reserved) {
   struct hold **at = &from->holds;
   for (struct hold *h; (h = *at);) {
     uint8_t kind = h->lock->kind;
-    if (h->number >= since) {
+    bool for_both = kind == LOCK_SESSION || kind == LOCK_NAMESPACE || kind == LOCK_NAME;
+    if (h->number >= from->mark || (!for_both && h->number >= reserved.first && h->number < reserved.end)) {
       *at = h->next_of_owner;
       h->owner = to;
       h->next_of_owner = to->holds;
       to->holds = h;
       continue;
     }
-    if (kind == LOCK_SESSION || kind == LOCK_NAMESPACE || kind == LOCK_NAME) hold_add(t, h->lock, to, h->mode);
+    if (for_both) hold_add(t, h->lock, to, h->mode);
     at = &h->next_of_owner;
   }
 }

@@ -19,6 +19,10 @@ enum lock_mode {
 
 struct hold;
 
+struct hold_range {
+  uint64_t first, end; // the numbers of the holds; `end` is excluded
+};
+
 struct lock_owner {
   uint64_t writer; // proposals of one write have the same
   uint64_t mark;   // holds with lower numbers belong to earlier statements, whose changes are not applied
@@ -46,9 +50,9 @@ bool lock_take(struct lock_table *t, struct lock_owner *o, enum lock_kind kind, 
                enum lock_mode mode, struct lock **lock);
 void lock_release_all(struct lock_table *t, struct lock_owner *o); // wakes who waits
 void lock_release_some(struct lock_table *t, struct lock_owner *o, size_t most);
-// An entry is full and the writer goes on in another: holds numbered from `since` on go to `to`; those on sessions,
-// namespaces and names, which the writer took for all of its statements, are held by both.
-void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to, uint64_t since);
+// Prepares `to` to continue the write of `from`, whose entry is full. The holds from `from->mark` on move to `to`. Of the
+// earlier holds, both owners keep those on sessions, namespaces and names, and the others move if they are `reserved`.
+void lock_continue(struct lock_table *t, struct lock_owner *from, struct lock_owner *to, struct hold_range reserved);
 
 // --- waiting for one that was refused ---
 struct lock *lock_ref(struct lock *l); // it stays valid until lock_forget()

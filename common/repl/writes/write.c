@@ -249,7 +249,7 @@ static void send_open(struct write *w) {
 
 static void continue_in_new_entry(struct write *w) {
   struct proposal *next = proposal_new(w->writer);
-  lock_continue(&w->ps->locks, &w->open->owner, &next->owner, w->open->owner.mark);
+  lock_continue(&w->ps->locks, &w->open->owner, &next->owner, w->reserved);
   send_open(w);
   if (w->failed) {
     proposal_unref(w->ps, next);
@@ -259,7 +259,12 @@ static void continue_in_new_entry(struct write *w) {
   w->entry = ++w->ps->entries;
 }
 
-struct change_list *write_changes(struct write *w) {
+void write_reserve_locks(struct write *w) {
+  open_proposal(w);
+  w->reserved = (struct hold_range){w->open->owner.mark, w->ps->locks.next_hold};
+}
+
+struct change_list *write_preceding_changes(struct write *w) {
   open_proposal(w);
   write_expect(w, 0);
   // The first entry is smaller, so that the log writes it while the rest of the batch is evaluated.
@@ -267,6 +272,12 @@ struct change_list *write_changes(struct write *w) {
   if (!w->atomic && w->list.n && w->list.bytes + w->list.stored_bytes >= full) continue_in_new_entry(w);
   if (!w->held) w->open->owner.mark = w->ps->locks.next_hold; // what is locked from now on is for the next statement
   return &w->list;
+}
+
+struct change_list *write_changes(struct write *w) {
+  struct change_list *l = write_preceding_changes(w);
+  w->reserved = (struct hold_range){0};
+  return l;
 }
 
 void write_split_at(struct write *w, size_t bytes) {
