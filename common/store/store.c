@@ -58,6 +58,9 @@ static bool lock_directory(struct store *s, struct error *err) {
     error_set(err, ERR_LockBusy,
               "%s: the data directory is in use by another process (pid %s): stop it, or choose another --dbpath",
               s->base, pid[0] ? pid : "unknown");
+  } else if (errno == ENOSPC || errno == EDQUOT) {
+    error_set(err, ERR_InvalidPath, "%s: cannot be created (%s): free some space or inodes, and start again", path,
+              strerror(errno));
   } else {
     error_set(err, ERR_InvalidPath,
               "%s: user %ld cannot open the lock file (%s): give the data directory to %ld (chown -R), or start as its "

@@ -152,9 +152,10 @@ static bool affects_set(int kind) {
   return kind == FAULT_KILL_SET || kind == FAULT_POWER_CUT_SET || kind == FAULT_FAILED_STEP_DOWN || kind == FAULT_WIPE;
 }
 
-// A member whose disk is full deliberately skips the clean shutdown that a restart is checked for.
+// A member whose disk is full deliberately skips the clean shutdown that a restart is checked for. A member with an
+// empty directory cannot create its first file, so it refuses to start.
 static bool excludes(int kind, int other) {
-  return kind == FAULT_RESTART && other == FAULT_NO_INODES;
+  return (kind == FAULT_RESTART || kind == FAULT_WIPE) && other == FAULT_NO_INODES;
 }
 
 // Returns a free place, or NULL if the fault conflicts with an active one.
