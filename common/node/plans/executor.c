@@ -12,6 +12,7 @@
 #include "common/node/plans/text_ranking.h"
 #include "common/node/plans/top_k.h"
 #include "common/node/plans/trial.h"
+#include "common/query/geo/near.h"
 #include "common/query/projection.h"
 #include "common/store/catalog/successor.h"
 #include "common/store/mvcc/view.h"
@@ -318,7 +319,9 @@ static enum exec_status next_near(struct executor *e, const struct operation *op
       e->run->done = false;
       e->in_ring = true;
     }
+    match_skip_near(e->x.query->match, true);
     enum exec_status status = next_from_scan(e, op, row, err);
+    match_skip_near(e->x.query->match, false);
     if (status == EXEC_PAUSE || status == EXEC_ERROR) return status;
     e->in_ring = status == EXEC_ROW;
     if (status == EXEC_END)

@@ -100,7 +100,7 @@ bool near_rows_add(struct near_rows *n, const bson_t *doc, int64_t rid, struct e
   if (!id_set_add(&n->rids, rid)) return true;
   struct waiting w = {.at = n->arrived++, .len = doc->len};
   arena_reset(n->scratch);
-  if (!near_distance(n->near, n->scratch, doc, &w.distance, NULL)) return true;
+  if (!near_distance(n->near, n->scratch, doc, &w.distance, NULL) || !near_includes(n->near, w.distance)) return true;
   n->met++;
   n->bytes += doc->len + sizeof w;
   w.doc = n->bytes <= MOST_BYTES ? malloc(doc->len) : NULL;

@@ -21,8 +21,17 @@ bool near_parse(struct arena *a, const char *path, const bson_value_t *operators
 // none, or none that has a place on the sphere. `a` is for what is needed meanwhile.
 bool near_distance(const struct near *n, struct arena *a, const bson_t *doc, double *distance, bson_value_t *place);
 
-// Whether testing a document by this filter takes long because of the geometries or texts in it.
+// Returns whether a distance lies between the minimum and the maximum.
+static inline bool near_includes(const struct near *n, double distance) {
+  return distance >= n->min && distance <= n->max;
+}
+
+// While `skip` is true, every document satisfies the filter's $near. A caller that needs the distance anyway can then
+// test it with near_distance() and near_includes(), so that it is not computed twice.
 struct match;
+void match_skip_near(const struct match *m, bool skip);
+
+// Whether testing a document by this filter takes long because of the geometries or texts in it.
 bool match_measures_long(const struct match *m, const bson_t *doc);
 
 // A distance as an angle, for a search on the sphere.

@@ -85,11 +85,15 @@ bool match_misplaced_near(const struct match_leaf *l) {
   return error_set(l->p->err, ERR_BadValue, "near must be first in: %s", value_text(l->p->arena, l->context));
 }
 
+void match_skip_near(const struct match *m, bool skip) {
+  m->runtime->skips_near = skip;
+}
+
 bool match_test_near(const struct match_node *n, const bson_t *doc) {
+  if (n->runtime->skips_near) return true;
   struct arena *scratch = match_scratch(n->runtime);
   double distance;
-  bool near =
-      near_distance(n->near, scratch, doc, &distance, NULL) && distance >= n->near->min && distance <= n->near->max;
+  bool near = near_distance(n->near, scratch, doc, &distance, NULL) && near_includes(n->near, distance);
   arena_reset(scratch);
   return near;
 }

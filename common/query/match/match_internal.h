@@ -99,6 +99,7 @@ struct match_runtime {
   bool interrupted;      // ... by the budget: a failure only until the filter is used again
   struct arena *scratch; // created at the first use
   struct error failure;  // code 0 = none
+  bool skips_near;       // see match_skip_near()
   bool planned;          // match_begin_planning() was called, at the following value of budget_ticks
   unsigned planning_tick;
 };
