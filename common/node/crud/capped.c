@@ -10,6 +10,8 @@
 #include "common/sharding/chunk_map.h"
 #include "common/store/catalog/description.h"
 
+enum { SLICE = 500, SLICE_BYTES = 256 << 10 };
+
 // --- options ---
 
 bool capped_limits(const struct collection *c, struct capped_limits *out) {
@@ -120,13 +122,16 @@ enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *
     *room = (struct capped_room){.entry = write_entry(b->w), .count = stats.count, .bytes = stats.bytes};
   }
   write_reserve_locks(b->w); // on the keys of the new document
+  const struct capped_room before = *room;
   bool found = true;
   while (room->count && (room->count >= most.documents || room->bytes + doc->len > most.bytes)) {
     enum step step = evict_oldest(b, c, room, &found, err);
     if (step != STEP_DONE) return step;
     if (!found && room->added) return STEP_WAIT; // documents of this very command: once they are there
     if (!found) break;
+    if (before.count - room->count < SLICE && before.bytes - room->bytes < doc->len) write_extend_entry(b->w);
   }
+  if (room->count < before.count) write_extend_entry(b->w);
   room->count++;
   room->bytes += doc->len;
   room->added = true;
@@ -134,8 +139,6 @@ enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *
 }
 
 // --- convertToCapped ---
-
-enum { SLICE = 500, SLICE_BYTES = 256 << 10 };
 
 // Deletes a slice of the oldest documents that are too many. Under the namespace's exclusive lock.
 static bool trim(struct ddl *d, struct write *w, struct collection *c, bool *more) {

@@ -11,8 +11,10 @@ struct capped_limits {
 };
 bool capped_limits(const struct collection *c, struct capped_limits *out); // false: it is not capped
 
-// Called when nothing else can keep `doc` out: the oldest documents go in the same entry. Does nothing where the
-// collection is not capped.
+// Evicts the oldest documents until `doc` fits. Does nothing if the collection is not capped. Call it after all other
+// checks of the insert. The evictions share an entry with `doc`, so that no reader or new primary sees them without it.
+// Some of them can take effect earlier if there are more than 500, if the collection was already too large, or if the
+// function returns STEP_WAIT.
 enum step capped_make_room(struct batch *b, struct collection *c, const bson_t *doc, struct error *err);
 
 // {capped, size, max} of a create command, in the catalog's form. err InvalidOptions, BadValue.

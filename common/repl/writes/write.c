@@ -264,12 +264,18 @@ void write_reserve_locks(struct write *w) {
   w->reserved = (struct hold_range){w->open->owner.mark, w->ps->locks.next_hold};
 }
 
+void write_extend_entry(struct write *w) {
+  w->extends = true;
+}
+
 struct change_list *write_preceding_changes(struct write *w) {
   open_proposal(w);
   write_expect(w, 0);
   // The first entry is smaller, so that the log writes it while the rest of the batch is evaluated.
   size_t full = (size_t)tunables.entry_bytes / (w->n_sent ? 1 : 4);
-  if (!w->atomic && w->list.n && w->list.bytes + w->list.stored_bytes >= full) continue_in_new_entry(w);
+  bool may_end = !w->atomic && !w->extends && w->list.n;
+  if (may_end && w->list.bytes + w->list.stored_bytes >= full) continue_in_new_entry(w);
+  w->extends = false;
   if (!w->held) w->open->owner.mark = w->ps->locks.next_hold; // what is locked from now on is for the next statement
   return &w->list;
 }

@@ -83,6 +83,8 @@ void write_atomic(struct write *w);
 // that the next write_changes() returns.
 void write_reserve_locks(struct write *w);
 struct change_list *write_preceding_changes(struct write *w);
+// Makes the next write_changes() or write_preceding_changes() return the current entry, even if that entry is full.
+void write_extend_entry(struct write *w);
 // An atomic or held write can be divided into parts, which it proposes as an entry group (common/store/entry_group.h).
 // write_end_part() ends the current part unless it is empty. After write_split_at(), write_changes() does so when the
 // part has reached `bytes`, or one change for every 256 of `bytes`. Call write_expect() before write_changes() with the

@@ -1,0 +1,25 @@
+// The evictions of an insert share its log entry. Otherwise a reader or a new primary could find the collection empty.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { range, start } from '../operating/cluster.mjs';
+
+const BYTES = 100000;
+const { router } = await start({ shards: 1 });
+
+const cases = {
+  one: { limits: { size: 100 * BYTES, max: 1 }, evicted: 1 },
+  several: { limits: { size: 8.5 * BYTES }, evicted: 8 },
+};
+for (const [name, { limits, evicted }] of Object.entries(cases)) {
+  test(`an insert and the eviction of large documents take effect together: ${name}`, async () => {
+    const c = await router.db(name).createCollection('c', { capped: true, ...limits });
+    await c.insertMany(range(evicted).map(_id => ({ _id, large: 'x'.repeat(BYTES) })));
+    const stream = c.watch(), events = [];
+    await stream.tryNext();
+    await c.insertOne({ large: 'x'.repeat(evicted * BYTES) });
+    while (events.at(-1)?.operationType !== 'insert') events.push(await stream.next());
+    await stream.close();
+    assert.equal(events.length, evicted + 1);
+    assert.equal(new Set(events.map(event => `${event.clusterTime}`)).size, 1);
+  });
+}
