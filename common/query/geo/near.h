@@ -27,7 +27,8 @@ static inline bool near_includes(const struct near *n, double distance) {
 }
 
 // While `skip` is true, every document satisfies the filter's $near. A caller that needs the distance anyway can then
-// test it with near_distance() and near_includes(), so that it is not computed twice.
+// test it with near_distance() and near_includes(), so that it is not computed twice. The filter must have a $near. The
+// call has no effect if a condition such as $expr follows the $near, because it could fail on a document out of range.
 struct match;
 void match_skip_near(const struct match *m, bool skip);
 

@@ -86,7 +86,8 @@ bool match_misplaced_near(const struct match_leaf *l) {
 }
 
 void match_skip_near(const struct match *m, bool skip) {
-  m->runtime->skips_near = skip;
+  const struct match_node *last = m->root->kind == MATCH_AND ? m->root->children[m->root->n - 1] : m->root;
+  m->runtime->skips_near = skip && last->kind == MATCH_NEAR;
 }
 
 bool match_test_near(const struct match_node *n, const bson_t *doc) {
