@@ -56,7 +56,10 @@ enum step insert_step(struct batch *b, struct collection *c, const struct prepar
   if (!document_is_valid(b, p, err)) return STEP_FAILED;
   if (b->transaction && !collection_allows(c, FEATURE_TRANSACTION_WRITES, err)) return STEP_FAILED;
   step = capped_make_room(b, c, doc, err);
-  if (step != STEP_DONE) return step;
+  if (step != STEP_DONE) {
+    b->partly = false; // The document is not inserted yet, so the statement can be routed and evaluated again.
+    return step;
+  }
   int64_t rid = collection_next_rid(c);
   struct range_file *file = collection_file_for(c, at);
   write_expect(b->w, doc->len);

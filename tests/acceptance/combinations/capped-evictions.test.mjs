@@ -1,10 +1,10 @@
 // The evictions of an insert share its log entry. Otherwise a reader or a new primary could find the collection empty.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { range, start } from '../operating/cluster.mjs';
+import { range, start, until } from '../operating/cluster.mjs';
 
 const BYTES = 100000;
-const { router } = await start({ shards: 1 });
+const { router, admin } = await start({ shards: 2 });
 
 const cases = {
   one: { limits: { size: 100 * BYTES, max: 1 }, evicted: 1 },
@@ -23,3 +23,24 @@ for (const [name, { limits, evicted }] of Object.entries(cases)) {
     assert.equal(new Set(events.map(event => `${event.clusterTime}`)).size, 1);
   });
 }
+
+test('inserts that wait for each other survive a move of the collection', async () => {
+  await admin.command({ enableSharding: 'moved', primaryShard: 'sh1' });
+  const c = await router.db('moved').createCollection('c', { capped: true, size: BYTES, max: 50 }), errors = [];
+  let moving = true, attempts = 0;
+  const writers = range(8).map(async () => {
+    while (moving && attempts++ < 1e6) await c.insertOne({}).catch(error => errors.push(error.message));
+  });
+  try {
+    for (const move of range(8)) {
+      const before = attempts;
+      await until(() => attempts > before + 100);
+      await admin.command({ moveCollection: c.namespace, toShard: move % 2 ? 'sh1' : 'sh2' });
+    }
+  } finally {
+    moving = false;
+    await Promise.all(writers);
+  }
+  assert.deepEqual(errors, []);
+  assert.equal(await c.countDocuments(), 50);
+});
