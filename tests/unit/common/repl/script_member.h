@@ -7,6 +7,7 @@
 
 #include <sys/wait.h>
 
+#include "common/bson/writer.h"
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
 #include "tests/unit/common/repl/faulty_disk.h"
@@ -48,7 +49,7 @@ static void script_changes(const struct script *script, uint64_t i, struct chang
   change_put(to, &progress, PROGRESS_FILE, 1, &doc);
   bson_destroy(&doc);
   if (!doc_doc(script->entries[i - 1], "c", &changes)) abort();
-  (void)bson_concat(&to->changes, &changes);
+  writer_fields(&to->entry, &changes);
   to->n += bson_count_keys(&changes);
 }
 
