@@ -422,6 +422,9 @@ bool store_is_full(struct store *s) {
   return store_free_bytes(s) < s->limits.scarce && s->free_bytes < uncommitted_bytes(s) + FULL_BYTES;
 }
 
+// The measurement is kept, so that store_is_full() cannot contradict it.
 bool store_may_commit(struct store *s) {
-  return room_left(s->dbpath) >= uncommitted_bytes(s) + FULL_BYTES / 4;
+  s->free_bytes = room_left(s->dbpath);
+  s->free_ms = clock_mono_ms();
+  return s->free_bytes >= uncommitted_bytes(s) + FULL_BYTES / 4;
 }

@@ -237,6 +237,7 @@ static void fsync_fails_on_a_disk_that_has_just_filled(void **state) {
     assert_int_equal(raw_code(&c, "test", insert), 0);
     leave_bytes(&r, 1 << 20);
     assert_int_equal(raw_code(&c, "admin", "{'fsync':1}"), OUT_OF_DISK_SPACE);
+    assert_int_equal(raw_code(&c, "test", "{'create':'other'}"), OUT_OF_DISK_SPACE);
     leave_bytes(&r, 100 << 20);
     wait_ms(20);
   }
