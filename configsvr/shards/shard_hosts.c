@@ -5,7 +5,7 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
-#include "common/repl/members/config.h"
+#include "common/net/remote/isolation.h"
 #include "configsvr/catalog/catalog_read.h"
 #include "configsvr/catalog/commit.h"
 #include "configsvr/catalog/setup.h"
@@ -75,33 +75,13 @@ static bool lists_any(const bson_t *hello, const char *const *hosts, size_t n) {
   return false;
 }
 
-static bool ask_set_id(struct operation *op, struct config_server *cs, const char *host, bson_oid_t *id) {
-  bson_t *body = arena_bson(op->arena), config;
-  BSON_APPEND_INT32(body, "replSetGetConfig", 1);
-  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = HELLO_MS};
-  const bson_t *reply;
-  struct error ignored = {0};
-  return remote_call(op, cs->node.remotes, host, &cmd, &reply, &ignored) && doc_doc(reply, "config", &config) &&
-         config_set_id(&config, id);
-}
-
-// Returns true if `host` belongs to another replica set than `hosts`. Another cluster may have taken a shard's former
-// address, and its sets can have the same names.
-static bool is_unrelated(struct operation *op, struct config_server *cs, const char *host, const char *const *hosts,
-                         size_t n) {
-  bson_oid_t former, id;
-  if (!ask_set_id(op, cs, host, &former)) return false;
-  for (size_t i = 0; i < n; i++)
-    if (ask_set_id(op, cs, hosts[i], &id)) return !bson_oid_equal(&former, &id);
-  return false;
-}
-
 // Fails if the shard has a primary at its stored hosts, and none of the new `hosts` is a member of that primary's set.
 // The request then comes from a restored copy of the shard, to which the routers must not turn.
 static bool check_not_copy(struct operation *op, struct config_server *cs, const struct shard_type *s,
                            const char *const *hosts, size_t n, struct error *err) {
   const char *set, **stored;
   size_t n_stored;
+  if (replica_sets_isolated) return true; // The whole cluster is moving, and another one may have the stored hosts.
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT32(body, "hello", 1);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = HELLO_MS};
@@ -111,7 +91,7 @@ static bool check_not_copy(struct operation *op, struct config_server *cs, const
     struct error ignored = {0};
     if (remote_call(op, cs->node.remotes, stored[i], &cmd, &hello, &ignored) &&
         doc_bool(hello, "isWritablePrimary", false) && !strcmp(doc_str(hello, "setName", ""), set) &&
-        !lists_any(hello, hosts, n) && !is_unrelated(op, cs, stored[i], hosts, n))
+        !lists_any(hello, hosts, n))
       return error_set(err, ERR_IllegalOperation, "Shard %s is still running at %s", s->name, stored[i]);
   }
   return op_check(op, err);

@@ -44,7 +44,8 @@ struct config_walk { // zeroed at first
 };
 bool config_next_member(const bson_t *config, struct config_walk *walk, struct config_member *out);
 size_t config_members(const bson_t *config);
-// settings.replicaSetId, made when the set was and never changed. false: no configuration.
+// Gets settings.replicaSetId, which changes only if the set is forced to go on without a majority. Returns false if there
+// is no configuration.
 bool config_set_id(const bson_t *config, bson_oid_t *out);
 void config_put_set_id(bson_t *config, const bson_oid_t *id); // in the place of the one that it has
 int64_t config_election_timeout(const bson_t *config);        // ms

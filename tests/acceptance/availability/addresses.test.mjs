@@ -137,6 +137,18 @@ test('the cluster follows a shard that has moved, but not a copy of a running sh
   await until(async () => await registered() === `sh1/${shard.hostPort}`);
 });
 
+test('the cluster does not follow a copy of one member of a shard of three', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members, hosts } = await cluster.replicaSet('shardd', 'sh1', 3), router = await cluster.router();
+  const registered = async () => (await run(router, { listShards: 1 })).shards[0].host;
+  await run(router, { addShard: hosts });
+  const before = await registered(), copy = await startCopy(cluster, await primaryOf(members));
+  await force(copy, [copy.hostPort]);
+  await until(async () => /copy of a running shard/.test(fs.readFileSync(copy.log, 'utf8')) || await registered() !== before);
+  assert.equal(await registered(), before);
+});
+
 test('a standalone server becomes a replica set, is opened alone, and grows', async t => {
   const cluster = newCluster(t), server = await cluster.daemon('shardd', 'server', ['--standalone']);
   const asSet = { argv: ['--replSet', 'rs0'] };

@@ -40,6 +40,17 @@ test('a folder moves if another cluster has taken its ports, and leaves that clu
   await Promise.all([down('moved'), down('other')]);
 });
 
+test('a copy of a folder moves while the original runs', async () => {
+  const first = await up('original', ['--port', '0']);
+  await use(first);
+  await down('original');
+  fs.cpSync(path.join(work, 'original'), path.join(work, 'copy'), { recursive: true });
+  const original = await up('original', ['--port', String(first.port)]), copy = await up('copy', ['--port', '0']);
+  assert.deepEqual(await use(copy), [2, [copy.port + 2, copy.port + 3]]);
+  assert.deepEqual(await use(original), [2, [first.port + 2, first.port + 3]]);
+  await Promise.all([down('original'), down('copy')]);
+});
+
 test('sets of three with access control move to overlapping ports after a crash during a move', async () => {
   // The first start has one more router, which proves that the port below is free.
   const first = await up('three', ['--port', '0', '--members', '3', '--shards', '1', '--routers', '2', '--auth'], environment);
