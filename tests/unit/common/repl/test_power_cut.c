@@ -101,7 +101,7 @@ static void test_power_cuts(void **state) {
   struct progress p = {0};
   for (int round = 0; round < rounds; round++) {
     if (round == 0 || p.acknowledged >= SCRIPT_ENTRIES - 1) { // from nothing
-      if (round) remove_tree(dir[0]); // The previous round left its image under the same name.
+      if (round) remove_tree(dir[0]);                         // The previous round left its image under the same name.
       p.acknowledged = 0;
       (void)snprintf(dir[0], sizeof dir[0], "%s/%d", base, round);
       assert_int_equal(mkdir(dir[0], 0700), 0);
