@@ -67,6 +67,7 @@ static bool adopt(struct shard_registry *g, const bson_t **docs, size_t n, struc
       arena_free(a);
       return false;
     }
+    replica_sets_reseed(g->sets, shards[i].host);
   }
   qsort(shards, n, sizeof *shards, by_name);
   arena_free(g->arena);

@@ -19,6 +19,7 @@ struct replica_set *shard_set(struct operation *op, struct config_server *cs, co
     return NULL;
   }
   if (!catalog_need_shard(cs, op->arena, shard, &s, err)) return NULL;
+  replica_sets_reseed(cs->shard_sets, s.host);
   return replica_sets_get(cs->shard_sets, cs->loop, cs->node.remotes, s.host, err);
 }
 

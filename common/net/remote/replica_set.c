@@ -410,6 +410,15 @@ struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct re
   return s;
 }
 
+void replica_sets_reseed(struct map *sets, const char *connection_string) {
+  struct replica_set *s = map_gets(sets, connection_string);
+  struct error ignored;
+  if (!s || replica_set_primary(s)) return;
+  free(s->current); // The next primary's list then drops the hosts that are no members.
+  s->current = NULL;
+  (void)replica_set_seed(s, connection_string, &ignored);
+}
+
 static void unwatch(void *set) {
   replica_set_unwatch(set);
 }

@@ -19,6 +19,10 @@ void replica_set_unwatch(struct replica_set *s); // no operation may use it any 
 // keep a set over its waits, though another one goes by the same shard's name meanwhile.
 struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct remotes *r, const char *connection_string,
                                      struct error *err);
+// Makes the monitor of this connection string watch the string's hosts again, if it exists and has no primary. The set
+// may have left these hosts and returned to them. Call it only with a string that was just read from config.shards,
+// because the hosts of an outdated string may belong to another cluster.
+void replica_sets_reseed(struct map *sets, const char *connection_string);
 void replica_sets_free(struct map *sets); // NULL is allowed
 const char *replica_set_name(const struct replica_set *s);
 // "sh1/h1:p1,h2:p2" as the set itself tells it, or as given until it has answered.
