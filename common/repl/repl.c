@@ -263,6 +263,7 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
     if (!awaits_initiation(&opening, r->set_name)) take_config(r, config_load(r, op->arena), &opening);
     take_position(r, &opening);
     continue_clock(op, r);
+    addresses_find_original(op, r, o->self);
     ok = repl_join(op, r, &opening.found.state, err);
   } else {
     store_replay_done(r->store);

@@ -83,8 +83,16 @@ struct repl_election {
   struct elections metrics;
 };
 
+// A copy is a member whose original was running when it started (addresses.h). It sends no Raft messages.
+enum copy_state {
+  COPY_NONE,
+  COPY_UNMOVED, // it is still configured under the original's address
+  COPY_LEAVING, // it has its own address and a minority of the voters, and its set has no new id yet
+};
+
 // Changes of the configuration and of Raft's member list (members/).
 struct repl_members {
+  enum copy_state copy;
   uint64_t config_index; // of the configuration's entry, if this process applied it
   bool initiating;       // replSetInitiate is running
   bool reconfiguring;    // replSetReconfig is running

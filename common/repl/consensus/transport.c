@@ -175,6 +175,7 @@ static void on_close(void *ctx) {
 static void open_stream(struct peer *p) {
   struct repl *r = p->t->r;
   if (p->out || !r->remotes || r->shutdown.stopping || loop_now_ms(r->loop) < p->retry_at) return;
+  if (r->members.copy != COPY_NONE) return;
   p->retry_at = loop_now_ms(r->loop) + RETRY_MS;
   bson_t hello = BSON_INITIALIZER;
   BSON_APPEND_INT32(&hello, "_raftStream", 1);

@@ -49,13 +49,18 @@ static bool names_host(const bson_t *config, const char *host) {
   return false;
 }
 
-bool addresses_are_withheld(const struct repl *r, const char *host) {
+static bool names_minority(const struct repl *r) {
   const struct members *members = consensus_members(r->consensus);
   size_t kept = 0;
-  if (!addresses_have_moved(r->config) || consensus_leader(r->consensus) || names_host(r->config, host)) return false;
   for (size_t i = 0; i < members->n; i++)
     kept += members->list[i].role == ROLE_VOTER && names_host(r->config, members->list[i].address);
   return 2 * kept <= members_voters(members);
+}
+
+bool addresses_are_withheld(const struct repl *r, const char *host) {
+  if (r->members.copy == COPY_UNMOVED) return true;
+  return addresses_have_moved(r->config) && !consensus_leader(r->consensus) && !names_host(r->config, host) &&
+         names_minority(r);
 }
 
 static void append_move(bson_t *list, uint64_t id, const char *host) {
@@ -100,5 +105,6 @@ void addresses_follow(struct repl *r) {
   log_info("REPL", "This member has a new address", "from:s to:s", r->self, host);
   free(r->self);
   r->self = string_new("%s", host);
+  if (r->members.copy != COPY_NONE) r->members.copy = names_minority(r) ? COPY_LEAVING : COPY_NONE;
   identity_note(r, initial_sync_joining(r));
 }

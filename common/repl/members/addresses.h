@@ -3,6 +3,9 @@
 // A member's Raft id never changes. If a forced configuration gives a member another address, the stored configuration
 // lists the id and the address in the field MOVED_FIELD. Raft's member list stays the same, so a move cannot lose a
 // write or create a second majority. A member that has no leader learns such a configuration directly from the others.
+//
+// A copy of a data directory has the Raft id of its original. If both took part in the set, they could vote twice and
+// replicate different logs. A member that finds its original running therefore contacts no other member until it moves.
 #ifndef SHARDLET_REPL_ADDRESSES_H
 #define SHARDLET_REPL_ADDRESSES_H
 
@@ -18,8 +21,8 @@ struct members;
 // Returns the address to which the member has moved, or NULL if it has not moved. The address points into `config`.
 const char *addresses_find(const bson_t *config, uint64_t id);
 bool addresses_have_moved(const bson_t *config);
-// Returns true if the moves of r->config must not be sent to `host`, because this member is leaving the set
-// with a minority of the voters. It may be a restored copy, and the moves would then disable the set of the original.
+// Returns true if this member must not exchange configurations with `host`, because it is a copy that has not moved, or
+// because it is leaving the set with a minority of the voters. The moves of a copy would disable the original's set.
 bool addresses_are_withheld(const struct repl *r, const char *host);
 // Appends MOVED_FIELD to a normalized configuration, with the earlier moves that still matter and the new `moves`.
 void addresses_append(const struct repl *r, const struct members *moves, bson_t *config);
@@ -32,6 +35,9 @@ void addresses_follow(struct repl *r);
 void addresses_adopt(struct repl *r, const bson_t *config);
 // Adopts another member's configuration if it has moves, belongs to this set and is newer than this member's.
 void addresses_learn(struct repl *r, const bson_t *config);
+// Marks the member as a copy if another process with its Raft id answers at its configured address. `own` is the
+// address that follows from the options. Call it before the member joins its set and before it listens. May yield.
+void addresses_find_original(struct operation *op, struct repl *r, const char *own);
 // Compares the configured address with `own`, which follows from the options. The only member of a set moves to `own`
 // if it is configured under the random name of an earlier container. Any other member logs a warning later if it cannot
 // reach itself. Call it once, before the server listens. May yield.

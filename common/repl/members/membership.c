@@ -29,6 +29,12 @@ static struct entry *founding_entry(struct operation *op, struct repl *r) {
 bool membership_tell(struct operation *op, struct repl *r, const char *host, uint64_t id, struct error *err) {
   if (!r->config) return error_set(err, ERR_NotYetInitialized, "there is no configuration yet");
   struct entry *first = founding_entry(op, r); // NULL: too long ago; the member gets what was from its leader
+  // A configuration may have been forced while the entry was read.
+  const char *moved = addresses_find(r->config, id);
+  if (addresses_are_withheld(r, host) || (moved && strcmp(moved, host) != 0)) {
+    entry_unref(first);
+    return error_set(err, ERR_ConfigurationInProgress, "the configuration has changed");
+  }
   struct members founders = {0};
   if (first && !members_decode(first->data, first->len, &founders))
     log_fatal("REPL", "The first entry of the Raft log is not a membership entry", NULL);

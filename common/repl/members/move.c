@@ -138,11 +138,27 @@ static bool contacts_unmoved_member(const struct survey *s) {
   return false;
 }
 
+// Returns true if a copy of the set's only voter leaves all other members behind. It needs no recovery, but it needs a
+// new set id, because it would otherwise replicate to the original's members until it has removed them.
+static bool only_voter_leaves(const struct survey *s) {
+  return s->r->members.copy == COPY_UNMOVED && s->n == 1 && keeps_majority(s);
+}
+
+// A copy that kept the original's address could take the original's members with it.
+static bool check_copy_moves(const struct survey *s, struct error *err) {
+  const struct place *own = place_of(s, s->r->id);
+  if (s->r->members.copy != COPY_UNMOVED || (own && own->former)) return true;
+  return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                   "This member is a copy of %s, which was running when this member started. Give this member its own "
+                   "address in the configuration, or stop the original and restart this member",
+                   s->r->self);
+}
+
 static bool check_places(struct operation *op, const struct survey *s, const bson_t *config, struct error *err) {
   if (!place_of(s, s->r->id)) return config_elects(s->r, config, NULL, err);
   for (const struct place *p = s->places; p < s->places + s->n; p++)
     if (p->reply && !check_answer(s->r, p, err)) return false;
-  bool mixed = contacts_unmoved_member(s);
+  bool mixed = contacts_unmoved_member(s) && !only_voter_leaves(s);
   for (const struct place *p = s->places; mixed && p < s->places + s->n; p++)
     if (p->reply && p->former && !check_not_copied(op, s->r, p, err)) return false;
   return op_check(op, err);
@@ -165,6 +181,11 @@ static void complete(const struct survey *s, bson_t *config) {
     if (p->id && p->reply) term = BSON_MAX(term, doc_i64(p->reply, "term", 0));
   }
   if (bson_iter_init_find(&it, config, "term")) bson_iter_overwrite_int32(&it, (int32_t)term);
+  if (only_voter_leaves(s)) {
+    bson_oid_t id;
+    bson_oid_init(&id, NULL);
+    config_put_set_id(config, &id);
+  }
   addresses_append(s->r, &moves, config);
   members_free(&moves);
 }
@@ -220,6 +241,7 @@ bool move_members(struct operation *op, struct repl *r, bson_t *config, enum mov
   ask_places(op, r, config, &s);
   if (!op_check(op, err) || !assign_answers(&s, err)) return false;
   assign_silent(&s);
+  if (!check_copy_moves(&s, err)) return false;
   if (!count_moves(&s) && !repeats_move(&s)) return true;
   if (!check_places(op, &s, config, err)) return false;
   if (!config_set_id(r->config, &own) || !bson_oid_equal(&own, &given))

@@ -47,7 +47,7 @@ static void note_left_behind(struct repl *r, const char *host) {
 static void look(struct operation *op, struct repl *r, const char *host, int64_t ms) {
   const bson_t *reply;
   bson_t config;
-  if (!ask(op, r, host, "_isSelf", ms, &reply)) return;
+  if (addresses_are_withheld(r, host) || !ask(op, r, host, "_isSelf", ms, &reply)) return;
   if (survivors_left_behind(r, reply)) {
     note_left_behind(r, host);
     return;

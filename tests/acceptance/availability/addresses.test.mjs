@@ -122,6 +122,62 @@ test('a copy becomes a separate set without disturbing the original set', async 
   assert.deepEqual(await Promise.all([copy, ...members].map(count)), [2, 2, 2, 2]);
 });
 
+test('a copy of the primary does not contact the set of its original', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 3);
+  const primary = await primaryOf(members), other = members.find(m => m !== primary);
+  await insert(primary, 3);
+  const { electionId } = await hello(primary), copy = await startCopy(cluster, primary);
+  await assert.rejects(force(copy, members.map(m => m.hostPort)), /is a copy of/);
+  await force(copy, [copy.hostPort]);
+  await insert(await primaryOf([copy]));
+  await insert(primary, 3);
+  assert.deepEqual([(await hello(primary)).electionId, await count(other), await count(copy)], [electionId, 2, 2]);
+});
+
+test('a copy of the only voter does not replicate to the other members', async t => {
+  const cluster = newCluster(t), { members: [voter] } = await cluster.replicaSet('shardd', 'set', 1);
+  const hidden = await cluster.daemon('shardd', 'hidden', voter.argv), config = await configOf(voter);
+  config.members.push({ _id: 1, host: hidden.hostPort, votes: 0, priority: 0, hidden: true });
+  await run(voter, { replSetReconfig: { ...config, version: config.version + 1 } });
+  await insert(voter, 2);
+  const copy = await startCopy(cluster, voter);
+  await primaryOf([copy]);
+  await assert.rejects(run(copy, { insert: 'c', documents: [{}], writeConcern: { w: 2, wtimeout: 1000 } }, 'app'), { code: 64 });
+  await force(copy, [copy.hostPort]);
+  await restart(copy, {}, 'SIGKILL');
+  await insert(await primaryOf([copy]));
+  await insert(voter, 2);
+  assert.deepEqual(await Promise.all([copy, voter, hidden].map(count)), [3, 2, 2]);
+  assert.notDeepEqual((await configOf(copy)).settings.replicaSetId, config.settings.replicaSetId);
+});
+
+test('the cluster follows a shard that returns to an earlier address', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router(), first = shard.port;
+  const registered = async () => (await run(router, { listShards: 1 })).shards[0].host;
+  await run(router, { addShard: hosts });
+  await insert(router);
+
+  // The monitors follow the replacement of the member, and then stop watching its address.
+  const second = await cluster.daemon('shardd', 'second', shard.argv), config = await configOf(shard);
+  const added = { _id: 1, host: second.hostPort };
+  await run(shard, { replSetReconfig: { ...config, version: config.version + 1, members: [...config.members, added] } });
+  await until(() => run(shard, { replSetStepDown: 60 }).then(() => true, () => false));
+  await primaryOf([second]);
+  await run(second, { replSetReconfig: { ...config, version: config.version + 2, members: [added] } });
+  await until(async () => await registered() === `sh1/${second.hostPort}`);
+  await insert(router);
+
+  await shard.stop();
+  await restart(second, { port: first });
+  await force(second, [second.hostPort]);
+  await until(async () => await registered() === hosts);
+  await until(() => run(router, { count: 'c', maxTimeMS: 1000 }, 'app').then(reply => reply.n === 2, () => false));
+  await run(router, { shardCollection: 'app.other', key: { _id: 1 } });
+  assert.equal(await registered(), hosts);
+});
+
 test('the cluster follows a shard that has moved, but not a copy of a running shard', async t => {
   const cluster = newCluster(t);
   await cluster.replicaSet('configsvr', 'cfg', 1);
