@@ -54,8 +54,12 @@ static int by_name(const void *a, const void *b) {
   return strcmp(((const struct shard_type *)a)->name, ((const struct shard_type *)b)->name);
 }
 
+static struct replica_set *monitor_of(const struct shard_registry *g, const struct shard_type *s, struct error *err) {
+  return replica_sets_get(g->sets, g->loop, g->remotes, s->name, s->host, s->topology_time, err);
+}
+
 static bool watch(struct shard_registry *g, const struct shard_type *s, struct error *err) {
-  return replica_sets_get(g->sets, g->loop, g->remotes, s->host, err) || error_prefix(err, "shard %s", s->name);
+  return monitor_of(g, s, err) || error_prefix(err, "shard %s", s->name);
 }
 
 // Takes over what was read.
@@ -67,7 +71,7 @@ static bool adopt(struct shard_registry *g, const bson_t **docs, size_t n, struc
       arena_free(a);
       return false;
     }
-    replica_sets_reseed(g->sets, shards[i].host);
+    replica_sets_reseed(g->sets, shards[i].name, shards[i].host);
   }
   qsort(shards, n, sizeof *shards, by_name);
   arena_free(g->arena);
@@ -116,7 +120,7 @@ bool shard_registry_follow(struct operation *op, struct shard_registry *g, struc
 static struct replica_set *find(const struct shard_registry *g, const char *shard) {
   const struct shard_type wanted = {.name = shard};
   const struct shard_type *s = g->loaded ? bsearch(&wanted, g->shards, g->n_shards, sizeof wanted, by_name) : NULL;
-  return s ? replica_sets_get(g->sets, g->loop, g->remotes, s->host, NULL) : NULL;
+  return s ? monitor_of(g, s, NULL) : NULL;
 }
 
 struct replica_set *shard_registry_get(struct operation *op, struct shard_registry *g, const char *shard,
@@ -140,13 +144,15 @@ struct replica_set *shard_registry_get(struct operation *op, struct shard_regist
 void shard_registry_append_status(const struct shard_registry *g, bson_t *out) {
   replica_set_append_status(g->config, out);
   for (size_t i = 0; i < g->n_shards; i++) {
-    const struct replica_set *set = map_gets(g->sets, g->shards[i].host);
+    const struct replica_set *set = map_gets(g->sets, g->shards[i].name);
     if (set) replica_set_append_status(set, out);
   }
 }
 
 struct replica_set *shard_registry_at(struct shard_registry *g, const char *host, struct error *err) {
-  return replica_sets_get(g->sets, g->loop, g->remotes, host, err);
+  for (size_t i = 0; i < g->n_shards; i++)
+    if (!strcmp(g->shards[i].host, host)) return monitor_of(g, &g->shards[i], err);
+  return monitor_of(g, &(struct shard_type){.name = host, .host = host}, err);
 }
 
 static const bson_t *copy_tags(struct arena *a, const bson_t *tags) {

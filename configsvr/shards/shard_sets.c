@@ -19,8 +19,8 @@ struct replica_set *shard_set(struct operation *op, struct config_server *cs, co
     return NULL;
   }
   if (!catalog_need_shard(cs, op->arena, shard, &s, err)) return NULL;
-  replica_sets_reseed(cs->shard_sets, s.host);
-  return replica_sets_get(cs->shard_sets, cs->loop, cs->node.remotes, s.host, err);
+  replica_sets_reseed(cs->shard_sets, s.name, s.host);
+  return replica_sets_get(cs->shard_sets, cs->loop, cs->node.remotes, s.name, s.host, s.topology_time, err);
 }
 
 static bool call(struct operation *op, struct config_server *cs, const char *shard, const char *db, const bson_t *body,

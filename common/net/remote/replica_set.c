@@ -401,26 +401,32 @@ void replica_set_unwatch(struct replica_set *s) {
   replica_set_unref(s);
 }
 
-struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct remotes *r, const char *connection_string,
-                                     struct error *err) {
-  struct replica_set *s = map_gets(sets, connection_string);
-  if (s) return s;
-  s = replica_set_watch(l, r, connection_string, err);
-  if (s) (void)map_puts(sets, connection_string, s);
+struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct remotes *r, const char *shard,
+                                     const char *connection_string, uint64_t topology_time, struct error *err) {
+  struct replica_set *former = map_gets(sets, shard);
+  if (former && former->topology_time == topology_time && !strcmp(former->given, connection_string)) return former;
+  struct replica_set *s = replica_set_watch(l, r, connection_string, err);
+  if (!s) return NULL;
+  s->topology_time = topology_time;
+  s->former = former;
+  (void)map_puts(sets, shard, s);
   return s;
 }
 
-void replica_sets_reseed(struct map *sets, const char *connection_string) {
-  struct replica_set *s = map_gets(sets, connection_string);
+void replica_sets_reseed(struct map *sets, const char *shard, const char *connection_string) {
+  struct replica_set *s = map_gets(sets, shard);
   struct error ignored;
-  if (!s || replica_set_primary(s)) return;
+  if (!s || replica_set_primary(s) || strcmp(s->given, connection_string) != 0) return;
   free(s->current); // The next primary's list then drops the hosts that are no members.
   s->current = NULL;
   (void)replica_set_seed(s, connection_string, &ignored);
 }
 
 static void unwatch(void *set) {
-  replica_set_unwatch(set);
+  for (struct replica_set *s = set, *former; s; s = former) {
+    former = s->former;
+    replica_set_unwatch(s);
+  }
 }
 
 void replica_sets_free(struct map *sets) {

@@ -15,14 +15,15 @@ struct replica_set *replica_set_watch(struct loop *l, struct remotes *r, const c
 // Watches these hosts of the same set, too: it may have been replaced by them while nobody looked.
 bool replica_set_seed(struct replica_set *s, const char *connection_string, struct error *err);
 void replica_set_unwatch(struct replica_set *s); // no operation may use it any more, or begin to
-// Of a map connection string -> set: watched from the first call on, until replica_sets_free(). So an operation may
-// keep a set over its waits, though another one goes by the same shard's name meanwhile.
-struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct remotes *r, const char *connection_string,
-                                     struct error *err);
-// Makes the monitor of this connection string watch the string's hosts again, if it exists and has no primary. The set
+// Returns the monitor of a shard from `sets`, a map by shard name. If the shard's connection string or topologyTime has
+// changed, a new monitor takes over, because the former one may have seen another set's hosts and elections. Each monitor
+// runs until replica_sets_free(), so an operation may keep it while it waits.
+struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct remotes *r, const char *shard,
+                                     const char *connection_string, uint64_t topology_time, struct error *err);
+// Makes a shard's monitor watch the hosts of its connection string again, if it has that string and no primary. The set
 // may have left these hosts and returned to them. Call it only with a string that was just read from config.shards,
 // because the hosts of an outdated string may belong to another cluster.
-void replica_sets_reseed(struct map *sets, const char *connection_string);
+void replica_sets_reseed(struct map *sets, const char *shard, const char *connection_string);
 void replica_sets_free(struct map *sets); // NULL is allowed
 const char *replica_set_name(const struct replica_set *s);
 // "sh1/h1:p1,h2:p2" as the set itself tells it, or as given until it has answered.

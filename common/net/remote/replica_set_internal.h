@@ -42,6 +42,10 @@ struct replica_set {
   bool closing;
   int64_t primary_lost_ms; // loop time at which a primary was last lost, or at which monitoring started
   uint8_t election[12];    // the greatest electionId of a primary that was seen
+
+  // These fields belong to replica_sets_get().
+  uint64_t topology_time;
+  struct replica_set *former; // the shard's previous monitor, or NULL
 };
 
 void member_look(struct member *m);                                             // asks it again at once
