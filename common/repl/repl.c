@@ -161,7 +161,8 @@ static void take_position(struct repl *r, const struct opening *o) {
 static void take_config(struct repl *r, const bson_t *applied, const struct opening *o) {
   bson_oid_t own, id;
   r->config = o->config ? bson_copy(o->config) : NULL;
-  if (applied && !config_is_unwritten(r, applied)) {
+  r->members.unwritten = config_is_unwritten(r, applied);
+  if (applied && !r->members.unwritten) {
     bson_destroy(r->config);
     r->config = bson_copy(applied);
   }
@@ -263,7 +264,7 @@ struct repl *repl_start(struct operation *op, struct loop *l, const struct repl_
     if (!awaits_initiation(&opening, r->set_name)) take_config(r, config_load(r, op->arena), &opening);
     take_position(r, &opening);
     continue_clock(op, r);
-    addresses_find_original(op, r, o->self);
+    if (consensus_stored_members(&opening.found.state) > 1) addresses_find_original(op, r, o->self);
     ok = repl_join(op, r, &opening.found.state, err);
   } else {
     store_replay_done(r->store);

@@ -83,20 +83,14 @@ struct repl_election {
   struct elections metrics;
 };
 
-// A copy is a member whose original was running when it started (addresses.h). It sends no Raft messages.
-enum copy_state {
-  COPY_NONE,
-  COPY_UNMOVED, // it is still configured under the original's address
-  COPY_LEAVING, // it has its own address and a minority of the voters, and its set has no new id yet
-};
-
 // Changes of the configuration and of Raft's member list (members/).
 struct repl_members {
-  enum copy_state copy;
   uint64_t config_index; // of the configuration's entry, if this process applied it
   bool initiating;       // replSetInitiate is running
   bool reconfiguring;    // replSetReconfig is running
   bool removed;          // the configuration does not name this member, or a forced reconfiguration excluded it
+  bool copy;             // this member has found its original running, and has no address of its own yet (addresses.h)
+  bool unwritten;        // r->config was adopted outside the log, and its entry has not been applied
   struct event due;      // wakes the membership fiber before its next regular step
   bool adding;           // a fiber is contacting the members that must be added
   int64_t add_at;        // loop_now_ms() before which they are not contacted again

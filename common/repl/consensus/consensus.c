@@ -202,6 +202,14 @@ bool consensus_lone_voter(const struct consensus_state *s, uint64_t id) {
   return lone;
 }
 
+size_t consensus_stored_members(const struct consensus_state *s) {
+  const struct entry *e = last_configuration(s);
+  struct members m = {0};
+  size_t n = e && members_decode(e->data, e->len, &m) ? m.n : 0;
+  members_free(&m);
+  return n;
+}
+
 // What libraft only asserts in builds that assert.
 static bool state_valid(const struct consensus_state *s, struct error *err) {
   const char *why = NULL;

@@ -143,6 +143,8 @@ void consensus_free(struct consensus *c);
 // Returns true if `id` is the only voter, which must start with a new term (fault 8). The caller must then store term +
 // 1 and a vote for itself, and pass both to consensus_start().
 bool consensus_lone_voter(const struct consensus_state *s, uint64_t id);
+// Returns the number of members in the last member list of the durable state.
+size_t consensus_stored_members(const struct consensus_state *s);
 // Starts from the durable state. Fails if that state is inconsistent.
 bool consensus_start(struct consensus *c, uint64_t now, const struct consensus_state *s, struct error *err);
 

@@ -175,7 +175,7 @@ static void on_close(void *ctx) {
 static void open_stream(struct peer *p) {
   struct repl *r = p->t->r;
   if (p->out || !r->remotes || r->shutdown.stopping || loop_now_ms(r->loop) < p->retry_at) return;
-  if (r->members.copy != COPY_NONE) return;
+  if (addresses_are_withheld(r, p->host)) return;
   p->retry_at = loop_now_ms(r->loop) + RETRY_MS;
   bson_t hello = BSON_INITIALIZER;
   BSON_APPEND_INT32(&hello, "_raftStream", 1);
@@ -528,6 +528,10 @@ bool repl_accept(struct repl *r, struct connection *c, const bson_t *hello, stru
   if (!r->id || !r->config || to != r->id)
     return error_set(err, ERR_NodeNotFound, "another member of %s was expected here", set);
   if (!identity_same_set(r, hello, host, err)) return false;
+  // The sender may be a backup from before the move. If it is the member itself, it reconnects when both know the move.
+  const char *moved = addresses_find(r->config, id);
+  if (moved && strcmp(moved, host) != 0)
+    return error_set(err, ERR_NodeNotFound, "the member at %s has moved to %s", host, moved);
   struct incoming *in = object_new(sizeof *in);
   *in = (struct incoming){.t = r->transport, .c = c, .id = id, .host = strdup(host), .next = r->transport->incoming};
   if (!in->host) log_fatal("REPL", "Out of memory for a member's connection", NULL);

@@ -58,9 +58,9 @@ static bool names_minority(const struct repl *r) {
 }
 
 bool addresses_are_withheld(const struct repl *r, const char *host) {
-  if (r->members.copy == COPY_UNMOVED) return true;
-  return addresses_have_moved(r->config) && !consensus_leader(r->consensus) && !names_host(r->config, host) &&
-         names_minority(r);
+  if (r->members.copy) return true;
+  return r->members.unwritten && addresses_have_moved(r->config) && !consensus_leader(r->consensus) &&
+         !names_host(r->config, host) && names_minority(r);
 }
 
 static void append_move(bson_t *list, uint64_t id, const char *host) {
@@ -105,6 +105,6 @@ void addresses_follow(struct repl *r) {
   log_info("REPL", "This member has a new address", "from:s to:s", r->self, host);
   free(r->self);
   r->self = string_new("%s", host);
-  if (r->members.copy != COPY_NONE) r->members.copy = names_minority(r) ? COPY_LEAVING : COPY_NONE;
+  r->members.copy = false;
   identity_note(r, initial_sync_joining(r));
 }

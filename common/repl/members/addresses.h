@@ -21,7 +21,7 @@ struct members;
 // Returns the address to which the member has moved, or NULL if it has not moved. The address points into `config`.
 const char *addresses_find(const bson_t *config, uint64_t id);
 bool addresses_have_moved(const bson_t *config);
-// Returns true if this member must not exchange configurations with `host`, because it is a copy that has not moved, or
+// Returns true if this member must not contact `host`, because it is a copy that has not moved, or
 // because it is leaving the set with a minority of the voters. The moves of a copy would disable the original's set.
 bool addresses_are_withheld(const struct repl *r, const char *host);
 // Appends MOVED_FIELD to a normalized configuration, with the earlier moves that still matter and the new `moves`.
@@ -35,6 +35,9 @@ void addresses_follow(struct repl *r);
 void addresses_adopt(struct repl *r, const bson_t *config);
 // Adopts another member's configuration if it has moves, belongs to this set and is newer than this member's.
 void addresses_learn(struct repl *r, const bson_t *config);
+// Works like addresses_learn() for a configuration that this member has asked for. If it moves this member to an address
+// at which its original answers, marks the member as a copy instead. May yield.
+void addresses_learn_unless_copy(struct operation *op, struct repl *r, const bson_t *config);
 // Marks the member as a copy if another process with its Raft id answers at its configured address. `own` is the
 // address that follows from the options. Call it before the member joins its set and before it listens. May yield.
 void addresses_find_original(struct operation *op, struct repl *r, const char *own);
@@ -61,6 +64,8 @@ bool move_await_replacements(struct operation *op, struct repl *r, int64_t versi
 
 // Appends the fields of _isSelf that a move needs.
 void addresses_describe(const struct repl *r, bson_t *reply);
+// Returns true if this process sent the reply to _isSelf.
+bool identity_is_this_process(const bson_t *reply);
 // Returns the Raft id of the member that sent this reply to _isSelf, or the id that it would get at `host`.
 uint64_t identity_raft_id(const bson_t *reply, const char *host);
 // Works like identity_ask(), and also sets *id as identity_raft_id() does.

@@ -10,7 +10,7 @@
 #include "common/repl/consensus/transport.h"
 #include "common/repl/repl_internal.h"
 
-enum { CHECKS = 2, CHECK_PAUSE_MS = 1000, ASK_MS = 3000, ASK_AT_START_MS = 1000, CONTAINER_NAME_LENGTH = 12 };
+enum { CHECKS = 2, CHECK_PAUSE_MS = 1000, ASK_MS = 3000, ASK_ORIGINAL_MS = 1000, CONTAINER_NAME_LENGTH = 12 };
 
 void addresses_adopt(struct repl *r, const bson_t *config) {
   config_replace(r, config);
@@ -30,31 +30,49 @@ void addresses_learn(struct repl *r, const bson_t *config) {
 
 // --- the member's own address ---
 
-// Returns true if a process with this member's Raft id answers at the member's configured address.
-static bool answers_at_address(struct operation *op, struct repl *r, int64_t timeout_ms) {
+// Returns the reply to _isSelf if a process with this member's Raft id answers at `address`, and NULL otherwise.
+static const bson_t *ask_for_self(struct operation *op, struct repl *r, const char *address, int64_t timeout_ms) {
   bson_t *body = arena_bson(op->arena);
   const bson_t *reply;
   struct error err;
-  const char *host = arena_strdup(op->arena, r->self);
+  const char *host = arena_strdup(op->arena, address);
   BSON_APPEND_INT32(body, "_isSelf", 1);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = timeout_ms};
-  return remote_call(op, r->remotes, host, &cmd, &reply, &err) && identity_raft_id(reply, host) == r->id;
+  return remote_call(op, r->remotes, host, &cmd, &reply, &err) && identity_raft_id(reply, host) == r->id ? reply : NULL;
+}
+
+static bool original_runs_at(struct operation *op, struct repl *r, const char *host) {
+  const bson_t *reply = ask_for_self(op, r, host, ASK_ORIGINAL_MS);
+  struct error ignored;
+  return reply && !identity_is_this_process(reply) && identity_same_set(r, reply, host, &ignored);
+}
+
+static void mark_copy(struct repl *r, const char *original) {
+  r->members.copy = true;
+  log_warn("REPL",
+           "This member is a copy of a running member, so it does not contact the replica set. To make it a separate "
+           "set, force a configuration that gives it a new address",
+           "original:s", original);
 }
 
 void addresses_find_original(struct operation *op, struct repl *r, const char *own) {
-  if (!r->remotes || !r->config || config_members(r->config) == 1 || !strcmp(r->self, own)) return;
-  if (!answers_at_address(op, r, ASK_AT_START_MS)) return;
-  r->members.copy = COPY_UNMOVED;
-  log_warn("REPL",
-           "This member is a copy of a running member, so it does not contact the replica set. To make it a separate "
-           "set, force a configuration that gives it its own address",
-           "original:s", r->self);
+  if (r->remotes && r->config && strcmp(r->self, own) != 0 && original_runs_at(op, r, r->self)) mark_copy(r, r->self);
+}
+
+void addresses_learn_unless_copy(struct operation *op, struct repl *r, const bson_t *config) {
+  const char *host = addresses_find(config, r->id);
+  bool copied = host && strcmp(host, r->self) != 0 && original_runs_at(op, r, host);
+  if (r->members.copy || !op_check(op, NULL)) return;
+  if (!copied)
+    addresses_learn(r, config);
+  else if (config_is_newer(config, r->config) && !r->members.reconfiguring)
+    mark_copy(r, host);
 }
 
 static void warn_if_unreachable(struct operation *op, void *arg) {
   struct repl *r = arg;
   for (int i = 0; i < CHECKS; i++)
-    if (!op_sleep(op, CHECK_PAUSE_MS, NULL) || answers_at_address(op, r, ASK_MS)) return;
+    if (!op_sleep(op, CHECK_PAUSE_MS, NULL) || ask_for_self(op, r, r->self, ASK_MS)) return;
   if (!op_check(op, NULL)) return;
   log_warn("REPL",
            "This member cannot be reached at its configured address. If the address has changed, connect directly, set "

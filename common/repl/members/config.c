@@ -29,7 +29,8 @@ const bson_t *config_load(struct repl *r, struct arena *a) {
   return c && store_find_id(c, a, &id, &file, &rid, &doc) ? doc : NULL;
 }
 
-static void take_over(struct repl *r, const bson_t *config) {
+static void take_over(struct repl *r, const bson_t *config, bool unwritten) {
+  r->members.unwritten = unwritten;
   bson_destroy(r->config);
   r->config = bson_copy(config);
   r->election.timeout_ms = (uint64_t)config_election_timeout(config);
@@ -50,7 +51,7 @@ bool config_is_unwritten(const struct repl *r, const bson_t *applied) {
 
 void config_replace(struct repl *r, const bson_t *config) {
   raft_log_note(r->log, CONFIG_NOTE, config, NULL, NULL);
-  take_over(r, config);
+  take_over(r, config, true);
 }
 
 // One that was added knows the configuration that did it, and then applies the log, where earlier ones are without it.
@@ -59,7 +60,7 @@ static bool look_at_change(void *ctx, const struct change *c) {
   if (memcmp(c->uuid, config_uuid, sizeof config_uuid) != 0 || strcmp(c->kind, "p") != 0) return true;
   if (strcmp(doc_str(&c->doc, "_id", ""), r->set_name) != 0) return true; // of the former standalone server
   r->members.config_index = r->apply.index + 1;
-  if (!r->config || !config_is_newer(r->config, &c->doc)) take_over(r, &c->doc);
+  if (!r->config || !config_is_newer(r->config, &c->doc)) take_over(r, &c->doc, false);
   return true;
 }
 
@@ -73,7 +74,7 @@ void config_applied(struct repl *r, const bson_t *entry) {
 
 void config_reload(struct repl *r, struct arena *a) {
   const bson_t *config = config_load(r, a);
-  if (config && !(addresses_have_moved(r->config) && config_is_unwritten(r, config))) take_over(r, config);
+  if (config && !(addresses_have_moved(r->config) && config_is_unwritten(r, config))) take_over(r, config, false);
 }
 
 bool config_learn_removal(struct repl *r, const bson_t *told) {
@@ -83,7 +84,7 @@ bool config_learn_removal(struct repl *r, const bson_t *told) {
   struct config_member m;
   while (config_next_member(told, &walk, &m))
     if (!strcmp(m.host, r->self)) return false;
-  take_over(r, told);
+  take_over(r, told, false);
   return true;
 }
 

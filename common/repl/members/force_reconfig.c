@@ -242,7 +242,6 @@ void survivors_adopt(struct repl *r, const bson_t *config) {
   bson_destroy(&former);
   r->forced.left_behind = false;
   config_replace(r, config);
-  r->members.copy = COPY_NONE; // The original's set rejects the new id.
   transport_reset(r->transport);
 }
 

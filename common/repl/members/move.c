@@ -141,17 +141,16 @@ static bool contacts_unmoved_member(const struct survey *s) {
 // Returns true if a copy of the set's only voter leaves all other members behind. It needs no recovery, but it needs a
 // new set id, because it would otherwise replicate to the original's members until it has removed them.
 static bool only_voter_leaves(const struct survey *s) {
-  return s->r->members.copy == COPY_UNMOVED && s->n == 1 && keeps_majority(s);
+  return s->r->members.copy && s->n == 1 && keeps_majority(s);
 }
 
 // A copy that kept the original's address could take the original's members with it.
 static bool check_copy_moves(const struct survey *s, struct error *err) {
   const struct place *own = place_of(s, s->r->id);
-  if (s->r->members.copy != COPY_UNMOVED || (own && own->former)) return true;
+  if (!s->r->members.copy || (own && own->former)) return true;
   return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
-                   "This member is a copy of %s, which was running when this member started. Give this member its own "
-                   "address in the configuration, or stop the original and restart this member",
-                   s->r->self);
+                   "This member is a copy of a running member. Give it a new address in the configuration, or stop the "
+                   "original and restart this member");
 }
 
 static bool check_places(struct operation *op, const struct survey *s, const bson_t *config, struct error *err) {

@@ -55,7 +55,7 @@ static void look(struct operation *op, struct repl *r, const char *host, int64_t
   struct error other;
   if (!identity_same_set(r, reply, host, &other)) return;
   if (doc_doc(reply, "config", &config)) { // it has moves, which replSetGetConfig would omit
-    addresses_learn(r, &config);
+    addresses_learn_unless_copy(op, r, &config);
     return;
   }
   if (!ask(op, r, host, "replSetGetConfig", ms, &reply)) return;

@@ -134,12 +134,66 @@ test('a copy of the primary does not contact the set of its original', async t =
   assert.deepEqual([(await hello(primary)).electionId, await count(other), await count(copy)], [electionId, 2, 2]);
 });
 
-test('a copy of the only voter does not replicate to the other members', async t => {
-  const cluster = newCluster(t), { members: [voter] } = await cluster.replicaSet('shardd', 'set', 1);
+async function voterWithHiddenMember(cluster) {
+  const { members: [voter] } = await cluster.replicaSet('shardd', 'set', 1);
   const hidden = await cluster.daemon('shardd', 'hidden', voter.argv), config = await configOf(voter);
   config.members.push({ _id: 1, host: hidden.hostPort, votes: 0, priority: 0, hidden: true });
   await run(voter, { replSetReconfig: { ...config, version: config.version + 1 } });
   await insert(voter, 2);
+  return { voter, hidden, config };
+}
+
+test('a backup from before a move does not take the place of its original', async t => {
+  const cluster = newCluster(t), { voter, hidden } = await voterWithHiddenMember(cluster);
+  const copy = await startCopy(cluster, voter);
+  await copy.stop();
+  await restart(voter, { port: 0 });
+  await force(voter, [voter.hostPort, hidden.hostPort]);
+  await insert(await primaryOf([voter]), 2);
+  await copy.start();
+  await primaryOf([copy]);
+  await assert.rejects(run(copy, { insert: 'c', documents: [{}, {}, {}], writeConcern: { w: 2, wtimeout: 1000 } }, 'app'), { code: 64 });
+  await force(copy, [copy.hostPort]);
+  await insert(voter, 2);
+  assert.deepEqual(await Promise.all([copy, voter, hidden].map(count)), [4, 3, 3]);
+});
+
+test('a member that starts before its former process stops can move', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 4), primary = await primaryOf(members);
+  await insert(primary, 4);
+  const former = members.find(m => m !== primary), moved = await startCopy(cluster, former), config = await configOf(primary);
+  await former.stop();
+  const entry = member => config.members.find(m => m.host === member.hostPort);
+  config.members = [entry(primary), { ...entry(former), host: moved.hostPort }];
+  await run(primary, { replSetReconfig: config, force: true, maxTimeMS: 60000 });
+  await insert(await primaryOf([primary, moved]), 2);
+  await until(async () => await count(moved) === 2);
+});
+
+test('a shard that is emptied and added again is found with its lower term', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const first = await cluster.replicaSet('shardd', 'sh1', 1), { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh2', 1);
+  const router = await cluster.router();
+  await restart(shard);
+  await restart(shard);
+  await primaryOf([shard]);
+  for (const addShard of [first.hosts, hosts]) await run(router, { addShard });
+  await run(router, { listDatabases: 1 });
+  await until(async () => (await run(router, { removeShard: 'sh2' })).state === 'completed');
+  await shard.stop();
+  fs.rmSync(path.join(cluster.dir, shard.name), { recursive: true });
+  await shard.start();
+  await run(shard, { replSetInitiate: { _id: 'sh2', members: [{ _id: 0, host: shard.hostPort }] } });
+  await primaryOf([shard]);
+  await run(router, { addShard: hosts });
+  await run(router, { enableSharding: 'app', primaryShard: 'sh2' });
+  await insert(router);
+  assert.equal(await count(shard), 1);
+});
+
+test('a copy of the only voter does not replicate to the other members', async t => {
+  const cluster = newCluster(t), { voter, hidden, config } = await voterWithHiddenMember(cluster);
   const copy = await startCopy(cluster, voter);
   await primaryOf([copy]);
   await assert.rejects(run(copy, { insert: 'c', documents: [{}], writeConcern: { w: 2, wtimeout: 1000 } }, 'app'), { code: 64 });
