@@ -28,6 +28,8 @@ static bool commit_hosts(struct commit *c, void *args, struct error *err) {
   if (!found || strcmp(s.host, h->was) != 0) return true;
   bson_t *set = arena_bson(c->arena);
   BSON_APPEND_UTF8(set, "host", h->is);
+  // A daemon that misses this change must notice it later, even if the shard has returned to its former hosts by then.
+  doc_append_ts(set, "topologyTime", c->now);
   return catalog_read_doc(c->cs, c->arena, "config.shards", h->shard, &doc) &&
          commit_put(c, "config.shards", doc_with(c->arena, doc, set, NULL), err);
 }

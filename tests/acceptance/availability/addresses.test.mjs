@@ -232,6 +232,43 @@ test('the cluster follows a shard that returns to an earlier address', async t =
   assert.equal(await registered(), hosts);
 });
 
+test('the cluster does not follow another set that used the address of a shard in its absence', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router(), first = shard.port;
+  const registered = async () => (await run(router, { listShards: 1 })).shards[0].host;
+  const moveTo = async port => {
+    await restart(shard, { port });
+    await force(shard, [shard.hostPort]);
+    await until(async () => await registered() === `sh1/${shard.hostPort}`);
+  };
+  await run(router, { addShard: hosts });
+  await insert(router);
+  await run(router, { shardCollection: 'app.before', key: { _id: 1 } });
+  await moveTo(0);
+
+  // The monitors of the former address follow the other set to its second member.
+  const [foreign, second] = await Promise.all(['foreign', 'second'].map(name => cluster.daemon('shardd', name, shard.argv)));
+  await restart(foreign, { port: first });
+  const members = [{ _id: 0, host: foreign.hostPort }, { _id: 1, host: second.hostPort }];
+  await run(foreign, { replSetInitiate: { _id: 'sh1', members } });
+  await primaryOf([foreign, second]);
+  const configLog = () => fs.readFileSync(cluster.daemons[0].log, 'utf8');
+  await until(async () => {
+    await run(foreign, { replSetStepDown: 60 }).catch(() => {});
+    return (await hello(second)).isWritablePrimary && configLog().includes(second.hostPort);
+  });
+  const config = await configOf(second);
+  await run(second, { replSetReconfig: { ...config, version: config.version + 1, members: [members[1]] } });
+  await foreign.stop();
+
+  await moveTo(first);
+  await until(() => run(router, { count: 'c', maxTimeMS: 1000 }, 'app').then(reply => reply.n === 1, () => false));
+  await run(router, { shardCollection: 'app.after', key: { _id: 1 } });
+  assert.equal(await registered(), hosts);
+  assert.equal((await run(shard, { listCollections: 1, filter: { name: 'after' } }, 'app')).cursor.firstBatch.length, 1);
+});
+
 test('the cluster follows a shard that has moved, but not a copy of a running shard', async t => {
   const cluster = newCluster(t);
   await cluster.replicaSet('configsvr', 'cfg', 1);
