@@ -15,6 +15,15 @@
 // Every attempt ends a wait (section, refresh); this many in a row do not happen by chance.
 enum { CHECK_ATTEMPTS = 20 };
 
+// Rejects a router's request on a member without a shard identity. Such a member has lost the shard's data, or has only
+// taken its address, so it would return incomplete results. A secondary may just be behind, and the router then retries.
+static bool check_unrouted(const struct shard *sh, const struct request *r, struct error *err) {
+  if (!r->has_shard_version && !r->has_database_version) return true;
+  return repl_is_primary(sh->node.repl)
+             ? shard_require_identity(sh, err)
+             : error_set(err, ERR_NotPrimaryOrSecondary, "This secondary has not replicated a shardIdentity document");
+}
+
 // --- databases ---
 
 static bool database_fits(const struct shard *sh, const struct db_metadata *d, const struct database_version *v) {
@@ -36,7 +45,8 @@ static bool check_database(struct operation *op, struct shard *sh, const char *d
 
 bool version_check_database(struct operation *op, struct shard *sh, const struct request *r, const char *db,
                             struct error *err) {
-  if (!shard_enabled(sh) || !r->has_database_version) return true;
+  if (!shard_enabled(sh)) return check_unrouted(sh, r, err);
+  if (!r->has_database_version) return true;
   struct database_version v;
   if (!database_version_parse(&r->database_version, &v, err)) return false;
   return v.last_mod == 0 || check_database(op, sh, db, &v, err);
@@ -124,7 +134,8 @@ static bool enter(struct operation *op, void *ctx, const struct request *r, cons
                   struct access *out, struct error *err) {
   struct shard *sh = ctx;
   *out = (struct access){.ns = ns, .inside = out->inside};
-  if (!shard_enabled(sh) || (r->read_level == LEVEL_AVAILABLE && !write)) return true;
+  if (!shard_enabled(sh)) return check_unrouted(sh, r, err);
+  if (r->read_level == LEVEL_AVAILABLE && !write) return true;
   if (!r->has_shard_version) return version_check_database(op, sh, r, r->db, err);
   struct chunk_version received;
   if (!chunk_version_parse(&r->shard_version, &received, err)) return false;

@@ -15,7 +15,8 @@
 // Sets the hooks of the version check, such as enter, still, leave and may_create.
 void version_check_hooks(struct shard *sh, struct node_hooks *hooks);
 
-// Checks the request's databaseVersion, if it has one. Fails with StaleDbVersion. May yield.
+// Checks the request's databaseVersion, if it has one. Fails with StaleDbVersion. A member without a shard identity
+// rejects every request that has a version. May yield.
 bool version_check_database(struct operation *op, struct shard *sh, const struct request *r, const char *db,
                             struct error *err);
 

@@ -192,6 +192,34 @@ test('a shard that is emptied and added again is found with its lower term', asy
   assert.equal(await count(shard), 1);
 });
 
+test('a shard that has lost its data rejects requests until it gets an identity', async t => {
+  const cluster = newCluster(t), config = await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
+  await run(router, { addShard: hosts });
+  await run(router, { shardCollection: 'app.sharded', key: { _id: 1 } });
+  await insert(router);
+  await shard.stop();
+  fs.rmSync(path.join(cluster.dir, shard.name), { recursive: true });
+  await shard.start();
+  await run(shard, { replSetInitiate: { _id: 'sh1', members: [{ _id: 0, host: shard.hostPort }] } });
+  await primaryOf([shard]);
+
+  // MongoDB 8.0.23 gives the same code for each of these commands.
+  for (const name of ['sharded', 'c']) {
+    for (const command of [{ count: name }, { find: name }]) await assert.rejects(run(router, command, 'app'), { code: 203 });
+    const failure = await run(router, { insert: name, documents: [{}] }, 'app').then(reply => reply.writeErrors?.[0], error => error);
+    assert.equal(failure?.code, 203);
+  }
+
+  const [{ clusterId }] = (await run(router, { find: 'version' }, 'config')).cursor.firstBatch;
+  const identity = { _id: 'shardIdentity', shardName: 'sh1', clusterId, configsvrConnectionString: config.hosts };
+  await run(shard, { insert: 'system.version', documents: [identity] });
+  await run(router, { dropDatabase: 1 }, 'app');
+  await run(router, { shardCollection: 'app.c', key: { _id: 1 } });
+  await insert(router);
+  assert.equal(await count(router), 1);
+});
+
 test('a copy of the only voter does not replicate to the other members', async t => {
   const cluster = newCluster(t), { voter, hidden, config } = await voterWithHiddenMember(cluster);
   const copy = await startCopy(cluster, voter);
