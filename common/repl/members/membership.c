@@ -187,19 +187,31 @@ static bool knows_configuration(const struct repl *r, uint64_t id) {
 
 // --- steps ---
 
+// Returns the next member to remove or demote, or NULL. Silent members come first, because the others may be needed for
+// a majority until then.
+static const struct member *next_to_leave(const struct repl *r, const struct members *m) {
+  const struct member *first = NULL;
+  for (const struct member *x = m->list; x < m->list + m->n; x++) {
+    struct config_member c;
+    if (config_has(r, x->address, &c) && (c.votes || x->role != ROLE_VOTER)) continue;
+    if (x->id != r->id && is_silent(r, x->id, SILENT_MS)) return x;
+    if (!first) first = x;
+  }
+  return first;
+}
+
 // One step from raft's members to the configuration's: removals and demotions first, then promotions, then additions.
 // false: there is nothing to do.
 static bool step(struct repl *r) {
   const struct members *m = consensus_members(r->consensus);
   struct config_member c;
-  for (size_t i = 0; i < m->n; i++) {
-    const struct member *x = &m->list[i];
-    bool wanted = config_has(r, x->address, &c);
-    if (wanted && (c.votes || x->role != ROLE_VOTER)) continue;
-    if (x->id == r->id)
+  const struct member *leaving = next_to_leave(r, m);
+  if (leaving) {
+    bool wanted = config_has(r, leaving->address, &c);
+    if (leaving->id == r->id)
       standing_hand_over(r); // somebody else removes this one
-    else if (wanted || knows_configuration(r, x->id))
-      change_one(r, x->id, !wanted, ROLE_STANDBY);
+    else if (wanted || knows_configuration(r, leaving->id))
+      change_one(r, leaving->id, !wanted, ROLE_STANDBY);
     return true;
   }
   struct config_walk walk = {0};
