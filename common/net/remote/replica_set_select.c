@@ -231,6 +231,8 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
       if (!op_sleep(op, pause, err)) return wait_failed(op, err, "a primary of replica set %s", s->name);
       pause = pause * 2 < HANDOVER_MAX_PAUSE_MS ? pause * 2 : HANDOVER_MAX_PAUSE_MS;
       attempt--;
+      // A new shard's secondary reports its state as usual, but it rejects reads until it has the shard's identity.
+      if (mode == READ_SECONDARY_PREFERRED && pause == HANDOVER_MAX_PAUSE_MS) mode = READ_PRIMARY_PREFERRED;
     } else if (attempt == MAX_ATTEMPTS) {
       return false;
     }
