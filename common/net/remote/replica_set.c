@@ -186,6 +186,19 @@ static void end_watch(struct member *m) {
   if (m->await_op) operation_kill(m->await_op, ERR_CallbackCanceled);
 }
 
+// Stops watching the members that are not in the comma-separated list.
+static void drop_unlisted(struct replica_set *s, const char *list) {
+  __attribute__((cleanup(buf_cleanup))) struct buf wrapped = {0};
+  buf_printf(&wrapped, ",%s,", list);
+  for (struct member *m = s->members; m; m = m->next) {
+    __attribute__((cleanup(buf_cleanup))) struct buf one = {0};
+    buf_printf(&one, ",%s,", m->host);
+    if (m->gone || strcasestr(buf_str(&wrapped), buf_str(&one))) continue;
+    m->gone = true;
+    end_watch(m);
+  }
+}
+
 // The primary's list of hosts is the set: members that it lacks are dropped, new ones are watched.
 static void take_members(struct replica_set *s, const bson_t *hello) {
   __attribute__((cleanup(buf_cleanup))) struct buf list = {0};
@@ -195,15 +208,7 @@ static void take_members(struct replica_set *s, const bson_t *hello) {
   if (s->current && !strcmp(s->current, buf_str(&full))) return;
   free(s->current);
   s->current = string_new("%s", buf_str(&full));
-  __attribute__((cleanup(buf_cleanup))) struct buf wrapped = {0};
-  buf_printf(&wrapped, ",%s,", buf_str(&list));
-  for (struct member *m = s->members; m; m = m->next) {
-    __attribute__((cleanup(buf_cleanup))) struct buf one = {0};
-    buf_printf(&one, ",%s,", m->host);
-    if (m->gone || strcasestr(buf_str(&wrapped), buf_str(&one))) continue;
-    m->gone = true;
-    end_watch(m);
-  }
+  drop_unlisted(s, buf_str(&list));
   add_members(s, &list);
 }
 
@@ -401,15 +406,40 @@ void replica_set_unwatch(struct replica_set *s) {
   replica_set_unref(s);
 }
 
+// Returns true if the connection string has the monitor's set name and one of its hosts.
+static bool watches_any(const struct replica_set *s, const char *connection_string) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  const char *name = "", **hosts = NULL;
+  size_t n = 0;
+  if (!replica_set_parse(a, connection_string, &name, &hosts, &n, NULL) || strcmp(name, s->name) != 0) return false;
+  for (size_t i = 0; i < n; i++)
+    if (find_member(s, hosts[i])) return true;
+  return false;
+}
+
+// Makes the monitor forget its elections and the hosts that the string does not list. They may belong to another set.
+static void restart_at(struct replica_set *s, const char *connection_string) {
+  drop_unlisted(s, strchr(connection_string, '/') + 1);
+  free(s->current);
+  s->current = NULL;
+  memset(s->election, 0, sizeof s->election);
+  for (struct member *m = s->members; m; m = m->next) member_look(m);
+  (void)replica_set_seed(s, connection_string, NULL);
+}
+
 struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct remotes *r, const char *shard,
                                      const char *connection_string, uint64_t topology_time, struct error *err) {
-  struct replica_set *former = map_gets(sets, shard);
-  if (former && former->topology_time == topology_time && !strcmp(former->given, connection_string)) return former;
-  struct replica_set *s = replica_set_watch(l, r, connection_string, err);
-  if (!s) return NULL;
+  struct replica_set *s = map_gets(sets, shard);
+  if (s && s->topology_time == topology_time && !strcmp(s->given, connection_string)) return s;
+  if (s && watches_any(s, connection_string)) {
+    restart_at(s, connection_string);
+  } else {
+    struct replica_set *former = s;
+    if (!(s = replica_set_watch(l, r, connection_string, err))) return NULL;
+    s->former = former;
+    (void)map_puts(sets, shard, s);
+  }
   s->topology_time = topology_time;
-  s->former = former;
-  (void)map_puts(sets, shard, s);
   return s;
 }
 

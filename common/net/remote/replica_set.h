@@ -16,8 +16,9 @@ struct replica_set *replica_set_watch(struct loop *l, struct remotes *r, const c
 bool replica_set_seed(struct replica_set *s, const char *connection_string, struct error *err);
 void replica_set_unwatch(struct replica_set *s); // no operation may use it any more, or begin to
 // Returns the monitor of a shard from `sets`, a map by shard name. If the shard's connection string or topologyTime has
-// changed, a new monitor takes over, because the former one may have seen another set's hosts and elections. Each monitor
-// runs until replica_sets_free(), so an operation may keep it while it waits.
+// changed, the monitor forgets its elections and its unlisted hosts, because they may belong to another set. If it watches
+// none of the listed hosts, a new monitor takes over. Each monitor runs until replica_sets_free(), so an operation may
+// keep it while it waits.
 struct replica_set *replica_sets_get(struct map *sets, struct loop *l, struct remotes *r, const char *shard,
                                      const char *connection_string, uint64_t topology_time, struct error *err);
 // Makes a shard's monitor watch the hosts of its connection string again, if it has that string and no primary. The set

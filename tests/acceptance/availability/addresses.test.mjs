@@ -4,6 +4,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { Cluster } from '../../scenarios/cluster.mjs';
 import { until } from '../operating/cluster.mjs';
 
@@ -90,6 +91,66 @@ test('members move, and a minority never becomes primary', async t => {
   await force(stale, [stale.hostPort]);
   await insert(await primaryOf([stale]));
   assert.equal(await count(stale), 4);
+});
+
+async function reconfigure(primary, change) {
+  const config = await configOf(primary);
+  await run(primary, { replSetReconfig: { ...config, version: config.version + 1, members: change(config.members) }, maxTimeMS: 60000 });
+}
+const add = (primary, _id, member, options) => reconfigure(primary, list => [...list, { _id, host: member.hostPort, ...options }]);
+const remove = (primary, member) => reconfigure(primary, list => list.filter(m => m.host !== member.hostPort));
+
+test('two lost members of five are removed after a replacement has joined', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 5), primary = await primaryOf(members);
+  await insert(primary, 5);
+  const [survivor, other, ...lost] = members.filter(m => m !== primary);
+  await Promise.all(lost.map(m => m.stop('SIGKILL')));
+  const replacement = await cluster.daemon('shardd', 'replacement', primary.argv);
+  await add(primary, 5, replacement);
+  await insert(primary, 4);
+  await until(async () => (await hello(replacement)).secondary);
+  for (const member of lost) await remove(primary, member);
+  await other.stop('SIGKILL');
+  await insert(await primaryOf([primary, survivor, replacement]), 'majority');
+});
+
+test('changes of the members of a shard do not add monitors', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
+  const extra = await cluster.daemon('shardd', 'extra', shard.argv), cycles = 4;
+  const awaitHosts = async n => {
+    await until(async () => (await run(router, { listShards: 1 })).shards[0].host.split(',').length === n);
+    await run(router, { listDatabases: 1 });
+  };
+  const waitingHellos = async () => (await run(shard, { currentOp: 1, 'command.maxAwaitTimeMS': { $exists: true } })).inprog.length;
+  await run(router, { addShard: hosts });
+  await awaitHosts(1);
+  const before = await waitingHellos();
+  for (let i = 0; i < cycles; i++) {
+    await until(() => add(shard, 1, extra, { votes: 0, priority: 0 }).then(() => true, () => false));
+    await awaitHosts(2);
+    await remove(shard, extra);
+    await awaitHosts(1);
+  }
+  await sleep(1000); // Each monitor sends its next hello meanwhile.
+  const after = await waitingHellos();
+  assert.ok(after > 0 && after < before + cycles, `${before} waiting hellos became ${after}`);
+});
+
+test('secondaryPreferred reads from the primary while the secondary lacks the shard identity', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
+  const secondary = await cluster.daemon('shardd', 'secondary', shard.argv);
+  await add(shard, 1, secondary, { votes: 0, priority: 0 });
+  await until(async () => (await hello(secondary)).secondary);
+  await run(secondary, { fsync: 1, lock: true });
+  await run(router, { addShard: `${hosts},${secondary.hostPort}` });
+  await insert(router);
+  const client = await router.client({ readPreference: 'secondaryPreferred', retryReads: false });
+  assert.equal((await client.db('app').collection('c').find({}, { maxTimeMS: 8000 }).toArray()).length, 1);
+  await run(secondary, { fsyncUnlock: 1 });
 });
 
 test('a copy of a running member cannot take its place', async t => {
