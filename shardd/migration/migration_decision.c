@@ -61,7 +61,10 @@ static void announce_last_chunk(struct arena *a, struct shard *sh, struct write 
 static bool write_decision(struct operation *op, struct shard *sh, const struct coordinator_doc *d, int64_t orphans,
                            struct error *err) {
   struct write *w = write_begin(op, sh->node.repl);
+  bson_value_t id = uuid_value(d->id);
   write_atomic(w);
+  // The write of an interrupted decision_begin() holds this lock until it is applied.
+  if (!local_lock(op, &sh->node, w, COORDINATORS_NS, &id, err)) return false;
   if (d->decision == DECISION_COMMITTED) announce_last_chunk(op->arena, sh, w, d);
   return put_coordinator(sh, op, w, d, err) && settle_own_task(sh, op, w, d, orphans, err) &&
          cache_add(op, sh, w, d->ns, err) && write_commit(op, w, err);

@@ -209,8 +209,8 @@ static void start_tally(struct donation *d, struct collection *c, const struct i
 static bool start_clone(struct operation *op, struct donation *d, struct error *err) {
   name_migration(d);
   donation_log(op, d, "moveChunk.start");
+  d->documents_written = true; // An interrupted write can still take effect.
   if (!decision_begin(op, d->sh, &d->doc, d->delete_now, d->key.pattern, err)) return false;
-  d->documents_written = true;
   struct collection *c = store_collection_by_uuid(d->sh->node.store, d->doc.collection);
   const struct index *i = c ? shard_index_find(c, &d->key, NULL) : NULL;
   if (!i && !(c && d->unsharded)) // a collection that was unsharded in place has no index on its key
