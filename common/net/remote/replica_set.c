@@ -181,11 +181,6 @@ static void add_members(struct replica_set *s, struct buf *list) {
     add_member(s, host);
 }
 
-static void end_watch(struct member *m) {
-  if (m->op) operation_kill(m->op, ERR_CallbackCanceled);
-  if (m->await_op) operation_kill(m->await_op, ERR_CallbackCanceled);
-}
-
 // Stops watching the members that are not in the comma-separated list.
 static void drop_unlisted(struct replica_set *s, const char *list) {
   __attribute__((cleanup(buf_cleanup))) struct buf wrapped = {0};
@@ -195,7 +190,8 @@ static void drop_unlisted(struct replica_set *s, const char *list) {
     buf_printf(&one, ",%s,", m->host);
     if (m->gone || strcasestr(buf_str(&wrapped), buf_str(&one))) continue;
     m->gone = true;
-    end_watch(m);
+    if (m->await_op) operation_kill(m->await_op, ERR_CallbackCanceled);
+    member_look(m); // Its fiber continues while calls wait for it.
   }
 }
 
@@ -230,7 +226,7 @@ static bool newest_election(struct replica_set *s, const bson_t *hello) {
 static void interrupt_silent(struct replica_set *s) {
   if (!replica_set_primary(s)) return;
   for (struct member *m = s->members; m; m = m->next) {
-    if (m->silent && m->kind != KIND_PRIMARY) remotes_interrupt(s->remotes, m->host, true);
+    if (m->silent && !m->gone && m->kind != KIND_PRIMARY) remotes_interrupt(s->remotes, m->host, true);
   }
 }
 
@@ -299,6 +295,10 @@ static void ask(struct operation *op, struct member *m) {
   bool ok = remote_call(op, s->remotes, m->host, &cmd, &reply, &err);
   m->asked_ms = 0;
   m->asked = true;
+  if (m->gone) {
+    if (!ok && error_is_network(err.code) && !find_member(s, m->host)) remotes_interrupt(s->remotes, m->host, true);
+    return;
+  }
   if (ok) {
     member_take_hello(m, reply, clock_mono_us() - start);
     return;
@@ -353,9 +353,14 @@ static bool wait_interval(struct operation *op, struct member *m) {
   return true;
 }
 
+// A member that has left the set is watched until its calls have ended, because they would hang if it were paused.
+static bool needs_watch(const struct member *m) {
+  return !m->gone || (remotes_waiting(m->set->remotes, m->host) && !find_member(m->set, m->host));
+}
+
 static void watch_member(struct operation *op, void *arg) {
   struct member *m = arg;
-  while (!m->set->closing && !m->gone) {
+  while (!m->set->closing && needs_watch(m)) {
     m->look_now = false;
     ask(op, m);
     arena_reset(op->arena);
@@ -401,7 +406,10 @@ bool replica_set_seed(struct replica_set *s, const char *connection_string, stru
 void replica_set_unwatch(struct replica_set *s) {
   if (!s) return;
   s->closing = true;
-  for (struct member *m = s->members; m; m = m->next) end_watch(m);
+  for (struct member *m = s->members; m; m = m->next) {
+    if (m->op) operation_kill(m->op, ERR_CallbackCanceled);
+    if (m->await_op) operation_kill(m->await_op, ERR_CallbackCanceled);
+  }
   event_signal(&s->changed);
   replica_set_unref(s);
 }

@@ -13,7 +13,7 @@ struct member {
   double rtt_ms;          // smoothed, < 0 = not measured
   int64_t last_write_ms;  // its lastWriteDate
   int64_t last_update_ms; // wall clock of the last answer
-  bool gone;              // no longer in the set: its fiber ends
+  bool gone;              // no longer in the set
   bool look_now;          // do not wait for the interval
   bool silent;            // its last hello failed: calls may hang on it
   bool asked;             // once at least, whatever it answered
