@@ -39,6 +39,7 @@ struct survivor {
   uint64_t id;
   struct position last, commit;
   uint64_t term;
+  bool can_lead; // by the new configuration
 };
 
 // --- who has what ---
@@ -111,12 +112,14 @@ static bool find_survivor(struct operation *op, struct repl *r, const char *host
   struct error err;
   bson_oid_t own, id;
   if (!ask(op, r, host, &reply, &err)) return false;
-  const struct member *m = members_by_host(consensus_members(r->consensus), host);
-  if (!m || m->id != identity_raft_id(reply, host) || !config_set_id(r->config, &own) ||
+  // The survivor may have joined while this member was down. This member then knows neither its host nor its id.
+  const struct members *members = consensus_members(r->consensus);
+  uint64_t raft_id = identity_raft_id(reply, host);
+  if (members_by_host(members, host) != members_find(members, raft_id) || !config_set_id(r->config, &own) ||
       !told_id(reply, "replicaSetId", &id) || !bson_oid_equal(&own, &id))
     return false;
   *out = (struct survivor){.host = arena_strdup(op->arena, host),
-                           .id = m->id,
+                           .id = raft_id,
                            .last = take_position(reply, "last"),
                            .commit = take_position(reply, "commit"),
                            .term = (uint64_t)doc_i64(reply, "term", 0)};
@@ -167,28 +170,45 @@ static bool is_newer(const struct position *a, const struct position *b) {
   return a->term != b->term ? a->term > b->term : a->index > b->index;
 }
 
-// Those of the new configuration that answer. *best: who is to go on; NULL = this member.
-static size_t gather(struct operation *op, struct repl *r, const bson_t *config, struct survivor *all,
-                     const struct survivor **best, bool *electable) {
+// Fills `others` with the other members of the new configuration that answer, and returns their number. Describes this
+// member in `self`.
+static size_t gather(struct operation *op, struct repl *r, const bson_t *config, struct survivor *self,
+                     struct survivor *others) {
   struct config_walk walk = {0};
   struct config_member m;
-  uint64_t last = consensus_last(r->consensus);
-  struct position newest = {last, consensus_term_of(r->consensus, last)};
+  bool electable = false;
   size_t n = 0;
-  *best = NULL;
-  *electable = false;
-  while (config_next_member(config, &walk, &m)) *electable = *electable || (!strcmp(m.host, r->self) && can_lead(&m));
-  walk = (struct config_walk){0};
   while (config_next_member(config, &walk, &m)) {
-    bool leads = can_lead(&m);
-    if (!strcmp(m.host, r->self) || !find_survivor(op, r, m.host, &all[n])) continue;
-    if (leads && (is_newer(&all[n].last, &newest) || (!*electable && !*best))) {
-      *best = &all[n];
-      newest = all[n].last;
-    }
-    n++;
+    if (!strcmp(m.host, r->self))
+      electable = can_lead(&m);
+    else if (find_survivor(op, r, m.host, &others[n]))
+      others[n++].can_lead = can_lead(&m);
   }
+  uint64_t last = consensus_last(r->consensus);
+  *self =
+      (struct survivor){.host = r->self, .last = {last, consensus_term_of(r->consensus, last)}, .can_lead = electable};
   return n;
+}
+
+// Returns the survivor with the newest log. Fails if that survivor cannot become primary, because its writes would be lost.
+static const struct survivor *choose_leader(const struct survivor *self, const struct survivor *others, size_t n,
+                                            struct error *err) {
+  const struct survivor *best = self;
+  bool any_leads = self->can_lead;
+  for (const struct survivor *s = others; s < others + n; s++) {
+    any_leads |= s->can_lead;
+    if (is_newer(&s->last, &best->last) || (s->can_lead && !best->can_lead && !is_newer(&best->last, &s->last)))
+      best = s;
+  }
+  if (best->can_lead) return best;
+  if (any_leads)
+    error_set(err, ERR_NodeNotElectable,
+              "%s has the newest writes, but it cannot become primary. Give it a vote and a priority above 0 in the "
+              "forced configuration, or omit it to discard these writes",
+              best->host);
+  else
+    error_set(err, ERR_NodeNotElectable, "no member that answers could be primary by this configuration");
+  return NULL;
 }
 
 // The set's new id, and a version and term above all that the lost members may come back with.
@@ -253,15 +273,14 @@ bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, 
   if (initial_sync_under_way(r))
     return error_set(err, ERR_OperationFailed, "this member does not have all of the set's data: use another one");
   struct survivor *others = arena_alloc(op->arena, (config_members(config) + 1) * sizeof *others);
-  const struct survivor *best;
-  bool electable;
-  size_t n = gather(op, r, config, others, &best, &electable);
-  if (best) {
+  struct survivor self;
+  size_t n = gather(op, r, config, &self, others);
+  const struct survivor *best = choose_leader(&self, others, n, err);
+  if (!best) return false;
+  if (best != &self) {
     if (pass_on(op, r, best->host, given, err)) return true;
     return err->code ? false : error_set(err, ERR_HostUnreachable, "%s does not answer any more", best->host);
   }
-  if (!electable)
-    return error_set(err, ERR_NodeNotElectable, "no member that answers could be primary by this configuration");
   if (!go_on(op, r, config, others, n, err) || !repl_wait_primary(op, r, err)) return false;
   for (size_t i = 0; i < n; i++) survivors_tell(op, r, others[i].host, others[i].id);
   return true;
