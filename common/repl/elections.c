@@ -109,10 +109,21 @@ void standing_founded(struct repl *r) {
   consensus_set_election_timeout(r->consensus, (uint32_t)r->election.timeout_ms / 2);
 }
 
+// A voter with an outdated member list does not request this member's vote, although it may need this member's log.
+static void note_candidates(struct repl *r) {
+  const struct members *m = consensus_members(r->consensus);
+  for (const struct member *c = m->list; c < m->list + m->n; c++) {
+    if (c->id == r->id || c->role != ROLE_VOTER || !would_take_over(r, c->id)) continue;
+    consensus_note_candidate(r->consensus, c->id);
+    return;
+  }
+}
+
 static void standing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep_periodic(op, CHECK_MS, NULL)) {
     standing_update(r);
+    if (!r->election.electable) note_candidates(r);
     if (consensus_caretaker(r->consensus) || (r->pause.disk_full && r->role.leading))
       standing_hand_over(r); // removed, priority 0 now, without room, or elected for want of others
     else if (!consensus_alone(r->consensus))

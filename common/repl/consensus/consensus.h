@@ -193,6 +193,8 @@ bool consensus_force(struct consensus *c, uint64_t now, uint64_t term, const str
 // Sets whether this member may stand in elections. A member is ineligible if it has priority 0, is frozen, has stepped
 // down or is syncing. It then votes but does not stand, even in a leadership transfer. See consensus_caretaker().
 void consensus_set_eligible(struct consensus *c, bool eligible);
+// Records that a voter would stand, as its vote request does. An ineligible member may then stand as its caretaker.
+void consensus_note_candidate(struct consensus *c, uint64_t id);
 void consensus_set_election_timeout(struct consensus *c, uint32_t ms);
 void consensus_set_heartbeat(struct consensus *c, uint32_t ms);
 

@@ -175,6 +175,10 @@ void consensus_set_eligible(struct consensus *c, bool eligible) {
   if (eligible) c->caretaker_end = 0;
 }
 
+void consensus_note_candidate(struct consensus *c, uint64_t id) {
+  if (!c->asked && !consensus_leader(c)) c->asked = id;
+}
+
 bool consensus_caretaker(const struct consensus *c) {
   return c->raft.state == RAFT_LEADER && !c->eligible;
 }

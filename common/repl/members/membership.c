@@ -88,8 +88,8 @@ static bool config_has(const struct repl *r, const char *host, struct config_mem
   return false;
 }
 
-// The present members with one of them in another role (or without it: remove).
-static void change_one(struct repl *r, uint64_t id, bool remove, enum member_role role) {
+// The present members with one of them in another role (or without it: remove). Returns false if Raft rejects the change.
+static bool change_one(struct repl *r, uint64_t id, bool remove, enum member_role role) {
   const struct members *now = consensus_members(r->consensus);
   struct members next = {0};
   struct error err;
@@ -100,11 +100,13 @@ static void change_one(struct repl *r, uint64_t id, bool remove, enum member_rol
     else if (!remove)
       members_add(&next, m->id, m->address, role);
   }
-  if (consensus_change(r->consensus, drive_now(), &next, &err))
+  bool ok = consensus_change(r->consensus, drive_now(), &next, &err);
+  if (ok)
     drive_settle(r);
   else
     log_debug("REPL", "Failed to change the members; retrying", "error:e", &err);
   members_free(&next);
+  return ok;
 }
 
 static void add_one(struct operation *op, struct repl *r, const char *host) {
@@ -200,19 +202,32 @@ static const struct member *next_to_leave(const struct repl *r, const struct mem
   return first;
 }
 
+// Returns true if a majority of the voters other than `leaving` has stored the configuration, and thus was running.
+static bool majority_remains(const struct repl *r, const struct members *m, const struct member *leaving) {
+  size_t voters = 0, running = 0;
+  for (const struct member *x = m->list; x < m->list + m->n; x++) {
+    if (x == leaving || x->role != ROLE_VOTER) continue;
+    voters++;
+    running += consensus_match(r->consensus, x->id) >= r->members.config_index;
+  }
+  return 2 * running > voters;
+}
+
 // One step from raft's members to the configuration's: removals and demotions first, then promotions, then additions.
 // false: there is nothing to do.
 static bool step(struct repl *r) {
   const struct members *m = consensus_members(r->consensus);
   struct config_member c;
   const struct member *leaving = next_to_leave(r, m);
+  if (leaving && leaving->id == r->id) {
+    standing_hand_over(r); // somebody else removes this one
+    return true;
+  }
   if (leaving) {
     bool wanted = config_has(r, leaving->address, &c);
-    if (leaving->id == r->id)
-      standing_hand_over(r); // somebody else removes this one
-    else if (wanted || knows_configuration(r, leaving->id))
-      change_one(r, leaving->id, !wanted, ROLE_STANDBY);
-    return true;
+    if (!wanted && !knows_configuration(r, leaving->id)) return true;
+    // If too few of the remaining voters are running, the removal has to wait for the promotion of a new member.
+    if (majority_remains(r, m, leaving) && change_one(r, leaving->id, !wanted, ROLE_STANDBY)) return true;
   }
   struct config_walk walk = {0};
   bool absent = false;

@@ -4,48 +4,8 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { Cluster } from '../../scenarios/cluster.mjs';
 import { until } from '../operating/cluster.mjs';
-
-function newCluster(t) {
-  const cluster = new Cluster();
-  t.after(async () => {
-    await Promise.all(cluster.clients.map(client => client.close()));
-    await Promise.all(cluster.daemons.map(daemon => daemon.stop()));
-    fs.rmSync(cluster.dir, { recursive: true });
-    assert.deepEqual(cluster.died, []);
-  });
-  return cluster;
-}
-
-async function run(member, command, db = 'admin') {
-  const client = await member.client({ readPreference: 'primaryPreferred' });
-  return client.db(db).command(command).finally(() => client.close());
-}
-
-const hello = member => run(member, { hello: 1 });
-const configOf = async member => (await run(member, { replSetGetConfig: 1 })).config;
-const count = async member => (await run(member, { count: 'c' }, 'app')).n;
-const insert = (member, w = 1) => run(member, { insert: 'c', documents: [{}], writeConcern: { w } }, 'app');
-
-async function primaryOf(members) {
-  let primary;
-  await until(async () => (primary = members[(await Promise.all(members.map(hello))).findIndex(h => h.isWritablePrimary)]));
-  return primary;
-}
-
-/** Restarts a member with other properties. The port 0 selects a new one. */
-async function restart(member, changes = {}, signal = 'SIGTERM') {
-  await member.stop(signal);
-  await Object.assign(member, changes).start();
-}
-
-async function force(member, hosts) {
-  const config = await configOf(member);
-  config.members = hosts.map((host, i) => ({ ...config.members[i], host }));
-  return run(member, { replSetReconfig: config, force: true });
-}
+import { configOf, count, force, hello, insert, newCluster, primaryOf, restart, run } from './daemons.mjs';
 
 test('the only member gets a new name and port', async t => {
   const [member] = (await newCluster(t).replicaSet('configsvr', 'set', 1)).members, old = member.hostPort;
@@ -91,66 +51,6 @@ test('members move, and a minority never becomes primary', async t => {
   await force(stale, [stale.hostPort]);
   await insert(await primaryOf([stale]));
   assert.equal(await count(stale), 4);
-});
-
-async function reconfigure(primary, change) {
-  const config = await configOf(primary);
-  await run(primary, { replSetReconfig: { ...config, version: config.version + 1, members: change(config.members) }, maxTimeMS: 60000 });
-}
-const add = (primary, _id, member, options) => reconfigure(primary, list => [...list, { _id, host: member.hostPort, ...options }]);
-const remove = (primary, member) => reconfigure(primary, list => list.filter(m => m.host !== member.hostPort));
-
-test('two lost members of five are removed after a replacement has joined', async t => {
-  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 5), primary = await primaryOf(members);
-  await insert(primary, 5);
-  const [survivor, other, ...lost] = members.filter(m => m !== primary);
-  await Promise.all(lost.map(m => m.stop('SIGKILL')));
-  const replacement = await cluster.daemon('shardd', 'replacement', primary.argv);
-  await add(primary, 5, replacement);
-  await insert(primary, 4);
-  await until(async () => (await hello(replacement)).secondary);
-  for (const member of lost) await remove(primary, member);
-  await other.stop('SIGKILL');
-  await insert(await primaryOf([primary, survivor, replacement]), 'majority');
-});
-
-test('changes of the members of a shard do not add monitors', async t => {
-  const cluster = newCluster(t);
-  await cluster.replicaSet('configsvr', 'cfg', 1);
-  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
-  const extra = await cluster.daemon('shardd', 'extra', shard.argv), cycles = 4;
-  const awaitHosts = async n => {
-    await until(async () => (await run(router, { listShards: 1 })).shards[0].host.split(',').length === n);
-    await run(router, { listDatabases: 1 });
-  };
-  const waitingHellos = async () => (await run(shard, { currentOp: 1, 'command.maxAwaitTimeMS': { $exists: true } })).inprog.length;
-  await run(router, { addShard: hosts });
-  await awaitHosts(1);
-  const before = await waitingHellos();
-  for (let i = 0; i < cycles; i++) {
-    await until(() => add(shard, 1, extra, { votes: 0, priority: 0 }).then(() => true, () => false));
-    await awaitHosts(2);
-    await remove(shard, extra);
-    await awaitHosts(1);
-  }
-  await sleep(1000); // Each monitor sends its next hello meanwhile.
-  const after = await waitingHellos();
-  assert.ok(after > 0 && after < before + cycles, `${before} waiting hellos became ${after}`);
-});
-
-test('secondaryPreferred reads from the primary while the secondary lacks the shard identity', async t => {
-  const cluster = newCluster(t);
-  await cluster.replicaSet('configsvr', 'cfg', 1);
-  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
-  const secondary = await cluster.daemon('shardd', 'secondary', shard.argv);
-  await add(shard, 1, secondary, { votes: 0, priority: 0 });
-  await until(async () => (await hello(secondary)).secondary);
-  await run(secondary, { fsync: 1, lock: true });
-  await run(router, { addShard: `${hosts},${secondary.hostPort}` });
-  await insert(router);
-  const client = await router.client({ readPreference: 'secondaryPreferred', retryReads: false });
-  assert.equal((await client.db('app').collection('c').find({}, { maxTimeMS: 8000 }).toArray()).length, 1);
-  await run(secondary, { fsyncUnlock: 1 });
 });
 
 test('a copy of a running member cannot take its place', async t => {
@@ -251,34 +151,6 @@ test('a shard that is emptied and added again is found with its lower term', asy
   await run(router, { enableSharding: 'app', primaryShard: 'sh2' });
   await insert(router);
   assert.equal(await count(shard), 1);
-});
-
-test('a shard that has lost its data rejects requests until it gets an identity', async t => {
-  const cluster = newCluster(t), config = await cluster.replicaSet('configsvr', 'cfg', 1);
-  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
-  await run(router, { addShard: hosts });
-  await run(router, { shardCollection: 'app.sharded', key: { _id: 1 } });
-  await insert(router);
-  await shard.stop();
-  fs.rmSync(path.join(cluster.dir, shard.name), { recursive: true });
-  await shard.start();
-  await run(shard, { replSetInitiate: { _id: 'sh1', members: [{ _id: 0, host: shard.hostPort }] } });
-  await primaryOf([shard]);
-
-  // MongoDB 8.0.23 gives the same code for each of these commands.
-  for (const name of ['sharded', 'c']) {
-    for (const command of [{ count: name }, { find: name }]) await assert.rejects(run(router, command, 'app'), { code: 203 });
-    const failure = await run(router, { insert: name, documents: [{}] }, 'app').then(reply => reply.writeErrors?.[0], error => error);
-    assert.equal(failure?.code, 203);
-  }
-
-  const [{ clusterId }] = (await run(router, { find: 'version' }, 'config')).cursor.firstBatch;
-  const identity = { _id: 'shardIdentity', shardName: 'sh1', clusterId, configsvrConnectionString: config.hosts };
-  await run(shard, { insert: 'system.version', documents: [identity] });
-  await run(router, { dropDatabase: 1 }, 'app');
-  await run(router, { shardCollection: 'app.c', key: { _id: 1 } });
-  await insert(router);
-  assert.equal(await count(router), 1);
 });
 
 test('a copy of the only voter does not replicate to the other members', async t => {

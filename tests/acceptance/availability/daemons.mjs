@@ -1,0 +1,51 @@
+// Helpers for tests that start, reconfigure and stop single daemons.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import { Cluster } from '../../scenarios/cluster.mjs';
+import { until } from '../operating/cluster.mjs';
+
+export function newCluster(t) {
+  const cluster = new Cluster();
+  t.after(async () => {
+    await Promise.all(cluster.clients.map(client => client.close()));
+    await Promise.all(cluster.daemons.map(daemon => daemon.stop()));
+    fs.rmSync(cluster.dir, { recursive: true });
+    assert.deepEqual(cluster.died, []);
+  });
+  return cluster;
+}
+
+export async function run(member, command, db = 'admin') {
+  const client = await member.client({ readPreference: 'primaryPreferred' });
+  return client.db(db).command(command).finally(() => client.close());
+}
+
+export const hello = member => run(member, { hello: 1 });
+export const configOf = async member => (await run(member, { replSetGetConfig: 1 })).config;
+export const count = async member => (await run(member, { count: 'c' }, 'app')).n;
+export const insert = (member, w = 1) => run(member, { insert: 'c', documents: [{}], writeConcern: { w } }, 'app');
+
+export async function primaryOf(members) {
+  let primary;
+  await until(async () => (primary = members[(await Promise.all(members.map(hello))).findIndex(h => h.isWritablePrimary)]));
+  return primary;
+}
+
+/** Restarts a member with other properties. The port 0 selects a new one. */
+export async function restart(member, changes = {}, signal = 'SIGTERM') {
+  await member.stop(signal);
+  await Object.assign(member, changes).start();
+}
+
+export async function force(member, hosts) {
+  const config = await configOf(member);
+  config.members = hosts.map((host, i) => ({ ...config.members[i], host }));
+  return run(member, { replSetReconfig: config, force: true });
+}
+
+async function reconfigure(primary, change) {
+  const config = await configOf(primary);
+  await run(primary, { replSetReconfig: { ...config, version: config.version + 1, members: change(config.members) }, maxTimeMS: 60000 });
+}
+export const add = (primary, _id, member, options) => reconfigure(primary, list => [...list, { _id, host: member.hostPort, ...options }]);
+export const remove = (primary, member) => reconfigure(primary, list => list.filter(m => m.host !== member.hostPort));

@@ -1,0 +1,175 @@
+// Members that are added, removed, paused or lost.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../operating/cluster.mjs';
+import { add, configOf, count, hello, insert, newCluster, primaryOf, remove, restart, run } from './daemons.mjs';
+
+test('two lost members of five are removed after a replacement has joined', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 5), primary = await primaryOf(members);
+  await insert(primary, 5);
+  const [survivor, other, ...lost] = members.filter(m => m !== primary);
+  await Promise.all(lost.map(m => m.stop('SIGKILL')));
+  const replacement = await cluster.daemon('shardd', 'replacement', primary.argv);
+  await add(primary, 5, replacement);
+  await insert(primary, 4);
+  await until(async () => (await hello(replacement)).secondary);
+  for (const member of lost) await remove(primary, member);
+  await other.stop('SIGKILL');
+  await insert(await primaryOf([primary, survivor, replacement]), 'majority');
+});
+
+test('changes of the members of a shard do not add monitors', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
+  const extra = await cluster.daemon('shardd', 'extra', shard.argv), cycles = 4;
+  const awaitHosts = async n => {
+    await until(async () => (await run(router, { listShards: 1 })).shards[0].host.split(',').length === n);
+    await run(router, { listDatabases: 1 });
+  };
+  const waitingHellos = async () => (await run(shard, { currentOp: 1, 'command.maxAwaitTimeMS': { $exists: true } })).inprog.length;
+  await run(router, { addShard: hosts });
+  await awaitHosts(1);
+  const before = await waitingHellos();
+  for (let i = 0; i < cycles; i++) {
+    await until(() => add(shard, 1, extra, { votes: 0, priority: 0 }).then(() => true, () => false));
+    await awaitHosts(2);
+    await remove(shard, extra);
+    await awaitHosts(1);
+  }
+  await sleep(1000); // Each monitor sends its next hello meanwhile.
+  const after = await waitingHellos();
+  assert.ok(after > 0 && after < before + cycles, `${before} waiting hellos became ${after}`);
+});
+
+test('secondaryPreferred reads from the primary while the secondary lacks the shard identity', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
+  const secondary = await cluster.daemon('shardd', 'secondary', shard.argv);
+  await add(shard, 1, secondary, { votes: 0, priority: 0 });
+  await until(async () => (await hello(secondary)).secondary);
+  await run(secondary, { fsync: 1, lock: true });
+  await run(router, { addShard: `${hosts},${secondary.hostPort}` });
+  await insert(router);
+  const client = await router.client({ readPreference: 'secondaryPreferred', retryReads: false });
+  assert.equal((await client.db('app').collection('c').find({}, { maxTimeMS: 8000 }).toArray()).length, 1);
+  await run(secondary, { fsyncUnlock: 1 });
+});
+
+test('a shard that has lost its data rejects requests until it gets an identity', async t => {
+  const cluster = newCluster(t), config = await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
+  await run(router, { addShard: hosts });
+  await run(router, { shardCollection: 'app.sharded', key: { _id: 1 } });
+  await insert(router);
+  await shard.stop();
+  fs.rmSync(path.join(cluster.dir, shard.name), { recursive: true });
+  await shard.start();
+  await run(shard, { replSetInitiate: { _id: 'sh1', members: [{ _id: 0, host: shard.hostPort }] } });
+  await primaryOf([shard]);
+
+  // MongoDB 8.0.23 gives the same code for each of these commands.
+  for (const name of ['sharded', 'c']) {
+    for (const command of [{ count: name }, { find: name }]) await assert.rejects(run(router, command, 'app'), { code: 203 });
+    const failure = await run(router, { insert: name, documents: [{}] }, 'app').then(reply => reply.writeErrors?.[0], error => error);
+    assert.equal(failure?.code, 203);
+  }
+
+  const [{ clusterId }] = (await run(router, { find: 'version' }, 'config')).cursor.firstBatch;
+  const identity = { _id: 'shardIdentity', shardName: 'sh1', clusterId, configsvrConnectionString: config.hosts };
+  await run(shard, { insert: 'system.version', documents: [identity] });
+  await run(router, { dropDatabase: 1 }, 'app');
+  await run(router, { shardCollection: 'app.c', key: { _id: 1 } });
+  await insert(router);
+  assert.equal(await count(router), 1);
+});
+
+/** Replaces a member while another one is down, and then kills the primary. Returns the two voters that remain. */
+async function replaceInAbsence(cluster, options) {
+  const { members } = await cluster.replicaSet('shardd', 'set', 3), primary = await primaryOf(members);
+  const [replaced, outdated] = members.filter(m => m !== primary), fresh = await cluster.daemon('shardd', 'fresh', primary.argv);
+  await insert(primary, 3);
+  await outdated.stop();
+  await add(primary, 3, fresh, options);
+  await remove(primary, replaced);
+  await replaced.stop();
+  await insert(primary, 2);
+  await primary.stop('SIGKILL');
+  await outdated.start();
+  return { outdated, fresh };
+}
+
+test('a voter that does not know the member with the newest log is elected', async t => {
+  const { outdated } = await replaceInAbsence(newCluster(t), { priority: 0 });
+  assert.equal(await count(await primaryOf([outdated])), 2);
+});
+
+test('a forced configuration keeps the writes of a survivor that is unknown and cannot become primary', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 3), primary = await primaryOf(members);
+  const [other, outdated] = members.filter(m => m !== primary), fresh = await cluster.daemon('shardd', 'fresh', primary.argv);
+  await insert(primary, 3);
+  await outdated.stop();
+  await add(primary, 3, fresh, { votes: 0, priority: 0 });
+  await insert(primary, 3);
+  await Promise.all([primary.stop('SIGKILL'), other.stop('SIGKILL')]);
+  await outdated.start();
+  const config = await configOf(fresh), force = member => run(member, { replSetReconfig: config, force: true });
+  config.members = config.members.filter(m => [outdated.hostPort, fresh.hostPort].includes(m.host));
+  for (const member of [outdated, fresh]) await assert.rejects(force(member), new RegExp(`${fresh.hostPort} has the newest writes`));
+  Object.assign(config.members[1], { votes: 1, priority: 1 });
+  await force(outdated);
+  await insert(await primaryOf([outdated, fresh]), 2);
+  await until(async () => await count(outdated) === 3 && await count(fresh) === 3);
+});
+
+/** Starts a cluster whose first shard has two members and does not change its primary by itself. */
+async function shardOfTwo(cluster, options) {
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const { members: [primary], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
+  await restart(primary, { argv: [...primary.argv, '--setParameter', 'enableTestCommands=1'] });
+  const secondary = await cluster.daemon('shardd', 'secondary', primary.argv), config = await configOf(await primaryOf([primary]));
+  config.members.push({ _id: 1, host: secondary.hostPort, priority: 0, ...options });
+  config.settings.electionTimeoutMillis = 600000;
+  await run(primary, { replSetReconfig: { ...config, version: config.version + 1 } });
+  await until(async () => (await hello(secondary)).secondary);
+  await run(router, { addShard: hosts });
+  await insert(router, 2);
+  return { primary, secondary, router };
+}
+
+test('a read continues elsewhere if its paused member is removed', async t => {
+  const { primary, secondary, router } = await shardOfTwo(newCluster(t), { votes: 0 }), client = await router.client({ retryReads: false });
+  const read = readPreference => client.db('app').collection('c').find({}, { readPreference, maxTimeMS: 30000 }).toArray();
+  await read('secondary');
+  secondary.signal('SIGSTOP');
+  const waiting = read('secondaryPreferred');
+  await sleep(200);
+  const config = await configOf(primary);
+  const removal = run(primary, { replSetReconfig: { ...config, version: config.version + 1, members: [config.members[0]] } });
+  assert.equal((await waiting.finally(() => secondary.signal('SIGCONT'))).length, 1);
+  await removal;
+});
+
+test('a migration that is interrupted during its first write leaves no documents', async t => {
+  const cluster = newCluster(t), { primary, secondary, router } = await shardOfTwo(cluster);
+  await run(router, { addShard: (await cluster.replicaSet('shardd', 'sh2', 1)).hosts });
+  await run(router, { shardCollection: 'app.c', key: { _id: 1 } });
+  const donation = async () => (await run(primary, { currentOp: 1, migrationId: { $exists: true } })).inprog[0];
+  const hold = mode => run(primary, { configureFailPoint: 'moveChunkHangAtStep2', mode });
+  const { count: entered } = await hold('alwaysOn');
+  const move = assert.rejects(run(router, { moveChunk: 'app.c', find: { _id: 0 }, to: 'sh2' }), { code: 11601 });
+  await run(primary, { waitForFailPoint: 'moveChunkHangAtStep2', timesEntered: entered + 1, maxTimeMS: 30000 });
+  secondary.signal('SIGSTOP');
+  await hold('off');
+  await sleep(300); // The donor now waits for a majority.
+  await run(primary, { killOp: 1, op: (await donation()).opid });
+  await sleep(300);
+  secondary.signal('SIGCONT');
+  await move;
+  await insert(router, 2);
+  for (const name of ['migrationCoordinators', 'rangeDeletions']) await until(async () => (await run(primary, { count: name }, 'config')).n === 0);
+});
