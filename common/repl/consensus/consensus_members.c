@@ -176,7 +176,8 @@ void consensus_set_eligible(struct consensus *c, bool eligible) {
 }
 
 void consensus_note_candidate(struct consensus *c, uint64_t id) {
-  if (!c->asked && !consensus_leader(c)) c->asked = id;
+  // The member that asked a caretaker for its vote may have stopped standing since.
+  if (!consensus_leader(c) || c->asked) c->asked = id;
 }
 
 bool consensus_caretaker(const struct consensus *c) {
