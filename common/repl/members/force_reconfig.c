@@ -112,10 +112,11 @@ static bool find_survivor(struct operation *op, struct repl *r, const char *host
   struct error err;
   bson_oid_t own, id;
   if (!ask(op, r, host, &reply, &err)) return false;
-  // The survivor may have joined while this member was down. This member then knows neither its host nor its id.
+  // The survivor may have joined or been repaired while this member was down. This member then does not know its id.
   const struct members *members = consensus_members(r->consensus);
   uint64_t raft_id = identity_raft_id(reply, host);
-  if (members_by_host(members, host) != members_find(members, raft_id) || !config_set_id(r->config, &own) ||
+  const struct member *known = members_find(members, raft_id);
+  if ((known && known != members_by_host(members, host)) || !config_set_id(r->config, &own) ||
       !told_id(reply, "replicaSetId", &id) || !bson_oid_equal(&own, &id))
     return false;
   *out = (struct survivor){.host = arena_strdup(op->arena, host),
@@ -188,6 +189,15 @@ static size_t gather(struct operation *op, struct repl *r, const bson_t *config,
   *self =
       (struct survivor){.host = r->self, .last = {last, consensus_term_of(r->consensus, last)}, .can_lead = electable};
   return n;
+}
+
+static bool check_distinct(const struct survivor *others, size_t n, struct error *err) {
+  for (const struct survivor *a = others; a < others + n; a++) {
+    for (const struct survivor *b = others; b < a; b++)
+      if (a->id == b->id)
+        return error_set(err, ERR_InvalidReplicaSetConfig, "The hosts %s and %s are the same member", b->host, a->host);
+  }
+  return true;
 }
 
 // Returns the survivor with the newest log. Fails if that survivor cannot become primary, because its writes would be lost.
@@ -275,6 +285,7 @@ bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, 
   struct survivor *others = arena_alloc(op->arena, (config_members(config) + 1) * sizeof *others);
   struct survivor self;
   size_t n = gather(op, r, config, &self, others);
+  if (!check_distinct(others, n, err)) return false;
   const struct survivor *best = choose_leader(&self, others, n, err);
   if (!best) return false;
   if (best != &self) {

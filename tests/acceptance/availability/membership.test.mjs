@@ -119,11 +119,31 @@ test('a forced configuration keeps the writes of a survivor that is unknown and 
   await outdated.start();
   const config = await configOf(fresh), force = member => run(member, { replSetReconfig: config, force: true });
   config.members = config.members.filter(m => [outdated.hostPort, fresh.hostPort].includes(m.host));
+  config.members.push({ _id: 4, host: `localhost:${fresh.port}`, votes: 0, priority: 0 });
+  await assert.rejects(force(outdated), /are the same member/);
+  config.members.pop();
   for (const member of [outdated, fresh]) await assert.rejects(force(member), new RegExp(`${fresh.hostPort} has the newest writes`));
   Object.assign(config.members[1], { votes: 1, priority: 1 });
   await force(outdated);
   await insert(await primaryOf([outdated, fresh]), 2);
   await until(async () => await count(outdated) === 3 && await count(fresh) === 3);
+});
+
+test('a forced configuration keeps the writes of a survivor that was repaired at its address', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 5), primary = await primaryOf(members);
+  const [outdated, repaired] = members.filter(m => m !== primary), survivors = [outdated, repaired];
+  await insert(primary, 5);
+  await Promise.all(survivors.map(m => m.stop()));
+  fs.rmSync(path.join(cluster.dir, repaired.name), { recursive: true });
+  await repaired.start();
+  await until(async () => (await hello(repaired)).secondary);
+  await insert(primary, 4);
+  await Promise.all(members.filter(m => !survivors.includes(m)).map(m => m.stop('SIGKILL')));
+  await outdated.start();
+  const config = await configOf(outdated);
+  config.members = config.members.filter(m => survivors.some(s => s.hostPort === m.host));
+  await run(outdated, { replSetReconfig: config, force: true });
+  assert.equal(await count(await primaryOf(survivors)), 2);
 });
 
 /** Starts a cluster whose first shard has two members and does not change its primary by itself. */
