@@ -144,7 +144,7 @@ int consensus_step(struct consensus *c, struct raft_event *e) {
   if (raft_commit_index(&c->raft) > c->commit) c->commit = raft_commit_index(&c->raft);
   uint64_t leader = consensus_leader(c);
   if (leader) c->leader_seen = c->now;
-  if (leader && !consensus_caretaker(c)) c->asked = c->caretaker_end = 0;
+  if (leader && (leader != c->raft.id || c->eligible)) c->asked = c->caretaker_end = 0;
   return 0;
 }
 
