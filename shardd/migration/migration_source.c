@@ -458,6 +458,8 @@ static void end_migration(struct operation *op, void *donation) {
   struct donation *d = donation;
   struct migrations *m = d->sh->migrations;
   if (d->result.code) fail(op, d, &d->result);
+  // The client may start another migration after the reply, and the recipient rejects it until it has the decision.
+  if (d->interrupted && !d->result.code && !d->delivered) deliver(op, d);
   if (d->steps > 0) donation_log_steps(op, d, &d->result);
   op_parallel(op, 2, settle_branch, d);
   finish(op, d);
@@ -477,6 +479,7 @@ void migration_source_run(struct operation *op, void *donation) {
   uuid_text(d->doc.id, d->id_text);
   struct error err = {0};
   if (!run_steps(op, d, &err)) error_copy(&d->result, &err, d->arena);
+  d->interrupted = op->killed == ERR_Interrupted;
   d->op = NULL;
   background_start(d->sh, op->what, end_migration, d);
 }

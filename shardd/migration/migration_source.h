@@ -36,6 +36,7 @@ struct donation { // counted references: the running operation's, and one of eac
   struct tally *tally;           // of the range; it is complete after step 4
   struct key_range keys;         // the bounds of the range as encoded shard keys
   struct operation *op;          // the one that does it
+  bool interrupted;              // killOp or another command has killed the operation of the steps
   bool documents_written;        // coordinator and range deletion may be in the log
   bool in_section, commit_begun; // writes wait; the config server may have been told
   bool delivered, forgotten;     // the recipient knows the decision; the coordinator document is removed
