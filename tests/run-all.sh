@@ -132,10 +132,16 @@ build_ahead() {
   builders+=($!)
 }
 
+# Prints the end of a failed suite's output, without the lines of the cases that passed.
+describe_failure() {
+  printf '\n== Failure of %s\n' "$1"
+  grep -avE '^ok |^ *✔ |^\[ +(RUN|OK|PASSED) +\]|^\[=+\]|^== |^$' | tail -n 20 | cut -c 1-300
+}
+
 all_suites=$(($# == 0))
 ((!all_suites)) || set -- "${suites[@]}"
 output=$(mktemp)
-trap 'rm -f "$output" "$output.cases"; kill "${builders[@]}" 2>/dev/null' EXIT
+trap 'rm -f "$output" "$output".{cases,suite,failures}; kill "${builders[@]}" 2>/dev/null' EXIT
 summary=() failed=0 not_run=0
 for name; do
   printf '\n== %s (after %d s)\n' "$name" $SECONDS
@@ -147,17 +153,21 @@ for name; do
   (
     set -e
     run "$name"
-  ) 2>&1 | tee -a "$output"
+  ) 2>&1 | tee "$output.suite" | tee -a "$output"
   case ${PIPESTATUS[0]} in
     0) result=ok ;;
     "$RAN_NOTHING") result=skipped not_run=$((not_run + 1)) ;;
-    *) result=FAILED failed=$((failed + 1)) ;;
+    *)
+      result=FAILED failed=$((failed + 1))
+      describe_failure "$name" <"$output.suite" >>"$output.failures"
+      ;;
   esac
   summary+=("$(printf '%-14s %-7s %4d s' "$name" $result $((SECONDS - begun)))")
   [[ $name != build || $result == ok ]] || break
   if [[ $name == build ]] && ((all_suites)); then build_ahead; fi
 done
 
+((failed == 0)) || cat "$output.failures"
 printf '\n== Summary\n'
 printf '%s\n' "${summary[@]}"
 # The forms of this script, of cmocka and of Node.js's test runner.
