@@ -281,7 +281,9 @@ bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, 
   *is_primary = led == SELF_LEADS;
   if (led != NOBODY_LEADS) return led != FAILED;
   if (initial_sync_under_way(r))
-    return error_set(err, ERR_OperationFailed, "this member does not have all of the set's data: use another one");
+    return error_set(err, ERR_OperationFailed,
+                     "%s has not completed its initial sync. On another member, force a configuration without it",
+                     r->self);
   struct survivor *others = arena_alloc(op->arena, (config_members(config) + 1) * sizeof *others);
   struct survivor self;
   size_t n = gather(op, r, config, &self, others);
