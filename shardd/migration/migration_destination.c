@@ -134,6 +134,10 @@ static bool await_word(struct operation *op, struct reception *r, struct error *
     if (!event_wait_for(op, &r->changed, WORD_MS, &timed_out, err) && !timed_out) return false;
     if (timed_out) reception_seek_word(op, r);
   }
+  // An interrupted write can still be applied. It would delete the recipient document, without which the recovery cannot
+  // end the critical section. The operation is therefore hidden from killOp before it writes.
+  if (!op_check(op, err)) return false;
+  op->about = NULL;
   r->state = RECEPTION_EXIT_SECTION;
   struct settling s = {.r = r};
   op_parallel(op, 2, settle_branch, &s);
