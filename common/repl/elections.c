@@ -40,11 +40,15 @@ void standing_update(struct repl *r) {
   if (changed) transport_tell(r->transport, 0);
 }
 
-// What it told of itself last, and it is not silent.
-static bool would_take_over(const struct repl *r, uint64_t id) {
+// Returns true if the member has recently reported that it stands for election.
+static bool stands(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
   int64_t silent = loop_now_ms(r->loop) - transport_heard(r->transport, id);
-  return told && told->electable && told->state == MEMBER_SECONDARY && silent < (int64_t)r->election.timeout_ms / 2;
+  return told && told->electable && silent < (int64_t)r->election.timeout_ms / 2;
+}
+
+static bool would_take_over(const struct repl *r, uint64_t id) {
+  return stands(r, id) && transport_report(r->transport, id)->state == MEMBER_SECONDARY;
 }
 
 // The voter to hand over to: of the highest priority among those that would take over and have at least `least` of the
@@ -110,10 +114,11 @@ void standing_founded(struct repl *r) {
 }
 
 // A voter with an outdated member list does not request this member's vote, although it may need this member's log.
+// That voter need not be a secondary, because it cannot complete its recovery from a crash without a leader.
 static void note_candidates(struct repl *r) {
   const struct members *m = consensus_members(r->consensus);
   for (const struct member *c = m->list; c < m->list + m->n; c++) {
-    if (c->id == r->id || c->role != ROLE_VOTER || !would_take_over(r, c->id)) continue;
+    if (c->id == r->id || c->role != ROLE_VOTER || !stands(r, c->id)) continue;
     consensus_note_candidate(r->consensus, c->id);
     return;
   }

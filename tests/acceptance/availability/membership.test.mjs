@@ -89,11 +89,15 @@ test('a shard that has lost its data rejects requests until it gets an identity'
 });
 
 /** Replaces a member while another one is down, and then kills the primary. Returns the two voters that remain. */
-async function replaceInAbsence(cluster, options) {
+async function replaceInAbsence(cluster, options, signal = 'SIGTERM') {
   const { members } = await cluster.replicaSet('shardd', 'set', 3), primary = await primaryOf(members);
   const [replaced, outdated] = members.filter(m => m !== primary), fresh = await cluster.daemon('shardd', 'fresh', primary.argv);
   await insert(primary, 3);
-  await outdated.stop();
+  if (signal === 'SIGKILL') {
+    await sleep(1500); // The data file then has a write that the member must replay.
+    await run(primary, { insert: 'other', documents: [{}], writeConcern: { w: 3 } }, 'app');
+  }
+  await outdated.stop(signal);
   await add(primary, 3, fresh, options);
   await remove(primary, replaced);
   await replaced.stop();
@@ -103,10 +107,12 @@ async function replaceInAbsence(cluster, options) {
   return { outdated, fresh };
 }
 
-test('a voter that does not know the member with the newest log is elected', async t => {
-  const { outdated } = await replaceInAbsence(newCluster(t), { priority: 0 });
-  assert.equal(await count(await primaryOf([outdated])), 2);
-});
+for (const signal of ['SIGTERM', 'SIGKILL']) {
+  test(`a voter that does not know the member with the newest log is elected after ${signal}`, async t => {
+    const { outdated } = await replaceInAbsence(newCluster(t), { priority: 0 }, signal);
+    assert.equal(await count(await primaryOf([outdated])), 2);
+  });
+}
 
 test('a forced configuration keeps the writes of a survivor that is unknown and cannot become primary', async t => {
   const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 3), primary = await primaryOf(members);
