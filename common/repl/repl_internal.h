@@ -103,6 +103,7 @@ struct repl_forced {
   bool has_former;
   bool left_behind; // the set continues without this member
   bool asking;      // the member is finding out whether it was left behind, and does not stand until it knows
+  bool comparing;   // a forced reconfiguration on this member is comparing the logs of the survivors
 };
 
 // The size of the Raft log (compaction.c).

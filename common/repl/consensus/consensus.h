@@ -195,6 +195,8 @@ bool consensus_force(struct consensus *c, uint64_t now, uint64_t term, const str
 void consensus_set_eligible(struct consensus *c, bool eligible);
 // Records that a voter would stand, as its vote request does. An ineligible member may then stand as its caretaker.
 void consensus_note_candidate(struct consensus *c, uint64_t id);
+// Ends this member's leadership without a successor, by beginning the next term.
+void consensus_resign(struct consensus *c, uint64_t now);
 void consensus_set_election_timeout(struct consensus *c, uint32_t ms);
 void consensus_set_heartbeat(struct consensus *c, uint32_t ms);
 

@@ -180,6 +180,13 @@ void consensus_note_candidate(struct consensus *c, uint64_t id) {
   if (!consensus_leader(c) || c->asked) c->asked = id;
 }
 
+// libraft has no event for this, but a leader steps down if a reply has a higher term.
+void consensus_resign(struct consensus *c, uint64_t now) {
+  struct consensus_message reply = {
+      .kind = RAFT_MSG_APPEND_RESULT, .peer = c->raft.id, .address = c->raft.address, .term = consensus_term(c) + 1};
+  consensus_receive(c, now, &reply);
+}
+
 bool consensus_caretaker(const struct consensus *c) {
   return c->raft.state == RAFT_LEADER && !c->eligible;
 }

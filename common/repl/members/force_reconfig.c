@@ -72,6 +72,7 @@ void survivors_describe(const struct repl *r, bson_t *reply) {
   append_position(reply, "commit", commit, consensus_term_of(c, commit));
   BSON_APPEND_INT64(reply, "term", (int64_t)consensus_term(c));
   if (r->forced.has_former) BSON_APPEND_OID(reply, "formerId", &r->forced.former);
+  if (r->forced.comparing) BSON_APPEND_BOOL(reply, "comparing", true);
 }
 
 static bool told_id(const bson_t *told, const char *name, bson_oid_t *out) {
@@ -106,20 +107,28 @@ static bool ask(struct operation *op, struct repl *r, const char *host, const bs
   return remote_call(op, r->remotes, host, &cmd, reply, err);
 }
 
-// A member of this set that answers, with its data.
-static bool find_survivor(struct operation *op, struct repl *r, const char *host, struct survivor *out) {
-  const bson_t *reply;
-  struct error err;
+// Rejects a host whose data cannot be compared with this member's. A recovery would discard its writes unnoticed.
+static bool check_lineage(const struct repl *r, const char *host, const bson_t *reply, struct error *err) {
   bson_oid_t own, id;
-  if (!ask(op, r, host, &reply, &err)) return false;
+  if (!config_set_id(r->config, &own) || !told_id(reply, "replicaSetId", &id) || bson_oid_equal(&own, &id)) return true;
+  if (survivors_left_behind(r, reply))
+    return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                     "%s has missed a forced configuration. Run the command on %s, and omit %s", r->self, host,
+                     r->self);
+  return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                   "%s and %s have the data of different replica sets or forced configurations. Run the command on the "
+                   "member whose data you want to keep, and omit the other member",
+                   r->self, host);
+}
+
+// Fills `out` from a reply to _isSelf. Returns false if the host has no data, or if it is a member at another address.
+static bool read_survivor(const struct repl *r, const char *host, const bson_t *reply, struct survivor *out) {
   // The survivor may have joined or been repaired while this member was down. This member then does not know its id.
   const struct members *members = consensus_members(r->consensus);
   uint64_t raft_id = identity_raft_id(reply, host);
   const struct member *known = members_find(members, raft_id);
-  if ((known && known != members_by_host(members, host)) || !config_set_id(r->config, &own) ||
-      !told_id(reply, "replicaSetId", &id) || !bson_oid_equal(&own, &id))
-    return false;
-  *out = (struct survivor){.host = arena_strdup(op->arena, host),
+  if ((known && known != members_by_host(members, host)) || !doc_has(reply, "replicaSetId")) return false;
+  *out = (struct survivor){.host = host,
                            .id = raft_id,
                            .last = take_position(reply, "last"),
                            .commit = take_position(reply, "commit"),
@@ -148,10 +157,20 @@ static bool is_led(const struct repl *r) {
   return consensus_leader(r->consensus) || loop_now_ms(r->loop) - since < 2 * (int64_t)r->election.timeout_ms;
 }
 
+// A caretaker without a successor would lead forever, and it cannot write the configuration.
+static void end_caretaking(struct repl *r) {
+  log_info("REPL", "Ending the leadership, because no member has taken it over", NULL);
+  consensus_resign(r->consensus, drive_now());
+  r->role.led_ms = loop_now_ms(r->loop); // The other members need time to notice.
+  drive_settle(r);
+}
+
 enum outcome { NOBODY_LEADS, SELF_LEADS, DONE, FAILED };
 
 static enum outcome leave_to_primary(struct operation *op, struct repl *r, const bson_t *given, struct error *err) {
+  int64_t handover_end = loop_now_ms(r->loop) + 2 * (int64_t)r->election.timeout_ms;
   while (is_led(r)) {
+    if (consensus_caretaker(r->consensus) && loop_now_ms(r->loop) >= handover_end) end_caretaking(r);
     const char *primary = status_primary(r);
     if (repl_is_primary(r)) return SELF_LEADS;
     if (primary && strcmp(primary, r->self) != 0) {
@@ -171,24 +190,31 @@ static bool is_newer(const struct position *a, const struct position *b) {
   return a->term != b->term ? a->term > b->term : a->index > b->index;
 }
 
-// Fills `others` with the other members of the new configuration that answer, and returns their number. Describes this
-// member in `self`.
-static size_t gather(struct operation *op, struct repl *r, const bson_t *config, struct survivor *self,
-                     struct survivor *others) {
+// Fills `others` with the other survivors of the new configuration, and sets *n to their number. Describes this member
+// in `self`.
+static bool gather(struct operation *op, struct repl *r, const bson_t *config, struct survivor *self,
+                   struct survivor *others, size_t *n, struct error *err) {
   struct config_walk walk = {0};
   struct config_member m;
   bool electable = false;
-  size_t n = 0;
+  *n = 0;
   while (config_next_member(config, &walk, &m)) {
-    if (!strcmp(m.host, r->self))
+    const bson_t *reply;
+    struct error ignored;
+    if (!strcmp(m.host, r->self)) {
       electable = can_lead(&m);
-    else if (find_survivor(op, r, m.host, &others[n]))
-      others[n++].can_lead = can_lead(&m);
+    } else if (ask(op, r, m.host, &reply, &ignored)) {
+      if (!check_lineage(r, m.host, reply, err)) return false;
+      // Two survivors with equal logs would each choose themselves, and the set would split.
+      if (doc_bool(reply, "comparing", false))
+        return error_set(err, ERR_ConfigurationInProgress, "%s is also forcing a configuration", m.host);
+      if (read_survivor(r, arena_strdup(op->arena, m.host), reply, &others[*n])) others[(*n)++].can_lead = can_lead(&m);
+    }
   }
   uint64_t last = consensus_last(r->consensus);
   *self =
       (struct survivor){.host = r->self, .last = {last, consensus_term_of(r->consensus, last)}, .can_lead = electable};
-  return n;
+  return op_check(op, err); // An interrupted operation has taken the remaining survivors for lost.
 }
 
 static bool check_distinct(const struct survivor *others, size_t n, struct error *err) {
@@ -236,6 +262,8 @@ static bool go_on(struct operation *op, struct repl *r, bson_t *config, const st
   uint64_t term = consensus_term(r->consensus);
   struct members members = {0};
   if (is_led(r)) return error_set(err, ERR_ConfigurationInProgress, "the set has a primary again");
+  if (r->election.maintenance)
+    return error_set(err, ERR_NodeNotElectable, "%s has to become primary. End its maintenance mode first", r->self);
   if (r->apply.replay_target > consensus_last(r->consensus))
     return error_set(err, ERR_UserDataInconsistent,
                      "the data files of %s have changes up to entry %llu, but its Raft log ends at entry %llu, so it "
@@ -286,8 +314,11 @@ bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, 
                      r->self);
   struct survivor *others = arena_alloc(op->arena, (config_members(config) + 1) * sizeof *others);
   struct survivor self;
-  size_t n = gather(op, r, config, &self, others);
-  if (!check_distinct(others, n, err)) return false;
+  size_t n;
+  r->forced.comparing = true;
+  bool gathered = gather(op, r, config, &self, others, &n, err);
+  r->forced.comparing = false;
+  if (!gathered || !check_distinct(others, n, err)) return false;
   const struct survivor *best = choose_leader(&self, others, n, err);
   if (!best) return false;
   if (best != &self) {

@@ -1,0 +1,118 @@
+// Forced recoveries in unusual states, and the recovery of an interrupted recipient.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../operating/cluster.mjs';
+import { configOf, count, hello, insert, newCluster, primaryOf, run } from './daemons.mjs';
+
+/** Forces a configuration of the survivors on `member`. edit() returns the fields to change in an entry. */
+async function keep(member, survivors, edit = () => ({}), maxTimeMS = 60000) {
+  const config = await configOf(member);
+  config.members = config.members.filter(m => survivors.some(s => s.hostPort === m.host)).map(m => ({ ...m, ...edit(m) }));
+  return run(member, { replSetReconfig: config, force: true, maxTimeMS });
+}
+
+/** Starts a set of five with one document. Returns its primary first. */
+async function setOfFive(t) {
+  const { members } = await newCluster(t).replicaSet('shardd', 'set', 5), primary = await primaryOf(members);
+  await insert(primary, 5);
+  return [primary, ...members.filter(m => m !== primary)];
+}
+
+const kill = members => Promise.all(members.map(m => m.stop('SIGKILL')));
+
+test('a member that has missed a recovery cannot discard the writes that followed', async t => {
+  const [a, b, absent, ...lost] = await setOfFive(t);
+  await absent.stop();
+  await kill(lost);
+  await keep(a, [a, b, absent]);
+  const primary = await primaryOf([a, b]), survivor = primary === a ? b : a;
+  await until(async () => (await hello(survivor)).secondary);
+  await insert(primary, 2);
+  await kill([primary]);
+  await absent.start();
+  await assert.rejects(keep(absent, [survivor, absent]), new RegExp(`Run the command on ${survivor.hostPort}`));
+  await assert.rejects(keep(survivor, [survivor, absent]), /omit the other member/);
+  await keep(survivor, [survivor]);
+  assert.equal(await count(await primaryOf([survivor])), 2);
+});
+
+test('two recoveries at once do not split the set', async t => {
+  const [a, b, slow, ...lost] = await setOfFive(t);
+  await kill(lost);
+  slow.signal('SIGSTOP'); // Both commands wait for this member after they have read the other survivor's position.
+  const last = m => m.host === slow.hostPort, config = await configOf(a);
+  const members = config.members.filter(m => [a, b].some(s => s.hostPort === m.host)).concat(config.members.filter(last));
+  await until(async () => !(await hello(a)).isWritablePrimary);
+  await sleep(3 * config.settings.electionTimeoutMillis);
+  await Promise.allSettled([a, b].map(m => run(m, { replSetReconfig: { ...config, members }, force: true, maxTimeMS: 30000 })));
+  await kill([slow]);
+  const ids = async () => new Set((await Promise.all([a, b].map(configOf))).map(c => String(c.settings.replicaSetId)));
+  await until(async () => (await ids()).size === 1);
+});
+
+test('a recovery that exceeds its time limit does not take a survivor for lost', async t => {
+  const [primary, ahead, behind, ...lost] = await setOfFive(t);
+  await behind.stop();
+  await insert(primary, 4);
+  await kill([primary, ...lost]);
+  await behind.start();
+  const { settings } = await configOf(behind);
+  await sleep(3 * settings.electionTimeoutMillis);
+  ahead.signal('SIGSTOP');
+  await assert.rejects(keep(behind, [ahead, behind], undefined, 4000).finally(() => ahead.signal('SIGCONT')), { code: 50 });
+  await keep(behind, [ahead, behind]);
+  assert.equal(await count(await primaryOf([ahead, behind])), 2);
+});
+
+test('a recovery is rejected while the newest survivor is in maintenance mode', async t => {
+  const [primary, ahead, behind, ...lost] = await setOfFive(t);
+  await behind.stop();
+  await insert(primary, 4);
+  await run(ahead, { replSetMaintenance: true });
+  await kill([primary, ...lost]);
+  await behind.start();
+  await assert.rejects(keep(behind, [ahead, behind]), /maintenance mode/);
+  await run(ahead, { replSetMaintenance: false });
+  await keep(behind, [ahead, behind]);
+  assert.equal(await count(await primaryOf([ahead, behind])), 2);
+});
+
+for (const [role, index] of [['the caretaker', 0], ['its follower', 2]]) {
+  test(`a configuration can be forced on ${role} if no member takes over`, async t => {
+    const { members } = await newCluster(t).replicaSet('shardd', 'set', 3, i => ({ priority: 2 - i })), [a, b, c] = members;
+    await insert(await primaryOf([a]), 3);
+    await kill([b]);
+    await keep(a, members, m => m.host === a.hostPort ? { priority: 0 } : {}).catch(error => assert.equal(error.code, 11602));
+    await until(async () => (await hello(a)).secondary);
+    await keep(members[index], [a, c], () => ({ priority: 1 }));
+    await insert(await primaryOf([a, c]), 2);
+    assert.equal(await count(c), 2);
+  });
+}
+
+test('a recipient that killOp interrupts in its last step leaves its critical section', async t => {
+  const cluster = newCluster(t);
+  await cluster.replicaSet('configsvr', 'cfg', 1);
+  const sets = [await cluster.replicaSet('shardd', 'sh1', 1), await cluster.replicaSet('shardd', 'sh2', 1)], router = await cluster.router();
+  const shards = await Promise.all(sets.map(async set => (await set.members[0].client()).db('admin')));
+  await run(router, { addShard: sets[0].hosts });
+  await insert(router);
+  await run(router, { addShard: sets[1].hosts });
+  await run(router, { shardCollection: 'app.c', key: { _id: 1 } });
+  for (const shard of shards) await shard.command({ setParameter: 1, orphanCleanupDelaySecs: 0 });
+  let kills = 0, moves = 0;
+  while (moves < 60 || !kills) {
+    const to = ++moves % 2, state = { done: false };
+    const move = Promise.allSettled([run(router, { moveChunk: 'app.c', find: { _id: 0 }, to: sets[to].name })]).then(() => { state.done = true; });
+    while (!state.done) {
+      for (const { opid } of (await shards[to].command({ currentOp: 1, activity: "waiting for the donor's decision" })).inprog) {
+        await shards[to].command({ killOp: 1, op: opid });
+        kills++;
+      }
+    }
+    await move;
+    assert.equal((await run(router, { insert: 'c', documents: [{}], maxTimeMS: 20000 }, 'app')).n, 1);
+  }
+  assert.equal(await count(router), moves + 1);
+});
