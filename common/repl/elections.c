@@ -28,11 +28,27 @@ static bool frozen(const struct repl *r) {
   return loop_now_ms(r->loop) < r->election.frozen_until;
 }
 
+const char *standing_obstacle(const struct repl *r) {
+  if (frozen(r)) return "it is frozen by replSetFreeze or replSetStepDown";
+  if (r->election.maintenance) return "it is in maintenance mode";
+  if (r->role.leading) return NULL;
+  if (r->pause.requested) return "it is locked by fsync";
+  return r->pause.disk_full ? "its disk is full" : NULL;
+}
+
+// Returns true if this member leads and no voter has a priority. Only a primary can give the successor its vote.
+static bool lacks_successor(const struct repl *r) {
+  const struct members *m = consensus_members(r->consensus);
+  for (const struct member *c = m->list; c < m->list + m->n; c++)
+    if (c->role == ROLE_VOTER && priority_of(r, c->address) > 0) return false;
+  return consensus_role(r->consensus) == CONSENSUS_LEADER;
+}
+
 void standing_update(struct repl *r) {
   if (!r->consensus) return;
   double priority = r->config ? priority_of(r, r->self) : 1;
-  bool electable = !frozen(r) && priority > 0 && !r->forced.left_behind && !r->forced.asking &&
-                   !r->election.maintenance && (!(r->pause.requested || r->pause.disk_full) || r->role.leading),
+  bool preferred = priority > 0 || (priority == 0 && lacks_successor(r));
+  bool electable = preferred && !r->forced.left_behind && !r->forced.asking && !standing_obstacle(r),
        changed = electable != r->election.electable;
   r->members.removed = priority < 0 || r->forced.left_behind;
   r->election.electable = electable;

@@ -287,6 +287,8 @@ void standing_founded(
     struct repl *r); // there is a leader, or it takes too long: the election timeout is the configured one
 void standing_update(struct repl *r); // the configuration or the time may say something else now
 
+// Returns the temporary reason why this member does not stand for election, or NULL. Ignores the configuration.
+const char *standing_obstacle(const struct repl *r);
 // Returns how many other voters, apart from `excluded`, should stand for election before this member.
 size_t standing_rank(const struct repl *r, uint64_t excluded);
 

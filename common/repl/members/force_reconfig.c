@@ -113,8 +113,7 @@ static bool check_lineage(const struct repl *r, const char *host, const bson_t *
   if (!config_set_id(r->config, &own) || !told_id(reply, "replicaSetId", &id) || bson_oid_equal(&own, &id)) return true;
   if (survivors_left_behind(r, reply))
     return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
-                     "%s has missed a forced configuration. Run the command on %s, and omit %s", r->self, host,
-                     r->self);
+                     "%s has a later forced configuration than %s. Run the command on %s", host, r->self, host);
   return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
                    "%s and %s have the data of different replica sets or forced configurations. Run the command on the "
                    "member whose data you want to keep, and omit the other member",
@@ -153,6 +152,10 @@ static bool pass_on(struct operation *op, struct repl *r, const char *host, cons
 }
 
 static bool is_led(const struct repl *r) {
+  // The only voter elects itself even if it must not become primary, so its leadership would never end.
+  if (consensus_caretaker(r->consensus) && consensus_alone(r->consensus) &&
+      (r->members.removed || standing_obstacle(r)))
+    return false;
   int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
   return consensus_leader(r->consensus) || loop_now_ms(r->loop) - since < 2 * (int64_t)r->election.timeout_ms;
 }
@@ -175,6 +178,8 @@ static enum outcome leave_to_primary(struct operation *op, struct repl *r, const
     if (repl_is_primary(r)) return SELF_LEADS;
     if (primary && strcmp(primary, r->self) != 0) {
       if (pass_on(op, r, primary, given, err)) return DONE;
+      // A caretaker that has resigned may have chosen this member, which was too busy to accept the command again.
+      if (err->code == ERR_ConfigurationInProgress && !consensus_leader(r->consensus)) *err = (struct error){0};
       if (err->code) return FAILED;
     }
     if (!op_sleep(op, LOOK_MS, err)) return FAILED;
@@ -200,21 +205,28 @@ static bool gather(struct operation *op, struct repl *r, const bson_t *config, s
   *n = 0;
   while (config_next_member(config, &walk, &m)) {
     const bson_t *reply;
-    struct error ignored;
+    struct error why = {0};
     if (!strcmp(m.host, r->self)) {
       electable = can_lead(&m);
-    } else if (ask(op, r, m.host, &reply, &ignored)) {
+    } else if (ask(op, r, m.host, &reply, &why)) {
       if (!check_lineage(r, m.host, reply, err)) return false;
       // Two survivors with equal logs would each choose themselves, and the set would split.
       if (doc_bool(reply, "comparing", false))
         return error_set(err, ERR_ConfigurationInProgress, "%s is also forcing a configuration", m.host);
       if (read_survivor(r, arena_strdup(op->arena, m.host), reply, &others[*n])) others[(*n)++].can_lead = can_lead(&m);
+    } else if (!op_check(op, err)) {
+      return false;
+    } else if (why.code == ERR_NetworkTimeout) {
+      return error_set(err, ERR_NodeNotFound,
+                       "%s has not replied in time, and it may have the newest writes. Repeat the command, or omit "
+                       "the member if it is lost",
+                       m.host);
     }
   }
   uint64_t last = consensus_last(r->consensus);
   *self =
       (struct survivor){.host = r->self, .last = {last, consensus_term_of(r->consensus, last)}, .can_lead = electable};
-  return op_check(op, err); // An interrupted operation has taken the remaining survivors for lost.
+  return true;
 }
 
 static bool check_distinct(const struct survivor *others, size_t n, struct error *err) {
@@ -262,8 +274,8 @@ static bool go_on(struct operation *op, struct repl *r, bson_t *config, const st
   uint64_t term = consensus_term(r->consensus);
   struct members members = {0};
   if (is_led(r)) return error_set(err, ERR_ConfigurationInProgress, "the set has a primary again");
-  if (r->election.maintenance)
-    return error_set(err, ERR_NodeNotElectable, "%s has to become primary. End its maintenance mode first", r->self);
+  const char *obstacle = standing_obstacle(r);
+  if (obstacle) return error_set(err, ERR_NodeNotElectable, "%s has to become primary, but %s", r->self, obstacle);
   if (r->apply.replay_target > consensus_last(r->consensus))
     return error_set(err, ERR_UserDataInconsistent,
                      "the data files of %s have changes up to entry %llu, but its Raft log ends at entry %llu, so it "

@@ -221,9 +221,9 @@ static bool step(struct repl *r) {
   const struct member *leaving = next_to_leave(r, m);
   if (leaving && leaving->id == r->id) {
     standing_hand_over(r); // somebody else removes this one
-    return true;
-  }
-  if (leaving) {
+    // Without a transfer, the successor may have to be promoted first.
+    if (consensus_transferring(r->consensus)) return true;
+  } else if (leaving) {
     bool wanted = config_has(r, leaving->address, &c);
     if (!wanted && !knows_configuration(r, leaving->id)) return true;
     // If too few of the remaining voters are running, the removal has to wait for the promotion of a new member.

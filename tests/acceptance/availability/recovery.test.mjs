@@ -45,13 +45,15 @@ test('two recoveries at once do not split the set', async t => {
   const members = config.members.filter(m => [a, b].some(s => s.hostPort === m.host)).concat(config.members.filter(last));
   await until(async () => !(await hello(a)).isWritablePrimary);
   await sleep(3 * config.settings.electionTimeoutMillis);
-  await Promise.allSettled([a, b].map(m => run(m, { replSetReconfig: { ...config, members }, force: true, maxTimeMS: 30000 })));
+  const commands = Promise.allSettled([a, b].map(m => run(m, { replSetReconfig: { ...config, members }, force: true, maxTimeMS: 30000 })));
+  await sleep(4000); // The commands have first waited three seconds for that member, to find out whether it has moved.
   await kill([slow]);
+  await commands;
   const ids = async () => new Set((await Promise.all([a, b].map(configOf))).map(c => String(c.settings.replicaSetId)));
   await until(async () => (await ids()).size === 1);
 });
 
-test('a recovery that exceeds its time limit does not take a survivor for lost', async t => {
+test('a recovery does not take a paused survivor for lost', async t => {
   const [primary, ahead, behind, ...lost] = await setOfFive(t);
   await behind.stop();
   await insert(primary, 4);
@@ -60,12 +62,17 @@ test('a recovery that exceeds its time limit does not take a survivor for lost',
   const { settings } = await configOf(behind);
   await sleep(3 * settings.electionTimeoutMillis);
   ahead.signal('SIGSTOP');
-  await assert.rejects(keep(behind, [ahead, behind], undefined, 4000).finally(() => ahead.signal('SIGCONT')), { code: 50 });
+  try {
+    await assert.rejects(keep(behind, [ahead, behind], undefined, 4000), { code: 50 });
+    await assert.rejects(keep(behind, [ahead, behind]), /has not replied in time/);
+  } finally {
+    ahead.signal('SIGCONT');
+  }
   await keep(behind, [ahead, behind]);
   assert.equal(await count(await primaryOf([ahead, behind])), 2);
 });
 
-test('a recovery is rejected while the newest survivor is in maintenance mode', async t => {
+test('a recovery is rejected while the newest survivor is in maintenance mode or frozen', async t => {
   const [primary, ahead, behind, ...lost] = await setOfFive(t);
   await behind.stop();
   await insert(primary, 4);
@@ -74,6 +81,9 @@ test('a recovery is rejected while the newest survivor is in maintenance mode', 
   await behind.start();
   await assert.rejects(keep(behind, [ahead, behind]), /maintenance mode/);
   await run(ahead, { replSetMaintenance: false });
+  await run(ahead, { replSetFreeze: 3600 });
+  await assert.rejects(keep(behind, [ahead, behind]), /frozen/);
+  await run(ahead, { replSetFreeze: 0 });
   await keep(behind, [ahead, behind]);
   assert.equal(await count(await primaryOf([ahead, behind])), 2);
 });
@@ -85,11 +95,37 @@ for (const [role, index] of [['the caretaker', 0], ['its follower', 2]]) {
     await kill([b]);
     await keep(a, members, m => m.host === a.hostPort ? { priority: 0 } : {}).catch(error => assert.equal(error.code, 11602));
     await until(async () => (await hello(a)).secondary);
-    await keep(members[index], [a, c], () => ({ priority: 1 }));
+    await keep(members[index], [a, c], m => ({ priority: m.host === members[index].hostPort ? 1 : 0 }));
     await insert(await primaryOf([a, c]), 2);
     assert.equal(await count(c), 2);
   });
 }
+
+async function setWithOneVoter(t) {
+  const { members } = await newCluster(t).replicaSet('shardd', 'set', 2, i => i ? { priority: 0, votes: 0 } : {});
+  await insert(await primaryOf(members), 2);
+  return members;
+}
+
+for (const votes of [1, 0]) {
+  test(`the only voter promotes its successor if it is left with ${votes} votes and no priority`, async t => {
+    const [a, b] = await setWithOneVoter(t);
+    await keep(a, [a, b], m => m.host === a.hostPort ? { priority: 0, votes } : { priority: 1, votes: 1 })
+      .catch(error => assert.equal(error.code, 11602));
+    await insert(await primaryOf([b]), 2);
+    assert.equal(await count(a), 2);
+  });
+}
+
+test('an excluded member that was the only voter can become a set of its own', async t => {
+  const [a, b] = await setWithOneVoter(t);
+  await kill([a]);
+  await keep(b, [b], () => ({ priority: 1, votes: 1 }));
+  await a.start();
+  await until(() => run(a, { replSetGetStatus: 1 }).then(status => status.myState === 10, error => error.code === 93));
+  await keep(a, [a]);
+  assert.equal(await count(await primaryOf([a])), 1);
+});
 
 test('a recipient that killOp interrupts in its last step leaves its critical section', async t => {
   const cluster = newCluster(t);
