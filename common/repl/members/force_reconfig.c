@@ -157,7 +157,16 @@ static bool is_led(const struct repl *r) {
       (r->members.removed || standing_obstacle(r)))
     return false;
   int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
-  return consensus_leader(r->consensus) || loop_now_ms(r->loop) - since < 2 * (int64_t)r->election.timeout_ms;
+  return consensus_role(r->consensus) == CONSENSUS_LEADER ||
+         loop_now_ms(r->loop) - since < 2 * (int64_t)r->election.timeout_ms;
+}
+
+// Returns the address of the leader that this member follows, or NULL. libraft lets a non-voter keep a silent leader
+// forever, so the time of the leader's last message decides.
+static const char *active_leader(const struct repl *r) {
+  const char *primary = status_primary(r);
+  bool recent = loop_now_ms(r->loop) - r->role.led_ms < (int64_t)r->election.timeout_ms / 2;
+  return recent && primary && strcmp(primary, r->self) != 0 ? primary : NULL;
 }
 
 // A caretaker without a successor would lead forever, and it cannot write the configuration.
@@ -174,12 +183,12 @@ static enum outcome leave_to_primary(struct operation *op, struct repl *r, const
   int64_t handover_end = loop_now_ms(r->loop) + 2 * (int64_t)r->election.timeout_ms;
   while (is_led(r)) {
     if (consensus_caretaker(r->consensus) && loop_now_ms(r->loop) >= handover_end) end_caretaking(r);
-    const char *primary = status_primary(r);
+    const char *primary = active_leader(r);
     if (repl_is_primary(r)) return SELF_LEADS;
-    if (primary && strcmp(primary, r->self) != 0) {
+    if (primary) {
       if (pass_on(op, r, primary, given, err)) return DONE;
       // A caretaker that has resigned may have chosen this member, which was too busy to accept the command again.
-      if (err->code == ERR_ConfigurationInProgress && !consensus_leader(r->consensus)) *err = (struct error){0};
+      if (err->code == ERR_ConfigurationInProgress && !active_leader(r)) *err = (struct error){0};
       if (err->code) return FAILED;
     }
     if (!op_sleep(op, LOOK_MS, err)) return FAILED;
@@ -193,6 +202,17 @@ static bool can_lead(const struct config_member *m) {
 
 static bool is_newer(const struct position *a, const struct position *b) {
   return a->term != b->term ? a->term > b->term : a->index > b->index;
+}
+
+// Rejects a host that has not replied, unless it is certain that no daemon runs there. `why` is the error of the request.
+static bool check_stopped(struct operation *op, struct repl *r, const char *host, const struct error *why,
+                          struct error *err) {
+  bool stopped = why->code == ERR_HostNotFound || remote_is_refused(op, r->remotes, host, ASK_MS);
+  if (!op_check(op, err)) return false;
+  return stopped || error_set(err, ERR_NodeNotFound,
+                              "%s does not reply, and it may have the newest writes. Repeat the command, or omit the "
+                              "member if it is lost: %s",
+                              host, error_text(why, op->arena));
 }
 
 // Fills `others` with the other survivors of the new configuration, and sets *n to their number. Describes this member
@@ -214,13 +234,8 @@ static bool gather(struct operation *op, struct repl *r, const bson_t *config, s
       if (doc_bool(reply, "comparing", false))
         return error_set(err, ERR_ConfigurationInProgress, "%s is also forcing a configuration", m.host);
       if (read_survivor(r, arena_strdup(op->arena, m.host), reply, &others[*n])) others[(*n)++].can_lead = can_lead(&m);
-    } else if (!op_check(op, err)) {
+    } else if (!check_stopped(op, r, m.host, &why, err)) {
       return false;
-    } else if (why.code == ERR_NetworkTimeout) {
-      return error_set(err, ERR_NodeNotFound,
-                       "%s has not replied in time, and it may have the newest writes. Repeat the command, or omit "
-                       "the member if it is lost",
-                       m.host);
     }
   }
   uint64_t last = consensus_last(r->consensus);

@@ -1,9 +1,10 @@
 // Forced recoveries in unusual states, and the recovery of an interrupted recipient.
 import assert from 'node:assert/strict';
+import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../operating/cluster.mjs';
-import { configOf, count, hello, insert, newCluster, primaryOf, run } from './daemons.mjs';
+import { configOf, count, hello, insert, newCluster, primaryOf, restart, run } from './daemons.mjs';
 
 /** Forces a configuration of the survivors on `member`. edit() returns the fields to change in an entry. */
 async function keep(member, survivors, edit = () => ({}), maxTimeMS = 60000) {
@@ -64,12 +65,28 @@ test('a recovery does not take a paused survivor for lost', async t => {
   ahead.signal('SIGSTOP');
   try {
     await assert.rejects(keep(behind, [ahead, behind], undefined, 4000), { code: 50 });
-    await assert.rejects(keep(behind, [ahead, behind]), /has not replied in time/);
+    await assert.rejects(keep(behind, [ahead, behind]), /does not reply/);
   } finally {
     ahead.signal('SIGCONT');
   }
   await keep(behind, [ahead, behind]);
   assert.equal(await count(await primaryOf([ahead, behind])), 2);
+});
+
+test('a recovery does not take a survivor at its connection limit for lost', async t => {
+  const [primary, ahead, behind, ...lost] = await setOfFive(t);
+  await behind.stop();
+  await insert(primary, 4);
+  await kill([primary, ...lost]);
+  await restart(ahead, { argv: [...ahead.argv, '--maxConns', '20'] });
+  const sockets = Array.from({ length: 30 }, () => net.connect(ahead.port, '127.0.0.1').on('error', () => {}).resume());
+  try {
+    await until(() => sockets.some(socket => socket.closed));
+    await behind.start();
+    await assert.rejects(keep(behind, [ahead, behind]), /does not reply/);
+  } finally {
+    sockets.forEach(socket => socket.destroy());
+  }
 });
 
 test('a recovery is rejected while the newest survivor is in maintenance mode or frozen', async t => {
@@ -116,6 +133,25 @@ for (const votes of [1, 0]) {
     assert.equal(await count(a), 2);
   });
 }
+
+test('a non-voter is recovered after its primary has fallen silent', async t => {
+  const [a, b] = await setWithOneVoter(t);
+  a.signal('SIGSTOP');
+  await sleep((await configOf(b)).settings.electionTimeoutMillis);
+  await keep(b, [b], () => ({ priority: 1, votes: 1 })).finally(() => kill([a]));
+  assert.equal(await count(await primaryOf([b])), 1);
+});
+
+test('a non-voter is recovered while its former primary runs without a majority', async t => {
+  const { members } = await newCluster(t).replicaSet('shardd', 'set', 3, i => i === 2 ? { priority: 0, votes: 0 } : {});
+  const former = await primaryOf(members), successor = members[2];
+  await insert(former, 3);
+  await kill(members.filter(m => m !== former && m !== successor));
+  await until(async () => (await hello(former)).secondary);
+  await keep(former, [former, successor], m => ({ priority: m.host === former.hostPort ? 0 : 1, votes: 1 }));
+  await insert(await primaryOf([successor]), 2);
+  assert.equal(await count(former), 2);
+});
 
 test('an excluded member that was the only voter can become a set of its own', async t => {
   const [a, b] = await setWithOneVoter(t);
