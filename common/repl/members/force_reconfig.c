@@ -207,7 +207,7 @@ static bool is_newer(const struct position *a, const struct position *b) {
 // Rejects a host that has not replied, unless it is certain that no daemon runs there. `why` is the error of the request.
 static bool check_stopped(struct operation *op, struct repl *r, const char *host, const struct error *why,
                           struct error *err) {
-  bool stopped = why->code == ERR_HostNotFound || remote_is_refused(op, r->remotes, host, ASK_MS);
+  bool stopped = remote_is_refused(op, r->remotes, host, ASK_MS);
   if (!op_check(op, err)) return false;
   return stopped || error_set(err, ERR_NodeNotFound,
                               "%s does not reply, and it may have the newest writes. Repeat the command, or omit the "

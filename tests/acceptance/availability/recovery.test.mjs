@@ -89,6 +89,14 @@ test('a recovery does not take a survivor at its connection limit for lost', asy
   }
 });
 
+test('a recovery does not take a host whose name cannot be resolved for lost', async t => {
+  const [primary, survivor, ...lost] = await setOfFive(t), config = await configOf(survivor);
+  await kill([primary, ...lost]);
+  // The resolver rejects a label of this length without a query.
+  config.members = [config.members.find(m => m.host === survivor.hostPort), { _id: 9, host: `127.${'x'.repeat(70)}.invalid:1` }];
+  await assert.rejects(run(survivor, { replSetReconfig: config, force: true }), /does not reply/);
+});
+
 test('a recovery is rejected while the newest survivor is in maintenance mode or frozen', async t => {
   const [primary, ahead, behind, ...lost] = await setOfFive(t);
   await behind.stop();
