@@ -132,10 +132,10 @@ build_ahead() {
   builders+=($!)
 }
 
-# Prints the end of a failed suite's output, without the lines of the cases that passed.
+# Prints the end of a failed suite's output, without the cases that passed, the build steps and the daemons' logs.
 describe_failure() {
   printf '\n== Failure of %s\n' "$1"
-  grep -avE '^ok |^ *✔ |^\[ +(RUN|OK|PASSED) +\]|^\[=+\]|^== |^$' | tail -n 20 | cut -c 1-300
+  grep -avE '^ok |^ *✔ |^\[ +(RUN|OK|PASSED) +\]|^\[=+\]|^== |^\{"t"|^  (CC|LD) |^$' | tail -n 20 | cut -c 1-300
 }
 
 all_suites=$(($# == 0))
