@@ -132,10 +132,12 @@ build_ahead() {
   builders+=($!)
 }
 
-# Prints the end of a failed suite's output, without the cases that passed, the build steps and the daemons' logs.
+# Prints the first failed checks in the file with a suite's output, or the end of that file if it names none.
 describe_failure() {
   printf '\n== Failure of %s\n' "$1"
-  grep -avE '^ok |^ *✔ |^\[ +(RUN|OK|PASSED) +\]|^\[=+\]|^== |^\{"t"|^  (CC|LD) |^$' | tail -n 20 | cut -c 1-300
+  {
+    grep -aE -m 3 -A 5 '^NOT OK|^not ok|^ERROR: |^\[  (ERROR|FAILED) +\]|^test at |^\w*Error\b' "$2" || tail -n 20 "$2"
+  } | cut -c 1-300
 }
 
 all_suites=$(($# == 0))
@@ -159,7 +161,7 @@ for name; do
     "$RAN_NOTHING") result=skipped not_run=$((not_run + 1)) ;;
     *)
       result=FAILED failed=$((failed + 1))
-      describe_failure "$name" <"$output.suite" >>"$output.failures"
+      describe_failure "$name" "$output.suite" >>"$output.failures"
       ;;
   esac
   summary+=("$(printf '%-14s %-7s %4d s' "$name" $result $((SECONDS - begun)))")
