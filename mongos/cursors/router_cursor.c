@@ -12,6 +12,7 @@
 #include "common/bson/writer.h"
 #include "common/service/aggregation/foreign_reads.h"
 #include "common/service/aggregation/spill_files.h"
+#include "common/service/cursors/cursor_id.h"
 #include "common/net/loop/work.h"
 #include "mongos/transactions/transaction.h"
 
@@ -118,8 +119,8 @@ void cursor_discard(struct router_cursor *c) {
 void cursor_register(struct router_cursor *c) {
   struct router_cursors *all = c->rt->cursors;
   do {
-    c->id = (int64_t)(random_u64() >> 1);
-  } while (c->id == 0 || map_get(all->by_id, &c->id, sizeof c->id) != NULL);
+    c->id = cursor_id_random();
+  } while (map_get(all->by_id, &c->id, sizeof c->id) != NULL);
   map_put(all->by_id, &c->id, sizeof c->id, c);
   c->last_used_ms = clock_mono_ms();
   cursor_time_rest(&c->time, all->rt->loop);

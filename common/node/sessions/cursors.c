@@ -10,6 +10,7 @@
 #include "common/base/memory_shares.h"
 #include "common/bson/doc.h"
 #include "common/bson/writer.h"
+#include "common/service/cursors/cursor_id.h"
 #include "common/service/cursors/cursor_memory.h"
 #include "common/service/requests/known_fields.h"
 #include "common/service/logical_sessions.h"
@@ -91,8 +92,8 @@ struct cursor *cursor_new(struct request *r, const char *ns) {
 static int64_t new_id(struct cursors *all) {
   int64_t id;
   do {
-    id = (int64_t)(random_u64() >> 1);
-  } while (id == 0 || map_get(all->by_id, &id, sizeof id));
+    id = cursor_id_random();
+  } while (map_get(all->by_id, &id, sizeof id));
   return id;
 }
 

@@ -30,6 +30,17 @@ test('a cursor on a view keeps its name, and the router lists it while it is idl
   });
 });
 
+test('a cursor id keeps its type when the driver promotes small integers to numbers', async () => {
+  await db.collection('ids').insertMany(numbered(2));
+  // Without the lower bound of the ids, one id in 1,024 would arrive as a number.
+  await router.withSession(async session => {
+    for (let i = 0; i < 5000; i++) {
+      const { id } = (await db.command({ find: 'ids', batchSize: 1 }, { session })).cursor;
+      assert.equal((await db.command({ killCursors: 'ids', cursors: [id] }, { session })).cursorsKilled.length, 1);
+    }
+  });
+});
+
 test('a field of a DBRef can be the shard key', async () => {
   const c = db.collection('owned');
   await admin.command({ shardCollection: 'replies.owned', key: { 'owner.$id': 1 } });

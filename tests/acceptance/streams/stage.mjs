@@ -1,5 +1,5 @@
 // What a scene (scenes.mjs) acts on: a database of its own on sh1, and the lines that it says.
-import { Timestamp } from 'mongodb';
+import { Long, Timestamp } from 'mongodb';
 import { text } from '../../oracle/text.mjs';
 
 const exact = { promoteValues: false };
@@ -104,7 +104,7 @@ export class Stage {
       await client.withSession(async session => {
         const reply = await client.db(db).command(command, { session }).catch(e => e);
         answers.push(reply instanceof Error ? this.failure(reply) : show(reply));
-        if (reply.cursor?.id) await client.db(db).command({ killCursors: reply.cursor.ns.slice(db.length + 1), cursors: [reply.cursor.id] }, { session });
+        if (reply.cursor?.id) await client.db(db).command({ killCursors: reply.cursor.ns.slice(db.length + 1), cursors: [Long.fromValue(reply.cursor.id)] }, { session });
       });
     this.say(`${db} ${text(command)}: ${[...new Set(answers)].join(', on a member ')}`);
   }
