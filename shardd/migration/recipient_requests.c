@@ -152,8 +152,11 @@ static bool recv_chunk_commit(struct request *r, bson_t *reply, struct error *er
   // invariant: the donor, whose section holds, hears of a failure at once: clearing up here waits for transactions,
   // which may wait for that section.
   while (ok && !committed(x) && !x->ended && !x->error.code) ok = event_wait(r->op, &x->changed, err);
-  if (ok && !committed(x))
-    ok = error_set(err, ERR_CommandFailed, "The range could not be adopted: %s", error_text(&x->error, r->op->arena));
+  if (ok && !committed(x)) {
+    // Interrupted tells the client that another command, such as a drop, has stopped the migration.
+    int code = x->error.code == ERR_Interrupted ? ERR_Interrupted : ERR_CommandFailed;
+    ok = error_set(err, code, "The range could not be adopted: %s", error_text(&x->error, r->op->arena));
+  }
   if (ok) report(x, r->op->arena, reply);
   // A reception that a new primary has resumed does not know the checksum, but the previous primary has compared it.
   if (ok && x->file) checksum_append(reply, "checksum", x->adopted);

@@ -106,14 +106,6 @@ static bool is_foreign_range(const char *text, int64_t code) {
   return code == 13388 && strstr(text, "'mergeChunks'") != NULL;
 }
 
-// Returns true if a DDL command has interrupted a recipient just before the donor's commit request. The migration is then
-// aborted with CommandFailed instead of Interrupted.
-static bool is_interrupted_commit(const bson_t *reply) {
-  bson_iter_t it;
-  return bson_iter_init_find(&it, reply, "errmsg") && BSON_ITER_HOLDS_UTF8(&it) &&
-         strstr(bson_iter_utf8(&it, NULL), "could not be adopted: Interrupted") != NULL;
-}
-
 static bool run(struct round *r, mongoc_client_t *c, const char *db, const char *fmt, ...)
     __attribute__((format(printf, 4, 5)));
 static bool run(struct round *r, mongoc_client_t *c, const char *db, const char *fmt, ...) {
@@ -127,7 +119,7 @@ static bool run(struct round *r, mongoc_client_t *c, const char *db, const char 
     bool ok = command(c, db, &reply, "%s", text);
     int64_t code = ok ? 0 : code_of(&reply);
     bool refused = is_refusal(code) || is_foreign_range(text, code);
-    bool again = !ok && !refused && (is_in_the_way(code) || is_interrupted_commit(&reply)) && now_ms() < end;
+    bool again = !ok && !refused && is_in_the_way(code) && now_ms() < end;
     if (!ok && !again && !refused) {
       char *said = bson_as_relaxed_extended_json(&reply, NULL);
       complain(r, "%s: %s", text, said);
