@@ -334,14 +334,23 @@ static int64_t scan(struct round *r, const char *coll, const char *index, int *s
   return n;
 }
 
+// Returns the count without a filter once it is at most `documents`. It includes orphans until the range deleter removes them.
+static int64_t count_after_cleanup(struct round *r, const char *coll, int64_t documents) {
+  for (int64_t end = now_ms() + PATIENCE;; wait_ms(20)) {
+    bson_t reply;
+    must_answer(r->c, r->db, &reply, "{'count':'%s'}", coll);
+    int64_t n = reply_i64(&reply, "n");
+    bson_destroy(&reply);
+    if (n <= documents || now_ms() > end) return n;
+  }
+}
+
 static void check_collection(struct round *r, const char *coll, int *seen) {
   int64_t n = scan(r, coll, NULL, seen), counted = count_documents(r->c, r->db, coll, "{}");
   if (counted != n) complain(r, "%s has %lld documents, counted %lld", coll, (long long)n, (long long)counted);
+  counted = count_after_cleanup(r, coll, n);
+  if (counted != n) complain(r, "%s has %lld documents, its count says %lld", coll, (long long)n, (long long)counted);
   bson_t reply;
-  must_answer(r->c, r->db, &reply, "{'count':'%s'}", coll);
-  if (reply_i64(&reply, "n") != n)
-    complain(r, "%s has %lld documents, its count says %lld", coll, (long long)n, (long long)reply_i64(&reply, "n"));
-  bson_destroy(&reply);
   must_answer(r->c, r->db, &reply, "{'listIndexes':'%s'}", coll);
   for (int i = 0; i < 8; i++) {
     char path[40];
