@@ -167,6 +167,7 @@ static void take_config(struct repl *r, const bson_t *applied, const struct open
     r->config = bson_copy(applied);
   }
   r->forced.has_former = o->former && doc_oid(o->former, "id", &r->forced.former);
+  r->forced.term = o->former ? (uint64_t)doc_i64(o->former, "term", 0) : 0;
   r->forced.left_behind = o->left_behind && doc_oid(o->left_behind, "id", &id) && config_set_id(r->config, &own) &&
                           bson_oid_equal(&id, &own);
 }
@@ -211,6 +212,7 @@ bool repl_join(struct operation *op, struct repl *r, const struct consensus_stat
   r->apply.index = s.snapshot.index;
   recall_last_applied(op, r);
   r->consensus = c;
+  consensus_require_term(c, r->forced.term);
   if (!consensus_start(c, drive_now(), &s, err)) {
     r->consensus = NULL;
     consensus_free(c);

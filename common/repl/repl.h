@@ -106,6 +106,9 @@ bool repl_wait_write_concern(struct operation *op, struct repl *r, uint64_t inde
 //
 // Appends the reply of _isSelf, which identifies the member at an address. The command runs on admin, in any state.
 void repl_identity(const struct repl *r, bson_t *reply);
+// Makes a member without a leader ignore Raft messages for ten seconds, or until it adopts a forced configuration. Another
+// member requests this before it compares the logs, which an election would make outdated. Does not yield.
+void repl_suspend(struct repl *r);
 // Initiates the set. An empty configuration creates a set with only this member.
 bool repl_initiate(struct operation *op, struct repl *r, const bson_t *config, struct error *err);
 bool repl_reconfig(struct operation *op, struct repl *r, const bson_t *config, bool force, struct error *err);

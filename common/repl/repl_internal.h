@@ -99,7 +99,9 @@ struct repl_members {
 
 // Forced reconfiguration after the loss of a majority (force_reconfig.c, removal.c).
 struct repl_forced {
-  bson_oid_t former; // the set's id before the last forced reconfiguration
+  bson_oid_t former;       // the set's id before the last forced reconfiguration
+  uint64_t term;           // of the configuration that this member adopted then; see consensus_require_term()
+  int64_t suspended_until; // loop_now_ms() until which the member ignores Raft messages; see repl_suspend()
   bool has_former;
   bool left_behind; // the set continues without this member
   bool asking;      // the member is finding out whether it was left behind, and does not stand until it knows

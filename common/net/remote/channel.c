@@ -179,7 +179,7 @@ static void on_connected(uv_connect_t *request, int status) {
   struct channel *c = request->data;
   free(request);
   if (status == UV_ECANCELED) return; // given up by channel_close()
-  c->refused = status == UV_ECONNREFUSED;
+  c->connect_error = status;
   if (!status && c->loop->cut) status = UV_ENETUNREACH;
   if (!status) status = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
   if (status) {
@@ -201,6 +201,7 @@ static struct channel *start_connecting(struct loop *l, const struct sockaddr *t
   int rc = uv_tcp_connect(request, &c->tcp, to, on_connected);
   if (rc) {
     free(request);
+    c->connect_error = rc;
     channel_fail(c, ERR_HostUnreachable, uv_strerror(rc));
     return c;
   }
@@ -233,6 +234,12 @@ void opening_fail(struct opening *o, int32_t code, const char *text) {
   if (o->c) channel_fail(o->c, code, text);
 }
 
+// Returns true if the attempt has failed because this machine has no IPv6. Many hosts files list ::1 nevertheless.
+static bool lacks_ipv6(const struct sockaddr *to, int error) {
+  return to->sa_family == AF_INET6 &&
+         (error == UV_EAFNOSUPPORT || error == UV_EADDRNOTAVAIL || error == UV_ENETUNREACH);
+}
+
 struct channel *channel_open(struct operation *op, const char *host, uint8_t *scratch, struct opening *o,
                              int64_t until_ms, struct error *err) {
   struct addresses a;
@@ -240,16 +247,19 @@ struct channel *channel_open(struct operation *op, const char *host, uint8_t *sc
   if (!o) o = &own;
   if (!address_resolve(op, host, until_ms, &a, err)) return NULL;
   bool waited = true;
+  size_t refused = 0, unusable = 0;
   for (size_t i = 0; i < a.n && waited && !o->fail_code; i++) { // without time for the others when it did not wait
     struct channel *c = o->c = start_connecting(op->loop, (const struct sockaddr *)&a.at[i], scratch);
     while (waited && !c->connected && !c->fail_code) waited = wait_progress(op, c, until_ms, err);
     if (waited && !c->fail_code) waited = start_tls(op, c, host, until_ms, err);
     if (waited && !c->fail_code) return c;
     if (waited) (void)failure(c, err);
-    o->refused |= c->refused;
+    refused += c->connect_error == UV_ECONNREFUSED;
+    unusable += lacks_ipv6((const struct sockaddr *)&a.at[i], c->connect_error);
     channel_close(c);
     o->c = NULL;
   }
+  o->refused = refused && refused + unusable == a.n;
   if (waited && o->fail_code) (void)error_set(err, o->fail_code, "%s", o->fail_text);
   (void)error_prefix(err, "Error connecting to %s", host);
   return NULL;

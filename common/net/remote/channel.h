@@ -18,9 +18,9 @@ struct channel {
   struct event progress;       // connected, a message is whole, failed
   struct tls_session *tls;     // NULL = none
   bool connected, direct;
-  bool refused;   // the connection attempt failed with ECONNREFUSED
-  bool logged_in; // as a member of the cluster
-  bool movable;   // what waits here may be asked of another host instead
+  int connect_error; // libuv's code if the connection attempt has failed, else 0
+  bool logged_in;    // as a member of the cluster
+  bool movable;      // what waits here may be asked of another host instead
   int32_t last_id;
   int32_t fail_code; // 0 = usable
   const char *fail_text;
@@ -35,7 +35,7 @@ struct channel {
 // A connection that is being made, for those who may give up on it from outside. It lives on the stack of who makes it.
 struct opening {
   struct channel *c; // NULL while a name is looked up
-  bool refused;      // one of the addresses refused the connection
+  bool refused;      // every address that this machine can use has refused the connection
   int32_t fail_code; // given up: no other address is tried
   const char *fail_text;
   struct opening *next, *prev; // its owner's list

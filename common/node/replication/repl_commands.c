@@ -191,6 +191,7 @@ static bool oplog_note_run(struct request *r, bson_t *reply, struct error *err) 
 }
 
 static bool is_self_run(struct request *r, bson_t *reply, struct error *err) {
+  if (doc_bool(r->body, "suspend", false)) repl_suspend(request_node(r)->repl);
   repl_identity(request_node(r)->repl, reply);
   initiation_describe(request_node(r)->own->initiation, reply);
   return true;

@@ -193,6 +193,9 @@ bool consensus_force(struct consensus *c, uint64_t now, uint64_t term, const str
 // Sets whether this member may stand in elections. A member is ineligible if it has priority 0, is frozen, has stepped
 // down or is syncing. It then votes but does not stand, even in a leadership transfer. See consensus_caretaker().
 void consensus_set_eligible(struct consensus *c, bool eligible);
+// Keeps this member from standing, even as a caretaker, until its log has an entry of `term` or a later one. Before that,
+// its member list is older than a forced reconfiguration, and former members could elect it.
+void consensus_require_term(struct consensus *c, uint64_t term);
 // Records that a voter would stand, as its vote request does. An ineligible member may then stand as its caretaker.
 void consensus_note_candidate(struct consensus *c, uint64_t id);
 // Ends this member's leadership without a successor, by beginning the next term.

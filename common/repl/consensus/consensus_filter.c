@@ -41,6 +41,7 @@ bool filter_has_forgotten(struct consensus *c, const struct consensus_message *m
 }
 
 static bool may_stand(struct consensus *c) {
+  if (trail_term(&c->trail, c->trail.last) < c->required_term) return false;
   if (c->eligible) return true;
   uint64_t timeout = c->raft.election_timeout;
   if (c->caretaker_end) return c->now < c->caretaker_end;

@@ -39,6 +39,7 @@ struct consensus {
   } forgetful;
 
   bool eligible;
+  uint64_t required_term; // see consensus_require_term()
   uint64_t leader_seen;   // when a leader was last known
   uint64_t leader_heard;  // when one of this term said anything
   uint64_t asked;         // a member that asked for votes since then, 0 = none

@@ -175,6 +175,10 @@ void consensus_set_eligible(struct consensus *c, bool eligible) {
   if (eligible) c->caretaker_end = 0;
 }
 
+void consensus_require_term(struct consensus *c, uint64_t term) {
+  c->required_term = term;
+}
+
 void consensus_note_candidate(struct consensus *c, uint64_t id) {
   // The member that asked a caretaker for its vote may have stopped standing since.
   if (!consensus_leader(c) || c->asked) c->asked = id;

@@ -5,11 +5,12 @@
 //   1. Nobody else may lead: a member that hears of a primary, or of one within two election timeouts, passes the
 //      command on to it.
 //   2. Of the members that the new configuration names those are asked that answer. The command goes to the one whose
-//      log is the newest: only what the lost members alone had is lost.
+//      log is the newest: only what the lost members alone had is lost. That member compares the logs again, and
+//      suspends the others meanwhile, so that they cannot elect a primary whose writes the recovery would discard.
 //   3. That one becomes the only voter (consensus_force()), and all of its log is committed. One write to its log has
 //      that, the new configuration, and the set's new id.
 //   4. The others follow when their data is a part of its: they take over the new id, and get their votes as any member
-//      that is added.
+//      that is added. They do not stand for election until their logs have the new member list.
 //
 // The id (settings.replicaSetId) is what keeps the lost ones away if they come back: members of different ids do not
 // talk to each other. Each member asks the others whether they have gone on without it, before it stands for election
@@ -27,6 +28,7 @@ enum {
   ASK_MS = 3000,
   PASS_ON_MS = 120000,
   LOOK_MS = 100,
+  SUSPEND_MS = 10000,  // half of it is for the comparison, and the rest for telling the survivors
   FORCED_TERMS = 1000, // more elections than those who come back hold before they ask
 };
 
@@ -40,6 +42,7 @@ struct survivor {
   struct position last, commit;
   uint64_t term;
   bool can_lead; // by the new configuration
+  bool hindered; // it has a standing_obstacle()
 };
 
 // --- who has what ---
@@ -65,6 +68,31 @@ static uint64_t known_commit(const struct repl *r) {
   return commit > r->apply.replay_target ? commit : r->apply.replay_target;
 }
 
+// libraft elects the only voter without any message, so nothing can keep that member from leading its own list.
+static bool is_only_voter(const struct repl *r) {
+  const struct members *members = consensus_members(r->consensus);
+  const struct member *self = members_find(members, r->id);
+  return self && self->role == ROLE_VOTER && members_voters(members) == 1;
+}
+
+// Returns the address of the leader that this member follows, or NULL. libraft lets a non-voter keep a silent leader
+// forever, so the time of the leader's last message decides.
+static const char *active_leader(const struct repl *r) {
+  const char *primary = status_primary(r);
+  bool recent = loop_now_ms(r->loop) - r->role.led_ms < (int64_t)r->election.timeout_ms / 2;
+  return recent && primary && strcmp(primary, r->self) != 0 ? primary : NULL;
+}
+
+// Returns the Raft id of a running leader, which can be this member, or 0.
+static uint64_t running_leader(const struct repl *r) {
+  if (consensus_role(r->consensus) == CONSENSUS_LEADER || is_only_voter(r)) return r->id;
+  return active_leader(r) ? consensus_leader(r->consensus) : 0;
+}
+
+void repl_suspend(struct repl *r) {
+  if (r->consensus && !running_leader(r)) r->forced.suspended_until = loop_now_ms(r->loop) + SUSPEND_MS;
+}
+
 void survivors_describe(const struct repl *r, bson_t *reply) {
   const struct consensus *c = r->consensus;
   uint64_t last = consensus_last(c), commit = known_commit(r);
@@ -72,6 +100,9 @@ void survivors_describe(const struct repl *r, bson_t *reply) {
   append_position(reply, "commit", commit, consensus_term_of(c, commit));
   BSON_APPEND_INT64(reply, "term", (int64_t)consensus_term(c));
   if (r->forced.has_former) BSON_APPEND_OID(reply, "formerId", &r->forced.former);
+  BSON_APPEND_INT64(reply, "leader", (int64_t)running_leader(r));
+  if (is_only_voter(r)) BSON_APPEND_BOOL(reply, "onlyVoter", true);
+  if (standing_obstacle(r)) BSON_APPEND_BOOL(reply, "hindered", true);
   if (r->forced.comparing) BSON_APPEND_BOOL(reply, "comparing", true);
 }
 
@@ -92,7 +123,7 @@ bool survivors_may_join(const struct repl *r, const bson_t *told) {
   bson_oid_t id;
   struct position commit = take_position(told, "commit");
   return r->forced.has_former && told_id(told, "replicaSetId", &id) && bson_oid_equal(&id, &r->forced.former) &&
-         is_part(r, &commit);
+         is_part(r, &commit) && !doc_bool(told, "onlyVoter", false);
 }
 
 bool survivors_left_behind(const struct repl *r, const bson_t *told) {
@@ -100,9 +131,11 @@ bool survivors_left_behind(const struct repl *r, const bson_t *told) {
   return config_set_id(r->config, &own) && told_id(told, "formerId", &former) && bson_oid_equal(&own, &former);
 }
 
-static bool ask(struct operation *op, struct repl *r, const char *host, const bson_t **reply, struct error *err) {
+static bool ask(struct operation *op, struct repl *r, const char *host, bool suspend, const bson_t **reply,
+                struct error *err) {
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT32(body, "_isSelf", 1);
+  if (suspend) BSON_APPEND_BOOL(body, "suspend", true);
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = ASK_MS};
   return remote_call(op, r->remotes, host, &cmd, reply, err);
 }
@@ -120,18 +153,31 @@ static bool check_lineage(const struct repl *r, const char *host, const bson_t *
                    r->self, host);
 }
 
-// Fills `out` from a reply to _isSelf. Returns false if the host has no data, or if it is a member at another address.
-static bool read_survivor(const struct repl *r, const char *host, const bson_t *reply, struct survivor *out) {
+// Fills `out` from the reply to _isSelf of a host with data. Fails if a recovery could discard that host's writes.
+static bool read_survivor(const struct repl *r, const char *host, const bson_t *reply, struct survivor *out,
+                          struct error *err) {
+  if (!check_lineage(r, host, reply, err)) return false;
+  // Two survivors with equal logs would each choose themselves, and the set would split.
+  if (doc_bool(reply, "comparing", false))
+    return error_set(err, ERR_ConfigurationInProgress, "%s is also forcing a configuration", host);
+  uint64_t leader = (uint64_t)doc_i64(reply, "leader", 0);
+  if (leader && leader != r->id)
+    return error_set(err, ERR_ConfigurationInProgress, "%s has a primary that does not reach %s. Run the command on %s",
+                     host, r->self, host);
   // The survivor may have joined or been repaired while this member was down. This member then does not know its id.
   const struct members *members = consensus_members(r->consensus);
   uint64_t raft_id = identity_raft_id(reply, host);
   const struct member *known = members_find(members, raft_id);
-  if ((known && known != members_by_host(members, host)) || !doc_has(reply, "replicaSetId")) return false;
+  if (known && known != members_by_host(members, host))
+    return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                     "%s has the data of the member %s. Repeat the command, and keep that member's _id", host,
+                     known->address);
   *out = (struct survivor){.host = host,
                            .id = raft_id,
                            .last = take_position(reply, "last"),
                            .commit = take_position(reply, "commit"),
-                           .term = (uint64_t)doc_i64(reply, "term", 0)};
+                           .term = (uint64_t)doc_i64(reply, "term", 0),
+                           .hindered = doc_bool(reply, "hindered", false)};
   return true;
 }
 
@@ -159,14 +205,6 @@ static bool is_led(const struct repl *r) {
   int64_t since = r->role.led_ms > r->started_ms ? r->role.led_ms : r->started_ms;
   return consensus_role(r->consensus) == CONSENSUS_LEADER ||
          loop_now_ms(r->loop) - since < 2 * (int64_t)r->election.timeout_ms;
-}
-
-// Returns the address of the leader that this member follows, or NULL. libraft lets a non-voter keep a silent leader
-// forever, so the time of the leader's last message decides.
-static const char *active_leader(const struct repl *r) {
-  const char *primary = status_primary(r);
-  bool recent = loop_now_ms(r->loop) - r->role.led_ms < (int64_t)r->election.timeout_ms / 2;
-  return recent && primary && strcmp(primary, r->self) != 0 ? primary : NULL;
 }
 
 // A caretaker without a successor would lead forever, and it cannot write the configuration.
@@ -215,32 +253,37 @@ static bool check_stopped(struct operation *op, struct repl *r, const char *host
                               host, error_text(why, op->arena));
 }
 
-// Fills `others` with the other survivors of the new configuration, and sets *n to their number. Describes this member
-// in `self`.
-static bool gather(struct operation *op, struct repl *r, const bson_t *config, struct survivor *self,
-                   struct survivor *others, size_t *n, struct error *err) {
+struct comparison {
+  struct survivor self, *others; // `others` has room for all members of the new configuration
+  size_t n;
+  const struct survivor *best;
+};
+
+// Fills in the survivors of the new configuration.
+static bool gather(struct operation *op, struct repl *r, const bson_t *config, bool suspend, struct comparison *c,
+                   struct error *err) {
   struct config_walk walk = {0};
   struct config_member m;
   bool electable = false;
-  *n = 0;
+  c->n = 0;
   while (config_next_member(config, &walk, &m)) {
     const bson_t *reply;
     struct error why = {0};
     if (!strcmp(m.host, r->self)) {
       electable = can_lead(&m);
-    } else if (ask(op, r, m.host, &reply, &why)) {
-      if (!check_lineage(r, m.host, reply, err)) return false;
-      // Two survivors with equal logs would each choose themselves, and the set would split.
-      if (doc_bool(reply, "comparing", false))
-        return error_set(err, ERR_ConfigurationInProgress, "%s is also forcing a configuration", m.host);
-      if (read_survivor(r, arena_strdup(op->arena, m.host), reply, &others[*n])) others[(*n)++].can_lead = can_lead(&m);
+    } else if (ask(op, r, m.host, suspend, &reply, &why)) {
+      if (!doc_has(reply, "replicaSetId")) continue; // The host has no data.
+      if (!read_survivor(r, arena_strdup(op->arena, m.host), reply, &c->others[c->n], err)) return false;
+      c->others[c->n++].can_lead = can_lead(&m);
     } else if (!check_stopped(op, r, m.host, &why, err)) {
       return false;
     }
   }
   uint64_t last = consensus_last(r->consensus);
-  *self =
-      (struct survivor){.host = r->self, .last = {last, consensus_term_of(r->consensus, last)}, .can_lead = electable};
+  c->self = (struct survivor){.host = r->self,
+                              .last = {last, consensus_term_of(r->consensus, last)},
+                              .can_lead = electable,
+                              .hindered = standing_obstacle(r) && !is_only_voter(r)};
   return true;
 }
 
@@ -253,6 +296,11 @@ static bool check_distinct(const struct survivor *others, size_t n, struct error
   return true;
 }
 
+// Returns a rank that decides between survivors with equal logs.
+static int readiness(const struct survivor *s) {
+  return s->can_lead ? 1 + !s->hindered : 0;
+}
+
 // Returns the survivor with the newest log. Fails if that survivor cannot become primary, because its writes would be lost.
 static const struct survivor *choose_leader(const struct survivor *self, const struct survivor *others, size_t n,
                                             struct error *err) {
@@ -260,7 +308,7 @@ static const struct survivor *choose_leader(const struct survivor *self, const s
   bool any_leads = self->can_lead;
   for (const struct survivor *s = others; s < others + n; s++) {
     any_leads |= s->can_lead;
-    if (is_newer(&s->last, &best->last) || (s->can_lead && !best->can_lead && !is_newer(&best->last, &s->last)))
+    if (is_newer(&s->last, &best->last) || (readiness(s) > readiness(best) && !is_newer(&best->last, &s->last)))
       best = s;
   }
   if (best->can_lead) return best;
@@ -274,6 +322,21 @@ static const struct survivor *choose_leader(const struct survivor *self, const s
   return NULL;
 }
 
+static bool compare(struct operation *op, struct repl *r, const bson_t *config, bool suspend, struct comparison *c,
+                    struct error *err) {
+  r->forced.comparing = true;
+  bool gathered = gather(op, r, config, suspend, c, err);
+  r->forced.comparing = false;
+  if (!gathered || !check_distinct(c->others, c->n, err)) return false;
+  c->best = choose_leader(&c->self, c->others, c->n, err);
+  if (!c->best) return false;
+  // The others follow the only voter, so they would send the command back to it.
+  return c->best == &c->self || !is_only_voter(r) ||
+         error_set(err, ERR_NodeNotElectable,
+                   "%s is the only voter, and it cannot become primary. Stop it, and run the command on %s", r->self,
+                   c->best->host);
+}
+
 // The set's new id, and a version and term above all that the lost members may come back with.
 static void mark_forced(struct repl *r, bson_t *config, uint64_t term) {
   bson_iter_t it;
@@ -283,11 +346,7 @@ static void mark_forced(struct repl *r, bson_t *config, uint64_t term) {
   if (bson_iter_init_find(&it, config, "term")) bson_iter_overwrite_int32(&it, (int32_t)term);
 }
 
-// Without a wait from the last look at who leads on: until then this member may still vote for somebody.
-static bool go_on(struct operation *op, struct repl *r, bson_t *config, const struct survivor *others, size_t n,
-                  struct error *err) {
-  uint64_t term = consensus_term(r->consensus);
-  struct members members = {0};
+static bool check_may_lead(const struct repl *r, struct error *err) {
   if (is_led(r)) return error_set(err, ERR_ConfigurationInProgress, "the set has a primary again");
   const char *obstacle = standing_obstacle(r);
   if (obstacle) return error_set(err, ERR_NodeNotElectable, "%s has to become primary, but %s", r->self, obstacle);
@@ -298,6 +357,15 @@ static bool go_on(struct operation *op, struct repl *r, bson_t *config, const st
                      "configuration, force a configuration without this member on another one, or restore a backup",
                      r->self, (unsigned long long)r->apply.replay_target,
                      (unsigned long long)consensus_last(r->consensus));
+  return true;
+}
+
+// Without a wait from the last look at who leads on: until then this member may still vote for somebody.
+static bool go_on(struct operation *op, struct repl *r, bson_t *config, const struct survivor *others, size_t n,
+                  struct error *err) {
+  uint64_t term = consensus_term(r->consensus);
+  struct members members = {0};
+  if (!check_may_lead(r, err)) return false;
   members_add(&members, r->id, r->self, ROLE_VOTER);
   for (size_t i = 0; i < n; i++) {
     if (others[i].term > term) term = others[i].term;
@@ -323,9 +391,13 @@ static bool go_on(struct operation *op, struct repl *r, bson_t *config, const st
 void survivors_adopt(struct repl *r, const bson_t *config) {
   bson_t former = BSON_INITIALIZER;
   if (r->forced.has_former) BSON_APPEND_OID(&former, "id", &r->forced.former);
+  r->forced.term = (uint64_t)doc_i64(config, "term", 0);
+  BSON_APPEND_INT64(&former, "term", (int64_t)r->forced.term);
   raft_log_note(r->log, FORMER_NOTE, &former, NULL, NULL);
   bson_destroy(&former);
+  consensus_require_term(r->consensus, r->forced.term);
   r->forced.left_behind = false;
+  r->forced.suspended_until = 0;
   config_replace(r, config);
   transport_reset(r->transport);
 }
@@ -339,22 +411,20 @@ bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, 
     return error_set(err, ERR_OperationFailed,
                      "%s has not completed its initial sync. On another member, force a configuration without it",
                      r->self);
-  struct survivor *others = arena_alloc(op->arena, (config_members(config) + 1) * sizeof *others);
-  struct survivor self;
-  size_t n;
-  r->forced.comparing = true;
-  bool gathered = gather(op, r, config, &self, others, &n, err);
-  r->forced.comparing = false;
-  if (!gathered || !check_distinct(others, n, err)) return false;
-  const struct survivor *best = choose_leader(&self, others, n, err);
-  if (!best) return false;
-  if (best != &self) {
-    if (pass_on(op, r, best->host, given, err)) return true;
-    return err->code ? false : error_set(err, ERR_HostUnreachable, "%s does not answer any more", best->host);
+  struct comparison c = {.others = arena_alloc(op->arena, (config_members(config) + 1) * sizeof *c.others)};
+  // The first comparison suspends no member, so that a rejected command does not delay an election.
+  if (!compare(op, r, config, false, &c, err)) return false;
+  int64_t suspended_ms = loop_now_ms(r->loop);
+  if (c.best == &c.self && !(check_may_lead(r, err) && compare(op, r, config, true, &c, err))) return false;
+  if (c.best != &c.self) {
+    if (pass_on(op, r, c.best->host, given, err)) return true;
+    return err->code ? false : error_set(err, ERR_HostUnreachable, "%s does not answer any more", c.best->host);
   }
-  if (!go_on(op, r, config, others, n, err) || !repl_wait_primary(op, r, err)) return false;
-  for (size_t i = 0; i < n; i++) survivors_tell(op, r, others[i].host, others[i].id);
-  return true;
+  if (loop_now_ms(r->loop) - suspended_ms > SUSPEND_MS / 2)
+    return error_set(err, ERR_ExceededTimeLimit, "the other members have replied too slowly. Repeat the command");
+  if (!go_on(op, r, config, c.others, c.n, err)) return false;
+  for (size_t i = 0; i < c.n; i++) survivors_tell(op, r, c.others[i].host, c.others[i].id);
+  return repl_wait_primary(op, r, err);
 }
 
 // --- those that follow ---
@@ -362,7 +432,7 @@ bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, 
 void survivors_tell(struct operation *op, struct repl *r, const char *host, uint64_t id) {
   const bson_t *reply;
   struct error err;
-  if (!ask(op, r, host, &reply, &err) || !survivors_may_join(r, reply)) return;
+  if (!ask(op, r, host, false, &reply, &err) || !survivors_may_join(r, reply)) return;
   struct position commit = take_position(reply, "commit");
   bson_t *body = arena_bson(op->arena);
   BSON_APPEND_INT32(body, "_raftBootstrap", 1);
@@ -384,7 +454,14 @@ bool survivors_follow(struct operation *op, struct repl *r, const bson_t *told, 
   // Nothing was committed here since the other one compared.
   if (known_commit(r) != commit.index)
     return error_set(err, ERR_ConflictingOperationInProgress, "this member has accepted newer writes");
+  if (is_only_voter(r))
+    return error_set(err, ERR_NewReplicaSetConfigurationIncompatible,
+                     "%s was the only voter of the former set. Empty its data directory to add it", r->self);
   log_warn("REPL", "Accepted a forced configuration", "config:b", config);
+  if (consensus_role(r->consensus) == CONSENSUS_LEADER) { // It must not commit entries with the former members.
+    consensus_resign(r->consensus, drive_now());
+    drive_settle(r);
+  }
   r->forced.has_former = config_set_id(r->config, &r->forced.former);
   survivors_adopt(r, config);
   raft_log_sync(op, r->log);

@@ -1,10 +1,11 @@
 // Forced recoveries in unusual states, and the recovery of an interrupted recipient.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../operating/cluster.mjs';
-import { configOf, count, hello, insert, newCluster, primaryOf, restart, run } from './daemons.mjs';
+import { add, configOf, count, hello, insert, newCluster, primaryOf, restart, run } from './daemons.mjs';
 
 /** Forces a configuration of the survivors on `member`. edit() returns the fields to change in an entry. */
 async function keep(member, survivors, edit = () => ({}), maxTimeMS = 60000) {
@@ -161,14 +162,121 @@ test('a non-voter is recovered while its former primary runs without a majority'
   assert.equal(await count(former), 2);
 });
 
-test('an excluded member that was the only voter can become a set of its own', async t => {
+const untilRemoved = member => until(() => run(member, { replSetGetStatus: 1 }).then(status => status.myState === 10, error => error.code === 93));
+
+test('an excluded member that was the only voter cannot rejoin, but it can become a set of its own', async t => {
   const [a, b] = await setWithOneVoter(t);
   await kill([a]);
   await keep(b, [b], () => ({ priority: 1, votes: 1 }));
   await a.start();
-  await until(() => run(a, { replSetGetStatus: 1 }).then(status => status.myState === 10, error => error.code === 93));
+  await untilRemoved(a);
+  await assert.rejects(add(b, 0, a), /Empty its data directory/);
   await keep(a, [a]);
   assert.equal(await count(await primaryOf([a])), 1);
+});
+
+test('a frozen only voter says how to let another member take over', async t => {
+  const [a, b] = await setWithOneVoter(t), swap = m => m.host === a.hostPort ? { priority: 0, votes: 0 } : { priority: 1, votes: 1 };
+  await run(a, { replSetStepDown: 3600, secondaryCatchUpPeriodSecs: 0, force: true });
+  await assert.rejects(keep(a, [a, b], swap), new RegExp(`Stop it, and run the command on ${b.hostPort}`));
+  await a.stop();
+  await keep(b, [b], swap);
+  assert.equal(await count(await primaryOf([b])), 1);
+});
+
+test('a frozen member leaves the recovery to a survivor with the same log', async t => {
+  const [primary, frozen, other, ...lost] = await setOfFive(t);
+  await run(frozen, { replSetFreeze: 3600 });
+  await kill([primary, ...lost]);
+  await keep(frozen, [frozen, other]);
+  assert.equal(await count(await primaryOf([other])), 1);
+});
+
+test('a recovery does not ignore a survivor that replies late from a new address', async t => {
+  const [primary, ahead, behind, ...lost] = await setOfFive(t), config = await configOf(behind);
+  await behind.stop();
+  await insert(primary, 4);
+  await kill([primary, ...lost]);
+  await restart(ahead, { port: 0 });
+  await behind.start();
+  config.members = [config.members.find(m => m.host === behind.hostPort), { _id: 9, host: ahead.hostPort }];
+  ahead.signal('SIGSTOP');
+  const forced = run(behind, { replSetReconfig: config, force: true }).then(() => true, () => false);
+  await sleep(3500); // The search for moved members ends after three seconds.
+  ahead.signal('SIGCONT');
+  if (!await forced) await run(behind, { replSetReconfig: config, force: true });
+  assert.equal(await count(await primaryOf([ahead, behind])), 2);
+});
+
+/** Starts a set whose last member is reachable only through a proxy, which cut() stops. */
+async function setWithProxy(t) {
+  const { members, conf } = await newCluster(t).members('shardd', 'set', 3), sockets = [];
+  const proxy = net.createServer(socket => {
+    const onward = net.connect(members[2].port, '127.0.0.1');
+    sockets.push(socket, onward);
+    socket.on('error', () => {}).pipe(onward.on('error', () => {})).pipe(socket);
+  });
+  const cut = () => { proxy.close(); sockets.forEach(socket => socket.destroy()); };
+  t.after(cut);
+  await new Promise(resolve => proxy.listen(0, '127.0.0.1', resolve));
+  Object.assign(conf.members[2], { host: `127.0.0.1:${proxy.address().port}`, priority: 0.5 });
+  await run(members[0], { replSetInitiate: conf });
+  await insert(await primaryOf(members.slice(0, 2)), 3);
+  return { members, cut };
+}
+
+test('a recovery is rejected if the listed members have a primary that cannot reach this member', async t => {
+  const { members: [a, b, unreachable], cut } = await setWithProxy(t), config = await configOf(unreachable);
+  cut();
+  await sleep(config.settings.electionTimeoutMillis);
+  await assert.rejects(run(unreachable, { replSetReconfig: config, force: true }), /has a primary that does not reach/);
+  await insert(await primaryOf([a, b]), 'majority');
+});
+
+test('members that were suspended for a comparison elect no primary until the suspension ends', async t => {
+  const { members } = await newCluster(t).replicaSet('shardd', 'set', 3), [a, b, c] = members;
+  await insert(await primaryOf(members), 3);
+  await kill([b, c]);
+  await until(async () => !(await run(a, { _isSelf: 1 })).leader);
+  const before = performance.now(), { term } = await run(a, { _isSelf: 1, suspend: true });
+  await b.start();
+  await primaryOf([a, b]);
+  assert.ok(performance.now() - before > 9000, `a primary was elected during the suspension in term ${term}`);
+});
+
+// Gives localhost two addresses, as many hosts files do. The daemons listen only on the second.
+const TWO_ADDRESSES = `#define _GNU_SOURCE
+#include <dlfcn.h>
+#include <netdb.h>
+#include <string.h>
+int getaddrinfo(const char *name, const char *service, const struct addrinfo *hints, struct addrinfo **out) {
+  int (*real)(const char *, const char *, const struct addrinfo *, struct addrinfo **) = dlsym(RTLD_NEXT, "getaddrinfo");
+  if (!name || strcmp(name, "localhost")) return real(name, service, hints, out);
+  int rc = real("127.0.0.2", service, hints, out);
+  return rc ? rc : real("127.0.0.1", service, hints, &(*out)->ai_next);
+}`;
+
+test('a recovery takes a host for lost only if all its addresses refuse connections', async t => {
+  const cluster = newCluster(t), { members: [voter, survivor] } = await cluster.replicaSet('shardd', 'set', 2), sockets = [];
+  const paused = await cluster.daemon('shardd', 'paused', ['--replSet', 'set']), config = await configOf(survivor), { ASAN_OPTIONS = '' } = process.env;
+  await kill([voter]);
+  execFileSync('cc', ['-shared', '-fPIC', '-x', 'c', '-o', `${cluster.dir}/resolver.so`, '-'], { input: TWO_ADDRESSES });
+  Object.assign(process.env, { LD_PRELOAD: `${cluster.dir}/resolver.so`, ASAN_OPTIONS: `${ASAN_OPTIONS}:verify_asan_link_order=0` });
+  await restart(survivor).finally(() => Object.assign(process.env, { LD_PRELOAD: '', ASAN_OPTIONS }));
+  config.members = [config.members[1], { _id: 9, host: `localhost:${paused.port}` }];
+  paused.signal('SIGSTOP');
+  try {
+    // Once the accept queue is full, further connections time out.
+    for (let i = 0; i < 50 && !sockets.some(socket => socket.connecting); i++) {
+      sockets.push(...Array.from({ length: 100 }, () => net.connect(paused.port, '127.0.0.1').on('error', () => {})));
+      await sleep(50);
+    }
+    await assert.rejects(run(survivor, { replSetReconfig: config, force: true }), /does not reply/);
+  } finally {
+    sockets.forEach(socket => socket.destroy());
+    await kill([paused]);
+  }
+  await run(survivor, { replSetReconfig: config, force: true });
 });
 
 test('a recipient that killOp interrupts in its last step leaves its critical section', async t => {

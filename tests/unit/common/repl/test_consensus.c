@@ -190,6 +190,24 @@ static void unheard_script(struct simulation *s) {
   if (!sim_leader(s) || s->elections > elections) sim_break(s, "leaders are deposed");
 }
 
+// Members whose logs lack the required term elect no leader. They stand again once their logs have that term.
+static void required_term_script(struct simulation *s) {
+  struct node *leader = elected(s);
+  uint64_t term = consensus_term(leader->c);
+  for (int i = 1; i <= 3; i++) consensus_require_term(s->nodes[i].c, term + 1);
+  node_crash(s, leader);
+  sim_run(s, s->now + 20 * ELECTION_MS);
+  if (sim_leader(s)) sim_break(s, "a member leads without the required term");
+  node_start(s, leader); // The restart clears this member's requirement.
+  sim_run(s, s->now + 20 * ELECTION_MS);
+  if (sim_leader(s) != leader) sim_break(s, "the only member that may stand does not lead");
+  sim_propose(s, leader, 1);
+  sim_run(s, s->now + ELECTION_MS);
+  node_crash(s, leader);
+  sim_run(s, s->now + 20 * ELECTION_MS);
+  if (!sim_leader(s)) sim_break(s, "no member stands although the logs have the required term");
+}
+
 // --- two voters become one ---
 
 // The leader dies before its own disk has the change, and is started again.
@@ -482,6 +500,9 @@ static void test_forced(void **state) {
   struct plan p = base;
   p.nodes = p.voters = 5;
   run_plan("two of five go on", &p, 300, forced_script);
+  p = base;
+  p.drop = p.duplicate = 0;
+  run_plan("a required term", &p, 50, required_term_script);
 }
 
 // --- the parts ---
