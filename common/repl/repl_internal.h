@@ -37,7 +37,7 @@ struct copy_source;
 #define GENERATION_NOTE "generation"  // {n}: of the data directory
 #define CONFIG_NOTE "config"          // a configuration that counts before it is in the data
 #define LOG_SIZE_NOTE "logSize"       // {bytes}: replSetResizeOplog
-#define FORMER_NOTE "former"          // {id}: see struct repl
+#define FORMER_NOTE "former"          // {id, term}: see struct repl_forced
 #define LEFT_BEHIND_NOTE "leftBehind" // {id}: of the set that goes on without this member
 
 // The application of committed entries to the store (drive.c).

@@ -360,10 +360,18 @@ static bool check_may_lead(const struct repl *r, struct error *err) {
   return true;
 }
 
+// Returns the highest term that this member knows. A member that has adopted a forced configuration but has received no
+// entry knows the forced term only from that configuration. A second recovery must not use that term again, because
+// different entries would get the same index and term.
+static uint64_t known_term(const struct repl *r) {
+  uint64_t adopted = BSON_MAX(r->forced.term, (uint64_t)doc_i64(r->config, "term", 0));
+  return BSON_MAX(consensus_term(r->consensus), adopted);
+}
+
 // Without a wait from the last look at who leads on: until then this member may still vote for somebody.
 static bool go_on(struct operation *op, struct repl *r, bson_t *config, const struct survivor *others, size_t n,
                   struct error *err) {
-  uint64_t term = consensus_term(r->consensus);
+  uint64_t term = known_term(r);
   struct members members = {0};
   if (!check_may_lead(r, err)) return false;
   members_add(&members, r->id, r->self, ROLE_VOTER);
@@ -402,6 +410,23 @@ void survivors_adopt(struct repl *r, const bson_t *config) {
   transport_reset(r->transport);
 }
 
+struct announcement {
+  struct repl *r;
+  const struct comparison *comparison;
+  bool led; // this member has become primary
+  struct error *err;
+};
+
+// Waits for this member to become primary in branch 0, and tells a survivor in each other branch. The wait cannot follow
+// the others, because a survivor with a higher priority may have taken over by then.
+static void announce(struct operation *op, size_t i, void *ctx) {
+  struct announcement *a = ctx;
+  if (i == 0)
+    a->led = repl_wait_primary(op, a->r, a->err);
+  else
+    survivors_tell(op, a->r, a->comparison->others[i - 1].host, a->comparison->others[i - 1].id);
+}
+
 bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, bson_t *config, bool *is_primary,
                      struct error *err) {
   enum outcome led = leave_to_primary(op, r, given, err);
@@ -423,8 +448,9 @@ bool survivors_force(struct operation *op, struct repl *r, const bson_t *given, 
   if (loop_now_ms(r->loop) - suspended_ms > SUSPEND_MS / 2)
     return error_set(err, ERR_ExceededTimeLimit, "the other members have replied too slowly. Repeat the command");
   if (!go_on(op, r, config, c.others, c.n, err)) return false;
-  for (size_t i = 0; i < c.n; i++) survivors_tell(op, r, c.others[i].host, c.others[i].id);
-  return repl_wait_primary(op, r, err);
+  struct announcement a = {.r = r, .comparison = &c, .err = err};
+  op_parallel(op, c.n + 1, announce, &a);
+  return a.led;
 }
 
 // --- those that follow ---

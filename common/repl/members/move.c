@@ -119,7 +119,19 @@ static bool check_not_copied(struct operation *op, struct repl *r, const struct 
                    p->former);
 }
 
+// Returns true if all listed hosts have replied and none has an entry of the forced configuration that this member has
+// adopted. No member can then stand for election; see consensus_require_term().
+static bool all_lack_forced_term(const struct survey *s) {
+  for (const struct place *p = s->places; p < s->places + s->n; p++) {
+    bson_t last;
+    if (!p->reply) return false;
+    if (doc_doc(p->reply, "last", &last) && (uint64_t)doc_i64(&last, "term", 0) >= s->r->forced.term) return false;
+  }
+  return s->r->forced.term > 0;
+}
+
 static bool keeps_majority(const struct survey *s) {
+  if (all_lack_forced_term(s)) return false;
   const struct members *members = consensus_members(s->r->consensus);
   size_t kept = 0;
   for (size_t i = 0; i < members->n; i++)

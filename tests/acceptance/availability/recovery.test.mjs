@@ -208,26 +208,94 @@ test('a recovery does not ignore a survivor that replies late from a new address
   assert.equal(await count(await primaryOf([ahead, behind])), 2);
 });
 
-/** Starts a set whose last member is reachable only through a proxy, which cut() stops. */
-async function setWithProxy(t) {
-  const { members, conf } = await newCluster(t).members('shardd', 'set', 3), sockets = [];
-  const proxy = net.createServer(socket => {
-    const onward = net.connect(members[2].port, '127.0.0.1');
+/** Starts a proxy for a member. It stalls after a request for which stallsAfter() is true, and cut() stops it. */
+async function proxyFor(t, member) {
+  const sockets = [], proxy = { stalled: false, stallsAfter: () => false };
+  const server = net.createServer(socket => {
+    const onward = net.connect(member.port, '127.0.0.1');
     sockets.push(socket, onward);
-    socket.on('error', () => {}).pipe(onward.on('error', () => {})).pipe(socket);
+    for (const end of [socket, onward]) end.on('error', () => {}).on('close', () => { socket.destroy(); onward.destroy(); });
+    onward.pipe(socket);
+    socket.on('data', data => {
+      if (proxy.stalled) return;
+      onward.write(data);
+      proxy.stalled = proxy.stallsAfter(data);
+    });
   });
-  const cut = () => { proxy.close(); sockets.forEach(socket => socket.destroy()); };
+  const cut = () => { server.close(); sockets.forEach(socket => socket.destroy()); };
   t.after(cut);
-  await new Promise(resolve => proxy.listen(0, '127.0.0.1', resolve));
-  Object.assign(conf.members[2], { host: `127.0.0.1:${proxy.address().port}`, priority: 0.5 });
-  await run(members[0], { replSetInitiate: conf });
-  await insert(await primaryOf(members.slice(0, 2)), 3);
-  return { members, cut };
+  await new Promise(resolve => server.listen(0, '127.0.0.1', resolve));
+  return Object.assign(proxy, { cut, hostPort: `127.0.0.1:${server.address().port}` });
 }
 
+/** Starts a set with one document. The members at the indexes in `proxied` are reachable only through proxies. */
+async function setWithProxies(t, options, proxied) {
+  const { members, conf } = await newCluster(t).members('shardd', 'set', options.length), proxies = [];
+  options.forEach((fields, i) => Object.assign(conf.members[i], fields));
+  for (const i of proxied) {
+    proxies.push(await proxyFor(t, members[i]));
+    conf.members[i].host = proxies.at(-1).hostPort;
+  }
+  await run(members[0], { replSetInitiate: conf });
+  await insert(await primaryOf([members[0]]), members.length);
+  return { members, proxies };
+}
+
+const PASSIVE = { priority: 0 }, NON_VOTER = { priority: 0, votes: 0 }, electable = () => ({ priority: 1, votes: 1 });
+const isAdoption = request => request.includes('_raftBootstrap') && request.includes('formerId');
+const holdsForcedConfig = async member => 'formerId' in await run(member, { _isSelf: 1 });
+
+/** Forces a configuration that the proxied members adopt without receiving an entry. */
+async function interruptRecovery(member, survivors, proxies) {
+  for (const proxy of proxies) proxy.stallsAfter = isAdoption;
+  const forced = keep(member, [member, ...survivors, ...proxies], electable).catch(() => {}); // It waits for the stalled members.
+  await until(async () => proxies.every(proxy => proxy.stalled));
+  await primaryOf([member]);
+  return { forced };
+}
+
+test('a second recovery does not reuse the term of an interrupted one', async t => {
+  const { members: [first, other, second, ...lost], proxies: [proxy] } = await setWithProxies(t, [{}, ...Array(5).fill(PASSIVE)], [2]);
+  await kill(lost);
+  await until(async () => !(await hello(first)).isWritablePrimary);
+  const { forced } = await interruptRecovery(first, [other], [proxy]);
+  await until(() => holdsForcedConfig(second));
+  const { term } = await run(first, { _isSelf: 1 });
+  await kill([first, other]);
+  await forced;
+  await second.stop();
+  Object.assign(proxy, { stalled: false, stallsAfter: () => false });
+  await second.start();
+  await keep(second, [proxy]);
+  assert.ok((await run(second, { _isSelf: 1 })).term > term);
+});
+
+test('the survivors of an interrupted recovery can move to new addresses', async t => {
+  const { members: [lost, first, ...moved], proxies } = await setWithProxies(t, [{}, NON_VOTER, PASSIVE, PASSIVE], [2, 3]);
+  await kill([lost]);
+  await until(async () => !(await run(first, { _isSelf: 1 })).leader);
+  const { forced } = await interruptRecovery(first, [], proxies);
+  for (const member of moved) await until(() => holdsForcedConfig(member));
+  await kill([first]);
+  await forced;
+  await keep(moved[0], proxies, m => ({ host: moved[proxies.findIndex(proxy => proxy.hostPort === m.host)].hostPort }));
+  assert.equal(await count(await primaryOf(moved)), 1);
+});
+
+test('a recovery replies if a survivor takes over while another one is stalled', async t => {
+  const options = [{}, PASSIVE, NON_VOTER, PASSIVE, PASSIVE, PASSIVE];
+  const { members: [first, preferred, , ...lost], proxies: [proxy] } = await setWithProxies(t, options, [2]);
+  await kill(lost);
+  await until(async () => !(await hello(first)).isWritablePrimary);
+  proxy.stallsAfter = request => request.includes('suspend');
+  await keep(first, [first, preferred, proxy], m => m.host === preferred.hostPort ? { priority: 5 } : {});
+  assert.equal(await count(await primaryOf([preferred])), 1);
+});
+
 test('a recovery is rejected if the listed members have a primary that cannot reach this member', async t => {
-  const { members: [a, b, unreachable], cut } = await setWithProxy(t), config = await configOf(unreachable);
-  cut();
+  const { members: [a, b, unreachable], proxies: [proxy] } = await setWithProxies(t, [{}, PASSIVE, { priority: 0.5 }], [2]);
+  const config = await configOf(unreachable);
+  proxy.cut();
   await sleep(config.settings.electionTimeoutMillis);
   await assert.rejects(run(unreachable, { replSetReconfig: config, force: true }), /has a primary that does not reach/);
   await insert(await primaryOf([a, b]), 'majority');
