@@ -389,6 +389,44 @@ static void a_set_goes_on_without_a_member(void **state) {
   disk_remove(&r);
 }
 
+// Forces a configuration of the first `n` members, in which the third member has `votes` and no priority.
+static void reconfigure(struct set *s, struct raw *primary, int n, int votes) {
+  char third[100] = "";
+  if (n == 3)
+    (void)snprintf(third, sizeof third, ",{'_id':2,'host':'127.0.0.1:%d','priority':0,'votes':%d}", s->members[2].port,
+                   votes);
+  assert_int_equal(
+      raw_code(primary, "admin",
+               "{'replSetReconfig':{'_id':'rs','version':1,'members':[{'_id':0,'host':'127.0.0.1:%d'},{'_id':1,"
+               "'host':'127.0.0.1:%d'}%s]},'force':true,'maxTimeMS':40000}",
+               s->members[0].port, s->members[1].port, third),
+      0);
+}
+
+static void a_full_member_blocks_no_reconfiguration(void **state) {
+  struct run r = {.db = "test"};
+  struct set s;
+  if (!disk_make(&r)) skip();
+  set_start(&s);
+  set_await_all(&s);
+  struct process *full = &s.members[2];
+  move_to_disk(full, &r, process_launch);
+  set_await_all(&s);
+  if (set_primary(&s) == full) (void)set_step_down_primary(&s);
+  struct raw primary = raw_dial(set_primary(&s));
+  reconfigure(&s, &primary, 3, 0);
+  mongoc_client_t *c = set_client(&s);
+  ballast_add(&r, "all", SIZE_MAX);
+  while (r.next < 150) assert_int_equal(insert_one(&r, c), 0);
+  reconfigure(&s, &primary, 3, 1); // The member cannot catch up, so it cannot get its vote.
+  reconfigure(&s, &primary, 2, 0);
+  ballast_remove(&r, "all");
+  raw_close(&primary);
+  mongoc_client_destroy(c);
+  set_stop(&s);
+  disk_remove(&r);
+}
+
 // Each is logged.
 static void connect_often(const struct process *p) {
   for (int i = 0; i < 400; i++) {
@@ -427,11 +465,17 @@ static void a_routers_log_has_no_room(void **state) {
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(a_shards_disk_fills),           cmocka_unit_test(a_config_servers_disk_fills),
-      cmocka_unit_test(the_rest_of_a_cluster_goes_on), cmocka_unit_test(a_set_goes_on_without_a_member),
-      cmocka_unit_test(a_routers_log_has_no_room),     cmocka_unit_test(a_full_member_is_read_and_goes_on),
-      cmocka_unit_test(a_write_waits_for_room),        cmocka_unit_test(fsync_fails_on_a_disk_that_has_just_filled),
-      cmocka_unit_test(a_disk_has_no_inodes),          cmocka_unit_test(open_transactions_share_the_free_space),
+      cmocka_unit_test(a_shards_disk_fills),
+      cmocka_unit_test(a_config_servers_disk_fills),
+      cmocka_unit_test(the_rest_of_a_cluster_goes_on),
+      cmocka_unit_test(a_set_goes_on_without_a_member),
+      cmocka_unit_test(a_routers_log_has_no_room),
+      cmocka_unit_test(a_full_member_is_read_and_goes_on),
+      cmocka_unit_test(a_write_waits_for_room),
+      cmocka_unit_test(fsync_fails_on_a_disk_that_has_just_filled),
+      cmocka_unit_test(a_full_member_blocks_no_reconfiguration),
+      cmocka_unit_test(a_disk_has_no_inodes),
+      cmocka_unit_test(open_transactions_share_the_free_space),
   };
   int failed = cmocka_run_group_tests(tests, NULL, NULL);
   mongoc_cleanup();

@@ -31,7 +31,7 @@ struct remote_command {
 bool remote_call(struct operation *op, struct remotes *r, const char *host, const struct remote_command *cmd,
                  const bson_t **reply, struct error *err);
 
-// Tries to connect to the host and returns true if all its addresses refuse the connection, which means that the machine is reachable
+// Tries to connect to the host and returns true if all its addresses refuse the connection. The machine is then reachable,
 // and no process listens on the port. Returns false if the attempt succeeds, times out or fails in another way.
 bool remote_is_refused(struct operation *op, struct remotes *r, const char *host, int64_t timeout_ms);
 

@@ -32,6 +32,7 @@ enum {
   BUSY_BYTES = 1 << 20,     // a follower that has this much to write repeats its last acknowledgement
   RETRY_MS = 200,
   FORGET_MS = 30000,
+  REPORT_GAP_MS = 1500, // a running member reports more often
   NOTE_BYTES = 16,
   REPORT_KIND = 100, // beside enum message_kind
   REPORT_BYTES = 3 + 4 * 8,
@@ -53,6 +54,11 @@ struct peer {
   int64_t answered;                      // loop_now_ms() of the last append result that was sent to it
   bool reported;
   struct report report;
+  struct {
+    uint64_t match;      // the member's last stored index at its last report
+    int64_t reported_ms; // loop_now_ms() of that report
+    int64_t since_ms;    // loop_now_ms() since which the member has lacked entries and stored none
+  } stall;
 };
 
 struct incoming { // a connection that another member opened
@@ -408,12 +414,25 @@ void transport_keep(struct transport *t, const struct members *m) {
   }
 }
 
+// Updates the member's stall at a report and returns its duration. The time in which a member was silent does not count.
+static int64_t measure_stall(struct peer *p) {
+  const struct repl *r = p->t->r;
+  int64_t now = loop_now_ms(r->loop);
+  uint64_t match = r->role.leading ? consensus_match(r->consensus, p->id) : 0;
+  bool lacks = r->role.leading && match < consensus_last(r->consensus);
+  if (!lacks || match != p->stall.match || now - p->stall.reported_ms > REPORT_GAP_MS) p->stall.since_ms = now;
+  p->stall.match = match;
+  p->stall.reported_ms = now;
+  return now - p->stall.since_ms;
+}
+
 static bool take_report(struct peer *p, const uint8_t *data, size_t len) {
   if (len != REPORT_BYTES) return false;
   p->reported = true;
   p->report = (struct report){
       .state = (enum member_state)data[1],
       .electable = data[2] != 0,
+      .stalled_ms = measure_stall(p),
       .applied = get_u64(data + 3),
       .last = {.ts = get_u64(data + 11), .term = (int64_t)get_u64(data + 19), .index = get_u64(data + 3)},
       .wall_ms = (int64_t)get_u64(data + 27)};

@@ -406,6 +406,7 @@ void survivors_adopt(struct repl *r, const bson_t *config) {
   consensus_require_term(r->consensus, r->forced.term);
   r->forced.left_behind = false;
   r->forced.suspended_until = 0;
+  initial_sync_forget_target(r);
   config_replace(r, config);
   transport_reset(r->transport);
 }

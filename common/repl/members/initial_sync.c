@@ -459,6 +459,10 @@ bool initial_sync_joining(const struct repl *r) {
   return r->sync->joining;
 }
 
+void initial_sync_forget_target(struct repl *r) {
+  r->sync->join_target = 0;
+}
+
 // The first that a leader says tells a member that was added how much there is.
 void initial_sync_heard(struct repl *r, const struct consensus_message *m) {
   struct initial_sync *s = r->sync;

@@ -43,6 +43,8 @@ bool initial_sync_under_way(const struct repl *r);
 bool initial_sync_holds_apply(const struct repl *r); // the store is being exchanged: nothing may be applied
 void initial_sync_join(struct repl *r);              // it was added to a set that has a log already
 bool initial_sync_joining(const struct repl *r);
+// Lets the next leader decide how much a joining member has to apply. A forced reconfiguration can shorten the set's log.
+void initial_sync_forget_target(struct repl *r);
 // Consensus' wish, which it has only when this file gave it a snapshot; and that write is durable now.
 void initial_sync_install(struct repl *r, const struct snapshot_mark *mark);
 void initial_sync_durable(struct repl *r);

@@ -173,10 +173,11 @@ static void remove_emptied(struct operation *op, struct repl *r) {
   }
 }
 
-// A new voter has all that a secondary has: until then it would be counted, and could not help.
+// A new voter has all that a secondary has: until then it would be counted, and could not help. A stalled
+// member cannot catch up, and waiting for it would block all other changes.
 static bool is_ready(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
-  return told && told->state == MEMBER_SECONDARY;
+  return told && told->state == MEMBER_SECONDARY && told->stalled_ms < SILENT_MS;
 }
 
 // Raft sends nothing to a member that was removed, so it has to have applied the configuration that removes it: else it

@@ -292,6 +292,28 @@ test('a recovery replies if a survivor takes over while another one is stalled',
   assert.equal(await count(await primaryOf([preferred])), 1);
 });
 
+test('a member that joins during the loss of the majority becomes a secondary with a shorter log', async t => {
+  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 3), primary = await primaryOf(members);
+  const [survivor, other] = members.filter(m => m !== primary), pad = 'x'.repeat(100000);
+  for (let i = 0; i < 60; i++) await run(primary, { insert: 'c', documents: [{ pad }], writeConcern: { w: 3 } }, 'app');
+  await survivor.stop();
+  for (let i = 0; i < 30; i++) await insert(primary);
+  const joining = await cluster.daemon('shardd', 'joining', ['--replSet', 'set']), proxy = await proxyFor(t, joining);
+  let bytes = 0;
+  proxy.stallsAfter = request => (bytes += request.length) > 1500000;
+  const added = add(primary, 9, proxy).catch(() => {}); // The primary may be killed before it replies.
+  await until(async () => proxy.stalled);
+  await kill([primary, other]);
+  await added;
+  await survivor.start();
+  Object.assign(proxy, { stalled: false, stallsAfter: () => false });
+  const config = await configOf(survivor);
+  config.members = [config.members.find(m => m.host === survivor.hostPort), { _id: 9, host: proxy.hostPort }];
+  await run(survivor, { replSetReconfig: config, force: true });
+  await until(async () => (await hello(joining)).secondary);
+  assert.equal(await count(joining), 60);
+});
+
 test('a recovery is rejected if the listed members have a primary that cannot reach this member', async t => {
   const { members: [a, b, unreachable], proxies: [proxy] } = await setWithProxies(t, [{}, PASSIVE, { priority: 0.5 }], [2]);
   const config = await configOf(unreachable);
