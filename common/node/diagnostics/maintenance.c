@@ -86,7 +86,8 @@ static bool unlock_run(struct request *r, bson_t *reply, struct error *err) {
 }
 
 void maintenance_stop(struct node *n) {
-  if (n->store && store_is_full(n->store))
+  // store_may_commit() measures again, so that space that has just been freed counts.
+  if (n->store && (!store_may_commit(n->store) || store_is_full(n->store)))
     log_fatal("STORAGE", "The disk is full; exiting immediately. The next start will replay the Raft log", NULL);
   if (n->own->fsync_locks) repl_resume(n->repl);
   n->own->fsync_locks = 0;
