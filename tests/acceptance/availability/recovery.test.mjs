@@ -155,6 +155,8 @@ test('a non-voter is recovered while its former primary runs without a majority'
   const { members } = await newCluster(t).replicaSet('shardd', 'set', 3, i => i === 2 ? { priority: 0, votes: 0 } : {});
   const former = await primaryOf(members), successor = members[2];
   await insert(former, 3);
+  // A member waits for two election timeouts after its start. After that, it passes the command on as soon as it steps down.
+  await sleep((await configOf(former)).settings.electionTimeoutMillis);
   await kill(members.filter(m => m !== former && m !== successor));
   await until(async () => (await hello(former)).secondary);
   await keep(former, [former, successor], m => ({ priority: m.host === former.hostPort ? 0 : 1, votes: 1 }));
