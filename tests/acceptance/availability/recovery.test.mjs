@@ -80,9 +80,14 @@ test('a recovery does not take a survivor at its connection limit for lost', asy
   await insert(primary, 4);
   await kill([primary, ...lost]);
   await restart(ahead, { argv: [...ahead.argv, '--maxConns', '20'] });
-  const sockets = Array.from({ length: 30 }, () => net.connect(ahead.port, '127.0.0.1').on('error', () => {}).resume());
+  const sockets = [];
   try {
-    await until(() => sockets.some(socket => socket.closed));
+    // The start's own probe can still hold a slot, so the test connects until all twenty slots are its own.
+    await until(() => {
+      if (sockets.at(-1)?.closed && sockets.filter(socket => !socket.closed).length === 20) return true;
+      sockets.push(...Array.from({ length: 10 }, () => net.connect(ahead.port, '127.0.0.1').on('error', () => {}).resume()));
+      return false;
+    });
     await behind.start();
     await assert.rejects(keep(behind, [ahead, behind]), /does not reply/);
   } finally {
