@@ -2,7 +2,7 @@
 // comes on the connections that others opened. A connection begins with the command _raftStream {set, id, host, to,
 // replicaSetId} and then carries encoded messages (consensus_message.c).
 //
-// Between them go reports: what a member tells about itself (frame: u8 100, u8 state, u8 electable, u64 applied, ts,
+// Between them go reports: what a member tells about itself (frame: u8 100, u8 state, u8 flags, u64 applied, ts,
 // term, wall).
 //
 // Messages may be lost at any time: raft repeats what matters. So there are no queues but the socket's, and what waits
@@ -32,10 +32,11 @@ enum {
   BUSY_BYTES = 1 << 20,     // a follower that has this much to write repeats its last acknowledgement
   RETRY_MS = 200,
   FORGET_MS = 30000,
-  REPORT_GAP_MS = 1500, // a running member reports more often
   NOTE_BYTES = 16,
   REPORT_KIND = 100, // beside enum message_kind
   REPORT_BYTES = 3 + 4 * 8,
+  REPORT_ELECTABLE = 1,
+  REPORT_DISK_FULL = 2,
 };
 
 struct peer {
@@ -52,13 +53,9 @@ struct peer {
   int64_t retry_at, heard;
   struct consensus_message acknowledged; // the last successful append result that was sent to it; term 0 = none
   int64_t answered;                      // loop_now_ms() of the last append result that was sent to it
+  bool reads_flags; // false for releases 0.1 and 0.2, which take any flag of a report for REPORT_ELECTABLE
   bool reported;
   struct report report;
-  struct {
-    uint64_t match;      // the member's last stored index at its last report
-    int64_t reported_ms; // loop_now_ms() of that report
-    int64_t since_ms;    // loop_now_ms() since which the member has lacked entries and stored none
-  } stall;
 };
 
 struct incoming { // a connection that another member opened
@@ -150,6 +147,7 @@ static void on_open(void *ctx) {
   int64_t format = doc_i64(stream_reply(p->out), LOG_FORMAT_FIELD, 0);
   p->open = true;
   p->connections++;
+  p->reads_flags = format != 0;
   if (format) set_format(p, format);
   need_format(p);
 }
@@ -173,6 +171,7 @@ static void on_close(void *ctx) {
   p->out = NULL;
   p->open = false;
   p->format = 0; // another release may answer next
+  p->reads_flags = false;
   buf_free(&p->waiting);
   p->window = (struct send_window){0};
   p->retry_at = loop_now_ms(p->t->r->loop) + RETRY_MS;
@@ -375,7 +374,8 @@ static void tell_one(struct peer *p) {
   buf_add_u32le(&bytes, REPORT_BYTES);
   buf_add_byte(&bytes, REPORT_KIND);
   buf_add_byte(&bytes, (uint8_t)repl_state(r));
-  buf_add_byte(&bytes, r->election.electable);
+  buf_add_byte(&bytes, (r->election.electable ? REPORT_ELECTABLE : 0) |
+                           (p->reads_flags && r->pause.disk_full ? REPORT_DISK_FULL : 0));
   put_u64(&bytes, r->apply.index);
   put_u64(&bytes, last.ts);
   put_u64(&bytes, (uint64_t)last.term);
@@ -414,25 +414,13 @@ void transport_keep(struct transport *t, const struct members *m) {
   }
 }
 
-// Updates the member's stall at a report and returns its duration. The time in which a member was silent does not count.
-static int64_t measure_stall(struct peer *p) {
-  const struct repl *r = p->t->r;
-  int64_t now = loop_now_ms(r->loop);
-  uint64_t match = r->role.leading ? consensus_match(r->consensus, p->id) : 0;
-  bool lacks = r->role.leading && match < consensus_last(r->consensus);
-  if (!lacks || match != p->stall.match || now - p->stall.reported_ms > REPORT_GAP_MS) p->stall.since_ms = now;
-  p->stall.match = match;
-  p->stall.reported_ms = now;
-  return now - p->stall.since_ms;
-}
-
 static bool take_report(struct peer *p, const uint8_t *data, size_t len) {
   if (len != REPORT_BYTES) return false;
   p->reported = true;
   p->report = (struct report){
       .state = (enum member_state)data[1],
-      .electable = data[2] != 0,
-      .stalled_ms = measure_stall(p),
+      .electable = data[2] & REPORT_ELECTABLE,
+      .disk_full = data[2] & REPORT_DISK_FULL,
       .applied = get_u64(data + 3),
       .last = {.ts = get_u64(data + 11), .term = (int64_t)get_u64(data + 19), .index = get_u64(data + 3)},
       .wall_ms = (int64_t)get_u64(data + 27)};

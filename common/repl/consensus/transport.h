@@ -30,8 +30,7 @@ struct report { // what a member tells about itself, besides raft
   struct optime last;
   int64_t wall_ms; // of its last entry
   bool electable;  // would stand: has a priority and is not frozen
-  // For how long the member has lacked entries without storing any, as with a full disk. Only a leader measures it.
-  int64_t stalled_ms;
+  bool disk_full;  // it accepts few entries; see full_disk.h
 };
 const struct report *transport_report(const struct transport *t, uint64_t id); // the last one; NULL = none
 // Knows all members of the list, so that reports go to each; forgets members that are in no list any more and silent:

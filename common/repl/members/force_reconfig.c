@@ -217,8 +217,8 @@ static void end_caretaking(struct repl *r) {
 
 // Returns true if the leader has stopped leading. It may then have passed the command on to this member, and it rejects
 // the same command from here. This member notices the silence only after half an election timeout. Yields.
-static bool leader_falls_silent(struct operation *op, const struct repl *r) {
-  return !active_leader(r) || (op_sleep(op, (int64_t)r->election.timeout_ms, NULL) && !active_leader(r));
+static bool leader_falls_silent(struct operation *op, const struct repl *r, struct error *err) {
+  return !active_leader(r) || (op_sleep(op, (int64_t)r->election.timeout_ms, err) && !active_leader(r));
 }
 
 enum outcome { NOBODY_LEADS, SELF_LEADS, DONE, FAILED };
@@ -231,7 +231,7 @@ static enum outcome leave_to_primary(struct operation *op, struct repl *r, const
     if (repl_is_primary(r)) return SELF_LEADS;
     if (primary) {
       if (pass_on(op, r, primary, given, err)) return DONE;
-      if (err->code == ERR_ConfigurationInProgress && leader_falls_silent(op, r)) *err = (struct error){0};
+      if (err->code == ERR_ConfigurationInProgress && leader_falls_silent(op, r, err)) *err = (struct error){0};
       if (err->code) return FAILED;
     }
     if (!op_sleep(op, LOOK_MS, err)) return FAILED;

@@ -173,11 +173,12 @@ static void remove_emptied(struct operation *op, struct repl *r) {
   }
 }
 
-// A new voter has all that a secondary has: until then it would be counted, and could not help. A stalled
-// member cannot catch up, and waiting for it would block all other changes.
+// A new voter has all that a secondary has: until then it would be counted, and could not help. A member that is
+// silent or has a full disk cannot catch up, and waiting for it would block all other changes.
 static bool is_ready(const struct repl *r, uint64_t id) {
   const struct report *told = transport_report(r->transport, id);
-  return told && told->state == MEMBER_SECONDARY && told->stalled_ms < SILENT_MS;
+  return told && told->state == MEMBER_SECONDARY && !is_silent(r, id, SILENT_MS) &&
+         (!told->disk_full || consensus_caught_up(r->consensus, id));
 }
 
 // Raft sends nothing to a member that was removed, so it has to have applied the configuration that removes it: else it
@@ -257,7 +258,7 @@ bool membership_in_force(const struct repl *r) {
     if (m->list[i].role == ROLE_VOTER && !(config_has(r, m->list[i].address, &c) && c.votes)) return false;
   while (config_next_member(r->config, &walk, &c)) {
     const struct member *x = members_by_host(m, c.host);
-    if (x && c.votes && x->role != ROLE_VOTER && is_ready(r, x->id) && !is_silent(r, x->id, SILENT_MS)) return false;
+    if (x && c.votes && x->role != ROLE_VOTER && is_ready(r, x->id)) return false;
   }
   return true;
 }

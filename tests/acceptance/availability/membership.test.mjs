@@ -199,3 +199,17 @@ test('a migration that is interrupted during its first write leaves no documents
   await insert(router, 2);
   for (const name of ['migrationCoordinators', 'rangeDeletions']) await until(async () => (await run(primary, { count: name }, 'config')).n === 0);
 });
+
+test('a stopped member that waits for its vote does not block an addition', async t => {
+  const cluster = newCluster(t);
+  const { members: [primary, stopped] } = await cluster.replicaSet('shardd', 'set', 2, i => i ? { priority: 0, votes: 0 } : {});
+  await insert(primary, 2);
+  await until(async () => (await run(primary, { replSetGetStatus: 1 })).members[1].stateStr === 'SECONDARY');
+  await stopped.stop('SIGKILL');
+  const config = await configOf(primary);
+  config.members[1].votes = 1;
+  await run(primary, { replSetReconfig: { ...config, version: config.version + 1 } });
+  const added = await cluster.daemon('shardd', 'added', ['--replSet', 'set']);
+  await add(primary, 2, added);
+  await until(async () => (await hello(added)).secondary);
+});

@@ -318,7 +318,7 @@ test('a member that joins during the loss of the majority becomes a secondary wi
   config.members = [config.members.find(m => m.host === survivor.hostPort), { _id: 9, host: proxy.hostPort }];
   await run(survivor, { replSetReconfig: config, force: true });
   await until(async () => (await hello(joining)).secondary);
-  assert.equal(await count(joining), 60);
+  await until(async () => await count(joining) === 60);
 });
 
 test('a recovery is rejected if the listed members have a primary that cannot reach this member', async t => {
