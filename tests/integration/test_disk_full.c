@@ -356,16 +356,22 @@ static void the_rest_of_a_cluster_goes_on(void **state) {
   disk_remove(&r);
 }
 
+// Starts a set and returns its third member, which is a secondary on the small disk.
+static struct process *start_set_with_small_disk(struct set *s, const struct run *r) {
+  set_start(s);
+  set_await_all(s);
+  struct process *full = &s->members[2];
+  move_to_disk(full, r, process_launch);
+  set_await_all(s);
+  if (set_primary(s) == full) (void)set_step_down_primary(s);
+  return full;
+}
+
 static void a_set_goes_on_without_a_member(void **state) {
   struct run r = {.db = "test"};
   struct set s;
   if (!disk_make(&r)) skip();
-  set_start(&s);
-  set_await_all(&s);
-  struct process *full = &s.members[2];
-  move_to_disk(full, &r, process_launch);
-  set_await_all(&s);
-  if (set_primary(&s) == full) (void)set_step_down_primary(&s);
+  struct process *full = start_set_with_small_disk(&s, &r);
   mongoc_client_t *c = set_client(&s);
   ballast_add(&r, "all", SIZE_MAX);
   while (r.next < 150) assert_int_equal(insert_one(&r, c), 0); // more than the files that it has can take
@@ -407,12 +413,7 @@ static void a_full_member_blocks_no_reconfiguration(void **state) {
   struct run r = {.db = "test"};
   struct set s;
   if (!disk_make(&r)) skip();
-  set_start(&s);
-  set_await_all(&s);
-  struct process *full = &s.members[2];
-  move_to_disk(full, &r, process_launch);
-  set_await_all(&s);
-  if (set_primary(&s) == full) (void)set_step_down_primary(&s);
+  (void)start_set_with_small_disk(&s, &r);
   struct raw primary = raw_dial(set_primary(&s));
   reconfigure(&s, &primary, 3, 0);
   mongoc_client_t *c = set_client(&s);
