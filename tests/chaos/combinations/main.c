@@ -121,7 +121,7 @@ static void work(struct run *run, void *settings, int seconds) {
   if (ok) run_threads(&t, &a, settings, seconds);
   ok = ok && !rounds_interrupted();
   for (int i = 0; ok && i < COLLECTIONS; i++) check_collection(&a, &collections[i]);
-  if (ok) watcher_check(t.watcher);
+  if (ok) watcher_check(t.watcher, a.cluster_time);
   watcher_free(t.watcher);
   actor_free(&a);
 }

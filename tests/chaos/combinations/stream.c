@@ -7,7 +7,7 @@
 #include "common/base/buf.h"
 #include "tests/chaos/combinations/operations.h"
 
-enum { AWAIT_MS = 20, PERCENT_RESUMED = 3, CATCH_UP_MS = 60000, ERROR_PAUSE_MS = 50 };
+enum { AWAIT_MS = 20, PERCENT_RESUMED = 3, STALLED_MS = 60000, ERROR_PAUSE_MS = 50 };
 
 struct replayed {
   int version;
@@ -23,7 +23,8 @@ struct stream {
   char *position;                      // a resumeAfter or startAtOperationTime field
   int64_t cursor;                      // 0 if the stream is closed
   int router;
-  uint64_t time; // of the last event
+  uint64_t time;    // of the last event
+  uint64_t scanned; // the latest time of a postBatchResumeToken
   int last_order[CLIENTS];
 };
 
@@ -43,6 +44,7 @@ struct watcher *watcher_new(const struct actor *creator) {
   w->n_streams = a->run->seed % 2 ? COLLECTIONS : 1;
   for (int i = 0; i < w->n_streams; i++) {
     w->streams[i].collection = w->n_streams > 1 ? &model_of(a)->collections[i] : NULL;
+    w->streams[i].scanned = creator->operation_time;
     w->streams[i].position = strdup(TEXT(a, "'startAtOperationTime':%s", timestamp_json(a, creator->operation_time)));
   }
   return w;
@@ -142,6 +144,20 @@ static void remember_position(struct actor *a, struct stream *s, const bson_t *r
   s->position = strdup(TEXT(a, "'resumeAfter':%s", token));
 }
 
+// The text of a resume token begins with a type byte and the cluster time, in hexadecimal.
+static uint64_t scanned_time(const bson_t *reply) {
+  enum { TYPE_DIGITS = 2, TIME_DIGITS = 16 };
+  char digits[TIME_DIGITS + 1] = "";
+  bson_iter_t it;
+  const char *token = find_path(reply, "cursor.postBatchResumeToken._data", &it) ? bson_iter_utf8(&it, NULL) : "";
+  if (strlen(token) >= TYPE_DIGITS + TIME_DIGITS) memcpy(digits, token + TYPE_DIGITS, TIME_DIGITS);
+  return strtoull(digits, NULL, 16);
+}
+
+static bool is_followed(const struct stream *s) {
+  return !s->collection || !collection_has(s->collection, TRAIT_TIME_SERIES);
+}
+
 static void follow(struct watcher *w, struct stream *s) {
   struct actor *a = &w->actor;
   const char *db = s->collection ? s->collection->db : "admin";
@@ -161,16 +177,15 @@ static void follow(struct watcher *w, struct stream *s) {
   actor_take_batch(a, reply, &events);
   for (size_t i = 0; i < events.n; i++) take_event(w, s, events.list[i]);
   remember_position(a, s, reply, &events);
+  s->scanned = BSON_MAX(s->scanned, scanned_time(reply));
   if (!closes) return;
   (void)actor_call(a, db, TEXT(a, "'killCursors':'%s','cursors':[{'$numberLong':'%lld'}]", name, (long long)s->cursor));
   s->cursor = 0;
 }
 
 void watcher_turn(struct watcher *w) {
-  for (int i = 0; i < w->n_streams; i++) {
-    const struct collection *c = w->streams[i].collection;
-    if (!c || !collection_has(c, TRAIT_TIME_SERIES)) follow(w, &w->streams[i]);
-  }
+  for (int i = 0; i < w->n_streams; i++)
+    if (is_followed(&w->streams[i])) follow(w, &w->streams[i]);
   arena_reset(w->actor.arena);
 }
 
@@ -196,10 +211,28 @@ static bool compare(struct watcher *w, bool report) {
   return complete;
 }
 
-void watcher_check(struct watcher *w) {
-  int64_t end = now_ms() + CATCH_UP_MS;
-  do watcher_turn(w);
-  while (!compare(w, false) && now_ms() < end);
-  (void)compare(w, true);
+// Returns how far the streams are behind the cluster time `end`, in total.
+static uint64_t backlog(const struct watcher *w, uint64_t end) {
+  uint64_t sum = 0;
+  for (int i = 0; i < w->n_streams; i++) {
+    const struct stream *s = &w->streams[i];
+    if (is_followed(s) && s->scanned < end) sum += end - s->scanned;
+  }
+  return sum;
+}
+
+// Small tunables can make a stream very slow, so the check waits for as long as the streams advance. An event counts as
+// missing only after the streams have passed the last write.
+void watcher_check(struct watcher *w, uint64_t last_write) {
+  int64_t advanced_at = now_ms();
+  do {
+    uint64_t before = backlog(w, last_write);
+    watcher_turn(w);
+    if (backlog(w, last_write) != before) advanced_at = now_ms();
+  } while (!compare(w, false) && now_ms() - advanced_at < STALLED_MS);
+  if (compare(w, false) || !backlog(w, last_write))
+    (void)compare(w, true);
+  else
+    report_violation(&w->actor.run->report, "timeout: a change stream did not advance for %d ms", STALLED_MS);
   report_count(&w->actor.run->report, "change stream replay", w->history_lost ? OUTCOME_FAILED : OUTCOME_OK);
 }

@@ -15,6 +15,7 @@ void watcher_free(struct watcher *w);
 // Reads and checks one batch of each stream.
 void watcher_turn(struct watcher *w);
 // Waits for the remaining events and compares the replayed documents with the model. No client may be writing.
-void watcher_check(struct watcher *w);
+// `last_write` is a cluster time at or after the clients' last write.
+void watcher_check(struct watcher *w, uint64_t last_write);
 
 #endif
