@@ -5,19 +5,19 @@
 #ifndef SHARDLET_BASE_INVARIANT_H
 #define SHARDLET_BASE_INVARIANT_H
 
+#include <stdbool.h>
+
 // Logs a line of severity F and aborts.
 void invariant_failed(const char *condition, const char *file, int line) __attribute__((noreturn, cold));
 
 // Checks a cheap condition in every build.
 #define INVARIANT(condition) ((condition) ? (void)0 : invariant_failed(#condition, __FILE__, __LINE__))
 
-// Sanitizer and chaos builds define SLOW_INVARIANTS as 1.
-#ifndef SLOW_INVARIANTS
-#define SLOW_INVARIANTS 0
-#endif
+// Is true if the environment had SHARDLET_SLOW_INVARIANTS=1 when the process started. The tests set that variable.
+extern bool slow_invariants;
 
-// Checks an expensive condition if SLOW_INVARIANTS is 1. Other builds compile the condition but do not evaluate it.
+// Checks an expensive condition if `slow_invariants` is true. The condition must have no effect that a client could see.
 #define INVARIANT_SLOW(condition)                                                                                      \
-  (!SLOW_INVARIANTS || (condition) ? (void)0 : invariant_failed(#condition, __FILE__, __LINE__))
+  (__builtin_expect(!slow_invariants, 1) || (condition) ? (void)0 : invariant_failed(#condition, __FILE__, __LINE__))
 
 #endif

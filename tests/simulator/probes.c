@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/invariant.h"
 #include "common/repl/consensus/consensus_internal.h"
 #include "common/repl/log/log_file.h"
 #include "common/store/change.h"
@@ -19,6 +20,11 @@ WRAPPED(consensus_start);
 WRAPPED(consensus_persisted);
 WRAPPED(consensus_receive);
 WRAPPED(sqlite3_step);
+
+// A seed's run must not depend on the environment.
+__attribute__((constructor)) static void enable_slow_invariants(void) {
+  slow_invariants = true;
+}
 
 // A statement on cached pages makes no system call. It would otherwise take no time, so no time slice could end during it.
 int __wrap_sqlite3_step(sqlite3_stmt *statement) {

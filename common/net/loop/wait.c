@@ -72,7 +72,7 @@ bool op_yield_due(const struct operation *op) {
 }
 
 bool op_yield_if_due(struct operation *op, struct error *err) {
-  if (SLOW_INVARIANTS) atomic_section_forbid(); // tests must not depend on whether the slice happens to be over
+  if (slow_invariants) atomic_section_forbid(); // tests must not depend on whether the slice happens to be over
   return op_yield_due(op) ? op_yield(op, err) : op_check(op, err) && memory_check(err);
 }
 

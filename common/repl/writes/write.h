@@ -94,7 +94,7 @@ void write_split_at(struct write *w, size_t bytes);
 void write_expect(struct write *w, size_t bytes);
 bool write_has_parts(const struct write *w);
 // Records that the caller has checked a condition, such as the shard version, that must still hold when the changes are
-// proposed. Builds with SLOW_INVARIANTS abort if the fiber yields in between. Has no effect on a transaction's write.
+// proposed. A slow invariant fails if the fiber yields in between. Has no effect on a transaction's write.
 void write_checked(struct write *w);
 void write_of_move(struct write *w);        // Marks all changes as fromMigrate in local.oplog.rs.
 bool write_is_empty(const struct write *w); // Returns true if there are no unproposed changes.
