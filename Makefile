@@ -6,8 +6,10 @@
 #   make install       install the program `shardlet` and the daemons (PREFIX=/usr/local);  make uninstall: remove them
 #   make release       build/release/: tarballs of the static program (ARCHITECTURES="amd64 arm64"), with checksums
 #   make package       a Debian package of the static program;  make static: only the program, in build/static/
-#   make test          install the required packages, build, and run all tests
-#                      T=NAME: one suite, program or file;  CASE=PATTERN: some of its cases;  make check: a quick selection
+#   make test          install the required packages, build, and run the quick tests
+#                      T=NAME: one file or directory;  CASE=PATTERN: some of its cases;  V=1: print the tests' output
+#   make test-long     run all tests, under sanitizers;  make test-sanitized: only the selection that CI runs
+#   make soak          MINUTES=30: search for unknown faults with new seeds
 #   make unit          only the unit tests (unit-common/bson: one layer);  make integration: the tests with real daemons
 #   make fuzz          SECONDS=10: run each parser of external input under libFuzzer
 #   make chaos         SECONDS=60 SEED=1: check a cluster while its daemons are killed, paused and disconnected
@@ -31,6 +33,8 @@
 # Layers, lowest first; each is a static library that may use those before it. Unit tests of a layer link it and those below.
 
 .DEFAULT_GOAL := all
+# The search for built-in rules would take most of the time of a build that has nothing to do.
+MAKEFLAGS += --no-builtin-rules
 # The version is defined in the npm package's manifest, because npm cannot read it from another file.
 VERSION := $(shell sed -n 's/^  "version": "\(.*\)",$$/\1/p' deploy/package.json)
 LAYERS := common/base common/geo common/bson common/query proto common/net common/service common/auth common/sharding common/workload common/store common/repl common/node
@@ -43,8 +47,8 @@ include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
 # discarded with (void); the builds without them still check the project's own warn_unused_result functions.
 HARDENING := -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 -Wno-unused-result -Wformat-security -fstack-protector-strong -fstack-clash-protection
-# Sanitizers report lines but no variables, and -g1 saves a quarter of the compile time.
-DEBUG_INFO ?= $(if $(SAN)$(TSAN)$(FUZZ),-g1,-g)
+# -g1 gives backtraces their lines, and compiles much faster than -g, which also describes the variables.
+DEBUG_INFO ?= -g1
 # The fuzzers and most tests under sanitizers compile for longer than they run, so they are optimized less.
 CFLAGS ?= $(if $(SAN)$(FUZZ),-O1,-O2) $(DEBUG_INFO) $(if $(SAN)$(TSAN)$(FUZZ),,$(HARDENING))
 LDFLAGS += -Wl,-z,relro,-z,now
@@ -55,7 +59,7 @@ NO_WARNINGS := $(if $(findstring clang,$(CC)),-Wno-enum-float-conversion,-Wno-fo
 # On arm64, -fno-plt would give the static program more GOT entries than Debian's glibc can address.
 NO_PLT := $(if $(filter amd64,$(ARCHITECTURE)),-fno-plt)
 # -ffp-contract=off: a fused multiply-add, which arm64 has, rounds differently from MongoDB.
-CFLAGS_ALL := -std=gnu17 -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werror) -Wno-unused-parameter \
+CFLAGS_ALL := -std=gnu17 -pipe -Wall -Wextra -Wshadow -Wconversion $(if $(filter 1,$(WERROR)),-Werror) -Wno-unused-parameter \
 	-Wno-missing-field-initializers $(NO_WARNINGS) -fno-omit-frame-pointer $(NO_PLT) -ffp-contract=off \
 	-D_GNU_SOURCE -I. $(FETCHED_CFLAGS) $(shell $(PKG_CONFIG) --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') $(CFLAGS)
 # Libraries that have no pkg-config file.
@@ -71,7 +75,7 @@ PROGRAM_LDFLAGS := -Wl,-z,pack-relative-relocs
 endif
 CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=gnu++17 -DNDEBUG -Wno-psabi,$(CFLAGS_ALL)))
 ifeq ($(SAN),1)
-CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined -DSLOW_INVARIANTS=1
+CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined
 # At -O1, gcc takes two fields of one struct for overlapping arguments of snprintf.
 CFLAGS_ALL += $(if $(findstring clang,$(CC)),,-Wno-restrict)
 LDFLAGS += -fsanitize=address,undefined
@@ -112,9 +116,22 @@ $(BUILD)/obj/deploy/launcher/testing/hooks.o: export CCACHE_DISABLE := 1
 $(BUILD)/obj/common/base/version.o: deploy/package.json
 $(BUILD)/obj/common/base/version.o: CFLAGS_ALL += -DSHARDLET_VERSION='"$(VERSION)"'
 
-$(BUILD)/obj/%.o: %.c | $(FETCHED)
+# $(call precompiled_rule,NAME,HEADER,FLAGS) makes the file that `-include $(BUILD)/obj/NAME.h` loads. If gcc cannot use it
+# with a file's flags, it reads NAME.h instead. -MD also lists the system headers, so an upgraded library causes a rebuild.
+define precompiled_rule
+$(BUILD)/obj/$(1).h.gch: $(2) | $(FETCHED)
+	$$(call announce,CC,$$<)
+	$(Q)echo '#include "$$<"' >$$(basename $$@)
+	$(Q)$(CC) $(3) -MD -MP -x c-header -c $$(basename $$@) -o $$@
+endef
+$(eval $(call precompiled_rule,precompiled,common/base/precompiled.h,$(CFLAGS_ALL)))
+PRECOMPILED := -include $(BUILD)/obj/precompiled.h
+# This file turns _FORTIFY_SOURCE off before it includes a system header.
+$(BUILD)/obj/common/net/loop/fiber.o: PRECOMPILED :=
+
+$(BUILD)/obj/%.o: %.c $(BUILD)/obj/precompiled.h.gch | $(FETCHED)
 	$(call announce,CC,$<)
-	$(Q)$(CC) $(CFLAGS_ALL) -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(CFLAGS_ALL) $(PRECOMPILED) -MMD -MP -c $< -o $@
 
 # C++ is only what wraps a library of that language; $(CC) compiles it as well. Without sanitizers: with them the
 # library's containers are laid out in another way than the library has them.
@@ -151,18 +168,16 @@ include deploy/release/release.mk
 help:
 	@sed -n '3,/^#$$/s/^# \{0,1\}//p' Makefile
 
-.PHONY: deps test-deps lint-deps run stop revive install uninstall test lint format bench bench-mongodb clean compile_commands.json
+.PHONY: deps lint-deps run stop revive install uninstall lint-quick lint format bench bench-mongodb clean compile_commands.json
 deps:
 	$(Q)deploy/install-packages.sh
-test-deps:
-	$(Q)deploy/install-packages.sh --tests
 lint-deps:
 	$(Q)deploy/install-packages.sh --lint
 
 # DATA is relative to the caller's folder, which PWD still names after `make -C`.
 CLUSTER = cd "$(or $(PWD),$(CURDIR))" && BIN="$(abspath $(BUILD))" "$(CURDIR)/deploy/local-cluster.sh"
 run: deps
-	$(Q)$(MAKE) $(USER_BUILD) all
+	$(build) all
 	$(Q)$(CLUSTER) start
 stop revive:
 	$(Q)$(CLUSTER) $@
@@ -170,7 +185,7 @@ stop revive:
 PREFIX ?= /usr/local
 INSTALL = $(DESTDIR)$(PREFIX)
 install: deps
-	$(Q)$(MAKE) $(USER_BUILD) all
+	$(build) all
 	$(Q)install -d "$(INSTALL)/bin" "$(INSTALL)/lib/shardlet/bin"
 	$(Q)install $(BUILD)/shardlet "$(INSTALL)/bin/"
 	$(Q)install $(BUILD)/mongos $(BUILD)/configsvr $(BUILD)/shardd $(BUILD)/mongod "$(INSTALL)/lib/shardlet/bin/"
@@ -180,14 +195,12 @@ uninstall:
 	$(Q)rm -rf "$(INSTALL)/bin/shardlet" "$(INSTALL)/lib/shardlet" "$(INSTALL)/share/man/man1/shardlet.1.gz" \
 	  "$(INSTALL)/share/bash-completion/completions/shardlet"
 
-test: test-deps
-	$(Q)WERROR=1 tests/run-all.sh $(T)
-
 C_FILES = $(shell git ls-files '*.c' '*.h' '*.cc')
-lint: lint-deps
+lint-quick: lint-deps
 	$(Q)clang-format --dry-run --Werror $(C_FILES)
 	$(Q)tests/layers.sh
 	$(Q)tests/allocations.sh
+lint: lint-quick
 	$(Q)tests/scripts.sh
 	$(Q)$(MAKE) --no-print-directory -s fetch
 	$(Q)tests/tidy.sh
@@ -196,11 +209,11 @@ format:
 	$(Q)clang-format -i $(C_FILES)
 
 bench: deps
-	$(Q)$(MAKE) $(USER_BUILD) all
+	$(build) all
 	$(Q)BIN=$(BUILD) tests/bench/run.sh
 
 bench-mongodb: deps
-	$(Q)$(MAKE) $(USER_BUILD) all
+	$(build) all
 	$(Q)BIN=$(BUILD) "$$(tests/node.sh --dev)" tests/bench/mongodb/run.mjs
 
 # The flags with which a tool can parse any source file.

@@ -12,6 +12,8 @@ endif
 
 # These builds run in a new make, because this one was read before the packages were installed.
 USER_BUILD = --no-print-directory $(if $(Q),-s) $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS)) $(if $(filter file,$(origin WERROR)),WERROR=0)
+# `$(build) TARGET...` is a recipe's line that makes the targets and shows its progress in a few lines.
+build = $(Q)+$(if $(Q),deploy/libraries/progress.sh) $(MAKE) -f $(firstword $(MAKEFILE_LIST)) $(USER_BUILD)
 
 # A cross build has a build folder of its own, and a new make reads the pkg-config files that `fetch` has unpacked.
 is_cross = $(filter-out $(NATIVE_ARCHITECTURE),$(1))
@@ -20,7 +22,7 @@ target_variables = RELEASE=$(RELEASE) $(if $(call is_cross,$(1)),CROSS=$(1) BUIL
 define build_for
 $(if $(filter amd64 arm64,$(1)),,$(error The architecture must be amd64 or arm64, not $(1)))
 $(Q)deploy/install-packages.sh $(if $(call is_cross,$(1)),--cross $(call triplet,$(1)))
-$(Q)+$(MAKE) -f $(firstword $(MAKEFILE_LIST)) $(USER_BUILD) $(call target_variables,$(1)) fetch
-$(Q)+$(MAKE) -f $(firstword $(MAKEFILE_LIST)) $(USER_BUILD) $(call target_variables,$(1)) $(2)
+$(build) $(call target_variables,$(1)) fetch
+$(build) $(call target_variables,$(1)) $(2)
 
 endef
