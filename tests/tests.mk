@@ -1,8 +1,38 @@
 # The rules that build and run the tests. The top-level Makefile includes this file.
 
+# --- the tiers: see tests/README.md ---
+# $(call run_tier,TIER,OPTION OF node.sh) is a recipe. The runner builds the programs that the selected tests need.
+run_tier = $(Q)node=$$(tests/node.sh $(2)) && BUILD=$(BUILD) JOBS=$(JOBS) exec "$$node" tests/runner/main.mjs $(1) $(T)
+.PHONY: test check test-sanitized test-long soak unit integration
+test check: test-deps
+	$(call run_tier,quick)
+test-sanitized: test-deps
+	$(call run_tier,sanitized)
+test-long: long-deps
+	$(call run_tier,long,--dev)
+soak: test-deps fuzz-deps
+	$(call run_tier,soak)
+unit integration: test-deps
+	$(call run_tier,quick tests/$@)
+$(addprefix unit-,$(LAYERS) $(DAEMONS) chaos): unit-%: test-deps
+	$(call run_tier,quick tests/$(if $(filter chaos,$*),,unit/)$*)
+
+.PHONY: test-deps c-test-deps long-deps fuzz-deps
+test-deps c-test-deps: %-deps:
+	$(Q)deploy/install-packages.sh --$*s
+long-deps fuzz-deps: %-deps:
+	$(Q)deploy/install-packages.sh --$*
+
+# The unit and integration tests compile for longer than their own code runs, so they are not optimized.
+MONGOC_CFLAGS := $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
+TEST_CFLAGS := $(CFLAGS_ALL) $(MONGOC_CFLAGS) -O0 -U_FORTIFY_SOURCE
+$(eval $(call precompiled_rule,tests/precompiled,tests/support/precompiled.h,$(TEST_CFLAGS)))
+$(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c $(BUILD)/obj/tests/precompiled.h.gch
+	$(call announce,CC,$<)
+	$(Q)$(CC) $(TEST_CFLAGS) -include $(BUILD)/obj/tests/precompiled.h -MMD -MP -c $< -o $@
+
 # --- unit tests: tests/unit/<layer>/test_*.c, for example tests/unit/common/bson/test_bson.c ---
 UNIT_SOURCES := $(sort $(shell find tests/unit -name 'test_*.c' 2>/dev/null))
-UNIT_TESTS := $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(UNIT_SOURCES))
 # What a folder's unit tests share: its other files.
 unit_support = $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out tests/unit/$(1)/test_%,$(wildcard tests/unit/$(1)/*.c)))
 # The libraries a unit test links: its layer and those below, or all with its daemon's objects but main.
@@ -17,28 +47,10 @@ $(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(BUILD
 endef
 $(foreach t,$(UNIT_SOURCES),$(eval $(call unit_rule,$(t))))
 
-# A test program's run, told with its seconds; `make -j2 -Otarget unit` runs two at once and prints each whole.
-run_test = @echo "== $<"; begun=$$(date +%s); BIN=$(BUILD) $< && echo "== $< took $$(($$(date +%s) - begun)) s"
-.PHONY: unit $(UNIT_TESTS:%=%.run)
-$(UNIT_TESTS:%=%.run): %.run: %
-	$(run_test)
-# The long ones begin first, so that none of them is waited for alone.
-UNIT_LONG := $(patsubst %,$(BUILD)/unit/common/%,repl/test_power_cut store/test_crash repl/test_set repl/test_consensus)
-unit: $(addsuffix .run,$(UNIT_LONG) $(filter-out $(UNIT_LONG),$(UNIT_TESTS)))
-
-# make unit-common/bson: one layer's tests.
-define unit_layer_rule
-.PHONY: unit-$(1)
-unit-$(1): $(addsuffix .run,$(filter $(BUILD)/unit/$(1)/%,$(UNIT_TESTS)))
-endef
-$(foreach l,$(LAYERS) $(DAEMONS),$(eval $(call unit_layer_rule,$(l))))
-
 # --- integration tests: tests/integration/test_*.c drive real daemons with libmongoc ---
 INTEGRATION_SOURCES := $(sort $(wildcard tests/integration/test_*.c))
 INTEGRATION_SUPPORT := $(filter-out $(INTEGRATION_SOURCES),$(sort $(wildcard tests/integration/*.c))) \
 	tests/chaos/proxy.c tests/chaos/proxy_source.c tests/case_filter.c
-INTEGRATION_TESTS := $(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(INTEGRATION_SOURCES))
-$(BUILD)/obj/tests/integration/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
 
 define integration_rule
 $(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(patsubst %.c,$(BUILD)/obj/%.o,$(INTEGRATION_SUPPORT)) $(LINK)
@@ -48,20 +60,12 @@ $(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(1)): $(BUILD)/obj/$(1:
 endef
 $(foreach t,$(INTEGRATION_SOURCES),$(eval $(call integration_rule,$(t))))
 
-# The longest first, as above.
-INTEGRATION_LONG := $(patsubst %,$(BUILD)/integration/test_%,overlaps initial_sync sets transaction_failover range_files kill read_preference migration)
-.PHONY: integration $(INTEGRATION_TESTS:%=%.run)
-$(INTEGRATION_TESTS:%=%.run): %.run: % all
-	$(run_test)
-integration: $(addsuffix .run,$(INTEGRATION_LONG) $(filter-out $(INTEGRATION_LONG),$(INTEGRATION_TESTS)))
-
 # --- chaos: workloads, faults and checkers; see tests/chaos/README.md ---
 CHAOS_SOURCES := $(sort $(wildcard tests/chaos/*.c))
 CHAOS_CHECKS := $(filter tests/chaos/test_%,$(CHAOS_SOURCES))
 CHAOS_OFFICE := tests/chaos/admin_documents.c tests/chaos/admin_commands.c
 CHAOS_MAINS := tests/chaos/chaos.c tests/chaos/administrator.c $(CHAOS_OFFICE)
 CHAOS_PARTS := $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out $(CHAOS_CHECKS) $(CHAOS_MAINS),$(CHAOS_SOURCES)) tests/integration/harness.c tests/integration/evidence.c)
-CHAOS_TESTS := $(patsubst tests/chaos/%.c,$(BUILD)/chaos/%,$(CHAOS_CHECKS))
 $(BUILD)/obj/tests/chaos/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
 $(BUILD)/chaos/administrator: $(patsubst %.c,$(BUILD)/obj/%.o,$(CHAOS_OFFICE))
 define link_chaos
@@ -74,24 +78,10 @@ $(BUILD)/chaos/%: $(BUILD)/obj/tests/chaos/%.o $(CHAOS_PARTS) $(LINK)
 $(BUILD)/chaos/combinations: $(call objects,tests/chaos/combinations) $(CHAOS_PARTS) $(LINK)
 	$(link_chaos)
 .SECONDARY: $(CHAOS_PARTS) $(patsubst %.c,$(BUILD)/obj/%.o,$(CHAOS_CHECKS) $(CHAOS_MAINS))
-.PHONY: chaos administrator combinations unit-chaos
-.PHONY: $(CHAOS_TESTS:%=%.run)
-$(CHAOS_TESTS:%=%.run): %.run: %
-	$(run_test)
-unit-chaos: $(CHAOS_TESTS:%=%.run)
-unit: unit-chaos
-# These programs test daemons that check their expensive invariants. A sanitizer build does so already; any other build
-# gets a second copy in a folder of its own.
-ifeq ($(SLOW_INVARIANTS),1)
-CFLAGS_ALL += -DSLOW_INVARIANTS=1
-endif
-ifeq ($(filter 1,$(SAN) $(SLOW_INVARIANTS)),)
-chaos administrator combinations:
-	@$(MAKE) --no-print-directory SLOW_INVARIANTS=1 BUILD=$(BUILD)/checked $@
-else
-chaos administrator combinations: %: all $(BUILD)/chaos/%
-	@BIN=$(BUILD) $(BUILD)/chaos/$@ --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
-endif
+.PHONY: chaos administrator combinations
+chaos administrator combinations: c-test-deps
+	$(build) all $(BUILD)/chaos/$@
+	@BIN=$(BUILD) SHARDLET_SLOW_INVARIANTS=1 $(BUILD)/chaos/$@ --seconds $(or $(SECONDS),60) --seed $(or $(SEED),1) --folder $(BUILD)/chaos-runs $(CHAOS)
 
 # --- simulation: see tests/simulation/README.md ---
 # A daemon and its models become one object. What a model defines comes first, and so takes the real function's place.
@@ -108,18 +98,22 @@ $(BUILD)/simulation/simulate: $(patsubst %,$(BUILD)/obj/tests/%.o,simulation/sim
 	@echo "  LD  $@"
 	@$(CC) $(LDFLAGS) -Wl,-z,muldefs -o $@ $^ $(LDLIBS_ALL) $(LIBS_mongos)
 .PHONY: simulate
-simulate: $(BUILD)/simulation/simulate
-	@$< --seed $(or $(SEED),1) --shards $(or $(SHARDS),1000) --chunks $(or $(CHUNKS),1000000) $(if $(LOG),--log $(LOG))
+simulate: deps
+	$(build) $(BUILD)/simulation/simulate
+	@$(BUILD)/simulation/simulate --seed $(or $(SEED),1) --shards $(or $(SHARDS),1000) --chunks $(or $(CHUNKS),1000000) $(if $(LOG),--log $(LOG))
 
 # --- recorded answers of the real server: see tests/oracle/README.md ---
 .PHONY: oracle record differential features
-features: all
+features: test-deps
+	$(build) all
 	@BIN=$(BUILD) "$$(tests/node.sh)" tests/oracle/features.mjs write
-oracle: all
+oracle: test-deps
+	$(build) all
 	@BIN=$(BUILD) "$$(tests/node.sh)" tests/oracle/run.mjs replay $(FILE)
-record:
+record: test-deps
 	@"$$(tests/node.sh)" tests/oracle/run.mjs record $(FILE)
-differential: all
+differential: test-deps
+	$(build) all
 	@BIN=$(BUILD) SEED="$(or $(SEED),1)" SECONDS=$(or $(SECONDS),60) "$$(tests/node.sh)" tests/oracle/differential.mjs
 
 # --- fuzz targets: tests/fuzz/fuzz_*.c; `make fuzz SECONDS=10` runs each for so long ---
@@ -135,9 +129,9 @@ $(BUILD)/fuzz/fuzz_plan_%: $(BUILD)/obj/tests/fuzz/fuzz_plan_%.o $(call objects,
 	@$(CC) $(LDFLAGS) -o $@ $(filter-out %/command.o %/format_json.o %/format_text.o %/format_html.o,$^) $(LDLIBS_ALL)
 .PHONY: fuzz fuzz-programs
 fuzz-programs: $(FUZZ_PROGRAMS)
-fuzz: test-deps
-	@$(MAKE) --no-print-directory -s -j$(shell nproc) CC=clang FUZZ=1 BUILD=build-fuzz fuzz-programs
-	@tests/fuzz/run.sh build-fuzz $(or $(SECONDS),10) $(FUZZ_SOURCES:tests/fuzz/%.c=%)
+fuzz: fuzz-deps
+	$(build) CC=clang FUZZ=1 BUILD=$(BUILD)-fuzz fuzz-programs
+	@tests/fuzz/run.sh $(BUILD)-fuzz $(or $(SECONDS),10)
 
 # --- benchmarks: tests/bench/ has two programs, started by run.sh ---
 BENCH_OBJECTS := $(patsubst %,$(BUILD)/obj/tests/bench/%.o,work client limits_net limits_disk)
@@ -149,9 +143,3 @@ $(BUILD)/bench/bench $(BUILD)/bench/versus: $(BUILD)/bench/%: $(BUILD)/obj/tests
 .PHONY: references
 references: features
 	@BIN=$(BUILD) "$$(tests/node.sh)" tests/docs/references.mjs write
-
-# --- a quick selection, for use while editing ---
-.PHONY: check
-check:
-	@deploy/install-packages.sh --check
-	@tests/run-all.sh check

@@ -54,27 +54,25 @@ $(SIMULATOR)/simulate-cluster: $(BUILD)/obj/tests/simulator/main.o $(SIMULATOR_K
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(filter-out $(RAFT_LIBS) -luv -lsqlite3 -lbson-1.0,$(LDLIBS_ALL)) $(LIBS_mongos) \
 	  -lmongocrypt -lsasl2 -lresolv -lcmocka
 
-# The daemons run with their expensive invariants, as in `make chaos`. CHECKED=0 uses the objects of the ordinary build
-# instead, which saves the time of a second build. The sanitizers cannot follow the simulated threads.
+# This file turns _FORTIFY_SOURCE off before it includes a system header.
+$(BUILD)/obj/tests/simulator/kernel/scheduler.o: PRECOMPILED :=
+
 .PHONY: simulate-cluster
-ifeq ($(if $(SAN),,$(if $(filter 0,$(CHECKED)),1,$(SLOW_INVARIANTS))),1)
-simulate-cluster: $(SIMULATOR)/simulate-cluster
-	@$< --folder $(SIMULATOR)/runs --jobs $(JOBS) $(if $(SEEDS),--seeds $(SEEDS),--seed $(or $(SEED),1)) \
-	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(SIMULATION) \
-	  --command "make simulate-cluster$(if $(CHECKED), CHECKED=$(CHECKED))$(if $(WORKLOAD), WORKLOAD=$(WORKLOAD))"
-else
-simulate-cluster:
-	@$(MAKE) --no-print-directory SAN= SLOW_INVARIANTS=1 BUILD=$(BUILD)/checked $@
-endif
+simulate-cluster: c-test-deps
+	$(if $(SAN)$(TSAN),$(error The sanitizers cannot follow the simulated threads. Use the ordinary build))
+	$(build) $(SIMULATOR)/simulate-cluster
+	@$(SIMULATOR)/simulate-cluster --folder $(SIMULATOR)/runs --jobs $(JOBS) $(if $(SEEDS),--seeds $(SEEDS),--seed $(or $(SEED),1)) \
+	  $(if $(WORKLOAD),--workload $(WORKLOAD)) $(SIMULATION) --command "make simulate-cluster$(if $(WORKLOAD), WORKLOAD=$(WORKLOAD))"
 
 # A coverage build instruments only these folders. daemons.ld needs each counter in a section of its own.
 COVERED := common/repl common/store common/node/transactions shardd
 ifeq ($(COVERAGE),1)
 $(foreach f,$(COVERED),$(call objects,$(f))): CFLAGS_ALL += -O0 -U_FORTIFY_SOURCE --coverage -fdata-sections
+$(foreach f,$(COVERED),$(call objects,$(f))): PRECOMPILED :=
 $(SIMULATOR)/simulate-cluster: LDFLAGS += --coverage -Wl,-u,__gcov_dump
 endif
 .PHONY: simulate-coverage
 simulate-coverage:
 	@if [ -d $(BUILD)/coverage ]; then find $(BUILD)/coverage -name '*.gcda' -delete; fi
-	@$(MAKE) --no-print-directory SLOW_INVARIANTS=1 COVERAGE=1 BUILD=$(BUILD)/coverage LIBRARY_CACHE=$(LIBRARY_CACHE) SEEDS=$(or $(SEEDS),1-200) simulate-cluster
+	@$(MAKE) --no-print-directory COVERAGE=1 BUILD=$(BUILD)/coverage LIBRARY_CACHE=$(LIBRARY_CACHE) SEEDS=$(or $(SEEDS),1-200) simulate-cluster
 	@tests/simulator/coverage.sh $(BUILD)/coverage $(COVERED)

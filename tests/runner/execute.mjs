@@ -1,0 +1,92 @@
+// Runs one job in its own process group and temporary directory.
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+
+/**
+ * @typedef {import('./jobs.mjs').Job} Job
+ * @typedef {object} Result
+ * @property {Job} job
+ * @property {'ok' | 'FAILED' | 'skipped'} status
+ * @property {number} elapsed seconds
+ * @property {number} processor seconds, of the job and of the processes for which it has waited
+ * @property {string[]} skipped the cases that did not run, or the reason why the whole job did not
+ * @property {string} output
+ * @property {string} folder has the output and the logs of a failed job
+ */
+
+// Node.js does not report a child's processor time, so a shell does.
+const TIMED = '"$@" 3>&-; status=$?; LC_ALL=C times >&3; exit $status';
+
+/** @type {Set<number>} */
+const groups = new Set();
+process.on('exit', () => groups.forEach(killGroup));
+
+/** @param {number} pid */
+function killGroup(pid) {
+  groups.delete(pid);
+  try {
+    process.kill(-pid, 'SIGKILL');
+  } catch {
+    // All its processes have exited.
+  }
+}
+
+/** Returns the options that select the cases of a file that uses node:test. @param {string[]} omitted @param {string} pattern */
+function nodeTestOptions(omitted, pattern) {
+  const options = ['--test-reporter=spec'], names = omitted.map(name => name.replace(/[^\w ]/g, '\\$&')).join('|');
+  if (pattern) return [...options, `--test-name-pattern=${pattern}`];
+  if (!names) return options;
+  const canSkip = Number.parseInt(process.versions.node) >= 22;
+  return [...options, canSkip ? `--test-skip-pattern=^(${names})$` : `--test-name-pattern=^(?!(${names})$)`];
+}
+
+/** Returns the skipped cases in the output of a script, of cmocka or of node:test. @param {string} output */
+function skippedCases(output) {
+  const names = [...output.matchAll(/^(?:SKIPPED: |\[ {2}SKIPPED \] (?=\w+$)| *﹣ )(.*)/gm)].map(match => match[1]);
+  return [...new Set(names)].filter(name => !name.includes('name does not match pattern'));
+}
+
+/**
+ * Runs a job, and kills the processes that it leaves behind. Removes the job's directory unless the job fails. If `settings`
+ * has CASE, the job runs the matching cases of all tiers.
+ * @param {Job} job @param {NodeJS.ProcessEnv} settings the environment @param {number} limit seconds @returns {Promise<Result>}
+ */
+export async function execute(job, settings, limit) {
+  if (job.absent) return { job, status: 'skipped', elapsed: 0, processor: 0, skipped: [job.absent], output: '', folder: '' };
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-job.')), log = path.join(folder, 'output.txt'), begun = performance.now();
+  fs.chmodSync(folder, 0o755); // some tests run a daemon as another user
+  const pattern = settings.CASE ?? '', omitted = pattern ? [] : job.omitted ?? [], [program, ...words] = job.command;
+  const usesNodeTest = job.file.endsWith('.test.mjs'), fd = fs.openSync(log, 'a');
+  const child = spawn('bash', ['-c', TIMED, job.file, program, ...usesNodeTest ? nodeTestOptions(omitted, pattern) : [], ...words], {
+    env: { ...settings, BIN: job.build.folder, TMPDIR: folder, OMIT_CASES: omitted.join('\n'), ...job.env },
+    stdio: ['ignore', fd, fd, 'pipe'],
+    detached: true,
+  });
+  const pid = Number(child.pid), timer = setTimeout(() => {
+    killGroup(pid);
+    fs.writeSync(fd, `\nERROR: The test did not finish within ${limit} seconds.\n`);
+  }, limit * 1000);
+  groups.add(pid);
+  let times = '';
+  child.stdio[3]?.on('data', text => { times += text; });
+  const [code] = await once(child, 'close');
+  clearTimeout(timer);
+  killGroup(pid);
+  fs.closeSync(fd);
+
+  const output = fs.readFileSync(log, 'utf8'), skipped = skippedCases(output);
+  const ranNothing = (usesNodeTest || job.file.endsWith('.c')) && !/^\[ {7}OK \]|^ℹ pass [1-9]/m.test(output);
+  // A file that has neither run nor skipped a case has exited early.
+  const failed = code !== 0 || (ranNothing && !pattern && !skipped.length);
+  if (ranNothing && pattern && !failed && !skipped.length) skipped.push(`no case matches '${pattern}'`);
+  if (!failed) await fs.promises.rm(folder, { recursive: true, force: true, maxRetries: 10 });
+  return {
+    job, output, skipped, folder,
+    status: failed ? 'FAILED' : ranNothing ? 'skipped' : 'ok',
+    elapsed: (performance.now() - begun) / 1000,
+    processor: [...times.matchAll(/(\d+)m([\d.]+)s/g)].reduce((sum, match) => sum + Number(match[1]) * 60 + Number(match[2]), 0),
+  };
+}

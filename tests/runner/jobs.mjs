@@ -1,0 +1,72 @@
+// Lists the test files, and the command that runs each of them. Paths are relative to the repository's root.
+import fs from 'node:fs';
+
+/**
+ * @typedef {object} Job
+ * @property {string} file the test's source
+ * @property {string[]} command
+ * @property {Build} build
+ * @property {string[]} targets the targets of make that the job needs in its build
+ * @property {string} [label] is printed instead of the file
+ * @property {string} [repeat] a command that repeats the job, if T=FILE does not
+ * @property {string[]} [omitted] the cases that belong to another tier
+ * @property {boolean} [alone] the job measures times or runs make, so no other job may run beside it
+ * @property {string} [absent] explains why the job cannot run
+ * @property {Record<string, string>} [env]
+ *
+ * @typedef {{folder: string, variables: string[]}} Build
+ */
+
+const folder = process.env.BUILD ?? 'build';
+/** @type {Record<'ordinary' | 'sanitized' | 'fuzz', Build>} */
+export const builds = {
+  ordinary: { folder, variables: [] },
+  sanitized: { folder: `${folder}-san`, variables: ['SAN=1'] },
+  fuzz: { folder: `${folder}-fuzz`, variables: ['FUZZ=1', 'CC=clang'] },
+};
+
+/** @param {string} directory @returns {string[]} */
+function filesBelow(directory) {
+  return fs.readdirSync(directory, { withFileTypes: true }).filter(entry => entry.name !== 'node_modules')
+    .flatMap(entry => entry.isDirectory() ? filesBelow(`${directory}/${entry.name}`) : `${directory}/${entry.name}`);
+}
+
+/** Returns the job of a cmocka program. @param {Build} build @param {string} file @returns {Job} */
+export function cmockaJob(build, file) {
+  const program = build.folder + file.slice('tests'.length, -'.c'.length);
+  return { file, build, command: [program], targets: file.startsWith('tests/unit/') ? [program] : ['all', program] };
+}
+
+/** Returns the job of a script. @param {Build} build @param {string} file @param {string[]} words its arguments @returns {Job} */
+export function scriptJob(build, file, ...words) {
+  return { file, build, command: [...file.endsWith('.mjs') ? [process.execPath] : [], file, ...words], targets: ['all'] };
+}
+
+/** Returns every job. A job uses `build` unless it cannot run under the sanitizers. @param {Build} build @returns {Job[]} */
+export function allJobs(build) {
+  const { ordinary } = builds, files = filesBelow('tests').sort(), conformance = process.env.CONFORMANCE ?? '';
+  /** @param {string} file @returns {Job} */
+  const aloneJob = file => ({ ...scriptJob(ordinary, file), alone: true, env: { SHARDLET_SLOW_INVARIANTS: '0' } });
+  return [
+    ...files.filter(file => file.endsWith('.test.mjs')).map(file => scriptJob(build, file)),
+    scriptJob(build, 'tests/acceptance/auth/run.mjs'),
+    scriptJob(build, 'tests/acceptance/watch.mjs'),
+    scriptJob(build, 'tests/applications/run.sh'),
+    scriptJob(build, 'tests/docs/links.mjs'),
+    scriptJob(build, 'tests/docs/references.mjs', 'check'),
+    scriptJob(build, 'tests/docs/tutorials.mjs'),
+    scriptJob(build, 'tests/oracle/features.mjs', 'check'),
+    scriptJob(build, 'tests/oracle/run.mjs', 'replay'),
+    ...['bulk-round-trips', 'secondary-metadata', 'sharding-transcript', 'versions'].map(name => scriptJob(build, `tests/scenarios/${name}.mjs`)),
+    scriptJob(ordinary, 'tests/circles.sh', ordinary.folder),
+    { ...scriptJob(ordinary, 'tests/simulation/check.sh'), targets: [`${ordinary.folder}/simulation/simulate`] },
+    { ...scriptJob(ordinary, 'tests/simulator/check.sh'), targets: [`${ordinary.folder}/simulator/simulate-cluster`] },
+    {
+      ...scriptJob(build, 'tests/acceptance/conformance.sh', conformance, build.folder),
+      absent: conformance ? undefined : "CONFORMANCE does not name a directory with the drivers' conformance data",
+    },
+    ...files.filter(file => /\/test_\w+\.c$/.test(file)).map(file => cmockaJob(build, file)),
+    ...['acceptance/limits.mjs', 'page/run.mjs', 'scenarios/failover.mjs', 'steps/run.mjs'].map(name => aloneJob(`tests/${name}`)),
+    ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/packages/${name}`), targets: ['all', 'static-files'] })),
+  ];
+}

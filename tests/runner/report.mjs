@@ -1,0 +1,38 @@
+// Formats the results of the jobs.
+
+/** @typedef {import('./execute.mjs').Result} Result */
+
+const EXCERPT_LINES = 30, LINE_CHARACTERS = 300;
+const FAILURE = /^(NOT OK|not ok|ERROR: |VIOLATION|FAILED|\[ {2}(ERROR|FAILED) +\]|✖ failing tests|\w*Error\b|==\d+==ERROR)/;
+
+export const HEADING = 'result   elapsed  processor  file';
+
+/** @param {Result} result */
+export function resultLine({ job, status, elapsed, processor }) {
+  return `${status.padEnd(7)} ${elapsed.toFixed(1).padStart(6)} s ${processor.toFixed(1).padStart(8)} s  ${job.label ?? job.file}`;
+}
+
+/** Returns the lines around the first failed check, or the last lines if the output names none. @param {string} output */
+function excerpt(output) {
+  const lines = output.trimEnd().split('\n'), first = lines.findIndex(line => FAILURE.test(line));
+  return lines.slice(first < 0 ? -EXCERPT_LINES : Math.max(0, first - 3)).slice(0, EXCERPT_LINES).map(line => line.slice(0, LINE_CHARACTERS));
+}
+
+/**
+ * Returns the failures, everything that was skipped, and the totals.
+ * @param {Result[]} results @param {string} command runs the tier @param {number} seconds
+ */
+export function summary(results, command, seconds) {
+  /** @param {Result['status']} status */
+  const having = status => results.filter(result => result.status === status);
+  return [
+    ...having('FAILED').flatMap(({ job, output, folder }) => [
+      '', `== Failure of ${job.label ?? job.file}`, ...excerpt(output),
+      `The whole output and the logs are in ${folder}.`, `Repeat it with: ${job.repeat ?? `${command} T=${job.file}`}`,
+    ]),
+    '',
+    ...results.flatMap(({ job, skipped }) => skipped.map(name => `Skipped in ${job.file}: ${name}`)),
+    `The tests took ${seconds.toFixed(0)} s.`,
+    `files: ${having('ok').length} passed, ${having('FAILED').length} failed, ${having('skipped').length} skipped`,
+  ].join('\n');
+}

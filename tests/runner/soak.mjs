@@ -1,0 +1,44 @@
+// The searches for unknown faults that `make soak` repeats with new seeds.
+import { builds, cmockaJob, scriptJob } from './jobs.mjs';
+
+/** @typedef {import('./jobs.mjs').Job} Job */
+
+const SEEDS_PER_ROUND = 100;
+const RANDOM_PROGRAMS = ['integration/test_overlaps.c', 'integration/test_kill.c', 'integration/test_plans.c',
+  'unit/common/repl/test_set.c', 'unit/common/repl/test_member.c', 'unit/common/repl/test_log.c', 'unit/common/repl/test_locks.c'];
+
+/** Returns one job for each search. @param {number} seed @returns {Job[]} */
+export function soakRound(seed) {
+  const { ordinary, sanitized, fuzz } = builds, seeds = `${seed}-${seed + SEEDS_PER_ROUND - 1}`;
+  /** @param {Job['build']} build @param {string} name @param {string} options @param {string} repeat @returns {Job} */
+  const program = (build, name, options, repeat) => ({
+    file: `tests/${name}`, build, repeat, targets: ['all', `${build.folder}/${name}`], command: [`${build.folder}/${name}`, ...options.split(' ')],
+  });
+  /** @param {string} name @param {number} seconds @param {string} options */
+  const chaos = (name, seconds, options = '') => program(sanitized, `chaos/${name}`,
+    `--seconds ${seconds} --seed ${seed} --folder ${sanitized.folder}/chaos-runs/${name}-${seconds} ${options}`.trim(),
+    `make ${name} SAN=1 BUILD=${sanitized.folder} SECONDS=${seconds} SEED=${seed} CHAOS='${options}'`);
+  return [
+    program(ordinary, 'simulator/simulate-cluster', `--seeds ${seeds} --folder ${ordinary.folder}/simulator/runs`, `make simulate-cluster SEEDS=${seeds}`),
+    program(ordinary, 'simulation/simulate', `--seed ${seed} --shards 100 --chunks 10000`, `make simulate SEED=${seed} SHARDS=100 CHUNKS=10000`),
+    chaos('chaos', 40),
+    chaos('chaos', 20, '--work transaction --members 1'),
+    chaos('administrator', 40),
+    chaos('combinations', 20),
+    { ...scriptJob(fuzz, 'tests/fuzz/run.sh', fuzz.folder, '4'), targets: ['fuzz-programs'], repeat: `make fuzz SEED=${seed}` },
+    scriptJob(sanitized, 'tests/acceptance/operating/bad-key.test.mjs'),
+    ...RANDOM_PROGRAMS.map(name => cmockaJob(sanitized, `tests/${name}`)),
+  ].map(job => ({ repeat: `make test-long T=${job.file} SEED=${seed}`, ...job, label: `${job.file}, seed ${seed}`, env: { SEED: String(seed) } }));
+}
+
+/** Yields one whole round, and then further jobs until the time is over. @param {number} seed @param {number} minutes */
+export function* soakJobs(seed, minutes) {
+  const end = Date.now() + minutes * 60000;
+  yield* soakRound(seed);
+  for (;;) {
+    for (const job of soakRound(seed += SEEDS_PER_ROUND)) {
+      if (Date.now() >= end) return;
+      yield job;
+    }
+  }
+}

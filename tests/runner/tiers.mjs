@@ -1,0 +1,56 @@
+// Reads tests/tiers.txt, and selects the jobs of a tier.
+import path from 'node:path';
+
+/** @typedef {import('./jobs.mjs').Job} Job */
+/** @typedef {Record<string, {file: string, testCase?: string}[]>} Sections */
+
+/** An entry names a file, or a directory if it ends with a slash. @param {string} entry @param {Job} job */
+const covers = (entry, job) => job.file === entry || (entry.endsWith('/') && job.file.startsWith(entry));
+
+/**
+ * Parses the text of tiers.txt. Throws if an entry matches none of the jobs.
+ * @param {string} text @param {Job[]} jobs @returns {Sections}
+ */
+export function parseTiers(text, jobs) {
+  /** @type {Sections} */
+  const sections = { long: [], sanitized: [], first: [] };
+  let section = '';
+  for (const line of text.split('\n').filter(l => l.trim() && !l.startsWith('#'))) {
+    if (line.startsWith('[')) {
+      section = line.slice(1, -1);
+      continue;
+    }
+    const [file, testCase] = line.split(/: (.*)/);
+    if (!sections[section]) throw new Error(`tests/tiers.txt has the unknown section [${section}].`);
+    if (!jobs.some(job => covers(file, job))) throw new Error(`tests/tiers.txt names ${file}, which is not a test.`);
+    sections[section].push({ file, testCase });
+  }
+  return sections;
+}
+
+/** A name is a path, a directory, or a file's name without `test_` and its extensions. @param {Job} job @param {string} name */
+function hasName(job, name) {
+  return `/${job.file}/`.includes(path.join('/', name, '/')) || path.basename(job.file).replace(/^test_|\..*/g, '') === name;
+}
+
+/**
+ * Returns the jobs of a tier in the order in which they should start. `names` narrows the selection, and throws if a name
+ * matches no job of the tier.
+ * @param {Job[]} jobs @param {Sections} sections @param {string} tier quick, sanitized or long @param {string[]} names
+ * @returns {Job[]}
+ */
+export function selectJobs(jobs, sections, tier, names) {
+  /** @param {string} section @param {Job} job */
+  const position = (section, job) => sections[section].findIndex(entry => !entry.testCase && covers(entry.file, job));
+  /** @param {Job} job */
+  const longCases = job => sections.long.filter(entry => entry.file === job.file).flatMap(entry => entry.testCase ?? []);
+  let selected = tier === 'long' ? jobs : jobs.filter(job => position('long', job) < 0).map(job => ({ ...job, omitted: longCases(job) }));
+  if (tier === 'sanitized' && !names.length) selected = selected.filter(job => position('sanitized', job) >= 0);
+  for (const name of names.filter(n => !selected.some(job => hasName(job, n)))) {
+    throw new Error(jobs.some(job => hasName(job, name)) ? `'${name}' is a long test. Run it with: make test-long T=${name}`
+      : `No test file or directory is named '${name}'. See tests/README.md.`);
+  }
+  /** @param {Job} job */
+  const rank = job => position('first', job) < 0 ? sections.first.length : position('first', job);
+  return selected.filter(job => !names.length || names.some(name => hasName(job, name))).sort((a, b) => rank(a) - rank(b));
+}
