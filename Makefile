@@ -41,7 +41,7 @@ LAYERS := common/base common/geo common/bson common/query proto common/net commo
 DAEMONS := mongos configsvr shardd deploy/launcher deploy/mongod
 # A folder's program: its own name, but for the launcher's.
 program = $(BUILD)/$(if $(filter deploy/launcher,$(1)),shardlet,$(notdir $(1)))
-PACKAGES := icu-i18n icu-uc libbson-1.0 libuv sqlite3 libpcre2-8 libpcre2-32 libssl libcrypto zlib libzstd yaml-0.1
+PACKAGES = icu-i18n icu-uc $(BSON_PACKAGE) libuv sqlite3 libpcre2-8 libpcre2-32 libssl libcrypto zlib libzstd yaml-0.1
 include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 
 # Fortified functions need optimization and hide errors from the sanitizers. They also make gcc reject a result that is
@@ -67,7 +67,7 @@ OTHER_LIBS := $(QUICKJS_ARCHIVE) -lstemmer -lsnappy -lmpfr -lgmp -lm -lpthread
 LDLIBS_ALL := $(RAFT_LIBS) $(shell $(PKG_CONFIG) --libs $(PACKAGES) 2>/dev/null) $(S2_LIBS) $(OTHER_LIBS)
 # A request calls libbson and SQLite hundreds of times, and a point read takes 3 % longer if they are shared libraries.
 # The tests share libbson with the C driver.
-PROGRAM_LIBS := $(patsubst -lbson-1.0,-l:libbson-static-1.0.a,$(patsubst -lsqlite3,-l:libsqlite3.a,$(LDLIBS_ALL)))
+PROGRAM_LIBS := $(call prefer_archive,$(BSON_LIBS),$(BSON_ARCHIVE),$(call prefer_archive,-lsqlite3,$(SQLITE_ARCHIVE),$(LDLIBS_ALL)))
 # Packed relocations save 200 KB of resident memory in each process. The loader reads them from glibc 2.36 on.
 GLIBC_MINOR := $(shell getconf GNU_LIBC_VERSION 2>/dev/null | cut -d. -f2)
 ifeq ($(ARCHITECTURE) $(shell [ "$(GLIBC_MINOR)" -ge 36 ] 2>/dev/null && echo new),amd64 new)
@@ -219,7 +219,7 @@ bench-mongodb: deps
 # The flags with which a tool can parse any source file.
 TOOL_FLAGS = -D_GNU_SOURCE -DSHARDLET_VERSION=\"$(VERSION)\" -I. $(FETCHED_CFLAGS) \
 	$(shell pkg-config --cflags $(PACKAGES) 2>/dev/null | sed 's/-I/-isystem /g') \
-	$(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
+	$(MONGOC_CFLAGS)
 .PHONY: version print-tool-flags
 version:
 	@echo $(VERSION)

@@ -22,7 +22,7 @@ ARG TARGETARCH
 # because an unset argument would have a cache of its own.
 ARG MAKE_ARGUMENTS=""
 COPY deploy/image/build-step.sh /usr/local/bin/step
-RUN step 'Compiling QuickJS, step 1 of 4' libraries-quickjs
+RUN step 'Compiling QuickJS and raft, step 1 of 4' libraries-c
 RUN step 'Compiling S2, step 2 of 4' libraries-s2
 COPY Makefile LICENSE ./
 COPY deploy/package.json deploy/

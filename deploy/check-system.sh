@@ -1,21 +1,60 @@
 #!/usr/bin/env bash
-# Succeeds if the build knows this system's packages: Debian 12, Debian 13, Ubuntu 24.04, or a derivative of one of them.
-# Otherwise it explains the alternative and fails. It changes nothing.
+# Succeeds if this system has the tools and libraries that the build needs. Otherwise it lists the missing ones, explains
+# the alternative and fails. It changes nothing.
+#
+#   check-system.sh [GROUP]    also checks a group of libraries/requirements.txt
+#   check-system.sh --static   checks only that this distribution can build the static program
 set -euo pipefail
-release=${OS_RELEASE:-/etc/os-release}
-if [[ -r $release ]]; then
-  # shellcheck source=/dev/null
-  . "$release"
-fi
-case ${UBUNTU_CODENAME:-${DEBIAN_CODENAME:-${VERSION_CODENAME:-}}} in
-  bookworm | trixie | noble) exit 0 ;;
-esac
-cat >&2 <<END
-shardlet builds on Debian 12, Debian 13 and Ubuntu 24.04, but this system is ${PRETTY_NAME:-$(uname -s)}. Nothing was changed.
-This command builds the static program, which runs on any Linux system, and writes its tarball to build/release:
+# shellcheck source=deploy/libraries/requirements.sh
+. "$(dirname "$0")/libraries/requirements.sh"
+exec >&2
+system=${PRETTY_NAME:-$(uname -s)}
+
+fail_with_alternative() {
+  cat <<END
+
+This command needs only Docker. It builds the static program, which runs on any Linux system, and writes its tarball to
+build/release:
 
     docker build -f deploy/Dockerfile --target tarball --output build/release .
 
 On macOS and Windows, use the container image. See deploy/docs/install.md.
 END
-exit 1
+  exit 1
+}
+
+describe_probe() {
+  case $1 in
+    module) echo "pkg-config module" ;;
+    archive) echo "static library" ;;
+    zone) echo "time zone" ;;
+    python) echo "Python module" ;;
+    compiler) echo "compiler for" ;;
+    *) echo "$1" ;;
+  esac
+}
+
+if [[ $(uname -s) != Linux ]]; then
+  echo "shardlet builds only on Linux, but this system is $(uname -s)."
+  fail_with_alternative
+fi
+if [[ ${1:-} == --static ]]; then
+  if has_debian_packages; then exit 0; fi
+  echo "The static program needs the static libraries and licence files of Debian or Ubuntu, but this system is $system."
+  fail_with_alternative
+fi
+
+missing=$(missing_requirements "${1:-build}")
+[[ -n $missing ]] || exit 0
+printf 'These tools and libraries were not found on %s:\n\n' "$system"
+while read -r package probe arguments; do
+  printf '    %-58s (in Debian: %s)\n' "$(describe_probe "$probe") ${arguments// / or }" "$package"
+done <<<"$missing"
+printf '\nInstall them, and run the command again.\n'
+[[ $missing != *" compiler c"$'\n'* && $missing != *pkg-config* ]] ||
+  echo "Install the compiler and pkg-config first, because this check uses them to find the libraries."
+[[ $missing != *" browser "* ]] || echo "CHROMIUM=PATH selects another Chromium or Chrome. Ubuntu's snap is not installed automatically."
+# The static program is no alternative if only the tools for testing are missing.
+[[ ${1:-} != node && -n $(missing_requirements build) ]] || exit 1
+if has_debian_packages; then echo "'make deps' installs the packages that this distribution has."; fi
+fail_with_alternative

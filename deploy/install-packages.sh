@@ -1,62 +1,71 @@
 #!/usr/bin/env bash
-# Installs the distribution's packages that the build needs, as root or through sudo. It does nothing if all are installed.
-# It never changes apt's sources or pins: the build fetches a library that the distribution lacks (libraries/libraries.mk).
+# Installs the missing items of libraries/requirements.txt on Debian, Ubuntu and their derivatives, as root or through sudo.
+# On other systems, it lists them and fails. It does nothing if none is missing, and it never changes apt's sources or pins.
 #
-#   --check           also the packages for `make check`
-#   --lint            also the packages for `make lint`
-#   --tests           also the packages for `make lint` and `make test`
+#   (no option)       the packages for the build
+#   --c-tests         also those for the C test programs and the simulator
+#   --tests           also those for `make test`
+#   --lint            also those for `make lint`
+#   --fuzz            also clang and its runtime
+#   --long            all of the above, and also a browser and PyMongo for `make test-long`
 #   --cross TRIPLET   also the cross compiler for that target, for example aarch64-linux-gnu
+#   --node            only Node.js and npm
 set -euo pipefail
 here=$(dirname "$0")
-"$here/check-system.sh"
-# shellcheck source=/dev/null
-. "${OS_RELEASE:-/etc/os-release}"
-suite=${UBUNTU_CODENAME:-${DEBIAN_CODENAME:-$VERSION_CODENAME}}
+# shellcheck source=deploy/libraries/requirements.sh
+. "$here/libraries/requirements.sh"
 
-mapfile -t wanted < <(grep -v '^#' "$here/libraries/packages.txt")
-wanted+=(gcc g++ make pkg-config tzdata dpkg-dev debian-archive-keyring)
-case $suite in # tzdata-legacy has zones such as US/Pacific and CET
-  bookworm) wanted+=(libs2-dev) ;;
-  trixie) wanted+=(libraft-dev tzdata-legacy) ;;
-  noble) wanted+=(libs2-dev tzdata-legacy) ;;
+case $#:${1:-} in
+  0:) group=build ;;
+  1:--c-tests | 1:--tests | 1:--lint | 1:--fuzz | 1:--long | 1:--node | 2:--cross) group=${1#--} ;;
+  *) sed -n '2,12s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
 esac
-lint=(git clang-format clang-tidy shellcheck nodejs libcmocka-dev libmongoc-dev)
-case ${1:-} in
-  '') ;;
-  --check) wanted+=(nodejs libcmocka-dev libmongoc-dev xz-utils) ;;
-  --lint) wanted+=("${lint[@]}") ;;
-  --tests) wanted+=("${lint[@]}" clang libclang-rt-dev sqlite3 chromium openssl python3-pymongo xz-utils) ;;
-  --cross)
-    [[ $suite != noble ]] || { echo "A cross build needs Debian. Use ARCHITECTURES=$(dpkg --print-architecture)." >&2; exit 1; }
-    wanted+=("gcc-${2//_/-}" "g++-${2//_/-}")
-    ;;
-  *) sed -n '2,8s/^# \{0,1\}//p' "$0" >&2; exit 2 ;;
-esac
+if [[ $group == cross ]] && { is_ubuntu || ! has_debian_packages; }; then
+  echo "A cross build needs Debian. Set ARCHITECTURES to this machine's architecture, amd64 or arm64." >&2
+  exit 1
+fi
+has_debian_packages || exec "$here/check-system.sh" "$group"
+
+suite=${UBUNTU_CODENAME:-${DEBIAN_CODENAME:-${VERSION_CODENAME:-}}}
+absent=$(missing_requirements "$group" | cut -d' ' -f1 | sort -u)
+wanted=$absent
+# These releases have the required version of S2, which saves compiling it.
+[[ $group == node || ($suite != bookworm && $suite != noble) ]] || wanted+=" libs2-dev"
+[[ $group != cross ]] || wanted+=" gcc-${2//_/-} g++-${2//_/-} debian-archive-keyring"
+# A mirror can redirect curl to HTTPS.
+[[ $absent != *curl* ]] || wanted+=" ca-certificates"
 
 missing=()
-# shellcheck disable=SC2016 # dpkg expands the fields
-installed=$(dpkg-query --show --showformat='${db:Status-Status} ${Package}\n' "${wanted[@]}" 2>/dev/null || true)
-for package in "${wanted[@]}"; do
-  [[ $'\n'$installed$'\n' == *$'\n'"installed $package"$'\n'* ]] || missing+=("$package")
+for package in $wanted; do
+  case $package:$suite in
+    tzdata-legacy:bullseye | tzdata-legacy:bookworm | tzdata-legacy:jammy) continue ;; # tzdata has these zones
+    libclang-rt-dev:jammy) continue ;;                                                 # clang has its runtime
+    chromium:*) if is_ubuntu; then continue; fi ;;                                     # Ubuntu has only a snap
+  esac
+  # shellcheck disable=SC2016 # dpkg expands the field
+  [[ $(dpkg-query --show --showformat=' ${db:Status-Status}' "$package" 2>/dev/null) == *" installed"* ]] || missing+=("$package")
 done
-[[ ${#missing[@]} -gt 0 ]] || exit 0
-
-as_root=()
-if [[ $EUID -ne 0 ]]; then
-  command -v sudo >/dev/null || { echo "Packages are missing. Run this as root: apt-get install ${missing[*]}" >&2; exit 1; }
-  as_root=(sudo)
-fi
 
 # Runs apt-get and prints its output only if it fails. Use-Pty=0 avoids a complaint in containers without /dev/pts.
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
 apt() {
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o Dpkg::Use-Pty=0 -o DPkg::Lock::Timeout=600 "$@" >"$log" 2>&1 && return
-  cat "$log" >&2
-  echo "apt-get $1 failed (see above), so the required packages could not be installed." >&2
-  exit 1
+  local output
+  output=$("${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q -y -o Dpkg::Use-Pty=0 -o DPkg::Lock::Timeout=600 "$@" 2>&1) && return
+  printf '%s\n' "$output" "apt-get $1 failed (see above)." >&2
+  return 1
 }
 
-echo "Installing packages: ${missing[*]} ..."
-apt update
-apt install --no-install-recommends "${missing[@]}"
+install_missing() {
+  local as_root=()
+  if [[ $EUID -ne 0 ]]; then
+    has_program sudo || { echo "Packages are missing. Run this as root: apt-get install ${missing[*]}" >&2; return 1; }
+    as_root=(sudo)
+  fi
+  echo "Installing packages: ${missing[*]} ..."
+  # The update fails if Debian has removed one of the machine's suites, but the others may have the packages.
+  apt update || true
+  apt install --no-install-recommends "${missing[@]}"
+}
+
+# After a failure, check-system.sh decides whether the build can continue. It does not check the cross compiler.
+[[ ${#missing[@]} -eq 0 ]] || install_missing || [[ $group != cross ]] || exit 1
+[[ -z $absent ]] || "$here/check-system.sh" "$group"

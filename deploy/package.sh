@@ -3,6 +3,7 @@
 # dependencies, so it installs on any Debian or Ubuntu release. ARCHITECTURES=arm64 selects another architecture.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+deploy/check-system.sh --static
 build=${BUILD:-build}
 native=$(dpkg --print-architecture)
 architectures=${ARCHITECTURES:-$native}

@@ -24,7 +24,6 @@ long-deps fuzz-deps: %-deps:
 	$(Q)deploy/install-packages.sh --$*
 
 # The unit and integration tests compile for longer than their own code runs, so they are not optimized.
-MONGOC_CFLAGS := $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
 TEST_CFLAGS := $(CFLAGS_ALL) $(MONGOC_CFLAGS) -O0 -U_FORTIFY_SOURCE
 $(eval $(call precompiled_rule,tests/precompiled,tests/support/precompiled.h,$(TEST_CFLAGS)))
 $(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c $(BUILD)/obj/tests/precompiled.h.gch
@@ -56,7 +55,7 @@ define integration_rule
 $(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(patsubst %.c,$(BUILD)/obj/%.o,$(INTEGRATION_SUPPORT)) $(LINK)
 	@mkdir -p $$(@D)
 	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) -Wl,--wrap=_cmocka_run_group_tests -o $$@ $$^ $(LDLIBS_ALL) $(shell pkg-config --libs libmongoc-1.0 2>/dev/null) -lcmocka
+	@$(CC) $(LDFLAGS) -Wl,--wrap=_cmocka_run_group_tests -o $$@ $$^ $(LDLIBS_ALL) $(MONGOC_LIBS) -lcmocka
 endef
 $(foreach t,$(INTEGRATION_SOURCES),$(eval $(call integration_rule,$(t))))
 
@@ -66,12 +65,12 @@ CHAOS_CHECKS := $(filter tests/chaos/test_%,$(CHAOS_SOURCES))
 CHAOS_OFFICE := tests/chaos/admin_documents.c tests/chaos/admin_commands.c
 CHAOS_MAINS := tests/chaos/chaos.c tests/chaos/administrator.c $(CHAOS_OFFICE)
 CHAOS_PARTS := $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out $(CHAOS_CHECKS) $(CHAOS_MAINS),$(CHAOS_SOURCES)) tests/integration/harness.c tests/integration/evidence.c)
-$(BUILD)/obj/tests/chaos/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
+$(BUILD)/obj/tests/chaos/%.o: CFLAGS_ALL += $(MONGOC_CFLAGS)
 $(BUILD)/chaos/administrator: $(patsubst %.c,$(BUILD)/obj/%.o,$(CHAOS_OFFICE))
 define link_chaos
 	@mkdir -p $(@D)
 	@echo "  LD  $@"
-	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL) $(shell pkg-config --libs libmongoc-1.0 2>/dev/null) -lcmocka
+	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL) $(MONGOC_LIBS) -lcmocka
 endef
 $(BUILD)/chaos/%: $(BUILD)/obj/tests/chaos/%.o $(CHAOS_PARTS) $(LINK)
 	$(link_chaos)

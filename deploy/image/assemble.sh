@@ -18,7 +18,7 @@ install "$here/shardlet.sh" "$common/usr/local/bin/shardlet"
 ln -s /usr/lib/shardlet/image/entrypoint.sh "$common/usr/local/bin/docker-entrypoint.sh"
 for name in mongod mongos shardd configsvr; do ln -s "/usr/lib/shardlet/bin/$name" "$common/usr/local/bin/"; done
 
-"$here/../libraries/fetch.sh" binary bookworm "$architecture" "$shells" busybox-static bash-static
+"$here/../libraries/fetch-binary.sh" bookworm "$architecture" "$shells" busybox-static bash-static
 install "$shells/bin/busybox" "$common/usr/local/bin/"
 install -D -m 644 "$shells/packages.txt" "$common/usr/lib/shardlet/image/packages.txt"
 for name in busybox-static bash-static; do

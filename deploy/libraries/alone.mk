@@ -1,11 +1,11 @@
-# Compiles one library without the rest of the tree, so that its layer in deploy/Dockerfile depends only on this folder.
+# Compiles libraries without the rest of the tree, so that their layers in deploy/Dockerfile do not depend on it.
 #
 #   make -f deploy/libraries/alone.mk libraries-s2 ARCHITECTURES=amd64
 
 include deploy/libraries/rules.mk deploy/libraries/libraries.mk
 
-.PHONY: libraries-quickjs libraries-s2 quickjs s2
-libraries-quickjs libraries-s2: libraries-%:
+.PHONY: libraries-c libraries-s2 c s2
+libraries-c libraries-s2: libraries-%:
 	$(call build_for,$(ARCHITECTURES),$*)
-quickjs: $(QUICKJS_ARCHIVE)
+c: $(QUICKJS_ARCHIVE) $(RAFT_LIBS)
 s2: $(S2_ARCHIVE)

@@ -1,9 +1,9 @@
 # Libraries that a distribution may lack or have in another version. The top-level Makefile includes this file.
 #
-# If the system has the required version, the build uses it. Otherwise fetch.sh unpacks Debian's package into LIBRARY_CACHE,
-# and the library is linked statically. Each library adds to these variables:
+# fetch-source.sh unpacks the libraries of sources.txt into LIBRARY_CACHE. They are compiled there and linked statically.
+# Each library adds to these variables:
 #
-#   FETCHED           the packages.txt of each fetched folder; compilation waits for them
+#   FETCHED           the packages.txt of each fetched folder, and generated headers; compilation waits for them
 #   FETCHED_CFLAGS    the include options
 #   FETCHED_ARCHIVES  archives that are compiled here; linking waits for them
 #   SYSTEM_PACKAGES   the Debian packages that are used instead, for the release's list of licences
@@ -21,11 +21,27 @@ NATIVE_ARCHITECTURE := $(patsubst x86_64,amd64,$(patsubst aarch64,arm64,$(shell 
 ARCHITECTURE := $(or $(CROSS),$(NATIVE_ARCHITECTURE))
 triplet = $(patsubst amd64,x86_64,$(patsubst arm64,aarch64,$(1)))-linux-gnu
 TRIPLET := $(call triplet,$(ARCHITECTURE))
-CACHE := $(LIBRARY_CACHE)/$(SUITE)-$(ARCHITECTURE)
-DISTRIBUTION_PACKAGES := $(shell grep -v '^\#' deploy/libraries/packages.txt)
+SYSTEM_NAME := $(or $(SUITE),$(shell . /etc/os-release 2>/dev/null; echo "$${ID:-linux}$$VERSION_ID"))
+# The folders are named after the pinned checksums, so a cache never supplies a library that lacks a new patch.
+PINS := $(firstword $(shell grep '^[a-z]' deploy/libraries/sources.txt | cksum))
+LIBRARY_SOURCES := $(LIBRARY_CACHE)/source-$(PINS)
+CACHE := $(LIBRARY_CACHE)/$(SYSTEM_NAME)-$(ARCHITECTURE)-$(PINS)
+DISTRIBUTION_PACKAGES := $(shell sed -n 's/^library  *\([^ ]*\).*/\1/p' deploy/libraries/requirements.txt)
 
-# $(call fetch,binary or source,SUITE,PACKAGE...) is the recipe for a target FOLDER/packages.txt.
-fetch = deploy/libraries/fetch.sh $(1) $(2) $(ARCHITECTURE) $(@D) $(3)
+# A first build lists the missing libraries before it downloads or compiles anything. A cross build fetches its own.
+$(CACHE)/system-checked:
+	$(Q)$(if $(CROSS),,CC="$(CC)" deploy/check-system.sh &&) mkdir -p $(@D) && touch $@
+$(patsubst %,$(LIBRARY_SOURCES)/%/packages.txt,abseil quickjs raft s2geometry): | $(CACHE)/system-checked
+	$(Q)deploy/libraries/fetch-source.sh $(notdir $(@D)) $(@D)
+
+# $(call compile_library,OPTIONS,SOURCE) is the recipe for an object. The object is renamed when it is complete, because the
+# cache outlives an interrupted build.
+define compile_library
+$(call announce,CC,$(2:$(LIBRARY_SOURCES)/%=%))
+$(Q)$(CC) $(1) $(LIBRARY_CFLAGS_ALL) -c $(2) -o $@.new && mv $@.new $@
+endef
+# $(call system_archive,FILE...) is the path of the first of these static libraries that the system has, or else empty.
+system_archive = $(firstword $(filter /%,$(foreach f,$(1),$(shell $(CC) $(SYSROOT_FLAGS) -print-file-name=$(f) 2>/dev/null))))
 # $(call installed,PACKAGE,VERSION) is not empty if the system has that upstream version and the build is native.
 installed = $(if $(CROSS),,$(filter installed:$(2)-%,$(shell dpkg-query -W -f '$${db:Status-Status}:$${Version} ' $(1) 2>/dev/null)))
 
@@ -41,26 +57,54 @@ TOOL_PREFIX := $(TRIPLET)-
 FETCHED += $(CACHE)/root/packages.txt
 FETCHED_CFLAGS += $(SYSROOT_FLAGS)
 # The program is linked with this glibc, which has the security updates that the cross compiler's copy lacks.
-$(CACHE)/root/packages.txt: deploy/libraries/packages.txt
+$(CACHE)/root/packages.txt: deploy/libraries/requirements.txt
 	$(Q)rm -rf $(@D)
-	$(Q)$(call fetch,binary,$(SUITE),$(DISTRIBUTION_PACKAGES) libc6-dev)
+	$(Q)deploy/libraries/fetch-binary.sh $(SUITE) $(ARCHITECTURE) $(@D) $(DISTRIBUTION_PACKAGES)
 else
-SYSTEM_PACKAGES += $(DISTRIBUTION_PACKAGES) libc6-dev
+SYSTEM_PACKAGES += $(DISTRIBUTION_PACKAGES)
 endif
 
-# --- raft: only 0.22.1 is tested, and 0.22.0 can free a batch of entries twice ---
-RAFT_VERSION := 0.22.1
-ifneq ($(if $(CROSS),,$(filter $(RAFT_VERSION),$(shell pkg-config --modversion raft 2>/dev/null))),)
-RAFT_LIBS := $(shell pkg-config --libs-only-L raft) -l:libraft.a
-SYSTEM_PACKAGES += libraft-dev
+# --- libbson and libmongoc, whose names changed in version 2. Only the tests use libmongoc. ---
+ifeq ($(shell $(PKG_CONFIG) --exists bson2 2>/dev/null && echo found),)
+BSON_PACKAGE := libbson-1.0
+MONGOC_PACKAGE := libmongoc-1.0
 else
-RAFT_LIBS := $(CACHE)/raft/usr/lib/$(TRIPLET)/libraft.a
-FETCHED += $(CACHE)/raft/packages.txt
-FETCHED_CFLAGS += -isystem $(CACHE)/raft/usr/include
-$(CACHE)/raft/packages.txt:
-	$(Q)$(call fetch,binary,bookworm-backports,libraft-dev)
-	$(Q)grep -q ' raft $(RAFT_VERSION)-' $@ || { echo "Debian's libraft-dev is not version $(RAFT_VERSION)." >&2; rm -r $(@D); exit 1; }
+BSON_PACKAGE := bson2
+MONGOC_PACKAGE := mongoc2
 endif
+BSON_LIBS := -l$(BSON_PACKAGE:lib%=%)
+MONGOC_CFLAGS := $(patsubst -I%,-isystem %,$(shell $(PKG_CONFIG) --cflags $(MONGOC_PACKAGE) 2>/dev/null))
+MONGOC_LIBS := $(shell $(PKG_CONFIG) --libs $(MONGOC_PACKAGE) 2>/dev/null)
+
+# --- the system's static libraries. Each variable is empty if the distribution has only the shared library. ---
+driver_archive = $(call system_archive,$(patsubst %-1.0,%-static-1.0,$(1:%2=lib%2)).a)
+BSON_ARCHIVE := $(call driver_archive,$(BSON_PACKAGE))
+MONGOC_ARCHIVE = $(call driver_archive,$(MONGOC_PACKAGE))
+SQLITE_ARCHIVE := $(call system_archive,libsqlite3.a)
+UV_ARCHIVE = $(call system_archive,libuv_a.a libuv.a)
+# $(call prefer_archive,OPTION,ARCHIVE,LINKER OPTIONS) replaces the option with the archive, if the system has it.
+prefer_archive = $(patsubst $(1),$(or $(2),$(1)),$(3))
+# The libraries that MONGOC_ARCHIVE needs. They depend on how the distribution configured it, so the shared library is asked.
+MONGOC_ARCHIVE_LIBS = $(addprefix -l:,$(filter-out libbson% libc.% ld-%,\
+	$(shell objdump -p $(dir $(MONGOC_ARCHIVE))lib$(MONGOC_PACKAGE:lib%=%).so | sed -n 's/^ *NEEDED *//p')))
+
+# --- raft: only 0.22.1 is tested, and 0.22.0 can free a batch of entries twice ---
+# These are the files of the state machine. shardlet has its own storage and transport.
+RAFT_FILES := byte client configuration convert election entry err heap legacy log membership message progress raft random \
+	recv recv_append_entries recv_append_entries_result recv_install_snapshot recv_request_vote recv_request_vote_result \
+	recv_timeout_now replication restore snapshot state timeout tracing trail
+RAFT_SOURCE := $(LIBRARY_SOURCES)/raft
+RAFT_LIBS := $(CACHE)/libraft.a
+FETCHED += $(RAFT_SOURCE)/packages.txt $(RAFT_SOURCE)/include/raft.h
+FETCHED_CFLAGS += -isystem $(RAFT_SOURCE)/include
+FETCHED_ARCHIVES += $(RAFT_LIBS)
+# This setting and NDEBUG are the defaults of raft's configure script, for which common/repl/consensus is written.
+$(RAFT_SOURCE)/include/raft.h: | $(RAFT_SOURCE)/packages.txt
+	$(Q)sed 's/@enable_v0@/yes/' $@.in >$@.$$$$ && mv $@.$$$$ $@
+$(CACHE)/raft/%.o: | $(FETCHED)
+	$(call compile_library,-std=c11 -D_GNU_SOURCE -DNDEBUG -fno-omit-frame-pointer,$(RAFT_SOURCE)/src/$*.c)
+$(RAFT_LIBS): $(RAFT_FILES:%=$(CACHE)/raft/%.o)
+	$(archive)
 
 # --- S2 0.10.0 and its Abseil ---
 # Debian has no static archive of S2, and Debian 13 has no S2 at all. These are the files that common/geo needs.
@@ -74,50 +118,56 @@ S2_FILES := encoded_s2cell_id_vector encoded_s2point_vector encoded_string_vecto
 	s2shape_index_measures s2shape_measures s2shapeutil_contains_brute_force s2shapeutil_range_iterator \
 	s2shapeutil_visit_crossing_edge_pairs s2text_format s2wedge_relations util/bits/bit-interleave util/bits/bits \
 	util/coding/coder util/coding/varint util/math/exactfloat/exactfloat
-S2_SOURCE := $(LIBRARY_CACHE)/source/s2
+ABSEIL_FILES := base/internal/cycleclock base/internal/low_level_alloc base/internal/raw_logging base/internal/spinlock \
+	base/internal/spinlock_wait base/internal/sysinfo base/internal/thread_identity base/internal/throw_delegate \
+	base/internal/unscaledcycleclock container/internal/raw_hash_set debugging/internal/address_is_readable \
+	debugging/internal/demangle debugging/internal/elf_mem_image debugging/internal/vdso_support debugging/stacktrace \
+	debugging/symbolize hash/internal/city hash/internal/hash hash/internal/low_level_hash numeric/int128 strings/ascii \
+	strings/charconv strings/internal/charconv_bigint strings/internal/charconv_parse strings/internal/memutil \
+	strings/internal/str_format/arg strings/internal/str_format/bind strings/internal/str_format/extension \
+	strings/internal/str_format/float_conversion strings/internal/str_format/output strings/internal/str_format/parser \
+	strings/match strings/numbers strings/str_cat strings/str_split strings/string_view \
+	synchronization/internal/create_thread_identity synchronization/internal/graphcycles \
+	synchronization/internal/per_thread_sem synchronization/internal/waiter synchronization/mutex time/clock time/duration \
+	time/time
+S2_SOURCE := $(LIBRARY_SOURCES)/s2geometry
 S2_ARCHIVE := $(CACHE)/libs2.a
 # The functions that common/geo never reaches are dropped, because they refer to files that are not compiled.
-S2_STATIC_LIBS = -Wl,--gc-sections $(S2_ARCHIVE) -Wl,--start-group $(ABSEIL_ROOT)/usr/lib/$(TRIPLET)/libabsl_*.a -Wl,--end-group -lcrypto -lstdc++
+S2_STATIC_LIBS = -Wl,--gc-sections $(S2_ARCHIVE) $(ABSEIL_LIBS) -lcrypto -lstdc++
 ifneq ($(call installed,libs2-dev,0.10.0),)
 # S2's headers use libraries that it is linked with, whose names differ between releases.
 S2_LIBS := -Wl,--copy-dt-needed-entries -ls2 -Wl,--no-copy-dt-needed-entries -lstdc++
+ABSEIL_LIBS := -Wl,--start-group /usr/lib/$(TRIPLET)/libabsl_*.a -Wl,--end-group
 SYSTEM_PACKAGES += libabsl-dev
 else
 S2_LIBS = $(S2_STATIC_LIBS)
-ABSEIL_ROOT := $(CACHE)/abseil
-ABSEIL_CFLAGS := -isystem $(ABSEIL_ROOT)/usr/include
-FETCHED += $(S2_SOURCE)/packages.txt $(ABSEIL_ROOT)/packages.txt
+ABSEIL_SOURCE := $(LIBRARY_SOURCES)/abseil
+ABSEIL_CFLAGS := -isystem $(ABSEIL_SOURCE)
+FETCHED += $(S2_SOURCE)/packages.txt $(ABSEIL_SOURCE)/packages.txt
 FETCHED_CFLAGS += -isystem $(S2_SOURCE)/src $(ABSEIL_CFLAGS)
 FETCHED_ARCHIVES += $(S2_ARCHIVE)
-$(ABSEIL_ROOT)/packages.txt:
-	$(Q)$(call fetch,binary,bookworm,libabsl-dev)
+$(S2_ARCHIVE): $(ABSEIL_FILES:%=$(CACHE)/abseil/%.o)
 endif
-$(S2_SOURCE)/packages.txt:
-	$(Q)$(call fetch,source,bookworm,s2geometry)
 # The standard headers of GCC 13 and newer no longer include <cstdint> for older code.
-# An object is renamed when it is complete, because the cache outlives an interrupted build.
+S2_CFLAGS := -std=gnu++17 -include cstdint -DNDEBUG -DABSL_MIN_LOG_LEVEL=1 -I$(S2_SOURCE)/src $(ABSEIL_CFLAGS)
+$(CACHE)/abseil/%.o: | $(FETCHED)
+	$(call compile_library,$(S2_CFLAGS),$(ABSEIL_SOURCE)/absl/$*.cc)
 $(CACHE)/s2/%.o: | $(S2_SOURCE)/packages.txt $(FETCHED)
-	$(call announce,CC,s2/$*.cc)
-	$(Q)$(CC) -std=gnu++17 -include cstdint -DNDEBUG -DABSL_MIN_LOG_LEVEL=1 -I$(S2_SOURCE)/src $(ABSEIL_CFLAGS) $(LIBRARY_CFLAGS_ALL) \
-	  -c $(S2_SOURCE)/src/s2/$*.cc -o $@.new && mv $@.new $@
+	$(call compile_library,$(S2_CFLAGS),$(S2_SOURCE)/src/s2/$*.cc)
 $(S2_ARCHIVE): $(S2_FILES:%=$(CACHE)/s2/%.o)
 	$(archive)
 
 # --- QuickJS, which Debian 12 lacks ---
 # quickjs-libc is left out, because it would give scripts access to files and processes.
 QUICKJS_FILES := quickjs cutils dtoa libregexp libunicode
-QUICKJS_SOURCE := $(LIBRARY_CACHE)/source/quickjs
+QUICKJS_SOURCE := $(LIBRARY_SOURCES)/quickjs
 QUICKJS_ARCHIVE := $(CACHE)/libquickjs.a
 FETCHED += $(QUICKJS_SOURCE)/packages.txt
-FETCHED_CFLAGS += -isystem $(LIBRARY_CACHE)/source
+FETCHED_CFLAGS += -isystem $(LIBRARY_SOURCES)
 FETCHED_ARCHIVES += $(QUICKJS_ARCHIVE)
-$(QUICKJS_SOURCE)/packages.txt:
-	$(Q)$(call fetch,source,trixie,quickjs)
 # Without NDEBUG, an object that QuickJS leaks when memory runs out would end the process during a later command.
 $(CACHE)/quickjs/%.o: | $(FETCHED)
-	$(call announce,CC,quickjs/$*.c)
-	$(Q)$(CC) -std=gnu17 -fwrapv -D_GNU_SOURCE -DNDEBUG -DCONFIG_VERSION='""' $(LIBRARY_CFLAGS_ALL) \
-	  -c $(QUICKJS_SOURCE)/$*.c -o $@.new && mv $@.new $@
+	$(call compile_library,-std=gnu17 -fwrapv -D_GNU_SOURCE -DNDEBUG -DCONFIG_VERSION='""',$(QUICKJS_SOURCE)/$*.c)
 $(QUICKJS_ARCHIVE): $(QUICKJS_FILES:%=$(CACHE)/quickjs/%.o)
 	$(archive)
 

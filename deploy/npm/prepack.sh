@@ -17,7 +17,7 @@ if [[ ${1:-} == --restore ]]; then
   exit
 fi
 
-../check-system.sh
+../check-system.sh --static
 build=${BUILD:-build}
 native=$(dpkg --print-architecture)
 architecture=${ARCHITECTURES:-$native}

@@ -3,7 +3,7 @@
 #
 #   licenses.sh FOLDER LIBSTDC++.A ITEM...
 #
-# An ITEM is the name of an installed Debian package, or a packages.txt that deploy/libraries/fetch.sh has written.
+# An ITEM is the name of an installed Debian package, or a packages.txt that a script of deploy/libraries has written.
 set -euo pipefail
 folder=$1
 runtime=$(dpkg-query --search "$(realpath "$2")" | sed -n '1s/[:,].*//p')
@@ -41,7 +41,10 @@ NAME.copyright, and the licence texts that those files refer to are in common-li
 
 "apt-get source NAME=VERSION" downloads a package's source code, and snapshot.debian.org keeps older versions. glibc, GMP,
 MPFR and libmicrohttpd are under the LGPL. To link shardlet with a modified version of one of them, install that version
-and run "make static" in shardlet's source tree.
+and run "make static" in shardlet's source tree. raft is under the LGPL with an exception for static linking.
+
+A version without a Debian revision means the package's upstream archive, without Debian's patches. The file
+deploy/libraries/sources.txt in shardlet's source tree has the checksums of these archives.
 
 END
   cut -d' ' -f1,2 <<<"$packages"

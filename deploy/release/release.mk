@@ -26,10 +26,8 @@ $(STATIC_OBJECTS)/zones.o: deploy/release/zones.sh $(wildcard $(ZONES)/tzdata.zi
 # See release_without_gnutls() in main.c.
 WITHOUT_GNUTLS = $$($(TOOL_PREFIX)nm --quiet --undefined-only $(SYSROOT)/usr/lib/$(TRIPLET)/libmicrohttpd.a | \
 	awk '$$2 ~ /^_?gnutls_/ && !seen[$$2]++ { print "-Wl,--defsym=" $$2 "=release_without_gnutls" }')
-# Debian 12 calls libuv's archive libuv_a.a.
-STATIC_UV = $(if $(wildcard $(SYSROOT)/usr/lib/$(TRIPLET)/libuv_a.a),-luv_a,-luv)
-STATIC_LIBS = $(RAFT_LIBS) $(S2_STATIC_LIBS) $(LIBS_mongos) $(patsubst -luv,$(STATIC_UV),\
-	$(patsubst -lbson-1.0,-lbson-static-1.0,$(shell $(PKG_CONFIG) --libs $(PACKAGES)))) \
+STATIC_LIBS = $(RAFT_LIBS) $(S2_STATIC_LIBS) $(LIBS_mongos) $(call prefer_archive,-luv,$(UV_ARCHIVE),\
+	$(call prefer_archive,$(BSON_LIBS),$(BSON_ARCHIVE),$(shell $(PKG_CONFIG) --libs $(PACKAGES)))) \
 	-licudata $(OTHER_LIBS) -lstdc++
 # The linker warns about each glibc function that could load a shared library, which main.c prevents. Its output is
 # therefore shown only if it fails.
@@ -41,7 +39,8 @@ $(STATIC)/shardlet: $(BUILD)/obj/deploy/release/main.o $(patsubst %,$(STATIC_OBJ
 	$(Q)for name in $(DAEMON_NAMES); do ln -sf shardlet $(@D)/$$name; done
 
 $(STATIC)/licenses/SOURCES.txt: deploy/release/licenses.sh $(STATIC)/shardlet
-	$(Q)$< $(@D) "$$($(CC) -print-file-name=libstdc++.a)" $(SYSTEM_PACKAGES) tzdata $(sort $(FETCHED) $(S2_SOURCE)/packages.txt)
+	$(Q)$< $(@D) "$$($(CC) -print-file-name=libstdc++.a)" $(SYSTEM_PACKAGES) tzdata \
+	  $(sort $(filter %/packages.txt,$(FETCHED)) $(S2_SOURCE)/packages.txt)
 
 RELEASE ?= $(BUILD)/release
 RELEASE_NAME := shardlet-$(VERSION)-linux-$(patsubst amd64,x86_64,$(ARCHITECTURE))
@@ -63,9 +62,11 @@ static-part:
 	$(call build_for,$(ARCHITECTURES),$(PART))
 
 static:
+	$(Q)deploy/check-system.sh --static
 	$(foreach a,$(or $(ARCHITECTURES),$(NATIVE_ARCHITECTURE)),$(call build_for,$(a),static-files))
 
 release:
+	$(Q)deploy/check-system.sh --static
 	$(foreach a,$(or $(ARCHITECTURES),amd64 arm64),$(call build_for,$(a),tarball-file))
 	$(Q)cd $(RELEASE) && sha256sum shardlet-$(VERSION)-linux-*.tar.gz | tee SHA256SUMS
 

@@ -5,10 +5,7 @@
 
 SIMULATOR := $(BUILD)/simulator
 SIMULATOR_KERNEL := $(call objects,tests/simulator/kernel)
-SYSTEM_LIBRARIES := /usr/lib/$(TRIPLET)
-# Debian 12 calls libuv's archive libuv_a.a.
-SIMULATOR_UV := $(firstword $(wildcard $(SYSTEM_LIBRARIES)/libuv_a.a) $(SYSTEM_LIBRARIES)/libuv.a)
-$(BUILD)/obj/tests/simulator/driver/%.o: CFLAGS_ALL += $(shell pkg-config --cflags libmongoc-1.0 2>/dev/null | sed 's/-I/-isystem /g')
+$(BUILD)/obj/tests/simulator/driver/%.o: CFLAGS_ALL += $(MONGOC_CFLAGS)
 
 # The names of the system calls are renamed too, so that a call without a replacement fails the run.
 SYSTEM_CALLS = $(CC) -dM -E -include sys/syscall.h - </dev/null | sed -n 's/^.define SYS_\([a-z0-9_]*\) .*/\1/p'
@@ -33,26 +30,26 @@ $(eval $(call simulated_program,combinations,$(call objects,tests/chaos/combinat
 # $(call simulated_part,LINKER OPTIONS,VISIBLE SYMBOLS,OBJCOPY OPTIONS) is the recipe for the daemons and the driver.
 define simulated_part
 $(call announce,LD,$@)
-$(Q)$(LD) -r --force-group-allocation -o $@.all $(filter %.o %.a,$^) -L$(SYSTEM_LIBRARIES) $(1) -l:libbson-static-1.0.a
+$(Q)$(LD) -r --force-group-allocation -o $@.all $(filter %.o %.a,$^) $(1) $(BSON_ARCHIVE)
 $(Q)objcopy --redefine-syms=$(SIMULATOR)/renamed.txt --wildcard --keep-global-symbol='$(2)' $(3) $@.all $@ && rm $@.all
 endef
 SIMULATOR_PROBES := store_apply_long log_file_write log_file_cut consensus_start consensus_persisted consensus_receive sqlite3_step
 $(SIMULATOR)/daemons.o: $(patsubst %,$(SIMULATOR)/%_main.o,mongos configsvr shardd) $(BUILD)/obj/tests/simulator/probes.o \
 	$(LINK) tests/simulator/daemons.ld $(SIMULATOR)/renamed.txt
-	$(call simulated_part,-T tests/simulator/daemons.ld $(SIMULATOR_PROBES:%=--wrap=%) $(RAFT_LIBS) $(SIMULATOR_UV) -l:libsqlite3.a,*_main)
+	$(call simulated_part,-T tests/simulator/daemons.ld $(SIMULATOR_PROBES:%=--wrap=%) $(RAFT_LIBS) $(UV_ARCHIVE) $(SQLITE_ARCHIVE),*_main)
 
 # The driver has its own rounds, proxies and hosts. Its objects come first, so they also replace process_launch() and
 # free_port(). libmongoc's constructor is removed, because it would run before the kernel has started.
 SIMULATOR_REPLACED := $(patsubst %,$(BUILD)/obj/tests/chaos/%.o,rounds proxy proxy_source host)
 $(SIMULATOR)/driver.o: $(call objects,tests/simulator/driver) $(patsubst %,$(SIMULATOR)/%_main.o,chaos administrator combinations) \
 	$(filter-out $(SIMULATOR_REPLACED),$(CHAOS_PARTS)) $(call link_upto,common/sharding) $(SIMULATOR)/renamed.txt
-	$(call simulated_part,-z muldefs -l:libmongoc-static-1.0.a,driver_main,-R .init_array -R .fini_array)
+	$(call simulated_part,-z muldefs $(MONGOC_ARCHIVE),driver_main,-R .init_array -R .fini_array)
 
 $(SIMULATOR)/simulate-cluster: $(BUILD)/obj/tests/simulator/main.o $(SIMULATOR_KERNEL) $(BUILD)/obj/tests/chaos/rng.o \
 	$(SIMULATOR)/daemons.o $(SIMULATOR)/driver.o $(SIMULATOR)/unsimulated.ld
 	$(call announce,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(filter-out $(RAFT_LIBS) -luv -lsqlite3 -lbson-1.0,$(LDLIBS_ALL)) $(LIBS_mongos) \
-	  -lmongocrypt -lsasl2 -lresolv -lcmocka
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(filter-out $(RAFT_LIBS) -luv -lsqlite3 $(BSON_LIBS),$(LDLIBS_ALL)) $(LIBS_mongos) \
+	  $(MONGOC_ARCHIVE_LIBS) -lcmocka
 
 # This file turns _FORTIFY_SOURCE off before it includes a system header.
 $(BUILD)/obj/tests/simulator/kernel/scheduler.o: PRECOMPILED :=

@@ -1,23 +1,23 @@
 #!/usr/bin/env bash
 # Downloads Debian packages and unpacks them into a folder. It needs no root and changes nothing outside LIBRARY_CACHE.
 #
-#   fetch.sh binary SUITE ARCHITECTURE FOLDER PACKAGE...   unpacks binary packages, without their dependencies
-#   fetch.sh source SUITE ARCHITECTURE FOLDER PACKAGE      unpacks a source package and applies Debian's patches
+#   fetch-binary.sh SUITE ARCHITECTURE FOLDER PACKAGE...
 #
+# Only cross builds and the container image use it, and only for the Debian release that they run on. It ignores dependencies.
 # apt runs with private sources and lists. It checks the suite's signature against Debian's keyring and each file against
 # the signed checksums. FOLDER appears only when it is complete. FOLDER/packages.txt has a line for each package: its name,
 # its source package, the source version and the path of its copyright file in FOLDER.
 #
 # DEBIAN_MIRROR and DEBIAN_SECURITY_MIRROR name the mirrors. The default is the machine's own, or else Debian's.
+# DEBIAN_SECURITY_MIRROR=none omits the security updates, for a release that no longer has such a suite.
 set -euo pipefail
-[[ $# -ge 5 && ($1 == binary || $1 == source) ]] || { sed -n '2,11s/^# \{0,1\}//p' "$0" >&2; exit 2; }
-kind=$1 suite=$2 architecture=$3 folder=$(realpath -m "$4")
-shift 4
-"$(dirname "$0")/../check-system.sh"
+[[ $# -ge 4 ]] || { sed -n '2,12s/^# \{0,1\}//p' "$0" >&2; exit 2; }
+suite=$1 architecture=$2 folder=$(realpath -m "$3")
+shift 3
 
 keyring=/usr/share/keyrings/debian-archive-keyring.gpg
-[[ -r $keyring ]] || { echo "Debian's keyring is missing. Run 'make deps' to install it." >&2; exit 1; }
-state=$(realpath -m "${LIBRARY_CACHE:-build/libraries}/apt/$suite-$kind-$architecture")
+[[ -r $keyring ]] || { echo "Debian's keyring is missing. Install the package debian-archive-keyring." >&2; exit 1; }
+state=$(realpath -m "${LIBRARY_CACHE:-build/libraries}/apt/$suite-$architecture")
 mkdir -p "$state"/{lists/partial,cache,empty} "$(dirname "$folder")"
 exec {lock}<"$state"
 flock "$lock"
@@ -33,9 +33,8 @@ mirror() {
 
 write_sources() {
   local line="deb [signed-by=$keyring]"
-  [[ $kind == binary ]] || line="deb-src [signed-by=$keyring]"
   echo "$line ${DEBIAN_MIRROR:-$(mirror Debian http://deb.debian.org/debian)} $suite main"
-  [[ $suite == *-backports ]] ||
+  [[ ${DEBIAN_SECURITY_MIRROR:-} == none ]] ||
     echo "$line ${DEBIAN_SECURITY_MIRROR:-$(mirror Debian-Security http://deb.debian.org/debian-security)} $suite-security main"
 }
 
@@ -65,7 +64,7 @@ write_sources >"$state/sources.list"
 quietly() {
   "$@" >"$state/log" 2>&1 && return
   cat "$state/log" >&2
-  echo "Could not get $wanted from Debian $suite. DEBIAN_MIRROR=URL selects another mirror." >&2
+  echo "Could not get $wanted from Debian $suite. DEBIAN_MIRROR and DEBIAN_SECURITY_MIRROR select other mirrors." >&2
   exit 1
 }
 
@@ -82,18 +81,12 @@ unpack_binaries() {
   done
 }
 
-unpack_source() {
-  quietly apt-get -c "$state/apt.conf" -q source --download-only --only-source "$1"
-  quietly dpkg-source --no-check --no-copy --extract ./*.dsc unpacked # apt has verified the files
-  echo "$1 $1 $(sed -n '/^Version: /{s///p;q}' ./*.dsc) debian/copyright" >unpacked/packages.txt
-}
-
 wanted=$*
-echo "  GET $wanted (Debian $suite, $kind)"
+echo "  GET $wanted (Debian $suite)"
 quietly apt-get -c "$state/apt.conf" -q update --error-on=any
 rm -rf "$state/download" "$folder"
 mkdir "$state/download"
 cd "$state/download"
-if [[ $kind == binary ]]; then unpack_binaries "$@"; else unpack_source "$1"; fi
+unpack_binaries "$@"
 mv unpacked "$folder"
 rm -rf "$state/download"

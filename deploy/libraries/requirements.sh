@@ -1,0 +1,43 @@
+# shellcheck shell=bash
+# Finds the items of requirements.txt that this system lacks. check-system.sh and install-packages.sh include this file.
+# The probes ask the compiler and pkg-config instead of a package manager, so they work on any distribution.
+
+requirements=$(dirname "${BASH_SOURCE[0]}")/requirements.txt
+if [[ -r ${OS_RELEASE:=/etc/os-release} ]]; then
+  # shellcheck source=/dev/null
+  . "$OS_RELEASE"
+fi
+read -ra compiler <<<"${CC:-gcc}"
+command -v "${compiler[0]}" >/dev/null || compiler=(gcc)
+
+has_program() { command -v "$1" >/dev/null; }
+has_compiler() { "${compiler[@]}" -x "$1" -E /dev/null; }
+has_header() { "${compiler[@]}" -x c -E -include "$1" /dev/null; }
+has_module() { pkg-config --exists "${1/>=/ >= }"; }
+has_archive() { [[ $("${compiler[@]}" "-print-file-name=$1") == /* ]]; }
+has_zone() { [[ -e ${TZDIR:-/usr/share/zoneinfo}/$1 ]]; }
+has_runtime() { has_program clang && compgen -G "$(clang -print-resource-dir)/lib/*/$1*"; }
+has_browser() { has_program "${CHROMIUM:-/usr/bin/$1}"; }
+has_python() { python3 -c "import $1" || /usr/bin/python3 -c "import $1"; }
+
+is_ubuntu() { [[ " ${ID:-} ${ID_LIKE:-} " == *" ubuntu "* ]]; }
+# Other distributions also offer apt-get, so its presence alone does not prove that the package names apply.
+has_debian_packages() { { is_ubuntu || [[ " ${ID:-} ${ID_LIKE:-} " == *" debian "* ]]; } && has_program apt-get; }
+
+# missing_requirements GROUP: prints "PACKAGE PROBE ARGUMENT..." for each missing item of the build and of GROUP.
+# The group "long" includes all others. The group "node" does not include the build.
+missing_requirements() {
+  local groups package probe arguments argument
+  while read -r groups package probe arguments; do
+    case ,$groups, in
+      ,, | ,\#*) continue ;;
+      ,build, | ,library,) [[ $1 != node ]] || continue ;;
+      *,"$1",*) ;;
+      *) [[ $1 == long ]] || continue ;;
+    esac
+    for argument in $arguments; do
+      if "has_$probe" "$argument" </dev/null >/dev/null 2>&1; then continue 2; fi
+    done
+    echo "$package $probe $arguments"
+  done <"$requirements"
+}
