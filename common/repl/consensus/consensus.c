@@ -83,7 +83,7 @@ static void take_snapshot(struct consensus *c, struct raft_update *u) {
   c->out.install(c->out.ctx, &c->incoming, c->stepping_snapshot);
 }
 
-static void send(struct consensus *c, struct raft_message *m) {
+static void send_message(struct consensus *c, struct raft_message *m) {
   if (!filter_outgoing(c, m)) return;
   struct consensus_message o = {.kind = (enum message_kind)m->type, .peer = m->server_id, .address = m->server_address};
   switch (m->type) {
@@ -139,7 +139,7 @@ int consensus_step(struct consensus *c, struct raft_event *e) {
   if (u.flags & RAFT_UPDATE_ENTRIES) take_entries(c, &u);
   if (u.flags & RAFT_UPDATE_SNAPSHOT) take_snapshot(c, &u);
   if (u.flags & RAFT_UPDATE_MESSAGES)
-    for (unsigned i = 0; i < u.messages.n; i++) send(c, &u.messages.batch[i]);
+    for (unsigned i = 0; i < u.messages.n; i++) send_message(c, &u.messages.batch[i]);
   // Fault 2 made it go back; nothing that is committed ever is not.
   if (raft_commit_index(&c->raft) > c->commit) c->commit = raft_commit_index(&c->raft);
   uint64_t leader = consensus_leader(c);

@@ -205,10 +205,10 @@ static bool parse(struct arena *a, const char *whole, struct stream_place *out) 
 }
 
 bool place_of_token(struct arena *a, const bson_t *token, struct stream_place *out, struct error *err) {
-  enum { NO_DATA = 40647, BAD_BITS = 40648, EMPTY = 40649 };
+  enum { MISSING_DATA = 40647, BAD_BITS = 40648, EMPTY = 40649 };
   bson_iter_t it;
   if (!doc_get(token, "_data", &it) || !BSON_ITER_HOLDS_UTF8(&it))
-    return error_set(err, NO_DATA, "Bad resume token: _data of missing or of wrong type. Expected string, got %s",
+    return error_set(err, MISSING_DATA, "Bad resume token: _data of missing or of wrong type. Expected string, got %s",
                      doc_text(a, token));
   const char *text = bson_iter_utf8(&it, NULL);
   if (doc_get(token, "_typeBits", &it) && !BSON_ITER_HOLDS_BINARY(&it))
