@@ -157,10 +157,32 @@ static void return_match_data(pcre2_match_data *data) {
   pcre2_match_data_free(atomic_exchange(&spare_match_data, data));
 }
 
+// Reports whether this library's machine code finds a match that the machine code of an unpatched PCRE2 10.45 to 10.47
+// misses. The version number cannot decide this, because distributions add the fix to those versions.
+static bool probe_machine_code(void) {
+  static const char pattern[] = "room[0-9]{0,2}|hall", text[] = "the hall";
+  int error;
+  pcre2_code *code = compile(pattern, sizeof pattern - 1, PCRE2_UTF, &error);
+  pcre2_match_data *data = pcre2_match_data_create(1, NULL);
+  bool found = code && data && pcre2_jit_compile(code, PCRE2_JIT_COMPLETE) == 0 &&
+               pcre2_match(code, (PCRE2_SPTR)text, sizeof text - 1, 0, 0, data, NULL) > 0;
+  pcre2_match_data_free(data);
+  pcre2_code_free(code);
+  return found;
+}
+
+static bool machine_code_works(void) {
+  enum { UNTESTED, WORKS, FAILS };
+  static atomic_int verdict; // concurrent probes are harmless
+  if (verdict == UNTESTED) verdict = probe_machine_code() ? WORKS : FAILS;
+  return verdict == WORKS;
+}
+
 // Patterns with groups stay with the interpreter, because their machine code is far more complex and needs a stack. If
 // the compilation fails, for example because the system forbids executable memory, the interpreter is used too.
 static void compile_to_machine_code(struct regex *r) {
   if (r->len > JIT_PATTERN_BYTES || memchr(r->pattern, '(', r->len) || jit_patterns >= JIT_PATTERNS) return;
+  if (!machine_code_works()) return;
   r->jit = pcre2_jit_compile(r->code, PCRE2_JIT_COMPLETE) == 0;
   if (r->jit) jit_patterns++;
 }

@@ -71,6 +71,19 @@ static void frequent_searches_keep_their_results(void **state) {
   buf_free(&text);
 }
 
+// The machine code of an unpatched PCRE2 10.45 to 10.47 misses this match.
+static void an_alternative_after_a_bounded_repeat_keeps_matching(void **state) {
+  static const char pattern[] = "room[0-9]{0,2}|hall";
+  struct arena *a = arena_new();
+  struct regex *r = regex_compile(a, pattern, strlen(pattern), "", NULL);
+  struct buf text = {0};
+  size_t span[2];
+  buf_printf(&text, "the hall");
+  for (int i = 0; i < WARMING_SEARCHES; i++) assert_int_equal(search(r, &text, span), 1);
+  buf_free(&text);
+  arena_free(a);
+}
+
 static bool stop(struct budget *b, struct error *err) {
   return error_set(err, ERR_Interrupted, "stopped");
 }
@@ -107,6 +120,7 @@ static void invalid_text_matches_nothing(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(frequent_searches_keep_their_results),
+      cmocka_unit_test(an_alternative_after_a_bounded_repeat_keeps_matching),
       cmocka_unit_test(backtracking_stays_interruptible),
       cmocka_unit_test(invalid_text_matches_nothing),
   };
