@@ -4,7 +4,7 @@
 # Each library adds to these variables:
 #
 #   FETCHED           the packages.txt of each fetched folder, and generated headers; compilation waits for them
-#   FETCHED_CFLAGS    the include options
+#   FETCHED_CFLAGS    the compiler's options, mainly the include folders
 #   FETCHED_ARCHIVES  archives that are compiled here; linking waits for them
 #   SYSTEM_PACKAGES   the Debian packages that are used instead, for the release's list of licences
 
@@ -71,6 +71,8 @@ MONGOC_PACKAGE := libmongoc-1.0
 else
 BSON_PACKAGE := bson2
 MONGOC_PACKAGE := mongoc2
+# Version 2 renames one function and deprecates bson_append_array_begin(). Debian 12's version has neither replacement.
+FETCHED_CFLAGS += -Dbson_array_as_json=bson_array_as_legacy_extended_json -Wno-deprecated-declarations
 endif
 BSON_LIBS := -l$(BSON_PACKAGE:lib%=%)
 MONGOC_CFLAGS := $(patsubst -I%,-isystem %,$(shell $(PKG_CONFIG) --cflags $(MONGOC_PACKAGE) 2>/dev/null))
