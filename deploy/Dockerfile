@@ -16,7 +16,8 @@ FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS build
 WORKDIR /src
 COPY deploy/install-packages.sh deploy/check-system.sh deploy/
 COPY deploy/libraries/ deploy/libraries/
-RUN deploy/install-packages.sh
+COPY deploy/image/follow-archive.sh /tmp/
+RUN /tmp/follow-archive.sh && deploy/install-packages.sh
 ARG TARGETARCH
 # For example --build-arg MAKE_ARGUMENTS="JOBS=2 CFLAGS=-O1". The default equals the value that compose.yaml passes,
 # because an unset argument would have a cache of its own.
@@ -55,7 +56,9 @@ ENTRYPOINT ["/usr/lib/shardlet/image/entrypoint.sh"]
 CMD ["cluster"]
 
 FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS node
-RUN (apt-get update && apt-get install -y --no-install-recommends npm ca-certificates) >/tmp/log 2>&1 || (cat /tmp/log; exit 1)
+COPY deploy/image/follow-archive.sh /tmp/
+RUN (/tmp/follow-archive.sh \
+  && apt-get install -y --no-install-recommends npm ca-certificates) >/tmp/log 2>&1 || (cat /tmp/log; exit 1)
 
 FROM build AS tarball-files
 COPY deploy/docs/install.md deploy/docs/
@@ -99,9 +102,11 @@ RUN printf '\n%s\n' "$EXTRA_CA_CERTIFICATES" >>extra-ca.pem \
 FROM $TOOLS_IMAGE AS tools
 
 FROM debian:bookworm-slim AS full
+COPY deploy/image/follow-archive.sh /tmp/
 # The database tools need Kerberos. Initialization scripts that were written for MongoDB's image call the other programs.
-RUN (apt-get update && apt-get install -y --no-install-recommends ca-certificates gosu jq libgssapi-krb5-2 openssl procps) >/tmp/log 2>&1 \
-  && rm -r /var/lib/apt/lists/* /tmp/log || (cat /tmp/log; exit 1)
+RUN (/tmp/follow-archive.sh \
+  && apt-get install -y --no-install-recommends ca-certificates gosu jq libgssapi-krb5-2 openssl procps) >/tmp/log 2>&1 \
+  && rm -r /var/lib/apt/lists/* /tmp/log /tmp/follow-archive.sh || (cat /tmp/log; exit 1)
 COPY --from=tools /usr/bin/mongodump /usr/bin/mongorestore /usr/bin/mongoimport /usr/bin/mongoexport /usr/bin/mongosta[t] \
   /usr/share/doc/mongodb-database-tool[s] /opt/database-tools/
 COPY --from=mongosh /opt/mongosh/ /opt/mongosh/
