@@ -24,11 +24,19 @@ long-deps fuzz-deps: %-deps:
 	$(Q)deploy/install-packages.sh --$*
 
 # The unit and integration tests compile for longer than their own code runs, so they are not optimized.
-TEST_CFLAGS := $(CFLAGS_ALL) $(MONGOC_CFLAGS) -O0 -U_FORTIFY_SOURCE
+TEST_CFLAGS := $(filter-out $(HARDENING),$(CFLAGS_ALL)) $(MONGOC_CFLAGS) -O0
 $(eval $(call precompiled_rule,tests/precompiled,tests/support/precompiled.h,$(TEST_CFLAGS)))
 $(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c $(BUILD)/obj/tests/precompiled.h.gch
 	$(call announce,CC,$<)
 	$(Q)$(CC) $(TEST_CFLAGS) -include $(BUILD)/obj/tests/precompiled.h -MMD -MP -c $< -o $@
+
+# --- the harness: tests/support ---
+# Only harness.c needs libmongoc. A cmocka program runs its cases through failed_case.c.
+support_objects = $(1:%=$(BUILD)/obj/tests/support/%.o)
+TEST_SUPPORT := $(call support_objects,children environment evidence folders ports wait)
+HARNESS := $(call support_objects,harness) $(TEST_SUPPORT)
+CASE_RUNNER := $(call support_objects,case_filter failed_case)
+CMOCKA_LIBS := -Wl,--wrap=_cmocka_run_group_tests -lcmocka
 
 # --- unit tests: tests/unit/<layer>/test_*.c, for example tests/unit/common/bson/test_bson.c ---
 UNIT_SOURCES := $(sort $(shell find tests/unit -name 'test_*.c' 2>/dev/null))
@@ -39,23 +47,23 @@ unit_layer = $(patsubst tests/unit/%/,%,$(dir $(1)))
 unit_link = $(if $(filter $(call unit_layer,$(1)),$(LAYERS)),$(call link_upto,$(call unit_layer,$(1))),$(filter-out %/main.o,$(call objects,$(call unit_layer,$(1)))) $(LINK))
 
 define unit_rule
-$(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(BUILD)/obj/tests/case_filter.o $(call unit_support,$(call unit_layer,$(1))) $(call unit_link,$(1))
+$(patsubst tests/unit/%.c,$(BUILD)/unit/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(CASE_RUNNER) $(TEST_SUPPORT) $(call unit_support,$(call unit_layer,$(1))) $(call unit_link,$(1))
 	@mkdir -p $$(@D)
 	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) -o $$@ $$^ $(LDLIBS_ALL) $(LIBS_$(call unit_layer,$(1))) -lcmocka
+	@$(CC) $(LDFLAGS) -o $$@ $$^ $(LDLIBS_ALL) $(LIBS_$(call unit_layer,$(1))) $(CMOCKA_LIBS)
 endef
 $(foreach t,$(UNIT_SOURCES),$(eval $(call unit_rule,$(t))))
 
 # --- integration tests: tests/integration/test_*.c drive real daemons with libmongoc ---
 INTEGRATION_SOURCES := $(sort $(wildcard tests/integration/test_*.c))
 INTEGRATION_SUPPORT := $(filter-out $(INTEGRATION_SOURCES),$(sort $(wildcard tests/integration/*.c))) \
-	tests/chaos/proxy.c tests/chaos/proxy_source.c tests/case_filter.c
+	tests/chaos/proxy.c tests/chaos/proxy_source.c
 
 define integration_rule
-$(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(patsubst %.c,$(BUILD)/obj/%.o,$(INTEGRATION_SUPPORT)) $(LINK)
+$(patsubst tests/integration/%.c,$(BUILD)/integration/%,$(1)): $(BUILD)/obj/$(1:.c=.o) $(patsubst %.c,$(BUILD)/obj/%.o,$(INTEGRATION_SUPPORT)) $(CASE_RUNNER) $(HARNESS) $(LINK)
 	@mkdir -p $$(@D)
 	@echo "  LD  $$@"
-	@$(CC) $(LDFLAGS) -Wl,--wrap=_cmocka_run_group_tests -o $$@ $$^ $(LDLIBS_ALL) $(MONGOC_LIBS) -lcmocka
+	@$(CC) $(LDFLAGS) -o $$@ $$^ $(LDLIBS_ALL) $(MONGOC_LIBS) $(CMOCKA_LIBS)
 endef
 $(foreach t,$(INTEGRATION_SOURCES),$(eval $(call integration_rule,$(t))))
 
@@ -64,13 +72,14 @@ CHAOS_SOURCES := $(sort $(wildcard tests/chaos/*.c))
 CHAOS_CHECKS := $(filter tests/chaos/test_%,$(CHAOS_SOURCES))
 CHAOS_OFFICE := tests/chaos/admin_documents.c tests/chaos/admin_commands.c
 CHAOS_MAINS := tests/chaos/chaos.c tests/chaos/administrator.c $(CHAOS_OFFICE)
-CHAOS_PARTS := $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out $(CHAOS_CHECKS) $(CHAOS_MAINS),$(CHAOS_SOURCES)) tests/integration/harness.c tests/integration/evidence.c)
+CHAOS_PARTS := $(patsubst %.c,$(BUILD)/obj/%.o,$(filter-out $(CHAOS_CHECKS) $(CHAOS_MAINS),$(CHAOS_SOURCES))) $(HARNESS)
 $(BUILD)/obj/tests/chaos/%.o: CFLAGS_ALL += $(MONGOC_CFLAGS)
 $(BUILD)/chaos/administrator: $(patsubst %.c,$(BUILD)/obj/%.o,$(CHAOS_OFFICE))
+$(CHAOS_CHECKS:tests/%.c=$(BUILD)/%): $(CASE_RUNNER)
 define link_chaos
 	@mkdir -p $(@D)
 	@echo "  LD  $@"
-	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL) $(MONGOC_LIBS) -lcmocka
+	@$(CC) $(LDFLAGS) -o $@ $^ $(LDLIBS_ALL) $(MONGOC_LIBS) $(CMOCKA_LIBS)
 endef
 $(BUILD)/chaos/%: $(BUILD)/obj/tests/chaos/%.o $(CHAOS_PARTS) $(LINK)
 	$(link_chaos)
