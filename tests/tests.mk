@@ -35,6 +35,7 @@ $(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c $(BUILD)/obj
 support_objects = $(1:%=$(BUILD)/obj/tests/support/%.o)
 TEST_SUPPORT := $(call support_objects,children environment evidence folders ports wait)
 HARNESS := $(call support_objects,harness) $(TEST_SUPPORT)
+$(call support_objects,harness): CFLAGS_ALL += $(MONGOC_CFLAGS)
 CASE_RUNNER := $(call support_objects,case_filter failed_case)
 CMOCKA_LIBS := -Wl,--wrap=_cmocka_run_group_tests -lcmocka
 

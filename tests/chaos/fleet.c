@@ -76,10 +76,27 @@ static void gone(struct fleet *f, struct member_daemon *d) {
   proxies_pid(f->proxies, index_of(f, d), 0);
 }
 
+// How a daemon ended that nobody killed.
+static void judge_end(struct fleet *f, struct member_daemon *d, int status) {
+  bool told = d->state == STATE_ENDING, clean = WIFEXITED(status) && WEXITSTATUS(status) == 0;
+  bool too_young = WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM && now_ms() - d->started_ms < YOUNG_MS;
+  if (told && (clean || too_young)) return; // SIGTERM may come before the program knows what to do with it
+  if (now_ms() < d->may_end_until_ms && WIFEXITED(status)) {
+    report_event(f->report, "%s ended with its disk full (exit code %d)", d->process.name, WEXITSTATUS(status));
+    return;
+  }
+  report_violation(f->report, "%s %s with %s %d", d->process.name, told ? "ended" : "ended by itself",
+                   WIFSIGNALED(status) ? "signal" : "exit code",
+                   WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
+  host_print_last_lines(&d->process);
+}
+
 void daemon_kill(struct fleet *f, struct member_daemon *d) {
   if (d->state == STATE_DOWN) return;
+  int status = 0;
   (void)kill(d->process.pid, SIGKILL);
-  (void)waitpid(d->process.pid, NULL, 0);
+  (void)waitpid(d->process.pid, &status, 0);
+  if (!WIFSIGNALED(status) || WTERMSIG(status) != SIGKILL) judge_end(f, d, status); // it died before the signal
   gone(f, d);
 }
 
@@ -105,21 +122,6 @@ void daemon_go_on(struct fleet *f, struct member_daemon *d) {
   if (d->state != STATE_STOPPED) return;
   (void)kill(d->process.pid, SIGCONT);
   d->state = STATE_UP;
-}
-
-// How a daemon ended that nobody killed.
-static void judge_end(struct fleet *f, struct member_daemon *d, int status) {
-  bool told = d->state == STATE_ENDING, clean = WIFEXITED(status) && WEXITSTATUS(status) == 0;
-  bool too_young = WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM && now_ms() - d->started_ms < YOUNG_MS;
-  if (told && (clean || too_young)) return; // SIGTERM may come before the program knows what to do with it
-  if (now_ms() < d->may_end_until_ms && WIFEXITED(status)) {
-    report_event(f->report, "%s ended with its disk full (exit code %d)", d->process.name, WEXITSTATUS(status));
-    return;
-  }
-  report_violation(f->report, "%s %s with %s %d", d->process.name, told ? "ended" : "ended by itself",
-                   WIFSIGNALED(status) ? "signal" : "exit code",
-                   WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
-  host_print_last_lines(&d->process);
 }
 
 static void poll_one(struct fleet *f, struct member_daemon *d) {
@@ -406,6 +408,7 @@ static void check_log(struct fleet *f, const struct process *p) {
 }
 
 void fleet_end(struct fleet *f) {
+  fleet_poll(f); // an earlier exit must not count as the result of SIGTERM
   for (int i = f->n - 1; i >= 0; i--) {
     struct member_daemon *d = &f->daemons[i];
     daemon_go_on(f, d);

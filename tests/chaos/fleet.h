@@ -8,7 +8,7 @@
 #include "tests/chaos/proxy.h"
 #include "tests/chaos/report.h"
 #include "tests/chaos/tuning.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum { MAX_SETS = 5, MAX_MEMBERS = 7, FLEET_ROUTERS = 2 };
 

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 void host_print_last_lines(const struct process *p);
 // Returns a stream with lines that include the daemon's log, or NULL. The caller closes it.

@@ -25,7 +25,7 @@
 
 #include "common/base/buf.h"
 #include "tests/chaos/proxy_source.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum {
   QUEUE_BYTES = 1 << 20,

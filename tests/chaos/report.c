@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 void report_open(struct report *r, const char *folder) {
   char path[300];

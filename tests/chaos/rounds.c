@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "tests/chaos/nemesis.h"
+#include "tests/support/children.h"
 
 enum { TURN_MS = 10, INTERRUPTED = 130 };
 
@@ -44,6 +45,15 @@ static void remove_folder(const char *folder) {
   (void)!system(cmd);
 }
 
+static void check_sanitizers(struct run *run) {
+  for (int i = 0; i < run->fleet.n; i++) {
+    const struct process *p = &run->fleet.daemons[i].process;
+    char path[320];
+    (void)snprintf(path, sizeof path, "%s/%s.out", p->folder, p->name);
+    if (has_sanitizer_report(path)) report_violation(&run->report, "%s has a sanitizer report in %s", p->name, path);
+  }
+}
+
 static int run_round(const struct rounds *r, uint64_t seed, int seconds) {
   char folder[256], data[256];
   struct run *run = calloc(1, r->size);
@@ -58,6 +68,7 @@ static int run_round(const struct rounds *r, uint64_t seed, int seconds) {
   report_open(&run->report, folder);
   if (fleet_start(&run->fleet, &r->plan, seed, data, &run->report)) r->work(run, r->ctx, seconds);
   fleet_end(&run->fleet);
+  check_sanitizers(run);
   (void)printf("seed %llu, %d s, %d shards of %d:\n", (unsigned long long)seed, seconds, r->plan.shards,
                r->plan.members);
   report_print(&run->report);

@@ -8,6 +8,7 @@
 
 #include "tests/chaos/check_register.h"
 #include "tests/chaos/rng.h"
+#include "tests/support/environment.h"
 
 // --- histories: a list that ends with END ---
 
@@ -107,7 +108,7 @@ static struct op step(struct rng *r, int64_t now, int64_t unique, int64_t *value
 // Histories of a real register, with overlaps and unknown outcomes, are found right; with one value read wrong, not.
 static void random_histories(void **state) {
   for (uint64_t seed = 0; seed < 300; seed++) {
-    struct rng r = rng_stream(seed, "test");
+    struct rng r = rng_stream((test_seed() - 1) * 300 + seed, "test");
     struct history h = {.key = 1};
     struct verdict v;
     int64_t value = REGISTER_ABSENT;

@@ -14,9 +14,9 @@
 
 #include "tests/chaos/faults.h"
 #include "tests/chaos/proxy.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
-enum { CALLER, LISTENER, SOON_MS = 200, LATER_MS = 10000 };
+enum { CALLER, LISTENER, SOON_MS = 200 };
 
 struct pair {
   struct proxies *p;
@@ -64,17 +64,17 @@ static bool arrives(int from, int to, int ms) {
 
 static void directions(void **state) {
   struct pair x = connect_pair();
-  assert_true(arrives(x.a, x.b, LATER_MS) && arrives(x.b, x.a, LATER_MS));
+  assert_true(arrives(x.a, x.b, WAIT_LIMIT_MS) && arrives(x.b, x.a, WAIT_LIMIT_MS));
   proxies_rule(x.p, CALLER, LISTENER, RULE_SILENT, 0);
   wait_ms(SOON_MS);
   assert_false(arrives(x.a, x.b, SOON_MS));
-  assert_true(arrives(x.b, x.a, LATER_MS)); // the other way is open
+  assert_true(arrives(x.b, x.a, WAIT_LIMIT_MS)); // the other way is open
   proxies_pass_all(x.p);
-  assert_true(arrives(-1, x.b, LATER_MS)); // what was held back
+  assert_true(arrives(-1, x.b, WAIT_LIMIT_MS)); // what was held back
   proxies_rule(x.p, LISTENER, CALLER, RULE_PASS, 300);
   wait_ms(SOON_MS);
   int64_t begin = now_ms();
-  assert_true(arrives(x.b, x.a, LATER_MS));
+  assert_true(arrives(x.b, x.a, WAIT_LIMIT_MS));
   assert_true(now_ms() - begin >= 250);
   end_pair(&x);
 }
@@ -84,7 +84,7 @@ static void cut(void **state) {
   proxies_rule(x.p, LISTENER, CALLER, RULE_CUT, 0);
   struct pollfd f = {.fd = x.a, .events = POLLIN};
   char byte;
-  assert_int_equal(poll(&f, 1, LATER_MS), 1);
+  assert_int_equal(poll(&f, 1, WAIT_LIMIT_MS), 1);
   assert_true(recv(x.a, &byte, 1, 0) <= 0);
   end_pair(&x);
 }

@@ -34,16 +34,11 @@ int moves_owner(mongoc_client_t *router) {
 }
 
 void moves_until_on(mongoc_client_t *router, int to) {
-  int64_t end = now_ms() + MOVES_SETTLE_MS;
-  for (;;) {
+  bool ok = false;
+  WAIT_WHILE(!ok, "No migration succeeds.") {
     bson_t reply;
-    bool ok = move(router, to, &reply);
-    char *text = ok ? NULL : bson_as_relaxed_extended_json(&reply, NULL);
+    ok = move(router, to, &reply);
     bson_destroy(&reply);
-    if (!ok && now_ms() > end) fail_msg("no move succeeds within %d ms: %s", MOVES_SETTLE_MS, text);
-    bson_free(text);
-    if (ok) break;
-    wait_ms(200);
   }
   assert_int_equal(moves_owner(router), to);
 }
@@ -88,17 +83,14 @@ int64_t point_set(const struct process *p, const char *name, const char *mode) {
 }
 
 void point_wait(const struct process *p, const char *name, int64_t before) {
-  for (int64_t end = now_ms() + MOVES_HANG_MS; point_set(p, name, "alwaysOn") == before; wait_ms(20)) {
-    if (now_ms() > end) fail_msg("%s was not reached", name);
-  }
+  WAIT_UNTIL(point_set(p, name, "alwaysOn") != before, "%s was not reached", name);
 }
 
 void mover_start_until(struct mover *m, const struct process *through, int to, const struct process *at,
                        const char *point) {
-  int64_t before = point_set(at, point, "alwaysOn"), end = now_ms() + MOVES_HANG_MS;
+  int64_t before = point_set(at, point, "alwaysOn");
   mover_start(m, through, to);
-  for (; point_set(at, point, "alwaysOn") == before; wait_ms(20)) {
-    if (now_ms() > end) fail_msg("%s was not reached: %s", point, m->error);
+  WAIT_WHILE(point_set(at, point, "alwaysOn") == before, "%s was not reached: %s", point, m->error) {
     if (!__atomic_load_n(&m->ended, __ATOMIC_ACQUIRE)) continue;
     mover_join(m); // on a slow machine a primary may be in doubt for a moment, and the move fails
     mover_start(m, through, to);
@@ -139,7 +131,5 @@ bool moves_settled(mongoc_client_t *router, const struct process *sh1, const str
 }
 
 void moves_wait_settled(mongoc_client_t *router, const struct process *sh1, const struct process *sh2) {
-  for (int64_t end = now_ms() + MOVES_SETTLE_MS; !moves_settled(router, sh1, sh2); wait_ms(50)) {
-    if (now_ms() > end) fail_msg("documents of migrations are left on the shards");
-  }
+  WAIT_UNTIL(moves_settled(router, sh1, sh2), "documents of migrations are left on the shards");
 }

@@ -7,11 +7,6 @@
 
 #include "tests/integration/writers.h"
 
-enum {
-  MOVES_SETTLE_MS = 60000, // for an interrupted move to be over
-  MOVES_HANG_MS = 60000,   // for a step to be reached
-};
-
 // Balancer off, test.moving sharded by customerId on sh1.
 void moves_setup(mongoc_client_t *router);
 // Which of sh1, sh2 has the range now, by the config server: 0 or 1.

@@ -4,7 +4,7 @@
 
 #include <pthread.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 struct pending {
   pthread_t thread;

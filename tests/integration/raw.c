@@ -15,8 +15,9 @@
 #include <cmocka.h>
 
 #include "proto/message.h"
-#include "tests/integration/evidence.h"
+#include "tests/support/evidence.h"
 
+// This is below the lifetime of a transaction, so that a command fails if it waits for a forgotten transaction.
 enum { CALL_MS = 30000 };
 
 struct raw raw_dial(const struct process *p) {

@@ -2,7 +2,7 @@
 #ifndef SHARDLET_TESTS_RAW_H
 #define SHARDLET_TESTS_RAW_H
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 struct raw {
   int fd; // closed by raw_close()

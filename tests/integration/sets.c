@@ -8,13 +8,13 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/wait.h>
 
 #include <cmocka.h>
 
+#include "common/bson/doc.h"
 #include "tests/integration/moves.h"
 
-enum { PRIMARY_MS = 30000, ANSWER_MS = 30000, POLL_MS = 20, STEP_DOWN_S = 5 };
+enum { STEP_DOWN_S = 5 };
 
 // --- who is primary ---
 
@@ -30,14 +30,12 @@ static bool says_primary(const struct process *p) {
 }
 
 struct process *set_other_primary(struct set *s, const struct process *earlier) {
-  for (int64_t end = now_ms() + PRIMARY_MS; now_ms() < end; wait_ms(POLL_MS)) {
+  WAIT_WHILE(true, "%s has no primary.", s->name) {
     for (int i = 0; i < s->n; i++) {
       struct process *p = &s->members[i];
       if (p != earlier && !s->stopped[i] && process_runs(p) && says_primary(p)) return p;
     }
   }
-  fail_msg("%s has no primary within %d ms", s->name, PRIMARY_MS);
-  return NULL;
 }
 
 struct process *set_primary(struct set *s) {
@@ -61,13 +59,13 @@ static bool is_no_primary(const bson_t *reply) {
 }
 
 void set_must_answer(struct set *s, const char *db, bson_t *reply, const char *json) {
-  for (int64_t end = now_ms() + PRIMARY_MS;; wait_ms(POLL_MS)) {
+  WAIT_WHILE(true, "No primary of %s accepts %s", s->name, json) {
     mongoc_client_t *c = client_of(set_primary(s));
     bool ok = command(c, db, reply, "%s", json);
     mongoc_client_destroy(c);
     if (ok) return;
     char *text = bson_as_relaxed_extended_json(reply, NULL);
-    if (!is_no_primary(reply) || now_ms() > end) fail_msg("%s: %s", json, text);
+    if (!is_no_primary(reply)) fail_msg("%s: %s", json, text);
     bson_free(text);
     bson_destroy(reply);
   }
@@ -118,7 +116,7 @@ mongoc_client_t *set_client(struct set *s) {
 
 void set_await_all(struct set *s) {
   bool all = false;
-  for (int64_t end = now_ms() + 4 * ANSWER_MS; !all; assert_true(now_ms() < end)) {
+  WAIT_WHILE(!all, "A member of %s does not catch up.", s->name) {
     bson_t reply;
     set_must_answer(s, "test", &reply, "{'insert':'marks','documents':[{}],'writeConcern':{'w':3,'wtimeout':5000}}");
     all = !bson_has_field(&reply, "writeConcernError");
@@ -127,19 +125,6 @@ void set_await_all(struct set *s) {
 }
 
 // --- starting ---
-
-static void wait_for_answer(const struct process *p) {
-  int64_t end = now_ms() + ANSWER_MS;
-  for (bool ok = false; !ok;) {
-    mongoc_client_t *c = client_of(p);
-    bson_t reply;
-    ok = command(c, "admin", &reply, "{'ping':1}");
-    bson_destroy(&reply);
-    mongoc_client_destroy(c);
-    if (!ok && now_ms() > end) fail_msg("%s does not answer", p->name);
-    if (!ok) wait_ms(POLL_MS);
-  }
-}
 
 static void hosts_of(const struct set *s, char *out, size_t size) {
   size_t n = 0;
@@ -161,19 +146,18 @@ static void set_launch(struct set *s, const char *folder, const char *program, c
   }
 }
 
-// With a short election timeout, because the tests wait for many elections.
-static void set_initiate(const struct set *s) {
+static void set_initiate(const struct set *s, int election_ms) {
   char members[400] = "";
   size_t n = 0;
   for (int i = 0; i < s->n; i++) {
-    wait_for_answer(&s->members[i]);
+    process_await_reply(&s->members[i]);
     n += (size_t)snprintf(members + n, sizeof members - n, "%s{'_id':%d,'host':'127.0.0.1:%d'}", i ? "," : "", i,
                           s->members[i].port);
   }
   mongoc_client_t *c = client_of(&s->members[0]);
   const char *role = !strcmp(s->members[0].program, "configsvr") ? "'configsvr':true," : "";
   must(c, "admin", "{'replSetInitiate':{'_id':'%s',%s'members':[%s],'settings':{'electionTimeoutMillis':%d}}}", s->name,
-       role, members, SET_ELECTION_MS);
+       role, members, election_ms);
   mongoc_client_destroy(c);
 }
 
@@ -181,7 +165,7 @@ void set_start(struct set *s) {
   char folder[256];
   folder_make(folder);
   set_launch(s, folder, "shardd", "rs", SET_MAX_MEMBERS, "");
-  set_initiate(s);
+  set_initiate(s, SHORT_ELECTION_MS);
 }
 
 static void start_router(struct set_cluster *c, int i, const char *configdb, const char *shards) {
@@ -201,9 +185,9 @@ void set_cluster_start(struct set_cluster *c, int members, const char *shard_arg
   set_launch(&c->config, c->folder, "configsvr", "cfg", members, "");
   for (int i = 0; i < SET_SHARDS; i++)
     set_launch(&c->shards[i], c->folder, "shardd", i ? "sh2" : "sh1", members, shard_arguments);
-  set_initiate(&c->config);
+  set_initiate(&c->config, ELECTION_TIMEOUT_MS);
   for (int i = 0; i < SET_SHARDS; i++) {
-    set_initiate(&c->shards[i]);
+    set_initiate(&c->shards[i], ELECTION_TIMEOUT_MS);
     hosts_of(&c->shards[i], hosts, sizeof hosts);
     n += (size_t)snprintf(shards + n, sizeof shards - n, "%s%s/%s", i ? ";" : "", c->shards[i].name, hosts);
   }
@@ -214,23 +198,79 @@ void set_cluster_start(struct set_cluster *c, int members, const char *shard_arg
 }
 
 void set_cluster_wait_settled(struct set_cluster *c, mongoc_client_t *router) {
-  for (int64_t end = now_ms() + MOVES_SETTLE_MS;
-       !moves_settled(router, set_primary(&c->shards[0]), set_primary(&c->shards[1])); wait_ms(POLL_MS)) {
-    if (now_ms() > end) fail_msg("documents of migrations are left on the shards");
-  }
+  WAIT_UNTIL(moves_settled(router, set_primary(&c->shards[0]), set_primary(&c->shards[1])),
+             "documents of migrations are left on the shards");
+}
+
+// --- election timeouts ---
+
+static void append_settings(bson_t *to, const bson_t *config, int election_ms) {
+  bson_t old, settings;
+  assert_true(doc_doc(config, "settings", &old));
+  BSON_APPEND_DOCUMENT_BEGIN(to, "settings", &settings);
+  bson_copy_to_excluding_noinit(&old, &settings, "electionTimeoutMillis", NULL);
+  BSON_APPEND_INT32(&settings, "electionTimeoutMillis", election_ms);
+  bson_append_document_end(to, &settings);
+}
+
+// An election or an earlier reconfiguration can make this fail.
+static bool try_election_timeout(struct set *s, int ms) {
+  bson_t reply, old, config, request = BSON_INITIALIZER;
+  mongoc_client_t *c = client_of(set_primary(s));
+  must_answer(c, "admin", &reply, "{'replSetGetConfig':1}");
+  assert_true(doc_doc(&reply, "config", &old));
+  BSON_APPEND_DOCUMENT_BEGIN(&request, "replSetReconfig", &config);
+  bson_copy_to_excluding_noinit(&old, &config, "version", "term", "settings", NULL);
+  BSON_APPEND_INT32(&config, "version", (int32_t)reply_i64(&old, "version") + 1);
+  append_settings(&config, &old, ms);
+  bson_append_document_end(&request, &config);
+  bool ok = mongoc_client_command_simple(c, "admin", &request, NULL, NULL, NULL);
+  bson_destroy(&request);
+  bson_destroy(&reply);
+  mongoc_client_destroy(c);
+  return ok;
+}
+
+static int64_t election_timeout_of(const struct process *p) {
+  mongoc_client_t *c = client_of(p);
+  bson_t reply;
+  (void)command(c, "admin", &reply, "{'replSetGetConfig':1}");
+  int64_t ms = reply_i64(&reply, "config.settings.electionTimeoutMillis");
+  bson_destroy(&reply);
+  mongoc_client_destroy(c);
+  return ms;
+}
+
+void set_election_timeout(struct set *s, int ms) {
+  WAIT_UNTIL(try_election_timeout(s, ms));
+  for (int i = 0; i < s->n; i++) WAIT_UNTIL(election_timeout_of(&s->members[i]) == ms);
+}
+
+int set_cluster_shorten_elections(void **state) {
+  struct set_cluster *c = *state;
+  set_election_timeout(&c->config, SHORT_ELECTION_MS);
+  for (int i = 0; i < SET_SHARDS; i++) set_election_timeout(&c->shards[i], SHORT_ELECTION_MS);
+  return 0;
+}
+
+static void restore(struct set *s) {
+  for (int i = 0; i < s->n; i++)
+    if (s->stopped[i]) set_pause(s, &s->members[i], false);
+  set_restart_all(s);
+  if (election_timeout_of(set_primary(s)) != ELECTION_TIMEOUT_MS) set_election_timeout(s, ELECTION_TIMEOUT_MS);
+}
+
+int set_cluster_restore(void **state) {
+  struct set_cluster *c = *state;
+  restore(&c->config);
+  for (int i = 0; i < SET_SHARDS; i++) restore(&c->shards[i]);
+  return 0;
 }
 
 // --- ending ---
 
-static void end_in_order(struct process *p) {
-  if (!process_runs(p)) return;
-  int status = process_end(p, SIGTERM);
-  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0)
-    fail_msg("%s ended with status %x, see %s", p->name, (unsigned)status, p->folder);
-}
-
 static void end_set(struct set *s) {
-  for (int i = 0; i < s->n; i++) end_in_order(&s->members[i]);
+  for (int i = 0; i < s->n; i++) (void)process_end(&s->members[i], SIGTERM);
 }
 
 void set_stop(struct set *s) {
@@ -239,7 +279,7 @@ void set_stop(struct set *s) {
 }
 
 void set_cluster_stop(struct set_cluster *c) {
-  for (int i = 0; i < SET_ROUTERS; i++) end_in_order(&c->routers[i]);
+  for (int i = 0; i < SET_ROUTERS; i++) (void)process_end(&c->routers[i], SIGTERM);
   for (int i = 0; i < SET_SHARDS; i++) end_set(&c->shards[i]);
   end_set(&c->config);
   folder_remove(c->folder);

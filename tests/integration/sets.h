@@ -2,9 +2,10 @@
 #ifndef SHARDLET_TESTS_SETS_H
 #define SHARDLET_TESTS_SETS_H
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
-enum { SET_MAX_MEMBERS = 3, SET_SHARDS = 2, SET_ROUTERS = 2, SET_ELECTION_MS = 1500 };
+enum { SET_MAX_MEMBERS = 3, SET_SHARDS = 2, SET_ROUTERS = 2 };
+enum { SHORT_ELECTION_MS = 1500 }; // for cases that must wait for an election timeout
 
 struct set {
   char name[16];
@@ -19,7 +20,7 @@ struct set_cluster {
   struct process routers[SET_ROUTERS];
 };
 
-// The member that says it is primary; waits for one, at most 30 s.
+// The member that says it is primary; waits for one.
 struct process *set_primary(struct set *s);
 // The same, but another one than `earlier`.
 struct process *set_other_primary(struct set *s, const struct process *earlier);
@@ -38,7 +39,7 @@ void set_pause(struct set *s, struct process *member, bool pause); // SIGSTOP, S
 void set_kill_all(struct set *const *sets, int n);                 // every member of each, at one instant
 void set_restart_all(struct set *s);                               // those that do not run, without waiting for them
 
-void set_start(struct set *s); // "rs", three shardd without a cluster
+void set_start(struct set *s); // "rs", three shardd without a cluster, with SHORT_ELECTION_MS
 void set_stop(struct set *s);
 
 // cfg, sh1, sh2 of n members each, two routers. The arguments are for every shardd.
@@ -47,5 +48,14 @@ void set_cluster_stop(struct set_cluster *c);
 void set_cluster_wait_settled(struct set_cluster *c, mongoc_client_t *router); // see moves_settled()
 // A group's teardown: stops the cluster that the group's setup has put into *state.
 int set_cluster_teardown(void **state);
+
+// Reconfigures the set, and waits until every member has the new timeout. A cluster starts with ELECTION_TIMEOUT_MS.
+void set_election_timeout(struct set *s, int ms);
+// These fixtures of a case take the cluster from *state. The second one resumes and restarts all members, and restores
+// ELECTION_TIMEOUT_MS.
+int set_cluster_shorten_elections(void **state);
+int set_cluster_restore(void **state);
+#define CASE_WITH_SHORT_ELECTIONS(f)                                                                                   \
+  cmocka_unit_test_setup_teardown(f, set_cluster_shorten_elections, set_cluster_restore)
 
 #endif

@@ -9,9 +9,7 @@
 #include <cmocka.h>
 
 #include "common/bson/doc.h"
-#include "tests/integration/harness.h"
-
-enum { LISTEN_MS = 60000 };
+#include "tests/support/harness.h"
 
 static struct process mongod(char folder[256], const char *name, const char *arguments) {
   struct process p = {.program = "mongod", .port = free_port()};
@@ -25,7 +23,7 @@ static struct process mongod(char folder[256], const char *name, const char *arg
 static int announced_port(const struct process *p) {
   char path[320], line[4096];
   (void)snprintf(path, sizeof path, "%s/%s.log", p->folder, p->name);
-  for (int waited = 0; waited < LISTEN_MS; waited += 20) {
+  WAIT_WHILE(true, "%s does not log that it waits for connections.", p->name) {
     FILE *log = fopen(path, "re");
     int port = 0;
     while (log && !port && fgets(line, sizeof line, log)) {
@@ -35,10 +33,7 @@ static int announced_port(const struct process *p) {
     }
     if (log) (void)fclose(log);
     if (port) return port;
-    wait_ms(20);
   }
-  fail_msg("%s does not say that it waits for connections", p->name);
-  return 0;
 }
 
 static void a_single_server(void **state) {

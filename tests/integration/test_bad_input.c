@@ -19,7 +19,7 @@
 
 #include "common/base/fast_hash.h"
 #include "proto/message.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 static struct cluster the_cluster;
 
@@ -83,7 +83,7 @@ static void broken_bytes(struct process *p) {
   struct buf good = {0};
   good_message(&good);
   for (size_t n = 0; n < good.len; n += 3) (void)throw_at(p, good.data, n);
-  uint64_t seed = 12345;
+  uint64_t seed = test_seed();
   for (int i = 0; i < 300; i++) {
     uint8_t *copy = malloc(good.len);
     memcpy(copy, good.data, good.len);
@@ -264,7 +264,7 @@ static void types(void **state) {
 
 static int run_and_capture(const char *arguments, char *text, size_t size) {
   char cmd[1024];
-  (void)snprintf(cmd, sizeof cmd, "%s/%s 2>&1", getenv("BIN") ? getenv("BIN") : "build", arguments);
+  (void)snprintf(cmd, sizeof cmd, "%s/%s 2>&1", test_bin(), arguments);
   FILE *f = popen(cmd, "r");
   assert_non_null(f);
   size_t n = fread(text, 1, size - 1, f);

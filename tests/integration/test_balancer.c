@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
-enum { PATIENCE_MS = 60000, PAD_BYTES = 1000 };
+enum { PAD_BYTES = 1000 };
 
 static struct cluster cluster;
 static mongoc_client_t *router, *config;
@@ -71,9 +71,7 @@ static bool compliant(const char *coll) {
 }
 
 static void until_compliant(const char *coll) {
-  for (int64_t end = now_ms() + PATIENCE_MS; !compliant(coll); wait_ms(100)) {
-    if (now_ms() > end) fail_msg("shop.%s is not balanced", coll);
-  }
+  WAIT_UNTIL(compliant(coll), "shop.%s is not balanced", coll);
 }
 
 static void create(const char *coll) {
@@ -145,9 +143,7 @@ static void one_frequent_key_makes_a_jumbo_chunk(void **state) {
   must(router, "admin", "{'split':'shop.jumbo','middle':{'k':1000000}}");
   insert("jumbo", 0, 6000, 5); // 6 MB of one key in the first chunk
   switch_balancer(true);
-  for (int64_t end = now_ms() + PATIENCE_MS; chunks("jumbo", ",\"jumbo\":true") == 0; wait_ms(100)) {
-    if (now_ms() > end) fail_msg("no chunk was marked jumbo");
-  }
+  WAIT_UNTIL(chunks("jumbo", ",\"jumbo\":true") != 0, "no chunk was marked jumbo");
   // What can move has moved; the jumbo chunk stays where it is.
   assert_int_equal(chunks("jumbo", ",\"jumbo\":true"), 1);
   assert_int_equal(count_documents(router, "shop", "jumbo", "{\"k\":5}"), 6000);
@@ -156,6 +152,20 @@ static void one_frequent_key_makes_a_jumbo_chunk(void **state) {
   assert_int_equal(chunks("jumbo", ",\"jumbo\":true"), 0);
   drop("jumbo");
   switch_balancer(true);
+}
+
+static int64_t finished_rounds(void) {
+  bson_t reply;
+  must_answer(router, "admin", &reply, "{'balancerStatus':1}");
+  int64_t n = reply_i64(&reply, "numBalancerRounds");
+  bson_destroy(&reply);
+  return n;
+}
+
+// The first round to finish may have begun before this call. A stopped balancer also counts its rounds.
+static void await_a_whole_round(void) {
+  int64_t before = finished_rounds();
+  WAIT_UNTIL(finished_rounds() >= before + 2);
 }
 
 static void stopped_means_stopped(void **state) {
@@ -168,13 +178,13 @@ static void stopped_means_stopped(void **state) {
   assert_true(bson_iter_init_find(&it, &reply, "mode") && strcmp(bson_iter_utf8(&it, NULL), "off") == 0);
   assert_true(bson_iter_init_find(&it, &reply, "inBalancerRound"));
   bson_destroy(&reply);
-  wait_ms(500);
+  await_a_whole_round();
   assert_int_equal(chunks("still", ""), 1);
   // Not balanced as long as the collection is switched off, or outside of the window.
   must(router, "config",
        "{'update':'collections','updates':[{'q':{'_id':'shop.still'},'u':{'$set':{'noBalance':true}}}]}");
   switch_balancer(true);
-  wait_ms(500);
+  await_a_whole_round();
   assert_int_equal(chunks("still", ""), 1);
   time_t now = time(NULL);
   struct tm tm;
@@ -186,7 +196,7 @@ static void stopped_means_stopped(void **state) {
        from, to);
   must(router, "config",
        "{'update':'collections','updates':[{'q':{'_id':'shop.still'},'u':{'$set':{'noBalance':false}}}]}");
-  wait_ms(500);
+  await_a_whole_round();
   assert_int_equal(chunks("still", ""), 1);
   must(router, "config",
        "{'update':'settings','updates':[{'q':{'_id':'balancer'},'u':{'$unset':{'activeWindow':1}}}]}");
@@ -225,9 +235,7 @@ static void neighbours_are_merged(void **state) {
   insert("merged", 0, 100, -1);
   must(config, "admin", "{'setParameter':1,'minSnapshotHistoryWindowInSeconds':0}");
   must(config, "admin", "{'setParameter':1,'autoMergerIntervalSecs':1}");
-  for (int64_t end = now_ms() + PATIENCE_MS; chunks("merged", "") > 1; wait_ms(100)) {
-    if (now_ms() > end) fail_msg("chunks were not merged");
-  }
+  WAIT_UNTIL(chunks("merged", "") <= 1, "chunks were not merged");
   assert_int_equal(count_documents(router, "shop", "merged", "{}"), 100);
   must(config, "admin", "{'setParameter':1,'autoMergerIntervalSecs':3600}");
   must(config, "admin", "{'setParameter':1,'minSnapshotHistoryWindowInSeconds':300}");
@@ -238,9 +246,7 @@ static void neighbours_are_merged(void **state) {
 static void balancing_survives_a_kill(void **state) {
   create("killed");
   insert("killed", 0, 9000, -1);
-  for (int64_t end = now_ms() + PATIENCE_MS; chunks("killed", "") < 2; wait_ms(20)) {
-    if (now_ms() > end) fail_msg("nothing was moved");
-  }
+  WAIT_UNTIL(chunks("killed", "") >= 2, "nothing was moved");
   process_end(&cluster.config, SIGKILL);
   process_start(&cluster.config);
   until_compliant("killed");
@@ -258,8 +264,7 @@ static void a_draining_shard_empties(void **state) {
   bson_t reply;
   bson_iter_t it;
   bool completed = false;
-  for (int64_t end = now_ms() + PATIENCE_MS; !completed; wait_ms(100)) {
-    if (now_ms() > end) fail_msg("the shard is not empty");
+  WAIT_WHILE(!completed, "the shard is not empty") {
     must_answer(router, "admin", &reply, "{'removeShard':'sh3'}");
     assert_true(bson_iter_init_find(&it, &reply, "state"));
     completed = strcmp(bson_iter_utf8(&it, NULL), "completed") == 0;

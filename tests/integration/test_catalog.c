@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 static char folder[256];
 static struct process config;

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
-enum { PATIENCE_MS = 60000, ORDER_BYTES = 1000, ORDERS_OF_MB = 8 }; // a megabyte there is so many orders here
+enum { ORDER_BYTES = 1000, ORDERS_OF_MB = 8 }; // a megabyte there is so many orders here
 
 static struct cluster cluster;
 static mongoc_client_t *router, *other, *config; // `other`: a second router, which does what `router` is not to hear of
@@ -57,8 +57,8 @@ static const char *range_at(int customer) {
 }
 
 static void until_range(int customer, const char *is) {
-  for (int64_t end = now_ms() + PATIENCE_MS; strcmp(range_at(customer), is) != 0; wait_ms(50))
-    if (now_ms() > end) fail_msg("the range from %d on is '%s' instead of '%s'", customer, range_at(customer), is);
+  WAIT_UNTIL(strcmp(range_at(customer), is) == 0, "the range from %d on is '%s' instead of '%s'", customer,
+             range_at(customer), is);
 }
 
 // What the first router believes.
@@ -176,8 +176,7 @@ static void the_balancer_moves_a_range(void **state) {
   must(other, "admin", "{'split':'shop.orders','middle':{'customerId':450}}");
   assert_string_equal(range_at(400), "sh3 1|8"); // four ranges on sh3, two on the others
   must(other, "admin", "{'balancerStart':1}");
-  for (int64_t end = now_ms() + PATIENCE_MS; !strncmp(range_at(400), "sh3", 3); wait_ms(50))
-    if (now_ms() > end) fail_msg("nothing was moved");
+  WAIT_UNTIL(strncmp(range_at(400), "sh3", 3), "nothing was moved");
   assert_string_equal(range_at(400) + 3, " 2|0"); // to sh1 or sh2, which had as many
   assert_string_equal(range_at(450), "sh3 2|1");
   must(other, "admin", "{'balancerStop':1}");

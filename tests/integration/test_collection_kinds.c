@@ -13,7 +13,7 @@
 #include <pthread.h>
 
 #include "common/bson/doc.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum { LONG_MS = 20000, POSITION_LOST = 136, NOT_ON_VIEWS = 166 };
 
@@ -108,7 +108,7 @@ static void views_on_a_member(void **state) {
 
 static void *insert_later(void *arg) {
   mongoc_client_t *c = client_of(&cluster.routers[0]);
-  wait_ms(200);
+  (void)process_await_operation(&cluster.routers[0], "'command.collection':'log'");
   must(c, "kinds", "{'insert':'log','documents':[{'_id':4}]}");
   mongoc_client_destroy(c);
   return NULL;

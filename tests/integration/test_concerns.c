@@ -46,7 +46,7 @@ static void give_modes(void) {
                             "{'replSetReconfig':{'_id':'sh1','version':%d,'members':[%s],'settings':{"
                             "'electionTimeoutMillis':%d,'getLastErrorModes':{'both':{'dc':2},'all':{'node':3},"
                             "'never':{'dc':3}}}}}",
-                            version + 1, members, SET_ELECTION_MS),
+                            version + 1, members, ELECTION_TIMEOUT_MS),
                    0);
   raw_close(&r);
 }
@@ -139,7 +139,7 @@ static void told_unhealthy(const struct process *late) {
   int i = (int)(late - cluster.shards[0].members);
   (void)snprintf(health, sizeof health, "members.%d.health", i);
   (void)snprintf(message, sizeof message, "members.%d.lastHeartbeatMessage", i);
-  for (int64_t end = now_ms() + 10000;; wait_ms(50)) {
+  WAIT_WHILE(true) {
     bson_t reply;
     bson_iter_t it, found;
     assert_true(raw_command(&r, "admin", &reply, "{'replSetGetStatus':1}"));
@@ -149,7 +149,6 @@ static void told_unhealthy(const struct process *late) {
     bson_destroy(&reply);
     assert_int_equal(told, !healthy);
     if (told) break;
-    assert_true(now_ms() < end);
   }
   raw_close(&r);
 }
@@ -235,7 +234,7 @@ static int start(void **state) {
 int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {cmocka_unit_test(write_concerns), cmocka_unit_test(write_to_all_is_quick),
-                                     cmocka_unit_test(write_timeout), cmocka_unit_test(read_concerns),
+                                     CASE_WITH_SHORT_ELECTIONS(write_timeout), cmocka_unit_test(read_concerns),
                                      cmocka_unit_test(default_concerns)};
   int failed = cmocka_run_group_tests(tests, start, set_cluster_teardown);
   mongoc_cleanup();

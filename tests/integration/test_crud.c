@@ -16,7 +16,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum { WRITERS = 8, ROUNDS = 25 };
 

@@ -11,9 +11,9 @@
 
 #include <cmocka.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
-enum { DOCUMENTS = 60, DRAIN_TIMEOUT_MS = 60000 };
+enum { DOCUMENTS = 60 };
 
 static struct cluster the_cluster;
 static mongoc_client_t *a, *b, *config; // the two routers; the config server
@@ -409,13 +409,15 @@ struct inserter {
   pthread_t thread;
   int number;
   atomic_bool stops;
+  atomic_int inserted;
 };
 
 // Each into a collection that is made by it.
 static void *insert_into_new_ones(void *arg) {
   struct inserter *x = arg;
   mongoc_client_t *c = client_of(&the_cluster.routers[x->number % 2]);
-  for (int i = 0; !x->stops; i++) must(c, "gone", "{'insert':'c%d_%d','documents':[{'k':1}]}", x->number, i);
+  for (int i = 0; !x->stops; x->inserted = ++i)
+    must(c, "gone", "{'insert':'c%d_%d','documents':[{'k':1}]}", x->number, i);
   mongoc_client_destroy(c);
   return NULL;
 }
@@ -450,7 +452,7 @@ static void a_database_dropped_under_inserts(void **state) {
       all[i] = (struct inserter){.number = i};
       assert_int_equal(pthread_create(&all[i].thread, NULL, insert_into_new_ones, &all[i]), 0);
     }
-    wait_ms(100);
+    for (int i = 0; i < INSERTERS; i++) WAIT_UNTIL(all[i].inserted >= 3);
     must(a, "gone", "{'dropDatabase':1}");
     for (int i = 0; i < INSERTERS; i++) all[i].stops = true;
     for (int i = 0; i < INSERTERS; i++) assert_int_equal(pthread_join(all[i].thread, NULL), 0);
@@ -469,7 +471,7 @@ static void a_shard_drains_to_its_end(void **state) {
   assert_int_equal(must_fail(a, "admin", "{'removeShard':'nosuch'}"), 70);
   must(a, "admin", "{'balancerStart':1}");
   bool completed = false;
-  for (int64_t begun = now_ms(); !completed; wait_ms(200)) {
+  WAIT_WHILE(!completed, "sh3 is not empty.") {
     bson_t reply;
     bson_iter_t it;
     must_answer(a, "admin", &reply, "{'removeShard':'sh3'}");
@@ -478,9 +480,6 @@ static void a_shard_drains_to_its_end(void **state) {
     // A collection that is not sharded stands in the way until somebody moves it.
     if (!completed && chunks("shop.moved", "sh3") > 0)
       must(a, "admin", "{'moveCollection':'shop.moved','toShard':'sh1'}");
-    if (!completed && now_ms() > begun + DRAIN_TIMEOUT_MS) {
-      fail_msg("sh3 is not empty: %s", bson_as_relaxed_extended_json(&reply, NULL));
-    }
     bson_destroy(&reply);
   }
   assert_int_equal(count_documents(a, "config", "shards", "{}"), 2);

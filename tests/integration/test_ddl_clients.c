@@ -13,7 +13,7 @@
 
 #include "tests/integration/moves.h"
 
-enum { KEPT = 50, SETTLE_MS = 30000 };
+enum { KEPT = 50 };
 
 static struct cluster cluster;
 static mongoc_client_t *a, *b, *sh1; // the two routers; the first shard
@@ -112,7 +112,7 @@ static void left_by_its_client(void **state) {
   assert_int_equal(must_fail(a, "admin", "{'movePrimary':'left','to':'sh2','maxTimeMS':500}"), 50);
   point_wait(&cluster.shards[0], point, before);
   (void)point_set(&cluster.shards[0], point, "off");
-  for (int64_t end = now_ms() + SETTLE_MS; !primary_is("left", "sh2"); wait_ms(20)) assert_true(now_ms() < end);
+  WAIT_UNTIL(primary_is("left", "sh2"));
 }
 
 // --- into a database that goes to another shard meanwhile ---
@@ -141,7 +141,7 @@ static void renamed_into_a_database_that_goes(void **state) {
   assert_int_equal(pthread_create(&mover, NULL, move_primary, "goes"), 0);
   point_wait(&cluster.shards[0], point, before);
   assert_int_equal(pthread_create(&renamer, NULL, rename_into, &code), 0);
-  wait_ms(200);
+  (void)process_await_operation(&cluster.shards[0], "'command.to':'goes.moved'");
   (void)point_set(&cluster.shards[0], point, "off");
   (void)pthread_join(mover, NULL);
   (void)pthread_join(renamer, NULL);

@@ -28,8 +28,7 @@ static bool has_index(int shard) {
 }
 
 static void await_index(int shard, bool there) {
-  for (int64_t end = now_ms() + MOVES_HANG_MS; has_index(shard) != there; wait_ms(10))
-    if (now_ms() > end) fail_msg("sh%d %s the index", shard + 1, there ? "lacks" : "has");
+  WAIT_UNTIL(has_index(shard) == there, "sh%d %s the index", shard + 1, there ? "lacks" : "has");
 }
 
 static void move(int k, int to) {

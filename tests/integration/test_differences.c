@@ -11,7 +11,7 @@
 #include <cmocka.h>
 
 #include "common/bson/doc.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 static struct cluster the_cluster;
 static mongoc_client_t *router, *shard;

@@ -118,7 +118,8 @@ static void fill_to_the_last_byte(struct run *r, mongoc_client_t **c) {
   ballast_add(r, "all", SIZE_MAX);
   wait_ms(1500); // commits that are due
   assert_true(process_runs(&r->member));
-  (void)process_end(&r->member, SIGTERM);
+  process_signal(&r->member, SIGTERM);
+  (void)process_await_exit(&r->member); // its last writes may fail
   ballast_remove(r, "all");
   restart(r, c);
 }
@@ -136,10 +137,7 @@ static void a_disk_fills(const char *program, const char *db) {
   fill_to_the_last_byte(&r, &c);
   int before = r.acknowledged;
   ballast_remove(&r, "ballast");
-  for (int64_t end = now_ms() + 30000; insert_one(&r, c) != 0;) { // it looks at the disk now and then
-    assert_true(now_ms() < end);
-    wait_ms(100);
-  }
+  WAIT_UNTIL(insert_one(&r, c) == 0); // the member checks its disk periodically
   check_all(&r, c);
   print_message("%s: %d documents of %d bytes until the disk was full, then %d more\n", program, before, PAD,
                 r.acknowledged - before);
@@ -193,7 +191,7 @@ static void move_to_disk(struct process *p, const struct run *r, void (*start)(s
 }
 
 static void await_code(struct raw *c, int code, const char *db, const char *json) {
-  for (int64_t end = now_ms() + 30000; raw_code(c, db, "%s", json) != code; wait_ms(50)) assert_true(now_ms() < end);
+  WAIT_UNTIL(raw_code(c, db, "%s", json) == code);
 }
 
 static void a_full_member_is_read_and_goes_on(void **state) {
@@ -382,8 +380,7 @@ static void a_set_goes_on_without_a_member(void **state) {
   assert_int_equal(raw_count(&its, "test", "kept", "{}"), r.acknowledged);
 
   ballast_most(&r); // now a primary's
-  for (int64_t end = now_ms() + 60000; set_primary(&s) == full; wait_ms(50)) {
-    assert_true(now_ms() < end);
+  WAIT_WHILE(set_primary(&s) == full) {
     ballast_most(&r);
   }
   ballast_remove(&r, "most");

@@ -11,8 +11,6 @@
 
 #include "tests/integration/moves.h"
 
-enum { EXPIRY_MS = 60000 };
-
 static struct cluster cluster;
 static mongoc_client_t *router;
 
@@ -54,16 +52,13 @@ static int64_t metric(int shard, const char *name) {
 }
 
 static void wait_for_pass(int shard) {
-  int64_t before = metric(shard, "passes"), end = now_ms() + EXPIRY_MS;
-  while (metric(shard, "passes") < before + 2) { // one that began after this call is over
-    if (now_ms() > end) fail_msg("no pass over the TTL indexes");
-    wait_ms(100);
-  }
+  int64_t before = metric(shard, "passes");
+  WAIT_UNTIL(metric(shard, "passes") >= before + 2); // the first pass may have begun before this call
 }
 
 static void wait_for_count(mongoc_client_t *c, const char *coll, int64_t n) {
-  for (int64_t end = now_ms() + EXPIRY_MS; count_documents(c, "test", coll, "{}") != n; wait_ms(100))
-    if (now_ms() > end) fail_msg("%d documents, not %d", (int)count_documents(c, "test", coll, "{}"), (int)n);
+  WAIT_UNTIL(count_documents(c, "test", coll, "{}") == n, "%d documents, not %d",
+             (int)count_documents(c, "test", coll, "{}"), (int)n);
 }
 
 // --- tests ---
@@ -138,14 +133,7 @@ static int64_t hold_up_monitor(mongoc_client_t *shard, int number) {
        ",'txnNumber':{'$numberLong':'%d'},'startTransaction':true,'autocommit':false}",
        number, number);
   monitor(0, true);
-  for (int64_t end = now_ms() + EXPIRY_MS;; wait_ms(50)) {
-    bson_t reply;
-    must_answer(shard, "admin", &reply, "{'currentOp':1,'command.delete':'held'}");
-    int64_t opid = reply_i64(&reply, "inprog.0.opid");
-    bson_destroy(&reply);
-    if (opid >= 0) return opid;
-    if (now_ms() > end) fail_msg("the monitor does not delete");
-  }
+  return process_await_operation(&cluster.shards[0], "'command.delete':'held'");
 }
 
 // In the middle of a command it is still the member's own work.

@@ -13,8 +13,6 @@
 enum {
   MEMBERS = 3,
   ROUNDS = 3,
-  NO_ELECTION_MS = SET_ELECTION_MS,
-  STEP_DOWN_MS = 30000,
   BAD_VALUE = 2,
   EXCEEDED_TIME_LIMIT = 262,
 };
@@ -41,10 +39,8 @@ static int64_t term_of(const struct process *p) {
 static void step_down(const struct process *p) {
   mongoc_client_t *c = client_of(p);
   bson_t reply;
-  for (int64_t end = now_ms() + STEP_DOWN_MS;
-       !command(c, "admin", &reply, "{'replSetStepDown':1,'secondaryCatchUpPeriodSecs':1}");) {
+  WAIT_WHILE(!command(c, "admin", &reply, "{'replSetStepDown':1,'secondaryCatchUpPeriodSecs':1}")) {
     assert_int_equal(reply_i64(&reply, "code"), EXCEEDED_TIME_LIMIT);
-    assert_true(now_ms() < end);
     bson_destroy(&reply);
   }
   bson_destroy(&reply);
@@ -57,7 +53,7 @@ static void frozen_is_passed_over(void **state) {
   for (int i = 0; i < ROUNDS; i++) {
     struct process *was = set_primary(s), *frozen = set_secondary(s, i % 2), *other = set_secondary(s, 1 - i % 2);
     run(frozen, "{'replSetFreeze':60}");
-    wait_ms(NO_ELECTION_MS); // it has told the primary, and whoever stepped down before stands again
+    set_await_all(s); // the primary receives the report of a freeze before this acknowledgement
     int64_t term = term_of(was);
     step_down(was);
     assert_true(set_primary(s) == other);
@@ -72,7 +68,7 @@ static void nobody_stands(void **state) {
   struct process *was = set_primary(s), *first = set_secondary(s, 0), *second = set_secondary(s, 1);
   run(first, "{'replSetFreeze':60}");
   run(second, "{'replSetFreeze':60}");
-  wait_ms(NO_ELECTION_MS);
+  set_await_all(s); // the primary receives the report of a freeze before this acknowledgement
   int64_t term = term_of(was);
   mongoc_client_t *c = client_of(was);
   assert_int_equal(must_fail(c, "admin", "{'replSetStepDown':1,'secondaryCatchUpPeriodSecs':1}"), EXCEEDED_TIME_LIMIT);

@@ -16,8 +16,9 @@
 #include <cmocka.h>
 #include <pthread.h>
 
-#include "tests/integration/harness.h"
 #include "tests/integration/raw.h"
+#include "tests/support/evidence.h"
+#include "tests/support/harness.h"
 
 enum {
   FOUNDERS = 3,
@@ -25,7 +26,6 @@ enum {
   LARGE = 4 << 20,      // of a document that fills the log
   LOG_KEEPS = 72 << 20, // more than a set keeps of its log
   PAUSED_FOR = 84 << 20,
-  CATCH_UP_MS = 60000,
   KILLS = 5,
   LOG_FILE_MOST = 352 << 20, // what is kept for readers (--oplogSize), a snapshot's worth, and a batch
 };
@@ -69,7 +69,7 @@ static void config_of(const struct fixture *f, char *out, size_t size) {
   size_t n = (size_t)snprintf(out, size, "{'_id':'rs0','version':%d,'members':[", f->version);
   for (int i = 0; i < f->n; i++)
     n += (size_t)snprintf(out + n, size - n, "%s{'_id':%d,'host':'127.0.0.1:%d'}", i ? "," : "", i, f->members[i].port);
-  (void)snprintf(out + n, size - n, "],'settings':{'electionTimeoutMillis':3000}}");
+  (void)snprintf(out + n, size - n, "],'settings':{'electionTimeoutMillis':%d}}", ELECTION_TIMEOUT_MS);
 }
 
 // The member's state as it says itself; -1: no answer.
@@ -83,11 +83,10 @@ static int state_of(const struct process *p) {
 }
 
 static int primary_of(const struct fixture *f) {
-  for (int64_t end = now_ms() + CATCH_UP_MS; now_ms() < end; wait_ms(50))
+  WAIT_WHILE(true, "The set has no primary.") {
     for (int i = 0; i < f->n; i++)
       if (f->members[i].pid && state_of(&f->members[i]) == 1) return i;
-  fail_msg("no primary");
-  return -1;
+  }
 }
 
 static int secondary_of(const struct fixture *f) {
@@ -96,13 +95,9 @@ static int secondary_of(const struct fixture *f) {
 }
 
 static void wait_for_state(const struct fixture *f, int i, int state) {
-  int64_t end = now_ms() + CATCH_UP_MS;
   int now;
-  while ((now = state_of(&f->members[i])) != state) {
-    if (now == 1 && state == 2) return;
-    if (now_ms() > end) fail_msg("%s is in state %d, not %d; see %s", f->members[i].name, now, state, f->folder);
-    wait_ms(50);
-  }
+  WAIT_UNTIL((now = state_of(&f->members[i])) == state || (now == 1 && state == 2), "%s is in state %d, not %d.",
+             f->members[i].name, now, state);
 }
 
 // --- clients ---
@@ -169,9 +164,8 @@ static void fill_log(struct fixture *f, int64_t bytes) {
     bson_t *selector = BCON_NEW("_id", BCON_INT32(i % 4));
     bson_t *doc = BCON_NEW("_id", BCON_INT32(i % 4), "n", BCON_INT32(i), "text", BCON_UTF8(text));
     bson_t *options = BCON_NEW("upsert", BCON_BOOL(true));
-    int64_t end = now_ms() + CATCH_UP_MS; // the same again after an election does no harm
-    while (!mongoc_collection_replace_one(coll, selector, doc, options, NULL, &why))
-      if (now_ms() > end) fail_msg("%s", why.message);
+    // An election can make the upsert fail, and repeating it is harmless.
+    WAIT_UNTIL(mongoc_collection_replace_one(coll, selector, doc, options, NULL, &why), "%s", why.message);
     bson_destroy(options);
     bson_destroy(doc);
     bson_destroy(selector);
@@ -214,7 +208,7 @@ static void compare(struct fixture *f) {
   assert_true(first[4].n > 0 && first[5].n == 1);
   for (int i = 0; i < f->n; i++) {
     wait_for_state(f, i, 2);
-    for (int64_t end = now_ms() + CATCH_UP_MS;; wait_ms(100)) {
+    for (int64_t end = now_ms() + WAIT_LIMIT_MS;; wait_ms(100)) {
       look(&f->members[i], other);
       if (same(first, other)) break;
       for (int v = 0; now_ms() > end && v < VIEWS; v++)
@@ -268,16 +262,7 @@ static int set_up(void **state) {
   f->n = FOUNDERS;
   f->version = 1;
   config_of(f, config, sizeof config);
-  for (int i = 0; i < FOUNDERS; i++)
-    while (process_runs(&f->members[i])) {
-      mongoc_client_t *c = client_of(&f->members[i]);
-      bson_t reply;
-      bool ok = command(c, "admin", &reply, "{'ping':1}");
-      bson_destroy(&reply);
-      mongoc_client_destroy(c);
-      if (ok) break;
-      wait_ms(20);
-    }
+  for (int i = 0; i < FOUNDERS; i++) process_await_reply(&f->members[i]);
   hosts_refused(f);
   mongoc_client_t *c = client_of(&f->members[0]);
   must(c, "admin", "{'replSetInitiate':%s}", config);
@@ -296,15 +281,7 @@ static int set_up(void **state) {
 static int tear_down(void **state) {
   struct fixture *f = *state;
   stop_writing(f);
-  for (int i = 0; i < MEMBERS; i++) {
-    if (!f->members[i].pid) continue;
-    int status = process_end(&f->members[i], SIGTERM);
-    if (!WIFEXITED(status) || WEXITSTATUS(status))
-      print_error("%s ended with status %x, see %s\n", f->members[i].name, (unsigned)status, f->folder);
-    else
-      continue;
-    return -1;
-  }
+  for (int i = 0; i < MEMBERS; i++) (void)process_end(&f->members[i], SIGTERM);
   folder_remove(f->folder);
   free(f->folder);
   free(f);
@@ -316,8 +293,8 @@ static int tear_down(void **state) {
 // A statement that was answered before is answered from its record, also by who has copied that. Sent without the
 // client library, which would put a session of its own beside this one.
 static void retry_statement(const struct fixture *f) {
-  int64_t end = now_ms() + CATCH_UP_MS;
-  for (bool done = false; !done;) {
+  bool done = false;
+  WAIT_WHILE(!done) {
     struct raw r = raw_dial(&f->members[primary_of(f)]);
     bson_t reply;
     done = raw_command(&r, "test", &reply,
@@ -325,7 +302,7 @@ static void retry_statement(const struct fixture *f) {
                        "'lsid':{'id':{'$binary':{'base64':'AAECAwQFBgcICQoLDA0ODw==','subType':'04'}}},"
                        "'txnNumber':{'$numberLong':'7'}}");
     if (done) assert_int_equal(reply_i64(&reply, "nModified"), 1);
-    if (!done && now_ms() > end) fail_msg("%s", bson_as_relaxed_extended_json(&reply, NULL));
+    evidence_note_reply(&reply);
     bson_destroy(&reply);
     raw_close(&r);
   }
@@ -346,29 +323,23 @@ static bool answers(const struct process *p, const char *command_text) {
 // Primaries step down until it leads. Whoever has stepped down does not stand for 5 s: the second hand-over can only
 // be to this member.
 static void hand_over_to(const struct fixture *f, int i) {
-  int64_t end = now_ms() + CATCH_UP_MS;
-  for (int step_downs = 0; primary_of(f) != i; wait_ms(100)) {
+  int step_downs = 0;
+  WAIT_WHILE(primary_of(f) != i, "%s does not lead after %d step-downs", f->members[i].name, step_downs) {
     step_downs += answers(&f->members[primary_of(f)], "{'replSetStepDown':5,'secondaryCatchUpPeriodSecs':5}");
-    if (now_ms() > end) fail_msg("%s does not lead after %d step-downs", f->members[i].name, step_downs);
   }
 }
 
 // A member that comes is given its vote when it has the data, and counts once the others know of it.
 static void wait_for_votes(const struct fixture *f) {
-  int64_t end = now_ms() + CATCH_UP_MS;
-  for (int i = 0; i < FOUNDERS;) {
+  int i = 0;
+  WAIT_WHILE(i < FOUNDERS, "%s does not know of %d votes.", f->members[i].name, FOUNDERS) {
     mongoc_client_t *c = client_of(&f->members[i]);
     bson_t reply;
     bool all =
         command(c, "admin", &reply, "{'replSetGetStatus':1}") && reply_i64(&reply, "votingMembersCount") == FOUNDERS;
     bson_destroy(&reply);
     mongoc_client_destroy(c);
-    if (all)
-      i++;
-    else if (now_ms() > end)
-      fail_msg("%s does not know of %d votes", f->members[i].name, FOUNDERS);
-    else
-      wait_ms(50);
+    if (all) i++;
   }
 }
 
@@ -392,7 +363,8 @@ static void test_emptied(void **state) {
   retry_statement(f);
   start_writing(f);
   empty(f, i);
-  wait_ms(200);
+  int64_t before = __atomic_load_n(&f->acknowledged, __ATOMIC_RELAXED);
+  WAIT_UNTIL(__atomic_load_n(&f->acknowledged, __ATOMIC_RELAXED) >= before + 50);
   launch(f, i);
   wait_for_state(f, i, 2);
   assert_true(has_synced(f, i));
@@ -416,14 +388,13 @@ static void test_added(void **state) {
   f->n++;
   f->version += 10;
   config_of(f, config, sizeof config);
-  for (int64_t end = now_ms() + CATCH_UP_MS;; wait_ms(100)) {
+  WAIT_WHILE(true) {
     mongoc_client_t *c = client_of(&f->members[primary_of(f)]);
     bson_t reply;
     bool ok = command(c, "admin", &reply, "{'replSetReconfig':%s}", config);
     bson_destroy(&reply);
     mongoc_client_destroy(c);
     if (ok) break;
-    assert_true(now_ms() < end);
   }
   // Until it has everything it is no secondary, reads nothing, and says how far it is.
   bool refused = false, told = false;
@@ -506,7 +477,7 @@ static void test_kills(void **state) {
     (void)process_end(&f->members[i], SIGKILL);
   }
   launch(f, i);
-  while (state_of(&f->members[i]) == -1) wait_ms(10);
+  WAIT_UNTIL(state_of(&f->members[i]) != -1);
   wait_ms(1500);
   int primary = primary_of(f);
   (void)process_end(&f->members[primary], SIGKILL);

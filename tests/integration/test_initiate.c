@@ -65,17 +65,14 @@ static bool has_logged(const struct trio *t, int i, const char *text, const char
   return found;
 }
 
-// The same; asks again for 15 s.
-static bool logs(const struct trio *t, int i, const char *text, const char *more) {
-  bool found = false;
-  for (int64_t end = now_ms() + 15000; !found && now_ms() < end; wait_ms(2)) found = has_logged(t, i, text, more);
-  return found;
+static void await_log(const struct trio *t, int i, const char *text, const char *more) {
+  WAIT_UNTIL(has_logged(t, i, text, more), "Member %d does not log '%s'.", i, text);
 }
 
-// How many members say that they are one of n; asks again for 30 s until it is `wanted`.
+// How many members say that they are one of n; waits until it is `wanted`.
 static int in_set(const struct trio *t, int wanted) {
   int n = 0;
-  for (int64_t end = now_ms() + 30000; n != wanted && now_ms() < end; wait_ms(50)) {
+  WAIT_WHILE(n != wanted, "%d members are in the set.", n) {
     n = 0;
     for (int i = 0; i < MEMBERS; i++) {
       mongoc_client_t *c = client_of(&t->members[i]);
@@ -103,8 +100,8 @@ static bool ask(const struct process *p, const char *text, const char *path, int
 
 static void wait_for_value(const struct process *p, const char *text, const char *path, int64_t wanted) {
   int64_t value = -1;
-  for (int64_t end = now_ms() + 30000; !ask(p, text, path, &value) || value != wanted; wait_ms(50))
-    if (now_ms() > end) fail_msg("%s: %s of %s is %d, not %d", p->name, path, text, (int)value, (int)wanted);
+  WAIT_UNTIL(ask(p, text, path, &value) && value == wanted, "%s: %s of %s is %d, not %d", p->name, path, text,
+             (int)value, (int)wanted);
 }
 
 // Sends a new configuration to a member. more: what each has besides _id and host.
@@ -123,16 +120,14 @@ static const char status[] = "{'replSetGetStatus':1}";
 
 static int primary_of(const struct trio *t) {
   int64_t state;
-  for (int64_t end = now_ms() + 30000; now_ms() < end; wait_ms(50))
+  WAIT_WHILE(true, "The set has no primary.") {
     for (int i = 0; i < MEMBERS; i++)
       if (ask(&t->members[i], status, "myState", &state) && state == 1) return i;
-  fail_msg("no primary");
-  return -1;
+  }
 }
 
 static void reconfigure_primary(const struct trio *t, int version, const char *const more[MEMBERS]) {
-  for (int64_t end = now_ms() + 30000; !reconfigure(t, primary_of(t), version, more); wait_ms(50))
-    assert_true(now_ms() < end);
+  WAIT_UNTIL(reconfigure(t, primary_of(t), version, more));
 }
 
 static void check_hidden(const struct process *p) {
@@ -153,7 +148,7 @@ static void check_hidden(const struct process *p) {
 // What a user may set of a member and of the set has its effect.
 static void every_field(const struct trio *t) {
   int primary, hidden, high;
-  for (int64_t end = now_ms() + 30000;; wait_ms(50)) {
+  WAIT_WHILE(true) {
     primary = primary_of(t);
     hidden = (primary + 1) % MEMBERS;
     high = (primary + 2) % MEMBERS;
@@ -161,7 +156,6 @@ static void every_field(const struct trio *t) {
     more[hidden] = ",'priority':0,'hidden':true,'tags':{'use':'reports'}";
     more[high] = ",'priority':5";
     if (reconfigure(t, primary, 2, more)) break;
-    assert_true(now_ms() < end);
   }
   wait_for_value(&t->members[high], status, "myState", 1); // the highest priority takes over
   check_hidden(&t->members[hidden]);
@@ -190,9 +184,8 @@ static void port_taken(struct trio *t) {
   assert_int_equal(process_end(p, SIGTERM), 0);
   int fd = listen_silently(p->port);
   launch(t, 2, t->list);
-  for (int64_t end = now_ms() + 20000; process_runs(p); wait_ms(50))
-    if (now_ms() > end) fail_msg("%s does not end though its port is taken", p->name);
-  assert_true(logs(t, 2, "Failed to set up listener", "address already in use"));
+  assert_int_not_equal(process_await_exit(p), 0);
+  await_log(t, 2, "Failed to set up listener", "address already in use");
   (void)close(fd);
   launch(t, 2, t->list);
   assert_int_equal(in_set(t, MEMBERS), MEMBERS);
@@ -205,13 +198,13 @@ static void any_order(void **state) {
   launch(&t, 2, t.list);
   (void)snprintf(missing, sizeof missing, "\"members\":\"127.0.0.1:%d,127.0.0.1:%d\"", t.members[0].port,
                  t.members[1].port);
-  assert_true(logs(&t, 2, "Waiting for members of the replica set that is to be initiated", missing));
+  await_log(&t, 2, "Waiting for members of the replica set that is to be initiated", missing);
   launch(&t, 0, t.list);
   (void)snprintf(missing, sizeof missing, "\"members\":\"127.0.0.1:%d\"", t.members[1].port);
-  assert_true(logs(&t, 0, "Waiting for members of the replica set that is to be initiated", missing));
+  await_log(&t, 0, "Waiting for members of the replica set that is to be initiated", missing);
   launch(&t, 1, t.list);
   assert_int_equal(in_set(&t, MEMBERS), MEMBERS);
-  assert_true(logs(&t, 0, "New replica set initiated", "")); // by nobody else
+  await_log(&t, 0, "New replica set initiated", ""); // by nobody else
   every_field(&t);
   for (int i = 0; i < MEMBERS; i++) assert_int_equal(process_end(&t.members[i], SIGTERM), 0);
   // Again, with data: nothing happens, whatever the list says.
@@ -221,7 +214,7 @@ static void any_order(void **state) {
   (void)snprintf(alone, sizeof alone, "127.0.0.1:%d", t.members[2].port);
   launch(&t, 2, alone);
   assert_int_equal(in_set(&t, MEMBERS), MEMBERS);
-  assert_true(logs(&t, 2, "Ignoring --initiate", ""));
+  await_log(&t, 2, "Ignoring --initiate", "");
   port_taken(&t);
   tear_down(&t);
 }
@@ -235,9 +228,9 @@ static void lists_that_differ(void **state) {
   launch(&t, 1, other);
   launch(&t, 2, t.list);
   (void)snprintf(given, sizeof given, "was started with --initiate %s", other);
-  assert_true(logs(&t, 0, "\"s\":\"E\"", given));
-  assert_true(logs(&t, 1, "\"s\":\"E\"", "give all members the same list"));
-  assert_true(logs(&t, 2, "\"s\":\"E\"", given));
+  await_log(&t, 0, "\"s\":\"E\"", given);
+  await_log(&t, 1, "\"s\":\"E\"", "give all members the same list");
+  await_log(&t, 2, "\"s\":\"E\"", given);
   // With the right list it goes on.
   assert_int_equal(process_end(&t.members[1], SIGTERM), 0);
   launch(&t, 1, t.list);
@@ -254,7 +247,7 @@ static void not_in_the_list(void **state) {
   launch(&t, 1, others);
   assert_int_equal(in_set(&t, 2), 2);
   launch(&t, 2, others);
-  assert_true(logs(&t, 2, "Waiting to be taken into the replica set", "it is in a set already"));
+  await_log(&t, 2, "Waiting to be taken into the replica set", "it is in a set already");
   tear_down(&t);
 }
 
@@ -272,8 +265,7 @@ static void found_by_second(struct trio *t, const char *more, int election_ms) {
                   t->members[i].port);
   (void)snprintf(command + n, sizeof command - (size_t)n, "],'settings':{'electionTimeoutMillis':%d}}}", election_ms);
   int64_t ok;
-  for (int64_t end = now_ms() + 30000; !ask(&t->members[1], command, "ok", &ok); wait_ms(50)) // all have to be up
-    assert_true(now_ms() < end);
+  WAIT_UNTIL(ask(&t->members[1], command, "ok", &ok)); // all have to be up
 }
 
 // Whoever is asked to found a set is its first primary, whatever time the others would give one.
@@ -310,7 +302,7 @@ static void start_anew(struct process *p, const char *program) {
   (void)snprintf(p->arguments, sizeof p->arguments, "--replSet s");
   p->program = program;
   process_launch(p);
-  for (int64_t end = now_ms() + 30000; !ask(p, "{'ping':1}", "ok", &ok); wait_ms(50)) assert_true(now_ms() < end);
+  WAIT_UNTIL(ask(p, "{'ping':1}", "ok", &ok));
 }
 
 // More than a member that is added gets and applies at once.
@@ -356,8 +348,7 @@ static void whose_member(void **state) {
   assert_int_equal(reconfigure_first(&t, 3, "localhost"), 103);
   assert_int_equal(reconfigure_first(&t, 3, NULL), 0);
   int64_t code = 0;
-  for (int64_t end = now_ms() + 30000; ask(&t.members[1], status, "code", &code) || code != INVALID_CONFIG; wait_ms(50))
-    assert_true(now_ms() < end);
+  WAIT_UNTIL(!ask(&t.members[1], status, "code", &code) && code == INVALID_CONFIG);
   assert_int_equal(reconfigure_first(&t, 4, "localhost"), INVALID_CONFIG);
   assert_int_equal(reconfigure_first(&t, 4, "127.0.0.1"), 0);
   wait_for_value(&t.members[1], status, "myState", 2);
@@ -417,7 +408,7 @@ static void a_founder_stands_still(void **state) {
   set_up(&t);
   for (int i = 0; i < MEMBERS; i++) t.members[i].program = "configsvr";
   found_by_second(&t, "'configsvr':true,", ELECTION_MS);
-  assert_true(logs(&t, 1, "Election succeeded", ""));
+  await_log(&t, 1, "Election succeeded", "");
   for (int i = 0; i < TIMES; i++) {
     process_signal(&t.members[1], SIGSTOP);
     wait_ms(STILL_MS);

@@ -1,5 +1,6 @@
-// kill -9 of a member at any instant under writes, a hundred times (or as often as the argument says): nothing
+// kill -9 of a member at any instant under writes, ten times, or a hundred with LONG=1: nothing
 // acknowledged is lost, nothing is there twice, and the daemon always starts again on what it left.
+#include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -8,16 +9,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "common/base/fast_hash.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
-enum { KILLS = 100, MAX_KEYS = 2000000 };
-
-static int kills = KILLS;
+enum { MAX_KEYS = 2000000 };
 
 struct run {
   struct process member;
@@ -25,6 +23,7 @@ struct run {
   uint8_t *acknowledged; // by key: 1 = inserted, 2 = deleted again; 0 = unknown
   int next;              // key
   uint64_t seed;
+  int kill_after_ms;
 };
 
 static unsigned below(struct run *r, unsigned n) {
@@ -102,27 +101,28 @@ static void check_all(struct run *r, mongoc_client_t *c) {
   free(seen);
 }
 
-// Kills from a child process of its own, so that the writer need not watch a clock.
-static void kill_after(struct run *r, int ms) {
-  if (fork() == 0) {
-    wait_ms(ms);
-    (void)kill(r->member.pid, SIGKILL);
-    _exit(0);
-  }
+static void *kill_later(void *run) {
+  struct run *r = run;
+  wait_ms(r->kill_after_ms);
+  process_signal(&r->member, SIGKILL);
+  return NULL;
 }
 
 static void nothing_acknowledged_is_lost(void **state) {
   struct run *r = calloc(1, sizeof *r);
   r->acknowledged = calloc(MAX_KEYS, 1);
-  r->seed = (uint64_t)time(NULL);
-  print_message("seed %lu\n", (unsigned long)r->seed);
+  r->seed = test_seed();
+  int kills = test_rounds(10, 100);
   folder_make(r->folder);
   member_start(&r->member, r->folder, "shardd", "rs", "");
   mongoc_client_t *c = client_of(&r->member);
   must(c, "test", "{'createIndexes':'kept','indexes':[{'key':{'a':1},'name':'a_1'}]}");
   for (int i = 0; i < kills; i++) {
-    kill_after(r, 5 + (int)below(r, 150));
+    pthread_t killer;
+    r->kill_after_ms = 5 + (int)below(r, 150);
+    assert_int_equal(pthread_create(&killer, NULL, kill_later, r), 0);
     write_until_killed(r, c);
+    assert_int_equal(pthread_join(killer, NULL), 0);
     (void)process_end(&r->member, SIGKILL);
     mongoc_client_destroy(c);
     process_start(&r->member);
@@ -137,8 +137,7 @@ static void nothing_acknowledged_is_lost(void **state) {
   free(r);
 }
 
-int main(int argc, char **argv) {
-  if (argc > 1) kills = atoi(argv[1]);
+int main(void) {
   mongoc_init();
   const struct CMUnitTest tests[] = {cmocka_unit_test(nothing_acknowledged_is_lost)};
   int failed = cmocka_run_group_tests(tests, NULL, NULL);

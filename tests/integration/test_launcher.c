@@ -14,9 +14,9 @@
 
 #include "common/base/arena.h"
 #include "common/bson/doc.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
-enum { MAX_PIDS = 16, GONE_MS = 30000 };
+enum { MAX_PIDS = 16 };
 
 // Runs `shardlet` with these words; what it prints, up to its end. The exit code in *code.
 static const char *shardlet(struct arena *a, int *code, const char *fmt, ...) __attribute__((format(printf, 3, 4)));
@@ -24,7 +24,7 @@ static const char *shardlet(struct arena *a, int *code, const char *fmt, ...) {
   char text[65536];
   va_list ap;
   va_start(ap, fmt);
-  const char *command = arena_printf(a, "%s/shardlet %s 2>&1", getenv("BIN"), arena_vprintf(a, fmt, ap));
+  const char *command = arena_printf(a, "%s/shardlet %s 2>&1", test_bin(), arena_vprintf(a, fmt, ap));
   va_end(ap);
   FILE *p = popen(command, "re"); // NOLINT(cert-env33-c)
   assert_non_null(p);
@@ -56,22 +56,71 @@ static void read_status(struct arena *a, const char *json, struct running *r) {
   }
 }
 
+// --- daemons that die under the launcher ---
+
+static char logs[FOLDER_BYTES]; // has links to the logs, because the launcher deletes a temporary cluster
+static int expected_kills;
+
+static void keep_logs(struct arena *a, const char *data) {
+  assert_int_equal(system(arena_printf(a, "ln '%s'/*.log '%s'", data, logs)), 0);
+}
+
+// Prints and counts the lines of the logs that match an extended regular expression.
+static int logged(const char *pattern) {
+  char line[4096];
+  int n = 0;
+  (void)snprintf(line, sizeof line, "grep -raE '%s' '%s'", pattern, logs);
+  FILE *matches = popen(line, "re");
+  assert_non_null(matches);
+  for (; fgets(line, sizeof line, matches); n++) print_message("%s", line);
+  (void)pclose(matches);
+  return n;
+}
+
+// The launcher reports no exits while it stops the cluster, so the daemons' fatal messages count too.
+static bool a_daemon_has_failed(void) {
+  return logged("was terminated by signal|exited with code|\"s\":\"F\"|Sanitizer:|: runtime error: ") > 0;
+}
+
+static int begin_case(void **state) {
+  folder_make(logs);
+  expected_kills = 0;
+  return 0;
+}
+
+static int check_daemons(void **state) {
+  assert_false(a_daemon_has_failed());
+  assert_int_equal(logged("[0-9]\\) was killed"), expected_kills);
+  folder_remove(logs);
+  return 0;
+}
+
+// --- cases ---
+
 static void up(struct arena *a, struct running *r, const char *options) {
   int code;
   const char *said = shardlet(a, &code, "up --temporary --port 0 --detach --json %s%s", options,
                               strstr(options, "--with") ? "" : arena_printf(a, " --with %d", (int)getpid()));
   if (code) fail_msg("up: %s", said);
   read_status(a, said, r);
+  keep_logs(a, r->data);
 }
 
 static void assert_all_gone(const struct running *r) {
-  for (int waited = 0; waited < GONE_MS; waited += 50) {
-    size_t left = 0;
-    for (size_t i = 0; i < r->n; i++) left += kill((pid_t)r->pids[i], 0) == 0;
-    if (!left) return;
-    wait_ms(50);
-  }
-  fail_msg("daemons outlive their launcher");
+  for (size_t i = 0; i < r->n; i++) WAIT_UNTIL(kill((pid_t)r->pids[i], 0) != 0, "A daemon outlives its launcher.");
+}
+
+static void an_aborted_daemon_is_noticed(void **state) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  struct running r;
+  int code;
+  up(a, &r, "--shards 1");
+  assert_false(a_daemon_has_failed());
+  assert_int_equal(kill((pid_t)r.pids[0], SIGABRT), 0);
+  WAIT_UNTIL(a_daemon_has_failed());
+  (void)shardlet(a, &code, "down --data %s", r.data);
+  assert_true(a_daemon_has_failed());
+  folder_remove(logs);
 }
 
 static void failures_are_told(void **state) {
@@ -80,6 +129,7 @@ static void failures_are_told(void **state) {
   int code;
   up(a, &r, "--members 3 --shards 1");
   const char *data = arena_printf(a, "--data %s", r.data);
+  expected_kills = 1;
   assert_non_null(strstr(shardlet(a, &code, "kill sh1-primary %s", data), " became the primary after "));
   assert_non_null(strstr(shardlet(a, &code, "revive %s", data), " runs again (pid "));
   assert_non_null(strstr(shardlet(a, &code, "cut sh1-primary %s", data), " is cut off the network; sh1-"));
@@ -113,11 +163,11 @@ static void a_killed_launcher_takes_all_with_it(void **state) {
 
 static void a_refused_start_leaves_no_folder(void **state) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  char below[] = "/tmp/shardlet-refused-XXXXXX";
+  char below[FOLDER_BYTES];
   int code;
-  assert_non_null(mkdtemp(below));
+  folder_make(below);
   (void)shardlet(a, &code, "--version; TMPDIR=%s %s/shardlet up --temporary --port 0 --keyFile %s/none", below,
-                 getenv("BIN"), below);
+                 test_bin(), below);
   assert_int_not_equal(code, 0);
   assert_int_equal(rmdir(below), 0);
 }
@@ -141,12 +191,12 @@ static void the_demo_loses_nothing(void **state) {
   struct running r;
   int code;
   long long acknowledged = 0, there = -1;
+  expected_kills = 1;
   up(a, &r, "--members 3 --demo");
-  for (int waited = 0; waited < GONE_MS && there < 0; waited += 100) { // what a detached one says is in its log
+  WAIT_WHILE(there < 0) { // what a detached one says is in its log
     const char *said = shardlet(a, &code, "--version; grep 'inserts were acknowledged' %s/cluster.log", r.data);
     const char *line = strchr(said, '\n');
     if (line) (void)sscanf(line, " %lld inserts were acknowledged, %lld are there", &acknowledged, &there);
-    wait_ms(100);
   }
   assert_true(acknowledged > 0);
   assert_int_equal(there, acknowledged);
@@ -171,6 +221,7 @@ static void a_folder_keeps_its_shape(void **state) {
   if (code) fail_msg("up again: %s", said);
   (void)shardlet(a, &code, "down --data %s/a/b", folder);
   assert_int_equal(code, 0);
+  keep_logs(a, arena_printf(a, "%s/a/b", folder));
   folder_remove(folder);
 }
 
@@ -195,13 +246,14 @@ static void down_ends_what_is_meant(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(failures_are_told),
-      cmocka_unit_test(a_killed_launcher_takes_all_with_it),
-      cmocka_unit_test(a_refused_start_leaves_no_folder),
-      cmocka_unit_test(it_ends_with_another_process),
-      cmocka_unit_test(the_demo_loses_nothing),
-      cmocka_unit_test(a_folder_keeps_its_shape),
-      cmocka_unit_test(down_ends_what_is_meant),
+      cmocka_unit_test_setup(an_aborted_daemon_is_noticed, begin_case),
+      cmocka_unit_test_setup_teardown(failures_are_told, begin_case, check_daemons),
+      cmocka_unit_test_setup_teardown(a_killed_launcher_takes_all_with_it, begin_case, check_daemons),
+      cmocka_unit_test_setup_teardown(a_refused_start_leaves_no_folder, begin_case, check_daemons),
+      cmocka_unit_test_setup_teardown(it_ends_with_another_process, begin_case, check_daemons),
+      cmocka_unit_test_setup_teardown(the_demo_loses_nothing, begin_case, check_daemons),
+      cmocka_unit_test_setup_teardown(a_folder_keeps_its_shape, begin_case, check_daemons),
+      cmocka_unit_test_setup_teardown(down_ends_what_is_meant, begin_case, check_daemons),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 
 #include "common/bson/doc.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum { PARTS = 60, ORDERS = 40, MOVES = 6 };
 

@@ -42,7 +42,7 @@ static void write_through(const struct process *member, const char *db) {
   // One that fails, by the index that was kept, leaves the target as it was, and nothing else.
   assert_int_equal(must_fail(c, db, AGGREGATE, "{'$set':{'n':1}},{'$out':'o'}"), ERR_DuplicateKey);
   assert_int_equal(count_documents(primary, db, "o", "{}"), 10);
-  for (int64_t until = now_ms() + 30000; has_leftover(primary, db); wait_ms(10)) assert_true(now_ms() < until);
+  WAIT_UNTIL(!has_leftover(primary, db));
 
   must(c, db, AGGREGATE, "{'$limit':20},{'$merge':{'into':'o','on':'n','whenMatched':[{'$set':{'m':'$$new.n'}}]}}");
   must(c, db, AGGREGATE, "{'$limit':30},{'$merge':'o'}");

@@ -14,7 +14,7 @@
 #include "tests/chaos/proxy.h"
 #include "tests/integration/raw.h"
 
-enum { MEMBERS = 3, ELECTION_MS = 1000, PATIENCE_MS = 30000 };
+enum { MEMBERS = 3, ELECTION_MS = 1000 };
 enum { INVALID_CONFIG = 93, NOT_PRIMARY = 10107 }; // error codes
 
 struct group {
@@ -54,8 +54,7 @@ static int run(const struct group *g, int i, const char *text) {
 
 static void run_until_ok(const struct group *g, int i, const char *text) {
   int code;
-  for (int64_t until = now_ms() + PATIENCE_MS; (code = run(g, i, text)) != 0; wait_ms(50))
-    if (now_ms() > until) fail_msg("%s: %d; see %s", text, code, g->folder);
+  WAIT_UNTIL((code = run(g, i, text)) == 0, "%s: %d; see %s", text, code, g->folder);
 }
 
 static int state_of(const struct group *g, int i) {
@@ -69,8 +68,8 @@ static int state_of(const struct group *g, int i) {
 
 static void wait_for_state(const struct group *g, int i, int wanted) {
   int state;
-  for (int64_t until = now_ms() + PATIENCE_MS; (state = state_of(g, i)) != wanted; wait_ms(50))
-    if (now_ms() > until) fail_msg("%s is in state %d, not %d; see %s", g->members[i].name, state, wanted, g->folder);
+  WAIT_UNTIL((state = state_of(g, i)) == wanted, "%s is in state %d, not %d; see %s", g->members[i].name, state, wanted,
+             g->folder);
 }
 
 // The members whose bits are set, as a command that takes this configuration.
@@ -192,8 +191,7 @@ static void one_goes_on(void **state) {
   run_until_ok(&g, 0, configuration(&g, "replSetReconfig", 7, ""));
   wait_for_state(&g, 1, 2);
   write_one(&g, 0, 3);
-  for (int i = 0; i < 3; i++)
-    for (int64_t until = now_ms() + PATIENCE_MS; count_on(&g, i) != 3; wait_ms(50)) assert_true(now_ms() < until);
+  for (int i = 0; i < 3; i++) WAIT_UNTIL(count_on(&g, i) == 3);
   end(&g);
 }
 
@@ -289,7 +287,7 @@ static void broken_connections(void **state) {
   mongoc_client_destroy(c);
   run_until_ok(&g, 0, configuration(&g, "replSetReconfig", 3, ""));
   int breaks = 0;
-  for (int64_t until = now_ms() + PATIENCE_MS; !count_lines(copies, "the copy is complete"); wait_ms(BREAK_MS)) {
+  for (int64_t until = now_ms() + WAIT_LIMIT_MS; !count_lines(copies, "the copy is complete"); wait_ms(BREAK_MS)) {
     if (now_ms() > until) fail_msg("the copy does not end; see %s", g.folder);
     if (!count_lines(copies, "copying data") || breaks > 20) continue;
     proxies_reset(proxies, 0, 1);
@@ -329,8 +327,7 @@ static void config_servers_replaced(void **state) {
                  "{'replSetReconfig':{'_id':'cfg','configsvr':true,'version':1001,'members':[{'_id':1,'host':'%s'}]}}",
                  new);
   bson_t reply;
-  for (int64_t until = now_ms() + PATIENCE_MS; !command(f, "admin", &reply, "%s", text); wait_ms(100)) {
-    if (now_ms() > until) fail_msg("the new config server does not take over; see %s", c.folder);
+  WAIT_WHILE(!command(f, "admin", &reply, "%s", text), "the new config server does not take over; see %s", c.folder) {
     bson_destroy(&reply);
   }
   bson_destroy(&reply);
@@ -338,8 +335,8 @@ static void config_servers_replaced(void **state) {
   char filter[100];
   (void)snprintf(filter, sizeof filter, stored, new);
   mongoc_client_t *s = client_of(&c.shards[0]);
-  for (int64_t until = now_ms() + PATIENCE_MS; count_documents(s, "admin", "system.version", filter) != 1; wait_ms(100))
-    if (now_ms() > until) fail_msg("the shard does not note its config servers; see %s", c.folder);
+  WAIT_UNTIL(count_documents(s, "admin", "system.version", filter) == 1,
+             "the shard does not note its config servers; see %s", c.folder);
   assert_int_equal(process_end(&c.config, SIGTERM), 0);
   assert_int_equal(process_end(&c.shards[0], SIGTERM), 0);
   process_start(&c.shards[0]);

@@ -57,9 +57,9 @@ static void wait_until_settled(void) {
 
 static void moving_under_writers(void **state) {
   struct writers *w = writers_start(all_routers(), WRITERS);
-  for (int i = 0; i < 12; i++) {
+  for (int i = 0; i < test_rounds(4, 12); i++) {
     move_in_the_end(1 - owner);
-    wait_ms(50);
+    writers_await(w, 50);
   }
   writers_stop(w);
   wait_until_settled();
@@ -74,7 +74,7 @@ static void moving_under_writers(void **state) {
 static void interrupt_move(struct process *at, const char *point, struct process *victim, int signal_number) {
   struct mover m;
   mover_start_until(&m, &cluster.routers[0], 1 - owner, at, point);
-  wait_ms(100); // some writes more
+  wait_ms(100); // lets writes arrive; they cannot be counted, because some steps block them
   (void)process_end(victim, signal_number);
   process_start(victim);
   (void)point_set(at, point, "off");
@@ -83,7 +83,7 @@ static void interrupt_move(struct process *at, const char *point, struct process
 
 static void interrupt_at(struct process *at, const char *point, struct process *victim) {
   struct writers *w = writers_start(all_routers(), WRITERS);
-  wait_ms(100);
+  writers_await(w, 100);
   interrupt_move(at, point, victim, SIGKILL);
   move_in_the_end(1 - owner);
   move_in_the_end(1 - owner);

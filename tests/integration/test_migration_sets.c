@@ -25,6 +25,7 @@ static int start(void **state) {
   set_cluster_start(&cluster, MEMBERS,
                     "--setParameter enableTestCommands=true --setParameter orphanCleanupDelaySecs=0 "
                     "--setParameter receiveChunkWaitForRangeDeleterTimeoutMS=30000");
+  *state = &cluster;
   router = client_of(&cluster.routers[0]);
   moves_setup(router);
   return 0;
@@ -100,6 +101,7 @@ static void each_line(void **state) {
 // the first try is no failure of the move.
 static void a_repeated_commit_is_no_failure(void **state) {
   static const char errors[] = "{\"what\":\"moveChunk.error\"}", ends[] = "{\"what\":\"moveChunk.from\"}";
+  set_election_timeout(&cluster.config, SHORT_ELECTION_MS);
   int owner = moves_owner(router);
   struct process *at = set_primary(&cluster.shards[owner]), *stopped = set_primary(&cluster.config);
   int64_t had_errors = count_documents(router, "config", "changelog", errors);
@@ -112,8 +114,7 @@ static void a_repeated_commit_is_no_failure(void **state) {
   moves_until_on(router, 1 - owner);
   set_pause(&cluster.config, stopped, false);
   mover_join(&m);
-  for (int64_t end = now_ms() + MOVES_SETTLE_MS; now_ms() < end; wait_ms(50))
-    if (count_documents(router, "config", "changelog", ends) > had_ends) break;
+  WAIT_UNTIL(count_documents(router, "config", "changelog", ends) > had_ends);
   assert_int_equal(count_documents(router, "config", "changelog", ends), had_ends + 1);
   assert_int_equal(count_documents(router, "config", "changelog", errors), had_errors);
 }
@@ -136,7 +137,8 @@ static void pause_others(struct set *s, const struct process *member, bool pause
 
 static void wait_until_secondary(const struct process *p) {
   mongoc_client_t *c = client_of(p);
-  for (bool primary = true; primary; wait_ms(20)) {
+  bool primary = true;
+  WAIT_WHILE(primary) {
     bson_t hello;
     bson_iter_t it;
     must_answer(c, "admin", &hello, "{'hello':1}");
@@ -183,10 +185,10 @@ static void deposed_while_it_adopts(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test(a_repeated_commit_is_no_failure),
+      cmocka_unit_test_teardown(a_repeated_commit_is_no_failure, set_cluster_restore),
       cmocka_unit_test(ended_while_it_adopts),
-      cmocka_unit_test(deposed_while_it_adopts),
-      cmocka_unit_test(each_line),
+      CASE_WITH_SHORT_ELECTIONS(deposed_while_it_adopts),
+      CASE_WITH_SHORT_ELECTIONS(each_line),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

@@ -58,9 +58,8 @@ static void *move(void *arg) {
   mongoc_client_t *c = client_of(&cluster.routers[0]);
   bson_t reply;
   bool ok = false;
-  for (int64_t end = now_ms() + MOVES_SETTLE_MS; !ok; wait_ms(100)) {
+  WAIT_WHILE(!ok) {
     ok = command(c, admin, &reply, "{'moveCollection':'test.moving','toShard':'sh%d'}", m->to + 1);
-    if (!ok && now_ms() > end) fail_msg("%s", bson_as_relaxed_extended_json(&reply, NULL));
     bson_destroy(&reply);
   }
   mongoc_client_destroy(c);
@@ -84,9 +83,7 @@ static void writes_go_on(void **state) {
   int64_t before = point_set(&cluster.shards[0], "moveChunkHangAtStep4", "alwaysOn");
   assert_int_equal(pthread_create(&m.thread, NULL, move, &m), 0);
   point_wait(&cluster.shards[0], "moveChunkHangAtStep4", before); // all is copied
-  int64_t then = writers_acknowledged(w);
-  for (int64_t end = now_ms() + MOVES_HANG_MS; writers_acknowledged(w) < then + 100; wait_ms(10))
-    if (now_ms() > end) fail_msg("writes wait while the collection is copied");
+  writers_await(w, 100);                                          // the copy does not block writes
   (void)point_set(&cluster.shards[0], "moveChunkHangAtStep4", "off");
   (void)pthread_join(m.thread, NULL);
   finish(w, 1);
@@ -102,7 +99,7 @@ static void killed_on_the_way(void **state) {
       struct process *donor = &cluster.shards[owner];
       print_message("from sh%d, %s: kill the %s\n", owner + 1, points[i], names[v]);
       struct writers *w = start_writers();
-      wait_ms(100);
+      writers_await(w, 100);
       struct moving m = {.to = 1 - owner};
       int64_t before = point_set(donor, points[i], "alwaysOn");
       assert_int_equal(pthread_create(&m.thread, NULL, move, &m), 0);

@@ -43,6 +43,7 @@ struct maker {
   int id;
   atomic_bool stop;
   int made;
+  atomic_int attempts;
   int acknowledged[COLLECTIONS];
 };
 
@@ -51,7 +52,7 @@ static void *make(void *arg) {
   struct maker *m = arg;
   mongoc_client_t *c = client_of(&cluster.routers[m->id % 2]);
   int64_t begun = now_ms();
-  for (int i = 0; !atomic_load(&m->stop); i++) {
+  for (int i = 0; !atomic_load(&m->stop); m->attempts = ++i) {
     int64_t due = (now_ms() - begun) / MAKE_MS + 1;
     m->made = due < COLLECTIONS ? (int)due : COLLECTIONS;
     int k = i % m->made;
@@ -69,6 +70,13 @@ static void makers_start(struct maker makers[MAKERS], int round) {
   for (int i = 0; i < MAKERS; i++) {
     makers[i] = (struct maker){.id = round * MAKERS + i};
     assert_int_equal(pthread_create(&makers[i].thread, NULL, make, &makers[i]), 0);
+  }
+}
+
+static void makers_await(struct maker makers[MAKERS]) {
+  for (int i = 0; i < MAKERS; i++) {
+    int goal = makers[i].attempts + 20;
+    WAIT_UNTIL(makers[i].attempts >= goal);
   }
 }
 
@@ -103,9 +111,8 @@ static void *move_primary(void *to) {
   mongoc_client_t *c = client_of(&cluster.routers[0]);
   bson_t reply;
   bool ok = false;
-  for (int64_t end = now_ms() + MOVES_SETTLE_MS; !ok; wait_ms(100)) {
+  WAIT_WHILE(!ok) {
     ok = command(c, "admin", &reply, "{'movePrimary':'test','to':'%s'}", (const char *)to);
-    if (!ok && now_ms() > end) fail_msg("%s", bson_as_relaxed_extended_json(&reply, NULL));
     bson_destroy(&reply);
   }
   mongoc_client_destroy(c);
@@ -125,7 +132,7 @@ static void while_collections_are_made(void **state) {
   static struct maker makers[MAKERS];
   makers_start(makers, 0);
   for (int i = 0; i < MOVES; i++) {
-    wait_ms(100);
+    makers_await(makers);
     (void)move_primary(i % 2 ? "sh1" : "sh2");
     is_on(i % 2 ? "sh1" : "sh2");
   }
@@ -139,7 +146,7 @@ static void killed_before_the_commit(void **state) {
   for (int v = 0; v < 3; v++) {
     pthread_t thread;
     makers_start(makers, 1 + v);
-    wait_ms(100);
+    makers_await(makers);
     int64_t before = point_set(&cluster.shards[0], point, "alwaysOn");
     assert_int_equal(pthread_create(&thread, NULL, move_primary, "sh2"), 0);
     point_wait(&cluster.shards[0], point, before);
@@ -185,11 +192,10 @@ static void all_leaves(void **state) {
   must(router, "admin", "{'removeShard':'sh1'}");
   bson_t reply;
   bool removed = false;
-  for (int64_t end = now_ms() + MOVES_SETTLE_MS; !removed; wait_ms(200)) {
+  WAIT_WHILE(!removed) {
     must_answer(router, "admin", &reply, "{'removeShard':'sh1'}");
     removed = reply_i64(&reply, "remaining.chunks") < 0;
     bson_destroy(&reply);
-    assert_true(now_ms() < end);
   }
   assert_int_equal(must_fail(router, "test", "{'insert':'plain','documents':[{'u':1}]}"), 11000);
   assert_int_equal(count_documents(router, "test", "sharded", "{}"), 1);

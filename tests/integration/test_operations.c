@@ -12,7 +12,7 @@
 #include <cmocka.h>
 
 #include "common/bson/doc.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 #include "tests/integration/raw.h"
 
 enum {
@@ -85,10 +85,10 @@ static void killed_sessions_end_what_runs(void **state) {
                                       "{'killAllSessions':[]}"};
   mongoc_client_t *other = client_of(&cluster.routers[1]);
   for (size_t i = 0; i < 2; i++) {
-    struct runner r = {.command = "{'count':'c','query':" SLOW "," SESSION("01") "}"};
+    struct runner r = {.command = "{'count':'c','query':" VERY_SLOW "," SESSION("01") "}"};
     int64_t from = now_ms();
     pthread_create(&r.thread, NULL, run_command, &r);
-    wait_ms(300);
+    for (int s = 0; s < cluster.n_shards; s++) (void)process_await_operation(&cluster.shards[s], "'command.count':'c'");
     must(other, "admin", "%s", kills[i]);
     pthread_join(r.thread, NULL);
     assert_int_equal(r.code, INTERRUPTED);
@@ -331,7 +331,7 @@ static int64_t listed(struct raw *c, const char *options) {
 }
 
 static void await_listed(struct raw *c, int64_t n) {
-  for (int i = 0; i < 3000 && listed(c, "{}") != n; i++) wait_ms(10);
+  WAIT_UNTIL(listed(c, "{}") == n);
   assert_int_equal(listed(c, "{'allUsers':true}"), n);
 }
 

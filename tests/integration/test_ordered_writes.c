@@ -302,10 +302,10 @@ static void who_sees_the_last_one_sees_all(void **state) {
   assert_int_equal(pthread_create(&thread, NULL, insert_runs, &ok), 0);
   for (int i = 0; i < RUNS; i++) {
     char last[40], all[80];
-    int64_t until = now_ms() + 20000;
+    int64_t until = now_ms() + WAIT_LIMIT_MS;
     (void)snprintf(last, sizeof last, "{'_id':%d}", i * N + N - 1);
     (void)snprintf(all, sizeof all, "{'_id':{'$gte':%d,'$lt':%d}}", i * N, i * N + N);
-    while (count(last) == 0) assert_true(now_ms() < until);
+    while (count(last) == 0) assert_true(now_ms() < until); // a pause could miss a partial batch
     assert_int_equal(count(all), N);
   }
   pthread_join(thread, NULL);

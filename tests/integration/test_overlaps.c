@@ -3,7 +3,7 @@
 // count. Files are merged all the time. What ends or replaces a whole shard (restart, failover, drain, adding it again)
 // has all the others beside it at once, each in a database of its own.
 //
-// OVERLAPS_SECONDS=600: again and again for so long, with random pauses before the second one.
+// OVERLAPS_ROUNDS=n repeats all pairs n times, with random pauses before the second one.
 #include <pthread.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -18,12 +18,11 @@
 
 #include <cmocka.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum {
-  FILLED = 60,     // documents that are there before
-  WRITES = 20000,  // of one round at most
-  PATIENCE = 60000 // ms for what is in the way of an operation to be over
+  FILLED = 60,    // documents that are there before
+  WRITES = 20000, // of one round at most
 };
 
 static struct cluster cluster;
@@ -114,7 +113,7 @@ static bool run(struct round *r, mongoc_client_t *c, const char *db, const char 
   va_start(ap, fmt);
   (void)vsnprintf(text, sizeof text, fmt, ap);
   va_end(ap);
-  for (int64_t end = now_ms() + PATIENCE;; wait_ms(5)) {
+  for (int64_t end = now_ms() + WAIT_LIMIT_MS;; wait_ms(5)) {
     bson_t reply;
     bool ok = command(c, db, &reply, "%s", text);
     int64_t code = ok ? 0 : code_of(&reply);
@@ -336,7 +335,7 @@ static int64_t scan(struct round *r, const char *coll, const char *index, int *s
 
 // Returns the count without a filter once it is at most `documents`. It includes orphans until the range deleter removes them.
 static int64_t count_after_cleanup(struct round *r, const char *coll, int64_t documents) {
-  for (int64_t end = now_ms() + PATIENCE;; wait_ms(20)) {
+  for (int64_t end = now_ms() + WAIT_LIMIT_MS;; wait_ms(20)) {
     bson_t reply;
     must_answer(r->c, r->db, &reply, "{'count':'%s'}", coll);
     int64_t n = reply_i64(&reply, "n");
@@ -452,9 +451,9 @@ static void all_pairs(void) {
 
 static void pairs(void **state) {
   all_pairs();
-  const char *seconds = getenv("OVERLAPS_SECONDS");
+  const char *repeats = getenv("OVERLAPS_ROUNDS");
   most_pause = 40;
-  for (int64_t end = now_ms() + (seconds ? atol(seconds) * 1000 : 0); now_ms() < end;) all_pairs();
+  for (int i = repeats ? atoi(repeats) : 0; i > 0; i--) all_pairs();
 }
 
 // --- beside what happens to a whole shard ---
@@ -479,12 +478,11 @@ static void step_down(void) {
 }
 
 static void drain(void) {
-  for (int64_t end = now_ms() + PATIENCE;; wait_ms(50)) {
+  WAIT_WHILE(true) {
     bson_t reply;
     bson_iter_t it;
     must_answer(router, "admin", &reply, "{'removeShard':'sh3'}");
     bool done = bson_iter_init_find(&it, &reply, "state") && !strcmp(bson_iter_utf8(&it, NULL), "completed");
-    if (!done && now_ms() > end) fail_msg("sh3 is not empty: %s", bson_as_relaxed_extended_json(&reply, NULL));
     bson_destroy(&reply);
     if (done) return;
   }
@@ -559,7 +557,7 @@ static void beside_a_drain(void **state) {
 }
 
 static int start(void **state) {
-  srand((unsigned)getpid());
+  srand((unsigned)test_seed());
   cluster_start(&cluster, 3, 2,
                 "--setParameter orphanCleanupDelaySecs=0 --setParameter rangeFileMergeIntervalSecs=1 --setParameter "
                 "enableTestCommands=true");

@@ -14,7 +14,7 @@
 #include "tests/integration/raw.h"
 #include "tests/integration/sets.h"
 
-enum { MEMBERS = 3, ELECTION_MS = 60000, START_MS = 30000, ANSWER_MS = 1000, EXCEEDED_TIME_LIMIT = 262 };
+enum { MEMBERS = 3, ELECTION_MS = 60000, ANSWER_MS = 1000, EXCEEDED_TIME_LIMIT = 262 };
 
 struct past {
   char folder[256];
@@ -41,10 +41,9 @@ static void start(struct past *x) {
                  "'settings':{'electionTimeoutMillis':%d}}}",
                  proxies_add(x->proxies, 0, m->port), m[1].port, m[2].port, ELECTION_MS);
   bool ok = false;
-  for (int64_t end = now_ms() + START_MS; !ok; wait_ms(50)) { // all have to be up
+  WAIT_WHILE(!ok) { // all have to be up
     mongoc_client_t *c = client_of(m);
     bson_t reply;
-    assert_true(now_ms() < end);
     ok = command(c, "admin", &reply, "%s", config);
     bson_destroy(&reply);
     mongoc_client_destroy(c);
@@ -95,7 +94,7 @@ static void no_answer_from_the_past(void **state) {
       0);
   assert_int_equal(read_v(&r, "local"), 1); // and was one all the time
   proxies_pass_all(x.proxies);
-  for (int64_t end = now_ms() + START_MS; read_v(&r, "local") != -1; wait_ms(5)) assert_true(now_ms() < end);
+  WAIT_UNTIL(read_v(&r, "local") == -1);
   raw_close(&successor);
   raw_close(&r);
   stop(&x);

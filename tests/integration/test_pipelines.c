@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "common/bson/doc.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum { DOCUMENTS = 4000, DAEMONS = 3 };
 
@@ -157,7 +157,7 @@ static int temporary_files(void) {
 }
 
 static void await_no_temporary_files(void) {
-  for (int64_t until = now_ms() + 30000; temporary_files(); wait_ms(10)) assert_true(now_ms() < until);
+  WAIT_UNTIL(!temporary_files());
 }
 
 // Each gives every n from 0 on, in order.

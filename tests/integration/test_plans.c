@@ -1,7 +1,5 @@
 // Random documents, indexes, filters and sorts: whatever plan is chosen, find, count and distinct answer what a scan of
 // the collection does.
-//
-// Argument: seed. SECONDS of the environment: how long (10).
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -10,12 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 
 #include <cmocka.h>
 
 #include "common/base/fast_hash.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum { DOCS = 150, QUERIES = 60, TEXT = 1000 };
 
@@ -302,25 +299,19 @@ static void one_collection(mongoc_client_t *c) {
 static void indexed_is_scanned(void **state) {
   struct process member;
   char folder[256];
-  const char *seconds = getenv("SECONDS");
   folder_make(folder);
   member_start(&member, folder, "shardd", "rs", "");
   mongoc_client_t *c = client_of(&member);
-  int64_t end = now_ms() + (seconds ? atoi(seconds) : 10) * 1000;
-  int collections = 0;
-  do {
-    one_collection(c);
-    collections++;
-  } while (now_ms() < end);
+  int collections = test_rounds(10, 200);
+  for (int i = 0; i < collections; i++) one_collection(c);
   print_message("%d collections, %d queries each\n", collections, QUERIES);
   mongoc_client_destroy(c);
   assert_int_equal(process_end(&member, SIGTERM), 0);
   folder_remove(folder);
 }
 
-int main(int argc, char **argv) {
-  seed = argc > 1 ? strtoul(argv[1], NULL, 10) : (uint64_t)time(NULL);
-  print_message("seed %lu\n", (unsigned long)seed);
+int main(void) {
+  seed = test_seed();
   mongoc_init();
   const struct CMUnitTest tests[] = {cmocka_unit_test(indexed_is_scanned)};
   int failed = cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum { CALLERS = 8 };
 

@@ -19,13 +19,12 @@
 enum {
   MEMBERS = 3,
   WRITERS = 2,
-  RANGES = 20,      // moved to sh2 one by one: as many files
-  WIDTH = 100,      // of customerId: they span the writers' keys
-  STATIC = 480,     // documents that only the second kind of writer changes, beside the others' keys
-  GROUPS = 4,       // of them, by field g
-  FILLERS = 60,     // documents of 2 KB in each range, so that a copy takes a while
-  FEW = 5,          // of files are left, each of about a megabyte
-  MERGE_MS = 60000, // for the files to become few
+  RANGES = 20,  // moved to sh2 one by one: as many files
+  WIDTH = 100,  // of customerId: they span the writers' keys
+  STATIC = 480, // documents that only the second kind of writer changes, beside the others' keys
+  GROUPS = 4,   // of them, by field g
+  FILLERS = 60, // documents of 2 KB in each range, so that a copy takes a while
+  FEW = 5,      // of files are left, each of about a megabyte
 };
 
 static const char suspend[] = "suspendRangeFileMerge";
@@ -38,6 +37,7 @@ static int start(void **state) {
                     "--setParameter enableTestCommands=true --setParameter orphanCleanupDelaySecs=0 "
                     "--setParameter rangeFileMergeIntervalSecs=1 --setParameter rangeFileMergeTargetMB=1 "
                     "--setParameter receiveChunkWaitForRangeDeleterTimeoutMS=30000");
+  *state = &cluster;
   router = client_of(&cluster.routers[0]);
   moves_setup(router);
   must(router, "test", "{'createIndexes':'moving','indexes':[{'key':{'g':1},'name':'g'}]}");
@@ -58,16 +58,11 @@ static void merging(bool on) {
 }
 
 static void move_range(int i, int to) {
-  int64_t end = now_ms() + MOVES_SETTLE_MS;
   bson_t reply;
-  while (!command(router, "admin", &reply,
-                  "{'moveRange':'test.moving','min':{'customerId':%d},'max':{'customerId':%d},'toShard':'sh%d'}",
-                  i * WIDTH, (i + 1) * WIDTH, to + 1)) {
-    char *text = bson_as_relaxed_extended_json(&reply, NULL);
-    if (now_ms() > end) fail_msg("range %d is not moved: %s", i, text);
-    bson_free(text);
+  WAIT_WHILE(!command(router, "admin", &reply,
+                      "{'moveRange':'test.moving','min':{'customerId':%d},'max':{'customerId':%d},'toShard':'sh%d'}",
+                      i * WIDTH, (i + 1) * WIDTH, to + 1)) {
     bson_destroy(&reply);
-    wait_ms(100);
   }
   bson_destroy(&reply);
 }
@@ -101,11 +96,8 @@ static int64_t files_of(struct set *shard) {
 }
 
 static void wait_merged(int64_t most) {
-  int64_t end = now_ms() + MERGE_MS, n;
-  while ((n = files_of(&cluster.shards[1])) > most) {
-    if (now_ms() > end) fail_msg("there are still %lld files", (long long)n);
-    wait_ms(100);
-  }
+  int64_t n;
+  WAIT_UNTIL((n = files_of(&cluster.shards[1])) <= most, "There are still %lld files.", (long long)n);
 }
 
 static void make_files(void) {
@@ -282,14 +274,11 @@ static int64_t count_on(const struct process *member) {
 }
 
 static void members_agree(struct set *s) {
-  int64_t end = now_ms() + MOVES_SETTLE_MS;
-  for (;; wait_ms(50)) {
-    int64_t n[MEMBERS];
+  int64_t n[MEMBERS];
+  WAIT_WHILE(true, "members of %s have %lld, %lld and %lld documents", s->name, (long long)n[0], (long long)n[1],
+             (long long)n[2]) {
     for (int i = 0; i < MEMBERS; i++) n[i] = count_on(&s->members[i]);
     if (n[0] >= 0 && n[0] == n[1] && n[1] == n[2]) return;
-    if (now_ms() > end)
-      fail_msg("members of %s have %lld, %lld and %lld documents", s->name, (long long)n[0], (long long)n[1],
-               (long long)n[2]);
   }
 }
 
@@ -308,11 +297,10 @@ static void delete_until_done(const char *filter) {
   bson_t reply;
   bson_iter_t it, errors;
   bool done = false;
-  for (int64_t end = now_ms() + MOVES_SETTLE_MS; !done; wait_ms(20)) {
+  WAIT_WHILE(!done, "%s is not deleted", filter) {
     done = command(router, "test", &reply, "{'delete':'moving','deletes':[{'q':%s,'limit':0}]}", filter) &&
            !(bson_iter_init(&it, &reply) && bson_iter_find_descendant(&it, "writeErrors", &errors));
     bson_destroy(&reply);
-    if (now_ms() > end) fail_msg("%s is not deleted", filter);
   }
 }
 
@@ -341,10 +329,10 @@ static void under_writers(void **state) {
   mongoc_collection_t *coll = mongoc_client_get_collection(router, "test", "moving");
   mongoc_cursor_t *cursors[CURSORS];
   open_cursors(cursors, coll);
-  wait_ms(300);
+  writers_await(w, 200);
   merging(true);
   wait_merged(FEW);
-  wait_ms(300);
+  writers_await(w, 200);
   finish_cursors(cursors);
   mongoc_collection_destroy(coll);
   verify_all(w, x);
@@ -360,7 +348,7 @@ static void a_primary_is_killed(const char *point) {
     int64_t before = point_set(primary, point, "alwaysOn");
     merging(true);
     point_wait(primary, point, before);
-    wait_ms(200); // more to catch up with
+    writers_await(w, 200); // more to catch up with
   } else {
     merging(true);
     wait_ms(1500);
@@ -387,9 +375,9 @@ static void killed_somewhere(void **state) {
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(under_writers),
-      cmocka_unit_test(killed_before_the_copy),
-      cmocka_unit_test(killed_after_the_copy),
-      cmocka_unit_test(killed_somewhere),
+      CASE_WITH_SHORT_ELECTIONS(killed_before_the_copy),
+      CASE_WITH_SHORT_ELECTIONS(killed_after_the_copy),
+      CASE_WITH_SHORT_ELECTIONS(killed_somewhere),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

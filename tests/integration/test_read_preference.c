@@ -20,7 +20,6 @@ enum {
   READS = 20,
   DOCUMENTS = 400,
   CAUSAL_WRITES = 1000,
-  SCAN_MS = 8000,
   NOT_PRIMARY_NO_SECONDARY_OK = 13435,
   MAX_STALENESS_OUT_OF_RANGE = 160,
   MAX_TIME_EXPIRED = 50,
@@ -73,7 +72,7 @@ static void give_tags(void) {
   must(c, "admin",
        "{'replSetReconfig':{'_id':'sh1','version':%d,'members':[%s],'settings':{'electionTimeoutMillis':%d,"
        "'getLastErrorModes':{'three':{'node':3},'four':{'node':4},'one':{'all':1}}}}}",
-       (int)version + 1, members, SET_ELECTION_MS);
+       (int)version + 1, members, ELECTION_TIMEOUT_MS);
   mongoc_client_destroy(c);
 }
 
@@ -107,8 +106,7 @@ static void modes(void **state) {
   assert_int_equal(who_answers(&r, "{'mode':'secondaryPreferred','tags':[{'node':'m9'}]}"), p);
   // On a busy machine one of them may be too far away for a while, compared with the nearest.
   unsigned seen = p;
-  for (int64_t end = now_ms() + 60000; seen != all && now_ms() < end;) seen |= who_answers(&r, "{'mode':'secondary'}");
-  assert_int_equal(seen, all);
+  WAIT_UNTIL((seen |= who_answers(&r, "{'mode':'secondary'}")) == all);
   for (int i = 0; i < MEMBERS; i++) {
     char preference[120];
     (void)snprintf(preference, sizeof preference, "{'mode':'nearest','tags':[{'node':'m9'},{'node':'m%d'}]}", i);
@@ -302,8 +300,10 @@ static void nothing_missed_or_doubled(void **state) {
   for (int i = 0; i < 3; i++) assert_int_equal(pthread_create(&scanners[i].thread, NULL, scan, &scanners[i]), 0);
   mongoc_client_t *c = client_of(&cluster.routers[0]);
   int moves = 0;
-  for (int64_t end = now_ms() + SCAN_MS; now_ms() < end; moves++) move_to(c, moves % 2 ? "sh1" : "sh2");
+  for (; moves < test_rounds(6, 100); moves++) move_to(c, moves % 2 ? "sh1" : "sh2");
   if (moves % 2) move_to(c, "sh1");
+  for (int i = 0; i < 3; i++)
+    WAIT_UNTIL(__atomic_load_n(&scanners[i].scans, __ATOMIC_RELAXED) > 0 || *scanners[i].failed);
   for (int i = 0; i < 3; i++) scanners[i].stop = true;
   for (int i = 0; i < 3; i++) {
     assert_int_equal(pthread_join(scanners[i].thread, NULL), 0);

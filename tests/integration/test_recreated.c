@@ -10,9 +10,7 @@
 
 #include <cmocka.h>
 
-#include "tests/integration/harness.h"
-
-enum { INSERT_MS = 4000 };
+#include "tests/support/harness.h"
 
 static struct cluster cluster;
 static atomic_bool over;
@@ -37,7 +35,7 @@ static int stop(void **state) {
 // stale in every attempt, and still every statement gets through.
 static void *drop_and_shard(void *arg) {
   mongoc_client_t *c = client_of(&cluster.routers[0]);
-  int *rounds = arg;
+  atomic_int *rounds = arg;
   while (!atomic_load(&over)) {
     bson_t reply;
     (void)command(c, "again", &reply, "{'drop':'c'}");
@@ -51,15 +49,17 @@ static void *drop_and_shard(void *arg) {
 
 static void insert_meanwhile(void **state) {
   pthread_t thread;
-  int rounds = 0, inserted = 0;
+  atomic_int rounds = 0;
+  int inserted = 0;
   mongoc_client_t *c = client_of(&cluster.routers[1]);
   assert_int_equal(pthread_create(&thread, NULL, drop_and_shard, &rounds), 0);
-  for (int64_t end = now_ms() + INSERT_MS; now_ms() < end; inserted++)
+  for (int64_t end = now_ms() + WAIT_LIMIT_MS; rounds < test_rounds(20, 300); inserted++) {
+    assert_true(now_ms() < end); // the pauses of WAIT_WHILE() would make the race rare
     must(c, "again", "{'insert':'c','documents':[{'_id':%d}]}", inserted);
+  }
   atomic_store(&over, true);
   (void)pthread_join(thread, NULL);
-  print_message("%d inserts while it was made %d times\n", inserted, rounds);
-  assert_true(rounds > 0);
+  print_message("%d inserts while it was made %d times\n", inserted, atomic_load(&rounds));
   mongoc_client_destroy(c);
 }
 
@@ -76,7 +76,7 @@ static bool removed(mongoc_client_t *c, const char *shard) {
 
 static void drain_and_remove(mongoc_client_t *c, const char *shard) {
   must(c, "admin", "{'balancerStart':1}");
-  while (!removed(c, shard)) wait_ms(50);
+  WAIT_UNTIL(removed(c, shard));
   must(c, "admin", "{'balancerStop':1}");
 }
 
@@ -117,9 +117,7 @@ static void a_word_that_never_comes(void **state) {
   must(c, "admin", "{'moveChunk':'again.d','find':{'k':1},'to':'sh1','_waitForDelete':true}");
   must(c, "admin",
        "{'moveChunk':'again.d','find':{'k':1},'to':'sh2','_waitForDelete':true}"); // its end looks for others
-  for (int64_t end = now_ms() + 30000; now_ms() < end && count_documents(sh2, "config", "migrationRecipients", "{}");)
-    wait_ms(50);
-  assert_int_equal(count_documents(sh2, "config", "migrationRecipients", "{}"), 0);
+  WAIT_UNTIL(count_documents(sh2, "config", "migrationRecipients", "{}") == 0);
   mongoc_client_destroy(sh2);
   mongoc_client_destroy(c);
 }

@@ -167,8 +167,9 @@ static void a_refined_key(void **state) {
   assert_int_equal(count_on(2, "{}"), 1);
   assert_int_equal(count("{'k':{'$in':[49,50]}}"), 4);
   delay_orphans(0);
-  for (int64_t end = now_ms() + MOVES_SETTLE_MS; count_on(0, "{}") != 50; wait_ms(20))
-    assert_true(count("{}") == N + 2 && now_ms() < end);
+  WAIT_WHILE(count_on(0, "{}") != 50) {
+    assert_int_equal(count("{}"), N + 2);
+  }
   delay_orphans(900);
 }
 
@@ -376,7 +377,7 @@ static void a_multi_update_across_the_switch(void **state) {
     pending_start(&update, &cluster.routers[1], "test",
                   "{'update':'c','updates':[{'q':{},'u':{'$inc':{'n':1}},'multi':true}]}");
     point_wait(&cluster.shards[1], late, before);
-    for (int64_t end = now_ms() + MOVES_HANG_MS; count_on(0, "{'n':1}") < 50; wait_ms(5)) assert_true(now_ms() < end);
+    WAIT_UNTIL(count_on(0, "{'n':1}") >= 50);
     admin("%s", changes[i]);
     (void)point_set(&cluster.shards[1], late, "off");
     assert_int_equal(pending_join(&update), 0);

@@ -23,12 +23,6 @@ static const char *const points[] = {"reshardingPauseBeforeCloning",  "reshardin
                                      "reshardingPauseBeforeSwap",     "reshardingPauseBeforeCompletion"};
 enum { POINTS = sizeof points / sizeof *points, FIRST_DECIDED = 3 };
 
-static void await_writes(const struct writers *w) {
-  int64_t then = writers_acknowledged(w);
-  for (int64_t end = now_ms() + MOVES_HANG_MS; writers_acknowledged(w) < then + 10; wait_ms(5))
-    if (now_ms() > end) fail_msg("writes do not go on");
-}
-
 static bool is_tidy(const struct process *shard) {
   mongoc_client_t *c = client_of(shard);
   bson_t stats;
@@ -42,9 +36,7 @@ static bool is_tidy(const struct process *shard) {
 }
 
 static void await_tidy(void) {
-  for (int64_t end = now_ms() + MOVES_SETTLE_MS; !is_tidy(&cluster.shards[0]) || !is_tidy(&cluster.shards[1]);
-       wait_ms(20))
-    if (now_ms() > end) fail_msg("something of a resharding is left");
+  WAIT_UNTIL(is_tidy(&cluster.shards[0]) && is_tidy(&cluster.shards[1]), "something of a resharding is left");
 }
 
 static int64_t commits(void) {
@@ -56,9 +48,9 @@ static int64_t commits(void) {
 static int64_t kill_at(const struct writers *w, const char *change, int point, struct process *const *victims) {
   struct pending p;
   print_message("%s: kill %s%s\n", points[point], victims[0]->name, victims[1] ? " and others" : "");
-  await_writes(w);
+  writers_await(w, 10);
   pending_start_until(&p, &cluster.routers[1], change, leader, points[point]);
-  if (point < 2) await_writes(w);
+  if (point < 2) writers_await(w, 10);
   for (int i = 0; victims[i]; i++) (void)process_end(victims[i], SIGKILL);
   for (int i = 0; victims[i]; i++) process_start(victims[i]);
   (void)point_set(leader, points[point], "off");
@@ -110,7 +102,7 @@ static void refining_and_unsharding(void **state) {
 }
 
 static void all_is_there_once(void **state) {
-  await_writes(*state);
+  writers_await(*state, 10);
   writers_stop(*state);
   await_tidy();
   writers_verify(*state, router);

@@ -11,8 +11,6 @@
 
 #include "tests/integration/sets.h"
 
-enum { CATCH_UP_MS = 60000 };
-
 // Ends the member, copies one folder beside its own over another, and starts it again.
 static void copy_folder(struct process *p, const char *from, const char *to) {
   char line[500];
@@ -24,9 +22,9 @@ static void copy_folder(struct process *p, const char *from, const char *to) {
 
 static void await_document(const struct process *p) {
   mongoc_client_t *c = client_of(p);
-  for (int64_t end = now_ms() + CATCH_UP_MS, n = 0; n != 1; wait_ms(100)) {
+  int64_t n = 0;
+  WAIT_WHILE(n != 1) {
     bson_t reply;
-    assert_true(now_ms() < end);
     (void)command(c, "db", &reply, "{'count':'c'}");
     n = reply_i64(&reply, "n");
     bson_destroy(&reply);

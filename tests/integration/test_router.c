@@ -272,15 +272,10 @@ static void a_killed_routers_cursors_expire(void **state) {
   must(b, "shop", "{'find':'left','filter':{'k':{'$gte':10}},'batchSize':2}");
   process_end(&the_cluster.routers[1], SIGKILL);
   must(a, "admin", "{'moveChunk':'shop.left','find':{'k':10},'to':'sh2'}");
-  wait_ms(500);
+  wait_ms(500); // gives the range deleter time to ignore the cursor; no counter shows that it waits
   assert_int_equal(count_documents(shard, "config", "rangeDeletions", "{\"nss\":\"shop.left\"}"), 1);
   must(shard, "admin", "{'setParameter':1,'cursorTimeoutMillis':200}");
-  int64_t end = now_ms() + 30000, left = 1;
-  while (left && now_ms() < end) {
-    wait_ms(100);
-    left = count_documents(shard, "config", "rangeDeletions", "{\"nss\":\"shop.left\"}");
-  }
-  assert_int_equal(left, 0);
+  WAIT_UNTIL(count_documents(shard, "config", "rangeDeletions", "{\"nss\":\"shop.left\"}") == 0);
   must(shard, "admin", "{'setParameter':1,'cursorTimeoutMillis':600000}");
   mongoc_client_destroy(shard);
   process_start(&the_cluster.routers[1]);
@@ -333,7 +328,7 @@ static void a_name_goes_to_another_shard_while_somebody_waits(void **state) {
   add_third(&old, "old");
   process_signal(&old, SIGSTOP);
   assert_int_equal(pthread_create(&waiting, NULL, ask_all_shards, NULL), 0);
-  wait_ms(500); // until it waits
+  (void)process_await_operation(&the_cluster.routers[0], "'command.listDatabases':1");
   remove_third();
   add_third(&new, "new");
   process_end(&old, SIGKILL);
@@ -395,18 +390,15 @@ static void new_members_are_in_the_catalog(void **state) {
   (void)snprintf(second.folder, sizeof second.folder, "%s", the_cluster.folder);
   process_launch(&second);
   mongoc_client_t *c = client_of(&first);
-  int64_t end = now_ms() + 60000;
-  while (!command(c, "admin", &reply,
-                  "{'replSetReconfig':{'_id':'grows','version':9,'members':[{'_id':0,'host':'127.0.0.1:%d'},"
-                  "{'_id':1,'host':'127.0.0.1:%d'}]}}",
-                  first.port, second.port)) { // it does not listen yet
+  WAIT_WHILE(!command(c, "admin", &reply,
+                      "{'replSetReconfig':{'_id':'grows','version':9,'members':[{'_id':0,'host':'127.0.0.1:%d'},"
+                      "{'_id':1,'host':'127.0.0.1:%d'}]}}",
+                      first.port, second.port)) { // it does not listen yet
     bson_destroy(&reply);
-    assert_true(now_ms() < end);
-    wait_ms(100);
   }
   bson_destroy(&reply);
   (void)snprintf(named, sizeof named, "{\"_id\": \"sh3\", \"host\": {\"$regex\": \":%d\"}}", second.port);
-  for (; count_documents(a, "config", "shards", named) != 1; wait_ms(200)) assert_true(now_ms() < end);
+  WAIT_UNTIL(count_documents(a, "config", "shards", named) == 1);
   mongoc_client_destroy(c);
   remove_third();
   process_end(&second, SIGTERM);

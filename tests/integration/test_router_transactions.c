@@ -20,7 +20,7 @@ static struct raw a, b; // a connection to each router
 static int sessions;
 
 static int start(void **state) {
-  cluster_start(&cluster, 2, 2, "");
+  cluster_start(&cluster, 2, 2, LASTING_TRANSACTIONS);
   a = raw_dial(&cluster.routers[0]);
   b = raw_dial(&cluster.routers[1]);
   assert_int_equal(raw_code(&a, "admin", "{'enableSharding':'db','primaryShard':'sh1'}"), 0);
@@ -424,7 +424,7 @@ static void test_an_error_leaves_no_cursor(void **state) {
   process_signal(&cluster.shards[1], SIGCONT);
   assert_int_not_equal(code, 0);
   assert_int_equal(sum(&b, "l", ""), 40);
-  for (int64_t end = now_ms() + 30000; open_cursors(&slow) > before; wait_ms(10)) assert_true(now_ms() < end);
+  WAIT_UNTIL(open_cursors(&slow) <= before);
   raw_close(&slow);
 }
 

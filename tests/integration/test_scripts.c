@@ -13,9 +13,9 @@
 #include <cmocka.h>
 
 #include "common/bson/doc.h"
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
-enum { DOCUMENTS = 300, WORKERS = 16, PATIENCE_MS = 60000 };
+enum { DOCUMENTS = 300, WORKERS = 16 };
 
 #define FUNCTION(body, args) "{'$function':{'body':'" body "','args':[" args "],'lang':'js'}}"
 #define ENDLESS "for (;;);"
@@ -114,10 +114,9 @@ static pid_t long_worker(void) {
 }
 
 static pid_t await_worker(bool there) {
-  for (int64_t deadline = now_ms() + PATIENCE_MS;; wait_ms(50)) {
+  WAIT_WHILE(true) {
     pid_t pid = long_worker();
     if ((pid != 0) == there) return pid;
-    assert_true(now_ms() < deadline);
   }
 }
 

@@ -180,10 +180,10 @@ static void step_down(void **state) {
   moves_setup(c);
   struct writers *w = writers_start(routers, 2);
   for (int i = 0; i < STEP_DOWNS; i++) {
-    wait_ms(1000);
+    writers_await(w, test_rounds(100, 1000));
     step_down_primary();
   }
-  wait_ms(1000);
+  writers_await(w, test_rounds(100, 1000));
   writers_stop(w);
   writers_verify(w, c);
   print_message("%d step-downs, %d writes acknowledged\n", STEP_DOWNS, (int)writers_acknowledged(w));
@@ -296,7 +296,7 @@ static void hello_streams(void **state) {
   raw_send(&r, "admin", hello, MSG_EXHAUST_ALLOWED);
   last = r.last_id;
   for (int i = 0; i < 3; i++) {
-    assert_true(raw_receive(&r, 5000, &next, &flags, &id, &response_to));
+    assert_true(raw_receive(&r, WAIT_LIMIT_MS, &next, &flags, &id, &response_to));
     assert_int_equal(flags & MSG_MORE_TO_COME, MSG_MORE_TO_COME);
     assert_int_equal(response_to, last);
     last = id;
@@ -304,15 +304,14 @@ static void hello_streams(void **state) {
   }
   assert_true(set_step_down_primary(&cluster.shards[0]) == p);
   bool primary = true;
-  for (int64_t end = now_ms() + 5000; primary && now_ms() < end;) {
+  WAIT_WHILE(primary) {
     bson_iter_t it;
-    assert_true(raw_receive(&r, 5000, &next, &flags, &id, &response_to));
+    assert_true(raw_receive(&r, WAIT_LIMIT_MS, &next, &flags, &id, &response_to));
     primary = bson_iter_init_find(&it, &next, "isWritablePrimary") && bson_iter_bool(&it);
     if (!primary)
       assert_true(reply_i64(&next, "topologyVersion.counter") > reply_i64(&first, "topologyVersion.counter"));
     bson_destroy(&next);
   }
-  assert_false(primary);
   bson_destroy(&first);
   bson_destroy(hello);
   raw_close(&r);
@@ -492,10 +491,10 @@ int main(void) {
                                      cmocka_unit_test(oplog),
                                      cmocka_unit_test(hello_waits),
                                      cmocka_unit_test(hello_streams),
-                                     cmocka_unit_test(stopped_primary),
-                                     cmocka_unit_test(shell_helpers),
+                                     CASE_WITH_SHORT_ELECTIONS(stopped_primary),
+                                     cmocka_unit_test_teardown(shell_helpers, set_cluster_restore),
                                      cmocka_unit_test(primary_without_priority),
-                                     cmocka_unit_test(partial_results)};
+                                     CASE_WITH_SHORT_ELECTIONS(partial_results)};
   int failed = cmocka_run_group_tests(tests, start, set_cluster_teardown);
   mongoc_cleanup();
   return failed;

@@ -14,7 +14,7 @@
 #include "tests/integration/moves.h"
 #include "tests/integration/sets.h"
 
-enum { MEMBERS = 3, WRITE_MS = 30000 };
+enum { MEMBERS = 3 };
 
 static struct set_cluster cluster;
 static mongoc_client_t *router, *stale; // the second one hears of moves only from shards
@@ -23,6 +23,7 @@ static int start(void **state) {
   set_cluster_start(&cluster, MEMBERS,
                     "--setParameter enableTestCommands=true --setParameter orphanCleanupDelaySecs=0 "
                     "--setParameter receiveChunkWaitForRangeDeleterTimeoutMS=30000");
+  *state = &cluster;
   router = client_of(&cluster.routers[0]);
   stale = client_of(&cluster.routers[1]);
   moves_setup(router);
@@ -40,22 +41,10 @@ static void wait_until_settled(void) {
   set_cluster_wait_settled(&cluster, router);
 }
 
-static struct set *const sets[] = {&cluster.config, &cluster.shards[0], &cluster.shards[1]};
-
-// After each test, also a failed one.
-static int all_go_on(void **state) {
-  for (int i = 0; i < 3; i++) {
-    for (int k = 0; k < sets[i]->n; k++)
-      if (sets[i]->stopped[k]) set_pause(sets[i], &sets[i]->members[k], false);
-    set_restart_all(sets[i]);
-  }
-  return 0;
-}
-
 // Writes `n` into the document of `key`; a statement that met a stopped member is sent again.
 static void write_n(mongoc_client_t *c, int key, int n) {
   bool ok = false;
-  for (int64_t end = now_ms() + WRITE_MS; !ok && now_ms() < end;) {
+  WAIT_WHILE(!ok, "Document %d cannot be written.", key) {
     bson_t reply;
     ok = command(c, "test", &reply,
                  "{'update':'moving','updates':[{'q':{'customerId':%d},'u':{'$set':{'n':%d}},'upsert':true}]}", key,
@@ -63,7 +52,6 @@ static void write_n(mongoc_client_t *c, int key, int n) {
          reply_i64(&reply, "writeErrors.0.code") < 0;
     bson_destroy(&reply);
   }
-  if (!ok) fail_msg("document %d could not be written within %d ms", key, WRITE_MS);
 }
 
 static void expect_n(mongoc_client_t *c, int key, int n) {
@@ -151,6 +139,7 @@ static void statement_waits_over_section(void **state) {
 static void donor_wakes_up_late(void **state) {
   int owner = moves_owner(router);
   struct set *donor = &cluster.shards[owner];
+  set_election_timeout(donor, SHORT_ELECTION_MS);
   struct process *was = set_primary(donor);
   struct mover m;
   struct call go_on;
@@ -180,6 +169,7 @@ static void donor_wakes_up_late(void **state) {
 static void donor_stopped_over_commit(void **state) {
   int owner = moves_owner(router);
   struct set *donor = &cluster.shards[owner];
+  set_election_timeout(donor, SHORT_ELECTION_MS);
   struct process *was = set_primary(donor);
   struct mover m;
   write_n(stale, 9, 0);
@@ -240,7 +230,7 @@ static void no_config_primary(void **state) {
   write_n(router, 12, 0);
   struct process *stopped[] = {set_secondary(&cluster.config, 0), set_secondary(&cluster.config, 1)};
   for (int i = 0; i < 2; i++) set_pause(&cluster.config, stopped[i], true);
-  wait_ms(SET_ELECTION_MS); // for the third one to give up its role
+  wait_ms(SHORT_ELECTION_MS); // for the third one to give up its role
   write_n(router, 12, 1);
   expect_n(router, 12, 1);
   int64_t begun = now_ms();
@@ -254,7 +244,7 @@ static void no_config_primary(void **state) {
   moves_delete_all(router);
 }
 
-enum { BALANCED = 2500, BALANCED_BYTES = 2000, BALANCE_MS = 60000 };
+enum { BALANCED = 2500, BALANCED_BYTES = 2000 };
 
 static void fill(const char *coll, int n, int pad) {
   mongoc_collection_t *c = mongoc_client_get_collection(router, "test", coll);
@@ -335,9 +325,7 @@ static void balancer_follows_primary(void **state) {
   point_wait(donor, "moveChunkHangAtStep4", before);
   (void)set_step_down_primary(&cluster.config);
   (void)point_set(donor, "moveChunkHangAtStep4", "off");
-  for (int64_t end = now_ms() + BALANCE_MS; !compliant(); wait_ms(100)) {
-    if (now_ms() > end) fail_msg("test.spread is not balanced");
-  }
+  WAIT_UNTIL(compliant(), "test.spread is not balanced");
   must(router, "admin", "{'balancerStop':1}");
   assert_int_equal(count_documents(router, "test", "spread", "{}"), BALANCED);
   wait_until_settled();
@@ -402,15 +390,15 @@ static void secondaries_while_moving(void **state) {
 
 int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test_teardown(statement_waits_over_section, all_go_on),
-      cmocka_unit_test_teardown(donor_wakes_up_late, all_go_on),
-      cmocka_unit_test_teardown(donor_stopped_over_commit, all_go_on),
-      cmocka_unit_test_teardown(metadata_from_successor, all_go_on),
-      cmocka_unit_test_teardown(config_primary_wakes_up, all_go_on),
-      cmocka_unit_test_teardown(no_config_primary, all_go_on),
-      cmocka_unit_test_teardown(lost_barrier_is_forgotten, all_go_on),
-      cmocka_unit_test_teardown(balancer_follows_primary, all_go_on),
-      cmocka_unit_test_teardown(secondaries_while_moving, all_go_on),
+      cmocka_unit_test_teardown(statement_waits_over_section, set_cluster_restore),
+      cmocka_unit_test_teardown(donor_wakes_up_late, set_cluster_restore),
+      cmocka_unit_test_teardown(donor_stopped_over_commit, set_cluster_restore),
+      CASE_WITH_SHORT_ELECTIONS(metadata_from_successor),
+      CASE_WITH_SHORT_ELECTIONS(config_primary_wakes_up),
+      CASE_WITH_SHORT_ELECTIONS(no_config_primary),
+      CASE_WITH_SHORT_ELECTIONS(lost_barrier_is_forgotten),
+      cmocka_unit_test_teardown(balancer_follows_primary, set_cluster_restore),
+      cmocka_unit_test_teardown(secondaries_while_moving, set_cluster_restore),
   };
   return cmocka_run_group_tests(tests, start, stop);
 }

@@ -40,7 +40,7 @@ struct later {
 static void *write_later(void *arg) {
   struct later *l = arg;
   mongoc_client_t *c = client_of(&member);
-  wait_ms(200);
+  (void)process_await_operation(&member, "'command.collection':'oplog.rs'");
   must(c, "test", "%s", l->command);
   mongoc_client_destroy(c);
   return NULL;
@@ -376,8 +376,7 @@ static struct raw commit_by_halves(mongoc_client_t *sh1, const char *coll, int i
   bson_t *commit = bson_new_from_json((const uint8_t *)text, -1, NULL);
   raw_send(&r, "admin", commit, 0);
   bson_destroy(commit);
-  for (int64_t until = now_ms() + LONG_MS; !count_documents(sh1, "test", coll, "{}"); wait_ms(10))
-    assert_true(now_ms() < until);
+  WAIT_UNTIL(count_documents(sh1, "test", coll, "{}"));
   return r;
 }
 

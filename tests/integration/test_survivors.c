@@ -33,9 +33,8 @@ static void a_survivor_that_is_ahead_says_how_to_recover(void **state) {
   advance_a_file(survivor);
   process_launch(survivor);
   mongoc_client_t *c = client_of(survivor);
-  for (int64_t end = now_ms() + 30000; !command(c, "admin", &reply, "{'replSetGetConfig':1}"); wait_ms(50)) {
+  WAIT_WHILE(!command(c, "admin", &reply, "{'replSetGetConfig':1}")) {
     bson_destroy(&reply);
-    assert_true(now_ms() < end);
   }
   bson_destroy(&reply);
   assert_false(command(c, "admin", &reply,

@@ -19,7 +19,7 @@ static struct raw router, other; // other: a second one, for what goes on meanwh
 static int number;               // of the last transaction
 
 static int start_cluster(void **state) {
-  set_cluster_start(&cluster, MEMBERS, "--setParameter enableTestCommands=1");
+  set_cluster_start(&cluster, MEMBERS, "--setParameter enableTestCommands=1 " LASTING_TRANSACTIONS);
   *state = &cluster;
   mongoc_client_t *c = client_of(&cluster.routers[0]);
   must(c, "admin", "{'enableSharding':'t','primaryShard':'sh1'}");
@@ -71,11 +71,10 @@ static int outcome(void) {
   bson_t reply;
   uint32_t flags;
   int32_t id, to;
-  assert_true(raw_receive(&router, PATIENCE_MS, &reply, &flags, &id, &to));
+  assert_true(raw_receive(&router, WAIT_LIMIT_MS, &reply, &flags, &id, &to));
   int code = reply_i64(&reply, "ok") == 1 ? 0 : (int)reply_i64(&reply, "code");
   bson_destroy(&reply);
-  for (int64_t end = now_ms() + PATIENCE_MS; code && code != NO_SUCH; wait_ms(100)) {
-    assert_true(now_ms() < end);
+  WAIT_WHILE(code && code != NO_SUCH) {
     code = raw_code(&router, "admin", "{'commitTransaction':1," SESSION "}", number);
   }
   return code;
@@ -86,11 +85,10 @@ static void expect(int64_t n) {
   for (int i = -1; i <= 1; i += 2) {
     bson_t reply;
     int code;
-    for (int64_t end = now_ms() + PATIENCE_MS;
-         (code = raw_code(&router, "t",
-                          "{'update':'c','updates':[{'q':{'_id':%d},'u':{'$inc':{'m':1}}}],'maxTimeMS':2000}", i));
-         wait_ms(50))
-      if (now_ms() > end) fail_msg("document %d cannot be changed: %d", i, code);
+    WAIT_UNTIL(
+        !(code = raw_code(&router, "t",
+                          "{'update':'c','updates':[{'q':{'_id':%d},'u':{'$inc':{'m':1}}}],'maxTimeMS':2000}", i)),
+        "document %d cannot be changed: %d", i, code);
     assert_true(
         raw_command(&router, "t", &reply, "{'find':'c','filter':{'_id':%d},'readConcern':{'level':'majority'}}", i));
     assert_int_equal(reply_i64(&reply, "cursor.firstBatch.0.n"), n);
@@ -116,14 +114,14 @@ static struct process *commit_until(const char *point) {
   int64_t before = set_point(p, point, "alwaysOn");
   change_both();
   send_commit();
-  for (int64_t end = now_ms() + PATIENCE_MS; set_point(p, point, "alwaysOn") == before; wait_ms(10))
-    assert_true(now_ms() < end);
+  WAIT_UNTIL(set_point(p, point, "alwaysOn") != before);
   return p;
 }
 
 static int64_t committed; // transactions so far
 
 static void kill_coordinator_at(const char *point, bool decided) {
+  set_await_all(&cluster.shards[0]); // the election needs the member that was killed last
   struct process *was = commit_until(point);
   (void)process_end(was, SIGKILL);
   assert_int_equal(outcome(), decided ? 0 : NO_SUCH);
@@ -145,6 +143,7 @@ static void coordinator_killed_after_its_decision(void **state) {
 // Its successor has the prepared transaction, with its locks, and so has the whole set after a restart.
 static void participant_replaced(void **state) {
   struct set *shard = &cluster.shards[1];
+  set_election_timeout(shard, SHORT_ELECTION_MS); // restarted members wait for the timeout
   struct process *coordinator = commit_until("hangBeforeWritingDecision");
   (void)set_step_down_primary(shard);
   assert_int_not_equal(
@@ -180,13 +179,12 @@ static int read_snapshot(uint32_t at[2], bool given, int64_t n[2]) {
 static void secondaries_have_snapshots(void **state) {
   uint32_t before[2] = {0}, now[2] = {0};
   int64_t n[2];
-  for (int64_t end = now_ms() + PATIENCE_MS; read_snapshot(before, false, n); wait_ms(50)) assert_true(now_ms() < end);
+  WAIT_UNTIL(!read_snapshot(before, false, n));
   assert_true(n[0] == committed && n[1] == committed);
   struct process *coordinator = commit_until("hangBeforeWritingDecision");
   int code;
-  for (int64_t end = now_ms() + PATIENCE_MS; (code = read_snapshot(now, false, n)) == 0; wait_ms(100)) {
+  WAIT_WHILE((code = read_snapshot(now, false, n)) == 0) {
     assert_true(n[0] == committed && n[1] == committed); // a time before it was prepared
-    assert_true(now_ms() < end);
   }
   assert_int_equal(code, MAX_TIME_EXPIRED);
   (void)set_point(coordinator, "hangBeforeWritingDecision", "off");
@@ -194,7 +192,7 @@ static void secondaries_have_snapshots(void **state) {
   committed++;
   assert_int_equal(read_snapshot(before, true, n), 0);
   assert_true(n[0] == committed - 1 && n[1] == committed - 1);
-  for (int64_t end = now_ms() + PATIENCE_MS; read_snapshot(now, false, n); wait_ms(50)) assert_true(now_ms() < end);
+  WAIT_UNTIL(!read_snapshot(now, false, n));
   assert_true(n[0] == committed && n[1] == committed);
 }
 
@@ -287,7 +285,7 @@ int main(void) {
       cmocka_unit_test(concern_holds_on_each_shard),
       cmocka_unit_test(coordinator_killed_before_its_decision),
       cmocka_unit_test(coordinator_killed_after_its_decision),
-      cmocka_unit_test(participant_replaced),
+      cmocka_unit_test_teardown(participant_replaced, set_cluster_restore),
       cmocka_unit_test(secondaries_have_snapshots),
       cmocka_unit_test(abort_interrupted),
       cmocka_unit_test(large_transaction),

@@ -129,7 +129,7 @@ static void no_write_behind_the_critical_section(void **state) {
   point_wait(donor, let_in, before);
   pending_start_until(&move, &cluster.routers[1], MOVE, donor, "moveChunkHangAtStep5");
   point_set(donor, let_in, "off");
-  assert_true(raw_receive(&a, MOVES_HANG_MS, &reply, NULL, NULL, NULL));
+  assert_true(raw_receive(&a, WAIT_LIMIT_MS, &reply, NULL, NULL, NULL));
   point_set(donor, "moveChunkHangAtStep5", "off");
   assert_int_equal(pending_join(&move), 0);
   assert_int_equal(reply_i64(&reply, "code"), LOCK_TIMEOUT);
@@ -192,7 +192,7 @@ static void events_of_a_document_that_moves(void **state) {
   long long id = reply_i64(&reply, "cursor.id");
   bson_destroy(&reply);
   change_key(1, -1);
-  for (int64_t step = 0, end = now_ms() + MOVES_HANG_MS; step < 2; bson_destroy(&reply)) {
+  for (int64_t step = 0, end = now_ms() + WAIT_LIMIT_MS; step < 2; bson_destroy(&reply)) {
     assert_true(now_ms() < end);
     assert_true(raw_command(&a, "db", &reply, "{'getMore':{'$numberLong':'%lld'},'collection':'c','batchSize':1}", id));
     if (reply_i64(&reply, "cursor.nextBatch.0.step") < 0) continue;

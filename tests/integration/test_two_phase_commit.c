@@ -23,7 +23,7 @@ static struct raw shard[2];
 static int sessions;
 
 static int start_cluster(void **state) {
-  cluster_start(&cluster, 2, 1, "--setParameter enableTestCommands=1");
+  cluster_start(&cluster, 2, 1, "--setParameter enableTestCommands=1 " LASTING_TRANSACTIONS);
   for (int i = 0; i < 2; i++) shard[i] = raw_dial(&cluster.shards[i]);
   return 0;
 }
@@ -124,13 +124,8 @@ static void restart(int i) {
 }
 
 static void await_value(int i, int64_t wanted) {
-  int64_t end = now_ms() + 30000;
-  while (
-      raw_code(&shard[i], "db", "{'update':'bank','updates':[{'q':{'_id':1},'u':{'$inc':{'m':1}}}],'maxTimeMS':500}") ||
-      value_on(i, "") != wanted) {
-    assert_true(now_ms() < end);
-    wait_ms(100);
-  }
+  static const char update[] = "{'update':'bank','updates':[{'q':{'_id':1},'u':{'$inc':{'m':1}}}],'maxTimeMS':500}";
+  WAIT_UNTIL(raw_code(&shard[i], "db", update) == 0 && value_on(i, "") == wanted);
 }
 
 // A prepared transaction outlives its primary, with its locks, and is ended as the coordinator says.
@@ -190,9 +185,9 @@ static void test_session_goes_on(void **state) {
 }
 
 static void await_comment(struct raw *on, const char *comment) {
-  for (int64_t end = now_ms() + 30000, found = -1; found < 0; wait_ms(5)) {
+  int64_t found = -1;
+  WAIT_WHILE(found < 0) {
     bson_t reply;
-    assert_true(now_ms() < end);
     assert_true(raw_command(on, "admin", &reply, "{'currentOp':1,'command.comment':'%s'}", comment));
     found = reply_i64(&reply, "inprog.0.opid");
     bson_destroy(&reply);
@@ -294,13 +289,13 @@ static void test_old_while_committed(void **state) {
   pid_t waker = fork();
   if (waker == 0) {
     wait_ms(1500);
-    process_signal(&cluster.shards[1], SIGCONT);
+    (void)kill(cluster.shards[1].pid, SIGCONT);
     _exit(0);
   }
   int code = coordinate(s, both);
   assert_int_equal(waitpid(waker, NULL, 0), waker);
   assert_int_equal(code, 0);
-  assert_int_equal(raw_code(&shard[0], "admin", set, 60), 0);
+  assert_int_equal(raw_code(&shard[0], "admin", set, 3600), 0);
   assert_int_equal(value_on(0, ""), -5);
 }
 

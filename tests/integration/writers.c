@@ -127,7 +127,7 @@ struct writers *writers_start(const struct process *const *routers, int n) {
     w->all[i].id = i;
     w->all[i].router = routers[i];
     w->all[i].stop = &w->stop;
-    w->all[i].seed = (uint64_t)i;
+    w->all[i].seed = test_random();
     assert_int_equal(pthread_create(&w->all[i].thread, NULL, run, &w->all[i]), 0);
   }
   return w;
@@ -142,6 +142,11 @@ int64_t writers_acknowledged(const struct writers *w) {
   int64_t n = 0;
   for (int i = 0; i < w->n; i++) n += atomic_load(&w->all[i].acknowledged);
   return n;
+}
+
+void writers_await(const struct writers *w, int n) {
+  int64_t goal = writers_acknowledged(w) + n;
+  WAIT_UNTIL(writers_acknowledged(w) >= goal);
 }
 
 // --- verification ---

@@ -6,7 +6,7 @@
 #ifndef SHARDLET_TESTS_WRITERS_H
 #define SHARDLET_TESTS_WRITERS_H
 
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 enum { WRITER_KEYS = 1000 }; // of customerId: writer w has [w * 1000, (w + 1) * 1000)
 
@@ -15,6 +15,7 @@ struct writers;
 struct writers *writers_start(const struct process *const *routers, int n); // one thread each
 void writers_stop(struct writers *w);
 int64_t writers_acknowledged(const struct writers *w);
+void writers_await(const struct writers *w, int n); // Waits until n more writes have been acknowledged.
 // Reads everything through this router: every acknowledged effect is there exactly once, nothing else is.
 void writers_verify(struct writers *w, mongoc_client_t *router);
 void writers_free(struct writers *w);

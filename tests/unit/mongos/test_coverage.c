@@ -10,6 +10,7 @@
 
 #include "common/bson/doc.h"
 #include "mongos/writes/coverage.h"
+#include "tests/support/environment.h"
 
 enum { CHUNKS = 12, SHARDS = 3 }; // chunk i has the keys [10 i, 10 (i + 1)), the outer ones without limit
 
@@ -96,7 +97,7 @@ static void execute(struct arena *a, const int owner[CHUNKS], const struct batch
 }
 
 static void each_key_is_done_once(void **state) {
-  srand(11);
+  srand((unsigned)test_seed());
   for (int run = 0; run < 300; run++) {
     struct arena *a = arena_new();
     struct coverage *c = NULL;

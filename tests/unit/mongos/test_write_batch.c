@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "mongos/writes/write_batch.h"
+#include "tests/support/environment.h"
 
 // A world of single-letter shards: routes[i] names the shards of statement i ("A", "AB"), '!' cannot be routed, '*'
 // needs a round of its own.
@@ -100,7 +101,7 @@ static void ordered_rounds_are_runs_of_equal_shards(void **state) {
   for (int shards = 2; shards <= 5; shards++) {
     const char *routes[N];
     size_t runs = 1, rounds, children;
-    srand(7);
+    srand((unsigned)test_seed());
     for (int i = 0; i < N; i++) {
       routes[i] = names[rand() % shards];
       runs += i > 0 && routes[i] != routes[i - 1];

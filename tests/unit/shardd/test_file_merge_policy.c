@@ -8,6 +8,7 @@
 
 #include "common/base/fast_hash.h"
 #include "shardd/ranges/file_merge_policy.h"
+#include "tests/support/environment.h"
 
 enum { KB = 1024, MB = 1024 * 1024, TARGET = 64 * MB, MANY = 200 };
 
@@ -59,7 +60,7 @@ static void it_converges(void **state) {
   struct mergeable files[MANY];
   size_t n = 0;
   int64_t came = 0, written = 0;
-  uint64_t seed = 1;
+  uint64_t seed = test_seed();
   for (uint32_t id = 1; id <= 5000; id++) {
     files[n++] = (struct mergeable){.file = id, .bytes = (int64_t)(splitmix64(&seed) % (2 * MB))};
     came += files[n - 1].bytes;

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "common/base/heap.h"
+#include "tests/support/environment.h"
 
 enum { IDS = 100, KEYS = 20, ABSENT = -1 };
 
@@ -30,7 +31,7 @@ static void no_element_precedes_its_parent(void **state) {
     const struct heap_type type = {sizeof(struct item), precedes, &direction, note_index};
     struct item heap[IDS];
     size_t n = 0, expected = 0;
-    unsigned seed = 1;
+    unsigned seed = (unsigned)test_seed();
     for (int id = 0; id < IDS; id++) index_of[id] = ABSENT;
     for (int step = 0; step < 20000; step++) {
       struct item item = {rand_r(&seed) % IDS, rand_r(&seed) % KEYS};

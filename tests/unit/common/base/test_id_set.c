@@ -9,13 +9,14 @@
 
 #include "common/base/fast_hash.h"
 #include "common/base/id_set.h"
+#include "tests/support/environment.h"
 
 enum { RIDS = 20000 };
 
 static void holds_what_was_added(void **state) {
   struct id_set s = {0};
   uint8_t *added = calloc(RIDS, 1);
-  uint64_t seed = 7;
+  uint64_t seed = test_seed();
   assert_false(id_set_has(&s, 1));
   for (int i = 0; i < RIDS; i++) {
     int64_t rid = 1 + (int64_t)(splitmix64(&seed) % (RIDS - 1));

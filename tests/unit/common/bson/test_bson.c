@@ -17,6 +17,7 @@
 #include "common/bson/hash.h"
 #include "common/bson/index_keys.h"
 #include "common/bson/path.h"
+#include "tests/support/environment.h"
 
 static bson_t *json(struct arena *a, const char *text) {
   bson_error_t why;
@@ -235,7 +236,7 @@ static void finding_fields(void **state) {
   assert_int_equal(picked[0].value_type, BSON_TYPE_DECIMAL128);
   assert_int_equal(picked[1].value_type, BSON_TYPE_EOD);
   assert_int_equal(picked[2].value_type, BSON_TYPE_UTF8); // the first of that name
-  srand(7);
+  srand((unsigned)test_seed());
   for (int round = 0; round < 20000; round++) {
     uint8_t *bytes = malloc(doc->len); // of its own size: the sanitizer sees a read past its end
     memcpy(bytes, bson_get_data(doc), doc->len);

@@ -14,6 +14,7 @@
 #include "common/bson/compare.h"
 #include "common/bson/doc.h"
 #include "common/bson/key.h"
+#include "tests/support/environment.h"
 
 // In MongoDB's order; those of one line are equal.
 static const char *const ordered[] = {
@@ -205,8 +206,8 @@ static void append_random(bson_t *doc, const char *name, int depth) {
 }
 
 static void random_pairs(void **state) {
-  for (seed = 1; seed < 3000; seed = seed + 1) {
-    uint64_t start = seed;
+  seed = test_seed();
+  for (int round = 0; round < 3000; round++) {
     struct arena *a = arena_new();
     bson_t *doc = arena_bson(a);
     bson_value_t values[12];
@@ -224,7 +225,6 @@ static void random_pairs(void **state) {
       for (int j = 0; j < 12; j++) check_pair(a, &values[i], &values[j], sign(value_compare(&values[i], &values[j])));
     }
     arena_free(a);
-    seed = start;
   }
 }
 

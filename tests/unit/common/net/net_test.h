@@ -13,6 +13,7 @@
 
 #include "common/base/log.h"
 #include "common/net/loop/operation.h"
+#include "tests/support/wait.h"
 
 static int failures;
 
@@ -22,6 +23,14 @@ static inline void note(bool ok, const char *what, const char *file, int line) {
   failures++;
 }
 #define EXPECT(condition) note((condition), #condition, __FILE__, __LINE__)
+
+// Works like WAIT_UNTIL(), but lets the other fibers run.
+#define EVENTUALLY(op, condition)                                                                                      \
+  do {                                                                                                                 \
+    int64_t wait_end = now_ms() + WAIT_LIMIT_MS;                                                                       \
+    while (!(condition) && now_ms() < wait_end && op_sleep(op, 1, NULL)) continue;                                     \
+    EXPECT(condition);                                                                                                 \
+  } while (0)
 
 struct body {
   struct loop *loop;

@@ -10,10 +10,10 @@ static void sleeping(struct operation *op, void *arg) {
   EXPECT(op_sleep(op, 30, &err));
   EXPECT(clock_mono_ms() - from >= 29);
   op_deadline_in(op, 40, ERR_MaxTimeMSExpired);
-  op_deadline_in(op, 4000, ERR_NetworkTimeout); // later: changes nothing
-  EXPECT(!op_sleep(op, 10000, &err));
+  op_deadline_in(op, WAIT_LIMIT_MS, ERR_NetworkTimeout); // later: changes nothing
+  EXPECT(!op_sleep(op, 2 * WAIT_LIMIT_MS, &err));
   EXPECT(err.code == ERR_MaxTimeMSExpired && !strcmp(err.message, "operation exceeded time limit"));
-  EXPECT(clock_mono_ms() - from < 2000);
+  EXPECT(clock_mono_ms() - from < WAIT_LIMIT_MS / 2);
   EXPECT(!op_yield(op, &err) && err.code == ERR_MaxTimeMSExpired);
 }
 
@@ -192,19 +192,21 @@ static void test_mutex(void **state) {
   in_loop(mutexes, NULL);
 }
 
-static void nap(void *arg) {
-  (void)usleep(20000);
-  *(int *)arg += 1;
-}
-
 struct pool_user {
   int result;
   bool ended;
+  _Atomic bool released;
 };
+
+static void wait_for_release(void *arg) {
+  struct pool_user *u = arg;
+  WAIT_UNTIL(u->released);
+  u->result++;
+}
 
 static void use_pool(struct operation *op, void *arg) {
   struct pool_user *u = arg;
-  op_run_in_pool(op, nap, &u->result);
+  op_run_in_pool(op, wait_for_release, u);
   u->ended = true;
 }
 
@@ -216,7 +218,8 @@ static void pooling(struct operation *op, void *arg) {
   EXPECT(!u.ended);
   operation_kill(job, ERR_Interrupted); // the job ends first all the same
   EXPECT(!u.ended);
-  while (!u.ended && op_sleep(op, 2, &err)) continue;
+  u.released = true;
+  EVENTUALLY(op, u.ended);
   EXPECT(u.result == 1);
 }
 
@@ -226,13 +229,14 @@ static void test_pool(void **state) {
 
 struct fan {
   int done, refused;
+  bool joined;
   char *text[8];
 };
 
 static void fan_branch(struct operation *op, size_t i, void *ctx) {
   struct fan *f = ctx;
   struct error err;
-  if (op_sleep(op, i == 7 ? 10000 : 3, &err))
+  if (op_sleep(op, i == 7 ? WAIT_LIMIT_MS : 3, &err))
     f->done++;
   else if (err.code == ERR_Interrupted)
     f->refused++;
@@ -243,11 +247,11 @@ static void fan_out(struct operation *op, void *arg) {
   op_parallel(op, 8, fan_branch, arg);
   struct fan *f = arg;
   EXPECT(!strcmp(f->text[3], "branch 3")); // a branch's memory outlives it
+  f->joined = true;
   loop_stop(op->loop);
 }
 
 static void parallel(struct operation *op, void *arg) {
-  struct error err;
   struct fan f = {0};
   op_parallel(op, 7, fan_branch, &f);
   EXPECT(f.done == 7);
@@ -256,10 +260,10 @@ static void parallel(struct operation *op, void *arg) {
   EXPECT(f.done == 1);
   f = (struct fan){0};
   struct operation *job = operation_start(op->loop, "fan", fan_out, &f);
-  EXPECT(op_sleep(op, 15, &err));
-  EXPECT(f.done == 7 && f.refused == 0);
+  EVENTUALLY(op, f.done == 7);
+  EXPECT(f.refused == 0);
   operation_kill(job, ERR_Interrupted); // reaches the branch that still sleeps
-  EXPECT(op_sleep(op, 5, &err));
+  EVENTUALLY(op, f.joined);
   EXPECT(f.refused == 1);
 }
 

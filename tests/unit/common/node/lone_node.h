@@ -9,13 +9,14 @@
 #include "common/base/log.h"
 #include "common/node/internal.h"
 #include "common/node/transactions/transaction.h"
+#include "tests/support/folders.h"
 
 typedef void (*lone_node_test)(struct operation *op, struct node *n);
 
 struct lone_node {
   struct node *node;
   lone_node_test test;
-  char dir[64];
+  char dir[FOLDER_BYTES];
 };
 
 static void lone_node_stepping_up(struct operation *op, void *ctx) {
@@ -29,8 +30,7 @@ static void lone_node_applied(void *ctx, uint64_t index, const bson_t *entry) {
 static void lone_node_start(struct operation *op, struct lone_node *l) {
   struct node *n = l->node;
   struct error err = {0};
-  strcpy(l->dir, "/tmp/shardlet-node-XXXXXX");
-  assert_non_null(mkdtemp(l->dir));
+  folder_make(l->dir);
   n->loop = op->loop;
   n->program = "shardd";
   n->own = calloc(1, sizeof *n->own);
@@ -54,7 +54,6 @@ static void lone_node_start(struct operation *op, struct lone_node *l) {
 
 static void lone_node_stop(struct operation *op, struct lone_node *l) {
   struct node *n = l->node;
-  char command[96];
   transactions_free(n->own->transactions);
   n->own->transactions = NULL;
   parameters_free(&n->parameters);
@@ -63,8 +62,7 @@ static void lone_node_stop(struct operation *op, struct lone_node *l) {
   local_free(n);
   usage_free(n);
   free(n->own);
-  (void)snprintf(command, sizeof command, "rm -rf '%s'", l->dir);
-  assert_int_equal(system(command), 0);
+  folder_remove(l->dir);
 }
 
 // In an operation of its own, so that its writes are gone before the node stops.

@@ -7,6 +7,7 @@
 #include "common/bson/collation.h"
 #include "common/query/index/wildcard.h"
 #include "common/query/match/bounds_checker.h"
+#include "tests/support/environment.h"
 
 static void texts(void **state) {
   static const struct {
@@ -207,7 +208,7 @@ static void random_bounds(void **state) {
                                          "{'b': -1, 'a.b': 1, 'a': 1}",
                                          "{'a': 'hashed'}",
                                          "{'b': 1, 'a': 'hashed'}"};
-  struct dice d = {20240131};
+  struct dice d = {test_seed()};
   size_t matched = 0, covered = 0;
   for (int round = 0; round < 30000; round++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -250,7 +251,7 @@ static void known_arrays(void **state) {
                                          "{'a': -1, 'b': 1}",
                                          "{'b': -1, 'a.b': 1, 'a': 1}",
                                          "{'b': 1, 'a': 'hashed'}"};
-  struct dice d = {20261225};
+  struct dice d = {test_seed()};
   size_t exact = 0;
   for (int round = 0; round < 30000; round++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
@@ -291,7 +292,7 @@ static void random_forms(void **state) {
       "{'key': {'a.$**': -1, 'b': -1}, 'collation': {'locale': 'en', 'strength': 2}}",
       "{'key': {'c': 1, '$**': 1, 'b': 1}, 'wildcardProjection': {'b': 0, 'c': 0}}",
   };
-  struct dice d = {20240201};
+  struct dice d = {test_seed()};
   size_t found = 0;
   for (int round = 0; round < 30000; round++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();

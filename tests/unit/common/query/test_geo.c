@@ -9,8 +9,9 @@
 #include "common/query/geo/near.h"
 #include "common/query/index/index_form.h"
 #include "common/query/match/bounds.h"
+#include "tests/support/environment.h"
 
-static uint64_t seed = 20260101;
+static uint64_t seed;
 
 static double between(double low, double high) {
   return low + (high - low) * (double)(splitmix64(&seed) >> 11) / 9007199254740992.0;
@@ -198,6 +199,7 @@ static void line_without_length(void **state) {
 }
 
 int main(void) {
+  seed = test_seed();
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(random_places),
       cmocka_unit_test(rings),

@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "common/query/merge.h"
+#include "tests/support/environment.h"
 
 enum { STREAMS = 7, EACH = 200 };
 
@@ -20,7 +21,7 @@ static void merges_random_streams(void **state) {
   struct arena *a = arena_new();
   static uint8_t keys[STREAMS][EACH][2];
   size_t at[STREAMS] = {0}, total = 0;
-  srand(3);
+  srand((unsigned)test_seed());
   for (int s = 0; s < STREAMS; s++) {
     for (int i = 0; i < EACH; i++) {
       keys[s][i][0] = (uint8_t)(rand() % 4); // many equal ones

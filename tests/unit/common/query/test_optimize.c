@@ -1,5 +1,6 @@
 // Where the optimiser puts stages; and that random pipelines give the same as they are written, optimised, and split.
 #include "running.h"
+#include "tests/support/environment.h"
 
 static void what_the_shards_run(void **state) {
   static const char *const cases[][2] = {
@@ -107,7 +108,7 @@ static void random_pipelines_give_the_same(void **state) {
   for (unsigned round = 0; round < n; round++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();
     struct error err = {0};
-    unsigned seed = round * 2654435761U;
+    unsigned seed = ((unsigned)(test_seed() - 1) * n + round) * 2654435761U;
     bson_t *all = arena_bson(a), *parts[SHARDS], *expected = arena_bson(a), *got = arena_bson(a);
     for (size_t i = 0; i < SHARDS; i++) {
       parts[i] = arena_bson(a);

@@ -4,6 +4,7 @@
 #include "common/query/index/index_form.h"
 #include "common/query/match/bounds.h"
 #include "common/query/text/text.h"
+#include "tests/support/environment.h"
 
 static void put_word(void *ctx, const char *word, size_t len) {
   buf_printf(ctx, "%.*s|", (int)len, word);
@@ -69,7 +70,7 @@ static bool inside(const struct key_range *ranges, size_t n, struct key key) {
 }
 
 static void random_searches(void **state) {
-  unsigned seed = 7;
+  unsigned seed = (unsigned)test_seed();
   size_t matched = 0, outside = 0;
   for (int round = 0; round < 5000; round++) {
     struct arena *a __attribute__((cleanup(arena_cleanup))) = arena_new();

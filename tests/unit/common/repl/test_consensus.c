@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "common/repl/log/term_index.h"
+#include "tests/support/environment.h"
 #include "tests/unit/common/repl/simulation.h"
 
 // --- what is done to a set ---
@@ -379,9 +380,9 @@ static bool run_seed(struct simulation *s, void (*script)(struct simulation *s))
 }
 
 static void run_plan(const char *name, const struct plan *p, uint64_t seeds, void (*script)(struct simulation *s)) {
-  uint64_t first = from_environment("FIRST", 1), sums[6] = {0};
-  seeds = from_environment("SEEDS", seeds);
-  for (uint64_t seed = first; seed < first + seeds; seed++) {
+  uint64_t first = from_environment("FIRST", (test_seed() - 1) * seeds + 1), sums[6] = {0};
+  seeds = from_environment("SEEDS", (uint64_t)test_rounds((int)seeds / 5, (int)seeds));
+  for (uint64_t seed = first; seed - first < seeds; seed++) {
     struct simulation *s = sim_new(p, seed);
     if (!run_seed(s, script))
       fail_msg("plan %s, seed %llu, t=%llu: %s", name, (unsigned long long)seed, (unsigned long long)s->now,

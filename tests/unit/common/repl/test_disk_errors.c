@@ -1,6 +1,7 @@
 // The n-th write (or sync) of a member's disk fails, and all after it: the process ends with one clear line and a
 // non-zero exit, whichever file it was and whatever it was doing. Without the fault it starts again, and has everything
 // that was acknowledged.
+#include "tests/support/environment.h"
 #include "tests/unit/common/repl/script_member.h"
 
 #include "common/base/log.h"
@@ -87,13 +88,13 @@ static void test_every_write(void **state) {
   (void)snprintf(t.dir, sizeof t.dir, "%s/model", base);
   assert_int_equal(mkdir(t.dir, 0700), 0);
   assert_true(disk_install());
-  model_make(t.model, 4242, t.dir);
+  model_make(t.model, test_seed(), t.dir);
   (void)snprintf(t.dir, sizeof t.dir, "%s/member", base);
   t.disk = disk_new();
   assert_non_null(t.disk);
   int64_t first = writes_until(&t, 1), all = writes_until(&t, SCRIPT_ENTRIES / 2), ended = 0;
   assert_true(first > 1000); // the log's first megabytes and the store's files are among them
-  struct script random = {.random = (uint64_t)all};
+  struct script random = {.random = test_seed()};
   for (int i = 0; i < ATTEMPTS; i++) { // most of them after its start
     int64_t from = i % 4 ? first : 1;
     try_to_fail_at(&t, from + pick(&random, (uint32_t)(all - from)), codes[i % 2], &ended);

@@ -16,6 +16,7 @@
 #include "common/repl/writes/write.h"
 #include "common/store/change.h"
 #include "common/store/internal.h"
+#include "tests/support/environment.h"
 
 enum { FIBERS = 8, KEYS = 6, UNIQUES = 2, ROUNDS = 40, STATEMENTS = 4 };
 
@@ -36,7 +37,7 @@ struct world { // one member that is primary now and then, with its "store"
 };
 
 static int below(int n) {
-  return (int)(random_u64() % (uint64_t)n);
+  return (int)(test_random() % (uint64_t)n);
 }
 
 static uint64_t submit(void *ctx, struct entry *e) {

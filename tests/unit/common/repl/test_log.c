@@ -19,6 +19,9 @@
 #include "common/base/clock.h"
 #include "common/base/tunables.h"
 #include "common/repl/log/log.h"
+#include "tests/support/children.h"
+#include "tests/support/environment.h"
+#include "tests/support/wait.h"
 #include "tests/unit/common/write_lock.h"
 
 struct fixture {
@@ -285,7 +288,7 @@ static void old_entries(struct operation *op) {
   raft_log_keep(f.log, 1); // no room any more
   raft_log_mark(f.log, &(struct snapshot_mark){.index = 450, .term = 1, .configuration = members}, 401);
   raft_log_sync(op, f.log);
-  for (int i = 0; i < 500 && raft_log_oldest(f.log) < 401; i++) assert_true(op_sleep(op, 10, NULL));
+  for (int i = 0; i < WAIT_LIMIT_MS / 10 && raft_log_oldest(f.log) < 401; i++) assert_true(op_sleep(op, 10, NULL));
   assert_int_equal(raft_log_oldest(f.log), 401);
   entry_unref(members);
   raft_log_close(op, f.log);
@@ -418,7 +421,7 @@ static void damaged_end(struct operation *op) {
   }
   make_dir(&g);
   uint64_t lost = 0;
-  for (size_t at = 40; at < 400000; at += 1 + random_u64() % 30000) {
+  for (size_t at = 40; at < 400000; at += 1 + test_random() % 30000) {
     copy_damaged(f.dir, g.dir, "raft.sqlite", 0);
     copy_damaged(f.dir, g.dir, "raft.sqlite-wal", at);
     open_log(op, &g, &found);
@@ -471,16 +474,15 @@ static void test_killed(void **state) {
   child_fixture = &f;
   child_acknowledged = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   for (int round = 0; round < 15; round++) {
-    pid_t pid = fork();
+    pid_t pid = child_fork("the writer", NULL);
     if (!pid) {
       in_fiber(child);
       _exit(0);
     }
     uint64_t before = *child_acknowledged;
-    for (int ms = 0; round % 4 && ms < 10000 && *child_acknowledged == before; ms++) (void)usleep(1000);
-    (void)usleep((unsigned)(random_u64() % 20000)); // one in four while it opens, the others while it writes
-    (void)kill(pid, SIGKILL);
-    (void)waitpid(pid, NULL, 0);
+    if (round % 4) WAIT_UNTIL(*child_acknowledged != before);
+    (void)usleep((unsigned)(test_random() % 20000)); // one in four while it opens, the others while it writes
+    (void)child_end(pid, SIGKILL);
     in_fiber(check_after_kill);
   }
   assert_true(*child_acknowledged > 10);

@@ -19,11 +19,15 @@
 #include "common/repl/writes/write.h"
 #include "common/store/entry_group.h"
 #include "common/store/reads/scan.h"
+#include "tests/support/children.h"
+#include "tests/support/environment.h"
+#include "tests/support/folders.h"
+#include "tests/support/wait.h"
 
-enum { KILLS = 100, WRITERS = 4, MOST = 100000 };
+enum { WRITERS = 4, MOST = 100000 };
 
 struct member_fixture { // one running member
-  char dir[64];
+  char dir[FOLDER_BYTES];
   struct loop *loop;
   struct store *store;
   struct cluster_clock clock;
@@ -84,14 +88,11 @@ static void close_member(struct operation *op, struct member_fixture *f) {
 }
 
 static void make_dir(struct member_fixture *f) {
-  strcpy(f->dir, "/tmp/shardlet-member-XXXXXX");
-  assert_non_null(mkdtemp(f->dir));
+  folder_make(f->dir);
 }
 
 static void remove_dir(const struct member_fixture *f) {
-  char command[128];
-  (void)snprintf(command, sizeof command, "rm -rf '%s'", f->dir);
-  assert_int_equal(system(command), 0);
+  folder_remove(f->dir);
 }
 
 static void wait_primary(struct operation *op, struct member_fixture *f) {
@@ -193,7 +194,7 @@ static void child_main(struct operation *op, void *arg) {
   for (;;) {
     (void)op_sleep(op, 20, NULL);
     store_tick(op, f.store);
-    if (random_u64() % 4 == 0) (void)pacing_snapshot(op, f.r);
+    if (test_random() % 4 == 0) (void)pacing_snapshot(op, f.r);
   }
 }
 
@@ -201,8 +202,9 @@ static void test_killed(void **state) {
   static struct member_fixture f;
   make_dir(&f);
   shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-  for (int round = 0; round < KILLS; round++) {
-    pid_t pid = fork();
+  int kills = test_rounds(12, 100);
+  for (int round = 0; round < kills; round++) {
+    pid_t pid = child_fork("the member", NULL);
     if (!pid) {
       struct loop *l = loop_new();
       (void)operation_start(l, "child", child_main, &f);
@@ -210,17 +212,14 @@ static void test_killed(void **state) {
       _exit(1);
     }
     int64_t starts = shared->starts;
-    for (int ms = 0; round % 4 && ms < 20000 && shared->starts == starts; ms++) (void)usleep(1000);
-    (void)usleep((unsigned)(random_u64() % 40000)); // one in four while it starts, the others while it writes
-    int status = 0;
-    (void)kill(pid, SIGKILL);
-    (void)waitpid(pid, &status, 0);
-    assert_true(WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL); // else it ended by itself
+    if (round % 4) WAIT_UNTIL(shared->starts != starts);
+    (void)usleep((unsigned)(test_random() % 40000)); // one in four while it starts, the others while it writes
+    (void)child_end(pid, SIGKILL);
   }
   print_message("%lld starts, slowest %lld ms; %lld documents tried, acknowledged ones looked for %lld times\n",
                 (long long)shared->starts, (long long)shared->slowest_ms, (long long)shared->next,
                 (long long)shared->checked);
-  assert_true(shared->starts >= KILLS / 2 && shared->checked > 0);
+  assert_true(shared->starts >= kills / 2 && shared->checked > 0);
   (void)munmap((void *)shared, sizeof *shared);
   remove_dir(&f);
 }

@@ -1,14 +1,12 @@
 // The power goes at hundreds of random moments, and takes with it what was not fsynced, whole or in parts: the member
 // always starts again, has everything that was acknowledged, and equals the model. Its recovery is cut as well.
-//
-// Arguments: seed, rounds.
+#include "tests/support/environment.h"
 #include "tests/unit/common/repl/power_cut.h"
 #include "tests/unit/common/repl/script_member.h"
 
-enum { ROUNDS = 8, CUTS = 30, ENTRIES_A_ROUND = 40 };
+enum { CUTS = 30, ENTRIES_A_ROUND = 40 };
 
-static uint64_t seed = 20240817;
-static int rounds = ROUNDS;
+static uint64_t seed;
 
 struct place { // where the power goes
   size_t *events;
@@ -99,6 +97,7 @@ static void test_power_cuts(void **state) {
   assert_non_null(d);
   struct script random = {.random = seed};
   struct progress p = {0};
+  int rounds = test_rounds(2, 8);
   for (int round = 0; round < rounds; round++) {
     if (round == 0 || p.acknowledged >= SCRIPT_ENTRIES - 1) { // from nothing
       if (round) remove_tree(dir[0]);                         // The previous round left its image under the same name.
@@ -118,9 +117,8 @@ static void test_power_cuts(void **state) {
   remove_tree(base);
 }
 
-int main(int argc, char **argv) {
-  if (argc > 1) seed = strtoul(argv[1], NULL, 10);
-  if (argc > 2) rounds = atoi(argv[2]);
+int main(void) {
+  seed = test_seed();
   const struct CMUnitTest tests[] = {cmocka_unit_test(test_power_cuts)};
   return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -13,7 +13,6 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/clock.h"
@@ -23,6 +22,11 @@
 #include "common/repl/repl_internal.h"
 #include "common/repl/writes/write.h"
 #include "common/store/reads/scan.h"
+#include "tests/support/children.h"
+#include "tests/support/environment.h"
+#include "tests/support/folders.h"
+#include "tests/support/ports.h"
+#include "tests/support/wait.h"
 
 enum { NODES = 4, FOUNDERS = 3, MOST = 200000, WRITERS = 4 };
 
@@ -42,14 +46,14 @@ struct shared { // by all processes
 };
 
 static volatile struct shared *shared;
-static char base_dir[64];
-static int base_port;
+static char base_dir[FOLDER_BYTES];
+static int ports[NODES];
 
 static const uint8_t uuid[16] = {1, 2, 3};
 
 struct member_process {
   int n;
-  char dir[96], host[32];
+  char dir[FOLDER_BYTES + 16], host[32];
   struct store *store;
   struct cluster_clock clock;
   struct remotes *remotes;
@@ -59,7 +63,7 @@ struct member_process {
 };
 
 static void host_of(int n, char *out) {
-  (void)snprintf(out, 32, "127.0.0.1:%d", base_port + n);
+  (void)snprintf(out, 32, "127.0.0.1:%d", ports[n]);
 }
 
 // --- a member's process ---
@@ -139,7 +143,7 @@ static void start(struct operation *op, struct member_process *p) {
   p->dispatcher = dispatcher_new(tables, &dispatch_hooks);
   const char *ip = "127.0.0.1";
   struct server_options server = {
-      .bind_ips = &ip, .n_bind_ips = 1, .port = base_port + p->n, .max_connections = 100, .what = "test"};
+      .bind_ips = &ip, .n_bind_ips = 1, .port = ports[p->n], .max_connections = 100, .what = "test"};
   p->server = server_listen(op->loop, &server, serve, p->dispatcher, &err);
   must(p->server != NULL, &err, "listen");
 }
@@ -274,10 +278,12 @@ static void process_fiber(struct operation *op, void *arg) {
 }
 
 static pid_t launch(int n) {
-  pid_t pid = fork();
+  char name[24];
+  (void)snprintf(name, sizeof name, "member %d", n);
+  pid_t pid = child_fork(name, NULL);
   if (pid) return pid;
   static struct member_process p;
-  char path[128];
+  char path[FOLDER_BYTES + 16];
   (void)snprintf(path, sizeof path, "%s/%d.log", base_dir, n);
   (void)log_open(path, true, NULL);
   (void)signal(SIGPIPE, SIG_IGN); // as a daemon does
@@ -300,28 +306,15 @@ static int primary_now(void) {
   return best;
 }
 
-static void check_alive(void) {
-  for (int i = 0; i < NODES; i++) {
-    int status;
-    if (pids[i] && waitpid(pids[i], &status, WNOHANG) == pids[i])
-      fail_msg("member %d ended by itself, status %x; logs in %s", i, (unsigned)status, base_dir);
-  }
-}
-
 // Waits until writes are acknowledged again; how long that took.
 static int64_t wait_for_writes(const char *what) {
   int64_t before = shared->acknowledgements, begun = clock_mono_ms();
-  while (shared->acknowledgements < before + 3) {
-    (void)usleep(2000);
-    check_alive();
-    if (clock_mono_ms() - begun > 60000) fail_msg("%s: no write within a minute; logs in %s", what, base_dir);
-  }
+  WAIT_UNTIL(shared->acknowledgements >= before + 3, "%s", what);
   return clock_mono_ms() - begun;
 }
 
 static void kill_member(int n) {
-  (void)kill(pids[n], SIGKILL);
-  (void)waitpid(pids[n], NULL, 0);
+  (void)child_end(pids[n], SIGKILL);
   pids[n] = 0;
   shared->primary_term[n] = 0;
 }
@@ -330,22 +323,22 @@ static void torment(int rounds) {
   int64_t slowest_kill = 0, slowest_stop = 0;
   for (int round = 0; round < rounds; round++) {
     int victim = primary_now();
-    if (victim < 0 || random_u64() % 3 == 0) victim = (int)(random_u64() % FOUNDERS);
-    if (random_u64() % 3) {
+    if (victim < 0 || test_random() % 3 == 0) victim = (int)(test_random() % FOUNDERS);
+    if (test_random() % 3) {
       kill_member(victim);
       int64_t ms = wait_for_writes("after a kill");
       if (ms > slowest_kill) slowest_kill = ms;
       pids[victim] = launch(victim);
     } else {
-      (void)kill(pids[victim], SIGSTOP);
+      child_signal(pids[victim], SIGSTOP);
       int64_t term = shared->primary_term[victim];
       shared->primary_term[victim] = 0;
       int64_t ms = wait_for_writes("after a stop");
       if (ms > slowest_stop) slowest_stop = ms;
-      if (random_u64() % 2 && primary_now() < 0) shared->primary_term[victim] = term;
-      (void)kill(pids[victim], SIGCONT);
+      if (test_random() % 2 && primary_now() < 0) shared->primary_term[victim] = term;
+      child_signal(pids[victim], SIGCONT);
     }
-    (void)usleep((unsigned)(random_u64() % 800000));
+    (void)usleep((unsigned)(test_random() % 800000));
     if (round % 4 == 3) { // all at once
       for (int i = 0; i < FOUNDERS; i++) kill_member(i);
       for (int i = 0; i < FOUNDERS; i++) pids[i] = launch(i);
@@ -354,14 +347,6 @@ static void torment(int rounds) {
   }
   print_message("%d rounds; writes again at most %lld ms after a kill, %lld ms after a stop\n", rounds,
                 (long long)slowest_kill, (long long)slowest_stop);
-}
-
-static void wait_until(bool (*fn)(void), const char *what) {
-  for (int64_t begun = clock_mono_ms(); !fn();) {
-    (void)usleep(5000);
-    check_alive();
-    if (clock_mono_ms() - begun > 60000) fail_msg("not within a minute: %s; logs in %s", what, base_dir);
-  }
 }
 
 static bool last_joined(void) {
@@ -387,12 +372,11 @@ static bool all_equal(void) {
 }
 
 static void test_set(void **state) {
-  strcpy(base_dir, "/tmp/shardlet-set-XXXXXX");
-  assert_non_null(mkdtemp(base_dir));
-  base_port = 18000 + getpid() % 2000 * 4;
+  folder_make(base_dir);
+  for (int i = 0; i < NODES; i++) ports[i] = free_port();
   shared = mmap(NULL, sizeof *shared, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
   for (int i = 0; i < NODES; i++) {
-    char dir[96];
+    char dir[FOLDER_BYTES + 16];
     (void)snprintf(dir, sizeof dir, "%s/%d", base_dir, i);
     assert_int_equal(mkdir(dir, 0700), 0);
     pids[i] = launch(i);
@@ -402,35 +386,30 @@ static void test_set(void **state) {
   torment(rounds ? atoi(rounds) : 6);
 
   shared->order = ADD_LAST;
-  wait_until(last_joined, "the fourth member has joined");
+  WAIT_UNTIL(last_joined());
   shared->order = REMOVE_FIRST;
-  wait_until(first_left, "the first member knows that it was removed");
+  WAIT_UNTIL(first_left());
   (void)wait_for_writes("with other members");
   shared->phase = COMPARING;
-  wait_until(all_equal, "all members have all documents");
+  WAIT_UNTIL(all_equal());
 
   kill_member(NODES - 1);
   shared->order = REMOVE_LAST_TOO;
-  wait_until(order_is_done, "the last member is out of the configuration");
+  WAIT_UNTIL(order_is_done());
   (void)usleep(5000000); // and out of raft's list: nobody sends it anything any more
   pids[NODES - 1] = launch(NODES - 1);
-  wait_until(last_left, "the last member learns that it was removed while it was away");
+  WAIT_UNTIL(last_left());
+  for (int i = 0; i < NODES; i++) child_expect_exit(pids[i]);
   shared->phase = ENDING;
-  for (int i = 0; i < NODES; i++) {
-    int status = -1;
-    (void)waitpid(pids[i], &status, 0);
-    assert_true(WIFEXITED(status) && WEXITSTATUS(status) == 0);
-  }
+  for (int i = 0; i < NODES; i++) assert_int_equal(child_wait(pids[i]), 0);
   print_message("%lld acknowledged of %lld tried; every member has the same %lld\n",
                 (long long)shared->acknowledgements, (long long)shared->next, (long long)shared->documents[1]);
-  char command[128];
-  (void)snprintf(command, sizeof command, "rm -rf '%s'", base_dir);
-  assert_int_equal(system(command), 0);
+  folder_remove(base_dir);
 }
 
 static int end_all(void **state) {
   for (int i = 0; i < NODES; i++)
-    if (pids[i]) (void)kill(pids[i], SIGKILL);
+    if (pids[i]) (void)child_end(pids[i], SIGKILL);
   return 0;
 }
 

@@ -13,8 +13,9 @@
 #include <unistd.h>
 
 #include "common/service/daemon.h"
+#include "tests/support/wait.h"
 
-enum { TEXT = 8192, MAX_WORDS = 16, WAIT_MS = 20000 };
+enum { TEXT = 8192, MAX_WORDS = 16 };
 
 static char folder[] = "/tmp/shardlet-daemon-XXXXXX";
 
@@ -197,11 +198,6 @@ static void configuration_file(void **state) {
   assert_true(read_file(path, text) < 2 * first);
 }
 
-static bool wait_for_file(const char *path, bool there) {
-  for (int ms = 0; ms < WAIT_MS && (access(path, F_OK) == 0) != there; ms++) (void)usleep(1000);
-  return (access(path, F_OK) == 0) == there;
-}
-
 static void signals(void **state) {
   char path[200], text[TEXT], moved[200], log[200];
   static const int ends[] = {SIGTERM, SIGINT};
@@ -211,15 +207,15 @@ static void signals(void **state) {
   for (size_t i = 0; i < 2; i++) {
     struct run r;
     launch(&r, "nothingd --pidfilepath %/pid --logpath %/signal.log");
-    assert_true(wait_for_file(path, true));
-    for (int ms = 0; ms < WAIT_MS && !read_file(path, text); ms++) (void)usleep(1000);
+    WAIT_UNTIL(access(path, F_OK) == 0);
+    WAIT_UNTIL(read_file(path, text) > 0);
     assert_int_equal(atoi(text), r.pid);
     assert_int_equal(rename(log, moved), 0); // as logrotate does
     assert_int_equal(kill(r.pid, SIGUSR1), 0);
-    assert_true(wait_for_file(log, true));
+    WAIT_UNTIL(access(log, F_OK) == 0);
     assert_int_equal(kill(r.pid, ends[i]), 0);
     assert_int_equal(finish(&r), 0);
-    assert_true(wait_for_file(path, false));
+    WAIT_UNTIL(access(path, F_OK) != 0);
     assert_true(read_file(log, text) > 0);
     assert_non_null(strstr(text, i ? "SIGINT" : "SIGTERM"));
   }
@@ -235,7 +231,7 @@ static void background(void **state) {
   pid_t child = atoi(text);
   assert_true(child > 1 && child != r.pid);
   assert_int_equal(kill(child, SIGTERM), 0);
-  assert_true(wait_for_file(path, false));
+  WAIT_UNTIL(access(path, F_OK) != 0);
   assert_int_equal(run(&r, "nothingd --fork --logpath %/fork.log --fail because"), 1);
   assert_non_null(strstr(r.out, "child process failed"));
 }

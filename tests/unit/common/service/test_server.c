@@ -277,7 +277,8 @@ static void early_ends(struct operation *op, void *arg) {
   while (!f.interrupted && op_sleep(op, 1, &err)) continue;
   EXPECT(c.ended && c.err.code == ERR_Interrupted);
   EXPECT(f.interrupted_by == ERR_ClientDisconnect);
-  // A timeout of the call.
+  // A timeout of the call. The ping leaves a connection, so that the time cannot run out before the command is sent.
+  EXPECT(call(&f, op, BCON_NEW("ping", BCON_INT32(1)), &reply, &err));
   bool may_have_run = false;
   bson_t *body = BCON_NEW("sleep", BCON_INT32(1), "ms", BCON_INT32(60000));
   struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = 20, .may_have_run = &may_have_run};
@@ -291,8 +292,8 @@ static void early_ends(struct operation *op, void *arg) {
   while (!f.entered && op_sleep(op, 1, &err)) continue;
   EXPECT(remotes_waiting(f.remotes, f.host) == 1);
   remotes_interrupt(f.remotes, f.host, true);
-  EXPECT(op_sleep(op, 1, &err));
-  EXPECT(c.ended && c.err.code == ERR_HostUnreachable);
+  EVENTUALLY(op, c.ended);
+  EXPECT(c.err.code == ERR_HostUnreachable);
   // The end of the server.
   c = (struct caller){.f = &f};
   f.entered = 0;

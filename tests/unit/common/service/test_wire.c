@@ -64,13 +64,6 @@ static void a_moment(struct operation *op, int ms) {
   EXPECT(op_sleep(op, ms, &err));
 }
 
-// It becomes true within about five seconds.
-#define EVENTUALLY(op, condition)                                                                                      \
-  do {                                                                                                                 \
-    for (int waited = 0; waited < 5000 && !(condition); waited++) a_moment(op, 1);                                     \
-    EXPECT(condition);                                                                                                 \
-  } while (0)
-
 struct wire_test {
   void (*run)(struct wire *w);
 };

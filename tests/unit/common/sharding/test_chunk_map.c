@@ -9,6 +9,7 @@
 
 #include "common/bson/doc.h"
 #include "common/sharding/chunk_map.h"
+#include "tests/support/environment.h"
 
 enum { KEYS = 100000, MODEL_MAX = 20000 };
 
@@ -190,7 +191,7 @@ static void compare(const struct model *m, const struct chunk_map *map) {
 }
 
 static void random_changes_match_the_model(void **state) {
-  srand(4711);
+  srand((unsigned)test_seed());
   static struct model m;
   m = (struct model){.bounds = {-1, KEYS}, .major = {1}, .n = 1, .top_major = 1};
   struct arena *a = arena_new();
@@ -214,7 +215,7 @@ static void random_changes_match_the_model(void **state) {
 }
 
 static void many_changes_at_once(void **state) {
-  srand(99);
+  srand((unsigned)test_seed());
   static struct model m;
   m = (struct model){.bounds = {-1}, .n = 5000, .top_major = 1};
   for (int i = 0; i < 5000; i++)

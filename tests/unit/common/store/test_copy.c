@@ -1,12 +1,11 @@
 // Copies of a store that is written to meanwhile: the files stand at different entries, and with the log behind the
 // snapshot they become what a straight run gives. A store with data of its own is put on such a copy while it is read.
-//
-// An argument is the seed.
 #include <fcntl.h>
 
 #include "common/base/fast_hash.h"
 #include "common/store/files/copy.h"
 #include "common/store/files/pairing.h"
+#include "tests/support/environment.h"
 #include "tests/unit/common/store/script.h"
 
 enum { ENTRIES = 300, COPIES = 12 };
@@ -147,7 +146,7 @@ static void run(struct operation *op, void *arg) {
 }
 
 static void test_copies(void **state) {
-  struct copying c = {.seed = *state ? strtoul(*state, NULL, 10) : 4711};
+  struct copying c = {.seed = test_seed()};
   c.script = script_new(c.seed, ENTRIES);
   c.other = script_new(c.seed + 1, ENTRIES);
   char path[64];
@@ -192,9 +191,9 @@ static void test_names(void **state) {
   remove_tree(dir);
 }
 
-int main(int argc, char **argv) {
+int main(void) {
   const struct CMUnitTest tests[] = {
-      cmocka_unit_test_prestate(test_copies, argc > 1 ? argv[1] : NULL),
+      cmocka_unit_test(test_copies),
       cmocka_unit_test(test_names),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);

@@ -4,10 +4,12 @@
 #include <sys/wait.h>
 
 #include "common/base/log.h"
+#include "tests/support/children.h"
+#include "tests/support/environment.h"
 #include "tests/unit/common/store/script.h"
 
 // With a cache of a few pages, transactions write pages before their end and change them again.
-enum { ENTRIES = 1500, KILLS = 40, SMALL_CACHE = 64 << 10 };
+enum { ENTRIES = 1500, SMALL_CACHE = 64 << 10 };
 
 static struct store *open_small(const char *dir, struct error *err) {
   return store_open(
@@ -75,7 +77,7 @@ static void test_kills(void **state) {
   strcpy(straight, dir);
   assert_non_null(mkdtemp(dir));
   assert_non_null(mkdtemp(straight));
-  struct script *script = script_new(99, ENTRIES);
+  struct script *script = script_new(test_seed(), ENTRIES);
   struct store *s = open_at(straight);
   int64_t start = clock_mono_us();
   script_apply(script, s, 1, ENTRIES);
@@ -83,22 +85,21 @@ static void test_kills(void **state) {
   int64_t whole_run_us = clock_mono_us() - start;
   struct buf expected = dump(s);
   store_close(s);
-  struct script random = {.random = 12};
-  int finished = 0, killed = 0;
-  for (int i = 0; i < KILLS; i++) {
-    pid_t pid = fork();
+  struct script random = {.random = test_random()};
+  int finished = 0, killed = 0, kills = test_rounds(6, 40);
+  for (int i = 0; i < kills; i++) {
+    pid_t pid = child_fork("the store", NULL);
     if (pid == 0) run(dir, script, (uint64_t)i);
+    child_expect_exit(pid);
     usleep((useconds_t)(1000 + (whole_run_us >> 10) * pick(&random, 1200))); // sometimes it gets to the end
-    (void)kill(pid, SIGKILL);
-    int status;
-    assert_int_equal(waitpid(pid, &status, 0), pid);
+    int status = child_end(pid, SIGKILL);
     if (WIFEXITED(status)) {
       assert_int_equal(WEXITSTATUS(status), 0);
       finished++;
     } else {
       killed++;
     }
-    if (i % 4 && i < KILLS - 1) continue;
+    if (i % 4 && i < kills - 1) continue;
     s = open_at(dir);
     script_apply(script, s, store_applied(s) + 1, ENTRIES);
     store_replay_done(s);

@@ -1,5 +1,6 @@
 // Files that are merged: the entry, what readers find afterwards, and scans that were open while it happened.
 #include "common/base/fast_hash.h"
+#include "tests/support/environment.h"
 #include "tests/unit/common/store/fixture.h"
 
 enum { FILES = 6, DOCS = 300, ROUNDS = 40, SEEDS = 25, X = 40, MANY = 80 };
@@ -311,7 +312,7 @@ static void run_model(struct fixture *f, uint64_t seed, const char *first_key, c
   change_shard_key(f->list, UUID_A, json(f, "%s", key));
   apply(f);
   struct model *m = arena_zalloc(f->a, sizeof *m);
-  *m = (struct model){.f = f, .active = {1}, .n_active = 1, .next_file = 2, .random = seed};
+  *m = (struct model){.f = f, .active = {1}, .n_active = 1, .next_file = 2, .random = seed + (test_seed() - 1) * SEEDS};
   for (int round = 0; round < rounds; round++) {
     add_files(m);
     while (m->n < DOCS || pick(m, 4)) {

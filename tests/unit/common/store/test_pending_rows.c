@@ -1,6 +1,7 @@
 // Pending index rows. Two stores apply the same random entries, and only one of them postpones rows. Their indexes must
 // always read the same.
 #include "common/base/fast_hash.h"
+#include "tests/support/environment.h"
 #include "tests/unit/common/net/net_test.h"
 #include "tests/unit/common/store/fixture.h"
 
@@ -29,6 +30,7 @@ static void set_limits(struct twins *w) {
 
 static int setup(void **state) {
   struct twins *w = calloc(1, sizeof *w);
+  w->random = test_seed();
   struct fixture **both[] = {&w->postponing, &w->direct};
   for (size_t i = 0; i < 2; i++) {
     (void)fixture_setup(state);

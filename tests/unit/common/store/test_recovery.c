@@ -2,12 +2,13 @@
 // replaying the log gives what a straight run gives.
 //
 // A child that ends without closing anything leaves the directory as it is at entry i; the directories of several i are
-// then mixed: the catalog of one, the files of another, or each file of any. An argument is the seed of the log.
+// then mixed: the catalog of one, the files of another, or each file of any.
 #include <sys/wait.h>
 
+#include "tests/support/environment.h"
 #include "tests/unit/common/store/script.h"
 
-enum { ENTRIES = 200, STATES = 11, MIXES = 40 };
+enum { ENTRIES = 200, STATES = 11 };
 
 struct recovery {
   uint64_t seed;
@@ -97,7 +98,7 @@ static void make_state(const struct recovery *r, size_t i) {
 
 static int setup(void **state) {
   struct recovery *r = calloc(1, sizeof *r);
-  r->seed = *state ? strtoul(*state, NULL, 10) : 4711;
+  r->seed = test_seed();
   (void)snprintf(r->dir, sizeof r->dir, "%s/store-recovery-XXXXXX", base_folder());
   assert_non_null(mkdtemp(r->dir));
   r->script = script_new(r->seed, ENTRIES);
@@ -173,7 +174,7 @@ static size_t random_state(void *ctx) {
 
 static void test_random_mixes(void **state) {
   struct recovery *r = *state;
-  for (uint64_t seed = 1; seed <= MIXES; seed++) {
+  for (uint64_t seed = 1; seed <= (uint64_t)test_rounds(10, 40); seed++) {
     char path[128], from[128], what[100];
     struct script random = {.random = seed * 77};
     (void)snprintf(path, sizeof path, "%s/mix", r->dir);
@@ -218,20 +219,11 @@ static void test_shutdown_during_replay(void **state) {
   assert_int_equal(store_applied(f->s), 1);
 }
 
-static char *seed; // of the command line
-
-static int setup_seeded(void **state) {
-  *state = seed;
-  return setup(state);
-}
-
-int main(int argc, char **argv) {
-  seed = argc > 1 ? argv[1] : NULL;
+int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test(test_every_pair),
       cmocka_unit_test(test_random_mixes),
+      cmocka_unit_test_setup_teardown(test_shutdown_during_replay, fixture_setup, fixture_teardown),
   };
-  const struct CMUnitTest others[] = {
-      cmocka_unit_test_setup_teardown(test_shutdown_during_replay, fixture_setup, fixture_teardown)};
-  return cmocka_run_group_tests(tests, setup_seeded, teardown) + cmocka_run_group_tests(others, NULL, NULL);
+  return cmocka_run_group_tests(tests, setup, teardown);
 }

@@ -1,6 +1,7 @@
 // Scans against a plain list: random documents over several files, every kind of scan, saved and changed at random
 // moments.
 #include "common/base/fast_hash.h"
+#include "tests/support/environment.h"
 #include "tests/unit/common/store/fixture.h"
 
 enum { FILES = 4, DOCS = 400, X = 40 };
@@ -104,7 +105,7 @@ static void check_all(struct fixture *f, struct model *m) {
 static void random_documents(void **state, const char *key) {
   struct fixture *f = *state;
   struct model *m = arena_zalloc(f->a, sizeof *m);
-  m->random = 5;
+  m->random = test_seed();
   set_up_files(f, key);
   for (int round = 0; round < 3; round++) {
     for (int i = 0; i < 60; i++) add(f, m);
@@ -138,7 +139,7 @@ static void test_random_unsharded_key(void **state) {
 static void test_changes_between_rows(void **state) {
   struct fixture *f = *state;
   struct model *m = arena_zalloc(f->a, sizeof *m);
-  m->random = 9;
+  m->random = test_seed();
   set_up_files(f, "{\"k\": 1}");
   for (int i = 0; i < 120; i++) add(f, m);
   for (int variant = 0; variant < 8; variant++) {

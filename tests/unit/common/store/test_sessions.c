@@ -1,6 +1,7 @@
 // Retryable-write records: found again, bounded, taken along with a range.
 #include "common/base/fast_hash.h"
 #include "common/store/session_names.h"
+#include "tests/support/environment.h"
 #include "tests/unit/common/store/fixture.h"
 
 static const uint8_t ALICE[16] = {1}, BOB[16] = {2};
@@ -130,7 +131,7 @@ static void test_records_of_one_entry(void **state) {
   create(f, UUID_B, "db.b", 2, "{\"x\": 1}", "[]");
   for (uint64_t round = 0; round < ROUNDS; round++) {
     for (int alone = 0; alone < 2; alone++) {
-      uint64_t random = round;
+      uint64_t random = test_seed() * ROUNDS + round;
       int64_t txn = (int64_t)round;
       for (int32_t i = 0; i < RECORDS; i++) {
         struct key k = num(f, i);

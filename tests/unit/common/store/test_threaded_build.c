@@ -1,4 +1,5 @@
 // Index builds that use compute threads must give the same index as builds that do not.
+#include "tests/support/wait.h"
 #include "tests/unit/common/store/fixture.h"
 
 #include "common/base/compute.h"
@@ -194,7 +195,7 @@ static void test_idle_threads_end(void **state) {
   declare(f, TAGS);
   finish(f);
   assert_true(compute_live_threads() <= 3);
-  for (int i = 0; i < 6000 && compute_live_threads(); i++) (void)usleep(10000);
+  WAIT_UNTIL(compute_live_threads() == 0);
   assert_int_equal(compute_live_threads(), 0);
 }
 

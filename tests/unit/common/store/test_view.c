@@ -1,5 +1,6 @@
 // Views against a copy of what was there at their time, while others write, files are merged, and their owners write.
 #include "common/base/fast_hash.h"
+#include "tests/support/environment.h"
 #include "tests/unit/common/store/fixture.h"
 
 #include "common/store/mvcc/view.h"
@@ -178,7 +179,7 @@ static void check_documents(struct model *m, struct view *v) {
 static void test_shows_its_time(void **state) {
   struct fixture *f = *state;
   struct model *m = arena_zalloc(f->a, sizeof *m);
-  *m = (struct model){.f = f, .next = 1, .files = {1}, .next_file = 2, .random = 3};
+  *m = (struct model){.f = f, .next = 1, .files = {1}, .next_file = 2, .random = test_seed()};
   create(f, UUID_A, "db.a", 1, "{}", "[{\"id\": 1, \"spec\": {\"v\": 2, \"key\": {\"x\": 1}, \"name\": \"x_1\"}}]");
   for (int round = 0; round < ROUNDS && m->next < DOCS - 200; round++) {
     m->arrays = round % 3 == 0;

@@ -1,5 +1,5 @@
 // See evidence.h.
-#include "tests/integration/evidence.h"
+#include "tests/support/evidence.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -13,9 +13,9 @@ static size_t n_daemons;
 static uint8_t last_reply[REPLY_BYTES];
 static uint32_t last_reply_bytes; // 0 = none; a reply above REPLY_BYTES is not kept
 
-void evidence_note_daemon(const struct process *p) {
+void evidence_note_daemon(const char *folder, const char *name) {
   char path[sizeof *daemons];
-  (void)snprintf(path, sizeof path, "%s/%s", p->folder, p->name);
+  (void)snprintf(path, sizeof path, "%s/%s", folder, name);
   (void)pthread_mutex_lock(&lock);
   size_t i = 0;
   while (i < n_daemons && strcmp(daemons[i], path) != 0) i++;

@@ -2,10 +2,10 @@
 #ifndef SHARDLET_TEST_EVIDENCE_H
 #define SHARDLET_TEST_EVIDENCE_H
 
-#include "tests/integration/harness.h"
+#include <bson/bson.h>
 
 // Any thread may call these two functions.
-void evidence_note_daemon(const struct process *p);
+void evidence_note_daemon(const char *folder, const char *name);
 void evidence_note_reply(const bson_t *reply); // An empty document means that no reply arrived.
 
 size_t evidence_daemons(void);        // Returns the number of noted daemons.

@@ -1,8 +1,7 @@
 // Starting, watching and ending daemons for the integration tests.
-#include "tests/integration/harness.h"
+#include "tests/support/harness.h"
 
 #include <arpa/inet.h>
-#include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <setjmp.h>
@@ -13,97 +12,26 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "common/base/fast_hash.h"
-#include "tests/integration/evidence.h"
+#include "tests/support/children.h"
+#include "tests/support/evidence.h"
 
-enum {
-  START_TIMEOUT_MS = 60000,
-  END_TIMEOUT_MS = 30000,
-  MAX_ARGUMENTS = 200,
-  PORTS_FIRST = 12000,
-  PORTS_END = 28000,
-  PORTS_OF_BLOCK = 400, // more than any program takes in a minute
-};
+enum { MAX_ARGUMENTS = 200 };
 
-int64_t now_ms(void) {
-  struct timespec t;
-  (void)clock_gettime(CLOCK_MONOTONIC, &t);
-  return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
-}
-
-void wait_ms(int ms) {
-  struct timespec t = {ms / 1000, (long)(ms % 1000) * 1000000};
-  (void)nanosleep(&t, NULL);
-}
-
-void folder_make(char folder[256]) {
-  (void)snprintf(folder, 256, "%s/shardlet-test-XXXXXX", getenv("TMPDIR") ? getenv("TMPDIR") : "/tmp");
-  assert_non_null(mkdtemp(folder));
-}
-
-void folder_remove(const char *folder) {
-  if (getenv("SHARDLET_KEEP")) return; // to look at the logs
-  char cmd[300];
-  (void)snprintf(cmd, sizeof cmd, "rm -rf '%s'", folder);
-  assert_int_equal(system(cmd), 0);
-}
-
-// Programs that run side by side take ports of different blocks. The block is this program's as long as it runs: it
-// holds an abstract socket of the block's name.
-static int first_port_of_own_block(void) {
-  for (int port = PORTS_FIRST; port < PORTS_END; port += PORTS_OF_BLOCK) {
-    struct sockaddr_un name = {.sun_family = AF_UNIX};
-    int n = snprintf(name.sun_path + 1, sizeof name.sun_path - 1, "shardlet-test-ports-%d", port);
-    int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    if (bind(fd, (struct sockaddr *)&name, (socklen_t)(offsetof(struct sockaddr_un, sun_path) + 1 + (size_t)n)) == 0)
-      return port;
-    (void)close(fd);
-  }
-  fail_msg("every block of ports is taken: %d test programs run", (PORTS_END - PORTS_FIRST) / PORTS_OF_BLOCK);
-  return 0;
-}
-
-// Below the range that the system takes ports of outgoing connections from, so that nothing takes a daemon's while it
-// is down.
-int free_port(void) {
-  static int first, last;
-  if (!first) last = (first = first_port_of_own_block()) - 1;
-  for (int tries = 0; tries < PORTS_OF_BLOCK; tries++) {
-    int port = last = last < first + PORTS_OF_BLOCK - 1 ? last + 1 : first;
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons((uint16_t)port)};
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
-    (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-    bool ok = bind(fd, (struct sockaddr *)&address, sizeof address) == 0;
-    (void)close(fd);
-    if (ok) return port;
-  }
-  fail_msg("no free port");
-  return 0;
-}
-
-static const char *bin(void) {
-  return getenv("BIN") ? getenv("BIN") : "build";
-}
-
-static void run_daemon(struct process *p) {
-  char program[300], port[16], log[320], dbpath[320], out[320], rest[sizeof p->arguments];
+static void run_daemon(struct process *p, const char *out) {
+  char program[300], port[16], log[320], dbpath[320], rest[sizeof p->arguments];
   char *argv[MAX_ARGUMENTS + 1];
   int n = 0;
-  (void)snprintf(program, sizeof program, "%s/%s", bin(), p->program);
+  (void)snprintf(program, sizeof program, "%s/%s", test_bin(), p->program);
   (void)snprintf(port, sizeof port, "%d", p->port);
   (void)snprintf(log, sizeof log, "%s/%s.log", p->folder, p->name);
-  (void)snprintf(out, sizeof out, "%s/%s.out", p->folder, p->name);
   (void)snprintf(dbpath, sizeof dbpath, "%s/%s", p->folder, p->name);
   argv[n++] = program;
   argv[n++] = (char *)"--port";
@@ -123,13 +51,12 @@ static void run_daemon(struct process *p) {
   int fd = open(out, O_WRONLY | O_CREAT | O_APPEND, 0600);
   (void)dup2(fd, STDOUT_FILENO);
   (void)dup2(fd, STDERR_FILENO);
-  (void)prctl(PR_SET_PDEATHSIG, SIGKILL); // no daemon outlives its test
   (void)execv(program, argv);
   _exit(127);
 }
 
 bool process_runs(struct process *p) {
-  if (p->pid && waitpid(p->pid, NULL, WNOHANG) == p->pid) p->pid = 0;
+  if (p->pid && !child_runs(p->pid)) p->pid = 0;
   return p->pid != 0;
 }
 
@@ -140,13 +67,6 @@ static bool port_open(int port) {
   bool ok = connect(fd, (struct sockaddr *)&address, sizeof address) == 0;
   (void)close(fd);
   return ok;
-}
-
-static void show_end(const struct process *p) {
-  char cmd[800];
-  (void)snprintf(cmd, sizeof cmd, "echo '--- %s'; tail -n 5 '%s/%s.log' '%s/%s.out' >&2", p->name, p->folder, p->name,
-                 p->folder, p->name);
-  (void)!system(cmd);
 }
 
 // Usable: a router has its port open, a member says that it is primary.
@@ -162,62 +82,70 @@ static bool usable(struct process *p) {
   return ok;
 }
 
-// A signal that is meant for the daemon may come before it has replaced this program: it must not go to our handlers.
-static void as_a_fresh_program(const sigset_t *mask) {
-  static const int ours[] = {SIGTERM, SIGINT, SIGHUP};
-  for (size_t i = 0; i < sizeof ours / sizeof *ours; i++) (void)signal(ours[i], SIG_DFL);
-  (void)sigprocmask(SIG_SETMASK, mask, NULL);
+void process_launch(struct process *p) {
+  char out[320];
+  assert_int_equal(p->pid, 0);
+  evidence_note_daemon(p->folder, p->name);
+  (void)snprintf(out, sizeof out, "%s/%s.out", p->folder, p->name);
+  p->pid = child_fork(p->name, out);
+  if (p->pid == 0) run_daemon(p, out);
 }
 
-void process_launch(struct process *p) {
-  sigset_t all, mask;
-  assert_int_equal(p->pid, 0);
-  evidence_note_daemon(p);
-  (void)sigfillset(&all);
-  (void)pthread_sigmask(SIG_SETMASK, &all, &mask);
-  p->pid = fork();
-  if (p->pid == 0) {
-    as_a_fresh_program(&mask);
-    run_daemon(p);
-  }
-  (void)pthread_sigmask(SIG_SETMASK, &mask, NULL);
+void process_await_reply(const struct process *p) {
+  WAIT_UNTIL(port_open(p->port), "%s does not listen.", p->name);
+  mongoc_client_t *c = client_of(p);
+  WAIT_UNTIL(command(c, "admin", NULL, "{'ping':1}"), "%s does not reply.", p->name);
+  mongoc_client_destroy(c);
 }
 
 void process_start(struct process *p) {
   process_launch(p);
-  int64_t end = now_ms() + START_TIMEOUT_MS;
-  while (!usable(p)) {
-    if (!process_runs(p) || now_ms() > end) {
-      show_end(p);
-      fail_msg("%s did not become usable", p->name);
-    }
-    wait_ms(20);
-  }
+  WAIT_UNTIL(usable(p), "%s did not become usable.", p->name);
 }
 
 void process_signal(struct process *p, int signal) {
-  assert_true(p->pid > 0);
-  assert_int_equal(kill(p->pid, signal), 0);
+  child_signal(p->pid, signal);
+}
+
+static bool has_handler(pid_t pid, int signal) {
+  char line[256];
+  unsigned long long caught = 0;
+  (void)snprintf(line, sizeof line, "/proc/%d/status", (int)pid);
+  FILE *f = fopen(line, "re");
+  if (!f) return false;
+  while (fgets(line, sizeof line, f) && sscanf(line, "SigCgt: %llx", &caught) != 1) continue;
+  (void)fclose(f);
+  return caught >> (signal - 1) & 1;
 }
 
 int process_end(struct process *p, int signal) {
   if (!p->pid) return 0;
-  (void)kill(p->pid, signal);
-  (void)kill(p->pid, SIGCONT);
-  int64_t end = now_ms() + END_TIMEOUT_MS;
-  int status = 0;
-  while (waitpid(p->pid, &status, WNOHANG) != p->pid) {
-    if (now_ms() > end) {
-      show_end(p);
-      (void)kill(p->pid, SIGKILL);
-      (void)waitpid(p->pid, &status, 0);
-      p->pid = 0;
-      fail_msg("%s did not end", p->name);
-    }
-    wait_ms(5);
-  }
+  // A daemon that has only just been launched would die of the signal instead of shutting down.
+  if (signal != SIGKILL) WAIT_UNTIL(!child_runs(p->pid) || has_handler(p->pid, signal));
+  int status = child_end(p->pid, signal);
   p->pid = 0;
   return status;
+}
+
+int process_await_exit(struct process *p) {
+  child_expect_exit(p->pid);
+  int status = child_wait(p->pid);
+  p->pid = 0;
+  return WEXITSTATUS(status);
+}
+
+int64_t process_await_operation(const struct process *p, const char *filter) {
+  mongoc_client_t *c = client_of(p);
+  int64_t opid = -1;
+  WAIT_WHILE(opid < 0, "%s runs no operation with %s.", p->name, filter) {
+    bson_t reply;
+    must_answer(c, "admin", &reply,
+                "{'aggregate':1,'cursor':{},'pipeline':[{'$currentOp':{'localOps':true}},{'$match':{%s}}]}", filter);
+    opid = reply_i64(&reply, "cursor.firstBatch.0.opid");
+    bson_destroy(&reply);
+  }
+  mongoc_client_destroy(c);
+  return opid;
 }
 
 void member_start(struct process *p, const char *folder, const char *program, const char *set, const char *more) {
@@ -251,19 +179,10 @@ void cluster_start(struct cluster *c, int shards, int routers, const char *shard
   }
 }
 
-static void end_in_order(struct process *p) {
-  if (!process_runs(p)) return;
-  int status = process_end(p, SIGTERM);
-  if (!WIFEXITED(status) || WEXITSTATUS(status) != 0) {
-    show_end(p);
-    fail_msg("%s ended with status %x", p->name, (unsigned)status);
-  }
-}
-
 void cluster_stop(struct cluster *c) {
-  for (int i = 0; i < c->n_routers; i++) end_in_order(&c->routers[i]);
-  for (int i = 0; i < c->n_shards; i++) end_in_order(&c->shards[i]);
-  end_in_order(&c->config);
+  for (int i = 0; i < c->n_routers; i++) (void)process_end(&c->routers[i], SIGTERM);
+  for (int i = 0; i < c->n_shards; i++) (void)process_end(&c->shards[i], SIGTERM);
+  (void)process_end(&c->config, SIGTERM);
   folder_remove(c->folder);
 }
 

@@ -1,6 +1,6 @@
 // Real daemons for tests: started on free loopback ports in a folder of their own, ended by their pid whatever happens.
 //
-// A failed expectation of the harness itself (a daemon that does not start) fails the running cmocka test.
+// The running case fails if a daemon does not start, or if it dies unexpectedly (children.h).
 #ifndef SHARDLET_TESTS_HARNESS_H
 #define SHARDLET_TESTS_HARNESS_H
 
@@ -9,7 +9,17 @@
 #include <stddef.h>
 #include <sys/types.h>
 
+#include "tests/support/environment.h"
+#include "tests/support/folders.h"
+#include "tests/support/ports.h"
+#include "tests/support/wait.h"
+
+// A busy machine causes no election within this timeout. A killed primary is replaced without waiting for it.
+enum { ELECTION_TIMEOUT_MS = 20000 };
 enum { CLUSTER_MAX_SHARDS = 4, CLUSTER_MAX_ROUTERS = 2 };
+
+// With this argument of shardd, a wait cannot succeed merely because a forgotten transaction has expired.
+#define LASTING_TRANSACTIONS "--setParameter transactionLifetimeLimitSeconds=3600"
 
 struct process {
   const char *program;  // "shardd" ...
@@ -28,11 +38,17 @@ struct cluster {
 
 // A member of a set of one, initiated, primary. `more`: further arguments, may be "".
 void member_start(struct process *p, const char *folder, const char *program, const char *set, const char *more);
-void process_start(struct process *p);  // starts (again) what was set up; waits until it answers as usable
-void process_launch(struct process *p); // the same without waiting
+void process_start(struct process *p);             // starts (again) what was set up; waits until it answers as usable
+void process_launch(struct process *p);            // the same without waiting
+void process_await_reply(const struct process *p); // Waits until the daemon replies to a ping.
 void process_signal(struct process *p, int signal);
-int process_end(struct process *p, int signal); // sends, waits up to 30 s, returns the wait status
-bool process_runs(struct process *p);           // reaps it when it has ended
+// Sends SIGKILL, SIGTERM or SIGINT, and returns the status of waitpid(). After the last two, the exit code must be 0.
+int process_end(struct process *p, int signal);
+// Declares that the daemon exits by itself, waits for that, and returns its exit code. Call it before any other wait.
+int process_await_exit(struct process *p);
+bool process_runs(struct process *p); // Returns false if the test has ended the daemon, or has not started it.
+// Waits until the daemon runs an operation that matches `filter`, such as "'command.find':'c'". Returns its opid.
+int64_t process_await_operation(const struct process *p, const char *filter);
 
 // cfg, sh1..shN, routers, shards added. `shard_arguments`: for every shardd, may be "".
 void cluster_start(struct cluster *c, int shards, int routers, const char *shard_arguments);
@@ -55,10 +71,5 @@ int64_t count_documents(mongoc_client_t *c, const char *db, const char *coll, co
 // Of all documents that a find with these options sees, in its order; on a secondary too. *n: how many.
 uint64_t content_hash(mongoc_client_t *c, const char *db, const char *coll, const char *options_json, int64_t *n);
 int64_t reply_i64(const bson_t *reply, const char *dotted_path); // -1 when missing
-void wait_ms(int ms);
-int free_port(void);
-int64_t now_ms(void);
-void folder_make(char folder[256]);
-void folder_remove(const char *folder);
 
 #endif

@@ -1,0 +1,193 @@
+// Tests the harness itself. Each case runs this program again with the argument "subject", which selects a second group
+// of cases. Most of those abort a daemon, and must therefore fail although they assert nothing.
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "tests/integration/sets.h"
+#include "tests/support/assertions.h"
+#include "tests/support/children.h"
+
+// --- the subject ---
+
+static struct cluster cluster;
+static bool abort_in_teardown;
+
+// Bypasses the harness, and leaves the dead daemon for the harness to reap.
+static void signal_from_outside(const struct process *p, int number) {
+  siginfo_t info;
+  assert_int_equal(kill(p->pid, number), 0);
+  assert_int_equal(waitid(P_PID, (id_t)p->pid, &info, WEXITED | WNOWAIT), 0);
+}
+
+static int start(void **state) {
+  cluster_start(&cluster, 0, 0, "");
+  return 0;
+}
+
+static int stop(void **state) {
+  if (abort_in_teardown) signal_from_outside(&cluster.config, SIGABRT);
+  cluster_stop(&cluster);
+  return 0;
+}
+
+static void passes_with_a_restart(void **state) {
+  (void)process_end(&cluster.config, SIGKILL);
+  process_launch(&cluster.config);
+}
+
+static void passes(void **state) {}
+
+static void aborted(void **state) {
+  signal_from_outside(&cluster.config, SIGABRT);
+}
+
+static void aborted_and_restarted(void **state) {
+  aborted(state);
+  passes_with_a_restart(state);
+}
+
+static void aborted_and_polled(void **state) {
+  aborted(state);
+  (void)process_runs(&cluster.config);
+}
+
+static void aborted_instead_of_an_exit(void **state) {
+  aborted(state);
+  (void)process_await_exit(&cluster.config);
+}
+
+static void aborted_in_the_teardown(void **state) {
+  abort_in_teardown = true;
+}
+
+static void aborted_secondary(void **state) {
+  static struct set s;
+  set_start(&s);
+  signal_from_outside(set_secondary(&s, 0), SIGABRT);
+  set_stop(&s);
+}
+
+static void assertion_in_a_child(void **state) {
+  pid_t pid = child_fork("the child", NULL);
+  assert_int_not_equal(pid, 0);
+  child_expect_exit(pid);
+  (void)child_wait(pid);
+}
+
+static void exited(void **state) {
+  signal_from_outside(&cluster.config, SIGTERM);
+}
+
+static void killed_during_a_report(void **state) {
+  char path[FOLDER_BYTES + 16];
+  (void)snprintf(path, sizeof path, "%s/cfg.out", cluster.folder);
+  FILE *out = fopen(path, "ae");
+  assert_non_null(out);
+  (void)fputs("==1==ERROR: AddressSanitizer: heap-use-after-free\n", out);
+  (void)fclose(out);
+  (void)process_end(&cluster.config, SIGKILL);
+}
+
+// --- the checks ---
+
+static const char *program;
+static char folder[FOLDER_BYTES], output[1 << 17];
+
+static int make_folder(void **state) {
+  folder_make(folder);
+  return 0;
+}
+
+static int remove_folder(void **state) {
+  folder_remove(folder);
+  return 0;
+}
+
+// Checks the subject's exit code, and that its output contains `text`.
+static void expect(const char *pattern, const char *omitted, int code, const char *text) {
+  char line[1024];
+  (void)snprintf(line, sizeof line,
+                 "ulimit -c 0; unset SHARDLET_KEEP; TMPDIR='%s' CASE='%s' OMIT_CASES='%s' '%s' subject 2>&1", folder,
+                 pattern, omitted, program);
+  FILE *subject = popen(line, "re");
+  assert_non_null(subject);
+  output[fread(output, 1, sizeof output - 1, subject)] = 0;
+  int status = pclose(subject);
+  if (status == W_EXITCODE(code, 0) && strstr(output, text)) return;
+  (void)fputs(output, stderr);
+  fail_msg("%s has the status %#x. Expected the exit code %d and '%s'.", pattern, (unsigned)status, code, text);
+}
+
+static void expect_failure(const char *name, const char *reason) {
+  static const char kept[] = "are kept in ";
+  char log[FOLDER_BYTES + 16];
+  expect(name, "", 1, reason);
+  const char *path = strstr(output, kept);
+  assert_non_null(path);
+  path += strlen(kept);
+  (void)snprintf(log, sizeof log, "%.*s/cfg.log", (int)strcspn(path, "\n"), path);
+  assert_int_equal(access(log, R_OK), 0);
+}
+
+static void a_dead_daemon_fails_and_keeps_the_logs(void **state) {
+  static const char *const names[] = {"aborted",
+                                      "aborted_and_restarted",
+                                      "aborted_and_polled",
+                                      "aborted_instead_of_an_exit",
+                                      "aborted_in_the_teardown",
+                                      "aborted_secondary",
+                                      "assertion_in_a_child"};
+  for (size_t i = 0; i < sizeof names / sizeof *names; i++) expect_failure(names[i], "died unexpectedly of signal 6");
+  expect_failure("exited", "cfg exited unexpectedly with code 0");
+  expect_failure("killed_during_a_report", "cfg has a sanitizer report");
+}
+
+static void a_declared_kill_passes_and_leaves_nothing(void **state) {
+  expect("passes*", "", 0, "2 test(s) run");
+  assert_int_equal(rmdir(folder), 0);
+}
+
+static void cases_are_omitted_by_their_exact_names(void **state) {
+  expect("passes*", "aborted\npasses\n", 0, "OK ] passes_with_a_restart");
+  assert_null(strstr(output, "] passes\n"));
+  expect("passes", "pass", 2, "unknown case 'pass'");
+}
+
+static void the_launcher_respects_a_reserved_port(void **state) {
+  char line[1024];
+  int port = free_port();
+  (void)snprintf(line, sizeof line,
+                 "'%s/shardlet' up --temporary --detach --with %d --port %d 2>&1 | grep -q 'Port %d is in use'",
+                 test_bin(), (int)getpid(), port, port);
+  assert_int_equal(system(line), 0);
+}
+
+int main(int argc, char **argv) {
+  const struct CMUnitTest subject[] = {
+      cmocka_unit_test(passes),
+      cmocka_unit_test(passes_with_a_restart),
+      cmocka_unit_test(aborted),
+      cmocka_unit_test(aborted_and_restarted),
+      cmocka_unit_test(aborted_and_polled),
+      cmocka_unit_test(aborted_instead_of_an_exit),
+      cmocka_unit_test(aborted_in_the_teardown),
+      cmocka_unit_test(aborted_secondary),
+      cmocka_unit_test(assertion_in_a_child),
+      cmocka_unit_test(exited),
+      cmocka_unit_test(killed_during_a_report),
+  };
+  const struct CMUnitTest tests[] = {
+      cmocka_unit_test_setup_teardown(a_dead_daemon_fails_and_keeps_the_logs, make_folder, remove_folder),
+      cmocka_unit_test_setup_teardown(a_declared_kill_passes_and_leaves_nothing, make_folder, remove_folder),
+      cmocka_unit_test_setup_teardown(cases_are_omitted_by_their_exact_names, make_folder, remove_folder),
+      cmocka_unit_test(the_launcher_respects_a_reserved_port),
+  };
+  program = argv[0];
+  mongoc_init();
+  int failed = argc > 1 ? cmocka_run_group_tests(subject, start, stop) : cmocka_run_group_tests(tests, NULL, NULL);
+  mongoc_cleanup();
+  return failed;
+}
