@@ -213,6 +213,7 @@ bool member_start(struct fleet *f, struct member *m, struct error *err) {
   if (pid < 0) return error_set(err, ERR_OperationFailed, "Cannot start %s: no process can be created.", m->name);
   m->pid = pid;
   m->cut = m->kill_requested = false;
+  m->stop_signal = 0;
   return true;
 }
 
@@ -254,7 +255,10 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
   struct error ignored;
   bool timed_out;
   int signal = f->settings.temporary ? SIGKILL : SIGTERM; // temporary data needs no clean shutdown
-  for (struct member *m = from; m < to; m++) ask_to_end(m, signal);
+  for (struct member *m = from; m < to; m++) {
+    if (m->pid && process_state(m->pid) != 'Z') m->stop_signal = signal;
+    ask_to_end(m, signal);
+  }
   int64_t until = loop_now_ms(op->loop) + END_MS;
   while (any_runs(from, to) && loop_now_ms(op->loop) < until)
     (void)event_wait_for(op, &f->ended, POLL_MS, &timed_out, &ignored);

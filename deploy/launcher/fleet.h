@@ -17,6 +17,7 @@ struct member {
   int how;                                // the wait status of its last exit; -1 if it never exited
   bool cut;                               // off the network
   bool kill_requested;                    // a client has asked the launcher to kill the running process
+  int stop_signal;                        // the signal with which fleet_end() stops the running process, or 0
   bool failed;                            // it has died without being told to, and has not been revived since
   int64_t restarted_ms, restart_delay_ms; // of the last automatic restart
   bool created;                           // this launcher has created the member's directory

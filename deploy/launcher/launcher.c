@@ -10,6 +10,7 @@
 #include "deploy/launcher/actions.h"
 #include "deploy/launcher/control.h"
 #include "deploy/launcher/demo.h"
+#include "deploy/launcher/diagnostics.h"
 #include "deploy/launcher/events.h"
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/leaders.h"
@@ -91,6 +92,8 @@ static void end(struct operation *op, void *arg) {
     operations_kill(f->loop, ERR_InterruptedAtShutdown, is_other, op);
     if (!op_sleep(op, LOOK_AGAIN_MS, &ignored)) break;
   }
+  if (f->settings.temporary) diagnostics_keep_logs(f);
+  diagnostics_end(f); // a signal terminates the launcher once its handles are closed
   close_handles(l);
   if (f->settings.temporary) folder_remove(f->settings.data);
   loop_stop(f->loop);
@@ -105,6 +108,7 @@ static void launcher_stop(struct fleet *f) {
 // --- what comes from outside ---
 
 static void on_end(struct fleet *f, struct member *m) {
+  diagnostics_note_exit(f, m);
   if (f->stopping || !f->up) return;
   m->failed = !m->kill_requested && !(WIFEXITED(m->how) && WEXITSTATUS(m->how) == 0);
   bool restarts = m->failed && f->settings.restart;
@@ -338,6 +342,7 @@ int launcher_run(struct arena *a, const struct launch *launch) {
   f->remotes = remotes_new(f->loop, "shardlet");
   fleet_plan(f);
   watch_signals(&l);
+  diagnostics_begin(f);
   f->stop = launcher_stop;
   control_listen(f);
   if (f->settings.with) l.with = process_watch_start(loop_uv(f->loop), (pid_t)f->settings.with, on_with_ended, f);
