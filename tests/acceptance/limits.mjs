@@ -10,9 +10,10 @@ import net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import zlib from 'node:zlib';
 import { BSON, MongoClient } from 'mongodb';
-import { startCluster } from '../cluster.mjs';
+import { startCluster } from '../support/cluster.mjs';
+import { PATIENCE_MS, until } from '../support/wait.mjs';
 
-const MB = 1e6, patience = 240000, ExceededMemoryLimit = 146;
+const MB = 1e6, ExceededMemoryLimit = 146;
 const cluster = await startCluster(2, 1), admin = cluster.client.db('admin'), db = cluster.client.db('limits');
 
 async function daemonAt(name, port) {
@@ -30,10 +31,6 @@ async function daemonAt(name, port) {
     };
   }
   return { port, client, command, status, meter, descriptors: Number(/open files\s+(\d+)/.exec(read('limits'))[1]) };
-}
-
-async function until(what, holds) {
-  for (const end = Date.now() + patience; !(await holds()); await sleep(50)) assert.ok(Date.now() < end, `waited in vain until ${what}`);
 }
 
 // --- the wire, without a driver's good manners ---
@@ -106,7 +103,7 @@ async function heavyCursors(daemon, open) {
   assert.equal((await db.collection('spread').find().batchSize(50).limit(200).toArray()).length, 200);
   assert.equal((await ask(socket, { getMore: cursors[0], collection: 'spread', batchSize: 1 })).cursor.nextBatch.length, 1);
   await ask(socket, { killCursors: 'spread', cursors });
-  await until('the cursors are gone', async () => !(await openCursors(shard)));
+  await until(async () => !(await openCursors(shard)), 'the cursors are gone');
   await ask(socket, { killCursors: 'spread', cursors: [(await open(socket)).cursor.id] });
   await daemon.command({ setParameter: 1, idleCursorMemoryLimitMB: was });
 }
@@ -123,7 +120,7 @@ const cases = {
     for (const grew of meters) grew(2000 * 64000);
     const created = async () => (await shard.status()).connections.totalCreated, before = await created();
     await ask(lines[0], { killCursors: 'spread', cursors: ids });
-    await until('the cursors are gone', async () => !(await openCursors(shard)));
+    await until(async () => !(await openCursors(shard)), 'the cursors are gone');
     assert.ok(await created() - before < 200, 'a connection for each cursor that ends');
   },
   'cursors that hold much on a router': () => heavyCursors(router, socket => ask(socket, { find: 'spread', batchSize: 1500 })),
@@ -133,7 +130,7 @@ const cases = {
   'a slow reader': async () => {
     const grew = router.meter(), before = (await router.status()).network.bytesOut;
     await send(router, Buffer.concat(Array(100).fill(message({ find: 'large' }))));
-    await until('it is answered', async () => (await router.status()).network.bytesOut - before > 15 * MB);
+    await until(async () => (await router.status()).network.bytesOut - before > 15 * MB, 'it is answered');
     await bystanderDoes(20);
     assert.ok((await router.status()).network.bytesOut - before < 50 * MB);
     grew(100 * MB);
@@ -145,20 +142,20 @@ const cases = {
   },
   'senders that stop in the middle of large messages': async () => {
     const stalled = await times(3, () => send(router, largest.subarray(0, MB))), held = async () => (await router.status()).network.buffers;
-    await until('they have their turn', async () => (await held()).largeMessageBytes === 3 * largest.length);
+    await until(async () => (await held()).largeMessageBytes === 3 * largest.length, 'they have their turn');
     await arrives(await send(router, message({ insert: 'large' }, [{ _id: 0, pad: 'x'.repeat(5 * MB) }])));
     const unanswered = message({ insert: 'large', writeConcern: { w: 0 } }, [{ _id: 1 }, ...Array(20).fill({ _id: 0, pad: 'x'.repeat(MB) })], 2);
     (await send(router, compressed(unanswered))).end();
     await arrives(await send(router, largest));
     assert.match((await Promise.any(stalled.map(receive))).errmsg, /rest of a message/);
-    await until('what wanted no answer is done', () => db.collection('large').findOne({ _id: 1 }));
+    await until(() => db.collection('large').findOne({ _id: 1 }), 'what wanted no answer is done');
   },
   'large messages that wait for a transaction do not keep out others': async () => {
     const session = cluster.client.startSession(), rows = Array(40).fill({ _id: 2, pad: 'x'.repeat(MB) });
     session.startTransaction();
     await db.collection('large').insertOne({ _id: 2 }, { session });
     const blocked = await times(3, () => send(router, message({ insert: 'large' }, rows)));
-    await until('they run', async () => (await router.status()).network.buffers.largeMessageBytes > 120 * MB);
+    await until(async () => (await router.status()).network.buffers.largeMessageBytes > 120 * MB, 'they run');
     await arrives(await send(router, largest));
     await session.commitTransaction();
     await Promise.all(blocked.map(arrives));
@@ -167,7 +164,7 @@ const cases = {
   'many slow readers': async () => {
     const held = async () => (await router.status()).network.buffers, before = (await held()).stalledClosed;
     for (let i = 0; i < 22; i++) await once(await send(router, message({ find: 'large' })), 'readable');
-    await until('some are let go', async () => (await held()).unsentBytes <= 256 << 20);
+    await until(async () => (await held()).unsentBytes <= 256 << 20, 'some are let go');
     const answers = await Promise.allSettled(sockets.map(receive)), whole = answers.filter(a => a.value?.ok).length;
     assert.ok(whole >= 15 && whole < 22, `${whole} got their answer`);
     assert.equal((await held()).stalledClosed - before, 22 - whole);
@@ -178,7 +175,7 @@ const cases = {
 let rounds = 0, running = true;
 async function bystanderDoes(n) {
   const goal = rounds + n;
-  await until('the bystander is served', () => rounds >= goal);
+  await until(() => rounds >= goal, 'the bystander is served');
 }
 const bystander = (async () => {
   for (const socket = net.connect(router.port, '127.0.0.1').unref(); running; rounds++, await sleep(20)) {
@@ -188,15 +185,15 @@ const bystander = (async () => {
 })();
 
 for (const [name, run] of Object.entries(cases).filter(([text]) => text.includes(process.argv[2] ?? ''))) {
-  const began = Date.now(), timer = setTimeout(() => assert.fail(`${name}: no end`), 2 * patience);
+  const began = Date.now(), timer = setTimeout(() => assert.fail(`${name}: no end`), 2 * PATIENCE_MS);
   await run();
   await bystanderDoes(2);
   for (const socket of sockets.splice(0)) if (!socket.destroyed) socket.resetAndDestroy(); // leaves no port in TIME_WAIT
   for (const daemon of [router, shard]) {
-    await until('all is given back', async () => {
+    await until(async () => {
       const { connections, network: { buffers } } = await daemon.status();
       return connections.current < 200 && !buffers?.largeMessageBytes && !buffers?.unsentBytes;
-    });
+    }, 'all is given back');
   }
   clearTimeout(timer);
   console.log(`ok   ${name} (${((Date.now() - began) / 1000).toFixed(1)} s)`);

@@ -3,19 +3,18 @@
 //
 //   node tests/acceptance/watch.mjs        BIN: the folder with the programs (build); SECONDS of writing (25); SEED
 import { spawnSync } from 'node:child_process';
-import fs from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
 import { MongoClient } from 'mongodb';
-import { bin, launchCluster } from '../cluster.mjs';
+import { launchCluster } from '../support/cluster.mjs';
+import { bin, seed } from '../support/environment.mjs';
+import { newFolder } from '../support/outcome.mjs';
 
 const seconds = Number(process.env.SECONDS ?? 25), ids = 60, middle = ids / 2, lateMs = 120000;
-let seed = Number(process.env.SEED ?? 1);
-const random = n => { seed = (seed * 48271) % 2147483647; return seed % n; };
+let state = seed();
+const random = n => { state = (state * 48271) % 2147483647; return state % n; };
 const sleep = ms => new Promise(r => setTimeout(r, ms));
-const work = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-watch.'));
+const work = newFolder('watch');
 
-const cluster = await launchCluster({ data: work, shards: 2, members: 3 });
+const cluster = await launchCluster({ data: work, shards: 2, members: 3, waitsForElections: true });
 const shardlet = (...args) => {
   const r = spawnSync(`${bin}/shardlet`, [...args, '--data', work], { encoding: 'utf8' });
   if (r.status !== 0) throw new Error(`shardlet ${args.join(' ')}: ${r.stdout}${r.stderr}`);
@@ -104,6 +103,4 @@ async function main() {
 let failed = false;
 await main().catch(e => { failed = true; console.error(e.stack); });
 await cluster.stop();
-if (!failed) fs.rmSync(work, { recursive: true, force: true });
-else console.error(`logs and data: ${work}`);
 process.exit(failed ? 1 : 0);

@@ -13,9 +13,12 @@ import { promisify } from 'node:util';
 import { EntitySchema, MikroORM } from '@mikro-orm/mongodb';
 import mongoose from 'mongoose';
 import { startShardlet, underTest } from '../oracle/servers.mjs';
+import { randomNumbers } from '../random.mjs';
+import { seed } from '../support/environment.mjs';
 
 const { MongoClient } = createRequire(new URL('../package.json', import.meta.url))('mongodb'); // the newest
 const ACCOUNTS = 4, BALANCE = 100, CLIENTS = 3, TRANSFERS = 8, limit = { timeout: 180000 };
+const random = randomNumbers(seed());
 const range = n => [...Array(n).keys()];
 /** What each client is to do. */
 const plans = range(CLIENTS).map(c => range(TRANSFERS).map(i =>
@@ -113,7 +116,7 @@ test('transactional of MikroORM', limit, () => bank('mikro', async db => {
     last();
   }).catch(async e => { // it leaves that to the application
     if (!e.errorLabelSet?.has('TransientTransactionError')) throw e;
-    await sleep(Math.random() * 50);
+    await sleep(random() * 50);
     return transfer(t, last);
   });
   // Of two that create the ledger, one gets a write conflict at its commit, and MikroORM hides a commit's error behind one

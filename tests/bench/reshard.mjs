@@ -7,7 +7,7 @@
 // long a time afterwards: a load that fills the machine has slow writes by itself, the more the larger the collection is.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { startCluster } from '../cluster.mjs';
+import { startCluster } from '../support/cluster.mjs';
 
 const WANTED_MS = 100, WARM_MS = 300, BEFORE_MS = 1000, AFTER_MS = 300, BATCH = 1000;
 const [documents = 50000, members = 1] = process.argv.slice(2).map(Number);

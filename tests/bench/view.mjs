@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { shardInto, startCluster } from '../cluster.mjs';
+import { shardInto, startCluster } from '../support/cluster.mjs';
 
 const ROUNDS = 5, PHASE_MS = 4000, LINGER_MS = 7500;
 const [shards = 3, members = 3, ranges = 6] = process.argv.slice(2).map(Number);

@@ -6,11 +6,10 @@
 // parameter fails the check until it has one.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
-import path from 'node:path';
 import { MongoClient } from 'mongodb';
-import { Cluster } from '../../deploy/npm/index.mjs';
+import { launchCluster } from '../support/cluster.mjs';
+import { bin, root } from '../support/environment.mjs';
 
-const root = path.resolve(import.meta.dirname, '../..'), bin = path.resolve(root, process.env.BIN ?? 'build');
 const MISSING = 'DESCRIPTION NEEDED';
 const table = (head, rows) => [head, head.map(() => '---'), ...rows].map(cells => `| ${cells.join(' | ')} |\n`).join('');
 const code = text => text ? `\`${text}\`` : '';
@@ -39,8 +38,7 @@ function options() {
 const DESCRIBED_DEFAULTS = /^(idleCursorMemoryLimitMB|commandMemoryLimitMB|transactionMemoryLimitMB|logComponentVerbosity|featureCompatibilityVersion|authenticationMechanisms)$/;
 
 async function parameters(before) {
-  process.env.SHARDLET = `${bin}/shardlet`;
-  const cluster = await Cluster.start({ shards: 1, setParameter: { syncFiles: true } }), all = new Map();
+  const cluster = await launchCluster({ shards: 1, setParameter: { syncFiles: true } }), all = new Map();
   try {
     const daemons = await cluster.status();
     for (const [prefix, role] of [['mongos', 'routers'], ['sh1', 'shards'], ['cfg', 'config servers']]) {

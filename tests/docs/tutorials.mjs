@@ -7,14 +7,15 @@
 // numbers match any value. A command that changes nothing is repeated for a while until its output matches.
 import { spawn, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { bin, freePort } from '../cluster.mjs';
+import { bin, root } from '../support/environment.mjs';
+import { mongoshHome } from '../support/mongosh.mjs';
+import { allowExit, newFolder } from '../support/outcome.mjs';
+import { reservePorts } from '../support/ports.mjs';
+import { until } from '../support/wait.mjs';
 
-const root = path.resolve(import.meta.dirname, '../..');
 const pages = process.argv.length > 2 ? process.argv.slice(2) : ['sharding', 'failures'].map(name => `${root}/deploy/docs/tutorial-${name}.md`);
-const retryMs = 90000, commandMs = 120000, daemons = 10;
+const daemons = 10;
 
 const quote = text => `'${text.replaceAll("'", "'\\''")}'`;
 
@@ -50,17 +51,14 @@ class Shell {
   constructor(cwd, env, prepare) {
     this.process = spawn('bash', ['--norc', '--noprofile'], { cwd, env, stdio: ['pipe', 'pipe', 'pipe'] });
     this.output = '';
-    for (const s of [this.process.stdout, this.process.stderr]) s.on('data', d => { this.output += d; this.wake?.(); });
+    for (const s of [this.process.stdout, this.process.stderr]) s.on('data', d => { this.output += d; });
     this.process.stdin.write(`exec 2>&1\n${prepare}\n`);
   }
   async run(command) {
-    const end = `-- end ${Math.random()} --`, until = Date.now() + commandMs;
+    const end = '-- end of the command --';
     this.output = '';
     this.process.stdin.write(`${command}\necho; echo "${end}"\n`);
-    while (!this.output.includes(`\n${end}\n`)) {
-      if (Date.now() > until) throw new Error(`no end of: ${command}\n${this.output}`);
-      await new Promise(r => { this.wake = r; setTimeout(r, 200); });
-    }
+    await until(() => this.output.includes(`\n${end}\n`), command);
     return this.output.slice(0, this.output.indexOf(`\n${end}\n`)).trimEnd();
   }
 }
@@ -70,8 +68,10 @@ async function failToStart(folder) {
   const broken = path.join(folder, 'bin-without-shardd');
   fs.mkdirSync(broken);
   for (const name of ['mongos', 'configsvr', 'shardlet']) fs.symlinkSync(path.join(bin, name), path.join(broken, name));
-  fs.symlinkSync('/bin/false', path.join(broken, 'shardd'));
-  const env = { ...process.env, PORT: String(await freePort(daemons)), BIN: broken, DATA: path.join(folder, 'shardlet-data') };
+  fs.writeFileSync(path.join(broken, 'shardd'), '#!/bin/sh\nexit 77\n', { mode: 0o755 });
+  const env = { ...process.env, PORT: String(await reservePorts(daemons)), SHARDS: '', MEMBERS: '', BIND: '',
+    BIN: broken, DATA: path.join(folder, 'shardlet-data') };
+  allowExit(/shardlet-data\/sh\d \(pid \d+\) exited with code 77$/);
   const { status } = spawnSync(path.join(root, 'deploy/local-cluster.sh'), ['start'], { env, stdio: 'ignore' });
   if (status !== 1) throw new Error(`a start without shardd exited with ${status}`);
 }
@@ -79,23 +79,28 @@ async function failToStart(folder) {
 const changesNothing = command => /^(mongosh|shardlet status)\b/.test(command) && !/insert|update|shardCollection|&$/.test(command);
 
 async function check(shell, command, shown) {
-  for (const until = Date.now() + retryMs; ; await sleep(1000)) {
-    const printed = (await shell.run(command)).trim();
-    if (pattern(shown).test(printed)) return true;
-    if (changesNothing(command) && Date.now() < until) continue;
-    console.log(`NOT OK  ${command}\n  expected:\n${shown}\n  printed:\n${printed}`);
+  try {
+    return await until(async () => {
+      const matches = pattern(shown).test((await shell.run(command)).trim());
+      if (!matches && !changesNothing(command)) throw new Error('The output differs.');
+      return matches;
+    }, 'the expected output');
+  } catch (error) {
+    console.log(`NOT OK  ${command}\n  ${error.message}\n  expected:\n${shown}\n  printed:\n${shell.output}`);
     return false;
   }
 }
 
 let passed = 0, failed = 0;
 for (const page of pages) {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-tutorial.')), port = await freePort(daemons);
+  const folder = newFolder('tutorial'), port = await reservePorts(daemons);
   const localize = text => text.replaceAll('127.0.0.1:27017', `127.0.0.1:${port}`);
   await failToStart(folder);
-  const shell = new Shell(folder, { ...process.env, HOME: folder }, `
+  const shell = new Shell(folder, { ...process.env, HOME: mongoshHome() }, `
     trap 'kill $(jobs -p) 2>/dev/null' EXIT
-    mongosh() { '${process.execPath}' '${root}/tests/node_modules/mongosh/bin/mongosh.js' "$@" </dev/null; }
+    # Each mongosh gets its own home, because concurrent ones would read each other's half-written settings.
+    own_home() { local home=$(mktemp -d -p ~); cp -r ~/.mongodb "$home"; echo "$home"; }
+    mongosh() { HOME=$(own_home) '${process.execPath}' '${root}/tests/node_modules/mongosh/bin/mongosh.js' "$@" </dev/null; }
     shardlet() { if [[ $1 == up ]]; then set -- "$@" --port ${port} --with $$; fi; '${bin}/shardlet' "$@" </dev/null; }`);
   let ok = true;
   try {
@@ -108,8 +113,6 @@ for (const page of pages) {
   } finally {
     shell.process.kill();
   }
-  if (ok) fs.rmSync(folder, { recursive: true });
-  else console.log(`data and logs: ${folder}`);
   failed += !ok;
 }
 console.log(`${passed} passed, ${failed} failed`);

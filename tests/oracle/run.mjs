@@ -24,6 +24,7 @@ async function runAll(host, blocks, wanted, answered) {
   /** @type {Lane[]} */ const open = [];
   const parts = blocks.flatMap(block => Array.from({ length: Math.ceil(block.cases.length / slice) },
     (_, i) => ({ ...block, cases: block.cases.slice(i * slice, (i + 1) * slice) })));
+  /** @type {Set<Lane>} */ const moving = new Set();
   let working = true;
   const work = wanted.map(form => {
     const queue = parts.map(part => ({ ...part, cases: part.cases.filter(c => c.forms.includes(form) || (form === 'range' && recordedForms(c).includes('range') && !wanted.includes('moving'))) }))
@@ -34,10 +35,12 @@ async function runAll(host, blocks, wanted, answered) {
       // mode would reject the cases outside that API.
       lane.connection.apiStrict = process.argv[2] === 'replay' && !underTest && i % 2 === 0;
       open.push(lane);
+      if (form === 'moving') moving.add(lane);
       for (let part; (part = queue.shift());) await lane.run(part, (its, answer, last) => answered(its, form, answer, last));
+      moving.delete(lane);
     });
   }).flat();
-  const mover = moveToAndFro(host, () => working, () => open.filter(lane => lane.form === 'moving'));
+  const mover = moveToAndFro(host, () => working, () => [...moving]);
   try {
     await Promise.all(work);
   } finally {

@@ -3,10 +3,12 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { freePort, launchCluster } from '../cluster.mjs';
+import { launchCluster } from '../support/cluster.mjs';
+import { root } from '../support/environment.mjs';
+import { newFolder } from '../support/outcome.mjs';
+import { reservePorts } from '../support/ports.mjs';
 import { Connection } from './wire.mjs';
 
-const root = path.resolve(import.meta.dirname, '../..');
 const daemons = 10;
 
 /** @typedef {{ host: string, stop: () => void | Promise<void> }} Cluster `host`: its routers' addresses, separated by commas */
@@ -17,8 +19,9 @@ export const underTest = Boolean(process.env.SHARDLET_CLUSTER);
 /** @param {number} members of each set @returns {Promise<Cluster>} */
 export async function startShardlet(members = 1) {
   if (underTest) return { host: String(process.env.MONGODB_URI).split('/')[2], stop() {} };
-  const data = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-oracle-')), cluster = await launchCluster({ shards: 2, members, data });
-  return { host: `127.0.0.1:${cluster.port}`, stop: () => cluster.stop().finally(() => fs.rmSync(data, { recursive: true })) };
+  // A temporary cluster would be killed at the end, so the sanitizers would not check it for leaks.
+  const cluster = await launchCluster({ shards: 2, members, data: newFolder('oracle'), setParameter: { syncFiles: false } });
+  return { host: `127.0.0.1:${cluster.port}`, stop: () => cluster.stop() };
 }
 
 /**
@@ -30,7 +33,7 @@ export async function realMongoDB() {
   if (process.env.REAL_MONGODB_URI) return { host: process.env.REAL_MONGODB_URI, stop() {} };
   const program = process.env.REAL_MONGODB;
   if (!program) throw new Error('REAL_MONGODB_URI or REAL_MONGODB has to name a real MongoDB; see tests/oracle/README.md');
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'real-mongodb-')), port = await freePort(daemons);
+  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'real-mongodb-')), port = await reservePorts(daemons);
   const started = spawnSync(program, ['start', String(port), folder], { stdio: ['ignore', 'ignore', 'inherit'], cwd: root });
   const stop = () => {
     spawnSync(program, ['stop', folder], { stdio: 'ignore', cwd: root });

@@ -4,7 +4,8 @@ set -euo pipefail
 cd "$(dirname "$0")/../.."
 package=$(realpath "$(deploy/package.sh)")
 folder=$(mktemp -d)
-trap 'rm -rf "$folder"' EXIT
+trap 'if (($?)); then echo "The logs and data are kept in $folder" >&2; else rm -rf "$folder"; fi' EXIT
+export SHARDLET_DIAGNOSTICS=$folder
 dpkg-deb -x "$package" "$folder"
 [[ -z $(dpkg-deb -f "$package" Depends) ]]
 manual=$(zcat "$folder/usr/share/man/man1/shardlet.1.gz")
@@ -33,3 +34,4 @@ completes sh1-primary kill sh
 "$shardlet" kill sh1
 "$shardlet" revive
 "$shardlet" down
+if grep -s . "$SHARDLET_DIAGNOSTICS/unexpected-exits"; then exit 1; fi

@@ -1,13 +1,13 @@
 // The npm package, as a project that knows only its name uses it: packs it, puts it into a folder's node_modules, and runs test
 // files there side by side.
-import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
+import { root } from '../support/environment.mjs';
+import { isRunning, newFolder } from '../support/outcome.mjs';
+import { until } from '../support/wait.mjs';
 
-const root = path.resolve(import.meta.dirname, '../..');
-const project = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-npm-'));
+const project = newFolder('npm');
 const runMs = 300_000;
 
 /**
@@ -50,28 +50,20 @@ const { Cluster } = require('shardlet');
 Cluster.start({ shards: 1 }).then(async cluster => console.log(JSON.stringify((await cluster.status()).map(m => m.pid))));
 `;
 
-/** @param {number} pid */
-const runs = pid => fs.existsSync(`/proc/${pid}`);
-
-try {
-  const archive = run('npm', ['pack', '--silent'], path.join(root, 'deploy')).trim();
-  const own = path.join(project, 'node_modules/shardlet');
-  fs.mkdirSync(own, { recursive: true });
-  run('tar', ['-xzf', path.join(root, 'deploy', archive), '-C', own, '--strip-components=1'], project);
-  fs.rmSync(path.join(root, 'deploy', archive));
-  for (const name of ['mongodb', 'bson', 'mongodb-connection-string-url', '@mongodb-js', 'whatwg-url', 'tr46', 'punycode',
-    'webidl-conversions', 'sparse-bitfield', 'memory-pager']) {
-    const there = path.join(root, 'tests/node_modules', name);
-    if (fs.existsSync(there)) fs.symlinkSync(there, path.join(project, 'node_modules', name));
-  }
-  for (const name of ['a', 'b']) fs.writeFileSync(path.join(project, `${name}.test.mjs`), worker);
-  fs.writeFileSync(path.join(project, 'forgetful.cjs'), forgetful);
-  run(process.execPath, ['--test'], project);
-  console.log('ok      two test workers, each with a cluster of its own');
-  const pids = JSON.parse(run(process.execPath, ['forgetful.cjs'], project));
-  for (let waited = 0; waited < 30_000 && pids.some(runs); waited += 100) await new Promise(r => setTimeout(r, 100));
-  assert.deepEqual(pids.filter(runs), []);
-  console.log('ok      nothing outlives a process that forgets to stop its cluster');
-} finally {
-  fs.rmSync(project, { recursive: true, force: true });
+const archive = run('npm', ['pack', '--silent'], path.join(root, 'deploy')).trim();
+const own = path.join(project, 'node_modules/shardlet');
+fs.mkdirSync(own, { recursive: true });
+run('tar', ['-xzf', path.join(root, 'deploy', archive), '-C', own, '--strip-components=1'], project);
+fs.rmSync(path.join(root, 'deploy', archive));
+for (const name of ['mongodb', 'bson', 'mongodb-connection-string-url', '@mongodb-js', 'whatwg-url', 'tr46', 'punycode',
+  'webidl-conversions', 'sparse-bitfield', 'memory-pager']) {
+  const there = path.join(root, 'tests/node_modules', name);
+  if (fs.existsSync(there)) fs.symlinkSync(there, path.join(project, 'node_modules', name));
 }
+for (const name of ['a', 'b']) fs.writeFileSync(path.join(project, `${name}.test.mjs`), worker);
+fs.writeFileSync(path.join(project, 'forgetful.cjs'), forgetful);
+run(process.execPath, ['--test'], project);
+console.log('ok      two test workers, each with a cluster of its own');
+const pids = JSON.parse(run(process.execPath, ['forgetful.cjs'], project));
+await until(() => !pids.some(isRunning));
+console.log('ok      nothing outlives a process that forgets to stop its cluster');

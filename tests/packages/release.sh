@@ -20,9 +20,10 @@ name=shardlet-$(make --no-print-directory -s version)-linux-$(uname -m | sed s/a
 work=$(mktemp -d)
 root=$work/root
 clean_up() {
+  local status=$?
   [[ -z ${demo:-} ]] || { kill "$demo" && wait "$demo"; } || true
   [[ -z ${OWN_MOUNTS:-} ]] || umount --lazy "$root/proc" "$root/dev/null" || return
-  rm -rf "$work"
+  if ((status)); then echo "The logs and data are kept in $work" >&2; else rm -rf "$work"; fi
 }
 trap clean_up EXIT
 mkdir -p "$root"/{proc,dev,tmp} "$work/bin"
@@ -39,6 +40,7 @@ if [[ -n ${OWN_MOUNTS:-} ]]; then
   mount --rbind /proc "$root/proc"
   run=(env -u TMPDIR chroot --userspec=65534:65534 "$root") bin=/bin
 fi
+run=(env SHARDLET_DIAGNOSTICS="${bin%/bin}/tmp" "${run[@]}")
 for program in mongod mongos shardd configsvr; do
   [[ $("${run[@]}" "$bin/$program" --version) == *"$(make --no-print-directory -s version)"* ]] || fail "$program --version"
 done
@@ -65,8 +67,7 @@ cat >"$work/bin/shardlet" <<END
 words=()
 while [[ \$# -gt 0 ]]; do
   case \$1 in
-    --programs) shift ;;
-    --data) words+=(--data "${bin%/bin}/tmp/\$(basename "\$(dirname "\$2")")") && shift ;;
+    --data=*) words+=(--data "${bin%/bin}/tmp/replay") ;;
     *) words+=("\$1") ;;
   esac
   shift
@@ -75,3 +76,4 @@ exec ${run[*]@Q} "$bin/shardlet" "\${words[@]}"
 END
 chmod +x "$work/bin/shardlet"
 BIN=$work/bin "$(tests/node.sh)" tests/oracle/run.mjs replay "$@"
+if grep -s . "$root/tmp/unexpected-exits"; then fail "a daemon has exited unexpectedly"; fi

@@ -1,13 +1,14 @@
 // The live view in a browser: plays every demonstration and a failover on a cluster of its own, and looks at what the page
 // says. A picture of each moment goes to BUILD/pictures.
 //
-//   node tests/page/run.mjs        BIN: the folder with the daemons (build); CHROMIUM: the browser (chromium)
+//   node tests/page/run.mjs        BIN: the folder with the daemons (build); CHROMIUM: the browser (found on PATH)
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import http from 'node:http';
 import path from 'node:path';
 import { chromium } from 'playwright-core';
-import { bin, shardInto, startCluster } from '../cluster.mjs';
+import { shardInto, startCluster } from '../support/cluster.mjs';
+import { bin } from '../support/environment.mjs';
 
 const pictures = path.join(bin, 'pictures');
 const patience = 60000;
@@ -34,9 +35,15 @@ async function checkGuards(port, token) {
   assert.equal(await status(port, '/nothing'), 404);
 }
 
+function findChromium() {
+  const names = process.env.CHROMIUM ? [process.env.CHROMIUM] : ['chromium', 'chromium-browser', 'google-chrome'];
+  const candidates = names.flatMap(name => name.includes('/') ? name : process.env.PATH.split(':').map(folder => path.join(folder, name)));
+  return candidates.find(fs.existsSync) ?? assert.fail(`Cannot find ${names[0]}. Install it, or set CHROMIUM to the path of a browser.`);
+}
+
 let cluster = await startCluster(3, 3), other;
 fs.rmSync(pictures, { recursive: true, force: true });
-const browser = await chromium.launch({ executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium', args: ['--no-sandbox', '--disable-gpu'] });
+const browser = await chromium.launch({ executablePath: findChromium(), args: ['--no-sandbox', '--disable-gpu'] });
 const page = await browser.newPage({ viewport: { width: 1440, height: 900 } });
 const wrong = [], unanswered = [];
 page.on('requestfailed', r => unanswered.push(`${r.url()}: ${r.failure().errorText}`));

@@ -1,9 +1,10 @@
 // Reads from secondaries while their primary is stopped. A secondary gets its routing metadata through its primary's
 // writes, so the scenario compares a secondary that keeps running with one that is restarted.
-import { Cluster, scenario, check, waitFor, sleep } from './cluster.mjs';
+import { untilNoError } from '../support/wait.mjs';
+import { Cluster, scenario, check, sleep } from './cluster.mjs';
 
 await scenario(async use => {
-  const c = use(await Cluster.start({ shards: 2, members: 3, memberConf: i => ({ tags: { node: `a${i}` }, priority: i === 0 ? 1 : 0 }) }));
+  const c = use(await Cluster.start({ shards: 2, members: 3, waitsForElections: true, memberConf: i => ({ tags: { node: `a${i}` }, priority: i === 0 ? 1 : 0 }) }));
   const admin = c.client.db('admin'), coll = c.client.db('demo').collection('store_inventory');
   await admin.command({ enableSharding: 'demo', primaryShard: 'sh1' });
   await admin.command({ shardCollection: 'demo.store_inventory', key: { _id: 'hashed' } });
@@ -20,7 +21,7 @@ await scenario(async use => {
 
   // A write is acknowledged before the last member has it: wait until each has what its primary has.
   const counts = async set => Promise.all(set.members.map(async m => (m.own ||= await m.client()).db('demo').collection('store_inventory').countDocuments({}, { readPreference: 'secondaryPreferred' })));
-  await waitFor('every member has the documents', 30000, async () => { const [x, y] = [await counts(set), await counts(c.sets.sh2)]; return x.every(n => n === x[0]) && y.every(n => n === y[0]) && x[0] + y[0] === 2000; });
+  await untilNoError(async () => { const [x, y] = [await counts(set), await counts(c.sets.sh2)]; return x.every(n => n === x[0]) && y.every(n => n === y[0]) && x[0] + y[0] === 2000; }, 'every member has the documents');
 
   for (const node of ['a1', 'a2']) {
     const r = await timed(read(node));
@@ -35,7 +36,7 @@ await scenario(async use => {
   // It must be a secondary that the router knows before its primary stops: what it then lacks is the metadata, not its
   // place in the set. Read concern "available" asks for no metadata, so it does not load any.
   const available = { readConcern: { level: 'available' }, maxTimeMS: 5000 };
-  await waitFor('the router finds a1 again', 60000, async () => (await read('a1', available)).length === 1);
+  await untilNoError(async () => (await read('a1', available)).length === 1, 'the router finds a1 again');
   const d1 = await a1.client(), stale = async () => Number((await d1.db('admin').command({ serverStatus: 1 })).shardingStatistics.countStaleConfigErrors);
   a0.stopped = true; a0.signal('SIGSTOP');
   await sleep(500);
@@ -49,9 +50,9 @@ await scenario(async use => {
   check('a1 answers read concern available', r.docs?.length === 1 && r.ms < 3000, r.error?.message || `${r.ms} ms`);
 
   a0.signal('SIGCONT'); a0.stopped = false;
-  await waitFor('a1 reads again once the primary goes on', 60000, async () => (await read('a1', { maxTimeMS: 5000 })).length === 1);
+  await untilNoError(async () => (await read('a1', { maxTimeMS: 5000 })).length === 1, 'a1 reads again once the primary goes on');
   check('a1 reads again once the primary goes on', true);
   await coll.updateOne({ _id: onSh1._id }, { $set: { qty: 11 } });
-  await waitFor('the write reaches a1', 10000, async () => (await read('a1', { maxTimeMS: 5000 }))[0].qty === 11);
+  await untilNoError(async () => (await read('a1', { maxTimeMS: 5000 }))[0].qty === 11, 'the write reaches a1');
   check('writes go on, and reach the secondaries', true);
 });

@@ -1,5 +1,6 @@
 // Checks how a split and a migration change the chunk versions, and when a second router learns of them.
-import { Cluster, MinKey, MaxKey, scenario, check, sleep } from './cluster.mjs';
+import { MaxKey, MinKey } from 'mongodb';
+import { Cluster, scenario, check } from './cluster.mjs';
 
 await scenario(async use => {
   const c = use(await Cluster.start({ shards: 3, routers: 2 }));
@@ -22,11 +23,10 @@ await scenario(async use => {
 
   const shards = await Promise.all([1, 2, 3].map(i => c.sets[`sh${i}`].members[0].client()));
   const stale = async () => Promise.all(shards.map(async s => Number((await s.db('admin').command({ serverStatus: 1 })).shardingStatistics.countStaleConfigErrors)));
-  const finds = async () => Promise.all(shards.map(async s => Number((await s.db('admin').command({ serverStatus: 1 })).metrics.commands.find?.total ?? 0)));
-  // A shard's own upkeep may run a find in between: so up to three tries to see the wanted figures.
+  // The counts are for this collection alone, because a shard's background work runs queries too.
+  const finds = async () => Promise.all(shards.map(async s => (await s.db('admin').command({ top: 1 })).totals['shop.orders'].queries.count));
   const asks = async (name, want, read) => {
-    let d, r;
-    for (let i = 0; i < 3 && d !== want; i++) { if (i) await sleep(500); const before = await finds(); r = await read(); d = (await finds()).map((v, k) => v - before[k]).join(); }
+    const before = await finds(), r = await read(), d = (await finds()).map((v, k) => v - before[k]).join();
     check(`${name}: finds on sh1,sh2,sh3`, d === want, d); return r;
   };
   await bOrders.findOne({ customerId: 1 });

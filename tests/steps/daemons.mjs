@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import net from 'node:net';
-import os from 'node:os';
-import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { BSON } from 'mongodb';
-import { freePort, startDaemon } from '../cluster.mjs';
+import { startDaemon } from '../support/daemon.mjs';
+import { newFolder } from '../support/outcome.mjs';
+import { reservePorts } from '../support/ports.mjs';
+import { until } from '../support/wait.mjs';
 import { encode } from './operands.mjs';
 
 /** Sends a command on a new connection. Resolves to the reply, or to `{ closed: true }` if the daemon closes the connection. */
@@ -36,19 +36,13 @@ export async function run(port, command, database) {
   return reply;
 }
 
-export async function until(holds) {
-  for (const end = Date.now() + 120000; !(await holds()); await sleep(10)) assert.ok(Date.now() < end, `timed out: ${holds}`);
-}
-
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-steps.'));
-process.on('exit', () => fs.rmSync(folder, { recursive: true, force: true, maxRetries: 5 }));
-for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+const folder = newFolder('steps');
 
 export class Daemon {
   /** Starts a router, or a replica set of one member if `set` is given. */
   static async create(program, options, set) {
     const d = new Daemon();
-    d.port = await freePort();
+    d.port = await reservePorts();
     d.host = `127.0.0.1:${d.port}`;
     d.log = `${folder}/${d.port}.log`;
     d.program = program;
@@ -60,9 +54,9 @@ export class Daemon {
   }
 
   async start(configuration) {
-    const { child, exited, ready } = startDaemon(this.program, this.argv);
-    Object.assign(this, { child, exited });
-    await ready(async () => (await send(this.port, { ping: 1 })).ok);
+    this.process = startDaemon(this.program, this.argv);
+    this.child = this.process.child;
+    await this.process.ready(async () => (await send(this.port, { ping: 1 })).ok);
     if (configuration) await run(this.port, { replSetInitiate: configuration });
     await until(async () => (await send(this.port, { hello: 1 })).isWritablePrimary);
   }

@@ -4,8 +4,10 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
+import { stopDaemons } from '../support/daemon.mjs';
+import { until } from '../support/wait.mjs';
 import { cases, indexed, otherCases } from './cases.mjs';
-import { Daemon, run, send, until } from './daemons.mjs';
+import { Daemon, run, send } from './daemons.mjs';
 import { collections } from './operands.mjs';
 
 const { values: options, positionals: wanted } = parseArgs({
@@ -92,8 +94,12 @@ async function measure({ entry, daemons }, one, stop) {
     await Promise.race([sleep(10), ...(reply ? [] : [pending])]);
     assert.ok(used() <= allowed, `${stop} did not stop it within ${used()} ms of processor time`);
     if (reply || requested || requesting || used() < time) continue;
-    if (stop === 'SIGTERM') note(entry.child.kill('SIGTERM'));
-    else requesting = killOperation(entry, name).then(note);
+    if (stop === 'SIGTERM') {
+      entry.process.stop();
+      note(true);
+    } else {
+      requesting = killOperation(entry, name).then(note);
+    }
   }
   await requesting;
   const failure = reply.writeErrors?.[0] ?? reply, terminated = stop === 'SIGTERM' && requested;
@@ -127,8 +133,7 @@ async function work(target, list) {
       } catch (error) {
         failures.push(one.title);
         console.log(`FAILED ${one.title}, with ${stop}: ${error.message}`);
-        for (const daemon of target.daemons) daemon.child.kill('SIGKILL');
-        await Promise.all(target.daemons.map(daemon => daemon.exited));
+        await Promise.all(target.daemons.map(daemon => daemon.process.stop('SIGKILL')));
       }
       await restart(target);
     }
@@ -160,6 +165,7 @@ await Promise.all(Array.from({ length: Number(options.jobs) }, async (_, i) => {
   if (i === 0) await checkLog(member);
   await work(member, forMembers);
 }));
+await stopDaemons();
 
 for (const { title, longest } of slow.sort((a, b) => a.longest - b.longest)) console.log(`${String(longest).padStart(6)} ms  ${title}`);
 console.log(`steps: ${total - new Set(failures).size} cases passed, ${new Set(failures).size} failed; ${new Set(slow.map(one => one.title)).size} had a step of ${GOAL} ms or more`);

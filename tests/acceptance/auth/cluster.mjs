@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { Binary, Long, Timestamp, UUID } from 'mongodb';
+import { bin } from '../../support/environment.mjs';
+import { until } from '../../support/wait.mjs';
 import { answers, recorded } from './answers.mjs';
-import { bin, client, endAll, file, logIn, start, until, wire } from './fixtures.mjs';
+import { client, endAll, file, logIn, start, wire } from './fixtures.mjs';
 
 const overTls = { tls: true, tlsCAFile: file('ca.crt') }, secret = 'correct-horse';
 const open = ['authenticate', 'buildInfo', 'connectionStatus', 'hello', 'isMaster', 'isdbgrid', 'listCommands', 'logout', 'ping', 'saslContinue', 'saslStart'];
@@ -21,7 +23,7 @@ const aggregate = (collection, ...pipeline) => ({ aggregate: collection, pipelin
 
 async function primary(set) { // 0: the config servers
   const send = await stranger(port + 1 + 3 * set);
-  return Number((await until('a primary', async () => (await send('admin', { hello: 1 })).primary)).split(':')[1]);
+  return Number((await until(async () => (await send('admin', { hello: 1 })).primary, 'a primary')).split(':')[1]);
 }
 
 async function theFirstUserClosesTheDoor() {
@@ -128,7 +130,7 @@ async function nothingIsSmuggledPast() {
   for (const name of ['open', 'secret']) await a.collection(name).insertOne({ _id: 'twin', name });
   const stream = await works(watcher('a', aggregate('open', { $changeStream: { fullDocument: 'updateLookup' } }, { $set: { 'ns.coll': 'secret' } })));
   await a.collection('open').updateOne({ _id: 'twin' }, { $set: { x: 1 } });
-  const event = await until('the event', async () => (await works(watcher('a', { getMore: stream.cursor.id, collection: 'open' }))).cursor.nextBatch[0]);
+  const event = await until(async () => (await works(watcher('a', { getMore: stream.cursor.id, collection: 'open' }))).cursor.nextBatch[0], 'the event');
   assert.equal(event.fullDocument.name, 'open');
 
   const t = Math.floor(Date.now() / 1000) + 86400, $clusterTime = { clusterTime: new Timestamp({ t, i: 1 }) };
@@ -166,7 +168,7 @@ async function whatIsAnothersStaysTheirs() {
 
   const second = (await alice('a', aggregate('quiet', { $changeStream: {} }))).cursor.id, waiting = alice('a', { getMore: second, collection: 'quiet', maxTimeMS: 120000 });
   const hers = async (send, options) => (await works(send('admin', aggregate(1, { $currentOp: options }, { $match: { op: 'getmore', 'effectiveUsers.user': 'alice' } })))).cursor.firstBatch[0];
-  const { opid } = await until('she sees her operation', () => hers(again, { localOps: true }));
+  const { opid } = await until(() => hers(again, { localOps: true }), 'she sees her operation');
   assert.equal(await hers(bob, { localOps: true }), undefined);
   await works(bob('admin', aggregate(1, { $currentOp: { localOps: true } }, { $match: { $expr: { $toInt: '$command.collection' } } })));
   await fails(bob('admin', { killOp: 1, op: opid }));
@@ -181,7 +183,7 @@ async function whatIsAnothersStaysTheirs() {
   const config = await member(await primary(0)); // behind the router's back
   await works(config('admin', { dropUser: 'alice' }));
   await works(config('admin', { createUser: 'alice', pwd: secret, roles: ['root'] }));
-  await until('she is logged out', async () => /requires authentication/.test((await alice('a', { find: 'open' })).errmsg));
+  await until(async () => /requires authentication/.test((await alice('a', { find: 'open' })).errmsg), 'she is logged out');
 }
 
 async function aViewShowsEachTheirPart() {
@@ -226,7 +228,7 @@ async function theClusterWorks() {
   const shard = await member(await primary(1));
   await works(shard('shop', { profile: 2 }));
   await orders.findOne({ _id: -1 });
-  await until('the profiler names the user', async () => (await shard('shop', { find: 'system.profile', filter: { user: 'root@admin' } })).cursor.firstBatch.length);
+  await until(async () => (await shard('shop', { find: 'system.profile', filter: { user: 'root@admin' } })).cursor.firstBatch.length, 'the profiler names the user');
   await transfer(root);
   for (const set of ['sh2', 'cfg']) shardlet('kill', `${set}-primary`);
   await transfer(as('root'));

@@ -5,15 +5,14 @@ import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
-import os from 'node:os';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import tls from 'node:tls';
 import { BSON, MongoClient } from 'mongodb';
-import { bin, startDaemon } from '../../cluster.mjs';
+import { startDaemon } from '../../support/daemon.mjs';
+import { newFolder } from '../../support/outcome.mjs';
+import { reservePorts } from '../../support/ports.mjs';
 
-export { bin };
-export const work = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-stranger.'));
+export const work = newFolder('auth');
 export const file = name => path.join(work, name);
 const endings = [];
 
@@ -31,12 +30,12 @@ export function certificate(name, subject, { by, host, password } = {}) {
   fs.writeFileSync(file(`${name}.pem`), ['crt', 'key'].map(part => fs.readFileSync(file(`${name}.${part}`))).join(''));
 }
 
-let nextPort = Number(process.env.PORT ?? 0);
+const PORTS_OF_A_CLUSTER = 10;
 
 /** Starts a program and waits for the line that says it is up. */
 export async function start(program, args, env) {
-  const daemon = startDaemon(program, [...args, ...args.includes('--port') ? [] : ['--port', nextPort]], { cwd: work, env: { ...process.env, ...env } });
-  if (nextPort) nextPort += 10;
+  const portOption = args.includes('--port') ? [] : ['--port', await reservePorts(program === 'shardlet' ? PORTS_OF_A_CLUSTER : 1)];
+  const daemon = startDaemon(program, [...args, ...portOption], { cwd: work, env: { ...process.env, ...env } });
   endings.push(async () => assert.equal((await daemon.stop()).code, 0, `the exit code of ${program}`));
   const [, port] = await daemon.ready(() => daemon.lines.join('\n').match(/(?:mongodb:\/\/|Ready to serve.*)127.0.0.1:(\d+)/));
   return { port: Number(port), lines: daemon.lines };
@@ -46,14 +45,6 @@ export function client(port, options) {
   const c = new MongoClient(`mongodb://127.0.0.1:${port}/`, { directConnection: true, serverSelectionTimeoutMS: 60000, ...options });
   endings.push(() => c.close());
   return c;
-}
-
-export async function until(what, condition) {
-  for (const end = Date.now() + 60000; Date.now() < end; await sleep(50)) {
-    const result = await condition();
-    if (result) return result;
-  }
-  assert.fail(`never: ${what}`);
 }
 
 /** A function that sends a command as it is and gives the reply. A field named `x~` is sent as a second `x`. */

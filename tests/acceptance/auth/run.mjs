@@ -1,10 +1,9 @@
 // A stranger gets nothing, and a user what the roles say: of a cluster with a key file and TLS, and of single daemons.
 //
-//   node tests/acceptance/auth/run.mjs [STORY...]     BIN: the folder with the programs (build); PORT: the first of 200 (any)
-import fs from 'node:fs';
+//   node tests/acceptance/auth/run.mjs [STORY...]     BIN: the folder with the programs (build)
 import { cluster } from './cluster.mjs';
 import * as setups from './setups.mjs';
-import { certificate, endAll, work } from './fixtures.mjs';
+import { certificate, endAll } from './fixtures.mjs';
 
 certificate('ca', '/CN=authority');
 certificate('server', '/CN=server', { by: 'ca', host: 'IP:127.0.0.1', password: "key's-secret" });
@@ -15,7 +14,6 @@ certificate('forged', '/O=Shop, Inc./CN=carol');
 for (const [name, story] of Object.entries({ cluster, ...setups })) {
   if (process.argv.length > 2 && !process.argv.includes(name)) continue;
   console.log(name);
-  await story().catch(e => { console.error(e, `\nLogs are in ${work}`); process.exitCode = 1; });
+  await story().catch(e => { console.error(e); process.exitCode = 1; });
   await endAll();
 }
-if (!process.exitCode) fs.rmSync(work, { recursive: true });

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import { bin, certificate, client, endAll, file, logIn, openssl, start, until, wire, work } from './fixtures.mjs';
+import { bin } from '../../support/environment.mjs';
+import { until } from '../../support/wait.mjs';
+import { certificate, client, endAll, file, logIn, openssl, start, wire, work } from './fixtures.mjs';
 
 const write = (name, text, mode = 0o600) => { fs.writeFileSync(file(name), text); fs.chmodSync(file(name), mode); return name; };
 const daemon = (folder, ...args) => { fs.mkdirSync(file(folder), { recursive: true }); return start('shardd', ['--dbpath', folder, ...args]); };
@@ -24,7 +26,7 @@ export async function mistakesAreNamed() {
     assert.doesNotMatch(stderr, /secret/);
     assert.equal(status, 2);
   }
-  const up = ['up', '--data', 'never', '--port', process.env.PORT ?? '0', '--tlsMode', 'requireTLS', ...identity, '--tlsCertificateKeyFile', 'elsewhere.pem'];
+  const up = ['up', '--data', 'never', '--port', '0', '--tlsMode', 'requireTLS', ...identity, '--tlsCertificateKeyFile', 'elsewhere.pem'];
   assert.match(spawnSync(`${bin}/shardlet`, up, { cwd: work, encoding: 'utf8' }).stderr, /IP address mismatch/);
 }
 
@@ -48,7 +50,7 @@ export async function manyRolesHoldNobodyUp() {
   await admin.command({ ...root, roles: ['r0'] });
   const privileges = async () => (await admin.command({ usersInfo: 'root', showPrivileges: true })).users[0].inheritedPrivileges.length;
   assert.equal(await privileges(), many);
-  await until('another command runs meanwhile', async () => (await Promise.all([privileges(), admin.command({ currentOp: 1, 'command.usersInfo': 'root', numYields: { $gt: 0 } })]))[1].inprog.length);
+  await until(async () => (await Promise.all([privileges(), admin.command({ currentOp: 1, 'command.usersInfo': 'root', numYields: { $gt: 0 } })]))[1].inprog.length, 'another command runs meanwhile');
   await assert.rejects(admin.command({ dropRole: 'r1', maxTimeMS: 1 }), { code: 50 });
   await Promise.all([admin.command({ dropRole: 'r1' }), admin.command({ dropRole: 'r2' }), assert.rejects(admin.command({ grantRolesToRole: `r${many - 1}`, roles: ['r0'] }), /include itself/)]);
   assert.equal(await privileges(), many - 402);
@@ -88,25 +90,25 @@ export async function onlyMembersJoinASet() {
   const join = (name, key, ...more) => daemon(name, '--replSet', 'rs', '--tlsMode', 'preferTLS', ...identity, ...key ? ['--keyFile', write(`${name}.key`, key)] : [], ...more);
   const first = await join('first', '- oldkey\n- newkey\n', '--setParameter', 'logSizeKB=128', '--oplogSize', '1', '--tlsClusterFile', 'carol.pem'), send = await wire(first.port);
   assert.equal((await send('admin', { replSetInitiate: {} })).ok, 1);
-  await until('the first user', async () => (await send('admin', root)).ok);
+  await until(async () => (await send('admin', root)).ok, 'the first user');
   await logIn(send, 'root', 'p');
   for (let i = 0; i < 8; i++) await send('a', { insert: 'c', documents: [{ text: 'x'.repeat(1 << 19) }] });
-  const add = async ({ port }) => until('it is listed', async () => {
+  const add = async ({ port }) => until(async () => {
     const { config } = await send('admin', { replSetGetConfig: 1 });
     if (config.members.some(m => m.host.endsWith(`:${port}`))) return true;
     config.members.push({ _id: config.members.length, host: `127.0.0.1:${port}`, votes: 0, priority: 0 });
     await send('admin', { replSetReconfig: { ...config, version: config.version + 1 }, maxTimeMS: 2000 });
     return false;
-  });
+  }, 'it is listed');
   const second = await join('second', 'new\nkey\n');
   await add(second);
-  await until('it has copied the data', async () => (await (await wire(second.port))('admin', { hello: 1 })).secondary);
+  await until(async () => (await (await wire(second.port))('admin', { hello: 1 })).secondary, 'it has copied the data');
   assert.ok(second.lines.some(line => /initial sync/i.test(line)));
   assert.equal(await client(second.port, { auth }).db('a').collection('c').countDocuments(), 8);
   for (const [why, ...how] of [['key file', 'wrong', 'otherkey'], ['key file', 'keyless'], ['mismatch', 'misnamed', 'newkey', '--tlsCertificateKeyFile', 'elsewhere.pem']]) {
     const other = await join(...how);
     await add(other);
-    await until(`the log says why ${how[0]} is left out`, () => first.lines.some(line => line.includes(why) && line.includes(`:${other.port}`)));
+    await until(() => first.lines.some(line => line.includes(why) && line.includes(`:${other.port}`)), `the log says why ${how[0]} is left out`);
     assert.equal((await (await wire(other.port))('admin', { hello: 1 })).setName, undefined);
   }
 }

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
-import { until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
 import { configOf, count, force, hello, insert, newCluster, primaryOf, restart, run } from './daemons.mjs';
 
 test('the only member gets a new name and port', async t => {

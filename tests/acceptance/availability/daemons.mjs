@@ -1,19 +1,16 @@
 // Helpers for tests that start, reconfigure and stop single daemons.
-import assert from 'node:assert/strict';
-import fs from 'node:fs';
 import { Cluster } from '../../scenarios/cluster.mjs';
-import { until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
 
-export function newCluster(t) {
-  const cluster = new Cluster();
-  t.after(async () => {
-    await Promise.all(cluster.clients.map(client => client.close()));
-    await Promise.all(cluster.daemons.map(daemon => daemon.stop()));
-    fs.rmSync(cluster.dir, { recursive: true });
-    assert.deepEqual(cluster.died, []);
-  });
+/** Creates an empty cluster with the product's election timeout, which recoveries and restarts of whole sets wait for. */
+export function newCluster(t, waitsForElections = true) {
+  const cluster = new Cluster({ waitsForElections });
+  t.after(() => cluster.stop());
   return cluster;
 }
+
+/** Creates an empty cluster with a long election timeout. */
+export const newStableCluster = t => newCluster(t, false);
 
 export async function run(member, command, db = 'admin') {
   const client = await member.client({ readPreference: 'primaryPreferred' });

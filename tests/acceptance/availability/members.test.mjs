@@ -5,19 +5,14 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
 import { test } from 'node:test';
-import { Cluster, sleep } from '../../scenarios/cluster.mjs';
-import { range, until } from '../operating/cluster.mjs';
+import { sleep } from '../../scenarios/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { range } from '../operating/cluster.mjs';
+import { newStableCluster } from './daemons.mjs';
 
 /** Starts n members that are not initiated. Only the first one can become primary. */
 async function newSet(t, n) {
-  const cluster = new Cluster(), set = await cluster.members('shardd', 'set', n, i => (i ? { priority: 0 } : {}));
-  set.conf.settings = { electionTimeoutMillis: 20000 };
-  t.after(async () => {
-    await Promise.all(cluster.clients.map(client => client.close()));
-    const ends = await Promise.all(set.members.map(m => m.stop()));
-    fs.rmSync(cluster.dir, { recursive: true });
-    assert.deepEqual(ends.map(end => end.code), set.members.map(() => 0));
-  });
+  const cluster = newStableCluster(t), set = await cluster.members('shardd', 'set', n, i => (i ? { priority: 0 } : {}));
   set.dir = cluster.dir;
   set.initiate = async () => {
     const client = await set.members[0].client({ minPoolSize: 5 });

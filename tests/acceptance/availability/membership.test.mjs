@@ -4,11 +4,11 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../operating/cluster.mjs';
-import { add, configOf, count, hello, insert, newCluster, primaryOf, remove, restart, run } from './daemons.mjs';
+import { until } from '../../support/wait.mjs';
+import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, remove, restart, run } from './daemons.mjs';
 
 test('two lost members of five are removed after a replacement has joined', async t => {
-  const cluster = newCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 5), primary = await primaryOf(members);
+  const cluster = newStableCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 5), primary = await primaryOf(members);
   await insert(primary, 5);
   const [survivor, other, ...lost] = members.filter(m => m !== primary);
   await Promise.all(lost.map(m => m.stop('SIGKILL')));
@@ -22,7 +22,7 @@ test('two lost members of five are removed after a replacement has joined', asyn
 });
 
 test('changes of the members of a shard do not add monitors', async t => {
-  const cluster = newCluster(t);
+  const cluster = newStableCluster(t);
   await cluster.replicaSet('configsvr', 'cfg', 1);
   const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
   const extra = await cluster.daemon('shardd', 'extra', shard.argv), cycles = 4;
@@ -46,7 +46,7 @@ test('changes of the members of a shard do not add monitors', async t => {
 });
 
 test('secondaryPreferred reads from the primary while the secondary lacks the shard identity', async t => {
-  const cluster = newCluster(t);
+  const cluster = newStableCluster(t);
   await cluster.replicaSet('configsvr', 'cfg', 1);
   const { members: [shard], hosts } = await cluster.replicaSet('shardd', 'sh1', 1), router = await cluster.router();
   const secondary = await cluster.daemon('shardd', 'secondary', shard.argv);
@@ -173,7 +173,8 @@ test('a read continues elsewhere if its paused member is removed', async t => {
   await read('secondary');
   secondary.signal('SIGSTOP');
   const waiting = read('secondaryPreferred');
-  await sleep(200);
+  const listReads = () => client.db('admin').aggregate([{ $currentOp: { localOps: true } }, { $match: { 'command.find': 'c' } }]).toArray();
+  await until(async () => (await listReads()).length || Promise.race([waiting, false]));
   const config = await configOf(primary);
   const removal = run(primary, { replSetReconfig: { ...config, version: config.version + 1, members: [config.members[0]] } });
   assert.equal((await waiting.finally(() => secondary.signal('SIGCONT'))).length, 1);
@@ -191,9 +192,10 @@ test('a migration that is interrupted during its first write leaves no documents
   await run(primary, { waitForFailPoint: 'moveChunkHangAtStep2', timesEntered: entered + 1, maxTimeMS: 30000 });
   secondary.signal('SIGSTOP');
   await hold('off');
-  await sleep(300); // The donor now waits for a majority.
+  // The donor holds this lock while its write waits for a majority.
+  await until(async () => (await run(primary, { lockInfo: 1 })).lockInfo.some(lock => lock.resourceId.includes('config.migrationCoordinators')));
   await run(primary, { killOp: 1, op: (await donation()).opid });
-  await sleep(300);
+  await until(async () => !await donation());
   secondary.signal('SIGCONT');
   await move;
   await insert(router, 2);
@@ -201,7 +203,7 @@ test('a migration that is interrupted during its first write leaves no documents
 });
 
 test('a stopped member that waits for its vote does not block an addition', async t => {
-  const cluster = newCluster(t);
+  const cluster = newStableCluster(t);
   const { members: [primary, stopped] } = await cluster.replicaSet('shardd', 'set', 2, i => i ? { priority: 0, votes: 0 } : {});
   await insert(primary, 2);
   await until(async () => (await run(primary, { replSetGetStatus: 1 })).members[1].stateStr === 'SECONDARY');

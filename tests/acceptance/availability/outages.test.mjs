@@ -5,8 +5,11 @@ import net from 'node:net';
 import { after, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { launchCluster, startRouter } from '../../cluster.mjs';
-import { fails, range, until } from '../operating/cluster.mjs';
+import { launchCluster } from '../../support/cluster.mjs';
+import { startRouter } from '../../support/daemon.mjs';
+import { killProcess } from '../../support/outcome.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, range } from '../operating/cluster.mjs';
 
 const cluster = await launchCluster({ shards: 1, members: 3 }), clients = [];
 after(async () => {
@@ -67,7 +70,7 @@ test('only the exit of a primary bypasses the election timeout', async () => {
   await orders.insertOne({ _id: 11 }, { writeConcern: { w: 3 } });
   assert.equal(await term(), before);
 
-  process.kill(old.pid, 'SIGKILL');
+  killProcess(old.pid);
   await until(async () => await term() > before);
   await orders.insertOne({ _id: 12 });
 });
@@ -75,7 +78,7 @@ test('only the exit of a primary bypasses the election timeout', async () => {
 test('a router starts and serves reads while the config servers have no primary', async () => {
   const { map } = await router.db('admin').command({ getShardMap: 1 });
   assert.equal(await orders.countDocuments(), 13);
-  for (const { pid } of [(await members('cfg', 'secondary'))[0], await primaryOf('cfg')]) process.kill(pid, 'SIGKILL');
+  for (const { pid } of [(await members('cfg', 'secondary'))[0], await primaryOf('cfg')]) killProcess(pid);
   const fresh = await startRouter(map.config), client = connect(fresh.host);
   try {
     assert.equal(await client.db('shop').collection('orders').countDocuments(), 13);

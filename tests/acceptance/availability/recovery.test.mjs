@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
 import { add, configOf, count, hello, insert, newCluster, primaryOf, restart, run } from './daemons.mjs';
 
 /** Forces a configuration of the survivors on `member`. edit() returns the fields to change in an entry. */

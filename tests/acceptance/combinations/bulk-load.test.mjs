@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { test } from 'node:test';
-import { fails, range, start, until } from '../operating/cluster.mjs';
+import { killProcess } from '../../support/outcome.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, range, start } from '../operating/cluster.mjs';
 
 const DUPLICATE_KEY = 11000, BATCH = 250;
 const cluster = await start({ shards: 2, members: 3 }), { router, admin } = cluster;
@@ -74,7 +76,7 @@ test('a migration moves and deletes the newest documents', async () => {
 test('all members have valid indexes after a failover and a restart', async () => {
   await load();
   const { pid } = await (await cluster.member('sh1')).db('admin').command({ serverStatus: 1 });
-  process.kill(Number(pid), 'SIGKILL');
+  killProcess(pid);
   await until(() => c.countDocuments().catch(() => 0));
   await load();
   await check();

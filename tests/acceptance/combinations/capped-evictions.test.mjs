@@ -1,7 +1,8 @@
 // The evictions of an insert share its log entry. Otherwise a reader or a new primary could find the collection empty.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { range, start, until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { range, start } from '../operating/cluster.mjs';
 
 const BYTES = 100000;
 const { router, admin } = await start({ shards: 2 });

@@ -1,7 +1,8 @@
 // The properties of a collection in combination with migrations, orphans, DDL, $out and $merge.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fails, range, start, until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, range, start } from '../operating/cluster.mjs';
 
 const { router, admin, member } = await start({ shards: 2, members: 1, setParameter: { enableTestCommands: true } });
 const sh1 = await member('sh1'), sh2 = await member('sh2'), config = router.db('config');

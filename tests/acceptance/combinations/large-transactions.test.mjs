@@ -1,7 +1,8 @@
 // Transactions that take several log entries. A small part size makes a few documents enough.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fails, range, start, until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, range, start } from '../operating/cluster.mjs';
 
 const cluster = await start({ members: 3, setParameter: { enableTestCommands: true } });
 const admin = member => member.db('admin');

@@ -2,7 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Double, Timestamp } from 'mongodb';
-import { range, start, until } from '../operating/cluster.mjs';
+import { killProcess } from '../../support/outcome.mjs';
+import { until } from '../../support/wait.mjs';
+import { range, start } from '../operating/cluster.mjs';
 
 const cluster = await start({ members: 3, setParameter: { enableTestCommands: true } });
 const { router, admin } = cluster;
@@ -90,7 +92,7 @@ test('all members have the same documents after a crash, a failover and a restar
   await c.insertOne(large(1));
   await change();
   const { pid } = await (await cluster.member('sh1')).db('admin').command({ serverStatus: 1 });
-  process.kill(Number(pid), 'SIGKILL');
+  killProcess(pid);
   await until(() => c.findOne().catch(() => null));
   await change();
   await cluster.restartOn(`${cluster.folder}/data`);

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Long } from 'mongodb';
-import { fails, range, start, until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, range, start } from '../operating/cluster.mjs';
 
 const { router, admin, member } = await start({ shards: 3, setParameter: { enableTestCommands: true } });
 const spare = await router.db('config').collection('shards').findOne({ _id: 'sh3' });

@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MaxKey, MinKey } from 'mongodb';
-import { fails, range, start, until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, range, start } from '../operating/cluster.mjs';
 
 const SNAPSHOT_TOO_OLD = 239, STALE_CHUNK_HISTORY = 250, SNAPSHOT_UNAVAILABLE = 246, MIGRATION_CONFLICT = 272;
 const { router, admin, member } = await start({ shards: 2, members: 2 });

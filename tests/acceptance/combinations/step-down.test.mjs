@@ -1,8 +1,8 @@
 // Prepared transactions and causal reads on a shard with several members.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { fails, start, until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, start } from '../operating/cluster.mjs';
 import { accounts, outcome, stopAt } from './two-phase.mjs';
 
 const cluster = await start({ members: 3, setParameter: { enableTestCommands: true } });
@@ -59,11 +59,12 @@ test('a failed step-down loses neither a commit nor other writes', async t => {
   }
   const finish = await stopAt(t, 'hangBeforeWritingDecision', cluster, c), pid = Number((await others[0].command({ serverStatus: 1 })).pid);
   await others[1].command({ replSetFreeze: 60 });
-  await sleep(500);
+  // The primary learns of the freeze before it receives that member's acknowledgement.
+  await sh2.db('stays').command({ insert: 'c', documents: [{ _id: 199 }], writeConcern: { w: 3 } });
   process.kill(pid, 'SIGSTOP');
   try {
     const steppedDown = outcome(sh2.db('admin').command({ replSetStepDown: 10, secondaryCatchUpPeriodSecs: 1 }));
-    await sleep(200);
+    await until(async () => (await sh2.db('admin').command({ currentOp: 1, 'command.replSetStepDown': 10 })).inprog.length || Promise.race([steppedDown, false]));
     await Promise.all([finish(), sh2.db('stays').command({ insert: 'c', documents: [{ _id: 200, balance: 1 }] })]);
     assert.equal(await steppedDown, 'ExceededTimeLimit');
     const found = await c.find({ balance: { $exists: true } }, { readConcern: { level: 'snapshot' }, sort: { _id: 1 }, maxTimeMS: 20000 }).toArray();

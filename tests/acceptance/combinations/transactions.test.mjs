@@ -1,9 +1,9 @@
 // Prepared transactions, retryable writes and shard key updates in combination with other operations.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Long, ObjectId } from 'mongodb';
-import { range, start, until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { range, start } from '../operating/cluster.mjs';
 import { accounts, outcome, stopAt } from './two-phase.mjs';
 
 const cluster = await start({ setParameter: { enableTestCommands: true } });
@@ -81,7 +81,7 @@ test('an _id that a prepared transaction deletes is not reported as a duplicate'
   assert.equal(await outcome(c.insertOne({ _id: 101 }, { session: other })), 'WriteConflict');
   await other.endSession();
   const inserted = outcome(c.insertOne({ _id: 101, balance: 0 }));
-  await Promise.race([inserted, sleep(200)]);
+  await until(async () => (await sh2.db('admin').command({ currentOp: 1, op: 'insert', ns: 'freed.c' })).inprog.length || Promise.race([inserted, false]));
   await hold('off');
   await committed;
   await session.endSession();
@@ -97,7 +97,10 @@ test('a unique index build fails if a transaction commits a duplicate behind it'
   await until(async () => (await shard.db('built').command({ collStats: 'c' })).nindexes > 1 || Promise.race([built, false]));
   session.startTransaction();
   let wrote = await outcome(c.insertOne({ _id: 'second', email: `user${size - 1}` }, { session }));
-  await Promise.race([built, sleep(1500)]);
+  // After its scan, the build requests the collection's lock. Later writes queue behind that request.
+  const writesWait = () => shard.db('built').collection('c').updateOne({ _id: 0 }, { $inc: { probes: 1 } }, { maxTimeMS: 100 })
+    .then(() => false, error => /waiting for .*lock/.test(error.message));
+  await until(async () => await writesWait() || Promise.race([built, false]));
   if (wrote === 'ok') wrote = await outcome(session.commitTransaction());
   await session.endSession();
   assert.notDeepEqual([await built, wrote], ['ok', 'ok']);

@@ -1,5 +1,5 @@
 // A cross-shard transaction that stops in the middle of its two-phase commit.
-import { until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
 
 export const accounts = [{ _id: 1, balance: 100 }, { _id: 101, balance: 100 }, { _id: 102, balance: 7 }];
 export const outcome = promise => promise.then(() => 'ok', e => e.codeName ?? e.code);

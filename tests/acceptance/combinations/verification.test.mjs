@@ -6,7 +6,8 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
-import { fails, has, logged, range, start, until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, has, logged, range, start } from '../operating/cluster.mjs';
 
 const DUPLICATE_KEY = 11000, CANNOT_BUILD_KEYS = 201, CANNOT_CONVERT = 359, DIFFERS = /differs from the original/;
 const cluster = await start({ shards: 2, members: 1, setParameter: { enableTestCommands: true } }), { router, admin } = cluster;

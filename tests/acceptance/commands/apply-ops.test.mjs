@@ -2,18 +2,15 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import fs from 'node:fs';
-import os from 'node:os';
 import { after, test } from 'node:test';
 import { Double, MongoClient, Timestamp, UUID } from 'mongodb';
+import { newFolder } from '../../support/outcome.mjs';
 import { newMember } from '../limits/member.mjs';
 import { fails, has, range } from '../operating/cluster.mjs';
 
-const folder = fs.mkdtempSync(`${os.tmpdir()}/shardlet-apply-ops.`), clients = [];
+const folder = newFolder('keys'), clients = [];
 fs.writeFileSync(`${folder}/key`, randomBytes(24).toString('hex'), { mode: 0o600 });
-after(async () => {
-  await Promise.all(clients.map(client => client.close()));
-  fs.rmSync(folder, { recursive: true });
-});
+after(() => Promise.all(clients.map(client => client.close())));
 const m = await newMember('--keyFile', `${folder}/key`);
 const login = username => clients[clients.push(new MongoClient(`mongodb://${username}:p@${m.host}/`, { directConnection: true })) - 1];
 await m.client.db('admin').command({ createUser: 'root', pwd: 'p', roles: ['root'] });

@@ -5,7 +5,9 @@ import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { fails, range, start, until } from '../operating/cluster.mjs';
+import { reservePorts } from '../../support/ports.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, range, start } from '../operating/cluster.mjs';
 
 async function listen(onConnection) {
   const server = net.createServer(onConnection).listen(0, '127.0.0.1');
@@ -13,8 +15,7 @@ async function listen(onConnection) {
   return server;
 }
 
-const free = await listen(), loadBalancerPort = free.address().port;
-await once(free.close(), 'close');
+const loadBalancerPort = await reservePorts();
 const { router, admin, sharded } = await start({ setParameter: { loadBalancerPort } });
 await sharded('d', range(200).map(_id => ({ _id })));
 await router.db('d').createCollection('view', { viewOn: 'c' });

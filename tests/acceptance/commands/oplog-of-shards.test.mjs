@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
+import { until } from '../../support/wait.mjs';
 import { newMember } from '../limits/member.mjs';
-import { range, start, until } from '../operating/cluster.mjs';
+import { range, start } from '../operating/cluster.mjs';
 import { now, oplogAfter, state } from './replay.mjs';
 
 const cluster = await start(), { router, admin } = cluster;

@@ -4,8 +4,9 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { Double } from 'mongodb';
+import { until } from '../../support/wait.mjs';
 import { newMember } from '../limits/member.mjs';
-import { fails, range, until } from '../operating/cluster.mjs';
+import { fails, range } from '../operating/cluster.mjs';
 import { now, oplogAfter, state } from './replay.mjs';
 
 const [source, copy] = (await Promise.all([newMember(), newMember()])).map(m => m.client);

@@ -2,14 +2,13 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { Long, MongoClient } from 'mongodb';
+import { newFolder } from '../../support/outcome.mjs';
 import { fails, has, range } from '../operating/cluster.mjs';
 import { newMemberUnder } from './member.mjs';
 
-const MB = 1 << 20, group = fs.mkdtempSync(`${os.tmpdir()}/shardlet-cgroup.`);
-after(() => fs.rmSync(group, { recursive: true }));
+const MB = 1 << 20, group = newFolder('cgroup');
 const use = megabytes => fs.writeFileSync(`${group}/memory.stat`, `anon ${megabytes * MB}\nfile ${60 * MB}\nshmem 0\n`);
 const container = ['unshare', '--map-root-user', '--mount', 'sh', '-ec', 'mount --bind "$0" /sys/fs/cgroup; exec "$@"', group];
 const skip = spawnSync(container[0], [...container.slice(1), 'grep', '-q', '^0::', '/proc/self/cgroup']).status !== 0 && 'needs user namespaces and cgroup v2';

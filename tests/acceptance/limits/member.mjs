@@ -1,21 +1,23 @@
 // A replica set of one member, whose data directory a test can change between starts. BIN names the build directory.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
 import { after } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { bin, freePort, startDaemon } from '../../cluster.mjs';
-import { until } from '../operating/cluster.mjs';
+import { startDaemon } from '../../support/daemon.mjs';
+import { bin } from '../../support/environment.mjs';
+import { newFolder } from '../../support/outcome.mjs';
+import { reservePorts } from '../../support/ports.mjs';
+import { until } from '../../support/wait.mjs';
 
 export const program = path.join(bin, 'shardd');
 
-/** Creates and initiates a member. Its process and its files are removed when the enclosing test or file ends. */
+/** Creates and initiates a member. It is stopped when the enclosing test or file ends. */
 export const newMember = (...options) => newMemberUnder([], ...options);
 
 /** Like newMember(), but runs the daemon through a command that ends by executing its arguments. */
 export async function newMemberUnder(wrapper, ...options) {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-member.')), port = await freePort();
+  const folder = newFolder('member'), port = await reservePorts();
   let daemon;
   const m = {
     folder,
@@ -45,10 +47,7 @@ export async function newMemberUnder(wrapper, ...options) {
     /** Lists the files of the data directory, relative to it. */
     files: () => fs.readdirSync(m.data, { recursive: true }).filter(name => fs.statSync(`${m.data}/${name}`).isFile()),
   };
-  after(async () => {
-    await m.stop();
-    fs.rmSync(folder, { recursive: true });
-  });
+  after(() => m.stop());
   fs.mkdirSync(m.data);
   assert.equal(await m.start(true), undefined);
   return m;

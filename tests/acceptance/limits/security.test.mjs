@@ -2,15 +2,14 @@
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { fails, until } from '../operating/cluster.mjs';
+import { newFolder } from '../../support/outcome.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails } from '../operating/cluster.mjs';
 import { newMember, program } from './member.mjs';
 
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-security.')), file = name => `${folder}/${name}`;
-after(() => fs.rmSync(folder, { recursive: true }));
+const folder = newFolder('security'), file = name => `${folder}/${name}`;
 const openssl = (...args) => execFileSync('openssl', args, { cwd: folder, stdio: 'pipe', encoding: 'utf8', input: '' });
 
 // The certificates are their own authorities, and have no alternative names.

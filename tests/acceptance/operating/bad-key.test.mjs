@@ -3,12 +3,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { logged, range, start, until } from './cluster.mjs';
+import { randomNumbers } from '../../random.mjs';
+import { seed } from '../../support/environment.mjs';
+import { until } from '../../support/wait.mjs';
+import { logged, range, start } from './cluster.mjs';
 
 const { router, admin, member } = await start({ shards: 2, members: 3 });
 const ns = 'shop.orders', orders = router.db('shop').collection('orders'), OLD = 600, ACCOUNTS = 10;
 const order = _id => ({ _id, day: _id, customer: _id % 97, seen: 0, audits: 0, balance: 0 });
-const random = n => Math.floor(Math.random() * n);
+const fraction = randomNumbers(seed()), random = n => Math.floor(fraction() * n);
 const expected = new Map(range(OLD).map(id => [id, order(id)]));
 const audited = { _id: { $gte: 100, $lt: 140 } }, old = { _id: { $lt: OLD } };
 let next = OLD;

@@ -1,7 +1,8 @@
 // checkMetadataConsistency, samples of queries, and the cluster's settings.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fails, has, range, start, until } from './cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, has, range, start } from './cluster.mjs';
 
 const { router, admin, member, sharded } = await start();
 const sh2 = await member('sh2'), cfg = await member('cfg'), config = name => router.db('config').collection(name);

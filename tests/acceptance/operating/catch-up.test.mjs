@@ -2,12 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { Cluster } from '../../../deploy/npm/index.mjs';
+import { launchCluster } from '../../support/cluster.mjs';
 import { range } from './cluster.mjs';
 
 test('a member catches up from the log on disk', async t => {
   // Each message has one entry, so a message for each heartbeat would take minutes.
-  const cluster = await Cluster.start({ shards: 1, members: 3, setParameter: { internalAppendBytes: 256, minBackgroundPeriodMillis: 500 } });
+  const cluster = await launchCluster({ shards: 1, members: 3, waitsForElections: true,
+    setParameter: { internalAppendBytes: 256, minBackgroundPeriodMillis: 500 } });
   const client = new MongoClient(cluster.uri), c = client.db('behind').collection('c');
   t.after(() => client.close().then(() => cluster.stop()));
   await c.insertOne({}, { writeConcern: { w: 3 } });

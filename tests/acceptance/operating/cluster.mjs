@@ -1,46 +1,33 @@
-// A cluster for the tests of one file. BIN: the folder with the programs (build); PORT: its first port (any that is free).
+// A cluster for the tests of one file.
 import assert from 'node:assert/strict';
-import fs from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
 import { after } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
-import { Cluster } from '../../../deploy/npm/index.mjs';
-
-process.env.SHARDLET = path.resolve(import.meta.dirname, '../../..', process.env.BIN ?? 'build', 'shardlet');
+import { launchCluster, setElectionTimeout } from '../../support/cluster.mjs';
+import { newFolder } from '../../support/outcome.mjs';
+import { until } from '../../support/wait.mjs';
 
 export const range = n => [...Array(n).keys()];
 export const fails = (promise, code) => assert.rejects(promise, e => e.code === code || assert.fail(`not ${code}: ${e.code} ${e.message}`));
 /** The document has these fields, and maybe more. */
 export const has = (doc, fields) => assert.deepEqual(Object.fromEntries(Object.keys(fields).map(name => [name, doc?.[name]])), fields);
 
-/** Asks until the answer is something. */
-export async function until(ask) {
-  for (const end = Date.now() + 60000; Date.now() < end; await sleep(20)) {
-    const answer = await ask();
-    if (answer) return answer;
-  }
-  throw new Error(`never came true: ${ask}`);
-}
-
-export async function start(options = {}) {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-operating.')), clients = [];
-  process.env.ASAN_OPTIONS = process.env.UBSAN_OPTIONS = `log_path=${folder}/sanitizer`;
-  let cluster = await Cluster.start({ port: Number(process.env.PORT ?? 0), data: `${folder}/data`, ...options });
+export async function start({ waitsForElections = false, ...options } = {}) {
+  const folder = newFolder('cluster'), clients = [];
+  let cluster = await launchCluster({ data: `${folder}/data`, waitsForElections, ...options });
   const connect = (host, appName) => clients[clients.push(new MongoClient(`mongodb://${host}/`, { appName, directConnection: true })) - 1];
   const router = connect(`127.0.0.1:${cluster.port}`, 'shop'), admin = router.db('admin');
   after(async () => {
     await Promise.all(clients.map(c => c.close()));
     await cluster.stop();
-    const reports = fs.readdirSync(folder).filter(name => name.startsWith('sanitizer')).map(name => fs.readFileSync(`${folder}/${name}`, 'utf8'));
-    fs.rmSync(folder, { recursive: true });
-    if (reports.length) process.exitCode = 1;
-    assert.deepEqual(reports, []);
   });
   await admin.command({ balancerStop: 1 });
+  /** Restores the short election timeout, because a restarted replica set elects its primary only after that time. */
+  async function expectElections() {
+    if (!waitsForElections) await setElectionTimeout(cluster);
+    waitsForElections = true;
+  }
   return {
-    router, admin, folder,
+    router, admin, folder, expectElections,
     member: async (set, state = 'primary') => connect((await until(async () => (await cluster.status()).find(m => m.set === set && m.state === state))).host, 'operator'),
     everyMember: async () => (await cluster.status()).filter(m => m.state !== 'router').map(m => connect(m.host)),
     /** The collection c of a new database: _id below 100 on sh1, the others on sh2. */
@@ -53,9 +40,10 @@ export async function start(options = {}) {
       return router.db(db).collection('c');
     },
     async restartOn(data, whileStopped = () => {}) {
+      await expectElections();
       await cluster.stop();
       whileStopped();
-      cluster = await Cluster.start({ port: cluster.port, data, ...options });
+      cluster = await launchCluster({ port: cluster.port, data, waitsForElections, ...options });
     },
   };
 }

@@ -2,7 +2,8 @@
 // Written after reading its source of August 2026. The program itself is not run, and its collector for Percona's backup agent is left out.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { range, start, until } from './cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { range, start } from './cluster.mjs';
 
 const { router, member, sharded } = await start({ members: 2 });
 const c = await sharded('seen', range(200).map(_id => ({ _id })));

@@ -1,7 +1,8 @@
 // Wherever an expression is evaluated, others run meanwhile, and killOp and maxTimeMS end it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fails, has, range, start, until } from './cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, has, range, start } from './cluster.mjs';
 
 const { router, admin, member } = await start();
 const sh1 = await member('sh1'), db = router.db('long'), own = sh1.db('long');

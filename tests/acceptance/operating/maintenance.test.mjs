@@ -4,9 +4,10 @@ import { createHash } from 'node:crypto';
 import fs from 'node:fs';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
-import { fails, has, range, start, until } from './cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, has, range, start } from './cluster.mjs';
 
-const { router, admin, member, everyMember, folder, restartOn } = await start({ shards: 1, members: 3 });
+const { router, admin, member, everyMember, folder, restartOn, expectElections } = await start({ shards: 1, members: 3 });
 const c = router.db('kept').collection('c'), hash = async client => (await client.db('kept').command({ dbHash: 1 })).collections.c;
 const files = () => fs.readdirSync(`${folder}/data`, { recursive: true }).filter(name => /sh1.*(?<!raft)\.sqlite(-wal)?$/.test(name));
 const bytes = () => files().reduce((sum, name) => sum + (fs.statSync(`${folder}/data/${name}`, { throwIfNoEntry: false })?.size ?? 0), 0);
@@ -105,6 +106,7 @@ test('elections are counted', async () => {
 });
 
 test('a plain copy of locked members is a cluster again', async () => {
+  await expectElections(); // Locked members cannot be reconfigured.
   await c.insertOne({ _id: -3, k: -3 });
   const all = await c.find().toArray(), members = await everyMember();
   for (const m of members) await m.db('admin').command({ fsync: 1, lock: true });

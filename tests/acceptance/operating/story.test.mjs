@@ -2,7 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MaxKey } from 'mongodb';
-import { fails, has, logged, range, start, until } from './cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, has, logged, range, start } from './cluster.mjs';
 
 const { router, admin, member, sharded } = await start();
 const shards = { sh1: await member('sh1'), sh2: await member('sh2') };

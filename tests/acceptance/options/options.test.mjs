@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
-import os from 'node:os';
 import path from 'node:path';
-import { after, test } from 'node:test';
+import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { bin, startDaemon } from '../../cluster.mjs';
+import { startDaemon } from '../../support/daemon.mjs';
+import { bin } from '../../support/environment.mjs';
+import { newFolder } from '../../support/outcome.mjs';
 
-const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-options.'));
-after(() => fs.rmSync(folder, { recursive: true }));
+const folder = newFolder('options');
 
 let files = 0;
 function file(text) {
@@ -29,7 +29,8 @@ async function withMongod(args, use) {
     const client = connect();
     await use({ client, connect, log, pid: daemon.child.pid, admin: command => client.db('admin').command(command) });
     await Promise.all(clients.map(c => c.close()));
-    assert.equal((await startDaemon('mongod', ['--dbpath', dbpath, '--shutdown']).exited).code, 0);
+    daemon.expectShutdown();
+    assert.equal((await startDaemon('mongod', ['--dbpath', dbpath, '--shutdown']).expectShutdown()).code, 0);
     assert.equal((await daemon.exited).code, 0);
   } finally {
     await Promise.all(clients.map(c => c.close()));

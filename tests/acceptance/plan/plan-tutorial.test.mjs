@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { program, root, start, work } from '../testing/program.mjs';
+import { root } from '../../support/environment.mjs';
+import { program, start, work } from '../testing/program.mjs';
 
 test('the tutorial on planning prints what it shows', async () => {
   const page = fs.readFileSync(path.join(root, 'deploy/docs/tutorial-planning.md'), 'utf8');

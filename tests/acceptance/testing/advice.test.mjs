@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { after, beforeEach, test } from 'node:test';
 import { GridFSBucket, MongoClient } from 'mongodb';
 import { once } from 'node:events';
-import { Cluster } from '../../../deploy/npm/index.mjs';
+import { launchCluster } from '../../support/cluster.mjs';
 import { expectExit, read, write } from './program.mjs';
 
-const cluster = await Cluster.start({ shardAll: true });
+const cluster = await launchCluster({ shardAll: true });
 const client = new MongoClient(cluster.uri), admin = client.db('admin');
 after(async () => {
   await client.close();

@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { Cluster } from '../../../deploy/npm/index.mjs';
+import { launchCluster } from '../../support/cluster.mjs';
 import { fails, range } from '../operating/cluster.mjs';
 
-const cluster = await Cluster.start({ shards: 2, routers: 2 });
+const cluster = await launchCluster({ shards: 2, routers: 2 });
 const [first, second] = (await cluster.status()).filter(m => m.state === 'router').map(m => new MongoClient(`mongodb://${m.host}/`));
 after(() => Promise.all([first.close(), second.close()]).then(() => cluster.stop()));
 

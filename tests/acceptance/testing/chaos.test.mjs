@@ -1,7 +1,7 @@
 // Chaos: a correct application sees no error, and applications that handle errors wrongly are caught.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
-import { until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
 import { carelessApplication, correctApplication, selfRetryingApplication } from './chaos-application.mjs';
 import { startCluster } from './fault-cluster.mjs';
 

@@ -4,7 +4,8 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { Cluster } from '../../../deploy/npm/index.mjs';
-import { expectExit, root, shardlet, temporary, work, write } from './program.mjs';
+import { root } from '../../support/environment.mjs';
+import { expectExit, shardlet, temporary, work, write } from './program.mjs';
 
 async function assertRejected(options, message, env) {
   const { code, stdout, stderr } = await shardlet(['test', '--data', 'never', ...options, '--', 'touch', 'ran'], env);

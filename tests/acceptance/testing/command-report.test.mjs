@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { Cluster } from '../../../deploy/npm/index.mjs';
-import { expectExit, read, shardlet, until, work, write } from './program.mjs';
+import { launchCluster } from '../../support/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { expectExit, read, shardlet, work, write } from './program.mjs';
 
 const hostile = '<img src=x>&amp;|*a*[b](c)`d`"e": #f\x1b[2J\u009b\x7f\u202e\n';
 const collection = `o${hostile}`, field = `f${hostile}Id`;
@@ -18,7 +19,7 @@ strict: yes
 process.env.MONGO_INITDB_ROOT_USERNAME = 'ro,ot';
 process.env.MONGO_INITDB_ROOT_PASSWORD = 'pass word';
 process.env.SHARDLET_SHARD_ALL = '1';
-const cluster = await Cluster.start({
+const cluster = await launchCluster({
   config: `${work}/${write('auth.yaml', `${read(config)}auth: true\n`)}`, shards: 2, routers: 2, shardKeys: { 'shop.orders': { customerId: 1 } },
   setParameter: { ttlMonitorSleepSecs: 3600, orderedWritesTogether: false }, failOn: 'broadcast-write', report: `${work}/at-stop.json`,
 });

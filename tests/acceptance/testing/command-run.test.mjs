@@ -2,8 +2,11 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { Cluster } from '../../../deploy/npm/index.mjs';
-import { expectExit, program, read, root, shardlet, start, temporary, until, write } from './program.mjs';
+import { launchCluster } from '../../support/cluster.mjs';
+import { root } from '../../support/environment.mjs';
+import { allowExit, isRunning } from '../../support/outcome.mjs';
+import { until } from '../../support/wait.mjs';
+import { expectExit, program, read, shardlet, start, temporary, write } from './program.mjs';
 
 const node = process.execPath, small = ['test', '--shards', '1'];
 write('app.mjs', `
@@ -13,18 +16,10 @@ const client = new MongoClient(process.env.MONGODB_URI);
 await (await Cluster.current()).label('from npm');
 await client.db('app').collection('c').insertOne({ a: 1 });
 await client.db('app').collection('c').findOne({ a: 1 });
-console.log(JSON.stringify(process.env));
+console.log(JSON.stringify(process.env, ['MONGODB_URI', 'MONGO_URL', 'MONGO_URI', 'DB', 'WHERE']));
 await client.close();
 process.exitCode = Number(process.argv[2] ?? 0);
 `);
-
-function isRunning(pid) {
-  try {
-    return !/\) Z /.test(fs.readFileSync(`/proc/${pid}/stat`, 'utf8'));
-  } catch {
-    return false;
-  }
-}
 
 /** Starts a shell script that leaves a detached process behind. Returns the ids of that process, the script and the cluster. */
 async function startScript(prologue) {
@@ -60,7 +55,7 @@ test('a command that never uses the cluster fails, and unused credentials cause 
 });
 
 test('report --failOn does not pass on a cluster that records nothing', async () => {
-  const cluster = await Cluster.start({ shards: 1 });
+  const cluster = await launchCluster({ shards: 1 });
   await assert.rejects(cluster.report({ failOn: 'all' }), /recording is off/);
   await cluster.stop();
 });
@@ -73,8 +68,9 @@ test('a signal is forwarded while the cluster still runs, and no process is left
 });
 
 test('a command that a signal kills gives the exit code of a shell, and a daemon that exited causes a warning', async () => {
-  const script = `pid=$(cat "$SHARDLET_CLUSTER/sh1.pid"); kill $pid; while kill -0 $pid 2>/dev/null; do sleep 0.02; done; kill -9 $$`;
-  const { code, stderr } = await shardlet([...small, '--', 'sh', '-c', script]);
+  const script = `pid=$(cat "$SHARDLET_CLUSTER/sh1.pid"); echo $pid; kill $pid; while kill -0 $pid 2>/dev/null; do sleep 0.02; done; kill -9 $$`;
+  const { code, stdout, stderr } = await shardlet([...small, '--', 'sh', '-c', script]);
+  allowExit(new RegExp(`pid ${parseInt(stdout)}\\) exited with code 0$`));
   assert.equal(code, 128 + 9);
   assert.match(stderr, /sh1 exited while the command ran/);
 });

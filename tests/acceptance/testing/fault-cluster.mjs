@@ -1,19 +1,12 @@
-// Starts a cluster for the tests of faults, and checks afterwards that no sanitizer has reported anything.
-// BIN names the folder with the programs (build).
-import assert from 'node:assert/strict';
+// Starts a cluster for the tests of faults.
 import { execFile } from 'node:child_process';
-import fs from 'node:fs';
-import os from 'node:os';
-import path from 'node:path';
 import { MongoClient } from 'mongodb';
-import { Cluster } from '../../../deploy/npm/index.mjs';
-
-process.env.SHARDLET = path.resolve(import.meta.dirname, '../../..', process.env.BIN ?? 'build', 'shardlet');
+import { launchCluster } from '../../support/cluster.mjs';
+import { newFolder } from '../../support/outcome.mjs';
 
 export async function startCluster(options) {
-  const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-faults.')), clients = [];
-  process.env.ASAN_OPTIONS = process.env.UBSAN_OPTIONS = `log_path=${folder}/sanitizer`;
-  const cluster = await Cluster.start({ data: `${folder}/data`, ...options });
+  const folder = newFolder('cluster'), clients = [];
+  const cluster = await launchCluster({ data: `${folder}/data`, ...options });
   const connect = (uri, settings) => clients[clients.push(new MongoClient(uri, settings)) - 1];
   return {
     cluster, connect,
@@ -28,10 +21,6 @@ export async function startCluster(options) {
     async stop() {
       await Promise.all(clients.map(client => client.close()));
       await cluster.stop();
-      const reports = fs.readdirSync(folder).filter(name => name.startsWith('sanitizer')).map(name => fs.readFileSync(`${folder}/${name}`, 'utf8'));
-      fs.rmSync(folder, { recursive: true });
-      if (reports.length) process.exitCode = 1;
-      assert.deepEqual(reports, []);
     },
   };
 }

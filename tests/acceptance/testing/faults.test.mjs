@@ -4,7 +4,8 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
-import { fails, has, range, until } from '../operating/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, has, range } from '../operating/cluster.mjs';
 import { currentPage, pagePath } from './fail-points.mjs';
 import { startCluster } from './fault-cluster.mjs';
 

@@ -7,7 +7,10 @@ import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { expectExit, program, shardlet, start, until, work } from './program.mjs';
+import { killProcess } from '../../support/outcome.mjs';
+import { reservePorts } from '../../support/ports.mjs';
+import { until } from '../../support/wait.mjs';
+import { expectExit, program, shardlet, start, work } from './program.mjs';
 
 const endedPid = () => String(spawnSync('true').pid);
 
@@ -22,7 +25,7 @@ async function withCollection({ uri }, action) {
 
 test('a cluster survives the loss of cluster.shape and an interrupted start', async () => {
   const shape = path.join(work, 'kept/cluster.shape');
-  await withCollection(await up('kept', '--members', '3', '--shards', '1', '--port', '0'), c => c.insertOne({ _id: 1 }));
+  await withCollection(await up('kept', '--members', '3', '--shards', '1', '--port', await reservePorts(7)), c => c.insertOne({ _id: 1 }));
   await expectExit(0, ['down', '--data', 'kept']);
   const before = fs.readFileSync(shape, 'utf8');
   for (const damage of [() => fs.writeFileSync(shape, ''), () => fs.rmSync(shape)]) {
@@ -100,7 +103,7 @@ test('status fails for a daemon that has died unasked, and --restart restarts it
     t.after(() => shardlet(['down', '--data', data]));
     await expectExit(0, ['kill', 'sh1', '--data', data]);
     await expectExit(0, ['status', '--data', data]);
-    process.kill(member(cluster, 'sh2').pid, 'SIGKILL');
+    killProcess(member(cluster, 'sh2').pid);
     await until(async () => member(await status(data), 'sh2').pid !== member(cluster, 'sh2').pid);
   }
   await until(async () => (await status('restarting')).healthy);

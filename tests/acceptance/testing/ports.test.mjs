@@ -4,7 +4,10 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { expectExit, program, start, until, work } from './program.mjs';
+import { killProcess } from '../../support/outcome.mjs';
+import { reservePorts } from '../../support/ports.mjs';
+import { until } from '../../support/wait.mjs';
+import { expectExit, program, start, work } from './program.mjs';
 
 const root = { username: 'root', password: 'secret' };
 const environment = { MONGO_INITDB_ROOT_USERNAME: root.username, MONGO_INITDB_ROOT_PASSWORD: root.password };
@@ -28,7 +31,7 @@ async function use({ uri }, auth) {
 }
 
 test('a folder moves if another cluster has taken its ports, and leaves that cluster alone', async () => {
-  const first = await up('moved', ['--port', '0']);
+  const first = await up('moved', ['--port', await reservePorts(4)]);
   await use(first);
   await down('moved');
   assert.equal((await up('moved', ['--port', '0'])).port, first.port);
@@ -41,7 +44,7 @@ test('a folder moves if another cluster has taken its ports, and leaves that clu
 });
 
 test('a copy of a folder moves while the original runs', async () => {
-  const first = await up('original', ['--port', '0']);
+  const first = await up('original', ['--port', await reservePorts(4)]);
   await use(first);
   await down('original');
   fs.cpSync(path.join(work, 'original'), path.join(work, 'copy'), { recursive: true });
@@ -52,14 +55,13 @@ test('a copy of a folder moves while the original runs', async () => {
 });
 
 test('sets of three with access control move to overlapping ports after a crash during a move', async () => {
-  // The first start has one more router, which proves that the port below is free.
-  const first = await up('three', ['--port', '0', '--members', '3', '--shards', '1', '--routers', '2', '--auth'], environment);
+  const first = await up('three', ['--port', await reservePorts(8) + 1, '--members', '3', '--shards', '1', '--routers', '2', '--auth'], environment);
   await use(first, root);
   await down('three');
   const port = first.port - 1, more = ['--shards', '1', '--auth', '--port'];
   const { child, done } = start(program, words('three', [...more, String(port)]), { env: environment });
   await until(() => /has a new address/.test(fs.readFileSync(path.join(work, 'three/cfg-1.log'), 'utf8')));
-  child.kill('SIGKILL');
+  killProcess(child.pid);
   await done;
   assert.ok(fs.existsSync(path.join(work, 'three/cluster.moving')));
   await until(async () => (await start(program, [...words('three', [...more, String(first.port)]), '--detach'], { env: environment }).done)

@@ -3,8 +3,9 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { beforeEach, test } from 'node:test';
 import { GridFSBucket, Long, MongoClient } from 'mongodb';
-import { startRouter } from '../../cluster.mjs';
-import { fails, has, range, start, until } from '../operating/cluster.mjs';
+import { startRouter } from '../../support/daemon.mjs';
+import { until } from '../../support/wait.mjs';
+import { fails, has, range, start } from '../operating/cluster.mjs';
 
 const cluster = await start();
 const { router, admin } = cluster;

@@ -4,7 +4,9 @@ import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { read, root, shardlet, work, write } from './program.mjs';
+import { root } from '../../support/environment.mjs';
+import { reservePorts } from '../../support/ports.mjs';
+import { read, shardlet, work, write } from './program.mjs';
 
 /** Runs a shell command under `shardlet test`. Each finding is returned as "KIND FIELDS FILE:LINE". */
 async function run(command, words = [], env = {}) {
@@ -176,13 +178,9 @@ test('each server that a suite starts is a separate cluster, and all are in the 
     import { spawn } from 'node:child_process';
     import { once } from 'node:events';
     import fs from 'node:fs';
-    import net from 'node:net';
     import { MongoClient } from 'mongodb';
-    async function use(set) {
-      const probe = net.createServer().listen(0, '127.0.0.1');
-      await once(probe, 'listening');
-      const host = '127.0.0.1:' + probe.address().port, options = ['--port', host.slice(10), '--dbpath', fs.mkdtempSync('data'), '--noauth'];
-      await new Promise(resolve => probe.close(resolve));
+    async function use(port, set) {
+      const host = '127.0.0.1:' + port, options = ['--port', port, '--dbpath', fs.mkdtempSync('data'), '--noauth'];
       const child = spawn(process.env.MONGOMS_SYSTEM_BINARY, set ? [...options, '--replSet', set] : options, { stdio: ['ignore', 'pipe', 'inherit'] });
       assert.match(String(await once(child.stdout, 'data')), /waiting for connections/i);
       const direct = new MongoClient('mongodb://' + host, { directConnection: true });
@@ -195,7 +193,7 @@ test('each server that a suite starts is a separate cluster, and all are in the 
       child.kill('SIGINT');
       assert.deepEqual(await once(child, 'exit'), [0, null]);
     }
-    await Promise.all([use(), use('testset')]);`);
+    await Promise.all([use(${await reservePorts()}), use(${await reservePorts()}, 'testset')]);`);
   const { code, output, report, findings } = await run('node own.mjs', ['--shardKey', 'app.c={k: 1}']);
   assert.equal(code, 0, output);
   assert.deepEqual(findings, [`broadcast-read a ${lineOf('own.mjs', 'in both')}`]);

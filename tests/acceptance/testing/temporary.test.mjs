@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { Cluster } from '../../../deploy/npm/index.mjs';
+import { launchCluster } from '../../support/cluster.mjs';
 import { range } from '../operating/cluster.mjs';
 import { startCluster } from './fault-cluster.mjs';
 
@@ -13,7 +13,7 @@ async function syncsFiles(cluster) {
 }
 
 test('a temporary cluster keeps its writes without syncing them', async t => {
-  const cluster = await Cluster.start({ shards: 1 }), client = new MongoClient(cluster.uri);
+  const cluster = await launchCluster({ shards: 1 }), client = new MongoClient(cluster.uri);
   t.after(() => client.close().then(() => cluster.stop()));
   assert.equal(await syncsFiles(cluster), false);
   const items = client.db('shop').collection('items');

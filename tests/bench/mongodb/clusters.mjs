@@ -8,7 +8,7 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { Cluster } from '../../../deploy/npm/index.mjs';
-import { freePort } from '../../cluster.mjs';
+import { reservePorts } from '../../support/ports.mjs';
 
 export const ELECTION_TIMEOUT_MS = 2000; // shardlet's default; MongoDB's is 10,000
 const TICK_MS = 1000 / Number(execFileSync('getconf', ['CLK_TCK'], { encoding: 'utf8' }));
@@ -66,7 +66,7 @@ export async function startMongoDB(programs, { shards, members }) {
   process.prependOnceListener('exit', kill);
 
   async function start(program, set, ...options) {
-    const port = await freePort(), data = `${folder}/${port}`;
+    const port = await reservePorts(), data = `${folder}/${port}`;
     if (program === 'mongod') options.push('--replSet', set, '--dbpath', fs.mkdirSync(data, { recursive: true }));
     const child = spawn(path.join(programs, program), ['--port', port, '--bind_ip', '127.0.0.1', '--logpath', `${data}.log`, '--nounixsocket', ...options], { stdio: 'ignore' });
     await once(child, 'spawn');

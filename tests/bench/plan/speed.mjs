@@ -11,7 +11,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { MongoClient } from 'mongodb';
 import { findLine, generate, metadata, randomNumbers, toBson, writeCollection } from '../../acceptance/plan/datasets.mjs';
-import { freePort } from '../../cluster.mjs';
+import { reservePorts } from '../../support/ports.mjs';
 import { command, eventually, resources } from '../mongodb/clusters.mjs';
 
 const MB = 2 ** 20, BLOCK_DOCUMENTS = 32768, FILE_BLOCKS = 16, COLLECTIONS = 10000;
@@ -86,7 +86,7 @@ const many = await measure([shardlet, 'plan', '--dump', 'many', '--growth', '100
 row('Memory for 10,000 collections', `${Math.round(many.megabytes)} MB`, '256 MB');
 
 async function analyzeInMongoDB() {
-  const port = await freePort(), keys = JSON.parse(fs.readFileSync(path.join(folder, 'plan.json'))).collections[0].candidates.map(({ key }) => key);
+  const port = await reservePorts(), keys = JSON.parse(fs.readFileSync(path.join(folder, 'plan.json'))).collections[0].candidates.map(({ key }) => key);
   const options = ['--port', port, '--bind_ip', '127.0.0.1', '--replSet', 'plan', '--wiredTigerCacheSizeGB', '1', '--dbpath', fs.mkdtempSync(`${folder}/db`)];
   const server = spawn(path.join(process.env.MONGODB, 'mongod'), options, { stdio: 'ignore' }), used = () => resources({ daemons: [server] }).processorMs / 1000;
   try {

@@ -1,0 +1,45 @@
+// The live view's HTTP interface, without a browser. tests/page/run.mjs tests the page.
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import http from 'node:http';
+import { createInterface } from 'node:readline';
+import { after, test } from 'node:test';
+import { startCluster } from '../../support/cluster.mjs';
+import { until } from '../../support/wait.mjs';
+
+const cluster = await startCluster(2, 1), admin = cluster.client.db('admin'), origin = `http://127.0.0.1:${cluster.port}`;
+await admin.command({ enableSharding: 'shop', primaryShard: 'sh1' });
+await admin.command({ shardCollection: 'shop.orders', key: { _id: 1 } });
+
+const [, token] = /name="token" content="(\w+)"/.exec(await (await fetch(origin)).text());
+const act = (action, Origin = origin) => fetch(`${origin}/act?token=${token}`, { method: 'POST', headers: { Origin }, body: JSON.stringify(action) });
+const [stream] = await once(http.get(`${origin}/events?token=${token}`), 'response'), events = [];
+createInterface(stream).on('line', line => line.startsWith('data:') && events.push(JSON.parse(line.slice('data:'.length))));
+const awaitEvent = (type, matches) => until(() => events.find(event => event.type === type && matches(event)), `the event ${type} with ${matches}`);
+after(() => {
+  stream.destroy();
+  return cluster.stop();
+});
+
+test('requests without the token or from another origin are rejected', async () => {
+  assert.equal((await fetch(`${origin}/events`)).status, 403);
+  assert.equal((await act({ do: 'balancer', on: false }, 'null')).status, 403);
+});
+
+test('an action stops the balancer, and an event reports it', async () => {
+  assert.ok((await act({ do: 'balancer', on: false })).ok);
+  await awaitEvent('balancer', event => event.on === false);
+  assert.equal((await admin.command({ balancerStatus: 1 })).mode, 'off');
+});
+
+test('a migration changes the map', async () => {
+  assert.ok((await act({ do: 'choose', ns: 'shop.orders' })).ok);
+  await awaitEvent('map', event => event.ns === 'shop.orders');
+  await admin.command({ moveChunk: 'shop.orders', find: { _id: 0 }, to: 'sh2' });
+  await awaitEvent('map_change', event => event.ns === 'shop.orders' && JSON.stringify(event).includes('"sh2"'));
+});
+
+test('an action kills a member through the launcher', async () => {
+  assert.ok((await act({ do: 'kill', member: 'sh1' })).ok);
+  await awaitEvent('launcher', event => JSON.stringify(event).includes('"killed"'));
+});
