@@ -224,7 +224,7 @@ TOOL_FLAGS = -D_GNU_SOURCE -DSHARDLET_VERSION=\"$(VERSION)\" -I. $(FETCHED_CFLAG
 version:
 	@echo $(VERSION)
 print-tool-flags:
-	@echo $(TOOL_FLAGS)
+	@echo $(filter -W%,$(CFLAGS_ALL)) $(TOOL_FLAGS)
 compile_commands.json: $(FETCHED)
 	$(Q)find $(LAYERS) $(DAEMONS) deploy/release tests -name node_modules -prune -o \( -name '*.c' -o -name '*.cc' \) -print | \
 	  sort | deploy/compile-commands.sh $(CC) $(filter -W%,$(CFLAGS_ALL)) $(TOOL_FLAGS) >$@

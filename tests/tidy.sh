@@ -3,7 +3,8 @@
 #   CHECKS='-*,clang-analyzer-*' tests/tidy.sh
 set -euo pipefail
 cd "$(dirname "$0")/.."
-TOOL_FLAGS=$(make --no-print-directory -s print-tool-flags)
+# clang's own warnings count too. They include a missing #include, which the precompiled header hides from the build.
+TOOL_FLAGS=$(make --no-print-directory -s print-tool-flags CC=clang WERROR=1 CFLAGS=)
 FLAGS="-std=gnu17 $TOOL_FLAGS"
 export FLAGS TOOL_FLAGS
 git ls-files '*.c' | grep -vxFf tests/tidy-exempt.txt |

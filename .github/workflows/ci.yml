@@ -15,11 +15,11 @@ concurrency:
 jobs:
   test:
     runs-on: ubuntu-24.04
-    timeout-minutes: 120
+    timeout-minutes: 60
     container:
       image: debian:bookworm
-      # The tests stop and trace processes, and the release test mounts /proc into an empty root.
-      options: --init --privileged
+      # LeakSanitizer traces the process that it checks.
+      options: --init --cap-add SYS_PTRACE
     steps:
       - name: Install git, because the linters list the files with it
         run: apt-get update -q && apt-get install -q -y --no-install-recommends git ca-certificates
@@ -28,6 +28,32 @@ jobs:
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           .ci/run
+      - if: failure()
+        uses: ./.github/actions/keep-logs
+        with:
+          name: logs-debian
+
+  ubuntu:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - name: make run
+        run: |
+          make run &
+          run=$!
+          until curl --silent --fail --output /dev/null http://127.0.0.1:27017/; do
+            kill -0 "$run"
+            sleep 2
+          done
+          build/shardlet status --data data
+          make stop
+          wait "$run"
+      - run: make test
+      - if: failure()
+        uses: ./.github/actions/keep-logs
+        with:
+          name: logs-ubuntu
 
   images:
     runs-on: ubuntu-24.04

@@ -38,9 +38,8 @@ function killGroup(pid) {
 function nodeTestOptions(omitted, pattern) {
   const options = ['--test-reporter=spec'], names = omitted.map(name => name.replace(/[^\w ]/g, '\\$&')).join('|');
   if (pattern) return [...options, `--test-name-pattern=${pattern}`];
-  if (!names) return options;
-  const canSkip = Number.parseInt(process.versions.node) >= 22;
-  return [...options, canSkip ? `--test-skip-pattern=^(${names})$` : `--test-name-pattern=^(?!(${names})$)`];
+  // Node.js 20 has no --test-skip-pattern. It also runs a case if the pattern matches the root of all cases.
+  return names ? [...options, `--test-name-pattern=^(?!(|<root>|${names})$)`] : options;
 }
 
 /** Returns the skipped cases in the output of a script, of cmocka or of node:test. @param {string} output */

@@ -1,0 +1,32 @@
+# Runs the two long tiers of the tests. See tests/README.md.
+name: Nightly
+
+on:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    strategy:
+      fail-fast: false
+      matrix:
+        tier: [test-long, soak]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    container:
+      image: debian:bookworm
+      # The tests of full disks and of the release mount file systems.
+      options: --init --privileged
+    steps:
+      - run: apt-get update -q && apt-get install -q -y --no-install-recommends git make ca-certificates
+      - uses: actions/checkout@v4
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: make ${{ matrix.tier }}
+      - if: failure()
+        uses: ./.github/actions/keep-logs
+        with:
+          name: logs-${{ matrix.tier }}

@@ -1,0 +1,58 @@
+// The runner must never report a failed, hanging or empty test as passed.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { after, test } from 'node:test';
+import { execute } from './execute.mjs';
+import { builds, scriptJob } from './jobs.mjs';
+import { summary } from './report.mjs';
+import { parseTiers, selectJobs } from './tiers.mjs';
+
+const work = process.env.TMPDIR = fs.mkdtempSync(path.join(os.tmpdir(), 'runner.')), env = { PATH: process.env.PATH };
+after(() => fs.rmSync(work, { recursive: true }));
+
+const shellJob = (script, file = 'a.sh') => ({ ...scriptJob(builds.ordinary, file), command: ['bash', '-c', script] });
+
+function nodeJob(source, omitted) {
+  const file = path.join(work, 'a.test.mjs');
+  fs.writeFileSync(file, `import { test } from 'node:test';\n${source}`);
+  return { ...scriptJob(builds.ordinary, file), omitted };
+}
+
+test('only a failed job keeps its directory', async () => {
+  const passed = await execute(shellJob('touch "$TMPDIR/log"'), env, 600);
+  const failed = await execute(shellJob('touch "$TMPDIR/log"; echo the reason; exit 3'), env, 600);
+  assert.equal(fs.existsSync(passed.folder), false);
+  assert.deepEqual(fs.readdirSync(failed.folder).sort(), ['log', 'output.txt']);
+  assert.match(summary([passed, failed], 'make test', 1), /the reason.*make test T=a.sh.*1 passed, 1 failed, 0 skipped$/s);
+});
+
+test('a job fails if it hangs, is killed or runs no case', async () => {
+  const hung = await execute(shellJob('sleep 600'), env, 0.1);
+  assert.match(hung.output, /did not finish/);
+  for (const result of [hung, await execute(shellJob('kill -9 $$'), env, 600), await execute(shellJob('true', 'test_a.c'), env, 600)])
+    assert.equal(result.status, 'FAILED');
+});
+
+test('a long case is omitted, and a skipped case is listed', async () => {
+  const source = "test('a', () => {}); test('b ($x)', () => { throw 1; }); test('c', { skip: 'no root' }, () => {});";
+  const quick = await execute(nodeJob(source, ['b ($x)']), env, 600);
+  assert.equal(quick.status, 'ok');
+  assert.match(quick.skipped.join('\n'), /^c .*no root$/);
+  assert.equal((await execute(nodeJob(source, []), env, 600)).status, 'FAILED');
+  assert.equal((await execute(nodeJob(source, []), { ...env, CASE: 'none' }, 600)).status, 'skipped');
+});
+
+test('the tiers select and order the files', () => {
+  const files = ['t/x/test_a.c', 't/x/b.test.mjs', 't/y/c.sh'], [a, b, c] = files, jobs = files.map(file => shellJob('', file));
+  const sections = parseTiers(`[long]\nt/y/\n${b}: one: two\n[sanitized]\n${a}\n[first]\n${b}`, jobs);
+  const select = (tier, ...names) => selectJobs(jobs, sections, tier, names).flatMap(job => [job.file, ...job.omitted ?? []]);
+  assert.deepEqual(select('quick'), [b, 'one: two', a]);
+  assert.deepEqual(select('sanitized'), [a]);
+  assert.deepEqual(select('long'), [b, a, c]);
+  assert.deepEqual(select('long', 'a', 'y'), [a, c]);
+  assert.throws(() => select('quick', 'c'), /make test-long T=c/);
+  assert.throws(() => select('quick', 'd'), /No test file/);
+  assert.throws(() => parseTiers('[long]\nt/z/', jobs), /not a test/);
+});
