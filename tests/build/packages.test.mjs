@@ -42,10 +42,10 @@ test('either version of libbson is sufficient', () => {
   for (const pattern of ['*bson2*', '*bson*1.0*']) assert.equal(install(systemWithout(FEDORA, pattern), '--tests').status, 0);
 });
 
-test('make test needs static libraries, but the build does not', () => {
+test('only the simulator needs static libraries', () => {
   const system = systemWithout(FEDORA, '*.a');
-  assert.equal(install(system).status, 0);
-  const { status, stderr } = install(system, '--tests');
+  assert.equal(install(system, '--tests').status, 0);
+  const { status, stderr } = system.run('deploy/check-system.sh', ['simulator']);
   assert.equal(status, 1);
   assert.match(stderr, /static library libsqlite3.a/);
   assert.doesNotMatch(stderr, DOCKER);

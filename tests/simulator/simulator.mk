@@ -10,6 +10,7 @@ $(BUILD)/obj/tests/simulator/driver/%.o: CFLAGS_ALL += $(MONGOC_CFLAGS)
 # The names of the system calls are renamed too, so that a call without a replacement fails the run.
 SYSTEM_CALLS = $(CC) -dM -E -include sys/syscall.h - </dev/null | sed -n 's/^.define SYS_\([a-z0-9_]*\) .*/\1/p'
 $(SIMULATOR)/renamed.txt: $(SIMULATOR_KERNEL)
+	$(Q)deploy/check-system.sh simulator
 	$(call announce,NM,$@)
 	$(Q){ nm --defined-only $^ | sed -n 's/^.* T libc_//p'; $(SYSTEM_CALLS); } | sort -u | sed 's/.*/& libc_&/' >$@
 $(SIMULATOR)/unsimulated.ld: $(SIMULATOR)/renamed.txt
