@@ -9,17 +9,18 @@ import { untilNoError } from './wait.mjs';
 
 /** A busy machine causes no election with this timeout. A killed primary is replaced without waiting for it. */
 export const ELECTION_TIMEOUT_MS = 20000;
+const PRODUCT_ELECTION_TIMEOUT_MS = 2000;
 
 // add-shard needs the ports that follow the cluster's last port.
 const SPARE_SHARDS = 2;
 
 /** Reconfigures each replica set that has several members. Without `millis`, it restores the product's default. */
-export async function setElectionTimeout(cluster, millis) {
+export async function setElectionTimeout(cluster, millis = PRODUCT_ELECTION_TIMEOUT_MS) {
   const members = (await cluster.status()).filter(member => member.set !== 'mongos');
   await Promise.all([...new Set(members.map(member => member.set))].map(async set => {
     const hosts = members.filter(member => member.set === set).map(member => member.host);
     if (hosts.length === 1) return;
-    const client = new MongoClient(`mongodb://${hosts}/`, { replicaSet: set, ignoreUndefined: true }), admin = client.db('admin');
+    const client = new MongoClient(`mongodb://${hosts}/`, { replicaSet: set }), admin = client.db('admin');
     // An election can interrupt the command while the short timeout is still in force.
     await untilNoError(async () => {
       const { config } = await admin.command({ replSetGetConfig: 1 });
