@@ -243,7 +243,13 @@ static int64_t election_timeout_of(const struct process *p) {
 
 void set_election_timeout(struct set *s, int ms) {
   WAIT_UNTIL(try_election_timeout(s, ms));
-  for (int i = 0; i < s->n; i++) WAIT_UNTIL(election_timeout_of(&s->members[i]) == ms);
+  for (int i = 0; i < s->n; i++) {
+    WAIT_UNTIL(election_timeout_of(&s->members[i]) == ms);
+    // A killed member starts with the configuration in its files, which can be behind the Raft log.
+    mongoc_client_t *c = client_of(&s->members[i]);
+    WAIT_UNTIL(command(c, "admin", NULL, "{'fsync':1}"));
+    mongoc_client_destroy(c);
+  }
 }
 
 int set_cluster_shorten_elections(void **state) {
@@ -269,8 +275,11 @@ int set_cluster_restore(void **state) {
 
 // --- ending ---
 
+// The members stop together, because each primary in turn would otherwise spend time on transferring its leadership.
 static void end_set(struct set *s) {
-  for (int i = 0; i < s->n; i++) (void)process_end(&s->members[i], SIGTERM);
+  for (int i = 0; i < s->n; i++)
+    if (process_runs(&s->members[i])) process_signal(&s->members[i], SIGTERM);
+  for (int i = 0; i < s->n; i++) (void)process_end(&s->members[i], 0);
 }
 
 void set_stop(struct set *s) {

@@ -235,14 +235,19 @@ static void settings(void **state) {
   must_answer(client, "admin", &reply, "{'_configsvrBalancerStatus':1}");
   assert_int_equal(reply_i64(&reply, "term") > 0, 1);
   bson_destroy(&reply);
-  // A round that waits for a shard which is down must not keep the stop waiting.
+  must(client, admin, "{'_configsvrBalancerStop':1}");
+  assert_int_equal(
+      count_documents(client, "config", "settings", "{\"_id\":\"balancer\",\"mode\":\"off\",\"stopped\":true}"), 1);
+  assert_int_equal(must_fail(client, admin, "{'_configsvrBalancerCollectionStatus':'shop.nosuch'}"), 118);
+}
+
+// A round that waits for a shard which is down must not keep the stop waiting.
+static void the_balancer_stops_promptly(void **state) {
+  must(client, admin, "{'_configsvrBalancerStart':1}");
   wait_ms(200);
   int64_t began = now_ms();
   must(client, admin, "{'_configsvrBalancerStop':1}");
   assert_true(now_ms() - began < 5000);
-  assert_int_equal(
-      count_documents(client, "config", "settings", "{\"_id\":\"balancer\",\"mode\":\"off\",\"stopped\":true}"), 1);
-  assert_int_equal(must_fail(client, admin, "{'_configsvrBalancerCollectionStatus':'shop.nosuch'}"), 118);
 }
 
 static void removing_a_shard(void **state) {
@@ -293,6 +298,7 @@ int main(void) {
       cmocka_unit_test(switches_of_a_collection),
       cmocka_unit_test(zones),
       cmocka_unit_test(settings),
+      cmocka_unit_test(the_balancer_stops_promptly),
       cmocka_unit_test(removing_a_shard),
       cmocka_unit_test(survives_a_kill),
       cmocka_unit_test(drop),

@@ -272,7 +272,7 @@ static void found_by_second(struct trio *t, const char *more, int election_ms) {
 static void the_founder_is_first(void **state) {
   struct trio t;
   set_up(&t);
-  found_by_second(&t, "", 120000);
+  found_by_second(&t, "", 4 * WAIT_LIMIT_MS);
   wait_for_value(&t.members[1], status, "myState", 1);
   for (int i = 0; i < MEMBERS; i += 2) wait_for_value(&t.members[i], status, "myState", 2);
   tear_down(&t);

@@ -14,17 +14,18 @@
 #include "tests/chaos/proxy.h"
 #include "tests/integration/raw.h"
 
-enum { MEMBERS = 3, ELECTION_MS = 1000 };
+enum { MEMBERS = 3, SHORT_ELECTION_MS = 1000 };
 enum { INVALID_CONFIG = 93, NOT_PRIMARY = 10107 }; // error codes
 
 struct group {
   char folder[256];
   struct process members[MEMBERS];
   int version; // of the last configuration that was sent
+  int election_ms;
 };
 
-static void begin(struct group *g) {
-  memset(g, 0, sizeof *g);
+static void begin(struct group *g, int election_ms) {
+  *g = (struct group){.election_ms = election_ms};
   folder_make(g->folder);
   for (int i = 0; i < MEMBERS; i++) {
     struct process *p = &g->members[i];
@@ -77,7 +78,7 @@ static const char *configuration(struct group *g, const char *command_name, unsi
   static char text[900];
   int n =
       snprintf(text, sizeof text, "{'%s':{'_id':'s','version':%d,'settings':{'electionTimeoutMillis':%d},'members':[",
-               command_name, ++g->version, ELECTION_MS);
+               command_name, ++g->version, g->election_ms);
   bool first = true;
   for (int i = 0; i < MEMBERS; i++) {
     if (!(members >> i & 1)) continue;
@@ -100,13 +101,13 @@ static void found(struct group *g, unsigned members) {
 // The one that stays is primary still, long after it would have given up for want of a majority.
 static void removed_then_off(void **state) {
   struct group g;
-  begin(&g);
+  begin(&g, SHORT_ELECTION_MS);
   found(&g, 7);
   for (int i = 2; i > 0; i--) {
     assert_int_equal(run(&g, 0, configuration(&g, "replSetReconfig", i == 2 ? 3 : 1, "")), 0);
     (void)process_end(&g.members[i], SIGKILL);
   }
-  wait_ms(2 * ELECTION_MS);
+  wait_ms(2 * SHORT_ELECTION_MS);
   assert_int_equal(run(&g, 0, "{'appendOplogNote':1,'data':{}}"), 0);
   end(&g);
 }
@@ -115,17 +116,17 @@ static void removed_then_off(void **state) {
 static void vote_then_off(void **state) {
   struct group g;
   char text[600];
-  begin(&g);
+  begin(&g, SHORT_ELECTION_MS);
   found(&g, 7);
   (void)snprintf(text, sizeof text,
                  "{'replSetReconfig':{'_id':'s','version':%d,'settings':{'electionTimeoutMillis':%d},'members':["
                  "{'_id':0,'host':'127.0.0.1:%d','priority':2},{'_id':1,'host':'127.0.0.1:%d'},"
                  "{'_id':2,'host':'127.0.0.1:%d','priority':0,'votes':0}]}}",
-                 ++g.version, ELECTION_MS, g.members[0].port, g.members[1].port, g.members[2].port);
+                 ++g.version, SHORT_ELECTION_MS, g.members[0].port, g.members[1].port, g.members[2].port);
   assert_int_equal(run(&g, 0, text), 0);
   assert_int_equal(run(&g, 0, configuration(&g, "replSetReconfig", 7, "")), 0);
   (void)process_end(&g.members[1], SIGKILL);
-  wait_ms(2 * ELECTION_MS);
+  wait_ms(2 * SHORT_ELECTION_MS);
   assert_int_equal(run(&g, 0, "{'appendOplogNote':1,'data':{}}"), 0);
   end(&g);
 }
@@ -133,7 +134,7 @@ static void vote_then_off(void **state) {
 // A member may be added before it is there. Others come and go meanwhile.
 static void added_before_it_is_there(void **state) {
   struct group g;
-  begin(&g);
+  begin(&g, ELECTION_TIMEOUT_MS);
   found(&g, 1);
   assert_int_equal(run(&g, 0, configuration(&g, "replSetReconfig", 3, "")), 0);
   process_launch(&g.members[2]);
@@ -174,7 +175,7 @@ static int64_t count_on(const struct group *g, int i) {
 // data.
 static void one_goes_on(void **state) {
   struct group g;
-  begin(&g);
+  begin(&g, SHORT_ELECTION_MS);
   found(&g, 7);
   write_one(&g, 0, 1);
   for (int i = 0; i < 2; i++) (void)process_end(&g.members[i], SIGKILL);
@@ -182,7 +183,7 @@ static void one_goes_on(void **state) {
   assert_int_equal(run(&g, 2, configuration(&g, "replSetReconfig", 4, ",'force':true")), 0);
   write_one(&g, 2, 2);
   for (int i = 0; i < 2; i++) process_launch(&g.members[i]);
-  for (int64_t until = now_ms() + 4 * ELECTION_MS; now_ms() < until; wait_ms(50))
+  for (int64_t until = now_ms() + 4 * SHORT_ELECTION_MS; now_ms() < until; wait_ms(50))
     for (int i = 0; i < 2; i++) assert_int_not_equal(state_of(&g, i), 1);
   for (int i = 0; i < 2; i++) assert_int_equal(run(&g, i, "{'replSetGetStatus':1}"), INVALID_CONFIG);
   take_version(&g, 2);
@@ -199,7 +200,7 @@ static void one_goes_on(void **state) {
 static void one_was_emptied(void **state) {
   struct group g;
   char command_text[400];
-  begin(&g);
+  begin(&g, SHORT_ELECTION_MS);
   found(&g, 3);
   write_one(&g, 0, 1);
   (void)process_end(&g.members[1], SIGKILL);
@@ -217,7 +218,7 @@ static void one_was_emptied(void **state) {
 static void other_commands(void **state) {
   struct group g;
   char text[100];
-  begin(&g);
+  begin(&g, ELECTION_TIMEOUT_MS);
   found(&g, 7);
   static const struct {
     int member, code;
@@ -263,7 +264,7 @@ static void broken_connections(void **state) {
   enum { DOCUMENTS = 15, BYTES = 4 << 20, BREAK_MS = 40 }; // more than the log keeps
   struct group g;
   struct proxies *proxies = proxies_start(2);
-  begin(&g);
+  begin(&g, SHORT_ELECTION_MS);
   struct process *source = &g.members[0], *copies = &g.members[1];
   int own_port = source->port;
   for (int i = 0; i < 2; i++) {

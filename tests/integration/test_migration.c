@@ -103,6 +103,7 @@ static void kill_at_donor_steps(void **state) {
                                  &cluster.routers[1]};
     static const char *const names[] = {"donor", "recipient", "config server", "router"};
     for (int v = 0; v < 4; v++) {
+      if ((step + v) % test_rounds(2, 1)) continue; // a quick run has half of the combinations
       owner = moves_owner(router);
       struct process *donor = &cluster.shards[owner];
       if (v == 0) victims[0] = donor;
@@ -118,6 +119,7 @@ static void kill_at_recipient_steps(void **state) {
     char point[40];
     (void)snprintf(point, sizeof point, "migrateThreadHangAtStep%d", step);
     for (int v = 0; v < 2; v++) {
+      if ((step + v) % test_rounds(2, 1)) continue;
       owner = moves_owner(router);
       struct process *recipient = &cluster.shards[1 - owner], *victim = v ? recipient : &cluster.shards[owner];
       print_message("step %d of the recipient: kill the %s\n", step, v ? "recipient" : "donor");

@@ -17,7 +17,6 @@ enum {
   MAKERS = 2,
   COLLECTIONS = 10, // of each maker
   MAKE_MS = 150,    // from one to the next
-  MOVES = 3,
 };
 
 static struct cluster cluster;
@@ -131,7 +130,7 @@ static void is_on(const char *shard) {
 static void while_collections_are_made(void **state) {
   static struct maker makers[MAKERS];
   makers_start(makers, 0);
-  for (int i = 0; i < MOVES; i++) {
+  for (int i = 0; i < test_rounds(2, 3); i++) {
     makers_await(makers);
     (void)move_primary(i % 2 ? "sh1" : "sh2");
     is_on(i % 2 ? "sh1" : "sh2");

@@ -14,7 +14,7 @@
 #include "tests/integration/raw.h"
 #include "tests/integration/sets.h"
 
-enum { MEMBERS = 3, ELECTION_MS = 60000, ANSWER_MS = 1000, EXCEEDED_TIME_LIMIT = 262 };
+enum { MEMBERS = 3, ELECTION_MS = 4 * WAIT_LIMIT_MS, ANSWER_MS = 1000, EXCEEDED_TIME_LIMIT = 262 };
 
 struct past {
   char folder[256];

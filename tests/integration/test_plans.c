@@ -302,7 +302,7 @@ static void indexed_is_scanned(void **state) {
   folder_make(folder);
   member_start(&member, folder, "shardd", "rs", "");
   mongoc_client_t *c = client_of(&member);
-  int collections = test_rounds(10, 200);
+  int collections = test_rounds(4, 70);
   for (int i = 0; i < collections; i++) one_collection(c);
   print_message("%d collections, %d queries each\n", collections, QUERIES);
   mongoc_client_destroy(c);

@@ -19,7 +19,6 @@ enum {
   MEMBERS = 3,
   READS = 20,
   DOCUMENTS = 400,
-  CAUSAL_WRITES = 1000,
   NOT_PRIMARY_NO_SECONDARY_OK = 13435,
   MAX_STALENESS_OUT_OF_RANGE = 160,
   MAX_TIME_EXPIRED = 50,
@@ -185,7 +184,8 @@ static void causal(void **state) {
   bson_t *opts = bson_new();
   assert_true(mongoc_client_session_append(session, opts, &why));
   int64_t begun = now_ms();
-  for (int i = 0; i < CAUSAL_WRITES; i++) {
+  int writes = test_rounds(100, 1000);
+  for (int i = 0; i < writes; i++) {
     bson_t *doc = BCON_NEW("_id", BCON_INT32(i)), *all = bson_new();
     if (!mongoc_collection_insert_one(coll, doc, opts, NULL, &why)) fail_msg("write %d: %s", i, why.message);
     // The document itself, and now and then (both shards are asked then) how many there are.
@@ -195,7 +195,7 @@ static void causal(void **state) {
     bson_destroy(all);
     bson_destroy(doc);
   }
-  print_message("%d causal pairs, %.1f ms each\n", CAUSAL_WRITES, (double)(now_ms() - begun) / CAUSAL_WRITES);
+  print_message("%d causal pairs, %.1f ms each\n", writes, (double)(now_ms() - begun) / writes);
   bson_destroy(opts);
   mongoc_client_session_destroy(session);
   mongoc_read_prefs_destroy(secondary);

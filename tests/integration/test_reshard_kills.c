@@ -69,7 +69,7 @@ static const char *next_resharding(void) {
 static void one_is_killed(void **state) {
   struct process *const victims[] = {leader, &cluster.shards[1], &cluster.config};
   for (int point = 0; point < POINTS; point++) {
-    for (int v = 0; v < 3; v++) {
+    for (int v = 0; v < test_rounds(1, 3); v++) {
       int64_t before = commits();
       assert_int_equal(kill_at(*state, next_resharding(), point, (struct process *[]){victims[v], NULL}), 0);
       assert_int_equal(commits(), before + 1);

@@ -18,7 +18,6 @@
 
 enum {
   MEMBERS = 3,
-  STEP_DOWNS = 3,
   STOPS = 5, // of a primary; STOPS in the environment says otherwise
   INVALID_OPTIONS = 72,
   TOO_OLD = 225,
@@ -179,14 +178,15 @@ static void step_down(void **state) {
   mongoc_client_t *c = client_of(&cluster.routers[0]);
   moves_setup(c);
   struct writers *w = writers_start(routers, 2);
-  for (int i = 0; i < STEP_DOWNS; i++) {
+  int step_downs = test_rounds(1, 3);
+  for (int i = 0; i < step_downs; i++) {
     writers_await(w, test_rounds(100, 1000));
     step_down_primary();
   }
   writers_await(w, test_rounds(100, 1000));
   writers_stop(w);
   writers_verify(w, c);
-  print_message("%d step-downs, %d writes acknowledged\n", STEP_DOWNS, (int)writers_acknowledged(w));
+  print_message("%d step-downs, %d writes acknowledged\n", step_downs, (int)writers_acknowledged(w));
   writers_free(w);
   mongoc_client_destroy(c);
 }

@@ -103,10 +103,6 @@ void process_start(struct process *p) {
   WAIT_UNTIL(usable(p), "%s did not become usable.", p->name);
 }
 
-void process_signal(struct process *p, int signal) {
-  child_signal(p->pid, signal);
-}
-
 static bool has_handler(pid_t pid, int signal) {
   char line[256];
   unsigned long long caught = 0;
@@ -118,11 +114,17 @@ static bool has_handler(pid_t pid, int signal) {
   return caught >> (signal - 1) & 1;
 }
 
+void process_signal(struct process *p, int signal) {
+  // A daemon that has only just been launched would die of the signal instead of shutting down.
+  if (signal == SIGTERM || signal == SIGINT) WAIT_UNTIL(!child_runs(p->pid) || has_handler(p->pid, signal));
+  child_signal(p->pid, signal);
+}
+
 int process_end(struct process *p, int signal) {
   if (!p->pid) return 0;
-  // A daemon that has only just been launched would die of the signal instead of shutting down.
-  if (signal != SIGKILL) WAIT_UNTIL(!child_runs(p->pid) || has_handler(p->pid, signal));
-  int status = child_end(p->pid, signal);
+  process_signal(p, signal);
+  process_signal(p, SIGCONT);
+  int status = child_wait(p->pid);
   p->pid = 0;
   return status;
 }

@@ -43,6 +43,7 @@ void process_launch(struct process *p);            // the same without waiting
 void process_await_reply(const struct process *p); // Waits until the daemon replies to a ping.
 void process_signal(struct process *p, int signal);
 // Sends SIGKILL, SIGTERM or SIGINT, and returns the status of waitpid(). After the last two, the exit code must be 0.
+// Pass the signal 0 if process_signal() has already sent one of them.
 int process_end(struct process *p, int signal);
 // Declares that the daemon exits by itself, waits for that, and returns its exit code. Call it before any other wait.
 int process_await_exit(struct process *p);
