@@ -25,10 +25,11 @@ long-deps fuzz-deps: %-deps:
 
 # The unit and integration tests compile for longer than their own code runs, so they are not optimized.
 TEST_CFLAGS := $(filter-out $(HARDENING),$(CFLAGS_ALL)) $(MONGOC_CFLAGS) -O0
+CMOCKA_CFLAGS := $(shell pkg-config --atleast-version=2 cmocka 2>/dev/null && echo -include tests/build/cmocka2.h)
 $(eval $(call precompiled_rule,tests/precompiled,tests/support/precompiled.h,$(TEST_CFLAGS)))
 $(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c $(BUILD)/obj/tests/precompiled.h.gch
 	$(call announce,CC,$<)
-	$(Q)$(CC) $(TEST_CFLAGS) -include $(BUILD)/obj/tests/precompiled.h -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(TEST_CFLAGS) -include $(BUILD)/obj/tests/precompiled.h $(CMOCKA_CFLAGS) -MMD -MP -c $< -o $@
 
 # --- the harness: tests/support ---
 # Only harness.c needs libmongoc. A cmocka program runs its cases through failed_case.c.

@@ -10,6 +10,7 @@
 
 #include "common/base/buf.h"
 #include "common/query/regex.h"
+#include "tests/support/environment.h"
 
 enum { PATTERNS = 500, WARMING_SEARCHES = 300, TEXTS = 40 };
 
@@ -47,7 +48,7 @@ static void frequent_searches_keep_their_results(void **state) {
   struct buf pattern = {0}, text = {0};
   size_t expected[2], actual[2];
   int matches = 0;
-  srand(1);
+  srand((unsigned)test_seed());
   for (int p = 0; p < PATTERNS; p++) {
     struct arena *a = arena_new();
     const char *flags = PICK(options);
