@@ -38,7 +38,7 @@ static void write_one(struct model *m) {
   int64_t rid = 1 + (int64_t)pick(m, (uint32_t)m->next);
   if (m->next > RECENT) rid = m->next - (int64_t)pick(m, RECENT);
   struct doc_state *d = &m->now[rid];
-  if (rid == m->next || (!d->doc && m->next < DOCS - 1)) {
+  if (!d->doc && m->next < DOCS - 1) {
     rid = m->next++;
     d = &m->now[rid];
     *d = (struct doc_state){make_doc(m, rid), m->files[m->files[1] ? pick(m, 2) : 0]};
