@@ -103,9 +103,11 @@ FETCHED_ARCHIVES += $(RAFT_LIBS)
 # This setting and NDEBUG are the defaults of raft's configure script, for which common/repl/consensus is written.
 $(RAFT_SOURCE)/include/raft.h: | $(RAFT_SOURCE)/packages.txt
 	$(Q)sed 's/@enable_v0@/yes/' $@.in >$@.$$$$ && mv $@.$$$$ $@
-$(CACHE)/raft/%.o: | $(FETCHED)
+# The simulator's linker script expects raft's trace buffers in the section .bss.
+$(CACHE)/libraft/%.o: LIBRARY_CFLAGS_ALL += -fno-data-sections
+$(CACHE)/libraft/%.o: | $(FETCHED)
 	$(call compile_library,-std=c11 -D_GNU_SOURCE -DNDEBUG -fno-omit-frame-pointer,$(RAFT_SOURCE)/src/$*.c)
-$(RAFT_LIBS): $(RAFT_FILES:%=$(CACHE)/raft/%.o)
+$(RAFT_LIBS): $(RAFT_FILES:%=$(CACHE)/libraft/%.o)
 	$(archive)
 
 # --- S2 0.10.0 and its Abseil ---
