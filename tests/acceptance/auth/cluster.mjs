@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import { Binary, Long, Timestamp, UUID } from 'mongodb';
+import { ELECTION_TIMEOUT_MS } from '../../support/cluster.mjs';
 import { bin } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
 import { answers, recorded } from './answers.mjs';
@@ -24,6 +25,15 @@ const aggregate = (collection, ...pipeline) => ({ aggregate: collection, pipelin
 async function primary(set) { // 0: the config servers
   const send = await stranger(port + 1 + 3 * set);
   return Number((await until(async () => (await send('admin', { hello: 1 })).primary, 'a primary')).split(':')[1]);
+}
+
+async function preventUnplannedElections() {
+  for (const set of [0, 1, 2]) await until(async () => {
+    const send = await member(await primary(set)), { config } = await works(send('admin', { replSetGetConfig: 1 }));
+    config.version++;
+    config.settings.electionTimeoutMillis = ELECTION_TIMEOUT_MS;
+    return (await send('admin', { replSetReconfig: config })).ok;
+  });
 }
 
 async function theFirstUserClosesTheDoor() {
@@ -252,6 +262,7 @@ export async function cluster() {
   ({ port } = await start('shardlet', ['up', '--data', 'cluster', '--members', '3', '--with', String(process.pid), '--auth', '--tlsMode', 'requireTLS', '--tlsCAFile', 'ca.crt',
     '--tlsCertificateKeyFile', 'server.pem', '--tlsCertificateKeyFilePassword', "key's-secret", '--tlsAllowConnectionsWithoutCertificates']));
   key = fs.readFileSync(file('cluster/cluster.key'), 'utf8');
+  await preventUnplannedElections();
   root = as('root');
   admin = root.db('admin');
   const everythingIsLogged = async () => { for (const at of [port, await primary(0)]) await works((await member(at))('admin', { profile: 0, slowms: -1 })); };

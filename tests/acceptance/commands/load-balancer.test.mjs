@@ -53,9 +53,11 @@ test('a driver works with and without a PROXY header', async t => {
 
 test('each port is for one kind of driver', async () => {
   assert.equal((await admin.command({ hello: 1, loadBalanced: true })).serviceId, undefined);
-  const ordinary = new MongoClient(`mongodb://127.0.0.1:${loadBalancerPort}/`, { serverSelectionTimeoutMS: 1500 });
-  await assert.rejects(ordinary.connect(), /loadBalanced=true/);
-  await ordinary.close();
+  const ordinary = new MongoClient(`mongodb://127.0.0.1:${loadBalancerPort}/`);
+  const rejected = once(ordinary, 'serverHeartbeatFailed'), connected = assert.rejects(ordinary.connect());
+  const [{ failure }] = await rejected;
+  await Promise.all([ordinary.close(), connected]);
+  assert.match(failure.message, /loadBalanced=true/);
 });
 
 test('a closed connection ends its cursors and its transaction, and no others', async t => {

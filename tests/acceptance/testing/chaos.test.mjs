@@ -1,6 +1,7 @@
 // Chaos: a correct application sees no error, and applications that handle errors wrongly are caught.
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { setElectionTimeout } from '../../support/cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { carelessApplication, correctApplication, selfRetryingApplication } from './chaos-application.mjs';
 import { startCluster } from './fault-cluster.mjs';
@@ -162,6 +163,7 @@ test('the seed fixes the sequence of faults', async () => {
 });
 
 test('chaos leaves a replica set alone if it has no spare member', async () => {
+  await setElectionTimeout(cluster); // A killed member counts as healthy for that long.
   await Promise.all(['sh1', 'sh2', 'cfg'].map(set => cluster.kill(`${set}-secondary`)));
   for (const { host } of (await cluster.status()).filter(m => m.state === 'primary')) {
     const primary = connect(`mongodb://${host}/`, { directConnection: true }).db('admin');
