@@ -5,6 +5,7 @@ import { builds, cmockaJob, scriptJob } from './jobs.mjs';
 
 const SEEDS_PER_ROUND = 100;
 const RANDOM_PROGRAMS = ['integration/test_overlaps.c', 'integration/test_kill.c', 'integration/test_plans.c',
+  'integration/test_initial_sync.c', 'integration/test_range_files.c', 'integration/test_ordered_writes.c', 'unit/common/store/test_crash.c',
   'unit/common/repl/test_set.c', 'unit/common/repl/test_member.c', 'unit/common/repl/test_log.c', 'unit/common/repl/test_locks.c'];
 
 /** Returns one job for each search. @param {number} seed @returns {Job[]} */
