@@ -22,8 +22,8 @@ expression({$tanh: '$a'})
 //= [{_id: 1, v: Double(0)}, {_id: 2, v: 0.46211715726000974}, {_id: 3, v: NumberDecimal('0.4621171572600097585023184836436726')}, {_id: 4, v: null}, {_id: 5, v: null}, {_id: 6, v: -0.7615941559557649}, {_id: 7, v: NaN}]
 expression({$asinh: '$a'})
 //= [{_id: 1, v: Double(0)}, {_id: 2, v: 0.48121182505960347}, {_id: 3, v: NumberDecimal('0.4812118250596034474977589134243684')}, {_id: 4, v: null}, {_id: 5, v: null}, {_id: 6, v: -0.881373587019543}, {_id: 7, v: NaN}]
-expression({$acosh: {$add: [1, {$abs: '$a'}]}})
-//= [{_id: 1, v: Double(0)}, {_id: 2, v: 0.9624236501192069}, {_id: 3, v: NumberDecimal('0.9624236501192068949955178268487368')}, {_id: 4, v: null}, {_id: 5, v: null}, {_id: 6, v: 1.3169578969248166}, {_id: 7, v: NaN}]
+expression({$acosh: {$add: [1, {$multiply: [4, {$abs: '$a'}]}]}})
+//= [{_id: 1, v: Double(0)}, {_id: 2, v: 1.762747174039086}, {_id: 3, v: NumberDecimal('1.762747174039086050465218649959585')}, {_id: 4, v: null}, {_id: 5, v: null}, {_id: 6, v: 2.2924316695611777}, {_id: 7, v: NaN}]
 expression({$atanh: '$a'})
 //= [{_id: 1, v: Double(0)}, {_id: 2, v: 0.5493061443340548}, {_id: 3, v: NumberDecimal('0.5493061443340548456976226184612628')}, {_id: 4, v: null}, {_id: 5, v: null}, {_id: 6, v: -Infinity}, {_id: 7, v: NaN}]
 expression({$atan2: ['$a', '$b']})

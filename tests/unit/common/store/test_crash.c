@@ -86,7 +86,7 @@ static void test_kills(void **state) {
   struct buf expected = dump(s);
   store_close(s);
   struct script random = {.random = test_random()};
-  int finished = 0, killed = 0, kills = test_rounds(6, 40);
+  int killed = 0, kills = test_rounds(6, 40);
   for (int i = 0; i < kills; i++) {
     pid_t pid = child_fork("the store", NULL);
     if (pid == 0) run(dir, script, (uint64_t)i);
@@ -95,7 +95,6 @@ static void test_kills(void **state) {
     int status = child_end(pid, SIGKILL);
     if (WIFEXITED(status)) {
       assert_int_equal(WEXITSTATUS(status), 0);
-      finished++;
     } else {
       killed++;
     }
