@@ -54,7 +54,7 @@ static void insert_meanwhile(void **state) {
   mongoc_client_t *c = client_of(&cluster.routers[1]);
   assert_int_equal(pthread_create(&thread, NULL, drop_and_shard, &rounds), 0);
   for (int goal = 1; goal <= test_rounds(20, 300); goal++) {
-    for (int64_t end = now_ms() + WAIT_LIMIT_MS; rounds < goal; inserted++) {
+    for (int64_t end = now_ms() + WAIT_LIMIT_MS; atomic_load(&rounds) < goal; inserted++) {
       assert_true(now_ms() < end); // the pauses of WAIT_WHILE() would make the race rare
       must(c, "again", "{'insert':'c','documents':[{'_id':%d}]}", inserted);
     }

@@ -364,7 +364,7 @@ static void oplog(void **state) {
   static const char *const commands[] = {"{'createIndexes':'gone','indexes':[{'key':{'v':1},'name':'v_1'}]}",
                                          "{'dropIndexes':'gone','index':'v_1'}",
                                          "{'renameCollection':'logged.gone','to':'logged.left'}", "{'drop':'left'}"};
-  for (int i = 0; i < 4; i++) assert_int_equal(raw_code(&r, i == 2 ? "admin" : "logged", commands[i]), 0);
+  for (int i = 0; i < 4; i++) assert_int_equal(raw_code(&r, i == 2 ? "admin" : "logged", "%s", commands[i]), 0);
   assert_int_equal(raw_code(&r, "logged", "{'insert':'c','documents':[{'_id':2},{'_id':3}],'writeConcern':{'w':3}}"),
                    0);
   for (int i = 0; i < MEMBERS; i++) oplog_of(&cluster.shards[1].members[i]);

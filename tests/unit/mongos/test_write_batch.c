@@ -110,7 +110,7 @@ static void ordered_rounds_are_runs_of_equal_shards(void **state) {
     run_all(new_batch(a, true, N, 50), a, &w, &rounds, &children);
     assert_int_equal(rounds, runs);
     double expected = 1 + (N - 1) * (1 - 1.0 / shards);
-    assert_true(rounds > expected * 0.9 && rounds < expected * 1.1);
+    assert_true((double)rounds > expected * 0.9 && (double)rounds < expected * 1.1);
     run_all(new_batch(a, false, N, 50), a, &w, &rounds, &children);
     assert_int_equal(rounds, 1);
     assert_int_equal(children, shards);
