@@ -70,8 +70,10 @@ static bool call_set(struct request *r, struct operation *op, struct replica_set
 // Waits for a member only while some member of the set answers: an election, not a shard that is down.
 static bool call_if_answers(struct request *r, struct operation *op, struct replica_set *set, struct shard_call *call,
                             const struct remote_command *cmd, struct error *err) {
+  struct remote_command sent = *cmd;
+  sent.optional = true;
   for (bool again = false; replica_set_answers(op, set); again = true) {
-    if (call_set(r, op, set, call, CALL_PARTIAL_READ, again, cmd, err)) return true;
+    if (call_set(r, op, set, call, CALL_PARTIAL_READ, again, &sent, err)) return true;
     if (again || !(error_is_network(err->code) || error_is_not_primary(err->code)) || op->killed) return false;
   }
   return error_set(err, ERR_HostUnreachable, "no member of %s answers", replica_set_name(set));

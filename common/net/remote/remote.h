@@ -20,6 +20,7 @@ struct remote_command {
   size_t n_sequences;
   int64_t timeout_ms; // 0 = only the operation's deadline
   bool movable;       // another host may answer it as well: it is given up as soon as this one is silent
+  bool optional;      // replica_set_call() waits for a suitable member only while some member of the set answers
   bool probe;         // asks whether the host is well: on connections of its own, which no other call takes or fills
   bool *may_have_run; // NULL, or set by the call: false when surely nothing of the command reached the other side
 };

@@ -116,6 +116,7 @@ struct selection {
   enum read_mode mode;
   const bson_t *preference;
   bool fallback; // a secondary fits too, after FALLBACK_MS without a primary
+  bool optional; // see remote_command
   const char *host;
   bool primary;
 };
@@ -145,11 +146,14 @@ static bool await_member(struct operation *op, struct replica_set *s, struct sel
       return wait_failed(op, err, "%s of replica set %s", x->mode == READ_PRIMARY ? "a primary" : "a suitable member",
                          s->name);
     if (s->closing) return error_set(err, ERR_ShutdownInProgress, "the replica set is no longer watched");
+    if (x->optional && !replica_set_answers(op, s))
+      return error_set(err, ERR_HostUnreachable, "no member of %s answers", s->name);
   } while (!try_select(op, s, x));
   return true;
 }
 
 static bool select_member(struct operation *op, struct replica_set *s, struct selection *x, struct error *err) {
+  if (x->preference && !read_preference_check(x->mode, x->preference, err)) return false;
   if (try_select(op, s, x)) return true;
   if (s->waiting++ == 0) {
     for (struct member *each = s->members; each; each = each->next) member_look(each);
@@ -163,7 +167,6 @@ static bool select_member(struct operation *op, struct replica_set *s, struct se
 
 bool replica_set_select(struct operation *op, struct replica_set *s, enum read_mode mode, const bson_t *preference,
                         const char **host, struct error *err) {
-  if (preference && !read_preference_check(mode, preference, err)) return false;
   struct selection x = {.mode = mode, .preference = preference};
   bool ok = select_member(op, s, &x, err);
   *host = x.host;
@@ -214,7 +217,10 @@ bool replica_set_call(struct operation *op, struct replica_set *s, enum read_mod
   for (int attempt = 1;; attempt++) {
     *reply = NULL;
     *sent.may_have_run = false;
-    if (!replica_set_select(op, s, mode, preference, host, err)) {
+    struct selection x = {.mode = mode, .preference = preference, .optional = cmd->optional};
+    bool selected = select_member(op, s, &x, err);
+    *host = x.host;
+    if (!selected) {
       // invariant: "there is no primary" means that nothing was done
       if (err->code == ERR_FailedToSatisfyReadPreference && unknown.code) *err = unknown;
       return false;

@@ -364,6 +364,28 @@ static void test_other_set(void **state) {
   in_loop(foreign, NULL);
 }
 
+// The monitor learns only during the call that no member is left.
+static void vanished(struct operation *op, void *arg) {
+  struct cluster c;
+  struct error err;
+  const bson_t *reply;
+  const char *host;
+  setup(op, &c);
+  EXPECT(ping(op, &c, true, &err));
+  c.members[0].role = c.members[1].role = c.members[2].role = OTHER_SET;
+  c.members[0].refuse_pings = true;
+  bson_t *body = BCON_NEW("ping", BCON_INT32(1));
+  struct remote_command cmd = {.db = "admin", .body = body, .optional = true};
+  EXPECT(!replica_set_call(op, c.set, READ_PRIMARY, NULL, true, &cmd, &reply, &host, &err));
+  EXPECT(err.code == ERR_HostUnreachable);
+  bson_destroy(body);
+  teardown(op, &c);
+}
+
+static void test_optional_call(void **state) {
+  in_loop(vanished, NULL);
+}
+
 static void test_parse(void **state) {
   struct arena *a = arena_new();
   struct error err;
@@ -391,6 +413,7 @@ int main(void) {
       cmocka_unit_test(test_waits_for_a_primary),
       cmocka_unit_test(test_silent_primary),
       cmocka_unit_test(test_other_set),
+      cmocka_unit_test(test_optional_call),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
