@@ -10,45 +10,48 @@ import { PATIENCE_MS } from './wait.mjs';
 
 // The names are short, because the path of a launcher's control socket is limited to 107 bytes.
 const folder = fs.realpathSync(fs.mkdtempSync(path.join(os.tmpdir(), 'js-')));
-const exitsFile = path.join(folder, 'unexpected-exits'), allowedExits = [];
+const exitsFile = path.join(folder, 'unexpected-exits');
+/** @type {RegExp[]} */
+const allowedExits = [];
 let folders = 0;
 
 fs.writeFileSync(exitsFile, '');
 process.env.SHARDLET_DIAGNOSTICS = folder;
 for (const name of ['ASAN_OPTIONS', 'UBSAN_OPTIONS']) process.env[name] = `${process.env[name] ?? ''}:log_path=${folder}/sanitizer`;
 
-/** Creates a folder for data and logs. The caller does not delete it. */
+/** Creates a folder for data and logs. The caller does not delete it. @param {string} name */
 export function newFolder(name) {
   const created = path.join(folder, `${name}-${++folders}`);
   fs.mkdirSync(created);
   return created;
 }
 
-/** Records an exit in the launcher's format: "NAME (pid PID) exited with code N" or "NAME (pid PID) was terminated by signal N". */
+/** Records an exit in the launcher's format: "NAME (pid PID) exited with code N" or "NAME (pid PID) was terminated by signal N". @param {string} description */
 export const recordExit = description => fs.appendFileSync(exitsFile, `${description}\n`);
 
-/** Declares that the test causes the exits whose records match the regular expression. */
+/** Declares that the test causes the exits whose records match the regular expression. @param {RegExp} pattern */
 export const allowExit = pattern => allowedExits.push(pattern);
 
-/** Sends SIGKILL to a daemon or a launcher without failing the test. */
+/** Sends SIGKILL to a daemon or a launcher without failing the test. @param {number | string} pid */
 export function killProcess(pid) {
   allowExit(new RegExp(`\\(pid ${pid}\\) (was terminated by signal 9|did not shut down)$`));
   process.kill(Number(pid), 'SIGKILL');
 }
 
-/** Returns the text of a file in /proc/PID, or an empty string if the process is gone or belongs to another user. */
+/** Returns the text of a file in /proc/PID, or an empty string if the process is gone or belongs to another user. @param {number} pid @param {string} name */
 function readProcessFile(pid, name) {
   try {
     return fs.readFileSync(`/proc/${pid}/${name}`, 'utf8');
-  } catch (error) {
+  } catch (/** @type {any} */ error) {
     if (['ENOENT', 'ESRCH', 'EACCES'].includes(error.code)) return '';
     throw error;
   }
 }
 
-/** Returns false for a process that has exited, even if its parent has not collected it yet. */
+/** Returns false for a process that has exited, even if its parent has not collected it yet. @param {number} pid */
 export const isRunning = pid => /\) [^ZX] /.test(readProcessFile(pid, 'stat'));
 
+/** @param {string} name */
 const read = name => fs.readFileSync(path.join(folder, name), 'utf8');
 const launchers = () => fs.readdirSync(folder).filter(name => name.endsWith('.launcher')).map(name => parseInt(name));
 
@@ -59,7 +62,7 @@ function stopLaunchers() {
   for (const pid of pids) {
     try {
       process.kill(pid, 'SIGTERM');
-    } catch (error) {
+    } catch (/** @type {any} */ error) {
       if (error.code !== 'ESRCH') throw error;
     }
   }
@@ -80,7 +83,7 @@ process.on('exit', code => {
 });
 
 // Node.js runs no exit handlers if a signal terminates it. A test that has its own listener decides when to exit.
-for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) {
+for (const signal of /** @type {const} */ (['SIGINT', 'SIGTERM', 'SIGHUP'])) {
   process.on(signal, () => {
     if (process.listenerCount(signal) === 1) process.exit(128 + os.constants.signals[signal]);
   });

@@ -6,7 +6,7 @@ export const PATIENCE_MS = 240000;
 
 const FIRST_PAUSE_MS = 10, MAX_PAUSE_MS = 250;
 
-/** Returns the first truthy result of `condition`. An error of `condition` ends the wait. */
+/** Returns the first truthy result of `condition`. An error of `condition` ends the wait. @param {() => any} condition @param {unknown} description */
 export async function until(condition, description = condition) {
   const start = performance.now();
   for (;;) {
@@ -18,8 +18,9 @@ export async function until(condition, description = condition) {
   }
 }
 
-/** Works like until(), but treats an error of the asynchronous `condition` as a false result. */
+/** Works like until(), but treats an error of the asynchronous `condition` as a false result. @param {() => Promise<any>} condition */
 export function untilNoError(condition, description = condition) {
+  /** @type {unknown} */
   let cause;
   return until(() => condition().catch(error => { cause = error; }), description).catch(error => { throw new Error(error.message, { cause }); });
 }
