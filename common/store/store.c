@@ -257,9 +257,13 @@ struct store *store_open(const struct store_options *o, struct error *err) {
   if (o->max_open_files) s->max_open = o->max_open_files;
   if (s->max_open < LEAST_OPEN_FILES) s->max_open = LEAST_OPEN_FILES;
   if (s->most_open < s->max_open) s->most_open = s->max_open;
-  if (lock_directory(s, err) && load_generation(s, o, err)) return s;
-  store_free(s);
-  return NULL;
+  if (!lock_directory(s, err) || !load_generation(s, o, err)) {
+    store_free(s);
+    return NULL;
+  }
+  // If no file has an entry, the member serves reads at once, and no end of a replay starts the history.
+  if (!s->replay_target) history_begin(&s->history, s->last_ts);
+  return s;
 }
 
 void store_set_time(struct store *s, uint64_t ts) {

@@ -40,7 +40,7 @@ struct view *view_begin(struct arena *a, struct store *s, uint64_t time, struct 
   v->store = s;
   v->time = time ? time : s->last_ts;
   v->of_now = !time;
-  // A store whose files had nothing at start has no end of its replay.
+  // The history is off during a replay.
   if (!s->history.on) history_begin(&s->history, s->last_ts);
   if (!history_open(&s->history, time, &v->reader)) {
     too_old(err);

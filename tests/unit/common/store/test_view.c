@@ -328,6 +328,23 @@ static void test_too_old(void **state) {
   assert_int_equal(h->bytes, 0);
 }
 
+// A member that was killed before its first commit has nothing to replay, so it does not call store_replay_done().
+static void test_history_without_a_replay(void **state) {
+  struct fixture *f = *state;
+  struct error err;
+  store_close(f->s);
+  f->s = open_at(f->dir);
+  assert_int_equal(store_replay_target(f->s), 0);
+  create(f, UUID_A, "db.a", 1, "{}", "[]");
+  put(f, UUID_A, 1, 1, "{\"_id\": 1}");
+  uint64_t before = f->s->last_ts;
+  del(f, UUID_A, 1, 1, 1);
+  struct view *v = view_begin(f->a, f->s, before, &err);
+  assert_non_null(v);
+  assert_true(view_find_rid(v, coll(f, UUID_A), f->a, 1, 1, NULL));
+  view_end(v);
+}
+
 int main(void) {
   const struct CMUnitTest tests[] = {
       cmocka_unit_test_setup_teardown(test_shows_its_time, fixture_setup, fixture_teardown),
@@ -335,6 +352,7 @@ int main(void) {
       cmocka_unit_test_setup_teardown(test_says_what_it_does_not_know, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_reads_deleted_orphans_or_fails, fixture_setup, fixture_teardown),
       cmocka_unit_test_setup_teardown(test_too_old, fixture_setup, fixture_teardown),
+      cmocka_unit_test_setup_teardown(test_history_without_a_replay, fixture_setup, fixture_teardown),
   };
   return cmocka_run_group_tests(tests, NULL, NULL);
 }
