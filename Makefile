@@ -52,10 +52,11 @@ DEBUG_INFO ?= -g1
 # The fuzzers and most tests under sanitizers compile for longer than they run, so they are optimized less.
 CFLAGS ?= $(if $(SAN)$(FUZZ),-O1,-O2) $(DEBUG_INFO) $(if $(SAN)$(TSAN)$(FUZZ),,$(HARDENING))
 LDFLAGS += -Wl,-z,relro,-z,now
+IS_CLANG := $(findstring clang,$(CC))
 # A newer compiler may have new warnings, so warnings are errors by default only with the compilers that CI uses.
-WERROR ?= $(if $(filter $(if $(findstring clang,$(CC)),14.%,12),$(shell $(CC) -dumpversion 2>/dev/null)),1,0)
+WERROR ?= $(if $(filter $(if $(IS_CLANG),14.%,12),$(shell $(CC) -dumpversion 2>/dev/null)),1,0)
 # gcc: truncating a text to fit its buffer is intended. clang 19: an enum constant is exact as a double.
-NO_WARNINGS := $(if $(findstring clang,$(CC)),-Wno-enum-float-conversion,-Wno-format-truncation)
+NO_WARNINGS := $(if $(IS_CLANG),-Wno-enum-float-conversion,-Wno-format-truncation)
 # On arm64, -fno-plt would give the static program more GOT entries than Debian's glibc can address.
 NO_PLT := $(if $(filter amd64,$(ARCHITECTURE)),-fno-plt)
 # -ffp-contract=off: a fused multiply-add, which arm64 has, rounds differently from MongoDB.
@@ -77,7 +78,7 @@ CXXFLAGS_ALL = $(filter-out -fsanitize% -fno-sanitize%,$(subst -std=gnu17,-std=g
 ifeq ($(SAN),1)
 CFLAGS_ALL += -fsanitize=address,undefined -fno-sanitize-recover=undefined
 # At -O1, gcc takes two fields of one struct for overlapping arguments of snprintf.
-CFLAGS_ALL += $(if $(findstring clang,$(CC)),,-Wno-restrict)
+CFLAGS_ALL += $(if $(IS_CLANG),,-Wno-restrict)
 LDFLAGS += -fsanitize=address,undefined
 endif
 ifeq ($(TSAN),1)
@@ -125,11 +126,16 @@ $(BUILD)/obj/$(1).h.gch: $(2) | $(FETCHED)
 	$(Q)$(CC) $(3) -MD -MP -x c-header -c $$(basename $$@) -o $$@
 endef
 $(eval $(call precompiled_rule,precompiled,common/base/precompiled.h,$(CFLAGS_ALL)))
-PRECOMPILED := -include $(BUILD)/obj/precompiled.h
+# clang fails instead of reading NAME.h, so it uses no precompiled header.
+precompiled = $(if $(IS_CLANG),,$(BUILD)/obj/$(1).h.gch)
+# ccache needs -fpch-preprocess and this setting.
+use_precompiled = $(if $(IS_CLANG),,-fpch-preprocess -include $(BUILD)/obj/$(1).h)
+export CCACHE_SLOPPINESS ?= pch_defines,time_macros
+PRECOMPILED := $(call use_precompiled,precompiled)
 # This file turns _FORTIFY_SOURCE off before it includes a system header.
 $(BUILD)/obj/common/net/loop/fiber.o: PRECOMPILED :=
 
-$(BUILD)/obj/%.o: %.c $(BUILD)/obj/precompiled.h.gch | $(FETCHED)
+$(BUILD)/obj/%.o: %.c $(call precompiled,precompiled) | $(FETCHED)
 	$(call announce,CC,$<)
 	$(Q)$(CC) $(CFLAGS_ALL) $(PRECOMPILED) -MMD -MP -c $< -o $@
 

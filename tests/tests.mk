@@ -3,8 +3,8 @@
 # --- the tiers: see tests/README.md ---
 # $(call run_tier,TIER,OPTION OF node.sh) is a recipe. The runner builds the programs that the selected tests need.
 run_tier = $(Q)node=$$(tests/node.sh $(2)) && BUILD=$(BUILD) JOBS=$(JOBS) exec "$$node" tests/runner/main.mjs $(1) $(T)
-.PHONY: test check test-sanitized test-long soak unit integration
-test check: test-deps
+.PHONY: test tests check test-sanitized test-long soak unit integration
+test tests check: test-deps
 	$(call run_tier,quick)
 test-sanitized: test-deps
 	$(call run_tier,sanitized)
@@ -20,16 +20,18 @@ $(addprefix unit-,$(LAYERS) $(DAEMONS) chaos): unit-%: test-deps
 .PHONY: test-deps c-test-deps long-deps fuzz-deps
 test-deps c-test-deps: %-deps:
 	$(Q)deploy/install-packages.sh --$*s
-long-deps fuzz-deps: %-deps:
-	$(Q)deploy/install-packages.sh --$*
+fuzz-deps:
+	$(Q)deploy/install-packages.sh --fuzz
+long-deps: test-deps
+	$(Q)deploy/install-packages.sh --long || echo "Continuing, because most long tests do not need them."
 
 # The unit and integration tests compile for longer than their own code runs, so they are not optimized.
 TEST_CFLAGS := $(filter-out $(HARDENING),$(CFLAGS_ALL)) $(MONGOC_CFLAGS) -O0
 CMOCKA_CFLAGS := $(shell pkg-config --atleast-version=2 cmocka 2>/dev/null && echo -include tests/build/cmocka2.h)
 $(eval $(call precompiled_rule,tests/precompiled,tests/support/precompiled.h,$(TEST_CFLAGS)))
-$(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c $(BUILD)/obj/tests/precompiled.h.gch
+$(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c $(call precompiled,tests/precompiled) | $(FETCHED)
 	$(call announce,CC,$<)
-	$(Q)$(CC) $(TEST_CFLAGS) -include $(BUILD)/obj/tests/precompiled.h $(CMOCKA_CFLAGS) -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(TEST_CFLAGS) $(call use_precompiled,tests/precompiled) $(CMOCKA_CFLAGS) -MMD -MP -c $< -o $@
 
 # --- the harness: tests/support ---
 # Only harness.c needs libmongoc. A cmocka program runs its cases through failed_case.c.

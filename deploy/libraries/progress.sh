@@ -11,6 +11,8 @@ total=$("$@" --dry-run 2>/dev/null | grep -c 'echo "  CC ' || true)
     '  CC '*)
       if ((++compiled == 1)); then
         echo "Compiling $total file$( ((total == 1)) || echo s) ..."
+      elif ((total > FEW && compiled == total)); then
+        echo "Linking ..."
       elif ((total > FEW && compiled < total && compiled * STEPS % total < STEPS)); then
         echo "  $((compiled * 100 / total))% after $SECONDS s"
       fi
