@@ -25,6 +25,16 @@ void diagnostics_begin(const struct fleet *f) {
   if (path) (void)file_replace(path, f->settings.data, strlen(f->settings.data), false);
 }
 
+void diagnostics_before_kill(const struct fleet *f, const struct member *m) {
+  enum { POLLS = 1000, POLL_US = 1000 };
+  if (!marker_path(f) || kill(m->pid, SIGSTOP) != 0) return;
+  siginfo_t change = {0};
+  for (int i = 0; i < POLLS; i++) {
+    if (waitid(P_PID, (id_t)m->pid, &change, WEXITED | WSTOPPED | WNOHANG | WNOWAIT) != 0 || change.si_pid) return;
+    (void)usleep(POLL_US);
+  }
+}
+
 static bool exit_was_requested(const struct member *m) {
   if (WIFEXITED(m->how)) return m->stop_signal == SIGTERM && WEXITSTATUS(m->how) == 0;
   // SIGTERM terminates a daemon that has not installed its handler yet.

@@ -7,6 +7,8 @@
 
 // Records that this launcher is running.
 void diagnostics_begin(const struct fleet *f);
+// Lets a running daemon handle its pending signals, because a SIGKILL would hide an abort. Blocks for up to a second.
+void diagnostics_before_kill(const struct fleet *f, const struct member *m);
 // Records a daemon's exit, unless the launcher has requested it. Call it before m->pid is cleared.
 void diagnostics_note_exit(const struct fleet *f, const struct member *m);
 // Moves the logs out of the working directory, which is about to be deleted.

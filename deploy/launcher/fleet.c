@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/buf.h"
+#include "deploy/launcher/diagnostics.h"
 #include "deploy/launcher/folder.h"
 #include "deploy/launcher/ports.h"
 
@@ -256,6 +257,7 @@ static void end_members(struct operation *op, struct fleet *f, struct member *fr
   bool timed_out;
   int signal = f->settings.temporary ? SIGKILL : SIGTERM; // temporary data needs no clean shutdown
   for (struct member *m = from; m < to; m++) {
+    if (m->pid && signal == SIGKILL) diagnostics_before_kill(f, m);
     if (m->pid && process_state(m->pid) != 'Z') m->stop_signal = signal;
     ask_to_end(m, signal);
   }

@@ -49,6 +49,7 @@ for (const [name, body] of Object.entries({
     const cluster = (await import('./acceptance/availability/daemons.mjs')).newCluster(t), member = await cluster.daemon('shardd', 'a', ['--replSet', 'a']);
     await signal(member.process.pid, 'SIGABRT'); await member.stop('SIGKILL'); await member.start()`,
   'a temporary cluster that is never stopped': `await signal(await shardOf(await launch()), 'SIGABRT')`,
+  'a temporary cluster that is stopped at once': `const cluster = await launch(); process.kill(await shardOf(cluster), 'SIGABRT'); await cluster.stop()`,
   'a daemon that the launcher revives': `
     const cluster = await launch(); await signal(await shardOf(cluster), 'SIGABRT');
     await until(async () => !await shardOf(cluster)); await cluster.revive(); await cluster.stop()`,
