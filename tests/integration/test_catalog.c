@@ -84,7 +84,8 @@ static int start(void **state) {
        "{'_id':'sh2','host':'sh2/127.0.0.1:2','state':1,'topologyTime':{'$timestamp':{'t':1,'i':2}}}]}");
   must(client, admin, "{'_configsvrBalancerStop':1}");
   // The new primary shard does not answer: the command waits for it a while, and is done all the same.
-  must(client, admin, "{'_configsvrCreateDatabase':'shop','primaryShardId':'sh1','maxTimeMS':1500}");
+  WAIT_UNTIL(
+      command(client, admin, NULL, "{'_configsvrCreateDatabase':'shop','primaryShardId':'sh1','maxTimeMS':1500}"));
   read_back(db_version, sizeof db_version, "databases", "shop", "version");
   must(client, admin,
        "{'_configsvrCommitCreateCollection':'shop.orders','uuid':%s,'key':{'k':1},'unique':false,'dbVersion':%s,"

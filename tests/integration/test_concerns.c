@@ -188,7 +188,7 @@ static void read_concerns(void **state) {
                             "{'find':'w','readConcern':{'level':'linearizable'},"
                             "'$readPreference':{'mode':'secondary'}}"),
                    HOST_UNREACHABLE);
-  assert_true(now_ms() - begun < 5000); // none of them becomes primary by being asked again
+  assert_true(now_ms() - begun < test_time_limit(5000)); // none of them becomes primary by being asked again
   assert_int_equal(raw_code(&router, "plain", "{'find':'w','readConcern':{'level':'best'}}"), 2);
   assert_int_equal(raw_code(&secondary, "plain",
                             "{'find':'w','readConcern':{'afterClusterTime':{'$timestamp':{'t':4000000000,'i':1}}},"

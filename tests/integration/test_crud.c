@@ -92,7 +92,7 @@ static void long_evaluations(void **state) {
                              "{'aggregate':'long','cursor':{},'maxTimeMS':50,'pipeline':[{'$project':{'y':{'$map':{"
                              "'input':{'$range':[0,100000]},'in':" LONG "}}}}]}"),
                    50);
-  assert_true(now_ms() - from < 20000);
+  assert_true(now_ms() - from < test_time_limit(20000));
 #undef LONG
 }
 

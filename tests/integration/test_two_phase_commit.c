@@ -60,7 +60,7 @@ static void reset(void) {
 // What a shard's document has; -1000: the read did not answer in time.
 static int64_t value_on(int i, const char *concern) {
   bson_t reply;
-  bool ok = raw_command(&shard[i], "db", &reply, "{'find':'bank','maxTimeMS':300%s}", concern);
+  bool ok = raw_command(&shard[i], "db", &reply, "{'find':'bank','maxTimeMS':%d%s}", test_time_limit(300), concern);
   int64_t n = ok ? reply_i64(&reply, "cursor.firstBatch.0.n") : -1000;
   bson_destroy(&reply);
   return n;

@@ -24,6 +24,7 @@ struct child {
 
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER; // for adding and reaping children
 static struct child *_Atomic newest;
+static _Atomic bool check_failed;
 
 // The test's signal handlers must not run in the child. cmocka's handlers would continue with the next case there.
 static void prepare_child(void) {
@@ -98,7 +99,13 @@ void children_check(void) {
     unexpected |= report_end(c);
   }
   (void)pthread_mutex_unlock(&lock);
-  if (unexpected) fail();
+  if (!unexpected) return;
+  check_failed = true;
+  fail();
+}
+
+bool children_check_has_failed(void) {
+  return check_failed;
 }
 
 bool child_runs(pid_t pid) {

@@ -17,6 +17,7 @@ void child_expect_exit(pid_t pid);
 // Fails the case if any child has died unexpectedly since the last check. It runs after every case and teardown, in
 // every wait, and in the next four functions.
 void children_check(void);
+bool children_check_has_failed(void);
 
 bool child_runs(pid_t pid);
 void child_signal(pid_t pid, int number); // Does nothing if the child has ended.

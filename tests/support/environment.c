@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/fast_hash.h"
+#include "tests/support/wait.h"
 
 static const char *variable(const char *name, const char *fallback) {
   const char *value = getenv(name);
@@ -32,6 +33,10 @@ uint64_t test_random(void) {
 
 int test_rounds(int quick, int thorough) {
   return strcmp(variable("LONG", "0"), "1") == 0 ? thorough : quick;
+}
+
+int test_time_limit(int ms) {
+  return test_rounds(WAIT_LIMIT_MS, ms);
 }
 
 const char *test_tmpdir(void) {

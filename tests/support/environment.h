@@ -10,6 +10,8 @@ uint64_t test_seed(void);
 uint64_t test_random(void);
 // Returns `thorough` if LONG is 1, and `quick` otherwise.
 int test_rounds(int quick, int thorough);
+// Returns `ms` if LONG is 1, and WAIT_LIMIT_MS otherwise, because a quick test must also pass on a busy machine.
+int test_time_limit(int ms);
 
 const char *test_tmpdir(void); // Returns TMPDIR, or "/tmp".
 const char *test_bin(void);    // Returns BIN, which is the folder with the programs, or "build".

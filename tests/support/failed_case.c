@@ -63,6 +63,8 @@ static int set_up_case(void **state) {
 }
 
 static void run_case(void **state) {
+  // The program has failed already, and each further case would wait for the dead daemon of the shared cluster.
+  if (group_daemons && children_check_has_failed()) skip();
   unfinished = true;
   current->test_func(state);
   children_check();

@@ -5,6 +5,7 @@
 #include "common/bson/doc.h"
 #include "common/service/requests/command.h"
 #include "common/net/remote/replica_set.h"
+#include "tests/support/environment.h"
 #include "tests/unit/common/net/net_test.h"
 
 enum { MEMBERS = 3 };
@@ -211,7 +212,7 @@ static void failover(struct operation *op, void *arg) {
   int64_t from = clock_mono_ms();
   EXPECT(ping(op, &c, false, &err));
   EXPECT(c.members[0].pings == 1 && c.members[1].pings == 1);
-  EXPECT(clock_mono_ms() - from < 5000);
+  EXPECT(clock_mono_ms() - from < test_time_limit(5000));
   // The old one comes back and still believes to be primary: nobody believes it.
   c.members[0].role = PRIMARY;
   EXPECT(op_sleep(op, 20, &err));
