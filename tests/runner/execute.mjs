@@ -20,9 +20,13 @@ import path from 'node:path';
 // Node.js does not report a child's processor time, so a shell does.
 const TIMED = '"$@" 3>&-; status=$?; LC_ALL=C times >&3; exit $status';
 
-/** @type {Set<number>} */
-const groups = new Set();
-process.on('exit', () => groups.forEach(killGroup));
+/** The directory of each running job, by its process group. @type {Map<number, string>} */
+const groups = new Map();
+process.on('exit', () => {
+  const folders = [...groups.values()];
+  for (const pid of groups.keys()) killGroup(pid);
+  if (folders.length) console.error(`\nThe logs of the interrupted tests are in ${folders.join(' ')}`);
+});
 
 /** @param {number} pid */
 function killGroup(pid) {
@@ -54,11 +58,13 @@ function skippedCases(output) {
  * @param {Job} job @param {NodeJS.ProcessEnv} settings the environment @param {number} limit seconds @returns {Promise<Result>}
  */
 export async function execute(job, settings, limit) {
-  if (job.absent) return { job, status: 'skipped', elapsed: 0, processor: 0, skipped: [job.absent], output: '', folder: '' };
+  const usesNodeTest = job.file.endsWith('.test.mjs'), hasCases = usesNodeTest || job.file.endsWith('.c');
+  const absent = settings.CASE && !hasCases ? 'CASE does not apply to this script' : job.absent;
+  if (absent) return { job, status: 'skipped', elapsed: 0, processor: 0, skipped: [absent], output: '', folder: '' };
   const folder = fs.mkdtempSync(path.join(os.tmpdir(), 'shardlet-job.')), log = path.join(folder, 'output.txt'), begun = performance.now();
   fs.chmodSync(folder, 0o755); // some tests run a daemon as another user
   const pattern = settings.CASE ?? '', omitted = pattern ? [] : job.omitted ?? [], [program, ...words] = job.command;
-  const usesNodeTest = job.file.endsWith('.test.mjs'), fd = fs.openSync(log, 'a');
+  const fd = fs.openSync(log, 'a');
   const child = spawn('bash', ['-c', TIMED, job.file, program, ...usesNodeTest ? nodeTestOptions(omitted, pattern) : [], ...words], {
     env: { ...settings, BIN: job.build.folder, TMPDIR: folder, OMIT_CASES: omitted.join('\n'), ...job.env },
     stdio: ['ignore', fd, fd, 'pipe'],
@@ -68,7 +74,7 @@ export async function execute(job, settings, limit) {
     killGroup(pid);
     fs.writeSync(fd, `\nERROR: The test did not finish within ${limit} seconds.\n`);
   }, limit * 1000);
-  groups.add(pid);
+  groups.set(pid, folder);
   let times = '';
   child.stdio[3]?.on('data', text => { times += text; });
   const [code] = await once(child, 'close');
@@ -77,7 +83,7 @@ export async function execute(job, settings, limit) {
   fs.closeSync(fd);
 
   const output = fs.readFileSync(log, 'utf8'), skipped = skippedCases(output);
-  const ranNothing = (usesNodeTest || job.file.endsWith('.c')) && !/^\[ {7}OK \]|^ℹ pass [1-9]/m.test(output);
+  const ranNothing = hasCases && !/^\[ {7}OK \]|^ℹ pass [1-9]/m.test(output);
   // A file that has neither run nor skipped a case has exited early.
   const failed = code !== 0 || (ranNothing && !pattern && !skipped.length);
   if (ranNothing && pattern && !failed && !skipped.length) skipped.push(`no case matches '${pattern}'`);

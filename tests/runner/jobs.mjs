@@ -1,4 +1,5 @@
 // Lists the test files, and the command that runs each of them. Paths are relative to the repository's root.
+import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 
 /**
@@ -47,6 +48,7 @@ export function allJobs(build) {
   const { ordinary } = builds, files = filesBelow('tests').sort(), conformance = process.env.CONFORMANCE ?? '';
   /** @param {string} file @returns {Job} */
   const aloneJob = file => ({ ...scriptJob(ordinary, file), alone: true, env: { SHARDLET_SLOW_INVARIANTS: '0' } });
+  const unpackaged = spawnSync('deploy/check-system.sh', ['--static']).status === 0 ? undefined : 'the static program needs Debian or Ubuntu';
   return [
     ...files.filter(file => file.endsWith('.test.mjs')).map(file => scriptJob(build, file)),
     scriptJob(build, 'tests/acceptance/auth/run.mjs'),
@@ -67,6 +69,6 @@ export function allJobs(build) {
     },
     ...files.filter(file => /\/test_\w+\.c$/.test(file)).map(file => cmockaJob(build, file)),
     ...['acceptance/limits.mjs', 'page/run.mjs', 'scenarios/failover.mjs', 'steps/run.mjs'].map(name => aloneJob(`tests/${name}`)),
-    ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/packages/${name}`), targets: ['all', 'static-files'] })),
+    ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/packages/${name}`), targets: ['all', 'static-files'], absent: unpackaged })),
   ];
 }

@@ -61,7 +61,7 @@ async function runTier(name, names) {
   const cores = setting('JOBS', os.availableParallelism(), 1), seed = setting('SEED', soaks ? randomInt(1e6, 1e9) : 1, 0);
   const minutes = soaks ? setting('MINUTES', 30, 0) : 0, all = allJobs(name === 'quick' ? builds.ordinary : builds.sanitized);
   const jobs = soaks ? soakRound(seed) : selectJobs(all, parseTiers(fs.readFileSync('tests/tiers.txt', 'utf8'), all), name, names);
-  buildFor(jobs, cores);
+  buildFor(jobs.filter(job => !job.absent), cores);
 
   /** @type {import('./execute.mjs').Result[]} */
   const results = [];
@@ -75,11 +75,13 @@ async function runTier(name, names) {
       results.push(result);
     }
   };
+  if (!soaks && jobs.length > 1) console.log(`Running ${jobs.length} test files ...`);
   console.log(HEADING);
   const queue = soaks ? soakJobs(seed, minutes) : jobs.filter(job => !job.alone).values();
   await Promise.all(Array.from({ length: Math.min(Math.ceil(cores * tier.jobsPerCore), MOST_JOBS) }, () => work(queue)));
   await work(jobs.filter(job => job.alone));
-  console.log(summary(results, seed === 1 ? tier.command : `${tier.command} SEED=${seed}`, (performance.now() - begun) / 1000));
+  const command = tier.command + (seed === 1 ? '' : ` SEED=${seed}`) + (process.env.CASE ? ` CASE='${process.env.CASE.replaceAll("'", "'\\''")}'` : '');
+  console.log(summary(results, command, (performance.now() - begun) / 1000));
   return results.some(result => result.status === 'ok') && results.every(result => result.status !== 'FAILED');
 }
 

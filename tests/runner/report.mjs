@@ -4,6 +4,7 @@
 
 const EXCERPT_LINES = 30, LINE_CHARACTERS = 300;
 const FAILURE = /^(NOT OK|not ok|ERROR: |VIOLATION|FAILED|\[ {2}(ERROR|FAILED) +\]|✖ failing tests|\w*Error\b|==\d+==ERROR)/;
+const ROUTINE = /^\{"t":.{0,50}"s":"[ID]/; // an informational line of a daemon's log
 
 export const HEADING = 'result   elapsed  processor  file';
 
@@ -14,7 +15,7 @@ export function resultLine({ job, status, elapsed, processor }) {
 
 /** Returns the lines around the first failed check, or the last lines if the output names none. @param {string} output */
 function excerpt(output) {
-  const lines = output.trimEnd().split('\n'), first = lines.findIndex(line => FAILURE.test(line));
+  const lines = output.trimEnd().split('\n').filter(line => !ROUTINE.test(line)), first = lines.findIndex(line => FAILURE.test(line));
   return lines.slice(first < 0 ? -EXCERPT_LINES : Math.max(0, first - 3)).slice(0, EXCERPT_LINES).map(line => line.slice(0, LINE_CHARACTERS));
 }
 

@@ -1,12 +1,13 @@
 // The searches for unknown faults that `make soak` repeats with new seeds.
-import { builds, cmockaJob, scriptJob } from './jobs.mjs';
+import fs from 'node:fs';
+import { allJobs, builds, scriptJob } from './jobs.mjs';
 
 /** @typedef {import('./jobs.mjs').Job} Job */
 
 const SEEDS_PER_ROUND = 100;
-const RANDOM_PROGRAMS = ['integration/test_overlaps.c', 'integration/test_kill.c', 'integration/test_plans.c',
-  'integration/test_initial_sync.c', 'integration/test_range_files.c', 'integration/test_ordered_writes.c', 'unit/common/store/test_crash.c',
-  'unit/common/repl/test_set.c', 'unit/common/repl/test_member.c', 'unit/common/repl/test_log.c', 'unit/common/repl/test_locks.c'];
+// These files depend on the real timing of kills and races, even if they draw no numbers from the seed.
+const RACES = /(test_initial_sync|test_range_files|test_ordered_writes|bad-key)\./;
+const randomJobs = () => allJobs(builds.sanitized).filter(({ file }) => RACES.test(file) || /\btest_(seed|random)\(/.test(fs.readFileSync(file, 'utf8')));
 
 /** Returns one job for each search. @param {number} seed @returns {Job[]} */
 export function soakRound(seed) {
@@ -27,8 +28,7 @@ export function soakRound(seed) {
     chaos('administrator', 40),
     chaos('combinations', 20),
     { ...scriptJob(fuzz, 'tests/fuzz/run.sh', fuzz.folder, '4'), targets: ['fuzz-programs'], repeat: `make fuzz SEED=${seed}` },
-    scriptJob(sanitized, 'tests/acceptance/operating/bad-key.test.mjs'),
-    ...RANDOM_PROGRAMS.map(name => cmockaJob(sanitized, `tests/${name}`)),
+    ...randomJobs(),
   ].map(job => ({ repeat: `make test-long T=${job.file} SEED=${seed}`, ...job, label: `${job.file}, seed ${seed}`, env: { SEED: String(seed) } }));
 }
 

@@ -30,7 +30,7 @@ export function parseTiers(text, jobs) {
 
 /** A name is a path, a directory, or a file's name without `test_` and its extensions. @param {Job} job @param {string} name */
 function hasName(job, name) {
-  return `/${job.file}/`.includes(path.join('/', name, '/')) || path.basename(job.file).replace(/^test_|\..*/g, '') === name;
+  return `/${job.file}/`.includes(path.join('/', name, '/')) || path.basename(job.file).replace(/^test_|\..*/g, '') === name.replace(/^test_/, '');
 }
 
 /**
