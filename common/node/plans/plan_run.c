@@ -155,9 +155,14 @@ static enum verdict judge_key(const struct plan_run *r, const struct operation *
   if (at->plan->covers_filter) return VERDICT_YES;
   const bson_t *values = part->match ? plan_key_document(r->x->scratch, at->plan, &at->at, part->fields) : NULL;
   if (!values) return VERDICT_OPEN;
-  if (op) work_pauses(op, r->x->query->options.budget);
-  if (match_doc(part->match, values)) return part->whole ? VERDICT_YES : VERDICT_OPEN;
-  return match_ok(part->match, NULL) ? VERDICT_NO : VERDICT_OPEN; // what takes long, or fails, is the judge's
+  // A timer tick can pause even a short evaluation. The second attempt keeps that from adding to the documents read.
+  for (int attempt = 0; attempt < 2; attempt++) {
+    if (op) work_pauses(op, r->x->query->options.budget);
+    if (match_doc(part->match, values)) return part->whole ? VERDICT_YES : VERDICT_OPEN;
+    if (match_ok(part->match, NULL)) return VERDICT_NO;
+    if (!op || !r->x->query->options.budget->paused) break;
+  }
+  return VERDICT_OPEN; // judge_document() repeats a long or failed evaluation on the document
 }
 
 // What stands for the document of a row that matches; NULL: it has to be read.

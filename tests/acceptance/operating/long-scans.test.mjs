@@ -36,3 +36,11 @@ test('an $in beside a long value finds exactly its documents, although its range
     assert.equal(await joined.countDocuments({ a: long, n: { $in: values } }, { hint: key }), 25);
   }
 });
+
+test('a long index scan reads no document whose key fails the filter, although the timer interrupts it', async () => {
+  const keys = await cluster.sharded('keys', range(30000).map(n => ({ _id: n, name: `${'ab'.repeat(40)}${n}` })));
+  await keys.createIndex({ name: 1 });
+  for (let round = 0; round < 5; round++) {
+    has((await keys.find({ name: /[ab]+7777$/ }).explain('executionStats')).executionStats, { nReturned: 1, totalDocsExamined: 1 });
+  }
+});
