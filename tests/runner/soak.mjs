@@ -6,8 +6,9 @@ import { allJobs, builds, scriptJob } from './jobs.mjs';
 
 const SEEDS_PER_ROUND = 100;
 // These files depend on the real timing of kills and races, even if they draw no numbers from the seed.
-const RACES = /(test_initial_sync|test_range_files|test_ordered_writes|bad-key)\./;
-const randomJobs = () => allJobs(builds.sanitized).filter(({ file }) => RACES.test(file) || /\btest_(seed|random)\(/.test(fs.readFileSync(file, 'utf8')));
+const RACES = /(test_initial_sync|test_range_files|test_ordered_writes|capped-unique)\./;
+const SEEDED = /\btest_(seed|random)\(|\bseed\(\)/;
+const randomJobs = () => allJobs(builds.sanitized).filter(({ file }) => RACES.test(file) || SEEDED.test(fs.readFileSync(file, 'utf8')));
 
 /** Returns one job for each search. @param {number} seed @returns {Job[]} */
 export function soakRound(seed) {
@@ -18,7 +19,7 @@ export function soakRound(seed) {
   });
   /** @param {string} name @param {number} seconds @param {string} options */
   const chaos = (name, seconds, options = '') => program(sanitized, `chaos/${name}`,
-    `--seconds ${seconds} --seed ${seed} --folder ${sanitized.folder}/chaos-runs/${name}-${seconds} ${options}`.trim(),
+    `--seconds ${seconds} --seed ${seed} --folder ${sanitized.folder}/soak-${name}-${seconds} ${options}`.trim(),
     `make ${name} SAN=1 BUILD=${sanitized.folder} SECONDS=${seconds} SEED=${seed} CHAOS='${options}'`);
   return [
     program(ordinary, 'simulator/simulate-cluster', `--seeds ${seeds} --folder ${ordinary.folder}/simulator/runs`, `make simulate-cluster SEEDS=${seeds}`),
