@@ -135,13 +135,14 @@ PRECOMPILED := $(call use_precompiled,precompiled)
 # This file turns _FORTIFY_SOURCE off before it includes a system header.
 $(BUILD)/obj/common/net/loop/fiber.o: PRECOMPILED :=
 
-$(BUILD)/obj/%.o: %.c $(call precompiled,precompiled) | $(FETCHED)
+# -MMD omits the libraries' headers, so the objects depend on the file that pins the libraries' versions.
+$(BUILD)/obj/%.o: %.c deploy/libraries/sources.txt $(call precompiled,precompiled) | $(FETCHED)
 	$(call announce,CC,$<)
 	$(Q)$(CC) $(CFLAGS_ALL) $(PRECOMPILED) -MMD -MP -c $< -o $@
 
 # C++ is only what wraps a library of that language; $(CC) compiles it as well. Without sanitizers: with them the
 # library's containers are laid out in another way than the library has them.
-$(BUILD)/obj/%.o: %.cc | $(FETCHED)
+$(BUILD)/obj/%.o: %.cc deploy/libraries/sources.txt | $(FETCHED)
 	$(call announce,CC,$<)
 	$(Q)$(CC) $(CXXFLAGS_ALL) -MMD -MP -c $< -o $@
 
@@ -211,7 +212,7 @@ lint: lint-quick
 	$(Q)$(MAKE) --no-print-directory -s fetch
 	$(Q)tests/tidy.sh
 
-format:
+format: lint-deps
 	$(Q)clang-format -i $(C_FILES)
 
 bench: deps

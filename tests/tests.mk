@@ -29,7 +29,7 @@ long-deps: test-deps
 TEST_CFLAGS := $(filter-out $(HARDENING),$(CFLAGS_ALL)) $(MONGOC_CFLAGS) -O0
 CMOCKA_CFLAGS := $(shell pkg-config --atleast-version=2 cmocka 2>/dev/null && echo -include tests/build/cmocka2.h)
 $(eval $(call precompiled_rule,tests/precompiled,tests/support/precompiled.h,$(TEST_CFLAGS)))
-$(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c $(call precompiled,tests/precompiled) | $(FETCHED)
+$(call objects,tests/unit tests/integration): $(BUILD)/obj/%.o: %.c deploy/libraries/sources.txt $(call precompiled,tests/precompiled) | $(FETCHED)
 	$(call announce,CC,$<)
 	$(Q)$(CC) $(TEST_CFLAGS) $(call use_precompiled,tests/precompiled) $(CMOCKA_CFLAGS) -MMD -MP -c $< -o $@
 
