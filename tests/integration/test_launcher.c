@@ -62,7 +62,7 @@ static char logs[FOLDER_BYTES]; // has links to the logs, because the launcher d
 static int expected_kills;
 
 static void keep_logs(struct arena *a, const char *data) {
-  assert_int_equal(system(arena_printf(a, "ln '%s'/*.log '%s'", data, logs)), 0);
+  assert_int_equal(system(arena_printf(a, "ln '%s'/*.log '%s'/*.out '%s'", data, data, logs)), 0);
 }
 
 // Prints and counts the lines of the logs that match an extended regular expression.

@@ -296,7 +296,7 @@ static void hello_streams(void **state) {
   raw_send(&r, "admin", hello, MSG_EXHAUST_ALLOWED);
   last = r.last_id;
   for (int i = 0; i < 3; i++) {
-    assert_true(raw_receive(&r, WAIT_LIMIT_MS, &next, &flags, &id, &response_to));
+    assert_true(raw_receive(&r, test_time_limit(5000), &next, &flags, &id, &response_to));
     assert_int_equal(flags & MSG_MORE_TO_COME, MSG_MORE_TO_COME);
     assert_int_equal(response_to, last);
     last = id;
@@ -306,7 +306,7 @@ static void hello_streams(void **state) {
   bool primary = true;
   WAIT_WHILE(primary) {
     bson_iter_t it;
-    assert_true(raw_receive(&r, WAIT_LIMIT_MS, &next, &flags, &id, &response_to));
+    assert_true(raw_receive(&r, test_time_limit(5000), &next, &flags, &id, &response_to));
     primary = bson_iter_init_find(&it, &next, "isWritablePrimary") && bson_iter_bool(&it);
     if (!primary)
       assert_true(reply_i64(&next, "topologyVersion.counter") > reply_i64(&first, "topologyVersion.counter"));

@@ -3,6 +3,7 @@
 
 #include "common/base/clock.h"
 #include "net_test.h"
+#include "tests/support/environment.h"
 
 static void sleeping(struct operation *op, void *arg) {
   struct error err;
@@ -13,7 +14,7 @@ static void sleeping(struct operation *op, void *arg) {
   op_deadline_in(op, WAIT_LIMIT_MS, ERR_NetworkTimeout); // later: changes nothing
   EXPECT(!op_sleep(op, 2 * WAIT_LIMIT_MS, &err));
   EXPECT(err.code == ERR_MaxTimeMSExpired && !strcmp(err.message, "operation exceeded time limit"));
-  EXPECT(clock_mono_ms() - from < WAIT_LIMIT_MS / 2);
+  EXPECT(clock_mono_ms() - from < test_time_limit(2000));
   EXPECT(!op_yield(op, &err) && err.code == ERR_MaxTimeMSExpired);
 }
 
