@@ -129,7 +129,7 @@ static struct node_bounds leaf_bounds(const struct builder *b, const struct matc
     if (b->in_expression && n->kind != MATCH_EQ && !b->arrays) continue;
     struct leaf_field field = {.arena = b->arena,
                                .collated = b->collation != NULL,
-                               .arrays = b->arrays && b->arrays[i],
+                               .arrays = b->arrays ? b->arrays[i] : b->multikey,
                                .null_is_exact = b->arrays && !strchr(b->paths[i], '.'),
                                .of_expression = b->in_expression};
     f->set = b->directions[i] == 0 ? bounds_of_hashes(b->arena, leaf) : bounds_of_leaf(&field, leaf, &f->exact);

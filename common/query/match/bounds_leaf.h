@@ -8,7 +8,7 @@
 struct leaf_field {
   struct arena *arena;
   bool collated; // its keys are
-  bool arrays;   // its path is known to have some
+  bool arrays;   // its path may contain arrays
   // The key null means null or missing. Not so below an array: {a: []} has it for "a.b", and {"a.b": null} is false.
   bool null_is_exact;
   bool of_expression; // the condition compares as $expr does, across types

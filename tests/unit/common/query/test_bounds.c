@@ -88,6 +88,10 @@ static void multikey(void **state) {
   m = match_parse(a, json(a, "{'a': {'$gt': 1, '$lt': 5}}"), NULL, NULL);
   assert_true(bounds_build(a, m, json(a, "{'a': 1}"), true, &b));
   assert_int_equal(b.fields[0].intervals[0].low.value_type, BSON_TYPE_DOUBLE); // infinity
+  // {a: [1]} matches, because "a.b" has no value in it. Its key is null.
+  m = match_parse(a, json(a, "{'a.b': {'$not': {'$gte': {'$minKey': 1}}}}"), NULL, NULL);
+  assert_true(match_doc(m, json(a, "{'a': [1]}")));
+  assert_false(bounds_build(a, m, pattern, true, &b));
 }
 
 static void points(void **state) {
