@@ -37,7 +37,7 @@ static uint64_t last_mark(const struct disk *d) {
 }
 
 struct trial {
-  char dir[100];
+  char dir[PATH_MAX];
   struct script_model *model;
   struct disk *disk;
 };
@@ -81,9 +81,9 @@ static int64_t writes_until(struct trial *t, uint64_t entry) {
 }
 
 static void test_every_write(void **state) {
-  char base[64];
+  char base[FOLDER_BYTES];
   struct trial t = {.model = calloc(1, sizeof *t.model)};
-  (void)snprintf(base, sizeof base, "%s/disk-errors-XXXXXX", base_folder());
+  (void)snprintf(base, sizeof base, "%s/disk-errors-XXXXXX", test_tmpdir());
   assert_non_null(mkdtemp(base));
   (void)snprintf(t.dir, sizeof t.dir, "%s/model", base);
   assert_int_equal(mkdir(t.dir, 0700), 0);

@@ -85,8 +85,8 @@ static void run_and_cut(struct disk *d, const struct script_model *model, const 
 }
 
 static void test_power_cuts(void **state) {
-  char base[64], dir[2][80];
-  (void)snprintf(base, sizeof base, "%s/power-cut-XXXXXX", base_folder());
+  char base[FOLDER_BYTES], dir[2][PATH_MAX];
+  (void)snprintf(base, sizeof base, "%s/power-cut-XXXXXX", test_tmpdir());
   assert_non_null(mkdtemp(base));
   struct script_model *model = calloc(1, sizeof *model);
   (void)snprintf(dir[0], sizeof dir[0], "%s/model", base);

@@ -3,6 +3,7 @@
 #define SHARDLET_TEST_STORE_FIXTURE_H
 
 #include <dirent.h>
+#include <limits.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -18,11 +19,13 @@
 #include "common/store/internal.h"
 #include "common/store/reads/scan.h"
 #include "common/store/store.h"
+#include "tests/support/environment.h"
+#include "tests/support/folders.h"
 
 static const uint8_t UUID_A[16] = {0xaa, 1}, UUID_B[16] = {0xbb, 2}, UUID_C[16] = {0xcc, 3};
 
 struct fixture {
-  char dir[40];
+  char dir[FOLDER_BYTES];
   struct store *s;
   uint64_t index;
   int64_t wall;
@@ -47,11 +50,6 @@ __attribute__((unused)) static void remove_tree(const char *path) {
   (void)rmdir(path);
 }
 
-__attribute__((unused)) static const char *base_folder(void) {
-  // What fsync costs is not the subject here, and in memory it costs nothing.
-  return access("/dev/shm", W_OK) == 0 ? "/dev/shm" : "/tmp";
-}
-
 __attribute__((unused)) static struct store *open_at(const char *dir) {
   struct error err = {0};
   struct store *s = store_open(&(struct store_options){.dbpath = dir, .role = "shardd"}, &err);
@@ -62,7 +60,7 @@ __attribute__((unused)) static struct store *open_at(const char *dir) {
 
 __attribute__((unused)) static int fixture_setup(void **state) {
   struct fixture *f = calloc(1, sizeof *f);
-  (void)snprintf(f->dir, sizeof f->dir, "%s/store-test-XXXXXX", base_folder());
+  (void)snprintf(f->dir, sizeof f->dir, "%s/store-test-XXXXXX", test_tmpdir());
   assert_non_null(mkdtemp(f->dir));
   f->a = arena_new();
   f->list = arena_alloc(f->a, sizeof *f->list);

@@ -14,7 +14,7 @@ struct copying {
   uint64_t seed;
   struct script *script, *other;
   struct buf expected;
-  char from[64], to[64];
+  char from[FOLDER_BYTES], to[FOLDER_BYTES];
   struct loop *loop;
 };
 
@@ -134,8 +134,8 @@ static void copy_and_switch(struct operation *op, struct copying *c) {
 static void run(struct operation *op, void *arg) {
   struct copying *c = arg;
   for (int i = 0; i < COPIES; i++) {
-    (void)snprintf(c->from, sizeof c->from, "%s/store-copy-XXXXXX", base_folder());
-    (void)snprintf(c->to, sizeof c->to, "%s/store-copy-XXXXXX", base_folder());
+    (void)snprintf(c->from, sizeof c->from, "%s/store-copy-XXXXXX", test_tmpdir());
+    (void)snprintf(c->to, sizeof c->to, "%s/store-copy-XXXXXX", test_tmpdir());
     assert_non_null(mkdtemp(c->from));
     assert_non_null(mkdtemp(c->to));
     copy_and_switch(op, c);
@@ -149,8 +149,8 @@ static void test_copies(void **state) {
   struct copying c = {.seed = test_seed()};
   c.script = script_new(c.seed, ENTRIES);
   c.other = script_new(c.seed + 1, ENTRIES);
-  char path[64];
-  (void)snprintf(path, sizeof path, "%s/store-copy-XXXXXX", base_folder());
+  char path[FOLDER_BYTES];
+  (void)snprintf(path, sizeof path, "%s/store-copy-XXXXXX", test_tmpdir());
   assert_non_null(mkdtemp(path));
   struct store *s = open_at(path);
   script_apply(c.script, s, 1, ENTRIES);
@@ -169,9 +169,9 @@ static void test_copies(void **state) {
 
 // Leftovers do not count, and names from the other side cannot lead anywhere else.
 static void test_names(void **state) {
-  char dir[64], path[128];
+  char dir[FOLDER_BYTES], path[PATH_MAX];
   struct error err = {0};
-  (void)snprintf(dir, sizeof dir, "%s/store-copy-XXXXXX", base_folder());
+  (void)snprintf(dir, sizeof dir, "%s/store-copy-XXXXXX", test_tmpdir());
   assert_non_null(mkdtemp(dir));
   assert_true(store_generation_begin(dir, 3, &err));
   static const char *const bad[] = {"../catalog.sqlite",

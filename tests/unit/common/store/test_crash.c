@@ -72,8 +72,8 @@ static void run(const char *dir, const struct script *script, uint64_t seed) {
 }
 
 static void test_kills(void **state) {
-  char dir[40], straight[40];
-  (void)snprintf(dir, sizeof dir, "%s/store-crash-XXXXXX", base_folder());
+  char dir[FOLDER_BYTES], straight[FOLDER_BYTES];
+  (void)snprintf(dir, sizeof dir, "%s/store-crash-XXXXXX", test_tmpdir());
   strcpy(straight, dir);
   assert_non_null(mkdtemp(dir));
   assert_non_null(mkdtemp(straight));

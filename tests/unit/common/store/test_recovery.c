@@ -12,14 +12,14 @@ enum { ENTRIES = 200, STATES = 11 };
 
 struct recovery {
   uint64_t seed;
-  char dir[64];
+  char dir[FOLDER_BYTES];
   struct script *script;
   struct buf expected;
   uint64_t at[STATES]; // the entries of the states
 };
 
-static void state_path(const struct recovery *r, size_t i, char path[128]) {
-  (void)snprintf(path, 128, "%s/%zu", r->dir, i);
+static void state_path(const struct recovery *r, size_t i, char path[PATH_MAX]) {
+  (void)snprintf(path, PATH_MAX, "%s/%zu", r->dir, i);
 }
 
 static void copy_file(const char *from, const char *to) {
@@ -51,7 +51,7 @@ static bool is_database(const char *name) {
 
 // Every file that any of the states has, from the state `of` names for it.
 static void mix_files(struct recovery *r, const char *to, size_t (*of)(void *ctx), void *ctx) {
-  char last[128];
+  char last[PATH_MAX];
   state_path(r, STATES - 1, last);
   DIR *dir = opendir(last);
   assert_non_null(dir);
@@ -64,7 +64,7 @@ static void mix_files(struct recovery *r, const char *to, size_t (*of)(void *ctx
     DIR *files = opendir(sub);
     for (struct dirent *g = readdir(files); g; g = readdir(files)) {
       if (!is_database(g->d_name)) continue;
-      char from[128], folder[512];
+      char from[PATH_MAX], folder[512];
       state_path(r, of(ctx), from);
       (void)snprintf(folder, sizeof folder, "%s/%s", from, e->d_name);
       copy_database(folder, target, g->d_name);
@@ -75,7 +75,7 @@ static void mix_files(struct recovery *r, const char *to, size_t (*of)(void *ctx
 }
 
 static void make_state(const struct recovery *r, size_t i) {
-  char path[128], empty[128];
+  char path[PATH_MAX], empty[PATH_MAX];
   state_path(r, i, path);
   assert_int_equal(mkdir(path, 0700), 0);
   // All states start from one empty catalog, so that their files belong to the same member.
@@ -99,14 +99,14 @@ static void make_state(const struct recovery *r, size_t i) {
 static int setup(void **state) {
   struct recovery *r = calloc(1, sizeof *r);
   r->seed = test_seed();
-  (void)snprintf(r->dir, sizeof r->dir, "%s/store-recovery-XXXXXX", base_folder());
+  (void)snprintf(r->dir, sizeof r->dir, "%s/store-recovery-XXXXXX", test_tmpdir());
   assert_non_null(mkdtemp(r->dir));
   r->script = script_new(r->seed, ENTRIES);
   for (size_t i = 0; i < STATES; i++) {
     r->at[i] = i == STATES - 1 ? ENTRIES : 1 + i * (ENTRIES / (STATES - 1)) + i;
     make_state(r, i);
   }
-  char path[128];
+  char path[PATH_MAX];
   (void)snprintf(path, sizeof path, "%s/straight", r->dir);
   assert_int_equal(mkdir(path, 0700), 0);
   struct store *s = open_at(path);
@@ -154,7 +154,7 @@ static void test_every_pair(void **state) {
   struct recovery *r = *state;
   for (size_t i = 0; i < STATES; i++) {
     for (size_t j = 0; j < STATES; j++) {
-      char path[128], from[128], what[100];
+      char path[PATH_MAX], from[PATH_MAX], what[100];
       (void)snprintf(path, sizeof path, "%s/pair", r->dir);
       assert_int_equal(mkdir(path, 0700), 0);
       state_path(r, i, from);
@@ -175,7 +175,7 @@ static size_t random_state(void *ctx) {
 static void test_random_mixes(void **state) {
   struct recovery *r = *state;
   for (uint64_t seed = 1; seed <= (uint64_t)test_rounds(10, 40); seed++) {
-    char path[128], from[128], what[100];
+    char path[PATH_MAX], from[PATH_MAX], what[100];
     struct script random = {.random = seed * 77};
     (void)snprintf(path, sizeof path, "%s/mix", r->dir);
     assert_int_equal(mkdir(path, 0700), 0);
