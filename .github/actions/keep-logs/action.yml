@@ -10,7 +10,7 @@ runs:
     - shell: bash
       run: |
         shopt -s nullglob
-        tar -czf logs.tar.gz --files-from /dev/null /tmp/shardlet-job.* build*/{simulator/runs,chaos-runs,corpus,pictures}
+        tar -czf logs.tar.gz --files-from /dev/null /tmp/shardlet-job.* build*/{simulator/runs,chaos-runs,soak-*,corpus,pictures}
     - uses: actions/upload-artifact@v4
       with:
         name: ${{ inputs.name }}
