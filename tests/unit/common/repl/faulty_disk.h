@@ -88,21 +88,22 @@ static bool disk_fails(void) {
 
 // --- system calls of the program itself (and of SQLite's own VFS) ---
 
-static int sync_and_note(int fd, long call) {
+// The disk's model decides what survives, so the real disk need not be synchronized.
+static int note_sync(int fd) {
   (void)pthread_mutex_lock(&disk_lock);
-  int rc = (int)syscall(call, fd);
   struct stat st;
-  if (rc == 0 && fstat(fd, &st) == 0) disk_note(DISK_SYNC, st.st_ino, 0, NULL, 0);
+  int rc = fstat(fd, &st);
+  if (rc == 0) disk_note(DISK_SYNC, st.st_ino, 0, NULL, 0);
   (void)pthread_mutex_unlock(&disk_lock);
   return rc;
 }
 
 int fsync(int fd) {
-  return sync_and_note(fd, SYS_fsync);
+  return note_sync(fd);
 }
 
 int fdatasync(int fd) {
-  return sync_and_note(fd, SYS_fdatasync);
+  return note_sync(fd);
 }
 
 int unlink(const char *path) {

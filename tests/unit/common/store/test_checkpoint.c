@@ -2,7 +2,6 @@
 // thread never waits for the fsync of a database. (SQLite syncs the WAL's first block when it begins it anew: a small
 // write, once a checkpoint.)
 #include <pthread.h>
-#include <sys/syscall.h>
 
 #include "common/store/backpressure.h"
 #include "tests/unit/common/net/net_test.h"
@@ -24,7 +23,7 @@ static bool is_wal(int fd) {
   return n > 4 && memcmp(path + n - 4, "-wal", 4) == 0;
 }
 
-static int note_sync(int fd, long call) {
+static int note_sync(int fd) {
   if (watching && !pthread_equal(pthread_self(), loop_thread)) {
     pool_syncs++;
   } else if (watching && is_wal(fd)) {
@@ -32,21 +31,21 @@ static int note_sync(int fd, long call) {
   } else if (watching) {
     loop_syncs++;
   }
-  return (int)syscall(call, fd);
+  return 0; // see no_sync.c
 }
 
 int fsync(int fd) {
-  return note_sync(fd, SYS_fsync);
+  return note_sync(fd);
 }
 
 int fdatasync(int fd) {
-  return note_sync(fd, SYS_fdatasync);
+  return note_sync(fd);
 }
 
 struct writing {
   struct fixture *f;
   size_t largest_wal;
-  bool done;
+  bool done, ticks_ended;
 };
 
 static void tick(struct operation *op, void *arg) {
@@ -55,6 +54,7 @@ static void tick(struct operation *op, void *arg) {
     (void)op_sleep(op, 5, NULL);
     store_tick(op, w->f->s);
   }
+  w->ticks_ended = true;
 }
 
 // As a member applies: an entry of 256 KiB after the other, except while the store holds; others run in between.
@@ -85,7 +85,7 @@ static void steady_writes(struct operation *op, void *arg) {
   write_much(op, &w);
   watching = false;
   w.done = true;
-  (void)op_sleep(op, 50, NULL);
+  EVENTUALLY(op, w.ticks_ended);
   print_message("%d MiB: WAL up to %zu KiB; fsyncs: %d in the pool, in the loop %d of databases, %d of WALs\n", WRITTEN,
                 w.largest_wal >> 10, pool_syncs, loop_syncs, loop_wal_syncs);
   EXPECT(pool_syncs > 0);
