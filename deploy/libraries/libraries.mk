@@ -71,8 +71,8 @@ MONGOC_PACKAGE := libmongoc-1.0
 else
 BSON_PACKAGE := bson2
 MONGOC_PACKAGE := mongoc2
-# Version 2 renames one function and deprecates bson_append_array_begin(). Debian 12's version has neither replacement.
-FETCHED_CFLAGS += -Dbson_array_as_json=bson_array_as_legacy_extended_json -Wno-deprecated-declarations
+# Version 2 deprecates bson_append_array_begin(), and Debian 12's version lacks the replacement.
+FETCHED_CFLAGS += -Wno-deprecated-declarations
 endif
 BSON_LIBS := -l$(BSON_PACKAGE:lib%=%)
 MONGOC_CFLAGS := $(patsubst -I%,-isystem %,$(shell $(PKG_CONFIG) --cflags $(MONGOC_PACKAGE) 2>/dev/null))
@@ -114,8 +114,8 @@ $(RAFT_LIBS): $(RAFT_FILES:%=$(CACHE)/libraft/%.o)
 # Debian has no static archive of S2, and Debian 13 has no S2 at all. These are the files that common/geo needs.
 S2_FILES := encoded_s2cell_id_vector encoded_s2point_vector encoded_string_vector id_set_lexicon mutable_s2shape_index r2rect \
 	s1angle s1chord_angle s1interval s2boolean_operation s2builder s2builder_graph s2builderutil_s2polygon_layer \
-	s2builderutil_s2polyline_vector_layer s2builderutil_snap_functions s2cap s2cell s2cell_id s2cell_union \
-	s2closest_edge_query s2closest_point_query s2contains_vertex_query s2coords s2crossing_edge_query s2debug \
+	s2builderutil_s2polyline_vector_layer s2builderutil_snap_functions s2cap s2cell s2cell_id s2cell_index s2cell_union \
+	s2closest_cell_query s2closest_edge_query s2closest_point_query s2contains_vertex_query s2coords s2crossing_edge_query s2debug \
 	s2edge_clipping s2edge_crosser s2edge_crossings s2edge_distances s2latlng s2latlng_rect s2latlng_rect_bounder s2loop \
 	s2loop_measures s2measures s2memory_tracker s2metrics s2min_distance_targets s2padded_cell s2point_compression \
 	s2pointutil s2polygon s2polyline s2polyline_simplifier s2predicates s2region s2region_coverer s2shape_index \

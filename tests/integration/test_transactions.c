@@ -73,7 +73,11 @@ static const char *found(const char *fmt, ...) {
   const uint8_t *data;
   bson_iter_array(&at, &len, &data);
   assert_true(bson_init_static(&batch, data, len));
+#if BSON_CHECK_VERSION(1, 29, 0)
+  char *json = bson_array_as_legacy_extended_json(&batch, NULL);
+#else
   char *json = bson_array_as_json(&batch, NULL);
+#endif
   (void)snprintf(out, sizeof text[0], "%s", json);
   bson_free(json);
   bson_destroy(&reply);

@@ -163,7 +163,7 @@ static bool add_statement(const struct merge *m, struct bson_array *list, const 
   const struct writing_stage *w = m->o->w;
   struct arena *a = m->o->r->op->arena;
   bson_t *statement = arena_bson(a);
-  const bson_t *q;
+  const bson_t *q = NULL;
   if (!query_for(m, doc, &q, err)) return false;
   BSON_APPEND_DOCUMENT(statement, "q", q);
   if (w->matched == MATCHED_PIPELINE) {
