@@ -193,6 +193,7 @@ mongoc_client_t *client_of(const struct process *p) {
   (void)snprintf(uri, sizeof uri,
                  "mongodb://127.0.0.1:%d/?serverSelectionTimeoutMS=30000&connectTimeoutMS=10000&appname=test%s",
                  p->port, strcmp(p->program, "mongos") != 0 ? "&directConnection=true" : "");
+  mongoc_init(); // newer drivers do not initialize themselves, and further calls do nothing
   mongoc_client_t *c = mongoc_client_new(uri);
   assert_non_null(c);
   (void)mongoc_client_set_error_api(c, MONGOC_ERROR_API_VERSION_2);

@@ -12,9 +12,9 @@ import { newMember, program } from './member.mjs';
 const folder = newFolder('security'), file = name => `${folder}/${name}`;
 const openssl = (...args) => execFileSync('openssl', args, { cwd: folder, stdio: 'pipe', encoding: 'utf8', input: '' });
 
-// The certificates are their own authorities, and have no alternative names.
+// The certificates are their own authorities, and have no alternative names. A validity of 0 days ends at once.
 openssl('req', '-new', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-noenc', '-subj', '/CN=127.0.0.1', '-keyout', 'key', '-out', 'request');
-for (const [name, days] of [['valid', '1'], ['expired', '-1']])
+for (const [name, days] of [['valid', '1'], ['expired', '0']])
   fs.writeFileSync(file(name), openssl('x509', '-req', '-in', 'request', '-key', 'key', '-days', days) + fs.readFileSync(file('key')));
 fs.writeFileSync(file('keyFile'), 'secretkey', { mode: 0o600 });
 const tls = name => ['--tlsMode', 'preferTLS', '--tlsCertificateKeyFile', file(name), '--tlsCAFile', file(name), '--tlsAllowConnectionsWithoutCertificates'];
