@@ -15,7 +15,8 @@
 #include "common/query/script/convert.h"
 #include "common/query/values.h"
 
-enum { HEAP_MB = 256, STACK_MB = 16 };
+// The stack must hold 10,000 calls. A call takes about 0.8 KB with GCC 12, and twice as much with GCC 14.
+enum { HEAP_MB = 256, STACK_MB = 32 };
 
 // One program, which finds the natives in the global `internal` and whose value is the hooks (convert.h).
 __asm__(".pushsection .rodata\nengine_library:\n"
