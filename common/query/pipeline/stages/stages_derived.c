@@ -188,7 +188,7 @@ static void append_switch(bson_t *group, struct budget *budget, const struct buc
 
 static bool parse_bucket(struct stage_parser *p, struct stage *s, bool *added) {
   struct bucket b;
-  bson_value_t *bounds;
+  bson_value_t *bounds = NULL;
   size_t n;
   *added = true;
   if (!read_bucket(p, &s->spec, &b) || !evaluate_default(p, &b.otherwise) || !read_boundaries(p, &b, &bounds, &n))
