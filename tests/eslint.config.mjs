@@ -4,7 +4,7 @@ import globals from 'globals';
 export default [
   js.configs.recommended,
   // What the oracle records by, and a script of mongosh, have a language of their own.
-  { ignores: ['**/node_modules/', 'tests/oracle/cases/', 'tests/scenarios/sharding-transcript.js'] },
+  { ignores: ['**/node_modules/', 'tests/oracle/cases/', 'tests/acceptance/scenarios/sharding-transcript.js'] },
   {
     languageOptions: { ecmaVersion: 'latest', sourceType: 'module', globals: globals.node },
     rules: {

@@ -16,7 +16,7 @@ oracle)
   command=(-- "$(tests/node.sh)" tests/oracle/run.mjs replay "${subjects[@]}")
   ;;
 conformance) command=(--setParameter enableTestCommands=true -- tests/acceptance/conformance.sh "${CONFORMANCE:?}" "$BIN") ;;
-applications) command=(--members 3 -- tests/applications/run.sh) ;;
+applications) command=(--members 3 -- tests/acceptance/applications/run.sh) ;;
 *) echo "usage: $0 oracle|conformance|applications [OPTION...]" >&2 && exit 2 ;;
 esac
 exec "$BIN/shardlet" test --routers 2 "${@:2}" "${command[@]}"

@@ -1,7 +1,7 @@
 // Random documents and statements, from a seed. Only what has one right answer is made: a sort tells the whole order, and what
 // depends on the order of documents follows a sort.
 import { BSON } from 'mongodb';
-import { randomNumbers } from '../random.mjs';
+import { randomNumbers } from '../support/random.mjs';
 
 /** @typedef {{ name: string, args: any[] }} Statement as in a case file: NAME(ARGS) */
 /** @typedef {{ documents: object[], indexes: object[], statements: Statement[] }} Round */

@@ -54,14 +54,14 @@ export function allJobs(build) {
   return [
     ...files.filter(file => file.endsWith('.test.mjs')).map(file => scriptJob(file === measuresMemory ? ordinary : build, file)),
     scriptJob(build, 'tests/acceptance/auth/run.mjs'),
-    scriptJob(build, 'tests/acceptance/watch.mjs'),
-    scriptJob(build, 'tests/applications/run.sh'),
+    scriptJob(build, 'tests/acceptance/streams/under-faults.mjs'),
+    scriptJob(build, 'tests/acceptance/applications/run.sh'),
     scriptJob(build, 'tests/docs/links.mjs'),
     scriptJob(build, 'tests/docs/references.mjs', 'check'),
     scriptJob(build, 'tests/docs/tutorials.mjs'),
     scriptJob(build, 'tests/oracle/features.mjs', 'check'),
     scriptJob(build, 'tests/oracle/run.mjs', 'replay'),
-    ...['bulk-round-trips', 'secondary-metadata', 'sharding-transcript', 'versions'].map(name => scriptJob(build, `tests/scenarios/${name}.mjs`)),
+    ...['bulk-round-trips', 'secondary-metadata', 'sharding-transcript', 'versions'].map(name => scriptJob(build, `tests/acceptance/scenarios/${name}.mjs`)),
     scriptJob(ordinary, 'tests/circles.sh', ordinary.folder),
     { ...scriptJob(ordinary, 'tests/simulation/check.sh'), targets: [`${ordinary.folder}/simulation/simulate`] },
     { ...scriptJob(ordinary, 'tests/simulator/check.sh'), targets: [`${ordinary.folder}/simulator/simulate-cluster`] },
@@ -70,7 +70,8 @@ export function allJobs(build) {
       absent: conformance ? undefined : "CONFORMANCE does not name a directory with the drivers' conformance data",
     },
     ...files.filter(file => /\/test_\w+\.c$/.test(file)).map(file => cmockaJob(build, file)),
-    ...['acceptance/limits.mjs', 'page/run.mjs', 'scenarios/failover.mjs', 'steps/run.mjs'].map(name => aloneJob(`tests/${name}`)),
+    ...['acceptance/limits/greedy-clients.mjs', 'acceptance/scenarios/failover.mjs', 'page/run.mjs', 'steps/run.mjs']
+      .map(name => aloneJob(`tests/${name}`)),
     { ...aloneJob('tests/docs/docker.mjs'), absent: withoutDocker },
     ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/packages/${name}`), targets: ['all', 'static-files'], absent: unpackaged })),
   ];

@@ -3,9 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import net from 'node:net';
 import { BSON } from 'mongodb';
-import { startDaemon } from '../support/daemon.mjs';
-import { newFolder } from '../support/outcome.mjs';
-import { reservePorts } from '../support/ports.mjs';
+import { Server } from '../support/server.mjs';
 import { until } from '../support/wait.mjs';
 import { encode } from './operands.mjs';
 
@@ -36,39 +34,33 @@ export async function run(port, command, database) {
   return reply;
 }
 
-const folder = newFolder('steps');
+/** A server whose processor time and slow steps are measured. */
+export class Daemon extends Server {
+  logged = 0;
 
-export class Daemon {
   /** Starts a router, or a replica set of one member if `set` is given. */
   static async create(program, options, set) {
-    const d = new Daemon();
-    d.port = await reservePorts();
-    d.host = `127.0.0.1:${d.port}`;
-    d.log = `${folder}/${d.port}.log`;
-    d.program = program;
-    d.argv = ['--port', d.port, '--logpath', d.log, '--logappend', ...options];
-    if (set) d.argv.push('--replSet', set, '--dbpath', fs.mkdtempSync(`${folder}/data.`));
-    d.logged = 0;
-    await d.start(set && { _id: set, members: [{ _id: 0, host: d.host }], ...(program === 'configsvr' && { configsvr: true }) });
+    const d = new Daemon(program, { argv: ['--logappend', ...options, ...set ? ['--replSet', set] : []] });
+    await d.serve(set);
     return d;
   }
 
-  async start(configuration) {
-    this.process = startDaemon(this.program, this.argv);
-    this.child = this.process.child;
-    await this.process.ready(async () => (await send(this.port, { ping: 1 })).ok);
-    if (configuration) await run(this.port, { replSetInitiate: configuration });
+  /** Starts the daemon, initiates `newSet` if it is given, and waits until the daemon accepts writes. */
+  async serve(newSet) {
+    await this.start(async () => (await send(this.port, { ping: 1 })).ok);
+    const members = [{ _id: 0, host: this.hostPort }];
+    if (newSet) await run(this.port, { replSetInitiate: { _id: newSet, members, ...(this.kind === 'configsvr' && { configsvr: true }) } });
     await until(async () => (await send(this.port, { hello: 1 })).isWritablePrimary);
   }
 
   get running() {
-    return this.child.exitCode === null && !this.child.signalCode;
+    return this.process.exitCode === null && !this.process.signalCode;
   }
 
   /** The processor time of all threads in milliseconds, or the last known value after the process has ended. */
   get used() {
     try {
-      const stat = fs.readFileSync(`/proc/${this.child.pid}/stat`, 'utf8').split(' ');
+      const stat = fs.readFileSync(`/proc/${this.process.pid}/stat`, 'utf8').split(' ');
       this.lastUsed = (Number(stat[13]) + Number(stat[14])) * 10;
     } catch (error) {
       if (!['ENOENT', 'ESRCH'].includes(error.code)) throw error;

@@ -47,8 +47,8 @@ async function newMember() {
 async function newCluster() {
   const [config, ...shards] = await Promise.all([Daemon.create('configsvr', [], 'config'), ...['a', 'b'].map(set => Daemon.create('shardd', ['--shardsvr', ...measured], set))]);
   const withoutQuiesce = ['--setParameter', 'mongosShutdownTimeoutMillisForSignaledShutdown=0'];
-  const router = await Daemon.create('mongos', ['--configdb', `config/${config.host}`, ...withoutQuiesce, ...measured]);
-  for (const [i, shard] of shards.entries()) await run(router.port, { addShard: `${'ab'[i]}/${shard.host}` });
+  const router = await Daemon.create('mongos', ['--configdb', `config/${config.hostPort}`, ...withoutQuiesce, ...measured]);
+  for (const [i, shard] of shards.entries()) await run(router.port, { addShard: `${'ab'[i]}/${shard.hostPort}` });
   await run(router.port, { shardCollection: `${DATABASE}.spread`, key: { k: 'hashed' } });
   await run(router.port, { insert: 'spread', documents: Array.from({ length: 20 }, (_, k) => ({ k, a: [k] })) }, DATABASE);
   return { entry: router, daemons: [router, ...shards] };
@@ -96,7 +96,7 @@ async function measure({ entry, daemons }, one, stop) {
     assert.ok(used() <= allowed, `${stop} did not stop it within ${used()} ms of processor time`);
     if (reply || requested || requesting || used() < time) continue;
     if (stop === 'SIGTERM') {
-      entry.process.stop();
+      entry.stop();
       note(true);
     } else {
       requesting = killOperation(entry, name).then(note);
@@ -106,7 +106,7 @@ async function measure({ entry, daemons }, one, stop) {
   const failure = reply.writeErrors?.[0] ?? reply, terminated = stop === 'SIGTERM' && requested;
   const expected = reply.closed ? terminated : !failure.code || [...STOPPED[stop], ...(one.fails ?? [])].includes(failure.code);
   assert.ok(expected, reply.closed ? 'the connection was closed' : `error ${failure.code}: ${failure.errmsg?.slice(0, 200)}`);
-  if (terminated) assert.equal(entry.child.exitCode, 0);
+  if (terminated) assert.equal(entry.process.exitCode, 0);
   // A router can reply at the time limit while its shards are still in a step.
   let pinged = false;
   Promise.all(daemons.filter(daemon => daemon.running).map(daemon => send(daemon.port, { ping: 1 }))).then(() => (pinged = true));
@@ -118,7 +118,7 @@ async function measure({ entry, daemons }, one, stop) {
 // Restarting after SIGTERM takes longer than most cases, so by default the ways to stop a command share the cases.
 const stopsOf = i => options.stop?.split(',') ?? [i % 24 === 23 ? 'SIGTERM' : i % 4 === 3 ? 'killOp' : 'maxTimeMS'];
 const failures = [], slow = [];
-const restart = target => Promise.all(target.daemons.filter(daemon => !daemon.running).map(daemon => daemon.start()));
+const restart = target => Promise.all(target.daemons.filter(daemon => !daemon.running).map(daemon => daemon.serve()));
 
 async function work(target, list) {
   for (let one; (one = list.shift());) {
@@ -134,7 +134,7 @@ async function work(target, list) {
       } catch (error) {
         failures.push(one.title);
         console.log(`FAILED ${one.title}, with ${stop}: ${error.message}`);
-        await Promise.all(target.daemons.map(daemon => daemon.process.stop('SIGKILL')));
+        await Promise.all(target.daemons.map(daemon => daemon.stop('SIGKILL')));
       }
       await restart(target);
     }

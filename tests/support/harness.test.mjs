@@ -46,7 +46,7 @@ const ABORTED = /\b0 failed[^]*Unexpected exit: .* was terminated by signal 6/;
 for (const [name, body] of Object.entries({
   'a single daemon': `const daemon = await single(); await signal(daemon.child.pid, 'SIGABRT'); await daemon.stop()`,
   'a daemon of a scenario that is restarted': `
-    const cluster = (await import('./acceptance/availability/daemons.mjs')).newCluster(t), member = await cluster.daemon('shardd', 'a', ['--replSet', 'a']);
+    const cluster = (await import('./support/replica-set.mjs')).newCluster(t), member = await cluster.daemon('shardd', 'a', ['--replSet', 'a']);
     await signal(member.process.pid, 'SIGABRT'); await member.stop('SIGKILL'); await member.start()`,
   'a temporary cluster that is never stopped': `await signal(await shardOf(await launch()), 'SIGABRT')`,
   'a temporary cluster that is stopped at once': `const cluster = await launch(); process.kill(await shardOf(cluster), 'SIGABRT'); await cluster.stop()`,

@@ -24,3 +24,9 @@ export function untilNoError(condition, description = condition) {
   let cause;
   return until(() => condition().catch(error => { cause = error; }), description).catch(error => { throw new Error(error.message, { cause }); });
 }
+
+/** Returns the result of `promise`, or `instead` after `ms`. @param {number} ms @param {Promise<any>} promise @param {any} [instead] */
+export function within(ms, promise, instead) {
+  const timer = new AbortController();
+  return Promise.race([promise, sleep(ms, instead, { signal: timer.signal })]).finally(() => timer.abort());
+}

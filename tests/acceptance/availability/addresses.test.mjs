@@ -5,7 +5,7 @@ import net from 'node:net';
 import path from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { configOf, count, force, hello, insert, newCluster, primaryOf, restart, run } from './daemons.mjs';
+import { configOf, count, force, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
 
 test('the only member gets a new name and port', async t => {
   const [member] = (await newCluster(t).replicaSet('configsvr', 'set', 1)).members, old = member.hostPort;

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, reconfigure, remove, run, startSet } from './daemons.mjs';
+import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, reconfigure, remove, run, startSet } from '../../support/replica-set.mjs';
 
 const ARBITER = { arbiterOnly: true }, BRIEF_MAJORITY = { w: 'majority', wtimeout: 100 };
 const status = member => run(member, { replSetGetStatus: 1 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { count, hello, insert, newCluster, primaryOf, restart, run, startSet } from './daemons.mjs';
+import { count, hello, insert, newCluster, primaryOf, restart, run, startSet } from '../../support/replica-set.mjs';
 
 const parameter = millis => ['--setParameter', `failoverTimeMillis=${millis}`];
 

@@ -5,10 +5,10 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
 import { test } from 'node:test';
-import { sleep } from '../../scenarios/cluster.mjs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../support/wait.mjs';
-import { range } from '../operating/cluster.mjs';
-import { newStableCluster } from './daemons.mjs';
+import { range } from '../../support/suite-cluster.mjs';
+import { newStableCluster } from '../../support/replica-set.mjs';
 
 /** Starts n members that are not initiated. Only the first one can become primary. */
 async function newSet(t, n) {

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../support/wait.mjs';
-import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, remove, restart, run } from './daemons.mjs';
+import { add, configOf, count, hello, insert, newCluster, newStableCluster, primaryOf, remove, restart, run } from '../../support/replica-set.mjs';
 
 test('two lost members of five are removed after a replacement has joined', async t => {
   const cluster = newStableCluster(t), { members } = await cluster.replicaSet('shardd', 'set', 5), primary = await primaryOf(members);

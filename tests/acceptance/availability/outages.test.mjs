@@ -9,7 +9,7 @@ import { launchCluster } from '../../support/cluster.mjs';
 import { startRouter } from '../../support/daemon.mjs';
 import { killProcess } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
-import { fails, range } from '../operating/cluster.mjs';
+import { fails, range } from '../../support/suite-cluster.mjs';
 
 const cluster = await launchCluster({ shards: 1, members: 3 }), clients = [];
 after(async () => {

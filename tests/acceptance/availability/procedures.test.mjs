@@ -10,7 +10,7 @@ import { startDaemon } from '../../support/daemon.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { isListening, reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/wait.mjs';
-import { add, count, hello, insert, newStableCluster, primaryOf, reconfigure, remove, restart, run, startSet } from './daemons.mjs';
+import { add, count, hello, insert, newStableCluster, primaryOf, reconfigure, remove, restart, run, startSet } from '../../support/replica-set.mjs';
 
 const PASSIVE = { priority: 0 }, IN_SET = ['--replSet', 'set'];
 const status = member => run(member, { replSetGetStatus: 1 });

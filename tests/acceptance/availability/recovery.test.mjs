@@ -5,7 +5,7 @@ import net from 'node:net';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../../support/wait.mjs';
-import { add, configOf, count, hello, insert, newCluster, primaryOf, restart, run } from './daemons.mjs';
+import { add, configOf, count, hello, insert, newCluster, primaryOf, restart, run } from '../../support/replica-set.mjs';
 
 /** Forces a configuration of the survivors on `member`. edit() returns the fields to change in an entry. */
 async function keep(member, survivors, edit = () => ({}), maxTimeMS = 60000) {

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'node:test';
 import { killProcess } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
-import { fails, range, start } from '../operating/cluster.mjs';
+import { fails, range, start } from '../../support/suite-cluster.mjs';
 
 const DUPLICATE_KEY = 11000, BATCH = 250;
 const cluster = await start({ shards: 2, members: 3 }), { router, admin } = cluster;

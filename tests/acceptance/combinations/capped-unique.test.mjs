@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { newMember } from '../limits/member.mjs';
-import { range } from '../operating/cluster.mjs';
+import { newMember } from '../../support/member.mjs';
+import { range } from '../../support/suite-cluster.mjs';
 
 const { db } = await newMember();
 const large = 'x'.repeat(1000000), MAX = 4;

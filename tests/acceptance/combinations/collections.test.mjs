@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { fails, range, start } from '../operating/cluster.mjs';
+import { fails, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member } = await start({ shards: 2, members: 1, setParameter: { enableTestCommands: true } });
 const sh1 = await member('sh1'), sh2 = await member('sh2'), config = router.db('config');

@@ -1,7 +1,7 @@
 // Reads wait while a member applies a log entry, so a write must not remove many large documents in one entry.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { range, start } from '../operating/cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const DOCUMENTS = 200, BYTES = 50000, MOST_PER_ENTRY = 8;
 const { router } = await start({ shards: 1 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { fails, range, start } from '../operating/cluster.mjs';
+import { fails, range, start } from '../../support/suite-cluster.mjs';
 
 const cluster = await start({ members: 3, setParameter: { enableTestCommands: true } });
 const admin = member => member.db('admin');

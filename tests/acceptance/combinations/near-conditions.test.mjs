@@ -1,7 +1,7 @@
 // A document that is out of the range of $near must not make another condition of the filter fail.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newMember } from '../limits/member.mjs';
+import { newMember } from '../../support/member.mjs';
 
 const { db } = await newMember(), c = db.collection('c');
 await c.createIndex({ place: '2dsphere' });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { Double, Timestamp } from 'mongodb';
 import { killProcess } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
-import { range, start } from '../operating/cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const cluster = await start({ members: 3, setParameter: { enableTestCommands: true } });
 const { router, admin } = cluster;

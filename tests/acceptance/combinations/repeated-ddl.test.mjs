@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Long } from 'mongodb';
-import { fails, range, start } from '../operating/cluster.mjs';
+import { fails, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, member, sharded } = await start({ shards: 2, members: 1 });
 const db = router.db('d'), direct = await member('sh1'), validator = { sku: { $ne: 0 } };

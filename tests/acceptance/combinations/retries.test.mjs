@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Long } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { fails, range, start } from '../operating/cluster.mjs';
+import { fails, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member } = await start({ shards: 3, setParameter: { enableTestCommands: true } });
 const spare = await router.db('config').collection('shards').findOne({ _id: 'sh3' });

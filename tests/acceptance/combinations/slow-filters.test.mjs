@@ -6,7 +6,7 @@ import { afterEach, beforeEach, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { BSON } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { fails, has, range, start } from '../operating/cluster.mjs';
+import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
 const MAX_TIME_EXPIRED = 50, CANNOT_BUILD_KEYS = 201, DUPLICATE_KEY = 11000, N = 24, LIMIT_MS = 800;
 const cluster = await start({ shards: 2, members: 3, waitsForElections: true });

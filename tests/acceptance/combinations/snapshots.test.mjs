@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MaxKey, MinKey } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { fails, range, start } from '../operating/cluster.mjs';
+import { fails, range, start } from '../../support/suite-cluster.mjs';
 
 const SNAPSHOT_TOO_OLD = 239, STALE_CHUNK_HISTORY = 250, SNAPSHOT_UNAVAILABLE = 246, MIGRATION_CONFLICT = 272;
 const { router, admin, member } = await start({ shards: 2, members: 2 });

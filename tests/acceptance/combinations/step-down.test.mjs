@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { fails, start } from '../operating/cluster.mjs';
+import { fails, start } from '../../support/suite-cluster.mjs';
 import { accounts, outcome, stopAt } from './two-phase.mjs';
 
 const cluster = await start({ members: 3, setParameter: { enableTestCommands: true } });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Binary, Long, MaxKey, ObjectId, Timestamp } from 'mongodb';
-import { range, start } from '../operating/cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const cluster = await start({ setParameter: { enableTestCommands: true } });
 const { router, admin } = cluster;

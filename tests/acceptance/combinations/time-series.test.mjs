@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { range, start } from '../operating/cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member } = await start({ shards: 2, members: 1, setParameter: { enableTestCommands: true } });
 const shards = [await member('sh1'), await member('sh2')], db = router.db('weather');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Long, ObjectId } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { range, start } from '../operating/cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 import { accounts, outcome, stopAt } from './two-phase.mjs';
 
 const cluster = await start({ setParameter: { enableTestCommands: true } });

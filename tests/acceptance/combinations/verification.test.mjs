@@ -7,7 +7,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { fails, has, logged, range, start } from '../operating/cluster.mjs';
+import { fails, has, logged, range, start } from '../../support/suite-cluster.mjs';
 
 const DUPLICATE_KEY = 11000, CANNOT_BUILD_KEYS = 201, CANNOT_CONVERT = 359, DIFFERS = /differs from the original/;
 const cluster = await start({ shards: 2, members: 1, setParameter: { enableTestCommands: true } }), { router, admin } = cluster;

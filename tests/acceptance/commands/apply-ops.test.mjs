@@ -5,8 +5,8 @@ import fs from 'node:fs';
 import { after, test } from 'node:test';
 import { Double, MongoClient, Timestamp, UUID } from 'mongodb';
 import { newFolder } from '../../support/outcome.mjs';
-import { newMember } from '../limits/member.mjs';
-import { fails, has, range } from '../operating/cluster.mjs';
+import { newMember } from '../../support/member.mjs';
+import { fails, has, range } from '../../support/suite-cluster.mjs';
 
 const folder = newFolder('keys'), clients = [];
 fs.writeFileSync(`${folder}/key`, randomBytes(24).toString('hex'), { mode: 0o600 });

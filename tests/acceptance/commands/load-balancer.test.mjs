@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { MongoClient } from 'mongodb';
 import { reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/wait.mjs';
-import { fails, range, start } from '../operating/cluster.mjs';
+import { fails, range, start } from '../../support/suite-cluster.mjs';
 
 async function listen(onConnection) {
   const server = net.createServer(onConnection).listen(0, '127.0.0.1');

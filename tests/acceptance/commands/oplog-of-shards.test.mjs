@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { newMember } from '../limits/member.mjs';
-import { range, start } from '../operating/cluster.mjs';
+import { newMember } from '../../support/member.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 import { now, oplogAfter, state } from './replay.mjs';
 
 const cluster = await start(), { router, admin } = cluster;

@@ -5,8 +5,8 @@ import fs from 'node:fs';
 import { test } from 'node:test';
 import { Double } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { newMember } from '../limits/member.mjs';
-import { fails, range } from '../operating/cluster.mjs';
+import { newMember } from '../../support/member.mjs';
+import { fails, range } from '../../support/suite-cluster.mjs';
 import { now, oplogAfter, state } from './replay.mjs';
 
 const [source, copy] = (await Promise.all([newMember(), newMember()])).map(m => m.client);

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { UUID } from 'mongodb';
-import { fails, has, range, start } from '../operating/cluster.mjs';
+import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member, sharded } = await start();
 const shard = await member('sh1'), db = router.db('d');

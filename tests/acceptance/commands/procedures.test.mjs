@@ -8,7 +8,7 @@ import { startDaemon } from '../../support/daemon.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/wait.mjs';
-import { fails, has, range, start } from '../operating/cluster.mjs';
+import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 import { now } from './replay.mjs';
 
 const cluster = await start({ members: 3 }), { router, admin } = cluster, config = router.db('config');

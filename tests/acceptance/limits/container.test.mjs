@@ -5,8 +5,8 @@ import fs from 'node:fs';
 import { test } from 'node:test';
 import { Long, MongoClient } from 'mongodb';
 import { newFolder } from '../../support/outcome.mjs';
-import { fails, has, range } from '../operating/cluster.mjs';
-import { newMemberUnder } from './member.mjs';
+import { fails, has, range } from '../../support/suite-cluster.mjs';
+import { newMemberUnder } from '../../support/member.mjs';
 
 const MB = 1 << 20, group = newFolder('cgroup');
 const use = megabytes => fs.writeFileSync(`${group}/memory.stat`, `anon ${megabytes * MB}\nfile ${60 * MB}\nshmem 0\n`);

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { range } from '../operating/cluster.mjs';
-import { newMember } from './member.mjs';
+import { range } from '../../support/suite-cluster.mjs';
+import { newMember } from '../../support/member.mjs';
 
 process.umask(0o022);
 const [m, other] = await Promise.all([newMember('--setParameter', 'logSizeKB=128'), newMember()]);

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Long, MongoClient } from 'mongodb';
 import { startRouter } from '../../support/daemon.mjs';
 import { until } from '../../support/wait.mjs';
-import { range, start } from '../operating/cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member, folder } = await start({ shards: 4, setParameter: { enableTestCommands: true, internalIdleMillis: 1000, internalCommitMillis: 10 } });
 const shards = await Promise.all(range(4).map(i => member(`sh${i + 1}`)));

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { fails } from '../operating/cluster.mjs';
-import { newMember } from './member.mjs';
+import { fails } from '../../support/suite-cluster.mjs';
+import { newMember } from '../../support/member.mjs';
 
 const m = await newMember(), c = name => m.db.collection(name);
 const exact = { locale: 'fi', strength: 5 }, loose = { locale: 'fi', strength: 1 }, gone = { locale: 'de@collation=phonebook' };

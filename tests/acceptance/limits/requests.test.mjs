@@ -1,7 +1,7 @@
 // Requests that need too much memory or too long a step fail alone, and errors of libraries are not taken for results.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fails, has, range, start } from '../operating/cluster.mjs';
+import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member } = await start();
 const sh1 = await member('sh1'), db = router.db('limits'), MB = 'x'.repeat(1 << 20);

@@ -6,8 +6,8 @@ import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { newFolder } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
-import { fails } from '../operating/cluster.mjs';
-import { newMember, program } from './member.mjs';
+import { fails } from '../../support/suite-cluster.mjs';
+import { newMember, program } from '../../support/member.mjs';
 
 const folder = newFolder('security'), file = name => `${folder}/${name}`;
 const openssl = (...args) => execFileSync('openssl', args, { cwd: folder, stdio: 'pipe', encoding: 'utf8', input: '' });

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { randomNumbers } from '../../random.mjs';
+import { randomNumbers } from '../../support/random.mjs';
 import { seed } from '../../support/environment.mjs';
 import { until } from '../../support/wait.mjs';
-import { logged, range, start } from './cluster.mjs';
+import { logged, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member } = await start({ shards: 2, members: 3 });
 const ns = 'shop.orders', orders = router.db('shop').collection('orders'), OLD = 600, ACCOUNTS = 10;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { fails, has, range, start } from './cluster.mjs';
+import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member, sharded } = await start();
 const sh2 = await member('sh2'), cfg = await member('cfg'), config = name => router.db('config').collection(name);

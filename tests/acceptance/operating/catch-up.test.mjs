@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
-import { range } from './cluster.mjs';
+import { range } from '../../support/suite-cluster.mjs';
 
 test('a member catches up from the log on disk', async t => {
   // Each message has one entry, so a message for each heartbeat would take minutes.

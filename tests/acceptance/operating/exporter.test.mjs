@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { range, start } from './cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const { router, member, sharded } = await start({ members: 2 });
 const c = await sharded('seen', range(200).map(_id => ({ _id })));

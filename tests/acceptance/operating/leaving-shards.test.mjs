@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Code } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { range, start } from './cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const HOUR_MS = 3600000;
 const { router, admin } = await start({ shards: 2, members: 1, setParameter: { balancerMigrationsThrottlingMs: HOUR_MS } });

@@ -1,7 +1,7 @@
 // A long collection scan examines several rows in one step.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { fails, has, range, start } from './cluster.mjs';
+import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
 const DOCUMENTS = 3000, BAD_VALUE = 2;
 const cluster = await start({ shards: 2, members: 1 }), c = await cluster.sharded('scans', range(DOCUMENTS).map(n => ({ _id: n, n })));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { fails, has, range, start } from './cluster.mjs';
+import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member } = await start();
 const sh1 = await member('sh1'), db = router.db('long'), own = sh1.db('long');

@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import { test } from 'node:test';
 import { BSON } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { fails, has, range, start } from './cluster.mjs';
+import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member, everyMember, folder, restartOn, expectElections } = await start({ shards: 1, members: 3 });
 const c = router.db('kept').collection('c'), hash = async client => (await client.db('kept').command({ dbHash: 1 })).collections.c;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHmac } from 'node:crypto';
 import { test } from 'node:test';
 import { Binary } from 'mongodb';
-import { fails, has, logged, range, start } from './cluster.mjs';
+import { fails, has, logged, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member, sharded } = await start();
 const sh2 = await member('sh2'), documents = range(300).map(i => ({ _id: i, k: i }));

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Long, MaxKey, MinKey } from 'mongodb';
-import { range, start } from './cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin } = await start({ shards: 2, members: 1 });
 const db = router.db('d'), keyPattern = { k: 1, j: 1 }, min = { k: 1, j: 2 }, max = { k: 3, j: 1 };

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DBRef } from 'mongodb';
-import { fails, range, start } from './cluster.mjs';
+import { fails, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin } = await start();
 const db = router.db('replies'), numbered = (n, from = 0) => range(n).map(i => ({ _id: from + i }));

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MaxKey } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { fails, has, logged, range, start } from './cluster.mjs';
+import { fails, has, logged, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member, sharded } = await start();
 const shards = { sh1: await member('sh1'), sh2: await member('sh2') };

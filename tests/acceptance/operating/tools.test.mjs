@@ -1,7 +1,7 @@
 // What Compass, mongodb_exporter and mongotop ask, and the fields that they read of it.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { has, range, start } from './cluster.mjs';
+import { has, range, start } from '../../support/suite-cluster.mjs';
 
 const { router, admin, member, sharded } = await start();
 const c = await sharded('seen', range(200).map(_id => ({ _id }))), shard = await member('sh1'), cfg = await member('cfg');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { work, write } from '../testing/program.mjs';
+import { work, write } from '../../support/program.mjs';
 import { datasets, findLine, generate, randomNumbers, toBson, writeCollection } from './datasets.mjs';
 import { assertNear, plan } from './plan.mjs';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { expectExit, read, work, write } from '../testing/program.mjs';
+import { expectExit, read, work, write } from '../../support/program.mjs';
 import { datasets, findLine, generate, logLine, randomNumbers, writeCollection } from './datasets.mjs';
 import { assertNear, candidate, collection, expectFailure, fixture, hasKey, kinds, plan } from './plan.mjs';
 

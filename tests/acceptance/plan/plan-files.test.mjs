@@ -5,7 +5,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import zlib from 'node:zlib';
-import { program, work, write } from '../testing/program.mjs';
+import { program, work, write } from '../../support/program.mjs';
 import { findLine, generate, writeCollection } from './datasets.mjs';
 import { candidate, collection, expectFailure, fixture, plan } from './plan.mjs';
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import zlib from 'node:zlib';
 import { BSON } from 'mongodb';
-import { program, start, work, write } from '../testing/program.mjs';
+import { program, start, work, write } from '../../support/program.mjs';
 import { findLine, generate, logLine, toBson, writeCollection } from './datasets.mjs';
 import { assertNear, candidate, collection, expectFailure, fixture, kinds, plan } from './plan.mjs';
 

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { program, work, write } from '../testing/program.mjs';
+import { program, work, write } from '../../support/program.mjs';
 import { findLine, generate, writeCollection } from './datasets.mjs';
 
 const COLLECTIONS = 10000;

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { until } from '../../support/wait.mjs';
-import { expectExit, program, read, start, temporary, work, write } from '../testing/program.mjs';
+import { expectExit, program, read, start, temporary, work, write } from '../../support/program.mjs';
 import { findLine, generate, logLine, writeCollection } from './datasets.mjs';
 import { assertNear, expectFailure, fixture, plan } from './plan.mjs';
 

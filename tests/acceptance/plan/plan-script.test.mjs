@@ -8,7 +8,7 @@ import { BSON, MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { root } from '../../support/environment.mjs';
 import { mongoshHome } from '../../support/mongosh.mjs';
-import { expectExit, read, start, work, write } from '../testing/program.mjs';
+import { expectExit, read, start, work, write } from '../../support/program.mjs';
 import { findLine, generate, toBson, writeCollection } from './datasets.mjs';
 import { expectFailure, plan } from './plan.mjs';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
-import { read, work, write } from '../testing/program.mjs';
+import { read, work, write } from '../../support/program.mjs';
 import { findLine, generate, logLine, toBson, writeCollection } from './datasets.mjs';
 import { collection, plan } from './plan.mjs';
 import { below, cases, DOCUMENTS, resetRandom } from './textbook-cases.mjs';

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { root } from '../../support/environment.mjs';
-import { program, start, work } from '../testing/program.mjs';
+import { program, start, work } from '../../support/program.mjs';
 
 const LAST_NUMBER = /\d+(?=\D*$)/, TOLERANCE = 8;
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import path from 'node:path';
 import { test } from 'node:test';
-import { work, write } from '../testing/program.mjs';
+import { work, write } from '../../support/program.mjs';
 import { findLine, generate, logLine, writeCollection } from './datasets.mjs';
 import { assertNear, candidate, collection, expectFailure, fixture, kinds, plan } from './plan.mjs';
 

@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import vm from 'node:vm';
-import { expectExit, read, work, write } from '../testing/program.mjs';
+import { expectExit, read, work, write } from '../../support/program.mjs';
 import { findLine, generate, logLine, objectId, randomNumbers, writeCollection } from './datasets.mjs';
 import { assertNear, candidate, collection, kinds, plan } from './plan.mjs';
 

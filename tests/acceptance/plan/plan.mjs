@@ -1,7 +1,7 @@
 // Runs `shardlet plan` and reads its JSON report.
 import assert from 'node:assert/strict';
 import path from 'node:path';
-import { expectExit, shardlet } from '../testing/program.mjs';
+import { expectExit, shardlet } from '../../support/program.mjs';
 
 export const fixture = name => path.join(import.meta.dirname, 'fixtures', name);
 

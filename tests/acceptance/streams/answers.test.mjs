@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
-import { start } from '../operating/cluster.mjs';
+import { start } from '../../support/suite-cluster.mjs';
 import * as scenes from './scenes.mjs';
 import { play } from './stage.mjs';
 

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Decimal128, Double, Long, Timestamp, UUID } from 'mongodb';
-import { range, start } from '../operating/cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const cluster = await start({ setParameter: { enableTestCommands: true } });
 const { router, admin } = cluster, shards = [await cluster.member('sh1'), await cluster.member('sh2')];

@@ -1,7 +1,7 @@
 // Streams that read from secondaries.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { range, start } from '../operating/cluster.mjs';
+import { range, start } from '../../support/suite-cluster.mjs';
 
 const { sharded, member, everyMember } = await start({ members: 3 });
 const c = await sharded('shop', [{ _id: 1 }]);

@@ -1,7 +1,7 @@
 // The detection of transactions that are not retried fails no correct application, and its wider checks need a current baseline.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { read, shardlet, write } from './program.mjs';
+import { read, shardlet, write } from '../../support/program.mjs';
 
 write('app.cjs', `module.exports = (client, c) => {
   const touch = session => c.updateOne({ _id: 1 }, { $inc: { n: 1 } }, { session });

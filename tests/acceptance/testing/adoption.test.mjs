@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { Cluster } from '../../../deploy/npm/index.mjs';
-import { read, shardlet, work, write } from './program.mjs';
+import { read, shardlet, work, write } from '../../support/program.mjs';
 
 const PATH = `${path.dirname(process.execPath)}:${process.env.PATH}`;
 

@@ -4,7 +4,7 @@ import { after, beforeEach, test } from 'node:test';
 import { GridFSBucket, MongoClient } from 'mongodb';
 import { once } from 'node:events';
 import { launchCluster } from '../../support/cluster.mjs';
-import { expectExit, read, work, write } from './program.mjs';
+import { expectExit, read, work, write } from '../../support/program.mjs';
 
 const cluster = await launchCluster({ shardAll: true });
 const client = new MongoClient(cluster.uri), admin = client.db('admin');

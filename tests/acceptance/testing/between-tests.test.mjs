@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
-import { fails, range } from '../operating/cluster.mjs';
+import { fails, range } from '../../support/suite-cluster.mjs';
 
 const cluster = await launchCluster({ shards: 2, routers: 2 });
 const [first, second] = (await cluster.status()).filter(m => m.state === 'router').map(m => new MongoClient(`mongodb://${m.host}/`));

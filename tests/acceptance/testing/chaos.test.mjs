@@ -4,10 +4,10 @@ import { after, test } from 'node:test';
 import { setElectionTimeout } from '../../support/cluster.mjs';
 import { until } from '../../support/wait.mjs';
 import { carelessApplication, correctApplication, selfRetryingApplication } from './chaos-application.mjs';
-import { startCluster } from './fault-cluster.mjs';
+import { startForFaults } from '../../support/suite-cluster.mjs';
 
 const allKinds = ['migrations', 'failovers', 'lost-replies', 'stale-routers', 'pauses', 'retries'];
-const { cluster, connect, member, stop } = await startCluster({ members: 3, shardAll: true, record: true });
+const { cluster, connect, member, stop } = await startForFaults({ members: 3, shardAll: true, record: true });
 after(stop);
 const admin = connect(cluster.uri).db('admin');
 

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { Cluster } from '../../../deploy/npm/index.mjs';
 import { root } from '../../support/environment.mjs';
-import { expectExit, shardlet, temporary, work, write } from './program.mjs';
+import { expectExit, shardlet, temporary, work, write } from '../../support/program.mjs';
 
 async function assertRejected(options, message, env) {
   const { code, stdout, stderr } = await shardlet(['test', '--data', 'never', ...options, '--', 'touch', 'ran'], env);

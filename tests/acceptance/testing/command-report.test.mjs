@@ -4,7 +4,7 @@ import { after, test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
 import { until } from '../../support/wait.mjs';
-import { expectExit, read, shardlet, work, write } from './program.mjs';
+import { expectExit, read, shardlet, work, write } from '../../support/program.mjs';
 
 const hostile = '<img src=x>&amp;|*a*[b](c)`d`"e": #f\x1b[2J\u009b\x7f\u202e\n';
 const collection = `o${hostile}`, field = `f${hostile}Id`;

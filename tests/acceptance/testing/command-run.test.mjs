@@ -6,7 +6,7 @@ import { launchCluster } from '../../support/cluster.mjs';
 import { root } from '../../support/environment.mjs';
 import { allowExit, isRunning } from '../../support/outcome.mjs';
 import { until } from '../../support/wait.mjs';
-import { expectExit, program, read, shardlet, start, temporary, write } from './program.mjs';
+import { expectExit, program, read, shardlet, start, temporary, write } from '../../support/program.mjs';
 
 const node = process.execPath, small = ['test', '--shards', '1'];
 write('app.mjs', `

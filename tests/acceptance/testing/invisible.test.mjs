@@ -1,10 +1,9 @@
 // Rules, strict mode, reset and chaos must not cause errors or wrong results in a correct application.
 import assert from 'node:assert/strict';
 import { after, beforeEach, test } from 'node:test';
-import { fails, range } from '../operating/cluster.mjs';
-import { startCluster } from './fault-cluster.mjs';
+import { fails, range, startForFaults } from '../../support/suite-cluster.mjs';
 
-const { cluster, connect, stop } = await startCluster({ routers: 2 });
+const { cluster, connect, stop } = await startForFaults({ routers: 2 });
 after(stop);
 const [client, other] = (await cluster.status()).filter(m => m.state === 'router').map(m => connect(`mongodb://${m.host}/`));
 const admin = client.db('admin');

@@ -5,7 +5,7 @@ import { beforeEach, test } from 'node:test';
 import { GridFSBucket, Long, MongoClient } from 'mongodb';
 import { startRouter } from '../../support/daemon.mjs';
 import { until } from '../../support/wait.mjs';
-import { fails, has, range, start } from '../operating/cluster.mjs';
+import { fails, has, range, start } from '../../support/suite-cluster.mjs';
 
 const cluster = await start();
 const { router, admin } = cluster;

@@ -6,7 +6,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { root } from '../../support/environment.mjs';
 import { reservePorts } from '../../support/ports.mjs';
-import { read, shardlet, work, write } from './program.mjs';
+import { read, shardlet, work, write } from '../../support/program.mjs';
 
 /** Runs a shell command under `shardlet test`. Each finding is returned as "KIND FIELDS FILE:LINE". */
 async function run(command, words = [], env = {}) {

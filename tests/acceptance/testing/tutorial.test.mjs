@@ -4,7 +4,7 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { root } from '../../support/environment.mjs';
-import { program, read, start, work, write } from './program.mjs';
+import { program, read, start, work, write } from '../../support/program.mjs';
 
 const page = fs.readFileSync(path.join(root, 'deploy/docs/tutorial-testing.md'), 'utf8');
 const env = { PATH: [path.dirname(program), path.dirname(process.execPath), process.env.PATH].join(':'), npm_config_update_notifier: 'false' };

@@ -6,7 +6,7 @@
 //   turns      How often `run` is called. The systems alternate, and the times are added up. The default is 1.
 //   writes     The workload is followed by an `fsync` command.
 //   needed     Later workloads of the group depend on it, so it runs even if it is not selected.
-import { randomNumbers } from '../../random.mjs';
+import { randomNumbers } from '../../support/random.mjs';
 import { BATCH, concurrently, createSharded, figure, load, range, scaled } from './data.mjs';
 
 const DOCUMENTS = scaled(100000), EVENTS_PER_STEP = scaled(50000), CUSTOMERS = 5000, ACCOUNTS = 1000;

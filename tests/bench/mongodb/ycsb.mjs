@@ -1,7 +1,7 @@
 // The core workloads A to F of the Yahoo! Cloud Serving Benchmark (Cooper and others, 2010), with its default record of
 // ten fields of 100 bytes and its Zipfian constant of 0.99.
 import { createHash } from 'node:crypto';
-import { randomNumbers } from '../../random.mjs';
+import { randomNumbers } from '../../support/random.mjs';
 import { concurrently, createSharded, figure, load, range, scaled } from './data.mjs';
 
 const RECORDS = scaled(100000), FIELDS = 10, CLIENTS = 16;

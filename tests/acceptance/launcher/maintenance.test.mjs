@@ -5,8 +5,8 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { startCluster } from './fault-cluster.mjs';
-import { expectExit, program, start } from './program.mjs';
+import { startForFaults } from '../../support/suite-cluster.mjs';
+import { expectExit, program, start } from '../../support/program.mjs';
 
 /** Repeats each action until `during` has finished. Returns how often each one ran. */
 async function repeatDuring(actions, during) {
@@ -21,7 +21,7 @@ async function repeatDuring(actions, during) {
 }
 
 test('a client with two routers sees no error during step-downs and a rolling restart', async t => {
-  const { cluster, connect, shardlet, stop } = await startCluster({ members: 3, routers: 2 });
+  const { cluster, connect, shardlet, stop } = await startForFaults({ members: 3, routers: 2 });
   t.after(stop);
   const client = connect(cluster.uri), [inserts, accounts] = ['inserts', 'accounts'].map(name => client.db('app').collection(name));
   for (const c of [inserts, accounts]) await client.db('admin').command({ shardCollection: c.namespace, key: { _id: 'hashed' } });
@@ -60,7 +60,7 @@ test('a client with two routers sees no error during step-downs and a rolling re
 
 test('a router finishes its commands and aborts its transactions at a restart, but down does not wait', async t => {
   const setParameter = { mongosShutdownTimeoutMillisForSignaledShutdown: 3600000 };
-  const { cluster, connect, member, stop } = await startCluster({ shards: 1, setParameter });
+  const { cluster, connect, member, stop } = await startForFaults({ shards: 1, setParameter });
   t.after(stop);
   await assert.rejects(cluster.stepDown('sh1'), /no secondary.*--members 3/);
   const client = connect(cluster.uri), c = client.db('app').collection('c'), shard = (await member('sh1', 'primary')).db('admin');
@@ -94,7 +94,7 @@ test('a router finishes its commands and aborts its transactions at a restart, b
 
 test('--failoverTime and --chunkSize reach the daemons', async t => {
   for (const bad of ['--failoverTime=10', '--failoverTime=5ms', '--chunkSize=0']) await expectExit(2, ['up', '--temporary', '--port=0', bad]);
-  const { cluster, connect, stop } = await startCluster({ shards: 1, failoverTime: 10000, chunkSize: 2 });
+  const { cluster, connect, stop } = await startForFaults({ shards: 1, failoverTime: 10000, chunkSize: 2 });
   t.after(stop);
   for (const { host } of await cluster.status()) {
     const admin = connect(`mongodb://${host}/`, { directConnection: true }).db('admin');
@@ -104,7 +104,7 @@ test('--failoverTime and --chunkSize reach the daemons', async t => {
 });
 
 test('a full log is rotated, and logs reads across the rotation', async t => {
-  const { cluster, connect, shardlet, stop } = await startCluster({ shards: 1 });
+  const { cluster, connect, shardlet, stop } = await startForFaults({ shards: 1 });
   const follower = start(program, ['logs', 'mongos', '-f', '--data', cluster.data]), log = path.join(cluster.data, 'mongos.log');
   t.after(() => follower.child.kill());
   t.after(stop);

@@ -1,12 +1,12 @@
 // A change stream of the Node.js driver is followed while documents are written, their ranges move, primaries are killed and
 // the router as well. Told once and in order, and replayed, it gives the documents that are there in the end.
 //
-//   node tests/acceptance/watch.mjs        BIN: the folder with the programs (build); SECONDS of writing (25); SEED
+//   node tests/acceptance/streams/under-faults.mjs        BIN: the folder with the programs (build); SECONDS of writing (25); SEED
 import { spawnSync } from 'node:child_process';
 import { MongoClient } from 'mongodb';
-import { launchCluster } from '../support/cluster.mjs';
-import { bin, seed } from '../support/environment.mjs';
-import { newFolder } from '../support/outcome.mjs';
+import { launchCluster } from '../../support/cluster.mjs';
+import { bin, seed } from '../../support/environment.mjs';
+import { newFolder } from '../../support/outcome.mjs';
 
 const seconds = Number(process.env.SECONDS ?? 25), ids = 60, middle = ids / 2, lateMs = 120000;
 let state = seed();

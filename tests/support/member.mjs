@@ -4,11 +4,9 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { startDaemon } from '../../support/daemon.mjs';
-import { bin } from '../../support/environment.mjs';
-import { newFolder } from '../../support/outcome.mjs';
-import { reservePorts } from '../../support/ports.mjs';
-import { until } from '../../support/wait.mjs';
+import { bin } from './environment.mjs';
+import { Server } from './server.mjs';
+import { until } from './wait.mjs';
 
 export const program = path.join(bin, 'shardd');
 
@@ -17,38 +15,35 @@ export const newMember = (...options) => newMemberUnder([], ...options);
 
 /** Like newMember(), but runs the daemon through a command that ends by executing its arguments. */
 export async function newMemberUnder(wrapper, ...options) {
-  const folder = newFolder('member'), port = await reservePorts();
-  let daemon;
+  const server = new Server('shardd', { name: 'data', argv: ['--replSet', 'set', ...options], wrapper });
   const m = {
-    folder,
-    host: `127.0.0.1:${port}`,
-    data: `${folder}/data`,
-    log: `${folder}/member.log`,
+    folder: server.folder,
+    data: server.data,
+    log: server.log,
+    get host() { return server.hostPort; },
     /** Starts the daemon and waits until `hello` reports the state. Returns the daemon's message if it refuses to start. */
     async start(initiate = false, state = 'isWritablePrimary') {
       fs.writeFileSync(m.log, '');
-      daemon = startDaemon(program, ['--replSet', 'set', '--port', port, '--dbpath', m.data, '--logpath', m.log, ...options], { wrapper });
       try {
-        await daemon.ready(() => fs.readFileSync(m.log, 'utf8').includes('Waiting for connections'));
+        await server.start(() => fs.readFileSync(m.log, 'utf8').includes('Waiting for connections'));
       } catch (error) {
         return error.stderr ?? assert.fail(error);
       }
-      m.client = new MongoClient(`mongodb://127.0.0.1:${port}/`, { directConnection: true });
+      m.client = new MongoClient(`mongodb://${m.host}/`, { directConnection: true });
       m.db = m.client.db('test');
-      if (initiate) await m.client.db('admin').command({ replSetInitiate: { _id: 'set', members: [{ _id: 0, host: `127.0.0.1:${port}` }] } });
+      if (initiate) await m.client.db('admin').command({ replSetInitiate: { _id: 'set', members: [{ _id: 0, host: m.host }] } });
       await until(async () => (await m.db.command({ hello: 1 }))[state]);
     },
     async stop(signal = 'SIGTERM') {
-      if (daemon.exit) return;
+      if (server.exit) return;
       await m.client.close();
-      const { code } = await daemon.stop(signal);
+      const { code } = await server.stop(signal);
       if (signal === 'SIGTERM') assert.equal(code, 0);
     },
     /** Lists the files of the data directory, relative to it. */
     files: () => fs.readdirSync(m.data, { recursive: true }).filter(name => fs.statSync(`${m.data}/${name}`).isFile()),
   };
   after(() => m.stop());
-  fs.mkdirSync(m.data);
   assert.equal(await m.start(true), undefined);
   return m;
 }

@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import path from 'node:path';
-import { bin, root } from '../../support/environment.mjs';
-import { newFolder } from '../../support/outcome.mjs';
+import { bin, root } from './environment.mjs';
+import { newFolder } from './outcome.mjs';
 
 export const program = path.join(bin, 'shardlet');
 export const work = newFolder('work');

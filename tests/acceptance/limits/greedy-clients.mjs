@@ -1,6 +1,6 @@
 // Clients that take much: what a daemon spends on them is bounded, and a bystander's reads and writes go on meanwhile.
 //
-//   node tests/acceptance/limits.mjs [WORD]     only the cases with that word; BIN: the folder with the daemons (build)
+//   node tests/acceptance/limits/greedy-clients.mjs [WORD]     only the cases with that word; BIN: the folder with the daemons (build)
 //
 // Memory is what the system counts, so this is for builds without sanitizers: with them only the behaviour is checked.
 import assert from 'node:assert/strict';
@@ -10,8 +10,8 @@ import net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import zlib from 'node:zlib';
 import { BSON, MongoClient } from 'mongodb';
-import { startCluster } from '../support/cluster.mjs';
-import { PATIENCE_MS, until } from '../support/wait.mjs';
+import { startCluster } from '../../support/cluster.mjs';
+import { PATIENCE_MS, until } from '../../support/wait.mjs';
 
 const MB = 1e6, ExceededMemoryLimit = 146;
 const cluster = await startCluster(2, 1), admin = cluster.client.db('admin'), db = cluster.client.db('limits');

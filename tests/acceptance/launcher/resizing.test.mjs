@@ -8,8 +8,8 @@ import { startDaemon } from '../../support/daemon.mjs';
 import { isRunning, killProcess, newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { startCluster } from './fault-cluster.mjs';
-import { expectExit, program, read, shardlet, start, work } from './program.mjs';
+import { startForFaults } from '../../support/suite-cluster.mjs';
+import { expectExit, program, read, shardlet, start, work } from '../../support/program.mjs';
 
 const owned = ['--with', String(process.pid)];
 const run = (data, ...words) => expectExit(0, [...words, '--data', data]);
@@ -103,7 +103,7 @@ test('up --members 3 grows a cluster with data, also if it is interrupted', asyn
 });
 
 test('the launcher follows members that a user adds and removes', async t => {
-  const { cluster, connect, member, shardlet: command, stop } = await startCluster({ shards: 1 });
+  const { cluster, connect, member, shardlet: command, stop } = await startForFaults({ shards: 1 });
   const port = await reservePorts(), host = `127.0.0.1:${port}`;
   const daemon = startDaemon('shardd', ['--replSet', 'sh1', '--port', port, '--dbpath', newFolder('external')]);
   t.after(stop);

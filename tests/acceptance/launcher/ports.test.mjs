@@ -7,7 +7,7 @@ import { MongoClient } from 'mongodb';
 import { killProcess } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/wait.mjs';
-import { expectExit, program, start, work } from './program.mjs';
+import { expectExit, program, start, work } from '../../support/program.mjs';
 
 const root = { username: 'root', password: 'secret' };
 const environment = { MONGO_INITDB_ROOT_USERNAME: root.username, MONGO_INITDB_ROOT_PASSWORD: root.password };

@@ -3,8 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MongoClient } from 'mongodb';
 import { launchCluster } from '../../support/cluster.mjs';
-import { range } from '../operating/cluster.mjs';
-import { startCluster } from './fault-cluster.mjs';
+import { range, startForFaults } from '../../support/suite-cluster.mjs';
 
 async function syncsFiles(cluster) {
   const { host } = (await cluster.status()).find(member => member.set === 'sh1');
@@ -24,7 +23,7 @@ test('a temporary cluster keeps its writes without syncing them', async t => {
 });
 
 test('a cluster with a data directory syncs its files', async t => {
-  const { cluster, stop } = await startCluster({ shards: 1 });
+  const { cluster, stop } = await startForFaults({ shards: 1 });
   t.after(stop);
   assert.equal(await syncsFiles(cluster), true);
 });

@@ -1,7 +1,7 @@
 // Helpers for tests that start, reconfigure and stop single daemons.
-import { Cluster } from '../../scenarios/cluster.mjs';
-import { ELECTION_TIMEOUT_MS } from '../../support/cluster.mjs';
-import { until } from '../../support/wait.mjs';
+import { Cluster } from './manual-cluster.mjs';
+import { ELECTION_TIMEOUT_MS } from './cluster.mjs';
+import { until } from './wait.mjs';
 
 /** Creates an empty cluster with the product's election timeout, which recoveries and restarts of whole sets wait for. */
 export function newCluster(t, waitsForElections = true) {

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { untilNoError } from '../../support/wait.mjs';
-import { startCluster } from './fault-cluster.mjs';
+import { startForFaults } from '../../support/suite-cluster.mjs';
 
 const cuts = async cluster => Object.fromEntries((await cluster.status()).filter(m => m.cutFrom).map(m => [m.name, m.cutFrom]));
 const timesOut = collection => assert.rejects(collection.findOne({}, { maxTimeMS: 300 }), { code: 50 });
 
 test('a cut silences only the chosen links, and it outlasts a restart', async t => {
-  const { cluster, connect, shardlet, stop } = await startCluster({ shards: 1, routers: 2 });
+  const { cluster, connect, shardlet, stop } = await startForFaults({ shards: 1, routers: 2 });
   t.after(stop);
   const [first, second] = (await cluster.status()).filter(m => m.set === 'mongos').map(m => connect(`mongodb://${m.host}/`));
   const c = first.db('app').collection('c'), shards = client => client.db('config').collection('shards');
@@ -38,7 +38,7 @@ test('a cut silences only the chosen links, and it outlasts a restart', async t 
 });
 
 test('a primary that only its clients can reach is replaced, and no write is lost or repeated', async t => {
-  const { cluster, connect, stop } = await startCluster({ shards: 1, members: 3, waitsForElections: true });
+  const { cluster, connect, stop } = await startForFaults({ shards: 1, members: 3, waitsForElections: true });
   t.after(stop);
   const c = connect(cluster.uri).db('app').collection('c');
   await c.insertOne({ _id: 1, n: 0 });

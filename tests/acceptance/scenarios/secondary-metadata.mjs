@@ -1,7 +1,9 @@
 // Reads from secondaries while their primary is stopped. A secondary gets its routing metadata through its primary's
 // writes, so the scenario compares a secondary that keeps running with one that is restarted.
-import { untilNoError } from '../support/wait.mjs';
-import { Cluster, scenario, check, sleep } from './cluster.mjs';
+import { untilNoError } from '../../support/wait.mjs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Cluster } from '../../support/manual-cluster.mjs';
+import { scenario, check } from './scenario.mjs';
 
 await scenario(async use => {
   const c = use(await Cluster.start({ shards: 2, members: 3, waitsForElections: true, memberConf: i => ({ tags: { node: `a${i}` }, priority: i === 0 ? 1 : 0 }) }));

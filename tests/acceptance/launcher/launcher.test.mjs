@@ -10,7 +10,7 @@ import { MongoClient } from 'mongodb';
 import { killProcess } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { until } from '../../support/wait.mjs';
-import { expectExit, program, shardlet, start, work } from './program.mjs';
+import { expectExit, program, shardlet, start, work } from '../../support/program.mjs';
 
 const endedPid = () => String(spawnSync('true').pid);
 

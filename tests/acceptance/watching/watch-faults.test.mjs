@@ -12,7 +12,7 @@ import { bin } from '../../support/environment.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { until, untilNoError } from '../../support/wait.mjs';
-import { shardlet, watch } from './watching.mjs';
+import { shardlet, watch } from '../../support/watching.mjs';
 
 async function launch(t, options) {
   const cluster = await launchCluster({ shards: 1, ...options });

@@ -2,7 +2,7 @@
 // between accounts on two shards, by several clients at once that read a balance and write another; under the drivers a
 // primary steps down meanwhile. What fails is repeated by the libraries' own means, where they have any.
 //
-//   tests/applications/run.sh        BIN: the folder with the programs (build)
+//   tests/acceptance/applications/run.sh        BIN: the folder with the programs (build)
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createRequire } from 'node:module';
@@ -12,11 +12,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { EntitySchema, MikroORM } from '@mikro-orm/mongodb';
 import mongoose from 'mongoose';
-import { startShardlet, underTest } from '../oracle/servers.mjs';
-import { randomNumbers } from '../random.mjs';
-import { seed } from '../support/environment.mjs';
+import { startShardlet, underTest } from '../../oracle/servers.mjs';
+import { randomNumbers } from '../../support/random.mjs';
+import { seed } from '../../support/environment.mjs';
 
-const { MongoClient } = createRequire(new URL('../package.json', import.meta.url))('mongodb'); // the newest
+const { MongoClient } = createRequire(new URL('../../package.json', import.meta.url))('mongodb'); // the newest
 const ACCOUNTS = 4, BALANCE = 100, CLIENTS = 3, TRANSFERS = 8, limit = { timeout: 180000 };
 const random = randomNumbers(seed());
 const range = n => [...Array(n).keys()];

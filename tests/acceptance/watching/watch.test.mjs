@@ -10,7 +10,7 @@ import { launchCluster } from '../../support/cluster.mjs';
 import { newFolder } from '../../support/outcome.mjs';
 import { reservePorts } from '../../support/ports.mjs';
 import { PATIENCE_MS, until } from '../../support/wait.mjs';
-import { shardlet, watch } from './watching.mjs';
+import { shardlet, watch } from '../../support/watching.mjs';
 
 const cluster = await launchCluster({ members: 3, routers: 2, setParameter: { enableTestCommands: 1 } });
 const daemons = await cluster.status(), selection = ['--data', cluster.data];

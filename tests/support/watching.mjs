@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { isDeepStrictEqual } from 'node:util';
-import { bin } from '../../support/environment.mjs';
-import { until } from '../../support/wait.mjs';
+import { bin } from './environment.mjs';
+import { until } from './wait.mjs';
 
 /** Starts the program, which is killed at the end of the test `t`. `ended` resolves to {code, lines, errors}. */
 export function shardlet(t, args, env = {}) {

@@ -1,6 +1,7 @@
 // Counts the round trips between the router and five shards for an ordered and an unordered bulk of 1,000 upserts
 // on a hashed key. The counter is metrics.commands.update.total on each shard.
-import { Cluster, scenario, check } from './cluster.mjs';
+import { Cluster } from '../../support/manual-cluster.mjs';
+import { scenario, check } from './scenario.mjs';
 
 await scenario(async use => {
   const S = 5, N = 1000;

@@ -1,10 +1,11 @@
 // A cluster for the tests of one file.
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { after } from 'node:test';
 import { MongoClient } from 'mongodb';
-import { launchCluster, setElectionTimeout } from '../../support/cluster.mjs';
-import { newFolder } from '../../support/outcome.mjs';
-import { until } from '../../support/wait.mjs';
+import { launchCluster, setElectionTimeout } from './cluster.mjs';
+import { newFolder } from './outcome.mjs';
+import { until } from './wait.mjs';
 
 export const range = n => [...Array(n).keys()];
 export const fails = (promise, code) => assert.rejects(promise, e => e.code === code || assert.fail(`not ${code}: ${e.code} ${e.message}`));
@@ -52,4 +53,26 @@ export async function start({ waitsForElections = false, ...options } = {}) {
 export async function logged(client, message) {
   const { log } = await client.db('admin').command({ getLog: 'global' });
   return log.filter(line => line.includes(`"${message}"`) && line.endsWith('}}')).map(line => JSON.parse(line).attr);
+}
+
+/** Starts a cluster that the test disturbs with the launcher's commands. The caller must call stop(). */
+export async function startForFaults(options) {
+  const folder = newFolder('cluster'), clients = [];
+  const cluster = await launchCluster({ data: `${folder}/data`, ...options });
+  const connect = (uri, settings) => clients[clients.push(new MongoClient(uri, settings)) - 1];
+  return {
+    cluster, connect,
+    /** Connects directly to a member of a set that is in this state. */
+    async member(set, state) {
+      const { host } = (await cluster.status()).find(m => m.set === set && m.state === state);
+      return connect(`mongodb://${host}/`, { directConnection: true });
+    },
+    /** Runs the command line on this cluster. */
+    shardlet: (...words) => new Promise(resolve => execFile(process.env.SHARDLET, [...words, '--data', cluster.data],
+      (error, out, errors) => resolve({ code: error?.code ?? 0, text: out + errors }))),
+    async stop() {
+      await Promise.all(clients.map(client => client.close()));
+      await cluster.stop();
+    },
+  };
 }

@@ -5,12 +5,11 @@ import fs from 'node:fs';
 import path from 'node:path';
 import { after, test } from 'node:test';
 import { until } from '../../support/wait.mjs';
-import { fails, has, range } from '../operating/cluster.mjs';
 import { currentPage, pagePath } from './fail-points.mjs';
-import { startCluster } from './fault-cluster.mjs';
+import { fails, has, range, startForFaults } from '../../support/suite-cluster.mjs';
 
 const root = path.resolve(import.meta.dirname, '../../..');
-const { cluster, connect, member, shardlet, stop } = await startCluster({ members: 2, setParameter: { enableTestCommands: true } });
+const { cluster, connect, member, shardlet, stop } = await startForFaults({ members: 2, setParameter: { enableTestCommands: true } });
 after(stop);
 const client = connect(cluster.uri), admin = client.db('admin'), events = [];
 const [sh1, sh2, config] = await Promise.all(['sh1', 'sh2', 'cfg'].map(set => member(set, 'primary')));
@@ -38,7 +37,7 @@ async function failPoint(daemon, name, data = {}, mode = 'alwaysOn') {
 const stored = (daemon, db) => daemon.db(db).collection('c').countDocuments({}, { readPreference: 'primaryPreferred' });
 
 test('the reference page is current, and the code uses every fail point', async () => {
-  assert.equal(fs.readFileSync(pagePath, 'utf8'), await currentPage(client), 'run tests/acceptance/testing/fail-points.mjs');
+  assert.equal(fs.readFileSync(pagePath, 'utf8'), await currentPage(client), 'run tests/acceptance/launcher/fail-points.mjs');
   const used = execFileSync('grep', ['-rhoE', '--include=*.c', '--exclude=holds.c', '--exclude=fail_points.c', 'FAIL_\\w+', 'common', 'shardd'],
     { cwd: root, encoding: 'utf8' }).split('\n');
   const { failPoints } = await admin.command({ listFailPoints: 1 });
@@ -201,7 +200,7 @@ test('the launcher needs no test commands for faults, and access control applies
   const settings = path.join(cluster.data, 'auth.yaml');
   fs.writeFileSync(settings, 'auth: true\n');
   Object.assign(process.env, { SHARDLET_CONFIG: settings, MONGO_INITDB_ROOT_USERNAME: 'root', MONGO_INITDB_ROOT_PASSWORD: 'secret' });
-  const closed = await startCluster({ shards: 1 });
+  const closed = await startForFaults({ shards: 1 });
   t.after(closed.stop);
   const as = (username, password) => closed.connect(closed.cluster.uri, username && { auth: { username, password } }).db('admin');
   const owner = as('root', 'secret');

@@ -1,6 +1,7 @@
 // Checks how a split and a migration change the chunk versions, and when a second router learns of them.
 import { MaxKey, MinKey } from 'mongodb';
-import { Cluster, scenario, check } from './cluster.mjs';
+import { Cluster } from '../../support/manual-cluster.mjs';
+import { scenario, check } from './scenario.mjs';
 
 await scenario(async use => {
   const c = use(await Cluster.start({ shards: 3, routers: 2 }));

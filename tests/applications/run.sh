@@ -1,9 +1,0 @@
-#!/usr/bin/env bash
-# Runs transactions.mjs. Its packages are installed here, so that nobody gets them who only wants mongosh.
-set -euo pipefail
-cd "$(dirname "$0")/../.."
-node=$(tests/node.sh)
-# npm writes this list last.
-[[ tests/applications/node_modules/.package-lock.json -nt tests/applications/package-lock.json ]] ||
-  npm ci --prefix tests/applications --omit=optional --ignore-scripts --no-audit --no-fund --loglevel=error
-"$node" --test-reporter=spec tests/applications/transactions.mjs

@@ -1,0 +1,44 @@
+// A single daemon that keeps its port, its data directory and its log across restarts.
+import fs from 'node:fs';
+import path from 'node:path';
+import { MongoClient } from 'mongodb';
+import { startDaemon } from './daemon.mjs';
+import { newFolder } from './outcome.mjs';
+import { isListening, reservePorts } from './ports.mjs';
+
+export class Server {
+  /**
+   * `kind` is the program. A test may change `argv` and `port` between starts, and the port 0 selects a new one. `wrapper` is a command
+   * that executes its arguments. client() adds its clients to `clients`, and the owner of that list closes them.
+   */
+  constructor(kind, { folder = newFolder(kind), name = kind, argv = [], wrapper = [], clients = [] } = {}) {
+    Object.assign(this, { kind, folder, name, argv, wrapper, clients });
+  }
+
+  get hostPort() { return `127.0.0.1:${this.port}`; }
+  get data() { return path.join(this.folder, this.name); }
+  get log() { return `${this.data}.log`; }
+  get process() { return this.daemon.child; }
+  /** Is {code, signal} if the daemon has exited. */
+  get exit() { return this.daemon?.exit; }
+
+  /** Starts the daemon, and waits until `ready` returns true. If the daemon exits first, the error's `stderr` has its message. */
+  async start(ready = () => isListening(this.port)) {
+    this.port ||= await reservePorts();
+    const stores = this.kind !== 'mongos';
+    if (stores) fs.mkdirSync(this.data, { recursive: true });
+    const argv = ['--port', this.port, '--bind_ip', '127.0.0.1', '--logpath', this.log, ...stores ? ['--dbpath', this.data] : []];
+    this.daemon = startDaemon(this.kind, [...argv, ...this.argv], { wrapper: this.wrapper });
+    await this.daemon.ready(ready);
+    return this;
+  }
+
+  signal(name) { this.process.kill(name); }
+  stop(signal) { return this.daemon.stop(signal); }
+
+  client(options = {}) {
+    const client = new MongoClient(`mongodb://${this.hostPort}/`, { directConnection: this.kind !== 'mongos', ...options });
+    this.clients.push(client);
+    return client.connect();
+  }
+}
