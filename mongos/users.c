@@ -6,6 +6,7 @@
 #include "common/auth/names.h"
 #include "common/base/strict.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/control.h"
 #include "mongos/cursors/router_cursor.h"
 #include "mongos/routing/forward.h"
 #include "mongos/routing/shard_call.h"
@@ -46,6 +47,21 @@ const struct command router_user_commands[] = {
 
 // --- for access control ---
 
+// A user must be able to log in to repair a cut between this router and the config servers. The primary comes first.
+static bool call_across_cuts(struct operation *op, struct router *rt, const bson_t *body, const bson_t **reply,
+                             struct error *err) {
+  enum { MEMBER_MS = 1500 };
+  const char *name, **hosts, *primary = replica_set_primary(rt->config);
+  size_t n;
+  struct remote_command cmd = {.db = "admin", .body = body, .timeout_ms = MEMBER_MS};
+  if (primary && remote_call(op, control_remotes(op->loop), arena_strdup(op->arena, primary), &cmd, reply, err))
+    return true;
+  if (!replica_set_parse(op->arena, replica_set_string(rt->config), &name, &hosts, &n, err)) return false;
+  for (size_t i = 0; i < n; i++)
+    if (remote_call(op, control_remotes(op->loop), hosts[i], &cmd, reply, err)) return true;
+  return false;
+}
+
 // A secondary will do: people log in during an election, too.
 static bool find_user(struct operation *op, void *daemon, const char *id, const bson_t **user, struct error *err) {
   struct router *rt = daemon;
@@ -59,7 +75,8 @@ static bool find_user(struct operation *op, void *daemon, const char *id, const 
   BCON_APPEND(body, "usersInfo", BCON_DOCUMENT(name), "showCredentials", BCON_BOOL(true), "showCustomData",
               BCON_BOOL(false), "showPrivileges", BCON_BOOL(true), "showAuthenticationRestrictions", BCON_BOOL(true),
               "$readPreference", "{", "mode", "primaryPreferred", "}");
-  if (!replica_set_call(op, rt->config, READ_PRIMARY_PREFERRED, NULL, true, &cmd, &reply, &host, err)) {
+  if (!(op->control && call_across_cuts(op, rt, body, &reply, err)) &&
+      !replica_set_call(op, rt->config, READ_PRIMARY_PREFERRED, NULL, true, &cmd, &reply, &host, err)) {
     call_error_for_client(err, NULL);
     return false;
   }

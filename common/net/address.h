@@ -1,4 +1,4 @@
-// "host:port" texts and their addresses. Internal to common/net.
+// "host:port" texts and their addresses.
 #ifndef SHARDLET_NET_ADDRESS_H
 #define SHARDLET_NET_ADDRESS_H
 
@@ -18,5 +18,8 @@ bool address_split(struct arena *a, const char *host, const char **name, int *po
 // NetworkTimeout.
 bool address_resolve(struct operation *op, const char *host, int64_t until_ms, struct addresses *out,
                      struct error *err);
+// Returns true if a call has failed in the lookup of a name. The code does not show that after a timeout, which a name
+// server can cause for the name of a stopped container.
+bool address_is_unresolved(const struct error *err);
 
 #endif

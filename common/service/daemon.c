@@ -19,6 +19,7 @@
 #include "common/base/memory.h"
 #include "common/base/memory_shares.h"
 #include "common/net/loop/steps.h"
+#include "common/net/remote/control.h"
 #include "common/net/remote/links.h"
 #include "common/net/security/security.h"
 #include "common/net/scripts/workers.h"
@@ -84,6 +85,7 @@ static void stop_signals(struct process *p) {
 
 static void run_stop(struct operation *op, void *arg) {
   struct process *p = arg;
+  remotes_close(control_remotes(p->loop));
   p->daemon->stop(op, p->state);
   stop_signals(p);
   loop_stop(p->loop);

@@ -26,9 +26,12 @@ static const struct option_group *const watch_groups[] = {&selection_group, &rou
                                                           NULL};
 static const struct option_group *const logs_groups[] = {&selection_group, &logs_group, &help_group, NULL};
 static const struct option_group *const cluster_groups[] = {&selection_group, &help_group, NULL};
-static const struct option_group *const link_groups[] = {&selection_group, &link_group, &help_group, NULL};
-static const struct option_group *const hold_groups[] = {&selection_group, &hold_group, &help_group, NULL};
-static const struct option_group *const release_groups[] = {&selection_group, &release_group, &help_group, NULL};
+static const struct option_group *const link_groups[] = {&selection_group, &router_group, &link_group, &help_group,
+                                                         NULL};
+static const struct option_group *const hold_groups[] = {&selection_group, &router_group, &hold_group, &help_group,
+                                                         NULL};
+static const struct option_group *const release_groups[] = {&selection_group, &router_group, &release_group,
+                                                            &help_group, NULL};
 static const struct option_group *const demo_groups[] = {&help_group, NULL};
 
 struct launcher_command {
@@ -62,28 +65,29 @@ static const struct launcher_command commands[] = {
      command_between_tests},
     {"expire", "", "Delete expired documents now, as the TTL monitor would.", router_groups, 0, command_between_tests},
 
-    {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", cluster_groups, 1, ask_action, "Inject faults"},
-    {"revive", "[TARGET]", "Restart daemons that have exited.", cluster_groups, 1, ask_action},
-    {"pause", "TARGET", "Freeze a daemon. Its connections stay open, but it does not respond.", cluster_groups, 1,
-     ask_action},
-    {"continue", "[TARGET]", "Resume paused daemons.", cluster_groups, 1, ask_action},
+    {"kill", "TARGET", "Kill a daemon with SIGKILL, as in a crash.", router_groups, 1, command_on_target,
+     "Inject faults"},
+    {"revive", "[TARGET]", "Restart daemons that have exited.", router_groups, 1, command_on_target},
+    {"pause", "TARGET", "Freeze a daemon. Its connections stay open, but it does not respond.", router_groups, 1,
+     command_on_target},
+    {"continue", "[TARGET]", "Resume paused daemons.", router_groups, 1, command_on_target},
     {"cut", "TARGET", "Disconnect a daemon from the network, or only from the daemons of --from.", link_groups, 1,
-     ask_action},
-    {"join", "[TARGET]", "Reconnect disconnected daemons.", link_groups, 1, ask_action},
-    {"delay", "TARGET TIME", "Delay all replies of a daemon by TIME, such as 200ms. 0 ends the delay.", cluster_groups,
+     command_on_target},
+    {"join", "[TARGET]", "Reconnect disconnected daemons.", link_groups, 1, command_on_target},
+    {"delay", "TARGET TIME", "Delay all replies of a daemon by TIME, such as 200ms. 0 ends the delay.", router_groups,
      2, command_slow_down},
-    {"lag", "TARGET TIME", "Make a secondary apply its log late by TIME, such as 5s. 0 ends the lag.", cluster_groups,
-     2, command_slow_down},
+    {"lag", "TARGET TIME", "Make a secondary apply its log late by TIME, such as 5s. 0 ends the lag.", router_groups, 2,
+     command_slow_down},
     {"hold", "[KIND STEP]",
      "Stop the next migration, commit or resharding at STEP. Without arguments, show the current hold and list the "
      "steps.",
      hold_groups, 2, command_hold},
     {"release", "", "End the hold and let the held operation continue.", release_groups, 0, command_release},
 
-    {"step-down", "SET", "Make the primary of a replica set hand over to a secondary.", cluster_groups, 1, ask_action,
-     "Rehearse maintenance"},
-    {"restart", "[TARGET]", "Restart the target or the whole cluster cleanly, one daemon at a time.", cluster_groups, 1,
-     ask_action},
+    {"step-down", "SET", "Make the primary of a replica set hand over to a secondary.", router_groups, 1,
+     command_on_target, "Rehearse maintenance"},
+    {"restart", "[TARGET]", "Restart the target or the whole cluster cleanly, one daemon at a time.", router_groups, 1,
+     command_on_target},
 
     {"add-shard", "", "Start another shard and add it to the cluster.", cluster_groups, 0, command_add_shard,
      "Resize a cluster"},
@@ -93,7 +97,8 @@ static const struct launcher_command commands[] = {
 };
 
 static const char target_help[] =
-    "\nTARGET is a daemon (sh1-2, mongos), a replica set (sh1, cfg) or a role (sh1-primary, sh1-secondary).\n";
+    "\nTARGET is a daemon (sh1-2, mongos), a replica set (sh1, cfg) or a role (sh1-primary, sh1-secondary).\n"
+    "Under Docker Compose, a daemon has the name of its service (sh1a) or of its container.\n";
 
 static void print_commands(struct arena *a, FILE *to) {
   __attribute__((cleanup(buf_cleanup))) struct buf out = {0};

@@ -2,12 +2,75 @@
 
 #include <string.h>
 
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/service/control/daemon_controller.h"
+#include "common/service/control/process_advice.h"
+#include "common/service/control/requests.h"
+#include "common/service/control/target.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/service/faults/faults.h"
-#include "common/service/faults/holds.h"
-#include "mongos/chaos/members.h"
+#include "mongos/launcher_client.h"
 
-enum { POLL_MS = 20 };
+struct discovery_seeds router_discovery_seeds(struct operation *op, struct router *rt, bool with_routers) {
+  enum { REGISTRY_MS = 100 }; // the registry waits for the config servers only if it was never loaded
+  bson_t *known = arena_bson(op->arena);
+  struct shard_type *shards;
+  size_t n;
+  struct error ignored;
+  int64_t deadline_ms = op->deadline_ms;
+  op_deadline_in(op, REGISTRY_MS, op->deadline_code ? op->deadline_code : ERR_ExceededTimeLimit);
+  if (!shard_registry_all(op, rt->shards, false, &shards, &n, &ignored)) n = 0;
+  op->deadline_ms = deadline_ms;
+  for (size_t i = 0; i < n; i++) BSON_APPEND_UTF8(known, shards[i].name, shards[i].host);
+  return (struct discovery_seeds){.config = arena_strdup(op->arena, replica_set_string(rt->config)),
+                                  .shards = known,
+                                  .with_routers = with_routers,
+                                  .own_router = rt->host_port,
+                                  .dispatcher = rt->dispatcher};
+}
+
+// Returns a request that has the command's arguments, but none of the fields that a driver adds.
+static bson_t *request_of(const struct request *r) {
+  static const char *const fields[] = {"what", "from", "duration", "step", "wait", "next"};
+  bson_t *request = arena_bson(r->op->arena);
+  bson_iter_t it;
+  for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+    if (doc_get(r->body, fields[i], &it)) doc_append_iter(request, NULL, &it);
+  return request;
+}
+
+// --- shardletFault ---
+
+// The launcher keeps the cuts of its cluster, so it must be the controller.
+static bool forward_to_launcher(struct request *r, bson_t *reply, struct error *err) {
+  bson_t *request = request_of(r);
+  BSON_APPEND_UTF8(request, "do", r->coll);
+  char *json = bson_as_relaxed_extended_json(request, NULL);
+  const bson_t *result = json ? launcher_ask(r->op, json, FAULT_MAX_MS) : NULL;
+  bson_free(json);
+  r->waited = true;
+  if (!result) return op_check(r->op, err) && error_set(err, ERR_OperationFailed, "The launcher does not respond.");
+  if (!doc_bool(result, "ok", false)) return error_set(err, ERR_OperationFailed, "%s", doc_str(result, "text", ""));
+  bson_copy_to_excluding_noinit(result, reply, "ok", NULL);
+  return true;
+}
+
+static bool refer_to_launcher(const struct request *r, struct error *err) {
+  struct arena *a = r->op->arena;
+  const char *what = doc_str(r->body, "what", ""),
+             *prefix = runs_in_container() ? arena_printf(a, "docker exec %s ", own_hostname(a)) : "";
+  return error_set(
+      err, ERR_IllegalOperation,
+      "Only the cluster's launcher can do that. Run this on its machine, without --uri:\n  %sshardlet %s%s%s", prefix,
+      r->coll, *what ? " " : "", what);
+}
+
+static bool run_fault(struct request *r, bson_t *reply, struct error *err) {
+  if (launcher_there() && r->coll && fault_request_find(r->coll)) return forward_to_launcher(r, reply, err);
+  if (launcher_there() && r->coll && is_process_command(r->coll)) return refer_to_launcher(r, err);
+  struct discovery_seeds seeds = router_discovery_seeds(r->op, router_of(r), true);
+  return daemon_controller_command(r, &seeds, reply, err);
+}
 
 // --- delay and lag ---
 
@@ -17,20 +80,15 @@ static bool read_target(const struct request *r, int64_t *ms, struct error *err)
   return faults_read_millis(r, "millis", ms, err);
 }
 
-static bool send_millis(struct request *r, const char *name, int64_t ms, bson_t *reply, struct error *err) {
-  struct member_list members;
-  bson_t *command = arena_bson(r->op->arena), hosts;
-  BSON_APPEND_INT64(command, name, ms);
-  if (!members_select(r->op, router_of(r), r->coll, &members, err)) return false;
-  members_call(r->op, router_of(r), &members, command);
-  if (!members_succeeded(&members, err)) return false;
-  BSON_APPEND_ARRAY_BEGIN(reply, "hosts", &hosts);
-  for (size_t i = 0, n = 0; i < members.n; i++) {
-    if (!members.items[i].reply) continue;
-    const char *index = arena_printf(r->op->arena, "%zu", n++);
-    BSON_APPEND_UTF8(&hosts, index, members.items[i].host);
-  }
-  return bson_append_array_end(reply, &hosts);
+static bool send_millis(struct request *r, const char *command, int64_t ms, bson_t *reply, struct error *err) {
+  struct discovery_seeds seeds = router_discovery_seeds(r->op, router_of(r), false);
+  const struct roster *roster = discover_cluster(r->op, &seeds, err);
+  struct array_writer hosts = {arena_bson(r->op->arena)};
+  struct daemon_list asked, done;
+  if (!roster || !target_select(roster, r->coll, &asked, err) || !slowdown_send(r->op, &asked, command, ms, &done, err))
+    return false;
+  for (size_t i = 0; i < done.n; i++) array_add_str(&hosts, done.items[i]->id);
+  return BSON_APPEND_ARRAY(reply, "hosts", hosts.array);
 }
 
 static bool run_delay(struct request *r, bson_t *reply, struct error *err) {
@@ -49,135 +107,27 @@ static bool run_lag(struct request *r, bson_t *reply, struct error *err) {
 
 // --- holds ---
 
-// The states of a member's hold (holds.h). The highest one among the members is the state of the cluster.
-enum hold_state { HOLD_NONE, HOLD_WAITING, HOLD_FINISHED, HOLD_ADVANCING, HOLD_HELD, HOLD_STATES };
-static const char *const state_names[HOLD_STATES] = {"none", "waiting", "finished", "advancing", "held"};
-
-struct cluster_hold {
-  struct request *r;
-  struct member_list members;
-  enum hold_state state;
-  struct set_member *at; // a member that is in this state; NULL for HOLD_NONE
-};
-
-static enum hold_state state_of(const struct set_member *m) {
-  for (enum hold_state s = 0; m->reply && s < HOLD_STATES; s++)
-    if (!strcmp(doc_str(m->reply, "state", ""), state_names[s])) return s;
-  return HOLD_NONE;
-}
-
-static bool tell(struct cluster_hold *h, struct member_list members, const char *action, const struct hold_step *step,
-                 struct error *err) {
-  bson_t *command = arena_bson(h->r->op->arena);
-  BSON_APPEND_UTF8(command, "_shardletHold", action);
-  if (step) BCON_APPEND(command, "operation", BCON_UTF8(step->operation), "step", BCON_UTF8(step->name));
-  members_call(h->r->op, router_of(h->r), &members, command);
-  return members_succeeded(&members, err);
-}
-
-// Reads the state from all members. Once one member has caught an operation, the others stop waiting for one.
-static bool look(struct cluster_hold *h, struct error *err) {
-  struct set_member *end = h->members.items + h->members.n;
-  if (!tell(h, h->members, "status", NULL, err)) return false;
-  h->state = HOLD_NONE;
-  h->at = NULL;
-  for (struct set_member *m = h->members.items; m < end; m++) {
-    if (state_of(m) <= h->state) continue;
-    h->state = state_of(m);
-    h->at = m;
-  }
-  for (struct set_member *m = h->members.items; h->state > HOLD_WAITING && m < end; m++)
-    if (state_of(m) == HOLD_WAITING) (void)tell(h, (struct member_list){m, 1}, "release", NULL, NULL);
-  return true;
-}
-
-static bool is_pending(const struct cluster_hold *h) {
-  return h->state == HOLD_WAITING || h->state == HOLD_ADVANCING;
-}
-
-static bool poll_once(struct operation *op, void *ctx, bool *more, struct error *err) {
-  struct cluster_hold *h = ctx;
-  if (!look(h, err)) return false;
-  *more = is_pending(h) && (!h->r->conn || connection_alive(h->r->conn));
-  return !*more || op_sleep(op, POLL_MS, err);
-}
-
-// Waits until an operation is held, has finished, or the hold was released. The replies of a poll go with its arena, so
-// the state is read once more afterwards.
-static bool await_stop(struct cluster_hold *h, struct error *err) {
-  h->r->waited = true;
-  return op_in_batches(h->r->op, poll_once, h, err) && look(h, err);
-}
-
-static void append_steps(struct arena *a, bson_t *reply) {
-  bson_t steps, list, one;
-  BSON_APPEND_DOCUMENT_BEGIN(reply, "steps", &steps);
-  for (const struct hold_step *s = hold_steps; s->name;) {
-    const char *operation = s->operation;
-    BSON_APPEND_ARRAY_BEGIN(&steps, operation, &list);
-    for (int i = 0; s->name && !strcmp(s->operation, operation); s++, i++) {
-      BSON_APPEND_DOCUMENT_BEGIN(&list, arena_printf(a, "%d", i), &one);
-      BSON_APPEND_UTF8(&one, "name", s->name);
-      BSON_APPEND_UTF8(&one, "description", s->description);
-      bson_append_document_end(&list, &one);
-    }
-    bson_append_array_end(&steps, &list);
-  }
-  bson_append_document_end(reply, &steps);
-}
-
-static void append_state(const struct cluster_hold *h, bson_t *reply) {
-  BSON_APPEND_UTF8(reply, "state", state_names[h->state]);
-  if (!h->at) return;
-  const bson_t *told = h->at->reply;
-  BSON_APPEND_UTF8(reply, "operation", doc_str(told, "operation", ""));
-  BSON_APPEND_UTF8(reply, "step", doc_str(told, "step", ""));
-  if (h->state == HOLD_WAITING) return;
-  BSON_APPEND_UTF8(reply, "shard", h->at->set_name);
-  BSON_APPEND_UTF8(reply, "host", h->at->host);
-  if (doc_has(told, "ns")) BSON_APPEND_UTF8(reply, "ns", doc_str(told, "ns", ""));
-}
-
-static bool begin(struct request *r, struct cluster_hold *h, struct error *err) {
-  *h = (struct cluster_hold){.r = r};
-  return faults_check_allowed(r, err) && members_list(r->op, router_of(r), false, &h->members, err) && look(h, err);
-}
-
-// Secondaries get the hold too, so that it survives a failover that happens before the operation starts.
-static bool set_hold(struct cluster_hold *h, struct error *err) {
-  const struct request *r = h->r;
-  const struct hold_step *step = hold_step_find(r->op->arena, r->coll, doc_str(r->body, "step", NULL), err);
-  if (!step) return false;
-  if (h->state >= HOLD_ADVANCING)
-    return error_set(err, ERR_ConflictingOperationInProgress, "A %s is already held on %s. Release it first.",
-                     doc_str(h->at->reply, "operation", ""), h->at->set_name);
-  return tell(h, h->members, "set", step, err) && look(h, err);
+static bool run_on_members(struct request *r, fault_request *run, const bson_t *request, bson_t *reply,
+                           struct error *err) {
+  if (!faults_check_allowed(r, err)) return false;
+  struct discovery_seeds seeds = router_discovery_seeds(r->op, router_of(r), false);
+  r->waited = true;
+  return daemon_controller_run(r->op, &seeds, run, request, reply, err);
 }
 
 static bool run_hold(struct request *r, bson_t *reply, struct error *err) {
-  struct cluster_hold h;
-  if (!begin(r, &h, err) || (r->coll && !set_hold(&h, err))) return false;
-  if (doc_bool(r->body, "wait", false) && !await_stop(&h, err)) return false;
-  append_state(&h, reply);
-  if (!r->coll) append_steps(r->op->arena, reply);
-  return true;
+  bson_t *request = request_of(r);
+  if (r->coll) BSON_APPEND_UTF8(request, "what", r->coll);
+  return run_on_members(r, request_hold, request, reply, err);
 }
 
 static bool run_release(struct request *r, bson_t *reply, struct error *err) {
-  struct cluster_hold h;
-  if (!begin(r, &h, err)) return false;
-  if (doc_bool(r->body, "next", false)) {
-    if (h.state != HOLD_HELD) return error_set(err, ERR_IllegalOperation, "No operation is held.");
-    if (!tell(&h, (struct member_list){h.at, 1}, "next", NULL, err) || !await_stop(&h, err)) return false;
-    append_state(&h, reply);
-    return true;
-  }
-  BSON_APPEND_UTF8(reply, "state", state_names[HOLD_NONE]);
-  BSON_APPEND_BOOL(reply, "released", h.state == HOLD_HELD);
-  return tell(&h, h.members, "release", NULL, err);
+  return run_on_members(r, request_release, r->body, reply, err);
 }
 
 const struct command router_fault_commands[] = {
+    {"shardletFault", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_fault,
+     "Runs a fault command of the program shardlet (tests only)."},
     {"shardletDelay", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_delay,
      "Delays the replies of a member, a replica set or this router (tests only)."},
     {"shardletLag", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, run_lag,

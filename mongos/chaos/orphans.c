@@ -113,7 +113,7 @@ static bool clean_shard(struct operation *op, struct cleanup *c, const char *sha
   struct replica_set *set = shard_registry_get(op, c->rt->shards, shard, err);
   if (!set || !find_tasks(op, set, c->filter, &it, err)) return err->code == ERR_ShardNotFound;
   while (bson_iter_next(&it)) {
-    if (!members.n && !members_select(op, c->rt, shard, &members, err)) return false;
+    if (!members.n && !members_of(op->arena, set, &members, err)) return false;
     iter_doc(&task, &it);
     if (!is_in_use(op, c->rt, &members, doc_str(&task, "nss", ""), &task) && delete_now(op, set, &task))
       c->deleted = true;

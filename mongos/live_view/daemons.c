@@ -1,12 +1,8 @@
 // Probes and names daemons for the watchers of members and routers, and reports their states.
 #include <string.h>
 
+#include "common/net/address.h"
 #include "mongos/live_view/internal.h"
-
-// The name of a stopped container is unknown, and a name server can take seconds to say so.
-static bool is_unresolved(const struct error *err) {
-  return strstr(err->message, "Could not find address") != NULL;
-}
 
 // Recognizes the error of remotes_interrupt().
 static bool was_interrupted(const struct error *err) {
@@ -28,13 +24,8 @@ const bson_t *view_probe(struct operation *op, struct view *v, const char *host,
       silent = loop_now_ms(op->loop) - began > VIEW_SILENT_MS / 2;
     } while (!silent && was_interrupted(&err));
   }
-  *failure = silent && !is_unresolved(&err) ? "unresponsive" : "unreachable";
+  *failure = silent && !address_is_unresolved(&err) ? "unresponsive" : "unreachable";
   return NULL;
-}
-
-const char *view_short_host(struct arena *a, const char *host) {
-  const char *port = strrchr(host, ':');
-  return port && !strcmp(port, ":27017") ? arena_strndup(a, host, (size_t)(port - host)) : host;
 }
 
 void view_tell_state(struct view *v, const char *type, const struct buf *fields, struct last_event *last) {

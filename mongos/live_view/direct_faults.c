@@ -3,8 +3,9 @@
 #include <stdlib.h>
 
 #include "common/bson/doc.h"
+#include "common/service/control/target.h"
 #include "common/service/faults/fail_points.h"
-#include "mongos/chaos/members.h"
+#include "mongos/chaos/fault_commands.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
 
@@ -20,11 +21,13 @@ bool direct_faults_enabled(void) {
   return test_commands_enabled();
 }
 
-// members_select() accepts only members of this cluster, so a page cannot make the router contact another host.
+// target_select() accepts only members of this cluster, so a page cannot make the router contact another host.
 static bool inject(struct operation *op, const struct direct_fault *f, struct error *err) {
-  struct member_list members;
+  struct discovery_seeds seeds = router_discovery_seeds(op, f->view->rt, false);
+  const struct roster *roster = discover_cluster(op, &seeds, err);
+  struct daemon_list members;
   bson_t *command = arena_bson(op->arena);
-  if (!members_select(op, f->view->rt, f->host, &members, err)) return false;
+  if (!roster || !target_select(roster, f->host, &members, err)) return false;
   if (members.n != 1) return error_set(err, ERR_BadValue, "The action must name one member.");
   if (f->kills)
     BSON_APPEND_UTF8(command, "_shardletCrash", "now");
@@ -34,7 +37,7 @@ static bool inject(struct operation *op, const struct direct_fault *f, struct er
   bool sent = false;
   struct remote_command cmd = {.db = "admin", .body = command, .timeout_ms = 2L * PAUSE_MS, .may_have_run = &sent};
   // Both faults can end the call without a reply.
-  return remote_call(op, f->view->rt->remotes, members.items[0].host, &cmd, &reply, err) ||
+  return remote_call(op, f->view->rt->remotes, members.items[0]->id, &cmd, &reply, err) ||
          (sent && error_is_network(err->code));
 }
 

@@ -58,7 +58,8 @@ static bool run_watch(struct request *r, bson_t *reply, struct error *err) {
                             (uint32_t)lines.len);
 }
 
-// Reports the cached routing table of `ns` without loading it, and the rejections whose id is above `after`.
+// Reports the config servers, the cached routing table of `ns` without loading it, and the rejections whose id is
+// above `after`.
 static bool run_router_state(struct request *r, bson_t *reply, struct error *err) {
   struct router *rt = router_of(r);
   const char *ns = doc_str(r->body, "ns", "");
@@ -68,6 +69,8 @@ static bool run_router_state(struct request *r, bson_t *reply, struct error *err
     chunk_version_append(reply, "version", &version);
     BSON_APPEND_BOOL(reply, "invalidated", routing_cache_is_invalidated(rt->cache, ns));
   }
+  const char *config = replica_set_string(rt->config);
+  BSON_APPEND_UTF8(reply, "config", config);
   bson_t *rejections = arena_bson(r->op->arena);
   stale_log_append(rt->stale_log, doc_i64(r->body, "after", 0), rejections);
   return BSON_APPEND_ARRAY(reply, "rejections", rejections);

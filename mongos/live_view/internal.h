@@ -3,6 +3,7 @@
 #define SHARDLET_MONGOS_LIVE_VIEW_INTERNAL_H
 
 #include "common/base/map.h"
+#include "mongos/launcher_client.h"
 #include "mongos/live_view/journal.h"
 #include "mongos/live_view/live_view.h"
 
@@ -52,7 +53,6 @@ void view_keep_watching(struct view *v);
 // and sets *failure to "unreachable" or "unresponsive".
 const bson_t *view_probe(struct operation *op, struct view *v, const char *host, const bson_t *body,
                          const char **failure);
-const char *view_short_host(struct arena *a, const char *host); // Removes the default port.
 struct last_event {
   struct buf fields; // the caller frees it
   uint64_t keyframe;
@@ -152,7 +152,6 @@ bool demo_command(struct operation *op, struct view *v, const char *db, const bs
                   const char *fmt, ...) __attribute__((format(printf, 6, 7)));
 
 // --- launcher.c: who started this cluster, when it can be asked ---
-bool launcher_there(void);
 // Sends a request and waits. Returns the reply in op's arena, or NULL if the launcher does not respond.
 const bson_t *launcher_call(struct operation *op, const char *what, const char *member);
 void launcher_order(struct view *v, const char *what, const char *member); // its answer becomes an event

@@ -4,6 +4,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/faults/daemon_names.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
 
@@ -17,7 +18,7 @@ enum {
 struct member_watch {
   struct view *view;
   struct member_list *list;
-  char *set, *name, *host; // name: see name_of()
+  char *set, *name, *host; // name: see member_name()
   int64_t answered_ms;     // the wall time of its last reply
   int64_t applied_ms;      // the wall time of the last write that it has applied
   bson_t *peers;           // the array `members` of its last status, or NULL
@@ -62,13 +63,6 @@ static bool is_local(const struct router *rt, const char *host) {
   size_t own = strcspn(rt->host_port, ":") + 1;
   return !strncmp(host, "127.", 4) || !strncmp(host, "localhost:", 10) || !strncmp(host, "[::1]:", 6) ||
          !strncmp(host, rt->host_port, own);
-}
-
-// Names a member on the router's machine as the launcher does ("sh1-2"), and any other member by its host.
-static const char *name_of(struct arena *a, const struct router *rt, const char *set, const char *host, size_t i,
-                           size_t n) {
-  if (is_local(rt, host)) return n == 1 ? set : arena_printf(a, "%s-%zu", set, i + 1);
-  return view_short_host(a, host);
 }
 
 // Returns how far a member is behind its primary, in whole seconds.
@@ -177,7 +171,7 @@ static void want_set(struct operation *op, struct member_list *l, struct view *v
   if (!replica_set_parse(op->arena, connection, &set, &hosts, &n, &err)) return;
   const struct member_watch *informed = best_informed(l, name, connection);
   if (!informed || !bson_iter_init(&it, informed->peers)) {
-    for (size_t i = 0; i < n; i++) want(l, v, name, name_of(op->arena, v->rt, set, hosts[i], i, n), hosts[i]);
+    for (size_t i = 0; i < n; i++) want(l, v, name, member_name(op->arena, set, hosts[i], i, n), hosts[i]);
     return;
   }
   // Unlike the connection string, a status includes arbiters and hidden members.
@@ -185,7 +179,7 @@ static void want_set(struct operation *op, struct member_list *l, struct view *v
   while (bson_iter_next(&it)) {
     iter_doc(&peer, &it);
     const char *host = doc_str(&peer, "name", "");
-    want(l, v, name, name_of(op->arena, v->rt, set, host, (size_t)doc_i64(&peer, "_id", 0), n), host);
+    want(l, v, name, member_name(op->arena, set, host, (size_t)doc_i64(&peer, "_id", 0), n), host);
   }
 }
 

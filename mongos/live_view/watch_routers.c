@@ -5,6 +5,7 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/faults/daemon_names.h"
 #include "mongos/live_view/internal.h"
 #include "mongos/live_view/json.h"
 #include "mongos/routing/stale_log.h"
@@ -32,20 +33,13 @@ struct peers {
   size_t n;
 };
 
-// A router is named after its machine, but by default it listens only on loopback.
-static const char *address_of(struct arena *a, const struct router *rt, const char *name) {
-  const char *port = strrchr(name, ':');
-  bool here = port && !strncmp(name, rt->host_port, (size_t)(port - name) + 1);
-  return here ? arena_printf(a, "127.0.0.1%s", port) : name;
-}
-
-static void add_identity(struct buf *to, struct arena *a, const struct router *rt, const char *name) {
+static void add_identity(struct buf *to, struct arena *a, const char *name) {
   buf_printf(to, "\"router\":");
   json_text(to, name);
   buf_printf(to, ",\"name\":");
-  json_text(to, view_short_host(a, name));
+  json_text(to, short_host(a, name));
   buf_printf(to, ",\"host\":");
-  json_text(to, address_of(a, rt, name));
+  json_text(to, router_address(a, name));
 }
 
 static void tell_rejections(struct view *v, struct arena *a, const char *router, const bson_t *records, int64_t *last) {
@@ -57,7 +51,7 @@ static void tell_rejections(struct view *v, struct arena *a, const char *router,
     *last = doc_i64(&record, "id", 0);
     struct buf *to = journal_event(v->journal, "stale");
     buf_printf(to, ",\"time\":%lld,", (long long)doc_i64(&record, "time", 0));
-    add_identity(to, a, v->rt, router);
+    add_identity(to, a, router);
     buf_printf(to, ",\"details\":");
     json_doc(to, &record);
     journal_end(v->journal);
@@ -81,7 +75,7 @@ static void probe_peer(struct operation *op, size_t i, void *ctx) {
   bson_t *body = arena_bson(op->arena), doc;
   BCON_APPEND(body, "_shardletRouterState", BCON_INT32(1), "ns", BCON_UTF8(peers->ns), "after",
               BCON_INT64(p->last_rejection));
-  const char *address = address_of(op->arena, v->rt, p->name);
+  const char *address = router_address(op->arena, p->name);
   const bson_t *reply = view_probe(op, v, address, body, &p->role);
   if (!reply && address != p->name && !launcher_there() && !strcmp(p->role, "unreachable"))
     reply = view_probe(op, v, p->name, body, &p->role);
@@ -117,11 +111,11 @@ static void tell_states(struct arena *a, const struct peers *peers, struct last_
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   const struct router *rt = peers->view->rt;
   buf_printf(&text, ",\"routers\":[{");
-  add_identity(&text, a, rt, rt->host_port);
+  add_identity(&text, a, rt->host_port);
   buf_printf(&text, ",\"role\":\"router\"}");
   for (const struct peer *p = peers->all; p < peers->all + peers->n; p++) {
     buf_printf(&text, ",{");
-    add_identity(&text, a, rt, p->name);
+    add_identity(&text, a, p->name);
     buf_printf(&text, ",\"role\":\"%s\"}", p->role);
   }
   buf_printf(&text, "]");

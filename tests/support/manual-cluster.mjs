@@ -8,12 +8,16 @@ import { until, within } from './wait.mjs';
 export const clusters = new Set(); // that have not been stopped yet
 
 export class Cluster {
-  /** Set `waitsForElections` to keep the product's short election timeout. */
-  constructor({ waitsForElections = false } = {}) {
-    Object.assign(this, { waitsForElections, dir: newFolder('cluster'), daemons: [], clients: [], sets: {}, routers: [] });
+  /** Set `waitsForElections` to keep the product's short election timeout. Every daemon gets the arguments `argv`. */
+  constructor({ waitsForElections = false, argv = [] } = {}) {
+    Object.assign(this, { waitsForElections, argv, dir: newFolder('cluster'), daemons: [], clients: [], sets: {}, routers: [] });
     clusters.add(this);
   }
-  async daemon(kind, name, argv) { const d = new Server(kind, { folder: this.dir, name, argv, clients: this.clients }); this.daemons.push(d); return d.start(); }
+  async daemon(kind, name, argv) {
+    const d = new Server(kind, { folder: this.dir, name, argv: [...argv, ...this.argv], clients: this.clients });
+    this.daemons.push(d);
+    return d.start();
+  }
   /** Starts a replica set of n members (`memberConf(i)` may add priority, tags...). */
   async members(kind, name, n, memberConf = () => ({})) {
     const members = [];
@@ -41,8 +45,8 @@ export class Cluster {
   /** A router; it may wait for the config servers before it listens, so start those first. */
   async router() { const d = await this.daemon('mongos', `mongos-${this.routers.length}`, ['--configdb', this.sets.cfg.hosts]); this.routers.push(d); return d; }
   /** A whole cluster: config set, shards sh1..shN (already added), routers. */
-  static async start({ shards = 2, members = 1, configMembers = 1, routers = 1, addShards = true, memberConf, waitsForElections } = {}) {
-    const c = new Cluster({ waitsForElections });
+  static async start({ shards = 2, members = 1, configMembers = 1, routers = 1, addShards = true, memberConf, ...options } = {}) {
+    const c = new Cluster(options);
     await c.replicaSet('configsvr', 'cfg', configMembers);
     for (let i = 1; i <= shards; i++) await c.replicaSet('shardd', `sh${i}`, members, memberConf);
     for (let i = 0; i < routers; i++) await c.router();

@@ -133,3 +133,8 @@ bool check_zones(struct check *c) {
   if (strcmp(c->r->command->name, "updateZoneKeyRange") != 0) return need(c, "config.shards", "update");
   return need(c, "config.shards", "find") && need(c, "config.tags", "find update remove");
 }
+
+bool check_fault(struct check *c) {
+  const char *fault = name_in(c, c->body, "shardletFault", NULL);
+  return fault && (strcmp(fault, "step-down") != 0 || need(c, RESOURCE_CLUSTER, "replSetStateChange"));
+}

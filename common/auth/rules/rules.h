@@ -40,6 +40,7 @@ bool check_view(struct check *c);
 bool check_rename(struct check *c);
 bool check_profile(struct check *c);
 bool check_zones(struct check *c);
+bool check_fault(struct check *c);
 
 // pipelines.c
 bool check_aggregate(struct check *c);

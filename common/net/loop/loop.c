@@ -9,6 +9,7 @@
 #include "common/base/log.h"
 #include "common/base/memory.h"
 #include "common/net/loop/atomic.h"
+#include "common/net/loop/loop_internal.h"
 #include "common/net/loop/probe.h"
 #include "common/net/loop/steps.h"
 #include "common/net/server/cut.h"

@@ -56,6 +56,8 @@ struct loop {
 
   bool cut; // off the network: see cut.h
   uv_signal_t cut_signals[2];
+  struct map *cut_exempt;  // the handles of the control connections
+  struct remotes *control; // NULL until control_remotes() is called
 
   struct task_list deferred;
   uv_mutex_t posted_lock; // posted is the one thing here that other threads touch

@@ -33,6 +33,7 @@ struct operation {
   // This is a member's background work, which shutdown must end. Unlike `what`, the flag stays set while the operation
   // runs a command, and that command does not count as a user's.
   bool background;
+  bool control;      // it runs a request from a control connection (remote/control.h)
   void *next, *prev; // internal: the loop's list of operations
 };
 

@@ -10,6 +10,7 @@
 #include "common/net/loop/loop_internal.h"
 #include "common/net/remote/links.h"
 #include "common/net/security/security.h"
+#include "common/net/server/cut.h"
 
 // A connection whose other end has vanished without a word (a cable, a container cut off its network) ends after so
 // long, whether bytes are under way or not, and the next one may reach it under a new address.
@@ -43,7 +44,7 @@ static void check_silence(uv_timer_t *timer) {
   struct silence *s = timer->data;
   struct channel *c = s->channel;
   bool sent;
-  if (!link_is_cut(c->port)) {
+  if (!link_is_cut(c->host, c->port)) {
     end_silence(c);
     if (!c->fail_code) start_reading(c);
     if (s->unsent.len) (void)write_bytes(c, &s->unsent, &sent);
@@ -56,7 +57,7 @@ static void check_silence(uv_timer_t *timer) {
 static bool keeps_silent(struct channel *c) {
   enum { CHECK_MS = 50 };
   if (c->silence) return true;
-  if (!link_is_cut(c->port)) return false;
+  if (c->control || !link_is_cut(c->host, c->port)) return false;
   struct silence *s = c->silence = object_new(sizeof *s);
   s->channel = c;
   s->since_ms = loop_now_ms(c->loop);
@@ -73,6 +74,7 @@ static void on_closed(uv_handle_t *handle) {
   buf_free(&c->frame.bytes);
   buf_free(&c->early);
   tls_session_free(c->tls);
+  bson_free(c->host);
   free(c);
 }
 
@@ -80,6 +82,7 @@ void channel_close(struct channel *c) {
   c->on_data = NULL;
   c->on_fail = NULL;
   end_silence(c);
+  if (c->control) cut_set_exempt(c->loop, &c->tcp, false);
   if (!c->fail_code) c->fail_code = ERR_HostUnreachable;
   uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
@@ -244,7 +247,7 @@ bool channel_send(struct channel *c, struct buf *bytes, bool *sent) {
 // Completes the connection attempt, or resumes after a silence.
 static void start_reading(struct channel *c) {
   int status = c->connect_error;
-  if (!status && c->loop->cut) status = UV_ENETUNREACH;
+  if (!status && c->loop->cut && !c->control) status = UV_ENETUNREACH;
   if (!status) status = uv_read_start((uv_stream_t *)&c->tcp, on_alloc, on_read);
   if (status && status != UV_EALREADY) {
     channel_fail(c, ERR_HostUnreachable, uv_strerror(status));
@@ -262,10 +265,14 @@ static void on_connected(uv_connect_t *request, int status) {
   if (!keeps_silent(c)) start_reading(c);
 }
 
-static struct channel *start_connecting(struct loop *l, const struct sockaddr *to, uint8_t *scratch) {
+static struct channel *start_connecting(struct loop *l, const char *host, bool control, const struct sockaddr *to,
+                                        uint8_t *scratch) {
   struct channel *c = object_new(sizeof *c);
   c->loop = l;
   c->scratch = scratch;
+  c->host = bson_strdup(host);
+  c->control = control;
+  if (control) cut_set_exempt(l, &c->tcp, true);
   if (to->sa_family == AF_INET) c->port = ntohs(((const struct sockaddr_in *)to)->sin_port);
   (void)uv_tcp_init(loop_uv(l), &c->tcp);
   c->tcp.data = c;
@@ -322,7 +329,7 @@ struct channel *channel_open(struct operation *op, const char *host, uint8_t *sc
   bool waited = true;
   size_t refused = 0, unusable = 0;
   for (size_t i = 0; i < a.n && waited && !o->fail_code; i++) { // without time for the others when it did not wait
-    struct channel *c = o->c = start_connecting(op->loop, (const struct sockaddr *)&a.at[i], scratch);
+    struct channel *c = o->c = start_connecting(op->loop, host, o->control, (const struct sockaddr *)&a.at[i], scratch);
     while (waited && !c->connected && !c->fail_code) waited = wait_progress(op, c, until_ms, err);
     if (waited && !c->fail_code) waited = start_tls(op, c, host, until_ms, err);
     if (waited && !c->fail_code) return c;

@@ -19,6 +19,8 @@ struct channel {
   struct tls_session *tls;     // NULL = none
   struct silence *silence;     // the traffic that a cut link holds back (links.h), or NULL
   uint16_t port;               // of the other side; 0 for IPv6, which the launcher does not use
+  char *host;                  // the name by which it was opened
+  bool control;                // see control.h
   bool connected, direct;
   int connect_error;     // libuv's code if the connection attempt has failed, else 0
   bool logged_in;        // as a member of the cluster
@@ -38,6 +40,7 @@ struct channel {
 // A connection that is being made, for those who may give up on it from outside. It lives on the stack of who makes it.
 struct opening {
   struct channel *c; // NULL while a name is looked up
+  bool control;      // set by the caller, to open a control connection (control.h)
   bool refused;      // every address that this machine can use has refused the connection
   int32_t fail_code; // given up: no other address is tried
   const char *fail_text;

@@ -1,11 +1,16 @@
 #include "common/net/remote/links.h"
 
+#include <pthread.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "common/base/map.h"
+
 static const struct link_row *own_row; // NULL without a launcher
+static struct map *_Atomic cut_hosts;  // NULL until the first cut, so that ordinary traffic takes no lock
+static pthread_mutex_t cut_hosts_lock = PTHREAD_MUTEX_INITIALIZER;
 
 struct link_row *links_create(size_t rows, int *fd) {
   size_t bytes = rows * sizeof(struct link_row);
@@ -41,6 +46,21 @@ void links_inherit(void) {
   (void)close(fd);
 }
 
-bool link_is_cut(uint16_t port) {
-  return own_row && link_row_get(own_row, port);
+void link_set_cut(const char *host, bool cut) {
+  (void)pthread_mutex_lock(&cut_hosts_lock);
+  if (!cut_hosts) cut_hosts = map_new();
+  if (cut)
+    (void)map_puts(cut_hosts, host, cut_hosts);
+  else
+    (void)map_removes(cut_hosts, host);
+  (void)pthread_mutex_unlock(&cut_hosts_lock);
+}
+
+bool link_is_cut(const char *host, uint16_t port) {
+  if (own_row) return link_row_get(own_row, port);
+  if (!cut_hosts) return false;
+  (void)pthread_mutex_lock(&cut_hosts_lock);
+  bool cut = map_gets(cut_hosts, host) != NULL;
+  (void)pthread_mutex_unlock(&cut_hosts_lock);
+  return cut;
 }

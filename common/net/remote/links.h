@@ -3,6 +3,8 @@
 // The launcher shares a table in memory with its daemons, so a change also applies to a daemon that is paused or starts
 // later. The table has a row for each daemon, and a row has a bit for each port. A daemon holds back the traffic of its
 // outgoing connections to the marked ports (channel.c). The launcher marks both directions.
+//
+// Without a launcher, each daemon keeps its own list of hosts (common/service/faults/cut_state.h).
 #ifndef SHARDLET_NET_LINKS_H
 #define SHARDLET_NET_LINKS_H
 
@@ -25,7 +27,9 @@ void link_row_set(struct link_row *row, uint16_t port, bool cut);
 
 // Maps the row that LINKS_VARIABLE names, if it is set. Call it before the process starts a thread.
 void links_inherit(void);
-// Returns whether the link from this process to the port is cut. Any thread may call it.
-bool link_is_cut(uint16_t port);
+// Cuts or repairs the connections that this process opens under the name "host:port".
+void link_set_cut(const char *host, bool cut);
+// Returns whether the link from this process to a daemon is cut. Any thread may call it.
+bool link_is_cut(const char *host, uint16_t port);
 
 #endif

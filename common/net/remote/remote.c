@@ -10,6 +10,7 @@
 #include "common/net/loop/event_time.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/loop/wait_reason.h"
+#include "common/net/remote/control.h"
 #include "common/net/remote/pool.h"
 #include "common/net/remote/provenance.h"
 #include "common/net/remote/remote_internal.h"
@@ -33,6 +34,11 @@ struct remotes *remotes_new(struct loop *l, const char *app_name) {
   r->probes = map_new();
   loop_at_free(l, free_remotes, r);
   return r;
+}
+
+struct remotes *control_remotes(struct loop *l) {
+  if (!l->control) l->control = remotes_new(l, CONTROL_APPLICATION);
+  return l->control;
 }
 
 static bool close_pool(void *ctx, const void *key, size_t len, void *value) {
@@ -111,7 +117,7 @@ static struct channel *connect_new(struct operation *op, struct remotes *r, stru
                                    int64_t until_ms, struct error *err) {
   int64_t latest = loop_now_ms(op->loop) + CONNECT_MS;
   if (until_ms > latest) until_ms = latest;
-  struct opening o = {0};
+  struct opening o = {.control = r == r->loop->control};
   pool_add_opening(p, &o);
   struct channel *c = channel_open(op, host, r->scratch, &o, until_ms, err);
   bool ok = c && shake_hands(op, r, c, until_ms, err) && log_in(op, r, c, host, until_ms, err);

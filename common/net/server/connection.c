@@ -15,8 +15,10 @@
 #include "common/bson/doc.h"
 #include "common/net/loop/loop_internal.h"
 #include "common/net/loop/probe.h"
+#include "common/net/remote/control.h"
 #include "common/net/security/security.h"
 #include "common/net/server/balanced.h"
+#include "common/net/server/cut.h"
 #include "proto/reply.h"
 
 enum {
@@ -57,6 +59,18 @@ static bool is_from_daemon(const bson_t *first_request) {
   const char *command = bson_iter_key(&it);
   if (!strcmp(command, "saslStart")) return !strcmp(doc_str(first_request, "$db", ""), MEMBER_DB);
   return command[0] == '_' || doc_has(first_request, "internalClient");
+}
+
+// Recognizes a control connection at its first request. Returns false if a cut forbids the request.
+static bool passes_cut(struct connection *c, const bson_t *request) {
+  bson_t client, application;
+  if (!c->announced && !c->closing && doc_doc(request, "client", &client) &&
+      doc_doc(&client, "application", &application) &&
+      !strcmp(doc_str(&application, "name", ""), CONTROL_APPLICATION)) {
+    c->control = true;
+    cut_set_exempt(c->server->loop, &c->tcp, true);
+  }
+  return c->control || !c->server->loop->cut;
 }
 
 // Logs a connection at its first request, so that other daemons and checks of the port stay out of the default log.
@@ -107,6 +121,7 @@ static void on_closed(uv_handle_t *handle) {
 static void close_socket(struct connection *c) {
   if (c->closing) return;
   c->closing = c->gone = true;
+  if (c->control) cut_set_exempt(c->server->loop, &c->tcp, false);
   buffers_set_unsent(&c->server->buffers, &c->output, 0);
   uv_close((uv_handle_t *)&c->tcp, on_closed);
 }
@@ -267,6 +282,11 @@ static void answer(struct connection *c, struct operation *op) {
     refuse(c, m.request_id, m.opcode, whole, &err);
     return;
   }
+  if (!passes_cut(c, &m.body)) {
+    c->ending = true;
+    return;
+  }
+  op->control = c->control;
   if (!c->announced) announce(c, &m.body);
   if (!c->tls && tls_mode(loop_security(s->loop)->tls) == TLS_REQUIRED) {
     (void)error_set(&err, ERR_ProtocolError, "This server takes TLS only: add tls=true to the connection string");

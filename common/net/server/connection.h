@@ -37,7 +37,7 @@ struct connection {
   uint64_t id;
   char name[24], remote[64];
   bson_t *client;
-  bool announced, from_application; // set at the first request
+  bool announced, from_application, control; // set at the first request
 
   struct frame frame;      // the message that is arriving
   struct error *rejection; // the reply to that message if it is being discarded, and otherwise NULL

@@ -1,15 +1,22 @@
 // Takes this process off the network and puts it back, so that people see what a cluster does without it. It goes on
-// running: its connections break, and new ones, in either direction, end at once.
+// running: its connections break, and new ones end at their first request. Control connections (remote/control.h) and
+// the live view's HTTP connections are exempt.
 //
-// `shardlet cut` and `join` ask for it by signal: SIGRTMIN+1 and SIGRTMIN+2. Every loop obeys for its own sockets, and
-// says in loop->cut what holds. Internal to common/net.
+// `shardlet cut` and `join` ask for it by signal. Every loop obeys for its own sockets, and says in loop->cut what holds.
 #ifndef SHARDLET_NET_CUT_H
 #define SHARDLET_NET_CUT_H
 
-#include "common/net/loop/loop_internal.h"
+#include <signal.h>
+
+#include "common/net/loop/loop.h"
+
+#define CUT_SIGNAL (SIGRTMIN + 1)
+#define JOIN_SIGNAL (SIGRTMIN + 2)
 
 void cut_init(struct loop *l);
 void cut_close(struct loop *l);
-void cut_refuse(uv_stream_t *listener); // in place of uv_accept()
+bool cut_is_active(const struct loop *l);
+// Makes a cut spare a connection. The owner must end the exemption when it closes the handle.
+void cut_set_exempt(struct loop *l, uv_tcp_t *tcp, bool exempt);
 
 #endif

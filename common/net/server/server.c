@@ -5,9 +5,9 @@
 #include <sys/resource.h>
 
 #include "common/base/log.h"
+#include "common/net/loop/loop_internal.h"
 #include "common/net/server/balanced.h"
 #include "common/net/server/connection.h"
-#include "common/net/server/cut.h"
 #include "common/net/loop/operation_internal.h"
 #include "common/net/security/security.h"
 
@@ -34,10 +34,6 @@ static void on_connection(uv_stream_t *stream, int status) {
   struct server *s = ((struct listener *)stream->data)->server;
   if (status < 0) {
     log_warn("NETWORK", "Cannot accept a connection", "reason:s", uv_strerror(status));
-    return;
-  }
-  if (s->loop->cut) {
-    cut_refuse(stream);
     return;
   }
   struct connection *c = connection_new(s);

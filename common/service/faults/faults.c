@@ -6,6 +6,8 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/faults/cut_state.h"
+#include "common/service/faults/daemon_names.h"
 #include "common/service/faults/holds.h"
 #include "common/service/profiling/client.h"
 
@@ -14,11 +16,13 @@ enum { STALL_MAX_MS = 5000 };
 static int64_t delay_ms, lag_ms;
 static struct event delay_changed;
 
+bool faults_are_allowed(void) {
+  return test_commands_enabled() || getenv("SHARDLET_CONTROL");
+}
+
 bool faults_check_allowed(const struct request *r, struct error *err) {
-  return test_commands_enabled() || getenv("SHARDLET_CONTROL") ||
-         error_set(err, ERR_CommandNotFound,
-                   "no such command: '%s'. Faults require --setParameter enableTestCommands=1 on every daemon",
-                   r->name);
+  return faults_are_allowed() ||
+         error_set(err, ERR_CommandNotFound, "no such command: '%s'. Faults are turned off. " FAULTS_ADVICE, r->name);
 }
 
 bool faults_read_millis(const struct request *r, const char *field, int64_t *ms, struct error *err) {
@@ -41,7 +45,7 @@ void faults_set_delay(int64_t ms) {
 // answered at once. Monitors therefore see a daemon that is slow but alive.
 static bool is_exempt(const struct request *r) {
   const char *name = r->command->name, *application = client_application(r);
-  if (!strncmp(name + (*name == '_'), "shardlet", strlen("shardlet"))) return true;
+  if (r->op->control || !strncmp(name + (*name == '_'), "shardlet", strlen("shardlet"))) return true;
   return client_is_daemon(r) &&
          (r->command->flags & (CMD_OP_QUERY | CMD_SECRET) || (application && !strcmp(application, "shardlet")));
 }
@@ -103,7 +107,37 @@ static bool hold_command(struct request *r, bson_t *reply, struct error *err) {
   return faults_check_allowed(r, err) && hold_run(r, reply, err);
 }
 
+// --- cuts ---
+
+static bool network_command(struct request *r, bson_t *reply, struct error *err) {
+  if (!faults_check_allowed(r, err)) return false;
+  if (!r->coll || (strcmp(r->coll, "cut") != 0 && strcmp(r->coll, "join") != 0))
+    return error_set(err, ERR_BadValue, "%s takes the string 'cut' or 'join'", r->name);
+  return cut_isolate(r->op, !strcmp(r->coll, "cut"), err);
+}
+
+static bool link_command(struct request *r, bson_t *reply, struct error *err) {
+  return faults_check_allowed(r, err) && cut_run_link(r, reply, err);
+}
+
+// --- the state ---
+
+static bool state_command(struct request *r, bson_t *reply, struct error *err) {
+  bson_t *hold = arena_bson(r->op->arena);
+  hold_append_state(r->op->loop, hold);
+  BCON_APPEND(reply, "delayMs", BCON_INT64(delay_ms), "lagMs", BCON_INT64(lag_ms), "hold", BCON_DOCUMENT(hold));
+  cut_append_state(r->op, reply);
+  BCON_APPEND(reply, "pid", BCON_INT64(getpid()), "hostname", BCON_UTF8(own_hostname(r->op->arena)));
+  return true;
+}
+
 const struct command fault_commands[] = {
+    {"_shardletFaults", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, state_command,
+     "Reports the injected faults of this process."},
+    {"_shardletNetwork", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, network_command,
+     "Takes this process off the network, or puts it back."},
+    {"_shardletLink", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, link_command,
+     "Cuts or repairs the link to another daemon."},
     {"_shardletDelay", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, delay_command,
      "Delays the replies of this process."},
     {"_shardletLag", NULL, CMD_ADMIN_ONLY | CMD_ANY_STATE | CMD_INTERNAL, lag_command,

@@ -1,7 +1,15 @@
-// Faults that a daemon injects into itself on request: delayed replies, replication lag, stalls, crashes and holds.
+// Faults that a daemon injects into itself on request: delayed replies, replication lag, stalls, crashes, holds (holds.h)
+// and cuts (cut_state.h). The state belongs to the process and ends with it.
 //
-// Routers and the launcher request them with the internal commands in `fault_commands`. Each command takes a number of
-// milliseconds, except _shardletCrash and _shardletHold (holds.h). The state belongs to the process and ends with it.
+// Other daemons and the launcher request them with the internal commands in `fault_commands`. {_shardletFaults: 1} reports
+// the state, even if faults are turned off:
+//
+//   delayMs, lagMs   0 if the fault is not set
+//   hold             the reply of _shardletHold
+//   isolated         true while the process is cut off the network
+//   cutFrom          the ids of the daemons from which it is cut; a launcher keeps this list itself
+//   linkVersion      the highest version among its links
+//   pid, hostname
 #ifndef SHARDLET_SERVICE_FAULTS_H
 #define SHARDLET_SERVICE_FAULTS_H
 
@@ -11,7 +19,12 @@ enum { FAULT_MAX_MS = 3600000 };
 
 extern const struct command fault_commands[];
 
-// Checks that the process accepts faults. It does if enableTestCommands is set or if the launcher started it.
+#define FAULTS_ADVICE                                                                                                  \
+  "Start every daemon with --setParameter enableTestCommands=1, as the compose file does unless FAULTS is 0."
+
+// Returns true if enableTestCommands is set or if the launcher started the process.
+bool faults_are_allowed(void);
+// Fails with CommandNotFound unless faults are allowed.
 bool faults_check_allowed(const struct request *r, struct error *err);
 // Reads a whole number of milliseconds from 0 to FAULT_MAX_MS. Fails with BadValue.
 bool faults_read_millis(const struct request *r, const char *field, int64_t *ms, struct error *err);

@@ -107,6 +107,14 @@ static const char *state_name(struct loop *l) {
   return hold.past_last || !operation_find(l, hold.operation) ? "finished" : "advancing";
 }
 
+void hold_append_state(struct loop *l, bson_t *reply) {
+  BSON_APPEND_UTF8(reply, "state", state_name(l));
+  if (!hold.step) return;
+  BSON_APPEND_UTF8(reply, "operation", hold.step->operation);
+  BSON_APPEND_UTF8(reply, "step", hold.step->name);
+  if (hold.ns[0]) BSON_APPEND_UTF8(reply, "ns", hold.ns);
+}
+
 bool hold_run(struct request *r, bson_t *reply, struct error *err) {
   const char *action = r->coll ? r->coll : "status";
   if (!strcmp(action, "set")) {
@@ -119,10 +127,6 @@ bool hold_run(struct request *r, bson_t *reply, struct error *err) {
   } else if (!strcmp(action, "next") && !advance(err)) {
     return false;
   }
-  BSON_APPEND_UTF8(reply, "state", state_name(r->op->loop));
-  if (!hold.step) return true;
-  BSON_APPEND_UTF8(reply, "operation", hold.step->operation);
-  BSON_APPEND_UTF8(reply, "step", hold.step->name);
-  if (hold.ns[0]) BSON_APPEND_UTF8(reply, "ns", hold.ns);
+  hold_append_state(r->op->loop, reply);
   return true;
 }

@@ -28,5 +28,7 @@ bool hold_pause(struct operation *op, enum fail_point point, struct error *err);
 // "waiting" (for an operation), "held", "advancing" or "finished". Unless the state is "none", it also has `operation`
 // and `step`, and `ns` if that is known.
 bool hold_run(struct request *r, bson_t *reply, struct error *err);
+// Appends the fields of that reply. Does not yield.
+void hold_append_state(struct loop *l, bson_t *reply);
 
 #endif

@@ -5,13 +5,12 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
-#include "deploy/cli/cluster/cut_links.h"
+#include "common/service/control/requests.h"
 #include "deploy/cli/cluster/events.h"
-#include "deploy/cli/cluster/faults.h"
+#include "deploy/cli/cluster/fleet_controller.h"
 #include "deploy/cli/cluster/fleet_status.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/maintenance.h"
-#include "deploy/cli/cluster/partitions.h"
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/cluster/shards.h"
 #include "deploy/cli/cluster/targets.h"
@@ -48,36 +47,12 @@ static bool do_continue(struct operation *op, struct fleet *f, struct member *m,
   return true;
 }
 
-static bool do_cut(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
-  if (!send_signal(op, f, m, SIGRTMIN + 1, err)) return false;
-  m->cut = true;
-  event_say(f, "cut", m, "%s is cut off the network. It keeps running, but cannot communicate", m->name);
-  return true;
-}
-
-static bool do_join(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
-  partition_join_member(op->arena, m);
-  if (!m->pid || !m->cut) return true;
-  if (!send_signal(op, f, m, SIGRTMIN + 2, err)) return false;
-  m->cut = false;
-  event_say(f, "joined", m, "%s is on the network again", m->name);
-  return true;
-}
-
 static bool runs(const struct member *m) {
   return m->pid != 0;
 }
 
 static bool has_ended(const struct member *m) {
   return !m->pid;
-}
-
-static bool on_network(const struct member *m) {
-  return m->pid && !m->cut;
-}
-
-static bool off_network(const struct member *m) {
-  return (m->pid && m->cut) || member_has_cuts(m);
 }
 
 static const struct action {
@@ -90,18 +65,12 @@ static const struct action {
     {"kill", "was killed", "were killed", runs, do_kill, "is not running", false},
     {"pause", "is paused", "are paused", runs, do_pause, "is not running", false},
     {"continue", "has resumed", "have resumed", member_paused, do_continue, "is not paused", true},
-    {"cut", "is cut off the network", "are cut off the network", on_network, do_cut, "is not on the network", false},
-    {"join", "is on the network again", "are on the network again", off_network, do_join, "is not cut off", true},
     {"revive", NULL, NULL, has_ended, member_revive, "is already running", true},
 };
 
-// Describes what the action has done. `links` means that it has repaired single links.
-static const char *describe(struct arena *a, const struct action *action, const struct targets *did, bool links) {
+// Describes what the action has done.
+static const char *describe(struct arena *a, const struct action *action, const struct targets *did) {
   if (!did->n) return action->run == member_revive ? "All daemons are running." : "There was nothing to do.";
-  if (links) {
-    const char *repaired = arena_printf(a, "The links of %s are repaired", targets_text(a, did));
-    return partition_with_remainder(a, did->members[0]->set->fleet, repaired);
-  }
   if (action->run != member_revive)
     return arena_printf(a, "%s %s", targets_text(a, did), did->n == 1 ? action->done : action->done_many);
   const char *text = "";
@@ -119,8 +88,6 @@ static bool run_action(struct operation *op, struct fleet *f, const struct actio
   if (!what && !a->all)
     return error_set(err, ERR_BadValue, "The target to %s is missing. An example is sh1-primary.", a->name);
   if (!targets_find(op, f, what, &asked, err)) return false;
-  size_t cut_links = f->n_cut_links;
-  if (cut_links && a->run == do_join) partition_sort(&asked);
   did.members = arena_alloc(op->arena, asked.n * sizeof *did.members);
   for (size_t i = 0; i < asked.n; i++) {
     struct member *m = asked.members[i];
@@ -134,9 +101,7 @@ static bool run_action(struct operation *op, struct fleet *f, const struct actio
   bool wait = doc_bool(request, "wait", false);
   for (size_t i = 0; wait && i < did.n; i++) set_settled(op, did.members[i]->set);
   const struct set *settled = wait && did.n ? did.members[did.n - 1]->set : NULL;
-  bool links = a->run == do_join && f->n_cut_links < cut_links;
-  if (settled && links && is_router(did.members[did.n - 1])) settled = NULL; // clients could always reach it
-  targets_append_outcome(op->arena, &did, describe(op->arena, a, &did, links), settled, answer);
+  targets_append_outcome(op->arena, &did, describe(op->arena, a, &did), settled, answer);
   return true;
 }
 
@@ -144,13 +109,8 @@ static const struct {
   const char *name;
   bool (*run)(struct operation *op, struct fleet *f, const bson_t *request, bson_t *answer, struct error *err);
 } requests[] = {
-    {"delay", fault_delay},
-    {"lag", fault_lag},
-    {"hold", fault_hold},
-    {"release", fault_release},
     {"add-shard", shard_add},
     {"remove-shard", shard_remove},
-    {"step-down", maintenance_step_down},
     {"restart", maintenance_restart},
 };
 
@@ -161,8 +121,13 @@ bool action_run(struct operation *op, struct fleet *f, const bson_t *request, bs
     status_append(op, f, answer);
     return true;
   }
-  if (doc_has(request, "from") && (!strcmp(name, "cut") || !strcmp(name, "join")))
-    return partition_change(op, f, request, answer, err);
+  fault_request *fault = fault_request_find(name);
+  if (fault == request_step_down && !f->up)
+    return error_set(err, ERR_NotYetInitialized, "The cluster is still starting.");
+  if (fault) {
+    struct controller controller = fleet_controller(op, f);
+    return fault(op, &controller, request, answer, err);
+  }
   for (size_t i = 0; i < sizeof actions / sizeof *actions; i++) {
     if (!strcmp(name, actions[i].name)) return run_action(op, f, &actions[i], request, answer, err);
   }

@@ -13,8 +13,10 @@
 
 #include "common/base/buf.h"
 #include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/service/control/requests.h"
+#include "common/service/faults/daemon_names.h"
 #include "deploy/cli/cluster/folder.h"
-#include "deploy/cli/cluster/rows.h"
 #include "deploy/cli/cluster/shape.h"
 #include "deploy/cli/text.h"
 
@@ -52,10 +54,15 @@ const char *running_cluster(struct arena *a, const struct options *o, struct err
   if (!options_has(o, "port") && folder_in_use(DEFAULT_FOLDER)) return DEFAULT_FOLDER;
   size_t n = find_running(a, options_int(o, "port", 0), found);
   if (n == 1) return found[0];
-  if (!n && getenv("SHARDLET_RUN_PREFIX") && !options_has(o, "port")) { // the images set this variable
-    (void)error_set(err, ERR_NonExistentPath,
-                    "This container has no cluster from 'shardlet up'. Under Compose, use docker's own commands, such "
-                    "as 'docker kill', or mongosh.");
+  if (!n && runs_in_container() && !options_has(o, "port")) {
+    (void)error_set(
+        err, ERR_NonExistentPath,
+        "This command needs the launcher of 'shardlet up', which this container does not run. Under Compose:\n"
+        "  logs           docker compose logs SERVICE\n"
+        "  down           docker compose down\n"
+        "  add-shard      docker compose --profile sh3 up -d, and then sh.addShard() in mongosh\n"
+        "  remove-shard   the command removeShard in mongosh\n"
+        "Every command works on a cluster in one container: docker run shardlet:slim cluster --members 3 --routers 2");
     return NULL;
   }
   if (!n) {
@@ -133,12 +140,20 @@ static const char *request_selected(const struct command_line *line, const bson_
   return folder ? launcher_request(line->arena, folder, request, reply, err) : NULL;
 }
 
+void reply_print(const struct command_line *line, const bson_t *reply) {
+  struct arena *a = line->arena;
+  char *json = options_has(line->options, "json") ? bson_as_relaxed_extended_json(reply, NULL) : NULL;
+  char *rest = arena_strdup(a, json ? json : doc_str(reply, "text", ""));
+  bson_free(json);
+  // A text with a namespace has one line, so a line break in it belongs to the namespace.
+  while (rest) (void)puts(text_plain(a, strsep(&rest, doc_has(reply, "ns") ? "" : "\n")));
+}
+
 int launcher_request_print(const struct command_line *line, const bson_t *request) {
   struct error err;
   const bson_t *reply;
-  const char *json = request_selected(line, request, &reply, &err);
-  if (!json) return fail(&err);
-  (void)printf("%s\n", options_has(line->options, "json") ? json : doc_str(reply, "text", ""));
+  if (!request_selected(line, request, &reply, &err)) return fail(&err);
+  reply_print(line, reply);
   return 0;
 }
 
@@ -155,16 +170,19 @@ static void print_cuts(const bson_t *member) {
 static void print_status(struct arena *a, const bson_t *answer) {
   bson_t one;
   (void)printf("%s    %s\n\n", doc_str(answer, "uri", ""), doc_str(answer, "data", ""));
-  for (struct rows rows = rows_of(answer, "members"); rows_next(&rows, &one);) {
+  for (struct array_reader rows = array_at(answer, "members"); array_next_doc(&rows, &one);) {
     (void)printf("  %-8s %-11s %-17s", doc_str(&one, "name", ""), doc_str(&one, "state", ""),
                  doc_str(&one, "host", ""));
     if (doc_i64(&one, "pid", 0)) (void)printf(" pid %lld", (long long)doc_i64(&one, "pid", 0));
     print_cuts(&one);
+    if (doc_has(&one, "delayMs")) (void)printf("  delay %lld ms", (long long)doc_i64(&one, "delayMs", 0));
+    if (doc_has(&one, "lagMs")) (void)printf("  lag %lld ms", (long long)doc_i64(&one, "lagMs", 0));
     (void)puts(doc_bool(&one, "failed", false) ? " died unexpectedly" : "");
   }
-  for (struct rows rows = rows_of(answer, "externalMembers"); rows_next(&rows, &one);)
+  for (struct array_reader rows = array_at(answer, "externalMembers"); array_next_doc(&rows, &one);)
     (void)printf("  %-8s %-11s %-17s not started by the launcher\n", doc_str(&one, "set", ""),
                  doc_str(&one, "state", ""), text_plain(a, doc_str(&one, "host", "")));
+  if (doc_doc(answer, "hold", &one)) (void)printf("\n%s\n", text_plain(a, cluster_hold_text(a, &one)));
 }
 
 int ask_status(const char *name, struct command_line *line) {
@@ -179,16 +197,6 @@ int ask_status(const char *name, struct command_line *line) {
   else
     print_status(line->arena, reply);
   return doc_bool(reply, "healthy", doc_bool(reply, "up", false)) ? 0 : 1; // a launcher of 0.2.0 reports only `up`
-}
-
-int ask_action(const char *name, struct command_line *line) {
-  bson_t *request = arena_bson(line->arena);
-  BSON_APPEND_UTF8(request, "do", name);
-  if (line->n_words) BSON_APPEND_UTF8(request, "what", line->words[0]);
-  if (options_has(line->options, "from")) BSON_APPEND_UTF8(request, "from", options_string(line->options, "from", ""));
-  // After a fault, the user wants to know the new primary. After a restart, there is no reason to wait.
-  BSON_APPEND_BOOL(request, "wait", strcmp(name, "revive") != 0);
-  return launcher_request_print(line, request);
 }
 
 // Signals reach a launcher in whatever state it is, also that of an earlier version, which was a script.
@@ -235,7 +243,8 @@ int ask_down(const char *name, struct command_line *line) {
     return print_error(&err);
   }
   const char *data = folder_to_stop(o), *folder = data ? data : running_cluster(a, o, &err);
-  if (!folder) return err.code == ERR_NonExistentPath ? say_down(o, false, "No cluster runs here.") : fail(&err);
+  const char *absent = runs_in_container() ? err.message : "No cluster runs here.";
+  if (!folder) return err.code == ERR_NonExistentPath ? say_down(o, false, absent) : fail(&err);
   bool ended = end_launcher(a, folder);
   if (folder_in_use(folder)) {
     (void)error_set(&err, ERR_OperationFailed, "The cluster in %s (pid %ld) did not stop.", folder,

@@ -15,12 +15,13 @@ const char *running_cluster(struct arena *a, const struct options *o, struct err
 // reply's JSON text. Returns NULL if the request fails or if a caught signal interrupts it.
 const char *launcher_request(struct arena *a, const char *folder, const bson_t *request, const bson_t **reply,
                              struct error *err);
-// Sends a request to the selected cluster and prints the reply's text, or its JSON with --json. Returns the exit code.
+// Prints a reply's text, or its JSON with --json.
+void reply_print(const struct command_line *line, const bson_t *reply);
+// Sends a request to the selected launcher and prints the reply. Returns the exit code.
 int launcher_request_print(const struct command_line *line, const bson_t *request);
 
 // Each command returns its exit code. `name` is the name of the command.
 int ask_status(const char *name, struct command_line *line);
-int ask_action(const char *name, struct command_line *line); // the commands that take only a target
 int ask_down(const char *name, struct command_line *line);
 int ask_logs(const char *name, struct command_line *line);
 

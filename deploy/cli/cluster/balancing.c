@@ -3,8 +3,8 @@
 #include <string.h>
 
 #include "common/base/map.h"
+#include "common/bson/doc_array.h"
 #include "deploy/cli/cluster/leaders.h"
-#include "deploy/cli/cluster/rows.h"
 #include "deploy/cli/text.h"
 
 enum {
@@ -53,14 +53,14 @@ static const bson_t *read_config(struct operation *op, struct fleet *f, const ch
 
 static bool is_stopped(const bson_t *settings) {
   bson_t row;
-  return rows_find(settings, ROWS, "_id", "balancer", &row) &&
+  return array_find_doc(settings, ROWS, "_id", "balancer", &row) &&
          (doc_bool(&row, "stopped", false) || !strcmp(doc_str(&row, "mode", ""), "off"));
 }
 
 const char *balancing_window_note(struct operation *op, struct fleet *f) {
   const bson_t *settings = read_config(op, f, "settings");
   bson_t row, window;
-  if (!settings || !rows_find(settings, ROWS, "_id", "balancer", &row) || !doc_doc(&row, "activeWindow", &window))
+  if (!settings || !array_find_doc(settings, ROWS, "_id", "balancer", &row) || !doc_doc(&row, "activeWindow", &window))
     return "";
   return text_plain(op->arena, arena_printf(op->arena, " The balancer works only from %s to %s.",
                                             doc_str(&window, "start", ""), doc_str(&window, "stop", "")));
@@ -89,7 +89,7 @@ struct forecast {
 static struct map *by_namespace(struct arena *a, const bson_t *reply) {
   struct map *found = map_new();
   bson_t row;
-  for (struct rows rows = rows_of(reply, ROWS); rows_next(&rows, &row);)
+  for (struct array_reader rows = array_at(reply, ROWS); array_next_doc(&rows, &row);)
     (void)map_puts(found, doc_str(&row, "ns", ""), (void *)doc_copy(a, &row));
   return found;
 }
@@ -106,7 +106,7 @@ static double estimate_move(const bson_t *distribution, double chunk_mb, double 
   double sizes[MAX_SHARDS] = {0}, moved = 0;
   size_t n = 0;
   bson_t shard;
-  for (struct rows rows = rows_of(distribution, "shards"); n < MAX_SHARDS && rows_next(&rows, &shard);)
+  for (struct array_reader rows = array_at(distribution, "shards"); n < MAX_SHARDS && array_next_doc(&rows, &shard);)
     sizes[n++] = doc_double(&shard, "ownedSizeBytes", 0) / MEGABYTE;
   *most = *largest_of(sizes, n);
   while (chunk_mb > 0 && *largest_of(sizes, n) - moved >= THRESHOLD_CHUNKS * chunk_mb) {
@@ -205,8 +205,10 @@ const char *balancing_forecast(struct operation *op, struct fleet *f) {
                        .moving = "",
                        .staying = ""};
   bson_t row;
-  if (rows_find(settings, ROWS, "_id", "chunksize", &row)) x.chunk_mb = doc_double(&row, "value", DEFAULT_CHUNK_MB);
-  for (struct rows rows = rows_of(collections, ROWS); rows_next(&rows, &row);) forecast_collection(&x, &row);
+  if (array_find_doc(settings, ROWS, "_id", "chunksize", &row))
+    x.chunk_mb = doc_double(&row, "value", DEFAULT_CHUNK_MB);
+  for (struct array_reader rows = array_at(collections, ROWS); array_next_doc(&rows, &row);)
+    forecast_collection(&x, &row);
   map_free(x.sizes, NULL);
   map_free(x.zoned, NULL);
   map_free(x.jumbo, NULL);
@@ -240,7 +242,7 @@ bool balancing_check_draining(struct operation *op, struct fleet *f, const char 
   const char *ns = NULL, *cause = NULL;
   int64_t blocked = 0;
   bson_t row, collection;
-  for (struct rows rows = rows_of(reply, ROWS); rows_next(&rows, &row);) {
+  for (struct array_reader rows = array_at(reply, ROWS); array_next_doc(&rows, &row);) {
     if (!doc_doc(&row, "collection", &collection) || doc_bool(&collection, "unsplittable", false)) continue;
     ns = doc_str(&collection, "_id", "");
     cause = doc_bool(&row, "onlyJumbo", false) ? "only jumbo chunks remain. moveChunk with forceJumbo moves them"

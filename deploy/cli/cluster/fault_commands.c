@@ -5,9 +5,12 @@
 #include <unistd.h>
 
 #include "common/bson/doc.h"
+#include "common/service/control/duration.h"
 #include "common/service/faults/holds.h"
 #include "deploy/cli/cluster/ask.h"
-#include "deploy/cli/cluster/duration.h"
+#include "deploy/cli/direct.h"
+#include "deploy/cli/locate.h"
+#include "deploy/cli/test/router_requests.h"
 #include "deploy/cli/text.h"
 
 enum { DRAIN_POLL_US = 200000 };
@@ -17,6 +20,35 @@ static bson_t *request_for(const char *name, const struct command_line *line) {
   BSON_APPEND_UTF8(request, "do", name);
   if (line->n_words) BSON_APPEND_UTF8(request, "what", line->words[0]);
   return request;
+}
+
+// Sends the request to the cluster's controller (common/service/control/controller.h), and returns the exit code.
+static int send_and_print(const struct command_line *line, const bson_t *request) {
+  if (!locate_bypasses_launcher(line)) return launcher_request_print(line, request);
+  struct arena *a = line->arena;
+  struct error err;
+  struct uri uri;
+  bson_t *command = arena_bson(a), *result = arena_bson(a);
+  if (!locate_controllers(line, &uri, &err)) return print_error(&err);
+  BSON_APPEND_UTF8(command, "shardletFault", doc_str(request, "do", ""));
+  bson_copy_to_excluding_noinit(request, command, "do", NULL);
+  const bson_t *reply = direct_command(a, &uri, true, command, &err);
+  if (!reply) {
+    (void)print_error(&err);
+    return 1; // as for a request that a launcher rejects
+  }
+  BSON_APPEND_BOOL(result, "ok", true);
+  (void)bson_concat(result, router_result(a, reply));
+  reply_print(line, result);
+  return 0;
+}
+
+int command_on_target(const char *name, struct command_line *line) {
+  bson_t *request = request_for(name, line);
+  if (options_has(line->options, "from")) BSON_APPEND_UTF8(request, "from", options_string(line->options, "from", ""));
+  // After a fault, the user wants to know the new primary. After a restart, there is no reason to wait.
+  BSON_APPEND_BOOL(request, "wait", strcmp(name, "revive") != 0);
+  return send_and_print(line, request);
 }
 
 int command_slow_down(const char *name, struct command_line *line) {
@@ -30,7 +62,7 @@ int command_slow_down(const char *name, struct command_line *line) {
   if (!duration_parse(line->words[1], &ms, &err)) return print_error(&err);
   bson_t *request = request_for(name, line);
   BSON_APPEND_INT64(request, "duration", ms);
-  return launcher_request_print(line, request);
+  return send_and_print(line, request);
 }
 
 static void print_steps(void) {
@@ -51,7 +83,7 @@ int command_hold(const char *name, struct command_line *line) {
     if (!step) return print_error(&err);
     BSON_APPEND_UTF8(request, "step", step->name);
   }
-  int code = launcher_request_print(line, request);
+  int code = send_and_print(line, request);
   if (!line->n_words && !wait && !options_has(line->options, "json")) print_steps();
   return code;
 }
@@ -59,7 +91,7 @@ int command_hold(const char *name, struct command_line *line) {
 int command_release(const char *name, struct command_line *line) {
   bson_t *request = request_for(name, line);
   BSON_APPEND_BOOL(request, "next", options_has(line->options, "next"));
-  return launcher_request_print(line, request);
+  return send_and_print(line, request);
 }
 
 int command_add_shard(const char *name, struct command_line *line) {

@@ -4,6 +4,7 @@
 
 #include "deploy/cli/command_line.h"
 
+int command_on_target(const char *name, struct command_line *line); // the commands that take only a target
 int command_slow_down(const char *name, struct command_line *line); // delay and lag
 int command_hold(const char *name, struct command_line *line);
 int command_release(const char *name, struct command_line *line);

@@ -5,6 +5,7 @@
 #include <sys/types.h>
 
 #include "common/net/remote/remote.h"
+#include "common/service/control/election.h"
 #include "deploy/cli/cluster/settings.h"
 
 struct member {
@@ -35,10 +36,9 @@ struct set {
   const char *name;
   const struct member *leader; // the primary as last seen; NULL if there is none or it is unknown
   int64_t since_us;            // the time of the last fault or repair
-  int64_t after_ms;            // how long the set then took to have a primary
   bool settling;               // an operation is waiting for the primary
   struct event settled;
-  const char *outcome;     // describes the last election
+  struct election outcome; // of the last fault or repair
   const char *progress;    // the last event of remove-shard, or NULL
   bool removed;            // the shard was removed from the cluster
   int64_t config_version;  // of the newest configuration that the launcher has read
@@ -63,7 +63,6 @@ struct fleet {
   struct link_row *links; // a row for each member (cut_links.h); NULL if the table could not be created
   int links_fd;
   size_t n_cut_links;
-  uint64_t holds; // counts the requests that set or release a hold
   uv_pipe_t *control;
   struct client *clients;
   void (*stop)(struct fleet *f); // begins a clean shutdown

@@ -2,53 +2,68 @@
 
 #include <unistd.h>
 
+#include "common/bson/doc_array.h"
+#include "common/service/control/requests.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/membership.h"
-#include "deploy/cli/cluster/partitions.h"
 
-static void append_member(struct arena *a, const struct member *m, const char *state, size_t index, bson_t *list) {
-  bson_t row;
-  BSON_APPEND_DOCUMENT_BEGIN(list, arena_printf(a, "%zu", index), &row);
-  BSON_APPEND_UTF8(&row, "name", m->name);
-  BSON_APPEND_UTF8(&row, "set", m->set->name);
-  BSON_APPEND_UTF8(&row, "host", m->host);
-  BSON_APPEND_INT64(&row, "pid", m->pid);
-  BSON_APPEND_UTF8(&row, "state", m->removed || m->set->removed ? "removed" : state);
-  if (m->failed) BSON_APPEND_BOOL(&row, "failed", true);
-  partition_append(a, m, &row);
-  bson_append_document_end(list, &row);
+enum { CALL_MS = 1000 };
+
+struct survey {
+  const struct roster *roster;
+  const bson_t **faults; // for each daemon, the reply of _shardletFaults or an empty document
+};
+
+static void read_faults(struct operation *op, size_t i, void *ctx) {
+  const struct survey *s = ctx;
+  const struct roster_daemon *d = s->roster->all.items[i];
+  const struct member *m = d->source;
+  bson_t *command = arena_bson(op->arena);
+  const bson_t *reply;
+  struct error ignored;
+  BSON_APPEND_INT32(command, "_shardletFaults", 1);
+  bool known = d->responds && !m->silent && daemon_call(op, d, command, CALL_MS, &reply, &ignored);
+  s->faults[i] = known ? doc_copy(s->roster->arena, reply) : arena_bson(s->roster->arena);
 }
 
-static void append_external(struct operation *op, struct fleet *f, bson_t *reply) {
-  bson_t *list = arena_bson(op->arena);
-  size_t n = 0;
-  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
-    for (size_t i = 0; i < set->n_external; i++) {
-      struct member *m = &set->external[i];
-      append_member(op->arena, m, member_state(op, m), n++, list);
-    }
-  }
-  if (n) BSON_APPEND_ARRAY(reply, "externalMembers", list);
+static const bson_t *member_row(const struct roster *r, const struct roster_daemon *d, const bson_t *faults) {
+  const struct member *m = d->source;
+  struct daemon_list peers = roster_cut_from(r, d);
+  int64_t delay_ms = doc_i64(faults, "delayMs", 0), lag_ms = doc_i64(faults, "lagMs", 0);
+  bson_t *row = arena_bson(r->arena);
+  BCON_APPEND(row, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(d->id), "pid",
+              BCON_INT64(m->pid), "state", BCON_UTF8(m->removed || m->set->removed ? "removed" : d->state));
+  if (m->failed) BSON_APPEND_BOOL(row, "failed", true);
+  if (peers.n) daemon_list_append(r->arena, &peers, "cutFrom", row);
+  if (delay_ms) BSON_APPEND_INT64(row, "delayMs", delay_ms);
+  if (lag_ms) BSON_APPEND_INT64(row, "lagMs", lag_ms);
+  return row;
+}
+
+static void append_hold(const struct survey *s, bson_t *reply) {
+  bson_t *best = arena_bson(s->roster->arena), hold;
+  for (size_t i = 0; i < s->roster->all.n; i++)
+    if (doc_doc(s->faults[i], "hold", &hold))
+      cluster_hold_merge(best, &hold, s->roster->all.items[i]->set, s->roster->all.items[i]->id);
+  if (!bson_empty(best)) BSON_APPEND_DOCUMENT(reply, "hold", best);
 }
 
 void status_append(struct operation *op, struct fleet *f, bson_t *reply) {
-  size_t n = f->n;
-  const char **states = arena_zalloc(op->arena, n * sizeof *states);
-  fleet_look(op, f, states);
+  const struct roster *r = fleet_look(op, f, NULL);
+  struct survey s = {r, arena_alloc(op->arena, r->all.n * sizeof *s.faults)};
+  struct array_writer own = {arena_bson(op->arena)}, external = {arena_bson(op->arena)};
+  op_parallel(op, r->all.n, read_faults, &s);
   if (f->up) (void)membership_follow_shards(op, f);
-  BSON_APPEND_UTF8(reply, "uri", f->uri);
-  BSON_APPEND_INT32(reply, "port", f->settings.port);
-  BSON_APPEND_UTF8(reply, "data", f->settings.data);
-  BSON_APPEND_INT64(reply, "pid", getpid());
-  BSON_APPEND_BOOL(reply, "up", f->up);
   bool healthy = f->up;
-  bson_t members;
-  BSON_APPEND_ARRAY_BEGIN(reply, "members", &members);
-  for (size_t i = 0; i < n; i++) {
-    healthy &= !f->members[i].failed;
-    append_member(op->arena, &f->members[i], states[i], i, &members);
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct member *m = r->all.items[i]->source;
+    healthy &= !m->failed;
+    array_add_doc(m->external ? &external : &own, member_row(r, r->all.items[i], s.faults[i]));
   }
-  bson_append_array_end(reply, &members);
-  append_external(op, f, reply);
+  BCON_APPEND(reply, "uri", BCON_UTF8(f->uri), "port", BCON_INT32(f->settings.port), "data",
+              BCON_UTF8(f->settings.data), "pid", BCON_INT64(getpid()), "up", BCON_BOOL(f->up), "members",
+              BCON_ARRAY(own.array));
+  if (external.n) BSON_APPEND_ARRAY(reply, "externalMembers", external.array);
+  append_hold(&s, reply);
   BSON_APPEND_BOOL(reply, "healthy", healthy);
 }

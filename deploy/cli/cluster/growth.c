@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "deploy/cli/cluster/leaders.h"
-#include "deploy/cli/cluster/rows.h"
 
 enum { CALL_MS = 60000, PATIENCE_MS = 60000, POLL_MS = 50 };
 
@@ -15,7 +15,7 @@ struct addition {
 
 static bool has_id(const bson_t *config, int64_t id) {
   bson_t row;
-  for (struct rows rows = rows_of(config, "members"); rows_next(&rows, &row);)
+  for (struct array_reader rows = array_at(config, "members"); array_next_doc(&rows, &row);)
     if (doc_i64(&row, "_id", -1) == id) return true;
   return false;
 }
@@ -46,10 +46,11 @@ static bool advance(struct operation *op, struct member *m, bool *done, struct e
   if (!primary) return error_set(err, ERR_OperationFailed, "%s has no primary", m->set->name);
   if (!member_ask(op, primary, "replSetGetConfig", CALL_MS, &reply, err) || !doc_doc(reply, "config", &config))
     return false;
-  if (!rows_find(&config, "members", "host", m->host, &row)) return add_to_config(op, primary, &config, m, err);
+  if (!array_find_doc(&config, "members", "host", m->host, &row)) return add_to_config(op, primary, &config, m, err);
   if (!member_ask(op, primary, "replSetGetStatus", CALL_MS, &status, err)) return false;
   int64_t voters = 0;
-  for (struct rows rows = rows_of(&config, "members"); rows_next(&rows, &row);) voters += doc_i64(&row, "votes", 1);
+  for (struct array_reader rows = array_at(&config, "members"); array_next_doc(&rows, &row);)
+    voters += doc_i64(&row, "votes", 1);
   *done =
       doc_i64(status, "votingMembersCount", 0) >= voters && (m == primary || !strcmp(member_state(op, m), "secondary"));
   return true;

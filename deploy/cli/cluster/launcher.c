@@ -7,6 +7,7 @@
 #include "common/base/clock.h"
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/control.h"
 #include "deploy/cli/cluster/balancing.h"
 #include "deploy/cli/cluster/control.h"
 #include "deploy/cli/cluster/demo.h"
@@ -93,6 +94,7 @@ static void end(struct operation *op, void *arg) {
   say_end(f);
   (void)fflush(stdout);
   remotes_close(f->remotes);
+  remotes_close(control_remotes(f->loop));
   while (loop_fibers(f->loop) > 1) {
     operations_kill(f->loop, ERR_InterruptedAtShutdown, is_other, op);
     if (!op_sleep(op, LOOK_AGAIN_MS, &ignored)) break;
@@ -313,8 +315,7 @@ static void start(struct operation *op, void *arg) {
       balancing_set_chunk_size(op, f, &err) && router_configure(op, f, &in_force, &err)) {
     if (f->stopping) return;
     f->up = true;
-    const char **states = arena_zalloc(op->arena, f->n * sizeof *states);
-    fleet_look(op, f, states); // who leads
+    (void)fleet_look(op, f, NULL); // who leads
     if (f->settings.json)
       describe_as_json(op, f);
     else

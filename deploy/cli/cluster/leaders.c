@@ -10,7 +10,7 @@
 #include "deploy/cli/cluster/events.h"
 #include "deploy/cli/cluster/membership.h"
 
-enum { HELLO_MS = 1000, LOOK_AGAIN_MS = 20, SETTLE_US = 30000000, FIRST_ELECTION_MS = 10000 };
+enum { HELLO_MS = 1000, LOOK_AGAIN_MS = 20, FIRST_ELECTION_MS = 10000 };
 
 // Returns NULL if the daemon does not reply in time.
 static const bson_t *hello(struct operation *op, struct fleet *f, const struct member *m) {
@@ -33,10 +33,16 @@ static const char *state_of_ended(const struct member *m) {
   return WIFSIGNALED(m->how) && WTERMSIG(m->how) == SIGKILL ? "killed" : "ended";
 }
 
-const char *member_state(struct operation *op, struct member *m) {
+// Returns NULL if only the daemon itself knows its state.
+static const char *process_condition(const struct member *m) {
   if (!m->pid && !m->external) return state_of_ended(m);
   if (member_paused(m)) return "paused";
-  if (m->cut) return "cut off";
+  return m->cut ? "cut off" : NULL;
+}
+
+const char *member_state(struct operation *op, struct member *m) {
+  const char *condition = process_condition(m);
+  if (condition) return condition;
   const bson_t *reply = hello(op, m->set->fleet, m);
   m->silent = !reply;
   if (!reply) return m->external ? "unreachable" : m->stop_signal ? "stopping" : "starting";
@@ -47,133 +53,124 @@ const char *member_state(struct operation *op, struct member *m) {
                                                      : "starting";
 }
 
-struct votes {
-  int all, available;
-};
+// --- rosters ---
 
-static void count_vote(const struct member *m, const struct member *candidate, struct votes *votes) {
-  if (m->removed || m->nonvoting) return;
-  votes->all++;
-  votes->available += member_reachable(m) && !(candidate && members_are_cut(candidate, m));
+static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b) {
+  return members_are_cut(a->source, b->source);
 }
 
-// Counts the voters of a set. If `candidate` is not NULL, only those with a link to it are available.
-static struct votes count_votes(struct fleet *f, const struct set *set, const struct member *candidate) {
-  struct votes votes = {0};
-  for (struct member *m = NULL; (m = fleet_next(f, m, set));) count_vote(m, candidate, &votes);
-  for (size_t i = 0; i < set->n_external; i++) count_vote(&set->external[i], candidate, &votes);
-  return votes;
+static void add_daemon(struct roster *r, struct member *m) {
+  struct roster_daemon *d = arena_alloc(r->arena, sizeof *d);
+  const char *condition = process_condition(m);
+  *d = (struct roster_daemon){
+      .name = m->name,
+      .id = m->host,
+      .set = m->set->name,
+      .state = condition ? condition : "starting",
+      .is_router = is_router(m),
+      .is_config = m->set == m->set->fleet->sets,
+      .votes = !is_router(m) && !m->removed && !m->nonvoting,
+      .isolated = m->pid && m->cut,
+      .retired = m->removed || m->set->removed,
+      .external = m->external,
+      .source = m,
+  };
+  d->responds = m->external ? !m->silent : m->pid && !daemon_is(d, "paused");
+  daemon_list_add(r->arena, &r->all, d);
 }
 
-static bool leads(struct fleet *f, const struct member *m, const char *state) {
-  if (strcmp(state, "primary") != 0) return !strcmp(state, "router");
-  if (!f->n_cut_links) return true;
-  struct votes votes = count_votes(f, m->set, m);
-  return 2 * votes.available > votes.all;
+struct roster *fleet_roster(struct arena *a, struct fleet *f, const struct set *only) {
+  struct roster *r = arena_alloc(a, sizeof *r);
+  *r = (struct roster){.arena = a, .is_cut = is_cut};
+  for (struct member *m = f->members; m < f->members + f->n; m++)
+    if (!only || m->set == only) add_daemon(r, m);
+  for (struct set *set = f->sets; set < f->sets + f->n_sets; set++)
+    for (size_t i = 0; (!only || set == only) && i < set->n_external; i++) add_daemon(r, &set->external[i]);
+  return r;
 }
-
-struct looking {
-  struct fleet *fleet;
-  const char **states;
-  const struct set *only; // NULL: all
-};
 
 static void look_at(struct operation *op, size_t i, void *ctx) {
-  struct looking *l = ctx;
-  struct member *m = &l->fleet->members[i];
-  if (!l->only || m->set == l->only) l->states[i] = member_state(op, m);
+  struct roster_daemon *d = ((struct roster *)ctx)->all.items[i];
+  struct member *m = d->source;
+  d->state = member_state(op, m);
+  if (m->external) d->responds = !m->silent;
 }
 
-static void note_leaders(struct fleet *f, const char *const *states, size_t n) {
-  for (size_t i = 0; i < n; i++) {
-    struct member *m = &f->members[i];
-    if (!states[i]) continue;
-    if (leads(f, m, states[i])) m->set->leader = m;
+static int64_t sum_of_config_versions(const struct fleet *f) {
+  int64_t sum = 0;
+  for (size_t i = 0; i < f->n_sets; i++) sum += f->sets[i].config_version;
+  return sum;
+}
+
+static struct member *primary_in(const struct roster *r, const struct set *set) {
+  const struct roster_daemon *d = election_primary(r, set->name);
+  return d ? d->source : NULL;
+}
+
+struct roster *fleet_look(struct operation *op, struct fleet *f, const struct set *only) {
+  struct roster *r;
+  int64_t versions;
+  do { // a reply can reveal a configuration with other members
+    versions = sum_of_config_versions(f);
+    r = fleet_roster(op->arena, f, only);
+    op_parallel(op, r->all.n, look_at, r);
+  } while (versions != sum_of_config_versions(f));
+  for (struct set *set = f->sets; !only && set < f->sets + f->n_sets; set++) {
+    const struct member *primary = primary_in(r, set);
+    if (primary) set->leader = primary;
   }
-}
-
-void fleet_look(struct operation *op, struct fleet *f, const char **states) {
-  struct looking l = {.fleet = f, .states = states};
-  size_t n = f->n;
-  op_parallel(op, n, look_at, &l);
-  note_leaders(f, states, n);
+  return r;
 }
 
 struct member *set_leader(struct operation *op, struct fleet *f, struct set *set) {
-  size_t n = f->n;
-  const char **states = arena_zalloc(op->arena, n * sizeof *states);
-  struct looking l = {.fleet = f, .states = states, .only = set};
-  op_parallel(op, n, look_at, &l);
-  for (size_t i = 0; i < n; i++) {
-    if (states[i] && leads(f, &f->members[i], states[i])) return &f->members[i];
-  }
-  for (size_t i = 0; i < set->n_external; i++) {
-    struct member *m = &set->external[i];
-    if (!strcmp(member_state(op, m), "primary")) return m;
-  }
-  return NULL;
+  return primary_in(fleet_look(op, f, set), set);
 }
 
 // --- after a start, a fault or a repair ---
 
-static bool has_majority(struct fleet *f, const struct set *set) {
-  struct votes votes = count_votes(f, set, NULL);
-  if (!strcmp(set->name, "mongos")) return votes.available > 0;
-  if (!f->n_cut_links || set->n_external) return 2 * votes.available > votes.all;
-  for (struct member *m = NULL; (m = fleet_next(f, m, set));) {
-    if (member_reachable(m) && 2 * count_votes(f, set, m).available > votes.all) return true;
-  }
-  return false;
+static bool awaits_primary(const struct roster *r, const struct set *set) {
+  return !set->fleet->stopping && !primary_in(r, set) && election_is_possible(r, set->name);
 }
 
 bool fleet_await_primaries(struct operation *op, struct fleet *f, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + FIRST_ELECTION_MS;
   for (struct set *set = f->sets; set < f->sets + f->n_sets; set++) {
-    while (!f->stopping && has_majority(f, set) && loop_now_ms(op->loop) < until && !set_leader(op, f, set))
+    while (loop_now_ms(op->loop) < until && awaits_primary(fleet_look(op, f, set), set))
       if (!op_sleep(op, LOOK_AGAIN_MS, err)) return false;
   }
   return true;
 }
 
-static void say_outcome(struct fleet *f, struct set *set, const struct member *before, const struct member *now) {
-  set->after_ms = (clock_mono_us() - set->since_us) / 1000;
-  set->leader = now;
-  struct votes votes = count_votes(f, set, NULL);
-  if (now && now == before) {
-    set->outcome =
-        arena_printf(f->arena, is_router(now) ? "%s is still available" : "%s is still the primary", now->name);
-  } else if (now) {
-    set->outcome =
-        arena_printf(f->arena, is_router(now) ? "%s is available after %.1f s" : "%s became the primary after %.1f s",
-                     now->name, (double)set->after_ms / 1000);
-    event_say(f, "leads", now, "%s", set->outcome);
-  } else if (votes.all == 1 || !strcmp(set->name, "mongos")) {
-    set->outcome =
-        arena_printf(f->arena, "no other daemon can replace it. Restart it with '%s'", f->settings.revive_hint);
-  } else if (2 * votes.available > votes.all && !has_majority(f, set)) {
-    set->outcome = arena_printf(f->arena, "%s has no primary, because no member can reach a majority", set->name);
-    event_say(f, "no primary", fleet_next(f, NULL, set), "%s", set->outcome);
-  } else {
-    set->outcome =
-        arena_printf(f->arena, "%s has no primary. An election needs a majority, and %d of %d members are available",
-                     set->name, votes.available, votes.all);
-    event_say(f, "no primary", fleet_next(f, NULL, set), "%s", set->outcome);
-  }
+static void say_outcome(const struct roster *r, struct set *set, const struct member *before) {
+  struct fleet *f = set->fleet;
+  const struct member *first = fleet_next(f, NULL, set);
+  struct election e =
+      election_describe(r, set->name, before ? before->name : NULL, (clock_mono_us() - set->since_us) / 1000);
+  bool elects = election_has_voters(r, set->name);
+  if (!e.primary && !elects && !first->pid)
+    e.text = arena_printf(r->arena, "%s. Restart it with '%s'", e.text, f->settings.revive_hint);
+  e.text = arena_strdup(f->arena, e.text);
+  set->outcome = e;
+  set->leader = e.primary ? primary_in(r, set) : NULL;
+  if (set->leader && set->leader != before) event_say(f, "leads", set->leader, "%s", e.text);
+  if (!set->leader && elects) event_say(f, "no primary", first, "%s", e.text);
 }
 
 static void settle(struct operation *op, void *arg) {
   struct set *set = arg;
   struct fleet *f = set->fleet;
-  const struct member *before = set->leader, *now = NULL;
+  const struct member *before = set->leader;
+  const struct roster *r;
   struct error ignored;
-  int64_t limit_us = SETTLE_US + 2000 * f->settings.failover_ms;
-  if (!has_majority(f, set)) (void)set_leader(op, f, set); // a user may have changed the members
-  while (!f->stopping && has_majority(f, set) && clock_mono_us() - set->since_us < limit_us) {
+  bool pending;
+  do {
+    int64_t since_us = set->since_us; // another fault during the look makes the roster obsolete
     arena_reset(op->arena);
-    now = set_leader(op, f, set);
-    if (now || !op_sleep(op, LOOK_AGAIN_MS, &ignored)) break;
-  }
-  if (!f->stopping) say_outcome(f, set, before, now);
+    r = fleet_look(op, f, set);
+    bool in_time = (clock_mono_us() - since_us) / 1000 < election_limit_ms(f->settings.failover_ms);
+    pending = since_us != set->since_us || (in_time && awaits_primary(r, set));
+  } while (pending && op_sleep(op, LOOK_AGAIN_MS, &ignored));
+  if (!f->stopping) say_outcome(r, set, before);
   set->settling = false;
   event_signal(&set->settled);
 }

@@ -4,11 +4,13 @@
 
 #include "deploy/cli/cluster/fleet.h"
 
-// Fills `states` with the state of each member that exists at the time of the call, and updates set->leader. The states
-// are "primary", "secondary", "router", "starting" (running, but not yet serving), "paused", "cut off", "killed",
-// "ended", "stopping" and "not started".
-void fleet_look(struct operation *op, struct fleet *f, const char **states);
-// Returns one of these states. An external member that does not reply is "unreachable".
+// Returns the daemons of one set, or of all sets if `only` is NULL, without contacting them. A running daemon has the state
+// "starting". The `source` of each daemon is its struct member. Does not yield.
+struct roster *fleet_roster(struct arena *a, struct fleet *f, const struct set *only);
+// Returns the same with the daemons' current states, in op's arena. If `only` is NULL, also updates each set->leader.
+struct roster *fleet_look(struct operation *op, struct fleet *f, const struct set *only);
+// Returns "primary", "secondary", "router", "starting" (running, but not yet serving), "paused", "cut off", "killed",
+// "ended", "stopping" or "not started". An external member that does not reply is "unreachable".
 const char *member_state(struct operation *op, struct member *m);
 // Returns the current primary of a set, which may be an external member. Returns NULL if the set has none. A primary
 // that is cut from the majority does not count, because it is about to step down.

@@ -4,82 +4,20 @@
 
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
+#include "common/service/control/requests.h"
 #include "deploy/cli/cluster/cut_links.h"
 #include "deploy/cli/cluster/events.h"
+#include "deploy/cli/cluster/fleet_controller.h"
 #include "deploy/cli/cluster/leaders.h"
 #include "deploy/cli/cluster/restart.h"
 #include "deploy/cli/cluster/targets.h"
 #include "deploy/cli/text.h"
 
-enum {
-  STEP_DOWN_SECONDS = 15,
-  CALL_MS = 20000,
-  READY_MS = 60000,
-  CURSORS_MS = 3000,
-  VOTE_MS = 5000,
-  REDISCOVERY_MS = 1000,
-  POLL_MS = 20
-};
-
-// --- stepping down ---
+enum { READY_MS = 60000, CURSORS_MS = 3000, REDISCOVERY_MS = 1000, POLL_MS = 20 };
 
 static bool is_in_state(struct operation *op, struct member *m, const char *state) {
   return !strcmp(member_state(op, m), state);
 }
-
-static bool has_secondary(struct operation *op, struct set *set) {
-  for (struct member *m = NULL; (m = fleet_next(set->fleet, m, set));)
-    if (is_in_state(op, m, "secondary")) return true;
-  return set->n_external > 0;
-}
-
-// Makes a primary hand over to a secondary, and waits for the successor.
-static bool step_down(struct operation *op, struct fleet *f, struct member *primary, struct error *err) {
-  bson_t *command = arena_bson(op->arena), *unfreeze = arena_bson(op->arena);
-  struct error ignored;
-  int64_t begun_us = clock_mono_us();
-  BSON_APPEND_INT32(command, "replSetStepDown", STEP_DOWN_SECONDS);
-  BSON_APPEND_INT32(unfreeze, "replSetFreeze", 0);
-  while (!member_call(op, primary, "admin", command, CALL_MS, NULL, err)) {
-    if (err->code != ERR_ExceededTimeLimit) return error_prefix(err, "%s did not step down", primary->name);
-    // The command fails at once if a new secondary has not received its vote yet.
-    if ((clock_mono_us() - begun_us) / 1000 < VOTE_MS && op_sleep(op, POLL_MS, err)) continue;
-    return error_set(err, ERR_ExceededTimeLimit,
-                     "%s is still the primary, because no electable secondary has caught up.", primary->name);
-  }
-  event_say(f, "stepped down", primary, "%s stepped down", primary->name);
-  primary->set->leader = primary;
-  set_unsettle(f, primary->set, begun_us);
-  set_settled(op, primary->set);
-  // The member must be electable for the user's next fault.
-  (void)member_call(op, primary, "admin", unfreeze, CALL_MS, NULL, &ignored);
-  return true;
-}
-
-bool maintenance_step_down(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply,
-                           struct error *err) {
-  const char *what = doc_str(request, "what", NULL);
-  struct targets asked;
-  if (!f->up) return error_set(err, ERR_NotYetInitialized, "The cluster is still starting.");
-  if (!what) return error_set(err, ERR_BadValue, "The replica set is missing. An example is sh1.");
-  if (!targets_find(op, f, what, &asked, err)) return false;
-  if (is_router(asked.members[0]))
-    return error_set(err, ERR_BadValue, "A router cannot step down. Specify a replica set, such as sh1 or cfg.");
-  struct set *set = asked.members[0]->set;
-  struct member *primary = set_leader(op, f, set);
-  if (!primary) return error_set(err, ERR_BadValue, "%s has no primary at the moment.", set->name);
-  if (strcmp(what, set->name) != 0 && asked.members[0] != primary)
-    return error_set(err, ERR_BadValue, "%s is not the primary. The primary is %s.", what, primary->name);
-  if (!has_secondary(op, set))
-    return error_set(err, ERR_BadValue, "%s has no secondary that could take over.%s", set->name,
-                     f->settings.members == 1 ? " Start the cluster with --members 3." : "");
-  if (!step_down(op, f, primary, err)) return false;
-  const char *text = arena_printf(op->arena, "%s stepped down", primary->name);
-  targets_append_outcome(op->arena, &(struct targets){&primary, 1}, text, set, reply);
-  return true;
-}
-
-// --- restarting ---
 
 static bool has_cursors(struct operation *op, const struct member *m) {
   const bson_t *status;
@@ -91,8 +29,12 @@ static bool has_cursors(struct operation *op, const struct member *m) {
 
 // Moves the clients off a primary. Its cursors survive the step-down but not the restart, so they get time to finish.
 static bool relieve(struct operation *op, struct fleet *f, struct member *m, struct error *err) {
-  if (!is_in_state(op, m, "primary") || !has_secondary(op, m->set)) return true;
-  if (!step_down(op, f, m, err) && !error_is_not_primary(err->code)) return false;
+  if (!is_in_state(op, m, "primary")) return true;
+  struct controller c = fleet_controller(op, f);
+  const struct roster_daemon *primary = election_primary(c.roster, m->set->name);
+  struct election outcome;
+  if (!primary || primary->source != m || !step_down_has_successor(c.roster, m->set->name)) return true;
+  if (!step_down_primary(op, &c, primary, &outcome, err) && !error_is_not_primary(err->code)) return false;
   int64_t until = loop_now_ms(op->loop) + CURSORS_MS;
   do {
     if (!op_sleep(op, POLL_MS, err)) return false;

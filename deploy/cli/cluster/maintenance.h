@@ -1,11 +1,10 @@
-// Implements the control requests "step-down" and "restart" (control.h). Each function appends the fields of the reply.
-#ifndef SHARDLET_LAUNCHER_MAINTENANCE_H
-#define SHARDLET_LAUNCHER_MAINTENANCE_H
+// The command `restart`.
+#ifndef SHARDLET_CLUSTER_MAINTENANCE_H
+#define SHARDLET_CLUSTER_MAINTENANCE_H
 
 #include "deploy/cli/cluster/fleet.h"
 
-bool maintenance_step_down(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply,
-                           struct error *err);
+// Runs the control request, and appends the fields of the reply.
 bool maintenance_restart(struct operation *op, struct fleet *f, const bson_t *request, bson_t *reply,
                          struct error *err);
 

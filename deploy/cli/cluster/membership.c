@@ -3,8 +3,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/bson/doc_array.h"
 #include "deploy/cli/cluster/folder.h"
-#include "deploy/cli/cluster/rows.h"
 
 enum { CALL_MS = 1000 };
 
@@ -26,7 +26,7 @@ static void adopt_config(struct set *set, const bson_t *config) {
   set->external = arena_zalloc(f->arena, bson_count_keys(&list) * sizeof *set->external);
   set->n_external = 0;
   for (struct member *m = NULL; (m = fleet_next(f, m, set));) m->removed = true;
-  for (struct rows rows = rows_of(config, "members"); rows_next(&rows, &row);) {
+  for (struct array_reader rows = array_at(config, "members"); array_next_doc(&rows, &row);) {
     const char *host = doc_str(&row, "host", "");
     struct member *m = fleet_next(f, NULL, set);
     while (m && !member_has_host(m, host)) m = fleet_next(f, m, set);
@@ -83,7 +83,7 @@ static bool read_all(struct operation *op, const struct member *config, const ch
 static bool lists_set(const bson_t *reply, const struct set *set) {
   bson_t row;
   size_t len = strlen(set->name);
-  for (struct rows rows = rows_of(reply, "cursor.firstBatch"); rows_next(&rows, &row);) {
+  for (struct array_reader rows = array_at(reply, "cursor.firstBatch"); array_next_doc(&rows, &row);) {
     const char *host = doc_str(&row, "host", "");
     if (!strncmp(host, set->name, len) && host[len] == '/') return true;
   }

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "deploy/cli/cluster/duration.h"
+#include "common/service/control/duration.h"
 #include "deploy/cli/cluster/folder.h"
 #include "deploy/cli/cluster/port_change.h"
 #include "deploy/cli/cluster/ports.h"

@@ -6,7 +6,8 @@
 
 #include "common/bson/doc.h"
 #include "deploy/cli/cluster/ask.h"
-#include "deploy/cli/test/direct.h"
+#include "deploy/cli/direct.h"
+#include "deploy/cli/locate.h"
 #include "deploy/cli/test/formats.h"
 #include "deploy/cli/test/publish.h"
 #include "deploy/cli/test/router_requests.h"
@@ -30,17 +31,14 @@ const bson_t *request_through_launcher(struct arena *a, const char *folder, bson
 static const bson_t *send_request(const struct command_line *line, bson_t *request, struct error *err) {
   struct arena *a = line->arena;
   const struct options *o = line->options;
-  const char *uri = options_string(o, "uri", NULL);
-  const bson_t *reply;
-  if (!uri) {
+  struct uri uri;
+  if (!locate_bypasses_launcher(line)) {
     const char *folder = running_cluster(a, o, err);
     return folder ? request_through_launcher(a, folder, request, err) : NULL;
   }
-  if (options_has(o, "data") || options_has(o, "port")) {
-    (void)error_set(err, ERR_BadValue, "--uri cannot be combined with --data or --port.");
-    return NULL;
-  }
-  return direct_command(a, uri, router_command_for(a, request), &reply, err) ? router_result(a, reply) : NULL;
+  if (!locate_routers(line, &uri, err)) return NULL;
+  const bson_t *reply = direct_command(a, &uri, false, router_command_for(a, request), err);
+  return reply ? router_result(a, reply) : NULL;
 }
 
 int command_report(const char *name, struct command_line *line) {

@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "deploy/cli/cluster/ask.h"
+#include "deploy/cli/locate.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/commands.h"
 #include "deploy/cli/watch/feed.h"
-#include "deploy/cli/watch/locate.h"
 #include "deploy/cli/watch/output.h"
 
 struct status {

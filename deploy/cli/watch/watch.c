@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include "common/base/clock.h"
+#include "deploy/cli/locate.h"
 #include "deploy/cli/option_rows.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/commands.h"
 #include "deploy/cli/watch/incidents.h"
-#include "deploy/cli/watch/locate.h"
 #include "deploy/cli/watch/transitions.h"
 #include "deploy/cli/watch/writer.h"
 

@@ -189,16 +189,6 @@ test('other addresses than loopback need --liveViewForwarded', { skip }, async t
   }
 });
 
-// A new process namespace hides the launchers of other tests.
-const alone = ['--map-root-user', '--pid', '--fork', '--mount-proc'];
-const skipAlone = spawnSync('unshare', [...alone, 'true']).status !== 0 && 'It needs process namespaces.';
-
-test('a fault command in a container without a launcher points to docker', { skip: skipAlone }, () => {
-  const cwd = newFolder('container'), env = { ...process.env, SHARDLET_RUN_PREFIX: path.join(cwd, 'daemon-') };
-  const { stderr } = spawnSync('unshare', [...alone, path.resolve(bin, 'shardlet'), 'step-down', 'sh1'], { cwd, env });
-  assert.match(String(stderr), /docker kill/);
-});
-
 test('the demo shows a stale router', async t => {
   const demo = shardlet(t, ['demo']);
   await demo.line(line => line.includes('sh1 has version 2|1 and replied StaleConfig'));

@@ -1,4 +1,4 @@
-#include "deploy/cli/cluster/duration.h"
+#include "common/service/control/duration.h"
 
 #include <stdlib.h>
 #include <string.h>

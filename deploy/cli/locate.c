@@ -1,12 +1,30 @@
-#include "deploy/cli/watch/locate.h"
+#include "deploy/cli/locate.h"
 
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/service/faults/daemon_names.h"
 #include "deploy/cli/cluster/access.h"
 #include "deploy/cli/cluster/ask.h"
+
+// The compose file lists its containers in these variables, as "host:port,host:port".
+#define ROUTERS_VARIABLE "SHARDLET_COMPOSE_ROUTERS"
+#define CONFIG_SERVERS_VARIABLE "SHARDLET_COMPOSE_CONFIG_SERVERS"
+
+// A container's own router comes first. Its loopback address works even if the container is disconnected.
+static const char *compose_uri(struct arena *a, bool with_config_servers) {
+  const char *routers = getenv(ROUTERS_VARIABLE),
+             *config = with_config_servers ? getenv(CONFIG_SERVERS_VARIABLE) : NULL, *hosts = "";
+  char *rest;
+  if (!routers || !*routers) return NULL;
+  for (const char *id = strtok_r(arena_strdup(a, routers), ",", &rest); id; id = strtok_r(NULL, ",", &rest)) {
+    const char *address = router_address(a, id);
+    hosts = address == id ? arena_printf(a, "%s,%s", hosts, id) : arena_printf(a, "%s,%s", address, hosts);
+  }
+  return arena_printf(a, "mongodb://%s,%s/", hosts, config ? config : "");
+}
 
 // In the image, each daemon creates a file whose name ends with its port, or with its program if it has no --port.
 static const char *container_uri(struct arena *a) {
@@ -27,16 +45,18 @@ static bool selects_launcher(const struct options *o) {
 }
 
 // Returns NULL if the command addresses a launcher.
-static const char *direct_uri(const struct command_line *line) {
+static const char *direct_uri(const struct command_line *line, bool with_config_servers) {
   struct error err;
   const struct options *o = line->options;
   if (options_has(o, "uri")) return options_string(o, "uri", NULL);
-  const char *uri = selects_launcher(o) ? NULL : container_uri(line->arena);
+  if (selects_launcher(o)) return NULL;
+  const char *uri = compose_uri(line->arena, with_config_servers);
+  if (!uri) uri = container_uri(line->arena);
   return uri && !running_cluster(line->arena, o, &err) && err.code == ERR_NonExistentPath ? uri : NULL;
 }
 
 bool locate_bypasses_launcher(const struct command_line *line) {
-  return direct_uri(line) != NULL;
+  return direct_uri(line, false) != NULL;
 }
 
 static bool ask_launcher(const struct command_line *line, struct uri *uri, struct error *err) {
@@ -55,13 +75,21 @@ static bool ask_launcher(const struct command_line *line, struct uri *uri, struc
   return !access_is_controlled(a, folder) || access_root_credentials(a, &uri->user, &uri->password, err);
 }
 
-bool locate_routers(const struct command_line *line, struct uri *uri, struct error *err) {
+static bool locate(const struct command_line *line, bool with_config_servers, struct uri *uri, struct error *err) {
   if (options_has(line->options, "uri") && selects_launcher(line->options))
     return error_set(err, ERR_BadValue, "--uri cannot be combined with --data or --port.");
-  const char *text = direct_uri(line);
+  const char *text = direct_uri(line, with_config_servers);
   if (!text) return ask_launcher(line, uri, err);
   if (!uri_parse(line->arena, text, uri, err)) return false;
   // Other users of the machine can read the command line for as long as the command runs.
   if (uri->password || strcasestr(text, "Password=")) memset((char *)text, 'x', strlen(text));
   return true;
+}
+
+bool locate_routers(const struct command_line *line, struct uri *uri, struct error *err) {
+  return locate(line, false, uri, err);
+}
+
+bool locate_controllers(const struct command_line *line, struct uri *uri, struct error *err) {
+  return locate(line, true, uri, err);
 }

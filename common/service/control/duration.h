@@ -1,6 +1,6 @@
 // Parses the times of the command line.
-#ifndef SHARDLET_LAUNCHER_DURATION_H
-#define SHARDLET_LAUNCHER_DURATION_H
+#ifndef SHARDLET_CONTROL_DURATION_H
+#define SHARDLET_CONTROL_DURATION_H
 
 #include "common/base/error.h"
 

@@ -1,0 +1,37 @@
+// The fault commands `step-down`, `cut`, `join`, `delay`, `lag`, `hold` and `release`, for every kind of cluster.
+//
+// The process that runs them is the controller: the launcher, or else a router or a config server. The section "Control
+// socket" of deploy/docs/reference/cli.md specifies the requests and the replies.
+#ifndef SHARDLET_CONTROL_CONTROLLER_H
+#define SHARDLET_CONTROL_CONTROLLER_H
+
+#include "common/service/control/election.h"
+
+// A controller lives for one request. Its hooks do the work that differs between the launcher and a daemon. Those that
+// take an operation may yield.
+struct controller {
+  struct roster *roster;
+  void *ctx;
+  // Takes a daemon off the network, or puts it back. Fails with HostUnreachable if the daemon is out of reach.
+  bool (*isolate)(struct operation *op, struct roster_daemon *d, bool isolated, struct error *err);
+  // Changes a link in both directions, so that roster->is_cut() returns `cut`.
+  bool (*set_link)(struct operation *op, struct roster_daemon *a, struct roster_daemon *b, bool cut, struct error *err);
+  // Notes that the set of `d` was disturbed at `since_us` (clock_mono_us()). If `outcome` is not NULL, waits for it.
+  void (*settle)(struct operation *op, const struct controller *c, const struct roster_daemon *d, int64_t since_us,
+                 struct election *outcome);
+  // Reports an event, and may be NULL. `d` is NULL if the event concerns no single daemon.
+  void (*announce)(const struct controller *c, const char *event, const struct roster_daemon *d, const char *text);
+  // Starts an operation that runs cluster_hold_follow() with a controller of its own.
+  struct operation *(*start_follower)(struct loop *l, const struct controller *c);
+};
+
+// Runs a request, and appends the fields of its reply. May yield.
+typedef bool fault_request(struct operation *op, const struct controller *c, const bson_t *request, bson_t *reply,
+                           struct error *err);
+
+void controller_announce(const struct controller *c, const char *event, const struct roster_daemon *d,
+                         const char *text);
+// Returns the text of a repair, with a warning about the daemons of `asked` that could not be reached.
+const char *with_silent_daemons(struct arena *a, const char *text, const struct daemon_list *asked);
+
+#endif

@@ -1,0 +1,16 @@
+// Lets a router or a config server run the fault commands. The functions may yield.
+#ifndef SHARDLET_CONTROL_DAEMON_CONTROLLER_H
+#define SHARDLET_CONTROL_DAEMON_CONTROLLER_H
+
+#include "common/service/control/controller.h"
+#include "common/service/control/discovery.h"
+#include "common/service/requests/command.h"
+
+// Discovers the cluster, and runs a request on it.
+bool daemon_controller_run(struct operation *op, const struct discovery_seeds *seeds, fault_request *run,
+                           const bson_t *request, bson_t *reply, struct error *err);
+// Runs {shardletFault: COMMAND, what, from, duration, step, wait, next} in a cluster that has no launcher.
+bool daemon_controller_command(struct request *r, const struct discovery_seeds *seeds, bson_t *reply,
+                               struct error *err);
+
+#endif

@@ -1,0 +1,304 @@
+#include "common/service/control/discovery.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc_array.h"
+#include "common/net/address.h"
+#include "common/net/remote/replica_set.h"
+#include "common/service/faults/daemon_names.h"
+
+enum {
+  REPLY_MS = 2000,
+  MAX_ROUTERS = 64,
+  MAX_SHARDS = 10000,
+  ALIVE_MS = 60000, // a router updates its row in config.mongos every ten seconds
+};
+
+// The last reply from config.mongos. With it, `join` finds the other routers while all config servers are down.
+static bson_t *known_routers;
+
+static void free_map(void *map) {
+  map_free(map, NULL);
+}
+
+static struct roster_daemon *daemon_new(struct arena *a, const char *set, const char *id) {
+  struct roster_daemon *d = arena_alloc(a, sizeof *d);
+  struct discovered *found = arena_alloc(a, sizeof *found);
+  *found = (struct discovered){.faults = arena_bson(a), .cut_from = map_new()};
+  arena_on_free(a, free_map, found->cut_from);
+  *d = (struct roster_daemon){.id = arena_strdup(a, id), .set = set, .state = "unreachable", .source = found};
+  d->name = short_host(a, d->id);
+  return d;
+}
+
+static struct roster_daemon *find_id(const struct daemon_list *list, const char *id) {
+  for (size_t i = 0; i < list->n; i++)
+    if (!strcmp(list->items[i]->id, id)) return list->items[i];
+  return NULL;
+}
+
+static bool is_cut(const struct roster_daemon *a, const struct roster_daemon *b) {
+  const struct discovered *of_a = a->source, *of_b = b->source;
+  return map_gets(of_a->cut_from, b->id) || map_gets(of_b->cut_from, a->id);
+}
+
+// --- one daemon ---
+
+// Runs {<command>: 1}, and returns the reply even if it is an error. Returns NULL if the daemon does not respond.
+static const bson_t *probe(struct operation *op, struct roster_daemon *d, const char *command) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
+  struct error err;
+  BSON_APPEND_INT32(body, command, 1);
+  // A pooled connection may lead to an earlier process of the daemon.
+  if (!daemon_call(op, d, body, REPLY_MS, &reply, &err) && err.code == ERR_HostUnreachable)
+    (void)daemon_call(op, d, body, REPLY_MS, &reply, &err);
+  d->responds = reply != NULL;
+  d->silent = !reply && err.code == ERR_NetworkTimeout && !address_is_unresolved(&err);
+  if (!reply) d->state = d->silent ? "unresponsive" : "unreachable";
+  return reply;
+}
+
+static const char *role_of(const struct roster_daemon *d, const bson_t *hello) {
+  if (d->isolated) return "cut off";
+  if (d->is_router) return "router";
+  if (doc_bool(hello, "isWritablePrimary", false)) return "primary";
+  return doc_bool(hello, "secondary", false) ? "secondary" : "other";
+}
+
+// Returns the reply of _shardletFaults, or NULL.
+static const bson_t *read_state(struct operation *op, struct roster_daemon *d) {
+  const bson_t *faults = probe(op, d, "_shardletFaults");
+  const bson_t *hello = faults && !d->is_router ? probe(op, d, "hello") : NULL;
+  if (!d->responds) return NULL;
+  d->isolated = doc_bool(faults, "isolated", false);
+  d->state = role_of(d, hello);
+  const bson_t *status = daemon_is(d, "primary") ? probe(op, d, "replSetGetStatus") : NULL;
+  d->term = status ? doc_i64(status, "term", 0) : 0;
+  return faults;
+}
+
+struct visit {
+  struct arena *arena;
+  struct daemon_list *daemons;
+};
+
+static void visit_daemon(struct operation *op, size_t i, void *ctx) {
+  const struct visit *v = ctx;
+  struct roster_daemon *d = v->daemons->items[i];
+  struct discovered *found = d->source;
+  const bson_t *faults = read_state(op, d);
+  const char *peer;
+  bson_t config;
+  if (!faults) return;
+  found->faults = doc_copy(v->arena, faults);
+  for (struct array_reader peers = array_at(faults, "cutFrom"); array_next_str(&peers, &peer);)
+    (void)map_puts(found->cut_from, peer, found);
+  const bson_t *reply = d->is_router ? NULL : probe(op, d, "replSetGetConfig");
+  if (reply && doc_doc(reply, "config", &config)) found->config = doc_copy(v->arena, &config);
+}
+
+static void visit_all(struct operation *op, struct arena *a, struct daemon_list *daemons) {
+  if (daemons->n) op_parallel(op, daemons->n, visit_daemon, &(struct visit){a, daemons});
+}
+
+static void revisit_daemon(struct operation *op, size_t i, void *ctx) {
+  struct roster_daemon *d = ((struct daemon_list *)ctx)->items[i];
+  if (d->responds) (void)read_state(op, d);
+}
+
+void discover_again(struct operation *op, const struct roster *r, const char *set) {
+  struct daemon_list members = roster_set(r, set);
+  op_parallel(op, members.n, revisit_daemon, &members);
+}
+
+// --- a replica set ---
+
+static const bson_t *newest_config(const struct daemon_list *members, const char *replica_set) {
+  const bson_t *best = NULL;
+  for (size_t i = 0; i < members->n; i++) {
+    const bson_t *config = ((struct discovered *)members->items[i]->source)->config;
+    if (!config || strcmp(doc_str(config, "_id", ""), replica_set) != 0) continue;
+    if (!best || doc_i64(config, "version", 0) > doc_i64(best, "version", 0)) best = config;
+  }
+  return best;
+}
+
+// Unlike the connection string, the configuration includes arbiters and hidden members.
+static struct daemon_list configured_members(struct operation *op, struct arena *a, const struct daemon_list *seeds,
+                                             const bson_t *config) {
+  struct daemon_list members = {0}, unvisited = {0};
+  bson_t rows, row;
+  size_t n = doc_doc(config, "members", &rows) ? bson_count_keys(&rows) : 0;
+  for (struct array_reader r = array_at(config, "members"); array_next_doc(&r, &row);) {
+    const char *host = doc_str(&row, "host", "");
+    struct roster_daemon *d = find_id(seeds, host);
+    if (!d) daemon_list_add(a, &unvisited, d = daemon_new(a, seeds->items[0]->set, host));
+    d->name = member_name(a, doc_str(config, "_id", ""), d->id, (size_t)doc_i64(&row, "_id", 0), n);
+    d->votes = doc_i64(&row, "votes", 1) > 0;
+    daemon_list_add(a, &members, d);
+  }
+  visit_all(op, a, &unvisited);
+  return members;
+}
+
+// `shard` is NULL for the config servers.
+static struct daemon_list discover_set(struct operation *op, struct arena *a, const char *shard,
+                                       const char *connection) {
+  struct daemon_list members = {0};
+  const char *replica_set, **hosts;
+  size_t n;
+  struct error ignored;
+  if (!replica_set_parse(a, connection, &replica_set, &hosts, &n, &ignored)) return members;
+  for (size_t i = 0; i < n; i++) {
+    struct roster_daemon *d = daemon_new(a, shard ? shard : replica_set, hosts[i]);
+    d->name = member_name(a, replica_set, d->id, i, n);
+    d->votes = true;
+    daemon_list_add(a, &members, d);
+  }
+  visit_all(op, a, &members);
+  const bson_t *config = newest_config(&members, replica_set);
+  if (config) members = configured_members(op, a, &members, config);
+  for (size_t i = 0; i < members.n; i++) members.items[i]->is_config = !shard;
+  return members;
+}
+
+// --- the catalog ---
+
+// Returns the reply of the best config server that has one, or NULL.
+static const bson_t *read_catalog(struct operation *op, const struct daemon_list *servers, const char *collection,
+                                  const char *order, int direction, int limit) {
+  static const char *const preferred[] = {"primary", "secondary", "cut off"};
+  bson_t *body = arena_bson(op->arena);
+  BCON_APPEND(body, "find", BCON_UTF8(collection), "sort", "{", order, BCON_INT32(direction), "}", "batchSize",
+              BCON_INT32(limit), "singleBatch", BCON_BOOL(true));
+  BCON_APPEND(body, "readConcern", "{", "level", "local", "}", "$readPreference", "{", "mode", "nearest", "}");
+  struct remote_command command = {.db = "config", .body = body, .timeout_ms = REPLY_MS};
+  const bson_t *reply;
+  struct error ignored;
+  for (size_t p = 0; p < sizeof preferred / sizeof *preferred; p++) {
+    for (size_t i = 0; i < servers->n; i++) {
+      const struct roster_daemon *d = servers->items[i];
+      if (daemon_is(d, preferred[p]) && control_call(op, d->id, false, &command, &reply, &ignored)) return reply;
+    }
+  }
+  return NULL;
+}
+
+// The shards, and then the routers. They are visited in parallel.
+struct groups {
+  struct arena *arena;
+  const struct discovery_seeds *seeds;
+  struct daemon_list config_servers;
+  struct group {
+    const char *shard, *connection; // NULL for the routers
+    struct daemon_list daemons;
+  } * items;
+  size_t n, capacity;
+};
+
+static void add_group(struct groups *g, const char *shard, const char *connection) {
+  g->items = arena_grow(g->arena, g->items, g->n, &g->capacity, sizeof *g->items);
+  g->items[g->n++] = (struct group){shard, connection};
+}
+
+static void list_shards(struct operation *op, struct groups *g) {
+  const bson_t *reply = read_catalog(op, &g->config_servers, "shards", "_id", 1, MAX_SHARDS);
+  bson_t row;
+  bson_iter_t it;
+  if (reply) {
+    for (struct array_reader r = array_at(reply, "cursor.firstBatch"); array_next_doc(&r, &row);)
+      add_group(g, doc_str(&row, "_id", ""), doc_str(&row, "host", ""));
+  } else if (g->seeds->shards && bson_iter_init(&it, g->seeds->shards)) {
+    while (bson_iter_next(&it)) add_group(g, bson_iter_key(&it), bson_iter_utf8(&it, NULL));
+  }
+}
+
+// --- the routers ---
+
+// The address of a former router may belong to another cluster by now.
+static bool serves_cluster(struct operation *op, struct roster_daemon *d, const struct daemon_list *config_servers) {
+  const bson_t *state = probe(op, d, "_shardletRouterState");
+  const char *replica_set, **hosts;
+  size_t n;
+  struct error ignored;
+  if (!state || !replica_set_parse(op->arena, doc_str(state, "config", ""), &replica_set, &hosts, &n, &ignored))
+    return false;
+  for (size_t i = 0; i < n; i++)
+    if (find_id(config_servers, hosts[i])) return true;
+  return false;
+}
+
+static struct roster_daemon *add_router(struct arena *a, struct daemon_list *routers, const char *id) {
+  struct roster_daemon *d = find_id(routers, id);
+  if (!d) daemon_list_add(a, routers, d = daemon_new(a, ROUTER_SET, id));
+  d->is_router = true;
+  return d;
+}
+
+static int compare_names(const void *left, const void *right) {
+  return strverscmp((*(struct roster_daemon *const *)left)->name, (*(struct roster_daemon *const *)right)->name);
+}
+
+// A router that is cut off cannot update its row, so the old rows count too.
+static struct daemon_list discover_routers(struct operation *op, const struct groups *g) {
+  struct daemon_list listed = {0}, routers = {0};
+  const bson_t *reply = read_catalog(op, &g->config_servers, "mongos", "ping", -1, MAX_ROUTERS);
+  bson_t row;
+  bson_iter_t ping;
+  if (reply || !known_routers) {
+    bson_destroy(known_routers);
+    known_routers = reply ? bson_copy(reply) : bson_new();
+  }
+  for (struct array_reader r = array_at(known_routers, "cursor.firstBatch"); array_next_doc(&r, &row);) {
+    struct roster_daemon *d = add_router(g->arena, &listed, doc_str(&row, "_id", ""));
+    d->retired = !doc_get(&row, "ping", &ping) || bson_iter_date_time(&ping) < clock_wall_ms() - ALIVE_MS;
+  }
+  if (g->seeds->own_router) add_router(g->arena, &listed, g->seeds->own_router)->local = g->seeds->dispatcher;
+  visit_all(op, g->arena, &listed);
+  for (size_t i = 0; i < listed.n; i++) {
+    struct roster_daemon *d = listed.items[i];
+    if (d->responds) d->retired = false;
+    if (!d->responds || d->local || serves_cluster(op, d, &g->config_servers)) daemon_list_add(g->arena, &routers, d);
+  }
+  if (routers.n) qsort(routers.items, routers.n, sizeof *routers.items, compare_names);
+  return routers;
+}
+
+// --- the cluster ---
+
+static void visit_group(struct operation *op, size_t i, void *ctx) {
+  const struct groups *g = ctx;
+  struct group *one = &g->items[i];
+  one->daemons = one->shard ? discover_set(op, g->arena, one->shard, one->connection) : discover_routers(op, g);
+}
+
+// Adds the far ends of cut links that have left the cluster, so that `join` repairs these links too.
+static void add_former_peers(struct roster *r) {
+  const char *id;
+  for (size_t i = 0; i < r->all.n; i++) {
+    const struct discovered *found = r->all.items[i]->source;
+    for (struct array_reader peers = array_at(found->faults, "cutFrom"); array_next_str(&peers, &id);) {
+      if (find_id(&r->all, id)) continue;
+      struct roster_daemon *d = daemon_new(r->arena, id, id);
+      d->retired = true;
+      daemon_list_add(r->arena, &r->all, d);
+    }
+  }
+}
+
+struct roster *discover_cluster(struct operation *op, const struct discovery_seeds *seeds, struct error *err) {
+  struct arena *a = op->arena;
+  struct groups g = {.arena = a, .seeds = seeds, .config_servers = discover_set(op, a, NULL, seeds->config)};
+  list_shards(op, &g);
+  if (seeds->with_routers) add_group(&g, NULL, NULL);
+  if (g.n) op_parallel(op, g.n, visit_group, &g);
+  struct roster *r = arena_alloc(a, sizeof *r);
+  *r = (struct roster){.arena = a, .all = g.config_servers, .is_cut = is_cut};
+  for (size_t k = 0; k < g.n; k++)
+    for (size_t i = 0; i < g.items[k].daemons.n; i++) daemon_list_add(a, &r->all, g.items[k].daemons.items[i]);
+  add_former_peers(r);
+  return op_check(op, err) ? r : NULL;
+}

@@ -1,0 +1,27 @@
+// Judges a replica set after a fault or a repair. The routers count as a set whose primary is any available router.
+// No function yields.
+#ifndef SHARDLET_CONTROL_ELECTION_H
+#define SHARDLET_CONTROL_ELECTION_H
+
+#include "common/service/control/roster.h"
+
+struct election {
+  const char *text;    // such as "sh1-2 became the primary after 0.1 s"; NULL if the outcome is unknown
+  const char *primary; // its name, or NULL
+  int64_t after_ms;
+};
+
+// Returns the primary, or NULL. A primary that is cut from the majority does not count, because it will step down.
+struct roster_daemon *election_primary(const struct roster *r, const char *set);
+// Returns true if some available member can reach a majority.
+bool election_is_possible(const struct roster *r, const char *set);
+// Returns true if the set has several voters.
+bool election_has_voters(const struct roster *r, const char *set);
+// Returns how long a command waits for a primary, given the parameter failoverTimeMillis.
+int64_t election_limit_ms(int64_t failover_ms);
+// Describes the set's state. `former` is the name of the primary before the change, or NULL.
+struct election election_describe(const struct roster *r, const char *set, const char *former, int64_t after_ms);
+// Appends `text` to a reply. If the election is known, adds it to the text, and appends `leads` and `afterMs`.
+void election_append(struct arena *a, const struct election *e, const char *text, bson_t *reply);
+
+#endif

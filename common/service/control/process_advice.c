@@ -1,0 +1,99 @@
+#include "common/service/control/process_advice.h"
+
+#include <string.h>
+
+#include "common/bson/doc.h"
+#include "common/service/control/discovery.h"
+#include "common/service/control/target.h"
+#include "common/service/faults/daemon_names.h"
+
+static const struct process_command {
+  const char *name, *docker, *signal, *otherwise;
+  bool needs_target, repairs;
+} commands[] = {
+    {"kill", "kill", "KILL", "Send SIGKILL to", .needs_target = true},
+    {"pause", "pause", "STOP", "Send SIGSTOP to", .needs_target = true},
+    {"continue", "unpause", NULL, "Send SIGCONT to", .repairs = true},
+    {"revive", "start", NULL, "Use the original command line to start", .repairs = true},
+    {"restart", "restart", NULL, "Stop and start, one at a time,"},
+};
+
+static const struct process_command *find_command(const char *name) {
+  for (size_t i = 0; i < sizeof commands / sizeof *commands; i++)
+    if (!strcmp(name, commands[i].name)) return &commands[i];
+  return NULL;
+}
+
+bool is_process_command(const char *name) {
+  return find_command(name) != NULL;
+}
+
+static const bson_t *faults_of(const struct roster_daemon *d) {
+  return ((const struct discovered *)d->source)->faults;
+}
+
+static bool applies(const struct process_command *c, const struct roster_daemon *d) {
+  if (!c->repairs) return d->responds || d->silent;
+  return !d->responds && d->silent == !strcmp(c->name, "continue");
+}
+
+// Selects the daemons whose state fits the command. The primaries come last, as a rolling restart requires.
+static struct daemon_list select_fitting(struct arena *a, const struct process_command *c,
+                                         const struct daemon_list *asked) {
+  struct daemon_list fitting = {0};
+  for (int round = 0; round < 3; round++) {
+    for (size_t i = 0; i < asked->n; i++) {
+      struct roster_daemon *d = asked->items[i];
+      if (applies(c, d) && round == (d->is_router ? 2 : daemon_is(d, "primary"))) daemon_list_add(a, &fitting, d);
+    }
+  }
+  return fitting;
+}
+
+// A container's host name is its name in the compose file, and its id by default. Docker accepts both. Any client can
+// insert a row into config.mongos, so a name that a shell would interpret is left out.
+static const char *container_names(struct arena *a, const struct daemon_list *daemons) {
+  static const char allowed[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-";
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  for (size_t i = 0; i < daemons->n; i++) {
+    const struct roster_daemon *d = daemons->items[i];
+    const char *name = doc_str(faults_of(d), "hostname", arena_strndup(a, d->id, strcspn(d->id, ":")));
+    if (*name != '-' && !name[strspn(name, allowed)]) buf_printf(&text, " %s", name);
+  }
+  return arena_strdup(a, buf_str(&text));
+}
+
+static bool advise_docker(struct arena *a, const struct process_command *c, const struct daemon_list *daemons,
+                          struct error *err) {
+  const char *names = container_names(a, daemons), *alternative = "";
+  if (!strcmp(c->name, "continue"))
+    alternative = arena_printf(a, "\nAfter 'docker kill -s STOP', run this instead:\n  docker kill -s CONT%s", names);
+  return error_set(err, ERR_IllegalOperation,
+                   "shardlet has no access to Docker. Run this on the host:\n  docker %s%s%s", c->docker, names,
+                   alternative);
+}
+
+static bool advise_signals(const struct process_command *c, const struct daemon_list *daemons, struct error *err) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  for (size_t i = 0; i < daemons->n; i++) {
+    const struct roster_daemon *d = daemons->items[i];
+    long long pid = doc_i64(faults_of(d), "pid", 0);
+    buf_printf(&text, "\n  %s (%s)", d->name, d->id);
+    if (pid && c->signal) buf_printf(&text, ": kill -%s %lld", c->signal, pid);
+  }
+  return error_set(err, ERR_IllegalOperation, "This cluster has no launcher. %s these daemons on their machines:%s",
+                   c->otherwise, buf_str(&text));
+}
+
+bool process_advise(const struct roster *r, const char *name, const char *what, struct error *err) {
+  const struct process_command *c = find_command(name);
+  struct daemon_list asked;
+  if (!what && c->needs_target)
+    return error_set(err, ERR_BadValue, "The target to %s is missing. An example is sh1-primary.", name);
+  if (!target_select(r, what, &asked, err)) return false;
+  struct daemon_list daemons = select_fitting(r->arena, c, &asked);
+  if (!daemons.n && !what)
+    return error_set(err, ERR_IllegalOperation, "No daemon seems to need 'shardlet %s'. See 'shardlet status'.", name);
+  if (!daemons.n) daemons = asked;
+  return runs_in_container() ? advise_docker(r->arena, c, &daemons, err) : advise_signals(c, &daemons, err);
+}

@@ -1,0 +1,12 @@
+// Resolves the target of a fault command.
+#ifndef SHARDLET_CONTROL_TARGET_H
+#define SHARDLET_CONTROL_TARGET_H
+
+#include "common/service/control/roster.h"
+
+// Selects the daemons that `what` names, or all daemons if it is NULL. A target is a daemon's name or address, a service
+// of the compose file ("sh1a"), a replica set ("sh1", "cfg"), "mongos", or a role ("sh1-primary", "sh1-secondary").
+// Fails with BadValue if there are none. Does not yield.
+bool target_select(const struct roster *r, const char *what, struct daemon_list *out, struct error *err);
+
+#endif

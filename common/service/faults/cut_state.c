@@ -1,0 +1,99 @@
+#include "common/service/faults/cut_state.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc_array.h"
+#include "common/net/remote/links.h"
+#include "common/net/server/cut.h"
+#include "common/service/faults/daemon_names.h"
+
+enum { MAX_LINKS = 1024, MAX_ID_BYTES = 300, EXCHANGE_MS = 250, REPLY_MS = 1000 };
+
+// A repaired link keeps its record, because the peer may still have the older state.
+struct link {
+  struct link_end own, peer;
+  int64_t version;
+  bool cut, exchanging;
+};
+
+static struct link *links[MAX_LINKS];
+static size_t n_links;
+
+const bson_t *cut_link_command(struct arena *a, struct link_end to, struct link_end peer, bool cut, int64_t version) {
+  bson_t *command = arena_bson(a);
+  BCON_APPEND(command, "_shardletLink", BCON_UTF8(to.id), "isRouter", BCON_BOOL(to.is_router), "peer",
+              BCON_UTF8(peer.id), "peerIsRouter", BCON_BOOL(peer.is_router), "cut", BCON_BOOL(cut), "version",
+              BCON_INT64(version));
+  return command;
+}
+
+static void adopt_if_newer(struct arena *a, struct link *l, const bson_t *state) {
+  if (doc_i64(state, "version", 0) <= l->version) return;
+  l->version = doc_i64(state, "version", 0);
+  if (l->cut == doc_bool(state, "cut", false)) return;
+  l->cut = !l->cut;
+  link_set_cut(l->peer.id, l->cut);
+  if (l->peer.is_router) link_set_cut(router_address(a, l->peer.id), l->cut);
+  log_warn("NETWORK", l->cut ? "Cut a link on request" : "Repaired a link on request", "peer:s", l->peer.id);
+}
+
+static void exchange_states(struct operation *op, void *arg) {
+  struct link *l = arg;
+  struct error err = {0};
+  while (err.code != ERR_InterruptedAtShutdown && op_sleep(op, EXCHANGE_MS, &err) && l->cut) {
+    arena_reset(op->arena);
+    const bson_t *reply, *body = cut_link_command(op->arena, l->peer, l->own, true, l->version);
+    struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
+    if (control_call(op, l->peer.id, l->peer.is_router, &command, &reply, &err)) adopt_if_newer(op->arena, l, reply);
+    if (reply) err.code = 0; // only the shutdown of this process ends the exchange
+  }
+  l->exchanging = false;
+}
+
+// Returns NULL if the table is full.
+static struct link *find_or_add(const struct request *r, const char *peer) {
+  for (size_t i = 0; i < n_links; i++)
+    if (!strcmp(links[i]->peer.id, peer)) return links[i];
+  if (n_links == MAX_LINKS) return NULL;
+  struct link *l = links[n_links++] = object_new(sizeof *l);
+  l->own = (struct link_end){bson_strdup(r->coll), doc_bool(r->body, "isRouter", false)};
+  l->peer = (struct link_end){bson_strdup(peer), doc_bool(r->body, "peerIsRouter", false)};
+  return l;
+}
+
+bool cut_run_link(struct request *r, bson_t *reply, struct error *err) {
+  const char *peer = doc_str(r->body, "peer", NULL);
+  if (!r->coll || !peer || strlen(r->coll) > MAX_ID_BYTES || strlen(peer) > MAX_ID_BYTES ||
+      doc_i64(r->body, "version", 0) > INT64_MAX / 2)
+    return error_set(err, ERR_BadValue, "%s requires the addresses of two daemons and a version", r->name);
+  struct link *l = find_or_add(r, peer);
+  if (!l) return error_set(err, ERR_BadValue, "A daemon can be cut from at most %d others.", MAX_LINKS);
+  adopt_if_newer(r->op->arena, l, r->body);
+  if (l->cut && !l->exchanging) {
+    l->exchanging = true;
+    (void)operation_start(r->op->loop, "cutLink", exchange_states, l);
+  }
+  BCON_APPEND(reply, "cut", BCON_BOOL(l->cut), "version", BCON_INT64(l->version));
+  return true;
+}
+
+// A signal reaches the event loops of all threads.
+bool cut_isolate(struct operation *op, bool isolated, struct error *err) {
+  if (cut_is_active(op->loop) != isolated) (void)kill(getpid(), isolated ? CUT_SIGNAL : JOIN_SIGNAL);
+  while (cut_is_active(op->loop) != isolated)
+    if (!op_sleep(op, 1, err)) return false;
+  return true;
+}
+
+void cut_append_state(struct operation *op, bson_t *reply) {
+  struct array_writer peers = {arena_bson(op->arena)};
+  int64_t version = 0;
+  for (size_t i = 0; i < n_links; i++) {
+    if (links[i]->cut) array_add_str(&peers, links[i]->peer.id);
+    version = BSON_MAX(version, links[i]->version);
+  }
+  BCON_APPEND(reply, "isolated", BCON_BOOL(cut_is_active(op->loop)), "cutFrom", BCON_ARRAY(peers.array), "linkVersion",
+              BCON_INT64(version));
+}

@@ -1,0 +1,24 @@
+// The names and addresses of the daemons of a cluster without a launcher.
+//
+// A daemon's id is the "host:port" of its replica set's configuration, or of its row in config.mongos. A result is one of
+// the arguments, or it is allocated from the arena.
+#ifndef SHARDLET_FAULTS_DAEMON_NAMES_H
+#define SHARDLET_FAULTS_DAEMON_NAMES_H
+
+#include "common/net/remote/remote.h"
+
+// Returns true if this process runs in the project's container image.
+bool runs_in_container(void);
+const char *own_hostname(struct arena *a);
+// Returns the id without the default port.
+const char *short_host(struct arena *a, const char *id);
+// Names a member on this machine as the launcher does ("sh1-2"), and any other member by its host. `index` counts from 0.
+const char *member_name(struct arena *a, const char *replica_set, const char *id, size_t index, size_t members);
+// Returns the loopback address of a router on this machine, because a router listens only there by default.
+const char *router_address(struct arena *a, const char *id);
+
+// Runs a command on a daemon through a control connection, as remote_call() does. May yield.
+bool control_call(struct operation *op, const char *id, bool is_router, const struct remote_command *command,
+                  const bson_t **reply, struct error *err);
+
+#endif

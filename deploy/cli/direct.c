@@ -1,0 +1,91 @@
+#include "deploy/cli/direct.h"
+
+#include <signal.h>
+
+#include "common/base/log.h"
+#include "common/bson/doc.h"
+#include "common/net/remote/control.h"
+
+enum { PING_MS = 3000, LAST_PING_MS = 15000, LOGIN_MS = 30000, CHECK_MS = 1000 };
+
+struct call {
+  struct arena *arena;
+  const struct uri *uri;
+  struct remotes *remotes;
+  const char *host;
+  const bson_t *command, *reply;
+  bool control;
+  struct error *err;
+};
+
+// Returns true if any reply arrives.
+static bool responds(struct operation *op, const struct call *c, int64_t timeout_ms, struct error *err) {
+  bson_t *body = arena_bson(op->arena);
+  const bson_t *reply;
+  BSON_APPEND_INT32(body, "ping", 1);
+  struct remote_command ping = {.db = "admin", .body = body, .timeout_ms = timeout_ms, .probe = true};
+  return remote_call(op, c->remotes, c->host, &ping, &reply, err) || reply;
+}
+
+static void send_command(struct operation *op, struct call *c) {
+  struct remote_command command = {.db = "admin", .body = c->command};
+  const bson_t *reply;
+  op_deadline_in(op, LOGIN_MS, ERR_NetworkTimeout);
+  if (c->uri->user && !uri_log_in(op, c->remotes, c->uri, c->host, c->err)) return;
+  op->deadline_ms = OPERATION_NO_DEADLINE;
+  if (remote_call(op, c->remotes, c->host, &command, &reply, c->err)) c->reply = doc_copy(c->arena, reply);
+}
+
+// A command can wait for an election or a hold, so it has no time limit. It ends if its host stops responding.
+static void send_or_supervise(struct operation *op, size_t branch, void *ctx) {
+  struct call *c = ctx;
+  struct error err;
+  if (branch == 0) {
+    send_command(op, c);
+    op_end_siblings(op);
+    return;
+  }
+  while (op_sleep(op, CHECK_MS, &err))
+    if (!responds(op, c, LAST_PING_MS, &err) && !op->killed) remotes_interrupt(c->remotes, c->host, true);
+}
+
+static void explain(const struct call *c) {
+  if (c->err->code == ERR_CommandNotFound)
+    (void)error_set(c->err, ERR_CommandNotFound, "%s is not a shardlet router, or its version is too old.", c->host);
+}
+
+static void try_hosts(struct operation *op, struct call *c) {
+  struct error first = {0};
+  for (size_t i = 0; i < c->uri->n_hosts; i++) {
+    c->host = c->uri->hosts[i];
+    if (responds(op, c, i + 1 < c->uri->n_hosts ? PING_MS : LAST_PING_MS, c->err)) {
+      op_parallel(op, 2, send_or_supervise, c);
+      if (!c->reply) explain(c);
+      if (c->reply || c->control || !error_is_network(c->err->code)) return;
+    }
+    if (i == 0) first = *c->err;
+  }
+  (void)error_set(c->err, first.code, "No router responds. %s", first.message);
+}
+
+static void run(struct operation *op, void *arg) {
+  struct call *c = arg;
+  try_hosts(op, c);
+  c->err->extra = NULL; // it was in the operation's arena
+  remotes_close(c->remotes);
+  loop_stop(op->loop);
+}
+
+const bson_t *direct_command(struct arena *a, const struct uri *uri, bool control, const bson_t *command,
+                             struct error *err) {
+  struct call c = {.arena = a, .uri = uri, .command = command, .control = control, .err = err};
+  log_set_verbosity(LOG_FATAL);
+  (void)signal(SIGPIPE, SIG_IGN);
+  struct loop *loop = loop_new();
+  loop_secure(loop, uri->security);
+  c.remotes = control ? control_remotes(loop) : remotes_new(loop, "shardlet");
+  (void)operation_start(loop, "request", run, &c);
+  loop_run(loop);
+  loop_free(loop);
+  return c.reply;
+}

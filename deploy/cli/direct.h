@@ -1,0 +1,12 @@
+// Sends a command to a cluster without going through a launcher.
+#ifndef SHARDLET_CLI_DIRECT_H
+#define SHARDLET_CLI_DIRECT_H
+
+#include "deploy/cli/uri.h"
+
+// Runs a command on the database admin of the first host that responds, in an event loop of its own. If `control` is
+// true, uses a control connection and sends the command at most once. Returns the reply in `a`, or NULL after an error.
+const bson_t *direct_command(struct arena *a, const struct uri *uri, bool control, const bson_t *command,
+                             struct error *err);
+
+#endif
