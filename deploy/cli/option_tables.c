@@ -47,7 +47,7 @@ static const struct option selection_options[] = {
 };
 
 static const struct option router_options[] = {
-    STRING("uri", "URI", "Connect to this router instead, for a cluster that has no launcher."),
+    STRING("uri", "URI", "Connect to this router instead of a launcher."),
     {0},
 };
 
