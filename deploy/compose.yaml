@@ -1,26 +1,27 @@
-# A whole cluster in containers: 3 config servers, 2 shards of 3 members, 2 routers.
+# A cluster with one container for each daemon: 3 config servers, 2 shards of 3 members, and 2 routers.
+# Run these commands in this folder. docs/containers.md describes them, and the variables that a file .env can set.
 #
-#   docker compose -f deploy/compose.yaml up -d --build     (docker-compose works too)
-#   docker compose -f deploy/compose.yaml run --rm shell    opens mongosh on the routers;  --host sh1a  selects a member
-#   docker compose -f deploy/compose.yaml down              keeps the data;  down -v  deletes it
+#   docker compose up -d --build --wait
+#   docker compose run --rm shardlet status     also watch and the fault commands
+#   docker compose run --rm shell               mongosh on the routers;  --host shardlet-sh1a  selects a member
+#   docker compose --profile sh3 up -d --wait   also starts a third replica set, for sh.addShard()
+#   docker compose --profile sh3 down           removes all containers;  -v  also deletes the data
 #
-# Another one beside it needs names and ports of its own, each time that compose is called:
-#
-#   CLUSTER=two PORT=27117 PORT2=27118 docker compose -p two -f deploy/compose.yaml up -d
-#
-# MAKE_ARGUMENTS is passed to the build, as in MAKE_ARGUMENTS=JOBS=2.
-# FAULTS=1 enables the test commands, and with them the fault buttons of the live view.
-# FAILOVER_MILLIS=10000 makes a replica set take about ten seconds to replace a killed primary, as MongoDB does.
-#
-# Everything starts at once, in any order: --initiate and --addShards wait for whom they need and say for whom. Clients
-# outside see the routers only, so the members' names need to be known nowhere but in here. They are the containers'
-# own names, so that after a `docker network connect` the others find a member again.
+# The daemons start in any order, because --initiate and --addShards wait for the members that they need. The daemons
+# address each other by container name, because `docker network connect` does not restore a service's name.
+# Faults are allowed by default, because the ports are published only on loopback.
+
+# The program `shardlet` finds the cluster through these variables, in every container.
+x-addresses: &addresses
+  SHARDLET_COMPOSE_ROUTERS: &routers ${CLUSTER:-shardlet}-mongos1:27017,${CLUSTER:-shardlet}-mongos2:27017
+  SHARDLET_COMPOSE_CONFIG_SERVERS: ${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
 
 x-daemon: &daemon
   image: shardlet:slim
   pull_policy: never # the first service builds it for all
   restart: unless-stopped
   stop_grace_period: 30s
+  environment: *addresses
   healthcheck: # a router listens when it can work, a member when it has read its log; a disconnected container has no route
     test: ["CMD-SHELL", "bash -c ': <>/dev/tcp/127.0.0.1/27017' && grep -q ^eth /proc/net/route"]
     interval: 10s
@@ -41,7 +42,7 @@ services:
     container_name: ${CLUSTER:-shardlet}-cfg1
     hostname: ${CLUSTER:-shardlet}-cfg1
     command: &cfg >-
-      configsvr --replSet cfg --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-0}
+      configsvr --replSet cfg --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
       --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
       --initiate ${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
     volumes: ["cfg1:/data"]
@@ -65,7 +66,7 @@ services:
     container_name: ${CLUSTER:-shardlet}-sh1a
     hostname: ${CLUSTER:-shardlet}-sh1a
     command: &sh1 >-
-      shardd --replSet sh1 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-0}
+      shardd --replSet sh1 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
       --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
       --initiate ${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017
     volumes: ["sh1a:/data"]
@@ -89,7 +90,7 @@ services:
     container_name: ${CLUSTER:-shardlet}-sh2a
     hostname: ${CLUSTER:-shardlet}-sh2a
     command: &sh2 >-
-      shardd --replSet sh2 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-0}
+      shardd --replSet sh2 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
       --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
       --initiate ${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017
     volumes: ["sh2a:/data"]
@@ -108,12 +109,39 @@ services:
     command: *sh2
     volumes: ["sh2c:/data"]
 
+  sh3a:
+    <<: *daemon
+    profiles: [sh3]
+    container_name: ${CLUSTER:-shardlet}-sh3a
+    hostname: ${CLUSTER:-shardlet}-sh3a
+    command: &sh3 >-
+      shardd --replSet sh3 --dbpath /data --port 27017 --bind_ip_all --setParameter enableTestCommands=${FAULTS:-1}
+      --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
+      --initiate ${CLUSTER:-shardlet}-sh3a:27017,${CLUSTER:-shardlet}-sh3b:27017,${CLUSTER:-shardlet}-sh3c:27017
+    volumes: ["sh3a:/data"]
+
+  sh3b:
+    <<: *daemon
+    profiles: [sh3]
+    container_name: ${CLUSTER:-shardlet}-sh3b
+    hostname: ${CLUSTER:-shardlet}-sh3b
+    command: *sh3
+    volumes: ["sh3b:/data"]
+
+  sh3c:
+    <<: *daemon
+    profiles: [sh3]
+    container_name: ${CLUSTER:-shardlet}-sh3c
+    hostname: ${CLUSTER:-shardlet}-sh3c
+    command: *sh3
+    volumes: ["sh3c:/data"]
+
   mongos1:
     <<: *daemon
     container_name: ${CLUSTER:-shardlet}-mongos1
     hostname: ${CLUSTER:-shardlet}-mongos1
     command: &mongos >-
-      mongos --port 27017 --bind_ip_all --liveViewForwarded --setParameter enableTestCommands=${FAULTS:-0}
+      mongos --port 27017 --bind_ip_all --liveViewForwarded --setParameter enableTestCommands=${FAULTS:-1}
       --setParameter failoverTimeMillis=${FAILOVER_MILLIS:-0}
       --configdb cfg/${CLUSTER:-shardlet}-cfg1:27017,${CLUSTER:-shardlet}-cfg2:27017,${CLUSTER:-shardlet}-cfg3:27017
       --addShards "sh1/${CLUSTER:-shardlet}-sh1a:27017,${CLUSTER:-shardlet}-sh1b:27017,${CLUSTER:-shardlet}-sh1c:27017;sh2/${CLUSTER:-shardlet}-sh2a:27017,${CLUSTER:-shardlet}-sh2b:27017,${CLUSTER:-shardlet}-sh2c:27017"
@@ -126,8 +154,20 @@ services:
     command: *mongos
     ports: ["127.0.0.1:${PORT2:-27018}:27017"]
 
-  # The profile keeps `up` from building and starting this service. It has no depends_on, because `run` would then
+  # The profiles keep `up` from starting the next two services. They have no depends_on, because `run` would then
   # restart the daemons that the user has killed.
+  shardlet:
+    profiles: [shardlet]
+    image: shardlet:slim
+    pull_policy: never
+    entrypoint: [shardlet]
+    command: [help]
+    init: true # process 1 would ignore Ctrl-C in the commands that have no signal handler
+    environment: *addresses
+    healthcheck:
+      disable: true # the image's check looks for a daemon
+    tmpfs: [/data] # replaces the image's anonymous volume
+
   shell:
     profiles: [shell]
     image: shardlet:shell
@@ -140,7 +180,7 @@ services:
         MAKE_ARGUMENTS: ${MAKE_ARGUMENTS:-}
     init: true
     environment:
-      ROUTERS: ${CLUSTER:-shardlet}-mongos1:27017,${CLUSTER:-shardlet}-mongos2:27017
+      ROUTERS: *routers
 
 volumes:
   cfg1:
@@ -152,3 +192,6 @@ volumes:
   sh2a:
   sh2b:
   sh2c:
+  sh3a:
+  sh3b:
+  sh3c:
