@@ -84,6 +84,10 @@ export interface Member {
   state: 'primary' | 'secondary' | 'router' | 'starting' | 'paused' | 'cut off' | 'killed' | 'ended' | 'not started' | 'stopping' | 'removed';
   /** The daemons to which its links are cut. It is missing if there are none. */
   cutFrom?: string[];
+  /** The injected delay of its replies. It is missing if there is none. */
+  delayMs?: number;
+  /** The injected replication lag. It is missing if there is none. */
+  lagMs?: number;
   /** True if the daemon has died without being told to, and has not been revived. */
   failed?: boolean;
 }
