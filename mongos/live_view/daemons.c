@@ -1,31 +1,89 @@
-// Probes and names daemons for the watchers of members and routers, and reports their states.
+#include "mongos/live_view/daemons.h"
+
+#include <stdlib.h>
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "common/net/address.h"
-#include "mongos/live_view/internal.h"
+#include "common/service/faults/daemon_names.h"
+#include "mongos/live_view/json.h"
 
-// Recognizes the error of remotes_interrupt().
-static bool was_interrupted(const struct error *err) {
-  return strstr(err->message, "stopped answering") != NULL;
+void survey_free(struct view_survey *s) {
+  bson_free(s->catalog_host);
+  bson_destroy(s->router_rows);
+  free(s);
 }
 
-const bson_t *view_probe(struct operation *op, struct view *v, const char *host, const bson_t *body,
+void survey_await_cause(struct operation *op, const struct view *v, int64_t failed_ms) {
+  enum { LIMIT_MS = 4 * VIEW_SILENT_MS };
+  const struct view_survey *s = v->survey;
+  while (s->replied_ms < failed_ms && !s->reaches_nobody && loop_now_ms(op->loop) < failed_ms + LIMIT_MS)
+    if (!op_sleep(op, SURVEY_POLL_MS, NULL)) return;
+}
+
+const bson_t *view_probe(struct operation *op, struct view *v, const char *id, bool is_router, const bson_t *body,
                          const char **failure) {
   struct remote_command command = {.db = "admin", .body = body, .timeout_ms = VIEW_SILENT_MS, .probe = true};
-  const bson_t *reply = NULL;
+  const bson_t *reply;
   struct error err;
-  if (remote_call(op, v->rt->remotes, host, &command, &reply, &err) || reply) return reply;
-  bool silent = err.code == ERR_NetworkTimeout;
-  if (!silent) {
-    // The monitor of a replica set also interrupts calls to a silent member. A dead one rejects the next call at once.
-    int64_t began = loop_now_ms(op->loop);
-    do {
-      if (remote_call(op, v->rt->remotes, host, &command, &reply, &err) || reply) return reply;
-      silent = loop_now_ms(op->loop) - began > VIEW_SILENT_MS / 2;
-    } while (!silent && was_interrupted(&err));
+  int64_t began_ms = loop_now_ms(op->loop);
+  if (!control_call(op, id, is_router, &command, &reply, &err) && !reply) {
+    // A pooled connection may lead to an earlier process. A late timeout means that this router was paused itself.
+    bool is_late = loop_now_ms(op->loop) - began_ms > VIEW_SILENT_MS + VIEW_TICK_MS;
+    if (err.code == ERR_HostUnreachable || is_late) (void)control_call(op, id, is_router, &command, &reply, &err);
   }
-  *failure = silent && !address_is_unresolved(&err) ? "unresponsive" : "unreachable";
-  return NULL;
+  if (reply)
+    v->survey->replied_ms = loop_now_ms(op->loop);
+  else
+    *failure = err.code == ERR_NetworkTimeout && !address_is_unresolved(&err) ? "unresponsive" : "unreachable";
+  return reply;
+}
+
+const bson_t *probe_command(struct arena *a, const char *name) {
+  bson_t *body = arena_bson(a);
+  BSON_APPEND_INT32(body, name, 1);
+  return body;
+}
+
+int64_t reply_date(const bson_t *doc, const char *field) {
+  bson_iter_t it;
+  return doc_get(doc, field, &it) && BSON_ITER_HOLDS_DATE_TIME(&it) ? bson_iter_date_time(&it) : 0;
+}
+
+const bson_t *view_read_catalog(struct operation *op, const struct view *v, const char *collection, const char *order,
+                                int direction, int limit) {
+  if (!v->survey->catalog_host) return NULL;
+  bson_t *body = arena_bson(op->arena);
+  BCON_APPEND(body, "find", BCON_UTF8(collection), "sort", "{", order, BCON_INT32(direction), "}", "batchSize",
+              BCON_INT32(limit), "singleBatch", BCON_BOOL(true));
+  BCON_APPEND(body, "readConcern", "{", "level", "local", "}", "$readPreference", "{", "mode", "nearest", "}");
+  struct remote_command command = {.db = "config", .body = body, .timeout_ms = VIEW_SILENT_MS};
+  const char *host = arena_strdup(op->arena, v->survey->catalog_host);
+  const bson_t *reply;
+  struct error ignored;
+  return control_call(op, host, false, &command, &reply, &ignored) ? reply : NULL;
+}
+
+// A paused process keeps its faults. Its links can be repaired meanwhile, so only their other ends report them.
+void faults_keep(bson_t **kept, const bson_t *reply, const char *failure) {
+  bson_t *before = *kept;
+  *kept = reply ? bson_copy(reply) : bson_new();
+  if (!reply && before && !strcmp(failure, "unresponsive"))
+    bson_copy_to_excluding_noinit(before, *kept, "cutFrom", "isolated", NULL);
+  bson_destroy(before);
+}
+
+void faults_add_fields(struct buf *to, const bson_t *faults) {
+  int64_t delay_ms = doc_i64(faults, "delayMs", 0), lag_ms = doc_i64(faults, "lagMs", 0);
+  const char *peer;
+  size_t n = 0;
+  for (struct array_reader peers = array_at(faults, "cutFrom"); array_next_str(&peers, &peer);) {
+    buf_printf(to, n++ ? "," : ",\"cutFrom\":[");
+    json_text(to, peer);
+  }
+  if (n) buf_add_byte(to, ']');
+  if (delay_ms) buf_printf(to, ",\"delayMs\":%lld", (long long)delay_ms);
+  if (lag_ms) buf_printf(to, ",\"lagMs\":%lld", (long long)lag_ms);
 }
 
 void view_tell_state(struct view *v, const char *type, const struct buf *fields, struct last_event *last) {

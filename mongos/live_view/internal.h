@@ -30,6 +30,7 @@ struct view {
   struct web *web;
   struct samples *samples;
   struct map_watch *maps;
+  struct view_survey *survey;
   struct writer *writer;
   bool demonstrates;               // one demonstration at a time
   size_t pages;                    // that listen to the stream
@@ -49,10 +50,6 @@ struct view {
 void view_keep_watching(struct view *v);
 
 // --- daemons.c ---
-// Sends an admin command, and returns the reply in op's arena, even if it is an error. If no reply arrives, returns NULL
-// and sets *failure to "unreachable" or "unresponsive".
-const bson_t *view_probe(struct operation *op, struct view *v, const char *host, const bson_t *body,
-                         const char **failure);
 struct last_event {
   struct buf fields; // the caller frees it
   uint64_t keyframe;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "common/base/log.h"
-#include "mongos/live_view/internal.h"
+#include "mongos/live_view/daemons.h"
 #include "mongos/live_view/json.h"
 
 static void start_watching(struct view *v);
@@ -25,6 +25,7 @@ struct view *view_new(struct router *rt, bool forwarded) {
   v->journal = journal_new();
   v->samples = samples_new(v);
   v->maps = map_watch_new(v);
+  v->survey = object_new(sizeof *v->survey);
   v->writer = writer_new(v);
   v->web = web_new(v, forwarded, (struct web_hooks){page_opens, view_act, view_actions});
   server_on_http(rt->server, web_accept, v->web);
@@ -37,6 +38,7 @@ void view_free(struct view *v) {
   web_free(v->web);
   writer_free(v->writer);
   map_watch_free(v->maps);
+  survey_free(v->survey);
   samples_free(v->samples);
   journal_free(v->journal);
   for (size_t i = 0; i < VIEW_COLLECTIONS; i++) free(v->chosen[i]);

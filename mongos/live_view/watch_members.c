@@ -1,111 +1,75 @@
-// How every member of every replica set is: each is asked by a fiber of its own, so that a silent one holds up nobody.
-#include <stdlib.h>
+// Watches the members of all replica sets. Each member has its own fiber, so that a silent one delays no other probe.
 #include <string.h>
 
-#include "common/base/clock.h"
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
+#include "common/service/control/requests.h"
 #include "common/service/faults/daemon_names.h"
-#include "mongos/live_view/internal.h"
+#include "common/service/faults/holds.h"
+#include "mongos/chaos/fault_commands.h"
 #include "mongos/live_view/json.h"
+#include "mongos/live_view/member_probe.h"
 
 enum {
   LIST_MS = 1000, // how often the sets are looked through for new members
   ASK_MS = 400,   // and each member is asked; with many members they share MOST_A_SECOND
   MOST_A_SECOND = 50,
-  ROSTER_MS = 100, // replaces LIST_MS until every member has been reported
+  ROUND_MS = 100,
+  MAX_SHARDS = 10000,
 };
 
-struct member_watch {
-  struct view *view;
-  struct member_list *list;
-  char *set, *name, *host; // name: see member_name()
-  int64_t answered_ms;     // the wall time of its last reply
-  int64_t applied_ms;      // the wall time of the last write that it has applied
-  bson_t *peers;           // the array `members` of its last status, or NULL
-  bool wanted, primary;
-  struct buf told;
-  uint64_t keyframe;
-  struct member_watch *next;
-};
+// --- conclusions from all members ---
 
-struct member_list {
-  struct member_watch *first;
-  size_t n;
-  struct error last;
-};
-
-static const char *role_of(const bson_t *status) {
-  switch (doc_i64(status, "myState", 0)) {
-  case 0:
-  case 5: return "starting";
-  case 1: return "primary";
-  case 2: return "secondary";
-  case 3: return "recovering";
-  case 7: return "arbiter";
-  default: return "other";
+static void choose_catalog_host(const struct member_list *l, struct view_survey *s) {
+  const struct member_watch *best = NULL;
+  bool all_probed = true;
+  for (const struct member_watch *m = l->first; m; m = m->next) {
+    if (!m->wanted || strcmp(m->set, "config") != 0) continue;
+    all_probed &= m->role != NULL;
+    if (m->replies && m->status && member_is_better_informed(m, best)) best = m;
   }
+  bson_free(s->catalog_host);
+  s->catalog_host = best ? bson_strdup(best->host) : NULL;
+  s->config_probed |= all_probed || (best && !strcmp(best->role, "primary"));
 }
 
-// Returns a date from the member's own row of replSetGetStatus, or 0.
-static int64_t own_date(const bson_t *status, const char *field) {
-  bson_t members, member;
-  bson_iter_t it, date;
-  if (!doc_doc(status, "members", &members) || !bson_iter_init(&it, &members)) return 0;
-  while (bson_iter_next(&it)) {
-    iter_doc(&member, &it);
-    if (doc_bool(&member, "self", false) && doc_get(&member, field, &date) && BSON_ITER_HOLDS_DATE_TIME(&date))
-      return bson_iter_date_time(&date);
+// After a reconnection, the state lasts until each failure from the time of the disconnection has been checked again.
+static void tell_observer(struct member_list *l, struct view *v) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  struct view_survey *s = v->survey;
+  bool any_reply = s->routers_replying > 0;
+  int64_t oldest_failure_ms = s->routers_failing || !s->routers_probed_ms ? s->routers_probed_ms : INT64_MAX;
+  for (const struct member_watch *m = l->first; m; m = m->next) {
+    any_reply |= m->wanted && m->replies;
+    if (m->wanted && !m->replies) oldest_failure_ms = BSON_MIN(oldest_failure_ms, m->probed_ms);
   }
-  return 0;
+  if (!any_reply && !oldest_failure_ms) return; // a first probe is still running
+  if (!any_reply)
+    l->reconnected_ms = 0;
+  else if (!l->reconnected_ms)
+    l->reconnected_ms = loop_now_ms(v->rt->loop);
+  s->reaches_nobody = !any_reply || (s->reaches_nobody && oldest_failure_ms < l->reconnected_ms);
+  buf_printf(&text, ",\"reachesNobody\":%s", s->reaches_nobody ? "true" : "false");
+  view_tell_state(v, "observer", &text, &l->observer);
 }
 
-static bool is_local(const struct router *rt, const char *host) {
-  size_t own = strcspn(rt->host_port, ":") + 1;
-  return !strncmp(host, "127.", 4) || !strncmp(host, "localhost:", 10) || !strncmp(host, "[::1]:", 6) ||
-         !strncmp(host, rt->host_port, own);
-}
-
-// Returns how far a member is behind its primary, in whole seconds.
-static int64_t lag_of(const struct member_watch *m) {
-  for (const struct member_watch *p = m->list->first; p; p = p->next)
-    if (p->primary && !strcmp(p->set, m->set)) return BSON_MAX(p->applied_ms - m->applied_ms, 0) / 1000;
-  return 0;
-}
-
-static void tell(struct member_watch *m, const bson_t *status, const char *failure) {
-  struct buf text = {0};
-  struct view *v = m->view;
-  buf_printf(&text, ",\"set\":");
-  json_text(&text, m->set);
-  buf_printf(&text, ",\"name\":");
-  json_text(&text, m->name);
-  buf_printf(&text, ",\"host\":");
-  json_text(&text, m->host);
-  buf_printf(&text, ",\"local\":%s,\"role\":\"%s\"", is_local(v->rt, m->host) ? "true" : "false",
-             status ? role_of(status) : failure);
-  if (status) buf_printf(&text, ",\"term\":%lld", (long long)doc_i64(status, "term", 0));
-  m->primary = status && doc_i64(status, "myState", 0) == 1;
-  if (status) m->applied_ms = own_date(status, "lastAppliedWallTime");
-  bool replicates = status && !m->primary && m->applied_ms && strcmp(role_of(status), "arbiter") != 0;
-  buf_printf(&text, ",\"lag\":%lld", replicates ? (long long)lag_of(m) : 0);
-  size_t lasting = text.len; // what follows changes all the time
-  if (status) {
-    buf_printf(&text, ",\"elected\":%lld", (long long)own_date(status, "electionDate"));
-    m->answered_ms = clock_wall_ms();
-  } else {
-    buf_printf(&text, ",\"answered\":%lld", (long long)m->answered_ms);
+static void tell_hold(struct arena *a, struct member_list *l, struct view *v) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  bson_t *hold = arena_bson(a), own;
+  bson_iter_t it;
+  struct error ignored;
+  for (const struct member_watch *m = l->first; m; m = m->next)
+    if (m->wanted && m->faults && doc_doc(m->faults, "hold", &own)) cluster_hold_merge(hold, &own, m->set, m->host);
+  const struct hold_step *step = hold_step_find(a, doc_str(hold, "operation", ""), doc_str(hold, "step", ""), &ignored);
+  if (step) BSON_APPEND_UTF8(hold, "description", step->description);
+  if (bson_empty(hold)) BSON_APPEND_UTF8(hold, "state", "none");
+  for (bool valid = bson_iter_init(&it, hold); valid && bson_iter_next(&it);) {
+    buf_printf(&text, ",\"%s\":", bson_iter_key(&it));
+    json_text(&text, bson_iter_utf8(&it, NULL));
   }
-  bool same = m->told.len == lasting && !memcmp(m->told.data, text.data, lasting) && m->keyframe == v->keyframe;
-  if (!same) {
-    buf_add(journal_event(v->journal, "member"), text.data, text.len);
-    journal_end(v->journal);
-    web_news(v->web);
-  }
-  text.len = lasting;
-  buf_free(&m->told);
-  m->told = text;
-  m->keyframe = v->keyframe;
+  view_tell_state(v, "hold", &text, &l->hold);
 }
+
+// --- the fiber of a member ---
 
 static int64_t pause_of(const struct member_list *l) {
   int64_t fair = (int64_t)l->n * 1000 / MOST_A_SECOND;
@@ -116,21 +80,23 @@ static void ask(struct operation *op, void *arg) {
   struct member_watch *m = arg;
   struct view *v = m->view;
   do {
-    const char *failure = "unreachable";
-    bson_t *body = arena_bson(op->arena), members;
-    BSON_APPEND_INT32(body, "replSetGetStatus", 1);
-    const bson_t *status = view_probe(op, v, m->host, body, &failure);
-    if (status && !doc_doc(status, "members", &members)) status = NULL;
-    if (status) {
-      bson_destroy(m->peers);
-      m->peers = bson_copy(&members);
+    member_probe(op, m);
+    if (op->killed || !m->wanted) break;
+    if (!strcmp(m->set, "config")) choose_catalog_host(m->list, v->survey);
+    if (!m->replies) {
+      survey_await_cause(op, v, m->failed_ms);
+      member_await_peers(op, m);
     }
-    if (!op->killed && m->wanted) tell(m, status, failure);
+    member_tell(m);
+    // Before the first roster, the member that has the hold may not have replied yet.
+    if (m->list->roster.keyframe) tell_hold(op->arena, m->list, v);
   } while (m->wanted && view_pause(op, v, pause_of(m->list)));
   m->wanted = false;
   v->watchers--;
   m->list = NULL; // watch_members() frees it
 }
+
+// --- the list of members ---
 
 static void want(struct member_list *l, struct view *v, const char *set, const char *name, const char *host) {
   struct member_watch *m = l->first;
@@ -150,13 +116,13 @@ static void want(struct member_list *l, struct view *v, const char *set, const c
   m->wanted = true;
 }
 
-// Returns the best source for the members of a set: its primary, or else the member that replied last. The source must be in the connection string, because a set can move to other hosts.
+// Returns the best source for the members of a set. It must be in the connection string, because a set can move to other
+// hosts.
 static const struct member_watch *best_informed(const struct member_list *l, const char *set, const char *connection) {
   const struct member_watch *best = NULL;
   for (const struct member_watch *m = l->first; m; m = m->next) {
-    if (!m->peers || strcmp(m->set, set) != 0 || !strstr(connection, m->host)) continue;
-    if (m->primary) return m;
-    if (!best || m->answered_ms > best->answered_ms) best = m;
+    if (!m->status || strcmp(m->set, set) != 0 || !strstr(connection, m->host)) continue;
+    if (member_is_better_informed(m, best)) best = m;
   }
   return best;
 }
@@ -166,18 +132,16 @@ static void want_set(struct operation *op, struct member_list *l, struct view *v
   const char *set, **hosts;
   size_t n;
   struct error err;
-  bson_iter_t it;
-  bson_t peer;
+  bson_t peers, peer;
   if (!replica_set_parse(op->arena, connection, &set, &hosts, &n, &err)) return;
   const struct member_watch *informed = best_informed(l, name, connection);
-  if (!informed || !bson_iter_init(&it, informed->peers)) {
+  if (!informed || !doc_doc(informed->status, "members", &peers)) {
     for (size_t i = 0; i < n; i++) want(l, v, name, member_name(op->arena, set, hosts[i], i, n), hosts[i]);
     return;
   }
   // Unlike the connection string, a status includes arbiters and hidden members.
-  n = bson_count_keys(informed->peers);
-  while (bson_iter_next(&it)) {
-    iter_doc(&peer, &it);
+  n = bson_count_keys(&peers);
+  for (struct array_reader r = array_at(informed->status, "members"); array_next_doc(&r, &peer);) {
     const char *host = doc_str(&peer, "name", "");
     want(l, v, name, member_name(op->arena, set, host, (size_t)doc_i64(&peer, "_id", 0), n), host);
   }
@@ -192,58 +156,62 @@ static void drop_ended(struct member_list *l) {
     }
     *at = m->next;
     l->n--;
-    free(m->set);
-    free(m->name);
-    free(m->host);
-    buf_free(&m->told);
-    bson_destroy(m->peers);
-    free(m);
+    member_free(m);
   }
 }
 
 // Reports the hosts of all members. Returns false and reports nothing if the state of a member is still missing.
-static bool tell_roster(const struct member_list *l, struct view *v, struct last_event *last) {
+static bool tell_roster(struct arena *a, struct member_list *l, struct view *v) {
   __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
   size_t n = 0;
   buf_printf(&text, ",\"hosts\":[");
   for (const struct member_watch *m = l->first; m; m = m->next) {
     if (!m->wanted) continue;
-    if (m->keyframe != v->keyframe) return false;
+    if (m->told.keyframe != v->keyframe) return false;
     if (n++) buf_add_byte(&text, ',');
     json_text(&text, m->host);
   }
   buf_add_byte(&text, ']');
-  view_tell_state(v, "roster", &text, last);
+  tell_hold(a, l, v);
+  view_tell_state(v, "roster", &text, &l->roster);
   return true;
 }
 
-// Another router may have added or removed a shard. Without the config servers, the cached list remains in use.
-static void refresh_shards(struct operation *op, struct view *v) {
-  struct error ignored;
-  view_deadline(op, LIST_MS);
-  (void)shard_registry_follow(op, v->rt->shards, &ignored);
+// Without the config servers, the last list remains in use. The first one comes from the router's own cache.
+static void read_shards(struct operation *op, struct member_list *l, struct view *v) {
+  const bson_t *reply = view_read_catalog(op, v, "shards", "_id", 1, MAX_SHARDS);
+  bson_t row;
+  if (!l->shards) l->shards = bson_copy(router_discovery_seeds(op, v->rt, false).shards);
+  if (!reply) return;
+  bson_reinit(l->shards);
+  for (struct array_reader r = array_at(reply, "cursor.firstBatch"); array_next_doc(&r, &row);)
+    BSON_APPEND_UTF8(l->shards, doc_str(&row, "_id", ""), doc_str(&row, "host", ""));
+}
+
+// Returns true if the list is complete and has been reported.
+static bool update_list(struct operation *op, struct member_list *l, struct view *v) {
+  bool is_current = v->survey->config_probed;
+  bson_iter_t it;
+  read_shards(op, l, v);
+  for (struct member_watch *m = l->first; m; m = m->next) m->wanted = false;
+  want_set(op, l, v, "config", replica_set_string(v->rt->config));
+  for (bool valid = bson_iter_init(&it, l->shards); valid && bson_iter_next(&it);)
+    want_set(op, l, v, bson_iter_key(&it), bson_iter_utf8(&it, NULL));
+  drop_ended(l);
+  tell_observer(l, v);
+  return is_current && tell_roster(op->arena, l, v);
 }
 
 void watch_members(struct operation *op, struct view *v) {
   struct member_list l = {0};
-  struct last_event roster = {0};
-  uint64_t refreshed_keyframe = 0;
+  int64_t next_list_ms = 0;
   do {
-    struct shard_type *shards;
-    size_t n;
-    struct error err;
-    if (refreshed_keyframe != v->keyframe) {
-      refreshed_keyframe = v->keyframe;
-      refresh_shards(op, v);
-    }
-    view_deadline(op, VIEW_SILENT_MS);
-    if (!shard_registry_all(op, v->rt->shards, false, &shards, &n, &err)) n = 0;
-    for (struct member_watch *m = l.first; m; m = m->next) m->wanted = false;
-    want_set(op, &l, v, "config", replica_set_string(v->rt->config));
-    for (size_t i = 0; i < n; i++) want_set(op, &l, v, shards[i].name, shards[i].host);
-    drop_ended(&l);
-  } while (view_pause(op, v, tell_roster(&l, v, &roster) ? LIST_MS : ROSTER_MS));
-  buf_free(&roster.fields);
+    bool is_due = loop_now_ms(op->loop) >= next_list_ms || l.roster.keyframe != v->keyframe;
+    if (!is_due)
+      tell_observer(&l, v);
+    else if (update_list(op, &l, v))
+      next_list_ms = loop_now_ms(op->loop) + LIST_MS;
+  } while (view_pause(op, v, ROUND_MS));
   for (struct member_watch *m = l.first; m; m = m->next) m->wanted = false;
   while (l.first) { // they look at the list until they end, also when this operation was killed
     struct error err;
@@ -251,4 +219,10 @@ void watch_members(struct operation *op, struct view *v) {
     op->killed = 0;
     if (l.first) (void)op_sleep(op, 10, &err);
   }
+  choose_catalog_host(&l, v->survey);
+  v->survey->config_probed = v->survey->reaches_nobody = false;
+  bson_destroy(l.shards);
+  buf_free(&l.roster.fields);
+  buf_free(&l.hold.fields);
+  buf_free(&l.observer.fields);
 }

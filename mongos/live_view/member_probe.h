@@ -1,0 +1,43 @@
+// Probes one member of a replica set, and describes its state.
+#ifndef SHARDLET_MONGOS_LIVE_VIEW_MEMBER_PROBE_H
+#define SHARDLET_MONGOS_LIVE_VIEW_MEMBER_PROBE_H
+
+#include "mongos/live_view/daemons.h"
+
+// It owns its strings and documents. The times are in loop_now_ms() time, unless a comment says otherwise.
+struct member_watch {
+  struct view *view;
+  struct member_list *list; // NULL after its fiber has ended
+  char *set, *name, *host;  // name: see member_name()
+  const char *role;         // NULL before the first probe
+  bool replies, wanted;
+  bson_t *status, *config; // its last results of replSetGetStatus and replSetGetConfig, or NULL
+  bson_t *faults;          // see faults_keep()
+  int64_t status_ms;       // the arrival of `status`
+  int64_t probed_ms;       // the start of its last complete probe
+  int64_t failed_ms;       // a time during the first of the probes that have failed since its last reply, or 0
+  int64_t answered_ms;     // the wall time of its last reply while it was on the network
+  int64_t lag_seconds;
+  struct last_event told;
+  struct member_watch *next;
+};
+
+struct member_list {
+  struct member_watch *first;
+  size_t n;
+  bson_t *shards;         // {NAME: connection string}
+  int64_t reconnected_ms; // the first reply since the router reached nobody, or 0
+  struct last_event roster, hold, observer;
+};
+
+// Updates the member's state. May yield.
+void member_probe(struct operation *op, struct member_watch *m);
+// Waits briefly after a failed probe, until the other members have reported whether they still reach this one.
+void member_await_peers(struct operation *op, const struct member_watch *m);
+// Adds the event `member` if the state has changed or a keyframe is due. Does not yield.
+void member_tell(struct member_watch *m);
+// Returns true if `a` knows more about the replica set than `b`, which may be NULL. Both must have a status.
+bool member_is_better_informed(const struct member_watch *a, const struct member_watch *b);
+void member_free(struct member_watch *m);
+
+#endif
