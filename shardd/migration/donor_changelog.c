@@ -28,13 +28,13 @@ void donor_log_commit(struct operation *op, struct migration_donor *d) {
 
 void donor_log_steps(struct operation *op, struct migration_donor *d, const struct error *err) {
   bson_t *details = arena_bson(op->arena);
-  for (int i = 0; i < d->steps; i++)
+  bool committed = d->doc.decision == DECISION_COMMITTED;
+  for (int i = 0; i < (committed ? MOVE_STEPS : d->steps); i++)
     doc_append_num(details, arena_printf(op->arena, "step %d of %d", i + 1, MOVE_STEPS), d->step_ms[i]);
   if (d->doc.min) BSON_APPEND_DOCUMENT(details, "min", d->doc.min);
   if (d->doc.max) BSON_APPEND_DOCUMENT(details, "max", d->doc.max);
   BSON_APPEND_UTF8(details, "to", d->request.to);
   BSON_APPEND_UTF8(details, "from", d->sh->name);
-  bool committed = d->doc.decision == DECISION_COMMITTED;
   BSON_APPEND_UTF8(details, "note", committed ? "success" : "aborted");
   if (err->code) BSON_APPEND_UTF8(details, "errmsg", error_text(err, op->arena));
   log_change_soon(op, d->sh, "moveChunk.from", d->request.ns, details);

@@ -224,12 +224,19 @@ static bool start_clone(struct operation *op, struct migration_donor *d, struct 
 
 // --- step 5 (step 4 is in donor_catch_up.c) ---
 
+// Adds the time since the previous call to a step, counted from 1. Steps 5 and 6 must add up to the time for which
+// writes were blocked, because `shardlet watch` and the live view report their sum.
+static void count_time(struct operation *op, struct migration_donor *d, int step) {
+  d->step_ms[step - 1] += (int32_t)(loop_now_ms(op->loop) - d->step_began_ms);
+  d->step_began_ms = loop_now_ms(op->loop);
+}
+
 static bool commit_on_recipient(struct operation *op, struct migration_donor *d, struct error *err) {
   const char *reason = arena_printf(op->arena, "{ moveChunk: \"%s\", fromShard: \"%s\", toShard: \"%s\" }",
                                     d->request.ns, d->sh->name, d->request.to);
-  if (!long_writes_await(op, d->sh, d->request.ns, err) ||
-      !section_enter(op, d->sh, d->request.ns, d->doc.session_id, reason, false, err))
-    return false;
+  if (!long_writes_await(op, d->sh, d->request.ns, err)) return false;
+  count_time(op, d, 4);
+  if (!section_enter(op, d->sh, d->request.ns, d->doc.session_id, reason, false, err)) return false;
   long_writes_end(d->sh, d->request.ns, bound_key(op->arena, d->doc.min), bound_key(op->arena, d->doc.max));
   d->in_section = true;
   d->section_began_ms = loop_now_ms(op->loop);
@@ -362,7 +369,9 @@ static bool commit_on_config(struct operation *op, struct migration_donor *d, st
     return false;
   section_outcome_unknown(d->sh, d->request.ns, d->doc.session_id, false);
   commit_learn(op, d, reply);
-  return end_committed(op, d, began, err) && wait_for_deletion(op, d, err);
+  bool ok = end_committed(op, d, began, err);
+  count_time(op, d, MOVE_STEPS);
+  return ok && wait_for_deletion(op, d, err);
 }
 
 // --- running the steps, and cleaning up ---
@@ -408,9 +417,10 @@ static bool run_steps(struct operation *op, struct migration_donor *d, struct er
     donor_show(op, d);
     d->step_began_ms = loop_now_ms(op->loop);
     if (!steps[i](op, d, err)) return step_failed(d, err);
-    d->step_ms[i] = (int32_t)(loop_now_ms(op->loop) - d->step_began_ms);
     d->steps = i + 1;
-    if (!fail_point_pause(op, (enum fail_point)(FAIL_moveChunkHangAtStep1 + i), err)) return false;
+    bool passed = fail_point_pause(op, (enum fail_point)(FAIL_moveChunkHangAtStep1 + i), err);
+    if (d->steps < MOVE_STEPS) count_time(op, d, d->steps);
+    if (!passed) return false;
   }
   return true;
 }
