@@ -15,6 +15,7 @@
 enum {
   CHECK_MS = 200,
   DELAYED_RANK_MS = 200, // separates the candidates after failoverTimeMillis, so that they do not split the vote
+  MINORITY_CHECKS = 5,   // lets a member hear from the others after its start or a pause
   TAKEOVER_CHECKS = 5,   // a member of higher priority has to be caught up that many times in a row
 };
 
@@ -147,10 +148,35 @@ static void note_candidates(struct repl *r) {
   }
 }
 
+// Logs once in each outage that this member reaches too few voters for an election.
+static void check_majority(struct repl *r) {
+  struct repl_election *e = &r->election;
+  const struct members *m = consensus_members(r->consensus);
+  uint64_t leader = consensus_leader(r->consensus);
+  int voters = 0, reachable = 0;
+  if (leader) e->led_last = leader == r->id;
+  if (r->members.removed || leader == r->id || (leader && status_is_healthy(r, leader))) {
+    e->minority_checks = 0;
+    return;
+  }
+  if (e->minority_checks == MINORITY_CHECKS) return;
+  for (const struct member *c = m->list; c < m->list + m->n; c++) {
+    voters += c->role == ROLE_VOTER;
+    reachable += c->role == ROLE_VOTER && (c->id == r->id || status_is_healthy(r, c->id));
+  }
+  e->minority_checks = voters && 2 * reachable <= voters ? e->minority_checks + 1 : 0;
+  if (e->minority_checks < MINORITY_CHECKS) return;
+  log_warn("REPL",
+           e->led_last ? "Stepped down as primary, and cannot reach a majority of the votes"
+                       : "Cannot elect a primary, because this member cannot reach a majority of the votes",
+           "reachableVotes:d neededVotes:d totalVotes:d", reachable, voters / 2 + 1, voters);
+}
+
 static void standing_fiber(struct operation *op, void *arg) {
   struct repl *r = arg;
   while (op_sleep_periodic(op, CHECK_MS, NULL)) {
     standing_update(r);
+    check_majority(r);
     if (!r->election.electable) note_candidates(r);
     if (consensus_caretaker(r->consensus) || (r->pause.disk_full && r->role.leading))
       standing_hand_over(r); // removed, priority 0 now, without room, or elected for want of others

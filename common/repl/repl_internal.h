@@ -80,6 +80,8 @@ struct repl_election {
   int takeover_checks;  // consecutive checks at which a member of higher priority was caught up
   size_t handovers;     // leadership transfers so far, which rotates the choice of successor
   bool probing;         // a fiber is checking whether the leader has exited (failover.c)
+  bool led_last;        // this member was the last leader that it knows of
+  int minority_checks;  // consecutive checks without a leader and a majority; it stops at the check that logs this
   struct elections metrics;
 };
 
@@ -284,6 +286,8 @@ uint64_t waits_propose_noop(struct repl *r); // an entry with a time of its own;
 
 // --- status.c ---
 const char *status_primary(const struct repl *r); // the primary's address; NULL = unknown now
+// Returns true if another member is connected and was heard within the election timeout.
+bool status_is_healthy(const struct repl *r, uint64_t id);
 
 // --- elections.c ---
 void standing_hand_over(struct repl *r); // to whoever is best and has caught up, if there is one

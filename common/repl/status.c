@@ -214,14 +214,19 @@ static void append_contact(bson_t *doc, bool healthy, int64_t silent_ms) {
   BSON_APPEND_UTF8(doc, "lastHeartbeatMessage", text);
 }
 
+bool status_is_healthy(const struct repl *r, uint64_t id) {
+  int64_t heard = transport_heard(r->transport, id),
+          patience = BSON_MAX((int64_t)r->election.timeout_ms, LEAST_HEALTHY_MS);
+  return heard >= 0 && transport_report(r->transport, id) && loop_now_ms(r->loop) - heard < patience &&
+         transport_is_connected(r->transport, id);
+}
+
 // Of another member: what it told, and when it was heard. Members talk to each other several times a second.
 static void append_other(const struct repl *r, uint64_t id, const char *host, bson_t *doc) {
   static const struct report nothing = {.state = MEMBER_DOWN};
   int64_t heard = transport_heard(r->transport, id), now = loop_now_ms(r->loop);
-  int64_t patience =
-      (int64_t)r->election.timeout_ms < LEAST_HEALTHY_MS ? LEAST_HEALTHY_MS : (int64_t)r->election.timeout_ms;
   const struct report *told = transport_report(r->transport, id);
-  bool healthy = heard >= 0 && told && now - heard < patience && transport_is_connected(r->transport, id);
+  bool healthy = status_is_healthy(r, id);
   if (!told) told = &nothing;
   BSON_APPEND_DOUBLE(doc, "health", healthy ? 1 : 0);
   bool arbiter = arbiter_is_at(r, host);
