@@ -20,6 +20,7 @@
 #include "common/service/profiling/profile.h"
 #include "common/service/profiling/query_stats.h"
 #include "common/service/requests/system_variables.h"
+#include "common/service/start_note.h"
 #include "mongos/analysis/analyze.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/chaos/chaos.h"
@@ -188,6 +189,7 @@ static bool wait_for_config_servers(struct operation *op, struct router *rt, str
   const char *secondary;
   replica_set_allow_fallback(rt->config); // shards reject requests that were routed by stale metadata
   log_info("SHARDING", "Waiting for the config servers to have a primary", "configdb:s", rt->config_string);
+  start_note_write(op->arena, arena_printf(op->arena, "the config servers %s", rt->config_string));
   while (!replica_set_select_fallback(op, rt->config, &secondary, err)) {
     if (err->code != ERR_FailedToSatisfyReadPreference && !error_is_network(err->code)) return false;
     log_warn("SHARDING", "The config servers have no primary yet, waiting for one", "configdb:s error:e",
@@ -322,7 +324,9 @@ static bool start(struct operation *op, struct loop *l, const struct options *o,
   rt->host_port = own_name(o);
   topology_init(&rt->topology);
   *state = rt;
-  if (set_up(op, rt, o, err)) return true;
+  bool ok = set_up(op, rt, o, err);
+  start_note_write(op->arena, NULL);
+  if (ok) return true;
   tear_down(op, rt);
   return false;
 }

@@ -6,6 +6,7 @@
 #include "common/base/log.h"
 #include "common/bson/doc.h"
 #include "common/service/logical_sessions.h"
+#include "common/service/start_note.h"
 #include "common/sharding/catalog_client.h"
 #include "mongos/analysis/sampler.h"
 #include "mongos/diagnostics/maintenance.h"
@@ -130,6 +131,7 @@ static bool is_shard(struct operation *op, struct router *rt, const char *connec
 bool add_shards(struct operation *op, struct router *rt, const char *const *connection_strings, struct error *err) {
   for (const char *const *shard = connection_strings; *shard != NULL; shard++) {
     if (is_shard(op, rt, *shard)) continue;
+    start_note_write(op->arena, arena_printf(op->arena, "the config servers to add the shard %s", *shard));
     for (int tries = 0; !add_shard(op, rt, *shard, err); tries++) {
       if (tries % ADD_SHARD_LOG_EVERY == 0) {
         log_info("SHARDING", "Waiting until a shard can be added", "host:s error:e", *shard, err);

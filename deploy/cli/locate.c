@@ -93,3 +93,14 @@ bool locate_routers(const struct command_line *line, struct uri *uri, struct err
 bool locate_controllers(const struct command_line *line, struct uri *uri, struct error *err) {
   return locate(line, true, uri, err);
 }
+
+bool locate_is_implicit(const struct command_line *line) {
+  return !options_has(line->options, "uri") && !selects_launcher(line->options);
+}
+
+bool locate_config_servers(const struct command_line *line, struct uri *uri) {
+  const char *hosts = getenv(CONFIG_SERVERS_VARIABLE);
+  struct error ignored;
+  return hosts && locate_is_implicit(line) &&
+         uri_parse(line->arena, arena_printf(line->arena, "mongodb://%s/", hosts), uri, &ignored);
+}

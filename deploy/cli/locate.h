@@ -11,5 +11,9 @@ bool locate_bypasses_launcher(const struct command_line *line);
 bool locate_routers(const struct command_line *line, struct uri *uri, struct error *err);
 // Like locate_routers(), but under Compose the config servers follow the routers, because they run fault commands too.
 bool locate_controllers(const struct command_line *line, struct uri *uri, struct error *err);
+// Returns true if no option selects a cluster.
+bool locate_is_implicit(const struct command_line *line);
+// Returns false unless the command addresses the compose file's cluster.
+bool locate_config_servers(const struct command_line *line, struct uri *uri);
 
 #endif

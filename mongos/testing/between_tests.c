@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/bson/doc.h"
+#include "common/workload/watch_database.h"
 #include "mongos/chaos/orphans.h"
 #include "mongos/routing/shard_call.h"
 #include "mongos/testing/internal.h"
@@ -70,6 +71,7 @@ bool run_reset(struct request *r, bson_t *reply, struct error *err) {
   if (!catalog_find(r->op, x.rt->config, "databases", arena_bson(x.arena), NULL, 0, &databases, &n, err)) return false;
   for (size_t i = 0; i < n; i++) {
     const char *db = doc_str(databases[i], "_id", "");
+    if (is_watch_database(db)) continue; // its writer would report the documents as lost
     if (!namespace_is_internal(db) && !list_collections(r->op, &x, db, err)) return false;
   }
   n = x.namespaces.n;

@@ -8,8 +8,9 @@ import { bin } from './environment.mjs';
 import { until } from './wait.mjs';
 
 /** Starts the program, which is killed at the end of the test `t`. `ended` resolves to {code, lines, errors}. */
-export function shardlet(t, args, env = {}) {
-  const child = spawn(path.join(bin, 'shardlet'), args, { env: { ...process.env, ...env } }), lines = [], errors = [];
+export function shardlet(t, args, env = {}, wrapper = []) {
+  const [command, ...words] = [...wrapper, path.join(bin, 'shardlet'), ...args];
+  const child = spawn(command, words, { env: { ...process.env, ...env } }), lines = [], errors = [];
   createInterface(child.stdout).on('line', line => lines.push(line));
   createInterface(child.stderr).on('line', line => errors.push(line));
   t.after(() => child.kill('SIGKILL'));
@@ -30,13 +31,32 @@ export function shardlet(t, args, env = {}) {
   };
 }
 
-/** Starts `shardlet watch --json`, and waits for its first event. */
-export async function watch(t, ...args) {
-  const program = shardlet(t, ['watch', '--json', ...args]);
+/** Runs `shardlet status --json`. Returns its JSON with the exit code `code`, and with the members `byName`. */
+export async function status(t, args, env, wrapper) {
+  const { code, lines, errors } = await shardlet(t, ['status', '--json', ...args], env, wrapper).ended, json = JSON.parse(lines[0] ?? '{"members": []}');
+  return { ...json, code, errors, byName: Object.fromEntries(json.members.map(member => [member.name, member])) };
+}
+
+/** Starts `shardlet watch --json`. */
+export function startWatch(t, args, env, wrapper) {
+  const program = shardlet(t, ['watch', '--json', ...args], env, wrapper);
   const has = (event, fields) => Object.entries(fields).every(([name, wanted]) =>
     (typeof wanted === 'function' ? wanted(event[name]) : isDeepStrictEqual(event[name], wanted)));
   /** Waits for an event. Each field is a value or a predicate. */
   const event = async (name, fields = {}) => JSON.parse(await program.line(line => has(JSON.parse(line), { event: name, ...fields })));
-  await event(args.includes('--write') ? 'writes' : 'cluster', args.includes('--write') ? { acknowledged: n => n > 0 } : {});
-  return { ...program, event, events: name => program.lines.map(line => JSON.parse(line)).filter(e => e.event === name) };
+  const events = name => program.lines.map(line => JSON.parse(line)).filter(e => e.event === name);
+  return { ...program, event, events, writing: () => event('writes', { acknowledged: n => n > 0 }) };
+}
+
+/** Starts `shardlet watch --json`, and waits for its first event, or for its first writes. */
+export async function watch(t, ...args) {
+  const w = startWatch(t, args);
+  await (args.includes('--write') ? w.writing() : w.event('cluster'));
+  return w;
+}
+
+/** Returns the collection of the only `watch --write` in a cluster. */
+export async function writerCollection(client) {
+  const { _id } = await until(() => client.db('config').collection('collections').findOne({ _id: /^shardlet_watch_/ }));
+  return client.db(_id.split('.')[0]).collection('writes');
 }

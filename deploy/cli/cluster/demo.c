@@ -2,21 +2,13 @@
 
 #include <stdio.h>
 
-#include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "deploy/cli/cluster/actions.h"
 #include "deploy/cli/cluster/leaders.h"
+#include "deploy/cli/text.h"
+#include "deploy/cli/watch/writer/writer.h"
 
-enum { WRITE_FIRST_MS = 1500, WRITE_AFTER_MS = 1500, INSERT_MS = 30000, PAUSE_MS = 2, POLL_MS = 100, POLLS = 100 };
-
-// Inserts one document after the other, each until it is acknowledged.
-struct writer {
-  struct fleet *fleet;
-  uint8_t session[16];
-  int64_t acknowledged, longest_ms;
-  bool stop, ended;
-  struct event done;
-};
+enum { WRITE_FIRST_MS = 1500, WRITE_AFTER_MS = 1500, COMMAND_MS = 30000, POLL_MS = 100, POLLS = 100 };
 
 static const char *router(struct fleet *f) {
   return fleet_router(f)->host;
@@ -27,7 +19,7 @@ static bool run_on(struct operation *op, struct fleet *f, const char *host, cons
   bson_t *body = arena_bson(op->arena), *parsed = bson_new_from_json((const uint8_t *)json, -1, NULL);
   bson_concat(body, parsed);
   bson_destroy(parsed);
-  struct remote_command cmd = {.db = db, .body = body, .timeout_ms = INSERT_MS};
+  struct remote_command cmd = {.db = db, .body = body, .timeout_ms = COMMAND_MS};
   return remote_call(op, f->remotes, host, &cmd, reply, err);
 }
 
@@ -36,86 +28,58 @@ static bool run(struct operation *op, struct fleet *f, const char *db, const cha
   return run_on(op, f, router(f), db, json, reply, err);
 }
 
-// Under its number a write is done once, however often it is sent.
-static const bson_t *insert_command(struct arena *a, const struct writer *w, int64_t n) {
-  bson_t *body = arena_bson(a), documents, one, lsid;
-  BSON_APPEND_UTF8(body, "insert", "ticks");
-  BSON_APPEND_ARRAY_BEGIN(body, "documents", &documents);
-  BSON_APPEND_DOCUMENT_BEGIN(&documents, "0", &one);
-  BSON_APPEND_INT64(&one, "_id", n);
-  bson_append_document_end(&documents, &one);
-  bson_append_array_end(body, &documents);
-  BSON_APPEND_DOCUMENT_BEGIN(body, "lsid", &lsid);
-  doc_append_uuid(&lsid, "id", w->session);
-  bson_append_document_end(body, &lsid);
-  BSON_APPEND_INT64(body, "txnNumber", n);
-  return body;
-}
-
-static bool insert(struct operation *op, struct writer *w, int64_t n) {
-  struct error err;
-  const bson_t *reply;
-  struct remote_command cmd = {.db = "demo", .body = insert_command(op->arena, w, n), .timeout_ms = INSERT_MS};
-  while (!w->fleet->stopping) {
-    if (remote_call(op, w->fleet->remotes, router(w->fleet), &cmd, &reply, &err) && !doc_has(reply, "writeErrors") &&
-        !doc_has(reply, "writeConcernError"))
-      return true;
-    if (!op_sleep(op, PAUSE_MS, &err)) return false;
-  }
-  return false;
-}
-
-static void write_on(struct operation *op, void *arg) {
-  struct writer *w = arg;
-  struct error ignored;
-  while (!w->stop && op_sleep(op, PAUSE_MS, &ignored)) {
-    int64_t begun = clock_mono_ms();
-    arena_reset(op->arena);
-    if (!insert(op, w, w->acknowledged + 1)) break;
-    w->acknowledged++;
-    int64_t took = clock_mono_ms() - begun;
-    if (took > w->longest_ms) w->longest_ms = took;
-  }
-  w->ended = true;
-  event_signal(&w->done);
-}
-
-static bool act(struct operation *op, struct fleet *f, const char *json, const char **said, struct error *err) {
-  bson_t *answer = arena_bson(op->arena), *request = bson_new_from_json((const uint8_t *)json, -1, NULL);
-  bool ok = action_run(op, f, request, answer, err);
+static bool act(struct operation *op, struct fleet *f, const char *json, struct error *err) {
+  bson_t *request = bson_new_from_json((const uint8_t *)json, -1, NULL);
+  bool ok = action_run(op, f, request, arena_bson(op->arena), err);
   bson_destroy(request);
-  *said = ok ? doc_str(answer, "text", "") : "";
   return ok;
 }
 
-static bool count(struct operation *op, struct fleet *f, int64_t *n, struct error *err) {
-  const bson_t *reply;
-  if (!run(op, f, "demo", "{\"count\": \"ticks\"}", &reply, err)) return false;
-  *n = doc_i64(reply, "n", 0);
+// Waits, and keeps the writer's picture of the cluster up to date.
+static bool follow_for(struct operation *op, struct feed *feed, int64_t ms, struct error *err) {
+  for (int64_t waited = 0; waited < ms; waited += POLL_MS)
+    if (!op_sleep(op, POLL_MS, err) || !(feed_poll(op, feed, err) || feed_connect(op, feed, err))) return false;
   return true;
 }
 
-static bool show_failover(struct operation *op, struct fleet *f, struct writer *w, struct error *err) {
-  const bson_t *reply;
-  const char *said;
-  int64_t found;
-  if (!run(op, f, "admin", "{\"shardCollection\": \"demo.ticks\", \"key\": {\"_id\": \"hashed\"}}", &reply, err))
-    return false;
-  (void)printf("demo.ticks is sharded by a hash of _id, so sh1 and sh2 each receive half of the documents.\n"
-               "A client now inserts documents one at a time, and the primary of sh1 is killed.\n\n");
+static bool kill_under_writes(struct operation *op, struct fleet *f, struct feed *feed, const struct watch_writer *w,
+                              struct error *err) {
+  while (!watch_writer_acknowledged(w)) {
+    if (watch_writer_result(w)) return error_set(err, ERR_OperationFailed, "%s", watch_writer_result(w)->summary);
+    if (!follow_for(op, feed, POLL_MS, err)) return false;
+  }
+  (void)printf("demo.ticks is sharded by a hash of _id, so sh1 and sh2 share its documents.\n"
+               "A client now inserts on both shards, and the primary of sh1 is killed.\n\n");
   (void)fflush(stdout);
-  (void)operation_start(f->loop, "writer", write_on, w);
-  if (!op_sleep(op, WRITE_FIRST_MS, err) ||
-      !act(op, f, "{\"do\": \"kill\", \"what\": \"sh1-primary\", \"wait\": true}", &said, err) ||
-      !op_sleep(op, WRITE_AFTER_MS, err) || !act(op, f, "{\"do\": \"revive\", \"wait\": true}", &said, err))
-    return false;
-  w->stop = true;
-  while (!w->ended && event_wait(op, &w->done, err)) continue;
-  if (!count(op, f, &found, err)) return false;
-  (void)printf("\n%lld inserts were acknowledged, %lld are there.\n"
-               "One insert waited %.1f s for the new primary. The client saw no error.\n",
-               (long long)w->acknowledged, (long long)found, (double)w->longest_ms / 1000);
+  return follow_for(op, feed, WRITE_FIRST_MS, err) &&
+         act(op, f, "{\"do\": \"kill\", \"what\": \"sh1-primary\", \"wait\": true}", err) &&
+         follow_for(op, feed, WRITE_AFTER_MS, err) && act(op, f, "{\"do\": \"revive\", \"wait\": true}", err);
+}
+
+static void print_result(struct arena *a, const struct writer_result *r) {
+  (void)printf("\n%lld inserts were acknowledged, %lld are there.\nThe slowest insert took %s%s%s. ",
+               (long long)r->acknowledged, (long long)(r->acknowledged - r->lost), duration_text(a, r->longest_ms),
+               *r->slowest_shard ? ", on " : "", r->slowest_shard);
+  if (r->errors)
+    (void)printf("The client retried after %s.\n", text_count(a, r->errors, "error"));
+  else
+    (void)puts("The client saw no error.");
   (void)fflush(stdout);
+}
+
+static bool show_failover(struct operation *op, struct fleet *f, struct error *err) {
+  struct feed *feed = arena_zalloc(f->arena, sizeof *feed); // the writer can outlive this operation
+  feed->arena = f->arena;
+  feed_init(feed, f->loop);
+  if (!uri_parse(f->arena, f->uri, &feed->uri, err) || !feed_open(op, feed, err)) return false;
+  struct watch_writer *w = watch_writer_start(f->loop, feed, NULL, "demo.ticks");
+  bool ok = kill_under_writes(op, f, feed, w, err);
+  watch_writer_stop(w);
+  while (ok && !watch_writer_result(w)) ok = follow_for(op, feed, POLL_MS, err);
+  if (!ok) return false;
+  const struct writer_result *result = watch_writer_result(w);
+  if (!result->ok) return error_set(err, ERR_OperationFailed, "%s", result->summary);
+  print_result(op->arena, result);
   return true;
 }
 
@@ -178,12 +142,8 @@ static bool show_stale_router(struct operation *op, struct fleet *f, struct erro
 static void demo(struct operation *op, void *arg) {
   struct fleet *f = arg;
   struct error err = {0};
-  struct writer *w = arena_zalloc(f->arena, sizeof *w);
-  w->fleet = f;
-  uuid_new(w->session);
-  if (!(show_failover(op, f, w, &err) && show_stale_router(op, f, &err)) && !f->stopping)
+  if (!(show_failover(op, f, &err) && show_stale_router(op, f, &err)) && !f->stopping)
     (void)fprintf(stderr, "The demo failed: %s\n", err.message);
-  w->stop = true;
 }
 
 void demo_start(struct fleet *f) {

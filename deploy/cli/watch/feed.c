@@ -5,8 +5,10 @@
 
 #include "common/base/log.h"
 #include "common/bson/doc.h"
+#include "common/net/remote/control.h"
+#include "deploy/cli/watch/health.h"
 
-enum { FIRST_REPLY_MS = 5000, REPLY_MS = 2500, OPEN_MS = 30000 };
+enum { FIRST_REPLY_MS = 5000, REPLY_MS = 2500, OPEN_MS = 30000, TRIAL_MS = 8000, SEARCH_PAUSE_MS = 10000 };
 
 struct run {
   struct feed *feed;
@@ -20,14 +22,18 @@ static void run_body(struct operation *op, void *arg) {
   loop_stop(op->loop);
 }
 
+void feed_init(struct feed *f, struct loop *l) {
+  f->remotes = control_remotes(l);
+  f->picture = picture_new(f->arena);
+}
+
 void feed_run(struct feed *f, void (*body)(struct operation *op, void *ctx)) {
   struct run run = {f, body};
   log_set_verbosity(LOG_FATAL);
   (void)signal(SIGPIPE, SIG_IGN);
   struct loop *loop = loop_new();
   loop_secure(loop, f->uri.security);
-  f->remotes = remotes_new(loop, "shardlet watch");
-  f->picture = picture_new(f->arena);
+  feed_init(f, loop);
   (void)operation_start(loop, "watch", run_body, &run);
   loop_run(loop);
   loop_free(loop);
@@ -144,8 +150,7 @@ bool feed_connect(struct operation *op, struct feed *f, struct error *err) {
   return try_router(op, f, f->host, NULL, err);
 }
 
-bool feed_open(struct operation *op, struct feed *f, struct error *err) {
-  if (!feed_connect(op, f, err)) return false;
+bool feed_complete(struct operation *op, struct feed *f, struct error *err) {
   int64_t until = loop_now_ms(op->loop) + OPEN_MS;
   while (!picture_is_complete(f->picture)) {
     if (loop_now_ms(op->loop) > until)
@@ -154,4 +159,65 @@ bool feed_open(struct operation *op, struct feed *f, struct error *err) {
     if (!feed_poll(op, f, err) && !feed_connect(op, f, err)) return false;
   }
   return true;
+}
+
+bool feed_open(struct operation *op, struct feed *f, struct error *err) {
+  return feed_connect(op, f, err) && feed_complete(op, f, err);
+}
+
+// --- finding a better router ---
+
+// A blind observer knows nothing about the others. A router that only the observer cannot reach may still serve.
+static bool may_be_better(const struct picture *p, const struct daemon_state *router) {
+  if (router == p->observer) return false;
+  return picture_is_blind(p) || is_probe_failure(router->state) ||
+         router_handicap(p, router) < router_handicap(p, p->observer);
+}
+
+// Only the router's own picture shows the faults of its network.
+static bool change_if_better(struct operation *op, struct feed *f, const char *host, const char *expected) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  struct feed trial = {.arena = a, .uri = f->uri, .host = f->host};
+  struct error ignored;
+  int64_t until = loop_now_ms(op->loop) + TRIAL_MS;
+  feed_init(&trial, op->loop);
+  if (!strcmp(host, f->host) || !try_router(op, &trial, host, expected, &ignored)) return false;
+  while (!picture_is_complete(trial.picture)) {
+    if (loop_now_ms(op->loop) > until || !op_sleep(op, FEED_POLL_MS, &ignored) || !feed_poll(op, &trial, &ignored))
+      return false;
+    if (!feed_poll(op, f, &ignored)) return false; // both pictures must be of the same time
+  }
+  return router_handicap(trial.picture, trial.picture->observer) < router_handicap(f->picture, f->picture->observer) &&
+         try_router(op, f, host, expected, &ignored);
+}
+
+static bool is_in_uri(const struct feed *f, const char *host) {
+  for (size_t i = 0; i < f->uri.n_hosts; i++)
+    if (!strcmp(f->uri.hosts[i], host)) return true;
+  return false;
+}
+
+static bool search(struct operation *op, struct feed *f) {
+  for (size_t i = 0; i < f->uri.n_hosts; i++)
+    if (change_if_better(op, f, f->uri.hosts[i], NULL)) return true;
+  for (size_t i = 0; i < f->picture->n; i++) {
+    const struct daemon_state *d = f->picture->daemons[i];
+    if (!d->is_router || !may_be_better(f->picture, d) || is_in_uri(f, address_of(f, d))) continue;
+    if (change_if_better(op, f, address_of(f, d), d->id)) return true;
+  }
+  return false;
+}
+
+bool feed_improve(struct operation *op, struct feed *f) {
+  const struct picture *p = f->picture;
+  size_t handicap = router_handicap(p, p->observer), candidates = picture_is_blind(p);
+  for (size_t i = 0; handicap && i < p->n; i++)
+    candidates += p->daemons[i]->is_router && may_be_better(p, p->daemons[i]);
+  bool is_repeated = handicap == f->search.handicap && candidates == f->search.candidates;
+  f->search.handicap = handicap;
+  f->search.candidates = candidates;
+  if (!candidates || (is_repeated && loop_now_ms(op->loop) < f->search.next_ms)) return false;
+  bool found = search(op, f);
+  f->search.next_ms = found ? 0 : loop_now_ms(op->loop) + SEARCH_PAUSE_MS;
+  return found;
 }

@@ -1,4 +1,5 @@
-// Reads the live view's journal from one router at a time, and keeps a picture of the cluster up to date.
+// Reads the live view's journal from one router at a time, and keeps a picture of the cluster up to date. It uses
+// control connections, so it can also read from a router that `shardlet cut` has cut off.
 #ifndef SHARDLET_CLI_WATCH_FEED_H
 #define SHARDLET_CLI_WATCH_FEED_H
 
@@ -17,11 +18,17 @@ struct feed {
   bool connected;
   int64_t started, next; // the position in that router's journal
   int64_t since_ms;      // the first router's wall time at the first contact
+  struct {
+    size_t handicap, candidates;
+    int64_t next_ms;
+  } search; // the last call of feed_improve()
   // Receives every event, and may be NULL. Must not yield. After a change of routers, an incident can arrive again.
   void (*on_event)(void *ctx, const bson_t *event);
   void *ctx;
 };
 
+// Prepares a feed for an existing loop, whose owner closes the control connections. The caller sets `arena` and `uri`.
+void feed_init(struct feed *f, struct loop *l);
 // Runs body(op, f->ctx) in a new event loop, and returns when all operations have ended. The caller sets `arena`, `uri`,
 // `ctx` and optionally `on_event`.
 void feed_run(struct feed *f, void (*body)(struct operation *op, void *ctx));
@@ -30,8 +37,13 @@ void feed_run(struct feed *f, void (*body)(struct operation *op, void *ctx));
 bool feed_connect(struct operation *op, struct feed *f, struct error *err);
 // Fetches the new events. A failure clears `connected`.
 bool feed_poll(struct operation *op, struct feed *f, struct error *err);
+// Polls until the picture is complete.
+bool feed_complete(struct operation *op, struct feed *f, struct error *err);
 // Connects, and polls until the picture is complete.
 bool feed_open(struct operation *op, struct feed *f, struct error *err);
+// Changes to a router that reaches more of the cluster than the current one, and returns true if there is one. The
+// picture must be complete. A search without a result is repeated only after a while, or if the faults have changed.
+bool feed_improve(struct operation *op, struct feed *f);
 // Runs a command on the router in use, and logs in if necessary. Only one fiber may use `remotes`.
 bool feed_call(struct operation *op, const struct feed *f, struct remotes *remotes,
                const struct remote_command *command, const bson_t **reply, struct error *err);

@@ -2,6 +2,7 @@
 
 #include <poll.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
@@ -22,6 +23,13 @@ static void print_text(struct arena *a, const char *prefix, const char *text) {
   text_add_wrapped(&line, text_plain(a, text), line.len, terminal_columns());
   (void)fputs(buf_str(&line), stdout);
   (void)fflush(stdout);
+}
+
+void output_row(const char *columns, const char *remarks) {
+  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
+  bool fits = !*remarks || strlen(columns) + strlen(remarks) <= terminal_columns();
+  (void)printf("%s%s\n", text_plain(a, columns), fits ? text_plain(a, remarks) : "");
+  if (!fits) print_text(a, "      ", remarks + strspn(remarks, " "));
 }
 
 // The escapes of text_plain() are valid in JSON strings.

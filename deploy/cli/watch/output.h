@@ -14,6 +14,8 @@ void output_event(const struct output *out, const char *event, const bson_t *fie
     __attribute__((format(printf, 4, 5)));
 // Prints the last line, which has no time and no label unless it is JSON.
 void output_summary(const struct output *out, const bson_t *fields, const char *text);
+// Prints a row of a table. If the remarks do not fit into the terminal's line, they follow on indented lines.
+void output_row(const char *columns, const char *remarks);
 // Prints a document as one line of JSON.
 void output_json(const bson_t *doc);
 // Returns true if nobody reads the output any more.

@@ -3,10 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/bson/doc.h"
+#include "common/bson/doc_array.h"
 
 static void picture_free(void *arg) {
   struct picture *p = arg;
+  for (size_t i = 0; i < p->n; i++) bson_destroy(p->daemons[i]->cut_ids);
   map_free(p->by_id, NULL);
   map_free(p->strings, NULL);
   map_free(p->launcher_rows, NULL);
@@ -17,8 +18,19 @@ struct picture *picture_new(struct arena *a) {
   struct picture *p = arena_alloc(a, sizeof *p);
   *p = (struct picture){
       .arena = a, .by_id = map_new(), .strings = map_new(), .launcher_arena = arena_new(), .launcher_rows = map_new()};
+  p->hold = arena_bson(a);
   arena_on_free(a, picture_free, p);
   return p;
+}
+
+static void free_map(void *map) {
+  map_free(map, NULL);
+}
+
+struct map *picture_new_map(const struct picture *p) {
+  struct map *m = map_new();
+  arena_on_free(p->arena, free_map, m);
+  return m;
 }
 
 static void forget_launcher(struct picture *p) {
@@ -30,12 +42,34 @@ static void forget_launcher(struct picture *p) {
 
 void picture_await(struct picture *p, bool has_launcher) {
   p->lacks_members = p->lacks_routers = true;
+  p->reaches_nobody = false;
   p->lacks_launcher = has_launcher;
   if (!has_launcher) forget_launcher(p);
 }
 
 bool picture_is_complete(const struct picture *p) {
   return !p->lacks_members && !p->lacks_routers && !p->lacks_launcher;
+}
+
+bool picture_is_blind(const struct picture *p) {
+  return p->reaches_nobody && !map_count(p->launcher_rows);
+}
+
+bool is_probe_failure(const char *state) {
+  return !strcmp(state, "unreachable") || !strcmp(state, "unresponsive");
+}
+
+static bool lists(const bson_t *strings, const char *wanted) {
+  bson_iter_t it;
+  if (!strings || !bson_iter_init(&it, strings)) return false;
+  while (bson_iter_next(&it))
+    if (BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), wanted)) return true;
+  return false;
+}
+
+bool daemons_are_cut(const struct daemon_state *a, const struct daemon_state *b) {
+  return lists(a->cut_from, b->name) || lists(b->cut_from, a->name) || lists(a->cut_ids, b->id) ||
+         lists(b->cut_ids, a->id);
 }
 
 const char *failure_text(const char *state) {
@@ -58,11 +92,11 @@ static const char *keep(struct picture *p, const bson_t *doc, const char *field)
   return copy;
 }
 
-// The launcher knows the cause of a failure, and it still reaches a daemon that is cut from the observing router.
+// The launcher knows the cause of a failure.
 static void consult_launcher(struct picture *p, struct daemon_state *d) {
   const bson_t *row = map_gets(p->launcher_rows, d->host); // [host, name, state, cut from, pid]
   bson_t names;
-  d->state = d->probed;
+  d->state = d->peers_see ? d->peers_see : d->probed;
   if (!row) return;
   d->name = keep(p, row, "1");
   d->pid = doc_i64(row, "4", 0);
@@ -84,6 +118,12 @@ static struct daemon_state *update(struct picture *p, const char *id, const bson
   d->host = keep(p, description, "host");
   d->name = keep(p, description, "name");
   d->probed = keep(p, description, "role");
+  d->peers_see = doc_has(description, "peersSee") ? keep(p, description, "peersSee") : NULL;
+  d->slowdown_ms[SLOWDOWN_DELAY] = doc_i64(description, "delayMs", 0);
+  d->slowdown_ms[SLOWDOWN_LAG] = doc_i64(description, "lagMs", 0);
+  bson_t ids;
+  bson_destroy(d->cut_ids);
+  d->cut_ids = doc_doc(description, "cutFrom", &ids) ? bson_copy(&ids) : NULL;
   consult_launcher(p, d);
   return d;
 }
@@ -91,10 +131,12 @@ static struct daemon_state *update(struct picture *p, const char *id, const bson
 static void apply_member(struct picture *p, const bson_t *event) {
   struct daemon_state *d = update(p, keep(p, event, "host"), event);
   d->set = keep(p, event, "set");
+  d->votes = doc_bool(event, "votes", true);
+  d->lag_seconds = doc_i64(event, "lag", 0);
   d->term = doc_i64(event, "term", d->term);
   d->elected_ms = doc_i64(event, "elected", 0);
   if (!failure_text(d->probed)) d->replied_as_primary = !strcmp(d->probed, "primary");
-  d->answered_ms = d->replied_as_primary ? doc_i64(event, "answered", 0) : 0;
+  d->answered_ms = d->replied_as_primary && !d->peers_see ? doc_i64(event, "answered", 0) : 0;
 }
 
 static bool iterate(const bson_t *event, const char *field, bson_iter_t *it) {
@@ -113,17 +155,23 @@ static void apply_roster(struct picture *p, const bson_t *event) {
   p->lacks_members = false;
 }
 
+// The first row describes the observer.
 static void apply_routers(struct picture *p, const bson_t *event) {
-  bson_iter_t it;
+  struct array_reader rows = array_at(event, "routers");
   bson_t router;
-  if (!iterate(event, "routers", &it)) return;
-  while (bson_iter_next(&it)) {
-    iter_doc(&router, &it);
+  for (size_t i = 0; array_next_doc(&rows, &router); i++) {
     struct daemon_state *d = update(p, keep(p, &router, "router"), &router);
     d->set = "mongos";
     d->is_router = true;
+    if (i == 0) p->observer = d;
+    p->lacks_routers = false;
   }
-  p->lacks_routers = false;
+}
+
+static void apply_hold(struct picture *p, const bson_t *event) {
+  bson_reinit(p->hold);
+  if (strcmp(doc_str(event, "state", "none"), "none") != 0)
+    bson_copy_to_excluding_noinit(event, p->hold, "type", "at", NULL);
 }
 
 static void apply_launcher(struct picture *p, const bson_t *event) {
@@ -157,12 +205,14 @@ void picture_apply(struct picture *p, const bson_t *event) {
   if (!strcmp(type, "member")) apply_member(p, event);
   if (!strcmp(type, "roster")) apply_roster(p, event);
   if (!strcmp(type, "router_states")) apply_routers(p, event);
+  if (!strcmp(type, "hold")) apply_hold(p, event);
+  if (!strcmp(type, "observer")) p->reaches_nobody = doc_bool(event, "reachesNobody", false);
   if (!strcmp(type, "launcher")) apply_launcher(p, event);
   bool renamed = p->n && !strcmp(type, "launcher");
   if (p->n > known || renamed) qsort(p->daemons, p->n, sizeof *p->daemons, compare_daemons);
 }
 
-// The term of a primary that only the launcher reaches is unknown, so a primary that replies takes precedence.
+// The term of a primary that the observer does not reach is unknown, so a primary that replies takes precedence.
 static int64_t known_term(const struct daemon_state *d) {
   return failure_text(d->probed) ? 0 : d->term;
 }

@@ -5,16 +5,22 @@
 #include "common/base/arena.h"
 #include "common/base/map.h"
 
+enum slowdown { SLOWDOWN_DELAY, SLOWDOWN_LAG, SLOWDOWNS };
+
 // All strings live as long as the picture.
 struct daemon_state {
   const char *id;   // the host of a member, or the name of a router in config.mongos
   const char *host; // the address that the observing router uses
   const char *name, *set;
-  const char *probed; // the role that the observing router found
-  const char *state;  // the same, corrected by the launcher's knowledge
-  bool is_router;
-  bool removed;           // it no longer belongs to the cluster
-  const bson_t *cut_from; // an array of names, or NULL; valid until the next event
+  const char *probed;    // the role that the observing router found
+  const char *state;     // the same, corrected by the knowledge of the launcher or of the other members
+  const char *peers_see; // its role if only the other members reach it, and otherwise NULL
+  bool is_router, votes;
+  bool removed;                   // it no longer belongs to the cluster
+  const bson_t *cut_from;         // the launcher's array of names, or NULL; valid until the next event
+  bson_t *cut_ids;                // the daemon's own array of ids, or NULL
+  int64_t slowdown_ms[SLOWDOWNS]; // 0 if the fault is not set
+  int64_t lag_seconds;            // measured
   int64_t term;
   int64_t pid;             // 0 without a launcher, or if the daemon is not running
   bool replied_as_primary; // in its last reply
@@ -28,14 +34,20 @@ struct picture {
   size_t n, capacity;
   struct map *by_id, *strings;
   struct arena *launcher_arena;
-  struct map *launcher_rows; // by host
+  struct map *launcher_rows;           // by host
+  const struct daemon_state *observer; // the router that reports; NULL until the picture has been complete
+  bson_t *hold;                        // the fields of the event `hold`; empty if there is no hold
+  bool reaches_nobody;
   bool lacks_members, lacks_routers, lacks_launcher;
 };
 
-struct picture *picture_new(struct arena *a); // The picture is freed with `a`.
+struct picture *picture_new(struct arena *a);         // The picture is freed with `a`.
+struct map *picture_new_map(const struct picture *p); // The map is freed with the picture.
 // Makes the picture incomplete until a new observing router has described all daemons.
 void picture_await(struct picture *p, bool has_launcher);
 bool picture_is_complete(const struct picture *p);
+// Returns true if the observer reaches no other daemon and has no launcher to ask. The other states are then unknown.
+bool picture_is_blind(const struct picture *p);
 void picture_apply(struct picture *p, const bson_t *event); // Ignores events that describe no daemon.
 
 // Returns the primary with the highest term, or NULL.
@@ -46,5 +58,9 @@ bool picture_starts_set(const struct picture *p, size_t i);
 const char *picture_name(const struct picture *p, const char *id, const char *otherwise);
 // Describes a state in which a daemon does not reply, such as "was killed". Returns NULL for any other state.
 const char *failure_text(const char *state);
+// Returns true for a failure whose cause is unknown.
+bool is_probe_failure(const char *state);
+// Returns true if `shardlet cut --from` has cut the link between the two daemons.
+bool daemons_are_cut(const struct daemon_state *a, const struct daemon_state *b);
 
 #endif

@@ -2,78 +2,152 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/bson/doc_array.h"
 #include "deploy/cli/cluster/ask.h"
 #include "deploy/cli/locate.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/commands.h"
 #include "deploy/cli/watch/feed.h"
-#include "deploy/cli/watch/output.h"
+#include "deploy/cli/watch/health.h"
+#include "deploy/cli/watch/injected.h"
+#include "deploy/cli/watch/no_router.h"
 
 struct status {
+  const struct command_line *line;
   struct feed feed;
+  struct array_writer notes; // sentences
   struct error err;
-  bool ok;
+  bool ok, healthy;
 };
 
 static void fetch(struct operation *op, void *ctx) {
   struct status *s = ctx;
-  s->ok = feed_open(op, &s->feed, &s->err);
+  struct feed *f = &s->feed;
+  s->ok = feed_open(op, f, &s->err);
+  if (s->ok && picture_is_blind(f->picture) && feed_improve(op, f)) s->ok = feed_complete(op, f, &s->err);
+  if (!s->ok) explain_no_router(op, s->line, &s->err);
 }
 
-static const bson_t *sets_without_primary(struct arena *a, const struct picture *p) {
-  bson_t *sets = arena_bson(a);
-  for (size_t i = 0; i < p->n; i++)
-    if (picture_starts_set(p, i) && !picture_primary(p, p->daemons[i]->set)) list_append(a, sets, p->daemons[i]->set);
-  return sets;
+// --- conclusions ---
+
+static void add_problem(struct status *s, const char *text) {
+  array_add_str(&s->notes, text);
+  s->healthy = false;
 }
 
-static void print_json(struct arena *a, const struct feed *f, bool healthy) {
-  bson_t *status = arena_bson(a), *members = arena_bson(a);
-  for (size_t i = 0, n = 0; i < f->picture->n; i++) {
-    const struct daemon_state *d = f->picture->daemons[i];
-    if (d->removed) continue;
-    bson_t *member = arena_bson(a);
-    BCON_APPEND(member, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(d->host), "state",
-                BCON_UTF8(d->state));
-    if (d->term) BSON_APPEND_INT64(member, "term", d->term);
-    if (d->cut_from) BSON_APPEND_ARRAY(member, "cutFrom", d->cut_from);
-    const char *index = arena_printf(a, "%zu", n++);
-    BSON_APPEND_DOCUMENT(members, index, member);
+static void check_sets(struct arena *a, struct status *s) {
+  const struct picture *p = s->feed.picture;
+  for (size_t i = 0; i < p->n; i++) {
+    if (!picture_starts_set(p, i)) continue;
+    struct set_health h = set_health(p, p->daemons[i]->set);
+    if (!h.is_writable) array_add_str(&s->notes, set_outage_text(a, p, p->daemons[i]->set));
+    s->healthy &= h.primary != NULL;
   }
-  BCON_APPEND(status, "ok", BCON_BOOL(true), "uri", BCON_UTF8(arena_printf(a, "mongodb://%s/", f->host)), "members",
-              BCON_ARRAY(members), "healthy", BCON_BOOL(healthy));
-  output_json(status);
 }
 
-static void print_table(struct arena *a, const struct feed *f, const bson_t *without_primary) {
-  const struct picture *p = f->picture;
+static void check_routers(struct arena *a, struct status *s) {
+  const struct picture *p = s->feed.picture;
+  const char *fault = observer_fault_text(a, p);
+  bool any_serves = false, any_unreachable = false;
+  for (size_t i = 0; i < p->n; i++) {
+    any_serves |= !strcmp(p->daemons[i]->state, "router");
+    any_unreachable |= p->daemons[i]->is_router && !strcmp(p->daemons[i]->state, "unreachable");
+  }
+  if (fault) array_add_str(&s->notes, arena_printf(a, "%s.", fault));
+  if (!any_serves) add_problem(s, "No router serves clients.");
+  if (any_unreachable && !picture_primary(p, CONFIG_SET)) array_add_str(&s->notes, ROUTER_START_TEXT);
+}
+
+static void conclude(struct arena *a, struct status *s) {
+  const struct picture *p = s->feed.picture;
+  const char *starting = starting_router_text(s->line);
+  s->healthy = true;
+  if (starting) add_problem(s, starting);
+  if (picture_is_blind(p)) {
+    add_problem(s, arena_printf(a, BLIND_FORMAT, p->observer->name));
+    return;
+  }
+  check_sets(a, s);
+  check_routers(a, s);
+  if (!bson_empty(p->hold)) array_add_str(&s->notes, hold_text(a, p->hold));
+}
+
+// --- output ---
+
+static const bson_t *member_row(struct arena *a, const struct picture *p, const struct daemon_state *d) {
+  bson_t *row = arena_bson(a), *peers = arena_bson(a);
+  bool is_known = d == p->observer || !picture_is_blind(p);
+  BCON_APPEND(row, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "host", BCON_UTF8(d->host), "state",
+              BCON_UTF8(is_known ? d->state : "unknown"));
+  if (!is_known) return row;
+  for (size_t i = 0; i < p->n; i++)
+    if (daemons_are_cut(d, p->daemons[i])) list_append(a, peers, p->daemons[i]->name);
+  if (d->term) BSON_APPEND_INT64(row, "term", d->term);
+  if (!bson_empty(peers)) BSON_APPEND_ARRAY(row, "cutFrom", peers);
+  if (d->slowdown_ms[SLOWDOWN_DELAY]) BSON_APPEND_INT64(row, "delayMs", d->slowdown_ms[SLOWDOWN_DELAY]);
+  if (d->slowdown_ms[SLOWDOWN_LAG]) BSON_APPEND_INT64(row, "lagMs", d->slowdown_ms[SLOWDOWN_LAG]);
+  if (d->lag_seconds) BSON_APPEND_INT64(row, "lagSeconds", d->lag_seconds);
+  if (d->peers_see) BSON_APPEND_BOOL(row, "seenOnlyByPeers", true);
+  return row;
+}
+
+static const bson_t *describe(struct arena *a, const struct status *s) {
+  const struct picture *p = s->feed.picture;
+  struct array_writer members = {arena_bson(a)};
+  bson_t *status = arena_bson(a), *hold = arena_bson(a);
+  for (size_t i = 0; i < p->n; i++)
+    if (!p->daemons[i]->removed) array_add_doc(&members, member_row(a, p, p->daemons[i]));
+  BCON_APPEND(status, "ok", BCON_BOOL(true), "uri", BCON_UTF8(arena_printf(a, "mongodb://%s/", s->feed.host)),
+              "members", BCON_ARRAY(members.array), "healthy", BCON_BOOL(s->healthy));
+  bson_copy_to_excluding_noinit(p->hold, hold, "description", NULL);
+  if (picture_is_blind(p))
+    BSON_APPEND_BOOL(status, "reachesNobody", true);
+  else if (!bson_empty(hold))
+    BSON_APPEND_DOCUMENT(status, "hold", hold);
+  if (s->notes.n) BSON_APPEND_ARRAY(status, "notes", s->notes.array);
+  return status;
+}
+
+static void print_row(struct arena *a, const bson_t *row, int name_width, int set_width) {
+  __attribute__((cleanup(buf_cleanup))) struct buf faults = {0};
+  bson_t peers;
+  if (doc_doc(row, "cutFrom", &peers)) buf_printf(&faults, "  cut from %s", list_text(a, &peers));
+  if (doc_has(row, "delayMs")) buf_printf(&faults, "  delay %lld ms", (long long)doc_i64(row, "delayMs", 0));
+  if (doc_has(row, "lagMs")) buf_printf(&faults, "  lag %lld ms", (long long)doc_i64(row, "lagMs", 0));
+  if (doc_has(row, "lagSeconds")) buf_printf(&faults, "  %lld s behind", (long long)doc_i64(row, "lagSeconds", 0));
+  if (doc_has(row, "seenOnlyByPeers")) buf_printf(&faults, "  only other members reach it");
+  output_row(arena_printf(a, "  %-*s  %-12s  %-*s  %s", name_width, doc_str(row, "name", ""), doc_str(row, "state", ""),
+                          set_width, doc_str(row, "set", ""), doc_str(row, "host", "")),
+             buf_str(&faults));
+}
+
+static void print_table(struct arena *a, const struct picture *p, const bson_t *status) {
   int name_width = 0, set_width = 0;
+  const char *note;
+  bson_t row;
   for (size_t i = 0; i < p->n; i++) {
     name_width = BSON_MAX(name_width, (int)strlen(p->daemons[i]->name));
     set_width = BSON_MAX(set_width, (int)strlen(p->daemons[i]->set));
   }
-  (void)printf("The cluster as %s sees it:\n\n", text_plain(a, picture_name(p, f->router, f->host)));
-  for (size_t i = 0; i < p->n; i++) {
-    const struct daemon_state *d = p->daemons[i];
-    if (d->removed) continue;
-    const char *row =
-        arena_printf(a, "  %-*s  %-12s  %-*s  %s", name_width, d->name, d->state, set_width, d->set, d->host);
-    if (d->cut_from) row = arena_printf(a, "%s  cut from %s", row, list_text(a, d->cut_from));
-    (void)puts(text_plain(a, row));
-  }
-  if (!bson_empty(without_primary))
-    (void)printf("\nThere is no primary in %s.\n", text_plain(a, list_text(a, without_primary)));
+  (void)printf("The cluster as %s sees it:\n\n", text_plain(a, p->observer->name));
+  for (struct array_reader r = array_at(status, "members"); array_next_doc(&r, &row);)
+    print_row(a, &row, name_width, set_width);
+  if (doc_has(status, "notes")) (void)puts("");
+  for (struct array_reader r = array_at(status, "notes"); array_next_str(&r, &note);)
+    output_summary(&(struct output){0}, NULL, note);
 }
 
 int command_status(const char *name, struct command_line *line) {
-  if (!locate_bypasses_launcher(line)) return ask_status(name, line);
-  struct status s = {.feed = {.arena = line->arena, .ctx = &s}};
+  struct arena *a = line->arena;
+  struct status s = {.line = line, .feed = {.arena = a, .ctx = &s}, .notes = {arena_bson(a)}};
+  if (!locate_bypasses_launcher(line))
+    return check_router_has_started(line, &s.err) ? ask_status(name, line) : print_error(&s.err);
   if (locate_routers(line, &s.feed.uri, &s.err)) feed_run(&s.feed, fetch);
   if (!s.ok) return print_error(&s.err);
-  const bson_t *without_primary = sets_without_primary(line->arena, s.feed.picture);
+  conclude(a, &s);
   if (options_has(line->options, "json"))
-    print_json(line->arena, &s.feed, bson_empty(without_primary));
+    output_json(describe(a, &s));
   else
-    print_table(line->arena, &s.feed, without_primary);
-  return bson_empty(without_primary) ? 0 : 1;
+    print_table(a, s.feed.picture, describe(a, &s));
+  return s.healthy ? 0 : 1;
 }

@@ -5,14 +5,19 @@
 #include "common/base/clock.h"
 #include "common/bson/doc.h"
 #include "deploy/cli/text.h"
+#include "deploy/cli/watch/health.h"
+#include "deploy/cli/watch/injected.h"
 
 // An election can become known before the failure that caused it. Its report waits this long for that of the failure.
 enum { CAUSE_WAIT_MS = 3000 };
+enum { ELECTION_WAIT_MS = 8000 }; // a set that can elect a primary gets this long before its outage is reported
+enum { BEHIND_SECONDS = 5 };      // a busy machine causes a shorter lag
 
 struct reported_daemon {
   const char *state;
   int64_t pid;
-  struct map *cut_from; // a set of names
+  bool is_behind;
+  const struct daemon_state *missed_by; // the observer, if only the other members reach this one
 };
 
 struct reported_set {
@@ -20,30 +25,24 @@ struct reported_set {
   int64_t term;                       // 0 if it is unknown
   int64_t last_reply_ms;              // of that primary if it has failed, and otherwise 0
   int64_t waits_since_ms;             // for the cause of an election, or 0
-  bool lacks_majority;
+  int64_t unwritable_since_ms;        // or 0
+  bool outage_reported, outage_had_primary;
 };
 
 struct transitions {
   const struct picture *picture;
   const struct output *out;
   struct map *daemons, *sets; // by id and by name
+  struct injected *injected;
+  const struct daemon_state *blind; // the observer, if it was reported to reach nobody
+  bool cluster_reported;
 };
-
-static void free_map(void *map) {
-  map_free(map, NULL);
-}
-
-static struct map *arena_map(struct arena *a) {
-  struct map *m = map_new();
-  arena_on_free(a, free_map, m);
-  return m;
-}
 
 static struct reported_daemon *reported_daemon(struct transitions *t, const struct daemon_state *d) {
   struct reported_daemon *r = map_gets(t->daemons, d->id);
   if (r) return r;
   r = arena_alloc(t->picture->arena, sizeof *r);
-  *r = (struct reported_daemon){.state = "removed", .pid = d->pid, .cut_from = arena_map(t->picture->arena)};
+  *r = (struct reported_daemon){.state = "removed", .pid = d->pid};
   map_puts(t->daemons, d->id, r);
   return r;
 }
@@ -51,10 +50,6 @@ static struct reported_daemon *reported_daemon(struct transitions *t, const stru
 static struct reported_set *reported_set(struct transitions *t, const char *name) {
   if (!map_gets(t->sets, name)) map_puts(t->sets, name, arena_zalloc(t->picture->arena, sizeof(struct reported_set)));
   return map_gets(t->sets, name);
-}
-
-static const char *set_text(const char *set) {
-  return !strcmp(set, "config") ? "the config servers" : set;
 }
 
 static bson_t *daemon_fields(struct arena *a, const struct daemon_state *d) {
@@ -80,7 +75,8 @@ static const char *change_text(struct arena *a, const struct daemon_state *d, co
   const char *set = d->is_router ? "the cluster" : set_text(d->set), *failure = failure_text(state);
   bool was_primary = !strcmp(before, "primary");
   if (!strcmp(state, "removed")) return "has left the cluster.";
-  if (failure && failure_text(before)) return NULL;
+  if (failure && is_probe_failure(before) && strcmp(state, "cut off") != 0) return NULL;
+  if (is_probe_failure(state) && failure_text(before) && strcmp(before, "cut off") != 0) return NULL;
   if (failure && was_primary) return arena_printf(a, "%s. It was the primary of %s.", failure, set);
   if (failure) return arena_printf(a, "%s.", failure);
   if (!strcmp(before, "removed")) return arena_printf(a, "has joined %s%s.", set, role_text(state));
@@ -110,10 +106,38 @@ static void report_daemon(struct transitions *t, struct arena *a, const struct d
   if (d->pid) r->pid = d->pid;
 }
 
+static void report_reach(struct transitions *t, struct arena *a, const struct daemon_state *d) {
+  struct reported_daemon *r = reported_daemon(t, d);
+  const struct daemon_state *observer = t->picture->observer;
+  bool missed = d->peers_see != NULL, changed = missed != (r->missed_by == observer);
+  r->missed_by = missed ? observer : NULL;
+  if (!changed || failure_text(d->state)) return;
+  bson_t *fields = daemon_fields(a, observer);
+  BCON_APPEND(fields, "cut", BCON_BOOL(missed), "peers", "[", BCON_UTF8(d->name), "]");
+  output_event(t->out, "network", fields,
+               missed ? "%s cannot reach %s, but other members can." : "%s reaches %s again.", observer->name, d->name);
+}
+
+// An injected lag has its own lines.
+static void report_lag(struct transitions *t, struct arena *a, const struct daemon_state *d) {
+  struct reported_daemon *r = reported_daemon(t, d);
+  if (strcmp(d->probed, "secondary") != 0 || d->slowdown_ms[SLOWDOWN_LAG]) return;
+  if (r->is_behind ? d->lag_seconds > 0 : d->lag_seconds < BEHIND_SECONDS) return;
+  r->is_behind = !r->is_behind;
+  bson_t *fields = arena_bson(a);
+  BCON_APPEND(fields, "names", "[", BCON_UTF8(d->name), "]", "lagSeconds", BCON_INT64(d->lag_seconds));
+  if (r->is_behind)
+    output_event(t->out, "lag", fields, "%s is %lld s behind.", d->name, (long long)d->lag_seconds);
+  else
+    output_event(t->out, "lag", fields, "%s has caught up.", d->name);
+}
+
 // --- elections ---
 
 static void adopt_primary(struct reported_set *s, const struct daemon_state *primary) {
-  *s = (struct reported_set){.primary = primary, .term = failure_text(primary->probed) ? 0 : primary->term};
+  s->primary = primary;
+  s->term = failure_text(primary->probed) ? 0 : primary->term;
+  s->last_reply_ms = s->waits_since_ms = 0;
 }
 
 static bool waits_for_cause(struct reported_set *s, const struct daemon_state *primary) {
@@ -143,108 +167,41 @@ static void report_election(struct transitions *t, struct arena *a, struct repor
                outage);
 }
 
-static void report_lost_majority(struct transitions *t, struct arena *a, struct reported_set *s, const char *set) {
-  size_t members = 0, failed = 0;
-  for (size_t i = 0; i < t->picture->n; i++) {
-    const struct daemon_state *d = t->picture->daemons[i];
-    if (d->removed || strcmp(d->set, set) != 0) continue;
-    members++;
-    failed += failure_text(d->state) != NULL;
+// The line about a set's only member needs no addition.
+static void report_outage(struct transitions *t, struct arena *a, struct reported_set *s, const char *set) {
+  struct set_health h = set_health(t->picture, set);
+  if (h.is_writable) {
+    s->unwritable_since_ms = 0;
+    s->outage_reported = false;
+    return;
   }
-  if (s->lacks_majority || members < 2 || failed * 2 < members) return;
-  s->lacks_majority = true;
+  if (!s->unwritable_since_ms) s->unwritable_since_ms = clock_mono_ms();
+  bool is_certain = (!h.primary && !h.can_elect) || clock_mono_ms() - s->unwritable_since_ms >= ELECTION_WAIT_MS;
+  bool is_new = !s->outage_reported || (s->outage_had_primary && !h.primary);
+  if (!is_new || !is_certain || (h.members == 1 && h.failed_voters)) return;
+  s->outage_reported = true;
+  s->outage_had_primary = h.primary != NULL;
   bson_t *fields = arena_bson(a);
   BSON_APPEND_UTF8(fields, "set", set);
-  output_event(t->out, "outage", fields, "There is no primary in %s, and %zu of %zu members cannot be reached.",
-               set_text(set), failed, members);
+  output_event(t->out, "outage", fields, "%s", set_outage_text(a, t->picture, set));
 }
 
 static void report_set(struct transitions *t, struct arena *a, const char *set) {
   struct reported_set *s = reported_set(t, set);
   const struct daemon_state *primary = picture_primary(t->picture, set);
   if (s->primary && s->primary->answered_ms && !s->last_reply_ms) s->last_reply_ms = s->primary->answered_ms;
-  if (!primary) {
-    report_lost_majority(t, a, s, set);
-    return;
-  }
+  report_outage(t, a, s, set);
+  if (!primary) return;
   bool terms_known = s->term && !failure_text(primary->probed);
   bool is_new = terms_known ? primary->term > s->term : primary != s->primary;
   if (is_new && !waits_for_cause(s, primary)) report_election(t, a, s, primary);
   if (!is_new && primary == s->primary && !failure_text(primary->probed)) adopt_primary(s, primary);
 }
 
-// --- cuts ---
+// --- the cluster ---
 
-static bool is_cut_from(const struct daemon_state *d, const char *name) {
-  bson_iter_t it;
-  if (!d->cut_from || !bson_iter_init(&it, d->cut_from)) return false;
-  while (bson_iter_next(&it))
-    if (BSON_ITER_HOLDS_UTF8(&it) && !strcmp(bson_iter_utf8(&it, NULL), name)) return true;
-  return false;
-}
-
-// Returns true if the link has changed to the state `cut` since its last report.
-static bool link_changed(struct transitions *t, const struct daemon_state *d, const struct daemon_state *other,
-                         bool cut) {
-  bool was_cut = map_gets(reported_daemon(t, d)->cut_from, other->name) != NULL;
-  return was_cut != cut && (is_cut_from(d, other->name) || is_cut_from(other, d->name)) == cut;
-}
-
-static const struct daemon_state *most_changed(struct transitions *t, bool cut) {
+static void report_cluster(struct transitions *t, struct arena *a) {
   const struct picture *p = t->picture;
-  const struct daemon_state *best = NULL;
-  size_t most = 0;
-  for (size_t i = 0; i < p->n; i++) {
-    const struct daemon_state *d = p->daemons[i];
-    size_t n = 0;
-    if (!d->cut_from && !map_count(reported_daemon(t, d)->cut_from)) continue;
-    for (size_t j = 0; j < p->n; j++) n += link_changed(t, d, p->daemons[j], cut);
-    if (!n || n < most) continue;
-    best = d;
-    most = n;
-  }
-  return best;
-}
-
-static void note_link(struct transitions *t, const struct daemon_state *d, const char *other, bool cut) {
-  struct reported_daemon *r = reported_daemon(t, d);
-  if (cut)
-    map_puts(r->cut_from, other, r);
-  else
-    map_removes(r->cut_from, other);
-}
-
-// Each line describes one daemon. Those with the most changed links come first, which keeps the lines few.
-static void report_links(struct transitions *t, struct arena *a, bool cut) {
-  for (const struct daemon_state *d = most_changed(t, cut); d; d = most_changed(t, cut)) {
-    bson_t *names = arena_bson(a), *fields = daemon_fields(a, d);
-    for (size_t i = 0; i < t->picture->n; i++) {
-      const struct daemon_state *other = t->picture->daemons[i];
-      if (!link_changed(t, d, other, cut)) continue;
-      list_append(a, names, other->name);
-      note_link(t, d, other->name, cut);
-      note_link(t, other, d->name, cut);
-    }
-    BCON_APPEND(fields, "cut", BCON_BOOL(cut), "peers", BCON_ARRAY(names));
-    output_event(t->out, "network", fields, cut ? "%s is cut from %s." : "%s is no longer cut from %s.", d->name,
-                 list_text(a, names));
-  }
-}
-
-void transitions_report(struct transitions *t, struct arena *a) {
-  const struct picture *p = t->picture;
-  if (!picture_is_complete(p)) return;
-  report_links(t, a, true);
-  report_links(t, a, false);
-  for (size_t i = 0; i < p->n; i++) report_daemon(t, a, p->daemons[i]);
-  for (size_t i = 0; i < p->n; i++)
-    if (picture_starts_set(p, i)) report_set(t, a, p->daemons[i]->set);
-}
-
-struct transitions *transitions_begin(const struct picture *p, const struct output *out) {
-  __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  struct transitions *t = arena_alloc(p->arena, sizeof *t);
-  *t = (struct transitions){p, out, arena_map(p->arena), arena_map(p->arena)};
   bson_t *primaries = arena_bson(a), *fields = arena_bson(a);
   int64_t shards = 0, routers = 0;
   for (size_t i = 0; i < p->n; i++) {
@@ -259,7 +216,40 @@ struct transitions *transitions_begin(const struct picture *p, const struct outp
     list_append(a, primaries, primary->name);
   }
   BCON_APPEND(fields, "shards", BCON_INT64(shards), "routers", BCON_INT64(routers), "primaries", BCON_ARRAY(primaries));
-  output_event(out, "cluster", fields, "%s and %s. Primaries: %s.", text_count(a, shards, "shard"),
+  output_event(t->out, "cluster", fields, "%s and %s. Primaries: %s.", text_count(a, shards, "shard"),
                text_count(a, routers, "router"), bson_empty(primaries) ? "none" : list_text(a, primaries));
+  t->cluster_reported = true;
+}
+
+static void report_observer(struct transitions *t, struct arena *a) {
+  const struct daemon_state *observer = t->picture->observer;
+  bool blind = picture_is_blind(t->picture), changed = blind != (t->blind == observer);
+  t->blind = blind ? observer : NULL;
+  if (!changed) return;
+  bson_t *fields = arena_bson(a);
+  BCON_APPEND(fields, "name", BCON_UTF8(observer->name), "reachesNobody", BCON_BOOL(blind));
+  output_event(t->out, "observer", fields, blind ? BLIND_FORMAT : "%s reaches other daemons again.", observer->name);
+}
+
+bool transitions_report(struct transitions *t, struct arena *a) {
+  const struct picture *p = t->picture;
+  if (!picture_is_complete(p)) return false;
+  report_observer(t, a);
+  if (picture_is_blind(p)) return true;
+  if (!t->cluster_reported) report_cluster(t, a);
+  bool is_complete = injected_report(t->injected, a);
+  for (size_t i = 0; i < p->n; i++) {
+    report_daemon(t, a, p->daemons[i]);
+    report_reach(t, a, p->daemons[i]);
+    report_lag(t, a, p->daemons[i]);
+  }
+  for (size_t i = 0; i < p->n; i++)
+    if (picture_starts_set(p, i)) report_set(t, a, p->daemons[i]->set);
+  return is_complete;
+}
+
+struct transitions *transitions_new(const struct picture *p, const struct output *out) {
+  struct transitions *t = arena_alloc(p->arena, sizeof *t);
+  *t = (struct transitions){p, out, picture_new_map(p), picture_new_map(p), injected_new(p, out)};
   return t;
 }

@@ -5,9 +5,10 @@
 #include "deploy/cli/watch/output.h"
 #include "deploy/cli/watch/picture.h"
 
-// Prints a summary of a complete picture. The result is freed with the picture.
-struct transitions *transitions_begin(const struct picture *p, const struct output *out);
-// Prints the changes since the previous call. `a` provides temporary memory.
-void transitions_report(struct transitions *t, struct arena *a);
+// The result is freed with the picture.
+struct transitions *transitions_new(const struct picture *p, const struct output *out);
+// Prints a summary of the cluster once, and then the changes since the previous call. `a` provides temporary memory.
+// Returns false if the picture is incomplete, or if a line was postponed.
+bool transitions_report(struct transitions *t, struct arena *a);
 
 #endif

@@ -9,9 +9,11 @@
 #include "deploy/cli/option_rows.h"
 #include "deploy/cli/text.h"
 #include "deploy/cli/watch/commands.h"
+#include "deploy/cli/watch/health.h"
 #include "deploy/cli/watch/incidents.h"
+#include "deploy/cli/watch/no_router.h"
 #include "deploy/cli/watch/transitions.h"
-#include "deploy/cli/watch/writer.h"
+#include "deploy/cli/watch/writer/writer.h"
 
 static const struct option watch_options[] = {
     FLAG("write", "Insert 200 documents per second into a temporary collection, and verify them at the end."),
@@ -27,6 +29,7 @@ enum {
 };
 
 struct watch {
+  const struct command_line *line;
   struct feed feed;
   struct output out;
   struct incidents incidents;
@@ -56,6 +59,7 @@ static void on_signal(uv_signal_t *handle, int number) {
 
 static void on_event(void *ctx, const bson_t *event) {
   struct watch *w = ctx;
+  if (w->writer) w->incidents.own_database = watch_writer_database(w->writer);
   if (!w->stopped_ms) incidents_report(&w->incidents, event);
 }
 
@@ -77,26 +81,45 @@ static void change_router(struct operation *op, struct watch *w) {
   w->reported_no_router = !connected;
 }
 
+static void improve_router(struct operation *op, struct watch *w) {
+  struct feed *f = &w->feed;
+  const char *previous = f->host;
+  if (!f->connected || !picture_is_complete(f->picture)) return;
+  const char *fault = observer_fault_text(op->arena, f->picture);
+  if (!feed_improve(op, f)) return;
+  if (w->writer) watch_writer_leave_router(w->writer, previous);
+  if (w->stopped_ms) return;
+  const char *name = picture_name(f->picture, f->router, f->host);
+  bson_t *fields = arena_bson(op->arena);
+  BSON_APPEND_UTF8(fields, "router", name);
+  output_event(&w->out, "watch", fields, "%s. This command continues on %s.",
+               fault ? fault : "Another router reaches more members", name);
+}
+
 static void explain_slow_end(struct watch *w) {
   if (!w->stopped_ms || w->reported_slow_end || clock_mono_ms() - w->stopped_ms < SLOW_END_MS) return;
   w->reported_slow_end = true;
   if (isatty(STDERR_FILENO)) (void)fputs("Waiting for the cluster. Press Ctrl-C again to give up.\n", stderr);
 }
 
+static bool has_ended(struct watch *w) {
+  const struct writer_result *result = w->writer ? watch_writer_result(w->writer) : NULL;
+  if (result) w->exit_code = result->ok ? 0 : 1;
+  return result != NULL;
+}
+
 static void follow(struct operation *op, struct watch *w) {
-  struct transitions *transitions = transitions_begin(w->feed.picture, &w->out);
+  struct transitions *transitions = transitions_new(w->feed.picture, &w->out);
   struct error err;
-  if (w->writes && !w->stopped_ms) {
-    w->writer = watch_writer_start(op->loop, &w->feed, &w->out);
-    w->incidents.own_database = watch_writer_database(w->writer);
-  }
-  while (op_sleep(op, FEED_POLL_MS, &err)) {
-    if (w->writer && watch_writer_has_ended(w->writer, &w->exit_code)) return;
+  (void)transitions_report(transitions, op->arena);
+  improve_router(op, w);
+  if (w->writes && !w->stopped_ms) w->writer = watch_writer_start(op->loop, &w->feed, &w->out, NULL);
+  while (op_sleep(op, FEED_POLL_MS, &err) && !has_ended(w)) {
     arena_reset(op->arena);
     if (!w->feed.connected || !feed_poll(op, &w->feed, &err)) change_router(op, w);
     explain_slow_end(w);
+    if (w->stopped_ms || (w->feed.connected && transitions_report(transitions, op->arena))) improve_router(op, w);
     if (w->stopped_ms) continue;
-    transitions_report(transitions, op->arena);
     if (w->writer) watch_writer_report(w->writer, op->arena);
     if (output_is_closed()) stop(w);
   }
@@ -111,7 +134,9 @@ static void run(struct operation *op, void *ctx) {
     w->signals[i].data = w;
     (void)uv_signal_start(&w->signals[i], on_signal, stop_signals[i]);
   }
-  if (feed_open(op, &w->feed, &err))
+  bool opened = feed_open(op, &w->feed, &err);
+  if (!opened && !w->stopped_ms) explain_no_router(op, w->line, &err);
+  if (opened)
     follow(op, w);
   else if (!w->stopped_ms)
     w->exit_code = print_error(&err);
@@ -127,12 +152,16 @@ int command_watch(const char *name, struct command_line *line) {
   struct watch *w = arena_zalloc(line->arena, sizeof *w);
   struct error err;
   w->feed = (struct feed){.arena = line->arena, .on_event = on_event, .ctx = w};
+  w->line = line;
   w->out.json = options_has(line->options, "json");
   w->writes = options_has(line->options, "write");
   w->exit_code = w->writes ? 1 : 0; // until the writer has verified its writes
   w->incidents.feed = &w->feed;
   w->incidents.out = &w->out;
-  if (!locate_routers(line, &w->feed.uri, &err)) return print_error(&err);
+  if (!locate_routers(line, &w->feed.uri, &err)) {
+    (void)check_router_has_started(line, &err);
+    return print_error(&err);
+  }
   feed_run(&w->feed, run);
   return w->exit_code;
 }

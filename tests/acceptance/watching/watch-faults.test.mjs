@@ -192,5 +192,15 @@ test('other addresses than loopback need --liveViewForwarded', { skip }, async t
 test('the demo shows a stale router', async t => {
   const demo = shardlet(t, ['demo']);
   await demo.line(line => line.includes('sh1 has version 2|1 and replied StaleConfig'));
+  assert.match(demo.lines.join('\n'), /^(\d+) inserts were acknowledged, \1 are there.\nThe slowest insert took .* The client saw no error.$/m);
   assert.equal((await demo.stop()).code, 0);
+});
+
+test('the demo reports the errors of its client', async t => {
+  const demo = shardlet(t, ['demo']);
+  await demo.line(line => line.includes('A client now inserts'));
+  const [uri] = demo.lines.join(' ').match(/mongodb:\S+/);
+  for (const command of ['cut', 'join']) await shardlet(t, [command, 'mongos', '--uri', uri]).ended;
+  assert.match(await demo.line(line => line.includes('The slowest insert')), /The client retried after \d+ error/);
+  await demo.stop();
 });

@@ -123,8 +123,9 @@ test('a wrong address or password gives one line', async t => {
 
 const writerDatabases = async client => (await client.db('admin').command({ listDatabases: 1 })).databases.map(db => db.name).filter(name => name.startsWith('shardlet_watch'));
 
-test('a lost write is detected', async t => {
+test('a lost write is detected, and a reset loses none', async t => {
   const w = await watch(t, '--write', ...selection), db = first.db((await writerDatabases(first))[0]);
+  await cluster.reset();
   await db.collection('writes').deleteOne({ _id: 1 });
   assert.equal((await w.stop()).code, 1);
   assert.equal(w.events('summary')[0].lost, 1);

@@ -1,0 +1,15 @@
+// A file that says what a starting router waits for.
+//
+// The router does not listen yet, so `shardlet status` in the same container reads this file instead. Outside the
+// container image, there is no file. No function yields.
+#ifndef SHARDLET_SERVICE_START_NOTE_H
+#define SHARDLET_SERVICE_START_NOTE_H
+
+#include "common/base/arena.h"
+
+// Stores a phrase such as "the config servers cfg/host:port", or removes the file if it is NULL. Ignores errors.
+void start_note_write(struct arena *a, const char *awaited);
+// Returns the phrase, or NULL if there is none or if its process has exited.
+const char *start_note_read(struct arena *a);
+
+#endif

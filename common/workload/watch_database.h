@@ -1,0 +1,15 @@
+// The temporary database of `shardlet watch --write`.
+#ifndef SHARDLET_WORKLOAD_WATCH_DATABASE_H
+#define SHARDLET_WORKLOAD_WATCH_DATABASE_H
+
+#include <stdbool.h>
+#include <string.h>
+
+#define WATCH_DATABASE_PREFIX "shardlet_watch_" // eight hexadecimal digits follow
+
+static inline bool is_watch_database(const char *db) {
+  size_t n = strlen(WATCH_DATABASE_PREFIX);
+  return !strncmp(db, WATCH_DATABASE_PREFIX, n) && strspn(db + n, "0123456789abcdef") == 8 && !db[n + 8];
+}
+
+#endif

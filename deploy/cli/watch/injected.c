@@ -1,0 +1,160 @@
+#include "deploy/cli/watch/injected.h"
+
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "common/service/control/requests.h"
+
+enum { GATHER_MS = 600 }; // longer than a round of the router's probes
+
+struct reported_daemon {
+  struct map *cut_from; // a set of names
+  int64_t slowdown_ms[SLOWDOWNS];
+};
+
+struct injected {
+  const struct picture *picture;
+  const struct output *out;
+  struct map *daemons; // by id
+  bson_t *hold;
+  int64_t due_ms; // the time at which the pending changes are printed, or 0
+};
+
+struct injected *injected_new(const struct picture *p, const struct output *out) {
+  struct injected *t = arena_alloc(p->arena, sizeof *t);
+  *t = (struct injected){p, out, picture_new_map(p), arena_bson(p->arena), clock_mono_ms()};
+  return t;
+}
+
+static struct reported_daemon *reported_daemon(struct injected *t, const struct daemon_state *d) {
+  struct reported_daemon *r = map_gets(t->daemons, d->id);
+  if (r) return r;
+  r = arena_zalloc(t->picture->arena, sizeof *r);
+  r->cut_from = picture_new_map(t->picture);
+  map_puts(t->daemons, d->id, r);
+  return r;
+}
+
+// --- cuts ---
+
+// Returns true if the link has changed to the state `cut` since its last report.
+static bool link_changed(struct injected *t, const struct daemon_state *d, const struct daemon_state *other, bool cut) {
+  if (is_probe_failure(d->state) && is_probe_failure(other->state)) return false; // neither end reports the link
+  bool was_cut = map_gets(reported_daemon(t, d)->cut_from, other->name) != NULL;
+  return was_cut != cut && daemons_are_cut(d, other) == cut;
+}
+
+static const struct daemon_state *most_changed(struct injected *t, bool cut) {
+  const struct picture *p = t->picture;
+  const struct daemon_state *best = NULL;
+  size_t most = 0;
+  for (size_t i = 0; i < p->n; i++) {
+    const struct daemon_state *d = p->daemons[i];
+    size_t n = 0;
+    if (!d->cut_from && !d->cut_ids && !map_count(reported_daemon(t, d)->cut_from)) continue;
+    for (size_t j = 0; j < p->n; j++) n += link_changed(t, d, p->daemons[j], cut);
+    if (!n || n < most) continue;
+    best = d;
+    most = n;
+  }
+  return best;
+}
+
+static void note_link(struct injected *t, const struct daemon_state *d, const char *other, bool cut) {
+  struct reported_daemon *r = reported_daemon(t, d);
+  if (cut)
+    map_puts(r->cut_from, other, r);
+  else
+    map_removes(r->cut_from, other);
+}
+
+// Each line describes one daemon. Those with the most changed links come first, which keeps the lines few.
+static void report_links(struct injected *t, struct arena *a, bool cut) {
+  for (const struct daemon_state *d = most_changed(t, cut); d; d = most_changed(t, cut)) {
+    bson_t *names = arena_bson(a), *fields = arena_bson(a);
+    for (size_t i = 0; i < t->picture->n; i++) {
+      const struct daemon_state *other = t->picture->daemons[i];
+      if (!link_changed(t, d, other, cut)) continue;
+      list_append(a, names, other->name);
+      note_link(t, d, other->name, cut);
+      note_link(t, other, d->name, cut);
+    }
+    BCON_APPEND(fields, "name", BCON_UTF8(d->name), "set", BCON_UTF8(d->set), "cut", BCON_BOOL(cut), "peers",
+                BCON_ARRAY(names));
+    output_event(t->out, "network", fields, cut ? "%s is cut from %s." : "%s is no longer cut from %s.", d->name,
+                 list_text(a, names));
+  }
+}
+
+// --- delays and lags ---
+
+static bool slowdown_changed(struct injected *t, const struct daemon_state *d, enum slowdown kind) {
+  return !is_probe_failure(d->probed) && d->slowdown_ms[kind] != reported_daemon(t, d)->slowdown_ms[kind];
+}
+
+static const struct daemon_state *first_changed(struct injected *t, enum slowdown kind) {
+  for (size_t i = 0; i < t->picture->n; i++)
+    if (slowdown_changed(t, t->picture->daemons[i], kind)) return t->picture->daemons[i];
+  return NULL;
+}
+
+// The daemons with the same new value share a line.
+static void report_slowdowns(struct injected *t, struct arena *a, enum slowdown kind) {
+  const char *event = kind == SLOWDOWN_DELAY ? "delay" : "lag";
+  const char *noun = kind == SLOWDOWN_DELAY ? "reply delay" : "replication lag";
+  for (const struct daemon_state *first = first_changed(t, kind); first; first = first_changed(t, kind)) {
+    bson_t *names = arena_bson(a), *fields = arena_bson(a);
+    int64_t ms = first->slowdown_ms[kind];
+    for (size_t i = 0; i < t->picture->n; i++) {
+      const struct daemon_state *d = t->picture->daemons[i];
+      if (!slowdown_changed(t, d, kind) || d->slowdown_ms[kind] != ms) continue;
+      list_append(a, names, d->name);
+      reported_daemon(t, d)->slowdown_ms[kind] = ms;
+    }
+    BCON_APPEND(fields, "names", BCON_ARRAY(names), arena_printf(a, "%sMs", event), BCON_INT64(ms));
+    if (ms)
+      output_event(t->out, event, fields, "A %s of %s is set on %s.", noun, duration_text(a, ms), list_text(a, names));
+    else
+      output_event(t->out, event, fields, "The %s is no longer set on %s.", noun, list_text(a, names));
+  }
+}
+
+// --- holds ---
+
+static bool hold_is(const bson_t *hold, const char *state) {
+  return !strcmp(doc_str(hold, "state", "none"), state);
+}
+
+const char *hold_text(struct arena *a, const bson_t *hold) {
+  const char *text = cluster_hold_text(a, hold);
+  return hold_is(hold, "held") ? arena_printf(a, "%s %s", text, doc_str(hold, "description", "")) : text;
+}
+
+static void report_hold(struct injected *t, struct arena *a) {
+  const bson_t *hold = t->picture->hold;
+  if (bson_equal(hold, t->hold)) return;
+  if (!bson_empty(hold)) {
+    output_event(t->out, "hold", hold, "%s", hold_text(a, hold));
+  } else if (!hold_is(t->hold, "finished")) {
+    bson_t *fields = arena_bson(a);
+    BSON_APPEND_UTF8(fields, "state", "none");
+    output_event(t->out, "hold", fields, "The hold has ended.");
+  }
+  bson_reinit(t->hold);
+  (void)bson_concat(t->hold, hold);
+}
+
+bool injected_report(struct injected *t, struct arena *a) {
+  report_hold(t, a);
+  if (!t->due_ms && (most_changed(t, true) || most_changed(t, false) || first_changed(t, SLOWDOWN_DELAY) ||
+                     first_changed(t, SLOWDOWN_LAG)))
+    t->due_ms = clock_mono_ms() + GATHER_MS;
+  if (!t->due_ms || clock_mono_ms() < t->due_ms) return !t->due_ms;
+  t->due_ms = 0;
+  report_links(t, a, true);
+  report_links(t, a, false);
+  report_slowdowns(t, a, SLOWDOWN_DELAY);
+  report_slowdowns(t, a, SLOWDOWN_LAG);
+  return true;
+}

@@ -1,0 +1,16 @@
+// Reports the beginning and the end of cut links, delays, lags and holds. No function here yields.
+#ifndef SHARDLET_CLI_WATCH_INJECTED_H
+#define SHARDLET_CLI_WATCH_INJECTED_H
+
+#include "deploy/cli/watch/output.h"
+#include "deploy/cli/watch/picture.h"
+
+// The result is freed with the picture.
+struct injected *injected_new(const struct picture *p, const struct output *out);
+// Prints the changes since the previous call. The first call prints the faults that are in force. Returns false if it
+// has postponed a line, because the other daemons of the same fault may not have been probed yet.
+bool injected_report(struct injected *t, struct arena *a);
+// Describes the picture's hold, and the effect of its step.
+const char *hold_text(struct arena *a, const bson_t *hold);
+
+#endif

@@ -1,0 +1,53 @@
+#include "deploy/cli/watch/no_router.h"
+
+#include "common/bson/doc.h"
+#include "common/service/start_note.h"
+#include "deploy/cli/locate.h"
+
+enum { REPLY_MS = 2500 };
+
+const char *starting_router_text(const struct command_line *line) {
+  const char *awaited = locate_is_implicit(line) ? start_note_read(line->arena) : NULL;
+  if (!awaited) return NULL;
+  return arena_printf(line->arena, "The router in this container does not listen yet. It is waiting for %s.", awaited);
+}
+
+bool check_router_has_started(const struct command_line *line, struct error *err) {
+  const char *text = starting_router_text(line);
+  return !text || error_set(err, ERR_HostUnreachable, "%s", text);
+}
+
+struct config_servers {
+  struct remotes *remotes;
+  struct uri uri;
+  size_t responding, primaries;
+};
+
+static void probe(struct operation *op, size_t i, void *ctx) {
+  struct config_servers *c = ctx;
+  bson_t *body = arena_bson(op->arena);
+  BSON_APPEND_INT32(body, "hello", 1);
+  struct remote_command command = {.db = "admin", .body = body, .timeout_ms = REPLY_MS};
+  const bson_t *reply;
+  struct error ignored;
+  if (!remote_call(op, c->remotes, c->uri.hosts[i], &command, &reply, &ignored)) return;
+  c->responding++;
+  c->primaries += doc_bool(reply, "isWritablePrimary", false);
+}
+
+void explain_no_router(struct operation *op, const struct command_line *line, struct error *err) {
+  struct config_servers c = {0};
+  struct error cause = *err;
+  if (!check_router_has_started(line, err) || !error_is_network(cause.code) || !locate_config_servers(line, &c.uri))
+    return;
+  // Like a router's connections, these do not pass through a cut.
+  c.remotes = remotes_new(op->loop, "shardlet");
+  op_parallel(op, c.uri.n_hosts, probe, &c);
+  remotes_close(c.remotes);
+  const char *config = "The config servers have a primary.";
+  if (!c.primaries)
+    config = arena_printf(op->arena, "%zu of %zu config servers can be reached%s. " ROUTER_START_TEXT, c.responding,
+                          c.uri.n_hosts, c.responding ? ", and no primary" : "");
+  (void)error_set(err, cause.code, "No router responds. %s 'docker compose ps -a' shows the containers. %s", config,
+                  cause.message);
+}

@@ -1,0 +1,116 @@
+// Prints the writer's rate, and the cause of a wait.
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/base/fast_hash.h"
+#include "common/bson/doc.h"
+#include "deploy/cli/watch/health.h"
+#include "deploy/cli/watch/writer/internal.h"
+
+enum {
+  PERIOD_MS = 1000,       // over which a rate is measured
+  STEADY_LINE_MS = 10000, // between two lines that report no change
+  LONG_WAIT_MS = 1000,    // a busy machine causes shorter waits all the time
+  DIAGNOSIS_MS = 8000,    // by then, a fault of the router would be known
+};
+
+struct waits {
+  bson_t *causes;     // the names for the field waitingFor
+  bson_t *shards;     // those whose insert waits for another reason than the router
+  bson_t *unstarted;  // the sets that keep the writer from starting on a shard
+  const char *reason; // a clause about the router, or NULL
+  bool needs_config;
+  int64_t longest_ms;
+};
+
+// Returns a clause if the router keeps all inserts waiting, and otherwise NULL.
+static const char *router_obstacle(struct arena *a, const struct feed *f) {
+  const struct picture *p = f->picture;
+  if (!f->connected) return "no router is available";
+  if (router_handicap(p, p->observer) == SIZE_MAX) return observer_fault_text(a, p);
+  if (p->observer->slowdown_ms[SLOWDOWN_DELAY] < LONG_WAIT_MS) return NULL;
+  return arena_printf(a, "%s delays its replies", p->observer->name);
+}
+
+static void examine_set(struct arena *a, const struct watch_writer *w, const char *set, struct waits *x) {
+  const struct picture *p = w->feed->picture;
+  const struct insert *insert = inserts_running_on(w, set);
+  int64_t waited_ms = insert ? clock_mono_ms() - BSON_MAX(insert->began_ms, w->progress.router_changed_ms) : 0;
+  bool unstarted = !w->created || (w->n_ranges && strcmp(set, CONFIG_SET) != 0 && !map_gets(w->owners, set));
+  if (!unstarted && waited_ms < LONG_WAIT_MS) return;
+  struct set_health h = set_health(p, set);
+  if (h.is_writable && router_misses(p, p->observer, set)) {
+    x->reason = observer_fault_text(a, p);
+    return;
+  }
+  if (unstarted && h.is_writable) return;
+  bool is_cause = !h.is_writable || h.primary->slowdown_ms[SLOWDOWN_DELAY];
+  if (!is_cause && !set_is_usable(p, CONFIG_SET)) {
+    // A new router or a new primary needs the routing table.
+    if (router_misses(p, p->observer, CONFIG_SET)) x->reason = observer_fault_text(a, p);
+    x->needs_config = !x->reason;
+    return;
+  }
+  is_cause |= waited_ms >= DIAGNOSIS_MS;
+  if (is_cause) list_append(a, x->causes, set);
+  if (is_cause || w->progress.period_count) list_append(a, unstarted ? x->unstarted : x->shards, set_text(set));
+}
+
+static struct waits find_waits(struct arena *a, struct watch_writer *w) {
+  const struct picture *p = w->feed->picture;
+  struct waits x = {arena_bson(a), arena_bson(a), arena_bson(a)};
+  int64_t now = clock_mono_ms();
+  for (const struct insert *i = w->inserts; i; i = i->next)
+    if (i->op) x.longest_ms = BSON_MAX(x.longest_ms, now - i->began_ms);
+  if (w->feed->connected && !picture_is_complete(p)) return x;
+  const char *obstacle = router_obstacle(a, w->feed);
+  if (obstacle) w->progress.router_changed_ms = now;
+  if (x.longest_ms >= LONG_WAIT_MS || !w->created) x.reason = obstacle;
+  for (size_t i = 0; !obstacle && i < p->n; i++)
+    if (picture_starts_set(p, i)) examine_set(a, w, p->daemons[i]->set, &x);
+  if (x.needs_config) list_append(a, x.causes, CONFIG_SET);
+  if (x.reason) list_append(a, x.causes, p->observer->name);
+  return x;
+}
+
+// Returns the line after its rate. `duration` is that of the longest wait.
+static const char *wait_text(struct arena *a, const struct watch_writer *w, const struct waits *x, bool waits,
+                             const char *duration) {
+  uint32_t shards = bson_count_keys(x->shards);
+  const char *text = arena_printf(a, waits ? "a write has been waiting for %s" : "longest wait %s", duration);
+  if (!w->created) text = "the collection is not created yet";
+  if (shards)
+    text = arena_printf(
+        a, shards > 1 ? "writes to %s have been waiting for up to %s" : "a write to %s has been waiting for %s",
+        list_text(a, x->shards), duration);
+  if (x->reason) text = arena_printf(a, "%s, %s %s", text, shards || !waits ? "and" : "because", x->reason);
+  if (x->needs_config) text = arena_printf(a, "%s, and the config servers are unavailable", text);
+  if (!bson_empty(x->unstarted)) text = arena_printf(a, "%s; waiting for %s", text, list_text(a, x->unstarted));
+  return text;
+}
+
+void watch_writer_report(struct watch_writer *w, struct arena *a) {
+  struct progress *g = &w->progress;
+  int64_t now = clock_mono_ms(), period_ms = now - g->period_began_ms;
+  if (!w->op || w->stopping || period_ms < PERIOD_MS) return;
+  struct waits x = find_waits(a, w);
+  if (!w->created && bson_empty(x.causes) && period_ms < DIAGNOSIS_MS) return;
+  bool waits = x.longest_ms >= LONG_WAIT_MS || !g->period_count, was_slow = !waits && g->longest_ms >= LONG_WAIT_MS;
+  const char *line = arena_printf(a, "%d %d %s %s", was_slow, !g->period_count, wait_text(a, w, &x, waits, ""),
+                                  list_text(a, x.causes));
+  uint64_t state = fnv1a_64(FNV1A_64_BASIS, line, strlen(line));
+  if (state != g->printed_state || was_slow || now - g->printed_ms >= STEADY_LINE_MS) {
+    int64_t rate = (g->period_count * 1000 + period_ms / 2) / period_ms;
+    bson_t *fields = arena_bson(a);
+    BCON_APPEND(fields, "perSecond", BCON_INT64(rate), "longestWaitMs",
+                BCON_INT64(BSON_MAX(g->longest_ms, x.longest_ms)), "acknowledged", BCON_INT64(w->result.acknowledged));
+    if (!bson_empty(x.causes)) BSON_APPEND_ARRAY(fields, "waitingFor", x.causes);
+    output_event(w->out, "writes", fields, "%lld/s, %s", (long long)rate,
+                 wait_text(a, w, &x, waits, duration_text(a, waits ? x.longest_ms : g->longest_ms)));
+    g->printed_state = state;
+    g->printed_ms = now;
+    g->longest_ms = 0;
+  }
+  g->period_began_ms = now;
+  g->period_count = 0;
+}

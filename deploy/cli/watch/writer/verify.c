@@ -1,0 +1,169 @@
+// Reads the acknowledged writes back. Each query names the numbers of one shard, so it needs no other shard.
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/clock.h"
+#include "common/bson/doc.h"
+#include "deploy/cli/text.h"
+#include "deploy/cli/watch/health.h"
+#include "deploy/cli/watch/writer/internal.h"
+
+#define BATCH_VARIABLE "SHARDLET_WATCH_BATCH" // lets a test lower the size of a batch
+
+enum { BATCH = 5000, VERIFY_MS = 30000 /* for each batch */ };
+
+struct shard_check {
+  struct watch_writer *writer;
+  const char *shard;
+  struct buf numbers;
+  int64_t next; // the number at which the next batch starts
+  int64_t unverified, lost;
+  struct error err;
+};
+
+struct verification {
+  struct watch_writer *writer;
+  struct shard_check *checks;
+  size_t n, capacity;
+};
+
+static int64_t batch_size(void) {
+  const char *text = getenv(BATCH_VARIABLE);
+  long size = text ? strtol(text, NULL, 10) : 0;
+  return size > 0 && size < BATCH ? size : BATCH;
+}
+
+static int compare_checks(const void *left, const void *right) {
+  return strverscmp(((const struct shard_check *)left)->shard, ((const struct shard_check *)right)->shard);
+}
+
+static void group_by_shard(struct verification *v) {
+  const struct watch_writer *w = v->writer;
+  for (int64_t number = 1; number < (int64_t)w->inserted.len * 8; number++) {
+    if (!numbers_have(&w->inserted, number)) continue;
+    const char *shard = ranges_owner(w, number);
+    size_t i = 0;
+    while (i < v->n && strcmp(v->checks[i].shard, shard) != 0) i++;
+    if (i == v->n) {
+      v->checks = arena_grow(w->feed->arena, v->checks, v->n, &v->capacity, sizeof *v->checks);
+      v->checks[v->n++] = (struct shard_check){.writer = v->writer, .shard = shard};
+    }
+    numbers_add(&v->checks[i].numbers, number);
+    v->checks[i].unverified++;
+  }
+  if (v->n) qsort(v->checks, v->n, sizeof *v->checks, compare_checks);
+}
+
+static const bson_t *next_numbers(struct arena *a, struct shard_check *c) {
+  bson_t *numbers = arena_bson(a);
+  for (int64_t n = 0, size = BSON_MIN(batch_size(), c->unverified); n < size; c->next++)
+    if (numbers_have(&c->numbers, c->next))
+      bson_append_int64(numbers, arena_printf(a, "%lld", (long long)n++), -1, c->next);
+  return numbers;
+}
+
+// Duplicates cannot hide a missing document, because the query returns distinct values.
+static bool verify_batch(struct operation *op, void *ctx, bool *more, struct error *err) {
+  struct shard_check *c = ctx;
+  struct watch_writer *w = c->writer;
+  const bson_t *numbers = next_numbers(op->arena, c);
+  int64_t until = clock_mono_ms() + VERIFY_MS;
+  bson_t *body = arena_bson(op->arena), values;
+  BCON_APPEND(body, "distinct", BCON_UTF8(w->collection), "key", "_id", "query", "{", "_id", "{", "$in",
+              BCON_ARRAY(numbers), "}", "}");
+  // A deposed primary could miss acknowledged writes, and only this level makes it fail instead.
+  BCON_APPEND(body, "readConcern", "{", "level", "linearizable", "}", "maxTimeMS", BCON_INT32(READ_MS / 2));
+  do {
+    const bson_t *reply = writer_call(op, w, w->database, body, READ_MS, err);
+    if (!reply || !doc_doc(reply, "values", &values)) continue;
+    c->lost += (int64_t)bson_count_keys(numbers) - bson_count_keys(&values);
+    c->unverified -= bson_count_keys(numbers);
+    *more = c->unverified > 0;
+    return true;
+  } while (clock_mono_ms() < until && op_sleep(op, RETRY_MS, err));
+  return false;
+}
+
+static void verify_shard(struct operation *op, size_t i, void *ctx) {
+  struct shard_check *c = &((struct verification *)ctx)->checks[i];
+  (void)op_in_batches(op, verify_batch, c, &c->err);
+  buf_free(&c->numbers);
+}
+
+// --- the summary ---
+
+static const char *cause_text(struct arena *a, const struct feed *f, const struct shard_check *c) {
+  const struct picture *p = f->picture;
+  const char *fault = observer_fault_text(a, p);
+  if (!f->connected) return "No router is available.";
+  if (*c->shard && !picture_is_blind(p) && !set_health(p, c->shard).is_writable) return set_outage_text(a, p, c->shard);
+  return fault ? arena_printf(a, "%s.", fault) : arena_printf(a, "The last error was: %s", c->err.message);
+}
+
+// Describes the writes that could not be read, and adds their fields.
+static void add_unverified(struct arena *a, const struct verification *v, struct buf *text, bson_t *fields) {
+  const struct watch_writer *w = v->writer;
+  bson_t *shards = arena_bson(a);
+  const char *causes = "";
+  for (const struct shard_check *c = v->checks; c < v->checks + v->n; c++) {
+    if (!c->unverified) continue;
+    if (*c->shard) list_append(a, shards, c->shard);
+    const char *cause = cause_text(a, w->feed, c);
+    if (!strstr(causes, cause)) causes = arena_printf(a, "%s %s", causes, cause);
+  }
+  BCON_APPEND(fields, "unverified", BCON_INT64(w->result.unverified), "unverifiedShards", BCON_ARRAY(shards));
+  buf_printf(text, " %s%s%s could not be verified, so %s is kept.%s", text_count(a, w->result.unverified, NULL),
+             bson_empty(shards) ? "" : " on ", list_text(a, shards), w->ns, causes);
+}
+
+static const char *verb(int64_t n, const char *singular, const char *plural) {
+  return n == 1 ? singular : plural;
+}
+
+static void summarize(struct arena *a, const struct verification *v) {
+  __attribute__((cleanup(buf_cleanup))) struct buf text = {0};
+  struct watch_writer *w = v->writer;
+  struct writer_result *r = &w->result;
+  int64_t n = r->acknowledged, checked = n - r->unverified - r->dropped;
+  bool verified = n && checked == n;
+  const char *loss = "none is lost.";
+  if (r->lost)
+    loss = arena_printf(a, "%s %s lost. See %s.", text_count(a, r->lost, NULL), verb(r->lost, "is", "are"), w->ns);
+  bson_t *fields = arena_bson(a);
+  BCON_APPEND(fields, "ns", BCON_UTF8(w->ns), "acknowledged", BCON_INT64(n), "verified", BCON_BOOL(verified));
+  if (verified || r->lost) BSON_APPEND_INT64(fields, "lost", r->lost);
+  buf_printf(&text, "%s %s acknowledged", text_count(a, n, "write"), verb(n, "was", "were"));
+  if (verified)
+    buf_printf(&text, ", and %s", loss);
+  else if (checked)
+    buf_printf(&text, ". Of the %s that could be verified, %s", text_count(a, checked, NULL), loss);
+  else
+    buf_printf(&text, n ? "." : ", so nothing was verified.");
+  if (r->dropped) {
+    BSON_APPEND_INT64(fields, "dropped", r->dropped);
+    buf_printf(&text, " %s could not be verified, because another client dropped the collection.",
+               text_count(a, r->dropped, NULL));
+  }
+  if (r->unverified) add_unverified(a, v, &text, fields);
+  r->ok = verified && !r->lost && !w->failure.code;
+  if (!r->summary) r->summary = arena_strdup(w->feed->arena, buf_str(&text));
+  if (w->out) output_summary(w->out, fields, buf_str(&text));
+}
+
+void writer_verify(struct operation *op, struct watch_writer *w) {
+  struct verification v = {.writer = w};
+  struct writer_result *r = &w->result;
+  if (w->created && set_is_usable(w->feed->picture, CONFIG_SET)) ranges_refresh(op, w);
+  if (!w->was_dropped) group_by_shard(&v);
+  if (v.n) op_parallel(op, v.n, verify_shard, &v);
+  for (size_t i = 0; i < v.n; i++) {
+    r->lost += v.checks[i].lost;
+    r->unverified += v.checks[i].unverified;
+  }
+  if (r->lost) ranges_check_drop(op, w);
+  if (w->was_dropped) {
+    r->dropped = r->acknowledged;
+    r->lost = r->unverified = 0;
+  }
+  summarize(op->arena, &v);
+}

@@ -1,0 +1,127 @@
+// The statements of `watch`, `status` and the logs about injected faults, majorities and routers, without a launcher.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { newFolder } from '../../support/outcome.mjs';
+import { has } from '../../support/suite-cluster.mjs';
+import { until } from '../../support/wait.mjs';
+import { status, watch } from '../../support/watching.mjs';
+import { startWithoutLauncher } from '../faults/remote.mjs';
+
+const includes = part => text => text.includes(part);
+
+test('holds, lags, delays and cuts are visible while they last', async t => {
+  const { uri, run } = await startWithoutLauncher(t, { members: 3 }), early = await watch(t, '--uri', uri);
+  for (const line of ['lag sh1-2 3s', 'delay sh1-3 5s', 'cut sh1-2 --from cfg', 'hold migration cloning']) await run(line);
+  const watches = [early, await watch(t, '--uri', uri)], expect = (...args) => Promise.all(watches.map(w => w.event(...args)));
+  await expect('lag', { names: ['sh1-2'], lagMs: 3000 });
+  await expect('delay', { names: ['sh1-3'], delayMs: 5000 });
+  await expect('network', { name: 'sh1-2', peers: ['cfg'], cut: true });
+  await expect('hold', { state: 'waiting', step: 'cloning' });
+  const { byName, hold } = await status(t, ['--uri', uri]);
+  has(byName['sh1-2'], { lagMs: 3000, cutFrom: ['cfg'] });
+  has(byName['sh1-3'], { delayMs: 5000, state: 'secondary' });
+  assert.deepEqual(hold, { state: 'waiting', operation: 'migration', step: 'cloning' });
+  for (const line of ['lag sh1-2 0', 'delay sh1-3 0', 'join', 'release']) await run(line);
+  for (const end of [['lag', { lagMs: 0 }], ['delay', { delayMs: 0 }], ['network', { cut: false }], ['hold', { state: 'none' }]]) await expect(...end);
+  assert.deepEqual(watches[1].events('member'), []);
+});
+
+test('the measured lag is the age of the oldest missing write', async t => {
+  const { cluster, uri, run } = await startWithoutLauncher(t, { members: 3 }), c = cluster.client.db('app').collection('c');
+  const lag = async () => (await status(t, ['--uri', uri])).byName['sh1-2'].lagSeconds ?? 0;
+  await c.insertOne({}, { writeConcern: { w: 3 } });
+  await sleep(4000);
+  const since = Date.now();
+  await run('lag sh1-2 600s');
+  await c.insertOne({});
+  assert.ok(await lag() <= (Date.now() - since) / 1000 + 1);
+  await sleep(3000);
+  await c.insertOne({});
+  assert.ok(await lag() >= 3);
+});
+
+test('a hold counts as blocked time only in the critical section', async t => {
+  const HOLD_MS = 1000, { cluster, uri, run } = await startWithoutLauncher(t, { shards: 2 }), w = await watch(t, '--uri', uri), admin = cluster.client.db('admin');
+  await admin.command({ enableSharding: 'app', primaryShard: 'sh1' });
+  for (const step of ['requested', 'checked', 'cloning', 'caught-up', 'critical-section', 'committed', 'unblocked']) {
+    const ns = `app.${step}`, blocks = ['critical-section', 'committed'].includes(step);
+    await admin.command({ shardCollection: ns, key: { _id: 1 } });
+    await run(`hold migration ${step}`);
+    const since = Date.now(), migration = admin.command({ moveRange: ns, min: { _id: 0 }, toShard: 'sh2' });
+    await w.event('hold', { state: 'held', step, shard: 'sh1' });
+    const insert = cluster.client.db('app').collection(step).insertOne({ _id: -1 }, blocks ? { maxTimeMS: HOLD_MS } : {});
+    await Promise.all([blocks ? assert.rejects(insert, { code: 50 }) : insert, sleep(HOLD_MS)]);
+    await run('release');
+    await migration;
+    const unheldMs = Date.now() - since - HOLD_MS, { blockedMs } = await w.event('migration', { ns, ok: true });
+    assert.ok(blocks ? blockedMs >= HOLD_MS : blockedMs <= unheldMs, `${step}: ${blockedMs} ms`);
+  }
+});
+
+test('a majority consists of the votes that a member can reach', async t => {
+  const memberConf = i => [{ priority: 2 }, {}, { arbiterOnly: true }][i] ?? { votes: 0, priority: 0 };
+  const { cluster, uri, run } = await startWithoutLauncher(t, { members: 5, memberConf, addShards: false, waitsForElections: true });
+  const { members } = cluster.sets.sh1, admin = cluster.client.db('admin');
+  await admin.command({ setDefaultRWConcern: 1, defaultWriteConcern: { w: 1 } });
+  await admin.command({ addShard: `sh1/${members[0].hostPort}` });
+  const w = await watch(t, '--uri', uri);
+  for (const line of ['cut sh1-1 --from sh1', 'cut sh1-2 --from sh1-3']) await run(line);
+  await w.event('outage', { text: includes('because no member can reach a majority') });
+  await run('join');
+  await w.event('election');
+  await members[1].stop('SIGKILL');
+  await w.event('outage', { text: includes('too few members for a majority write') });
+  await members[2].stop('SIGKILL');
+  await w.event('outage', { text: includes('2 of 3 voting members') });
+});
+
+test('a member logs a lost majority once in each outage', async t => {
+  const { cluster, run } = await startWithoutLauncher(t, { members: 3, waitsForElections: true }), { members } = cluster.sets.sh1;
+  const name = m => `sh1-${members.indexOf(m) + 1}`, logged = m => fs.readFileSync(m.log, 'utf8').split('\n').filter(includes('a majority of the votes'));
+  const faults = [
+    [m => m.stop('SIGKILL'), m => m.start()],
+    [m => m.signal('SIGSTOP'), m => m.signal('SIGCONT')],
+    [m => run(`cut ${name(m)}`), m => run(`join ${name(m)}`)],
+  ];
+  for (const [inject, repair] of faults) {
+    for (const message of [/Stepped down as primary/, /Cannot elect a primary/]) {
+      await cluster.client.db('app').collection('c').insertOne({}, { writeConcern: { w: 3 } });
+      await sleep(500); // the members check their majority five times per second
+      const primary = await cluster.primary('sh1'), secondaries = members.filter(m => m !== primary);
+      const [survivor, ...victims] = message.test('Stepped down as primary') ? [primary, ...secondaries] : [...secondaries, primary], before = logged(survivor).length;
+      for (const m of victims) await inject(m);
+      assert.match(await until(() => logged(survivor)[before]), message);
+      await sleep(2500);
+      assert.equal(logged(survivor).length, before + 1);
+      for (const m of victims) await repair(m);
+    }
+  }
+});
+
+test('status lists routers that failed long ago, even if all routers are cut off', async t => {
+  const { cluster, uri, run } = await startWithoutLauncher(t, { routers: 3 }), hoursAgo = n => new Date(Date.now() - n * 3600000);
+  const rows = (await cluster.sets.cfg.members[0].client()).db('config').collection('mongos');
+  await run('cut mongos');
+  await cluster.routers[2].stop('SIGKILL');
+  await rows.updateMany({}, { $set: { created: hoursAgo(2), ping: hoursAgo(1) } });
+  await rows.insertOne({ _id: cluster.routers[2].hostPort, ping: hoursAgo(3) }); // a retired router
+  const { code, members, notes } = await status(t, ['--uri', uri]);
+  assert.deepEqual([code, members.map(d => d.state).sort(), notes.at(-1)], [1, ['cut off', 'cut off', 'primary', 'primary', 'unreachable'], 'No router serves clients.']);
+});
+
+test('status says what a starting router waits for', async t => {
+  const { cluster } = await startWithoutLauncher(t), [router] = cluster.routers, [config] = cluster.sets.cfg.members, folder = newFolder('run');
+  const noLauncher = { SHARDLET_CLUSTER: newFolder('no-launcher') }, container = { ...noLauncher, SHARDLET_RUN_PREFIX: path.join(folder, 'daemon-') };
+  const compose = { ...noLauncher, SHARDLET_COMPOSE_ROUTERS: router.hostPort, SHARDLET_COMPOSE_CONFIG_SERVERS: config.hostPort };
+  for (const daemon of [router, config]) await daemon.stop('SIGKILL');
+  router.wrapper = ['env', `SHARDLET_RUN_PREFIX=${container.SHARDLET_RUN_PREFIX}`];
+  await router.start(() => fs.readdirSync(folder).length);
+  for (const env of [container, { ...container, ...compose }]) assert.match((await status(t, [], env)).errors[0], /waiting for the config servers cfg\//);
+  assert.match((await status(t, [], compose)).errors[0], /0 of 1 config servers can be reached/);
+  assert.deepEqual(fs.readdirSync(folder).filter(file => file.startsWith('daemon-')), [], 'The health check must find no ready daemon.');
+  await config.start();
+  await until(async () => (await status(t, [], container)).healthy);
+});
