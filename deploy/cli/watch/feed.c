@@ -8,7 +8,14 @@
 #include "common/net/remote/control.h"
 #include "deploy/cli/watch/health.h"
 
-enum { FIRST_REPLY_MS = 5000, REPLY_MS = 2500, OPEN_MS = 30000, TRIAL_MS = 8000, SEARCH_PAUSE_MS = 10000 };
+enum {
+  FIRST_REPLY_MS = 5000,
+  REPLY_MS = 2500,
+  OPEN_MS = 30000,
+  TRIAL_MS = 8000,
+  CONFIRMING_POLLS = 4,
+  SEARCH_PAUSE_MS = 10000
+};
 
 struct run {
   struct feed *feed;
@@ -174,7 +181,8 @@ static bool may_be_better(const struct picture *p, const struct daemon_state *ro
          router_handicap(p, router) < router_handicap(p, p->observer);
 }
 
-// Only the router's own picture shows the faults of its network.
+// Only the router's own picture shows the faults of its network. It must stay better for a round of probes, because
+// two routers do not notice a change at the same time.
 static bool change_if_better(struct operation *op, struct feed *f, const char *host, const char *expected) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
   struct feed trial = {.arena = a, .uri = f->uri, .host = f->host};
@@ -182,13 +190,15 @@ static bool change_if_better(struct operation *op, struct feed *f, const char *h
   int64_t until = loop_now_ms(op->loop) + TRIAL_MS;
   feed_init(&trial, op->loop);
   if (!strcmp(host, f->host) || !try_router(op, &trial, host, expected, &ignored)) return false;
-  while (!picture_is_complete(trial.picture)) {
-    if (loop_now_ms(op->loop) > until || !op_sleep(op, FEED_POLL_MS, &ignored) || !feed_poll(op, &trial, &ignored))
+  for (int polls = 0; polls < CONFIRMING_POLLS;) {
+    if (loop_now_ms(op->loop) > until || !op_sleep(op, FEED_POLL_MS, &ignored)) return false;
+    if (!feed_poll(op, &trial, &ignored) || !feed_poll(op, f, &ignored)) return false;
+    if (!picture_is_complete(trial.picture)) continue;
+    if (router_handicap(trial.picture, trial.picture->observer) >= router_handicap(f->picture, f->picture->observer))
       return false;
-    if (!feed_poll(op, f, &ignored)) return false; // both pictures must be of the same time
+    polls++;
   }
-  return router_handicap(trial.picture, trial.picture->observer) < router_handicap(f->picture, f->picture->observer) &&
-         try_router(op, f, host, expected, &ignored);
+  return try_router(op, f, host, expected, &ignored);
 }
 
 static bool is_in_uri(const struct feed *f, const char *host) {

@@ -27,9 +27,10 @@ static void print_text(struct arena *a, const char *prefix, const char *text) {
 
 void output_row(const char *columns, const char *remarks) {
   __attribute__((cleanup(arena_cleanup))) struct arena *a = arena_new();
-  bool fits = !*remarks || strlen(columns) + strlen(remarks) <= terminal_columns();
-  (void)printf("%s%s\n", text_plain(a, columns), fits ? text_plain(a, remarks) : "");
-  if (!fits) print_text(a, "      ", remarks + strspn(remarks, " "));
+  const char *line = *remarks ? arena_printf(a, "%s  %s", columns, remarks) : columns;
+  bool fits = !*remarks || strlen(line) <= terminal_columns();
+  (void)puts(text_plain(a, fits ? line : columns));
+  if (!fits) print_text(a, "      ", remarks);
 }
 
 // The escapes of text_plain() are valid in JSON strings.

@@ -35,7 +35,7 @@ struct picture {
   struct map *by_id, *strings;
   struct arena *launcher_arena;
   struct map *launcher_rows;           // by host
-  const struct daemon_state *observer; // the router that reports; NULL until the picture has been complete
+  const struct daemon_state *observer; // the router that reports; it is set once the picture has been complete
   bson_t *hold;                        // the fields of the event `hold`; empty if there is no hold
   bool reaches_nobody;
   bool lacks_members, lacks_routers, lacks_launcher;

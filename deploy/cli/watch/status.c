@@ -111,14 +111,14 @@ static const bson_t *describe(struct arena *a, const struct status *s) {
 static void print_row(struct arena *a, const bson_t *row, int name_width, int set_width) {
   __attribute__((cleanup(buf_cleanup))) struct buf faults = {0};
   bson_t peers;
-  if (doc_doc(row, "cutFrom", &peers)) buf_printf(&faults, "  cut from %s", list_text(a, &peers));
-  if (doc_has(row, "delayMs")) buf_printf(&faults, "  delay %lld ms", (long long)doc_i64(row, "delayMs", 0));
-  if (doc_has(row, "lagMs")) buf_printf(&faults, "  lag %lld ms", (long long)doc_i64(row, "lagMs", 0));
-  if (doc_has(row, "lagSeconds")) buf_printf(&faults, "  %lld s behind", (long long)doc_i64(row, "lagSeconds", 0));
-  if (doc_has(row, "seenOnlyByPeers")) buf_printf(&faults, "  only other members reach it");
+  if (doc_doc(row, "cutFrom", &peers)) buf_printf(&faults, "; cut from %s", list_text(a, &peers));
+  if (doc_has(row, "delayMs")) buf_printf(&faults, "; delay %lld ms", (long long)doc_i64(row, "delayMs", 0));
+  if (doc_has(row, "lagMs")) buf_printf(&faults, "; lag %lld ms", (long long)doc_i64(row, "lagMs", 0));
+  if (doc_has(row, "lagSeconds")) buf_printf(&faults, "; %lld s behind", (long long)doc_i64(row, "lagSeconds", 0));
+  if (doc_has(row, "seenOnlyByPeers")) buf_printf(&faults, "; only other members reach it");
   output_row(arena_printf(a, "  %-*s  %-12s  %-*s  %s", name_width, doc_str(row, "name", ""), doc_str(row, "state", ""),
                           set_width, doc_str(row, "set", ""), doc_str(row, "host", "")),
-             buf_str(&faults));
+             faults.len ? buf_str(&faults) + strlen("; ") : "");
 }
 
 static void print_table(struct arena *a, const struct picture *p, const bson_t *status) {

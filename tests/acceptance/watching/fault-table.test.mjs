@@ -9,6 +9,9 @@ import { commandsOn, startWithoutLauncher } from '../faults/remote.mjs';
 
 const size = { shards: 2, members: 3, routers: 2, waitsForElections: true }, SHARDS = ['sh1', 'sh2'], SETS = ['config', ...SHARDS];
 
+// The router's probe can notice a failure before the launcher reports its cause.
+const PROBED = { killed: 'unreachable', paused: 'unresponsive' };
+
 // A fault is [the state that watch must report, its injection, its repair].
 const cut = uri => ['cut off', d => commandsOn(uri).run(`cut ${d.name}`), d => commandsOn(uri).run(`join ${d.name}`)];
 const clusters = {
@@ -67,7 +70,7 @@ async function checkRow(t, uri, [set, positions], [state, inject, repair]) {
   for (const d of victims) await inject(d);
   const down = victims.length > 1 ? [set] : [];
   for (const d of victims) {
-    await w.event(set === 'mongos' ? 'router' : 'member', { name: d.name, state });
+    await w.event(set === 'mongos' ? 'router' : 'member', { name: d.name, state: stated => [state, PROBED[state]].includes(stated) });
     await assert.rejects(connect(d, { serverSelectionTimeoutMS: 200, connectTimeoutMS: 200 }).connect());
   }
   if (victims.includes(routers[0])) await w.event('watch', { router: survivor.name });

@@ -49,6 +49,7 @@ static void examine_set(struct arena *a, const struct watch_writer *w, const cha
     // A new router or a new primary needs the routing table.
     if (router_misses(p, p->observer, CONFIG_SET)) x->reason = observer_fault_text(a, p);
     x->needs_config = !x->reason;
+    if (x->needs_config && w->progress.period_count) list_append(a, x->shards, set);
     return;
   }
   is_cause |= waited_ms >= DIAGNOSIS_MS;
