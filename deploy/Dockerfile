@@ -6,6 +6,7 @@
 #
 # With --platform linux/amd64 or linux/arm64, the program is cross-compiled on the machine's own processor.
 # The builder without BuildKit runs all stages before its target, so the slim image comes as early as possible.
+# A checkout from Windows may have no executable bits, and that builder has no COPY --chmod, so the steps set them.
 
 # The image from whose /usr/bin the database tools are copied. Its C library must not be newer than Debian 12's.
 ARG TOOLS_IMAGE=mongo:7.0-jammy
@@ -17,30 +18,30 @@ WORKDIR /src
 COPY deploy/install-packages.sh deploy/check-system.sh deploy/
 COPY deploy/libraries/ deploy/libraries/
 COPY deploy/image/follow-archive.sh /tmp/
-RUN /tmp/follow-archive.sh && deploy/install-packages.sh
+RUN chmod +x deploy/*.sh && bash /tmp/follow-archive.sh && deploy/install-packages.sh
 ARG TARGETARCH
 # For example --build-arg MAKE_ARGUMENTS="JOBS=2 CFLAGS=-O1". The default equals the value that compose.yaml passes,
 # because an unset argument would have a cache of its own.
 ARG MAKE_ARGUMENTS=""
 COPY deploy/image/build-step.sh /usr/local/bin/step
-RUN step 'Compiling QuickJS and raft, step 1 of 4' libraries-c
-RUN step 'Compiling S2, step 2 of 4' libraries-s2
+RUN bash step 'Compiling QuickJS and raft, step 1 of 4' libraries-c
+RUN bash step 'Compiling S2, step 2 of 4' libraries-s2
 COPY Makefile LICENSE ./
 COPY deploy/package.json deploy/
 COPY deploy/release/ deploy/release/
 COPY proto/ proto/
 COPY common/ common/
-RUN step 'Compiling the shared layers, step 3 of 4' static-part PART=layers
+RUN bash step 'Compiling the shared layers, step 3 of 4' static-part PART=layers
 COPY configsvr/ configsvr/
 COPY shardd/ shardd/
 COPY mongos/ mongos/
 COPY deploy/mongod/ deploy/mongod/
 COPY deploy/cli/ deploy/cli/
-RUN step 'Compiling the programs, step 4 of 4' static
+RUN bash step 'Compiling the programs, step 4 of 4' static
 
 FROM build AS files
 COPY deploy/image/*.sh deploy/image/
-RUN deploy/image/assemble.sh ${TARGETARCH:-$(dpkg --print-architecture)} /image
+RUN bash deploy/image/assemble.sh ${TARGETARCH:-$(dpkg --print-architecture)} /image
 
 FROM scratch AS slim
 COPY --from=files /image/slim/ /image/common/ /
@@ -57,7 +58,7 @@ CMD ["cluster"]
 
 FROM --platform=${BUILDPLATFORM:-linux} debian:bookworm-slim AS node
 COPY deploy/image/follow-archive.sh /tmp/
-RUN (/tmp/follow-archive.sh \
+RUN (bash /tmp/follow-archive.sh \
   && apt-get install -y --no-install-recommends npm ca-certificates) >/tmp/log 2>&1 || (cat /tmp/log; exit 1)
 
 # mongosh is JavaScript, so only Node.js depends on the processor. Debian 12's Node.js is too old for mongosh's driver.
@@ -79,26 +80,26 @@ FROM debian:bookworm-slim AS shell
 COPY --from=mongosh /opt/mongosh/ /opt/mongosh/
 COPY deploy/image/shell.sh /usr/local/bin/mongosh
 RUN echo 'mongosh: {forceDisableTelemetry: true, disableGreetingMessage: true, updateURL: "", snippetIndexSourceURLs: ""}' \
-  >/etc/mongosh.conf
+  >/etc/mongosh.conf && chmod +x /usr/local/bin/mongosh
 ENTRYPOINT ["/usr/local/bin/mongosh"]
 
 FROM build AS tarball-files
 COPY deploy/docs/install.md deploy/docs/
-RUN step 'Packing the tarball' release RELEASE=/release
+RUN bash step 'Packing the tarball' release RELEASE=/release
 
 FROM scratch AS tarball
 COPY --from=tarball-files /release/ /
 
 FROM build AS deb-files
 COPY deploy/package.sh deploy/
-RUN step 'Packing the Debian package' package
+RUN bash step 'Packing the Debian package' package
 
 FROM scratch AS deb
 COPY --from=deb-files /src/build/*.deb /
 
 FROM build AS npm-contents
 COPY deploy/npm/ deploy/npm/
-RUN ARCHITECTURES=$TARGETARCH deploy/npm/prepack.sh
+RUN chmod +x deploy/npm/*.sh && ARCHITECTURES=$TARGETARCH deploy/npm/prepack.sh
 
 FROM node AS npm-files
 COPY --from=npm-contents /src/deploy/package.json /package/
@@ -113,7 +114,7 @@ FROM $TOOLS_IMAGE AS tools
 FROM debian:bookworm-slim AS full
 COPY deploy/image/follow-archive.sh /tmp/
 # The database tools need Kerberos. Initialization scripts that were written for MongoDB's image call the other programs.
-RUN (/tmp/follow-archive.sh \
+RUN (bash /tmp/follow-archive.sh \
   && apt-get install -y --no-install-recommends ca-certificates gosu jq libgssapi-krb5-2 openssl procps) >/tmp/log 2>&1 \
   && rm -r /var/lib/apt/lists/* /tmp/log /tmp/follow-archive.sh || (cat /tmp/log; exit 1)
 COPY --from=tools /usr/bin/mongodump /usr/bin/mongorestore /usr/bin/mongoimport /usr/bin/mongoexport /usr/bin/mongosta[t] \

@@ -6,6 +6,7 @@
 # TARGETARCH and MAKE_ARGUMENTS are the Dockerfile's arguments. A TARGET libraries-NAME needs only deploy/libraries.
 set -euo pipefail
 echo "$1"
+find deploy -name '*.sh' -exec chmod +x {} +
 makefile=Makefile
 [[ $2 != libraries-* ]] || makefile=deploy/libraries/alone.mk
 # The static program is stripped, so debugging information would only cost time.
