@@ -159,6 +159,7 @@ bool range_deleter_wait_clear(struct operation *op, struct range_deleter *d, con
                               struct key min, struct key max, int64_t ms, bool *timed_out, struct error *err) {
   int64_t end = loop_now_ms(op->loop) + ms;
   *timed_out = false;
+  range_deleter_wake(d); // orphanCleanupDelaySecs may have been lowered while the worker was sleeping
   while (range_deleter_overlaps(d, collection, min, max, NULL)) {
     int64_t left = end - loop_now_ms(op->loop);
     if (left <= 0) {
