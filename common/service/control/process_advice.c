@@ -68,6 +68,9 @@ static bool advise_docker(struct arena *a, const struct process_command *c, cons
   const char *names = container_names(a, daemons), *alternative = "";
   if (!strcmp(c->name, "continue"))
     alternative = arena_printf(a, "\nAfter 'docker kill -s STOP', run this instead:\n  docker kill -s CONT%s", names);
+  // From inside the network, a disconnected container looks like a stopped or a paused one.
+  if (c->repairs)
+    alternative = arena_printf(a, "%s\nAfter 'docker network disconnect', use 'docker network connect'.", alternative);
   return error_set(err, ERR_IllegalOperation,
                    "shardlet has no access to Docker. Run this on the host:\n  docker %s%s%s", c->docker, names,
                    alternative);

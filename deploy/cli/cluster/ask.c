@@ -59,8 +59,8 @@ const char *running_cluster(struct arena *a, const struct options *o, struct err
         err, ERR_NonExistentPath,
         "This command needs the launcher of 'shardlet up', which this container does not run. Under Compose:\n"
         "  logs           docker compose logs SERVICE\n"
-        "  down           docker compose down\n"
-        "  add-shard      docker compose --profile sh3 up -d, and then sh.addShard() in mongosh\n"
+        "  down           docker compose --profile sh3 down\n"
+        "  add-shard      docker compose --profile sh3 up -d, then sh.addShard('sh3/shardlet-sh3a:27017') in mongosh\n"
         "  remove-shard   the command removeShard in mongosh\n"
         "Every command works on a cluster in one container: docker run shardlet:slim cluster --members 3 --routers 2");
     return NULL;
