@@ -57,7 +57,7 @@ test('a new Debian release installs only the missing packages of the group', () 
     ['--tests', 'libcmocka-dev libzstd-dev npm'],
     ['--lint', 'clang-format clang-tidy libcmocka-dev libzstd-dev npm shellcheck'],
     ['--fuzz', 'clang libclang-rt-dev libzstd-dev'],
-    ['--long', 'chromium clang clang-format clang-tidy libclang-rt-dev libcmocka-dev libzstd-dev npm shellcheck'],
+    ['--long', 'chromium clang clang-format clang-tidy libclang-rt-dev libcmocka-dev libzstd-dev npm qemu-user shellcheck zsh'],
     ['--node', 'npm'],
   ]) {
     const system = systemWithout(NEW_DEBIAN, '*zstd*|*cmocka*');

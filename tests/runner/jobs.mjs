@@ -49,7 +49,10 @@ export function allJobs(build) {
   /** @param {string} file @returns {Job} */
   const aloneJob = file => ({ ...scriptJob(ordinary, file), alone: true, env: { SHARDLET_SLOW_INVARIANTS: '0' } });
   const unpackaged = spawnSync('deploy/check-system.sh', ['--static']).status === 0 ? undefined : 'the static program needs Debian or Ubuntu';
-  const withoutDocker = spawnSync('docker', ['compose', 'ls'], { timeout: 30000 }).status === 0 ? undefined : 'it needs a Docker engine and `docker compose`';
+  const hasCompose = spawnSync('docker', ['compose', 'ls'], { timeout: 30000 }).status === 0;
+  const withoutDocker = hasCompose && fs.existsSync('.git') ? undefined : 'it needs a Git repository, a Docker engine and `docker compose`';
+  const isDebian = !unpackaged && !/ubuntu/i.test(fs.readFileSync('/etc/os-release', 'utf8'));
+  const withoutArm64 = isDebian && spawnSync('qemu-aarch64', ['--version']).status === 0 ? undefined : 'it needs Debian for the cross build, and qemu-user';
   const measuresMemory = 'tests/acceptance/plan/plan-memory.test.mjs';
   return [
     ...files.filter(file => file.endsWith('.test.mjs')).map(file => scriptJob(file === measuresMemory ? ordinary : build, file)),
@@ -74,5 +77,6 @@ export function allJobs(build) {
       .map(name => aloneJob(`tests/${name}`)),
     { ...aloneJob('tests/docs/docker.mjs'), absent: withoutDocker },
     ...['debian.sh', 'npm.mjs', 'release.sh'].map(name => ({ ...aloneJob(`tests/packages/${name}`), targets: ['all', 'static-files'], absent: unpackaged })),
+    { ...aloneJob('tests/packages/arm64.sh'), absent: withoutArm64 },
   ];
 }
